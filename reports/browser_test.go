@@ -18,7 +18,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 )
 
 // newBrowser starts a browser for reports. In a report, console messages and requests are problems,

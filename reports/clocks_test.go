@@ -9,7 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"rift/harness/history"
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 )
 
 func TestClocksAreDrawnWhereTheyTurn(t *testing.T) {

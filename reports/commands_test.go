@@ -10,7 +10,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 )
 
 func TestCommandsFitTheRun(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 )
 
 // TestColoursHaveContrast holds the theme against WCAG 2.2, criterion 1.4.3 (AA): 4.5 to 1 for

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"rift/harness/need"
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/performance"

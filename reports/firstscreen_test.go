@@ -14,7 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"rift/harness/history"
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 )
 
 // logged writes the report of a run with several violations into a run's folder, with logs of all

@@ -18,7 +18,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/browsertest"
+	"rift/internal/browsertest"
 )
 
 // hostile tries to break out of every place that text from a system under test can come to.

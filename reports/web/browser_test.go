@@ -14,8 +14,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/browsertest"
 	"rift/reports"
-	"rift/reports/internal/browsertest"
 	"rift/reports/store"
 )
 
