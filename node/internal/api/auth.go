@@ -3,9 +3,6 @@ package api
 import (
 	"context"
 	"crypto/subtle"
-	"encoding/json"
-	"errors"
-	"io"
 	"maps"
 	"net/http"
 	"runtime"
@@ -264,20 +261,6 @@ func (srv *Server) roles(w http.ResponseWriter, r *http.Request) error {
 		answer.Roles = append(answer.Roles, roleAnswer{name, append([]auth.Permission{}, p.Roles[name].Permissions...)})
 	}
 	writeJSON(w, http.StatusOK, answer)
-	return nil
-}
-
-// decodeBody reads a JSON object without unknown fields.
-func decodeBody(w http.ResponseWriter, r *http.Request, into any) error {
-	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody))
-	d.DisallowUnknownFields()
-	err := d.Decode(into)
-	if _, more := d.Token(); err == nil && !errors.Is(more, io.EOF) {
-		err = errors.New("more than one JSON value")
-	}
-	if err != nil {
-		return kv.Definite(kv.CodeBadRequest, "the body: %s", jsonError(err))
-	}
 	return nil
 }
 

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
 	"rift/node/internal/cluster"
@@ -13,8 +12,8 @@ import (
 // addMember serves POST /v1/members.
 func (srv *Server) addMember(w http.ResponseWriter, r *http.Request) error {
 	var m cluster.MemberRequest
-	if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
-		return kv.Definite(kv.CodeBadRequest, "the body is no JSON object with id, raft, http and voter: %s", jsonError(err))
+	if err := decodeBodyAs(w, r, &m, "the body is no JSON object with id, raft, http and voter"); err != nil {
+		return err
 	}
 	if err := srv.join(r.Context(), m, "raft", "http"); err != nil {
 		return err

@@ -130,5 +130,5 @@ func readingOf(r *http.Request) (how state.Reading, err error) {
 // jsonError returns what is wrong with a body. It names the types of this package as the messages
 // always have, for whoever compares them.
 func jsonError(err error) string {
-	return strings.NewReplacer(" api.", " node.", " cluster.M", " node.m", " MemberRequest.", " memberRequest.").Replace(err.Error())
+	return strings.NewReplacer(" api.", " node.", " cluster.M", " node.m", " MemberRequest.", " memberRequest.", "]*string", "]string").Replace(err.Error())
 }

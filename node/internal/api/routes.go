@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -36,7 +35,7 @@ const (
 // A handler answers a request, or returns an error and has written nothing.
 type handler func(w http.ResponseWriter, r *http.Request) error
 
-// routes is the whole HTTP interface.
+// routes is the whole HTTP interface. routeParameters has the query parameters of each route.
 func (srv *Server) routes() http.Handler {
 	mux := http.NewServeMux()
 	routes := map[string]handler{
@@ -91,6 +90,7 @@ func (srv *Server) routes() http.Handler {
 		return kv.Definite(kv.CodeBadRequest, "path: %q has empty or dotted segments; percent-encode them in keys", r.URL.EscapedPath())
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		setBodyDeadline(w, r)
 		// The mux would redirect such a path, and clients would then repeat a PUT as a GET.
 		if p := r.URL.EscapedPath(); p != "/" && path.Clean(p) != strings.TrimSuffix(p, "/") {
 			unclean.ServeHTTP(w, r)
@@ -127,6 +127,9 @@ func (srv *Server) timed(pattern string, h handler) http.Handler {
 		}
 		if srv.Audit != nil {
 			ctx = srv.originOf(r).within(ctx)
+		}
+		if err == nil {
+			err = checkQuery(pattern, r.URL.RawQuery)
 		}
 		var release func()
 		if err == nil {
@@ -204,17 +207,6 @@ func (srv *Server) onLeader(h handler) handler {
 		}
 		return srv.node.SeekLeader(r.Context(), func() error { return srv.tryLeader(h, w, r, body, false) })
 	}
-}
-
-// readBody reads the whole body of a request, if it is not too long.
-func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-	if tooLong := new(http.MaxBytesError); errors.As(err, &tooLong) {
-		return nil, kv.Definite(kv.CodeTooLarge, "the body is longer than %d bytes", maxBody)
-	} else if err != nil {
-		return nil, kv.Definite(kv.CodeBadRequest, "read the body: %v", err)
-	}
-	return body, nil
 }
 
 // tryLeader runs the handler here if this node is the leader, and else has the leader do it.

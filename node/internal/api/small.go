@@ -39,9 +39,12 @@ func (srv *Server) smallGet(w http.ResponseWriter, r *http.Request) error {
 
 // smallPutMany serves POST /key: all pairs of a JSON object, at once.
 func (srv *Server) smallPutMany(w http.ResponseWriter, r *http.Request) error {
-	var pairs map[string]string
-	if err := json.NewDecoder(r.Body).Decode(&pairs); err != nil {
-		return kv.Definite(kv.CodeBadRequest, "the body is not a JSON object of strings: %s", jsonError(err))
+	var pairs map[string]*string
+	if err := decodeBodyAs(w, r, &pairs, "the body is not a JSON object of strings"); err != nil {
+		return err
+	}
+	if pairs == nil {
+		return kv.Definite(kv.CodeBadRequest, "the body is not a JSON object of strings: null")
 	}
 	return srv.smallWrite(w, r, pairs)
 }
@@ -54,15 +57,13 @@ func (srv *Server) smallPut(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return kv.Definite(kv.CodeBadRequest, "read the body: %v", err)
 	}
-	var pairs map[string]string
+	var pairs map[string]*string
 	if json.Unmarshal(body, &pairs) == nil && pairs != nil {
 		return srv.smallWrite(w, r, pairs)
 	}
-	var value string
-	if json.Unmarshal(body, &value) != nil {
-		value = string(body)
-	}
-	return srv.smallWrite(w, r, map[string]string{r.PathValue("key"): value})
+	value := string(body)
+	_ = json.Unmarshal(body, &value) // only a JSON string changes the value
+	return srv.smallWrite(w, r, map[string]*string{r.PathValue("key"): &value})
 }
 
 // smallDelete serves DELETE /key/{key}.
@@ -78,16 +79,19 @@ func (srv *Server) smallDelete(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (srv *Server) smallWrite(w http.ResponseWriter, r *http.Request, pairs map[string]string) error {
+func (srv *Server) smallWrite(w http.ResponseWriter, r *http.Request, pairs map[string]*string) error {
 	var commands []command.Command
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
 		if err := checkKey(key); err != nil {
 			return err
 		}
-		if !utf8.ValidString(pairs[key]) {
+		if pairs[key] == nil {
+			return kv.Definite(kv.CodeBadRequest, "value of %q: null is not a string; DELETE /key/KEY deletes a key", key)
+		}
+		if !utf8.ValidString(*pairs[key]) {
 			return kv.Definite(kv.CodeBadRequest, "value of %q: not valid UTF-8", key)
 		}
-		commands = append(commands, command.Command{Op: command.OpPut, Key: key, Value: pairs[key]})
+		commands = append(commands, command.Command{Op: command.OpPut, Key: key, Value: *pairs[key]})
 	}
 	if len(commands) > 1 { // one revision, so that no reader of an old one sees half of them
 		commands = []command.Command{{Op: command.OpTxn, Txn: &command.Transaction{Then: commands}}}
@@ -145,8 +149,8 @@ type joinAnswer struct {
 // smallJoin serves POST /join: it makes a node a voter.
 func (srv *Server) smallJoin(w http.ResponseWriter, r *http.Request) error {
 	var j joinRequest
-	if err := json.NewDecoder(r.Body).Decode(&j); err != nil {
-		return kv.Definite(kv.CodeBadRequest, "the body is not a JSON object of strings: %s", jsonError(err))
+	if err := decodeBodyAs(w, r, &j, "the body is not a JSON object of strings"); err != nil {
+		return err
 	}
 	voter := cluster.MemberRequest{ID: j.ID, Raft: j.Addr, HTTP: j.HTTPAddr, Cluster: j.ClusterID, Voter: true}
 	if err := srv.join(r.Context(), voter, "addr", "http_addr"); err != nil {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -105,13 +104,7 @@ func parseTransaction(body []byte) (*command.Transaction, error) {
 		return nil, kv.Definite(kv.CodeBadRequest, "the body is not valid UTF-8")
 	}
 	var t txnRequest
-	d := json.NewDecoder(bytes.NewReader(body))
-	d.DisallowUnknownFields()
-	err := d.Decode(&t)
-	if _, more := d.Token(); err == nil && !errors.Is(more, io.EOF) {
-		err = errors.New("more than one JSON value")
-	}
-	if err != nil {
+	if err := decodeJSON(body, &t); err != nil {
 		return nil, kv.Definite(kv.CodeBadRequest, "the body is not a transaction: %s", jsonError(err))
 	}
 	if count := len(t.Compare) + len(t.Then) + len(t.Else); count > state.MaxSteps {
@@ -125,6 +118,7 @@ func parseTransaction(body []byte) (*command.Transaction, error) {
 		}
 		x.Compare = append(x.Compare, c)
 	}
+	var err error
 	if x.Then, err = commandsOf("then", t.Then); err != nil {
 		return nil, err
 	}
