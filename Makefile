@@ -76,7 +76,7 @@ $(BIN)/systems/%:
 	@get() { packages=$$(apt-get -s -qq --no-install-recommends install $*-server | awk '/^Inst/ { print $$2 }') && \
 	  apt-get -qq -o APT::Sandbox::User=root download $*-server $$packages; }; \
 	  cd $@.part/deb && { get 2>/dev/null || { apt-get -qq update && get; }; } || { \
-	  echo "make: Debian's package $*-server cannot be had; install $* in another way, or name its program with --bin" >&2; exit 1; }
+	  echo "make: Debian's package $*-server is not available; install $* in another way, or name its program with --bin" >&2; exit 1; }
 	@for deb in $@.part/deb/*.deb; do dpkg-deb -x $$deb $@.part || exit 1; done
 	@rm -r $@.part/deb && mv $@.part $@ && echo $@
 
@@ -143,7 +143,7 @@ etcdbench: build ## compare the reference node with etcd, side by side on this m
 	cd node/testdata/etcdbench && $(GO) build -o $(abspath $(BIN))/etcdbench .
 	$(BIN)/etcdbench -node $(BIN)/node -write docs/etcd.md
 
-proto: ## write the generated code of the node's gRPC interface anew (needs protoc: apt install protobuf-compiler)
+proto: ## write the generated code of the node's gRPC interface again (needs protoc: apt install protobuf-compiler)
 	@mkdir -p $(BIN)/proto && for plugin in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2; do \
 	  GOBIN=$(abspath $(BIN))/proto $(GO) install $$plugin || exit 1; done
 	cd node/rpc && PATH=$(abspath $(BIN))/proto:$$PATH protoc --go_out=. --go-grpc_out=. --go_opt=paths=source_relative --go-grpc_opt=paths=source_relative rift.proto
@@ -190,7 +190,7 @@ function time(ns) { return ns < 1e6 ? sprintf("%.1f us", ns/1e3) : ns < 1e9 ? sp
 endef
 export BENCH_TABLE
 
-docs: build ## write the generated parts of docs/ anew
+docs: build ## write the generated parts of docs/ again
 	$(RIFT) docs docs
 
 clean: ## remove what was built and the runs that were stored

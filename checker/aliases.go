@@ -177,7 +177,7 @@ func OwnedMutex() linear.Model { return linear.OwnedMutex() }
 func Queue() linear.Model { return linear.Queue() }
 
 // ReentrantMutex is [linear.ReentrantMutex].
-func ReentrantMutex(most int) linear.Model { return linear.ReentrantMutex(most) }
+func ReentrantMutex(limit int) linear.Model { return linear.ReentrantMutex(limit) }
 
 // Register is [linear.Register].
 func Register() linear.Model { return linear.Register() }

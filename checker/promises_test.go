@@ -91,7 +91,7 @@ func TestValuesSpelledAnew(t *testing.T) {
 				}
 			}
 			if got := d.Check(context.Background(), h); got.Verdict != want.Verdict {
-				t.Fatalf("%s: %s, but spelled anew %s:\n%s", want.Checker, checkertest.Render(want), checkertest.Render(got), checkertest.Lines(h))
+				t.Fatalf("%s: %s, but respelled %s:\n%s", want.Checker, checkertest.Render(want), checkertest.Render(got), checkertest.Lines(h))
 			}
 		}
 	}

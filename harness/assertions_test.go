@@ -10,7 +10,7 @@ import (
 )
 
 // TestAssertionsOutliveTheirProgram starts a node twice. Each time, its program begins its file
-// anew.
+// again.
 func TestAssertionsOutliveTheirProgram(t *testing.T) {
 	for _, kind := range []string{"local", "docker"} {
 		t.Run(kind, func(t *testing.T) {

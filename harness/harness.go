@@ -74,7 +74,7 @@ type Optioned interface {
 // Bounded is a system with a max number of nodes.
 type Bounded interface {
 	// MostNodes returns the max number of nodes, and why there cannot be more.
-	MostNodes() (most int, why string)
+	MostNodes() (limit int, why string)
 }
 
 // Describer is a system whose nodes tell their version, or more about themselves, once they serve.
@@ -114,7 +114,7 @@ type Isolated interface {
 
 // Logged is a system that states which lines no node may log.
 type Logged interface {
-	// FatalLines returns regular expressions of them; nil: the usual ones.
+	// FatalLines returns regular expressions of them; nil: the defaults.
 	FatalLines() []string
 }
 

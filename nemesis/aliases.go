@@ -177,7 +177,7 @@ const (
 const Pair = network.Pair
 
 var (
-	// Shapes are the targets of a partition, the usual ones first.
+	// Shapes are the targets of a partition, the common ones first.
 	Shapes = network.Shapes
 	// LinkTargets are the targets of faults on packets.
 	LinkTargets = network.LinkTargets

@@ -148,12 +148,12 @@ func parseSpan(field, text string) (fault.Span, error) {
 	if !ranged {
 		to = from
 	}
-	least, err := time.ParseDuration(from)
-	most, mostErr := time.ParseDuration(to)
-	if err != nil || mostErr != nil || least < 0 || most < least || most > fault.MaxTime {
+	lo, err := time.ParseDuration(from)
+	hi, hiErr := time.ParseDuration(to)
+	if err != nil || hiErr != nil || lo < 0 || hi < lo || hi > fault.MaxTime {
 		return fault.Span{}, fmt.Errorf("%s: %q given, a time such as 500ms or a range such as 1s..3s allowed, up to %s", field, text, fault.MaxTime)
 	}
-	return fault.Span{Min: least, Max: most}, nil
+	return fault.Span{Min: lo, Max: hi}, nil
 }
 
 func parsePositive(field, text string) (time.Duration, error) {

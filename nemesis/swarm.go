@@ -74,7 +74,7 @@ func drawTempo(r *rand.Rand) tempo {
 
 // drawSpan draws a range that begins between two times, over the orders of magnitude, and ends at
 // most at its double.
-func drawSpan(r *rand.Rand, least, most time.Duration) fault.Span {
-	from := fault.LogUniform(r, least, most)
+func drawSpan(r *rand.Rand, lo, hi time.Duration) fault.Span {
+	from := fault.LogUniform(r, lo, hi)
 	return fault.Span{Min: from, Max: from + fault.Between(r, 0, from)}
 }

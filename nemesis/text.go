@@ -65,7 +65,7 @@ func checkLanes(plan []history.PlannedFault) error {
 }
 
 // Text writes a plan in the format that Expand reads. It leaves out the seeds of the faults, so
-// that Expand draws them anew. Faults of another phase than the main one are comments: they belong
+// that Expand draws them again. Faults of another phase than the main one are comments: they belong
 // to the test, not to its plan.
 func Text(plan []history.PlannedFault) string {
 	var b strings.Builder

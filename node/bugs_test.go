@@ -14,7 +14,7 @@ import (
 	"rift/node/internal/state"
 )
 
-// Each scenario tells whether clients of a fresh cluster saw something that the store promises
+// Each scenario reports whether clients of a fresh cluster saw something that the store promises
 // never to happen. It must show, sooner or later, on a node with the bug, and never on a healthy
 // one.
 var scenarios = map[string]func(c *testCluster) bool{
@@ -171,7 +171,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 	},
 
 	// All nodes are restarted while one, which has missed nothing so far, stays down. What is then
-	// written is in terms that begin anew, below the last term in the log of the one that stayed
+	// written is in terms that start over, below the last term in the log of the one that stayed
 	// down.
 	"forget-vote": func(c *testCluster) bool {
 		for _, id := range c.ids { // a few terms
@@ -340,7 +340,7 @@ func overtaken(c *testCluster, read func(revision uint64) string) bool {
 }
 
 // inPairs carries out two transactions at the same time, again and again, each time after a first
-// one. It tells whether they ever leave these values in the keys a and b.
+// one. It reports whether they ever leave these values in the keys a and b.
 func inPairs(c *testCluster, first, one, other, a, b string) bool {
 	leader := c.leader()
 	for range 10 {

@@ -185,8 +185,8 @@ func TestReadersFindTheirWay(t *testing.T) {
 	b.NoProblems(t)
 }
 
-// TestPaperIsDrawnFor prints a page: plots are drawn anew for the width of paper, in light colours,
-// and afterwards the screen is as it was.
+// TestPaperIsDrawnFor prints a page: plots are drawn again for the width of paper, in light
+// colours, and afterwards the screen is as it was.
 func TestPaperIsDrawnFor(t *testing.T) {
 	run, rep := small["invalid"].run()
 	b := newBrowser(t)

@@ -89,7 +89,7 @@ func (g *grouping) count(explained []checker.Anomaly) (further []checker.Anomaly
 		kind := o.kind()
 		is := suspect{Cause: kindName(kind)}
 		if g.ops[o.read].Node != "" {
-			is = g.accuse(&g.ops[o.write], &g.ops[o.read], kind)
+			is = g.blameOneOf(&g.ops[o.write], &g.ops[o.read], kind)
 		}
 		c := g.group(is.Cause)
 		c.add(kind, g.ops[o.read].Key)

@@ -14,7 +14,7 @@ const (
 )
 
 // sketch returns a small timeline: a line for each operation, with a bar from its invocation to its
-// completion. The bars get shorter so that lines fit into so many columns; 0 or less: any.
+// completion. The bars get shorter so that lines fit the given width; 0 or less: any.
 func sketch(rows []row, columns int) []string {
 	if len(rows) == 0 {
 		return nil

@@ -69,7 +69,7 @@ func (s *scene) suspect(ops []history.Operation, a checker.Anomaly) suspect {
 			Cause: "Write shown before it was acknowledged",
 		}
 	}
-	return s.accuse(ack, answer, a.Kind)
+	return s.blameOneOf(ack, answer, a.Kind)
 }
 
 // kindName returns the name of a kind of anomaly, for groups: "Stale read", "G2-item".
@@ -100,10 +100,10 @@ func (s *scene) lacking(node string, ack *history.Operation) suspect {
 	return is
 }
 
-// accuse decides between the node that answered and the one that had acknowledged what the answer
-// misses. The latter is to blame if it could not pass on what it acknowledged, and the former
-// could know everything. ack may be nil.
-func (s *scene) accuse(ack, answer *history.Operation, kind string) suspect {
+// blameOneOf decides between the node that answered and the one that had acknowledged what the
+// answer misses. The latter is to blame if it could not pass on what it acknowledged, and the
+// former could know everything. ack may be nil.
+func (s *scene) blameOneOf(ack, answer *history.Operation, kind string) suspect {
 	lost := slices.Contains(losses, kind)
 	if ack != nil && ack.Node != "" && (lost || !s.lagged(answer)) {
 		if is, ok := s.loser(ack, answer.Invoked, lost); ok {

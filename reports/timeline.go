@@ -26,7 +26,7 @@ type textline struct {
 var levels = []rune(" ▁▂▃▄▅▆▇█")
 
 // timeline returns the run over time in a few lines: how many operations succeeded, who led, and
-// which faults were on. Each has a name and a bar. They fit into so many columns; 0: any.
+// which faults were on. Each has a name and a bar. They fit the given width; 0: any.
 func (p pageData) timeline(columns int) [][]string {
 	names := len("ok, up to 1000/s")
 	for _, b := range p.Data.Bands {

@@ -26,11 +26,12 @@ func OwnedMutex() Model {
 	return m
 }
 
-// ReentrantMutex is a lock that its holder may acquire up to most times, and must release as often.
-func ReentrantMutex(most int) Model {
+// ReentrantMutex is a lock that its holder may acquire up to limit times, and must release as
+// often.
+func ReentrantMutex(limit int) Model {
 	m := OwnedMutex()
-	m.Name, m.Step = "reentrant-mutex", stepLock(most)
-	m.Doc = fmt.Sprintf("The lock is acquired by one client at a time, up to %d times, and is free once it was released as often.", most)
+	m.Name, m.Step = "reentrant-mutex", stepLock(limit)
+	m.Doc = fmt.Sprintf("The lock is acquired by one client at a time, up to %d times, and is free once it was released as often.", limit)
 	return m
 }
 
@@ -63,14 +64,14 @@ func decodeLock(owned bool) func(o history.Operation) (Call, error) {
 	}
 }
 
-func stepLock(most int) func(state any, c Call) (any, bool) {
+func stepLock(limit int) func(state any, c Call) (any, bool) {
 	return func(state any, c Call) (any, bool) {
 		s, who := state.(lock), c.In.(string)
 		switch {
 		case c.F == "acquire" && s.depth == 0:
 			return lock{who, 1}, true
 		case c.F == "acquire":
-			return lock{who, s.depth + 1}, s.holder == who && s.depth < most
+			return lock{who, s.depth + 1}, s.holder == who && s.depth < limit
 		case s.depth == 0 || s.holder != who:
 			return s, false
 		case s.depth == 1:

@@ -66,8 +66,8 @@ func decodeTake(put, take string) func(o history.Operation) (Call, error) {
 	}
 }
 
-// took reports whether a call that took v out fits, null standing for nothing.
-func took(c Call, v string) bool { return c.Pending || c.Out == v }
+// mayReturn reports whether the call may have returned v. Null means that nothing was there.
+func mayReturn(c Call, v string) bool { return c.Pending || c.Out == v }
 
 func stepQueue(state any, c Call) (any, bool) {
 	s := state.(items)
@@ -75,10 +75,10 @@ func stepQueue(state any, c Call) (any, bool) {
 		return s.with(c.In.(string)), true
 	}
 	if s == "" {
-		return s, took(c, decode.Null)
+		return s, mayReturn(c, decode.Null)
 	}
 	first, rest, _ := strings.Cut(string(s), "\n")
-	return items(rest), took(c, first)
+	return items(rest), mayReturn(c, first)
 }
 
 func stepStack(state any, c Call) (any, bool) {
@@ -87,10 +87,10 @@ func stepStack(state any, c Call) (any, bool) {
 		return s.with(c.In.(string)), true
 	}
 	if s == "" {
-		return s, took(c, decode.Null)
+		return s, mayReturn(c, decode.Null)
 	}
 	at := strings.LastIndexByte(string(s), '\n')
-	return s[:max(at, 0)], took(c, string(s[at+1:]))
+	return s[:max(at, 0)], mayReturn(c, string(s[at+1:]))
 }
 
 func stepUnordered(state any, c Call) (any, bool) {

@@ -20,7 +20,7 @@ import (
 //
 // A dequeue in doubt may have taken one value that never came out. If more values have to be gone
 // than there are such dequeues in time, that is a violation; if there are enough, they are given to
-// the values that had to go first, and the history is looked at anew. Where that does not explain
+// the values that had to go first, and the history is looked at again. Where that does not explain
 // it, another choice might, so the search has to decide.
 func fifoOrder(v timeline.View, o timeline.Object) decision {
 	q, ok := readFIFO(v, o.Spans)

@@ -8,7 +8,7 @@ import (
 )
 
 // component is a strongly connected component of the dependencies and real-time order together: a
-// part of the history with some cycle in it. Its nodes are numbered anew, transactions first and in
+// part of the history with some cycle in it. Its nodes are renumbered, transactions first and in
 // their old order, so that real time is a comparison again.
 type component struct {
 	txns  []int32 // node -> transaction; nodes from len(txns) on are auxiliary

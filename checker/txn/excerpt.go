@@ -41,11 +41,11 @@ func (a *analysis) core(f finding, contacts []contact) core {
 }
 
 // excerpt gives the places of a transaction's micro-operations, or of some of them if there are
-// more than most: those of the core, and further ones up to most. Each nobody stands for some that
-// are left out.
-func (a *analysis) excerpt(txn int32, c core, most int) (places []int32) {
+// more than limit: those of the core, and further ones up to limit. Each nobody stands for some
+// that are left out.
+func (a *analysis) excerpt(txn int32, c core, limit int) (places []int32) {
 	ops, first := a.record.of(txn)
-	spare := most
+	spare := limit
 	for i := range ops {
 		if slices.Contains(c.ops, int32(first)+int32(i)) {
 			spare--
@@ -54,7 +54,7 @@ func (a *analysis) excerpt(txn int32, c core, most int) (places []int32) {
 	for i := range ops {
 		at := int32(first) + int32(i)
 		switch {
-		case slices.Contains(c.ops, at) || len(ops) <= most:
+		case slices.Contains(c.ops, at) || len(ops) <= limit:
 			places = append(places, at)
 		case spare > 0:
 			spare--
@@ -67,9 +67,9 @@ func (a *analysis) excerpt(txn int32, c core, most int) (places []int32) {
 }
 
 // opsText is what a transaction did: see excerpt.
-func (a *analysis) opsText(txn int32, c core, most int) string {
+func (a *analysis) opsText(txn int32, c core, limit int) string {
 	var texts []string
-	for _, at := range a.excerpt(txn, c, most) {
+	for _, at := range a.excerpt(txn, c, limit) {
 		if at == nobody {
 			texts = append(texts, "…")
 			continue
@@ -155,7 +155,7 @@ func clip(text string) string {
 // txnName is what all texts call the i-th transaction of a finding, from 0.
 func txnName(i int) string { return "T" + strconv.Itoa(i+1) }
 
-// left reports whether the i-th of n transactions is left out of a text that shows so many from
+// left reports whether the i-th of n transactions is left out of a text that shows a few from
 // each end.
 func left(i, n, told int) bool { return n > 2*told && i >= told && i < n-told }
 

@@ -32,9 +32,9 @@ type Generator struct {
 	Txns      int // invocations
 	Processes int // transactions that run at a time
 	Keys      int // keys active at a time
-	// a key is retired, and a new one takes its place, after exactly so many writes
+	// a key is retired, and a new one takes its place, after exactly this many writes
 	WritesPerKey int
-	MaxOps       int     // a transaction has 1 to so many micro-operations
+	MaxOps       int     // max micro-operations in a transaction
 	Fail         float64 // the share of transactions that fail
 	Info         float64 // the share that ends indeterminate; half of those took effect
 	Stale        float64 // the share that reads an older state than it should

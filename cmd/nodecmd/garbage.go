@@ -9,16 +9,16 @@ import (
 )
 
 // How much garbage may gather before it is collected: a share of what is in use, in percent, and at
-// least so many bytes. Go's own share of 100 is much for a program whose data is all in memory; and
-// with little data, any share is soon reached, and the node would do little but collect.
+// least garbageMin bytes. Go's own share of 100 is much for a program whose data is all in memory;
+// and with little data, any share is soon reached, and the node would do little but collect.
 const (
 	garbageShare = 40
-	garbageLeast = 16 << 20
+	garbageMin   = 16 << 20
 )
 
-// garbagePercent is what GOGC has to be for so many bytes in use.
+// garbagePercent returns the value of GOGC for a heap of live bytes.
 func garbagePercent(live uint64) int {
-	return int(max(garbageShare, garbageLeast*100/max(live, 1<<20)))
+	return int(max(garbageShare, garbageMin*100/max(live, 1<<20)))
 }
 
 // boundGarbage sets GOGC, now and after each collection.

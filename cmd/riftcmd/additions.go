@@ -19,7 +19,7 @@ import (
 // any number of them.
 type Addition func() error
 
-// System adds a system under test. make returns it. Its nodes run the program bin, or their usual
+// System adds a system under test. make returns it. Its nodes run the program bin, or their default
 // one if bin is empty.
 func System(make func(bin string) harness.System) Addition {
 	return func() error {

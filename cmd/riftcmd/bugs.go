@@ -34,7 +34,7 @@ expect and the healthy system was valid throughout.`,
 	}
 	f := c.Flags()
 	f.StringVar(&o.test.System, "system", "node", "system under test")
-	f.StringVar(&o.test.Program, "bin", "", "program to run as a node, in place of the system's usual one")
+	f.StringVar(&o.test.Program, "bin", "", "program to run as a node, in place of the system's default")
 	f.IntVar(&o.seeds, "seeds", 3, "runs of each bug, with the seeds --seed, --seed+1, ...")
 	f.Int64Var(&o.test.Seed, "seed", 1, "first seed")
 	f.DurationVarP(&o.test.Time, "time", "t", 45*time.Second, "length of the main phase")

@@ -28,7 +28,7 @@ func (a *app) checkCommand() *cobra.Command {
 		Use: "check DIR|FILE...", Short: "Judge runs again, and histories from anywhere",
 		Long: `Judges runs and histories with today's checkers.
 
-A run's folder is judged as its test.json says, and gets its results and reports anew. A history that is damaged or cut
+A run's folder is judged as its test.json says, and gets new results and reports. A history that is damaged or cut
 off, because rift was killed, is judged up to the damage, and what was dropped is said.
 
 Any other FILE is a history from anywhere: JSON, Jepsen's EDN or lines of Jepsen's log, told apart by how they begin. It

@@ -13,7 +13,7 @@ import (
 
 func (a *app) docsCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "docs DIR", Short: "Write the generated parts of docs/ anew", Hidden: true, Example: "  rift docs docs",
+		Use: "docs DIR", Short: "Write the generated parts of docs/ again", Hidden: true, Example: "  rift docs docs",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return usage.Errorf("DIR: %d given, the folder docs wanted", len(args))

@@ -28,7 +28,7 @@ func (t *testFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&t.Name, "name", "", "name of the test, and of its folder in the store (default: the workload)")
 	f.StringVar(&t.System, "system", "node", "system under test; see 'rift list'; or a file that describes one, such as ./kv.yaml")
-	f.StringVar(&t.Program, "bin", "", "program to run as a node, in place of the system's usual one")
+	f.StringVar(&t.Program, "bin", "", "program to run as a node, in place of the system's default")
 	f.StringVarP(&t.Workload, "workload", "w", "register", "what the clients do; see 'rift list'")
 	f.StringSliceVar(&t.Nemesis, "nemesis", nil, "faults, with targets if wanted: kill,partition:ring+halves (default: no faults)")
 	f.StringVar(&t.planFile, "plan", "", "file with a plan of faults, in place of --nemesis; see 'rift help plan'")
@@ -103,7 +103,7 @@ func checkCluster(cluster string) error { return usage.OneOf("--cluster", cluste
 type repeatFlags struct{ program, store string }
 
 func (r *repeatFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&r.program, "bin", "", "program to run as a node, in place of the system's usual one")
+	c.Flags().StringVar(&r.program, "bin", "", "program to run as a node, in place of the system's default")
 	storeFlag(c, &r.store)
 }
 

@@ -102,12 +102,12 @@ func (a *app) writeHistory(path string, write func(io.Writer) error) error {
 
 // fillHelp has the paragraphs of help fill the lines of a terminal.
 func (a *app) fillHelp(root *cobra.Command) {
-	usual := root.HelpFunc()
+	defaultHelp := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
 		if terminal.Columns(a.out) > 0 {
 			c.Long = joined(c.Long)
 		}
-		usual(c, args)
+		defaultHelp(c, args)
 	})
 }
 

@@ -27,7 +27,7 @@ func (a *app) reportCommand() *cobra.Command {
 	var format, out string
 	c := &cobra.Command{
 		Use: "report DIR", Short: "Write a run's report in another format",
-		Long: "Writes what a run's checkers found, as it was judged last ('rift check' judges anew), in one of these formats:\n\n" + formatList(),
+		Long: "Writes what a run's checkers found, as it was judged last ('rift check' judges again), in one of these formats:\n\n" + formatList(),
 		Example: `  rift report store/latest
   rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
   rift report store/latest --format openmetrics --out run.prom

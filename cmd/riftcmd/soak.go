@@ -46,7 +46,7 @@ func (a *app) soakCommand() *cobra.Command {
 		Long: `Makes one run after the other until a time or a number of runs is reached. Workloads, seeds, and which faults come how dense are drawn
 from one seed, and each run is a 'rift run' whose command line stands in the summary. Nothing is tried twice.
 
-The runs are in a folder of their own, store/<name>, with soak.json and a summary that is written anew after each run (soak.html, soak.md, soak.xml).
+The runs are in a folder of their own, store/<name>, with soak.json and a summary that is rewritten after each run (soak.html, soak.md, soak.xml).
 Runs that broke a promise are kept whole, and so are the newest others; of older ones, only the plan and the results.
 
 A soak that was killed or stopped goes on with --resume: the newest in the store, or that with --name, which is begun if there is none.

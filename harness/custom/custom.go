@@ -110,7 +110,7 @@ func (s *System) LeastNodes() int { return s.Nodes() - s.roleNamed(s.file.Client
 
 // MostNodes returns the max number of nodes. There cannot be more than the file has if it describes
 // each by itself.
-func (s *System) MostNodes() (most int, why string) {
+func (s *System) MostNodes() (limit int, why string) {
 	if s.roleNamed(s.file.Clients).Each != nil {
 		return s.Nodes(), "its file describes each node by itself"
 	}

@@ -20,7 +20,7 @@ import (
 
 const (
 	askTime     = time.Second      // bounds one question to one node
-	commandTime = 10 * time.Second // bounds one command that tells whether a node serves
+	commandTime = 10 * time.Second // bounds one command that reports whether a node serves
 	// bounds a client's first read, for which its program has to start
 	firstReadTime = 10 * time.Second
 )

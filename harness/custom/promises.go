@@ -21,7 +21,7 @@ func (s *System) Isolation(history.Test) string { return s.file.Promises }
 // databaseSetupTime is enough for a database to make its files, also on a busy machine.
 const databaseSetupTime = 3 * time.Minute
 
-// SetupTime returns the time in which the cluster must have formed; 0: the usual one.
+// SetupTime returns the time in which the cluster must have formed; 0: the default.
 func (s *System) SetupTime() time.Duration {
 	if s.file.SetupTime == 0 && s.file.Client.SQL != nil {
 		return databaseSetupTime

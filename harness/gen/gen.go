@@ -25,7 +25,7 @@ type Op struct {
 type Context struct {
 	Worker  int           // who asks, from 0
 	Workers int           // how many there are
-	Nodes   int           // how many nodes they talk to: worker w to number w modulo so many; 0: one
+	Nodes   int           // number of nodes; worker w talks to node w modulo Nodes; 0: one
 	Time    time.Duration // since the phase began
 	Busy    int           // how many workers have an operation open
 }

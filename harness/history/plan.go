@@ -75,7 +75,7 @@ type Test struct {
 	Options map[string]string `json:"options,omitempty"`
 	// the level of isolation that transactions are held to; empty: that of the workload
 	Promises string `json:"promises,omitempty"`
-	// regular expressions of lines that no node may log; nil: the usual ones
+	// regular expressions of lines that no node may log; nil: the defaults
 	Fatal []string `json:"fatal,omitzero"`
 	// an assertion of the system's own code that has to hold at least once does so in each run
 	MustHit bool `json:"must_hit,omitempty"`

@@ -114,7 +114,7 @@ func processEvents(Trial) (string, error) {
 		connector = 11 // NETLINK_CONNECTOR
 		group     = 1  // CN_IDX_PROC
 		listen    = 1  // PROC_CN_MCAST_LISTEN
-		most      = 2 * time.Second
+		limit     = 2 * time.Second
 	)
 	conn, err := netlink.Dial(connector, &netlink.Config{Groups: group})
 	if err != nil {
@@ -123,7 +123,7 @@ func processEvents(Trial) (string, error) {
 	defer conn.Close()
 	// struct cn_msg: idx, val, seq, ack, len, flags; then the operation.
 	ask := []byte{group, 0, 0, 0, group, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 0, listen, 0, 0, 0}
-	if err := conn.SetReadDeadline(time.Now().Add(most)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(limit)); err != nil {
 		return "", err
 	}
 	if _, err := conn.Send(netlink.Message{Header: netlink.Header{Type: unix.NLMSG_DONE}, Data: ask}); err != nil {

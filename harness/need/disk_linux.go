@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Disk is a folder on a disk of its own with so many bytes, which ends with the test.
+// Disk returns a folder on a new disk of the given size, which is removed after the test.
 func Disk(t testing.TB, bytes int) string {
 	t.Helper()
 	Root(t, "mounting")

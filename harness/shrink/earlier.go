@@ -20,8 +20,8 @@ func (h *hunt) earlier() {
 			return
 		}
 		tried[gap.length] = true
-		most := gap.length - max(time.Millisecond, h.Late)
-		for _, by := range slices.Compact([]time.Duration{most, min(most, gap.length/2)}) {
+		limit := gap.length - max(time.Millisecond, h.Late)
+		for _, by := range slices.Compact([]time.Duration{limit, min(limit, gap.length/2)}) {
 			if h.accept(h.best.without(gap.start, by.Truncate(time.Millisecond))) {
 				break
 			}

@@ -33,9 +33,9 @@ func drawConditions(seed int64, nodes int) conditions {
 	if r.IntN(3) == 0 {
 		c.loss = maxLoss * r.Float64()
 	}
-	usual := drawTime(r, minSync, maxSync)
+	typical := drawTime(r, minSync, maxSync)
 	for range nodes {
-		c.syncs = append(c.syncs, usual)
+		c.syncs = append(c.syncs, typical)
 	}
 	if r.IntN(3) == 0 {
 		c.syncs[r.IntN(nodes)] = drawTime(r, maxSync, 4*maxSync) // one bad disk

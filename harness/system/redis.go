@@ -46,7 +46,7 @@ func (Redis) Options() []history.Option {
 
 // MostNodes returns one. Replicas of redis do not acknowledge writes, so redis promises nothing
 // about their data.
-func (Redis) MostNodes() (most int, why string) {
+func (Redis) MostNodes() (limit int, why string) {
 	return 1, "redis is tested as one server; its replication promises nothing"
 }
 

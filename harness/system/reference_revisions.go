@@ -91,7 +91,7 @@ func (c *referenceClient) readAt(ctx context.Context, op history.Op) (json.RawMe
 		Revision uint64
 	}
 	if err := json.Unmarshal(body, &got); err != nil {
-		return nil, fmt.Errorf("read-at: the node's answer is no JSON: %w", err)
+		return nil, fmt.Errorf("read-at: the node's answer is not valid JSON: %w", err)
 	}
 	c.revision = max(c.revision, got.Revision)
 	return json.Marshal(toldRange{To: got.Revision, Told: tellOf(got.Items)})
@@ -130,7 +130,7 @@ func (c *referenceClient) watch(ctx context.Context, _ history.Op) (json.RawMess
 		}
 		var now struct{ Revision uint64 }
 		if err := json.Unmarshal(body, &now); err != nil {
-			return nil, fmt.Errorf("watch: the node's answer is no JSON: %w", err)
+			return nil, fmt.Errorf("watch: the node's answer is not valid JSON: %w", err)
 		}
 		c.heard = now.Revision
 	}
@@ -150,7 +150,7 @@ func (c *referenceClient) watch(ctx context.Context, _ history.Op) (json.RawMess
 		Revision uint64
 	}
 	if err := json.Unmarshal(body, &got); err != nil {
-		return nil, fmt.Errorf("watch: the node's answer is no JSON: %w", err)
+		return nil, fmt.Errorf("watch: the node's answer is not valid JSON: %w", err)
 	}
 	c.heard = got.Revision
 	return json.Marshal(toldRange{From: from, To: got.Revision, Told: tellOf(got.Events)})

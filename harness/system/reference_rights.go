@@ -117,7 +117,7 @@ func (c *referenceClient) login(ctx context.Context, user string) error {
 	}
 	var got struct{ Token string }
 	if err := json.Unmarshal(body, &got); err != nil {
-		return fmt.Errorf("the node's answer is no JSON: %w", err)
+		return fmt.Errorf("the node's answer is not valid JSON: %w", err)
 	}
 	c.tokens[user] = got.Token
 	return nil

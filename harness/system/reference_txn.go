@@ -93,7 +93,7 @@ func (c *referenceClient) transact(ctx context.Context, t transaction) (txnAnswe
 	}
 	var a txnAnswer
 	if err := json.Unmarshal(got, &a); err != nil {
-		return txnAnswer{}, fmt.Errorf("the node's answer is no JSON: %w", err)
+		return txnAnswer{}, fmt.Errorf("the node's answer is not valid JSON: %w", err)
 	}
 	wanted := t.Then
 	if !a.Succeeded {

@@ -102,7 +102,7 @@ func trySet(t *trial) error {
 	if err != nil {
 		return err
 	}
-	const high = 1 << 40 // no workload adds so many elements
+	const high = 1 << 40 // no workload adds this many elements
 	first := fmt.Sprint(high + len(before))
 	second := fmt.Sprint(high + len(before) + 1)
 	if err := t.play(step{"add", "", first, ""}, step{"add", "", second, ""}); err != nil {

@@ -64,7 +64,7 @@ func TestIdleFaults(t *testing.T) {
 	}
 }
 
-// TestReplace measures one kind anew, and another one for the first time.
+// TestReplace measures one kind again, and another one for the first time.
 func TestReplace(t *testing.T) {
 	older := Measurements{Date: "2026-01-01", Repetitions: 6, Faults: []Fault{{Kind: "kill", Proven: 6}, {Kind: "pause", Proven: 6}}}
 	newer := Measurements{Date: "2026-02-02", Repetitions: 3, Faults: []Fault{{Kind: "kill", Proven: 3}, {Kind: "wipe", Proven: 2}}}

@@ -119,11 +119,11 @@ func awaitEngine(pid int, socket, log string) error {
 
 // lastLines returns the end of a log.
 func lastLines(path string) string {
-	const most = 12
+	const limit = 12
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return err.Error()
 	}
 	lines := strings.Split(strings.TrimSpace(string(b)), "\n")
-	return strings.Join(lines[max(0, len(lines)-most):], "\n")
+	return strings.Join(lines[max(0, len(lines)-limit):], "\n")
 }

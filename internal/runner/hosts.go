@@ -13,7 +13,7 @@ import (
 	"rift/internal/usage"
 )
 
-// Clusters lists where nodes can run. With auto it is the first of the others that can be had.
+// Clusters lists where nodes can run. With auto it is the first of the others that is available.
 var Clusters = []string{"auto", "docker", "local"}
 
 // StartDocker is what to do where Docker does not answer.

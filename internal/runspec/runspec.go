@@ -67,8 +67,8 @@ func New(o Options) (Spec, error) {
 		return s, err
 	}
 	if b, ok := s.System.(harness.Bounded); ok {
-		if most, why := b.MostNodes(); o.Nodes > most {
-			return s, usage.Errorf("--nodes: %d given, at most %d allowed with --system %s: %s", o.Nodes, most, s.System.Name(), why)
+		if limit, why := b.MostNodes(); o.Nodes > limit {
+			return s, usage.Errorf("--nodes: %d given, at most %d allowed with --system %s: %s", o.Nodes, limit, s.System.Name(), why)
 		}
 	}
 	if c, ok := s.System.(*custom.System); ok && o.Nodes < c.LeastNodes() {

@@ -38,8 +38,8 @@ func Clients() (names []string) {
 	return names
 }
 
-// Speak has clients talk to the store in this way. Servers of well-known protocols have their usual
-// port.
+// Speak has clients talk to the store in this way. Servers of well-known protocols have their
+// default port.
 func (p *Plan) Speak(client string) {
 	p.Client = client
 	if clientNamed(client).port {

@@ -31,7 +31,7 @@ type File struct {
 	// promise
 	Recovery time.Duration
 	Survives []string // kinds of fault
-	Fatal    []string // regular expressions of lines that no node may log; nil: the usual ones
+	Fatal    []string // regular expressions of lines that no node may log; nil: the defaults
 	// an assertion of the system's own code that has to hold at least once does so in each run
 	MustHit  bool
 	Promises string // the level of isolation that transactions have; empty: strict serializability

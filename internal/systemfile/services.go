@@ -118,7 +118,7 @@ func targets(s types.ServiceConfig) (all []uint16) {
 	return all
 }
 
-// ready returns the command that tells whether a container serves.
+// ready returns the command that reports whether a container serves.
 func ready(h *types.HealthCheckConfig) Command {
 	if h == nil || h.Disable || len(h.Test) < 2 {
 		return Command{}

@@ -85,7 +85,7 @@ func endOfWord(text string, quotes bool) int {
 	return len(text)
 }
 
-// fold breaks a text into lines of at most so many columns, between its words. A word that is
+// fold breaks a text into lines of at most the given width, between its words. A word that is
 // longer has a line of its own.
 func fold(text string, columns int) (lines []string) {
 	line := ""

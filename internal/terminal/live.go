@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Live is a line that says what is going on: on a terminal it is drawn anew in its place, elsewhere
+// Live is a line that says what is going on: on a terminal it is redrawn in its place, elsewhere
 // it is written now and then.
 type Live struct {
 	w      io.Writer
@@ -21,7 +21,7 @@ type Live struct {
 	stopped chan struct{}
 }
 
-// drawEvery is how often a line is drawn anew.
+// drawEvery is how often a line is redrawn.
 const drawEvery = 500 * time.Millisecond
 
 // NewLive shows a line on w until End is called. Where it cannot be drawn in place, it is written

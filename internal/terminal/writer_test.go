@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// folded returns what a terminal of so many columns shows.
+// folded returns what a terminal of the given width shows.
 func folded(t *testing.T, columns int, writes ...string) string {
 	t.Helper()
 	var out strings.Builder

@@ -95,7 +95,7 @@ func hostClock(timeline int) (int64, error) {
 // and returns the fastest reading, which had the shortest delays between the clocks.
 func hostClocks() (now [timelines]int64, err error) {
 	const quick, tries = time.Microsecond, 8
-	least := time.Duration(math.MaxInt64)
+	shortest := time.Duration(math.MaxInt64)
 	for range tries {
 		var read [timelines]int64
 		began := time.Now()
@@ -104,10 +104,10 @@ func hostClocks() (now [timelines]int64, err error) {
 				return now, err
 			}
 		}
-		if took := time.Since(began); took < least {
-			least, now = took, read
+		if took := time.Since(began); took < shortest {
+			shortest, now = took, read
 		}
-		if least <= quick {
+		if shortest <= quick {
 			break
 		}
 	}

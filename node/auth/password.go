@@ -12,7 +12,7 @@ const maxPassword = 72
 
 // HashPassword returns what is kept of a password: its bcrypt hash, which takes tens of
 // milliseconds on purpose. It is computed before the change is logged, since it is salted at
-// random. A cost of 0 is bcrypt's usual one; each more takes twice as long.
+// random. A cost of 0 is bcrypt's default; each more takes twice as long.
 func HashPassword(password string, cost int) ([]byte, error) {
 	if len(password) < 1 || len(password) > maxPassword {
 		return nil, fmt.Errorf("password: %d bytes; 1 to %d are allowed", len(password), maxPassword)

@@ -2,7 +2,7 @@
 //
 // A client gets the addresses of some nodes, finds the leader, and follows it when it changes. It
 // only retries what is safe: reads, and operations that certainly did not happen. All other errors
-// are returned. Error.Definite says whether the operation may have happened.
+// are returned. Error.Definite reports whether the operation may have happened.
 //
 //	c, err := client.New(client.Options{Endpoints: []string{"10.0.0.1:8001", "10.0.0.2:8001"}})
 //	revision, err := c.Put(ctx, "city", []byte("Paris"))

@@ -29,7 +29,7 @@ func (e *Error) Error() string { return e.Code + ": " + e.Message }
 // Unwrap returns the error from gRPC, for status.Code.
 func (e *Error) Unwrap() error { return e.cause }
 
-// errorOf converts an error from gRPC. sent says whether the request may have reached a node.
+// errorOf converts an error from gRPC. sent reports whether the request may have reached a node.
 func errorOf(err error, sent bool) *Error {
 	s := status.Convert(err)
 	e := &Error{Code: "unreachable", Message: s.Message(), Definite: !sent, cause: err}
@@ -63,7 +63,7 @@ func (e *Error) Passing() bool {
 	return e.retryable(repeatable)
 }
 
-// contextError returns the error for an operation whose context has ended. sent says whether the
+// contextError returns the error for an operation whose context has ended. sent reports whether the
 // request may have reached a node.
 func contextError(ctx context.Context, sent bool) *Error {
 	return errorOf(status.FromContextError(ctx.Err()).Err(), sent)

@@ -65,7 +65,7 @@ func (w *writer) flush(last bool) error {
 // Close writes the last chunk.
 func (w *writer) Close() error { return w.flush(true) }
 
-// Size is how long a stream was before it was encrypted to so many bytes.
+// Size returns the plain length of an encrypted stream of the given length.
 func Size(encrypted int64) int64 {
 	chunks := (encrypted - int64(streamHead) + chunkSize + tagSize - 1) / (chunkSize + tagSize)
 	return encrypted - int64(streamHead) - chunks*tagSize

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Supported tells whether this program can keep values on a disk.
+// Supported reports whether this program can keep values on a disk.
 const Supported = true
 
 const (

@@ -2,7 +2,7 @@ package values
 
 import "errors"
 
-// Supported tells whether this program can keep values on a disk: the engine is not made for
+// Supported reports whether this program can keep values on a disk: the engine is not made for
 // WebAssembly.
 const Supported = false
 

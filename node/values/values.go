@@ -62,15 +62,15 @@ func (v Value) Is(text string) bool { return v.Len() == len(text) && v.String() 
 
 // A Store keeps long texts on the disk. A nil Store keeps all in memory.
 type Store struct {
-	dir    string
-	least  int
-	failed func(error)
-	cipher cipher.AEAD
-	last   atomic.Uint64 // the number of the newest record
-	held   atomic.Int64  // bytes of all records that have not been removed
-	broken atomic.Bool   // the disk has failed
-	begun  sync.Once
-	forget bool // see LengthsOnly
+	dir     string
+	minimum int
+	failed  func(error)
+	cipher  cipher.AEAD
+	last    atomic.Uint64 // the number of the newest record
+	held    atomic.Int64  // bytes of all records that have not been removed
+	broken  atomic.Bool   // the disk has failed
+	begun   sync.Once
+	forget  bool // see LengthsOnly
 
 	mu     sync.RWMutex // held for reading by whoever uses the disk
 	disk   disk         // nil until there is a long text
@@ -86,16 +86,16 @@ type disk interface {
 	close() error
 }
 
-// Open makes a store in a folder, whose content is removed first. Texts of at least so many bytes
+// Open makes a store in a folder, whose content is removed first. Texts of at least minimum bytes
 // will be on the disk; 0: none, and the store is nil.
 //
 // When the disk fails, failed is told why, perhaps more than once, and from any goroutine. It must
 // not wait for any of them. What could not be written stays in memory.
-func Open(dir string, least int, failed func(error)) (*Store, error) {
-	if err := os.RemoveAll(dir); err != nil || least == 0 {
+func Open(dir string, minimum int, failed func(error)) (*Store, error) {
+	if err := os.RemoveAll(dir); err != nil || minimum == 0 {
 		return nil, err
 	}
-	s := &Store{dir: dir, least: least, cipher: newCipher()}
+	s := &Store{dir: dir, minimum: minimum, cipher: newCipher()}
 	s.failed = func(err error) {
 		s.broken.Store(true)
 		failed(err)
@@ -172,7 +172,7 @@ func (s *Store) begin() {
 
 // Keep returns the same text, on the disk if it is long.
 func (s *Store) Keep(v Value) Value {
-	if s == nil || v.record != nil || len(v.text) < s.least {
+	if s == nil || v.record != nil || len(v.text) < s.minimum {
 		return v
 	}
 	if s.forget {

@@ -84,9 +84,9 @@ func (x *index) remove(s span) {
 	x.cached = max(x.cached, x.first)
 }
 
-// shrink keeps at most so many bytes in memory, and everything that is not on disk yet.
-func (x *index) shrink(most int) {
-	for x.bytes > most {
+// shrink keeps at most limit bytes in memory, and everything that is not on disk yet.
+func (x *index) shrink(limit int) {
+	for x.bytes > limit {
 		p := x.at(x.cached)
 		if p == nil || p.segment == 0 {
 			return

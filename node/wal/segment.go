@@ -130,7 +130,7 @@ func (p prepared) discard() error {
 	return errors.Join(p.file.Close(), os.Remove(p.file.Name()))
 }
 
-// roll begins a new segment with room for a group of so many blocks. Only the holder of io calls
+// roll begins a new segment with room for a group of need blocks. Only the holder of io calls
 // it.
 func (l *Log) roll(need int64) (*segment, error) {
 	old := l.segments[len(l.segments)-1]
@@ -140,11 +140,11 @@ func (l *Log) roll(need int64) (*segment, error) {
 	}
 	state := l.checkpoint()
 	p := <-l.next
-	if least := (need + blocksOf(len(state.append(nil))+binary.MaxVarintLen64)) * blockSize; p.err != nil || p.size < least {
+	if minimum := (need + blocksOf(len(state.append(nil))+binary.MaxVarintLen64)) * blockSize; p.err != nil || p.size < minimum {
 		if err := p.discard(); err != nil {
 			return nil, err
 		}
-		p = prepare(l.dir, max(least, l.following(old)))
+		p = prepare(l.dir, max(minimum, l.following(old)))
 	}
 	if p.err != nil {
 		l.next <- prepared{}

@@ -161,7 +161,7 @@ func (t *Transport) Ask(to raft.ServerAddress, q []byte) (answer []byte, err err
 }
 
 // AskOnce asks another node a question that must not reach it twice, and waits that long for the
-// answer. Sent tells whether it may have reached it at all.
+// answer. Sent reports whether it may have reached it at all.
 func (t *Transport) AskOnce(to raft.ServerAddress, q []byte, within time.Duration) (answer []byte, sent bool, err error) {
 	c := t.take(to)
 	for c != nil && !c.alive() {

@@ -66,11 +66,11 @@ func rates(all []second, faults []faultPeriod) chart {
 	seconds, first := drawnSeconds(all)
 	c, w := newChart(first, len(seconds))
 	c.shade(faults, first, len(seconds), w)
-	most := 1
+	highest := 1
 	for _, s := range seconds {
-		most = max(most, s.count[history.OK]+s.count[history.Fail]+s.count[history.Info])
+		highest = max(highest, s.count[history.OK]+s.count[history.Fail]+s.count[history.Info])
 	}
-	top := roundUp(float64(most))
+	top := roundUp(float64(highest))
 	c.Top = reports.Grouped(int(top)) + "/s"
 	for i, s := range seconds {
 		y := float64(chartHeight)
@@ -81,7 +81,7 @@ func rates(all []second, faults []faultPeriod) chart {
 			}
 		}
 	}
-	c.Text = fmt.Sprintf("Operations in each second, max %d", most)
+	c.Text = fmt.Sprintf("Operations in each second, max %d", highest)
 	return c
 }
 
@@ -90,11 +90,11 @@ func delays(all []second, faults []faultPeriod) chart {
 	seconds, first := drawnSeconds(all)
 	c, w := newChart(first, len(seconds))
 	c.shade(faults, first, len(seconds), w)
-	var most time.Duration
+	var highest time.Duration
 	for _, s := range seconds {
-		most = max(most, s.p99)
+		highest = max(highest, s.p99)
 	}
-	top := roundUp(max(1, float64(most.Microseconds())))
+	top := roundUp(max(1, float64(highest.Microseconds())))
 	c.Top = rough(time.Duration(top) * time.Microsecond)
 	draw := func(class string, of func(second) time.Duration) {
 		var points strings.Builder
@@ -116,7 +116,7 @@ func delays(all []second, faults []faultPeriod) chart {
 	}
 	draw("p50", func(s second) time.Duration { return s.p50 })
 	draw("p99", func(s second) time.Duration { return s.p99 })
-	c.Text = "Latencies of successful operations in each second, max " + rough(most)
+	c.Text = "Latencies of successful operations in each second, max " + rough(highest)
 	return c
 }
 

@@ -61,10 +61,10 @@ const notable = 1.25
 // because it is unknown there.
 func (t trend) measure(f figure) measure {
 	m := measure{Name: f.name, Chart: chart{Width: nightWidth * len(t.nights), Height: nightHeight}}
-	medians, most := make([]float64, len(t.nights)), 0.0
+	medians, highest := make([]float64, len(t.nights)), 0.0
 	for i, n := range t.nights {
 		medians[i] = median(n.runs, f.of)
-		most = max(most, medians[i])
+		highest = max(highest, medians[i])
 	}
 	var before []float64
 	last := 0.0
@@ -72,7 +72,7 @@ func (t trend) measure(f figure) measure {
 		if v == 0 {
 			continue
 		}
-		h := max(2, short(v/most*nightHeight))
+		h := max(2, short(v/highest*nightHeight))
 		m.Chart.Bars = append(m.Chart.Bars, bar{float64(i*nightWidth) + 1, nightHeight - h, nightWidth - 2, h, "figure", nightText(t.nights[i].night) + ": " + f.text(v)})
 		if last != 0 {
 			before = append(before, last)
@@ -85,9 +85,9 @@ func (t trend) measure(f figure) measure {
 	m.Last = f.text(last)
 	if len(before) > 0 {
 		slices.Sort(before)
-		usual := before[len(before)/2]
-		m.Before = f.text(usual)
-		m.Worse = t.isRecent() && median(t.last().runs, f.of) > 0 && (f.lessIsBetter && last > notable*usual || !f.lessIsBetter && last*notable < usual)
+		typical := before[len(before)/2]
+		m.Before = f.text(typical)
+		m.Worse = t.isRecent() && median(t.last().runs, f.of) > 0 && (f.lessIsBetter && last > notable*typical || !f.lessIsBetter && last*notable < typical)
 		m.status = f.status
 		m.change = fmt.Sprintf("%s %s, after %s in the nights before", f.worse, m.Last, m.Before)
 	}

@@ -150,9 +150,9 @@ func (t trend) isRecent() bool {
 // drawVerdicts draws the verdicts of each night's runs, with invalid ones at the bottom.
 func (t trend) drawVerdicts() chart {
 	c := chart{Width: nightWidth * len(t.nights), Height: nightHeight}
-	most := 1
+	highest := 1
 	for _, n := range t.nights {
-		most = max(most, len(n.runs))
+		highest = max(highest, len(n.runs))
 	}
 	for i, n := range t.nights {
 		y := float64(nightHeight)
@@ -160,7 +160,7 @@ func (t trend) drawVerdicts() chart {
 			if n.count[v] == 0 {
 				continue
 			}
-			h := max(3, short(float64(n.count[v])/float64(most)*nightHeight))
+			h := max(3, short(float64(n.count[v])/float64(highest)*nightHeight))
 			y -= h
 			c.Bars = append(c.Bars, bar{float64(i*nightWidth) + 1, max(0, y), nightWidth - 2, h, v.String(), fmt.Sprintf("%s: %d of %d %s", nightText(n.night), n.count[v], len(n.runs), v)})
 		}

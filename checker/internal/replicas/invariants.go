@@ -237,14 +237,14 @@ func (s *asserter) end() {
 	if s.newest.Node == "" {
 		return
 	}
-	var most Transition
+	var highest Transition
 	for _, n := range s.nodes {
-		if most.Node == "" || n.last.Index > most.Index || n.last.Index == most.Index && n.last.Node < most.Node {
-			most = n.last
+		if highest.Node == "" || n.last.Index > highest.Index || n.last.Index == highest.Index && n.last.Node < highest.Node {
+			highest = n.last
 		}
 	}
-	s.assert(entriesKept, most.Index >= s.newest.Index, s.newest, most, "%s had applied the log up to index %d; in the end no node has more than index %d.",
-		s.newest.Node, s.newest.Index, most.Index)
+	s.assert(entriesKept, highest.Index >= s.newest.Index, s.newest, highest, "%s had applied the log up to index %d; in the end no node has more than index %d.",
+		s.newest.Node, s.newest.Index, highest.Index)
 }
 
 // String is the transition for people.

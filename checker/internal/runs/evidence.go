@@ -59,7 +59,7 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "evidence", Counts: map[string]int{}, Table: &verdict.Table{
 		Columns: []string{"fault", "planned", "proven", "skipped", "failed", "time on", "operations meanwhile", "that succeeded", "note"},
 	}}
-	least, leastUnder := cmp.Or(e.LeastOperations, DefaultLeastOperations), cmp.Or(e.LeastUnderFault, DefaultLeastUnderFault)
+	minimum, minUnder := cmp.Or(e.LeastOperations, DefaultLeastOperations), cmp.Or(e.LeastUnderFault, DefaultLeastUnderFault)
 	kinds, problems := e.kinds()
 	problems = append(append(problems, e.unfinished()...), e.Problems...)
 	bit := 0            // kinds that were proven
@@ -72,7 +72,7 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 		if k.proven > 0 {
 			bit++
 		}
-		switch problem := e.shortfall(k, h, leastUnder); {
+		switch problem := e.shortfall(k, h, minUnder); {
 		case problem == "":
 		case k.proven == 0 && e.Swarm && (k.hitNobody() || k.neverTried()):
 			missed = append(missed, problem)
@@ -84,12 +84,12 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 		problems = append(problems, missed...)
 	}
 	ok := events(h, history.OK, []interval{{0, history.Never}})
-	under, when := e.underFaults(h, kinds, leastUnder)
+	under, when := e.underFaults(h, kinds, minUnder)
 	r.Counts["ok"], r.Counts["ok_under_faults"] = ok, under
-	if ok < least {
-		problems = append(problems, fmt.Sprintf("only %s succeeded, where at least %d are asked for", words.Count(ok, "operation"), least))
-	} else if under < leastUnder && slices.ContainsFunc(kinds, func(k faultKind) bool { return !k.otherPhase }) {
-		problems = append(problems, fmt.Sprintf("only %s succeeded %s, where at least %d are asked for", words.Count(under, "operation"), when, leastUnder))
+	if ok < minimum {
+		problems = append(problems, fmt.Sprintf("only %s succeeded, where at least %d are asked for", words.Count(ok, "operation"), minimum))
+	} else if under < minUnder && slices.ContainsFunc(kinds, func(k faultKind) bool { return !k.otherPhase }) {
+		problems = append(problems, fmt.Sprintf("only %s succeeded %s, where at least %d are asked for", words.Count(under, "operation"), when, minUnder))
 	}
 	if len(problems) > 0 {
 		r.Summary = fmt.Sprintf("The run proves too little: %s.", strings.Join(problems, "; "))
@@ -113,15 +113,15 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 }
 
 // shortfall says why a kind of fault has not put the system to the test; empty if it has.
-func (e Evidence) shortfall(k faultKind, h history.History, least int) string {
+func (e Evidence) shortfall(k faultKind, h history.History, minimum int) string {
 	switch {
 	case k.proven == 0:
 		return k.unproven()
 	case k.otherPhase:
 		return ""
 	case slices.Contains(restarts, k.name):
-		return k.loadAround(h, least)
-	case k.nothingSucceeded() && k.tried >= least:
+		return k.loadAround(h, minimum)
+	case k.nothingSucceeded() && k.tried >= minimum:
 		if alone := e.leftAlone(k.on); alone >= DefaultLongUnderKind {
 			return fmt.Sprintf("nothing succeeded while %s was on, also not in the %s in which all faults together left a majority alone", k.name, words.Lasting(alone))
 		}

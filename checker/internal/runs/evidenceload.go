@@ -15,7 +15,7 @@ var restarts = []string{"kill", "power", "restart", "crash-loop", "kill-snapshot
 // underFaults counts what succeeded while faults were on. If that is less than what is asked for,
 // and could not be more, it counts what succeeded around them: the faults left no majority alone
 // for long, or they only ended processes. when says in words what was counted.
-func (e Evidence) underFaults(h history.History, kinds []faultKind, least int) (n int, when string) {
+func (e Evidence) underFaults(h history.History, kinds []faultKind, minimum int) (n int, when string) {
 	var all, lasted []interval
 	for _, k := range kinds {
 		if k.otherPhase {
@@ -28,7 +28,7 @@ func (e Evidence) underFaults(h history.History, kinds []faultKind, least int) (
 	}
 	n, when = events(h, history.OK, all), "while faults were on"
 	switch {
-	case n >= least || len(all) == 0 || e.leftAlone(lasted) >= DefaultLongUnderKind:
+	case n >= minimum || len(all) == 0 || e.leftAlone(lasted) >= DefaultLongUnderKind:
 		return n, when
 	case len(lasted) == 0:
 		return events(h, history.OK, []interval{{0, history.Never}}), "around them"
@@ -38,13 +38,13 @@ func (e Evidence) underFaults(h history.History, kinds []faultKind, least int) (
 
 // loadAround says what was missing of the load around the faults of a kind that ends processes;
 // empty if nothing was.
-func (k faultKind) loadAround(h history.History, least int) string {
+func (k faultKind) loadAround(h history.History, minimum int) string {
 	last, first := time.Duration(0), time.Duration(history.Never)
 	for _, on := range k.on {
 		last, first = max(last, on.from), min(first, on.to)
 	}
-	if before := events(h, history.OK, []interval{{0, last}}); before < least {
-		return fmt.Sprintf("only %s succeeded before the last %s, where at least %d are asked for", words.Count(before, "operation"), k.name, least)
+	if before := events(h, history.OK, []interval{{0, last}}); before < minimum {
+		return fmt.Sprintf("only %s succeeded before the last %s, where at least %d are asked for", words.Count(before, "operation"), k.name, minimum)
 	}
 	if events(h, history.OK, []interval{{first, history.Never}}) == 0 {
 		return fmt.Sprintf("nothing succeeded after a %s", k.name)

@@ -142,7 +142,7 @@ func (c Recovery) quote(nodes []string) (lines []string) {
 var digits = regexp.MustCompile(`[0-9]+`)
 
 // lastLines are the last few lines of a file.
-func lastLines(path string, most int) (lines []string, err error) {
+func lastLines(path string, limit int) (lines []string, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func lastLines(path string, most int) (lines []string, err error) {
 		if err != nil {
 			return lines, nil
 		}
-		if lines = append(lines, line); len(lines) > most {
+		if lines = append(lines, line); len(lines) > limit {
 			lines = lines[1:]
 		}
 	}

@@ -43,13 +43,13 @@ func (c *outcomes) count(t history.Type, err string) {
 
 // commonest is the error that was seen most often.
 func (c *outcomes) commonest() string {
-	var most string
+	var top string
 	for e, n := range c.errors {
-		if m := c.errors[most]; e != "" && (n > m || n == m && e < most) {
-			most = e
+		if m := c.errors[top]; e != "" && (n > m || n == m && e < top) {
+			top = e
 		}
 	}
-	return most
+	return top
 }
 
 // Check implements Checker.

@@ -39,8 +39,8 @@ func (m registers) Restore(io.ReadCloser) error         { return fmt.Errorf("non
 // stream carries raft's connections.
 type stream struct{ net.Listener }
 
-func (stream) Dial(to raft.ServerAddress, most time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), most)
+func (stream) Dial(to raft.ServerAddress, limit time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	return guest.Dial(ctx, string(to))
 }

@@ -53,7 +53,7 @@ func (f *ended) Heal(ctx context.Context, c nemesis.Cluster) (history.Evidence, 
 	return f.evidence(c, "started them again", true), nil
 }
 
-// evidence says whether the nodes are as they should be.
+// evidence reports whether the nodes are as they should be.
 func (f *ended) evidence(c nemesis.Cluster, summary string, wanted bool) history.Evidence {
 	e := history.Evidence{Nodes: f.nodes, Proven: true, Summary: summary}
 	for _, node := range f.nodes {

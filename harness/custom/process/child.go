@@ -41,7 +41,7 @@ type child struct {
 	cmd   *exec.Cmd
 	guard *guard
 	in    *os.File // to its standard input
-	// the other end of in, if it can be had: what the process has not read can be taken back there
+	// the other end of in, if available: what the process has not read can be taken back there
 	unread *os.File
 	out    *os.File // from its standard output
 	raw    syscall.RawConn

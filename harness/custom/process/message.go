@@ -53,7 +53,7 @@ var telling = []string{"read", "txn", "list", "get", "balances", "dequeue", "pop
 // parse reads the answer to an operation. The error says what is wrong with it.
 func parse(line []byte, f string) (a answer, err error) {
 	if err := json.Unmarshal(line, &a); err != nil {
-		return a, errors.New("which is no JSON object; standard output is for answers alone, all else belongs on standard error")
+		return a, errors.New("which is not a JSON object; standard output is for answers alone, all else belongs on standard error")
 	}
 	switch a.Type {
 	case "ok":
@@ -106,10 +106,10 @@ func (all patterns) match(text string) bool {
 
 // quote quotes the beginning of what a client wrote.
 func quote(line []byte) string {
-	const most = 200
-	line = line[:min(len(line), most+1)]
-	if len(line) > most {
-		return fmt.Sprintf("%q...", line[:most])
+	const limit = 200
+	line = line[:min(len(line), limit+1)]
+	if len(line) > limit {
+		return fmt.Sprintf("%q...", line[:limit])
 	}
 	return fmt.Sprintf("%q", line)
 }

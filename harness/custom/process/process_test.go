@@ -88,7 +88,7 @@ func TestOutcomes(t *testing.T) {
 		{"info", answers(`{"type":"info","error":"connection reset"}`), "write", never, history.Info, "connection reset", ""},
 		{"an error that the file knows", answers(`{"type":"info","error":"refused by n2"}`), "write", never, history.Fail, "refused by n2", ""},
 		{"no value", answers(`{"type":"ok"}`), "read", never, history.Info, `answered "{\"type\":\"ok\"}", which has no "value"`, "which has no"},
-		{"no JSON", answers(`connected`), "write", never, history.Info, `answered "connected", which is no JSON object`, "connected"},
+		{"no JSON", answers(`connected`), "write", never, history.Info, `answered "connected", which is not a JSON object`, "connected"},
 		{"no type", answers(`{"typ":"ok"}`), "write", never, history.Info, `whose "type" is ""; ok, fail`, "whose"},
 		{"twice", answers("{\"type\":\"ok\"}\n{\"type\":\"ok\"}"), "write", never, history.Info, "one line is allowed", "one line"},
 		{"no answer", "sleep 100 & while read -r op; do :; done", "write", soon, history.Info, "no answer in time", ""},

@@ -66,7 +66,7 @@ func (t *trouble) err() error {
 	return fmt.Errorf("client %q %w; there was trouble with it %d times", t.client, t.first, t.count)
 }
 
-// reset begins anew.
+// reset starts over.
 func (t *trouble) reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

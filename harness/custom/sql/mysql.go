@@ -93,8 +93,8 @@ func (c mysqlConnection) usable() bool { return c.Conn.(driver.Validator).IsVali
 
 func (c mysqlConnection) close() { _ = c.Close() } // the server may be gone
 
-// mysqlView tells whether the node takes writes. Each node of a Galera cluster does, if it belongs
-// to the majority and has all data; before that, it is an error.
+// mysqlView reports whether the node takes writes. Each node of a Galera cluster does, if it
+// belongs to the majority and has all data; before that, it is an error.
 func mysqlView(ctx context.Context, c connection, _ harness.Node) (history.View, error) {
 	got, err := c.exec(ctx, "SHOW GLOBAL STATUS LIKE 'wsrep%'")
 	if err != nil {

@@ -70,7 +70,7 @@ func (c postgresConnection) close() {
 	_ = c.Close(ctx) // the server may be gone
 }
 
-// postgresView tells whether the node takes writes, and the timeline, which grows with each
+// postgresView reports whether the node takes writes, and the timeline, which grows with each
 // promotion.
 func postgresView(ctx context.Context, c connection, n harness.Node) (history.View, error) {
 	got, err := c.exec(ctx, `SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()

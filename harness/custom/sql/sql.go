@@ -1,7 +1,7 @@
 // Package sql has clients for databases that speak PostgreSQL's or MySQL's protocol.
 //
 // Each client has one connection to the node that it was opened for, and each call makes one
-// attempt. An error tells whether the call certainly had no effect; see certain.
+// attempt. An error reports whether the call certainly had no effect; see certain.
 package sql
 
 import (

@@ -164,10 +164,10 @@ func (r *request) readVersion(a answer, values map[string]string) (string, error
 
 // quote quotes the beginning of an answer.
 func quote(text []byte) string {
-	const most = 200
+	const limit = 200
 	text = bytes.TrimSpace(text)
-	if len(text) > most {
-		return fmt.Sprintf("%q...", text[:most])
+	if len(text) > limit {
+		return fmt.Sprintf("%q...", text[:limit])
 	}
 	return fmt.Sprintf("%q", text)
 }

@@ -1,4 +1,4 @@
-// Package attempt makes HTTP requests that are sent once at most, and tells whether any part of a
+// Package attempt makes HTTP requests that are sent once at most, and reports whether any part of a
 // request was sent.
 package attempt
 

@@ -119,7 +119,7 @@ func (c *agentContainer) startWith(ctx context.Context, config *container.Config
 	return c.startWith(ctx, config, rights)
 }
 
-// start makes and starts the container, anew if there is one, and connects to it.
+// start makes and starts the container, replacing any old one, and connects to it.
 func (c *agentContainer) start(ctx context.Context, config *container.Config, rights *container.HostConfig) error {
 	if err := c.removeContainer(ctx); err != nil {
 		return err

@@ -184,7 +184,7 @@ func (d *Hosts) MakeImage(ctx context.Context, l host.Launch) error {
 	return err
 }
 
-// Relaunch makes the container of a node that is down anew, with the same name, address and data
+// Relaunch recreates the container of a node that is down, with the same name, address and data
 // directory.
 func (d *Hosts) Relaunch(ctx context.Context, node string, l host.Launch) error {
 	n, err := d.stopped(node)

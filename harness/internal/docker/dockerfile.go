@@ -101,9 +101,9 @@ func readBuild(messages io.Reader) error {
 
 // lastLines are the last lines that a build printed, indented.
 func lastLines(said []string) string {
-	const most = 15
+	const limit = 15
 	lines := strings.Split(strings.Join(said, "\n"), "\n")
-	return "    " + strings.Join(lines[max(0, len(lines)-most):], "\n    ")
+	return "    " + strings.Join(lines[max(0, len(lines)-limit):], "\n    ")
 }
 
 // Pull has the engine get an image from its registry.

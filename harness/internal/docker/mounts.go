@@ -35,7 +35,7 @@ func sharesMounts(folder string) error {
 		return fmt.Errorf("look for mounts: %w", err)
 	}
 	if !shared {
-		return fmt.Errorf("%s is on a mount that is not shared, so that nodes would not see their lossy disks: run `mount --make-rshared /` on the engine's machine and start the engine anew, or leave out --disk and faults of disks", folder)
+		return fmt.Errorf("%s is on a mount that is not shared, so that nodes would not see their lossy disks: run `mount --make-rshared /` on the engine's machine and restart the engine, or leave out --disk and faults of disks", folder)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // Assertions are the files into which the nodes' programs write what they assert. The SDKs of
-// Antithesis begin the file anew whenever a program starts, so it is kept before each start.
+// Antithesis truncate the file whenever a program starts, so it is kept before each start.
 type Assertions struct{ Options }
 
 // assertionsVariable names the file to a program, as Antithesis' SDKs expect it.

@@ -37,7 +37,7 @@ type Launch struct {
 	Image string
 	User  string // as whom the program runs, and who owns the node's data; empty: root
 	Stop  string // the signal that asks the program to stop; empty: SIGTERM
-	// text files that the node gets, anew at each start: path as the node sees it -> content
+	// text files that the node gets, rewritten at each start: path as the node sees it -> content
 	Texts map[string]string
 	// folders of the image that belong to the node's data: each is a folder in its data directory
 	Volumes []string

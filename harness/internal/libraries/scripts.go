@@ -18,8 +18,8 @@ func scriptLine(path string) []string {
 		return nil
 	}
 	defer f.Close()
-	const most = 256 // the kernel reads no more
-	line, _ := bufio.NewReaderSize(f, most).ReadSlice('\n')
+	const limit = 256 // the kernel reads no more
+	line, _ := bufio.NewReaderSize(f, limit).ReadSlice('\n')
 	words, ok := strings.CutPrefix(string(line), "#!")
 	if !ok {
 		return nil

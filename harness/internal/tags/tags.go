@@ -1,5 +1,5 @@
 // Package tags keeps the tags of runs. A run's tag is in the name of everything that the run makes
-// on the machine, and tells whether the run still goes on.
+// on the machine, and reports whether the run still goes on.
 package tags
 
 import (

@@ -42,7 +42,7 @@ var ErrQuorum = errors.New("it would leave no quorum")
 // KeepQuorum has the board refuse from now on whatever would leave no quorum: a majority of the
 // nodes of each role that are up, that no fault has taken or impaired, and between which no link is
 // severed.
-// Both functions are asked anew each time, and must not use the board.
+// Both functions are asked again each time, and must not use the board.
 func (b *Board) KeepQuorum(nodes func() []string, up func(node string) bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -231,7 +231,7 @@ func (b *Board) Damage(node string, fault, nodes int) error {
 			damaged++
 		}
 	}
-	if most := (nodes - 1) / 2; damaged >= most {
+	if limit := (nodes - 1) / 2; damaged >= limit {
 		return fmt.Errorf("the data of %d of %d nodes is damaged, and no more than a minority may be", damaged, nodes)
 	}
 	if b.damaged == nil {

@@ -219,7 +219,7 @@ func TestTheBoardCountsNodesThatEndedByThemselves(t *testing.T) {
 		t.Errorf("with n1 gone, n2 was given away: %v", err)
 	}
 	if err := b.Claim("n1", 3, "ended by itself"); err != nil {
-		t.Errorf("n1, which is gone, cannot be had by what would start it: %v", err)
+		t.Errorf("n1, which is gone, cannot be claimed by what would start it: %v", err)
 	}
 	if spared := b.Spared(1); !slices.Equal(spared, []string{"n2"}) || b.Spared(1) != nil {
 		t.Errorf("spared %v", spared)

@@ -59,7 +59,7 @@ func TestPowerTakesWhatWasNotSynced(t *testing.T) {
 	}
 }
 
-// halfDisks is a cluster in which one disk is not to be had.
+// halfDisks is a cluster in which one disk is not available.
 type halfDisks struct{ *faulttest.DiskCluster }
 
 func (c halfDisks) Disk(node string) *lossyfs.FS {

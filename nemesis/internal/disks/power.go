@@ -184,25 +184,25 @@ func (f *power) tell(e *history.Evidence, outages []outage) {
 
 // whatIsLost tells what a disk lost, with the first few of its files.
 func whatIsLost(l lossyfs.Lost) string {
-	const most = 3
+	const limit = 3
 	if len(l.Files) == 0 && len(l.Names) == 0 {
 		return "nothing, as all was synced"
 	}
 	var said []string
 	if len(l.Files) > 0 {
-		said = append(said, fmt.Sprintf("%d bytes of %d files (%s)", l.Bytes(), len(l.Files), firstFew(l.Files, most, func(f lossyfs.LostFile) string { return cmp.Or(f.Path, "one without a name") })))
+		said = append(said, fmt.Sprintf("%d bytes of %d files (%s)", l.Bytes(), len(l.Files), firstFew(l.Files, limit, func(f lossyfs.LostFile) string { return cmp.Or(f.Path, "one without a name") })))
 	}
 	if len(l.Names) > 0 {
-		said = append(said, fmt.Sprintf("%d changes of names (%s)", len(l.Names), firstFew(l.Names, most, func(s string) string { return s })))
+		said = append(said, fmt.Sprintf("%d changes of names (%s)", len(l.Names), firstFew(l.Names, limit, func(s string) string { return s })))
 	}
 	return strings.Join(said, " and ")
 }
 
 // firstFew lists the first of many.
-func firstFew[T any](all []T, most int, name func(T) string) string {
+func firstFew[T any](all []T, limit int, name func(T) string) string {
 	var list []string
 	for i, v := range all {
-		if i == most {
+		if i == limit {
 			list = append(list, "...")
 			break
 		}

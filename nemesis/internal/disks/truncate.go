@@ -18,7 +18,7 @@ const argBytes = "bytes"
 // Truncate is the fault that cuts off the end of files.
 var Truncate = fault.Kind{
 	Name:    "truncate",
-	Doc:     "Cuts 1 to so many bytes (argument bytes) off the end of a file of nodes while they are stopped. It hits a minority over the whole run; a node that finds the damage and refuses to start stays down.",
+	Doc:     "Cuts 1 to n bytes (n is the argument bytes) off the end of a file of nodes while they are stopped. It hits a minority over the whole run; a node that finds the damage and refuses to start stays down.",
 	Targets: decayTargets,
 	How:     "the lossy disk under the node's data cuts the file",
 	Needs:   needsDisk,
@@ -38,14 +38,14 @@ func newTruncate(p history.PlannedFault) (fault.Fault, error) {
 	if err := checkDecay(p, argBytes); err != nil {
 		return nil, err
 	}
-	most, err := strconv.ParseInt(p.Args[argBytes], 10, 64)
-	if err != nil || most < 1 {
+	limit, err := strconv.ParseInt(p.Args[argBytes], 10, 64)
+	if err != nil || limit < 1 {
 		return nil, fmt.Errorf("argument %s of truncate: %q given, a number from 1 allowed", argBytes, p.Args[argBytes])
 	}
 	return &decay{
 		planned: p,
 		harm: func(disk *lossyfs.FS, r *rand.Rand) (lossyfs.Damage, error) {
-			return disk.TruncateTail(p.Args[argPath], most, r)
+			return disk.TruncateTail(p.Args[argPath], limit, r)
 		},
 		tell: func(d lossyfs.Damage) string {
 			return fmt.Sprintf("has lost its last %d bytes, and has %d left", d.Bytes, d.Offset)

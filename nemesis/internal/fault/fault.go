@@ -96,7 +96,7 @@ type Teller func(step string, took time.Duration, e history.Evidence, err error)
 type Kind struct {
 	Name    string
 	Doc     string   // one sentence for `rift list`
-	Targets []string // what it can be aimed at; the first few are the usual ones
+	Targets []string // what it can be aimed at; the first few are the common ones
 	Named   []string // further targets, which are taken only if they are named
 	How     string   // how it is done, in a sentence, for docs/faults.md
 	// what it needs of the machine, the cluster or the system, in a few words; "" for nothing but

@@ -16,10 +16,10 @@ func NeedsAbility(ability string) func(Setting) error {
 }
 
 // NeedsNodes is the Fits of a kind that a cluster with fewer nodes can never show.
-func NeedsNodes(least int, why string) func(Setting) error {
+func NeedsNodes(minimum int, why string) func(Setting) error {
 	return func(s Setting) error {
-		if s.Test.Nodes < least {
-			return fmt.Errorf("nodes: %d given, at least %d allowed: %s", s.Test.Nodes, least, why)
+		if s.Test.Nodes < minimum {
+			return fmt.Errorf("nodes: %d given, at least %d allowed: %s", s.Test.Nodes, minimum, why)
 		}
 		return nil
 	}

@@ -47,8 +47,8 @@ func (s Shares) Parse(p history.PlannedFault, name string) (float64, error) {
 
 // Draw draws a share in hundredths.
 func (s Shares) Draw(r *rand.Rand) string {
-	least, most := int(s.Min*100), int(s.Max*100)
-	return fmt.Sprint(float64(least+r.IntN(most-least+1)) / 100)
+	lo, hi := int(s.Min*100), int(s.Max*100)
+	return fmt.Sprint(float64(lo+r.IntN(hi-lo+1)) / 100)
 }
 
 // Parse reads an argument that is a time within the range.
@@ -75,16 +75,16 @@ func (s Span) Draw(r *rand.Rand) history.Duration {
 }
 
 // Between draws a duration, in whole milliseconds so that plans read well.
-func Between(r *rand.Rand, least, most time.Duration) time.Duration {
-	if most <= least {
-		return least.Truncate(time.Millisecond)
+func Between(r *rand.Rand, lo, hi time.Duration) time.Duration {
+	if hi <= lo {
+		return lo.Truncate(time.Millisecond)
 	}
-	return (least + time.Duration(r.Int64N(int64(most-least)))).Truncate(time.Millisecond)
+	return (lo + time.Duration(r.Int64N(int64(hi-lo)))).Truncate(time.Millisecond)
 }
 
 // LogUniform draws a duration evenly over the orders of magnitude, in whole milliseconds.
-func LogUniform(r *rand.Rand, least, most time.Duration) time.Duration {
-	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), r.Float64())).Truncate(time.Millisecond)
+func LogUniform(r *rand.Rand, lo, hi time.Duration) time.Duration {
+	return time.Duration(float64(lo) * math.Pow(float64(hi)/float64(lo), r.Float64())).Truncate(time.Millisecond)
 }
 
 // MaxTime bounds every time in a plan.

@@ -14,7 +14,7 @@ type Clock interface {
 	Now() time.Duration
 	// Bound is the context, which ends after the max time at the latest. Its Done channel is not
 	// closed then: only Err tells.
-	Bound(ctx context.Context, most time.Duration) context.Context
+	Bound(ctx context.Context, limit time.Duration) context.Context
 	// Sleep waits.
 	Sleep(d time.Duration)
 }
@@ -30,11 +30,11 @@ func clockOf(ctx context.Context) Clock {
 }
 
 // Bound is context.WithTimeout by the context's own clock.
-func Bound(ctx context.Context, most time.Duration) (context.Context, context.CancelFunc) {
+func Bound(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if c := clockOf(ctx); c != nil {
-		return c.Bound(ctx, most), func() {}
+		return c.Bound(ctx, limit), func() {}
 	}
-	return context.WithTimeout(ctx, most)
+	return context.WithTimeout(ctx, limit)
 }
 
 // Wait waits by the context's own clock. It returns false if the context ended first.

@@ -161,13 +161,13 @@ func (f *membership) Heal(ctx context.Context, c fault.Cluster) (history.Evidenc
 // returns true for them.
 func (f *membership) take(ctx context.Context, o operator, steps []step, proven func(c fault.Cluster, now []Member) bool) (history.Evidence, error) {
 	e := history.Evidence{Nodes: []string{f.node}}
-	took := fault.Stopwatch(ctx)
+	elapsed := fault.Stopwatch(ctx)
 	for _, step := range steps {
 		if err := step(f, ctx, o); err != nil {
 			return e, err
 		}
 	}
-	e.Applied = took()
+	e.Applied = elapsed()
 	var now []Member
 	if err := o.retry(ctx, func(ctx context.Context) (err error) {
 		now, err = o.askMembers(ctx)

@@ -114,11 +114,11 @@ func (f *membership) retire(ctx context.Context, o operator) error {
 // loseData injects a Wipe: it kills the node and removes its data, without telling the system.
 func (f *membership) loseData(ctx context.Context, o operator) (history.Evidence, error) {
 	e := history.Evidence{Nodes: []string{f.node}}
-	took := fault.Stopwatch(ctx)
+	elapsed := fault.Stopwatch(ctx)
 	if err := f.killAndWipe(ctx, o); err != nil {
 		return e, err
 	}
-	e.Applied, e.Proven = took(), true
+	e.Applied, e.Proven = elapsed(), true
 	e.Summary = fmt.Sprintf("wipe %s: it was killed, and its data directory is empty; the members are %s", f.node, formatMembers(f.before))
 	return e, nil
 }

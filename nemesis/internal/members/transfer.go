@@ -101,14 +101,14 @@ func (t transfer) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	if err != nil {
 		return fault.Skip(err.Error()), nil
 	}
-	took := fault.Stopwatch(ctx)
+	elapsed := fault.Stopwatch(ctx)
 	asking, cancel := fault.Bound(ctx, answerTime)
 	err = l.Transfer(asking, before.Leader, to)
 	cancel()
 	if errors.Is(err, ErrRefused) {
 		return fault.Skip(fmt.Sprintf("%s refused to transfer its leadership: %v", before.Leader, err)), nil
 	}
-	e := history.Evidence{Nodes: []string{before.Leader}, Applied: took()}
+	e := history.Evidence{Nodes: []string{before.Leader}, Applied: elapsed()}
 	var after Standing
 	e.Proven = fault.Seen(ctx, func() bool {
 		after, err = standing(ctx, l)
@@ -118,7 +118,7 @@ func (t transfer) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 		return e, err
 	}
 	e.Nodes = []string{after.Leader}
-	e.Measures = map[string]float64{"term_before": float64(before.Term), "term_after": float64(after.Term), "led_ms": fault.Milliseconds(took())}
+	e.Measures = map[string]float64{"term_before": float64(before.Term), "term_after": float64(after.Term), "led_ms": fault.Milliseconds(elapsed())}
 	e.Summary = fmt.Sprintf("the leader was %s in term %d, and is %s in term %d after a transfer", before.Leader, before.Term, after.Leader, after.Term)
 	return e, nil
 }

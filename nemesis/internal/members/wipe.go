@@ -87,7 +87,7 @@ func (f *wipe) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (histo
 // opened before.
 func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (history.Evidence, error) {
 	e := history.Evidence{Nodes: []string{f.node}}
-	took := fault.Stopwatch(ctx)
+	elapsed := fault.Stopwatch(ctx)
 	h, up := c.Host(f.node)
 	if !up {
 		return e, fmt.Errorf("wipe %s: the node has ended by itself", f.node)
@@ -111,7 +111,7 @@ func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (histo
 	if err != nil {
 		return e, err
 	}
-	e.Applied, e.Proven = took(), before > 0 && after == 0
+	e.Applied, e.Proven = elapsed(), before > 0 && after == 0
 	e.Measures = map[string]float64{"entries_before": float64(before), "entries_after": float64(after)}
 	e.Summary = fmt.Sprintf("killed %s and removed its data: the directory had %d entries, and has %d", f.node, before, after)
 	return e, nil
@@ -135,12 +135,12 @@ func (f *wipe) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, err
 		return fault.Skip("no node was wiped"), nil
 	}
 	e := history.Evidence{Nodes: []string{f.node}}
-	took, err := lifecycle.Start(ctx, c, f.node)
+	elapsed, err := lifecycle.Start(ctx, c, f.node)
 	if err != nil {
 		return e, err
 	}
 	c.Board().Release(f.node, f.planned.ID)
-	e.Proven, e.Applied = true, took
+	e.Proven, e.Applied = true, elapsed
 	e.Summary = fmt.Sprintf("started %s without data%s", f.node, lifecycle.StayDown(c.Board(), e.Nodes))
 	f.node = ""
 	return e, nil

@@ -34,7 +34,7 @@ type answers struct{ tried, answered int }
 func (a answers) all() bool { return a.tried == a.answered }
 
 // awaitAnswers tries links until all are answered, at most for fault.ProofTime. It leaves out those
-// on which silence means nothing: see quietLinks. Which those are is asked anew each time, since
+// on which silence means nothing: see quietLinks. Which those are is asked again each time, since
 // other lanes go on meanwhile.
 func awaitAnswers(ctx context.Context, c fault.Cluster, links []link) (a answers, err error) {
 	fault.Seen(ctx, func() bool {

@@ -23,7 +23,7 @@ const (
 	Links  = "links"   // the links that argument links names, or some drawn at random
 )
 
-// Shapes are the targets of a partition, the usual ones first.
+// Shapes are the targets of a partition, the common ones first.
 var Shapes = []string{IsolateLeader, fault.IsolateOne, LeaderMinority, MajorityMinority, Halves, Ring, Bridge, OneWay, Links}
 
 // Directions of a one-way partition, as seen from the node that it hits.

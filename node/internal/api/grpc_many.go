@@ -74,7 +74,7 @@ func (s kvService) Many(stream grpc.BidiStreamingServer[rpc.Requests, rpc.Answer
 	}
 }
 
-// carryOut gives requests the usual deadline, and sends their answers.
+// carryOut gives requests the default deadline, and sends their answers.
 func (c *conversation) carryOut(name string, requests []*rpc.Request, do func(context.Context, []*rpc.Request) []*rpc.Answer) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(c.stream.Context(), defaultTimeout)

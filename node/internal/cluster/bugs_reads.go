@@ -57,7 +57,7 @@ type clockLease struct {
 	until time.Time // without a monotonic reading
 }
 
-// holds extends the lease, if this node is the leader, and tells whether it lasts.
+// holds extends the lease, if this node is the leader, and reports whether it lasts.
 func (l *clockLease) holds() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

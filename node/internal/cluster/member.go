@@ -48,7 +48,7 @@ func (n *Node) CommittedMembers(ctx context.Context) ([]Member, error) {
 	term, newest := n.raft.CurrentTerm(), n.configuration()
 	err := n.barrier(ctx)
 	if err == nil && n.raft.CurrentTerm() != term {
-		err = kv.Definite(kv.CodeNotLeader, "this node led anew meanwhile, and the configuration may be another")
+		err = kv.Definite(kv.CodeNotLeader, "this node led again meanwhile, and the configuration may be another")
 	}
 	if err != nil {
 		e := kv.ErrorOf(err)
@@ -182,7 +182,7 @@ func (n *Node) inspect(ctx context.Context, m MemberRequest) (*raft.Server, erro
 	}
 	if answer.Fresh && known.Suffrage == raft.Voter {
 		// It lost its data, and with it votes and acknowledgements that the others rely on: as the
-		// voter that it was, it could elect a second leader. It must begin anew.
+		// voter that it was, it could elect a second leader. It must start over.
 		n.logger.Warn("a member comes back without its data", "id", m.ID)
 		if err := n.drop(ctx, m.ID); err != nil {
 			return nil, err

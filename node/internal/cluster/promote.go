@@ -25,7 +25,7 @@ func (n *Node) promoteLearner(ctx context.Context, id string) error {
 	case answer.ID != id:
 		return kv.Definite(kv.CodeIDTaken, "the node at %s is %q, not %q", s.Address, answer.ID, id)
 	case answer.Fresh:
-		return kv.Definite(kv.CodeNotCaughtUp, "%s has lost its data, and must join anew", id)
+		return kv.Definite(kv.CodeNotCaughtUp, "%s has lost its data, and must join again", id)
 	}
 	if !n.vouched() {
 		if err := n.requireCaughtUp(ctx, raft.ServerID(id)); err != nil {

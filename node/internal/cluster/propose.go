@@ -74,7 +74,7 @@ func newProposer(n *Node) *proposer {
 }
 
 // propose has the commands carried out as one, and returns what they did. The error, if any, is an
-// *Error that says whether they may have been carried out.
+// *Error that reports whether they may have been carried out.
 func (p *proposer) propose(ctx context.Context, commands ...command.Command) ([]state.Result, error) {
 	one := &proposal{commands: commands, ctx: ctx, done: make(chan struct{})}
 	select {

@@ -21,7 +21,7 @@ type mark struct {
 }
 
 // marksKept is about how many marks there are within the age: compaction by age is late by one of
-// so many parts.
+// this many parts.
 const marksKept = 16
 
 // due is told the time and the newest revision, and returns the revision up to which everything is

@@ -56,7 +56,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	return err
 }
 
-// atMost are as many of the first entries as have so many bytes of data together, and the one that
+// atMost returns the first entries whose data fits in the given bytes, and the one that
 // goes beyond.
 func atMost(entries []*raft.Log, bytes int) []*raft.Log {
 	for i, l := range entries {

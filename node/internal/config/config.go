@@ -60,7 +60,7 @@ type Config struct {
 	// log entries that stay after a snapshot, for followers that lag
 	TrailingLogs uint64
 
-	// The past that is kept, for reads at old revisions and for watches that resume: so many
+	// The past that is kept, for reads at old revisions and for watches that resume: this many
 	// revisions (up to a tenth more), and none that was overwritten longer ago than HistoryAge. 0:
 	// no such limit.
 	HistoryRevisions uint64
@@ -142,13 +142,13 @@ func (c *Config) Validate() error {
 	for _, class := range c.Audit {
 		check(slices.Contains(audit.Classes(), audit.Class(class)), "audit: %q is not one of %v", class, audit.Classes())
 	}
-	const least = 20 * time.Millisecond
-	check(c.HeartbeatTimeout >= least, "heartbeat-timeout: %s is less than %s", c.HeartbeatTimeout, least)
+	const minimum = 20 * time.Millisecond
+	check(c.HeartbeatTimeout >= minimum, "heartbeat-timeout: %s is less than %s", c.HeartbeatTimeout, minimum)
 	check(c.ElectionTimeout >= c.HeartbeatTimeout, "election-timeout: %s is less than heartbeat-timeout (%s)", c.ElectionTimeout, c.HeartbeatTimeout)
-	check(c.LeaseTimeout >= least && c.LeaseTimeout <= c.HeartbeatTimeout, "lease-timeout: %s is not between %s and heartbeat-timeout (%s)", c.LeaseTimeout, least, c.HeartbeatTimeout)
+	check(c.LeaseTimeout >= minimum && c.LeaseTimeout <= c.HeartbeatTimeout, "lease-timeout: %s is not between %s and heartbeat-timeout (%s)", c.LeaseTimeout, minimum, c.HeartbeatTimeout)
 	check(c.CommitTimeout == 0 || c.CommitTimeout >= time.Millisecond && c.CommitTimeout <= c.HeartbeatTimeout, "commit-timeout: %s is neither 0 nor between 1ms and heartbeat-timeout (%s)", c.CommitTimeout, c.HeartbeatTimeout)
 	check(c.SnapshotThreshold >= 1, "snapshot-threshold: %d is less than 1", c.SnapshotThreshold)
-	check(c.SnapshotInterval >= least, "snapshot-interval: %s is less than %s", c.SnapshotInterval, least)
+	check(c.SnapshotInterval >= minimum, "snapshot-interval: %s is less than %s", c.SnapshotInterval, minimum)
 	check(c.HistoryAge == 0 || c.HistoryAge >= time.Second, "history-age: %s is neither 0 nor at least 1s", c.HistoryAge)
 	check(c.MaxRequests >= 1, "max-requests: %d is less than 1", c.MaxRequests)
 	check(c.PasswordCost == 0 || c.PasswordCost >= 4 && c.PasswordCost <= 16, "password-cost: %d is not between 4 and 16", c.PasswordCost)

@@ -26,7 +26,7 @@ type Load struct {
 
 func NewLoad(maxRequests int) *Load { return &Load{maxRequests: int64(maxRequests)} }
 
-// Accept takes a request in, whose body has so many bytes, until release is called.
+// Accept admits a request with a body of the given size, until release is called.
 func (l *Load) Accept(size int) (release func(), err error) {
 	if now := l.Requests.Add(1); now > l.maxRequests {
 		l.Requests.Add(-1)

@@ -69,7 +69,7 @@ type Exchange struct {
 	Sent   bool // whether any part of the request may have reached the other node
 }
 
-// do carries out an exchange. If it fails, sent tells whether the other node may have seen the
+// do carries out an exchange. If it fails, sent reports whether the other node may have seen the
 // request.
 func (p *Peers) do(ctx context.Context, x *Exchange) error {
 	var sent atomic.Bool

@@ -21,7 +21,7 @@ const (
 )
 
 // Open opens the data directory with the store that is asked for. One that holds another
-// store's log is refused: a node that began anew would have forgotten its votes.
+// store's log is refused: a node that started over would have forgotten its votes.
 func Open(o Options) (*Storage, error) {
 	found := ""
 	for store, name := range map[string]string{LogStoreWAL: walFolder, LogStoreBolt: boltFile} {

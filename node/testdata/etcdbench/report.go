@@ -61,15 +61,15 @@ func (r *report) lower(what string, values []float64) {
 
 // memory adds what the members of each system have in memory together.
 func (r *report) memory(systems []*system, what string) error {
-	now, most := make([]float64, len(systems)), make([]float64, len(systems))
+	now, highest := make([]float64, len(systems)), make([]float64, len(systems))
 	for i, s := range systems {
 		var err error
-		if now[i], most[i], err = s.memory(); err != nil {
+		if now[i], highest[i], err = s.memory(); err != nil {
 			return err
 		}
 	}
 	r.lower(what+", in MiB", now)
-	r.lower("the most of it, in MiB", most)
+	r.lower("the most of it, in MiB", highest)
 	return nil
 }
 

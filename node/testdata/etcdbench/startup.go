@@ -45,7 +45,7 @@ func startUp(ctx context.Context, systems []*system, o options, r *report) error
 	return r.memory(systems, fmt.Sprintf("memory with %d MB", o.load))
 }
 
-// fill writes so many values of so many bytes, each under a key of its own.
+// fill writes values of the given number and size, each under a key of its own.
 func fill(ctx context.Context, s *system, values, bytes, writers int) error {
 	client, err := s.connect([]string{s.leader})
 	if err != nil {

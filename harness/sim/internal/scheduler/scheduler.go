@@ -50,7 +50,7 @@ const (
 	}
 }
 
-// seededSchedule is 0 before anybody has looked, 1 for the usual order, and 2 for a drawn one.
+// seededSchedule is 0 before anybody has looked, 1 for the default order, and 2 for a drawn one.
 var seededSchedule int8
 
 // runqdrain `
