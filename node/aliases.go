@@ -45,6 +45,8 @@ const (
 	CodeUnreachable      = kv.CodeUnreachable
 	CodeNotCaughtUp      = kv.CodeNotCaughtUp
 	CodeSequenceUsed     = kv.CodeSequenceUsed
+	CodeLeaseExists      = kv.CodeLeaseExists
+	CodeUpgradeNeeded    = kv.CodeUpgradeNeeded
 	CodeFutureRevision   = kv.CodeFutureRevision
 	CodeCompacted        = kv.CodeCompacted
 	CodeSessionExpired   = kv.CodeSessionExpired

@@ -66,7 +66,8 @@ const (
 	PermissionDenied Reason = "permission_denied" // it is known who asks, and the answer is no
 	UnknownUser      Reason = "unknown_user"
 	UnknownRole      Reason = "unknown_role"
-	Unfit            Reason = "unfit" // the change does not suit the policy as it is
+	Unfit            Reason = "unfit"          // the change does not suit the policy as it is
+	Outdated         Reason = "compare_failed" // the policy is not at Change.IfRevision
 )
 
 // A Refusal is why something is refused. It is definite: what was asked for has not happened.

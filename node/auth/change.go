@@ -39,6 +39,8 @@ type Change struct {
 	Permissions []Permission  `json:"permissions,omitempty"`
 	Secret      []byte        `json:"secret,omitempty"`
 	Span        time.Duration `json:"span,omitempty"`
+	// IfRevision, if set, refuses the change unless the policy has this revision.
+	IfRevision *uint64 `json:"if_revision,omitempty"`
 }
 
 // Allowed answers nil if whoever claims it may make the change: everybody while the policy is off,
@@ -110,6 +112,9 @@ func (p *Policy) Apply(c *Change) (*Policy, *Refusal) {
 	if c.Action == Elapse {
 		next.Clock += c.Span
 		return next, nil
+	}
+	if c.IfRevision != nil && *c.IfRevision != next.Revision {
+		return p, refuse(Outdated, "the users and roles are at revision %d, not %d", next.Revision, *c.IfRevision)
 	}
 	next.Revision++
 	next.Users, next.Roles = maps.Clone(next.Users), maps.Clone(next.Roles)

@@ -52,6 +52,12 @@ type Permission struct {
 	Access Access  `json:"access"`
 }
 
+// Endless reports whether the permission covers all keys from From on, which a To of one zero byte
+// stands for.
+func (p Permission) Endless() bool {
+	return p.From != nil && *p.From != "" && p.To != nil && *p.To == "\x00"
+}
+
 // UnmarshalJSON reads a permission and refuses unknown fields: a misspelt one could grant more than
 // was meant.
 func (p *Permission) UnmarshalJSON(b []byte) error {
@@ -74,7 +80,7 @@ func (p *Permission) check() error {
 		return fmt.Errorf("one of key, prefix, and from with to is needed")
 	case p.Access < Read || p.Access > ReadWrite:
 		return fmt.Errorf("access: missing; read, write and read-write are allowed")
-	case p.From != nil && *p.From >= *p.To:
+	case p.From != nil && *p.From >= *p.To && !p.Endless():
 		return fmt.Errorf("from, to: there is no key from %q to %q", *p.From, *p.To)
 	case p.Prefix != nil && strings.HasSuffix(*p.Prefix, userWord):
 		return fmt.Errorf("prefix: %q would also fit the keys of users with longer names; let something follow %s, such as a slash", *p.Prefix, userWord)
@@ -99,7 +105,7 @@ func (p *Permission) span(user string) span {
 		to := PrefixEnd(from)
 		return span{from, to, to == ""}
 	default:
-		return span{from: fill(*p.From), to: fill(*p.To)}
+		return span{from: fill(*p.From), to: fill(*p.To), endless: p.Endless()}
 	}
 }
 

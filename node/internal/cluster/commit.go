@@ -10,6 +10,9 @@ import (
 // Commit has this node, as the leader, carry out commands of whoever asks. Each result has its own
 // refusal.
 func (n *Node) Commit(ctx context.Context, commands ...command.Command) ([]state.Result, error) {
+	if err := n.requireFormat(ctx, commands); err != nil {
+		return nil, err
+	}
 	if n.hooks.decide != nil {
 		if failed := n.hooks.decide(n.Machine.State(), commands); failed != nil {
 			return failed, nil

@@ -165,6 +165,9 @@ func (n *Node) inspect(ctx context.Context, m MemberRequest) (*raft.Server, erro
 	case answer.ID != m.ID:
 		return nil, kv.Definite(kv.CodeIDTaken, "the node at %s is %q, not %q", m.Raft, answer.ID, m.ID)
 	}
+	if err := n.checkJoiner(ctx, answer); err != nil {
+		return nil, err
+	}
 	configuration := n.configuration()
 	for _, s := range configuration.Servers {
 		if string(s.Address) == m.Raft && string(s.ID) != m.ID {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"rift/node/internal/command"
 	"rift/node/internal/kv"
 	"rift/node/internal/state"
 )
@@ -114,6 +115,14 @@ func (n *Node) AnswerFrom(ctx context.Context, s *state.State, q *state.Query) (
 		return nil, err
 	}
 	return s.Query(q, revision, n.load.Holding(ctx))
+}
+
+// RangeFrom carries out a get with a range on a state, if whoever asks may read the keys.
+func (n *Node) RangeFrom(ctx context.Context, s *state.State, c *command.Command) (*state.RangeAnswer, error) {
+	if err := n.Rules(s).MayRead(ctx, c.Key, c.Range.To); err != nil {
+		return nil, err
+	}
+	return s.Range(c, n.load.Holding(ctx))
 }
 
 // Watch begins to watch. It fails if the revision is forgotten, with the first one that can be

@@ -40,6 +40,7 @@ type Status struct {
 	Nonvoters []string `json:"nonvoters"`
 	Bugs      []string `json:"bugs"`
 	Version   string   `json:"version"`
+	LogFormat int      `json:"log_format"` // that the cluster uses
 }
 
 // A StatusLeader is the leader as a node knows it.
@@ -63,6 +64,7 @@ func (n *Node) CurrentStatus() Status {
 		Voters: []string{}, Nonvoters: []string{}, Bugs: append([]string{}, n.config.Bugs...), Version: n.config.Version,
 	}
 	status.StateBytes, status.QuotaBytes, status.Alarms = s.Size, s.Space.Quota, s.Alarms()
+	status.LogFormat = s.Format()
 	status.DiskFree, status.DiskShort = n.disks.last()
 	for _, server := range n.configuration().Servers {
 		if server.Suffrage == raft.Voter {
@@ -73,6 +75,9 @@ func (n *Node) CurrentStatus() Status {
 	}
 	return status
 }
+
+// Term returns the current term of raft.
+func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
 
 // ClusterID returns the id of the cluster that this node belongs to; "" if it does not know it yet.
 func (n *Node) ClusterID() string { return n.identity.cluster() }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"rift/node/internal/command"
 	"rift/node/internal/config"
 )
 
@@ -38,12 +39,14 @@ type hello struct {
 	Purpose purpose `json:"purpose"`
 	Cluster string  `json:"cluster"` // "" if the node belongs to no cluster yet
 	ID      string  `json:"id"`
+	Format  int     `json:"format"` // the newest log format that the node understands; 0 means 1
 }
 
 // A welcome is the line that answers a hello.
 type welcome struct {
 	Cluster string `json:"cluster"`
 	ID      string `json:"id"`
+	Format  int    `json:"format"`            // as in hello
 	Fresh   bool   `json:"fresh"`             // the node has no data, and waits to be admitted
 	Refused string `json:"refused,omitempty"` // why the connection is closed
 }
@@ -59,6 +62,7 @@ type stream struct {
 	admitted chan struct{}
 	admit    func() // closes admitted, once
 	logger   *slog.Logger
+	formats  sync.Map // the log format in each peer's last handshake, by id
 
 	accepted chan net.Conn
 	closed   chan struct{}
@@ -116,7 +120,7 @@ func (s *stream) greet(conn net.Conn) error {
 		return fmt.Errorf("read hello: %w", err)
 	}
 	own := s.identity.cluster()
-	out := welcome{Cluster: own, ID: s.identity.id, Fresh: !s.hasAdmission(0)}
+	out := welcome{Format: command.MaxFormat, Cluster: own, ID: s.identity.id, Fresh: !s.hasAdmission(0)}
 	switch {
 	case own != "" && in.Cluster != "" && own != in.Cluster:
 		out.Refused = fmt.Sprintf("this is cluster %q, not %q", own, in.Cluster)
@@ -132,6 +136,7 @@ func (s *stream) greet(conn net.Conn) error {
 	if out.Refused != "" {
 		return errors.New(out.Refused)
 	}
+	s.formats.Store(in.ID, in.Format)
 	if in.Purpose != forRaft {
 		return tracked.Close()
 	}
@@ -222,7 +227,7 @@ func (s *stream) greeted(ctx context.Context, address string, p purpose) (net.Co
 	deadline, _ := ctx.Deadline()
 	conn.SetDeadline(deadline)
 	var answer welcome
-	err = writeLine(conn, hello{Purpose: p, Cluster: s.identity.cluster(), ID: s.identity.id})
+	err = writeLine(conn, hello{Purpose: p, Format: command.MaxFormat, Cluster: s.identity.cluster(), ID: s.identity.id})
 	if err == nil {
 		err = readLine(conn, &answer)
 	}
@@ -234,6 +239,7 @@ func (s *stream) greeted(ctx context.Context, address string, p purpose) (net.Co
 		return nil, answer, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	conn.SetDeadline(time.Time{})
+	s.formats.Store(answer.ID, answer.Format)
 	return conn, answer, nil
 }
 

@@ -8,6 +8,14 @@ func AppendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
+// AppendBool appends a boolean as one byte.
+func AppendBool(b []byte, v bool) []byte {
+	if v {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
 // A Decoder reads from a byte slice and remembers the first failure, so that callers check once.
 type Decoder struct {
 	rest   []byte
@@ -55,6 +63,9 @@ func (d *Decoder) Byte() byte {
 	d.rest = d.rest[1:]
 	return v
 }
+
+// Bool reads a boolean that AppendBool has written.
+func (d *Decoder) Bool() bool { return d.Byte() != 0 }
 
 // String reads a string that AppendString has written.
 func (d *Decoder) String() string {

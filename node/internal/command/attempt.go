@@ -44,7 +44,7 @@ func (a *Attempt) Once(c Command) Command {
 func (c *Command) Attempted() (*Attempt, *Command) {
 	d := codec.NewDecoder([]byte(c.Value))
 	a := &Attempt{Session: d.Fixed(), Sequence: d.Uvarint(), Previous: d.Byte() == 1}
-	commands, err := decodeCommands(d, func(o Op) bool { return o == OpPut || o == opExpiringPut || o == OpDelete || o == OpTxn })
+	commands, err := decodeCommands(d, 0, func(o Op) bool { return o == OpPut || o == opExpiringPut || o == OpDelete || o == OpTxn })
 	if err != nil || len(commands) != 1 || len(d.Rest()) > 0 {
 		// as for any entry that cannot be read
 		panic(fmt.Sprintf("a write of a session in the log: %v", err))

@@ -31,6 +31,9 @@ func EncodeEntry(e Entry) []byte {
 // Size is about the length of the encoded command in bytes, and not less than that.
 func (c *Command) Size() int {
 	size := 6 + 4*binary.MaxVarintLen32 + len(c.Key) + len(c.Value) + len(c.PrevValue) + len(c.ContentType) + 3*binary.MaxVarintLen64
+	if c.Range != nil {
+		size += c.Range.size()
+	}
 	if c.Txn != nil {
 		for _, list := range c.Txn.Lists() {
 			for i := range *list {
@@ -83,6 +86,12 @@ func appendCommands(b []byte, commands []Command) []byte {
 		if extensions&hasLease != 0 {
 			b = binary.AppendUvarint(b, c.Lease)
 		}
+		if extensions&hasFlags != 0 {
+			b = append(b, byte(c.Flags))
+		}
+		if extensions&hasRange != 0 {
+			b = c.Range.appendTo(b)
+		}
 	}
 	return b
 }
@@ -96,7 +105,7 @@ func DecodeEntry(b []byte) (Entry, error) {
 	d := codec.NewDecoder(b[1:])
 	e := Entry{Term: d.Uvarint()}
 	var err error
-	if e.Commands, err = decodeCommands(d, func(o Op) bool { return o.known() || o == opExpiringPut }); err != nil {
+	if e.Commands, err = decodeCommands(d, 0, func(o Op) bool { return o.known() || o == opExpiringPut }); err != nil {
 		return Entry{}, err
 	}
 	if d.Failed() || len(d.Rest()) != 0 {
@@ -105,15 +114,19 @@ func DecodeEntry(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// commands is the inverse of appendCommands, for commands whose ops are allowed.
-func decodeCommands(d *codec.Decoder, allowed func(Op) bool) ([]Command, error) {
+// MaxDepth is how many transactions may enclose one.
+const MaxDepth = 128
+
+// decodeCommands is the inverse of appendCommands, for commands whose ops are allowed. Depth is the
+// number of transactions that enclose them.
+func decodeCommands(d *codec.Decoder, depth int, allowed func(Op) bool) ([]Command, error) {
 	count := d.Uvarint()
 	if count > uint64(len(d.Rest())) { // a command takes several bytes
 		return nil, fmt.Errorf("%w: %d commands in %d bytes", errEntry, count, len(d.Rest()))
 	}
-	commands := make([]Command, 0, count)
+	commands := make([]Command, 0, min(count, 1024)) // each level of nesting may claim the same bytes
 	for range count {
-		c, err := decodeCommand(d, allowed)
+		c, err := decodeCommand(d, depth, allowed)
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +135,7 @@ func decodeCommands(d *codec.Decoder, allowed func(Op) bool) ([]Command, error) 
 	return commands, nil
 }
 
-func decodeCommand(d *codec.Decoder, allowed func(Op) bool) (c Command, err error) {
+func decodeCommand(d *codec.Decoder, depth int, allowed func(Op) bool) (c Command, err error) {
 	var extensions uint64
 	if c.Op = Op(d.Byte()); c.Op == opExtended {
 		if extensions = d.Uvarint(); extensions == 0 || extensions > allExtensions {
@@ -130,13 +143,13 @@ func decodeCommand(d *codec.Decoder, allowed func(Op) bool) (c Command, err erro
 		}
 		c.Op = Op(d.Byte())
 	}
-	if !allowed(c.Op) || extensions != 0 && c.Op == OpTxn {
+	if !allowed(c.Op) || c.Op == OpTxn && (extensions != 0 || depth > MaxDepth) {
 		return Command{}, fmt.Errorf("%w: op %d", errEntry, c.Op)
 	}
 	if c.Op == OpTxn {
 		c.Txn = &Transaction{}
 		for _, list := range c.Txn.Lists() {
-			if *list, err = decodeCommands(d, inTransaction); err != nil {
+			if *list, err = decodeCommands(d, depth+1, inTransaction); err != nil {
 				return Command{}, err
 			}
 		}
@@ -172,6 +185,12 @@ func decodeCommand(d *codec.Decoder, allowed func(Op) bool) (c Command, err erro
 			return Command{}, fmt.Errorf("%w: the lease 0", errEntry)
 		}
 	}
+	if extensions&hasFlags != 0 {
+		c.Flags = Flags(d.Byte())
+	}
+	if extensions&hasRange != 0 {
+		c.Range = decodeRange(d)
+	}
 	return c, nil
 }
 
@@ -180,6 +199,8 @@ func decodeCommand(d *codec.Decoder, allowed func(Op) bool) (c Command, err erro
 const (
 	hasContentType uint64 = 1 << iota
 	hasLease
+	hasFlags
+	hasRange
 	allExtensions = 1<<iota - 1
 )
 
@@ -190,6 +211,12 @@ func (c *Command) extensions() (bits uint64) {
 	if c.Lease != 0 {
 		bits |= hasLease
 	}
+	if c.Flags != 0 {
+		bits |= hasFlags
+	}
+	if c.Range != nil {
+		bits |= hasRange
+	}
 	return bits
 }
 
@@ -197,4 +224,4 @@ func (c *Command) extensions() (bits uint64) {
 func (o Op) hasSpan() bool { return o == opExpiringPut || o == OpElapse }
 
 // inTransaction reports whether an op may stand in a transaction.
-func inTransaction(o Op) bool { return o == OpPut || o == OpDelete || o >= OpGet && o <= OpAdd }
+func inTransaction(o Op) bool { return o == OpPut || o == OpDelete || o >= OpTxn && o <= OpAdd }

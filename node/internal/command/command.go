@@ -28,7 +28,8 @@ const (
 	OpLease   Op = 15 // grant, keep or revoke the lease that key names, as value says
 	OpOnce    Op = 14 // value is a write of a session: carry it out unless that has been done
 
-	OpSpace Op = 16 // value says how much space there is
+	OpSpace  Op = 16 // value says how much space there is
+	OpFormat Op = 17 // every member understands the log format that value names
 
 	OpAuth   Op = 64 // change the users and roles as value says
 	OpAge    Op = 65 // so much time has passed for tokens
@@ -64,7 +65,20 @@ type Command struct {
 	Lease       uint64       // that an opPut binds the key to; 0: none
 	Target      Target
 	Relation    Relation
+	Flags       Flags
+	Range       *Range // in a transaction, extends a get, delete or comparison to many keys
 }
+
+// Flags modify a command. The bits are on disk: never change them.
+type Flags byte
+
+// The first three flags apply to the operations of a transaction.
+const (
+	ReuseValue   Flags = 1 << iota // a put leaves the value of the key, which must exist
+	ReuseLease                     // a put leaves the lease of the key, which must exist
+	WithPrevious                   // a put or delete returns what it replaces
+	KeepEvents                     // a compaction leaves the events of its own revision to watchers
+)
 
 // An Entry is the content of one raft log entry: the commands of many proposals, in order, and the
 // term in which their proposer believed itself leader (hashicorp/raft issue 695: see
@@ -76,7 +90,8 @@ type Entry struct {
 
 // A Transaction is carried out at once by the state machine: if all comparisons hold, the
 // operations of then, else those of otherwise. A comparison is a get with a condition. An operation
-// sees the writes of those before it. If one of them is refused, none has happened.
+// sees the writes of those before it. If one of them is refused, none has happened. An
+// operation may be another transaction, whose comparisons see none of the writes.
 type Transaction struct {
 	Compare, Then, Otherwise []Command
 }
@@ -85,7 +100,7 @@ type Transaction struct {
 func (x *Transaction) ReadOnly() bool {
 	for _, branch := range [][]Command{x.Then, x.Otherwise} {
 		for i := range branch {
-			if branch[i].Op != OpGet {
+			if c := &branch[i]; c.Op != OpGet && (c.Op != OpTxn || !c.Txn.ReadOnly()) {
 				return false
 			}
 		}
@@ -104,6 +119,7 @@ const (
 	TargetRevision Target = 2 // at which the key was last changed
 	TargetCreated  Target = 3
 	TargetVersion  Target = 4
+	TargetLease    Target = 5
 )
 
 // A Relation is how what is there must stand to what the comparison names. The numbers are on disk:
@@ -120,7 +136,7 @@ const (
 // known reports whether a log entry may have a command with this op by itself.
 func (o Op) known() bool {
 	switch o {
-	case OpPut, OpDelete, OpMember, OpCluster, OpTxn, OpElapse, OpCompact, OpSession, OpLease, OpOnce, OpSpace, OpAuth, OpAge, OpBehalf:
+	case OpPut, OpDelete, OpMember, OpCluster, OpTxn, OpElapse, OpCompact, OpSession, OpLease, OpOnce, OpSpace, OpFormat, OpAuth, OpAge, OpBehalf:
 		return true
 	}
 	return false

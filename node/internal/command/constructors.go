@@ -17,6 +17,15 @@ import (
 // FormatID returns the id of a session or of a lease as clients know it.
 func FormatID(id uint64) string { return fmt.Sprintf("%016x", id) }
 
+// ParseID is the inverse of FormatID. It returns 0 for the empty string.
+func ParseID(id string) uint64 {
+	if id == "" {
+		return 0
+	}
+	n, _ := strconv.ParseUint(id, 16, 64)
+	return n
+}
+
 // NameCluster names the cluster, unless it has a name already.
 func NameCluster(id string) Command { return Command{Op: OpCluster, Value: id} }
 
@@ -45,6 +54,7 @@ func EndSession(id uint64) Command { return Command{Op: OpSession, Key: FormatID
 // of its value: never change them.
 const (
 	LeaseGrant  = 'g' // the time to live follows
+	LeaseCreate = 'c' // like LeaseGrant, but refused if the lease exists
 	LeaseKeep   = 'k'
 	LeaseRevoke = 'r'
 )
@@ -52,6 +62,11 @@ const (
 // GrantLease makes a lease.
 func GrantLease(id uint64, ttl time.Duration) Command {
 	return Command{Op: OpLease, Key: FormatID(id), Value: string(byte(LeaseGrant)) + encodeDuration(ttl)}
+}
+
+// CreateLease makes a lease whose id a client has chosen.
+func CreateLease(id uint64, ttl time.Duration) Command {
+	return Command{Op: OpLease, Key: FormatID(id), Value: string(byte(LeaseCreate)) + encodeDuration(ttl)}
 }
 
 // KeepLease has a lease last for its whole time to live from now on.
@@ -118,7 +133,7 @@ func OnBehalf(who *auth.Claims, commands []Command) Command {
 func (c *Command) Behalf() (auth.Claims, []Command) {
 	d := codec.NewDecoder([]byte(c.Value))
 	who, ok := auth.DecodeClaims([]byte(d.String()))
-	commands, err := decodeCommands(d, func(o Op) bool { return (o.known() || o == opExpiringPut) && o != OpBehalf })
+	commands, err := decodeCommands(d, 0, func(o Op) bool { return (o.known() || o == opExpiringPut) && o != OpBehalf })
 	if !ok || err != nil || len(d.Rest()) > 0 {
 		// as for any entry that cannot be read
 		panic(fmt.Sprintf("somebody's commands in the log: %v", err))

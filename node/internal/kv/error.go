@@ -40,6 +40,8 @@ const (
 	CodeNotCaughtUp Code = "not_caught_up"
 	// 409: another write of the session had this number, or a higher one
 	CodeSequenceUsed   Code = "sequence_used"
+	CodeLeaseExists    Code = "lease_exists"       // 409: the chosen id is in use
+	CodeUpgradeNeeded  Code = "upgrade_needed"     // 409: a member is too old for the request
 	CodeFutureRevision Code = "revision_future"    // 409: the revision is yet to come
 	CodeCompacted      Code = "revision_compacted" // 410: the revision is no longer known
 	CodeSessionExpired Code = "session_expired"    // 410

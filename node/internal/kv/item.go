@@ -8,6 +8,9 @@ import (
 // MaxValue is the length of the longest value, in bytes.
 const MaxValue = 1 << 20
 
+// MaxKey is the length of the longest key, in bytes.
+const MaxKey = MaxValue
+
 // An Item is a key as clients see it.
 type Item struct {
 	Key   string `json:"key"`
@@ -20,18 +23,27 @@ type Item struct {
 	Created  uint64 `json:"create_revision"` // and when it came into being
 	// the number of revisions that have written it since, from 1
 	Version uint64 `json:"version"`
+	Lease   string `json:"lease,omitempty"` // the id of the lease that the key is bound to
+	// "base64" if the key is not valid UTF-8, and Key is its base64
+	KeyEncoding string `json:"key_encoding,omitempty"`
 }
 
 // EncodedBase64 is the value of encoding for values that are no text.
 const EncodedBase64 = "base64"
 
 // Bytes is the value as it was put.
-func (it *Item) Bytes() []byte {
-	if it.Encoding == EncodedBase64 {
-		b, _ := base64.StdEncoding.DecodeString(it.Value) // textOf has encoded it
+func (it *Item) Bytes() []byte { return bytesOf(it.Value, it.Encoding) }
+
+// KeyBytes is the key as it was put.
+func (it *Item) KeyBytes() []byte { return bytesOf(it.Key, it.KeyEncoding) }
+
+// bytesOf is the inverse of TextOf.
+func bytesOf(text, encoding string) []byte {
+	if encoding == EncodedBase64 {
+		b, _ := base64.StdEncoding.DecodeString(text)
 		return b
 	}
-	return []byte(it.Value)
+	return []byte(text)
 }
 
 // TextOf is a value as JSON can carry it, and how it is encoded.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -64,7 +65,7 @@ func (s *State) MayReadAll(ctx context.Context, x *command.Transaction) error {
 func (s *State) Permit(ctx context.Context, commands []command.Command) (*auth.Claims, error) {
 	who, refused := s.Claimant(ctx)
 	for i := 0; refused == nil && i < len(commands); i++ {
-		refused = permit(s.Auth, who, &commands[i])
+		refused = cmp.Or(permit(s.Auth, who, &commands[i]), s.permitLeases(who, &commands[i]))
 	}
 	if refused != nil {
 		return nil, RefusalError(refused)
@@ -89,7 +90,12 @@ func (t *transition) authorized(c *command.Command) Result {
 func (t *transition) carryOutOnBehalf(c *command.Command) Result {
 	who, commands := c.Behalf()
 	for i := range commands {
-		if refused := permit(t.next.Auth, &who, &commands[i]); refused != nil && !t.defects.LateRevoke {
+		refused := permit(t.next.Auth, &who, &commands[i])
+		// Older members do not check leases. While there may be any, only the leader does.
+		if refused == nil && t.format() >= command.Format2 {
+			refused = t.view().permitLeases(&who, &commands[i])
+		}
+		if refused != nil && !t.defects.LateRevoke {
 			return Result{Cluster: t.next.Revision, denied: refused}
 		}
 	}
@@ -125,20 +131,29 @@ func permit(p *auth.Policy, who *auth.Claims, c *command.Command) *auth.Refusal 
 	case command.OpOnce:
 		_, write := c.Attempted()
 		return permit(p, who, write)
-	case command.OpSession, command.OpLease: // who has not been given its id does not know it
+	case command.OpSession, command.OpLease: // the id of a session is secret; see also permitLeases
 		return p.Known(who)
 	case command.OpGet:
-		return p.AllowKey(who, auth.Read, c.Key)
+		return permitKeys(p, who, auth.Read, c)
 	case command.OpAppend, command.OpAdd: // they answer what has come about
 		return p.AllowKey(who, auth.ReadWrite, c.Key)
 	case command.OpPut, command.OpDelete:
-		if c.Condition != command.Always { // whether it holds tells what the key holds
-			return p.AllowKey(who, auth.ReadWrite, c.Key)
+		// These tell what the key holds.
+		if c.Condition != command.Always || c.Flags&(command.WithPrevious|command.ReuseValue) != 0 {
+			return permitKeys(p, who, auth.ReadWrite, c)
 		}
-		return p.AllowKey(who, auth.Write, c.Key)
+		return permitKeys(p, who, auth.Write, c)
 	default:
 		return p.AllowAdmin(who)
 	}
+}
+
+// permitKeys returns a refusal unless a user may access the key or the range of a command.
+func permitKeys(p *auth.Policy, who *auth.Claims, access auth.Access, c *command.Command) *auth.Refusal {
+	if c.Range != nil {
+		return p.Allow(who, access, c.Key, c.Range.To)
+	}
+	return p.AllowKey(who, access, c.Key)
 }
 
 // policyRecord is where the users and roles are kept replicated, in one record.

@@ -6,15 +6,41 @@ import (
 	"rift/node/internal/command"
 )
 
-// forgetHistory carries out an opCompact. It is not applied if the revision is compacted already,
+// compactionRecord holds the revision of the last compaction with the flag KeepEvents. Such a
+// compaction cuts the changelog one revision earlier.
+const compactionRecord recordKind = "compaction"
+
+// Compacted returns the first revision that can still be read.
+func (s *State) Compacted() uint64 {
+	revision, _ := s.LastCompaction()
+	return revision
+}
+
+// LastCompaction returns the revision of the last compaction, and whether there was one.
+func (s *State) LastCompaction() (revision uint64, ok bool) {
+	record, ok := s.record(compactionRecord, "")
+	if ok {
+		revision, _ = strconv.ParseUint(record, 10, 64)
+	}
+	return max(revision, s.log.compacted), ok || s.log.compacted > 0
+}
+
+// forgetHistory carries out an OpCompact. It is not applied if the revision is compacted already,
 // or is yet to come; the result's revision is the last one that is compacted afterwards.
 func (t *transition) forgetHistory(c *command.Command) Result {
 	revision, err := strconv.ParseUint(c.Value, 10, 64)
-	compacted := max(t.compact, t.next.log.compacted)
-	if err != nil || revision <= compacted || revision > t.next.Revision {
+	compacted, ever := t.view().LastCompaction()
+	keepEvents := c.Flags&command.KeepEvents != 0
+	// With KeepEvents, the first compaction may be that of the empty store.
+	repeated := revision <= compacted && (ever || !keepEvents)
+	if err != nil || repeated || revision > t.next.Revision {
 		return Result{Revision: compacted, Cluster: t.next.Revision}
 	}
 	t.compact = revision
+	if keepEvents {
+		t.compact = max(revision, 1) - 1
+		t.keepRecord(compactionRecord, "", c.Value)
+	}
 	return Result{Applied: true, Revision: revision, Cluster: t.next.Revision}
 }
 

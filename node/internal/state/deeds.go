@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"strings"
 
 	"rift/node/auth"
@@ -17,6 +18,9 @@ func (r *Result) Deeds(c *command.Command) []deed {
 	case command.OpPut:
 		return []deed{{"put", c.Key}}
 	case command.OpDelete:
+		if c.Range != nil && !rangeOf(c).single() {
+			return []deed{{"delete-range", fmt.Sprintf("[%q, %q)", c.Key, c.Range.To)}}
+		}
 		return []deed{{"delete", c.Key}}
 	case command.OpAppend:
 		return []deed{{"append", c.Key}}
@@ -36,12 +40,17 @@ func (r *Result) Deeds(c *command.Command) []deed {
 		}
 	case command.OpTxn:
 		var all []deed
+		worked := r.Txn != nil && r.Txn.Refused == nil
 		for i, branch := range [][]command.Command{c.Txn.Then, c.Txn.Otherwise} {
-			if worked := r.Txn != nil && r.Txn.Refused == nil; worked && r.Txn.Succeeded != (i == 0) {
+			if worked && r.Txn.Succeeded != (i == 0) {
 				continue
 			}
 			for j := range branch {
-				all = append(all, r.Deeds(&branch[j])...)
+				var step Result
+				if worked {
+					step.Txn = r.Txn.Steps[j].Txn
+				}
+				all = append(all, step.Deeds(&branch[j])...)
 			}
 		}
 		return all

@@ -22,7 +22,7 @@ type defects struct {
 // comparison does not hold, or because an operation is refused.
 func (t *transition) leaveHalf(x *command.Transaction, d *draft) {
 	if !d.Succeeded {
-		d = evaluate(&command.Transaction{Then: x.Then}, t.get, d.revision)
+		d = d.base.evaluate(&command.Transaction{Then: x.Then}, d.before)
 	}
 	t.keep(d.revision, d.writes[:(len(d.writes)+1)/2], nil)
 }

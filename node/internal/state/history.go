@@ -32,10 +32,15 @@ type changelog struct {
 	// Digests of all changes ever, up to first and up to next. They tell replicas apart that agree
 	// on all keys, but not on how they came about.
 	forgotten, all uint64
+	// pending holds the changes from next on. Only the view of a transition has any.
+	pending []change
 }
 
 // at returns the change at a place from first to next.
 func (l *changelog) at(place uint64) *change {
+	if place >= l.next {
+		return &l.pending[place-l.next]
+	}
 	return &l.chunks[place/chunkSize-l.first/chunkSize].changes[place%chunkSize]
 }
 

@@ -79,6 +79,9 @@ func (all watchers[K]) wake(what K, revision uint64) {
 	for w := range all[what].all {
 		select {
 		case w.wake <- revision:
+			if w.notify != nil {
+				w.notify()
+			}
 		default: // it has an earlier one
 		}
 	}

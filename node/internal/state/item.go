@@ -1,6 +1,9 @@
 package state
 
-import "rift/node/internal/kv"
+import (
+	"rift/node/internal/command"
+	"rift/node/internal/kv"
+)
 
 // shown is an item as clients see it.
 func (it *item) shown(key string) kv.Item {
@@ -11,5 +14,15 @@ func (it *item) shown(key string) kv.Item {
 
 // outlined is an item as clients see it who do not want the value.
 func (it *item) outlined(key string) kv.Item {
-	return kv.Item{Key: key, ContentType: it.contentType, Revision: it.revision, Created: it.created, Version: it.version}
+	shown := kv.Item{ContentType: it.contentType, Revision: it.revision, Created: it.created, Version: it.version, Lease: it.leaseID()}
+	shown.Key, shown.KeyEncoding = kv.TextOf(key)
+	return shown
+}
+
+// leaseID returns the id of the item's lease as clients know it, or "" if it has none.
+func (it *item) leaseID() string {
+	if it.lease == 0 {
+		return ""
+	}
+	return command.FormatID(it.lease)
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"encoding/binary"
-	"strconv"
 	"time"
 
 	"rift/node/internal/codec"
@@ -50,8 +49,7 @@ func (s *State) Lease(id uint64) (LeaseStatus, error) {
 // EachLease calls f with each lease.
 func (s *State) EachLease(f func(id uint64, l Lease)) {
 	s.eachRecord(leaseRecord, func(name, kept string) bool {
-		id, _ := strconv.ParseUint(name, 16, 64)
-		f(id, readLease(kept))
+		f(command.ParseID(name), readLease(kept))
 		return true
 	})
 }
@@ -81,6 +79,10 @@ func (t *transition) changeLease(c *command.Command) Result {
 	}
 	kept, ok := t.record(leaseRecord, c.Key)
 	switch {
+	case change == command.LeaseCreate && ok:
+		return t.refuse(kv.CodeLeaseExists, "the lease %s exists already", c.Key)
+	case change == command.LeaseCreate:
+		return t.extendLease(c.Key, ttl)
 	case !ok:
 		return Result{Cluster: t.next.Revision, refused: noLease(c.Key)}
 	case change == command.LeaseKeep:
@@ -94,15 +96,14 @@ func (t *transition) changeLease(c *command.Command) Result {
 func (t *transition) extendLease(id string, ttl time.Duration) Result {
 	b := binary.BigEndian.AppendUint64(nil, t.next.clock+uint64(ttl+ttlGrace))
 	t.keepRecord(leaseRecord, id, string(binary.AppendUvarint(b, uint64(ttl))))
-	return t.done()
+	return Result{Applied: true, Cluster: t.next.Revision, TTL: ttl}
 }
 
 // endLease removes a lease with the keys that are bound to it, all at one revision.
 func (t *transition) endLease(id string) {
 	t.dropRecord(leaseRecord, id)
-	number, _ := strconv.ParseUint(id, 16, 64)
 	var keys []string
-	eachBound(t.bound.tree, number, func(key string) { keys = append(keys, key) })
+	eachBound(t.bound.tree, command.ParseID(id), func(key string) { keys = append(keys, key) })
 	if len(keys) > 0 {
 		t.next.Revision++
 	}

@@ -18,6 +18,7 @@ var operations = [...]func(t *transition, c *command.Command) Result{
 	command.OpSession: (*transition).changeSession,
 	command.OpLease:   (*transition).changeLease,
 	command.OpSpace:   (*transition).setSpace,
+	command.OpFormat:  (*transition).setFormat,
 	command.OpAuth:    (*transition).changeAuth,
 	command.OpAge:     (*transition).age,
 }

@@ -33,7 +33,7 @@ func (s *State) UpdateOutside(commands []command.Command) (failed []Result) {
 }
 
 func (s *State) blindly(steps []command.Command) []command.Command {
-	d := evaluate(&command.Transaction{Then: steps}, s.get, s.Revision)
+	d := s.evaluate(&command.Transaction{Then: steps}, s.get)
 	blind := make([]command.Command, len(steps))
 	for i, c := range steps {
 		// what is refused stays, and is refused again
@@ -65,7 +65,7 @@ func ReadOneByOne(x *command.Transaction, view func() (*State, error)) (*Outcome
 	if err != nil {
 		return nil, 0, err
 	}
-	d := evaluate(x, func(key string) (item, bool) {
+	d := s.evaluate(x, func(key string) (item, bool) {
 		if err == nil {
 			var now *State
 			if now, err = view(); err == nil {
@@ -73,7 +73,7 @@ func ReadOneByOne(x *command.Transaction, view func() (*State, error)) (*Outcome
 			}
 		}
 		return s.get(key)
-	}, s.Revision)
+	})
 	return &d.Outcome, s.Revision, err
 }
 
@@ -85,7 +85,7 @@ func WriteUnderSnapshot(x *command.Transaction, view func() (*State, error), com
 		if err != nil {
 			return Result{}, err
 		}
-		d := evaluate(x, s.get, s.Revision+1)
+		d := s.evaluate(x, s.get)
 		if d.Refused != nil || len(d.writes) == 0 {
 			return Result{Cluster: s.Revision, Txn: &d.Outcome}, nil
 		}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -61,17 +62,23 @@ var Orders = map[string]func(a, b match) int{
 
 // Readable returns the revision to read at, 0 being the newest, or says why it cannot be read.
 func (s *State) Readable(revision uint64) (uint64, error) {
-	switch {
-	case revision == 0:
+	if revision == 0 {
 		return s.Revision, nil
-	case revision > s.Revision:
+	}
+	return revision, s.CheckRevision(revision)
+}
+
+// CheckRevision returns an error if a revision is compacted or yet to come.
+func (s *State) CheckRevision(revision uint64) error {
+	if revision > s.Revision {
 		e := kv.Definite(kv.CodeFutureRevision, "revision %d is yet to come; this node is at %d", revision, s.Revision)
 		e.Revision = s.Revision
-		return 0, e
-	case revision < s.log.compacted:
-		return 0, CompactedError(revision, s.log.compacted)
+		return e
 	}
-	return revision, nil
+	if first := s.Compacted(); revision < first {
+		return CompactedError(revision, first)
+	}
+	return nil
 }
 
 // CompactedError says that a revision is no longer known, and which is the first that is.
@@ -102,10 +109,15 @@ func admit(found []match, hold func(bytes int) error) error {
 // Only the values that are answered are read, and those that are compared, after hold has allowed
 // the memory that they take.
 func (s *State) Query(q *Query, revision uint64, hold func(bytes int) error) (*Answer, error) {
+	return q.collect(s.items(keyRange{q.From, q.To}, revision), revision, hold)
+}
+
+// collect answers the query from the keys of its range.
+func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, hold func(bytes int) error) (*Answer, error) {
 	a := &Answer{Revision: revision}
 	inOrder := (q.Sort == "" || q.Sort == "key") && !q.Descending
 	var found []match
-	s.walk(keyRange{q.From, q.To}, revision, func(key string, it *item) bool {
+	items(func(key string, it *item) bool {
 		if it.revision < q.MinRevision || q.MaxRevision > 0 && it.revision > q.MaxRevision ||
 			it.created < q.MinCreated || q.MaxCreated > 0 && it.created > q.MaxCreated {
 			return true

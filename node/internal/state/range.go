@@ -1,5 +1,7 @@
 package state
 
+import "iter"
+
 // A keyRange is the keys from one, which it contains, to another, which it does not; to the end, if
 // to is empty.
 type keyRange struct{ from, to string }
@@ -18,6 +20,12 @@ func below(prefix string) keyRange {
 
 // only is the range of one key.
 func only(key string) keyRange { return keyRange{key, key + "\x00"} }
+
+// single reports whether the range can hold only one key.
+func (r keyRange) single() bool {
+	n := len(r.from)
+	return len(r.to) == n+1 && r.to[n] == 0 && r.to[:n] == r.from
+}
 
 func (r keyRange) has(key string) bool { return key >= r.from && (r.to == "" || key < r.to) }
 
@@ -42,9 +50,20 @@ func (l *changelog) back(it *item, revision uint64) *item {
 	return it
 }
 
+// items is walk as an iterator.
+func (s *State) items(r keyRange, revision uint64) iter.Seq2[string, *item] {
+	return func(yield func(string, *item) bool) { s.walk(r, revision, yield) }
+}
+
 // walk calls f with each key of a range that existed at a revision which is not compacted, in their
 // order, until it returns false.
 func (s *State) walk(r keyRange, revision uint64, f func(key string, it *item) bool) {
+	if r.single() { // a lookup is cheaper than two iterators
+		if it := s.at(r.from, revision); it != nil {
+			f(r.from, it)
+		}
+		return
+	}
 	now, gone := s.keys.data.Iter(), s.gone.data.Iter()
 	more, moreGone := now.Seek(r.from), revision < s.Revision && gone.Seek(r.from)
 	for more || moreGone {

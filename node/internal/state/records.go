@@ -77,8 +77,8 @@ func ends(key string) bool {
 	return strings.HasPrefix(key, sessionRecord.key("")) || strings.HasPrefix(key, leaseRecord.key(""))
 }
 
-// endedRecord stands before the key of a record among the keys that expire. No key of a client
-// begins with it, since they are UTF-8.
+// endedRecord stands before the key of a record among the keys that expire. No key with a time to
+// live begins with it, since those are valid UTF-8.
 const endedRecord = "\xff"
 
 // recordExpiry is a record's place among those that wait for their end.

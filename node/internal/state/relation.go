@@ -23,6 +23,8 @@ func related(c *command.Command, it item, exists bool) bool {
 		order = cmp.Compare(it.created, c.PrevRevision)
 	case command.TargetVersion:
 		order = cmp.Compare(it.version, c.PrevRevision)
+	case command.TargetLease: // signed, as in etcd
+		order = cmp.Compare(int64(it.lease), int64(c.PrevRevision))
 	default:
 		return false
 	}
@@ -56,8 +58,19 @@ func holds(c *command.Command, old item, exists bool) bool {
 	}
 }
 
-// holdsFor reports whether a comparison holds for what before returns under its key.
-func holdsFor(c *command.Command, before func(key string) (item, bool)) bool {
-	old, exists := before(c.Key)
-	return holds(c, old, exists)
+// holds reports whether a comparison held before the transaction. One of a range must hold for each
+// key in it; an empty range counts as a missing key.
+func (d *draft) holds(c *command.Command) bool {
+	if c.Range == nil {
+		old, exists := d.before(c.Key)
+		return holds(c, old, exists)
+	}
+	empty := true
+	for _, it := range d.base.items(rangeOf(c), d.base.Revision) {
+		if !holds(c, *it, true) {
+			return false
+		}
+		empty = false
+	}
+	return !empty || holds(c, item{}, false)
 }

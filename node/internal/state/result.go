@@ -1,6 +1,8 @@
 package state
 
 import (
+	"time"
+
 	"rift/node/auth"
 	"rift/node/internal/kv"
 	"rift/node/values"
@@ -17,6 +19,7 @@ type Result struct {
 	before   *item        // what the key held before; nil if it did not exist
 	after    *item        // what a put made of it
 	Txn      *Outcome
+	TTL      time.Duration // of a lease that was granted or kept alive
 	// why the command was not carried out, whatever the key holds; always definite
 	refused *kv.Error
 	denied  *auth.Refusal // why the command was not carried out
@@ -92,10 +95,10 @@ func (r *Result) OutcomeError() error {
 
 // An Outcome is what a transaction did.
 type Outcome struct {
-	Succeeded bool         // all comparisons held
-	Steps     []StepAnswer // one for each operation of the chosen branch
+	Succeeded bool         `json:"succeeded"` // all comparisons held
+	Steps     []StepAnswer `json:"results"`   // one for each operation of the chosen branch
 	// why the transaction cannot be carried out, always definite; nil if it can
-	Refused *kv.Error
+	Refused *kv.Error `json:"-"`
 }
 
 // A StepAnswer is the key of an operation as it is after that operation.
@@ -108,9 +111,15 @@ type StepAnswer struct {
 	Revision    uint64 `json:"revision"` // 0 if the key does not exist, like the next two
 	Created     uint64 `json:"create_revision"`
 	Version     uint64 `json:"version"`
+	Lease       string `json:"lease,omitempty"`
+	KeyEncoding string `json:"key_encoding,omitempty"` // like Encoding
+
+	Previous *kv.Item     `json:"previous,omitempty"` // with the flag WithPrevious
+	Range    *RangeAnswer `json:"range,omitempty"`    // of an operation on a range
+	Txn      *Outcome     `json:"txn,omitempty"`      // of a nested transaction
 }
 
 // stepAnswerOf is a key as the state machine answers it.
 func stepAnswerOf(key string, it item, exists bool) StepAnswer {
-	return StepAnswer{Key: key, Value: it.value.String(), ContentType: it.contentType, Found: exists, Revision: it.revision, Created: it.created, Version: it.version}
+	return StepAnswer{Key: key, Value: it.value.String(), ContentType: it.contentType, Found: exists, Revision: it.revision, Created: it.created, Version: it.version, Lease: it.leaseID()}
 }

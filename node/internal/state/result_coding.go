@@ -47,12 +47,26 @@ func appendResult(b []byte, r *Result, previous bool) []byte {
 	case flags&resultRefused != 0:
 		b = codec.AppendString(codec.AppendString(b, string(r.Txn.Refused.Code)), r.Txn.Refused.Message)
 	case flags&resultTxn != 0:
-		b = binary.AppendUvarint(b, uint64(len(r.Txn.Steps)))
-		for _, s := range r.Txn.Steps {
-			b = appendItem(codec.AppendString(b, s.Key), &item{value: values.Of(s.Value), contentType: s.ContentType, created: s.Created, revision: s.Revision, version: s.Version})
-		}
+		b = appendSteps(b, r.Txn.Steps)
 	}
 	return b
+}
+
+func appendSteps(b []byte, steps []StepAnswer) []byte {
+	b = binary.AppendUvarint(b, uint64(len(steps)))
+	for _, s := range steps {
+		b = appendItem(codec.AppendString(b, s.Key), &item{value: values.Of(s.Value), contentType: s.ContentType, created: s.Created, revision: s.Revision, version: s.Version})
+	}
+	return b
+}
+
+func readSteps(d *codec.Decoder) []StepAnswer {
+	steps := []StepAnswer{}
+	for n := d.Uvarint(); n > 0 && !d.Failed(); n-- {
+		key, it := d.String(), readItem(d)
+		steps = append(steps, stepAnswerOf(key, *it, it.revision > 0))
+	}
+	return steps
 }
 
 func appendItem(b []byte, it *item) []byte {
@@ -87,10 +101,10 @@ func resultOf(kept string) Result {
 	case has(resultRefused):
 		r.Txn.Refused = kv.Definite(kv.Code(d.String()), "%s", d.String())
 	case has(resultTxn):
-		for n := d.Uvarint(); n > 0 && !d.Failed(); n-- {
-			key, it := d.String(), readItem(d)
-			r.Txn.Steps = append(r.Txn.Steps, stepAnswerOf(key, *it, it.revision > 0))
-		}
+		r.Txn.Steps = readSteps(d)
+	}
+	if len(d.Rest()) > 0 {
+		readDetails(d, &r)
 	}
 	if d.Failed() {
 		panic("an answer that a session keeps cannot be read")

@@ -92,7 +92,11 @@ func (t *transition) carryOutOnce(c *command.Command) Result {
 	if r.refused != nil {
 		return r
 	}
-	s.sequence, s.request, s.answer = a.Sequence, request, string(appendResult(nil, &r, a.Previous))
+	answer := appendResult(nil, &r, a.Previous)
+	if t.format() >= command.Format2 { // until then, older members must arrive at the same record
+		answer = appendDetails(answer, &r)
+	}
+	s.sequence, s.request, s.answer = a.Sequence, request, string(answer)
 	t.keepSession(a.Session, s)
 	return r
 }

@@ -105,5 +105,8 @@ func hashItem(key string, it *item) uint64 {
 // Len returns the number of keys.
 func (s *State) Len() int { return s.keys.len() }
 
-// Compacted returns the first revision that can still be read.
-func (s *State) Compacted() uint64 { return s.log.compacted }
+// HashAt returns a digest of all keys at a revision that is not compacted.
+func (s *State) HashAt(revision uint64) (sum uint64) {
+	s.walk(keyRange{}, revision, func(_ string, it *item) bool { sum += it.hash; return true })
+	return sum
+}

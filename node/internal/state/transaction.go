@@ -22,12 +22,13 @@ const (
 
 // Evaluate works out a transaction that changes nothing.
 func (s *State) Evaluate(x *command.Transaction) *Outcome {
-	return &evaluate(x, s.get, s.Revision+1).Outcome
+	return &s.evaluate(x, s.get).Outcome
 }
 
 // A draft is a transaction that has been worked out, and that has changed nothing yet.
 type draft struct {
 	Outcome
+	base     *State // before the transaction
 	before   func(key string) (item, bool)
 	revision uint64         // of all the writes
 	writes   []write        // in their order; the last one of a key counts
@@ -42,26 +43,35 @@ type write struct {
 	exists bool
 }
 
-// evaluate works the transaction out against the state that before shows. Its writes have the given
-// revision.
-func evaluate(x *command.Transaction, before func(key string) (item, bool), revision uint64) *draft {
-	d := &draft{before: before, revision: revision}
-	d.Succeeded = true
+// evaluate works a transaction out against the state. It reads single keys with get, which is s.get
+// unless the node has a bug.
+func (s *State) evaluate(x *command.Transaction, get func(key string) (item, bool)) *draft {
+	d := &draft{base: s, before: get, revision: s.Revision + 1}
+	d.Outcome = d.run(x)
+	return d
+}
+
+// run chooses a branch of a transaction, and works out its operations.
+func (d *draft) run(x *command.Transaction) Outcome {
+	o := Outcome{Succeeded: true}
 	for i := range x.Compare {
-		d.Succeeded = d.Succeeded && holdsFor(&x.Compare[i], before)
+		o.Succeeded = o.Succeeded && d.holds(&x.Compare[i])
 	}
 	name, steps := "then", x.Then
-	if !d.Succeeded {
+	if !o.Succeeded {
 		name, steps = "else", x.Otherwise
 	}
-	d.Steps = make([]StepAnswer, 0, len(steps))
+	o.Steps = make([]StepAnswer, 0, len(steps))
 	for i := range steps {
-		if d.Refused = d.step(&steps[i]); d.Refused != nil {
-			d.Refused.Message = fmt.Sprintf("%s[%d]: %s", name, i, d.Refused.Message)
+		answer, err := d.step(&steps[i])
+		if err != nil {
+			o.Refused = kv.ErrorOf(err)
+			o.Refused.Message = fmt.Sprintf("%s[%d]: %s", name, i, o.Refused.Message)
 			break
 		}
+		o.Steps = append(o.Steps, answer)
 	}
-	return d
+	return o
 }
 
 // get returns what an operation of the transaction sees under key.
@@ -73,25 +83,54 @@ func (d *draft) get(key string) (item, bool) {
 }
 
 // step works out one operation, or says why it is refused.
-func (d *draft) step(c *command.Command) *kv.Error {
-	it, exists := d.get(c.Key)
+func (d *draft) step(c *command.Command) (StepAnswer, error) {
 	switch {
+	case c.Op == command.OpTxn:
+		nested := d.run(c.Txn)
+		if nested.Refused != nil {
+			return StepAnswer{}, nested.Refused
+		}
+		return StepAnswer{Txn: &nested}, nil
+	case c.Range != nil:
+		found, err := d.rangeStep(c)
+		return StepAnswer{Key: c.Key, Range: found}, err
+	}
+	return d.keyStep(c)
+}
+
+// keyStep works out an operation on one key.
+func (d *draft) keyStep(c *command.Command) (StepAnswer, error) {
+	it, exists := d.get(c.Key)
+	var previous *kv.Item
+	if exists && c.Flags&command.WithPrevious != 0 {
+		previous = new(it.shown(c.Key))
+		d.size += it.value.Len()
+	}
+	switch {
+	case !exists && c.Flags&(command.ReuseValue|command.ReuseLease) != 0:
+		return StepAnswer{}, kv.Definite(kv.CodeKeyNotFound, "there is no key %q whose value or lease could be kept", c.Key)
 	case c.Op == command.OpDelete && exists:
 		it, exists = item{}, false
 		d.write(write{key: c.Key})
 	case c.Op != command.OpDelete && c.Op != command.OpGet:
 		value, refused := newValue(c, it.value, exists)
 		if refused != nil {
-			return refused
+			return StepAnswer{}, refused
 		}
 		it, exists = successor(c, it, d.revision), true
 		it.value = values.Of(value)
 		d.write(write{c.Key, it, true})
 	}
-	if d.size += it.value.Len(); d.size > maxResults {
+	answer := stepAnswerOf(c.Key, it, exists)
+	answer.Previous = previous
+	return answer, d.charge(it.value.Len())
+}
+
+// charge counts bytes of values against the limit of the answer.
+func (d *draft) charge(bytes int) error {
+	if d.size += bytes; d.size > maxResults {
 		return kv.Definite(kv.CodeTooLarge, "the values of the answer are longer than %d bytes", maxResults)
 	}
-	d.Steps = append(d.Steps, stepAnswerOf(c.Key, it, exists))
 	return nil
 }
 
@@ -118,6 +157,9 @@ func newValue(c *command.Command, old values.Value, exists bool) (value string, 
 		value = strconv.FormatInt(sum, 10)
 	default:
 		value = c.Value
+		if c.Flags&command.ReuseValue != 0 {
+			value = old.String()
+		}
 	}
 	if len(value) > kv.MaxValue {
 		return "", kv.Definite(kv.CodeTooLarge, "the value of %q would be longer than %d bytes", c.Key, kv.MaxValue)
@@ -164,7 +206,8 @@ func add(old string, exists bool, delta string) (int64, error) {
 
 // transact carries out a transaction: all of its writes, at one new revision, or none.
 func (t *transition) transact(x *command.Transaction) Result {
-	d := evaluate(x, t.get, t.next.Revision+1)
+	s := t.view()
+	d := s.evaluate(x, s.get)
 	for i := 0; i < len(d.writes) && d.Refused == nil; i++ {
 		d.Refused = t.requireLease(d.writes[i].lease)
 	}

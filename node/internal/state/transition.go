@@ -37,6 +37,14 @@ func (t *transition) commit() *State {
 	return &t.next
 }
 
+// view returns the state so far. It is valid until the transition changes anything.
+func (t *transition) view() *State {
+	s := t.next
+	s.keys, s.gone, s.bound, s.records.tree = t.keys.tree, t.gone.tree, t.bound.tree, t.records.tree
+	s.log.pending, s.log.compacted = t.changes, max(s.log.compacted, t.compact)
+	return &s
+}
+
 // change puts or deletes a key, if the command's condition holds.
 func (t *transition) change(c *command.Command) Result {
 	before := t.keys.get(c.Key)
@@ -73,17 +81,17 @@ func successor(c *command.Command, old item, revision uint64) item {
 	if it.created == 0 {
 		it.created = revision
 	}
-	if c.Op == command.OpAppend || c.Op == command.OpAdd {
+	if c.Op == command.OpAppend || c.Op == command.OpAdd || c.Flags&command.ReuseValue != 0 {
 		it.contentType = old.contentType
+	}
+	if c.Flags&command.ReuseLease != 0 {
+		it.lease = old.lease
 	}
 	if old.revision != revision { // a transaction that writes a key twice is one write
 		it.version++
 	}
 	return it
 }
-
-// get returns the item under key as it is now, and whether there is one.
-func (t *transition) get(key string) (item, bool) { return t.keys.get(key).copy() }
 
 // set puts an item under a key, and returns it as it is kept.
 func (t *transition) set(key string, it item) *item {

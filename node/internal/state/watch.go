@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"math"
 	"sync"
 	"time"
 
@@ -64,7 +65,8 @@ type Watcher struct {
 	caught bool      // whatever comes behind heard is announced by wake
 	// wake has the revision of the first wanted change since it was last emptied, or an earlier
 	// one.
-	wake chan uint64
+	wake   chan uint64
+	notify func() // see Notify; guarded by the hub's mutex
 }
 
 // Watch begins a watch at want.Revision, which must not be 0.
@@ -101,7 +103,7 @@ func (w *Watcher) Next(ctx context.Context) (*Events, error) { return w.NextBefo
 func (w *Watcher) NextBefore(ctx context.Context, late <-chan time.Time) (*Events, error) {
 	for {
 		w.advance()
-		events, err := w.scan(ctx)
+		events, err := w.scan(ctx, math.MaxUint64)
 		if err != nil || len(events.Events) > 0 {
 			return events, err
 		}
@@ -118,6 +120,22 @@ func (w *Watcher) NextBefore(ctx context.Context, late <-chan time.Time) (*Event
 			return w.nothing(), nil
 		}
 	}
+}
+
+// Notify has f called whenever Poll may have new events, so that one goroutine can serve many
+// watchers. It must not block.
+func (w *Watcher) Notify(f func()) {
+	w.hub.mu.Lock()
+	defer w.hub.mu.Unlock()
+	w.notify = f
+}
+
+// Poll returns the next events up to a revision, without waiting. If more is true, it must be
+// called again even if there is no notification.
+func (w *Watcher) Poll(ctx context.Context, last uint64) (events *Events, more bool, err error) {
+	w.advance()
+	events, err = w.scan(ctx, last)
+	return events, !w.caught, err
 }
 
 // nothing is how far the watcher is, with no events.
@@ -148,8 +166,8 @@ func (w *Watcher) awake(first uint64) {
 	}
 }
 
-// scan collects the events that the node's state has behind what was heard.
-func (w *Watcher) scan(ctx context.Context) (*Events, error) {
+// scan collects the events that the node's state has behind what was heard, up to a revision.
+func (w *Watcher) scan(ctx context.Context, last uint64) (*Events, error) {
 	s := w.hub.machine.State()
 	if err := s.MayRead(ctx, w.watch.From, w.watch.To); err != nil {
 		e := kv.ErrorOf(err) // by a state that has all the events which would follow
@@ -159,7 +177,7 @@ func (w *Watcher) scan(ctx context.Context) (*Events, error) {
 	if w.heard < s.log.compacted {
 		return nil, s.log.lost(w.heard)
 	}
-	if part := w.same.newest(w.watch.Previous).Load(); part != nil && part.after == w.heard {
+	if part := w.same.newest(w.watch.Previous).Load(); part != nil && part.after == w.heard && part.Revision <= last {
 		w.heard, w.caught = part.Revision, false // there may be more by now
 		return part, nil
 	}
@@ -168,7 +186,8 @@ func (w *Watcher) scan(ctx context.Context) (*Events, error) {
 	bytes := 0
 	for place := s.log.after(w.heard); place < s.log.next; place++ {
 		c := s.log.at(place)
-		if (len(part.Events) >= maxEvents || bytes >= maxEventBytes) && c.now.revision > part.Events[len(part.Events)-1].Revision {
+		full := len(part.Events) >= maxEvents || bytes >= maxEventBytes
+		if c.now.revision > last || full && c.now.revision > part.Events[len(part.Events)-1].Revision {
 			w.heard, w.caught = c.now.revision-1, false
 			part.Revision = w.heard
 			return part, nil

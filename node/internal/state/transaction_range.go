@@ -1,0 +1,109 @@
+package state
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"rift/node/internal/command"
+	"rift/node/internal/kv"
+)
+
+// A RangeAnswer is what a get or a delete of a range found.
+type RangeAnswer struct {
+	Items []kv.Item `json:"items"` // of a delete only with the flag WithPrevious
+	Count int       `json:"count"` // all keys in the range, whatever the limit and the bounds
+	More  bool      `json:"more"`  // the limit has left items out
+}
+
+// Range carries out a get with a range. Hold is asked for the memory of the values, as in Query.
+func (s *State) Range(c *command.Command, hold func(bytes int) error) (*RangeAnswer, error) {
+	revision := s.Revision
+	if c.Range.Past {
+		revision = c.Range.Revision
+		if err := s.CheckRevision(revision); err != nil {
+			return nil, err
+		}
+	}
+	return collectRange(c.Range, s.items(rangeOf(c), revision), hold)
+}
+
+func rangeOf(c *command.Command) keyRange { return keyRange{c.Key, c.Range.To} }
+
+// collectRange counts all items, and returns those that r selects.
+func collectRange(r *command.Range, items iter.Seq2[string, *item], hold func(bytes int) error) (*RangeAnswer, error) {
+	q := Query{
+		Limit: int(min(r.Limit, math.MaxInt32)), KeysOnly: r.KeysOnly, CountOnly: r.CountOnly,
+		MinRevision: r.MinRevision, MaxRevision: r.MaxRevision, MinCreated: r.MinCreated, MaxCreated: r.MaxCreated,
+		Sort: r.Sort, Descending: r.Descending,
+	}
+	count := 0
+	counted := func(yield func(string, *item) bool) {
+		wanted := true
+		for key, it := range items {
+			count++
+			wanted = wanted && yield(key, it)
+		}
+	}
+	a, err := q.collect(counted, 0, hold)
+	if err != nil {
+		return nil, err
+	}
+	return &RangeAnswer{a.Items, count, a.More}, nil
+}
+
+// rangeStep works out a get or a delete of a range.
+func (d *draft) rangeStep(c *command.Command) (found *RangeAnswer, err error) {
+	hold := func(bytes int) error { return d.charge(bytes / 2) } // queries count each value twice
+	items := d.items(rangeOf(c))
+	switch {
+	case c.Op == command.OpDelete:
+		found, err = collectRange(&command.Range{CountOnly: c.Flags&command.WithPrevious == 0}, items, hold)
+		for key := range items {
+			d.write(write{key: key})
+		}
+	case c.Range.Past:
+		found, err = d.base.Range(c, hold)
+	default:
+		found, err = collectRange(c.Range, items, hold)
+	}
+	if err != nil {
+		return nil, err
+	}
+	// A session keeps the whole answer in one record, which must fit into a snapshot's field.
+	const numbers = 64
+	size := 0
+	for i := range found.Items {
+		size += len(found.Items[i].Key) + len(found.Items[i].ContentType) + numbers
+	}
+	return found, d.charge(size)
+}
+
+// items returns the keys of a range in order, with the writes that the transaction has made so far.
+func (d *draft) items(r keyRange) iter.Seq2[string, *item] {
+	var written []match
+	for key, i := range d.last {
+		if w := &d.writes[i]; w.exists && r.has(key) {
+			written = append(written, match{key, &w.item})
+		}
+	}
+	slices.SortFunc(written, Orders["key"])
+	return func(yield func(string, *item) bool) {
+		rest := written
+		for key, it := range d.base.items(r, d.base.Revision) {
+			for ; len(rest) > 0 && rest[0].key < key; rest = rest[1:] {
+				if !yield(rest[0].key, rest[0].item) {
+					return
+				}
+			}
+			if _, replaced := d.last[key]; !replaced && !yield(key, it) {
+				return
+			}
+		}
+		for _, m := range rest {
+			if !yield(m.key, m.item) {
+				return
+			}
+		}
+	}
+}
