@@ -31,6 +31,7 @@ const (
 	Compare_MOD_REVISION    Compare_Target = 1
 	Compare_CREATE_REVISION Compare_Target = 2
 	Compare_VERSION         Compare_Target = 3
+	Compare_LEASE           Compare_Target = 4
 )
 
 // Enum value maps for Compare_Target.
@@ -40,12 +41,14 @@ var (
 		1: "MOD_REVISION",
 		2: "CREATE_REVISION",
 		3: "VERSION",
+		4: "LEASE",
 	}
 	Compare_Target_value = map[string]int32{
 		"VALUE":           0,
 		"MOD_REVISION":    1,
 		"CREATE_REVISION": 2,
 		"VERSION":         3,
+		"LEASE":           4,
 	}
 )
 
@@ -73,7 +76,7 @@ func (x Compare_Target) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Compare_Target.Descriptor instead.
 func (Compare_Target) EnumDescriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{12, 0}
+	return file_rift_proto_rawDescGZIP(), []int{13, 0}
 }
 
 type Compare_Relation int32
@@ -125,7 +128,7 @@ func (x Compare_Relation) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Compare_Relation.Descriptor instead.
 func (Compare_Relation) EnumDescriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{12, 1}
+	return file_rift_proto_rawDescGZIP(), []int{13, 1}
 }
 
 type Operation_Kind int32
@@ -138,6 +141,8 @@ const (
 	Operation_APPEND Operation_Kind = 3
 	// The key holds an integer, and so does value: they are added.
 	Operation_ADD Operation_Kind = 4
+	// A nested transaction.
+	Operation_TXN Operation_Kind = 5
 )
 
 // Enum value maps for Operation_Kind.
@@ -148,6 +153,7 @@ var (
 		2: "DELETE",
 		3: "APPEND",
 		4: "ADD",
+		5: "TXN",
 	}
 	Operation_Kind_value = map[string]int32{
 		"GET":    0,
@@ -155,6 +161,7 @@ var (
 		"DELETE": 2,
 		"APPEND": 3,
 		"ADD":    4,
+		"TXN":    5,
 	}
 )
 
@@ -182,7 +189,7 @@ func (x Operation_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Operation_Kind.Descriptor instead.
 func (Operation_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{13, 0}
+	return file_rift_proto_rawDescGZIP(), []int{14, 0}
 }
 
 type Requests struct {
@@ -488,7 +495,11 @@ type KeyValue struct {
 	CreateRevision uint64 `protobuf:"varint,4,opt,name=create_revision,json=createRevision,proto3" json:"create_revision,omitempty"`
 	ModRevision    uint64 `protobuf:"varint,5,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
 	// How often it was written since it came into being.
-	Version       uint64 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint64 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
+	// The lease that the key is bound to.
+	Lease string `protobuf:"bytes,7,opt,name=lease,proto3" json:"lease,omitempty"`
+	// In place of key, if that is not valid UTF-8.
+	RawKey        []byte `protobuf:"bytes,8,opt,name=raw_key,json=rawKey,proto3" json:"raw_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -563,6 +574,20 @@ func (x *KeyValue) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *KeyValue) GetLease() string {
+	if x != nil {
+		return x.Lease
+	}
+	return ""
+}
+
+func (x *KeyValue) GetRawKey() []byte {
+	if x != nil {
+		return x.RawKey
+	}
+	return nil
 }
 
 type RangeRequest struct {
@@ -983,6 +1008,76 @@ func (x *DeleteRequest) GetOnce() *Once {
 	return nil
 }
 
+type DeleteRangeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in RangeRequest.
+	Key      string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	RangeEnd []byte `protobuf:"bytes,2,opt,name=range_end,json=rangeEnd,proto3" json:"range_end,omitempty"`
+	// Answer with what the keys held.
+	Previous      bool  `protobuf:"varint,3,opt,name=previous,proto3" json:"previous,omitempty"`
+	Once          *Once `protobuf:"bytes,4,opt,name=once,proto3" json:"once,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRangeRequest) Reset() {
+	*x = DeleteRangeRequest{}
+	mi := &file_rift_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRangeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRangeRequest) ProtoMessage() {}
+
+func (x *DeleteRangeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rift_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRangeRequest.ProtoReflect.Descriptor instead.
+func (*DeleteRangeRequest) Descriptor() ([]byte, []int) {
+	return file_rift_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *DeleteRangeRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *DeleteRangeRequest) GetRangeEnd() []byte {
+	if x != nil {
+		return x.RangeEnd
+	}
+	return nil
+}
+
+func (x *DeleteRangeRequest) GetPrevious() bool {
+	if x != nil {
+		return x.Previous
+	}
+	return false
+}
+
+func (x *DeleteRangeRequest) GetOnce() *Once {
+	if x != nil {
+		return x.Once
+	}
+	return nil
+}
+
 // Once has a write done once, however often it is asked for, on whichever node. Requests with the same session and sequence are one write.
 type Once struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -995,7 +1090,7 @@ type Once struct {
 
 func (x *Once) Reset() {
 	*x = Once{}
-	mi := &file_rift_proto_msgTypes[10]
+	mi := &file_rift_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1102,7 @@ func (x *Once) String() string {
 func (*Once) ProtoMessage() {}
 
 func (x *Once) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[10]
+	mi := &file_rift_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1115,7 @@ func (x *Once) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Once.ProtoReflect.Descriptor instead.
 func (*Once) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{10}
+	return file_rift_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Once) GetSession() string {
@@ -1047,7 +1142,7 @@ type DeleteResponse struct {
 
 func (x *DeleteResponse) Reset() {
 	*x = DeleteResponse{}
-	mi := &file_rift_proto_msgTypes[11]
+	mi := &file_rift_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1154,7 @@ func (x *DeleteResponse) String() string {
 func (*DeleteResponse) ProtoMessage() {}
 
 func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[11]
+	mi := &file_rift_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1167,7 @@ func (x *DeleteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteResponse.ProtoReflect.Descriptor instead.
 func (*DeleteResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{11}
+	return file_rift_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeleteResponse) GetRevision() uint64 {
@@ -1091,19 +1186,25 @@ func (x *DeleteResponse) GetExisted() bool {
 
 // Compare holds if the key's target stands in the relation to what is given. All numbers of a missing key are 0.
 type Compare struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	Target        Compare_Target         `protobuf:"varint,2,opt,name=target,proto3,enum=rift.v1.Compare_Target" json:"target,omitempty"`
-	Relation      Compare_Relation       `protobuf:"varint,3,opt,name=relation,proto3,enum=rift.v1.Compare_Relation" json:"relation,omitempty"`
-	Value         []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	Number        uint64                 `protobuf:"varint,5,opt,name=number,proto3" json:"number,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Key      string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Target   Compare_Target         `protobuf:"varint,2,opt,name=target,proto3,enum=rift.v1.Compare_Target" json:"target,omitempty"`
+	Relation Compare_Relation       `protobuf:"varint,3,opt,name=relation,proto3,enum=rift.v1.Compare_Relation" json:"relation,omitempty"`
+	Value    []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
+	Number   uint64                 `protobuf:"varint,5,opt,name=number,proto3" json:"number,omitempty"`
+	// For LEASE; empty means none.
+	Lease string `protobuf:"bytes,6,opt,name=lease,proto3" json:"lease,omitempty"`
+	// As in RangeRequest. The comparison must hold for each key of the range.
+	RangeEnd []byte `protobuf:"bytes,7,opt,name=range_end,json=rangeEnd,proto3" json:"range_end,omitempty"`
+	// In place of key, if that is not valid UTF-8.
+	RawKey        []byte `protobuf:"bytes,8,opt,name=raw_key,json=rawKey,proto3" json:"raw_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Compare) Reset() {
 	*x = Compare{}
-	mi := &file_rift_proto_msgTypes[12]
+	mi := &file_rift_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1216,7 @@ func (x *Compare) String() string {
 func (*Compare) ProtoMessage() {}
 
 func (x *Compare) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[12]
+	mi := &file_rift_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1229,7 @@ func (x *Compare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Compare.ProtoReflect.Descriptor instead.
 func (*Compare) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{12}
+	return file_rift_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Compare) GetKey() string {
@@ -1166,20 +1267,55 @@ func (x *Compare) GetNumber() uint64 {
 	return 0
 }
 
+func (x *Compare) GetLease() string {
+	if x != nil {
+		return x.Lease
+	}
+	return ""
+}
+
+func (x *Compare) GetRangeEnd() []byte {
+	if x != nil {
+		return x.RangeEnd
+	}
+	return nil
+}
+
+func (x *Compare) GetRawKey() []byte {
+	if x != nil {
+		return x.RawKey
+	}
+	return nil
+}
+
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Operation_Kind         `protobuf:"varint,1,opt,name=kind,proto3,enum=rift.v1.Operation_Kind" json:"kind,omitempty"`
 	Key   string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Value []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	// Only for PUT: the key is bound to this lease.
-	Lease         string `protobuf:"bytes,4,opt,name=lease,proto3" json:"lease,omitempty"`
+	Lease string `protobuf:"bytes,4,opt,name=lease,proto3" json:"lease,omitempty"`
+	// In place of key, if that is not valid UTF-8.
+	RawKey []byte `protobuf:"bytes,5,opt,name=raw_key,json=rawKey,proto3" json:"raw_key,omitempty"`
+	// For GET and DELETE, as in RangeRequest.
+	RangeEnd []byte `protobuf:"bytes,6,opt,name=range_end,json=rangeEnd,proto3" json:"range_end,omitempty"`
+	// For GET of a range.
+	Limit    uint64 `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`
+	KeysOnly bool   `protobuf:"varint,8,opt,name=keys_only,json=keysOnly,proto3" json:"keys_only,omitempty"`
+	// For writes: answer with what they replace.
+	Previous bool `protobuf:"varint,9,opt,name=previous,proto3" json:"previous,omitempty"`
+	// For PUT of a key that exists: leave its value, or its lease.
+	KeepValue bool `protobuf:"varint,10,opt,name=keep_value,json=keepValue,proto3" json:"keep_value,omitempty"`
+	KeepLease bool `protobuf:"varint,11,opt,name=keep_lease,json=keepLease,proto3" json:"keep_lease,omitempty"`
+	// For TXN.
+	Txn           *TxnRequest `protobuf:"bytes,12,opt,name=txn,proto3" json:"txn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_rift_proto_msgTypes[13]
+	mi := &file_rift_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1327,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[13]
+	mi := &file_rift_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1340,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{13}
+	return file_rift_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Operation) GetKind() Operation_Kind {
@@ -1235,6 +1371,62 @@ func (x *Operation) GetLease() string {
 	return ""
 }
 
+func (x *Operation) GetRawKey() []byte {
+	if x != nil {
+		return x.RawKey
+	}
+	return nil
+}
+
+func (x *Operation) GetRangeEnd() []byte {
+	if x != nil {
+		return x.RangeEnd
+	}
+	return nil
+}
+
+func (x *Operation) GetLimit() uint64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *Operation) GetKeysOnly() bool {
+	if x != nil {
+		return x.KeysOnly
+	}
+	return false
+}
+
+func (x *Operation) GetPrevious() bool {
+	if x != nil {
+		return x.Previous
+	}
+	return false
+}
+
+func (x *Operation) GetKeepValue() bool {
+	if x != nil {
+		return x.KeepValue
+	}
+	return false
+}
+
+func (x *Operation) GetKeepLease() bool {
+	if x != nil {
+		return x.KeepLease
+	}
+	return false
+}
+
+func (x *Operation) GetTxn() *TxnRequest {
+	if x != nil {
+		return x.Txn
+	}
+	return nil
+}
+
 type TxnRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// If all of these hold, then is carried out, and otherwise else.
@@ -1248,7 +1440,7 @@ type TxnRequest struct {
 
 func (x *TxnRequest) Reset() {
 	*x = TxnRequest{}
-	mi := &file_rift_proto_msgTypes[14]
+	mi := &file_rift_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1260,7 +1452,7 @@ func (x *TxnRequest) String() string {
 func (*TxnRequest) ProtoMessage() {}
 
 func (x *TxnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[14]
+	mi := &file_rift_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1465,7 @@ func (x *TxnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TxnRequest.ProtoReflect.Descriptor instead.
 func (*TxnRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{14}
+	return file_rift_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TxnRequest) GetCompare() []*Compare {
@@ -1316,7 +1508,7 @@ type TxnResponse struct {
 
 func (x *TxnResponse) Reset() {
 	*x = TxnResponse{}
-	mi := &file_rift_proto_msgTypes[15]
+	mi := &file_rift_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1520,7 @@ func (x *TxnResponse) String() string {
 func (*TxnResponse) ProtoMessage() {}
 
 func (x *TxnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[15]
+	mi := &file_rift_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1533,7 @@ func (x *TxnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TxnResponse.ProtoReflect.Descriptor instead.
 func (*TxnResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{15}
+	return file_rift_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TxnResponse) GetSucceeded() bool {
@@ -1366,18 +1558,23 @@ func (x *TxnResponse) GetRevision() uint64 {
 }
 
 type OperationResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	Found         bool                   `protobuf:"varint,2,opt,name=found,proto3" json:"found,omitempty"`
-	Value         []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
-	ModRevision   uint64                 `protobuf:"varint,4,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Key         string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Found       bool                   `protobuf:"varint,2,opt,name=found,proto3" json:"found,omitempty"`
+	Value       []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	ModRevision uint64                 `protobuf:"varint,4,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
+	Lease       string                 `protobuf:"bytes,5,opt,name=lease,proto3" json:"lease,omitempty"`
+	Previous    *KeyValue              `protobuf:"bytes,6,opt,name=previous,proto3" json:"previous,omitempty"`
+	// Of an operation on a range. Its count is that of all keys in the range.
+	Range         *RangeResponse `protobuf:"bytes,7,opt,name=range,proto3" json:"range,omitempty"`
+	Txn           *TxnResponse   `protobuf:"bytes,8,opt,name=txn,proto3" json:"txn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OperationResult) Reset() {
 	*x = OperationResult{}
-	mi := &file_rift_proto_msgTypes[16]
+	mi := &file_rift_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1586,7 @@ func (x *OperationResult) String() string {
 func (*OperationResult) ProtoMessage() {}
 
 func (x *OperationResult) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[16]
+	mi := &file_rift_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1599,7 @@ func (x *OperationResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationResult.ProtoReflect.Descriptor instead.
 func (*OperationResult) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{16}
+	return file_rift_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OperationResult) GetKey() string {
@@ -1433,6 +1630,34 @@ func (x *OperationResult) GetModRevision() uint64 {
 	return 0
 }
 
+func (x *OperationResult) GetLease() string {
+	if x != nil {
+		return x.Lease
+	}
+	return ""
+}
+
+func (x *OperationResult) GetPrevious() *KeyValue {
+	if x != nil {
+		return x.Previous
+	}
+	return nil
+}
+
+func (x *OperationResult) GetRange() *RangeResponse {
+	if x != nil {
+		return x.Range
+	}
+	return nil
+}
+
+func (x *OperationResult) GetTxn() *TxnResponse {
+	if x != nil {
+		return x.Txn
+	}
+	return nil
+}
+
 type CompactRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Revision      uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
@@ -1442,7 +1667,7 @@ type CompactRequest struct {
 
 func (x *CompactRequest) Reset() {
 	*x = CompactRequest{}
-	mi := &file_rift_proto_msgTypes[17]
+	mi := &file_rift_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1679,7 @@ func (x *CompactRequest) String() string {
 func (*CompactRequest) ProtoMessage() {}
 
 func (x *CompactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[17]
+	mi := &file_rift_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1692,7 @@ func (x *CompactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactRequest.ProtoReflect.Descriptor instead.
 func (*CompactRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{17}
+	return file_rift_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CompactRequest) GetRevision() uint64 {
@@ -1487,7 +1712,7 @@ type CompactResponse struct {
 
 func (x *CompactResponse) Reset() {
 	*x = CompactResponse{}
-	mi := &file_rift_proto_msgTypes[18]
+	mi := &file_rift_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1724,7 @@ func (x *CompactResponse) String() string {
 func (*CompactResponse) ProtoMessage() {}
 
 func (x *CompactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[18]
+	mi := &file_rift_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1737,7 @@ func (x *CompactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactResponse.ProtoReflect.Descriptor instead.
 func (*CompactResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{18}
+	return file_rift_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CompactResponse) GetCompacted() uint64 {
@@ -1530,7 +1755,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_rift_proto_msgTypes[19]
+	mi := &file_rift_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1542,7 +1767,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[19]
+	mi := &file_rift_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1555,7 +1780,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{19}
+	return file_rift_proto_rawDescGZIP(), []int{20}
 }
 
 type StatusResponse struct {
@@ -1575,7 +1800,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_rift_proto_msgTypes[20]
+	mi := &file_rift_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1587,7 +1812,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[20]
+	mi := &file_rift_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1600,7 +1825,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{20}
+	return file_rift_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StatusResponse) GetId() string {
@@ -1667,7 +1892,7 @@ type MembersRequest struct {
 
 func (x *MembersRequest) Reset() {
 	*x = MembersRequest{}
-	mi := &file_rift_proto_msgTypes[21]
+	mi := &file_rift_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1904,7 @@ func (x *MembersRequest) String() string {
 func (*MembersRequest) ProtoMessage() {}
 
 func (x *MembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[21]
+	mi := &file_rift_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1917,7 @@ func (x *MembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersRequest.ProtoReflect.Descriptor instead.
 func (*MembersRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{21}
+	return file_rift_proto_rawDescGZIP(), []int{22}
 }
 
 type MembersResponse struct {
@@ -1704,7 +1929,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_rift_proto_msgTypes[22]
+	mi := &file_rift_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1716,7 +1941,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[22]
+	mi := &file_rift_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1729,7 +1954,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{22}
+	return file_rift_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MembersResponse) GetMembers() []*Peer {
@@ -1751,7 +1976,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_rift_proto_msgTypes[23]
+	mi := &file_rift_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1988,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[23]
+	mi := &file_rift_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +2001,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{23}
+	return file_rift_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Peer) GetId() string {
@@ -1817,7 +2042,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_rift_proto_msgTypes[24]
+	mi := &file_rift_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1829,7 +2054,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[24]
+	mi := &file_rift_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1842,7 +2067,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{24}
+	return file_rift_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Failure) GetCode() string {
@@ -1888,7 +2113,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_rift_proto_msgTypes[25]
+	mi := &file_rift_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +2125,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[25]
+	mi := &file_rift_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +2138,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{25}
+	return file_rift_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WatchRequest) GetKey() string {
@@ -1955,7 +2180,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_rift_proto_msgTypes[26]
+	mi := &file_rift_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +2192,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[26]
+	mi := &file_rift_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +2205,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{26}
+	return file_rift_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WatchResponse) GetEvents() []*Event {
@@ -2010,7 +2235,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_rift_proto_msgTypes[27]
+	mi := &file_rift_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2247,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[27]
+	mi := &file_rift_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2260,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{27}
+	return file_rift_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Event) GetDeleted() bool {
@@ -2071,7 +2296,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_rift_proto_msgTypes[28]
+	mi := &file_rift_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2308,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[28]
+	mi := &file_rift_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2321,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{28}
+	return file_rift_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -2130,7 +2355,7 @@ type LoginResponse struct {
 
 func (x *LoginResponse) Reset() {
 	*x = LoginResponse{}
-	mi := &file_rift_proto_msgTypes[29]
+	mi := &file_rift_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2142,7 +2367,7 @@ func (x *LoginResponse) String() string {
 func (*LoginResponse) ProtoMessage() {}
 
 func (x *LoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[29]
+	mi := &file_rift_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2155,7 +2380,7 @@ func (x *LoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginResponse.ProtoReflect.Descriptor instead.
 func (*LoginResponse) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{29}
+	return file_rift_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LoginResponse) GetToken() string {
@@ -2172,16 +2397,98 @@ func (x *LoginResponse) GetLifetimeMs() uint64 {
 	return 0
 }
 
-type GrantRequest struct {
+type ListLeasesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	TtlMs         uint64                 `protobuf:"varint,1,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLeasesRequest) Reset() {
+	*x = ListLeasesRequest{}
+	mi := &file_rift_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLeasesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLeasesRequest) ProtoMessage() {}
+
+func (x *ListLeasesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rift_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLeasesRequest.ProtoReflect.Descriptor instead.
+func (*ListLeasesRequest) Descriptor() ([]byte, []int) {
+	return file_rift_proto_rawDescGZIP(), []int{31}
+}
+
+type ListLeasesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Leases        []*Lease               `protobuf:"bytes,1,rep,name=leases,proto3" json:"leases,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLeasesResponse) Reset() {
+	*x = ListLeasesResponse{}
+	mi := &file_rift_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLeasesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLeasesResponse) ProtoMessage() {}
+
+func (x *ListLeasesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_rift_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLeasesResponse.ProtoReflect.Descriptor instead.
+func (*ListLeasesResponse) Descriptor() ([]byte, []int) {
+	return file_rift_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ListLeasesResponse) GetLeases() []*Lease {
+	if x != nil {
+		return x.Leases
+	}
+	return nil
+}
+
+type GrantRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	TtlMs uint64                 `protobuf:"varint,1,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
+	// The id, 16 hexadecimal digits; empty means a random one.
+	Lease         string `protobuf:"bytes,2,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_rift_proto_msgTypes[30]
+	mi := &file_rift_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2500,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[30]
+	mi := &file_rift_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2513,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{30}
+	return file_rift_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GrantRequest) GetTtlMs() uint64 {
@@ -2214,6 +2521,13 @@ func (x *GrantRequest) GetTtlMs() uint64 {
 		return x.TtlMs
 	}
 	return 0
+}
+
+func (x *GrantRequest) GetLease() string {
+	if x != nil {
+		return x.Lease
+	}
+	return ""
 }
 
 type LeaseRequest struct {
@@ -2225,7 +2539,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_rift_proto_msgTypes[31]
+	mi := &file_rift_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2551,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[31]
+	mi := &file_rift_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2564,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{31}
+	return file_rift_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LeaseRequest) GetLease() string {
@@ -2263,17 +2577,21 @@ func (x *LeaseRequest) GetLease() string {
 type Lease struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Lease string                 `protobuf:"bytes,1,opt,name=lease,proto3" json:"lease,omitempty"`
-	// Only Grant and Get fill in the first, and only Get the others: how long the lease lasts at least, and the keys that are bound to it.
-	TtlMs         uint64   `protobuf:"varint,2,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
-	LeftMs        uint64   `protobuf:"varint,3,opt,name=left_ms,json=leftMs,proto3" json:"left_ms,omitempty"`
-	Keys          []string `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
+	// Revoke leaves ttl_ms out. Only Get and List tell how long the lease lasts at least, and the keys that are bound to it.
+	TtlMs  uint64   `protobuf:"varint,2,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
+	LeftMs uint64   `protobuf:"varint,3,opt,name=left_ms,json=leftMs,proto3" json:"left_ms,omitempty"`
+	Keys   []string `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
+	// The keys that are not valid UTF-8.
+	RawKeys [][]byte `protobuf:"bytes,5,rep,name=raw_keys,json=rawKeys,proto3" json:"raw_keys,omitempty"`
+	// The revision of the cluster after the request.
+	Revision      uint64 `protobuf:"varint,6,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_rift_proto_msgTypes[32]
+	mi := &file_rift_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2603,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[32]
+	mi := &file_rift_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2616,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{32}
+	return file_rift_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Lease) GetLease() string {
@@ -2329,6 +2647,20 @@ func (x *Lease) GetKeys() []string {
 	return nil
 }
 
+func (x *Lease) GetRawKeys() [][]byte {
+	if x != nil {
+		return x.RawKeys
+	}
+	return nil
+}
+
+func (x *Lease) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 type OpenSessionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The session ends so long after its last write; 0: a minute.
@@ -2339,7 +2671,7 @@ type OpenSessionRequest struct {
 
 func (x *OpenSessionRequest) Reset() {
 	*x = OpenSessionRequest{}
-	mi := &file_rift_proto_msgTypes[33]
+	mi := &file_rift_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2683,7 @@ func (x *OpenSessionRequest) String() string {
 func (*OpenSessionRequest) ProtoMessage() {}
 
 func (x *OpenSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[33]
+	mi := &file_rift_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2696,7 @@ func (x *OpenSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSessionRequest.ProtoReflect.Descriptor instead.
 func (*OpenSessionRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{33}
+	return file_rift_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *OpenSessionRequest) GetTtlMs() uint64 {
@@ -2383,7 +2715,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_rift_proto_msgTypes[34]
+	mi := &file_rift_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2727,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[34]
+	mi := &file_rift_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2740,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{34}
+	return file_rift_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EndSessionRequest) GetSession() string {
@@ -2428,7 +2760,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_rift_proto_msgTypes[35]
+	mi := &file_rift_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2772,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_rift_proto_msgTypes[35]
+	mi := &file_rift_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2785,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_rift_proto_rawDescGZIP(), []int{35}
+	return file_rift_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Session) GetSession() string {
@@ -2491,14 +2823,16 @@ const file_rift_proto_rawDesc = "" +
 	"\x05range\x18\x02 \x01(\v2\x16.rift.v1.RangeResponseH\x00R\x05range\x12(\n" +
 	"\x03put\x18\x03 \x01(\v2\x14.rift.v1.PutResponseH\x00R\x03put\x12,\n" +
 	"\afailure\x18\x04 \x01(\v2\x10.rift.v1.FailureH\x00R\afailureB\x06\n" +
-	"\x04what\"\xbb\x01\n" +
+	"\x04what\"\xea\x01\n" +
 	"\bKeyValue\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12!\n" +
 	"\fcontent_type\x18\x03 \x01(\tR\vcontentType\x12'\n" +
 	"\x0fcreate_revision\x18\x04 \x01(\x04R\x0ecreateRevision\x12!\n" +
 	"\fmod_revision\x18\x05 \x01(\x04R\vmodRevision\x12\x18\n" +
-	"\aversion\x18\x06 \x01(\x04R\aversion\"\xd9\x03\n" +
+	"\aversion\x18\x06 \x01(\x04R\aversion\x12\x14\n" +
+	"\x05lease\x18\a \x01(\tR\x05lease\x12\x17\n" +
+	"\araw_key\x18\b \x01(\fR\x06rawKey\"\xd9\x03\n" +
 	"\fRangeRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1b\n" +
 	"\trange_end\x18\x02 \x01(\fR\brangeEnd\x12\x14\n" +
@@ -2537,34 +2871,54 @@ const file_rift_proto_rawDesc = "" +
 	"\aexisted\x18\x02 \x01(\bR\aexisted\"D\n" +
 	"\rDeleteRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12!\n" +
-	"\x04once\x18\x02 \x01(\v2\r.rift.v1.OnceR\x04once\"<\n" +
+	"\x04once\x18\x02 \x01(\v2\r.rift.v1.OnceR\x04once\"\x82\x01\n" +
+	"\x12DeleteRangeRequest\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1b\n" +
+	"\trange_end\x18\x02 \x01(\fR\brangeEnd\x12\x1a\n" +
+	"\bprevious\x18\x03 \x01(\bR\bprevious\x12!\n" +
+	"\x04once\x18\x04 \x01(\v2\r.rift.v1.OnceR\x04once\"<\n" +
 	"\x04Once\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\"F\n" +
 	"\x0eDeleteResponse\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x18\n" +
-	"\aexisted\x18\x02 \x01(\bR\aexisted\"\xb7\x02\n" +
+	"\aexisted\x18\x02 \x01(\bR\aexisted\"\x8e\x03\n" +
 	"\aCompare\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x06target\x18\x02 \x01(\x0e2\x17.rift.v1.Compare.TargetR\x06target\x125\n" +
 	"\brelation\x18\x03 \x01(\x0e2\x19.rift.v1.Compare.RelationR\brelation\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\fR\x05value\x12\x16\n" +
-	"\x06number\x18\x05 \x01(\x04R\x06number\"G\n" +
+	"\x06number\x18\x05 \x01(\x04R\x06number\x12\x14\n" +
+	"\x05lease\x18\x06 \x01(\tR\x05lease\x12\x1b\n" +
+	"\trange_end\x18\a \x01(\fR\brangeEnd\x12\x17\n" +
+	"\araw_key\x18\b \x01(\fR\x06rawKey\"R\n" +
 	"\x06Target\x12\t\n" +
 	"\x05VALUE\x10\x00\x12\x10\n" +
 	"\fMOD_REVISION\x10\x01\x12\x13\n" +
 	"\x0fCREATE_REVISION\x10\x02\x12\v\n" +
-	"\aVERSION\x10\x03\";\n" +
+	"\aVERSION\x10\x03\x12\t\n" +
+	"\x05LEASE\x10\x04\";\n" +
 	"\bRelation\x12\t\n" +
 	"\x05EQUAL\x10\x00\x12\r\n" +
 	"\tNOT_EQUAL\x10\x01\x12\b\n" +
 	"\x04LESS\x10\x02\x12\v\n" +
-	"\aGREATER\x10\x03\"\xb1\x01\n" +
+	"\aGREATER\x10\x03\"\xa4\x03\n" +
 	"\tOperation\x12+\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x17.rift.v1.Operation.KindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\fR\x05value\x12\x14\n" +
-	"\x05lease\x18\x04 \x01(\tR\x05lease\"9\n" +
+	"\x05lease\x18\x04 \x01(\tR\x05lease\x12\x17\n" +
+	"\araw_key\x18\x05 \x01(\fR\x06rawKey\x12\x1b\n" +
+	"\trange_end\x18\x06 \x01(\fR\brangeEnd\x12\x14\n" +
+	"\x05limit\x18\a \x01(\x04R\x05limit\x12\x1b\n" +
+	"\tkeys_only\x18\b \x01(\bR\bkeysOnly\x12\x1a\n" +
+	"\bprevious\x18\t \x01(\bR\bprevious\x12\x1d\n" +
+	"\n" +
+	"keep_value\x18\n" +
+	" \x01(\bR\tkeepValue\x12\x1d\n" +
+	"\n" +
+	"keep_lease\x18\v \x01(\bR\tkeepLease\x12%\n" +
+	"\x03txn\x18\f \x01(\v2\x13.rift.v1.TxnRequestR\x03txn\"B\n" +
 	"\x04Kind\x12\a\n" +
 	"\x03GET\x10\x00\x12\a\n" +
 	"\x03PUT\x10\x01\x12\n" +
@@ -2572,7 +2926,8 @@ const file_rift_proto_rawDesc = "" +
 	"\x06DELETE\x10\x02\x12\n" +
 	"\n" +
 	"\x06APPEND\x10\x03\x12\a\n" +
-	"\x03ADD\x10\x04\"\xab\x01\n" +
+	"\x03ADD\x10\x04\x12\a\n" +
+	"\x03TXN\x10\x05\"\xab\x01\n" +
 	"\n" +
 	"TxnRequest\x12*\n" +
 	"\acompare\x18\x01 \x03(\v2\x10.rift.v1.CompareR\acompare\x12&\n" +
@@ -2582,12 +2937,16 @@ const file_rift_proto_rawDesc = "" +
 	"\vTxnResponse\x12\x1c\n" +
 	"\tsucceeded\x18\x01 \x01(\bR\tsucceeded\x122\n" +
 	"\aresults\x18\x02 \x03(\v2\x18.rift.v1.OperationResultR\aresults\x12\x1a\n" +
-	"\brevision\x18\x03 \x01(\x04R\brevision\"r\n" +
+	"\brevision\x18\x03 \x01(\x04R\brevision\"\x8d\x02\n" +
 	"\x0fOperationResult\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05found\x18\x02 \x01(\bR\x05found\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\fR\x05value\x12!\n" +
-	"\fmod_revision\x18\x04 \x01(\x04R\vmodRevision\",\n" +
+	"\fmod_revision\x18\x04 \x01(\x04R\vmodRevision\x12\x14\n" +
+	"\x05lease\x18\x05 \x01(\tR\x05lease\x12-\n" +
+	"\bprevious\x18\x06 \x01(\v2\x11.rift.v1.KeyValueR\bprevious\x12,\n" +
+	"\x05range\x18\a \x01(\v2\x16.rift.v1.RangeResponseR\x05range\x12&\n" +
+	"\x03txn\x18\b \x01(\v2\x14.rift.v1.TxnResponseR\x03txn\",\n" +
 	"\x0eCompactRequest\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\"/\n" +
 	"\x0fCompactResponse\x12\x1c\n" +
@@ -2634,27 +2993,34 @@ const file_rift_proto_rawDesc = "" +
 	"\rLoginResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x1f\n" +
 	"\vlifetime_ms\x18\x02 \x01(\x04R\n" +
-	"lifetimeMs\"%\n" +
+	"lifetimeMs\"\x13\n" +
+	"\x11ListLeasesRequest\"<\n" +
+	"\x12ListLeasesResponse\x12&\n" +
+	"\x06leases\x18\x01 \x03(\v2\x0e.rift.v1.LeaseR\x06leases\";\n" +
 	"\fGrantRequest\x12\x15\n" +
-	"\x06ttl_ms\x18\x01 \x01(\x04R\x05ttlMs\"$\n" +
+	"\x06ttl_ms\x18\x01 \x01(\x04R\x05ttlMs\x12\x14\n" +
+	"\x05lease\x18\x02 \x01(\tR\x05lease\"$\n" +
 	"\fLeaseRequest\x12\x14\n" +
-	"\x05lease\x18\x01 \x01(\tR\x05lease\"a\n" +
+	"\x05lease\x18\x01 \x01(\tR\x05lease\"\x98\x01\n" +
 	"\x05Lease\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\tR\x05lease\x12\x15\n" +
 	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs\x12\x17\n" +
 	"\aleft_ms\x18\x03 \x01(\x04R\x06leftMs\x12\x12\n" +
-	"\x04keys\x18\x04 \x03(\tR\x04keys\"+\n" +
+	"\x04keys\x18\x04 \x03(\tR\x04keys\x12\x19\n" +
+	"\braw_keys\x18\x05 \x03(\fR\arawKeys\x12\x1a\n" +
+	"\brevision\x18\x06 \x01(\x04R\brevision\"+\n" +
 	"\x12OpenSessionRequest\x12\x15\n" +
 	"\x06ttl_ms\x18\x01 \x01(\x04R\x05ttlMs\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\":\n" +
 	"\aSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x15\n" +
-	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs2\xca\x02\n" +
+	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs2\x8e\x03\n" +
 	"\x02KV\x126\n" +
 	"\x05Range\x12\x15.rift.v1.RangeRequest\x1a\x16.rift.v1.RangeResponse\x120\n" +
 	"\x03Put\x12\x13.rift.v1.PutRequest\x1a\x14.rift.v1.PutResponse\x129\n" +
-	"\x06Delete\x12\x16.rift.v1.DeleteRequest\x1a\x17.rift.v1.DeleteResponse\x120\n" +
+	"\x06Delete\x12\x16.rift.v1.DeleteRequest\x1a\x17.rift.v1.DeleteResponse\x12B\n" +
+	"\vDeleteRange\x12\x1b.rift.v1.DeleteRangeRequest\x1a\x16.rift.v1.RangeResponse\x120\n" +
 	"\x03Txn\x12\x13.rift.v1.TxnRequest\x1a\x14.rift.v1.TxnResponse\x12<\n" +
 	"\aCompact\x12\x17.rift.v1.CompactRequest\x1a\x18.rift.v1.CompactResponse\x12/\n" +
 	"\x04Many\x12\x11.rift.v1.Requests\x1a\x10.rift.v1.Answers(\x010\x012\x82\x01\n" +
@@ -2664,12 +3030,13 @@ const file_rift_proto_rawDesc = "" +
 	"\x05Watch\x128\n" +
 	"\x05Watch\x12\x15.rift.v1.WatchRequest\x1a\x16.rift.v1.WatchResponse0\x012>\n" +
 	"\x04Auth\x126\n" +
-	"\x05Login\x12\x15.rift.v1.LoginRequest\x1a\x16.rift.v1.LoginResponse2\xcb\x01\n" +
+	"\x05Login\x12\x15.rift.v1.LoginRequest\x1a\x16.rift.v1.LoginResponse2\x8c\x02\n" +
 	"\x06Leases\x12.\n" +
 	"\x05Grant\x12\x15.rift.v1.GrantRequest\x1a\x0e.rift.v1.Lease\x122\n" +
 	"\tKeepAlive\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease\x12/\n" +
 	"\x06Revoke\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease\x12,\n" +
-	"\x03Get\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease2v\n" +
+	"\x03Get\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease\x12?\n" +
+	"\x04List\x12\x1a.rift.v1.ListLeasesRequest\x1a\x1b.rift.v1.ListLeasesResponse2v\n" +
 	"\bSessions\x125\n" +
 	"\x04Open\x12\x1b.rift.v1.OpenSessionRequest\x1a\x10.rift.v1.Session\x123\n" +
 	"\x03End\x12\x1a.rift.v1.EndSessionRequest\x1a\x10.rift.v1.SessionB\x0fZ\rrift/node/rpcb\x06proto3"
@@ -2688,7 +3055,7 @@ func file_rift_proto_rawDescGZIP() []byte {
 
 var (
 	file_rift_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_rift_proto_msgTypes  = make([]protoimpl.MessageInfo, 36)
+	file_rift_proto_msgTypes  = make([]protoimpl.MessageInfo, 39)
 	file_rift_proto_goTypes   = []any{
 		Compare_Target(0),          // 0: rift.v1.Compare.Target
 		Compare_Relation(0),        // 1: rift.v1.Compare.Relation
@@ -2703,32 +3070,35 @@ var (
 		(*PutRequest)(nil),         // 10: rift.v1.PutRequest
 		(*PutResponse)(nil),        // 11: rift.v1.PutResponse
 		(*DeleteRequest)(nil),      // 12: rift.v1.DeleteRequest
-		(*Once)(nil),               // 13: rift.v1.Once
-		(*DeleteResponse)(nil),     // 14: rift.v1.DeleteResponse
-		(*Compare)(nil),            // 15: rift.v1.Compare
-		(*Operation)(nil),          // 16: rift.v1.Operation
-		(*TxnRequest)(nil),         // 17: rift.v1.TxnRequest
-		(*TxnResponse)(nil),        // 18: rift.v1.TxnResponse
-		(*OperationResult)(nil),    // 19: rift.v1.OperationResult
-		(*CompactRequest)(nil),     // 20: rift.v1.CompactRequest
-		(*CompactResponse)(nil),    // 21: rift.v1.CompactResponse
-		(*StatusRequest)(nil),      // 22: rift.v1.StatusRequest
-		(*StatusResponse)(nil),     // 23: rift.v1.StatusResponse
-		(*MembersRequest)(nil),     // 24: rift.v1.MembersRequest
-		(*MembersResponse)(nil),    // 25: rift.v1.MembersResponse
-		(*Peer)(nil),               // 26: rift.v1.Peer
-		(*Failure)(nil),            // 27: rift.v1.Failure
-		(*WatchRequest)(nil),       // 28: rift.v1.WatchRequest
-		(*WatchResponse)(nil),      // 29: rift.v1.WatchResponse
-		(*Event)(nil),              // 30: rift.v1.Event
-		(*LoginRequest)(nil),       // 31: rift.v1.LoginRequest
-		(*LoginResponse)(nil),      // 32: rift.v1.LoginResponse
-		(*GrantRequest)(nil),       // 33: rift.v1.GrantRequest
-		(*LeaseRequest)(nil),       // 34: rift.v1.LeaseRequest
-		(*Lease)(nil),              // 35: rift.v1.Lease
-		(*OpenSessionRequest)(nil), // 36: rift.v1.OpenSessionRequest
-		(*EndSessionRequest)(nil),  // 37: rift.v1.EndSessionRequest
-		(*Session)(nil),            // 38: rift.v1.Session
+		(*DeleteRangeRequest)(nil), // 13: rift.v1.DeleteRangeRequest
+		(*Once)(nil),               // 14: rift.v1.Once
+		(*DeleteResponse)(nil),     // 15: rift.v1.DeleteResponse
+		(*Compare)(nil),            // 16: rift.v1.Compare
+		(*Operation)(nil),          // 17: rift.v1.Operation
+		(*TxnRequest)(nil),         // 18: rift.v1.TxnRequest
+		(*TxnResponse)(nil),        // 19: rift.v1.TxnResponse
+		(*OperationResult)(nil),    // 20: rift.v1.OperationResult
+		(*CompactRequest)(nil),     // 21: rift.v1.CompactRequest
+		(*CompactResponse)(nil),    // 22: rift.v1.CompactResponse
+		(*StatusRequest)(nil),      // 23: rift.v1.StatusRequest
+		(*StatusResponse)(nil),     // 24: rift.v1.StatusResponse
+		(*MembersRequest)(nil),     // 25: rift.v1.MembersRequest
+		(*MembersResponse)(nil),    // 26: rift.v1.MembersResponse
+		(*Peer)(nil),               // 27: rift.v1.Peer
+		(*Failure)(nil),            // 28: rift.v1.Failure
+		(*WatchRequest)(nil),       // 29: rift.v1.WatchRequest
+		(*WatchResponse)(nil),      // 30: rift.v1.WatchResponse
+		(*Event)(nil),              // 31: rift.v1.Event
+		(*LoginRequest)(nil),       // 32: rift.v1.LoginRequest
+		(*LoginResponse)(nil),      // 33: rift.v1.LoginResponse
+		(*ListLeasesRequest)(nil),  // 34: rift.v1.ListLeasesRequest
+		(*ListLeasesResponse)(nil), // 35: rift.v1.ListLeasesResponse
+		(*GrantRequest)(nil),       // 36: rift.v1.GrantRequest
+		(*LeaseRequest)(nil),       // 37: rift.v1.LeaseRequest
+		(*Lease)(nil),              // 38: rift.v1.Lease
+		(*OpenSessionRequest)(nil), // 39: rift.v1.OpenSessionRequest
+		(*EndSessionRequest)(nil),  // 40: rift.v1.EndSessionRequest
+		(*Session)(nil),            // 41: rift.v1.Session
 	}
 )
 
@@ -2739,61 +3109,71 @@ var file_rift_proto_depIdxs = []int32{
 	6,  // 3: rift.v1.Answers.answers:type_name -> rift.v1.Answer
 	9,  // 4: rift.v1.Answer.range:type_name -> rift.v1.RangeResponse
 	11, // 5: rift.v1.Answer.put:type_name -> rift.v1.PutResponse
-	27, // 6: rift.v1.Answer.failure:type_name -> rift.v1.Failure
+	28, // 6: rift.v1.Answer.failure:type_name -> rift.v1.Failure
 	7,  // 7: rift.v1.RangeResponse.kvs:type_name -> rift.v1.KeyValue
-	13, // 8: rift.v1.PutRequest.once:type_name -> rift.v1.Once
-	13, // 9: rift.v1.DeleteRequest.once:type_name -> rift.v1.Once
-	0,  // 10: rift.v1.Compare.target:type_name -> rift.v1.Compare.Target
-	1,  // 11: rift.v1.Compare.relation:type_name -> rift.v1.Compare.Relation
-	2,  // 12: rift.v1.Operation.kind:type_name -> rift.v1.Operation.Kind
-	15, // 13: rift.v1.TxnRequest.compare:type_name -> rift.v1.Compare
-	16, // 14: rift.v1.TxnRequest.then:type_name -> rift.v1.Operation
-	16, // 15: rift.v1.TxnRequest.else:type_name -> rift.v1.Operation
-	13, // 16: rift.v1.TxnRequest.once:type_name -> rift.v1.Once
-	19, // 17: rift.v1.TxnResponse.results:type_name -> rift.v1.OperationResult
-	26, // 18: rift.v1.StatusResponse.leader:type_name -> rift.v1.Peer
-	26, // 19: rift.v1.MembersResponse.members:type_name -> rift.v1.Peer
-	26, // 20: rift.v1.Failure.leader:type_name -> rift.v1.Peer
-	30, // 21: rift.v1.WatchResponse.events:type_name -> rift.v1.Event
-	7,  // 22: rift.v1.Event.kv:type_name -> rift.v1.KeyValue
-	7,  // 23: rift.v1.Event.previous:type_name -> rift.v1.KeyValue
-	8,  // 24: rift.v1.KV.Range:input_type -> rift.v1.RangeRequest
-	10, // 25: rift.v1.KV.Put:input_type -> rift.v1.PutRequest
-	12, // 26: rift.v1.KV.Delete:input_type -> rift.v1.DeleteRequest
-	17, // 27: rift.v1.KV.Txn:input_type -> rift.v1.TxnRequest
-	20, // 28: rift.v1.KV.Compact:input_type -> rift.v1.CompactRequest
-	3,  // 29: rift.v1.KV.Many:input_type -> rift.v1.Requests
-	22, // 30: rift.v1.Cluster.Status:input_type -> rift.v1.StatusRequest
-	24, // 31: rift.v1.Cluster.Members:input_type -> rift.v1.MembersRequest
-	28, // 32: rift.v1.Watch.Watch:input_type -> rift.v1.WatchRequest
-	31, // 33: rift.v1.Auth.Login:input_type -> rift.v1.LoginRequest
-	33, // 34: rift.v1.Leases.Grant:input_type -> rift.v1.GrantRequest
-	34, // 35: rift.v1.Leases.KeepAlive:input_type -> rift.v1.LeaseRequest
-	34, // 36: rift.v1.Leases.Revoke:input_type -> rift.v1.LeaseRequest
-	34, // 37: rift.v1.Leases.Get:input_type -> rift.v1.LeaseRequest
-	36, // 38: rift.v1.Sessions.Open:input_type -> rift.v1.OpenSessionRequest
-	37, // 39: rift.v1.Sessions.End:input_type -> rift.v1.EndSessionRequest
-	9,  // 40: rift.v1.KV.Range:output_type -> rift.v1.RangeResponse
-	11, // 41: rift.v1.KV.Put:output_type -> rift.v1.PutResponse
-	14, // 42: rift.v1.KV.Delete:output_type -> rift.v1.DeleteResponse
-	18, // 43: rift.v1.KV.Txn:output_type -> rift.v1.TxnResponse
-	21, // 44: rift.v1.KV.Compact:output_type -> rift.v1.CompactResponse
-	5,  // 45: rift.v1.KV.Many:output_type -> rift.v1.Answers
-	23, // 46: rift.v1.Cluster.Status:output_type -> rift.v1.StatusResponse
-	25, // 47: rift.v1.Cluster.Members:output_type -> rift.v1.MembersResponse
-	29, // 48: rift.v1.Watch.Watch:output_type -> rift.v1.WatchResponse
-	32, // 49: rift.v1.Auth.Login:output_type -> rift.v1.LoginResponse
-	35, // 50: rift.v1.Leases.Grant:output_type -> rift.v1.Lease
-	35, // 51: rift.v1.Leases.KeepAlive:output_type -> rift.v1.Lease
-	35, // 52: rift.v1.Leases.Revoke:output_type -> rift.v1.Lease
-	35, // 53: rift.v1.Leases.Get:output_type -> rift.v1.Lease
-	38, // 54: rift.v1.Sessions.Open:output_type -> rift.v1.Session
-	38, // 55: rift.v1.Sessions.End:output_type -> rift.v1.Session
-	40, // [40:56] is the sub-list for method output_type
-	24, // [24:40] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	14, // 8: rift.v1.PutRequest.once:type_name -> rift.v1.Once
+	14, // 9: rift.v1.DeleteRequest.once:type_name -> rift.v1.Once
+	14, // 10: rift.v1.DeleteRangeRequest.once:type_name -> rift.v1.Once
+	0,  // 11: rift.v1.Compare.target:type_name -> rift.v1.Compare.Target
+	1,  // 12: rift.v1.Compare.relation:type_name -> rift.v1.Compare.Relation
+	2,  // 13: rift.v1.Operation.kind:type_name -> rift.v1.Operation.Kind
+	18, // 14: rift.v1.Operation.txn:type_name -> rift.v1.TxnRequest
+	16, // 15: rift.v1.TxnRequest.compare:type_name -> rift.v1.Compare
+	17, // 16: rift.v1.TxnRequest.then:type_name -> rift.v1.Operation
+	17, // 17: rift.v1.TxnRequest.else:type_name -> rift.v1.Operation
+	14, // 18: rift.v1.TxnRequest.once:type_name -> rift.v1.Once
+	20, // 19: rift.v1.TxnResponse.results:type_name -> rift.v1.OperationResult
+	7,  // 20: rift.v1.OperationResult.previous:type_name -> rift.v1.KeyValue
+	9,  // 21: rift.v1.OperationResult.range:type_name -> rift.v1.RangeResponse
+	19, // 22: rift.v1.OperationResult.txn:type_name -> rift.v1.TxnResponse
+	27, // 23: rift.v1.StatusResponse.leader:type_name -> rift.v1.Peer
+	27, // 24: rift.v1.MembersResponse.members:type_name -> rift.v1.Peer
+	27, // 25: rift.v1.Failure.leader:type_name -> rift.v1.Peer
+	31, // 26: rift.v1.WatchResponse.events:type_name -> rift.v1.Event
+	7,  // 27: rift.v1.Event.kv:type_name -> rift.v1.KeyValue
+	7,  // 28: rift.v1.Event.previous:type_name -> rift.v1.KeyValue
+	38, // 29: rift.v1.ListLeasesResponse.leases:type_name -> rift.v1.Lease
+	8,  // 30: rift.v1.KV.Range:input_type -> rift.v1.RangeRequest
+	10, // 31: rift.v1.KV.Put:input_type -> rift.v1.PutRequest
+	12, // 32: rift.v1.KV.Delete:input_type -> rift.v1.DeleteRequest
+	13, // 33: rift.v1.KV.DeleteRange:input_type -> rift.v1.DeleteRangeRequest
+	18, // 34: rift.v1.KV.Txn:input_type -> rift.v1.TxnRequest
+	21, // 35: rift.v1.KV.Compact:input_type -> rift.v1.CompactRequest
+	3,  // 36: rift.v1.KV.Many:input_type -> rift.v1.Requests
+	23, // 37: rift.v1.Cluster.Status:input_type -> rift.v1.StatusRequest
+	25, // 38: rift.v1.Cluster.Members:input_type -> rift.v1.MembersRequest
+	29, // 39: rift.v1.Watch.Watch:input_type -> rift.v1.WatchRequest
+	32, // 40: rift.v1.Auth.Login:input_type -> rift.v1.LoginRequest
+	36, // 41: rift.v1.Leases.Grant:input_type -> rift.v1.GrantRequest
+	37, // 42: rift.v1.Leases.KeepAlive:input_type -> rift.v1.LeaseRequest
+	37, // 43: rift.v1.Leases.Revoke:input_type -> rift.v1.LeaseRequest
+	37, // 44: rift.v1.Leases.Get:input_type -> rift.v1.LeaseRequest
+	34, // 45: rift.v1.Leases.List:input_type -> rift.v1.ListLeasesRequest
+	39, // 46: rift.v1.Sessions.Open:input_type -> rift.v1.OpenSessionRequest
+	40, // 47: rift.v1.Sessions.End:input_type -> rift.v1.EndSessionRequest
+	9,  // 48: rift.v1.KV.Range:output_type -> rift.v1.RangeResponse
+	11, // 49: rift.v1.KV.Put:output_type -> rift.v1.PutResponse
+	15, // 50: rift.v1.KV.Delete:output_type -> rift.v1.DeleteResponse
+	9,  // 51: rift.v1.KV.DeleteRange:output_type -> rift.v1.RangeResponse
+	19, // 52: rift.v1.KV.Txn:output_type -> rift.v1.TxnResponse
+	22, // 53: rift.v1.KV.Compact:output_type -> rift.v1.CompactResponse
+	5,  // 54: rift.v1.KV.Many:output_type -> rift.v1.Answers
+	24, // 55: rift.v1.Cluster.Status:output_type -> rift.v1.StatusResponse
+	26, // 56: rift.v1.Cluster.Members:output_type -> rift.v1.MembersResponse
+	30, // 57: rift.v1.Watch.Watch:output_type -> rift.v1.WatchResponse
+	33, // 58: rift.v1.Auth.Login:output_type -> rift.v1.LoginResponse
+	38, // 59: rift.v1.Leases.Grant:output_type -> rift.v1.Lease
+	38, // 60: rift.v1.Leases.KeepAlive:output_type -> rift.v1.Lease
+	38, // 61: rift.v1.Leases.Revoke:output_type -> rift.v1.Lease
+	38, // 62: rift.v1.Leases.Get:output_type -> rift.v1.Lease
+	35, // 63: rift.v1.Leases.List:output_type -> rift.v1.ListLeasesResponse
+	41, // 64: rift.v1.Sessions.Open:output_type -> rift.v1.Session
+	41, // 65: rift.v1.Sessions.End:output_type -> rift.v1.Session
+	48, // [48:66] is the sub-list for method output_type
+	30, // [30:48] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_rift_proto_init() }
@@ -2816,7 +3196,7 @@ func file_rift_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rift_proto_rawDesc), len(file_rift_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   36,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -22,12 +22,13 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	KV_Range_FullMethodName   = "/rift.v1.KV/Range"
-	KV_Put_FullMethodName     = "/rift.v1.KV/Put"
-	KV_Delete_FullMethodName  = "/rift.v1.KV/Delete"
-	KV_Txn_FullMethodName     = "/rift.v1.KV/Txn"
-	KV_Compact_FullMethodName = "/rift.v1.KV/Compact"
-	KV_Many_FullMethodName    = "/rift.v1.KV/Many"
+	KV_Range_FullMethodName       = "/rift.v1.KV/Range"
+	KV_Put_FullMethodName         = "/rift.v1.KV/Put"
+	KV_Delete_FullMethodName      = "/rift.v1.KV/Delete"
+	KV_DeleteRange_FullMethodName = "/rift.v1.KV/DeleteRange"
+	KV_Txn_FullMethodName         = "/rift.v1.KV/Txn"
+	KV_Compact_FullMethodName     = "/rift.v1.KV/Compact"
+	KV_Many_FullMethodName        = "/rift.v1.KV/Many"
 )
 
 // KVClient is the client API for KV service.
@@ -40,6 +41,8 @@ type KVClient interface {
 	Range(ctx context.Context, in *RangeRequest, opts ...grpc.CallOption) (*RangeResponse, error)
 	Put(ctx context.Context, in *PutRequest, opts ...grpc.CallOption) (*PutResponse, error)
 	Delete(ctx context.Context, in *DeleteRequest, opts ...grpc.CallOption) (*DeleteResponse, error)
+	// DeleteRange removes the keys of a range at one revision, and answers with their count.
+	DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*RangeResponse, error)
 	// Txn carries out one of two lists of operations, all at the same moment, or none of them.
 	Txn(ctx context.Context, in *TxnRequest, opts ...grpc.CallOption) (*TxnResponse, error)
 	// Compact forgets what keys held before a revision.
@@ -81,6 +84,16 @@ func (c *kVClient) Delete(ctx context.Context, in *DeleteRequest, opts ...grpc.C
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteResponse)
 	err := c.cc.Invoke(ctx, KV_Delete_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVClient) DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*RangeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RangeResponse)
+	err := c.cc.Invoke(ctx, KV_DeleteRange_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -130,6 +143,8 @@ type KVServer interface {
 	Range(context.Context, *RangeRequest) (*RangeResponse, error)
 	Put(context.Context, *PutRequest) (*PutResponse, error)
 	Delete(context.Context, *DeleteRequest) (*DeleteResponse, error)
+	// DeleteRange removes the keys of a range at one revision, and answers with their count.
+	DeleteRange(context.Context, *DeleteRangeRequest) (*RangeResponse, error)
 	// Txn carries out one of two lists of operations, all at the same moment, or none of them.
 	Txn(context.Context, *TxnRequest) (*TxnResponse, error)
 	// Compact forgets what keys held before a revision.
@@ -157,6 +172,10 @@ func (UnimplementedKVServer) Put(context.Context, *PutRequest) (*PutResponse, er
 
 func (UnimplementedKVServer) Delete(context.Context, *DeleteRequest) (*DeleteResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Delete not implemented")
+}
+
+func (UnimplementedKVServer) DeleteRange(context.Context, *DeleteRangeRequest) (*RangeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteRange not implemented")
 }
 
 func (UnimplementedKVServer) Txn(context.Context, *TxnRequest) (*TxnResponse, error) {
@@ -245,6 +264,24 @@ func _KV_Delete_Handler(srv interface{}, ctx context.Context, dec func(interface
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KV_DeleteRange_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteRangeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVServer).DeleteRange(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: KV_DeleteRange_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVServer).DeleteRange(ctx, req.(*DeleteRangeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KV_Txn_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TxnRequest)
 	if err := dec(in); err != nil {
@@ -306,6 +343,10 @@ var KV_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Delete",
 			Handler:    _KV_Delete_Handler,
+		},
+		{
+			MethodName: "DeleteRange",
+			Handler:    _KV_DeleteRange_Handler,
 		},
 		{
 			MethodName: "Txn",
@@ -694,6 +735,7 @@ const (
 	Leases_KeepAlive_FullMethodName = "/rift.v1.Leases/KeepAlive"
 	Leases_Revoke_FullMethodName    = "/rift.v1.Leases/Revoke"
 	Leases_Get_FullMethodName       = "/rift.v1.Leases/Get"
+	Leases_List_FullMethodName      = "/rift.v1.Leases/List"
 )
 
 // LeasesClient is the client API for Leases service.
@@ -708,6 +750,7 @@ type LeasesClient interface {
 	// Revoke ends the lease, and its keys with it.
 	Revoke(ctx context.Context, in *LeaseRequest, opts ...grpc.CallOption) (*Lease, error)
 	Get(ctx context.Context, in *LeaseRequest, opts ...grpc.CallOption) (*Lease, error)
+	List(ctx context.Context, in *ListLeasesRequest, opts ...grpc.CallOption) (*ListLeasesResponse, error)
 }
 
 type leasesClient struct {
@@ -758,6 +801,16 @@ func (c *leasesClient) Get(ctx context.Context, in *LeaseRequest, opts ...grpc.C
 	return out, nil
 }
 
+func (c *leasesClient) List(ctx context.Context, in *ListLeasesRequest, opts ...grpc.CallOption) (*ListLeasesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListLeasesResponse)
+	err := c.cc.Invoke(ctx, Leases_List_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // LeasesServer is the server API for Leases service.
 // All implementations must embed UnimplementedLeasesServer
 // for forward compatibility.
@@ -770,6 +823,7 @@ type LeasesServer interface {
 	// Revoke ends the lease, and its keys with it.
 	Revoke(context.Context, *LeaseRequest) (*Lease, error)
 	Get(context.Context, *LeaseRequest) (*Lease, error)
+	List(context.Context, *ListLeasesRequest) (*ListLeasesResponse, error)
 	mustEmbedUnimplementedLeasesServer()
 }
 
@@ -794,6 +848,10 @@ func (UnimplementedLeasesServer) Revoke(context.Context, *LeaseRequest) (*Lease,
 
 func (UnimplementedLeasesServer) Get(context.Context, *LeaseRequest) (*Lease, error) {
 	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
+}
+
+func (UnimplementedLeasesServer) List(context.Context, *ListLeasesRequest) (*ListLeasesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method List not implemented")
 }
 func (UnimplementedLeasesServer) mustEmbedUnimplementedLeasesServer() {}
 func (UnimplementedLeasesServer) testEmbeddedByValue()                {}
@@ -888,6 +946,24 @@ func _Leases_Get_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Leases_List_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListLeasesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LeasesServer).List(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Leases_List_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LeasesServer).List(ctx, req.(*ListLeasesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Leases_ServiceDesc is the grpc.ServiceDesc for Leases service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -910,6 +986,10 @@ var Leases_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Get",
 			Handler:    _Leases_Get_Handler,
+		},
+		{
+			MethodName: "List",
+			Handler:    _Leases_List_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -28,6 +28,8 @@ var routeParameters = map[string][]string{
 	"POST /v1/leader/transfer": {"to"},
 	"POST /v1/compact":         {"revision"},
 	"POST /v1/leases":          {"ttl"},
+	"PUT /v1/leases/{id}":      {"ttl"},
+	"DELETE /v1/kv":            {"prefix", "from", "to", "previous"},
 	"POST /v1/sessions":        {"ttl"},
 }
 

@@ -148,6 +148,15 @@ func (srv *Server) commit(ctx context.Context, commands ...command.Command) ([]s
 	return results, nil
 }
 
+// commitOne is commit for one command.
+func (srv *Server) commitOne(ctx context.Context, c command.Command) (state.Result, error) {
+	results, err := srv.commit(ctx, c)
+	if err != nil {
+		return state.Result{}, err
+	}
+	return results[0], nil
+}
+
 // commitEach is commit for commands that have nothing to do with each other: each result has its
 // own refusal.
 func (srv *Server) commitEach(ctx context.Context, commands ...command.Command) ([]state.Result, error) {

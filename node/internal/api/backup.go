@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"rift/node/auth"
 	"rift/node/internal/backup"
+	"rift/node/internal/state"
 )
 
 // backup serves GET /v1/backup: all that is replicated, as it is at one revision.
@@ -22,14 +24,10 @@ func (srv *Server) backup(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := srv.node.Rules(s).Allowed(r.Context(), (*auth.Policy).AllowAdmin); err != nil {
+	about, err := srv.beginBackup(r.Context(), s)
+	if err != nil {
 		return err
 	}
-	about := backup.Info{
-		Cluster: s.Cluster, Node: srv.config.ID, Revision: s.Revision, Compacted: s.Compacted(),
-		Keys: s.Len(), StateHash: fmt.Sprintf("%016x", s.Digest()), Version: srv.config.Version,
-	}
-	_ = srv.auditMember(r.Context(), "backup", "", nil)
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Rift-Revision", strconv.FormatUint(s.Revision, 10))
 	to := patientWriter{w, http.NewResponseController(w)}
@@ -40,6 +38,18 @@ func (srv *Server) backup(w http.ResponseWriter, r *http.Request) error {
 	}
 	srv.Logger.Info("backup", "to", r.RemoteAddr, "revision", s.Revision)
 	return nil
+}
+
+// beginBackup checks and audits the request for a backup of a state, and describes that state.
+func (srv *Server) beginBackup(ctx context.Context, s *state.State) (backup.Info, error) {
+	if err := srv.node.Rules(s).Allowed(ctx, (*auth.Policy).AllowAdmin); err != nil {
+		return backup.Info{}, err
+	}
+	about := backup.Info{
+		Cluster: s.Cluster, Node: srv.config.ID, Revision: s.Revision, Compacted: s.Compacted(),
+		Keys: s.Len(), StateHash: fmt.Sprintf("%016x", s.Digest()), Version: srv.config.Version,
+	}
+	return about, srv.auditMember(ctx, "backup", "", nil)
 }
 
 // A patientWriter gives a client some time for each piece, and not for all.

@@ -13,22 +13,37 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/health"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"rift/node/internal/etcdapi"
 	"rift/node/internal/kv"
 	"rift/node/internal/peers"
+	"rift/node/internal/state"
 	"rift/node/rpc"
 )
 
-// grpcServer serves package rpc's services. It is the HTTP interface's equal: the same limits,
-// errors and forwarding.
+const (
+	// maxMessage bounds the length of a request. It is the limit of etcd's clients.
+	maxMessage = 2 << 20
+	// minPingInterval is how often a client may check its connection, as in etcd.
+	minPingInterval = 5 * time.Second
+	// streamWorkers is the number of goroutines that are reused for requests, with their stacks.
+	streamWorkers = 256
+)
+
+// grpcServer serves the services of package rpc and of etcd, with the limits and the forwarding of
+// the HTTP interface.
 type grpcServer struct {
-	srv    *Server
-	server *grpc.Server
+	srv     *Server
+	server  *grpc.Server
+	etcd    *etcdapi.Server
+	gateway http.Handler     // etcd's JSON interface
+	self    *grpc.ClientConn // from the gateway to server
 
 	mu    sync.Mutex
 	conns map[string]*grpc.ClientConn // to leaders, by address
@@ -39,27 +54,42 @@ type grpcServer struct {
 func (srv *Server) serveGRPC(web net.Listener) net.Listener {
 	port, s := sharePort(web, srv.notBegun), newGRPC(srv)
 	srv.rpc = s
-	srv.serving.Go(func() {
-		if err := s.server.Serve(port.two); err != nil && !errors.Is(err, net.ErrClosed) && !errors.Is(err, grpc.ErrServerStopped) {
-			srv.Failed(fmt.Errorf("serve gRPC: %w", err))
+	s.serve(port.two)
+	if err := s.openGateway(); err != nil {
+		srv.Failed(fmt.Errorf("open the JSON gateway: %w", err))
+	}
+	return port.one
+}
+
+// serve answers the connections of a listener in the background.
+func (s *grpcServer) serve(l net.Listener) {
+	s.srv.serving.Go(func() {
+		if err := s.server.Serve(l); err != nil && !errors.Is(err, net.ErrClosed) && !errors.Is(err, grpc.ErrServerStopped) {
+			s.srv.Failed(fmt.Errorf("serve gRPC: %w", err))
 		}
 	})
-	return port.one
 }
 
 func newGRPC(srv *Server) *grpcServer {
 	s := &grpcServer{srv: srv, conns: map[string]*grpc.ClientConn{}}
 	s.server = grpc.NewServer(
 		grpc.UnaryInterceptor(s.unary), grpc.StreamInterceptor(s.stream),
-		grpc.MaxRecvMsgSize(maxBody+64<<10), grpc.MaxSendMsgSize(peers.MaxAnswer),
+		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxSendMsgSize(peers.MaxAnswer),
 		grpc.InitialWindowSize(rpc.StreamWindow), grpc.InitialConnWindowSize(rpc.ConnectionWindow), grpc.WaitForHandlers(true),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPingInterval, PermitWithoutStream: true}),
+		grpc.NumStreamWorkers(streamWorkers),
 	)
 	rpc.RegisterKVServer(s.server, kvService{srv: srv})
+	rpc.RegisterBulkServer(s.server, bulkService{srv: srv})
 	rpc.RegisterWatchServer(s.server, watchService{srv: srv})
 	rpc.RegisterClusterServer(s.server, clusterService{srv: srv})
 	rpc.RegisterAuthServer(s.server, authService{srv: srv})
 	rpc.RegisterLeasesServer(s.server, leaseService{srv: srv})
 	rpc.RegisterSessionsServer(s.server, sessionService{srv: srv})
+	s.etcd = &etcdapi.Server{Node: srv.node, Config: srv.config, Backend: etcdBackend{s}, Closing: srv.closing}
+	s.etcd.Register(s.server)
+	reflection.Register(s.server)
+	healthpb.RegisterHealthServer(s.server, health.NewServer())
 	return s
 }
 
@@ -75,6 +105,9 @@ func (s *grpcServer) drain(ctx context.Context) {
 
 func (s *grpcServer) stop() {
 	s.server.Stop()
+	if s.self != nil {
+		s.self.Close()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, conn := range s.conns {
@@ -82,65 +115,79 @@ func (s *grpcServer) stop() {
 	}
 }
 
-// changing are the methods that only the leader carries out, each with the answer that another node
-// gets from it.
-var changing = map[string]func() any{
-	rpc.KV_Put_FullMethodName:     func() any { return new(rpc.PutResponse) },
-	rpc.KV_Delete_FullMethodName:  func() any { return new(rpc.DeleteResponse) },
-	rpc.KV_Txn_FullMethodName:     func() any { return new(rpc.TxnResponse) },
-	rpc.KV_Compact_FullMethodName: func() any { return new(rpc.CompactResponse) },
-
-	rpc.Leases_Grant_FullMethodName:     func() any { return new(rpc.Lease) },
-	rpc.Leases_KeepAlive_FullMethodName: func() any { return new(rpc.Lease) },
-	rpc.Leases_Revoke_FullMethodName:    func() any { return new(rpc.Lease) },
-	rpc.Sessions_Open_FullMethodName:    func() any { return new(rpc.Session) },
-	rpc.Sessions_End_FullMethodName:     func() any { return new(rpc.Session) },
+// unary has the right node carry out a request, counts it, and translates its error.
+func (s *grpcServer) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (answer any, err error) {
+	began, method := time.Now(), info.FullMethod
+	if ctx, err = s.begin(ctx, method); err == nil {
+		answer, err = s.carryOut(ctx, call{Method: method, Request: request, Reply: changing[method], Handler: handler})
+	}
+	outcome := "ok"
+	if err != nil {
+		outcome, err = string(kv.ErrorOf(err).Code), s.fail(ctx, method, err)
+	}
+	s.srv.metrics.request(method, outcome, time.Since(began))
+	return answer, err
 }
 
-// unary gives a request its deadline, has the right node carry it out, counts it, and translates
-// its error.
-func (s *grpcServer) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (answer any, err error) {
-	began := time.Now()
-	size := 0
-	if m, ok := request.(proto.Message); ok && changing[info.FullMethod] != nil {
-		size = proto.Size(m)
-	}
-	release, err := s.srv.Load.Accept(size)
-	if err != nil {
-		return nil, statusError(s.srv.explained(err))
-	}
-	defer release()
-	if _, ok := ctx.Deadline(); !ok {
+// carryOut serves a request within the limits on load and time. Neither applies to one that waits
+// for a lock, which must not keep the holder from releasing it.
+func (s *grpcServer) carryOut(ctx context.Context, c call) (any, error) {
+	accept := s.srv.Load.Accept
+	if etcdapi.Blocks(c.Method) {
+		accept = s.srv.Load.Weigh
+	} else if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, defaultTimeout)
 		defer cancel()
 	}
-	ctx, err = s.srv.identifiedCall(ctx)
-	if reply := changing[info.FullMethod]; err == nil && reply != nil {
-		answer, err = s.onLeader(ctx, call{info.FullMethod, request, reply, handler})
-	} else if err == nil {
-		answer, err = handler(ctx, request)
-	}
-	outcome := "ok"
+	release, err := accept(proto.Size(c.Request.(proto.Message)))
 	if err != nil {
-		s.srv.auditRefusal(ctx, info.FullMethod, "", err)
-		e := s.srv.explained(err)
-		outcome, err = string(e.Code), statusError(e)
+		return nil, err
 	}
-	s.srv.metrics.request(info.FullMethod, outcome, time.Since(began))
-	return answer, err
+	defer release()
+	if c.Reply != nil {
+		return s.onLeader(ctx, c)
+	}
+	return c.Handler(ctx, c.Request)
 }
 
 func (s *grpcServer) stream(service any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	ctx, err := s.srv.identifiedCall(stream.Context())
+	ctx, err := s.begin(stream.Context(), info.FullMethod)
 	if err == nil {
 		err = handler(service, &begunStream{stream, ctx})
 	}
 	if err != nil {
-		s.srv.auditRefusal(ctx, info.FullMethod, "", err)
-		return statusError(s.srv.explained(err))
+		return s.fail(ctx, info.FullMethod, err)
 	}
 	return nil
+}
+
+// begin reads who asks, and from where, into the context of a request.
+func (s *grpcServer) begin(ctx context.Context, method string) (context.Context, error) {
+	if s.srv.Audit != nil {
+		ctx = s.srv.originOfCall(ctx).within(ctx)
+	}
+	if !etcdapi.Serves(method) {
+		return withBearer(ctx, shown(ctx, authorization))
+	}
+	if token := etcdapi.Token(ctx); token != "" {
+		ctx = state.WithToken(ctx, token)
+	}
+	return ctx, s.etcd.RequireLeader(ctx)
+}
+
+// fail audits an error, and returns it as the caller expects it. A node that has forwarded a
+// request of etcd gets the node's own error, which says whether it may try again.
+func (s *grpcServer) fail(ctx context.Context, method string, err error) error {
+	s.srv.auditRefusal(ctx, method, "", err)
+	e := s.srv.explained(err)
+	if !etcdapi.Serves(method) || shown(ctx, rpc.LocalKey) != "" {
+		return statusError(e)
+	}
+	if e.Code == kv.CodeUpgradeNeeded { // etcd's error has no room for the member's name
+		s.srv.Logger.Warn("refused a request", "method", method, "reason", e.Message)
+	}
+	return etcdapi.Status(ctx, e)
 }
 
 // explained is an error with what the node knows about its leader.
@@ -150,78 +197,6 @@ func (srv *Server) explained(err error) *kv.Error {
 		e.Leader = &leader.Peer
 	}
 	return &e
-}
-
-// A call is a request that only the leader carries out.
-type call struct {
-	method  string
-	request any
-	reply   func() any
-	handler grpc.UnaryHandler
-}
-
-// onLeader is server.onLeader for gRPC. A client that knows better asks for it not to forward, by
-// the metadata rpc.LocalKey.
-func (s *grpcServer) onLeader(ctx context.Context, c call) (answer any, err error) {
-	if err := s.srv.shuttingDown(); err != nil {
-		return nil, err
-	}
-	if shown(ctx, rpc.LocalKey) != "" {
-		return s.tryLeader(ctx, c)
-	}
-	err = s.srv.node.SeekLeader(ctx, func() error {
-		answer, err = s.tryLeader(ctx, c)
-		return err
-	})
-	return answer, err
-}
-
-func (s *grpcServer) tryLeader(ctx context.Context, c call) (any, error) {
-	leader := s.srv.node.Leader()
-	switch {
-	case leader.Here:
-		return c.handler(ctx, c.request)
-	case leader.ID == "" || leader.HTTP == "":
-		return nil, kv.Definite(kv.CodeNoLeader, "no leader is known")
-	case shown(ctx, rpc.LocalKey) != "":
-		return nil, kv.Definite(kv.CodeNotLeader, "this node is not the leader")
-	}
-	conn, err := s.conn(leader.HTTP)
-	if err != nil {
-		return nil, kv.Definite(kv.CodeNoLeader, "the leader %s cannot be reached: %v", leader, err)
-	}
-	s.srv.metrics.forwarded.Inc()
-	answer := c.reply()
-	var reached peer.Peer
-	with := []string{rpc.LocalKey, s.srv.config.ID, headerClient, remoteOf(ctx).String()}
-	if token := shown(ctx, authorization); token != "" {
-		with = append(with, authorization, token)
-	}
-	err = conn.Invoke(metadata.AppendToOutgoingContext(ctx, with...), c.method, c.request, answer, grpc.Peer(&reached))
-	if err == nil {
-		return answer, nil
-	}
-	if failure := rpc.FailureOf(err); failure != nil {
-		return nil, &kv.Error{Code: kv.Code(failure.GetCode()), Message: status.Convert(err).Message(), Definite: failure.GetDefinite(), Audited: true}
-	}
-	if reached.Addr == nil {
-		return nil, kv.Definite(kv.CodeNoLeader, "the leader %s cannot be reached: %v", leader, err)
-	}
-	return nil, kv.Indefinite(kv.CodeLeadershipLost, "the leader %s did not answer: %v", leader, err)
-}
-
-// conn is the connection to another node, which is made when it is first used.
-func (s *grpcServer) conn(address string) (*grpc.ClientConn, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if conn := s.conns[address]; conn != nil {
-		return conn, nil
-	}
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithContextDialer(s.srv.node.Dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err == nil {
-		s.conns[address] = conn
-	}
-	return conn, err
 }
 
 // statusError returns an error as gRPC has it.

@@ -34,14 +34,6 @@ func remoteOf(ctx context.Context) net.Addr {
 	return from.Addr
 }
 
-// identifiedCall reads who asks, and from where, into the context of a request.
-func (srv *Server) identifiedCall(ctx context.Context) (context.Context, error) {
-	if srv.Audit != nil {
-		ctx = srv.originOfCall(ctx).within(ctx)
-	}
-	return withBearer(ctx, shown(ctx, authorization))
-}
-
 // originOfCall is originOf for gRPC.
 func (srv *Server) originOfCall(ctx context.Context) origin {
 	from, client := remoteOf(ctx), shown(ctx, headerClient)
@@ -101,30 +93,30 @@ func (s leaseService) Grant(ctx context.Context, r *rpc.GrantRequest) (*rpc.Leas
 	if err := between("ttl_ms", ttl, minTTL, maxTTL); err != nil {
 		return nil, err
 	}
-	id, err := s.srv.newLease(ctx, ttl)
-	if err != nil {
-		return nil, err
-	}
-	return &rpc.Lease{Lease: id, TtlMs: r.TtlMs}, nil
+	return leaseReply(s.srv.newLease(ctx, r.Lease, ttl))
 }
 
 // KeepAlive has a lease last for its whole time from now on.
 func (s leaseService) KeepAlive(ctx context.Context, r *rpc.LeaseRequest) (*rpc.Lease, error) {
-	return &rpc.Lease{Lease: r.Lease}, s.srv.alterLease(ctx, r.Lease, command.KeepLease)
+	return leaseReply(s.srv.alterLease(ctx, r.Lease, command.KeepLease))
 }
 
 // Revoke ends a lease.
 func (s leaseService) Revoke(ctx context.Context, r *rpc.LeaseRequest) (*rpc.Lease, error) {
-	return &rpc.Lease{Lease: r.Lease}, s.srv.alterLease(ctx, r.Lease, command.RevokeLease)
+	return leaseReply(s.srv.alterLease(ctx, r.Lease, command.RevokeLease))
 }
 
 // Get tells of a lease.
 func (s leaseService) Get(ctx context.Context, r *rpc.LeaseRequest) (*rpc.Lease, error) {
-	l, err := s.srv.leaseNow(ctx, r.Lease)
-	if err != nil {
-		return nil, err
-	}
-	return &rpc.Lease{Lease: r.Lease, TtlMs: uint64(l.Ttl.Milliseconds()), LeftMs: uint64(l.Left.Milliseconds()), Keys: l.Keys}, nil
+	return leaseReply(s.srv.leaseNow(ctx, r.Lease))
+}
+
+func leaseReply(l leaseInfo, err error) (*rpc.Lease, error) { return l.message(), err }
+
+func (l leaseInfo) message() *rpc.Lease {
+	m := &rpc.Lease{Lease: l.id, TtlMs: uint64(l.Ttl.Milliseconds()), LeftMs: uint64(l.Left.Milliseconds()), Revision: l.revision}
+	m.Keys, m.RawKeys = l.splitKeys()
+	return m
 }
 
 // sessionService is package rpc's Sessions.

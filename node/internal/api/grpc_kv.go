@@ -77,7 +77,11 @@ func rangeAnswer(found *state.Answer) *rpc.RangeResponse {
 }
 
 func keyValueOf(it *kv.Item) *rpc.KeyValue {
-	return &rpc.KeyValue{Key: it.Key, Value: it.Bytes(), ContentType: it.ContentType, CreateRevision: it.Created, ModRevision: it.Revision, Version: it.Version}
+	m := &rpc.KeyValue{Key: it.Key, Lease: it.Lease, Value: it.Bytes(), ContentType: it.ContentType, CreateRevision: it.Created, ModRevision: it.Revision, Version: it.Version}
+	if it.KeyEncoding != "" {
+		m.Key, m.RawKey = "", it.KeyBytes()
+	}
+	return m
 }
 
 // Put sets a key.

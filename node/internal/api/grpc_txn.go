@@ -3,19 +3,18 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"encoding/base64"
-	"fmt"
+	"strings"
+	"unicode/utf8"
 
-	"rift/node/internal/command"
-	"rift/node/internal/kv"
 	"rift/node/internal/state"
 	"rift/node/rpc"
 )
 
 // Txn carries out a transaction.
 func (s kvService) Txn(ctx context.Context, r *rpc.TxnRequest) (*rpc.TxnResponse, error) {
-	x, err := transactionOf(r)
+	x, err := txnRequestOf(r).transaction()
 	if err != nil {
 		return nil, err
 	}
@@ -29,53 +28,80 @@ func (s kvService) Txn(ctx context.Context, r *rpc.TxnRequest) (*rpc.TxnResponse
 	if done.Txn.Refused != nil {
 		return nil, done.Txn.Refused
 	}
-	answer := &rpc.TxnResponse{Succeeded: done.Txn.Succeeded, Revision: done.Cluster}
-	for _, step := range done.Txn.Steps {
-		answer.Results = append(answer.Results, &rpc.OperationResult{Key: step.Key, Found: step.Found, Value: []byte(step.Value), ModRevision: step.Revision})
-	}
-	return answer, nil
+	return txnResponseOf(done.Txn, done.Cluster), nil
 }
 
-var (
-	targets        = map[rpc.Compare_Target]command.Target{rpc.Compare_VALUE: command.TargetValue, rpc.Compare_MOD_REVISION: command.TargetRevision, rpc.Compare_CREATE_REVISION: command.TargetCreated, rpc.Compare_VERSION: command.TargetVersion}
-	relationsByRPC = map[rpc.Compare_Relation]command.Relation{rpc.Compare_EQUAL: command.RelationEqual, rpc.Compare_NOT_EQUAL: command.RelationUnequal, rpc.Compare_LESS: command.RelationLess, rpc.Compare_GREATER: command.RelationGreater}
-	stepsByRPC     = map[rpc.Operation_Kind]string{rpc.Operation_GET: "get", rpc.Operation_PUT: "put", rpc.Operation_DELETE: "delete", rpc.Operation_APPEND: "append", rpc.Operation_ADD: "add"}
-)
-
-// transactionOf is a request as the state machine knows it. Errors name the field.
-func transactionOf(r *rpc.TxnRequest) (*command.Transaction, error) {
-	if count := len(r.Compare) + len(r.Then) + len(r.Else); count > state.MaxSteps {
-		return nil, kv.Definite(kv.CodeTooLarge, "compare, then, else: %d comparisons and operations are more than %d", count, state.MaxSteps)
-	}
-	x := &command.Transaction{}
-	for i, c := range r.Compare {
-		one := command.Command{Op: command.OpGet, Key: c.Key, Condition: command.IfRelation, Target: targets[c.Target], Relation: relationsByRPC[c.Relation], PrevValue: string(c.Value), PrevRevision: c.Number}
-		err := checkKey(c.Key)
-		if one.Target == 0 || one.Relation == 0 {
-			err = kv.Definite(kv.CodeBadRequest, "target %d, relation %d: this node does not know them", c.Target, c.Relation)
+func txnResponseOf(o *state.Outcome, revision uint64) *rpc.TxnResponse {
+	answer := &rpc.TxnResponse{Succeeded: o.Succeeded, Revision: revision}
+	for _, step := range o.Steps {
+		result := &rpc.OperationResult{Found: step.Found, Value: []byte(step.Value), ModRevision: step.Revision, Lease: step.Lease}
+		if utf8.ValidString(step.Key) {
+			result.Key = step.Key
 		}
-		if err != nil {
-			return nil, within(fmt.Sprintf("compare[%d]", i), err)
+		switch {
+		case step.Previous != nil:
+			result.Previous = keyValueOf(step.Previous)
+		case step.Range != nil:
+			result.Range = rangeAnswer(&state.Answer{Items: step.Range.Items, Count: step.Range.Count, More: step.Range.More, Revision: revision})
+		case step.Txn != nil:
+			result.Txn = txnResponseOf(step.Txn, revision)
 		}
-		x.Compare = append(x.Compare, one)
+		answer.Results = append(answer.Results, result)
 	}
-	var err error
-	if x.Then, err = commandsOf("then", stepsOf(r.Then)); err != nil {
-		return nil, err
-	}
-	x.Otherwise, err = commandsOf("else", stepsOf(r.Else))
-	return x, err
+	return answer
 }
 
-// stepsOf are operations as HTTP has them, which says what they may be.
+// txnRequestOf returns a request in the form that HTTP has, so that both are checked alike.
+func txnRequestOf(r *rpc.TxnRequest) *txnRequest {
+	t := &txnRequest{Then: stepsOf(r.Then), Else: stepsOf(r.Else)}
+	for _, c := range r.Compare {
+		t.Compare = append(t.Compare, compareOf(c))
+	}
+	return t
+}
+
+var relationsByRPC = map[rpc.Compare_Relation]string{rpc.Compare_EQUAL: "=", rpc.Compare_NOT_EQUAL: "!=", rpc.Compare_LESS: "<", rpc.Compare_GREATER: ">"}
+
+func compareOf(c *rpc.Compare) txnCompare {
+	t := txnCompare{txnKeys: txnKeysOf(c.Key, c.RawKey, c.RangeEnd), Is: cmp.Or(relationsByRPC[c.Relation], c.Relation.String())}
+	switch c.Target {
+	case rpc.Compare_VALUE:
+		t.Value = new(string(c.Value))
+	case rpc.Compare_MOD_REVISION:
+		t.Revision = &c.Number
+	case rpc.Compare_CREATE_REVISION:
+		t.Created = &c.Number
+	case rpc.Compare_VERSION:
+		t.Version = &c.Number
+	case rpc.Compare_LEASE:
+		t.Lease = &c.Lease
+	}
+	return t
+}
+
 func stepsOf(operations []*rpc.Operation) []txnStep {
 	steps := make([]txnStep, len(operations))
 	for i, o := range operations {
-		steps[i] = txnStep{Op: stepsByRPC[o.Kind], Key: o.Key, Lease: o.Lease}
-		if len(o.Value) > 0 || o.Kind == rpc.Operation_PUT {
-			value := base64.StdEncoding.EncodeToString(o.Value)
-			steps[i].Value, steps[i].Encoding = &value, kv.EncodedBase64
+		steps[i] = txnStep{
+			Op: strings.ToLower(o.Kind.String()), txnKeys: txnKeysOf(o.Key, o.RawKey, o.RangeEnd), Lease: o.Lease,
+			Previous: o.Previous, KeepValue: o.KeepValue, KeepLease: o.KeepLease, Limit: o.Limit, KeysOnly: o.KeysOnly,
+		}
+		if len(o.Value) > 0 || o.Kind == rpc.Operation_PUT && !o.KeepValue {
+			steps[i].Value = new(string(o.Value))
+		}
+		if o.Txn != nil {
+			steps[i].Txn = txnRequestOf(o.Txn)
 		}
 	}
 	return steps
+}
+
+func txnKeysOf(key string, raw, end []byte) txnKeys {
+	t := txnKeys{Key: cmp.Or(key, string(raw))}
+	if string(end) == rpc.ToTheEnd {
+		t.To = new("")
+	} else if len(end) > 0 {
+		t.To = new(string(end))
+	}
+	return t
 }

@@ -1,21 +1,12 @@
 package api
 
 import (
-	"crypto/rand"
-	"encoding/binary"
 	"strconv"
 
 	"rift/node/internal/kv"
 )
 
-// Sessions and leases are known by 64 random bits, which nobody guesses, as 16 hexadecimal digits.
-// 0 is none.
-func newID() uint64 {
-	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
-	return max(1, binary.BigEndian.Uint64(b[:]))
-}
-
+// parseID reads the id of a session or lease: 16 hexadecimal digits, not all 0.
 func parseID(name, given string) (uint64, error) {
 	id, err := strconv.ParseUint(given, 16, 64)
 	if err != nil || len(given) != 16 || id == 0 {

@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -25,6 +26,7 @@ type itemAnswer struct {
 
 type writeAnswer struct {
 	Key             string `json:"key"`
+	KeyEncoding     string `json:"key_encoding,omitempty"`
 	Revision        uint64 `json:"revision"` // 0 after a delete, like the next two
 	Created         uint64 `json:"create_revision"`
 	Version         uint64 `json:"version"`
@@ -165,9 +167,44 @@ func (srv *Server) remove(w http.ResponseWriter, r *http.Request) error {
 	return srv.write(w, r, command.Command{Op: command.OpDelete})
 }
 
+// removeRange serves DELETE /v1/kv: the keys below a prefix or in a range, at one revision.
+func (srv *Server) removeRange(w http.ResponseWriter, r *http.Request) error {
+	from, to, err := rangeOf(r)
+	previous, previousErr := flagOf(r, "previous")
+	ctx, attemptErr := withAttempt(r, false)
+	if err := cmp.Or(err, previousErr, attemptErr); err != nil {
+		return err
+	}
+	if from == "" && to == "" { // an unset variable in a script must not delete everything
+		return kv.Definite(kv.CodeBadRequest, "prefix, from or to: one is needed and must not be empty; from=%%00 deletes all keys")
+	}
+	deleted, err := srv.deleteRange(ctx, from, to, previous)
+	if err != nil {
+		return err
+	}
+	return writeList(w, deleted)
+}
+
+// deleteRange deletes keys, and returns their number. With previous, it also returns their items.
+func (srv *Server) deleteRange(ctx context.Context, from, to string, previous bool) (*state.Answer, error) {
+	remove := command.Command{Op: command.OpDelete, Key: from, Range: &command.Range{To: to}, Flags: command.WithPrevious.If(previous)}
+	done, err := srv.writeTransaction(ctx, &command.Transaction{Then: []command.Command{remove}})
+	if err != nil {
+		return nil, err
+	}
+	if done.Txn.Refused != nil {
+		return nil, done.Txn.Refused
+	}
+	deleted := done.Txn.Steps[0].Range
+	return &state.Answer{Items: deleted.Items, Count: deleted.Count, Revision: done.Cluster}, nil
+}
+
 func (srv *Server) write(w http.ResponseWriter, r *http.Request, c command.Command) (err error) {
 	if c.Key, err = keyOf(r); err != nil {
 		return err
+	}
+	if c.Span > 0 && !utf8.ValidString(c.Key) {
+		return kv.Definite(kv.CodeBadRequest, "ttl: the key is not valid UTF-8; bind it to a lease instead")
 	}
 	if err := setCondition(&c, r); err != nil {
 		return err
@@ -189,7 +226,8 @@ func (srv *Server) write(w http.ResponseWriter, r *http.Request, c command.Comma
 		return done.Mismatch(c.Key)
 	}
 	now := done.Written(c.Key)
-	answer := writeAnswer{Key: c.Key, Revision: done.Revision, Created: now.Created, Version: now.Version, Existed: done.Existed, ClusterRevision: done.Cluster}
+	answer := writeAnswer{Revision: done.Revision, Created: now.Created, Version: now.Version, Existed: done.Existed, ClusterRevision: done.Cluster}
+	answer.Key, answer.KeyEncoding = kv.TextOf(c.Key)
 	if from, to := state.One(c.Key); previous && srv.node.Machine.State().MayRead(r.Context(), from, to) == nil {
 		answer.Previous = done.Previous(c.Key)
 	}

@@ -23,7 +23,7 @@ import (
 
 // The limits of what a client may send.
 const (
-	maxKey  = 1 << 10 // bytes
+	maxKey  = kv.MaxKey
 	maxBody = kv.MaxValue
 
 	maxContentType = 255 // bytes
@@ -50,6 +50,7 @@ func (srv *Server) routes() http.Handler {
 		"GET /v1/kv/{key...}":            srv.get,
 		"PUT /v1/kv/{key...}":            srv.onLeader(srv.put),
 		"DELETE /v1/kv/{key...}":         srv.onLeader(srv.remove),
+		"DELETE /v1/kv":                  srv.onLeader(srv.removeRange),
 		"POST /v1/txn":                   srv.transact,
 		"GET /v1/status":                 srv.status,
 		"GET /v1/members":                srv.members,
@@ -61,6 +62,8 @@ func (srv *Server) routes() http.Handler {
 		"POST /v1/snapshot":              srv.forAdmins(srv.forceSnapshot),
 		"POST /v1/compact":               srv.onLeader(srv.compactNow),
 		"POST /v1/leases":                srv.onLeader(srv.grantLease),
+		"GET /v1/leases":                 srv.listLeases,
+		"PUT /v1/leases/{id}":            srv.onLeader(srv.grantLease),
 		"GET /v1/leases/{id}":            srv.showLease,
 		"POST /v1/leases/{id}/keepalive": srv.onLeader(srv.leaseHandler(command.KeepLease)),
 		"DELETE /v1/leases/{id}":         srv.onLeader(srv.leaseHandler(command.RevokeLease)),
@@ -77,6 +80,7 @@ func (srv *Server) routes() http.Handler {
 	for pattern, h := range routes {
 		mux.Handle(pattern, srv.timed(pattern, h))
 	}
+	srv.addEtcdRoutes(mux)
 	mux.Handle("GET /metrics", srv.serveMetrics())
 	mux.Handle("/", srv.timed("", func(_ http.ResponseWriter, r *http.Request) error {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
@@ -244,10 +248,16 @@ func checkKey(key string) error {
 		return kv.Definite(kv.CodeBadRequest, "key: empty")
 	case len(key) > maxKey:
 		return kv.Definite(kv.CodeTooLarge, "key: %d bytes are more than %d", len(key), maxKey)
-	case !utf8.ValidString(key):
-		return kv.Definite(kv.CodeBadRequest, "key: not valid UTF-8")
 	}
 	return nil
+}
+
+// checkTextKey is checkKey for where only text will do.
+func checkTextKey(key string) error {
+	if !utf8.ValidString(key) {
+		return kv.Definite(kv.CodeBadRequest, "key: not valid UTF-8")
+	}
+	return checkKey(key)
 }
 
 var statusOf = map[kv.Code]int{
@@ -259,6 +269,7 @@ var statusOf = map[kv.Code]int{
 	kv.CodeMethodNotAllowed: http.StatusMethodNotAllowed,
 	kv.CodeCompareFailed:    http.StatusConflict, kv.CodeOperationRefused: http.StatusConflict, kv.CodeClusterMismatch: http.StatusConflict, kv.CodeIDTaken: http.StatusConflict,
 	kv.CodeNoQuorum: http.StatusConflict, kv.CodeUnreachable: http.StatusConflict, kv.CodeNotCaughtUp: http.StatusConflict,
+	kv.CodeLeaseExists: http.StatusConflict, kv.CodeUpgradeNeeded: http.StatusConflict,
 	kv.CodeSequenceUsed: http.StatusConflict, kv.CodeSessionExpired: http.StatusGone,
 	kv.CodeFutureRevision: http.StatusConflict, kv.CodeCompacted: http.StatusGone, kv.CodeTooStale: http.StatusServiceUnavailable,
 	kv.CodeTooLarge:   http.StatusRequestEntityTooLarge,

@@ -63,7 +63,7 @@ func (srv *Server) createSession(w http.ResponseWriter, r *http.Request) error {
 // newSession opens a session that lives for so long after each write; 0: for the default.
 func (srv *Server) newSession(ctx context.Context, ttl time.Duration) (string, time.Duration, error) {
 	ttl = cmp.Or(ttl, defaultSession)
-	id := newID()
+	id := command.NewID()
 	_, err := srv.commit(ctx, command.OpenSession(id, ttl))
 	return command.FormatID(id), ttl, err
 }

@@ -18,8 +18,8 @@ import (
 
 // smallGet serves GET /key/{key}: {"key":"value"}, with an empty value for a missing key.
 func (srv *Server) smallGet(w http.ResponseWriter, r *http.Request) error {
-	key, err := keyOf(r)
-	if err != nil {
+	key := r.PathValue("key")
+	if err := checkTextKey(key); err != nil {
 		return err
 	}
 	found, err := srv.node.Lookup(r.Context(), key, state.Reading{}, 0)
@@ -82,7 +82,7 @@ func (srv *Server) smallDelete(w http.ResponseWriter, r *http.Request) error {
 func (srv *Server) smallWrite(w http.ResponseWriter, r *http.Request, pairs map[string]*string) error {
 	var commands []command.Command
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
-		if err := checkKey(key); err != nil {
+		if err := checkTextKey(key); err != nil {
 			return err
 		}
 		if pairs[key] == nil {

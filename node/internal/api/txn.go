@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -26,24 +27,31 @@ type txnRequest struct {
 // A txnCompare must hold for the operations of then to be carried out. It has a key and one of the
 // others.
 type txnCompare struct {
-	Key      string  `json:"key"`
+	txnKeys
 	Value    *string `json:"value"`
 	Encoding string  `json:"encoding"` // of the value: "base64", or nothing
 	Revision *uint64 `json:"revision"` // 0: the key does not exist
 	Created  *uint64 `json:"create_revision"`
 	Version  *uint64 `json:"version"`
+	Lease    *string `json:"lease"` // "": the key has none
 	Exists   *bool   `json:"exists"`
 	// how the key must stand to that: =, which is the default, !=, < or >
 	Is string `json:"is"`
 }
 
 type txnStep struct {
-	Op          string  `json:"op"`
-	Key         string  `json:"key"`
-	Value       *string `json:"value"`
-	Encoding    string  `json:"encoding"`
-	ContentType string  `json:"content_type"`
-	Lease       string  `json:"lease"`
+	Op string `json:"op"`
+	txnKeys
+	Value       *string     `json:"value"`
+	Encoding    string      `json:"encoding"`
+	ContentType string      `json:"content_type"`
+	Lease       string      `json:"lease"`
+	Previous    bool        `json:"previous"`
+	KeepValue   bool        `json:"keep_value"`
+	KeepLease   bool        `json:"keep_lease"`
+	Limit       uint64      `json:"limit"`
+	KeysOnly    bool        `json:"keys_only"`
+	Txn         *txnRequest `json:"txn"`
 }
 
 type txnAnswer struct {
@@ -54,7 +62,7 @@ type txnAnswer struct {
 }
 
 // stepOps are the operations of a transaction.
-var stepOps = map[string]command.Op{"get": command.OpGet, "put": command.OpPut, "delete": command.OpDelete, "append": command.OpAppend, "add": command.OpAdd}
+var stepOps = map[string]command.Op{"get": command.OpGet, "put": command.OpPut, "delete": command.OpDelete, "append": command.OpAppend, "add": command.OpAdd, "txn": command.OpTxn}
 
 // transact serves POST /v1/txn. One that can change nothing is a linearizable read, on any node.
 func (srv *Server) transact(w http.ResponseWriter, r *http.Request) error {
@@ -91,11 +99,21 @@ func answerTransaction(w http.ResponseWriter, o *state.Outcome, revision uint64)
 	if o.Refused != nil {
 		return o.Refused
 	}
-	for i := range o.Steps {
-		o.Steps[i].Value, o.Steps[i].Encoding = kv.TextOf(o.Steps[i].Value)
-	}
+	encodeSteps(o.Steps)
 	writeJSON(w, http.StatusOK, txnAnswer{o.Succeeded, o.Steps, revision})
 	return nil
+}
+
+// encodeSteps turns the keys and values of results into text.
+func encodeSteps(steps []state.StepAnswer) {
+	for i := range steps {
+		s := &steps[i]
+		s.Key, s.KeyEncoding = kv.TextOf(s.Key)
+		s.Value, s.Encoding = kv.TextOf(s.Value)
+		if s.Txn != nil {
+			encodeSteps(s.Txn.Steps)
+		}
+	}
 }
 
 // parseTransaction reads the body of POST /v1/txn. Its errors name the field.
@@ -107,7 +125,23 @@ func parseTransaction(body []byte) (*command.Transaction, error) {
 	if err := decodeJSON(body, &t); err != nil {
 		return nil, kv.Definite(kv.CodeBadRequest, "the body is not a transaction: %s", jsonError(err))
 	}
-	if count := len(t.Compare) + len(t.Then) + len(t.Else); count > state.MaxSteps {
+	return t.transaction()
+}
+
+// count returns the number of comparisons and operations, nested ones included.
+func (t *txnRequest) count() int {
+	n := len(t.Compare)
+	for _, step := range slices.Concat(t.Then, t.Else) {
+		if n++; step.Txn != nil {
+			n += step.Txn.count()
+		}
+	}
+	return n
+}
+
+// transaction is the request as the state machine knows it. Its errors name the field.
+func (t *txnRequest) transaction() (*command.Transaction, error) {
+	if count := t.count(); count > state.MaxSteps {
 		return nil, kv.Definite(kv.CodeTooLarge, "compare, then, else: %d comparisons and operations are more than %d", count, state.MaxSteps)
 	}
 	x := &command.Transaction{}
@@ -128,10 +162,10 @@ func parseTransaction(body []byte) (*command.Transaction, error) {
 
 // command is the comparison as the state machine knows it: a get with a condition.
 func (t *txnCompare) command() (command.Command, error) {
-	c := command.Command{Op: command.OpGet, Key: t.Key, Condition: command.IfRelation}
+	c := command.Command{Op: command.OpGet, Condition: command.IfRelation}
 	given := 0
 	if t.Value != nil {
-		value, err := decoded(*t.Value, t.Encoding)
+		value, err := decoded("value", *t.Value, t.Encoding)
 		if err != nil {
 			return command.Command{}, err
 		}
@@ -144,6 +178,14 @@ func (t *txnCompare) command() (command.Command, error) {
 			given++
 		}
 	}
+	if t.Lease != nil {
+		lease, err := leaseOf(*t.Lease, 0)
+		if err != nil {
+			return command.Command{}, err
+		}
+		c.Target, c.PrevRevision = command.TargetLease, lease
+		given++
+	}
 	if t.Exists != nil {
 		if c.Target = command.TargetRevision; *t.Exists { // at revision 0, the key does not exist
 			c.Condition, c.Target = command.IfExists, 0
@@ -151,7 +193,7 @@ func (t *txnCompare) command() (command.Command, error) {
 		given++
 	}
 	if given != 1 {
-		return command.Command{}, kv.Definite(kv.CodeBadRequest, "one of value, revision, create_revision, version and exists is needed, not %d", given)
+		return command.Command{}, kv.Definite(kv.CodeBadRequest, "one of value, revision, create_revision, version, lease and exists is needed, not %d", given)
 	}
 	return t.relate(c)
 }
@@ -172,18 +214,18 @@ func (t *txnCompare) relate(c command.Command) (command.Command, error) {
 	case c.Condition == command.IfRelation:
 		c.Relation = is
 	}
-	return c, checkKey(t.Key)
+	return t.selectKeys(c)
 }
 
-// decoded is a value as it was meant.
-func decoded(value, encoding string) (string, error) {
+// decoded is the value of a field as it was meant.
+func decoded(field, value, encoding string) (string, error) {
 	switch encoding {
 	case "":
 		return value, nil
 	case kv.EncodedBase64:
 		b, err := base64.StdEncoding.DecodeString(value)
 		if err != nil {
-			return "", kv.Definite(kv.CodeBadRequest, "value: not base64: %v", err)
+			return "", kv.Definite(kv.CodeBadRequest, "%s: not base64: %v", field, err)
 		}
 		return string(b), nil
 	default:
@@ -204,11 +246,13 @@ func commandsOf(branch string, steps []txnStep) (commands []command.Command, err
 
 // command is the operation as the state machine knows it.
 func (t *txnStep) command() (command.Command, error) {
-	c := command.Command{Op: stepOps[t.Op], Key: t.Key}
-	takesValue := c.Op == command.OpPut || c.Op == command.OpAppend || c.Op == command.OpAdd
+	c := command.Command{Op: stepOps[t.Op]}
+	takesValue := c.Op == command.OpPut && !t.KeepValue || c.Op == command.OpAppend || c.Op == command.OpAdd
 	switch {
 	case c.Op == 0:
-		return command.Command{}, kv.Definite(kv.CodeBadRequest, "op: %q is not one of get, put, delete, append, add", t.Op)
+		return command.Command{}, kv.Definite(kv.CodeBadRequest, "op: %q is not one of get, put, delete, append, add, txn", t.Op)
+	case c.Op == command.OpTxn || t.Txn != nil:
+		return t.nested()
 	case takesValue && t.Value == nil:
 		return command.Command{}, kv.Definite(kv.CodeBadRequest, "value: %s needs one", t.Op)
 	case !takesValue && t.Value != nil:
@@ -218,7 +262,7 @@ func (t *txnStep) command() (command.Command, error) {
 	case c.Op != command.OpPut && t.Lease != "":
 		return command.Command{}, kv.Definite(kv.CodeBadRequest, "lease: %s takes none", t.Op)
 	case takesValue:
-		value, err := decoded(*t.Value, t.Encoding)
+		value, err := decoded("value", *t.Value, t.Encoding)
 		if err != nil {
 			return command.Command{}, err
 		}
@@ -243,7 +287,7 @@ func (t *txnStep) command() (command.Command, error) {
 			return command.Command{}, kv.Definite(kv.CodeBadRequest, "value: %q is not a 64-bit integer", c.Value)
 		}
 	}
-	return c, checkKey(t.Key)
+	return t.withOptions(c)
 }
 
 // within says where in a transaction an error is.

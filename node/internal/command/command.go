@@ -80,6 +80,14 @@ const (
 	KeepEvents                     // a compaction leaves the events of its own revision to watchers
 )
 
+// If returns f if set is true, and no flags otherwise.
+func (f Flags) If(set bool) Flags {
+	if set {
+		return f
+	}
+	return 0
+}
+
 // An Entry is the content of one raft log entry: the commands of many proposals, in order, and the
 // term in which their proposer believed itself leader (hashicorp/raft issue 695: see
 // machine.ApplyBatch).

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -13,6 +14,13 @@ import (
 )
 
 // Sessions and leases are known to clients by 16 hexadecimal digits, see FormatID.
+
+// NewID returns a random id for a session or lease. It is positive as an int64, like those of etcd.
+func NewID() uint64 {
+	var b [8]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return max(1, binary.BigEndian.Uint64(b[:])>>1)
+}
 
 // FormatID returns the id of a session or of a lease as clients know it.
 func FormatID(id uint64) string { return fmt.Sprintf("%016x", id) }
@@ -64,8 +72,12 @@ func GrantLease(id uint64, ttl time.Duration) Command {
 	return Command{Op: OpLease, Key: FormatID(id), Value: string(byte(LeaseGrant)) + encodeDuration(ttl)}
 }
 
-// CreateLease makes a lease whose id a client has chosen.
-func CreateLease(id uint64, ttl time.Duration) Command {
+// NewLease makes a lease with the id that a client has chosen, or with a random one if that is 0.
+// The command's key is the id.
+func NewLease(id uint64, ttl time.Duration) Command {
+	if id == 0 {
+		return GrantLease(NewID(), ttl)
+	}
 	return Command{Op: OpLease, Key: FormatID(id), Value: string(byte(LeaseCreate)) + encodeDuration(ttl)}
 }
 

@@ -22,9 +22,15 @@ func WithToken(ctx context.Context, token string) context.Context {
 	return context.WithValue(ctx, tokenKey{}, token)
 }
 
+// TokenOf returns the token in a context, or "".
+func TokenOf(ctx context.Context) string {
+	token, _ := ctx.Value(tokenKey{}).(string)
+	return token
+}
+
 // Claimant returns who asks, as far as the state knows; nil if the request has no token.
 func (s *State) Claimant(ctx context.Context) (*auth.Claims, *auth.Refusal) {
-	token, _ := ctx.Value(tokenKey{}).(string)
+	token := TokenOf(ctx)
 	if token == "" {
 		return nil, nil
 	}

@@ -38,6 +38,12 @@ func (s *State) at(key string, revision uint64) *item {
 	return s.log.back(it, revision)
 }
 
+// ValueAt returns the value of a key at a revision that is not compacted, or "" if it had none.
+func (s *State) ValueAt(key string, revision uint64) string {
+	it, _ := s.at(key, revision).copy()
+	return it.value.String()
+}
+
 // back follows an item's history to what stood in its place at a revision that is not compacted;
 // nil if nothing did.
 func (l *changelog) back(it *item, revision uint64) *item {
