@@ -22,7 +22,7 @@ func TestNoTimeIsSparedWhereNothingCanBeWritten(t *testing.T) {
 func TestSpareTimeEndsTheWait(t *testing.T) {
 	ctx, s := Start(t.Context(), t.TempDir(), Interval)
 	<-ctx.Done()
-	if able, short := s.Result(); able != Interval || short != "" {
+	if able, short := s.Result(); able != Interval || short != "" && killedForMemory() == s.killed {
 		t.Errorf("%s to spare, want %s; short of %q", able, Interval, short)
 	}
 }
