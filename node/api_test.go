@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/node/internal/kv"
 	"rift/node/internal/state"
 )
 
@@ -39,8 +40,8 @@ func TestTheHTTPInterface(t *testing.T) {
 			continue
 		}
 		parts := append(strings.SplitN(request, " ", 3), "", "")
-		body := strings.NewReplacer("RAFT", n.config.RaftAddr, "LONGKEY", strings.Repeat("x", maxKey+1), "MANY", many, "LONG", strings.Repeat("x", maxBody+1), `\xff`, "\xff").Replace(parts[2])
-		target := strings.Replace(parts[1], "LONG", strings.Repeat("x", maxKey+1), 1)
+		body := strings.NewReplacer("RAFT", n.config.RaftAddr, "MANY", many, "LONG", strings.Repeat("x", maxBody+1), `\xff`, "\xff").Replace(parts[2])
+		target := strings.Replace(parts[1], "LONG", strings.Repeat("x", kv.MaxKey+1), 1)
 		a := c.call("n1", parts[0], target, body)
 		if a.err != nil {
 			t.Fatalf("%s: %v", line, a.err)

@@ -26,6 +26,5 @@ const (
 
 // The limits of what a client may send.
 const (
-	maxKey  = 1 << 10
 	maxBody = kv.MaxValue
 )

@@ -3015,12 +3015,11 @@ const file_rift_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\":\n" +
 	"\aSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x15\n" +
-	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs2\x8e\x03\n" +
+	"\x06ttl_ms\x18\x02 \x01(\x04R\x05ttlMs2\xca\x02\n" +
 	"\x02KV\x126\n" +
 	"\x05Range\x12\x15.rift.v1.RangeRequest\x1a\x16.rift.v1.RangeResponse\x120\n" +
 	"\x03Put\x12\x13.rift.v1.PutRequest\x1a\x14.rift.v1.PutResponse\x129\n" +
-	"\x06Delete\x12\x16.rift.v1.DeleteRequest\x1a\x17.rift.v1.DeleteResponse\x12B\n" +
-	"\vDeleteRange\x12\x1b.rift.v1.DeleteRangeRequest\x1a\x16.rift.v1.RangeResponse\x120\n" +
+	"\x06Delete\x12\x16.rift.v1.DeleteRequest\x1a\x17.rift.v1.DeleteResponse\x120\n" +
 	"\x03Txn\x12\x13.rift.v1.TxnRequest\x1a\x14.rift.v1.TxnResponse\x12<\n" +
 	"\aCompact\x12\x17.rift.v1.CompactRequest\x1a\x18.rift.v1.CompactResponse\x12/\n" +
 	"\x04Many\x12\x11.rift.v1.Requests\x1a\x10.rift.v1.Answers(\x010\x012\x82\x01\n" +
@@ -3030,13 +3029,16 @@ const file_rift_proto_rawDesc = "" +
 	"\x05Watch\x128\n" +
 	"\x05Watch\x12\x15.rift.v1.WatchRequest\x1a\x16.rift.v1.WatchResponse0\x012>\n" +
 	"\x04Auth\x126\n" +
-	"\x05Login\x12\x15.rift.v1.LoginRequest\x1a\x16.rift.v1.LoginResponse2\x8c\x02\n" +
+	"\x05Login\x12\x15.rift.v1.LoginRequest\x1a\x16.rift.v1.LoginResponse2\xcb\x01\n" +
 	"\x06Leases\x12.\n" +
 	"\x05Grant\x12\x15.rift.v1.GrantRequest\x1a\x0e.rift.v1.Lease\x122\n" +
 	"\tKeepAlive\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease\x12/\n" +
 	"\x06Revoke\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease\x12,\n" +
-	"\x03Get\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease\x12?\n" +
-	"\x04List\x12\x1a.rift.v1.ListLeasesRequest\x1a\x1b.rift.v1.ListLeasesResponse2v\n" +
+	"\x03Get\x12\x15.rift.v1.LeaseRequest\x1a\x0e.rift.v1.Lease2\x91\x01\n" +
+	"\x04Bulk\x12B\n" +
+	"\vDeleteRange\x12\x1b.rift.v1.DeleteRangeRequest\x1a\x16.rift.v1.RangeResponse\x12E\n" +
+	"\n" +
+	"ListLeases\x12\x1a.rift.v1.ListLeasesRequest\x1a\x1b.rift.v1.ListLeasesResponse2v\n" +
 	"\bSessions\x125\n" +
 	"\x04Open\x12\x1b.rift.v1.OpenSessionRequest\x1a\x10.rift.v1.Session\x123\n" +
 	"\x03End\x12\x1a.rift.v1.EndSessionRequest\x1a\x10.rift.v1.SessionB\x0fZ\rrift/node/rpcb\x06proto3"
@@ -3136,37 +3138,37 @@ var file_rift_proto_depIdxs = []int32{
 	8,  // 30: rift.v1.KV.Range:input_type -> rift.v1.RangeRequest
 	10, // 31: rift.v1.KV.Put:input_type -> rift.v1.PutRequest
 	12, // 32: rift.v1.KV.Delete:input_type -> rift.v1.DeleteRequest
-	13, // 33: rift.v1.KV.DeleteRange:input_type -> rift.v1.DeleteRangeRequest
-	18, // 34: rift.v1.KV.Txn:input_type -> rift.v1.TxnRequest
-	21, // 35: rift.v1.KV.Compact:input_type -> rift.v1.CompactRequest
-	3,  // 36: rift.v1.KV.Many:input_type -> rift.v1.Requests
-	23, // 37: rift.v1.Cluster.Status:input_type -> rift.v1.StatusRequest
-	25, // 38: rift.v1.Cluster.Members:input_type -> rift.v1.MembersRequest
-	29, // 39: rift.v1.Watch.Watch:input_type -> rift.v1.WatchRequest
-	32, // 40: rift.v1.Auth.Login:input_type -> rift.v1.LoginRequest
-	36, // 41: rift.v1.Leases.Grant:input_type -> rift.v1.GrantRequest
-	37, // 42: rift.v1.Leases.KeepAlive:input_type -> rift.v1.LeaseRequest
-	37, // 43: rift.v1.Leases.Revoke:input_type -> rift.v1.LeaseRequest
-	37, // 44: rift.v1.Leases.Get:input_type -> rift.v1.LeaseRequest
-	34, // 45: rift.v1.Leases.List:input_type -> rift.v1.ListLeasesRequest
+	18, // 33: rift.v1.KV.Txn:input_type -> rift.v1.TxnRequest
+	21, // 34: rift.v1.KV.Compact:input_type -> rift.v1.CompactRequest
+	3,  // 35: rift.v1.KV.Many:input_type -> rift.v1.Requests
+	23, // 36: rift.v1.Cluster.Status:input_type -> rift.v1.StatusRequest
+	25, // 37: rift.v1.Cluster.Members:input_type -> rift.v1.MembersRequest
+	29, // 38: rift.v1.Watch.Watch:input_type -> rift.v1.WatchRequest
+	32, // 39: rift.v1.Auth.Login:input_type -> rift.v1.LoginRequest
+	36, // 40: rift.v1.Leases.Grant:input_type -> rift.v1.GrantRequest
+	37, // 41: rift.v1.Leases.KeepAlive:input_type -> rift.v1.LeaseRequest
+	37, // 42: rift.v1.Leases.Revoke:input_type -> rift.v1.LeaseRequest
+	37, // 43: rift.v1.Leases.Get:input_type -> rift.v1.LeaseRequest
+	13, // 44: rift.v1.Bulk.DeleteRange:input_type -> rift.v1.DeleteRangeRequest
+	34, // 45: rift.v1.Bulk.ListLeases:input_type -> rift.v1.ListLeasesRequest
 	39, // 46: rift.v1.Sessions.Open:input_type -> rift.v1.OpenSessionRequest
 	40, // 47: rift.v1.Sessions.End:input_type -> rift.v1.EndSessionRequest
 	9,  // 48: rift.v1.KV.Range:output_type -> rift.v1.RangeResponse
 	11, // 49: rift.v1.KV.Put:output_type -> rift.v1.PutResponse
 	15, // 50: rift.v1.KV.Delete:output_type -> rift.v1.DeleteResponse
-	9,  // 51: rift.v1.KV.DeleteRange:output_type -> rift.v1.RangeResponse
-	19, // 52: rift.v1.KV.Txn:output_type -> rift.v1.TxnResponse
-	22, // 53: rift.v1.KV.Compact:output_type -> rift.v1.CompactResponse
-	5,  // 54: rift.v1.KV.Many:output_type -> rift.v1.Answers
-	24, // 55: rift.v1.Cluster.Status:output_type -> rift.v1.StatusResponse
-	26, // 56: rift.v1.Cluster.Members:output_type -> rift.v1.MembersResponse
-	30, // 57: rift.v1.Watch.Watch:output_type -> rift.v1.WatchResponse
-	33, // 58: rift.v1.Auth.Login:output_type -> rift.v1.LoginResponse
-	38, // 59: rift.v1.Leases.Grant:output_type -> rift.v1.Lease
-	38, // 60: rift.v1.Leases.KeepAlive:output_type -> rift.v1.Lease
-	38, // 61: rift.v1.Leases.Revoke:output_type -> rift.v1.Lease
-	38, // 62: rift.v1.Leases.Get:output_type -> rift.v1.Lease
-	35, // 63: rift.v1.Leases.List:output_type -> rift.v1.ListLeasesResponse
+	19, // 51: rift.v1.KV.Txn:output_type -> rift.v1.TxnResponse
+	22, // 52: rift.v1.KV.Compact:output_type -> rift.v1.CompactResponse
+	5,  // 53: rift.v1.KV.Many:output_type -> rift.v1.Answers
+	24, // 54: rift.v1.Cluster.Status:output_type -> rift.v1.StatusResponse
+	26, // 55: rift.v1.Cluster.Members:output_type -> rift.v1.MembersResponse
+	30, // 56: rift.v1.Watch.Watch:output_type -> rift.v1.WatchResponse
+	33, // 57: rift.v1.Auth.Login:output_type -> rift.v1.LoginResponse
+	38, // 58: rift.v1.Leases.Grant:output_type -> rift.v1.Lease
+	38, // 59: rift.v1.Leases.KeepAlive:output_type -> rift.v1.Lease
+	38, // 60: rift.v1.Leases.Revoke:output_type -> rift.v1.Lease
+	38, // 61: rift.v1.Leases.Get:output_type -> rift.v1.Lease
+	9,  // 62: rift.v1.Bulk.DeleteRange:output_type -> rift.v1.RangeResponse
+	35, // 63: rift.v1.Bulk.ListLeases:output_type -> rift.v1.ListLeasesResponse
 	41, // 64: rift.v1.Sessions.Open:output_type -> rift.v1.Session
 	41, // 65: rift.v1.Sessions.End:output_type -> rift.v1.Session
 	48, // [48:66] is the sub-list for method output_type
@@ -3198,7 +3200,7 @@ func file_rift_proto_init() {
 			NumEnums:      3,
 			NumMessages:   39,
 			NumExtensions: 0,
-			NumServices:   6,
+			NumServices:   7,
 		},
 		GoTypes:           file_rift_proto_goTypes,
 		DependencyIndexes: file_rift_proto_depIdxs,

@@ -22,13 +22,12 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	KV_Range_FullMethodName       = "/rift.v1.KV/Range"
-	KV_Put_FullMethodName         = "/rift.v1.KV/Put"
-	KV_Delete_FullMethodName      = "/rift.v1.KV/Delete"
-	KV_DeleteRange_FullMethodName = "/rift.v1.KV/DeleteRange"
-	KV_Txn_FullMethodName         = "/rift.v1.KV/Txn"
-	KV_Compact_FullMethodName     = "/rift.v1.KV/Compact"
-	KV_Many_FullMethodName        = "/rift.v1.KV/Many"
+	KV_Range_FullMethodName   = "/rift.v1.KV/Range"
+	KV_Put_FullMethodName     = "/rift.v1.KV/Put"
+	KV_Delete_FullMethodName  = "/rift.v1.KV/Delete"
+	KV_Txn_FullMethodName     = "/rift.v1.KV/Txn"
+	KV_Compact_FullMethodName = "/rift.v1.KV/Compact"
+	KV_Many_FullMethodName    = "/rift.v1.KV/Many"
 )
 
 // KVClient is the client API for KV service.
@@ -41,8 +40,6 @@ type KVClient interface {
 	Range(ctx context.Context, in *RangeRequest, opts ...grpc.CallOption) (*RangeResponse, error)
 	Put(ctx context.Context, in *PutRequest, opts ...grpc.CallOption) (*PutResponse, error)
 	Delete(ctx context.Context, in *DeleteRequest, opts ...grpc.CallOption) (*DeleteResponse, error)
-	// DeleteRange removes the keys of a range at one revision, and answers with their count.
-	DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*RangeResponse, error)
 	// Txn carries out one of two lists of operations, all at the same moment, or none of them.
 	Txn(ctx context.Context, in *TxnRequest, opts ...grpc.CallOption) (*TxnResponse, error)
 	// Compact forgets what keys held before a revision.
@@ -84,16 +81,6 @@ func (c *kVClient) Delete(ctx context.Context, in *DeleteRequest, opts ...grpc.C
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteResponse)
 	err := c.cc.Invoke(ctx, KV_Delete_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *kVClient) DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*RangeResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(RangeResponse)
-	err := c.cc.Invoke(ctx, KV_DeleteRange_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -143,8 +130,6 @@ type KVServer interface {
 	Range(context.Context, *RangeRequest) (*RangeResponse, error)
 	Put(context.Context, *PutRequest) (*PutResponse, error)
 	Delete(context.Context, *DeleteRequest) (*DeleteResponse, error)
-	// DeleteRange removes the keys of a range at one revision, and answers with their count.
-	DeleteRange(context.Context, *DeleteRangeRequest) (*RangeResponse, error)
 	// Txn carries out one of two lists of operations, all at the same moment, or none of them.
 	Txn(context.Context, *TxnRequest) (*TxnResponse, error)
 	// Compact forgets what keys held before a revision.
@@ -172,10 +157,6 @@ func (UnimplementedKVServer) Put(context.Context, *PutRequest) (*PutResponse, er
 
 func (UnimplementedKVServer) Delete(context.Context, *DeleteRequest) (*DeleteResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Delete not implemented")
-}
-
-func (UnimplementedKVServer) DeleteRange(context.Context, *DeleteRangeRequest) (*RangeResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method DeleteRange not implemented")
 }
 
 func (UnimplementedKVServer) Txn(context.Context, *TxnRequest) (*TxnResponse, error) {
@@ -264,24 +245,6 @@ func _KV_Delete_Handler(srv interface{}, ctx context.Context, dec func(interface
 	return interceptor(ctx, in, info, handler)
 }
 
-func _KV_DeleteRange_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(DeleteRangeRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(KVServer).DeleteRange(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: KV_DeleteRange_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(KVServer).DeleteRange(ctx, req.(*DeleteRangeRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 func _KV_Txn_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TxnRequest)
 	if err := dec(in); err != nil {
@@ -343,10 +306,6 @@ var KV_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Delete",
 			Handler:    _KV_Delete_Handler,
-		},
-		{
-			MethodName: "DeleteRange",
-			Handler:    _KV_DeleteRange_Handler,
 		},
 		{
 			MethodName: "Txn",
@@ -735,7 +694,6 @@ const (
 	Leases_KeepAlive_FullMethodName = "/rift.v1.Leases/KeepAlive"
 	Leases_Revoke_FullMethodName    = "/rift.v1.Leases/Revoke"
 	Leases_Get_FullMethodName       = "/rift.v1.Leases/Get"
-	Leases_List_FullMethodName      = "/rift.v1.Leases/List"
 )
 
 // LeasesClient is the client API for Leases service.
@@ -750,7 +708,6 @@ type LeasesClient interface {
 	// Revoke ends the lease, and its keys with it.
 	Revoke(ctx context.Context, in *LeaseRequest, opts ...grpc.CallOption) (*Lease, error)
 	Get(ctx context.Context, in *LeaseRequest, opts ...grpc.CallOption) (*Lease, error)
-	List(ctx context.Context, in *ListLeasesRequest, opts ...grpc.CallOption) (*ListLeasesResponse, error)
 }
 
 type leasesClient struct {
@@ -801,16 +758,6 @@ func (c *leasesClient) Get(ctx context.Context, in *LeaseRequest, opts ...grpc.C
 	return out, nil
 }
 
-func (c *leasesClient) List(ctx context.Context, in *ListLeasesRequest, opts ...grpc.CallOption) (*ListLeasesResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ListLeasesResponse)
-	err := c.cc.Invoke(ctx, Leases_List_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 // LeasesServer is the server API for Leases service.
 // All implementations must embed UnimplementedLeasesServer
 // for forward compatibility.
@@ -823,7 +770,6 @@ type LeasesServer interface {
 	// Revoke ends the lease, and its keys with it.
 	Revoke(context.Context, *LeaseRequest) (*Lease, error)
 	Get(context.Context, *LeaseRequest) (*Lease, error)
-	List(context.Context, *ListLeasesRequest) (*ListLeasesResponse, error)
 	mustEmbedUnimplementedLeasesServer()
 }
 
@@ -848,10 +794,6 @@ func (UnimplementedLeasesServer) Revoke(context.Context, *LeaseRequest) (*Lease,
 
 func (UnimplementedLeasesServer) Get(context.Context, *LeaseRequest) (*Lease, error) {
 	return nil, status.Error(codes.Unimplemented, "method Get not implemented")
-}
-
-func (UnimplementedLeasesServer) List(context.Context, *ListLeasesRequest) (*ListLeasesResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method List not implemented")
 }
 func (UnimplementedLeasesServer) mustEmbedUnimplementedLeasesServer() {}
 func (UnimplementedLeasesServer) testEmbeddedByValue()                {}
@@ -946,24 +888,6 @@ func _Leases_Get_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Leases_List_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ListLeasesRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(LeasesServer).List(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Leases_List_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(LeasesServer).List(ctx, req.(*ListLeasesRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 // Leases_ServiceDesc is the grpc.ServiceDesc for Leases service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -987,9 +911,154 @@ var Leases_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "Get",
 			Handler:    _Leases_Get_Handler,
 		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "rift.proto",
+}
+
+const (
+	Bulk_DeleteRange_FullMethodName = "/rift.v1.Bulk/DeleteRange"
+	Bulk_ListLeases_FullMethodName  = "/rift.v1.Bulk/ListLeases"
+)
+
+// BulkClient is the client API for Bulk service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Bulk works on many keys or leases at once. It is a service of its own, since a new method of a
+// released service would break the programs that implement its Go interface.
+type BulkClient interface {
+	// DeleteRange removes the keys of a range at one revision, and answers with their count.
+	DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*RangeResponse, error)
+	ListLeases(ctx context.Context, in *ListLeasesRequest, opts ...grpc.CallOption) (*ListLeasesResponse, error)
+}
+
+type bulkClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewBulkClient(cc grpc.ClientConnInterface) BulkClient {
+	return &bulkClient{cc}
+}
+
+func (c *bulkClient) DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*RangeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RangeResponse)
+	err := c.cc.Invoke(ctx, Bulk_DeleteRange_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *bulkClient) ListLeases(ctx context.Context, in *ListLeasesRequest, opts ...grpc.CallOption) (*ListLeasesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListLeasesResponse)
+	err := c.cc.Invoke(ctx, Bulk_ListLeases_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// BulkServer is the server API for Bulk service.
+// All implementations must embed UnimplementedBulkServer
+// for forward compatibility.
+//
+// Bulk works on many keys or leases at once. It is a service of its own, since a new method of a
+// released service would break the programs that implement its Go interface.
+type BulkServer interface {
+	// DeleteRange removes the keys of a range at one revision, and answers with their count.
+	DeleteRange(context.Context, *DeleteRangeRequest) (*RangeResponse, error)
+	ListLeases(context.Context, *ListLeasesRequest) (*ListLeasesResponse, error)
+	mustEmbedUnimplementedBulkServer()
+}
+
+// UnimplementedBulkServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedBulkServer struct{}
+
+func (UnimplementedBulkServer) DeleteRange(context.Context, *DeleteRangeRequest) (*RangeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteRange not implemented")
+}
+
+func (UnimplementedBulkServer) ListLeases(context.Context, *ListLeasesRequest) (*ListLeasesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListLeases not implemented")
+}
+func (UnimplementedBulkServer) mustEmbedUnimplementedBulkServer() {}
+func (UnimplementedBulkServer) testEmbeddedByValue()              {}
+
+// UnsafeBulkServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to BulkServer will
+// result in compilation errors.
+type UnsafeBulkServer interface {
+	mustEmbedUnimplementedBulkServer()
+}
+
+func RegisterBulkServer(s grpc.ServiceRegistrar, srv BulkServer) {
+	// If the following call panics, it indicates UnimplementedBulkServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Bulk_ServiceDesc, srv)
+}
+
+func _Bulk_DeleteRange_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteRangeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BulkServer).DeleteRange(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Bulk_DeleteRange_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BulkServer).DeleteRange(ctx, req.(*DeleteRangeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Bulk_ListLeases_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListLeasesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BulkServer).ListLeases(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Bulk_ListLeases_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BulkServer).ListLeases(ctx, req.(*ListLeasesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Bulk_ServiceDesc is the grpc.ServiceDesc for Bulk service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Bulk_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "rift.v1.Bulk",
+	HandlerType: (*BulkServer)(nil),
+	Methods: []grpc.MethodDesc{
 		{
-			MethodName: "List",
-			Handler:    _Leases_List_Handler,
+			MethodName: "DeleteRange",
+			Handler:    _Bulk_DeleteRange_Handler,
+		},
+		{
+			MethodName: "ListLeases",
+			Handler:    _Bulk_ListLeases_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

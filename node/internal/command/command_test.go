@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"rift/node/auth"
 	. "rift/node/internal/command"
 	"rift/node/internal/nodetest"
 )
@@ -49,4 +50,31 @@ func FuzzDecodeEntry(f *testing.F) {
 			t.Fatalf("%+v became %+v, %v", e, again, err)
 		}
 	})
+}
+
+func TestFormats(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 1000 {
+		if c := nodetest.RandomCommand(r); c.Format() != Format1 {
+			t.Fatalf("%+v has format %d", c, c.Format())
+		}
+	}
+	txn := func(c Command) Command {
+		return Command{Op: OpTxn, Txn: &Transaction{Compare: []Command{}, Then: []Command{}, Otherwise: []Command{c}}}
+	}
+	for _, c := range []Command{
+		NewLease(7, 1),
+		{Op: OpCompact, Value: "1", Flags: KeepEvents},
+		ChangeAuth(&auth.Change{IfRevision: new(uint64)}),
+		ChangeAuth(&auth.Change{Permissions: []auth.Permission{{From: new("a"), To: new("\x00"), Access: auth.Read}}}),
+		txn(txn(Command{Op: OpGet})),
+		txn(Command{Op: OpPut, Flags: ReuseValue}),
+		txn(Command{Op: OpGet, Condition: IfRelation, Target: TargetLease}),
+		txn(Command{Op: OpGet, Range: &Range{To: "z", Past: true, Revision: 1, Limit: 2, MaxCreated: 3, Sort: "value", Descending: true}}),
+	} {
+		got, err := DecodeEntry(EncodeEntry(Entry{Commands: []Command{c}}))
+		if c.Format() != Format2 || err != nil || !reflect.DeepEqual(got.Commands[0], c) {
+			t.Errorf("%+v has format %d, and became %+v, %v", c, c.Format(), got, err)
+		}
+	}
 }

@@ -37,7 +37,9 @@ func (t *transition) forgetHistory(c *command.Command) Result {
 		return Result{Revision: compacted, Cluster: t.next.Revision}
 	}
 	t.compact = revision
-	if keepEvents {
+	// The events hold on to the values that they replace. A full store needs that space back, and
+	// could not make the later revision whose compaction would free it.
+	if keepEvents && t.full == nil {
 		t.compact = max(revision, 1) - 1
 		t.keepRecord(compactionRecord, "", c.Value)
 	}
