@@ -173,7 +173,7 @@ func (s *grpcServer) begin(ctx context.Context, method string) (context.Context,
 	if token := etcdapi.Token(ctx); token != "" {
 		ctx = state.WithToken(ctx, token)
 	}
-	return ctx, s.etcd.RequireLeader(ctx)
+	return ctx, s.etcd.Admit(ctx)
 }
 
 // fail audits an error, and returns it as the caller expects it. A node that has forwarded a

@@ -90,12 +90,12 @@ func (s authService) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb
 		return nil, err
 	}
 	role, exists := p.Roles[r.Role]
+	out := &pb.AuthRoleGetResponse{Header: s.localHeader()}
 	if r.Role == auth.Root {
-		role.Permissions = []auth.Permission{{Prefix: new(""), Access: auth.ReadWrite}}
+		out.Perm = []*authpb.Permission{{PermType: authpb.Permission_READWRITE, RangeEnd: []byte(toTheEnd)}}
 	} else if !exists {
 		return nil, refuse(rpctypes.ErrGRPCRoleNotFound)
 	}
-	out := &pb.AuthRoleGetResponse{Header: s.localHeader()}
 	for _, permission := range role.Permissions {
 		out.Perm = append(out.Perm, etcdPermission(permission))
 	}

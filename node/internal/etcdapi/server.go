@@ -62,11 +62,12 @@ type Server struct {
 	Backend Backend
 	Closing <-chan struct{} // closed when the node shuts down
 
+	caughtUp     atomic.Bool  // see Admit
 	acknowledged atomic.Int64 // the highest revision in a response that came from the leader
 }
 
 // Register adds all services to a gRPC server. Its interceptors must put the caller's token into
-// the context, and translate errors with Status.
+// the context, call Admit, and translate errors with Status.
 func (s *Server) Register(to grpc.ServiceRegistrar) {
 	pb.RegisterKVServer(to, kvService{Server: s})
 	pb.RegisterWatchServer(to, watchService{Server: s})
@@ -98,8 +99,22 @@ func Token(ctx context.Context) string {
 	return ""
 }
 
-// RequireLeader returns an error if there is no leader and the client has asked to fail then.
-func (s *Server) RequireLeader(ctx context.Context) error {
+// Admit returns once a request may be served. After a restart the node's state is older than what
+// clients have seen of it, until it learns which entries are committed. Like etcd, it serves
+// nothing before that.
+func (s *Server) Admit(ctx context.Context) error {
+	if err := s.requireLeader(ctx); err != nil || s.caughtUp.Load() {
+		return err
+	}
+	_, err := s.Node.View(ctx)
+	if err == nil {
+		s.caughtUp.Store(true)
+	}
+	return err
+}
+
+// requireLeader returns an error if there is no leader and the client has asked to fail then.
+func (s *Server) requireLeader(ctx context.Context) error {
 	if s.Node.Leader().ID == "" && slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
 		return kv.Definite(kv.CodeNoLeader, "no leader is known")
 	}

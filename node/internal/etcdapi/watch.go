@@ -70,7 +70,7 @@ func (s watchService) Watch(stream pb.Watch_WatchServer) (err error) {
 		case <-progress:
 			err = ws.notifyIdle()
 		case <-leader:
-			if missing := s.RequireLeader(stream.Context()); missing == nil {
+			if missing := s.requireLeader(stream.Context()); missing == nil {
 				leaderless = 0
 			} else if leaderless++; leaderless == leaderlessTicks {
 				err = missing
