@@ -5,6 +5,7 @@
 // from the top down:
 //
 //	api      the HTTP and gRPC interfaces
+//	etcdapi  etcd's API
 //	cluster  the node's part in its cluster: writes, linearizable reads, membership
 //	state    the replicated state machine
 //	command  the commands in the log

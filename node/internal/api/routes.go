@@ -225,6 +225,11 @@ func (srv *Server) tryLeader(h handler, w http.ResponseWriter, r *http.Request, 
 	case local:
 		return kv.Definite(kv.CodeNotLeader, "this node is not the leader")
 	}
+	if r.Pattern == "DELETE /v1/kv" { // an older leader would answer with a redirect
+		if err := srv.node.CheckLeader(r.Context(), leader, command.Format2); err != nil {
+			return err
+		}
+	}
 	return srv.forward(w, r, body, leader)
 }
 
