@@ -125,3 +125,19 @@ func (g Group) Prefer() (undo func() error, err error) {
 	}
 	return func() error { return h.write(file, before) }, h.write(file, highest)
 }
+
+// SetCPUWeight gives the group the weight of n processes. On a busy machine, a group gets processor
+// time in proportion to its weight. A new group has that of one, however many are in it.
+func (g Group) SetCPUWeight(n int) error {
+	h, err := g.at(CPU)
+	if err != nil {
+		return err
+	}
+	if h.unified {
+		return h.write("cpu.weight", strconv.Itoa(100*n))
+	}
+	return h.write("cpu.shares", strconv.Itoa(ProcessShares*n))
+}
+
+// ProcessShares is the weight of one process in the unit of version 1, which Docker uses too.
+const ProcessShares = 1024

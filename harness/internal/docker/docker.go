@@ -15,6 +15,7 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	dockerclient "github.com/docker/docker/client"
+	mobycontainer "github.com/moby/moby/api/types/container"
 	"github.com/testcontainers/testcontainers-go"
 	tclog "github.com/testcontainers/testcontainers-go/log"
 
@@ -45,6 +46,7 @@ type Hosts struct {
 
 	disks      *host.Disks
 	assertions host.Assertions
+	resources  mobycontainer.Resources // of each node
 
 	network *testcontainers.DockerNetwork
 	subnet  netip.Prefix
@@ -97,6 +99,11 @@ func (d *Hosts) Kind() string { return "docker" }
 
 // Create makes the network and the data directories.
 func (d *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error) {
+	info, err := d.engine.Info(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("ask Docker about its control groups: %w", err)
+	}
+	d.resources = nodeResources(info)
 	if err := d.createNetwork(ctx); err != nil {
 		return nil, err
 	}

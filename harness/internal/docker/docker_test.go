@@ -49,6 +49,7 @@ func TestNodesRun(t *testing.T) {
 	d := newHosts(t, tag, dir)
 	nodes := hosttest.Start(t, d, "n1", "n2")
 	before, _ := d.Host("n2")
+	hosttest.CheckCPUWeight(t, before.Cgroup)
 	hosttest.Freeze(t, before) // a frozen node can be killed all the same
 	hosttest.CheckRestart(t, d, nodes[1])
 	if err := d.Close(t.Context()); err != nil {

@@ -21,6 +21,10 @@ type Node struct {
 	Data string     // its data directory, as its process sees it
 }
 
+// CPUWeight is the number of processes that a node counts as when processors are busy. A server has
+// several threads, and outside a control group each would count.
+const CPUWeight = 4
+
 // Launch says how a node's process is started.
 type Launch struct {
 	// path, on this machine, of the program; a dynamic one is given its loader and its libraries

@@ -106,3 +106,18 @@ func Freeze(t testing.TB, h nemesis.Host) {
 		time.Sleep(time.Millisecond)
 	}
 }
+
+// CheckCPUWeight fails the test if the top control group of a node has the default weight. It
+// leaves alone the slices of systemd, and machines without the controller.
+func CheckCPUWeight(t *testing.T, group string) {
+	t.Helper()
+	top, _, _ := strings.Cut(strings.TrimPrefix(group, "/"), "/")
+	if top == "" || strings.HasSuffix(top, ".slice") {
+		return
+	}
+	for file, one := range map[string]string{"cpu/" + top + "/cpu.shares": "1024", top + "/cpu.weight": "100"} {
+		if b, err := os.ReadFile("/sys/fs/cgroup/" + file); err == nil && strings.TrimSpace(string(b)) == one {
+			t.Errorf("%s is %s: the nodes weigh as much as one process", file, one)
+		}
+	}
+}

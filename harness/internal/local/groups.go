@@ -31,7 +31,19 @@ func makeGroups(tag string, nodes []host.Node, log *slog.Logger) map[string]stri
 		}
 		groups[n.Name] = g.Path
 	}
+	if err := weighGroups(tag, len(groups)); err != nil {
+		log.Debug("the nodes keep the default CPU weight", "error", err)
+	}
 	return groups
+}
+
+// weighGroups gives the run's group the CPU weight of all its nodes, which share it.
+func weighGroups(tag string, nodes int) error {
+	g, err := cgroup.Open("/" + tag)
+	if err != nil {
+		return err
+	}
+	return g.SetCPUWeight(nodes * host.CPUWeight)
 }
 
 // joinGroup moves all processes in a node's network namespace into its control group. It looks

@@ -27,6 +27,7 @@ func TestNodesAreInGroupsOfTheirOwn(t *testing.T) {
 		}
 	}
 	before, _ := l.Host("n1")
+	hosttest.CheckCPUWeight(t, before.Cgroup)
 	hosttest.Freeze(t, before)
 	if err := l.Kill(t.Context(), "n1"); err != nil {
 		t.Fatal(err)
