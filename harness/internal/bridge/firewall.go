@@ -3,6 +3,7 @@
 package bridge
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,13 @@ func passFirewall(ctx context.Context, tag string, nodes []host.Node) error {
 	if len(nodes) < 2 || reaches(ctx, tag, nodes) {
 		return nil
 	}
-	if exec.CommandContext(ctx, "iptables", forwardRule("-I", tag)...).Run() != nil || !reaches(ctx, tag, nodes) {
+	out, err := exec.CommandContext(ctx, "iptables", forwardRule("-I", tag)...).CombinedOutput()
+	switch {
+	case errors.Is(err, exec.ErrNotFound):
+		return fmt.Errorf("%w; or install iptables, which is not in $PATH: Rift uses it to let nodes through Docker's rules", errFirewall)
+	case err != nil:
+		return fmt.Errorf("%w; iptables could not add such a rule: %w: %s", errFirewall, err, bytes.TrimSpace(out))
+	case !reaches(ctx, tag, nodes):
 		return errFirewall
 	}
 	return nil

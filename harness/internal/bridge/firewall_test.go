@@ -77,3 +77,11 @@ func TestFirewallsOfExistingBridges(t *testing.T) {
 		t.Errorf("removed %v, %v; want the bridge alone", removed, err)
 	}
 }
+
+func TestMissingIptablesIsNamed(t *testing.T) {
+	withFirewall(t, "add table inet host\nadd chain inet host forward { type filter hook forward priority 0; policy drop; }")
+	t.Setenv("PATH", t.TempDir())
+	if err := TryForwarding(t.Context(), "rift0fa120"); !errors.Is(err, errFirewall) || !strings.Contains(err.Error(), "install iptables") {
+		t.Errorf("got %v", err)
+	}
+}
