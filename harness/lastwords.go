@@ -29,10 +29,15 @@ func (c *Cluster) form(ctx context.Context, nodes []Node) error {
 	go func() { formed <- c.system.Form(forming, nodes) }()
 	look := time.NewTicker(endedInterval)
 	defer look.Stop()
+	ports := portWatch{cluster: c}
+	lookAtPorts := time.NewTicker(time.Second)
+	defer lookAtPorts.Stop()
 	for {
 		select {
 		case err := <-formed:
-			return err
+			return ports.explain(err)
+		case now := <-lookAtPorts.C:
+			ports.look(nodes, now)
 		case <-look.C:
 		}
 		for _, n := range nodes {

@@ -43,3 +43,6 @@ func (s *System) PeerPort() uint16 { return s.roleNamed(s.file.Clients).Ports.Pe
 
 // PeerPortOf returns the port on which a node answers its peers.
 func (s *System) PeerPortOf(n harness.Node) uint16 { return s.ports(n).Peer }
+
+// ClientPortOf returns the port on which a node serves.
+func (s *System) ClientPortOf(n harness.Node) uint16 { return s.ports(n).Client }

@@ -1,0 +1,100 @@
+package harness
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/procfs"
+)
+
+// portTime is how long a starting node may listen on other ports only, before people are told.
+const portTime = 3 * time.Second
+
+// listening is a system that knows the port on which each node should serve.
+type listening interface {
+	ClientPortOf(n Node) uint16
+}
+
+// portWatch finds starting nodes that listen, but not where they should. It only warns: some
+// servers open their port for clients long after the others.
+type portWatch struct {
+	cluster *Cluster
+	wrong   string    // what the last look found; empty: nothing
+	since   time.Time // since when each look has found something
+	warned  bool
+}
+
+// look warns, once, if ports have been wrong for portTime.
+func (w *portWatch) look(nodes []Node, now time.Time) {
+	if w.wrong == "" {
+		w.since = now
+	}
+	w.wrong = w.cluster.wrongPort(nodes)
+	if w.wrong != "" && !w.warned && now.Sub(w.since) >= portTime {
+		w.warned = true
+		w.cluster.log.Warn(w.wrong + "; unless it is still starting, press Ctrl-C and correct the port or the address")
+	}
+}
+
+// explain adds what was found to the error of a cluster that did not form.
+func (w *portWatch) explain(err error) error {
+	if err == nil || w.wrong == "" {
+		return err
+	}
+	return fmt.Errorf("%w; %s", err, w.wrong)
+}
+
+// wrongPort describes the first node that does not listen on its port for clients, but on an
+// unexpected one. It returns "" if there is none.
+func (c *Cluster) wrongPort(nodes []Node) string {
+	s, ok := c.system.(listening)
+	if !ok {
+		return ""
+	}
+	for _, n := range nodes {
+		h, up := c.hosts.Host(n.Name)
+		if !up {
+			continue
+		}
+		want := netip.AddrPortFrom(n.IP, s.ClientPortOf(n))
+		open := listeners(h.PID, n.IP)
+		if slices.Contains(open, want) || len(open) == 0 || len(open) == 1 && open[0] == c.Peer(n.Name) {
+			continue
+		}
+		var names []string
+		for _, at := range open {
+			names = append(names, at.String())
+		}
+		return fmt.Sprintf("%s listens on %s, but not on %s", n.Name, strings.Join(names, ", "), want)
+	}
+	return ""
+}
+
+// dockerResolver is the address of the name server that Docker puts into each container.
+var dockerResolver = netip.MustParseAddr("127.0.0.11")
+
+// listeners returns the sorted addresses of the listening TCP sockets in a process's network
+// namespace. A socket that listens on all addresses is listed with own.
+func listeners(pid int, own netip.Addr) (open []netip.AddrPort) {
+	const stateListen = 10 // TCP_LISTEN
+	proc, err := procfs.NewFS(fmt.Sprintf("/proc/%d", pid))
+	if err != nil {
+		return nil // the process has ended
+	}
+	v4, _ := proc.NetTCP() // a missing table has no sockets
+	v6, _ := proc.NetTCP6()
+	for _, socket := range append(v4, v6...) {
+		ip, _ := netip.AddrFromSlice(socket.LocalAddr)
+		if ip = ip.Unmap(); ip.IsUnspecified() {
+			ip = own
+		}
+		if socket.St == stateListen && ip != dockerResolver {
+			open = append(open, netip.AddrPortFrom(ip, uint16(socket.LocalPort)))
+		}
+	}
+	slices.SortFunc(open, netip.AddrPort.Compare)
+	return slices.Compact(open)
+}
