@@ -30,7 +30,7 @@ func (t *testFlags) add(c *cobra.Command) {
 	f.StringVar(&t.System, "system", "node", "system under test; see 'rift list'; or a file that describes one, such as ./kv.yaml")
 	f.StringVar(&t.Program, "bin", "", "program to run as a node, in place of the system's default")
 	f.StringVarP(&t.Workload, "workload", "w", "register", "what the clients do; see 'rift list'")
-	f.StringSliceVar(&t.Nemesis, "nemesis", nil, "faults, with targets if wanted: kill,partition:ring+halves (default: no faults)")
+	f.StringSliceVar(&t.Nemesis, "nemesis", nil, "faults, with targets if wanted: kill,partition:ring+halves; or none (default: none)")
 	f.StringVar(&t.planFile, "plan", "", "file with a plan of faults, in place of --nemesis; see 'rift help plan'")
 	f.StringVar(&t.opsFile, "ops", "", "file with the operations of the main phase, one by one, as 'rift shrink' leaves it, in place of those that the workload draws")
 	f.BoolVar(&t.Swarm, "swarm", false, "let the seed draw some of the faults in --nemesis (default: of all that fit), and how dense they come")

@@ -72,6 +72,8 @@ func Args(t history.Test, program, planFile string) []string {
 func faultArgs(t history.Test, planFile string) (args []string) {
 	if len(t.Nemesis) > 0 {
 		args = append(args, "--nemesis", strings.Join(t.Nemesis, ","))
+	} else if len(t.Bugs) == 1 && t.Plan == "" && !t.Swarm {
+		args = append(args, "--nemesis", noFaults) // or else the bug brings its faults
 	}
 	if t.Plan != "" {
 		args = append(args, "--plan", planFile)

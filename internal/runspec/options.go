@@ -100,6 +100,23 @@ func (o *Options) FillForBug(workloadGiven bool) {
 	}
 }
 
+// noFaults is the value of --nemesis for a run without faults.
+const noFaults = "none"
+
+// dropFaults applies --nemesis none, which also leaves a swarm nothing to draw.
+func (o *Options) dropFaults() error {
+	switch {
+	case !slices.Contains(o.Nemesis, noFaults):
+	case len(o.Nemesis) > 1:
+		return usage.Errorf("--nemesis: %s given; either faults or %s allowed", strings.Join(o.Nemesis, ","), noFaults)
+	case o.Plan != "":
+		return usage.Errorf("--plan and --nemesis %s are both given; one of them is allowed", noFaults)
+	default:
+		o.Nemesis, o.Swarm = nil, false
+	}
+	return nil
+}
+
 // checkNames checks that the system has what the workload needs, and the bugs and options that
 // were asked for.
 func (o Options) checkNames(w workloads.Workload, s harness.System) error {

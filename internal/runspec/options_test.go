@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/harness/history"
 	"rift/harness/system"
@@ -55,5 +56,26 @@ func TestAWorkloadsOptionsAreTakenToo(t *testing.T) {
 	}
 	if err := checkSet(map[string]string{"kyes": "7"}, options); err == nil || !strings.Contains(err.Error(), `did you mean "keys"?`) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestNemesisNone(t *testing.T) {
+	o := Options{
+		System: "node", Concurrency: "1", Nodes: 3, Time: time.Minute, OpTimeout: time.Second,
+		Bugs: []string{"stale-read"}, Nemesis: []string{"none"},
+	}
+	o.FillForBug(false)
+	for _, o.Swarm = range []bool{false, true} {
+		s, err := New(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again := Command(s.Test, "", ""); len(s.Faults()) > 0 || !strings.Contains(again, "--nemesis none") {
+			t.Errorf("faults %v, command %s", s.Faults(), again)
+		}
+	}
+	o.Nemesis = []string{"kill", "none"}
+	if _, err := New(o); err == nil || !strings.Contains(err.Error(), "either faults or none") {
+		t.Errorf("kill,none: %v", err)
 	}
 }

@@ -53,6 +53,9 @@ func New(o Options) (Spec, error) {
 	if o.Promises, err = FindLevel(o.Promises, s.Workload); err != nil {
 		return s, err
 	}
+	if err := o.dropFaults(); err != nil {
+		return s, err
+	}
 	if s.faults, err = nemesis.ParseChoices(o.Nemesis); err != nil {
 		return s, suggestNames(err)
 	}
