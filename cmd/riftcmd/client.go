@@ -209,7 +209,7 @@ func (a *app) checkClient(ctx context.Context, s *clientcheck.Session, limit tim
 		fmt.Fprintln(a.out, sign, r.What)
 		if r.Wrong != nil {
 			fmt.Fprintln(a.out, "   ", r.Wrong)
-			unsure = unsure || strings.Contains(r.Wrong.Error(), " answered info: ")
+			unsure = unsure || strings.Contains(r.Wrong.Error(), " answered info: ") && !errors.Is(r.Wrong, clientcheck.ErrTimeout)
 			s.ShowErrors(a.err)
 		}
 	})

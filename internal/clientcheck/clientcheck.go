@@ -108,7 +108,7 @@ func (t *trial) play(steps ...step) error {
 			want = "ok"
 		}
 		if err != nil {
-			outcome = Outcome(err) + ": " + err.Error()
+			return fmt.Errorf("%s answered %s: %w; %s wanted", s, Outcome(err), err, want)
 		}
 		return fmt.Errorf("%s answered %s; %s wanted", s, outcome, want)
 	}
@@ -127,13 +127,26 @@ func (t *trial) call(s step) (got json.RawMessage, err error) {
 }
 
 func (t *trial) ask(c harness.Client, s step) (json.RawMessage, error) {
-	ctx, cancel := context.WithTimeout(t.ctx, t.Timeout)
-	defer cancel()
 	op := history.Op{F: s.f, Key: s.key}
 	if s.value != "" {
 		op.Value = json.RawMessage(s.value)
 	}
-	return c.Invoke(ctx, op)
+	return invoke(t.ctx, c, op, t.Timeout)
+}
+
+// ErrTimeout marks the error of an operation that ran out of time.
+var ErrTimeout = errors.New("a slow store or a busy machine needs a longer --op-timeout")
+
+// invoke carries out one operation within a time limit.
+func invoke(ctx context.Context, c harness.Client, op history.Op, limit time.Duration) (json.RawMessage, error) {
+	start := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	got, err := c.Invoke(ctx, op)
+	if err != nil && time.Since(start) >= limit {
+		err = fmt.Errorf("%w (no answer within %s; %w)", err, limit, ErrTimeout)
+	}
+	return got, err
 }
 
 // Outcome returns how an operation ended: ok, mismatch, fail or info.

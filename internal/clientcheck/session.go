@@ -72,7 +72,6 @@ func (s *Session) Add(name string, at netip.AddrPort) error {
 
 // OpenDead returns a client of a port of this machine that nobody serves. It stays taken, so that
 // nobody can.
-// Open connects a client to a node.
 func (s *Session) OpenDead(ctx context.Context) (harness.Client, error) {
 	port, release, err := deadPort()
 	if err != nil {

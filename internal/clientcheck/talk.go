@@ -87,10 +87,8 @@ func (t *Talk) line(ctx context.Context, line string) error {
 			return err
 		}
 	}
-	asking, cancel := context.WithTimeout(ctx, t.Timeout)
-	defer cancel()
 	start := time.Now()
-	value, err := t.client.Invoke(asking, op)
+	value, err := invoke(ctx, t.client, op, t.Timeout)
 	took := time.Since(start)
 	if t.After != nil {
 		t.After()

@@ -16,7 +16,8 @@ type client struct {
 }
 
 var clients = []client{
-	{name: "http", doc: "a store that speaks HTTP: no program", lines: `http:
+	{name: "http", doc: "a store that speaks HTTP: no program", lines: `# These paths are guesses: change them to those of your store.
+http:
   read: GET /key/$KEY
   write: {put: /key/$KEY, body: $VALUE}
 `},

@@ -14,6 +14,9 @@ const workflowFile = ".github/workflows/rift.yml"
 func (p Plan) Files() ([]File, error) {
 	c := clientNamed(p.Client)
 	files := []File{{p.Name + ".yaml", "what the nodes run, and how clients talk to them", p.system(c)}}
+	if c.name == "http" {
+		files[0].Doc += "; its HTTP paths (/key/$KEY) are guesses: change them to those of your store"
+	}
 	if c.from != "" {
 		text, err := c.source()
 		if err != nil {

@@ -3,6 +3,7 @@ package starter
 import (
 	"bufio"
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -158,5 +159,14 @@ volumes: {data1: , data2: }
 	}
 	if err := p.ChooseService(dir, "kw"); err == nil {
 		t.Error("a service that does not exist was chosen")
+	}
+}
+
+func TestGuessedPathsAreCalledGuesses(t *testing.T) {
+	for client, want := range map[string]int{"http": 2, "redis": 0} {
+		files, err := Plan{Name: "kv", Field: "image", Value: "kv", Client: client}.Files()
+		if err != nil || strings.Count(fmt.Sprint(files[0]), "are guesses") != want {
+			t.Errorf("%s: %v, %v", client, files, err)
+		}
 	}
 }
