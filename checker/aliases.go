@@ -58,6 +58,7 @@ type (
 type (
 	Bank            = objects.Bank
 	CounterBounds   = objects.CounterBounds
+	Election        = objects.Election
 	MutualExclusion = objects.MutualExclusion
 	Revisions       = objects.Revisions
 	TotalQueue      = objects.TotalQueue

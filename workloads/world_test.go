@@ -140,6 +140,7 @@ var bugsOf = map[string][]string{
 	"counter":     {"stale", "lost"},
 	"queue":       {"lost", "unordered"},
 	"lock":        {"lost"},
+	"election":    {"stale", "lost"},
 	"unique-ids":  {"lost"},
 	"durability":  {"lost"},
 	"list-append": {"stale", "lost", "fractured", "write-skew"},

@@ -64,8 +64,13 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return w.collection(o), ""
 	case "increment", "generate":
 		return w.increment(o), ""
-	case "acquire", "release":
+	case "acquire", "release", "campaign", "resign":
 		return w.lock(o)
+	case "leader":
+		if len(w.get(o, o.Key)) == 0 {
+			return last(nil), ""
+		}
+		return last(w.get(o, "fence "+o.Key)), ""
 	case "transfer", "balances":
 		return w.bank(o), ""
 	case "txn":
@@ -145,7 +150,7 @@ func (w *world) increment(o history.Op) json.RawMessage {
 
 func (w *world) lock(o history.Op) (value json.RawMessage, err string) {
 	holder, who := w.now[o.Key], strconv.Itoa(o.Process)
-	if o.F == "release" {
+	if o.F == "release" || o.F == "resign" {
 		if len(holder) == 0 || holder[0] != who {
 			return nil, "not held"
 		}

@@ -60,6 +60,24 @@ var checks = []check{
 		k := t.key()
 		return t.play(step{"acquire", k, "", ""}, step{"release", k, "", ""}, step{"acquire", k, "", ""}, step{"release", k, "", ""})
 	}},
+	{what: "the winner of an election leads until it resigns", functions: []string{"campaign", "resign", "leader"}, try: func(t *trial) error {
+		k := t.key()
+		term, err := t.call(step{f: "campaign", key: k})
+		if err != nil {
+			return fmt.Errorf("campaign answered %s: %w; ok wanted", Outcome(err), err)
+		}
+		return t.play(step{"leader", k, "", string(term)}, step{"resign", k, "", ""}, step{"leader", k, "", "null"})
+	}},
+	{what: "a key with a time to live can be read", functions: []string{"put-ttl", "read"}, try: func(t *trial) error {
+		k := t.key()
+		return t.play(step{"put-ttl", k, `[1,"1m"]`, ""}, step{"read", k, "", "1"})
+	}},
+	{what: "a read of the newest revision has the last change", functions: []string{"revise", "read-at"}, try: func(t *trial) error {
+		return tryChange(t, "read-at")
+	}},
+	{what: "a watch reports a change since the last watch", functions: []string{"revise", "watch"}, try: func(t *trial) error {
+		return tryChange(t, "watch")
+	}},
 	{what: "an identifier is given once", functions: []string{"generate"}, try: func(t *trial) error {
 		first, err := t.call(step{f: "generate"})
 		if err != nil {
@@ -147,6 +165,24 @@ func tryBank(t *trial) error {
 		return fmt.Errorf("the balances were %v, and after a transfer of 2 from a0 to a1 %v", before, after)
 	}
 	return err
+}
+
+// tryChange calls a function before and after a change, and looks for it in the second answer.
+func tryChange(t *trial, f string) error {
+	k := t.key()
+	if err := t.play(step{f: f}, step{f: "revise", value: fmt.Sprintf(`{"keys":[%q],"value":1}`, k)}); err != nil {
+		return err
+	}
+	got, err := t.call(step{f: f})
+	if err != nil {
+		return fmt.Errorf("%s answered %s: %w; ok wanted", f, Outcome(err), err)
+	}
+	type change struct{ Key string }
+	var answer struct{ Told []change }
+	if json.Unmarshal(got, &answer) != nil || !slices.Contains(answer.Told, change{k}) {
+		return fmt.Errorf(`%s answered %.200s; the key %s in "told" wanted`, f, got, k)
+	}
+	return nil
 }
 
 // tryDead has the first function called at a node that does not run.

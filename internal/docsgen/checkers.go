@@ -105,6 +105,11 @@ var checkerRows = []checkerRow{
 		rejects: "checker/internal/objects/testdata/mutual-exclusion/invalid-two-holders", accepts: "checker/internal/objects/testdata/mutual-exclusion/valid-near-two-holders",
 	},
 	{
+		code: "objects.Election", name: "election", promise: "one leader at a time, whom everybody is told, and terms that grow",
+		cost: "O(n)", source: "etcd's Election service",
+		rejects: "checker/internal/objects/testdata/election/invalid-two-leaders", accepts: "checker/internal/objects/testdata/election/valid-near-two-leaders",
+	},
+	{
 		code: "objects.UniqueIDs", name: "unique-ids", promise: "no identifier is given twice",
 		cost: "O(n)", source: "Maelstrom's unique-ids",
 		rejects: "checker/internal/objects/testdata/unique-ids/invalid-duplicate", accepts: "checker/internal/objects/testdata/unique-ids/valid-near-duplicate",

@@ -154,6 +154,10 @@ var All = []Promise{
 		}),
 	},
 	{
+		Name: "election", Doc: "An election has one leader at a time, whom everybody is told, and terms grow.", Calls: "`campaign` → term; `resign`; `leader` → term or null",
+		checkers: single("election", func(*arguments) checker.Checker { return checker.Election{} }),
+	},
+	{
 		Name: "unique-ids", Doc: "No identifier is given twice.", Calls: "`generate` → identifier",
 		checkers: single("unique-ids", func(*arguments) checker.Checker { return checker.UniqueIDs{} }),
 	},

@@ -17,6 +17,7 @@ func TestScenarios(t *testing.T) {
 	checkertest.Scenarios(t, map[string]func(name string) verdict.Checker{
 		"bank":           func(name string) verdict.Checker { return Bank{Overdraft: !strings.Contains(name, "overdrawn")} },
 		"counter-bounds": func(string) verdict.Checker { return CounterBounds{} },
+		"election":       func(string) verdict.Checker { return Election{} },
 		"mutual-exclusion": func(name string) verdict.Checker {
 			return MutualExclusion{Fenced: true, Leased: strings.Contains(name, "leased")}
 		},

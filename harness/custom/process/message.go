@@ -48,7 +48,7 @@ type answer struct {
 
 // telling are the functions whose answer tells something that the argument does not. A client that
 // forgets the value must not seem to have read null.
-var telling = []string{"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", view}
+var telling = []string{"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", "campaign", "leader", view}
 
 // parse reads the answer to an operation. The error says what is wrong with it.
 func parse(line []byte, f string) (a answer, err error) {

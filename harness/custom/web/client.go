@@ -127,7 +127,7 @@ func neverHappened(err error) error {
 // harmless marks the errors of functions that change nothing.
 func (r *request) harmless(err error) error {
 	switch r.function {
-	case "read", "list", "balances", "read-at", "watch":
+	case "read", "list", "balances", "read-at", "watch", "leader":
 		return neverHappened(err)
 	}
 	return err

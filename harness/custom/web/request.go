@@ -78,7 +78,7 @@ func (r *request) tellsVersion() bool { return r.Version != "" }
 // tells reports whether the answer has a value. Those of other functions say at most whether they
 // took effect.
 func (r *request) tells() bool {
-	return !slices.Contains([]string{"write", "cas", create, setup, "add", "enqueue", "transfer", "acquire", "release", "increment"}, r.function)
+	return !slices.Contains([]string{"write", "cas", create, setup, "add", "enqueue", "transfer", "acquire", "release", "resign", "increment"}, r.function)
 }
 
 // fill makes the HTTP request of an operation.

@@ -1,0 +1,32 @@
+package workloads
+
+import (
+	"fmt"
+
+	"rift/checker"
+	"rift/harness/gen"
+)
+
+const (
+	opsPerElection     = 20 // of each worker: an election whose leader is gone for good is soon left
+	workersPerElection = 5
+)
+
+// election has workers campaign and resign, and ask who leads in between.
+var election = Workload{
+	Name:  "election",
+	Doc:   "campaigns, resigns and asks who leads: one leader at a time, whom everybody is told",
+	Needs: []string{"campaign", "resign", "leader"},
+	Main: func(p Params) gen.Generator {
+		round := []string{"campaign", "leader", "resign", "leader"}
+		return gen.PerKey(max(1, p.Concurrency/workersPerElection), func(i int) gen.Generator {
+			key := fmt.Sprintf("e%d", i)
+			return gen.EachWorker(p.Concurrency, gen.Limit(opsPerElection, gen.Func(func(j int) gen.Op {
+				return gen.Op{F: round[j%len(round)], Key: key}
+			})))
+		})
+	},
+	Checkers: func() []checker.Named {
+		return []checker.Named{{Name: "election", Checker: checker.Election{}}}
+	},
+}
