@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/harness"
-	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/clientcheck"
 	"rift/internal/plural"
@@ -72,6 +71,9 @@ client can be used. The exit code is 1 if it can be used for none, or if an answ
 	return c
 }
 
+// described is a system that a file describes.
+type described interface{ File() systemfile.File }
+
 // clientOfNodes starts the nodes where they can run, and talks to them.
 func (a *app) clientOfNodes(c *cobra.Command, o clientFlags) error {
 	if err := checkCluster(o.cluster); err != nil {
@@ -80,6 +82,9 @@ func (a *app) clientOfNodes(c *cobra.Command, o clientFlags) error {
 	s, err := runspec.FindSystem(o.test.System, o.test.Program)
 	if err != nil {
 		return err
+	}
+	if _, ok := s.(described); !ok {
+		return usage.Errorf("arguments: %s given, which no file describes; the file of a system wanted, such as kv.yaml", s.Name())
 	}
 	o.cluster = clusterFor(o.cluster, s)
 	if done, err := a.reachNodes(c.Context(), o.cluster); done || err != nil {
@@ -147,7 +152,7 @@ func (a *app) clientOfCluster(ctx context.Context, o clientFlags) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	f := spec.System.(*custom.System).File()
+	f := spec.System.(described).File()
 	fmt.Fprintf(a.err, "starting %s of %s (%s)\n", plural.Count(spec.Test.Nodes, "node"), f.Name, scratch.Hosts.Kind())
 	return harness.Scratch(ctx, scratch, func(c *harness.Cluster) error {
 		s := clientcheck.Session{File: f, Dir: scratch.Dir, Test: spec.Test}

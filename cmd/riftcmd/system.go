@@ -1,9 +1,6 @@
 package riftcmd
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -11,6 +8,7 @@ import (
 	"rift/harness"
 	"rift/harness/system"
 	"rift/internal/runspec"
+	"rift/internal/systemfile"
 	"rift/internal/usage"
 )
 
@@ -41,9 +39,8 @@ func takeSystem(c *cobra.Command, name *string) error {
 // checkSystem returns an error for a file that does not exist, and for one that is named without
 // its ending.
 func checkSystem(name string) error {
-	_, err := os.Stat(name)
 	if runspec.IsSystemFile(name) {
-		if errors.Is(err, fs.ErrNotExist) {
+		if systemfile.Missing(name) {
 			return usage.Errorf("--system: there is no file %s%s; `rift init` writes one", name, siblingMeant(name))
 		}
 		return nil // what else is wrong is told when it is read

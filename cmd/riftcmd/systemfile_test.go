@@ -47,3 +47,12 @@ func TestAViolationOfASystemOfAFileIsReplayed(t *testing.T) {
 		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
 	}
 }
+
+func TestBuiltInFilesWorkInAnyFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, name := range []string{"etcd", "etcd.yaml", "redis", "redis.yaml"} {
+		if code, _, stderr := rift(t, "plan", "--system", name); code != 0 {
+			t.Errorf("%s: exit code %d: %s", name, code, stderr)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package riftcmd
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -68,5 +69,28 @@ func TestAnUnmodifiedRedisLosesWhatItDidNotSync(t *testing.T) {
 		if (code == exitInvalid) != (option == "no") || !strings.Contains(out, want) || !strings.Contains(out, "redis 7.") {
 			t.Errorf("appendfsync %s: exit %d, no %q\n%s", option, code, want, out)
 		}
+	}
+}
+
+// TestEtcdsClientPassesItsChecks has real servers answer each function of the client.
+func TestEtcdsClientPassesItsChecks(t *testing.T) {
+	bin, err := filepath.Abs(unpacked(t, "etcd", "etcd"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkEtcdClient(t, fmt.Sprintf(`program: %q
+run: [--data-dir, $DATA/etcd, --listen-client-urls, "http://$IP:2379", --advertise-client-urls, "http://$IP:2379"]`, bin))
+}
+
+// checkEtcdClient checks etcd's client on one node, which the lines of a system's file start.
+func checkEtcdClient(t *testing.T, lines string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "kv.yaml")
+	if err := os.WriteFile(file, []byte(lines+"\nnodes: 1\netcd: {}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, out, errOut := process(t, "client", file, "--check", "--cluster", "local", "--op-timeout", "9s")
+	if code != 0 || !strings.Contains(out, "✓ the winner of an election") {
+		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
 	}
 }

@@ -1,4 +1,4 @@
-package custom
+package custom_test
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/built"
+	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/harness/system"
 	"rift/internal/systemfile"
@@ -29,7 +30,7 @@ func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
 func BenchmarkClientProcess(b *testing.B) {
 	store := system.Reference{Bin: built.Program(b, "node")}
 	nodes := start(b, store)
-	processes, err := New(systemfile.File{
+	processes, err := custom.New(systemfile.File{
 		Path: "kv.yaml", Client: systemfile.Client{Command: []string{example(b)}},
 		Roles: []systemfile.Role{{Ports: systemfile.Ports{Client: 8080}}},
 	})

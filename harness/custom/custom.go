@@ -4,14 +4,15 @@ package custom
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -39,6 +40,7 @@ type Preparer interface {
 type System struct {
 	file   systemfile.File
 	driver Driver
+	fail   []*regexp.Regexp // see failPatterns
 
 	mu       sync.Mutex
 	images   map[string]string // digests, by what the file says
@@ -62,7 +64,11 @@ func New(f systemfile.File) (harness.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &System{file: f, driver: d}, nil
+	fail, err := failPatterns(f)
+	if err != nil {
+		return nil, err
+	}
+	return &System{file: f, driver: d, fail: fail}, nil
 }
 
 // File returns the file that describes the system.
@@ -89,11 +95,6 @@ func (s *System) Options() []history.Option {
 	return options
 }
 
-// Survives returns what the file promises.
-func (s *System) Survives(history.Test) (within time.Duration, kinds []string) {
-	return s.file.Recovery, s.file.Survives
-}
-
 // MustHit reports whether the file makes an assertion that never held a violation.
 func (s *System) MustHit() bool { return s.file.MustHit }
 
@@ -113,6 +114,9 @@ func (s *System) LeastNodes() int { return s.Nodes() - s.roleNamed(s.file.Client
 func (s *System) MostNodes() (limit int, why string) {
 	if s.roleNamed(s.file.Clients).Each != nil {
 		return s.Nodes(), "its file describes each node by itself"
+	}
+	if s.file.MaxNodes > 0 {
+		return s.file.MaxNodes, fmt.Sprintf("its file says max-nodes: %d", s.file.MaxNodes)
 	}
 	return math.MaxInt, ""
 }
@@ -162,7 +166,11 @@ func (s *System) roleNamed(name string) systemfile.Role {
 
 // Open connects a client to a node.
 func (s *System) Open(ctx context.Context, n harness.Node, t history.Test) (harness.Client, error) {
-	return s.driver.Open(ctx, n, t)
+	c, err := s.driver.Open(ctx, n, t)
+	if err != nil || len(s.fail) == 0 {
+		return c, err
+	}
+	return failClient{c, s.fail}, nil
 }
 
 // Attend has commands that tell whether nodes serve carried out by their hosts.

@@ -11,7 +11,8 @@ import (
 	"rift/harness/custom/sql"
 	"rift/harness/custom/web"
 	"rift/harness/history"
-	"rift/harness/system"
+	"rift/harness/internal/etcd"
+	"rift/harness/internal/redis"
 	"rift/internal/systemfile"
 )
 
@@ -25,10 +26,10 @@ func driverOf(f systemfile.File) (Driver, error) {
 	case c.SQL != nil:
 		return sql.New(f)
 	case c.Redis != nil:
-		return system.Redis{Port: clientPorts(f).Client, Password: c.Redis.Password}, nil
+		return redis.Driver{Port: clientPorts(f).Client, Password: c.Redis.Password}, nil
 	case c.Etcd != nil:
 		ports := clientPorts(f)
-		return system.Etcd{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}, nil
+		return etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}, nil
 	}
 	return nil, fmt.Errorf("%s: nothing says how clients talk to the system; give client, http, sql, redis or etcd", f.Path)
 }
@@ -51,6 +52,22 @@ func (s *System) StateHash(ctx context.Context, n harness.Node, revision uint64)
 	return "", errors.ErrUnsupported
 }
 
+// Metered returns the metrics that runs record, if the clients know any.
+func (s *System) Metered() []harness.Metric {
+	if d, ok := s.driver.(harness.Metered); ok {
+		return d.Metered()
+	}
+	return nil
+}
+
+// Metrics asks a node for its metrics.
+func (s *System) Metrics(ctx context.Context, n harness.Node) ([]byte, error) {
+	if d, ok := s.driver.(harness.Metered); ok && s.role(n, s.now().test).Name == s.file.Clients {
+		return d.Metrics(ctx, n)
+	}
+	return nil, errors.ErrUnsupported
+}
+
 // view is the function of a client that tells what a node believes.
 const view = "view"
 
@@ -62,6 +79,26 @@ func (s *System) TellsLeader() bool {
 	c := s.file.Client
 	_, asked := c.HTTP[view]
 	return c.SQL != nil || c.Redis != nil || c.Etcd != nil || asked || slices.Contains(c.Functions, view)
+}
+
+// TellsLeaderOf reports whether the leader among the nodes of a role can be found. Any other name
+// means the role that clients talk to.
+func (s *System) TellsLeaderOf(role string) bool {
+	if r := s.roleNamed(role); r.Name == role {
+		return s.viewerOf(r) != nil
+	}
+	return s.viewerOf(s.roleNamed(s.file.Clients)) != nil
+}
+
+// viewerOf returns what asks the nodes of a role who leads; nil if nothing can.
+func (s *System) viewerOf(r systemfile.Role) Viewer {
+	switch {
+	case r.View == "etcd":
+		return etcd.Driver{Port: r.Ports.Client}
+	case r.Name == s.file.Clients && s.TellsLeader():
+		return s.driver.(Viewer)
+	}
+	return nil
 }
 
 // Prepare carries out the file's setup on the first node that clients talk to, and then the

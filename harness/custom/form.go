@@ -186,7 +186,7 @@ func (s *System) isPrepared() bool {
 // View asks a node what it believes. If the clients cannot tell that, a node that accepts
 // connections is up.
 func (s *System) View(ctx context.Context, n harness.Node) (history.View, error) {
-	if d, ok := s.driver.(Viewer); ok && s.TellsLeader() {
+	if d := s.viewerOf(s.role(n, s.now().test)); d != nil {
 		return d.View(ctx, n)
 	}
 	if err := accepts(ctx, n, s.ports(n).Client); err != nil {

@@ -1,6 +1,8 @@
 package custom
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"rift/harness"
@@ -14,6 +16,17 @@ var _ interface {
 	harness.Patient
 	harness.Roled
 } = (*System)(nil)
+
+// Survives returns what the file promises. A durable store survives power failures, except on a
+// disk that is stricter than the file systems that stores are made for.
+func (s *System) Survives(t history.Test) (within time.Duration, kinds []string) {
+	option, value, depends := strings.Cut(s.file.Durable, "=")
+	durable := s.file.Durable == "true" || depends && s.options(t)[option] == value
+	if durable && t.Disk != "strict" {
+		return s.file.Recovery, append(slices.Clone(s.file.Survives), "power")
+	}
+	return s.file.Recovery, s.file.Survives
+}
 
 // Isolation returns the level that the file promises for transactions.
 func (s *System) Isolation(history.Test) string { return s.file.Promises }

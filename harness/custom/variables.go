@@ -22,12 +22,8 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 			v[variableName(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
 		}
 	}
-	for _, o := range s.file.Options {
-		value, given := t.Options[o.Name]
-		if !given {
-			value = o.Default
-		}
-		v[variableName(o.Name)] = value
+	for name, value := range s.options(t) {
+		v[variableName(name)] = value
 	}
 	var peers []string
 	for _, p := range s.ofRole(role.Name, all, t) {
@@ -47,6 +43,19 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 		v[name] = value
 	}
 	return v, nil
+}
+
+// options returns the value that each of the file's options has in a test.
+func (s *System) options(t history.Test) map[string]string {
+	values := make(map[string]string)
+	for _, o := range s.file.Options {
+		value, given := t.Options[o.Name]
+		if !given {
+			value = o.Default
+		}
+		values[o.Name] = value
+	}
+	return values
 }
 
 // facts returns the variables that do not depend on what the file says.

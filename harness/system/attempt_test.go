@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -11,7 +12,6 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -19,17 +19,27 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness"
+	"rift/harness/custom"
 	"rift/harness/history"
+	"rift/harness/internal/etcd"
+	"rift/harness/internal/redis"
 )
 
 // clientsAt are clients of each system that speaks HTTP, at an address of this machine.
 func clientsAt(t *testing.T, address string) map[string]harness.Client {
 	t.Helper()
 	n := harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}
-	reference, etcd := newReferenceClient(n, history.Test{}), Etcd{}.client(n, history.Test{})
-	reference.base, etcd.base = "http://"+address, "http://"+address
-	redis := &redisClient{redisConnection{dialer: &net.Dialer{}, address: address}}
-	all := map[string]harness.Client{"node": reference, "etcd": etcd, "redis": redis}
+	reference := newReferenceClient(n, history.Test{})
+	reference.Base = "http://" + address
+	all := map[string]harness.Client{"node": reference}
+	port := netip.MustParseAddrPort(address).Port()
+	for name, d := range map[string]custom.Driver{"etcd": etcd.Driver{Port: port}, "redis": redis.Driver{Port: port}} {
+		c, err := d.Open(t.Context(), n, history.Test{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		all[name] = c
+	}
 	t.Cleanup(func() {
 		for _, c := range all {
 			c.Close()
@@ -202,26 +212,13 @@ func TestWhatANodeHasSeenIsNeverCertainNotToHaveHappened(t *testing.T) {
 	done.Wait()
 }
 
-// TestEtcdRefusesInTwoForms has refusals as etcd's gateway writes them up to 3.5 and since 3.6.
-func TestEtcdRefusesInTwoForms(t *testing.T) {
-	for _, form := range []string{`{"error":%q,"code":%d,"message":%[1]q}`, `{"error":%q,"code":%d}`, `{"message":%q,"code":%d,"details":[]}`} {
-		for _, refused := range []struct {
-			message string
-			code    int
-			outcome history.Type
-		}{
-			{"etcdserver: no leader", 14, history.Fail},
-			{"etcdserver: key is not provided", 3, history.Fail},
-			{"etcdserver: request timed out", 14, history.Info},
-		} {
-			text := fmt.Sprintf(form, refused.message, refused.code)
-			_, err := etcdAt(t, func(w http.ResponseWriter, _ *http.Request) {
-				w.WriteHeader(http.StatusServiceUnavailable)
-				fmt.Fprint(w, text)
-			}).Invoke(t.Context(), writeOne)
-			if outcomeOf(err) != refused.outcome || !strings.Contains(err.Error(), refused.message) {
-				t.Errorf("%s: %v: %v", text, outcomeOf(err), err)
-			}
-		}
+// outcomeOf is what the driver makes of a client's answer.
+func outcomeOf(err error) history.Type {
+	switch {
+	case err == nil:
+		return history.OK
+	case errors.Is(err, harness.ErrDidNotHappen):
+		return history.Fail
 	}
+	return history.Info
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 
 	"rift/harness"
 )
@@ -17,23 +16,12 @@ import (
 const packages = "systems"
 
 // packaged finds the program of an unmodified system: the given one (bin), or else the one from
-// `make systems`, or else the installed one. Root is the folder of the package, which has the
-// program's libraries.
-func packaged(system, name, bin string) (program, root string, err error) {
-	program = bin
-	if program == "" {
-		if program, err = unpacked(system, name); err != nil {
-			return "", "", err
-		}
+// `make systems`, or else the installed one.
+func packaged(system, name, bin string) (program string, err error) {
+	if bin == "" {
+		return unpacked(system, name)
 	}
-	if program, err = filepath.Abs(program); err != nil {
-		return "", "", fmt.Errorf("look for a node's program: %w", err)
-	}
-	root, inPackage := strings.CutSuffix(filepath.Dir(program), filepath.Join("/", packagedPrograms))
-	if !inPackage {
-		root = ""
-	}
-	return program, root, nil
+	return filepath.Abs(bin)
 }
 
 // packagedPrograms is the folder in a package that has its programs.

@@ -26,11 +26,11 @@ func TestASimulatedNodeNeedsNoProgramOfThisMachine(t *testing.T) {
 // TestAProgramIsLookedForWhereItMayBe goes from nowhere through an installed one and an unpacked
 // one to one that was given.
 func TestAProgramIsLookedForWhereItMayBe(t *testing.T) {
-	const name = "rift-test-server"
+	const name = "etcd"
 	installed, here := t.TempDir(), t.TempDir()
 	t.Chdir(here)
 	t.Setenv("PATH", installed)
-	if _, _, err := packaged("sys", name, ""); err == nil || !strings.Contains(err.Error(), "make systems") {
+	if _, err := (Etcd{}).Launch(first, nil, history.Test{}); err == nil || !strings.Contains(err.Error(), "make systems") {
 		t.Errorf("nowhere: %v", err)
 	}
 	put := func(path ...string) string {
@@ -45,14 +45,14 @@ func TestAProgramIsLookedForWhereItMayBe(t *testing.T) {
 	}
 	for _, tc := range []struct{ folder, bin, root string }{
 		{installed, "", ""},
-		{filepath.Join(here, "bin", "systems", "sys", "usr", "bin"), "", filepath.Join(here, "bin", "systems", "sys")},
+		{filepath.Join(here, "bin", "systems", name, "usr", "bin"), "", filepath.Join(here, "bin", "systems", name)},
 		{filepath.Join(here, "own"), filepath.Join("own", name), ""},
 		{filepath.Join(here, "other", "usr", "bin"), filepath.Join("other", "usr", "bin", name), filepath.Join(here, "other")},
 	} {
 		want := put(tc.folder, name)
-		program, root, err := packaged("sys", name, tc.bin)
-		if err != nil || program != want || root != tc.root {
-			t.Errorf("%q given: got %s of %s, %v; want %s of %s", tc.bin, program, root, err, want, tc.root)
+		l, err := Etcd{Bin: tc.bin}.Launch(first, nil, history.Test{})
+		if err != nil || l.Program != want || l.Root != tc.root {
+			t.Errorf("%q given: got %s of %s, %v; want %s of %s", tc.bin, l.Program, l.Root, err, want, tc.root)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/forming"
 )
 
 // The ports of a reference node; every node has an address of its own.
@@ -123,12 +124,12 @@ func address(n harness.Node, port int) string {
 // Form waits until every node knows the same leader, every node has a vote, and every node answers
 // a linearizable read.
 func (s Reference) Form(ctx context.Context, all []harness.Node) error {
-	return form(ctx, func(ctx context.Context) string { return s.Missing(ctx, all) })
+	return forming.Wait(ctx, func(ctx context.Context) string { return s.Missing(ctx, all) })
 }
 
 // Missing returns why the nodes are not a working cluster yet, or "" if they are.
 func (s Reference) Missing(ctx context.Context, all []harness.Node) string {
-	return missingOf(ctx, s, all)
+	return forming.Probe{View: s.View, Serves: s.serves}.Missing(ctx, all)
 }
 
 func (s Reference) serves(ctx context.Context, n harness.Node) error {

@@ -1,7 +1,6 @@
 package system
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,15 +13,9 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
-
-// setPrefix returns the prefix of a set's elements, which have one key each.
-func setPrefix(set string) string {
-	if set == "" {
-		return "set/"
-	}
-	return "set/" + set + "/"
-}
 
 // referenceBounded is the consistency of reads that may be up to a second old, for the workload
 // stale-bound.
@@ -33,7 +26,7 @@ const referenceOptimistic = "optimistic"
 
 // referenceClient is one connection to one reference node.
 type referenceClient struct {
-	connection
+	attempt.Connection
 	reads string // the consistency of reads; empty: linearizable
 
 	revision uint64 // the newest revision that this client knows of
@@ -61,7 +54,7 @@ func (s Reference) Open(_ context.Context, n harness.Node, t history.Test) (harn
 func (s Reference) client(n harness.Node, t history.Test) *referenceClient {
 	c := newReferenceClient(n, t)
 	if s.Transport != nil {
-		c.http.Transport = s.Transport(n)
+		c.HTTP.Transport = s.Transport(n)
 		if c.session != nil {
 			c.session.patience = 0
 		}
@@ -71,7 +64,7 @@ func (s Reference) client(n harness.Node, t history.Test) *referenceClient {
 
 func newReferenceClient(n harness.Node, t history.Test) *referenceClient {
 	c := &referenceClient{
-		connection: connect(n, referenceHTTP),
+		Connection: attempt.Connect(n, referenceHTTP),
 		reads:      t.Options["consistency"], optimistic: t.Options["transactions"] == referenceOptimistic,
 		leased: t.Options["locks"] == "lease",
 	}
@@ -87,14 +80,14 @@ func (c *referenceClient) Invoke(ctx context.Context, op history.Op) (json.RawMe
 	case "read":
 		return c.read(ctx, op.Key)
 	case "write":
-		_, err := c.do(ctx, request{method: http.MethodPut, path: "/v1/kv/" + url.PathEscape(op.Key), body: op.Value})
+		_, err := c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + url.PathEscape(op.Key), Body: op.Value})
 		return op.Value, err
 	case "put-ttl":
 		return c.putTTL(ctx, op)
 	case "cas":
 		return c.cas(ctx, op)
 	case "add":
-		_, err := c.do(ctx, request{method: http.MethodPut, path: "/v1/kv/" + url.PathEscape(setPrefix(op.Key)+string(op.Value)), body: op.Value})
+		_, err := c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + url.PathEscape(ops.SetPrefix(op.Key)+string(op.Value)), Body: op.Value})
 		return op.Value, err
 	case "list":
 		return c.list(ctx, op.Key)
@@ -120,7 +113,7 @@ type item struct {
 }
 
 func (c *referenceClient) read(ctx context.Context, key string) (json.RawMessage, error) {
-	body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/kv/" + url.PathEscape(key), query: c.consistency()})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv/" + url.PathEscape(key), Query: c.consistency()})
 	var refused *refusal
 	if errors.As(err, &refused) && refused.Code == "key_not_found" {
 		return json.RawMessage("null"), nil
@@ -132,7 +125,7 @@ func (c *referenceClient) read(ctx context.Context, key string) (json.RawMessage
 	if err := json.Unmarshal(body, &got); err != nil {
 		return nil, fmt.Errorf("read %s: the node's answer is not valid JSON: %w", key, err)
 	}
-	return asJSON(got.Value), nil
+	return ops.AsJSON(got.Value), nil
 }
 
 func (c *referenceClient) consistency() url.Values {
@@ -146,17 +139,6 @@ func (c *referenceClient) consistency() url.Values {
 	}
 }
 
-// asJSON returns a value that the workload wrote, which is JSON. The workload never wrote anything
-// else, so other values are returned as JSON strings.
-func asJSON(value string) json.RawMessage {
-	var compact bytes.Buffer
-	if json.Compact(&compact, []byte(value)) == nil {
-		return compact.Bytes()
-	}
-	quoted, _ := json.Marshal(value)
-	return quoted
-}
-
 func (c *referenceClient) cas(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	var pair [2]json.RawMessage
 	if err := json.Unmarshal(op.Value, &pair); err != nil {
@@ -166,7 +148,7 @@ func (c *referenceClient) cas(ctx context.Context, op history.Op) (json.RawMessa
 	if string(pair[0]) == "null" {
 		query = url.Values{"prev-revision": {"0"}}
 	}
-	_, err := c.do(ctx, request{method: http.MethodPut, path: "/v1/kv/" + url.PathEscape(op.Key), query: query, body: pair[1]})
+	_, err := c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + url.PathEscape(op.Key), Query: query, Body: pair[1]})
 	var refused *refusal
 	if errors.As(err, &refused) && (refused.Code == "compare_failed" || refused.Code == "key_not_found") {
 		return op.Value, harness.ErrMismatch
@@ -176,19 +158,18 @@ func (c *referenceClient) cas(ctx context.Context, op history.Op) (json.RawMessa
 
 // putTTL writes a value that expires. The operation's value is [value, time to live].
 func (c *referenceClient) putTTL(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	var pair [2]json.RawMessage
-	var ttl history.Duration
-	if json.Unmarshal(op.Value, &pair) != nil || json.Unmarshal(pair[1], &ttl) != nil {
-		return nil, unusable(op, "[value, duration]")
+	value, ttl, err := ops.TTL(op)
+	if err != nil {
+		return nil, err
 	}
-	_, err := c.do(ctx, request{method: http.MethodPut, path: "/v1/kv/" + url.PathEscape(op.Key), query: url.Values{"ttl": {ttl.String()}}, body: pair[0]})
+	_, err = c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + url.PathEscape(op.Key), Query: url.Values{"ttl": {ttl.String()}}, Body: value})
 	return op.Value, err
 }
 
 func (c *referenceClient) list(ctx context.Context, set string) (json.RawMessage, error) {
-	query := url.Values{"prefix": {setPrefix(set)}}
+	query := url.Values{"prefix": {ops.SetPrefix(set)}}
 	maps.Copy(query, c.consistency())
-	body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/kv", query: query})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query})
 	if err != nil {
 		return nil, err
 	}
@@ -198,7 +179,7 @@ func (c *referenceClient) list(ctx context.Context, set string) (json.RawMessage
 	}
 	elements := make([]json.RawMessage, len(got.Items))
 	for i, it := range got.Items {
-		elements[i] = asJSON(it.Value)
+		elements[i] = ops.AsJSON(it.Value)
 	}
 	return json.Marshal(elements)
 }
@@ -221,23 +202,23 @@ func (r *refusal) Unwrap() error {
 }
 
 // do makes one request. If it is a write in a session, do retries it when the answer is lost.
-func (c *referenceClient) do(ctx context.Context, r request) ([]byte, error) {
-	if c.session != nil && r.isWrite() {
+func (c *referenceClient) do(ctx context.Context, r attempt.Request) ([]byte, error) {
+	if c.session != nil && isWrite(r) {
 		return c.doInSession(ctx, r)
 	}
 	return c.call(ctx, r)
 }
 
 // call makes one request, without retries, and returns the body of the answer.
-func (c *referenceClient) call(ctx context.Context, r request) ([]byte, error) {
+func (c *referenceClient) call(ctx context.Context, r attempt.Request) ([]byte, error) {
 	if c.token != "" {
-		r.header = r.header.Clone()
-		if r.header == nil {
-			r.header = http.Header{}
+		r.Header = r.Header.Clone()
+		if r.Header == nil {
+			r.Header = http.Header{}
 		}
-		r.header.Set("Authorization", "Bearer "+c.token)
+		r.Header.Set("Authorization", "Bearer "+c.token)
 	}
-	status, got, err := c.send(ctx, r)
+	status, got, err := c.Send(ctx, r)
 	if err != nil || status < 300 {
 		return got, err
 	}
@@ -254,7 +235,7 @@ func (c *referenceClient) call(ctx context.Context, r request) ([]byte, error) {
 func (s Reference) View(ctx context.Context, n harness.Node) (history.View, error) {
 	c := s.client(n, history.Test{})
 	defer c.Close()
-	body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/status"})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/status"})
 	if err != nil {
 		return history.View{}, err
 	}

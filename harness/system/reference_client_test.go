@@ -24,7 +24,7 @@ func clientOf(t *testing.T, handle http.HandlerFunc) *referenceClient {
 	server := httptest.NewServer(handle)
 	t.Cleanup(server.Close)
 	c := newReferenceClient(harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}, history.Test{})
-	c.base = server.URL
+	c.Base = server.URL
 	t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -101,7 +101,7 @@ func TestANodeThatIsDownIsADefiniteFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := clientOf(t, nil)
-	c.base = "http://" + closed.Addr().String()
+	c.Base = "http://" + closed.Addr().String()
 	closed.Close()
 	_, err = c.Invoke(t.Context(), history.Op{F: "write", Key: "k", Value: json.RawMessage("1")})
 	if !errors.Is(err, harness.ErrDidNotHappen) || strings.Contains(err.Error(), "http://") {

@@ -11,6 +11,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
 	"rift/nemesis"
 )
 
@@ -78,7 +79,7 @@ func (s Reference) Joined(ctx context.Context, n harness.Node, identity string) 
 func (s Reference) membersAt(ctx context.Context, n harness.Node, query url.Values) ([]nemesis.Member, error) {
 	c := s.client(n, history.Test{})
 	defer c.Close()
-	body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/members", query: query})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/members", Query: query})
 	if err != nil {
 		return nil, err
 	}
@@ -109,12 +110,12 @@ func (s Reference) LaunchMember(n harness.Node, identity string, others []harnes
 
 // Promote makes a learner a voter.
 func (s Reference) Promote(ctx context.Context, via harness.Node, identity string) error {
-	return s.ask(ctx, via, request{method: http.MethodPost, path: "/v1/members/" + url.PathEscape(identity) + "/promote"})
+	return s.ask(ctx, via, attempt.Request{Method: http.MethodPost, Path: "/v1/members/" + url.PathEscape(identity) + "/promote"})
 }
 
 // Remove removes a member.
 func (s Reference) Remove(ctx context.Context, via harness.Node, identity string) error {
-	return s.ask(ctx, via, request{method: http.MethodDelete, path: "/v1/members/" + url.PathEscape(identity)})
+	return s.ask(ctx, via, attempt.Request{Method: http.MethodDelete, Path: "/v1/members/" + url.PathEscape(identity)})
 }
 
 // Transfer asks the leader to hand its role over.
@@ -123,21 +124,21 @@ func (s Reference) Transfer(ctx context.Context, leader harness.Node, to string)
 	if to != "" {
 		query.Set("to", to)
 	}
-	return s.ask(ctx, leader, request{method: http.MethodPost, path: "/v1/leader/transfer", query: query})
+	return s.ask(ctx, leader, attempt.Request{Method: http.MethodPost, Path: "/v1/leader/transfer", Query: query})
 }
 
 // ask makes a request that the node must answer itself. If it needs the leader and the node is not,
 // the node refuses.
-func (s Reference) ask(ctx context.Context, n harness.Node, r request) error {
-	if r.query == nil {
-		r.query = url.Values{}
+func (s Reference) ask(ctx context.Context, n harness.Node, r attempt.Request) error {
+	if r.Query == nil {
+		r.Query = url.Values{}
 	}
-	r.query.Set("forward", "false")
+	r.Query.Set("forward", "false")
 	return s.askAsAdmin(ctx, n, r)
 }
 
 // askAsAdmin makes a request that only the admin may make, once clients have created users.
-func (s Reference) askAsAdmin(ctx context.Context, n harness.Node, r request) error {
+func (s Reference) askAsAdmin(ctx context.Context, n harness.Node, r attempt.Request) error {
 	c := s.client(n, history.Test{})
 	defer c.Close()
 	_, err := c.do(ctx, r)

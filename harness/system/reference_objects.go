@@ -11,11 +11,13 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
 
 // enqueue appends a value to a queue, which is stored as a JSON array.
 func (c *referenceClient) enqueue(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	_, err := c.commit(ctx, nil, []step{set("append", queuePrefix+op.Key, string(op.Value))})
+	_, err := c.commit(ctx, nil, []step{set("append", ops.QueuePrefix+op.Key, string(op.Value))})
 	return op.Value, err
 }
 
@@ -40,7 +42,7 @@ func (c *referenceClient) drain(ctx context.Context, op history.Op) (json.RawMes
 // take removes the first n values of a queue, or all if n is -1. It reads the queue, and then
 // writes the rest if no other client has changed it meanwhile.
 func (c *referenceClient) take(ctx context.Context, op history.Op, n int) ([]json.RawMessage, error) {
-	key := queuePrefix + op.Key
+	key := ops.QueuePrefix + op.Key
 	now, read, err := c.readKeys(ctx, key)
 	if err != nil || !now[0].Found {
 		return nil, err
@@ -73,9 +75,9 @@ const lockLease = "100h"
 // acquire takes a lock for the process, and returns its fencing token. That is a counter or, for a
 // lock with a lease, the revision at which its key was created.
 func (c *referenceClient) acquire(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	lock := lockPrefix + op.Key
+	lock := ops.LockPrefix + op.Key
 	take := set("put", lock, strconv.Itoa(op.Process))
-	steps := []step{take, set("add", fencePrefix+op.Key, "1")}
+	steps := []step{take, set("add", ops.FencePrefix+op.Key, "1")}
 	if c.leased {
 		if err := c.openLease(ctx); err != nil {
 			return nil, fmt.Errorf("get a lease: %w (%w)", err, harness.ErrDidNotHappen)
@@ -104,7 +106,7 @@ func (c *referenceClient) openLease(ctx context.Context) error {
 	if c.lease != "" {
 		return nil
 	}
-	got, err := c.do(ctx, request{method: http.MethodPost, path: "/v1/leases", query: url.Values{"ttl": {lockLease}}})
+	got, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/leases", Query: url.Values{"ttl": {lockLease}}})
 	if err != nil {
 		return err
 	}
@@ -118,13 +120,42 @@ func (c *referenceClient) openLease(ctx context.Context) error {
 
 // release releases a lock, if the process holds it.
 func (c *referenceClient) release(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	lock, holder := lockPrefix+op.Key, strconv.Itoa(op.Process)
+	return nil, c.deleteOwn(ctx, ops.LockPrefix+op.Key, op.Process)
+}
+
+// deleteOwn deletes a key whose value is the process.
+func (c *referenceClient) deleteOwn(ctx context.Context, key string, process int) error {
+	holder := strconv.Itoa(process)
 	a, err := c.transact(ctx, transaction{
-		Compare: []comparison{{Key: lock, Value: &holder}},
-		Then:    []step{{Op: "delete", Key: lock}},
+		Compare: []comparison{{Key: key, Value: &holder}},
+		Then:    []step{{Op: "delete", Key: key}},
 	})
 	if err == nil && !a.Succeeded {
 		err = fmt.Errorf("not held (%w)", harness.ErrDidNotHappen)
 	}
-	return nil, err
+	return err
+}
+
+// campaign makes the process the leader if there is none. The term is the revision of that write.
+func (c *referenceClient) campaign(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	key := ops.ElectionPrefix + op.Key
+	results, err := c.commit(ctx, map[string]uint64{key: 0}, []step{set("put", key, strconv.Itoa(op.Process))})
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(results[0].Revision)
+}
+
+// resign ends the term of the process, if it leads.
+func (c *referenceClient) resign(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	return nil, c.deleteOwn(ctx, ops.ElectionPrefix+op.Key, op.Process)
+}
+
+// leader returns the term of an election's leader, or null if there is none.
+func (c *referenceClient) leader(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	now, _, err := c.readKeys(ctx, ops.ElectionPrefix+op.Key)
+	if err != nil || !now[0].Found {
+		return json.RawMessage("null"), err
+	}
+	return json.Marshal(now[0].Revision)
 }

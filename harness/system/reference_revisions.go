@@ -10,30 +10,13 @@ import (
 	"strconv"
 	"strings"
 
-	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
-
-// revisedPrefix is the prefix of the keys for tests of revisions.
-const revisedPrefix = "revised/"
 
 // watchPatience is how long a watch waits for a change.
 const watchPatience = "200ms"
-
-// toldItem is a change of a key, in the format of the workloads.
-type toldItem struct {
-	Key      string          `json:"key"`
-	Value    json.RawMessage `json:"value"`
-	Revision uint64          `json:"revision"`
-	Version  uint64          `json:"version"`
-}
-
-// toldRange has the changes from one revision to another, or all keys at one revision.
-type toldRange struct {
-	From uint64     `json:"from,omitempty"`
-	To   uint64     `json:"to"`
-	Told []toldItem `json:"told"`
-}
 
 // keyAt is a key in the node's answer.
 type keyAt struct {
@@ -41,26 +24,23 @@ type keyAt struct {
 	Revision, Version uint64
 }
 
-func tellOf(items []keyAt) []toldItem {
-	told := make([]toldItem, len(items))
+func tellOf(items []keyAt) []ops.Change {
+	told := make([]ops.Change, len(items))
 	for i, it := range items {
-		told[i] = toldItem{strings.TrimPrefix(it.Key, revisedPrefix), asJSON(it.Value), it.Revision, it.Version}
+		told[i] = ops.Change{Key: strings.TrimPrefix(it.Key, ops.RevisedPrefix), Value: ops.AsJSON(it.Value), Revision: it.Revision, Version: it.Version}
 	}
 	return told
 }
 
 // revise writes a value to some keys in one transaction, and returns its revision.
 func (c *referenceClient) revise(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	var asked struct {
-		Keys  []string
-		Value json.RawMessage
-	}
-	if err := json.Unmarshal(op.Value, &asked); err != nil {
-		return nil, unusable(op, "keys and a value")
+	keys, value, err := ops.Revise(op)
+	if err != nil {
+		return nil, err
 	}
 	var t transaction
-	for _, key := range asked.Keys {
-		t.Then = append(t.Then, set("put", revisedPrefix+key, string(asked.Value)))
+	for _, key := range keys {
+		t.Then = append(t.Then, set("put", ops.RevisedPrefix+key, string(value)))
 	}
 	a, err := c.transact(ctx, t)
 	if err != nil {
@@ -73,16 +53,16 @@ func (c *referenceClient) revise(ctx context.Context, op history.Op) (json.RawMe
 // readAt reads all keys. If the operation has a number n, it reads them from the node's own state,
 // n revisions before the newest one that this client knows.
 func (c *referenceClient) readAt(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	query := url.Values{"prefix": {revisedPrefix}}
+	query := url.Values{"prefix": {ops.RevisedPrefix}}
 	if given := string(op.Value); given != "" && given != "null" {
-		revision, err := c.back(op)
+		revision, err := ops.Back(op, c.revision)
 		if err != nil {
 			return nil, err
 		}
 		query.Set("revision", strconv.FormatUint(revision, 10))
 		query.Set("consistency", "serializable")
 	}
-	body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/kv", query: query})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query})
 	if err != nil {
 		return nil, err
 	}
@@ -94,29 +74,16 @@ func (c *referenceClient) readAt(ctx context.Context, op history.Op) (json.RawMe
 		return nil, fmt.Errorf("read-at: the node's answer is not valid JSON: %w", err)
 	}
 	c.revision = max(c.revision, got.Revision)
-	return json.Marshal(toldRange{To: got.Revision, Told: tellOf(got.Items)})
-}
-
-// back returns the revision that the operation names: n before the newest one that this client
-// knows, but at least 1.
-func (c *referenceClient) back(op history.Op) (uint64, error) {
-	n, err := strconv.ParseUint(string(op.Value), 10, 64)
-	switch {
-	case err != nil:
-		return 0, unusable(op, "a number of revisions")
-	case c.revision == 0:
-		return 0, fmt.Errorf("%s: this client knows no revision yet (%w)", op.F, harness.ErrDidNotHappen)
-	}
-	return c.revision - min(n, c.revision-1), nil
+	return json.Marshal(ops.Changes{To: got.Revision, Told: tellOf(got.Items)})
 }
 
 // compact asks the cluster to remove revisions that are older than the operation says.
 func (c *referenceClient) compact(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	revision, err := c.back(op)
+	revision, err := ops.Back(op, c.revision)
 	if err != nil {
 		return nil, err
 	}
-	_, err = c.do(ctx, request{method: http.MethodPost, path: "/v1/compact", query: url.Values{"revision": {strconv.FormatUint(revision, 10)}}})
+	_, err = c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/compact", Query: url.Values{"revision": {strconv.FormatUint(revision, 10)}}})
 	return json.RawMessage(strconv.FormatUint(revision, 10)), err
 }
 
@@ -124,7 +91,7 @@ func (c *referenceClient) compact(ctx context.Context, op history.Op) (json.RawM
 // after the newest revision.
 func (c *referenceClient) watch(ctx context.Context, _ history.Op) (json.RawMessage, error) {
 	if c.heard == 0 {
-		body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/kv", query: url.Values{"prefix": {revisedPrefix}, "count-only": {"true"}}})
+		body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: url.Values{"prefix": {ops.RevisedPrefix}, "count-only": {"true"}}})
 		if err != nil {
 			return nil, err
 		}
@@ -135,8 +102,8 @@ func (c *referenceClient) watch(ctx context.Context, _ history.Op) (json.RawMess
 		c.heard = now.Revision
 	}
 	from := c.heard + 1
-	body, err := c.do(ctx, request{method: http.MethodGet, path: "/v1/watch", query: url.Values{
-		"prefix": {revisedPrefix}, "revision": {strconv.FormatUint(from, 10)}, "timeout": {watchPatience},
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/watch", Query: url.Values{
+		"prefix": {ops.RevisedPrefix}, "revision": {strconv.FormatUint(from, 10)}, "timeout": {watchPatience},
 	}})
 	var refused *refusal
 	if errors.As(err, &refused) && refused.Code == "revision_compacted" {
@@ -153,5 +120,5 @@ func (c *referenceClient) watch(ctx context.Context, _ history.Op) (json.RawMess
 		return nil, fmt.Errorf("watch: the node's answer is not valid JSON: %w", err)
 	}
 	c.heard = got.Revision
-	return json.Marshal(toldRange{From: from, To: got.Revision, Told: tellOf(got.Events)})
+	return json.Marshal(ops.Changes{From: from, To: got.Revision, Told: tellOf(got.Events)})
 }

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
 )
 
 // The keys of the permission workload's operations are names of users. A user with the role right
@@ -34,7 +35,7 @@ func (c *referenceClient) setRight(ctx context.Context, op history.Op) (json.Raw
 	if string(op.Value) == "false" {
 		method = http.MethodDelete
 	}
-	_, err := c.as(ctx, admin, request{method: method, path: "/v1/auth/users/" + op.Key + "/roles/" + rightRole})
+	_, err := c.as(ctx, admin, attempt.Request{Method: method, Path: "/v1/auth/users/" + op.Key + "/roles/" + rightRole})
 	return op.Value, err
 }
 
@@ -47,7 +48,7 @@ func (c *referenceClient) useRight(ctx context.Context, op history.Op) (json.Raw
 	if string(op.Value) == `"write"` {
 		method = http.MethodPut
 	}
-	_, err := c.as(ctx, op.Key, request{method: method, path: "/v1/kv/" + rightPrefix + op.Key, body: []byte("1")})
+	_, err := c.as(ctx, op.Key, attempt.Request{Method: method, Path: "/v1/kv/" + rightPrefix + op.Key, Body: []byte("1")})
 	var refused *refusal
 	switch {
 	case err == nil, errors.As(err, &refused) && refused.Code == "key_not_found":
@@ -59,7 +60,7 @@ func (c *referenceClient) useRight(ctx context.Context, op history.Op) (json.Raw
 }
 
 // as makes a request with a user's token. It forgets a token that is no longer valid.
-func (c *referenceClient) as(ctx context.Context, user string, r request) ([]byte, error) {
+func (c *referenceClient) as(ctx context.Context, user string, r attempt.Request) ([]byte, error) {
 	c.token = c.tokens[user]
 	defer func() { c.token = "" }()
 	got, err := c.do(ctx, r)
@@ -89,10 +90,10 @@ func (c *referenceClient) signIn(ctx context.Context, who, user string) error {
 // createUsers creates the admin and the user if they do not exist, and logs both in.
 func (c *referenceClient) createUsers(ctx context.Context, user string) error {
 	if err := c.login(ctx, admin); err != nil {
-		_, _ = c.do(ctx, request{method: http.MethodPut, path: "/v1/auth/users/" + admin, body: []byte(`{"password":"` + admin + `","roles":["` + admin + `"]}`)})
-		_, _ = c.do(ctx, request{method: http.MethodPut, path: "/v1/auth/roles/" + rightRole, body: []byte(`{"permissions":[{"key":"` + rightPrefix + `{user}","access":"read-write"}]}`)})
+		_, _ = c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/auth/users/" + admin, Body: []byte(`{"password":"` + admin + `","roles":["` + admin + `"]}`)})
+		_, _ = c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/auth/roles/" + rightRole, Body: []byte(`{"permissions":[{"key":"` + rightPrefix + `{user}","access":"read-write"}]}`)})
 		// other clients may have done any of these before
-		_, _ = c.do(ctx, request{method: http.MethodPost, path: "/v1/auth/enable"})
+		_, _ = c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/auth/enable"})
 		if err := c.login(ctx, admin); err != nil {
 			return err
 		}
@@ -100,7 +101,7 @@ func (c *referenceClient) createUsers(ctx context.Context, user string) error {
 	if c.login(ctx, user) == nil {
 		return nil
 	}
-	if _, err := c.as(ctx, admin, request{method: http.MethodPut, path: "/v1/auth/users/" + user, body: []byte(`{"password":"` + user + `"}`)}); err != nil {
+	if _, err := c.as(ctx, admin, attempt.Request{Method: http.MethodPut, Path: "/v1/auth/users/" + user, Body: []byte(`{"password":"` + user + `"}`)}); err != nil {
 		return err
 	}
 	return c.login(ctx, user)
@@ -111,7 +112,7 @@ func (c *referenceClient) login(ctx context.Context, user string) error {
 	if c.tokens[user] != "" {
 		return nil
 	}
-	body, err := c.do(ctx, request{method: http.MethodPost, path: "/v1/auth/token", body: []byte(`{"user":"` + user + `","password":"` + user + `"}`)})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/auth/token", Body: []byte(`{"user":"` + user + `","password":"` + user + `"}`)})
 	if err != nil {
 		return err
 	}

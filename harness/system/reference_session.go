@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"rift/harness"
+	"rift/harness/internal/attempt"
 	"rift/internal/sleep"
 )
 
@@ -33,17 +34,17 @@ const (
 var decided = []string{"compare_failed", "operation_refused", "too_large", "lease_not_found"}
 
 // isWrite reports whether the request is a write that a session can repeat.
-func (r request) isWrite() bool {
-	return strings.HasPrefix(r.path, "/v1/kv/") && r.method != http.MethodGet || r.path == "/v1/txn"
+func isWrite(r attempt.Request) bool {
+	return strings.HasPrefix(r.Path, "/v1/kv/") && r.Method != http.MethodGet || r.Path == "/v1/txn"
 }
 
 // doInSession makes one write, with up to sessionTries attempts.
-func (c *referenceClient) doInSession(ctx context.Context, r request) ([]byte, error) {
+func (c *referenceClient) doInSession(ctx context.Context, r attempt.Request) ([]byte, error) {
 	if err := c.openSession(ctx); err != nil {
 		return nil, fmt.Errorf("open a session: %w (%w)", err, harness.ErrDidNotHappen)
 	}
 	c.session.sequence++
-	r.header = http.Header{"Rift-Session": {c.session.id}, "Rift-Sequence": {strconv.FormatUint(c.session.sequence, 10)}}
+	r.Header = http.Header{"Rift-Session": {c.session.id}, "Rift-Sequence": {strconv.FormatUint(c.session.sequence, 10)}}
 	for try := 1; ; try++ {
 		answer, err := c.attempt(ctx, r)
 		var refused *refusal
@@ -63,7 +64,7 @@ func (c *referenceClient) doInSession(ctx context.Context, r request) ([]byte, e
 }
 
 // attempt makes a request with the session's timeout, which leaves time for a retry.
-func (c *referenceClient) attempt(ctx context.Context, r request) ([]byte, error) {
+func (c *referenceClient) attempt(ctx context.Context, r attempt.Request) ([]byte, error) {
 	if c.session.patience > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.session.patience)
@@ -76,7 +77,7 @@ func (c *referenceClient) openSession(ctx context.Context) error {
 	if c.session.id != "" {
 		return nil
 	}
-	got, err := c.call(ctx, request{method: http.MethodPost, path: "/v1/sessions"})
+	got, err := c.call(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/sessions"})
 	if err != nil {
 		return err
 	}
@@ -93,7 +94,7 @@ type sleeper interface{ Sleep(d time.Duration) }
 
 // pause waits. It returns false if the context ended first.
 func (c *referenceClient) pause(ctx context.Context, d time.Duration) bool {
-	if s, ok := c.http.Transport.(sleeper); ok {
+	if s, ok := c.HTTP.Transport.(sleeper); ok {
 		s.Sleep(d)
 		return ctx.Err() == nil
 	}

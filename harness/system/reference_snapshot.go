@@ -5,11 +5,12 @@ import (
 	"net/http"
 
 	"rift/harness"
+	"rift/harness/internal/attempt"
 )
 
 // Snapshot asks a node to write a snapshot.
 func (s Reference) Snapshot(ctx context.Context, n harness.Node) error {
-	return s.askAsAdmin(ctx, n, request{method: http.MethodPost, path: "/v1/snapshot"})
+	return s.askAsAdmin(ctx, n, attempt.Request{Method: http.MethodPost, Path: "/v1/snapshot"})
 }
 
 // Unfinished returns a pattern for folders of unfinished snapshots. When a snapshot is complete,

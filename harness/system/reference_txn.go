@@ -11,6 +11,8 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
 
 // transactions has the functions that use POST /v1/txn.
@@ -25,17 +27,11 @@ var transactions = map[string]func(c *referenceClient, ctx context.Context, op h
 	"drain":     (*referenceClient).drain,
 	"acquire":   (*referenceClient).acquire,
 	"release":   (*referenceClient).release,
+	"campaign":  (*referenceClient).campaign,
+	"resign":    (*referenceClient).resign,
+	"leader":    (*referenceClient).leader,
 	"revise":    (*referenceClient).revise,
 }
-
-// Prefixes of the keys of objects.
-const (
-	bankPrefix  = "bank/"
-	idPrefix    = "id/"
-	queuePrefix = "queue/"
-	lockPrefix  = "lock/"
-	fencePrefix = "fence/"
-)
 
 // transaction is the body of POST /v1/txn.
 type transaction struct {
@@ -73,7 +69,7 @@ func (r stepResult) json() json.RawMessage {
 	if !r.Found {
 		return json.RawMessage("null")
 	}
-	return asJSON(r.Value)
+	return ops.AsJSON(r.Value)
 }
 
 type txnAnswer struct {
@@ -87,7 +83,7 @@ func (c *referenceClient) transact(ctx context.Context, t transaction) (txnAnswe
 	if err != nil {
 		return txnAnswer{}, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
 	}
-	got, err := c.do(ctx, request{method: http.MethodPost, path: "/v1/txn", body: body})
+	got, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/txn", Body: body})
 	if err != nil {
 		return txnAnswer{}, err
 	}
@@ -138,29 +134,24 @@ func (c *referenceClient) readKeys(ctx context.Context, keys ...string) (results
 	return a.Results, read, nil
 }
 
-// unusable returns the error for an operation whose value has the wrong format.
-func unusable(op history.Op, wanted string) error {
-	return fmt.Errorf("%s: value %s given, %s wanted (%w)", op.F, op.Value, wanted, harness.ErrDidNotHappen)
-}
-
 // txn executes micro-operations.
 func (c *referenceClient) txn(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	ops, err := microOperations(op)
+	parts, err := ops.ParseTxn(op)
 	if err != nil {
 		return nil, err
 	}
-	steps := make([]step, len(ops))
+	steps := make([]step, len(parts))
 	var reads []string
 	writes := false
-	for i, o := range ops {
-		key := asKey(o[1])
+	for i, o := range parts {
+		key := ops.AsKey(o[1])
 		switch string(o[0]) {
-		case microRead:
+		case ops.MicroRead:
 			steps[i] = get(key)
 			reads = append(reads, key)
-		case microWrite:
+		case ops.MicroWrite:
 			steps[i], writes = set("put", key, string(o[2])), true
-		case microAppend:
+		case ops.MicroAppend:
 			steps[i], writes = set("append", key, string(o[2])), true
 		}
 	}
@@ -177,12 +168,12 @@ func (c *referenceClient) txn(ctx context.Context, op history.Op) (json.RawMessa
 	case err != nil:
 		return nil, err
 	}
-	for i := range ops {
+	for i := range parts {
 		if steps[i].Op == "get" {
-			ops[i][2] = results[i].json()
+			parts[i][2] = results[i].json()
 		}
 	}
-	return json.Marshal(ops)
+	return json.Marshal(parts)
 }
 
 // transfer moves an amount between two accounts of the bank.
@@ -192,9 +183,9 @@ func (c *referenceClient) transfer(ctx context.Context, op history.Op) (json.Raw
 		Amount   int
 	}
 	if err := json.Unmarshal(op.Value, &t); err != nil || t.From == t.To {
-		return nil, unusable(op, `{"from", "to", "amount"} with two accounts`)
+		return nil, ops.Unusable(op, `{"from", "to", "amount"} with two accounts`)
 	}
-	from, to := bankPrefix+t.From, bankPrefix+t.To
+	from, to := ops.BankPrefix+t.From, ops.BankPrefix+t.To
 	if !c.optimistic {
 		_, err := c.commit(ctx, nil, []step{set("add", from, strconv.Itoa(-t.Amount)), set("add", to, strconv.Itoa(t.Amount))})
 		return op.Value, err
@@ -221,11 +212,11 @@ func (c *referenceClient) transfer(ctx context.Context, op history.Op) (json.Raw
 func (c *referenceClient) balances(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	var accounts []string
 	if err := json.Unmarshal(op.Value, &accounts); err != nil || len(accounts) == 0 {
-		return nil, unusable(op, "an array of accounts")
+		return nil, ops.Unusable(op, "an array of accounts")
 	}
 	keys := make([]string, len(accounts))
 	for i, a := range accounts {
-		keys[i] = bankPrefix + a
+		keys[i] = ops.BankPrefix + a
 	}
 	results, _, err := c.readKeys(ctx, keys...)
 	if err != nil {
@@ -248,7 +239,7 @@ func (c *referenceClient) increment(ctx context.Context, op history.Op) (json.Ra
 
 // generate returns the next number.
 func (c *referenceClient) generate(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	return c.addTo(ctx, idPrefix+op.Key, "1")
+	return c.addTo(ctx, ops.IDPrefix+op.Key, "1")
 }
 
 func (c *referenceClient) addTo(ctx context.Context, key, amount string) (json.RawMessage, error) {

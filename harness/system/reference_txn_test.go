@@ -11,6 +11,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/ops"
 )
 
 // store is a node that carries out transactions, by itself.
@@ -135,12 +136,12 @@ func TestConflicts(t *testing.T) {
 		{F: "drain", Key: "q"},
 	} {
 		s := newStore()
-		s.apply(set("append", queuePrefix+"q", "1"))
+		s.apply(set("append", ops.QueuePrefix+"q", "1"))
 		n := 0
 		s.meddle = func() {
 			n++
 			s.revision++
-			for _, key := range []string{"x", bankPrefix + "a", queuePrefix + "q"} {
+			for _, key := range []string{"x", ops.BankPrefix + "a", ops.QueuePrefix + "q"} {
 				s.values[key], s.revisions[key] = fmt.Sprintf("[%d]", n), s.revision
 			}
 		}

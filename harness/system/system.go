@@ -1,5 +1,5 @@
-// Package system has the systems that Rift can test. Each has a file that says how to start a node,
-// and how a client talks to it.
+// Package system has the systems that Rift knows by name. The reference node is described in Go;
+// etcd and redis are system files, which package custom runs.
 //
 // Clients belong to systems, not to workloads. So a system can run every workload whose functions
 // its client has. To add a system, write a file, and add the system to All.
@@ -14,8 +14,8 @@ import (
 // the program to test; empty: the system's default one.
 var All = []func(bin string) harness.System{
 	func(bin string) harness.System { return Reference{Bin: bin} },
-	func(bin string) harness.System { return Etcd{Bin: bin} },
-	func(bin string) harness.System { return Redis{Bin: bin} },
+	func(bin string) harness.System { return fromFile("etcd", bin) },
+	func(bin string) harness.System { return fromFile("redis", bin) },
 }
 
 // optionOf returns the value of a test's option, or the default.

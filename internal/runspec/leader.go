@@ -17,21 +17,26 @@ func aimsAtLeader(target string) bool {
 // leaveOutLeader has no fault aimed at the leader of a system whose clients cannot tell which node
 // that is. It refuses faults that were aimed at it.
 func (s *Spec) leaveOutLeader(planned []history.PlannedFault) error {
-	if l, ok := s.System.(interface{ TellsLeader() bool }); !ok || l.TellsLeader() {
+	l, ok := s.System.(interface{ TellsLeaderOf(role string) bool })
+	if !ok {
 		return nil
 	}
+	unknown := func(target string) bool {
+		role, _, _ := strings.Cut(target, "/")
+		return aimsAtLeader(target) && !l.TellsLeaderOf(role)
+	}
 	for _, choice := range s.Test.Nemesis {
-		if _, target, _ := strings.Cut(choice, ":"); aimsAtLeader(target) {
+		if _, targets, _ := strings.Cut(choice, ":"); slices.ContainsFunc(strings.Split(targets, "+"), unknown) {
 			return unknownLeader("--nemesis", choice, s.System)
 		}
 	}
 	for _, p := range planned {
-		if aimsAtLeader(p.Target) {
+		if unknown(p.Target) {
 			return unknownLeader("--plan", p.Kind+" "+p.Target, s.System)
 		}
 	}
 	for i, f := range s.faults {
-		s.faults[i].Targets = slices.DeleteFunc(slices.Clone(f.Targets), aimsAtLeader)
+		s.faults[i].Targets = slices.DeleteFunc(slices.Clone(f.Targets), unknown)
 		if len(s.faults[i].Targets) == 0 {
 			return unknownLeader("--nemesis", f.Kind.Name, s.System)
 		}
@@ -40,5 +45,5 @@ func (s *Spec) leaveOutLeader(planned []history.PlannedFault) error {
 }
 
 func unknownLeader(flag, given string, s harness.System) error {
-	return usage.Errorf("%s: %s given, but nobody tells which node of %s leads; aim at other nodes, or give its client the function view", flag, given, s.Name())
+	return usage.Errorf("%s: %s given, but nobody tells which node of %s leads; aim at other nodes, or give its client the function view, or a role without clients the field view", flag, given, s.Name())
 }

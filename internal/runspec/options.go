@@ -54,22 +54,26 @@ type Options struct {
 // these names were not given. A client that cannot do the default workload gets the first one that
 // it can.
 func (o *Options) FillForSystem(given func(flag string) bool) error {
-	if !IsSystemFile(o.System) {
-		return nil
-	}
 	s, err := FindSystem(o.System, o.Program)
 	if err != nil {
 		return err
 	}
-	c := s.(*custom.System)
+	if b, ok := s.(harness.Bounded); ok && !given("nodes") {
+		most, _ := b.MostNodes()
+		o.Nodes = min(o.Nodes, most)
+	}
+	if able := WorkloadsOf(s); !given("workload") && len(able) > 0 && !slices.Contains(able, o.Workload) {
+		o.Workload = able[0]
+	}
+	c, ok := s.(*custom.System)
+	if !ok {
+		return nil
+	}
 	if !given("nodes") {
 		o.Nodes = c.Nodes()
 	}
 	if timeout := c.File().OpTimeout; timeout > 0 && !given("op-timeout") {
 		o.OpTimeout = timeout
-	}
-	if able := WorkloadsOf(s); !given("workload") && len(able) > 0 && !slices.Contains(able, o.Workload) {
-		o.Workload = able[0]
 	}
 	return nil
 }

@@ -26,6 +26,7 @@ func (r *reader) complete(d *document) File {
 	}
 	r.upgrade(&f)
 	r.survives(&f)
+	r.durable(&f)
 	for _, fault := range f.Faults {
 		r.fault(fault)
 	}
@@ -143,6 +144,8 @@ func (r *reader) anyUnusable(field string) bool {
 	return false
 }
 
+const missingRecovery = "missing; the time in which the system serves again wanted, such as recovery: 30s"
+
 // survives checks the kinds of fault that the system survives.
 func (r *reader) survives(f *File) {
 	allowed := kinds()
@@ -158,7 +161,32 @@ func (r *reader) survives(f *File) {
 		f.Survives = nemesis.Harmless()
 	}
 	if len(f.Survives) > 0 && !r.given("recovery") {
-		r.wrong(r.line("survives"), "recovery", "missing; the time in which the system serves again wanted, such as recovery: 30s")
+		r.wrong(r.line("survives"), "recovery", missingRecovery)
+	}
+}
+
+// durable checks the promise about power failures.
+func (r *reader) durable(f *File) {
+	if f.Durable == "" || f.Durable == "false" || r.unusable["durable"] {
+		return
+	}
+	line := r.line("durable")
+	if !r.given("recovery") && !r.unusable["recovery"] {
+		r.wrong(line, "recovery", missingRecovery)
+	}
+	name, value, depends := strings.Cut(f.Durable, "=")
+	if !depends {
+		return
+	}
+	var names []string
+	for _, o := range f.Options {
+		names = append(names, o.Name)
+		if o.Name == name && len(o.Allowed) > 0 && !slices.Contains(o.Allowed, value) {
+			r.wrong(line, "durable", "%q given%s", value, hint(value, o.Allowed))
+		}
+	}
+	if !slices.Contains(names, name) {
+		r.wrong(line, "durable", "%q given, which is not among the options%s", name, hint(name, names))
 	}
 }
 

@@ -27,6 +27,7 @@ var (
 		has("compose", text, func(d *document, v string) { d.compose = v }, "a Docker Compose file, whose services are the roles"),
 		has("roles", mapping("roles by their names", roleName, object("what a node runs", roleFields)), setRoles, "several kinds of node, in the order in which they are started"),
 		has("clients", text, func(d *document, v string) { d.Clients = v }, "the role whose nodes clients talk to; default: the last"),
+		has("max-nodes", number(1, 9), func(d *document, v int) { d.MaxNodes = v }, "the max that --nodes takes, such as 1 for a server that forms no cluster; default: 9"),
 		has("options", mapping("options by their names", optionName, option), setOptions, "settings that --set takes; each is a variable, with its name in capitals"),
 		has("setup", command, func(d *document, v Command) { d.Setup = v }, "what is done once, on the first node that clients talk to, when the cluster has formed"),
 		has("faults", mapping("faults by their names", faultName, object("a fault's commands", faultFields)), setFaults, "faults of the system's own, which --nemesis takes"),
@@ -35,6 +36,7 @@ var (
 		has("setup-time", duration, func(d *document, v time.Duration) { d.SetupTime = v }, "the time in which the cluster must have formed; default: 90s, with sql 3m"),
 		has("recovery", duration, func(d *document, v time.Duration) { d.Recovery = v }, "the time in which the cluster must serve again when the faults in survives have ended; default: no promise"),
 		has("survives", list(faultName, "a list of kinds of fault"), func(d *document, v []string) { d.Survives = v }, "faults after which the system serves again with all its nodes; default: those that damage no files"),
+		has("durable", durability, func(d *document, v string) { d.Durable = v }, "whether it also survives power failures, except with --disk strict; or with which option it does; default: false"),
 		has("fatal", list(pattern, "a list of regular expressions"), func(d *document, v []string) { d.Fatal = v }, "lines that no node may log; default: the usual ones, such as panic:, and PANIC: for PostgreSQL"),
 		has("must-hit", truth, func(d *document, v bool) { d.MustHit = v }, "whether a run is invalid in which an assertion never held that has to at least once, see assertions.md; default: false"),
 		has("promises", isolationLevel, func(d *document, v string) { d.Promises = v }, "the isolation level of transactions; default: strict-serializable"),
@@ -42,7 +44,7 @@ var (
 
 	roleFields = []field[Role]{
 		has("nodes", number(1, 9), func(r *Role, v int) { r.Nodes = v }, "the number of nodes; default: 3"),
-		has("program", text, func(r *Role, v string) { r.Program = v }, "an executable file, which each node runs"),
+		has("program", text, func(r *Role, v string) { r.Program = v }, "an executable file, which each node runs; rift is Rift itself"),
 		has("image", text, func(r *Role, v string) { r.Image = v }, "a container image, which each node runs"),
 		has("dockerfile", text, func(r *Role, v string) { r.Dockerfile = v }, "a Dockerfile, or its folder, from which the image is built"),
 		has("debian", list(packageName, "a list of Debian packages"), func(r *Role, v []string) { r.Debian = v }, "Debian packages, of which an image is made"),
@@ -57,6 +59,7 @@ var (
 		has("address", text, func(r *Role, v string) { r.Address = v }, "how a node is named in $PEERS; default: $IP and the port for other nodes"),
 		has("stop", signal, func(r *Role, v string) { r.Stop = v }, "the signal that asks a node to stop; default: SIGTERM"),
 		has("ready", command, func(r *Role, v Command) { r.Ready = v }, "a command that succeeds in a node that serves, within 10 s; default: a client is tried"),
+		has("view", oneOf("etcd"), func(r *Role, v string) { r.View = v }, "the protocol in which nodes are asked who leads, for a role that clients do not talk to; default: none"),
 	}
 
 	portFields = []field[Ports]{

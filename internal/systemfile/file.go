@@ -11,10 +11,11 @@ type File struct {
 	Doc  string // a phrase for `rift list`
 	// the kinds of node, in the order in which they are started; a file without roles has one,
 	// whose name is empty
-	Roles   []Role
-	Clients string // the role whose nodes clients talk to
-	Client  Client
-	Options []Option // that --set takes
+	Roles    []Role
+	MaxNodes int    // of all roles together; 0: no limit
+	Clients  string // the role whose nodes clients talk to
+	Client   Client
+	Options  []Option // that --set takes
 	// what is done once, on the first node that clients talk to, when the cluster has formed
 	Setup  Command
 	Faults []Fault // of the system's own
@@ -31,7 +32,9 @@ type File struct {
 	// promise
 	Recovery time.Duration
 	Survives []string // kinds of fault
-	Fatal    []string // regular expressions of lines that no node may log; nil: the defaults
+	// whether it also survives power failures: "true", or the OPTION=VALUE with which it does
+	Durable string
+	Fatal   []string // regular expressions of lines that no node may log; nil: the defaults
 	// an assertion of the system's own code that has to hold at least once does so in each run
 	MustHit  bool
 	Promises string // the level of isolation that transactions have; empty: strict serializability
@@ -67,6 +70,7 @@ type Role struct {
 	Address string
 	Stop    string  // the signal that asks a node to stop; default: SIGTERM
 	Ready   Command // succeeds in a node that serves; zero: the client is asked
+	View    string  // the protocol in which nodes are asked who leads; empty: the client is asked
 }
 
 // Node returns the role as its node number i, from 0, has it.

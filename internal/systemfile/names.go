@@ -40,6 +40,9 @@ var (
 	}
 	signals = []string{"SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH", "SIGKILL"}
 
+	durability = scalar("true, false or OPTION=VALUE", map[string]any{"type": []string{"boolean", "string"}, "pattern": "="},
+		func(s string) (string, bool) { return s, s == "true" || s == "false" || strings.Contains(s, "=") })
+
 	isolationLevel = called("an isolation level, such as snapshot-isolation", oneOf(levels()...))
 	function       = oneOf(functions()...)
 )

@@ -31,8 +31,11 @@ func (r *reader) findFile(field, given string) string {
 }
 
 // findProgram returns the path of a program: a file beside the system's file, or, if the name has
-// no slash, one that the shell finds.
+// no slash, one that the shell finds. The name rift means this program.
 func (r *reader) findProgram(field, given string) string {
+	if self, err := os.Executable(); err == nil && given == "rift" {
+		return self
+	}
 	beside := r.beside(given)
 	info, err := os.Stat(beside)
 	if err != nil && !strings.Contains(given, "/") {

@@ -32,6 +32,22 @@ func Read(path string) (File, error) {
 	return parse(path, text)
 }
 
+// Builtin reads the file that Rift brings along for a system, whatever the current folder has.
+func Builtin(name string) (File, error) {
+	text, err := examples.Systems.ReadFile("systems/" + name + ".yaml")
+	if err != nil {
+		return File{}, err
+	}
+	return parse(name+".yaml", text)
+}
+
+// Missing reports whether there is no such file, and Rift brings none of that name along.
+func Missing(path string) bool {
+	_, own := os.Stat(path)
+	_, builtin := fs.Stat(examples.Systems, "systems/"+path)
+	return errors.Is(own, fs.ErrNotExist) && builtin != nil
+}
+
 // parse reads the text of a system's file.
 func parse(path string, text []byte) (File, error) {
 	r := newReader(path)

@@ -2,6 +2,7 @@ package systemfile
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -150,6 +151,21 @@ func TestEachMistakeHasOneLine(t *testing.T) {
 		all[0].Path = filepath.Base(all[0].Path)
 		if got := all.Error(); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s:\ngot  %s\nwant %s", c.new, got, c.want)
+		}
+	}
+}
+
+func TestDurableNamesAnOption(t *testing.T) {
+	const file = "image: kv\nredis: {}\noptions: {sync: {default: never, allowed: [never, always]}}\n"
+	for lines, want := range map[string]string{
+		"recovery: 1s\ndurable: sync=always": "<nil>",
+		"recovery: 1s\ndurable: synk=always": `did you mean "sync"`,
+		"recovery: 1s\ndurable: sync=alway":  `did you mean "always"`,
+		"recovery: 1s\ndurable: sync":        "OPTION=VALUE",
+		"durable: true":                      "recovery: missing",
+	} {
+		if _, err := parse("kv.yaml", []byte(file+lines)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%q: %v, want %s", lines, err, want)
 		}
 	}
 }

@@ -129,7 +129,7 @@ func (r *reader) override(role *Role, with Role) {
 		role.Files[name] = v
 	}
 	role.Volumes = append(role.Volumes, with.Volumes...)
-	for from, to := range map[*string]*string{&with.User: &role.User, &with.Stop: &role.Stop, &with.Address: &role.Address} {
+	for from, to := range map[*string]*string{&with.User: &role.User, &with.Stop: &role.Stop, &with.Address: &role.Address, &with.View: &role.View} {
 		if *from != "" {
 			*to = *from
 		}

@@ -1,4 +1,4 @@
-# etcd: members that know each other from the start. `rift run --system etcd` tests the same.
+# etcd: members that know each other from the start. `rift run --system etcd` runs this file.
 doc: etcd, unmodified, through the v3 API
 debian: [etcd-server]
 ports: {client: 2379, peer: 2380}
@@ -17,3 +17,4 @@ options:
   election-timeout: {default: "1000", doc: in milliseconds}
   snapshot-count: {doc: "entries after which the log is truncated; default: etcd's"}
 recovery: 20s
+durable: true

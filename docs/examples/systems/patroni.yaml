@@ -5,6 +5,7 @@ roles:
     nodes: 1 # 3 to have faults in etcd, too
     debian: [etcd-server]
     port: 2379
+    view: etcd
     address: $NAME=http://$IP:2380
     run: |
       exec etcd --name $NAME --data-dir $DATA/etcd --listen-client-urls http://$IP:2379 --advertise-client-urls http://$IP:2379 \

@@ -1,6 +1,7 @@
 # PostgreSQL: one server, at each of its isolation levels.
 doc: a PostgreSQL server
 nodes: 1
+max-nodes: 1
 debian: [postgresql-15]
 user: postgres # the server refuses root
 files: {/tmp/hba.conf: "host all all all trust\n"}

@@ -1,4 +1,4 @@
-package system
+package forming
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func TestAClusterIsFormedWhenAllNodesAgreeAndServe(t *testing.T) {
 		{"one is no member", played{views: map[string]history.View{"n1": {Leader: "n1", Voters: both[:1]}}}, "n1 knows 1 voters of 2"},
 		{"one does not serve", played{views: map[string]history.View{"n1": follows("n1"), "n2": follows("n1")}, mute: "n2"}, "n2 does not serve: mute"},
 	} {
-		if got := missingOf(t.Context(), tc.cluster, all); got != tc.missing {
+		if got := (Probe{tc.cluster.View, tc.cluster.serves}).Missing(t.Context(), all); got != tc.missing {
 			t.Errorf("%s: %q, want %q", tc.name, got, tc.missing)
 		}
 	}
@@ -55,7 +55,7 @@ func TestAClusterIsFormedWhenAllNodesAgreeAndServe(t *testing.T) {
 
 func TestFormWaitsAndSaysWhatItWaitedFor(t *testing.T) {
 	looks := 0
-	err := form(t.Context(), func(context.Context) string {
+	err := Wait(t.Context(), func(context.Context) string {
 		looks++
 		return map[int]string{1: "n1", 2: "n2"}[looks]
 	})
@@ -64,7 +64,7 @@ func TestFormWaitsAndSaysWhatItWaitedFor(t *testing.T) {
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := form(over, func(context.Context) string { return "n1 is down" }); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "n1 is down") {
+	if err := Wait(over, func(context.Context) string { return "n1 is down" }); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "n1 is down") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,4 +1,5 @@
-package system
+// Package forming waits for nodes to form a cluster.
+package forming
 
 import (
 	"context"
@@ -10,9 +11,9 @@ import (
 	"rift/internal/sleep"
 )
 
-// form waits until the nodes form a cluster, or the context ends. missing returns what is still
+// Wait waits until the nodes form a cluster, or the context ends. missing returns what is still
 // missing, or "".
-func form(ctx context.Context, missing func(ctx context.Context) string) error {
+func Wait(ctx context.Context, missing func(ctx context.Context) string) error {
 	const between = 100 * time.Millisecond
 	for {
 		what := missing(ctx)
@@ -25,21 +26,21 @@ func form(ctx context.Context, missing func(ctx context.Context) string) error {
 	}
 }
 
-// led is a system whose nodes have a leader.
-type led interface {
-	View(ctx context.Context, n harness.Node) (history.View, error)
-	// serves returns nil if a node answers a linearizable read.
-	serves(ctx context.Context, n harness.Node) error
+// Probe asks the nodes of a system that has a leader.
+type Probe struct {
+	View func(ctx context.Context, n harness.Node) (history.View, error)
+	// Serves returns nil if a node answers a linearizable read.
+	Serves func(ctx context.Context, n harness.Node) error
 }
 
-// missingOf returns why the nodes are not a working cluster yet, or "" if they are. All nodes must
+// Missing returns why the nodes are not a working cluster yet, or "" if they are. All nodes must
 // know the same leader, have a vote, and answer linearizable reads.
-func missingOf(ctx context.Context, s led, all []harness.Node) string {
+func (p Probe) Missing(ctx context.Context, all []harness.Node) string {
 	leader := ""
 	for _, n := range all {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		v, err := s.View(ctx, n)
+		v, err := p.View(ctx, n)
 		switch {
 		case err != nil:
 			return fmt.Sprintf("%s does not answer: %v", n.Name, err)
@@ -51,7 +52,7 @@ func missingOf(ctx context.Context, s led, all []harness.Node) string {
 			return fmt.Sprintf("%s knows %d voters of %d", n.Name, len(v.Voters), len(all))
 		}
 		leader = v.Leader
-		if err := s.serves(ctx, n); err != nil {
+		if err := p.Serves(ctx, n); err != nil {
 			return fmt.Sprintf("%s does not serve: %v", n.Name, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package system
+package etcd
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ func TestAMembersHash(t *testing.T) {
 			}
 			fmt.Fprint(w, tc.answer)
 		})
-		hash, err := c.etcdHash(t.Context(), 3)
+		hash, err := hashAt(t.Context(), c.Connection, 3)
 		if hash != tc.hash || (err == nil) != (tc.wrong == "") || err != nil && !strings.Contains(err.Error(), tc.wrong) {
 			t.Errorf("%s: %q, %v; want %q", tc.answer, hash, err, tc.hash)
 		}

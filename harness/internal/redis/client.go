@@ -1,7 +1,6 @@
-package system
+package redis
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,38 +8,29 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
 
-// redisClient is one connection to one redis server.
-type redisClient struct {
-	redisConnection
-}
-
-// Open returns a client. Its first call opens the connection.
-func (s Redis) Open(_ context.Context, n harness.Node, _ history.Test) (harness.Client, error) {
-	return s.client(n), nil
-}
-
-func (s Redis) client(n harness.Node) *redisClient {
-	return &redisClient{redisConnection{dialer: attempt.Dialer(n), address: address(n, cmp.Or(int(s.Port), redisPort)), password: s.Password}}
+// client is one connection to one redis server.
+type client struct {
+	connection
 }
 
 // The server executes each script atomically.
 const (
-	// redisCas writes ARGV[2] if the value is ARGV[1], or if there is none and ARGV[1] is null. It
+	// casScript writes ARGV[2] if the value is ARGV[1], or if there is none and ARGV[1] is null. It
 	// returns 1 if it did.
-	redisCas = `local now = redis.call('GET', KEYS[1]) or 'null'
+	casScript = `local now = redis.call('GET', KEYS[1]) or 'null'
 if now ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[2])
 return 1`
-	// redisDrain removes a list, and returns its elements.
-	redisDrain = `local all = redis.call('LRANGE', KEYS[1], 0, -1)
+	// drainScript removes a list, and returns its elements.
+	drainScript = `local all = redis.call('LRANGE', KEYS[1], 0, -1)
 redis.call('DEL', KEYS[1])
 return all`
-	// redisTxn executes micro-operations, whose functions and values are in ARGV, and returns the
+	// txnScript executes micro-operations, whose functions and values are in ARGV, and returns the
 	// results of the reads. Lists are stored as JSON.
-	redisTxn = `local seen = {}
+	txnScript = `local seen = {}
 for i, key in ipairs(KEYS) do
   local f, value, now = ARGV[2*i-1], ARGV[2*i], redis.call('GET', key)
   seen[i] = f == '"r"' and now
@@ -51,46 +41,46 @@ return seen`
 )
 
 // Invoke executes one operation in one request.
-func (c *redisClient) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
+func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	value := string(op.Value)
 	switch op.F {
 	case "read":
 		got, err := c.call(ctx, "GET", op.Key)
-		return valueOf(got, changedNothing(err))
+		return valueOf(got, ops.ChangedNothing(err))
 	case "write":
 		_, err := c.call(ctx, "SET", op.Key, value)
 		return op.Value, err
 	case "cas":
 		return c.cas(ctx, op)
 	case "add":
-		_, err := c.call(ctx, "SADD", setPrefix(op.Key), value)
+		_, err := c.call(ctx, "SADD", ops.SetPrefix(op.Key), value)
 		return op.Value, err
 	case "list":
-		got, err := c.call(ctx, "SMEMBERS", setPrefix(op.Key))
-		return valuesOf(got, changedNothing(err))
+		got, err := c.call(ctx, "SMEMBERS", ops.SetPrefix(op.Key))
+		return valuesOf(got, ops.ChangedNothing(err))
 	case "txn":
 		return c.txn(ctx, op)
 	case "increment":
 		return numberOf(c.call(ctx, "INCRBY", op.Key, value))
 	case "generate":
-		return numberOf(c.call(ctx, "INCR", idPrefix+op.Key))
+		return numberOf(c.call(ctx, "INCR", ops.IDPrefix+op.Key))
 	case "enqueue":
-		_, err := c.call(ctx, "RPUSH", queuePrefix+op.Key, value)
+		_, err := c.call(ctx, "RPUSH", ops.QueuePrefix+op.Key, value)
 		return op.Value, err
 	case "dequeue":
-		return valueOf(c.call(ctx, "LPOP", queuePrefix+op.Key))
+		return valueOf(c.call(ctx, "LPOP", ops.QueuePrefix+op.Key))
 	case "drain":
-		return valuesOf(c.call(ctx, "EVAL", redisDrain, "1", queuePrefix+op.Key))
+		return valuesOf(c.call(ctx, "EVAL", drainScript, "1", ops.QueuePrefix+op.Key))
 	}
 	return nil, fmt.Errorf("function %q is not one of this client's (%w)", op.F, harness.ErrDidNotHappen)
 }
 
-func (c *redisClient) cas(ctx context.Context, op history.Op) (json.RawMessage, error) {
+func (c *client) cas(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	var pair [2]json.RawMessage
 	if err := json.Unmarshal(op.Value, &pair); err != nil {
-		return nil, unusable(op, "[old, new]")
+		return nil, ops.Unusable(op, "[old, new]")
 	}
-	done, err := numberOf(c.call(ctx, "EVAL", redisCas, "1", op.Key, string(pair[0]), string(pair[1])))
+	done, err := numberOf(c.call(ctx, "EVAL", casScript, "1", op.Key, string(pair[0]), string(pair[1])))
 	if err == nil && string(done) == "0" {
 		err = harness.ErrMismatch
 	}
@@ -98,40 +88,40 @@ func (c *redisClient) cas(ctx context.Context, op history.Op) (json.RawMessage, 
 }
 
 // txn executes micro-operations atomically.
-func (c *redisClient) txn(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	ops, err := microOperations(op)
+func (c *client) txn(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	parts, err := ops.ParseTxn(op)
 	if err != nil {
 		return nil, err
 	}
-	command := []string{"EVAL", redisTxn, strconv.Itoa(len(ops))}
-	for _, o := range ops {
-		command = append(command, asKey(o[1]))
+	command := []string{"EVAL", txnScript, strconv.Itoa(len(parts))}
+	for _, o := range parts {
+		command = append(command, ops.AsKey(o[1]))
 	}
 	writes := false
-	for _, o := range ops {
+	for _, o := range parts {
 		command = append(command, string(o[0]), string(o[2]))
-		writes = writes || string(o[0]) != microRead
+		writes = writes || string(o[0]) != ops.MicroRead
 	}
 	got, err := c.call(ctx, command...)
 	switch {
 	case err != nil && !writes:
-		return nil, changedNothing(err)
+		return nil, ops.ChangedNothing(err)
 	case err != nil:
 		return nil, err
 	}
 	seen, ok := got.([]any)
-	if !ok || len(seen) != len(ops) {
-		return nil, fmt.Errorf("the server answered %.60q to %d operations", fmt.Sprint(got), len(ops))
+	if !ok || len(seen) != len(parts) {
+		return nil, fmt.Errorf("the server answered %.60q to %d operations", fmt.Sprint(got), len(parts))
 	}
-	for i, o := range ops {
-		if string(o[0]) != microRead {
+	for i, o := range parts {
+		if string(o[0]) != ops.MicroRead {
 			continue
 		}
-		if ops[i][2], err = valueOf(seen[i], nil); err != nil {
+		if parts[i][2], err = valueOf(seen[i], nil); err != nil {
 			return nil, err
 		}
 	}
-	return json.Marshal(ops)
+	return json.Marshal(parts)
 }
 
 // textOf returns an answer that must be a string.
@@ -152,7 +142,7 @@ func valueOf(answer any, err error) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return asJSON(text), nil
+	return ops.AsJSON(text), nil
 }
 
 // valuesOf returns an answer that must be a list of values.

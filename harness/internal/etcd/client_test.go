@@ -1,4 +1,4 @@
-package system
+package etcd
 
 import (
 	"encoding/base64"
@@ -18,12 +18,12 @@ import (
 )
 
 // etcdAt is a client of an etcd that is played by handle.
-func etcdAt(t *testing.T, handle http.HandlerFunc) *etcdClient {
+func etcdAt(t *testing.T, handle http.HandlerFunc) *client {
 	t.Helper()
 	server := httptest.NewServer(handle)
 	t.Cleanup(server.Close)
-	c := Etcd{}.client(harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}, history.Test{})
-	c.base = server.URL
+	c := Driver{}.client(harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}, history.Test{})
+	c.Base = server.URL
 	t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -41,17 +41,6 @@ func gatewayError(status, code int, message string) http.HandlerFunc {
 }
 
 func in64(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
-
-// outcomeOf is what the driver makes of a client's answer.
-func outcomeOf(err error) history.Type {
-	switch {
-	case err == nil:
-		return history.OK
-	case errors.Is(err, harness.ErrDidNotHappen):
-		return history.Fail
-	}
-	return history.Info
-}
 
 func TestWhatEtcdSaysIsWhatTheHistoryGets(t *testing.T) {
 	write := history.Op{F: "write", Key: "r1", Value: json.RawMessage("7")}
@@ -109,7 +98,7 @@ func TestWhatEtcdSaysIsWhatTheHistoryGets(t *testing.T) {
 
 func TestANodeThatIsDownDidNothing(t *testing.T) {
 	c := etcdAt(t, answer(`{}`))
-	c.base = "http://127.0.0.1:1" // where nobody listens
+	c.Base = "http://127.0.0.1:1" // where nobody listens
 	if err := c.put(t.Context(), "k", []byte("1")); !errors.Is(err, harness.ErrDidNotHappen) {
 		t.Errorf("got %v", err)
 	}
@@ -189,7 +178,7 @@ func TestEtcdsTransactionsDependOnWhatTheyRead(t *testing.T) {
 	for meddled, want := range map[bool]history.Type{false: history.OK, true: history.Fail} {
 		requests := 0
 		c := etcdAt(t, func(w http.ResponseWriter, r *http.Request) {
-			var got etcdTxn
+			var got txnRequest
 			if err := json.NewDecoder(r.Body).Decode(&got); err != nil {
 				t.Error(err)
 			}
@@ -237,6 +226,41 @@ func TestWhatEtcdBelievesHasNames(t *testing.T) {
 		})
 		if got, err := c.view(t.Context(), "n1"); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%+v, %v; want %+v", got, err, want)
+		}
+	}
+}
+
+// outcomeOf is what the driver makes of a client's answer.
+func outcomeOf(err error) history.Type {
+	switch {
+	case err == nil:
+		return history.OK
+	case errors.Is(err, harness.ErrDidNotHappen):
+		return history.Fail
+	}
+	return history.Info
+}
+
+// TestEtcdRefusesInTwoForms has refusals as etcd's gateway writes them up to 3.5 and since 3.6.
+func TestEtcdRefusesInTwoForms(t *testing.T) {
+	for _, form := range []string{`{"error":%q,"code":%d,"message":%[1]q}`, `{"error":%q,"code":%d}`, `{"message":%q,"code":%d,"details":[]}`} {
+		for _, refused := range []struct {
+			message string
+			code    int
+			outcome history.Type
+		}{
+			{"etcdserver: no leader", 14, history.Fail},
+			{"etcdserver: key is not provided", 3, history.Fail},
+			{"etcdserver: request timed out", 14, history.Info},
+		} {
+			text := fmt.Sprintf(form, refused.message, refused.code)
+			_, err := etcdAt(t, func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(http.StatusServiceUnavailable)
+				fmt.Fprint(w, text)
+			}).Invoke(t.Context(), history.Op{F: "write", Key: "k", Value: json.RawMessage("1")})
+			if outcomeOf(err) != refused.outcome || !strings.Contains(err.Error(), refused.message) {
+				t.Errorf("%s: %v: %v", text, outcomeOf(err), err)
+			}
 		}
 	}
 }

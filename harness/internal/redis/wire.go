@@ -1,4 +1,4 @@
-package system
+package redis
 
 import (
 	"bufio"
@@ -13,15 +13,16 @@ import (
 
 	"rift/harness"
 	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
 
-// redisDepth is how deep an answer may be nested.
-const redisDepth = 8
+// maxDepth is how deep an answer may be nested.
+const maxDepth = 8
 
-// redisConnection speaks redis's protocol, RESP 2, over one connection, one request at a time.
+// connection speaks redis's protocol, RESP 2, over one connection, one request at a time.
 // After any error except one that the server returned, a late answer may still arrive. So the
 // connection is closed, and the next request opens a new one.
-type redisConnection struct {
+type connection struct {
 	dialer   *net.Dialer
 	address  string
 	password string   // empty: none
@@ -29,15 +30,15 @@ type redisConnection struct {
 	answers  *bufio.Reader
 }
 
-// redisError is an error that the server returned. It begins with a code in capitals.
-type redisError string
+// serverError is an error that the server returned. It begins with a code in capitals.
+type serverError string
 
-func (e redisError) Error() string { return string(e) }
+func (e serverError) Error() string { return string(e) }
 
-// redisRefusals lists the codes with which the server refuses a command before it changes anything.
+// refusals lists the codes with which the server refuses a command before it changes anything.
 // A script, too, gets them only before its first write. After other errors, a script may have
 // changed something.
-var redisRefusals = map[string]bool{
+var refusals = map[string]bool{
 	"LOADING": true, // the server is still reading its file
 	"MISCONF": true, // the server cannot write its file
 	"OOM":     true, // no memory is left
@@ -46,12 +47,12 @@ var redisRefusals = map[string]bool{
 	"DENIED": true, // the server only accepts clients on its own machine
 }
 
-// redisFull is the server's answer to any command if it has too many connections.
-const redisFull = "ERR max number of clients reached"
+// tooManyClients is the server's answer to any command if it has too many connections.
+const tooManyClients = "ERR max number of clients reached"
 
 // Unwrap returns harness.ErrDidNotHappen for a refusal.
-func (e redisError) Unwrap() error {
-	if code, _, _ := strings.Cut(string(e), " "); redisRefusals[code] || e == redisFull {
+func (e serverError) Unwrap() error {
+	if code, _, _ := strings.Cut(string(e), " "); refusals[code] || e == tooManyClients {
 		return harness.ErrDidNotHappen
 	}
 	return nil
@@ -60,7 +61,7 @@ func (e redisError) Unwrap() error {
 // call makes one request, without retries. An answer is nil, an int64, a string, or an []any of
 // these. An error wraps harness.ErrDidNotHappen if the request was not sent completely, or was
 // refused.
-func (c *redisConnection) call(ctx context.Context, command ...string) (any, error) {
+func (c *connection) call(ctx context.Context, command ...string) (any, error) {
 	if c.conn == nil {
 		conn, err := c.dialer.DialContext(ctx, "tcp", c.address)
 		if err != nil {
@@ -70,33 +71,33 @@ func (c *redisConnection) call(ctx context.Context, command ...string) (any, err
 		if c.password != "" {
 			if _, err := c.call(ctx, "AUTH", c.password); err != nil {
 				c.Close()
-				return nil, changedNothing(fmt.Errorf("log in: %w", err))
+				return nil, ops.ChangedNothing(fmt.Errorf("log in: %w", err))
 			}
 		}
 	}
 	conn := c.conn
 	if err := conn.SetDeadline(time.Time{}); err != nil {
-		return nil, changedNothing(c.broken(ctx, err))
+		return nil, ops.ChangedNothing(c.broken(ctx, err))
 	}
 	// A deadline in the past wakes whoever reads or writes.
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	if _, err := conn.Write(redisRequest(command)); err != nil {
+	if _, err := conn.Write(encode(command)); err != nil {
 		// the server does not execute an incomplete command
-		return nil, changedNothing(c.broken(ctx, err))
+		return nil, ops.ChangedNothing(c.broken(ctx, err))
 	}
-	answer, err := readRedis(c.answers, redisDepth)
+	answer, err := readAnswer(c.answers, maxDepth)
 	if err != nil {
 		return nil, c.broken(ctx, err)
 	}
-	if refused, ok := answer.(redisError); ok {
+	if refused, ok := answer.(serverError); ok {
 		return nil, refused
 	}
 	return answer, nil
 }
 
 // broken closes the connection, and returns the reason as a plain error.
-func (c *redisConnection) broken(ctx context.Context, err error) error {
+func (c *connection) broken(ctx context.Context, err error) error {
 	c.Close()
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -108,7 +109,7 @@ func (c *redisConnection) broken(ctx context.Context, err error) error {
 }
 
 // Close closes the connection.
-func (c *redisConnection) Close() error {
+func (c *connection) Close() error {
 	if c.conn == nil {
 		return nil
 	}
@@ -117,8 +118,8 @@ func (c *redisConnection) Close() error {
 	return err
 }
 
-// redisRequest encodes a command as an array of strings.
-func redisRequest(command []string) []byte {
+// encode encodes a command as an array of strings.
+func encode(command []string) []byte {
 	b := fmt.Appendf(nil, "*%d\r\n", len(command))
 	for _, word := range command {
 		b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(word), word)
@@ -126,9 +127,9 @@ func redisRequest(command []string) []byte {
 	return b
 }
 
-// readRedis reads one answer, which may be nested up to depth. An error that the server returned is
-// an answer of type redisError.
-func readRedis(r *bufio.Reader, depth int) (any, error) {
+// readAnswer reads one answer, which may be nested up to depth. An error that the server returned
+// is an answer of type serverError.
+func readAnswer(r *bufio.Reader, depth int) (any, error) {
 	line, err := r.ReadSlice('\n')
 	if err != nil {
 		return nil, err
@@ -142,7 +143,7 @@ func readRedis(r *bufio.Reader, depth int) (any, error) {
 	case '+':
 		return text, nil
 	case '-':
-		return redisError(text), nil
+		return serverError(text), nil
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || kind != ':' && n > attempt.MaxAnswer {
@@ -154,16 +155,16 @@ func readRedis(r *bufio.Reader, depth int) (any, error) {
 	case n < 0:
 		return nil, nil
 	case kind == '$':
-		return readRedisText(r, int(n))
+		return readText(r, int(n))
 	case kind == '*':
-		return readRedisArray(r, int(n), depth)
+		return readArray(r, int(n), depth)
 	}
 	return nil, fmt.Errorf("the server's answer is not of redis's protocol: %c%.60q", kind, text)
 }
 
-// readRedisText reads n bytes and the line end after them. It does not allocate n bytes before they
+// readText reads n bytes and the line end after them. It does not allocate n bytes before they
 // have arrived, since n may be wrong.
-func readRedisText(r *bufio.Reader, n int) (any, error) {
+func readText(r *bufio.Reader, n int) (any, error) {
 	var b strings.Builder
 	if _, err := io.CopyN(&b, r, int64(n)+2); err != nil {
 		return nil, err
@@ -175,10 +176,10 @@ func readRedisText(r *bufio.Reader, n int) (any, error) {
 	return text, nil
 }
 
-func readRedisArray(r *bufio.Reader, n, depth int) (any, error) {
+func readArray(r *bufio.Reader, n, depth int) (any, error) {
 	list := []any{}
 	for range n {
-		element, err := readRedis(r, depth-1)
+		element, err := readAnswer(r, depth-1)
 		if err != nil {
 			return nil, err
 		}

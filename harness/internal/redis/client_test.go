@@ -1,4 +1,4 @@
-package system
+package redis
 
 import (
 	"bufio"
@@ -25,7 +25,7 @@ type redisServer struct {
 }
 
 // redisAt returns a client of a server that sends these answers. The server ends with the test.
-func redisAt(t *testing.T, answers ...string) (*redisClient, *redisServer) {
+func redisAt(t *testing.T, answers ...string) (*client, *redisServer) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -37,7 +37,7 @@ func redisAt(t *testing.T, answers ...string) (*redisClient, *redisServer) {
 		defer close(done)
 		s.serve()
 	}()
-	c := &redisClient{redisConnection{dialer: &net.Dialer{}, address: listener.Addr().String()}}
+	c := &client{connection{dialer: &net.Dialer{}, address: listener.Addr().String()}}
 	t.Cleanup(func() {
 		c.Close()
 		listener.Close()
@@ -53,7 +53,7 @@ func (s *redisServer) serve() {
 			return
 		}
 		for r := bufio.NewReader(conn); ; {
-			request, err := readRedis(r, redisDepth)
+			request, err := readAnswer(r, maxDepth)
 			if err != nil {
 				break
 			}
@@ -153,7 +153,7 @@ func TestACallToRedisEndsWithItsContext(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	c := &redisClient{redisConnection{dialer: &net.Dialer{}, address: listener.Addr().String()}}
+	c := &client{connection{dialer: &net.Dialer{}, address: listener.Addr().String()}}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
@@ -166,12 +166,6 @@ func TestACallToRedisEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestRedisRefusesMoreThanOneNode(t *testing.T) {
-	if most, why := (Redis{}).MostNodes(); most != 1 || why == "" {
-		t.Errorf("%d nodes, %q", most, why)
-	}
-}
-
 // FuzzRedis holds that no bytes make the reader panic or allocate what is not there, and that what
 // it can read it reads again from what it would send.
 func FuzzRedis(f *testing.F) {
@@ -179,12 +173,12 @@ func FuzzRedis(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		answer, err := readRedis(bufio.NewReader(bytes.NewReader(b)), redisDepth)
+		answer, err := readAnswer(bufio.NewReader(bytes.NewReader(b)), maxDepth)
 		text, ok := answer.(string)
 		if err != nil || !ok {
 			return
 		}
-		again, err := readRedis(bufio.NewReader(bytes.NewReader(redisRequest([]string{text}))), redisDepth)
+		again, err := readAnswer(bufio.NewReader(bytes.NewReader(encode([]string{text}))), maxDepth)
 		if err != nil || !reflect.DeepEqual(again, []any{text}) {
 			t.Errorf("%q became %v, %v", text, again, err)
 		}
@@ -192,8 +186,19 @@ func FuzzRedis(f *testing.F) {
 }
 
 func TestDeepNestingIsRefused(t *testing.T) {
-	_, err := readRedis(bufio.NewReader(strings.NewReader(strings.Repeat("*1\r\n", 100))), redisDepth)
+	_, err := readAnswer(bufio.NewReader(strings.NewReader(strings.Repeat("*1\r\n", 100))), maxDepth)
 	if err == nil || !strings.Contains(err.Error(), "not of redis's protocol") {
 		t.Errorf("got %v", err)
 	}
+}
+
+// outcomeOf is what the driver makes of a client's answer.
+func outcomeOf(err error) history.Type {
+	switch {
+	case err == nil:
+		return history.OK
+	case errors.Is(err, harness.ErrDidNotHappen):
+		return history.Fail
+	}
+	return history.Info
 }

@@ -1,7 +1,6 @@
-package system
+package etcd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,22 +8,23 @@ import (
 	"net/http"
 
 	"rift/harness"
+	"rift/harness/internal/attempt"
 )
 
-// etcdHashPath is the path at which members ask each other for hashes, to detect corruption.
-const etcdHashPath = "/members/hashkv"
+// hashPath is the path at which members ask each other for hashes, to detect corruption.
+const hashPath = "/members/hashkv"
 
 // StateHash returns a member's hash of all keys at a revision, with their history. It uses the port
 // for peers, as members do. The gateway for clients only has a hash of the whole file, which
 // differs between members.
-func (s Etcd) StateHash(ctx context.Context, n harness.Node, revision uint64) (string, error) {
-	c := connect(n, cmp.Or(int(s.Peer), etcdPeer))
+func (d Driver) StateHash(ctx context.Context, n harness.Node, revision uint64) (string, error) {
+	c := attempt.Connect(n, d.Peer)
 	defer c.Close()
-	return c.etcdHash(ctx, revision)
+	return hashAt(ctx, c, revision)
 }
 
-func (c connection) etcdHash(ctx context.Context, revision uint64) (string, error) {
-	status, body, err := c.send(ctx, request{method: http.MethodGet, path: etcdHashPath, body: fmt.Appendf(nil, `{"revision":%d}`, revision)})
+func hashAt(ctx context.Context, c attempt.Connection, revision uint64) (string, error) {
+	status, body, err := c.Send(ctx, attempt.Request{Method: http.MethodGet, Path: hashPath, Body: fmt.Appendf(nil, `{"revision":%d}`, revision)})
 	if err != nil {
 		return "", err
 	}
@@ -43,7 +43,7 @@ func (c connection) etcdHash(ctx context.Context, revision uint64) (string, erro
 		return "", errors.New("the node's answer has no hash")
 	case got.Compacted > 0:
 		// a member that has not removed the old revisions yet has a different hash
-		return "", fmt.Errorf("revisions up to %d are compacted, and the hashes of members differ until all have removed them", got.Compacted)
+		return "", fmt.Errorf("revisions up to %d are compacted, and the hashes of members differ until all have removed them: %w", got.Compacted, errors.ErrUnsupported)
 	}
 	return fmt.Sprintf("%08x", *got.Hash), nil
 }

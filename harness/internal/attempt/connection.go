@@ -1,0 +1,83 @@
+package attempt
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+
+	"rift/harness"
+)
+
+// Connection is one HTTP connection to one node. It never retries a request.
+type Connection struct {
+	Base string // URL without a path
+	HTTP *http.Client
+}
+
+// Request is an HTTP request to a node.
+type Request struct {
+	Method string
+	Path   string
+	Query  url.Values
+	Header http.Header
+	Body   []byte
+}
+
+// Connect returns a connection to a node's port. The first request opens it.
+func Connect(n harness.Node, port uint16) Connection {
+	return Connection{
+		Base: "http://" + net.JoinHostPort(n.IP.String(), fmt.Sprint(port)),
+		HTTP: &http.Client{Transport: Transport(Dialer(n))},
+	}
+}
+
+// Close closes the connection.
+func (c Connection) Close() error {
+	c.HTTP.CloseIdleConnections()
+	return nil
+}
+
+// Send makes one request, and returns the answer with any status. An error wraps
+// harness.ErrDidNotHappen if the request was not sent.
+func (c Connection) Send(ctx context.Context, r Request) (status int, answer []byte, err error) {
+	got, err := c.Stream(ctx, r)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer got.Body.Close()
+	if answer, err = io.ReadAll(io.LimitReader(got.Body, MaxAnswer)); err != nil {
+		return 0, nil, Plain(err)
+	}
+	return got.StatusCode, answer, nil
+}
+
+// Stream is like Send, but the caller reads and closes the body of the answer.
+func (c Connection) Stream(ctx context.Context, r Request) (*http.Response, error) {
+	path := r.Path
+	if len(r.Query) > 0 {
+		path += "?" + r.Query.Encode()
+	}
+	req, err := http.NewRequestWithContext(ctx, r.Method, c.Base+path, bytes.NewReader(r.Body))
+	if err != nil {
+		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
+	}
+	req.Header = r.Header
+	req.GetBody = nil // so that the transport never sends a request twice
+	got, err := c.HTTP.Do(req)
+	return got, Plain(err)
+}
+
+// Metrics asks a node for its metrics at the standard path.
+func Metrics(ctx context.Context, n harness.Node, port uint16) ([]byte, error) {
+	c := Connect(n, port)
+	defer c.Close()
+	status, text, err := c.Send(ctx, Request{Method: http.MethodGet, Path: "/metrics"})
+	if err == nil && status != http.StatusOK {
+		err = fmt.Errorf("metrics: status %d", status)
+	}
+	return text, err
+}

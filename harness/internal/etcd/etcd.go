@@ -1,0 +1,68 @@
+// Package etcd is Rift's client of etcd's v3 API, for etcd 3.4 or later and the reference node.
+//
+// It uses the API's JSON gateway. Over HTTP/1 it knows whether any part of a request was sent,
+// which gRPC's client does not tell.
+package etcd
+
+import (
+	"context"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/internal/attempt"
+	"rift/harness/internal/forming"
+)
+
+// Driver opens clients, and asks nodes about their state.
+type Driver struct {
+	Port, Peer uint16 // for clients, and for members
+	Stale      bool   // reads are always answered from the node's own state
+}
+
+// Functions returns what the clients can do.
+func (Driver) Functions() []string {
+	return []string{
+		"read", "write", "cas", "add", "list", "txn", "put-ttl", "revise", "read-at", "compact", "watch",
+		"acquire", "release", "campaign", "resign", "leader",
+	}
+}
+
+// Open returns a client. Its first call opens the connection.
+func (d Driver) Open(_ context.Context, n harness.Node, t history.Test) (harness.Client, error) {
+	return d.client(n, t), nil
+}
+
+func (d Driver) client(n harness.Node, t history.Test) *client {
+	return &client{
+		Connection:   attempt.Connect(n, d.Port),
+		serializable: d.Stale || t.Options["consistency"] == "stale",
+		held:         make(map[string]claim),
+	}
+}
+
+// Form waits until every node knows the same leader and answers a linearizable read.
+func (d Driver) Form(ctx context.Context, all []harness.Node) error {
+	return forming.Wait(ctx, func(ctx context.Context) string {
+		return forming.Probe{View: d.View, Serves: d.serves}.Missing(ctx, all)
+	})
+}
+
+func (d Driver) serves(ctx context.Context, n harness.Node) error {
+	c := d.client(n, history.Test{})
+	defer c.Close()
+	_, err := c.read(ctx, "rift-form")
+	return err
+}
+
+// Metrics asks a node for its metrics.
+func (d Driver) Metrics(ctx context.Context, n harness.Node) ([]byte, error) {
+	return attempt.Metrics(ctx, n, d.Port)
+}
+
+// Metered returns the metrics that runs record.
+func (Driver) Metered() []harness.Metric {
+	return []harness.Metric{
+		{Name: "fsync_ms", Family: "etcd_disk_wal_fsync_duration_seconds", Scale: 1000},
+		{Name: "snapshot_ms", Family: "etcd_debugging_snap_save_total_duration_seconds", Scale: 1000},
+	}
+}

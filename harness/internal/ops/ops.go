@@ -1,0 +1,65 @@
+// Package ops has what clients share: the formats of operations and their answers, and the keys
+// under which stores keep the workloads' objects.
+package ops
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"rift/harness"
+	"rift/harness/history"
+)
+
+// Prefixes of the keys of objects.
+const (
+	BankPrefix     = "bank/"
+	IDPrefix       = "id/"
+	QueuePrefix    = "queue/"
+	LockPrefix     = "lock/"
+	FencePrefix    = "fence/"
+	ElectionPrefix = "election/"
+	RevisedPrefix  = "revised/"
+)
+
+// SetPrefix returns the prefix of a set's elements, which have one key each.
+func SetPrefix(set string) string {
+	if set == "" {
+		return "set/"
+	}
+	return "set/" + set + "/"
+}
+
+// AsJSON returns a value that the workload wrote, which is JSON. The workload never wrote anything
+// else, so other values are returned as JSON strings.
+func AsJSON(value string) json.RawMessage {
+	var compact bytes.Buffer
+	if json.Compact(&compact, []byte(value)) == nil {
+		return compact.Bytes()
+	}
+	quoted, _ := json.Marshal(value)
+	return quoted
+}
+
+// Unusable returns the error for an operation whose value has the wrong format.
+func Unusable(op history.Op, wanted string) error {
+	return fmt.Errorf("%s: value %s given, %s wanted (%w)", op.F, op.Value, wanted, harness.ErrDidNotHappen)
+}
+
+// ChangedNothing marks the error of an operation that certainly had no effect, such as a read.
+func ChangedNothing(err error) error {
+	if err == nil || errors.Is(err, harness.ErrDidNotHappen) {
+		return err
+	}
+	return fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
+}
+
+// TTL returns the arguments of a "put-ttl".
+func TTL(op history.Op) (value json.RawMessage, ttl history.Duration, err error) {
+	var pair [2]json.RawMessage
+	if json.Unmarshal(op.Value, &pair) != nil || json.Unmarshal(pair[1], &ttl) != nil {
+		return nil, 0, Unusable(op, "[value, duration]")
+	}
+	return pair[0], ttl, nil
+}
