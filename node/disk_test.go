@@ -53,10 +53,9 @@ func TestAFullClusterGoesOn(t *testing.T) {
 	}
 }
 
-// TestADiskThatFillsUp has a follower's disk fill up, which nobody has written to yet in vain.
-func TestADiskThatFillsUp(t *testing.T) {
+// newClusterWithDisks starts nodes whose free space the test sets.
+func newClusterWithDisks(t *testing.T, free []atomic.Uint64) *testCluster {
 	w := newTestNetwork(t)
-	var free [2]atomic.Uint64
 	c := &testCluster{t: t, net: w, configs: map[string]Config{}, nodes: map[string]*Node{}}
 	for i := range free {
 		free[i].Store(1 << 40)
@@ -74,6 +73,39 @@ func TestADiskThatFillsUp(t *testing.T) {
 		t.Cleanup(func() { c.crash(config.ID) })
 		c.awaitReady(config.ID)
 	}
+	return c
+}
+
+func TestOnlyAMajorityOfFullDisksStopsWrites(t *testing.T) {
+	t.Parallel()
+	free := make([]atomic.Uint64, 3)
+	c := newClusterWithDisks(t, free)
+	awaitAlarms := func(want string) {
+		t.Helper()
+		nodetest.Await(t, "the alarms "+want, func() bool { return fmt.Sprint(c.statusOf("n3").Alarms) == want })
+	}
+	free[0].Store(100 << 20)
+	awaitAlarms("[disk:n1]")
+	if a := c.call("n3", "PUT", "/v1/kv/x", "y"); a.status == 507 {
+		t.Fatalf("one disk of three stops writes: %s", a.body)
+	}
+	c.must(c.leader("n2", "n3"), "PUT", "/v1/kv/x", "y")
+
+	// The alarm outlasts the node, and counts when the next disk fills up.
+	c.crash("n1")
+	free[1].Store(100 << 20)
+	awaitAlarms("[disk:n1 disk:n2]")
+	nodetest.Await(t, "a refusal", func() bool { return c.call("n3", "PUT", "/v1/kv/x", "y").status == 507 })
+	free[1].Store(1 << 40)
+	c.must("n3", "PUT", "/v1/kv/x", "y")
+	c.start("n1")
+	awaitAlarms("[]")
+}
+
+// TestADiskThatFillsUp fills the disk of a follower that the quorum needs.
+func TestADiskThatFillsUp(t *testing.T) {
+	free := make([]atomic.Uint64, 2)
+	c := newClusterWithDisks(t, free)
 	c.must("n1", "PUT", "/v1/kv/x", "y")
 	free[1].Store(100 << 20)
 	nodetest.Await(t, "the alarm", func() bool {

@@ -20,6 +20,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"rift/node/audit"
@@ -95,6 +96,9 @@ func openAudit(config *Config, logger *slog.Logger) (*audit.Log, error) {
 	return audit.Open(config.AuditLog, config.ID, classes, logger)
 }
 
+// ErrRemoved is what Failed yields once the node has been removed from its cluster.
+var ErrRemoved = cluster.ErrRemoved
+
 // Failed yields an error if the node finds that it cannot go on, such as a definite refusal to let
 // it join. The owner should then shut it down.
 func (n *Node) Failed() <-chan error { return n.node.Failed() }
@@ -116,18 +120,22 @@ func (n *Node) Watch(ctx context.Context, want state.Watch) (*state.Watcher, err
 // drainTimeout bounds how long Shutdown waits for requests that are under way.
 const drainTimeout = 5 * time.Second
 
-// Shutdown takes no more requests, lets those under way end, hands the leadership over if it has
-// it, and stops. A node whose disk has failed stops at once.
+// Shutdown hands the leadership over if the node has it, so that slow clients do not hold up the
+// cluster. Then it takes no more requests, lets those under way end, and stops. A node whose disk
+// has failed stops at once.
 func (n *Node) Shutdown() error {
 	if n.node.DiskFailed() {
 		return n.stop()
 	}
 	n.logger.Info("shutting down")
+	n.node.HandOver()
 	n.node.EndWatches()
 	ctx, cancel := context.WithTimeout(n.node.Context(), drainTimeout)
+	var declining sync.WaitGroup
+	declining.Go(func() { n.node.DeclineLeadership(ctx) })
 	n.server.Drain(ctx)
 	cancel()
-	n.node.HandOver()
+	declining.Wait()
 	return n.stop()
 }
 

@@ -64,7 +64,8 @@ Flags:
   -history-age D          forget what was overwritten longer ago than this; 0: whatever its age (default 0)
   -spill-bytes SIZE       keep values that are at least so long on the disk, and not in memory; 0: none (default %[10]d)
   -quota-bytes SIZE       at this size, such as 2GiB, the state must not grow: only deletes and compaction go on (default: any)
-  -reserve-bytes SIZE     likewise when a disk has less left than this and a snapshot (default 128MiB)
+  -reserve-bytes SIZE     a disk with less left than this and a snapshot raises an alarm; the state must not grow
+                          once the voters with room are no majority (default 128MiB)
   -max-requests N         max requests in flight; further ones are told to try again later (default %[9]d)
   -pprof                  serve Go's profiles at /debug/pprof/, to the role root once authentication is on
   -log-format FORMAT      text or json (default text)

@@ -67,7 +67,7 @@ var statusMetrics = []struct {
 	{describe("rift_revision", "Changes to keys so far."), prometheus.GaugeValue, func(_ *Server, s *cluster.Status) uint64 { return s.Revision }},
 	{describe("rift_state_bytes", "About what the state takes, in memory and on the disk, with its history."), prometheus.GaugeValue, func(_ *Server, s *cluster.Status) uint64 { return s.StateBytes }},
 	{describe("rift_quota_bytes", "The size at which the state must not grow any more; 0: there is none."), prometheus.GaugeValue, func(_ *Server, s *cluster.Status) uint64 { return s.QuotaBytes }},
-	{describe("rift_alarms", "Reasons why the state must not grow now."), prometheus.GaugeValue, func(_ *Server, s *cluster.Status) uint64 { return uint64(len(s.Alarms)) }},
+	{describe("rift_alarms", "Alarms about the quota and about nearly full disks."), prometheus.GaugeValue, func(_ *Server, s *cluster.Status) uint64 { return uint64(len(s.Alarms)) }},
 	{describe("rift_requests_under_way", "Requests under way; watches do not count."), prometheus.GaugeValue, func(srv *Server, _ *cluster.Status) uint64 { return srv.Load.UnderWay() }},
 	{describe("rift_disk_free_bytes", "What the disk of the data directory has left; 0 if nobody knows."), prometheus.GaugeValue, func(_ *Server, s *cluster.Status) uint64 { return s.DiskFree }},
 	{describe("rift_certificate_expires_seconds", "When the node's certificate expires that does so first, in seconds since 1970; 0 without certificates."), prometheus.GaugeValue, func(srv *Server, _ *cluster.Status) uint64 { return srv.Expires() }},

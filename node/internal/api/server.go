@@ -90,10 +90,12 @@ func (srv *Server) Serve(web net.Listener) {
 // Drain takes no more requests, and returns when those under way have ended, or ctx.
 func (srv *Server) Drain(ctx context.Context) {
 	srv.Close()
+	var draining sync.WaitGroup
+	draining.Go(func() { srv.rpc.drain(ctx) }) // its clients must not wait for those of HTTP
 	if err := srv.http.Shutdown(ctx); err != nil {
 		srv.Logger.Warn("requests were still under way", "error", err)
 	}
-	srv.rpc.drain(ctx)
+	draining.Wait()
 }
 
 // Stop ends all connections.

@@ -73,13 +73,16 @@ func (n *Node) tellSpace(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		disk := n.disks.Changed()
-		now := command.Space{Quota: n.config.QuotaBytes, Short: n.shortOfSpace(ctx)}
+		now := n.space(ctx)
 		if ctx.Err() == nil && !now.Is(n.Machine.State().Space) {
 			told, err := command.SetSpace(now)
 			if err == nil {
 				_, err = n.proposer.propose(ctx, told) // if that fails, the next tick tries again
 			}
-			n.logger.Info("how much space there is", "quota", now.Quota, "disks_nearly_full", now.Short, "error", err)
+			n.logger.Info("how much space there is", "quota", now.Quota, "disks_nearly_full", now.NearlyFull(), "error", err)
+		}
+		if slices.Contains(now.Low, n.config.ID) {
+			n.leaveFullDisk(ctx, now.Low)
 		}
 		select {
 		case <-tick.C:
@@ -90,8 +93,28 @@ func (n *Node) tellSpace(ctx context.Context) {
 	}
 }
 
-// shortOfSpace asks all voters whether their disks are nearly full. One that does not answer writes
-// nothing either.
+// space returns how much space there is. Disks stop the state from growing only if the voters with
+// room are no quorum.
+func (n *Node) space(ctx context.Context) command.Space {
+	short, all := n.shortOfSpace(ctx), len(voters(n.configuration()))
+	if all-len(short) > all/2 {
+		return command.Space{Quota: n.config.QuotaBytes, Low: short}
+	}
+	return command.Space{Quota: n.config.QuotaBytes, Short: short}
+}
+
+// leaveFullDisk hands the leadership to a voter with room, before the disk ends this node. It skips
+// voters that lag, since writes wait during a transfer.
+func (n *Node) leaveFullDisk(ctx context.Context, full []string) {
+	for _, v := range voters(n.configuration()) {
+		if !slices.Contains(full, string(v.ID)) && n.requireCaughtUp(ctx, v.ID) == nil {
+			_ = n.Transfer(ctx, string(v.ID)) // the next tick tries again
+			return
+		}
+	}
+}
+
+// shortOfSpace asks all voters whether their disks are nearly full.
 func (n *Node) shortOfSpace(ctx context.Context) (short []string) {
 	if n.host.FreeSpace == nil {
 		return nil
@@ -115,12 +138,16 @@ func (n *Node) shortOfSpace(ctx context.Context) (short []string) {
 	return short
 }
 
-// diskOf reports whether a voter's disk is nearly full.
+// diskOf reports whether a voter's disk is nearly full. A voter that does not answer keeps its
+// alarm: the disk may have ended it.
 func (n *Node) diskOf(ctx context.Context, v raft.Server, address string) (short bool) {
 	if string(v.ID) == n.config.ID {
 		_, short = n.disks.last()
 		return short
 	}
 	var answer Status
-	return n.peers.Call(ctx, http.MethodGet, address, "/v1/status", nil, &answer) == nil && answer.DiskShort
+	if err := n.peers.Call(ctx, http.MethodGet, address, "/v1/status", nil, &answer); err != nil {
+		return slices.Contains(n.Machine.State().Space.NearlyFull(), string(v.ID))
+	}
+	return answer.DiskShort
 }

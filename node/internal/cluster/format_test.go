@@ -21,7 +21,7 @@ func peer(t *testing.T, format *atomic.Int64) MemberRequest {
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			if readLine(conn, new(hello)) == nil {
-				writeLine(conn, welcome{ID: "n2", Format: int(format.Load())})
+				writeLine(conn, welcome{ID: "n2", Fresh: true, Format: int(format.Load())})
 			}
 			conn.Close()
 		}

@@ -50,6 +50,16 @@ func (n *Node) patience() time.Duration {
 // retryPause is how long to wait before asking a leader again that did not know that it was one.
 func (n *Node) retryPause() time.Duration { return n.config.HeartbeatTimeout / 20 }
 
+// awaitRetry pauses after a peer could not be reached. It reports whether this node still leads in
+// the given term, and the peer is still a member at that address.
+func (n *Node) awaitRetry(to raft.Server, term uint64) bool {
+	if !sleep.For(n.ctx, n.config.HeartbeatTimeout/5) {
+		return false
+	}
+	s := findServer(n.configuration(), string(to.ID))
+	return s != nil && s.Address == to.Address && n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
+}
+
 // watchLeader announces changes of the leader, and of this node's role.
 func (n *Node) watchLeader(ctx context.Context) {
 	observations := make(chan raft.Observation, 64)
@@ -169,6 +179,13 @@ func (n *Node) HandOver() {
 			return
 		}
 		n.logger.Warn("could not hand the leadership over", "try", try, "error", err)
+	}
+}
+
+// DeclineLeadership hands the leadership over whenever this node has it, until ctx ends.
+func (n *Node) DeclineLeadership(ctx context.Context) {
+	for sleep.For(ctx, n.config.HeartbeatTimeout/5) {
+		n.HandOver()
 	}
 }
 

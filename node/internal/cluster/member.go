@@ -176,7 +176,10 @@ func (n *Node) inspect(ctx context.Context, m MemberRequest) (*raft.Server, erro
 	}
 	known := findServer(configuration, m.ID)
 	if known == nil {
-		return nil, nil
+		if answer.Fresh || n.vouched() {
+			return nil, nil
+		}
+		return nil, n.refuseRemoved(ctx, m.ID)
 	}
 	if string(known.Address) != m.Raft {
 		if other, err := n.stream.ask(ctx, string(known.Address), forProbe); err == nil && other.ID == m.ID {

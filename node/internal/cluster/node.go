@@ -61,6 +61,7 @@ type Node struct {
 	confirmed  *signal.Coalescer[uint64]
 	asked      *signal.Coalescer[uint64]
 	fresh      freshness
+	caughtUp   atomic.Bool   // the node has applied all that was committed when it started
 	stale      chan struct{} // has one element if somebody was answered with data that may be old
 	membership chan struct{} // held, by sending, while a change of the membership is under way
 
@@ -218,7 +219,10 @@ func (n *Node) Run(answer func(question []byte) ([]byte, error)) {
 	n.confirmed = signal.NewCoalescer(n.confirmLeadership)
 	n.asked = signal.NewCoalescer(n.askReadIndex)
 	n.transport.Answer(n.answerNode)
-	tasks := []func(context.Context){n.confirmed.Run, n.asked.Run, n.watchLeader, n.watchOwnLeadership, n.register, n.ageTokens, n.keepFresh, n.hub.Run, n.watchDisk}
+	standingOf, retry := n.standingOf, n.awaitRetry
+	n.stream.standingOf.Store(&standingOf)
+	n.transport.retry.Store(&retry)
+	tasks := []func(context.Context){n.confirmed.Run, n.asked.Run, n.watchLeader, n.watchOwnLeadership, n.register, n.catchUp, n.watchRemoval, n.ageTokens, n.keepFresh, n.hub.Run, n.watchDisk}
 	if n.hooks.background != nil {
 		tasks = append(tasks, n.hooks.background)
 	}

@@ -27,25 +27,58 @@ const (
 // pauses.
 func (n *Node) register(ctx context.Context) {
 	pause := firstRegisterPause
-	for !n.registered() {
-		if refused := n.tryRegister(ctx); refused != nil {
-			n.Fail(refused)
+	for {
+		switch {
+		case n.awaitingLog():
+			pause = firstRegisterPause
+		case n.registered():
+			n.logger.Info("registered", "cluster", n.identity.cluster())
 			return
+		default:
+			if refused := n.tryRegister(ctx); refused != nil {
+				n.Fail(refused)
+				return
+			}
 		}
 		if !sleep.For(ctx, pause) {
 			return
 		}
 		pause = min(2*pause, lastRegisterPause)
 	}
-	n.logger.Info("registered", "cluster", n.identity.cluster())
 }
 
-// registered reports whether this node's own replicated state shows it as a voter, or at least as
-// the learner that it is to be, with its addresses.
-func (n *Node) registered() bool {
+// awaitingLog reports whether this node is a member that has not caught up. It does not ask to join
+// then: its address, or its removal, may be in the entries that it has yet to apply.
+func (n *Node) awaitingLog() bool { return n.configured() && !n.caughtUp.Load() }
+
+// catchUp sets caughtUp once this node has applied all that is committed now.
+func (n *Node) catchUp(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed := n.leadership.Changed()
+		if index, err := n.readIndex(ctx); err == nil {
+			if _, err := n.Machine.Wait(ctx, index); err == nil {
+				n.caughtUp.Store(true)
+			}
+			return
+		}
+		select {
+		case <-changed:
+		case <-time.After(n.retryPause()):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// configured reports whether this node's own log shows it as a voter, or at least as the learner
+// that it is to be, with its raft address.
+func (n *Node) configured() bool {
 	s := findServer(n.configuration(), n.config.ID)
-	return s != nil && (s.Suffrage == raft.Voter || n.config.Learner) && string(s.Address) == n.config.RaftAddr &&
-		n.Machine.State().Members[n.config.ID] == n.config.HTTPAddr
+	return s != nil && (s.Suffrage == raft.Voter || n.config.Learner) && string(s.Address) == n.config.RaftAddr
+}
+
+// registered reports whether this node is configured, and its state has its HTTP address.
+func (n *Node) registered() bool {
+	return n.configured() && n.Machine.State().Members[n.config.ID] == n.config.HTTPAddr
 }
 
 // tryRegister asks the leader, or else each address of -join, once. It returns an error only if
@@ -56,6 +89,9 @@ func (n *Node) tryRegister(ctx context.Context) error {
 	leader := n.Leader()
 	if leader.ID == n.config.ID {
 		return nil // taking office registers a leader
+	}
+	if findServer(n.configuration(), n.config.ID) == nil && n.wasRemoved(ctx) {
+		return ErrRemoved
 	}
 	targets := n.config.Join
 	if leader.HTTP != "" {
@@ -69,7 +105,9 @@ func (n *Node) tryRegister(ctx context.Context) error {
 		switch {
 		case err == nil:
 			return nil
-		case errors.As(err, &e) && e.Definite && (e.Code == kv.CodeClusterMismatch || e.Code == kv.CodeIDTaken || e.Code == kv.CodeBadRequest || e.Code == kv.CodeUnauthenticated):
+		case errors.As(err, &e) && e.Code == kv.CodeMemberNotFound:
+			return ErrRemoved
+		case e != nil && e.Definite && (e.Code == kv.CodeClusterMismatch || e.Code == kv.CodeIDTaken || e.Code == kv.CodeBadRequest || e.Code == kv.CodeUnauthenticated):
 			return fmt.Errorf("join: %s refuses: %w", target, e)
 		case ctx.Err() != nil:
 			return nil

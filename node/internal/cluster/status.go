@@ -30,7 +30,7 @@ type Status struct {
 	StateBytes uint64 `json:"state_bytes"`
 	// at this size it must not grow any more; 0: there is no such limit
 	QuotaBytes uint64 `json:"quota_bytes"`
-	// why it must not grow now: "quota", "disk:" and a node's id
+	// where space runs out: "quota", "disk:" and a node's id
 	Alarms    []string `json:"alarms"`
 	DiskFree  uint64   `json:"disk_free_bytes"`  // on this node; 0 if nobody knows
 	DiskShort bool     `json:"disk_nearly_full"` // on this node
@@ -92,6 +92,8 @@ func (n *Node) Ready() error {
 		return kv.Definite(kv.CodeNoLeader, "no leader is known")
 	case leader.HTTP == "":
 		return kv.Definite(kv.CodeNoLeader, "the HTTP address of the leader %s is not known yet", leader.ID)
+	case !n.caughtUp.Load():
+		return kv.Definite(kv.CodeNoLeader, "this node has not caught up with the leader %s yet", leader.ID)
 	}
 	return nil
 }

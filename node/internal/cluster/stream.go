@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -31,6 +32,8 @@ const (
 	forProbe purpose = "probe" // only to learn who answers at an address
 	// like forProbe, and the answering node may take part in raft from now on
 	forAdmit purpose = "admit"
+	// like forProbe, and to learn whether the dialling node is still a member
+	forStanding purpose = "standing"
 )
 
 // A hello is the line that the dialling node sends first. hashicorp/raft knows no cluster id:
@@ -49,6 +52,7 @@ type welcome struct {
 	Format  int    `json:"format"`            // as in hello
 	Fresh   bool   `json:"fresh"`             // the node has no data, and waits to be admitted
 	Refused string `json:"refused,omitempty"` // why the connection is closed
+	standing
 }
 
 // A stream is raft's stream layer (raft.StreamLayer): TCP connections that begin with a handshake.
@@ -63,6 +67,8 @@ type stream struct {
 	admit    func() // closes admitted, once
 	logger   *slog.Logger
 	formats  sync.Map // the log format in each peer's last handshake, by id
+	// answers forStanding; nil until raft runs
+	standingOf atomic.Pointer[func(id string) standing]
 
 	accepted chan net.Conn
 	closed   chan struct{}
@@ -126,6 +132,10 @@ func (s *stream) greet(conn net.Conn) error {
 		out.Refused = fmt.Sprintf("this is cluster %q, not %q", own, in.Cluster)
 	case in.Purpose == forAdmit:
 		s.admit()
+	case in.Purpose == forStanding:
+		if standingOf := s.standingOf.Load(); standingOf != nil {
+			out.standing = (*standingOf)(in.ID)
+		}
 	case in.Purpose == forRaft && !s.hasAdmission(s.timeout/4):
 		// a leader's first messages come before the admission
 		out.Refused = "this node has no data and has not been admitted"
@@ -226,6 +236,9 @@ func (s *stream) greeted(ctx context.Context, address string, p purpose) (net.Co
 	}
 	deadline, _ := ctx.Deadline()
 	conn.SetDeadline(deadline)
+	if p == forStanding { // a silent peer must not hold up a node that stops
+		defer context.AfterFunc(ctx, func() { conn.Close() })()
+	}
 	var answer welcome
 	err = writeLine(conn, hello{Purpose: p, Format: command.MaxFormat, Cluster: s.identity.cluster(), ID: s.identity.id})
 	if err == nil {

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +20,8 @@ type transport struct {
 	*wire.Transport
 	contacts contacts
 	probes   probes
+	// waits, and reports whether a message of the given term is to be sent again; nil: never
+	retry atomic.Pointer[func(to raft.Server, term uint64) bool]
 }
 
 func newTransport(w *wire.Transport) *transport {
@@ -43,11 +47,32 @@ const messageBytes = 1 << 20
 //
 // Of entries that are longer than messageBytes it sends the first, and leaves only those in args,
 // by which raft goes on.
+//
+// While the peer is down, it repeats a message that replicates the log. The library would pause
+// twice as long after each error, and leave a restarted peer without entries for up to ten seconds.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	// a heartbeat is sent to several peers at once, and stays as it is
 	if first := atMost(args.Entries, messageBytes); len(first) < len(args.Entries) {
 		args.Entries = first
 	}
+	for {
+		err := t.appendOnce(id, target, args, resp)
+		if err == nil || args.PrevLogEntry == 0 || timedOut(err) {
+			return err
+		}
+		if retry := t.retry.Load(); retry == nil || !(*retry)(raft.Server{ID: id, Address: target}, args.Term) {
+			return err
+		}
+	}
+}
+
+// timedOut reports whether err is a timeout. The peer may be overloaded then, and needs a pause.
+func timedOut(err error) bool {
+	var e net.Error
+	return errors.As(err, &e) && e.Timeout()
+}
+
+func (t *transport) appendOnce(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	order, sent := t.contacts.order(), time.Now()
 	err := t.Transport.AppendEntries(id, target, args, resp)
 	if err == nil && resp.Term == args.Term {

@@ -92,3 +92,24 @@ func TestHeartbeatsTakeTheMainLoop(t *testing.T) {
 		t.Errorf("the contact is %+v", last)
 	}
 }
+
+// The library must not see the errors of a peer that restarts: it pauses longer after each.
+func TestEntriesAreSentAgainUntilThePeerIsBack(t *testing.T) {
+	tr := newTransport(nodetest.Wire(t))
+	retry := func(raft.Server, uint64) bool { return true }
+	tr.retry.Store(&retry)
+	go func() {
+		for _, err := range []error{raft.ErrRaftShutdown, raft.ErrRaftShutdown, nil} {
+			rpc := <-tr.Consumer()
+			rpc.Respond(&raft.AppendEntriesResponse{Term: 7, Success: true}, err)
+		}
+	}()
+	message := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("x")}, Term: 7}
+	if tr.AppendEntries("n1", tr.LocalAddr(), message, new(raft.AppendEntriesResponse)) == nil {
+		t.Fatal("a heartbeat was sent again")
+	}
+	message.PrevLogEntry = 3
+	if err := tr.AppendEntries("n1", tr.LocalAddr(), message, new(raft.AppendEntriesResponse)); err != nil {
+		t.Error(err)
+	}
+}

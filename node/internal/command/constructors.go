@@ -112,14 +112,20 @@ func decodeDuration(s string) time.Duration {
 // a limit.
 type Space struct {
 	// the size at which the state must not grow any more; 0: there is no limit
-	Quota uint64   `json:"quota,omitempty"`
-	Short []string `json:"short,omitempty"` // the voters whose disks are nearly full
+	Quota uint64 `json:"quota,omitempty"`
+	// the voters whose disks are nearly full, if the others are no quorum: the state must not grow
+	Short []string `json:"short,omitempty"`
+	// the same, if the others are a quorum: only an alarm, so older versions may ignore it
+	Low []string `json:"low,omitempty"`
 }
 
 // Is reports whether two spaces are the same.
 func (s Space) Is(other Space) bool {
-	return s.Quota == other.Quota && slices.Equal(s.Short, other.Short)
+	return s.Quota == other.Quota && slices.Equal(s.Short, other.Short) && slices.Equal(s.Low, other.Low)
 }
+
+// NearlyFull returns the voters whose disks are nearly full.
+func (s Space) NearlyFull() []string { return slices.Concat(s.Short, s.Low) }
 
 // SetSpace says how much space there is.
 func SetSpace(s Space) (Command, error) {

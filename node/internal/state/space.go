@@ -52,13 +52,14 @@ func (s *State) readSpace(kept string) error {
 	return nil
 }
 
-// Alarms are the reasons why the state must not grow: "quota", and "disk:" with the id of a node.
+// Alarms returns where space runs out: "quota", and "disk:" with the id of a node. The disks of a
+// minority raise alarms, but the state may still grow.
 func (s *State) Alarms() []string {
 	alarms := []string{}
 	if s.Space.Quota > 0 && s.Size >= s.Space.Quota {
 		alarms = append(alarms, "quota")
 	}
-	for _, id := range s.Space.Short {
+	for _, id := range s.Space.NearlyFull() {
 		alarms = append(alarms, "disk:"+id)
 	}
 	return alarms
