@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,13 +36,13 @@ type client struct {
 	token   string // from login; "": none
 }
 
-// client returns a client for the cluster. It uses the cluster's CA, and the token from login.
+// client returns a client for the cluster. It uses its certificates, and the token from login.
 func (c *config) client(timeout time.Duration) *client {
 	k := newClient(timeout)
 	k.token = c.token()
-	if c.trust != nil {
+	if c.tls != nil {
 		k.scheme = "https"
-		k.http.Transport.(*http.Transport).TLSClientConfig = &tls.Config{RootCAs: c.trust, MinVersion: tls.VersionTLS12}
+		k.http.Transport.(*http.Transport).TLSClientConfig = c.tls
 	}
 	return k
 }

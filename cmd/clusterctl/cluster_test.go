@@ -34,6 +34,9 @@ func TestCluster(t *testing.T) {
 		"every operation": {3, testEveryOperation},
 		"supervise":       {3, testSupervise},
 		"TLS":             {2, testTLS},
+		"mutual TLS":      {2, testClientCertificate},
+		"join token":      {2, testMissingJoinToken},
+		"removed node":    {3, testRemovedNode},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

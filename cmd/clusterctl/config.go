@@ -1,7 +1,7 @@
 package main
 
 import (
-	"crypto/x509"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -25,7 +25,11 @@ type config struct {
 	// Absolute paths of the files for TLS: the CA, and the certificate and key of the nodes. All or
 	// none are set.
 	caFile, certFile, keyFile string
-	trust                     *x509.CertPool // the CA; nil: no encryption
+	// The same for clients: the CA that the nodes accept, and the certificate and key that this
+	// program shows. They may be empty.
+	clientCAFile, clientCertFile, clientKeyFile string
+
+	tls *tls.Config // for connections to the nodes; nil: no encryption
 
 	name     string    // of the cluster, in a file with several
 	clusters []*config // in a file with several clusters, which then have all other fields
@@ -80,7 +84,7 @@ func loadConfig(path string) (*config, error) {
 		if err := one.locate(); err != nil {
 			return nil, err
 		}
-		if err := one.readCA(); err != nil {
+		if err := one.readCertificates(); err != nil {
 			return nil, err
 		}
 	}
@@ -119,24 +123,9 @@ func (a *app) load() (*config, error) {
 	return nil, usagef("cluster: %q given%s", a.cluster, nearest.Hint(a.cluster, names))
 }
 
-// readCA reads the CA that has signed the certificates of the nodes.
-func (c *config) readCA() error {
-	if c.caFile == "" {
-		return nil
-	}
-	pem, err := os.ReadFile(c.caFile)
-	if err != nil {
-		return usagef("ca_file: %v", err)
-	}
-	if c.trust = x509.NewCertPool(); !c.trust.AppendCertsFromPEM(pem) {
-		return usagef("ca_file: %s has no certificate in PEM format", c.caFile)
-	}
-	return nil
-}
-
 // locate makes all paths absolute, since each node runs in its own directory.
 func (c *config) locate() error {
-	for _, path := range []*string{&c.dataDir, &c.binPath, &c.caFile, &c.certFile, &c.keyFile} {
+	for _, path := range []*string{&c.dataDir, &c.binPath, &c.caFile, &c.certFile, &c.keyFile, &c.clientCAFile, &c.clientCertFile, &c.clientKeyFile} {
 		if *path == "" {
 			continue
 		}

@@ -78,14 +78,14 @@ func TestConfigIsAnArchive(t *testing.T) {
 func TestConfigMistakes(t *testing.T) {
 	replace := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(paperConfig) }
 	for _, test := range []struct{ name, text, want string }{
-		{"empty", "", `c.yaml:1: nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file expected`},
-		{"only a comment", "# soon\n", `c.yaml:1: nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file expected`},
-		{"null", "null\n", `c.yaml:1: nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file expected`},
+		{"empty", "", `c.yaml:1: nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file expected`},
+		{"only a comment", "# soon\n", `c.yaml:1: nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file expected`},
+		{"null", "null\n", `c.yaml:1: nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file expected`},
 		{"not YAML", "data_dir: var\n\tleader: x\n", `c.yaml:2: not YAML: found a tab character that violates indentation`},
-		{"a list", "- a\n", `c.yaml:1: a list given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file expected`},
-		{"a text", "\nhello\n", `c.yaml:2: "hello" given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file expected`},
+		{"a list", "- a\n", `c.yaml:1: a list given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file expected`},
+		{"a text", "\nhello\n", `c.yaml:2: "hello" given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file expected`},
 		{"two documents", paperConfig + "---\nx: 1\n", `c.yaml:11: a second document given, one allowed`},
-		{"unknown field", replace("data_dir", "datadir"), `c.yaml:1: unknown field "datadir"; did you mean "data_dir"? allowed: data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file`},
+		{"unknown field", replace("data_dir", "datadir"), `c.yaml:1: unknown field "datadir"; did you mean "data_dir"? allowed: data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file`},
 		{"field twice", paperConfig + "leader: node2\n", `c.yaml:11: leader given twice, first on line 10`},
 		{"data_dir empty", replace("data_dir: var", "data_dir:"), `c.yaml:1: data_dir: nothing given, a directory expected`},
 		{"bin_path a list", replace("bin_path: bin", "bin_path: [bin]"), `c.yaml:2: bin_path: a list given, the node's program or its directory expected`},
@@ -112,7 +112,7 @@ func TestConfigMistakes(t *testing.T) {
 		{"address without an interface", replace("127.0.0.1:8081", "0.0.0.0:8081"), `c.yaml:8: cluster[1].http_address: "0.0.0.0:8081" given, but the other nodes need the address of an interface`},
 		{"address twice", replace("127.0.0.1:9001", "127.0.0.1:8080"), `c.yaml:9: cluster[1].rpc_address: "127.0.0.1:8080" given, which cluster[0].http_address already has`},
 		{"address twice in another form", replace("127.0.0.1:9001", "[::ffff:127.0.0.1]:8080"), `c.yaml:9: cluster[1].rpc_address: "[::ffff:127.0.0.1]:8080" given, which cluster[0].http_address already has`},
-		{"several mistakes", replace("data_dir", "dir", "8081", "x", "leader: node1", "leader: node"), `c.yaml:1: unknown field "dir"; allowed: data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file` + "\n" +
+		{"several mistakes", replace("data_dir", "dir", "8081", "x", "leader: node1", "leader: node"), `c.yaml:1: unknown field "dir"; allowed: data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file, client_ca_file, client_cert_file, client_key_file` + "\n" +
 			`c.yaml:8: cluster[1].http_address: "127.0.0.1:x" given, IP:port expected, such as 127.0.0.1:8080` + "\n" +
 			`c.yaml:10: leader: "node" given; did you mean "node1"? allowed: node1, node2`},
 	} {

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -102,16 +103,21 @@ func (l *launch) awaitReady(ctx context.Context, c *client) error {
 	}
 }
 
-// errorLine matches log lines with errors and warnings.
-var errorLine = regexp.MustCompile(`^(?:panic|fatal error|node): |level=(?:ERROR|WARN)|"level":"(?:ERROR|WARN)"`)
+// logLines match the lines of a log that may explain a failure, the most telling ones first.
+var logLines = []*regexp.Regexp{
+	regexp.MustCompile(`^(?:panic|fatal error|node): `), // why the node has ended
+	regexp.MustCompile(`level=ERROR|"level":"ERROR"|"could not join yet"`),
+	regexp.MustCompile(`level=WARN|"level":"WARN"`),
+	regexp.MustCompile(`\S`),
+}
 
 const (
 	maxLog  = 4 << 20 // max bytes of a log to search for errors
 	maxLine = 500     // max bytes of a log line to show
 )
 
-// logExcerpt returns the last error or warning that the node has logged since its start. If there
-// is none, it returns the last line.
+// logExcerpt returns the most telling line that the node has logged since its start. Of several
+// such lines, it returns the last.
 func (l *launch) logExcerpt() string {
 	f, err := os.Open(l.logFile())
 	if err != nil {
@@ -127,16 +133,15 @@ func (l *launch) logExcerpt() string {
 		return ""
 	}
 	first := strings.Count(string(before), "\n") + 1
-	found, number, isError := "", 0, false
-	for i, line := range strings.Split(string(since), "\n") {
-		if matches := errorLine.MatchString(line); strings.TrimSpace(line) != "" && (matches || !isError) {
-			found, number, isError = line, first+i, matches
+	lines := strings.Split(string(since), "\n")
+	for _, pattern := range logLines {
+		for i, line := range slices.Backward(lines) {
+			if pattern.MatchString(line) {
+				return fmt.Sprintf("\n  %s:%d: %s", l.logFile(), first+i, line[:min(len(line), maxLine)])
+			}
 		}
 	}
-	if found == "" {
-		return fmt.Sprintf("\n  %s has no new line", l.logFile())
-	}
-	return fmt.Sprintf("\n  %s:%d: %s", l.logFile(), number, found[:min(len(found), maxLine)])
+	return fmt.Sprintf("\n  %s has no new line", l.logFile())
 }
 
 // checkAddresses returns an error if the node could not listen at one of its addresses. The error

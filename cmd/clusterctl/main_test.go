@@ -86,7 +86,7 @@ func (c call) want(t *testing.T, code int, texts ...string) {
 
 // writeConfig writes a configuration with the given number of nodes to a temporary directory. The
 // nodes have a loopback address that no other test uses, with the ports of the original store.
-func writeConfig(t *testing.T, nodes int, binPath string) (path string, c *config) {
+func writeConfig(t testing.TB, nodes int, binPath string) (path string, c *config) {
 	t.Helper()
 	dir := t.TempDir()
 	text := fmt.Sprintf("data_dir: %s\nbin_path: %s\nleader: node1\ncluster:\n", filepath.Join(dir, "var"), binPath)

@@ -58,7 +58,7 @@ func (a *app) removeMemberCommand() *cobra.Command {
 		Use:   "remove ALIAS",
 		Short: "Remove a node from the cluster",
 		Long: `Remove removes a member from the cluster, whether it runs or not. It is refused if the other members would have no live
-majority. The process of the node is not stopped, so stop it first. To add the node again, delete its data
+majority. A removed node ends, now or when it is next started. To add the node again, delete its data
 (data_dir/ALIAS/data) and start it.` + changeHelp,
 		Example: `  clusterctl stop node5
   clusterctl members remove node5`,

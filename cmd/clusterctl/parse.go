@@ -78,7 +78,7 @@ func (p *parser) document(data []byte) *yaml.Node {
 	case err == nil:
 		p.add(second.Line, "a second document given, one allowed")
 	case errors.Is(err, io.EOF):
-		p.add(1, "nothing given, a mapping with the fields data_dir, bin_path, leader, cluster, flags, ca_file, cert_file, key_file expected")
+		p.add(1, "nothing given, a mapping with the fields %s expected", strings.Join(clusterFields, ", "))
 	default:
 		line, _ := strconv.Atoi(yamlLine.FindStringSubmatch(err.Error() + " ")[1])
 		p.add(line, "not YAML: %s", yamlLine.ReplaceAllString(err.Error(), ""))
@@ -86,9 +86,15 @@ func (p *parser) document(data []byte) *yaml.Node {
 	return nil
 }
 
+// tlsFields are the fields that name files for TLS.
+var tlsFields = []string{"ca_file", "cert_file", "key_file", "client_ca_file", "client_cert_file", "client_key_file"}
+
+// clusterFields are all fields of one cluster.
+var clusterFields = append([]string{"data_dir", "bin_path", "leader", "cluster", "flags"}, tlsFields...)
+
 // cluster parses the description of one cluster.
 func (p *parser) cluster(root *yaml.Node, c *config) {
-	fields := p.mapping(root, "", "data_dir", "bin_path", "leader", "cluster", "flags", "ca_file", "cert_file", "key_file")
+	fields := p.mapping(root, "", clusterFields...)
 	if fields == nil {
 		return
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"slices"
 
 	"gopkg.in/yaml.v3"
 )
@@ -58,12 +59,19 @@ func (p *parser) flags(list *yaml.Node, c *config) {
 	}
 }
 
-// files parses the files for TLS. All or none must be given.
+// files parses the files for TLS. If any is given, those of the nodes are required.
 func (p *parser) files(fields map[string]*yaml.Node, root *yaml.Node, c *config) {
-	if fields["ca_file"] == nil && fields["cert_file"] == nil && fields["key_file"] == nil {
+	if !slices.ContainsFunc(tlsFields, func(name string) bool { return fields[name] != nil }) {
 		return
 	}
 	c.caFile, _ = p.text(fields, root, "ca_file", "the certificate of the CA that signed the nodes' own")
 	c.certFile, _ = p.text(fields, root, "cert_file", "the nodes' certificate")
 	c.keyFile, _ = p.text(fields, root, "key_file", "the certificate's key")
+	if fields["client_ca_file"] != nil {
+		c.clientCAFile, _ = p.text(fields, root, "client_ca_file", "the certificate of the CA that signs those of clients")
+	}
+	if fields["client_cert_file"] != nil || fields["client_key_file"] != nil {
+		c.clientCertFile, _ = p.text(fields, root, "client_cert_file", "the certificate that clusterctl shows")
+		c.clientKeyFile, _ = p.text(fields, root, "client_key_file", "the client certificate's key")
+	}
 }

@@ -87,6 +87,9 @@ func (a *app) start(ctx context.Context, c *config, names []string) error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkClientCertificate(); err != nil {
+		return err
+	}
 	if err := durable.MakeFolder(c.dataDir, 0o755); err != nil {
 		return fmt.Errorf("make data_dir: %w", err)
 	}
@@ -176,7 +179,7 @@ func (a *app) launch(ctx context.Context, c *config, program string, nodes []rep
 	waiting.Wait()
 	for i, r := range nodes {
 		if errs[i] == nil {
-			fmt.Fprintf(a.out, "%s: ready at http://%s\n", r.alias, r.http)
+			fmt.Fprintf(a.out, "%s: ready at %s://%s\n", r.alias, client.scheme, r.http)
 		}
 	}
 	return errors.Join(errs...)
@@ -187,6 +190,9 @@ func (c *config) flagsOf(r replica) []string {
 	flags := slices.Clone(c.flags)
 	if c.caFile != "" {
 		flags = append(flags, "-cert-file", c.certFile, "-key-file", c.keyFile, "-peer-ca-file", c.caFile)
+	}
+	if c.clientCAFile != "" {
+		flags = append(flags, "-client-ca-file", c.clientCAFile)
 	}
 	if join := c.joinFrom(r); len(join) > 0 {
 		flags = append(flags, "-join", strings.Join(join, ","))

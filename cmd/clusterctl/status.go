@@ -28,7 +28,7 @@ type nodeStatus struct {
 	Term   uint64 `json:"term"`
 	// index of the last log entry that the node has applied
 	Applied uint64   `json:"applied"`
-	Alarms  []string `json:"alarms,omitempty"` // reasons why the data must not grow
+	Alarms  []string `json:"alarms,omitempty"` // where space runs out
 	Problem string   `json:"problem,omitempty"`
 }
 
@@ -80,7 +80,7 @@ func (a *app) status(ctx context.Context, c *config, asJSON bool) error {
 		err = a.statusTable(nodes)
 		for _, n := range nodes {
 			if n.Alias == leader && len(n.Alarms) > 0 {
-				fmt.Fprintf(a.out, "the data must not grow: %s\n", strings.Join(n.Alarms, ", "))
+				fmt.Fprintf(a.out, "space is running out: %s\n", strings.Join(n.Alarms, ", "))
 			}
 		}
 	}

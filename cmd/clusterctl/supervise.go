@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"rift/internal/sleep"
+	"rift/node"
 )
 
 // A supervisor restarts nodes that have ended, but were not stopped.
@@ -103,8 +105,8 @@ func (s *supervisor) find(r replica) (*launch, error) {
 	return l, nil
 }
 
-// restart restarts a node after a pause. It returns false if the node was stopped or ctx has ended.
-// A stopped node has no PID file: stop removes it before it releases the lock.
+// restart restarts a node after a pause. It returns false if the node was stopped or removed, or
+// ctx has ended. A stopped node has no PID file: stop removes it before it releases the lock.
 func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, pause time.Duration) (again bool, err error) {
 	unlock, err := s.waitForLock(ctx)
 	if err != nil {
@@ -119,6 +121,10 @@ func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, paus
 	log := ""
 	if ended != nil {
 		log = ended.logExcerpt()
+	}
+	if strings.Contains(log, node.ErrRemoved.Error()) {
+		s.printf("%s: removed from the cluster", r.alias)
+		return false, nil
 	}
 	s.printf("%s: the node has ended; restart in %s%s", r.alias, pause, log)
 	if !sleep.For(ctx, pause) {

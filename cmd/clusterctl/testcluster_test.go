@@ -23,7 +23,7 @@ type testCluster struct {
 }
 
 // newTestCluster writes the configuration of a cluster. Its nodes are killed after the test.
-func newTestCluster(t *testing.T, nodes int, bin string) testCluster {
+func newTestCluster(t testing.TB, nodes int, bin string) testCluster {
 	t.Helper()
 	path, c := writeConfig(t, nodes, bin)
 	cluster := testCluster{c, path}
@@ -32,7 +32,7 @@ func newTestCluster(t *testing.T, nodes int, bin string) testCluster {
 }
 
 // killAll kills all nodes of the cluster that still run.
-func (c testCluster) killAll(t *testing.T) {
+func (c testCluster) killAll(t testing.TB) {
 	for _, p := range processesOf(t, c.config) {
 		t.Logf("process %d still runs", p.pid)
 		_ = p.signal(unix.SIGKILL)
@@ -42,7 +42,7 @@ func (c testCluster) killAll(t *testing.T) {
 }
 
 // processesOf returns all processes that use the cluster's data. It does not rely on the PID files.
-func processesOf(t *testing.T, c *config) []*process {
+func processesOf(t testing.TB, c *config) []*process {
 	t.Helper()
 	lines, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {

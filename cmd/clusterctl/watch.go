@@ -79,7 +79,7 @@ func (c *config) nodeClient() (*nodeclient.Client, error) {
 		o.Endpoints = append(o.Endpoints, r.http)
 	}
 	if c.caFile != "" {
-		o.TLS = &certs.Files{CA: c.caFile}
+		o.TLS = &certs.Files{CA: c.caFile, Cert: c.clientCertFile, Key: c.clientKeyFile}
 	}
 	return nodeclient.New(o)
 }
