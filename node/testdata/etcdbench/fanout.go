@@ -31,7 +31,7 @@ func (s *system) fanOut(ctx context.Context, o options) (float64, error) {
 	for i := range watchers {
 		if i%(watchers/connections) == 0 {
 			var err error
-			if client, err = s.connect([]string{s.leader}); err != nil {
+			if client, err = connect(s.leader); err != nil {
 				return 0, err
 			}
 			defer client.close()

@@ -1,6 +1,6 @@
 // Command etcdbench compares the reference node with etcd: three members of each on this machine,
-// each with its own processes and disk files, both syncing every write, driven through their own
-// gRPC clients by the same loop, in turns.
+// each with its own processes and disk files, both syncing every write, driven through etcd's
+// official client by the same loop, in turns.
 //
 // It is a module of its own, so that nobody who builds Rift needs etcd.
 package main
@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"time"
 )
@@ -23,10 +24,29 @@ type options struct {
 	write  string // the Markdown file to write; "" for none
 	each   time.Duration
 	rounds int
-	value  int // bytes
-	load   int // megabytes for the start-up
-	only   string
+	value  int      // bytes
+	load   int      // megabytes for the start-up
+	rows   []string // none: all
 }
+
+// rows are the names that -rows accepts. A number is that of the clients.
+var rows = []string{
+	"memory", "writes", "writes-1", "writes-100", "writes-1000",
+	"reads", "reads-1", "reads-100", "reads-1000", "ranges", "watch", "start",
+}
+
+func (o *options) setRows(list string) error {
+	for row := range strings.SplitSeq(list, ",") {
+		if !slices.Contains(rows, row) {
+			return fmt.Errorf("%q is not one of %s", row, strings.Join(rows, ", "))
+		}
+		o.rows = append(o.rows, row)
+	}
+	return nil
+}
+
+// wants reports whether a row is to be measured.
+func (o *options) wants(row string) bool { return len(o.rows) == 0 || slices.Contains(o.rows, row) }
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == memberCommand {
@@ -38,13 +58,13 @@ func main() {
 	}
 	var o options
 	flag.StringVar(&o.node, "node", "bin/node", "program of the reference node")
-	flag.StringVar(&o.dir, "dir", "", "folder for the members' data, removed afterwards (default: a temporary one)")
+	flag.StringVar(&o.dir, "dir", "", "where to make the temporary folder for the members' data")
 	flag.StringVar(&o.write, "write", "", "Markdown file to write the results to")
 	flag.DurationVar(&o.each, "each", 4*time.Second, "length of each measurement")
 	flag.IntVar(&o.rounds, "rounds", 2, "how often each is measured; the results are those of all rounds together")
 	flag.IntVar(&o.value, "value", 256, "length of the values in bytes")
 	flag.IntVar(&o.load, "load", 1000, "megabytes of data for the start-up; 0 leaves it out")
-	flag.StringVar(&o.only, "only", "", "measure only what has this in its name, such as write")
+	flag.Func("rows", "comma-separated rows to measure (default all): "+strings.Join(rows, ", "), o.setRows)
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -59,10 +79,8 @@ func run(ctx context.Context, o options) (err error) {
 	if o.rounds < 1 || o.each <= 0 || o.value < 1 {
 		return errors.New("rounds, each and value must be above 0")
 	}
-	if o.dir == "" {
-		if o.dir, err = os.MkdirTemp("", "etcdbench"); err != nil {
-			return err
-		}
+	if o.dir, err = os.MkdirTemp(o.dir, "etcdbench"); err != nil {
+		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.dir)) }()
 	var systems []*system
@@ -75,9 +93,14 @@ func run(ctx context.Context, o options) (err error) {
 		systems = append(systems, s)
 	}
 	r := newReport(o)
-	if strings.Contains("memory", o.only) {
+	if o.wants("memory") {
 		if err := equalWrites(ctx, systems, o, r); err != nil {
 			return err
+		}
+	}
+	for _, s := range systems { // so that reads find their keys, whichever rows are chosen
+		if err := s.fill(ctx, batch{keyFormat, keys, o.value, 100}); err != nil {
+			return fmt.Errorf("write into %s: %w", s.name, err)
 		}
 	}
 	for _, m := range measurements(o) {
@@ -85,12 +108,12 @@ func run(ctx context.Context, o options) (err error) {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
 	}
-	if strings.Contains("watch", o.only) {
+	if o.wants("watch") {
 		if err := fanOut(ctx, systems, o, r); err != nil {
 			return err
 		}
 	}
-	if o.load > 0 && strings.Contains("start", o.only) {
+	if o.load > 0 && o.wants("start") {
 		if err := startUp(ctx, systems, o, r); err != nil {
 			return err
 		}

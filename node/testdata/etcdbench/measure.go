@@ -14,12 +14,15 @@ import (
 // keys is how many keys are written and read, at random.
 const keys = 10_000
 
+const keyFormat = "key/%04d"
+
 // connections is how many the clients share at most, on either side.
 const connections = 4
 
 // A measurement is one thing that clients do in a closed loop: each begins again when it has its
 // answer.
 type measurement struct {
+	row     string // its name for -rows
 	name    string
 	clients int
 	do      func(ctx context.Context, s store, r *rand.Rand) error
@@ -31,29 +34,29 @@ func measurements(o options) []measurement {
 	get := func(ctx context.Context, s store, r *rand.Rand) error { return s.get(ctx, key(r)) }
 	list := func(ctx context.Context, s store, r *rand.Rand) error {
 		n, err := s.list(ctx, fmt.Sprintf("key/%02d", r.IntN(100)))
-		if err == nil && n == 0 {
-			return errors.New("a range is empty")
+		if err == nil && n != 100 {
+			return fmt.Errorf("a range has %d keys, not 100", n)
 		}
 		return err
 	}
 	var chosen []measurement
 	for _, m := range []measurement{
-		{"writes", 1, put},
-		{"writes", 100, put},
-		{"writes", 1000, put},
-		{"linearizable reads", 1, get},
-		{"linearizable reads", 100, get},
-		{"linearizable reads", 1000, get},
-		{"ranges of 100 keys", 10, list},
+		{"writes", "writes", 1, put},
+		{"writes", "writes", 100, put},
+		{"writes", "writes", 1000, put},
+		{"reads", "linearizable reads", 1, get},
+		{"reads", "linearizable reads", 100, get},
+		{"reads", "linearizable reads", 1000, get},
+		{"ranges", "ranges of 100 keys", 10, list},
 	} {
-		if strings.Contains(m.name, o.only) {
+		if o.wants(m.row) || o.wants(fmt.Sprintf("%s-%d", m.row, m.clients)) {
 			chosen = append(chosen, m)
 		}
 	}
 	return chosen
 }
 
-func key(r *rand.Rand) string { return fmt.Sprintf("key/%04d", r.IntN(keys)) }
+func key(r *rand.Rand) string { return fmt.Sprintf(keyFormat, r.IntN(keys)) }
 
 // A sample is what one system did.
 type sample struct {
@@ -99,7 +102,7 @@ func (m measurement) measure(ctx context.Context, s *system) (sample, error) {
 	stores := make([]store, min(m.clients, connections))
 	for i := range stores {
 		var err error
-		if stores[i], err = s.connect([]string{s.leader}); err != nil {
+		if stores[i], err = connect(s.leader); err != nil {
 			return sample{}, err
 		}
 		defer stores[i].close()

@@ -80,7 +80,8 @@ func (r *report) markdown() []byte {
 
 Written by `+"`make etcdbench`"+` on %s. Three members each of etcd %s and of the reference node ran on one machine
 (%d processors), with their default settings, so that each write is on a majority's disk before it is acknowledged. Values have %d bytes, the keys are %d. The
-clients, of which up to %d share a connection, talk gRPC to the leader, each with one request at a time. The systems were measured in turns, %d times for %s each. A ratio is the node's figure by etcd's.
+clients, of which up to %d share a connection, use etcd's official Go client on both systems and talk to the leader, each with one request at a time. The systems were measured in turns, %d times for %s each. A ratio is the node's figure by etcd's.
+Start-up is the mean time from starting three killed members until each serves a write and a linearizable read. `+"`bin/etcdbench -rows writes-1,start`"+` measures single rows.
 
 `, time.Now().Format(time.DateOnly), version.Version, runtime.NumCPU(), r.options.value, keys, (1000+connections-1)/connections, r.options.rounds, r.options.each)
 	line := func(cells []string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"os"
 	"sync"
 	"time"
 )
@@ -17,49 +18,69 @@ const writes = 100_000
 // equalWrites writes the same into each system, and measures what it has in memory then.
 func equalWrites(ctx context.Context, systems []*system, o options, r *report) error {
 	for _, s := range systems {
-		if err := fill(ctx, s, writes, o.value, 1000); err != nil {
+		if err := s.fill(ctx, batch{fillFormat, writes, o.value, 1000}); err != nil {
 			return fmt.Errorf("write into %s: %w", s.name, err)
 		}
 	}
 	return r.memory(systems, fmt.Sprintf("memory after %d writes", writes))
 }
 
-// startUp fills each system, kills all its members, and measures how long it takes until the
-// cluster serves again.
+// startUp fills each system, kills all its members, and measures how long it takes until each of
+// them serves again. The other system is down meanwhile, so it takes no processor time.
 func startUp(ctx context.Context, systems []*system, o options, r *report) error {
-	took := make([]float64, len(systems))
 	for _, s := range systems {
-		if err := fill(ctx, s, o.load<<20/chunk, chunk, 8); err != nil {
+		if err := s.fill(ctx, batch{fillFormat, o.load << 20 / chunk, chunk, 8}); err != nil {
 			return fmt.Errorf("fill %s: %w", s.name, err)
 		}
 	}
-	for i, s := range systems {
+	for _, s := range systems {
 		s.stop()
-		began := time.Now()
-		if err := s.launch(ctx); err != nil {
-			return fmt.Errorf("start %s again: %w", s.name, err)
+	}
+	took, now, most := make([]float64, len(systems)), make([]float64, len(systems)), make([]float64, len(systems))
+	for range o.rounds {
+		for i, s := range systems {
+			began := time.Now()
+			err := s.launch(ctx)
+			if err != nil {
+				return fmt.Errorf("start %s again: %w", s.name, err)
+			}
+			took[i] += time.Since(began).Seconds() / float64(o.rounds)
+			fmt.Fprintf(os.Stderr, "%s started in %.1f s\n", s.name, time.Since(began).Seconds())
+			if now[i], most[i], err = s.memory(); err != nil {
+				return err
+			}
+			s.stop()
 		}
-		took[i] = time.Since(began).Seconds()
 	}
 	r.lower(fmt.Sprintf("start-up with %d MB, in s", o.load), took)
-	return r.memory(systems, fmt.Sprintf("memory with %d MB", o.load))
+	r.lower(fmt.Sprintf("memory with %d MB, in MiB", o.load), now)
+	r.lower("the most of it, in MiB", most)
+	return nil
 }
 
-// fill writes values of the given number and size, each under a key of its own.
-func fill(ctx context.Context, s *system, values, bytes, writers int) error {
-	client, err := s.connect([]string{s.leader})
+const fillFormat = "fill/%08d"
+
+// A batch is a number of random values, each under a key of its own.
+type batch struct {
+	format                 string // of the keys, which are numbered from 0
+	values, bytes, writers int
+}
+
+// fill writes a batch.
+func (s *system) fill(ctx context.Context, b batch) error {
+	client, err := connect(s.leader)
 	if err != nil {
 		return err
 	}
 	defer client.close()
 	var all sync.WaitGroup
-	failed := make(chan error, writers)
-	for w := range writers {
+	failed := make(chan error, b.writers)
+	for w := range b.writers {
 		all.Go(func() {
-			value := make([]byte, bytes)
-			for i := w; i < values; i += writers {
+			value := make([]byte, b.bytes)
+			for i := w; i < b.values; i += b.writers {
 				rand.Read(value) // never fails
-				if err := client.put(ctx, fmt.Sprintf("fill/%08d", i), value); err != nil {
+				if err := client.put(ctx, fmt.Sprintf(b.format, i), value); err != nil {
 					failed <- err
 					return
 				}

@@ -23,21 +23,6 @@ type kind struct {
 	name string
 	// command is the program of member i, whose addresses are those of all.
 	command func(o options, dir string, i int, clients, peers []string) *exec.Cmd
-	connect func(clients []string) (store, error)
-}
-
-// A store is a system's own client, reduced to what is measured.
-type store interface {
-	// leader says where the leader serves clients.
-	leader(ctx context.Context) (string, error)
-	put(ctx context.Context, key string, value []byte) error
-	get(ctx context.Context, key string) error
-	// list reads all keys with a prefix, and says how many there are.
-	list(ctx context.Context, prefix string) (int, error)
-	// watch calls seen for each change of a key with the prefix, until ctx ends. It returns when
-	// the watch has begun.
-	watch(ctx context.Context, prefix string, seen func()) error
-	close() error
 }
 
 // A system is a running cluster.
@@ -82,7 +67,7 @@ func freeAddress() (string, error) {
 	}
 }
 
-// launch starts all members, and returns when there is a leader and a write succeeds.
+// launch starts all members, and returns when each serves writes and reads.
 func (s *system) launch(ctx context.Context) error {
 	s.running = nil
 	for i := range members {
@@ -105,19 +90,10 @@ func (s *system) launch(ctx context.Context) error {
 	return s.await(ctx)
 }
 
+// await waits until all members serve, and notes the leader.
 func (s *system) await(ctx context.Context) error {
-	client, err := s.connect(s.clients)
-	if err != nil {
-		return err
-	}
-	defer client.close()
 	for deadline := time.Now().Add(2 * time.Minute); ; {
-		try, cancel := context.WithTimeout(ctx, 5*time.Second)
-		s.leader, err = client.leader(try)
-		if err == nil {
-			err = client.put(try, "ready", []byte("x"))
-		}
-		cancel()
+		err := s.findLeader(ctx)
 		if err == nil {
 			return nil
 		}
@@ -127,6 +103,31 @@ func (s *system) await(ctx context.Context) error {
 		}
 		time.Sleep(5 * time.Millisecond) // there is nothing to wait for but another answer
 	}
+}
+
+func (s *system) findLeader(ctx context.Context) error {
+	s.leader = ""
+	for _, address := range s.clients {
+		client, err := connect(address)
+		if err != nil {
+			return err
+		}
+		// The timeout is short because etcd may drop a request during an election.
+		try, cancel := context.WithTimeout(ctx, time.Second)
+		leads, err := client.leads(try)
+		cancel()
+		client.close()
+		if err != nil {
+			return err
+		}
+		if leads {
+			s.leader = address
+		}
+	}
+	if s.leader == "" {
+		return errors.New("there is no leader")
+	}
+	return nil
 }
 
 // stop ends all members at once.
