@@ -127,7 +127,7 @@ func checkNoRestart(t *testing.T, run *history.Run) {
 	if len(r.Anomalies) != 1 || r.Anomalies[0].Node != "n1" || !slices.Contains(r.Anomalies[0].Steps, "n1: the disk is not mine") {
 		t.Errorf("the recovery is %+v; want n1 with what it wrote", r)
 	}
-	// A busy machine excuses the node. So does any OOM kill, which the tests of memory faults cause.
+	// A busy machine excuses the node. So does any OOM kill, which tests of memory faults cause.
 	excused := strings.Contains(r.Summary, "the machine was busy") || strings.Contains(r.Summary, "short of memory")
 	if (r.Verdict == checker.Invalid) == excused {
 		t.Errorf("the verdict is %s: %s", r.Verdict, r.Summary)

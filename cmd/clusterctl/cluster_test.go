@@ -102,6 +102,9 @@ func testTutorial(t *testing.T, c testCluster) {
 	c.await(t, exitDone, "leader", "status")
 	c.await(t, exitDone, "revision ", "delete", "user3")
 	c.await(t, exitDone, "there was no such key", "delete", "user3")
+	c.await(t, exitDone, "revision ", "put", "old/1", "x")
+	c.await(t, exitDone, "deleted ", "delete", "old/", "--prefix")
+	c.call(t, "delete", "old/1").want(t, exitDone, "there was no such key")
 
 	stopped := c.call(t, "stop")
 	stopped.want(t, exitDone)

@@ -104,6 +104,7 @@ If the key does not exist, that is an error.`,
 // changeAnswer is the answer to a put or a delete.
 type changeAnswer struct {
 	Key             string `json:"key"`
+	KeyEncoding     string `json:"key_encoding,omitempty"`
 	Revision        uint64 `json:"revision"` // 0 after a delete
 	Existed         bool   `json:"existed"`
 	ClusterRevision uint64 `json:"cluster_revision"`
@@ -143,18 +144,40 @@ func (a *app) putCommand() *cobra.Command {
 
 func (a *app) deleteCommand() *cobra.Command {
 	var o keyOptions
+	var prefix bool
 	c := &cobra.Command{
 		Use:     "delete KEY",
-		Short:   "Delete a key",
+		Short:   "Delete a key, or all keys with a prefix",
 		Long:    "Delete deletes a key, and prints the revision of the store. If the key does not exist, that is not an error." + changeHelp,
-		Example: "  clusterctl delete greeting",
+		Example: "  clusterctl delete greeting\n  clusterctl delete session/ --prefix",
 		Args:    exactly("KEY"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
+			if prefix {
+				return a.deletePrefix(c, o, args[0])
+			}
 			return a.change(c, o, request{method: http.MethodDelete, path: keyPath(args[0])})
 		},
 	}
 	a.keyFlags(c, &o)
+	c.Flags().BoolVar(&prefix, "prefix", false, "delete all keys that begin with KEY, at one revision")
 	return c
+}
+
+// deletePrefix deletes the keys with a prefix, and prints how many there were.
+func (a *app) deletePrefix(c *cobra.Command, o keyOptions, prefix string) error {
+	var answer struct {
+		Count    int    `json:"count"`
+		Revision uint64 `json:"revision"`
+	}
+	r := request{method: http.MethodDelete, path: "/v1/kv", query: url.Values{"prefix": {prefix}}, changes: true}
+	if err := a.ask(c, o, r, &answer); err != nil {
+		return fmt.Errorf("delete: %w", err)
+	}
+	if o.json {
+		return printJSON(a.out, answer)
+	}
+	_, err := fmt.Fprintf(a.out, "deleted %d; revision %d\n", answer.Count, answer.Revision)
+	return err
 }
 
 // change sends a put or a delete, and prints the answer.

@@ -86,11 +86,12 @@ func (c *config) nodeClient() (*nodeclient.Client, error) {
 
 // A change is one line that watch prints with --json.
 type change struct {
-	Revision uint64 `json:"revision"`
-	Type     string `json:"type"` // put or delete
-	Key      string `json:"key"`
-	Value    string `json:"value"`
-	Encoding string `json:"encoding,omitempty"` // "base64" if the value is not valid UTF-8
+	Revision    uint64 `json:"revision"`
+	Type        string `json:"type"` // put or delete
+	Key         string `json:"key"`
+	Value       string `json:"value"`
+	Encoding    string `json:"encoding,omitempty"`     // "base64" if the value is not valid UTF-8
+	KeyEncoding string `json:"key_encoding,omitempty"` // likewise for the key
 }
 
 // printEvent prints a change.
@@ -101,6 +102,9 @@ func (a *app) printEvent(e *rpc.Event, asJSON bool) error {
 	}
 	if !utf8.Valid(e.Kv.Value) {
 		c.Value, c.Encoding = base64.StdEncoding.EncodeToString(e.Kv.Value), "base64"
+	}
+	if len(e.Kv.RawKey) > 0 {
+		c.Key, c.KeyEncoding = base64.StdEncoding.EncodeToString(e.Kv.RawKey), "base64"
 	}
 	if asJSON {
 		return printLine(a.out, c)
