@@ -146,7 +146,10 @@ type histogram struct {
 
 // ignoredRoutes has routes whose requests are not part of the load. Most of them are polled all the
 // time by programs that watch the cluster.
-var ignoredRoutes = map[string]bool{"GET /v1/status": true, "GET /healthz": true, "GET /readyz": true, "GET /v1/watch": true}
+var ignoredRoutes = map[string]bool{
+	"GET /v1/status": true, "GET /healthz": true, "GET /readyz": true, "GET /v1/watch": true,
+	"GET /v1/auth/self": true, "GET /v1/cluster": true, "GET /v1/watches": true,
+}
 
 // load returns the times of all requests to a node since it was started.
 func (c *client) load(ctx context.Context, r replica) (histogram, error) {

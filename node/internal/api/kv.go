@@ -77,6 +77,7 @@ func (srv *Server) get(w http.ResponseWriter, r *http.Request) error {
 
 // writeRaw answers with nothing but the value, and says the rest in headers.
 func writeRaw(w http.ResponseWriter, it *kv.Item) error {
+	sandbox(w.Header())
 	w.Header().Set("Content-Type", cmp.Or(it.ContentType, "application/octet-stream"))
 	w.Header().Set("Rift-Revision", strconv.FormatUint(it.Revision, 10))
 	_, _ = w.Write(it.Bytes()) // the client is gone, then

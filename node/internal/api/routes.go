@@ -77,6 +77,7 @@ func (srv *Server) routes() http.Handler {
 		"POST /v1/members/{id}/promote": srv.onLeader(srv.forAdmins(srv.promoteMember)),
 	}
 	maps.Copy(routes, srv.authRoutes())
+	maps.Copy(routes, srv.consoleRoutes())
 	for pattern, h := range routes {
 		mux.Handle(pattern, srv.timed(pattern, h))
 	}
@@ -131,6 +132,9 @@ func (srv *Server) timed(pattern string, h handler) http.Handler {
 		}
 		if srv.Audit != nil {
 			ctx = srv.originOf(r).within(ctx)
+		}
+		if err == nil {
+			err = checkOrigin(r)
 		}
 		if err == nil {
 			err = checkQuery(pattern, r.URL.RawQuery)
@@ -288,7 +292,10 @@ var statusOf = map[kv.Code]int{
 
 // uncounted are routes that are served however many requests are under way: those that whoever
 // looks after an overloaded node needs, and watches, which do nothing most of the time.
-var uncounted = []string{"GET /healthz", "GET /readyz", "GET /v1/status", "GET /status", "GET /v1/watch", profiles}
+var uncounted = []string{
+	"GET /healthz", "GET /readyz", "GET /v1/status", "GET /status", "GET /v1/watch", profiles,
+	"GET /{$}", "GET /v1/auth/self", "GET /v1/cluster", "GET /v1/watches",
+}
 
 // accept takes in an HTTP request for a route.
 func (srv *Server) accept(route string, size int) (release func(), err error) {

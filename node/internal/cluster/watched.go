@@ -1,0 +1,26 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+
+	"rift/node/auth"
+	"rift/node/internal/state"
+)
+
+// Watched returns the ranges that are watched on this node, except those that the caller may not
+// read. It needs a leader only if authentication is on.
+func (n *Node) Watched(ctx context.Context) ([]state.WatchedRange, error) {
+	if !n.Machine.State().Auth.On() {
+		return n.hub.Watched(), nil
+	}
+	s, err := n.View(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.Allowed(ctx, (*auth.Policy).Known); err != nil {
+		return nil, err
+	}
+	hidden := func(r state.WatchedRange) bool { return s.MayRead(ctx, r.From, r.To) != nil }
+	return slices.DeleteFunc(n.hub.Watched(), hidden), nil
+}

@@ -1,0 +1,54 @@
+// Leases and their keys.
+
+views.set("leases", {
+  title: "Leases",
+  interval: 2000,
+  async render({ id = "", from = "" }) {
+    const { leases } = await get("leases");
+    const found = leases.filter(({ lease }) => lease.includes(id) && lease >= from);
+    const next = found[pageSize]?.lease;
+    return [
+      heading("h1", "Leases", button("Grant a lease", grantLease, { style: "primary" })),
+      form("filter", (values) => go("leases", values),
+        field("ID", "id", { value: id, placeholder: "all leases" }), h("button", {}, "Show")),
+      table(found.slice(0, pageSize), "No leases here.",
+        ["Lease", (l) => code(l.lease), "wide"],
+        ["Time to live", (l) => l.ttl],
+        ["Left", (l) => l.left.replace(/\.\d+/, "")],
+        ["Keys", (l) => leaseKeys(l, l.lease === id ? 1000 : 3), "wide"],
+        ["", (l) => row(
+          button("Renew", () => renewLease(l), { subject: l.lease }),
+          button("Revoke", () => revokeLease(l), { style: "danger", subject: l.lease })), "wide"]),
+      note(`${plural(leases.length, "lease")} in all. `, next && link("Next page", "leases", { id, from: next })),
+    ];
+  },
+});
+
+function leaseKeys({ lease, keys = [], key_encoding: encoding }, max) {
+  return [
+    keys.slice(0, max).map((key) => h("div", {}, keyLink(toBytes(key, encoding)))),
+    keys.length > max && link(`and ${formatCount(keys.length - max)} more`, "leases", { id: lease }),
+  ];
+}
+
+const grantLease = () => ask({
+  title: "Grant a lease",
+  fields: field("Time to live", "ttl", { required: true, hint: "Such as 30s or 1h." }),
+  verb: "Grant",
+  run: (query) => call("POST", "leases", { query }).then(({ lease }) => `Granted lease ${lease}.`),
+});
+
+const renewLease = ({ lease, ttl }) => ask({
+  title: `Renew lease ${lease}?`,
+  text: `It will last for ${ttl} from now.`,
+  verb: "Renew",
+  run: () => call("POST", path`leases/${lease}/keepalive`).then(() => "Renewed the lease."),
+});
+
+const revokeLease = ({ lease }) => ask({
+  title: `Revoke lease ${lease}?`,
+  text: "All its keys are deleted, and its holder loses any locks.",
+  verb: "Revoke",
+  danger: true,
+  run: () => call("DELETE", path`leases/${lease}`).then(() => "Revoked the lease."),
+});
