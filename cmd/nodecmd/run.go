@@ -26,6 +26,8 @@ Usage:
   node -id ID -haddr IP:PORT -raddr IP:PORT [flags] DATA_DIR
   node restore -from FILE ... DATA_DIR    makes the data of a new cluster from a backup; see 'node restore -help'
   node verify DATA_DIR                    says what there is, and what is damaged, while the node does not run
+  node from-etcd SNAPSHOT BACKUP          converts a snapshot of etcd to a backup
+  node to-etcd BACKUP SNAPSHOT            converts a backup to a snapshot of etcd
 
 A node with an empty data directory founds a cluster of its own, or, with -join, becomes a member of an
 existing one. A node with data goes on where it was, with or without -join.

@@ -30,6 +30,7 @@ type Info struct {
 	Version   string `json:"version"` // of the node
 }
 
+// Write writes a backup of a state.
 func Write(to io.Writer, about Info, s *state.State) error {
 	if _, err := io.WriteString(to, signature); err != nil {
 		return err
@@ -44,9 +45,9 @@ func Write(to io.Writer, about Info, s *state.State) error {
 	return frames.Close()
 }
 
-// readBackup reads a whole backup, whose values a store keeps. If it is not as it was written, the
+// Read reads a whole backup, whose values a store keeps. If it is not as it was written, the
 // error is, or wraps, a *wal.DamageError, which names the file and the place.
-func readBackup(path string, kept *values.Store) (about Info, s *state.State, err error) {
+func Read(path string, kept *values.Store) (about Info, s *state.State, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return about, nil, err
@@ -57,6 +58,9 @@ func readBackup(path string, kept *values.Store) (about Info, s *state.State, er
 	if n, err := io.ReadFull(in, magic); string(magic) != signature {
 		if err != nil && string(magic[:n]) == signature[:n] {
 			return about, nil, &wal.DamageError{File: path, Offset: int64(n), What: "it is cut off"}
+		}
+		if IsEtcdSnapshot(f) {
+			return about, nil, fmt.Errorf("%s looks like a snapshot of etcd; 'node from-etcd' turns it into a backup", path)
 		}
 		return about, nil, fmt.Errorf("%s is no backup that this version can read: it begins with %q", path, magic[:n])
 	}
@@ -75,6 +79,9 @@ func readBackup(path string, kept *values.Store) (about Info, s *state.State, er
 	if frames.err != nil && frames.err != io.EOF {
 		err = frames.err // the reason of whatever went wrong above
 	}
+	if err == nil {
+		err = frames.checkTrailer(f)
+	}
 	if err != nil {
 		return about, nil, err
 	}
@@ -84,6 +91,6 @@ func readBackup(path string, kept *values.Store) (about Info, s *state.State, er
 // Verify reads a whole backup, and says what it is of. If it is damaged, the error names the
 // file and the place.
 func Verify(path string) (Info, error) {
-	about, _, err := readBackup(path, values.LengthsOnly())
+	about, _, err := Read(path, values.LengthsOnly())
 	return about, err
 }

@@ -108,9 +108,6 @@ func (r *frameReader) next() ([]byte, error) {
 	if r.at += int64(frameHeader + len(payload)); length > 0 {
 		return payload, nil
 	}
-	if _, err := r.from.ReadByte(); err == nil {
-		return nil, r.damage("more follows the end")
-	}
 	return nil, io.EOF
 }
 

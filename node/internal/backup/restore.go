@@ -73,7 +73,7 @@ func (r Restoration) into(to *storage.Storage, config config.Config) (about Info
 	var work sync.WaitGroup
 	work.Go(func() { // it ends early if a value cannot be read
 		var s, fresh *state.State
-		if about, s, err = readBackup(r.From, kept); err != nil {
+		if about, s, err = Read(r.From, kept); err != nil {
 			return
 		}
 		if fresh, err = s.Transplanted(config.ClusterID, r.SkipRevisions); err != nil {
