@@ -69,8 +69,8 @@ async function deletePrefix(text) {
     verb: "Delete",
     danger: true,
     async run() {
-      const { deleted } = await call("DELETE", "kv", { query: { prefix } });
-      return `Deleted ${plural(deleted, "key")}.`;
+      const { count } = await call("DELETE", "kv", { query: { prefix } });
+      return `Deleted ${plural(count, "key")}.`;
     },
   });
 }

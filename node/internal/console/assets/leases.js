@@ -24,9 +24,10 @@ views.set("leases", {
   },
 });
 
-function leaseKeys({ lease, keys = [], key_encoding: encoding }, max) {
+function leaseKeys({ lease, keys: plain = [], keys_base64: binary = [] }, max) {
+  const keys = [...plain.map((key) => toBytes(key)), ...binary.map((key) => toBytes(key, "base64"))];
   return [
-    keys.slice(0, max).map((key) => h("div", {}, keyLink(toBytes(key, encoding)))),
+    keys.slice(0, max).map((key) => h("div", {}, keyLink(key))),
     keys.length > max && link(`and ${formatCount(keys.length - max)} more`, "leases", { id: lease }),
   ];
 }
