@@ -187,12 +187,12 @@ func turnPages(o *operator) {
 	o.browser.NoProblems(o)
 }
 
-// grantLease grants the cluster's only lease, and returns its id.
+// grantLease grants a lease, and returns its id.
 func (o *operator) grantLease() string {
 	o.press("Leases", "Grant a lease")
 	o.fill("Time to live", "1h")
 	o.confirm("Grant")
-	o.sees("1 lease in all")
+	o.sees("1h0m0s")
 	return browsertest.Value(o, o.browser, chromedp.Evaluate[string](`document.querySelector("td").textContent`))
 }
 
@@ -249,6 +249,8 @@ func manageAccess(o *operator) {
 	o.sees(`"ann" may not`)
 	o.open("/#key?key=secret")
 	o.sees(`"ann" may not read`)
+	o.grantLease()
+	o.sees("Listing all leases needs the role root")
 	o.press("Access", "Change password")
 	o.fill("Password", "new", "Password again", "new")
 	o.confirm("Save")

@@ -4,13 +4,13 @@ views.set("leases", {
   title: "Leases",
   interval: 2000,
   async render({ id = "", from = "" }) {
-    const { leases } = await get("leases");
+    const leases = session.admin ? (await get("leases")).leases : await findLease(id);
     const found = leases.filter(({ lease }) => lease.includes(id) && lease >= from);
     const next = found[pageSize]?.lease;
     return [
       heading("h1", "Leases", button("Grant a lease", grantLease, { style: "primary" })),
       form("filter", (values) => go("leases", values),
-        field("ID", "id", { value: id, placeholder: "all leases" }), h("button", {}, "Show")),
+        field("ID", "id", { value: id }), h("button", {}, "Show")),
       table(found.slice(0, pageSize), "No leases here.",
         ["Lease", (l) => code(l.lease), "wide"],
         ["Time to live", (l) => l.ttl],
@@ -19,10 +19,21 @@ views.set("leases", {
         ["", (l) => row(
           button("Renew", () => renewLease(l), { subject: l.lease }),
           button("Revoke", () => revokeLease(l), { style: "danger", subject: l.lease })), "wide"]),
-      note(`${plural(leases.length, "lease")} in all. `, next && link("Next page", "leases", { id, from: next })),
+      note(session.admin ? `${plural(leases.length, "lease")} in all. ` : "Listing all leases needs the role root.",
+        next && link("Next page", "leases", { id, from: next })),
     ];
   },
 });
+
+// findLease returns a list with the lease that has an id, if there is one.
+async function findLease(id) {
+  try {
+    return /^[0-9a-f]{16}$/.test(id) ? [await get(path`leases/${id}`)] : [];
+  } catch (error) {
+    if (error.code !== "lease_not_found") throw error;
+    return [];
+  }
+}
 
 function leaseKeys({ lease, keys: plain = [], keys_base64: binary = [] }, max) {
   const keys = [...plain.map((key) => toBytes(key)), ...binary.map((key) => toBytes(key, "base64"))];
@@ -36,7 +47,11 @@ const grantLease = () => ask({
   title: "Grant a lease",
   fields: field("Time to live", "ttl", { required: true, hint: "Such as 30s or 1h." }),
   verb: "Grant",
-  run: (query) => call("POST", "leases", { query }).then(({ lease }) => `Granted lease ${lease}.`),
+  async run(query) {
+    const { lease } = await call("POST", "leases", { query });
+    go("leases", { id: lease });
+    return "Granted the lease.";
+  },
 });
 
 const renewLease = ({ lease, ttl }) => ask({
