@@ -94,7 +94,7 @@ func (f *fanOut) get(r *http.Request, m cluster.Member, target string, answer an
 		}
 		return json.Unmarshal(result.Val.([]byte), answer)
 	case <-time.After(memberTimeout): // dialing has a longer timeout of its own
-		return fmt.Errorf("no answer within %s", memberTimeout)
+		return fmt.Errorf("timed out after %s", memberTimeout)
 	case <-r.Context().Done():
 		return r.Context().Err()
 	}

@@ -8,6 +8,7 @@ views.set("cluster", {
   interval: 1000,
   async render(_, visit) {
     const { node, members } = await get("cluster");
+    members.sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
     const leader = findLeader(members);
     const { status, keys } = leader ?? members.find((m) => m.id === node);
     const rate = measureLoad(members, visit);
@@ -91,8 +92,9 @@ function health(members, leader, status) {
 function memberTable(members, leader, node) {
   const lag = (m) =>
     leader && m.status && Math.max(0, leader.status.applied_index - m.status.applied_index);
+  const details = (m) => small([m.http, m.status?.version].filter(Boolean).join(" · "));
   return table(members, "No members.",
-    ["Member", (m) => [h("strong", {}, m.id), m.id === node && " (this node)", small(m.http)], "wide"],
+    ["Member", (m) => [h("strong", {}, m.id), m.id === node && " (this node)", details(m)], "wide"],
     ["State", memberState],
     ["Applied", (m) => formatCount(m.status?.applied_index), "number"],
     ["Lag", (m) => formatCount(lag(m)), "number"],
@@ -100,7 +102,6 @@ function memberTable(members, leader, node) {
     ["Latency", (m) => m.latency ?? "–", "number"],
     ["Data", (m) => formatSize(m.status?.state_bytes), "number"],
     ["Disk free", (m) => formatSize(m.status?.disk_free_bytes || null), "number"],
-    ["Version", (m) => code(m.status?.version || "–")],
     ["", (m) => session.admin && members.length > 1 && memberActions(m, leader), "wide"]);
 }
 

@@ -110,6 +110,7 @@ function form(style, submit, ...children) {
       await submit(Object.fromEntries(new FormData(element)));
     } catch (error) {
       update(element.lastChild, error.message);
+      element.lastChild.scrollIntoView({ block: "nearest" });
     }
     element.ariaBusy = null;
   }

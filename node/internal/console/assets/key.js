@@ -72,10 +72,12 @@ function editKey(name, item) {
     fields: [
       !item && field("Key", "key", { value: name, required: true, hint: "\\xNN is any byte, \\\\ a backslash." }),
       field("Value", "value", { rows: 7, value: binary ? toBase64(valueOf(item)) : item?.value }),
-      field("Encoding", "encoding", { options: ["text", "base64"], value: binary && "base64" }),
-      field("Content type", "type", { value: item?.content_type, placeholder: "none" }),
-      field("Lease", "lease", { value: item?.lease, placeholder: "none" }),
-      field("Time to live", "ttl", { hint: "Such as 30s. Without this or a lease, the key no longer expires." }),
+      h("div", { class: "stack columns" },
+        field("Encoding", "encoding", { options: ["text", "base64"], value: binary && "base64" }),
+        field("Content type", "type", { value: item?.content_type, placeholder: "none" }),
+        field("Lease", "lease", { value: item?.lease, placeholder: "none" }),
+        field("Time to live", "ttl", { placeholder: "such as 30s" })),
+      small("A key that is saved without a lease or a time to live does not expire."),
     ],
     verb: "Save",
     async run({ key = name, value, encoding, type, ...query }) {
