@@ -141,6 +141,7 @@ func editKeys(o *operator) {
 // editOddKeys checks that saving a key unchanged keeps every byte of it and its value.
 func editOddKeys(o *operator) {
 	o.start("n1", nil)
+	o.open("/")
 	for _, test := range []struct{ key, shown, value string }{
 		{"\xff\x00k", `\xff\x00k`, "\x00\xfe"},
 		{`/a//../\x41?#%+é `, `/a//../\\x41?#%+é\x20`, "a\r\nb"},
@@ -148,7 +149,7 @@ func editOddKeys(o *operator) {
 	} {
 		target := "/v1/kv/" + url.PathEscape(test.key)
 		o.request("PUT", target, test.value)
-		o.open("/#keys")
+		o.view("Keys")
 		o.press(test.shown, "Edit")
 		o.confirm("Save")
 		o.stored(target, `"version":2`)
@@ -247,8 +248,9 @@ func manageAccess(o *operator) {
 	o.logIn("ann", "pw")
 	o.press("home/ann/note", "Delete", "Delete")
 	o.sees(`"ann" may not`)
-	o.open("/#key?key=secret")
-	o.sees(`"ann" may not read`)
+	o.do(chromedp.KeyEvent(kb.Escape))
+	o.await(`location.hash = "key?key=secret"; true`)
+	o.sees(`"ann" may not read the keys from "secret"`)
 	o.grantLease()
 	o.sees("Listing all leases needs the role root")
 	o.press("Access", "Change password")
@@ -292,8 +294,8 @@ func showMarkup(o *operator) {
 	o.request("PUT", "/v1/kv/"+url.PathEscape(key)+"?lease="+id, markup)
 	o.request("PUT", "/v1/auth/roles/r", fmt.Sprintf(`{"permissions":[{"key":%q,"access":"read"}]}`, key))
 	check(key + " " + markup)
-	for _, view := range []string{"leases", "access", "keys"} {
-		o.open("/#" + view)
+	for _, view := range []string{"Leases", "Access", "Keys"} {
+		o.view(view)
 		check(key)
 	}
 	o.press(key, "Edit")

@@ -78,10 +78,10 @@ func (o *operator) do(actions ...chromedp.Action[chromedp.Void]) {
 	o.browser.Do(o.T, actions...)
 }
 
-// open loads a page of the first node anew.
+// open loads a page of the first node.
 func (o *operator) open(target string) {
 	o.Helper()
-	o.do(chromedp.Navigate("about:blank"), chromedp.Navigate("http://"+o.home+target))
+	o.do(chromedp.Navigate("http://"+o.home+target))
 }
 
 // await waits until a script yields true. Each %s in it stands for a string.
@@ -131,6 +131,13 @@ func (o *operator) press(names ...string) {
 		o.focus(name)
 		o.do(chromedp.KeyEvent(kb.Enter))
 	}
+}
+
+// view goes to a view through the navigation.
+func (o *operator) view(title string) {
+	o.Helper()
+	o.press(title)
+	o.await(`document.querySelector("h1").textContent === %s`, title)
 }
 
 // confirm presses a button of a dialog, and waits until that has closed.

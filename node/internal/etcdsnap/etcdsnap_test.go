@@ -171,6 +171,19 @@ func TestUnfinishedCompaction(t *testing.T) {
 	}
 }
 
+func TestExportCompactsIncompleteRevision(t *testing.T) {
+	b := state.NewBuilder()
+	for _, v := range []state.KeyVersion{{Key: "gone", Revision: 4}, {Key: "k", Created: 5, Revision: 5, Version: 1}} {
+		if err := b.Add(v); err != nil {
+			t.Fatal(err)
+		}
+	}
+	path, _ := exported(t, b.Finish(4, nil))
+	if s, _ := imported(t, path); s.Compacted() != 5 {
+		t.Errorf("a watch may start at revision %d, but the removal at 4 is lost", s.Compacted())
+	}
+}
+
 func TestImportGrantsNothingNew(t *testing.T) {
 	s, summary := imported(t, newSnapshot(t, func(w *writer) {
 		w.putMessage(roleBucket, []byte("r"), &authpb.Role{KeyPermission: []*authpb.Permission{
