@@ -2,6 +2,7 @@ package riftcmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -162,6 +163,15 @@ func (a *app) firstRun(ctx context.Context, plan starter.Plan, dir, system strin
 	}
 	fmt.Fprintln(a.out, "\n$ "+shell.Rift("run", system))
 	a.exit = run(ctx, []string{"run", system}, a.out, a.err)
+	return nil
+}
+
+// askForTheRest has rift init ask what a Compose file does not tell. No run follows, since the
+// client that it writes must be adapted first.
+func (a *app) askForTheRest(ctx context.Context, compose string) error {
+	fmt.Fprintf(a.out, "%s does not tell all that a run needs.\n", compose)
+	args := []string{"init", filepath.Dir(compose), "--compose", filepath.Base(compose)}
+	a.exit = cmp.Or(run(ctx, args, a.out, a.err), exitUsage) // 0 would mean a valid run
 	return nil
 }
 

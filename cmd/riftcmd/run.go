@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rift/internal/reexec"
 	"rift/internal/runspec"
+	"rift/internal/systemfile"
+	"rift/internal/terminal"
 )
 
 // runFlags are the flags of rift run.
@@ -34,6 +37,9 @@ unless --cluster asks for one of them.`,
 		Args: maySystem,
 		RunE: func(c *cobra.Command, _ []string) error {
 			spec, err := o.test.spec(c)
+			if systemfile.Incomplete(err) && terminal.Is(os.Stdin) {
+				return a.askForTheRest(c.Context(), o.test.System)
+			}
 			if err != nil {
 				return err
 			}

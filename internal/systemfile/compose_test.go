@@ -2,6 +2,7 @@ package systemfile
 
 import (
 	"maps"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -111,6 +112,22 @@ func TestMistakesInComposeFiles(t *testing.T) {
 		_, err := Read(write(t, "a.yml", text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s:\ngot  %v\nwant %s", text, err, want)
+		}
+	}
+}
+
+func TestAnIncompleteComposeFileIsToldFromAWrongOne(t *testing.T) {
+	for text, want := range map[string]bool{
+		"services: {kv: {image: kv}}":    true,
+		"services: {kv: {image: redis}}": false,
+		"services: {kv: {imaeg: kv}}":    false,
+	} {
+		path := filepath.Join(t.TempDir(), "compose.yaml")
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Read(path); Incomplete(err) != want {
+			t.Errorf("%s: %v", text, err)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package systemfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,6 +38,16 @@ func (m Mistakes) Error() string {
 	}
 	return strings.Join(lines, "\n")
 }
+
+// Incomplete reports whether an error is that of a Compose file which does not tell enough, and has
+// no other mistake.
+func Incomplete(err error) bool {
+	m, ok := errors.AsType[Mistakes](err)
+	return ok && len(m) == 1 && strings.Contains(m[0].Text, askInit)
+}
+
+// askInit is the advice for such a file.
+const askInit = "have rift init ask"
 
 // sorted returns the mistakes by file and line, each once.
 func (m Mistakes) sorted() Mistakes {

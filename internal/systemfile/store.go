@@ -185,7 +185,7 @@ func (r *reader) ask(c *composition, f *File, all []group, store group) {
 	}
 	what, to := c.path, "add to "+r.path
 	if c.path == r.path {
-		what, to = "it", "write a file such as "+filepath.Join(filepath.Dir(c.path), "store.yaml")+" and run that, or have rift init ask"
+		what, to = "it", "write a file such as "+filepath.Join(filepath.Dir(c.path), "store.yaml")+" and run that, or "+askInit
 	}
 	r.wrong(r.line("compose"), "", "%s does not tell %s; %s:\n\n    %s\n", what, strings.Join(missing, " and "), to, strings.Join(lines, "\n    "))
 }
