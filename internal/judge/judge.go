@@ -70,7 +70,8 @@ func checkersOf(r *history.Run) []checker.Named {
 }
 
 // canCompare reports whether there is something by which nodes can be compared: of more than one,
-// a hash of its state, or a revision from when nobody wrote any more.
+// a hash of its state, or a revision from when nobody wrote any more. Only nodes that clients talk
+// to count.
 func canCompare(r *history.Run) bool {
 	quiet := time.Duration(math.MaxInt64) // since when nobody has written
 	for _, p := range r.Phases {
@@ -80,7 +81,7 @@ func canCompare(r *history.Run) bool {
 	}
 	node := ""
 	for _, v := range r.Views {
-		if v.StateHash == "" && (v.Revision == 0 || v.Time < quiet) {
+		if v.Internal || v.StateHash == "" && (v.Revision == 0 || v.Time < quiet) {
 			continue
 		}
 		if node != "" && v.Node != node {

@@ -22,7 +22,9 @@ func TestOneNodeIsNotAskedToAgree(t *testing.T) {
 		t.Fatal(err)
 	}
 	for nodes, want := range map[int]bool{1: false, 2: true} {
-		run := &history.Run{Views: []history.View{view("n1"), view("n1")}}
+		other := view("n3")
+		other.Internal = true // of another role
+		run := &history.Run{Views: []history.View{view("n1"), view("n1"), other}}
 		if nodes == 2 {
 			run.Views = append(run.Views, view("n2"))
 		}
