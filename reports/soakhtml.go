@@ -93,6 +93,9 @@ func (r SoakRun) Report() string {
 // Run returns a run of the soak by its number.
 func (p soakPage) Run(number int) SoakRun { return p.run(number) }
 
+// Again returns the shortest command that repeats the first run of a group.
+func (p soakPage) Again(g SoakGroup) command { return p.commands(p.run(g.Runs[0]))[0] }
+
 // Workloads returns the workloads of a group's runs.
 func (p soakPage) Workloads(g SoakGroup) (names []string) {
 	for _, number := range g.Runs {

@@ -18,7 +18,7 @@ func writeSoakJUnit(w io.Writer, s *Soak) error {
 			continue
 		}
 		c := junitCase{Name: fmt.Sprintf("run %d: %s, seed %d", r.Number, r.Workload, r.Seed), Class: suite.Name + "." + r.Workload, Time: junitTime(time.Duration(r.Took))}
-		said := fmt.Sprintf("\n%s\n%s\n", visible(r.Reason), visible(r.Command))
+		said := fmt.Sprintf("\n%s\n%s\n", visible(r.Reason), strings.Join(s.commandLines(r), "\n"))
 		switch r.Outcome {
 		case OutcomeValid:
 			c.Out = r.Reason

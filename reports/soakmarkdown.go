@@ -23,7 +23,7 @@ func writeSoakMarkdown(w io.Writer, s *Soak) error {
 		fmt.Fprintf(&b, "### %s\n\n", part.head)
 		for _, g := range part.groups {
 			first := s.run(g.Runs[0])
-			fmt.Fprintf(&b, "**%s** in run %s. %s\n\n%s\n", inline(g.What), g.numbers(), inline(g.Reason), fenced("sh", []string{first.Command}))
+			fmt.Fprintf(&b, "**%s** in run %s. %s\n\n%s\n", inline(g.What), g.numbers(), inline(g.Reason), fenced("sh", s.commandLines(first)))
 		}
 	}
 	b.WriteString("<details><summary>All runs</summary>\n\n")

@@ -11,7 +11,6 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/plural"
-	"rift/internal/shell"
 )
 
 // The summaries in a soak's folder, besides soak.json.
@@ -89,11 +88,11 @@ func (s *Soak) state() string {
 	case SoakDone:
 		return "done"
 	case SoakFailed:
-		return "given up, since the last runs could not be made; rift soak --resume goes on with it"
+		return "given up, since the last runs could not be made; it can be resumed"
 	case SoakStopped:
-		return "stopped before its time; rift soak --resume goes on with it"
+		return "stopped before its time; it can be resumed"
 	}
-	return "running; if it was killed, rift soak --resume goes on with it"
+	return "running; if it was killed, it can be resumed"
 }
 
 // run returns a run by its number.
@@ -121,6 +120,9 @@ func WriteSoakText(w io.Writer, dir string, s *Soak) error {
 	p.groups("Nothing proven", dir, s, s.Unproven)
 	p.groups("Broken promises", dir, s, s.Failures)
 	p.line("\nsummary %s", filepath.Join(dir, soakHTMLFile))
+	if s.State != SoakDone {
+		p.line("resume  %s", resumeCommand(dir))
+	}
 	p.verdict(s.Verdict, s.Reason)
 	return p.err
 }
@@ -137,7 +139,7 @@ func (p *printer) groups(head, dir string, s *Soak, groups []SoakGroup) {
 		if first.Dir != "" {
 			p.line("    folder  %s", filepath.Join(dir, first.Dir))
 		}
-		p.line("    again   %s", shell.Typed(first.Command))
+		p.line("    again   %s", first.again(dir))
 	}
 }
 

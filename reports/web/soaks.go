@@ -1,13 +1,13 @@
 package web
 
 import (
-	"bytes"
 	"io"
 	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"rift/internal/shell"
 	"rift/reports"
 )
 
@@ -86,5 +86,19 @@ func (s *Server) serveSoak(w http.ResponseWriter, name string) {
 	}
 	w.Header().Set("Content-Security-Policy", sandbox)
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = w.Write(bytes.Replace(page, []byte(brand), []byte(brandLink), 1)) // the client may have gone away
+	_, _ = io.WriteString(w, servedSummary(string(page), filepath.Join(s.Store.Dir, name))) // the client may have gone away
+}
+
+// servedSummary adapts the summary of the soak in dir to these pages: it links back to them, and
+// its commands work in the folder in which this program was started.
+func servedSummary(page, dir string) string {
+	prefix := func(command string) string {
+		return "<pre>" + strings.TrimSuffix(string(reports.Line(command)), "</span>")
+	}
+	return strings.NewReplacer(
+		brand, brandLink,
+		", in the soak’s folder:", ":",
+		prefix("rift replay "), prefix(shell.Rift("replay", dir+"/")),
+		prefix("rift "), prefix(shell.Program()+" "),
+	).Replace(page)
 }
