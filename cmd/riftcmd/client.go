@@ -18,6 +18,7 @@ import (
 	"rift/internal/clientcheck"
 	"rift/internal/plural"
 	"rift/internal/runspec"
+	"rift/internal/shell"
 	"rift/internal/systemfile"
 	"rift/internal/terminal"
 	"rift/internal/usage"
@@ -238,7 +239,7 @@ func printFitting(out io.Writer, functions []string, fit []workloads.Workload) {
 		names = append(names, w.Name)
 	}
 	if len(names) == 0 {
-		fmt.Fprintln(out, "the client can be used for no workload; `rift list workloads` tells which functions each needs")
+		fmt.Fprintln(out, shell.Advice("the client can be used for no workload; `rift list workloads` tells which functions each needs"))
 		return
 	}
 	fmt.Fprintln(out, "workloads:", strings.Join(names, ", "))

@@ -49,6 +49,9 @@ func (a *app) examineSystem(c *cobra.Command, file, cluster string) error {
 	if !runspec.IsSystemFile(file) {
 		return usage.Errorf("arguments: %q given, the file of a system allowed, such as kv.yaml", file)
 	}
+	if err := checkSystem(file); err != nil {
+		return err
+	}
 	if cluster == "all" {
 		cluster = "auto"
 	}

@@ -24,12 +24,12 @@ import (
 
 var (
 	// inText matches a command in what rift prints: at the end of a line, or between backquotes.
-	inText  = regexp.MustCompile("(?m)(?:^|[ `])((?:bin/)?rift (?:run|sim|soak|replay|shrink|adopt|check|report|help|list)\\b[^`\n]*)(?:`|$)")
-	inPage  = regexp.MustCompile(`<code[^>]*>((?:<span>)?(?:bin/)?rift(?:</span>)? .*?)</code>`)
+	inText  = regexp.MustCompile("(?m)(?:^|[ `])((?:bin/)?rift (?:run|sim|soak|replay|shrink|adopt|check|report|help|list|init|client|doctor)\\b[^`\n]*)(?:`|$)")
+	inPage  = regexp.MustCompile(`<(?:code|pre)[^>]*>((?:<span>)?(?:bin/)?rift(?:</span>)? .*?)</(?:code|pre)>`)
 	inJUnit = regexp.MustCompile(`value="(rift [^"]*)"`)
 	markup  = regexp.MustCompile(`<[^>]*>`)
 	// begun matches what rift prints when it has accepted a command that takes long.
-	begun = regexp.MustCompile(`(?m)^(seed|serving|replaying|shrinking|replay|a candidate) `)
+	begun = regexp.MustCompile(`(?m)^(seed|serving|replaying|shrinking|replay|starting|a candidate) `)
 )
 
 // commandsIn returns the commands that a pattern finds in a text or page.
@@ -61,14 +61,14 @@ func newDesk(t *testing.T) desk {
 
 // watched is the output of a command. It calls then once the command has been accepted.
 type watched struct {
-	bytes.Buffer
+	text bytes.Buffer // not embedded: io.Copy would call its ReadFrom, and never Write
 	then func()
 }
 
 // Write implements io.Writer.
 func (w *watched) Write(p []byte) (int, error) {
-	n, err := w.Buffer.Write(p)
-	if w.then != nil && begun.Match(w.Bytes()) {
+	n, err := w.text.Write(p)
+	if w.then != nil && begun.Match(w.text.Bytes()) {
 		w.then()
 		w.then = nil
 	}
@@ -93,9 +93,9 @@ func (d desk) paste(command string, stop bool) (exit int, out string, stopped bo
 	}
 	cmd.Stdout, cmd.Stderr = said, said
 	if err := cmd.Run(); cmd.ProcessState == nil || ctx.Err() != nil {
-		d.t.Fatalf("%s: %v\n%s", command, err, said)
+		d.t.Fatalf("%s: %v\n%s", command, err, &said.text)
 	}
-	return cmd.ProcessState.ExitCode(), said.String(), stopped
+	return cmd.ProcessState.ExitCode(), said.text.String(), stopped
 }
 
 // accepts pastes each command, and wants none to be refused.
@@ -180,9 +180,9 @@ func TestPrintedCommandsCanBePasted(t *testing.T) {
 }
 
 // serve has rift serve the store, and returns what reads a page.
-func (d desk) serve() func(path string) string {
+func (d desk) serve(flags ...string) func(path string) string {
 	d.t.Helper()
-	cmd := exec.CommandContext(d.t.Context(), "sh", "-c", "exec bin/rift serve --listen 127.0.0.1:0")
+	cmd := exec.CommandContext(d.t.Context(), "sh", "-c", "exec bin/rift serve --listen 127.0.0.1:0 "+strings.Join(flags, " "))
 	cmd.Dir = d.dir
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -230,4 +230,69 @@ func TestCommandsOfRunsOnNodesCanBePasted(t *testing.T) {
 		}
 		d.downloaded(folder(t, out))
 	}
+}
+
+// TestCommandsOfASoakCanBePasted stops a soak in a store of its own, and resumes it as told. Its
+// program is gone when the commands of the summaries are pasted in another place.
+func TestCommandsOfASoakCanBePasted(t *testing.T) {
+	d := newDesk(t)
+	if err := os.Symlink(built.Program(t, "node.wasm"), filepath.Join(d.dir, "my.wasm")); err != nil {
+		t.Fatal(err)
+	}
+	const store = "--store 'my runs'"
+	_, out, _ := d.paste("bin/rift soak --cluster sim --bin my.wasm --bug stale-read --workloads register --nemesis partition "+
+		"--runs 2 --run-time 1s --nodes 3 --rate 300 --seed 1 --name night "+store, true)
+	printed := commandsIn(inText, out)
+	if len(printed) == 0 {
+		t.Fatalf("a stopped soak prints no command:\n%s", out)
+	}
+	resume := printed[len(printed)-1]
+	exit, out, _ := d.paste(resume, false)
+	if exit != exitInvalid {
+		t.Fatalf("%s: exit code %d\n%s", resume, exit, out)
+	}
+	d.accepts("the output", commandsIn(inText, out))
+	d.accepts("the served summary", commandsIn(inPage, d.serve(store)("/soaks/night/soak.html")))
+
+	there := desk{t, filepath.Join(t.TempDir(), "an artifact")}
+	if err := os.Rename(filepath.Join(d.dir, folder(t, out)), there.dir); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(d.dir); err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	for file, pattern := range map[string]*regexp.Regexp{"soak.html": inPage, "soak.md": inText, "soak.xml": inText} {
+		found := commandsIn(pattern, html.UnescapeString(read(t, filepath.Join(there.dir, file))))
+		if len(found) == 0 {
+			t.Fatalf("%s has no commands", file)
+		}
+		all = append(all, found[0])
+	}
+	there.accepts("a summary", all)
+}
+
+// TestCommandsOfInitAndDoctorCanBePasted follows the advice that a new user gets, from a missing
+// file to the first run.
+func TestCommandsOfInitAndDoctorCanBePasted(t *testing.T) {
+	needCluster(t)
+	d := newDesk(t)
+	if err := os.Rename(filepath.Join(filepath.Dir(kvFile(t, "")), "kv"), filepath.Join(d.dir, "kv")); err != nil {
+		t.Fatal(err)
+	}
+	_, out, _ := d.paste("bin/rift doctor kv.yaml", false)
+	d.accepts("the doctor's advice", commandsIn(inText, out))
+	if files, _ := filepath.Glob(filepath.Join(d.dir, "*.yaml")); len(files) == 0 {
+		t.Errorf("the doctor's advice does not lead to a file:\n%s", out)
+	}
+
+	if err := os.Mkdir(filepath.Join(d.dir, "my store"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	_, out, _ = d.paste("bin/rift init 'my store' --program ../kv --args '-http $IP:8080 -data $DATA' --port 8080 --client http", false)
+	next := commandsIn(inText, out)
+	if len(next) != 2 {
+		t.Fatalf("got the commands %q, want one for the client and one for a run:\n%s", next, out)
+	}
+	d.accepts("the output of init", next)
 }

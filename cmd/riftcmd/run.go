@@ -11,6 +11,7 @@ import (
 
 	"rift/internal/reexec"
 	"rift/internal/runspec"
+	"rift/internal/shell"
 	"rift/internal/systemfile"
 	"rift/internal/terminal"
 )
@@ -79,7 +80,7 @@ func (a *app) simulateInstead(ctx context.Context, o runFlags, noNodes error) er
 		return err
 	}
 	a.logger().Info("no nodes on this machine", "error", noNodes)
-	fmt.Fprintln(a.out, "nodes can run neither in Docker nor in network namespaces on this machine (`rift doctor` says why), so the same test is made in the simulation")
+	fmt.Fprintln(a.out, shell.Advice("nodes can run neither in Docker nor in network namespaces on this machine (`rift doctor` says why), so the same test is made in the simulation"))
 	if len(missing) > 0 {
 		fmt.Fprintf(a.out, "left out, since the simulation has no such faults: %s\n", strings.Join(missing, ", "))
 	}

@@ -28,7 +28,7 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 		return checker.Unknown, err
 	}
 	if run.Test.Cluster == history.Simulated {
-		return checker.Unknown, usage.Errorf("--from: %s was made in the simulation; `rift replay` makes it again", dir)
+		return checker.Unknown, usage.Errorf("--from: %s was made in the simulation; `rift replay %s` makes it again", dir, shell.Quote(dir))
 	}
 	wanted := store.Violations(judge.Run(ctx, run, s.Workload))
 	if s, err = runspec.FromTest(simulable(r, run, o.Rate), o.Program); err != nil {

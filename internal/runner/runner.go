@@ -18,6 +18,7 @@ import (
 	"rift/internal/judge"
 	"rift/internal/plural"
 	"rift/internal/runspec"
+	"rift/internal/shell"
 	"rift/reports/store"
 )
 
@@ -66,7 +67,7 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	switch {
 	case errors.Is(failed, harness.ErrNotHealed):
 		fmt.Fprintln(r.Err, "rift:", failed)
-		fmt.Fprintln(r.Err, "rift: `rift sweep` removes what is left on the machine")
+		fmt.Fprintln(r.Err, shell.Advice("rift: `rift sweep` removes what is left on the machine"))
 	case failed != nil && !errors.Is(failed, harness.ErrInterrupted):
 		return judge.Outcome{}, failed
 	}
