@@ -117,6 +117,26 @@ func TestTheFirstScreenTellsOneStory(t *testing.T) {
 	b.NoProblems(t)
 }
 
+func TestDetailsOpenInSight(t *testing.T) {
+	dir, _ := logged(t)
+	b := newBrowser(t)
+	address := (&url.URL{Scheme: "file", Path: filepath.Join(dir, history.ReportFile)}).String()
+	for _, width := range []int64{1280, 800, 400} {
+		b.Do(t, chromedp.Navigate("about:blank"), chromedp.EmulateViewport(width, 800), chromedp.Navigate(address), settled,
+			chromedp.Evaluate[chromedp.Void](`document.querySelector("#timeline-box").scrollIntoView({ block: "end" });
+				document.querySelector("#timeline-box canvas").focus()`),
+			chromedp.KeyEvent("n"), chromedp.WaitVisible(chromedp.CSS("#detail dl")))
+		hidden := browsertest.Value(t, b, chromedp.Evaluate[[]string](`["detail", "timeline-box"].filter((id) => {
+			const box = document.getElementById(id).getBoundingClientRect();
+			return box.top < 0 || box.bottom > innerHeight + 1;
+		})`))
+		if len(hidden) > 0 {
+			t.Errorf("at a width of %d, %q are not on the screen", width, hidden)
+		}
+	}
+	b.NoProblems(t)
+}
+
 // waitFor waits until a condition holds in the page.
 func waitFor(t *testing.T, b *browsertest.Browser, condition string) {
 	t.Helper()

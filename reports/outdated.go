@@ -182,3 +182,25 @@ func (o outdated) anomaly(ops []history.Operation, rule string) checker.Anomaly 
 	}
 	return a
 }
+
+// passedOn returns the indexes of the missed writes that were not lost: a node other than the one
+// that had acknowledged them showed them after the miss.
+func passedOn(ops []history.Operation, stale []outdated) map[int]bool {
+	missed := make(map[[2]string]outdated) // the last miss, by key and value
+	for _, o := range stale {
+		_, value := valuesOf(&ops[o.write])
+		missed[[2]string{ops[o.write].Key, value}] = o
+	}
+	shown := make(map[int]bool)
+	for at := range ops {
+		o := &ops[at]
+		if o.Type != history.OK {
+			continue
+		}
+		value, _ := valuesOf(o)
+		if m, ok := missed[[2]string{o.Key, value}]; ok && at > m.read && o.Node != ops[m.write].Node {
+			shown[ops[m.write].Index] = true
+		}
+	}
+	return shown
+}

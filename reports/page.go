@@ -105,10 +105,18 @@ func newPage(run *history.Run, rep checker.Report) pageData {
 
 // clearest returns the numbers of the clearest violations of the first few causes.
 func (p *pageData) clearest() (numbers []int) {
-	for _, c := range p.Causes[:min(len(p.Causes), maxNear)] {
+	for _, c := range p.states() {
 		numbers = append(numbers, c.Numbers[0])
 	}
-	return numbers
+	return numbers[:min(len(numbers), maxNear)]
+}
+
+// states returns the groups of violations as they were before any were merged.
+func (p *pageData) states() (list []cause) {
+	for _, c := range p.Causes {
+		list = append(list, c.parts()...)
+	}
+	return list
 }
 
 // addLogs adds the nodes' logs: as lines beside the timeline, and as text around the first

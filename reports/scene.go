@@ -16,11 +16,13 @@ const lately = 2 * time.Second
 
 // scene is what is known of the nodes during a run: their faults, and their own accounts.
 type scene struct {
-	faults []fault
-	cuts   []cut
-	views  map[string][]history.View // of each node, in order of time
-	nodes  []string
-	known  bool // whether the run has recorded its faults
+	faults   []fault
+	cuts     []cut
+	views    map[string][]history.View // of each node, in order of time
+	nodes    []string
+	known    bool                 // whether the run has recorded its faults
+	fresh    map[string]freshness // by node; nil unless the run has broken registers
+	passedOn map[int]bool         // acknowledged writes that another node showed, by index
 }
 
 func newScene(run *history.Run, list []fault) *scene {
@@ -61,11 +63,16 @@ func (s *scene) leads(node string, at time.Duration) (term uint64, ok bool) {
 }
 
 // role says what a node was by its own account: "led in term 3", "followed n2". It is empty if
-// that is not known, or was about to change.
+// that is not known, or the node was about to follow another leader.
 func (s *scene) role(node string, at time.Duration) string {
 	before, after := s.around(node, at)
+	if before.State == "" && !slices.ContainsFunc(s.faults, func(f fault) bool { return f.Start <= after.Time }) {
+		before = after // not asked yet, and no fault came in between
+	}
 	switch {
-	case before.State == "" || votes(after) && (before.State != after.State || before.Leader != after.Leader):
+	case before.State == "leader" && changes(before, after):
+		return "led when last asked"
+	case before.State == "" || changes(before, after):
 		return ""
 	case before.State == "leader" && before.Term > 0:
 		return fmt.Sprintf("led in term %d", before.Term)
@@ -77,6 +84,11 @@ func (s *scene) role(node string, at time.Duration) string {
 		return "knew no leader"
 	}
 	return ""
+}
+
+// changes reports whether a node has another role or leader in the second view.
+func changes(before, after history.View) bool {
+	return votes(after) && (before.State != after.State || before.Leader != after.Leader)
 }
 
 // votes reports whether a node took part in its cluster.
@@ -128,7 +140,11 @@ func (s *scene) paused(node string, from, to time.Duration) *trouble {
 	if f == nil {
 		return nil
 	}
-	return &trouble{"Node just woken from a pause", fmt.Sprintf("stood still from %s to %s", moment(f.Start), moment(f.End))}
+	text := fmt.Sprintf("stood still from %s to %s", moment(f.Start), moment(f.End))
+	if before, _ := s.around(node, f.Start); before.State == "leader" && s.role(node, to) == "" {
+		text += " (it had led until then)"
+	}
+	return &trouble{"Node just woken from a pause", text}
 }
 
 func (s *scene) restarted(node string, from, to time.Duration) *trouble {

@@ -39,12 +39,17 @@ func (p pageData) Scale() string {
 // their causes. It returns the violations, with those that it explains itself.
 func (p *pageData) tell(run *history.Run, rep checker.Report, ops []history.Operation, shown []checker.Anomaly) []checker.Anomaly {
 	g := grouping{scene: newScene(run, faults(run)), ops: ops}
+	var stale []outdated
+	if len(shown) > 0 && countable(ops, rep.Results) {
+		stale = outdatedAnswers(ops)
+		g.fresh, g.passedOn = freshnessOf(ops, stale), passedOn(ops, stale)
+	}
 	var suspects []suspect
 	for i, a := range shown {
 		suspects = append(suspects, g.explain(a, i+1))
 	}
-	if len(shown) > 0 && countable(ops, rep.Results) {
-		further := g.count(shown)
+	if len(stale) > 0 {
+		further := g.count(stale, shown)
 		for _, a := range further {
 			suspects = append(suspects, g.suspect(ops, a))
 		}
@@ -96,7 +101,7 @@ func (v *violation) loss(f *focus, list []band) {
 
 // linkAlike gives each violation the others of its cause.
 func (p *pageData) linkAlike() {
-	for _, c := range p.Causes {
+	for _, c := range p.states() {
 		for _, n := range c.Numbers {
 			v := &p.Anomalies[n-1]
 			for _, other := range c.Numbers {
@@ -106,7 +111,7 @@ func (p *pageData) linkAlike() {
 				o := &p.Anomalies[other-1]
 				text := o.Kind
 				switch {
-				case o.Key != "":
+				case o.Key != "" && !slices.ContainsFunc(v.Alike, func(a alike) bool { return a.Text == "key "+o.Key }):
 					text = "key " + o.Key
 				case p.Data.Violations[other-1].From >= 0:
 					text = "at " + moment(time.Duration(p.Data.Violations[other-1].Began))
@@ -119,7 +124,7 @@ func (p *pageData) linkAlike() {
 
 // time says from when to when the violation lasted.
 func (f focus) time() string {
-	if f.Began == f.When {
+	if moment(time.Duration(f.Began)) == moment(time.Duration(f.When)) {
 		return moment(time.Duration(f.When))
 	}
 	return fmt.Sprintf("%s to %s", moment(time.Duration(f.Began)), moment(time.Duration(f.When)))

@@ -73,6 +73,19 @@ func troubled() *history.Run {
 	return run
 }
 
+// troubledWith returns the troubled run with a history of these events.
+func troubledWith(lines []string) *history.Run {
+	ops := events(lines...)
+	run := troubled()
+	for _, o := range ops {
+		e := history.Op{Index: o.Index, Time: o.Invoked, Process: o.Process, Type: history.Invoke, F: o.F, Key: o.Key, Node: o.Node, Value: o.Input}
+		run.History = append(run.History, e)
+		e.Index, e.Time, e.Type, e.Value = o.End, o.Completed, o.Type, o.Output
+		run.History = append(run.History, e)
+	}
+	return run
+}
+
 func TestWhoIsToBlame(t *testing.T) {
 	run := troubled()
 	for _, tc := range []struct {
@@ -114,6 +127,22 @@ func TestWhoIsToBlame(t *testing.T) {
 		{"lost-on-node", "n3", []string{"n1 add k 5 12500 12510 ok", "n3 list k [] 19000 19001 ok"}, suspect{
 			Node: "n3", Story: "n3 lacks what other nodes have. When n1 acknowledged add 5, it did not run (kill, 12.000 s to 13.000 s).", Cause: "Node that lacks what others have",
 		}},
+		// n1 had its quorum again when it answered.
+		{"stale-read", "n3", []string{"n1 write k 5 7900 8500 ok", "n3 read k 4 8600 8601 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n2, and had no fault.", Cause: "Follower without a fault"}},
+		// n3 last said that it followed n1, but could not reach it.
+		{"lost-write", "n2", []string{"n3 write k 5 6050 6060 ok", "n2 read k 4 9000 9001 ok"}, suspect{
+			Story: "n3 acknowledged write 5 at 6.060 s. Nothing shows which node lost it.", Cause: "Lost, cause unknown",
+		}},
+		// The nodes had not been asked yet, or n1 was about to step down.
+		{"stale-read", "n3", []string{"n2 write k 5 10 20 ok", "n3 read k 4 30 31 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n1, and had no fault.", Cause: "Follower without a fault"}},
+		{"lost-write", "n2", []string{"n1 write k 5 7950 7960 ok", "n2 read k 4 9000 9001 ok"}, suspect{
+			Node: "n1", Story: "n1 acknowledged write 5 at 7.960 s. It led when last asked, and was cut off from n2, n3 since 5.000 s.", Cause: "Cut-off node",
+		}},
+		// Any node would have shown it.
+		{"duplicate-elements", "n3", []string{"n3 txn k 1 6500 6510 ok"}, suspect{
+			Story: "n3 showed it, but need not have caused it. It followed n2, and had no fault but cut links to n1. The leader n2 had just been elected, by 6.100 s.", Cause: "Duplicate elements",
+		}},
+		{"nonlinearizable", "n3", []string{"n3 read k 1 1000 1010 ok"}, suspect{Story: "n3 showed it, but need not have caused it. It followed n1, and had no fault.", Cause: "Nonlinearizable"}},
 		{"panic", "n1", nil, suspect{Node: "n1", Cause: "Panic"}},
 		{"G1c", "", []string{"n1 txn k 1 1000 1010 ok"}, suspect{Cause: "G1c"}},
 	} {
@@ -126,9 +155,20 @@ func TestWhoIsToBlame(t *testing.T) {
 		if acked := strings.Contains(got.Story, "acknowledged write") || strings.Contains(got.Story, "acknowledged add"); acked != (got.Lost > 0) {
 			t.Errorf("%s %q: acknowledged at %s", tc.kind, tc.ops, got.Lost)
 		}
-		if got.Lost = 0; got != tc.want {
+		if got.Lost, got.Mistake = 0, otherMistake; got != tc.want {
 			t.Errorf("%s %q:\ngot  %+v\nwant %+v", tc.kind, tc.ops, got, tc.want)
 		}
+	}
+}
+
+func TestAPausedLeaderIsCalledOne(t *testing.T) {
+	run := &history.Run{Views: []history.View{{Node: "n1", State: "leader"}, {Time: 2 * time.Second, Node: "n1"}}}
+	s := newScene(run, nil)
+	pause := faults(troubled())[0]
+	pause.Kind, pause.Start, pause.End = "pause", time.Second, 3*time.Second
+	s.faults = []fault{pause}
+	if got := s.paused("n1", pause.End, pause.End).Told; !strings.Contains(got, "had led") {
+		t.Errorf("n1 %s", got)
 	}
 }
 
@@ -170,14 +210,7 @@ func TestASecondCauseIsNotHidden(t *testing.T) {
 		lines = append(lines, fmt.Sprintf("n2 write k%d 1 %d %d ok", i, 1000+10*i, 1001+10*i), fmt.Sprintf("n3 read k%d null %d %d ok", i, 1002+10*i, 1003+10*i))
 	}
 	lines = append(lines, "n1 write lost 7 5500 5510 ok", "n2 read lost null 9000 9001 ok", "n3 read lost null 9002 9003 ok")
-	ops := events(lines...)
-	run := troubled()
-	for _, o := range ops {
-		e := history.Op{Index: o.Index, Time: o.Invoked, Process: o.Process, Type: history.Invoke, F: o.F, Key: o.Key, Node: o.Node, Value: o.Input}
-		run.History = append(run.History, e)
-		e.Index, e.Time, e.Type, e.Value = o.End, o.Completed, o.Type, o.Output
-		run.History = append(run.History, e)
-	}
+	run := troubledWith(lines)
 	known := checker.Anomaly{Kind: "stale-read", Key: "k0", Node: "n3", Rule: "the promise", Summary: "n3 answered null.", Ops: []int{0, 2}}
 	rep := checker.NewReport([]checker.Result{{Checker: "linearizable", Verdict: checker.Invalid, Summary: "n3 answered null. (31 of 31 keys)", Anomalies: []checker.Anomaly{known}}}, nil)
 	p := newPage(run, rep)
@@ -194,6 +227,71 @@ func TestASecondCauseIsNotHidden(t *testing.T) {
 	}
 	if p.Scale() != "(31 of 31 keys)" {
 		t.Errorf("the head says %q of the other keys", p.Scale())
+	}
+}
+
+// pageOf returns the page of the troubled run with these events and one stale read.
+func pageOf(lines []string, a checker.Anomaly) pageData {
+	a.Kind = "stale-read"
+	broken := checker.Result{Checker: "linearizable", Verdict: checker.Invalid, Anomalies: []checker.Anomaly{a}}
+	return newPage(troubledWith(lines), checker.NewReport([]checker.Result{broken}, nil))
+}
+
+func TestStatesAreOneCauseIfNoFaultIsNeeded(t *testing.T) {
+	calm := []string{"n2 write a 1 1000 1001 ok", "n1 read a null 1002 1003 ok"}
+	faulty := []string{"n2 write b 1 7000 7001 ok", "n1 read b null 7002 7003 ok", "n2 write c 1 13100 13101 ok", "n3 read c null 13102 13103 ok"}
+	for want, lines := range map[string][]string{
+		"Stale read, on healthy nodes too: 3 keys in 3;":            slices.Concat(calm, faulty),
+		"Cut-off node: 1 key in 1;Node just restarted: 1 key in 1;": faulty,
+	} {
+		got := ""
+		for _, c := range pageOf(lines, checker.Anomaly{Key: events(lines...)[0].Key, Node: "n1", Ops: []int{0, 2}}).Causes {
+			got += fmt.Sprintf("%s: %s in %d;", c.Name, c.Count(), len(c.parts()))
+		}
+		if got != want {
+			t.Errorf("got the causes %q, want %q", got, want)
+		}
+	}
+}
+
+func TestExamplesAreNotGivenAsTotals(t *testing.T) {
+	p := pageOf([]string{"n1 txn k 1 1000 1010 ok"}, checker.Anomaly{Key: "k", Ops: []int{0}})
+	if got := p.Causes[0].Count(); got != "1 example" {
+		t.Errorf("the group counts %q", got)
+	}
+}
+
+func TestAWriteThatIsReadLaterWasNotLost(t *testing.T) {
+	for later, want := range map[string]string{"5": "n1", "null": "n3"} {
+		lines := []string{"n3 write k 5 11900 11950 ok", "n1 read k null 12010 12011 ok", "n1 read k " + later + " 12100 12101 ok"}
+		if got := pageOf(lines, checker.Anomaly{Key: "k", Node: "n1", Ops: []int{0, 2}}).Anomalies[0].Suspect; got.Node != want {
+			t.Errorf("%s is read later: blames %q, want %q: %s", later, got.Node, want, got.Story)
+		}
+	}
+}
+
+// TestTheRestOfTheRunDecidesBetweenTwoReads has a write that one node shows and n2 then misses,
+// both before it is acknowledged.
+func TestTheRestOfTheRunDecidesBetweenTwoReads(t *testing.T) {
+	for _, tc := range []struct {
+		name, first, value string
+		reads              int // of n2, after another write
+		want               string
+	}{
+		{"n2 never lags", "n1", "1", minFreshReads, "n1"},
+		{"n2 lags", "n1", "null", minFreshReads, "n2"},
+		{"too few reads", "n1", "1", 3, ""},
+		{"the first does not lead", "n3", "1", minFreshReads, ""},
+		{"both on one node", "n2", "1", 3, "n2"},
+	} {
+		lines := []string{"n3 write k 5 2000 2050 ok", tc.first + " read k 5 2010 2011 ok", "n2 read k 4 2020 2021 ok", "n1 write other 1 3000 3001 ok"}
+		for i := range tc.reads {
+			lines = append(lines, fmt.Sprintf("n2 read other %s %d %d ok", tc.value, 3002+2*i, 3003+2*i))
+		}
+		got := pageOf(lines, checker.Anomaly{Key: "k", Node: "n2", Ops: []int{0, 2, 4}}).Anomalies[0].Suspect
+		if got.Node != tc.want {
+			t.Errorf("%s: blames %q, want %q: %s", tc.name, got.Node, tc.want, got.Story)
+		}
 	}
 }
 

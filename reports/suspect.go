@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -17,8 +18,18 @@ type suspect struct {
 	Story string // what it did, and in which state it was, in sentences
 	Cause string // its state, for groups of violations
 	// when it acknowledged what was lost; 0: nothing was lost
-	Lost time.Duration
+	Lost    time.Duration
+	Mistake mistake
 }
+
+// mistake is what was wrong with the answer of the node to blame.
+type mistake int
+
+const (
+	otherMistake mistake = iota // the node lost something, or its state is not known
+	wrongAnswer
+	earlyAnswer // it showed a write that was not committed
+)
 
 // Told returns what follows the node's name in a sentence: " gave the wrong answer. ..." or ": n3
 // acknowledged ...".
@@ -55,19 +66,18 @@ func (s *scene) suspect(ops []history.Operation, a checker.Anomaly) suspect {
 		return suspect{Node: a.Node, Cause: kindName(a.Kind)}
 	}
 	if early := unsafeRead(proof, answer); a.Kind == "dirty-read" && early != nil {
-		return s.blame(early, "showed a value that was not safe yet", a.Kind)
+		is := s.blame(early, "showed a value that was not safe yet", a.Kind)
+		is.Mistake = earlyAnswer
+		return is
 	}
 	ack := lastOf(proof, func(o *history.Operation) bool {
-		return o.Type == history.OK && o.Completed < answer.Invoked && !looks(o)
+		return o != answer && o.Type == history.OK && o.Completed <= answer.Invoked && !looks(o)
 	})
 	if a.Kind == lostOnNode {
 		return s.lacking(a.Node, ack)
 	}
 	if early := openRead(proof, answer); a.Kind == "stale-read" && early != nil {
-		return suspect{
-			Story: fmt.Sprintf("Either %s showed %s too early, since its write was not acknowledged yet, or %s missed it.", early.Node, early.Output, answer.Node),
-			Cause: "Write shown before it was acknowledged",
-		}
+		return s.earlyOrLate(early, answer, a.Kind)
 	}
 	return s.blameOneOf(ack, answer, a.Kind)
 }
@@ -105,10 +115,13 @@ func (s *scene) lacking(node string, ack *history.Operation) suspect {
 // former could know everything. ack may be nil.
 func (s *scene) blameOneOf(ack, answer *history.Operation, kind string) suspect {
 	lost := slices.Contains(losses, kind)
-	if ack != nil && ack.Node != "" && (lost || !s.lagged(answer)) {
+	if ack != nil && ack.Node != "" && (lost || !s.lagged(answer) && !s.passedOn[ack.Index]) {
 		if is, ok := s.loser(ack, answer.Invoked, lost); ok {
 			return is
 		}
+	}
+	if s.known && s.onlyWitness(answer, kind) {
+		return s.witness(answer, kind)
 	}
 	if !lost {
 		return s.blame(answer, "gave the wrong answer", kind)
@@ -136,14 +149,15 @@ func (s *scene) blame(o *history.Operation, did, kind string) suspect {
 	if !s.known {
 		return is
 	}
+	is.Mistake = wrongAnswer
 	role := s.role(o.Node, o.Completed)
 	all := s.troubles(o.Node, o.Invoked, o.Completed)
 	if len(all) > 0 {
 		is.Cause = all[0].Name
 	} else {
 		is.Cause = peace(role)
-		if before, after := s.around(o.Node, o.Completed); role == "" && votes(before) && votes(after) {
-			is.Cause, role = "Node during an election", "was about to change its leader"
+		if before, after := s.around(o.Node, o.Completed); votes(before) && changes(before, after) {
+			is.Cause, role = "Node during an election", cmp.Or(role, "was about to change its leader")
 		}
 		all = []trouble{{Told: "had no fault"}}
 		if peers, _ := s.peersCut(o.Node, o.Invoked, o.Completed); len(peers) > 0 {
@@ -167,15 +181,18 @@ func (s *scene) wrote(l *logLine, kind string) string {
 	return text
 }
 
+// withoutFault ends the name of a state in which nothing was wrong with a node.
+const withoutFault = " without a fault"
+
 // peace names the state of a node without any trouble, for groups.
 func peace(role string) string {
 	switch {
 	case strings.HasPrefix(role, "led"):
-		return "Leader without a fault"
+		return "Leader" + withoutFault
 	case strings.HasPrefix(role, "followed"):
-		return "Follower without a fault"
+		return "Follower" + withoutFault
 	}
-	return "Node without a fault"
+	return "Node" + withoutFault
 }
 
 // told puts a node's role and its troubles into a sentence.
@@ -207,11 +224,12 @@ func (s *scene) loser(ack *history.Operation, missed time.Duration, gone bool) (
 		return all
 	}
 	if all := unsafe(ack.Node); len(all) > 0 {
-		return suspect{ack.Node, fmt.Sprintf("%s. %s", acknowledged, told(s.role(ack.Node, ack.Completed), all)), all[0].Name, ack.Completed}, true
+		story := fmt.Sprintf("%s. %s", acknowledged, told(s.role(ack.Node, ack.Completed), all))
+		return suspect{Node: ack.Node, Story: story, Cause: all[0].Name, Lost: ack.Completed}, true
 	}
 	view, _ := s.around(ack.Node, ack.Completed)
 	leader := view.Leader
-	if leader == "" || leader == ack.Node {
+	if leader == "" || leader == ack.Node || s.apart(ack.Node, leader, ack.Invoked) && s.apart(ack.Node, leader, ack.Completed) {
 		return suspect{}, false
 	}
 	all := unsafe(leader)
@@ -219,14 +237,20 @@ func (s *scene) loser(ack *history.Operation, missed time.Duration, gone bool) (
 		return suspect{}, false
 	}
 	story := fmt.Sprintf("%s, and followed %s. %s", acknowledged, leader, strings.Replace(told("", all), "It", leader, 1))
-	return suspect{leader, story, all[0].Name, ack.Completed}, true
+	return suspect{Node: leader, Story: story, Cause: all[0].Name, Lost: ack.Completed}, true
+}
+
+// apart reports whether a node could not reach a peer at some time.
+func (s *scene) apart(node, peer string, at time.Duration) bool {
+	cut, _ := s.peersCut(node, at, at)
+	return slices.Contains(cut, peer) || s.hit(peer, absences, at, at) != nil
 }
 
 // unsafe returns what may have kept a node from passing on what it acknowledged.
 func (s *scene) unsafe(node string, ack *history.Operation, missed time.Duration) (list []trouble) {
 	by := min(missed, ack.Completed+soon)
 	for _, t := range []*trouble{
-		s.withoutQuorum(node, ack.Invoked, ack.Completed), s.replaced(node, ack.Invoked, ack.Completed),
+		s.withoutQuorum(node, ack.Completed, ack.Completed), s.replaced(node, ack.Invoked, ack.Completed),
 		s.endedAfter(node, ack.Completed, by), s.cutAfter(node, ack.Completed, by),
 	} {
 		if t != nil {

@@ -11,9 +11,9 @@ import (
 // textAnomalies is how many violations the text explains. The others are only counted.
 const textAnomalies = 1
 
-// causeLines has a line for each cause, if the violations have several.
+// causeLines has a line for each cause, if the violations have several causes or states.
 func causeLines(r pageData) (lines []string) {
-	if len(r.Causes) < 2 {
+	if len(r.states()) < 2 {
 		return nil
 	}
 	for _, c := range r.Causes {
@@ -45,7 +45,11 @@ func (p *printer) violation(v violation) {
 	for i, step := range v.Steps {
 		p.line("     %d) %s", i+1, step)
 	}
-	for _, f := range []fact{{"To blame", v.blame()}, {"Time", v.Time}, {"Faults then", v.Faults}} {
+	who := fact{"To blame", v.blame()}
+	if who.Value == "" {
+		who = fact{"Who", v.Suspect.Story}
+	}
+	for _, f := range []fact{who, {"Time", v.Time}, {"Faults then", v.Faults}} {
 		if f.Value != "" {
 			p.line("     %s: %s", f.Name, f.Value)
 		}

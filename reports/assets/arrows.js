@@ -36,6 +36,11 @@ function drawOrder(c, area, { from, to, why }) {
   c.setLineDash([]);
   drawArrow(c, [from.right, from.y], [to.left, to.y]);
   c.font = font(11, 600);
+  if (to.left > area.right) { // the text belongs to the end that is out of view
+    const y = from.y + ((to.y - from.y) * (area.right - from.right)) / (to.left - from.right);
+    if (from.right < area.right) arrowText(c, area, why + " →", area.right, y - 11);
+    return;
+  }
   arrowText(c, area, why, Math.min(from.right, to.left) - textWidth(c, why) / 2 - 6, (from.y + to.y) / 2); // before the bar, since the label "cannot be next" may follow it
 }
 

@@ -22,6 +22,7 @@ function select(op) {
   const title = element("h3", { textContent: `Operation #${op.index}: ${op.label}` });
   const close = element("button", { type: "button", textContent: "Close", onclick: () => select(null) });
   box.replaceChildren(element("div", { className: "row" }, title, copyButton(() => location.href, "Copy link"), close), list, circumstances(op));
+  box.scrollIntoView({ block: "nearest" });
 }
 
 // circumstances returns the faults during an operation.

@@ -70,6 +70,8 @@ function tellStory(focus) {
     if (link.dataset.numbers.split(" ").includes(String(number))) link.setAttribute("aria-current", "true");
     else link.removeAttribute("aria-current");
   }
+  const figure = document.querySelector(".chosen .figure");
+  if (figure) figure.scrollLeft = (figure.scrollWidth - figure.clientWidth) / 2; // on a phone, the transactions first
   if (timeline.selected) select(null);
   if (focus?.from >= 0) timeline.look(focus.from, focus.to);
 }

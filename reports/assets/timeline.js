@@ -225,7 +225,7 @@ class Timeline {
       const every = Math.max(1, Math.ceil((110 * (this.span.to - this.span.from)) / (area.right - area.left)));
       for (let i = Math.max(0, Math.ceil(this.span.from / every) * every); i < times.length && i <= this.span.to; i += every) put(this.xOf(i), clock(times[i], 1e5));
     } else {
-      const { step, list } = steps(this.span.from, this.span.to, (area.right - area.left) / 110);
+      const { step, list } = steps(this.span.from, this.span.to, (area.right - area.left) / 75);
       for (const t of list) put(this.xOf(t), clock(t, step));
     }
     c.textAlign = "left";
