@@ -56,13 +56,14 @@ func BenchmarkRollingRestart(b *testing.B) {
 	var gap time.Duration
 	var keys []string
 	for _, w := range writers {
-		b.Logf("%s: %d writes, %d errors, longest gap %s", w.name, len(w.acknowledged), w.errors, w.gap)
+		b.Logf("%s: %d writes, %d errors, longest gap %s from %s", w.name, len(w.acknowledged), w.errors, w.gap, w.gapStart.Format(time.StampMilli))
 		gap, keys = max(gap, w.gap), append(keys, w.acknowledged...)
 	}
 	lost := 0
 	for _, r := range c.replicas {
 		lost += c.countMissing(b, r, keys)
 	}
+	c.mustRun(b, "stop")
 	if lost > 0 {
 		b.Errorf("the nodes lack %d acknowledged writes", lost)
 	}
@@ -89,6 +90,7 @@ type writer struct {
 	acknowledged []string
 	errors       int
 	gap          time.Duration // the longest time without an acknowledgement
+	gapStart     time.Time
 }
 
 // writers returns a writer over gRPC, and for each node one over HTTP that tries this node first.
@@ -118,7 +120,9 @@ func (w *writer) run(ctx context.Context) {
 	for i := 0; sleep.For(ctx, 5*time.Millisecond); i++ {
 		key := fmt.Sprintf("written/%s/%d", w.name, i)
 		err := w.put(ctx, key)
-		w.gap = max(w.gap, time.Since(last))
+		if gap := time.Since(last); gap > w.gap {
+			w.gap, w.gapStart = gap, last
+		}
 		if err == nil {
 			w.acknowledged, last = append(w.acknowledged, key), time.Now()
 		} else if ctx.Err() == nil {

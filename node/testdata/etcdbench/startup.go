@@ -44,12 +44,13 @@ func startUp(ctx context.Context, systems []*system, o options, r *report) error
 			if err != nil {
 				return fmt.Errorf("start %s again: %w", s.name, err)
 			}
-			took[i] += time.Since(began).Seconds() / float64(o.rounds)
-			fmt.Fprintf(os.Stderr, "%s started in %.1f s\n", s.name, time.Since(began).Seconds())
+			seconds := time.Since(began).Seconds()
+			took[i] += seconds / float64(o.rounds)
 			if now[i], most[i], err = s.memory(); err != nil {
 				return err
 			}
-			s.stop()
+			cpu := s.stop()
+			fmt.Fprintf(os.Stderr, "%s started in %.1f s, with %.1f s of processor time\n", s.name, seconds, cpu.Seconds())
 		}
 	}
 	r.lower(fmt.Sprintf("start-up with %d MB, in s", o.load), took)
@@ -80,7 +81,12 @@ func (s *system) fill(ctx context.Context, b batch) error {
 			value := make([]byte, b.bytes)
 			for i := w; i < b.values; i += b.writers {
 				rand.Read(value) // never fails
-				if err := client.put(ctx, fmt.Sprintf(b.format, i), value); err != nil {
+				key := fmt.Sprintf(b.format, i)
+				err := client.put(ctx, key, value)
+				for try := 1; err != nil && try < 5; try++ { // a busy disk can cause an election
+					err = client.put(ctx, key, value)
+				}
+				if err != nil {
 					failed <- err
 					return
 				}

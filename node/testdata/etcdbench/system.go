@@ -130,15 +130,17 @@ func (s *system) findLeader(ctx context.Context) error {
 	return nil
 }
 
-// stop ends all members at once.
-func (s *system) stop() {
+// stop ends all members at once, and returns the processor time that they have used.
+func (s *system) stop() (cpu time.Duration) {
 	for _, c := range s.running {
 		_ = c.Process.Kill() // it has ended, then
 	}
 	for _, c := range s.running {
 		_ = c.Wait() // it was killed
+		cpu += c.ProcessState.UserTime() + c.ProcessState.SystemTime()
 	}
 	s.running = nil
+	return cpu
 }
 
 // memory is what all members have in memory, in MiB: now, and at most since they started.
