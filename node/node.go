@@ -72,13 +72,25 @@ func Start(config Config, host Host, logger *slog.Logger) (_ *Node, err error) {
 		return nil, fmt.Errorf("raddr: %w", err)
 	}
 	undo = append(undo, listener.Close)
+	// An open port would keep clients waiting while the data are loaded; a closed one sends them to
+	// another node. A port that the system chose has no clients yet, and could be lost.
+	reopen := config.HTTPAddr == web.Addr().String()
 	config.HTTPAddr, config.RaftAddr = web.Addr().String(), listener.Addr().String()
+	if reopen {
+		web.Close()
+	}
 	load := load.NewLoad(config.MaxRequests)
 	if n.node, err = cluster.New(&config, host, secure.ForPeers(listener), load, n.logger); err != nil {
 		return nil, err
 	}
 	n.server = api.New(n.node.Context(), &config, n.node, api.Parts{Audit: n.audit, Load: load, Logger: n.logger, Expires: secure.Expires, Failed: n.node.Fail})
 	n.node.Run(n.server.AnswerNode)
+	if reopen {
+		n.node.AwaitCatchUp()
+		if web, err = host.Listen(config.HTTPAddr); err != nil {
+			return nil, errors.Join(fmt.Errorf("haddr: %w", err), n.node.Stop(func() error { return nil }))
+		}
+	}
 	n.server.Serve(secure.ForAll(web))
 	n.logger.Info("started", "http", config.HTTPAddr, "raft", config.RaftAddr, "bugs", config.Bugs, "version", config.Version)
 	return n, nil

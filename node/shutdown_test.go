@@ -2,6 +2,8 @@ package node
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"rift/node/internal/nodetest"
+	"rift/node/internal/storage"
 )
 
 // An upload stalls until another node has accepted a write. It gets an answer only if the leader
@@ -67,4 +70,23 @@ func TestANodeIsReadyOnceItHasCaughtUp(t *testing.T) {
 	}
 	hangs.Store(false)
 	c.awaitReady("n3")
+}
+
+func TestALoadingNodeKeepsNoClientWaiting(t *testing.T) {
+	c := newCluster(t, 1, nil)
+	c.crash("n1")
+	host := c.net.host("n1")
+	open := host.OpenStorage
+	host.OpenStorage = func(o storage.Options) (*storage.Storage, error) {
+		if a := c.call("n1", "GET", "/healthz", ""); errors.Is(a.err, context.DeadlineExceeded) {
+			t.Error("the port is open, and nobody answers")
+		}
+		return open(o)
+	}
+	n, err := Start(c.configs["n1"], host, nodetest.Logger(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.nodes["n1"] = n
+	c.awaitReady("n1")
 }

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"rift/harness/built"
 	"rift/internal/sleep"
 )
@@ -93,7 +95,7 @@ type writer struct {
 	gapStart     time.Time
 }
 
-// writers returns a writer over gRPC, and for each node one over HTTP that tries this node first.
+// writers returns two writers over gRPC, and for each node one over HTTP that tries it first.
 func (c testCluster) writers(b *testing.B) []*writer {
 	k, err := c.nodeClient()
 	if err != nil {
@@ -104,6 +106,7 @@ func (c testCluster) writers(b *testing.B) []*writer {
 		_, err := k.Put(ctx, key, []byte(key))
 		return err
 	}}}
+	all = append(all, c.etcdWriter(b))
 	client := c.client(maxWait)
 	for i, r := range c.replicas {
 		order := slices.Concat(c.replicas[i:], c.replicas[:i])
@@ -113,6 +116,23 @@ func (c testCluster) writers(b *testing.B) []*writer {
 		}})
 	}
 	return all
+}
+
+// etcdWriter returns a writer with etcd's official client.
+func (c testCluster) etcdWriter(b *testing.B) *writer {
+	var config clientv3.Config
+	for _, r := range c.replicas {
+		config.Endpoints = append(config.Endpoints, r.http)
+	}
+	k, err := clientv3.New(config)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() { k.Close() })
+	return &writer{name: "etcd", put: func(ctx context.Context, key string) error {
+		_, err := k.Put(ctx, key, key)
+		return err
+	}}
 }
 
 func (w *writer) run(ctx context.Context) {

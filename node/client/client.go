@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
@@ -125,6 +126,9 @@ func (c *Client) leaderConn(try int) (string, *grpc.ClientConn, error) {
 		address = c.known[try%len(c.known)]
 	}
 	conn, err := c.connect(address)
+	if err == nil && address == c.leader && conn.GetState() == connectivity.TransientFailure {
+		conn.ResetConnectBackoff() // the node was down, and is said to lead now
+	}
 	return address, conn, err
 }
 

@@ -224,7 +224,7 @@ func (srv *Server) tryLeader(h handler, w http.ResponseWriter, r *http.Request, 
 	case leader.Here:
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		return h(w, r)
-	case leader.ID == "" || leader.HTTP == "" && !local:
+	case leader.ID == "":
 		return kv.Definite(kv.CodeNoLeader, "no leader is known")
 	case local:
 		return kv.Definite(kv.CodeNotLeader, "this node is not the leader")

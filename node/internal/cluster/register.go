@@ -69,6 +69,21 @@ func (n *Node) catchUp(ctx context.Context) {
 	}
 }
 
+// AwaitCatchUp gives a restarted member a moment to catch up before it serves clients: the time for
+// a heartbeat, and longer if there is a leader.
+func (n *Node) AwaitCatchUp() {
+	began := time.Now()
+	for n.awaitingLog() && len(n.configuration().Servers) > 1 && len(n.failure) == 0 {
+		limit := n.config.HeartbeatTimeout
+		if n.Leader().ID != "" {
+			limit = n.patience()
+		}
+		if time.Since(began) >= limit || !sleep.For(n.ctx, n.retryPause()) {
+			return
+		}
+	}
+}
+
 // configured reports whether this node's own log shows it as a voter, or at least as the learner
 // that it is to be, with its raft address.
 func (n *Node) configured() bool {
