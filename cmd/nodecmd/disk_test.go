@@ -226,16 +226,23 @@ func TestValuesOnADiskThatFails(t *testing.T) {
 		"reads fail": {ReadError: always, Path: "*.sst"},
 		"bits flip":  {FlipRead: always, Path: "*.sst"},
 		"no space":   {NoSpace: always, Path: "*.sst"},
+
+		"reads of files fail": {ReadError: always, Path: "*.value"},
+		"bits of files flip":  {FlipRead: always, Path: "*.value"},
+		"no space for files":  {NoSpace: always, Path: "*.value"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := newLab(t, "", "-spill-bytes", "1", "-trace")
-			value := func(i int) string { return strings.Repeat(fmt.Sprint(i%10), 100_000+i) }
+			size, first := 30_000, 200 // more than the engine keeps in memory at the beginning
+			if faults.Path == "*.value" {
+				size, first = 100_000, 3
+			}
+			value := func(i int) string { return strings.Repeat(fmt.Sprint(i%10), size+i%1000) }
 			put := func(i int) (code string) {
 				_, code = l.node.request("PUT", fmt.Sprintf("/v1/kv/k%d", i), value(i))
 				return code
 			}
-			const first = 60 // more than the engine keeps in memory at the beginning
 			for i := range first {
 				l.node.await("the value is stored", func() bool { return put(i) == "" })
 			}

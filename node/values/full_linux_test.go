@@ -14,7 +14,9 @@ import (
 
 // TestAFullDiskHoldsNobodyUp writes more than the disk takes. Nobody waits for that, and the store
 // can be closed.
-func TestAFullDiskHoldsNobodyUp(t *testing.T) {
+func TestAFullDiskHoldsNobodyUp(t *testing.T) { inBothPlaces(t, testAFullDisk) }
+
+func testAFullDisk(t *testing.T, length int) {
 	dir := need.Disk(t, 40<<20)
 	told := make(chan error, 1)
 	s, err := Open(filepath.Join(dir, "values"), 1, func(err error) {
@@ -29,9 +31,9 @@ func TestAFullDiskHoldsNobodyUp(t *testing.T) {
 	ended := make(chan error)
 	go func() {
 		r := rand.New(rand.NewPCG(1, 2))
-		var kept [100]Value
+		kept := make([]Value, 100<<20/length)
 		for i := range kept {
-			kept[i] = s.Keep(Of(randomText(r, 1<<20)))
+			kept[i] = s.Keep(Of(randomText(r, length)))
 		}
 		runtime.KeepAlive(kept)
 		ended <- s.Close()

@@ -80,7 +80,7 @@ type Store struct {
 // A disk keeps bytes under numbers. Each number is set at most once, and removed at most once,
 // after that.
 type disk interface {
-	set(number uint64, b []byte) error
+	set(number uint64, b []byte) error      // must not keep b
 	get(number uint64) ([]byte, error)      // which the caller may change
 	remove(number uint64, length int) error // of what was set
 	close() error
@@ -140,8 +140,8 @@ func (s *Store) Err() error {
 	return nil
 }
 
-// use lets f use the disk.
-func (s *Store) use(f func(d disk) error) error {
+// use lets f use the disk that keeps records of the given length.
+func (s *Store) use(length int, f func(d disk) error) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.closed {
@@ -150,7 +150,11 @@ func (s *Store) use(f func(d disk) error) error {
 	if err := s.Err(); err != nil {
 		return err
 	}
-	err := f(s.disk)
+	d := s.disk
+	if length >= fileBytes {
+		d = files(s.dir)
+	}
+	err := f(d)
 	if err != nil {
 		s.failed(err)
 	}
@@ -170,6 +174,9 @@ func (s *Store) begin() {
 	}
 }
 
+// buffers hold records on their way to the disk.
+var buffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // Keep returns the same text, on the disk if it is long.
 func (s *Store) Keep(v Value) Value {
 	if s == nil || v.record != nil || len(v.text) < s.minimum {
@@ -180,9 +187,12 @@ func (s *Store) Keep(v Value) Value {
 	}
 	s.begun.Do(s.begin)
 	r := &record{s, s.last.Add(1), len(v.text)}
-	b := append(make([]byte, 0, len(v.text)+s.cipher.Overhead()), v.text...)
+	buffer := buffers.Get().(*[]byte)
+	defer buffers.Put(buffer)
+	b := append((*buffer)[:0], v.text...)
 	b = s.cipher.Seal(b[:0], nonce(r.number), b, nil)
-	if s.use(func(d disk) error { return d.set(r.number, b) }) != nil {
+	*buffer = b
+	if s.use(len(b), func(d disk) error { return d.set(r.number, b) }) != nil {
 		return v
 	}
 	s.held.Add(int64(len(b)))
@@ -193,11 +203,11 @@ func (s *Store) Keep(v Value) Value {
 // remove removes a record, given its number and how many bytes it has on the disk.
 func (s *Store) remove(r [2]uint64) {
 	s.held.Add(-int64(r[1]))
-	_ = s.use(func(d disk) error { return d.remove(r[0], int(r[1])) }) // the owner knows
+	_ = s.use(int(r[1]), func(d disk) error { return d.remove(r[0], int(r[1])) }) // the owner knows
 }
 
 func (r *record) read() (text string) {
-	err := r.store.use(func(d disk) error {
+	err := r.store.use(r.length+r.store.cipher.Overhead(), func(d disk) error {
 		b, err := d.get(r.number)
 		if err == nil {
 			b, err = r.store.cipher.Open(b[:0], nonce(r.number), b, nil)

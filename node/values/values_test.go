@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -109,13 +110,23 @@ func sizeOf(t *testing.T, dir string) (size int64) {
 // TestTheDiskForgetsWhatNobodyHas writes four times as much as may be left of it, while some of it
 // is still needed.
 func TestTheDiskForgetsWhatNobodyHas(t *testing.T) {
+	inBothPlaces(t, testTheDiskForgets)
+}
+
+// inBothPlaces runs a test with texts that the engine keeps, and with texts that get files.
+func inBothPlaces(t *testing.T, test func(t *testing.T, length int)) {
+	t.Run("engine", func(t *testing.T) { test(t, fileBytes/2) })
+	t.Run("files", func(t *testing.T) { test(t, 2*fileBytes) })
+}
+
+func testTheDiskForgets(t *testing.T, length int) {
 	r := rand.New(rand.NewPCG(3, 4))
 	dir := filepath.Join(t.TempDir(), "values")
 	s := open(t, dir, 100)
 	var texts []string
 	var kept []Value
-	for i := range 4 * flushBytes >> 16 {
-		text := randomText(r, 1<<16)
+	for i := range 4 * flushBytes / length {
+		text := randomText(r, length)
 		if v := s.Keep(Of(text)); i%100 == 0 {
 			texts, kept = append(texts, text), append(kept, v)
 		}
@@ -126,9 +137,12 @@ func TestTheDiskForgetsWhatNobodyHas(t *testing.T) {
 			t.Fatalf("the text %d has become another", i)
 		}
 	}
-	if held, texts := s.Held(), uint64(len(kept))<<16; held < texts || held > texts+texts/100 {
-		t.Errorf("%d bytes are held for texts of %d", held, texts)
+	size := uint64(len(kept) * length)
+	await(t, "only the kept texts are held", func() bool { runtime.GC(); return s.Held() <= size+size/100 })
+	if s.Held() < size {
+		t.Errorf("%d bytes are held for texts of %d", s.Held(), size)
 	}
+	runtime.KeepAlive(kept)
 }
 
 // A faultyDisk keeps everything in memory, and does what it should not.
@@ -145,7 +159,7 @@ func (d *faultyDisk) set(number uint64, b []byte) error {
 	}
 	d.Lock()
 	defer d.Unlock()
-	d.records[number] = b
+	d.records[number] = slices.Clone(b)
 	return nil
 }
 

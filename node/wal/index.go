@@ -12,6 +12,8 @@ type place struct {
 	segment        uint64    // its number, from 1
 	block          int64     // the first one of the group
 	offset, length int       // in the group's payload
+	term           uint64
+	kind           raft.LogType
 }
 
 // An index knows the places of all entries, which have no gaps.

@@ -262,7 +262,7 @@ func (l *Log) carryOut(s *segment, payload []byte) error {
 			if all := l.index.span(); all.last != 0 && e.Index != all.last+1 {
 				return fmt.Errorf("the log entry %d follows %d", e.Index, all.last)
 			}
-			l.index.add(e.Index, place{segment: s.number, block: s.used, offset: at, length: len(payload) - len(r.rest) - at})
+			l.index.add(e.Index, place{segment: s.number, block: s.used, offset: at, length: len(payload) - len(r.rest) - at, term: e.Term, kind: e.Type})
 		case recordRemove:
 			l.index.remove(span{r.number(), r.number()})
 		case recordValue:

@@ -144,7 +144,7 @@ func (l *Log) stage(entries []*raft.Log) (int, error) {
 		at := len(l.payload)
 		l.payload = appendEntry(l.payload, e)
 		l.staged = append(l.staged, staged{e, at, len(l.payload) - at})
-		l.index.add(e.Index, place{entry: e})
+		l.index.add(e.Index, place{entry: e, term: e.Term, kind: e.Type})
 	}
 	return len(entries), nil
 }
@@ -164,6 +164,18 @@ func (l *Log) DeleteRange(least, most uint64) error {
 	ticket := l.ticket
 	l.mu.Unlock()
 	return l.flush(ticket)
+}
+
+// Header returns the index, term and type of an entry, without reading the disk. It reports whether
+// there is such an entry.
+func (l *Log) Header(index uint64) (raft.Log, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	p := l.index.at(index)
+	if p == nil {
+		return raft.Log{}, false
+	}
+	return raft.Log{Index: index, Term: p.term, Type: p.kind}, true
 }
 
 // GetLog reads an entry. The error is raft.ErrLogNotFound if there is none.

@@ -376,3 +376,20 @@ func FuzzOpen(f *testing.F) {
 		}
 	})
 }
+
+func TestHeadersSurviveARestart(t *testing.T) {
+	dir := t.TempDir()
+	for i := range uint64(2) {
+		l, err := Open(dir, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := l.StoreLog(&raft.Log{Index: i + 1, Term: 7, Type: raft.LogBarrier}); err != nil {
+			t.Fatal(err)
+		}
+		if h, ok := l.Header(1); !ok || h.Index != 1 || h.Term != 7 || h.Type != raft.LogBarrier {
+			t.Errorf("start %d: got %+v, %t", i, h, ok)
+		}
+		l.Close()
+	}
+}

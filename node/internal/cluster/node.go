@@ -180,7 +180,8 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 		}
 	}
 	snapshots := n.disk.Snapshots(timedSnapshots{n.storage.Snapshots, n.Metrics.snapshots})
-	n.raft, err = raft.NewRaft(configuration, n.Machine, n.logs, stable, snapshots, n.transport)
+	skimmed := &skimmedLog{n.logs, n.storage.Header}
+	n.raft, err = raft.NewRaft(configuration, n.Machine, skimmed, stable, snapshots, startingTransport{n.transport, skimmed})
 	if err != nil {
 		return fmt.Errorf("start raft on the data directory: %w", err)
 	}

@@ -171,9 +171,10 @@ func (d defects) readSnapshot(source io.Reader, kept *values.Store) (*State, err
 
 // A snapshotReader remembers its first error, so that callers check once.
 type snapshotReader struct {
-	source *bufio.Reader
-	sum    xxhash.Digest // of what has been read
-	err    error
+	source  *bufio.Reader
+	sum     xxhash.Digest // of what has been read
+	scratch []byte
+	err     error
 }
 
 func newSnapshotReader(source io.Reader) *snapshotReader {
@@ -214,6 +215,7 @@ func (r *snapshotReader) item() (string, item) {
 
 func (r *snapshotReader) text() string { return string(r.bytes(r.number())) }
 
+// bytes reads n bytes, which are valid until the next call.
 func (r *snapshotReader) bytes(n uint64) []byte {
 	if r.err == nil && n > maxField {
 		r.err = fmt.Errorf("a field of %d bytes: damaged", n)
@@ -221,7 +223,8 @@ func (r *snapshotReader) bytes(n uint64) []byte {
 	if r.err != nil {
 		return nil
 	}
-	b := make([]byte, n)
+	r.scratch = slices.Grow(r.scratch[:0], int(n))
+	b := r.scratch[:n]
 	_, r.err = io.ReadFull(r.source, b)
 	r.sum.Write(b)
 	return b

@@ -40,6 +40,8 @@ type Storage struct {
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
 	Sync      func() error // nil where the storage was not opened unsynced
+	// returns a log entry without its data, from memory; nil if the store cannot
+	Header func(index uint64) (raft.Log, bool)
 	// the folder for values that are on the disk while the node runs; "": they are all in memory
 	Values string
 	// the log and the records have checksums of their own, and all were read when the storage was
@@ -69,16 +71,21 @@ func (s *Storage) Summed() *Storage {
 // once. Damaged snapshots are left out of its list.
 func (s *Storage) Checked(logger *slog.Logger) (*Storage, error) {
 	with := s.Summed()
-	if err := with.check(); err != nil {
+	sound := &soundSnapshots{SnapshotStore: s.Snapshots, logger: logger}
+	if err := with.check(sound); err != nil {
 		return nil, err
 	}
-	with.Snapshots = soundSnapshots{s.Snapshots, logger}
+	with.Snapshots = sound
+	with.Close = func() error {
+		sound.release()
+		return s.Close()
+	}
 	return with, nil
 }
 
-// check reads the whole log, unless that has been done, and all snapshots once, so that damage is
+// check reads the whole log, unless that has been done, and the newest snapshot, so that damage is
 // found while it can still be reported.
-func (s *Storage) check() error {
+func (s *Storage) check(snapshots *soundSnapshots) error {
 	first, err := s.Logs.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
@@ -95,28 +102,7 @@ func (s *Storage) check() error {
 			return fmt.Errorf("read log entry %d: %w", i, err)
 		}
 	}
-	return s.checkSnapshots(first)
-}
-
-// checkSnapshots looks for a snapshot that is whole, unless there is none or the log, whose first
-// entry is given, has everything.
-func (s *Storage) checkSnapshots(first uint64) error {
-	all, err := s.Snapshots.List()
-	if err != nil {
-		return fmt.Errorf("list the snapshots: %w", err)
-	}
-	var damage []error
-	for _, m := range all {
-		_, content, err := s.Snapshots.Open(m.ID)
-		if err == nil {
-			return content.Close()
-		}
-		damage = append(damage, fmt.Errorf("snapshot %s: %w", m.ID, err))
-	}
-	if first == 1 {
-		return nil
-	}
-	return errors.Join(damage...)
+	return snapshots.check(first)
 }
 
 // OpenValues makes the store for values that are at least so long. It is nil if the storage has no

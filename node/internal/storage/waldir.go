@@ -26,7 +26,7 @@ func OpenWAL(o Options) (*Storage, error) {
 	if err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
-	s := &Storage{Logs: log, Stable: log, Snapshots: snapshots, Close: log.Close, Sound: true, Torn: log.Torn()}
+	s := &Storage{Logs: log, Stable: log, Snapshots: snapshots, Header: log.Header, Close: log.Close, Sound: true, Torn: log.Torn()}
 	if o.Unsynced {
 		s.Sync = log.Sync
 	}
