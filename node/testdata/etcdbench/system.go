@@ -92,7 +92,7 @@ func (s *system) launch(ctx context.Context) error {
 
 // await waits until all members serve, and notes the leader.
 func (s *system) await(ctx context.Context) error {
-	for deadline := time.Now().Add(2 * time.Minute); ; {
+	for deadline := time.Now().Add(5 * time.Minute); ; {
 		err := s.findLeader(ctx)
 		if err == nil {
 			return nil
