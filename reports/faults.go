@@ -23,6 +23,7 @@ type fault struct {
 	Start     time.Duration
 	End       time.Duration
 	Healed    bool
+	Effect    string   // what was measured when it began
 	Sentences []string // what was measured, step by step
 }
 
@@ -88,7 +89,7 @@ func newFault(p history.PlannedFault, planned string, steps []history.Evidence, 
 		}
 		switch e.Step {
 		case history.StepInject:
-			f.Start = e.Time
+			f.Start, f.Effect = e.Time, e.Summary
 			f.Label = labelOf(p, e)
 			f.State = faultUnclear
 			if e.Proven {

@@ -141,7 +141,11 @@ func (s *scene) paused(node string, from, to time.Duration) *trouble {
 		return nil
 	}
 	text := fmt.Sprintf("stood still from %s to %s", moment(f.Start), moment(f.End))
-	if before, _ := s.around(node, f.Start); before.State == "leader" && s.role(node, to) == "" {
+	last, next := s.around(node, f.Start)
+	if votes(next) && next.Time < (f.Start+f.End)/2 {
+		last = next // it still answered while it was being stopped
+	}
+	if last.State == "leader" && s.role(node, to) == "" {
 		text += " (it had led until then)"
 	}
 	return &trouble{"Node just woken from a pause", text}
@@ -241,6 +245,9 @@ func (s *scene) elected(node string, from, to time.Duration) *trouble {
 	return &trouble{"New leader", fmt.Sprintf("had just been elected, by %s", moment(list[i].Time))}
 }
 
+// maxEffect is the max length of what a story says about the effect of a fault.
+const maxEffect = 80
+
 // others returns the other faults on a node.
 func (s *scene) others(node string, from, to time.Duration) (list []trouble) {
 	for _, f := range s.faults {
@@ -248,7 +255,11 @@ func (s *scene) others(node string, from, to time.Duration) (list []trouble) {
 			continue
 		}
 		if slices.Contains(f.Nodes, node) && f.Start <= to && f.End >= from {
-			list = append(list, trouble{"Node with the fault " + f.Kind, fmt.Sprintf("had the fault %s since %s", f.Kind, moment(f.Start))})
+			text := fmt.Sprintf("had the fault %s since %s", f.Kind, moment(f.Start))
+			if f.Effect != "" {
+				text += " (" + clip(f.Effect, maxEffect) + ")"
+			}
+			list = append(list, trouble{"Node with the fault " + f.Kind, text})
 		}
 	}
 	return list

@@ -162,13 +162,21 @@ func TestWhoIsToBlame(t *testing.T) {
 }
 
 func TestAPausedLeaderIsCalledOne(t *testing.T) {
-	run := &history.Run{Views: []history.View{{Node: "n1", State: "leader"}, {Time: 2 * time.Second, Node: "n1"}}}
+	run := &history.Run{Views: []history.View{{Time: 1001 * time.Millisecond, Node: "n1", State: "leader"}, {Time: 2 * time.Second, Node: "n1"}}}
 	s := newScene(run, nil)
-	pause := faults(troubled())[0]
-	pause.Kind, pause.Start, pause.End = "pause", time.Second, 3*time.Second
+	pause := fault{Kind: "pause", Nodes: []string{"n1"}, Start: time.Second, End: 3 * time.Second}
 	s.faults = []fault{pause}
 	if got := s.paused("n1", pause.End, pause.End).Told; !strings.Contains(got, "had led") {
 		t.Errorf("n1 %s", got)
+	}
+}
+
+func TestAStorySaysWhatAFaultDid(t *testing.T) {
+	run := troubled()
+	run.Evidence = append(run.Evidence, history.Evidence{Fault: 3, Kind: "clock", Step: history.StepInject, Nodes: []string{"n1"}, Proven: true, Summary: "a minute ahead"})
+	got := newScene(run, faults(run)).suspect(events("n3 read k null 1000 1001 ok"), checker.Anomaly{Kind: "expired-early", Node: "n3", Ops: []int{0}})
+	if want := "The leader n1 had the fault clock since 0.000 s (a minute ahead)."; !strings.HasSuffix(got.Story, want) {
+		t.Errorf("got %q, want it to end with %q", got.Story, want)
 	}
 }
 

@@ -66,7 +66,7 @@ function listLines() {
   const seen = rows[all.findIndex((l) => l.op)] ?? rows[all.findIndex((l) => l.at >= begin)];
   box.scrollTop = seen ? seen.offsetTop - box.clientHeight / 3 : box.scrollHeight;
   const of = timeline.selected ? `around operation #${timeline.selected.index}` : `${moment(from)} to ${moment(to)}`;
-  byId("lines-of").textContent = of + (end < last ? `, ${mostLines} of its lines` : last === first && !timeline.selected ? ": none, so the nearest" : "");
+  byId("lines-of").textContent = of + (end < last ? `, ${mostLines} of its lines` : last === first && !timeline.selected ? ": nearest lines" : "");
 }
 
 // lineRow returns a row of the list. The time links to the whole log, or to the operation.
