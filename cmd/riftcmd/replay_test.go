@@ -47,7 +47,7 @@ func TestFromARunToATest(t *testing.T) {
 	}
 	// it ends by itself
 	code, out, errOut = process(t, "shrink", "--bin", wasm, "--store", store, "--seeds", "1", "--budget", "1h", dir)
-	if code != exitInvalid || !strings.Contains(out, "rift adopt ") {
+	if code != exitInvalid || !strings.Contains(out, "rift adopt ") || !strings.Contains(out, "rift replay ") {
 		t.Fatalf("shrink: exit %d, %s\n%s", code, errOut, out)
 	}
 	small, err := history.Load(filepath.Join(store, "latest"))

@@ -50,7 +50,7 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 		fmt.Fprintf(r.Out, "seed %d: %s\n", s.Test.Seed, describe(one))
 		verdicts = append(verdicts, made.Report.Verdict)
 		if one.Reproduced {
-			fmt.Fprintf(r.Out, "the simulation shows the same as %s\n  %s\n  %s\n", dir, shell.Typed(made.Run.Test.Command), shell.Rift("shrink", made.Dir))
+			fmt.Fprintf(r.Out, "the simulation shows the same as %s\n  %s\n  %s\n", dir, shell.Rift("replay", made.Dir), shell.Rift("shrink", made.Dir))
 			return checker.Merge(verdicts...), nil
 		}
 		if made.Report.Verdict != checker.Invalid && len(wanted) == 0 {

@@ -45,7 +45,7 @@ func TestFailuresAreGroupedByWhatBroke(t *testing.T) {
 	text := out.String()
 	for _, want := range []string{
 		"7 seeds in 2m0s (3.5 a minute)", "2 valid, 3 failed, 1 proved nothing, 1 interrupted",
-		"linearizable: stale-read\n  seeds   2, the first is 4\n  reason  of four\n  folder  store/four\n  again   rift sim --seed 4\n",
+		"linearizable: stale-read\n  seeds   2, the first is 4\n  reason  of four\n  folder  store/four\n  again   rift replay store/four\n",
 		"invariants: one-vote-a-term + set: lost\n  seeds   1, the first is 3\n", "proved nothing\n  seeds   1, the first is 6\n  reason  no fault bit\n",
 	} {
 		if !strings.Contains(text, want) {

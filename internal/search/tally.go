@@ -139,7 +139,10 @@ func (t *Tally) Write(out io.Writer) error {
 		if g.first.Dir != "" {
 			fmt.Fprintf(out, "  folder  %s\n", g.first.Dir)
 		}
-		if g.first.Command != "" {
+		switch {
+		case g.first.Dir != "" && g.first.Verdict == checker.Invalid:
+			fmt.Fprintf(out, "  again   %s\n", shell.Rift("replay", g.first.Dir))
+		case g.first.Command != "":
 			fmt.Fprintf(out, "  again   %s\n", shell.Typed(g.first.Command))
 		}
 		fmt.Fprintln(out)

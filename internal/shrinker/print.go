@@ -34,7 +34,7 @@ func (s *Shrinker) print(result shrink.Result, made judge.Outcome, next string) 
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {
 		fmt.Fprintf(out, "%s:\n%s", filepath.Join(made.Dir, history.OpsFile), indent(string(history.OpsText(ops))))
 	}
-	fmt.Fprintf(out, "\nTo see it again, and to go on with it:\n  %s\n  %s\n", shell.Typed(made.Run.Test.Command), next)
+	fmt.Fprintf(out, "\nTo see it again, and to go on with it:\n  %s\n  %s\n", shell.Rift("replay", made.Dir), next)
 	if !result.Minimal {
 		fmt.Fprintf(out, "To make it smaller still:\n  %s\n", shell.Rift("shrink", made.Dir))
 	}
