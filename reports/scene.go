@@ -71,7 +71,7 @@ func (s *scene) role(node string, at time.Duration) string {
 	}
 	switch {
 	case before.State == "leader" && changes(before, after):
-		return "led when last asked"
+		return "was last seen leading"
 	case before.State == "" || changes(before, after):
 		return ""
 	case before.State == "leader" && before.Term > 0:
@@ -255,7 +255,7 @@ func (s *scene) others(node string, from, to time.Duration) (list []trouble) {
 			continue
 		}
 		if slices.Contains(f.Nodes, node) && f.Start <= to && f.End >= from {
-			text := fmt.Sprintf("had the fault %s since %s", f.Kind, moment(f.Start))
+			text := fmt.Sprintf("was under the %s fault since %s", f.Kind, moment(f.Start))
 			if f.Effect != "" {
 				text += " (" + clip(f.Effect, maxEffect) + ")"
 			}

@@ -93,7 +93,7 @@ func TestWhoIsToBlame(t *testing.T) {
 		ops        []string
 		want       suspect
 	}{
-		{"stale-read", "n3", []string{"n2 write k 5 2000 2010 ok", "n3 read k 4 2020 2021 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n1, and had no fault.", Cause: "Follower without a fault"}},
+		{"stale-read", "n3", []string{"n2 write k 5 2000 2010 ok", "n3 read k 4 2020 2021 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n1, and was under no injected fault.", Cause: "Follower without a fault"}},
 		{"stale-read", "n1", []string{"n2 write k 5 7000 7010 ok", "n1 read k 4 7020 7021 ok"}, suspect{
 			Node: "n1", Story: "n1 gave the wrong answer. It led in term 1, was cut off from n2, n3 since 5.000 s, and had been replaced by n2, leader in term 2.", Cause: "Cut-off node",
 		}},
@@ -128,21 +128,21 @@ func TestWhoIsToBlame(t *testing.T) {
 			Node: "n3", Story: "n3 lacks what other nodes have. When n1 acknowledged add 5, it did not run (kill, 12.000 s to 13.000 s).", Cause: "Node that lacks what others have",
 		}},
 		// n1 had its quorum again when it answered.
-		{"stale-read", "n3", []string{"n1 write k 5 7900 8500 ok", "n3 read k 4 8600 8601 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n2, and had no fault.", Cause: "Follower without a fault"}},
+		{"stale-read", "n3", []string{"n1 write k 5 7900 8500 ok", "n3 read k 4 8600 8601 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n2, and was under no injected fault.", Cause: "Follower without a fault"}},
 		// n3 last said that it followed n1, but could not reach it.
 		{"lost-write", "n2", []string{"n3 write k 5 6050 6060 ok", "n2 read k 4 9000 9001 ok"}, suspect{
 			Story: "n3 acknowledged write 5 at 6.060 s. Nothing shows which node lost it.", Cause: "Lost, cause unknown",
 		}},
 		// The nodes had not been asked yet, or n1 was about to step down.
-		{"stale-read", "n3", []string{"n2 write k 5 10 20 ok", "n3 read k 4 30 31 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n1, and had no fault.", Cause: "Follower without a fault"}},
+		{"stale-read", "n3", []string{"n2 write k 5 10 20 ok", "n3 read k 4 30 31 ok"}, suspect{Node: "n3", Story: "n3 gave the wrong answer. It followed n1, and was under no injected fault.", Cause: "Follower without a fault"}},
 		{"lost-write", "n2", []string{"n1 write k 5 7950 7960 ok", "n2 read k 4 9000 9001 ok"}, suspect{
-			Node: "n1", Story: "n1 acknowledged write 5 at 7.960 s. It led when last asked, and was cut off from n2, n3 since 5.000 s.", Cause: "Cut-off node",
+			Node: "n1", Story: "n1 acknowledged write 5 at 7.960 s. It was last seen leading, and was cut off from n2, n3 since 5.000 s.", Cause: "Cut-off node",
 		}},
 		// Any node would have shown it.
 		{"duplicate-elements", "n3", []string{"n3 txn k 1 6500 6510 ok"}, suspect{
-			Story: "n3 showed it, but need not have caused it. It followed n2, and had no fault but cut links to n1. The leader n2 had just been elected, by 6.100 s.", Cause: "Duplicate elements",
+			Story: "n3 showed it, but need not have caused it. It followed n2, and was under no injected fault but cut links to n1. The leader n2 had just been elected, by 6.100 s.", Cause: "Duplicate elements",
 		}},
-		{"nonlinearizable", "n3", []string{"n3 read k 1 1000 1010 ok"}, suspect{Story: "n3 showed it, but need not have caused it. It followed n1, and had no fault.", Cause: "Nonlinearizable"}},
+		{"nonlinearizable", "n3", []string{"n3 read k 1 1000 1010 ok"}, suspect{Story: "n3 showed it, but need not have caused it. It followed n1, and was under no injected fault.", Cause: "Nonlinearizable"}},
 		{"panic", "n1", nil, suspect{Node: "n1", Cause: "Panic"}},
 		{"G1c", "", []string{"n1 txn k 1 1000 1010 ok"}, suspect{Cause: "G1c"}},
 	} {
@@ -175,7 +175,7 @@ func TestAStorySaysWhatAFaultDid(t *testing.T) {
 	run := troubled()
 	run.Evidence = append(run.Evidence, history.Evidence{Fault: 3, Kind: "clock", Step: history.StepInject, Nodes: []string{"n1"}, Proven: true, Summary: "a minute ahead"})
 	got := newScene(run, faults(run)).suspect(events("n3 read k null 1000 1001 ok"), checker.Anomaly{Kind: "expired-early", Node: "n3", Ops: []int{0}})
-	if want := "The leader n1 had the fault clock since 0.000 s (a minute ahead)."; !strings.HasSuffix(got.Story, want) {
+	if want := "The leader n1 was under the clock fault since 0.000 s (a minute ahead)."; !strings.HasSuffix(got.Story, want) {
 		t.Errorf("got %q, want it to end with %q", got.Story, want)
 	}
 }

@@ -159,7 +159,7 @@ func (s *scene) blame(o *history.Operation, did, kind string) suspect {
 		if before, after := s.around(o.Node, o.Completed); votes(before) && changes(before, after) {
 			is.Cause, role = "Node during an election", cmp.Or(role, "was about to change its leader")
 		}
-		all = []trouble{{Told: "had no fault"}}
+		all = []trouble{{Told: "was under no injected fault"}}
 		if peers, _ := s.peersCut(o.Node, o.Invoked, o.Completed); len(peers) > 0 {
 			all[0].Told += fmt.Sprintf(" but cut links to %s", strings.Join(peers, ", "))
 		}

@@ -88,7 +88,7 @@ func (b *List) Settle(r *verdict.Result) bool {
 	}
 	r.Verdict, r.Summary = verdict.Invalid, r.Anomalies[0].Summary
 	if more := b.Total() - 1; more > 0 {
-		r.Summary += fmt.Sprintf(" That is one of %s anomalies.", words.Thousands(more+1))
+		r.Summary += fmt.Sprintf(" There are %s anomalies in all.", words.Thousands(more+1))
 	}
 	return true
 }

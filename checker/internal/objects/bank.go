@@ -136,7 +136,7 @@ func (c Bank) judge(o history.Operation, last *history.Operation, b *breach.List
 		shown = []history.Operation{*last, o}
 		before = fmt.Sprintf(" The last answer before it with the right total was %s's %s.", words.Who(*last), words.At(last.Completed))
 	}
-	b.Add(wrongTotal, shown, "%s answered balances %s that add up to %d, where it is always %d: %s.%s",
+	b.Add(wrongTotal, shown, "%s answered balances %s that add up to %d instead of %d: %s.%s",
 		words.Who(o), words.At(o.Completed), total, c.Total, o.Output, before)
 	return last, nil
 }

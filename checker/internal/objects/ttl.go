@@ -252,7 +252,7 @@ func (k ttlKey) absent(b *breach.List, r ttlRead) (gone bool) {
 	}
 	p := k.puts[last]
 	b.Add(expiredEarly, []history.Operation{k.Operation(p.Span), k.Operation(r.Span)},
-		"%s found nothing in a read of %s that was over %s, although %s had been put there for %s, %s before.",
+		"%s found nothing in a read of %s that was over %s, although %s was put with a TTL of %s only %s before.",
 		words.Who(k.Operation(r.Span)), k.name(), words.At(k.Events[r.End].Time), p.value, words.Lasting(p.ttl), words.Lasting(k.Events[r.End].Time-k.Events[p.Start].Time))
 	return false
 }
