@@ -84,6 +84,7 @@ func nameOf(ctx context.Context, n Node) (string, error) {
 // TestANodeThatDoesNotStartAgain: the run ends, names the node, quotes it, and reads from the
 // others.
 func TestANodeThatDoesNotStartAgain(t *testing.T) {
+	t.Parallel()
 	hosts, o := newHosts(t, "local")
 	const length = time.Second
 	read := gen.Op{F: "read", Key: "name"}

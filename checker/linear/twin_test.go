@@ -10,6 +10,7 @@ import (
 	"rift/checker/internal/timeline"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // bruteForce is the slow twin of every method: it tries all orders, one after the other.
@@ -70,7 +71,7 @@ func randomShape(r *rand.Rand) checkertest.Shape {
 func TestMethodsAgree(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	tally := make(map[string]int)
-	for range checkertest.Histories(t, 20_000) {
+	for range checkertest.Histories(t, need.Rounds(20_000)) {
 		compareMethods(t, checkertest.Draw(r, randomShape(r)), tally)
 	}
 	t.Log(tally)

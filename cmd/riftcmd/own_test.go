@@ -39,7 +39,7 @@ func TestAModuleOfOnesOwn(t *testing.T) {
 func TestAProgramOfOnesOwn(t *testing.T) {
 	needCluster(t)
 	bin := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", bin+"/", "./"+tickets+"/...")
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s", "-o", bin+"/", "./"+tickets+"/...")
 	build.Dir, build.Env = repository, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

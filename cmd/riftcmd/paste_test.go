@@ -147,6 +147,7 @@ func folder(t *testing.T, out string) string {
 // TestPrintedCommandsCanBePasted makes simulated runs and judges a history. Then it pastes every
 // command that it finds in the output, in the files and on the pages.
 func TestPrintedCommandsCanBePasted(t *testing.T) {
+	t.Parallel()
 	d := newDesk(t)
 	const short = "bin/rift sim --time 300ms --nodes 3 --rate 200 --seed "
 	exit, broken := exitValid, ""

@@ -36,6 +36,7 @@ func simRun(t *testing.T, wasm, store string) string {
 
 // TestFromARunToATest goes the whole way: a run that fails is made again, shrunk and adopted.
 func TestFromARunToATest(t *testing.T) {
+	t.Parallel()
 	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	dir := simRun(t, wasm, store)
 	code, out, errOut := process(t, "replay", "--bin", wasm, "--times", "2", "--store", store, dir)
@@ -80,6 +81,7 @@ func TestFromARunToATest(t *testing.T) {
 
 // TestReplaySaysWhereASimulationParts changes one byte of what was recorded.
 func TestReplaySaysWhereASimulationParts(t *testing.T) {
+	t.Parallel()
 	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	dir := simRun(t, wasm, store)
 	path := filepath.Join(dir, history.HistoryFile)

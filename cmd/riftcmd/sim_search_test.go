@@ -21,6 +21,7 @@ func searchArgs(wasm, store string, more ...string) []string {
 }
 
 func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
+	t.Parallel()
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--bug", "stale-read", "--seeds", "1..30")...).CombinedOutput()
@@ -44,6 +45,7 @@ func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
 }
 
 func TestSearchOfAHealthyNodeLeavesNothing(t *testing.T) {
+	t.Parallel()
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--seeds", "1..2", "--jobs", "2", "--keep-going")...)

@@ -13,7 +13,8 @@ import (
 func kvFile(t *testing.T, args string) string {
 	t.Helper()
 	dir := t.TempDir()
-	build := exec.Command("go", "build", "-o", filepath.Join(dir, "kv"), "rift/harness/custom/testdata/kv")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s", "-o", filepath.Join(dir, "kv"), "rift/harness/custom/testdata/kv")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0") // shares the cache of `make build`
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the store: %v\n%s", err, out)
 	}

@@ -24,10 +24,10 @@ const childSeeds = "RIFT_SIM_CHILD_SEEDS"
 // seeds is how many seeds are run twice; RIFT_SIM_SEEDS asks for another number.
 func seeds(t *testing.T) int64 {
 	t.Helper()
-	const usual = 2
+	const defaultSeeds = 2
 	asked := os.Getenv("RIFT_SIM_SEEDS")
 	if asked == "" {
-		return usual
+		return defaultSeeds
 	}
 	n, err := strconv.ParseInt(asked, 10, 64)
 	if err != nil || n < 1 {

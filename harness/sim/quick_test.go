@@ -54,7 +54,7 @@ func buildQuick(t *testing.T) (path string) {
 	}
 	dir := built.Dir(t)
 	quick.path = filepath.Join(dir, "sim.test")
-	c := exec.CommandContext(t.Context(), "go", "test", "-c", "-trimpath", "-modfile="+filepath.Join(dir, "engine", "go.mod"), "-o", quick.path, "./harness/sim")
+	c := exec.CommandContext(t.Context(), "go", "test", "-c", "-trimpath", "-vet=off", "-ldflags=-s", "-modfile="+filepath.Join(dir, "engine", "go.mod"), "-o", quick.path, "./harness/sim")
 	// as `make build` has it, so that both build the same packages
 	c.Dir, c.Env = "../..", append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := c.CombinedOutput(); err != nil {

@@ -23,11 +23,12 @@ import (
 	"rift/workloads"
 )
 
-// build compiles a program for the simulation, and returns it as bytes.
+// build compiles a program for the simulation, and returns it as bytes. They do not depend on the
+// commit, so load finds an unchanged program in its cache.
 func build(t testing.TB, pkg string, flags ...string) []byte {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "program.wasm")
-	c := exec.Command("go", append(append([]string{"build", "-trimpath", "-o", to}, flags...), pkg)...)
+	c := exec.Command("go", append(append([]string{"build", "-trimpath", "-buildvcs=false", "-o", to}, flags...), pkg)...)
 	c.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	rounds = flag.Int("rounds", 24, "number of power failures in each long test")
+	rounds = flag.Int("rounds", need.Rounds(24), "number of power failures in each long test")
 	seed   = flag.Uint64("seed", 1, "seed of the random numbers in long tests")
 )
 

@@ -7,17 +7,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"rift/harness/need"
 )
 
 // A busy program works correctly while it is patched and restored many times. It has threads and
 // children that start and end, signals for a profile, and frequent garbage collections.
 func TestBusyProcessSurvives(t *testing.T) {
 	c := startChild(t, "busy")
-	rounds := 200
-	if testing.Short() {
-		rounds = 20
-	}
-	for i := range rounds {
+	for i := range need.Rounds(200) {
 		p, err := Attach(c.pid())
 		if err != nil {
 			t.Fatal(err)
@@ -88,7 +86,7 @@ func TestExecDuringAttach(t *testing.T) {
 		}
 		stopped <- nil
 	}()
-	for range 20 {
+	for range need.Rounds(20) {
 		c.ask("exec")
 		checkRight(t, c)
 	}

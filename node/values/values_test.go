@@ -1,6 +1,8 @@
 package values
 
 import (
+	"crypto/aes"
+	"crypto/cipher"
 	"encoding/binary"
 	"errors"
 	"io/fs"
@@ -12,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"rift/harness/need"
 )
 
 // patience bounds every wait of these tests; none passes or fails by how long something takes.
@@ -43,9 +47,11 @@ func open(t *testing.T, dir string, least int) *Store {
 
 func randomText(r *rand.Rand, length int) string {
 	b := make([]byte, length)
-	for i := 0; i+8 <= length; i += 8 {
-		binary.LittleEndian.PutUint64(b[i:], r.Uint64())
-	}
+	// A stream cipher fills it in assembly, which the race detector does not slow down.
+	key := make([]byte, aes.BlockSize)
+	binary.LittleEndian.PutUint64(key, r.Uint64())
+	block, _ := aes.NewCipher(key) // the key has a valid size
+	cipher.NewCTR(block, key).XORKeyStream(b, b)
 	return string(b)
 }
 
@@ -56,7 +62,7 @@ func TestTextsStayAsTheyAre(t *testing.T) {
 		s := open(t, dir, 100)
 		var texts []string
 		var kept []Value
-		for i := range 300 {
+		for i := range need.Rounds(300) {
 			length := []int{0, 99, 100, 1000, 70_000, 1 << 20}[min(i%7, 5)]
 			texts = append(texts, randomText(r, length))
 			kept = append(kept, s.Keep(Of(texts[i])))

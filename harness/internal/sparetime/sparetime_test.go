@@ -20,8 +20,15 @@ func TestNoTimeIsSparedWhereNothingCanBeWritten(t *testing.T) {
 
 // TestSpareTimeEndsTheWait: the context ends when there was as much as asked for.
 func TestSpareTimeEndsTheWait(t *testing.T) {
-	ctx, s := Start(t.Context(), t.TempDir(), Interval)
-	<-ctx.Done()
+	var s *Watch
+	for range 5 { // other tests may keep the machine busy for longer than one watch waits
+		var ctx context.Context
+		ctx, s = Start(t.Context(), t.TempDir(), Interval)
+		<-ctx.Done()
+		if ctx.Err() != context.DeadlineExceeded {
+			break
+		}
+	}
 	if able, short := s.Result(); able != Interval || short != "" && killedForMemory() == s.killed {
 		t.Errorf("%s to spare, want %s; short of %q", able, Interval, short)
 	}

@@ -31,7 +31,7 @@ func use(dir string) error {
 	if err != nil {
 		return err
 	}
-	for interval := time.NewTicker(5 * time.Millisecond); ; <-interval.C {
+	for interval := time.NewTicker(20 * time.Millisecond); ; <-interval.C {
 		if _, err := f.WriteAt([]byte("written"), 0); err != nil {
 			return err
 		}

@@ -1,0 +1,15 @@
+package need
+
+import "os"
+
+// fullVariable, set to 1, asks for the full length of all tests. CI sets it.
+const fullVariable = "RIFT_FULL"
+
+// Rounds returns how many of its n rounds a randomized or stress test makes: all of them with
+// RIFT_FULL=1, and otherwise a fifth, rounded up.
+func Rounds(n int) int {
+	if os.Getenv(fullVariable) == "1" {
+		return n
+	}
+	return (n + 4) / 5
+}
