@@ -2,7 +2,7 @@
 // or corrupts them, or limits their rate. The programs on the host need no changes.
 //
 // The kernel asks this program about each packet (NFQUEUE). The program answers later, or with a
-// changed packet. So each disturbance is only a function from a packet to its fate. The rule for
+// changed packet. So each fault is only a function from a packet to its fate. The rule for
 // that is in the receiver's network namespace, before all other processing. Its table has an owner:
 // if this program dies, the kernel removes the table and the queue, and packets pass again. Loss
 // needs no answers, so the kernel does it alone.

@@ -77,7 +77,7 @@ func (w *watches) look(run store.Run) livePage {
 	defer one.mu.Unlock()
 	p := livePage{
 		Phase: after(one.phases, one.test), Percent: -1, OK: one.counts[history.OK], Fail: one.counts[history.Fail], Info: one.counts[history.Info],
-		Leader: one.leader(), Early: early{one.early != nil, one.judged.events, one.judged.result},
+		Leader: one.leader(), Early: early{one.early != nil, one.checked.events, one.checked.result},
 	}
 	p.Doc = docs[p.Phase]
 	var begun time.Duration

@@ -54,7 +54,7 @@ type watch struct {
 	views   map[string]history.View // by node
 	phases  []history.Phase         // phases that have ended
 	early   func(context.Context, history.History) checker.Result
-	judged  judged
+	checked checkProgress
 }
 
 // record is a file of records, and a function that is called for each.
@@ -77,8 +77,8 @@ type faultPeriod struct {
 	from, to time.Duration // history.Never while it is on
 }
 
-// judged is the progress of the fast checkers.
-type judged struct {
+// checkProgress is the progress of the fast checkers.
+type checkProgress struct {
 	busy   bool
 	next   time.Time
 	events int // how many were judged
@@ -204,7 +204,7 @@ func (w *watch) fault(e history.Evidence) {
 
 // judge starts the fast checkers on the history so far, if they are due.
 func (w *watches) judge(one *watch, now time.Time) {
-	j := &one.judged
+	j := &one.checked
 	if one.early == nil || j.busy || now.Before(j.next) || len(one.ops) == j.events || w.ctx.Err() != nil || j.result.Verdict == checker.Invalid {
 		return
 	}
@@ -216,7 +216,7 @@ func (w *watches) judge(one *watch, now time.Time) {
 		took := time.Since(began)
 		one.mu.Lock()
 		defer one.mu.Unlock()
-		one.judged = judged{events: len(ops), result: result, next: time.Now().Add(max(judgeEvery, judgeShare*took))}
+		one.checked = checkProgress{events: len(ops), result: result, next: time.Now().Add(max(judgeEvery, judgeShare*took))}
 	})
 }
 

@@ -243,7 +243,7 @@ func TestARunThatGoesOnIsFollowed(t *testing.T) {
 	run.call("read", "1", 21*time.Second, time.Millisecond, "null", "3") // it was never written
 	run.add(history.EvidenceFile, history.Evidence{Fault: 1, Kind: "kill", Step: history.StepHeal, Time: 21 * time.Second, Proven: true})
 	// the next look need not wait
-	watched.live.follow(store.Run{Dir: run.dir}).judged.next = time.Time{}
+	watched.live.follow(store.Run{Dir: run.dir}).checked.next = time.Time{}
 	look()
 	watched.Wait()
 	if p = look(); p.Early.Result.Verdict != checker.Invalid || len(p.Faults) != 0 {

@@ -22,6 +22,7 @@ type List struct {
 	Count    map[string]int
 }
 
+// New returns an empty list for the promises, which are given with the severest first.
 func New(promises ...Promise) *List {
 	return &List{Promises: promises, few: make(map[string][]verdict.Anomaly), Count: make(map[string]int)}
 }

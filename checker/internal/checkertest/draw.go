@@ -147,6 +147,7 @@ func (s Shape) apply(r *rand.Rand, o history.Op, register *int, written int) his
 	return o
 }
 
+// Number returns n as JSON, and null for 0.
 func Number(n int) json.RawMessage {
 	if n == 0 {
 		return json.RawMessage("null")

@@ -39,7 +39,7 @@ func checkNoTables(t *testing.T, c *netCluster) {
 	}
 }
 
-func TestDisturbancesBiteAndHeal(t *testing.T) {
+func TestPacketFaultsBiteAndHeal(t *testing.T) {
 	c := newNetCluster(t, 3)
 	for id, d := range packetFaults {
 		t.Log(d.kind.Name)
@@ -66,7 +66,7 @@ func TestDisturbancesBiteAndHeal(t *testing.T) {
 	}
 }
 
-func TestDisturbancesOverlap(t *testing.T) {
+func TestPacketFaultsOverlap(t *testing.T) {
 	c := newNetCluster(t, 3)
 	var faults []fault.Fault
 	for id, d := range packetFaults[:3] {
@@ -93,7 +93,7 @@ func TestDisturbancesOverlap(t *testing.T) {
 	checkNoTables(t, c)
 }
 
-func TestDisturbanceIsAppliedAgainInANewNamespace(t *testing.T) {
+func TestPacketFaultIsAppliedAgainInANewNamespace(t *testing.T) {
 	c := newNetCluster(t, 3)
 	f := faulttest.MakeFault(t, Delay, history.PlannedFault{Kind: "delay", ID: 1, Target: Links, Args: map[string]string{fault.ArgDelay: "30ms", argJitter: "0s", argLinks: "n1>n2 n2>n1"}})
 	c.down["n2"] = true
@@ -118,7 +118,7 @@ func TestDisturbanceIsAppliedAgainInANewNamespace(t *testing.T) {
 	checkNoTables(t, c)
 }
 
-func TestDisturbanceIsNotProvenWhereItDoesNotBite(t *testing.T) {
+func TestPacketFaultIsNotProvenWhereItDoesNotBite(t *testing.T) {
 	c := newNetCluster(t, 2)
 	d := packetFaults[0]
 	f := faulttest.MakeFault(t, d.kind, history.PlannedFault{Kind: d.kind.Name, ID: 1, Target: Pair, Args: d.args})
@@ -132,9 +132,9 @@ func TestDisturbanceIsNotProvenWhereItDoesNotBite(t *testing.T) {
 	checkNoTables(t, c)
 }
 
-// TestDisturbancesAreSeenOnlyWhereTheyAre holds what is taken for proof against a link that nothing
+// TestPacketFaultsAreSeenOnlyWhereTheyAre holds what is taken for proof against a link that nothing
 // disturbs.
-func TestDisturbancesAreSeenOnlyWhereTheyAre(t *testing.T) {
+func TestPacketFaultsAreSeenOnlyWhereTheyAre(t *testing.T) {
 	c := newNetCluster(t, 2)
 	for _, d := range packetFaults {
 		f := faulttest.MakeFault(t, d.kind, history.PlannedFault{Kind: d.kind.Name, Target: Pair, Args: d.args}).(*packetFault)
@@ -151,7 +151,7 @@ func TestDisturbancesAreSeenOnlyWhereTheyAre(t *testing.T) {
 	}
 }
 
-func TestDisturbancesRefuseBadPlans(t *testing.T) {
+func TestPacketFaultsRefuseBadPlans(t *testing.T) {
 	for _, d := range packetFaults {
 		name := d.kind.Name
 		p := history.PlannedFault{Kind: name, Target: "middle", Args: d.args}
@@ -173,7 +173,7 @@ func TestDisturbancesRefuseBadPlans(t *testing.T) {
 	}
 }
 
-func TestDisturbancesDrawWhatTheyTake(t *testing.T) {
+func TestPacketFaultsDrawWhatTheyTake(t *testing.T) {
 	r := faulttest.Random()
 	for _, d := range packetFaults {
 		for range 500 {
@@ -209,7 +209,7 @@ func (c hidden) Host(node string) (fault.Host, bool) {
 	return h, up
 }
 
-func TestDisturbanceIsHealedAgainUntilItIsProven(t *testing.T) {
+func TestPacketFaultIsHealedAgainUntilItIsProven(t *testing.T) {
 	c := newNetCluster(t, 2)
 	d := packetFaults[0]
 	f := faulttest.MakeFault(t, d.kind, history.PlannedFault{Kind: d.kind.Name, ID: 1, Target: Pair, Args: d.args})

@@ -123,7 +123,7 @@ func TestPartitionsOverlapAndHealByThemselves(t *testing.T) {
 	cut()
 }
 
-func TestPartitionIsNotMistakenForADisturbance(t *testing.T) {
+func TestPartitionIsNotMistakenForAPacketFault(t *testing.T) {
 	c := newNetCluster(t, 4)
 	slow := faulttest.MakeFault(t, Delay, history.PlannedFault{
 		Kind: "delay", ID: 1, Target: Links, Args: map[string]string{fault.ArgDelay: "1s", argJitter: "0s", argLinks: "n1>n2 n3>n1"},

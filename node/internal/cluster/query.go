@@ -150,7 +150,7 @@ func (n *Node) Watch(ctx context.Context, want state.Watch) (*state.Watcher, err
 	return n.hub.Watch(want)
 }
 
-// Lookup reads one key; revision 0 is the newest. The bug dirty-read has its seam here.
+// Lookup reads one key; revision 0 is the newest. The bug dirty-read has its hook here.
 func (n *Node) Lookup(ctx context.Context, key string, how state.Reading, revision uint64) (*state.Answer, error) {
 	if n.hooks.peek != nil && revision == 0 {
 		if a := n.hooks.peek(key); a != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // Rules returns the state by whose users and roles a request is judged: the given one, which has
-// the data. The bug late-revoke has its seam here.
+// the data. The bug late-revoke has its hook here.
 func (n *Node) Rules(s *state.State) *state.State {
 	if n.hooks.rules != nil {
 		return n.hooks.rules(s)

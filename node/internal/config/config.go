@@ -158,6 +158,7 @@ func (c *Config) Validate() error {
 	return errors.Join(problems...)
 }
 
+// ValidID reports whether s has 1 to 64 letters, digits, dots, underscores and hyphens.
 func ValidID(s string) bool {
 	const allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	return len(s) >= 1 && len(s) <= 64 && strings.Trim(s, allowed) == ""

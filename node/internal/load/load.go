@@ -24,6 +24,7 @@ type Load struct {
 	Bytes       atomic.Int64
 }
 
+// NewLoad returns a Load that admits up to maxRequests requests at once.
 func NewLoad(maxRequests int) *Load { return &Load{maxRequests: int64(maxRequests)} }
 
 // Accept admits a request with a body of the given size, until release is called.

@@ -42,6 +42,7 @@ type Peers struct {
 	client http.Client
 }
 
+// NewPeers returns the client with which the node self calls other nodes.
 func NewPeers(self string, host config.Host, heartbeat time.Duration) *Peers {
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, heartbeat)
@@ -56,6 +57,7 @@ func NewPeers(self string, host config.Host, heartbeat time.Duration) *Peers {
 	}}}
 }
 
+// Close closes idle connections.
 func (p *Peers) Close() { p.client.CloseIdleConnections() }
 
 // A request to another node, and its answer.
@@ -158,6 +160,7 @@ func AppendHeader(b []byte, h http.Header) []byte {
 	return b
 }
 
+// ReadHeader reads what AppendHeader wrote.
 func ReadHeader(d *codec.Decoder) http.Header {
 	h := make(http.Header)
 	for range d.Uvarint() {

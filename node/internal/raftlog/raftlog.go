@@ -45,31 +45,57 @@ func (l Logger) enabled(level hclog.Level) bool {
 	return l.Logger.Enabled(context.Background(), slogLevels[level])
 }
 
+// Trace implements hclog.Logger.
 func (l Logger) Trace(msg string, args ...any) { l.Log(hclog.Trace, msg, args...) }
+
+// Debug implements hclog.Logger.
 func (l Logger) Debug(msg string, args ...any) { l.Log(hclog.Debug, msg, args...) }
-func (l Logger) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, args...) }
-func (l Logger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
+
+// Info implements hclog.Logger.
+func (l Logger) Info(msg string, args ...any) { l.Log(hclog.Info, msg, args...) }
+
+// Warn implements hclog.Logger.
+func (l Logger) Warn(msg string, args ...any) { l.Log(hclog.Warn, msg, args...) }
+
+// Error implements hclog.Logger.
 func (l Logger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
+// IsTrace implements hclog.Logger.
 func (l Logger) IsTrace() bool { return l.enabled(hclog.Trace) }
+
+// IsDebug implements hclog.Logger.
 func (l Logger) IsDebug() bool { return l.enabled(hclog.Debug) }
-func (l Logger) IsInfo() bool  { return l.enabled(hclog.Info) }
-func (l Logger) IsWarn() bool  { return l.enabled(hclog.Warn) }
+
+// IsInfo implements hclog.Logger.
+func (l Logger) IsInfo() bool { return l.enabled(hclog.Info) }
+
+// IsWarn implements hclog.Logger.
+func (l Logger) IsWarn() bool { return l.enabled(hclog.Warn) }
+
+// IsError implements hclog.Logger.
 func (l Logger) IsError() bool { return l.enabled(hclog.Error) }
 
+// ImpliedArgs implements hclog.Logger.
 func (l Logger) ImpliedArgs() []any { return nil }
-func (l Logger) Name() string       { return l.name }
 
+// Name implements hclog.Logger.
+func (l Logger) Name() string { return l.name }
+
+// With implements hclog.Logger.
 func (l Logger) With(args ...any) hclog.Logger {
 	return Logger{l.Logger.With(args...), l.name}
 }
 
-func (l Logger) Named(name string) hclog.Logger      { return Logger{l.Logger, name} }
+// Named implements hclog.Logger.
+func (l Logger) Named(name string) hclog.Logger { return Logger{l.Logger, name} }
+
+// ResetNamed implements hclog.Logger.
 func (l Logger) ResetNamed(name string) hclog.Logger { return Logger{l.Logger, name} }
 
 // SetLevel does nothing: the node's own log decides.
 func (l Logger) SetLevel(hclog.Level) {}
 
+// GetLevel implements hclog.Logger.
 func (l Logger) GetLevel() hclog.Level {
 	for _, level := range []hclog.Level{hclog.Trace, hclog.Debug, hclog.Info, hclog.Warn} {
 		if l.enabled(level) {
@@ -79,10 +105,12 @@ func (l Logger) GetLevel() hclog.Level {
 	return hclog.Error
 }
 
+// StandardLogger implements hclog.Logger.
 func (l Logger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
 	return slog.NewLogLogger(l.Logger.Handler(), slog.LevelInfo)
 }
 
+// StandardWriter implements hclog.Logger.
 func (l Logger) StandardWriter(o *hclog.StandardLoggerOptions) io.Writer {
 	return l.StandardLogger(o).Writer()
 }

@@ -22,6 +22,7 @@ type round[T any] struct {
 	err    error
 }
 
+// NewCoalescer returns a Coalescer whose callers share calls of ask.
 func NewCoalescer[T any](ask func(context.Context) (T, error)) *Coalescer[T] {
 	return &Coalescer[T]{ask: ask, wake: make(chan struct{}, 1)}
 }

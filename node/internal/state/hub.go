@@ -41,6 +41,7 @@ func (a *audience) newest(previous bool) *atomic.Pointer[Events] {
 	return &a.plain
 }
 
+// NewHub returns a hub for the watchers of m.
 func NewHub(m *Machine) *Hub {
 	h := &Hub{
 		machine: m, closing: make(chan struct{}),

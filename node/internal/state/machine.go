@@ -37,6 +37,7 @@ type Machine struct {
 // replica skips such an entry, so it certainly did not happen.
 var ErrStaleTerm = fmt.Errorf("proposed in an earlier term: %w", raft.ErrNotLeader)
 
+// NewMachine returns an empty state machine.
 func NewMachine() *Machine {
 	m := &Machine{waiters: map[*waiter]struct{}{}, published: make(chan struct{}, 1), OnCluster: func(string) {}}
 	m.current.Store(newState())

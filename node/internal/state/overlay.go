@@ -22,6 +22,7 @@ type pendingItem struct {
 	by     *command.Command
 }
 
+// NewOverlay returns an overlay of m without pending writes.
 func NewOverlay(m *Machine) *overlay { return &overlay{machine: m, pending: map[string]pendingItem{}} }
 
 // Show shows the writes of commands, until hide is called with the same ones.

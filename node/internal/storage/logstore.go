@@ -37,6 +37,7 @@ type logStore struct {
 	broken error
 }
 
+// NewLogStore wraps inner. The function leads reports whether this node is the leader.
 func NewLogStore(inner raft.LogStore, deadline time.Duration, leads func() bool) *logStore {
 	return &logStore{LogStore: inner, deadline: deadline, leads: leads, turn: make(chan struct{}, 1)}
 }

@@ -15,8 +15,8 @@ import (
 type soundSnapshots struct {
 	raft.SnapshotStore
 	logger *slog.Logger
-	// Opening a snapshot reads all of it. So the one that was checked at the start stays open, until
-	// raft restores it.
+	// Opening a snapshot reads all of it. So the one that was checked at the start stays open,
+	// until raft restores it.
 	checked atomic.Pointer[openSnapshot]
 }
 

@@ -32,6 +32,7 @@ type voteStore struct {
 	voted   func(term uint64, candidate []byte)
 }
 
+// NewVoteStore wraps s, and reports the terms and votes that it stores to entered and voted.
 func NewVoteStore(s raft.StableStore, entered func(term uint64), voted func(term uint64, candidate []byte)) *voteStore {
 	return &voteStore{StableStore: s, entered: entered, voted: voted}
 }
