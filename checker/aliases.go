@@ -61,6 +61,8 @@ type (
 	Election        = objects.Election
 	MutualExclusion = objects.MutualExclusion
 	Revisions       = objects.Revisions
+	Sync            = objects.Sync
+	SyncSides       = objects.SyncSides
 	TotalQueue      = objects.TotalQueue
 	TTL             = objects.TTL
 	UniqueIDs       = objects.UniqueIDs

@@ -156,6 +156,7 @@ var bugsOf = map[string][]string{
 	"permission":  {"stale", "lost"},
 	"ttl":         {"lost", "hasty", "immortal", "stale"},
 	"revisions":   {"stale", "lost", "torn"},
+	"sync":        {"lost"},
 	"watch":       {"gap", "lost"},
 }
 

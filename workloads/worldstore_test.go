@@ -73,6 +73,8 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return last(w.get(o, "fence "+o.Key)), ""
 	case "transfer", "balances":
 		return w.bank(o), ""
+	case "git-write", "store-write", "secret-write", "forbidden-write", "read-both":
+		return w.synced(o)
 	case "txn":
 		return w.txn(o), ""
 	case "revise":

@@ -93,7 +93,7 @@ arguments or configuration. The exit code of status is 0 only if all nodes answe
 	root.AddCommand(a.startCommand(), a.statusCommand(), a.stopCommand(),
 		a.getCommand(), a.putCommand(), a.deleteCommand(), a.listCommand(), a.txnCommand(), a.watchCommand(), a.leaseCommand(),
 		a.membersCommand(), a.leaderCommand(), a.compactCommand(), a.backupCommand(), a.restoreCommand(), a.topCommand(),
-		a.loginCommand(), a.logoutCommand(), a.authCommand(), a.userCommand(), a.roleCommand(), manual.Command("clusterctl"))
+		a.loginCommand(), a.logoutCommand(), a.authCommand(), a.userCommand(), a.roleCommand(), a.syncCommand(), manual.Command("clusterctl"))
 	root.Args = subcommandOf(root)
 	return root
 }

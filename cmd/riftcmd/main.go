@@ -23,6 +23,7 @@ import (
 	"rift/internal/agent"
 	"rift/internal/reexec"
 	"rift/internal/shell"
+	"rift/internal/syncnet"
 )
 
 // Main carries out the command line of this process, and ends it. Rift starts its own program again
@@ -31,6 +32,9 @@ func Main(additions ...Addition) {
 	shell.Started(os.Args[0])
 	if len(os.Args) > 1 && os.Args[1] == nodecmd.Word {
 		nodecmd.Main(os.Args[2:])
+	}
+	if len(os.Args) > 1 && os.Args[1] == syncnet.Command {
+		syncnet.Core(os.Args[2:], nodecmd.Main)
 	}
 	system.NodeWord = nodecmd.Word
 	if err := add(additions); err != nil {

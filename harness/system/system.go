@@ -8,6 +8,7 @@ package system
 import (
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/syncnet"
 )
 
 // All lists the systems under test, in the order in which help texts show them. bin is the path of
@@ -16,6 +17,7 @@ var All = []func(bin string) harness.System{
 	func(bin string) harness.System { return Reference{Bin: bin} },
 	func(bin string) harness.System { return fromFile("etcd", bin) },
 	func(bin string) harness.System { return fromFile("redis", bin) },
+	func(bin string) harness.System { return syncnet.New(Reference{}, bin) },
 }
 
 // optionOf returns the value of a test's option, or the default.

@@ -110,6 +110,11 @@ var checkerRows = []checkerRow{
 		rejects: "checker/internal/objects/testdata/election/invalid-two-leaders", accepts: "checker/internal/objects/testdata/election/valid-near-two-leaders",
 	},
 	{
+		code: "objects.Sync", name: "sync", promise: "Git and the store end the same; each acknowledged value was kept, replaced or logged; no forbidden write, no secret in a commit",
+		cost: "O(n log n)", source: "[sync.md](sync.md)",
+		rejects: "checker/internal/objects/testdata/sync/invalid-lost", accepts: "checker/internal/objects/testdata/sync/valid-near-lost",
+	},
+	{
 		code: "objects.UniqueIDs", name: "unique-ids", promise: "no identifier is given twice",
 		cost: "O(n)", source: "Maelstrom's unique-ids",
 		rejects: "checker/internal/objects/testdata/unique-ids/invalid-duplicate", accepts: "checker/internal/objects/testdata/unique-ids/valid-near-duplicate",

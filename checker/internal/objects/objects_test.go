@@ -22,6 +22,7 @@ func TestScenarios(t *testing.T) {
 			return MutualExclusion{Fenced: true, Leased: strings.Contains(name, "leased")}
 		},
 		"revisions": func(name string) verdict.Checker { return Revisions{Watched: strings.Contains(name, "watched")} },
+		"sync":      func(string) verdict.Checker { return Sync{} },
 		"total-queue": func(name string) verdict.Checker {
 			return TotalQueue{FIFO: true, AtLeastOnce: strings.Contains(name, "at-least-once")}
 		},

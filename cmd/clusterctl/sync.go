@@ -1,0 +1,241 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rift/internal/gitsync"
+)
+
+// syncOptions has the flags of sync and its subcommands.
+type syncOptions struct {
+	gitsync.Options
+	file, user, passwordFile string
+	json                     bool
+}
+
+func (a *app) syncCommand() *cobra.Command {
+	o := new(syncOptions)
+	c := &cobra.Command{
+		Use:   "sync",
+		Short: "Keep folders of a Git repository and prefixes of the store the same",
+		Long: `Sync copies changes between a Git repository and a store with etcd's API, in both directions. It reads sync.yaml,
+not the cluster's configuration:
+
+  repository: config.git
+  endpoints: ["127.0.0.1:8080"]
+  areas:
+    - {folder: routes, owner: git}
+    - {folder: status, owner: core1}`,
+		Example: `  clusterctl sync apply --dry-run
+  clusterctl sync record core1
+  clusterctl sync status`,
+	}
+	c.PersistentFlags().StringVarP(&o.file, "file", "f", "sync.yaml", "path of the file that maps folders to prefixes")
+	c.PersistentFlags().StringVar(&o.user, "user", "", "log in to the store as this user")
+	c.PersistentFlags().StringVar(&o.passwordFile, "password-file", "", "path of a file with the user's password")
+	return group(c, a.syncApplyCommand(o), a.syncRecordCommand(o), a.syncStatusCommand(o), a.syncConflictsCommand(o))
+}
+
+// run returns the function of a command that uses a Syncer. The command's arguments are owners.
+func (o *syncOptions) run(use func(context.Context, *gitsync.Syncer) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, owners []string) error {
+		if c.Flags().Changed("config") || c.Flags().Changed("cluster") {
+			return usagef("config, cluster: sync does not read the cluster's configuration; name its own with --file")
+		}
+		config, err := gitsync.Load(o.file)
+		if err == nil {
+			_, err = config.Owned(owners)
+		}
+		if err != nil {
+			return codedError{err, exitUsage}
+		}
+		password, err := o.password()
+		if err != nil {
+			return err
+		}
+		store, err := gitsync.Connect(config, o.user, password)
+		if err != nil {
+			return err
+		}
+		defer store.Close()
+		o.Owners = owners
+		s, err := gitsync.Open(c.Context(), config, store, o.Options)
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+		return use(c.Context(), s)
+	}
+}
+
+func (o *syncOptions) password() (string, error) {
+	if (o.user == "") != (o.passwordFile == "") {
+		return "", usagef("user, password-file: one given, both or none allowed")
+	}
+	if o.user == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(o.passwordFile)
+	if err != nil {
+		return "", usagef("password-file: %w", err)
+	}
+	return strings.TrimRight(string(text), "\r\n"), nil
+}
+
+func (a *app) syncApplyCommand(o *syncOptions) *cobra.Command {
+	var dryRun bool
+	c := &cobra.Command{
+		Use:   "apply",
+		Short: "Bring the changes in Git into the store",
+		Long: `Apply checks all files, and then writes the changes in transactions. After a crash, the next apply continues.
+A commit with the line "Sync-Atomic: true" in its message is applied in one transaction.`,
+		Example: "  clusterctl sync apply --dry-run\n  clusterctl sync apply",
+		Args:    exactly(), ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
+			apply, verb := s.Apply, "applied"
+			if dryRun {
+				apply, verb = s.Diff, "would apply"
+			}
+			r, err := apply(ctx)
+			switch {
+			case err != nil && dryRun:
+				return err
+			case err != nil:
+				return unfinishedSync(r, err)
+			case o.json:
+				r.Applied = append([]*gitsync.Change{}, r.Applied...) // [] rather than null
+				return printLine(a.out, r)
+			}
+			a.printChanges(verb, r.Applied, r.Commit)
+			return nil
+		}),
+	}
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the changes, and make none")
+	c.Flags().BoolVar(&o.AcceptRewrite, "accept-rewrite", false, "continue after a force push; keys that differ count as conflicts")
+	c.Flags().BoolVar(&o.Split, "split", false, "allow atomic commits to take several transactions")
+	c.Flags().BoolVar(&o.json, "json", false, "print all changes as JSON")
+	return c
+}
+
+// unfinishedSync gives an error the exit code exitUnknown if the round may have changed something.
+func unfinishedSync(r gitsync.Result, err error) error {
+	if err != nil && (r.Unsure || len(r.Applied)+len(r.Recorded) > 0) {
+		return codedError{fmt.Errorf("%w; a part may be done, and the next run continues from there", err), exitUnknown}
+	}
+	return err
+}
+
+func (a *app) syncRecordCommand(o *syncOptions) *cobra.Command {
+	var once bool
+	c := &cobra.Command{
+		Use:   "record OWNER...",
+		Short: "Commit the changes in the store to Git",
+		Long: `Record watches the areas of the given owners, and pushes their changes within the interval. It also applies what
+changes in Git in these areas. It runs until it is interrupted. Several may run at once, also for the same owner.`,
+		Example: "  clusterctl sync record core1\n  clusterctl sync record core1 --once",
+		Args: func(c *cobra.Command, args []string) error {
+			return exactly("owner")(c, args[:min(1, len(args))])
+		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+		PreRun:            func(*cobra.Command, []string) { o.Cache = fmt.Sprint("once=", once) },
+		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
+			if !once {
+				log := slog.New(slog.NewTextHandler(a.err, nil))
+				log.Info("recording", "owners", o.Owners)
+				s.Run(ctx, log)
+				return nil
+			}
+			r, err := s.Record(ctx)
+			if len(r.Applied) > 0 {
+				a.printChanges("applied", r.Applied, r.Commit)
+			}
+			if len(r.Recorded) > 0 || err == nil {
+				a.printChanges("recorded", r.Recorded, r.Commit)
+			}
+			return unfinishedSync(r, err)
+		}),
+	}
+	c.Flags().BoolVar(&once, "once", false, "record once, and exit")
+	return c
+}
+
+func (a *app) syncStatusCommand(o *syncOptions) *cobra.Command {
+	var listen string
+	c := &cobra.Command{
+		Use:     "status",
+		Short:   "Show how far Git and the store are apart",
+		Long:    "Status compares both sides, and changes neither. The exit code is 0 only if they are the same.",
+		Example: "  clusterctl sync status\n  clusterctl sync status --listen 127.0.0.1:9470",
+		Args:    exactly(), ValidArgsFunction: cobra.NoFileCompletions,
+		PreRun: func(*cobra.Command, []string) { o.Cache = listen },
+		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
+			if listen != "" {
+				return a.serveSyncMetrics(ctx, listen, s)
+			}
+			status := s.Status(ctx)
+			switch err := a.printSyncStatus(status, o.json); {
+			case err != nil || status.Same():
+				return err
+			case status.Error != "":
+				return errors.New(status.Error)
+			}
+			return errors.New("the repository and the store differ")
+		}),
+	}
+	c.Flags().StringVar(&listen, "listen", "", "keep running, and serve the status to Prometheus at this HOST:PORT")
+	c.Flags().BoolVar(&o.json, "json", false, "print JSON, with all keys that differ")
+	return c
+}
+
+func (a *app) serveSyncMetrics(ctx context.Context, address string, s *gitsync.Syncer) error {
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return usagef("listen: %w", err)
+	}
+	fmt.Fprintf(a.out, "serving http://%s/metrics\n", l.Addr())
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", s.Metrics())
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
+	failed := make(chan error, 1)
+	go func() { failed <- server.Serve(l) }()
+	select {
+	case err := <-failed:
+		return err
+	case <-ctx.Done():
+		return server.Shutdown(context.WithoutCancel(ctx))
+	}
+}
+
+func (a *app) syncConflictsCommand(o *syncOptions) *cobra.Command {
+	var forget bool
+	c := &cobra.Command{
+		Use:     "conflicts",
+		Short:   "List the changes that lost a conflict",
+		Long:    "Conflicts prints the log of changes that lost against the other side, oldest first.",
+		Example: "  clusterctl sync conflicts\n  clusterctl sync conflicts --json --clear >conflicts.json",
+		Args:    exactly(), ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
+			log, err := s.Conflicts(ctx)
+			if err != nil {
+				return err
+			}
+			if err := a.printConflicts(log, o.json); err != nil || !forget {
+				return err
+			}
+			return s.Forget(ctx, log)
+		}),
+	}
+	c.Flags().BoolVar(&forget, "clear", false, "remove the printed entries from the log")
+	c.Flags().BoolVar(&o.json, "json", false, "print JSON, with whole values")
+	return c
+}

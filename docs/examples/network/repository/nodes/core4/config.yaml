@@ -1,0 +1,2 @@
+role: core
+listen: 192.0.2.4:443

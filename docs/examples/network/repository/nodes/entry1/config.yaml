@@ -1,0 +1,2 @@
+role: entry
+listen: 198.51.100.1:443

@@ -1,0 +1,2 @@
+transport: websocket
+keepalive: 30s

@@ -1,0 +1,117 @@
+package gitsync
+
+import (
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"testing"
+)
+
+func TestRecordAndRecover(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r")
+	f.write(`r/a=1 r/b=1 r/c.json={ r/"é"=1 r/x.key=secret`)
+	f.sync(r)
+	f.write("r/a=2 r/b r/b/c=1")
+	f.sync(r)
+	f.equal("watching", r.mirrors["r/"].events != nil, true)
+	message := regexp.MustCompile(`revision \d+`).ReplaceAllString(f.git("", "log", "-1", "--format=%B"), "revision N")
+	f.equal("message", message, "Record 3 changes at revision N\n\nupdate r/a (revision N)\ndelete r/b\nadd r/b/c (revision N)")
+
+	f.newStore()
+	f.sync(f.open("r")) // an empty store is no deletion
+	f.both(`r/"é"=1 r/a=2 r/b/c=1 r/c.json={`, "")
+}
+
+func TestConflicts(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r", "s")
+	f.commit("r/a=0 r/b=0 r/c=0 s/a=0 s/b=0 s/c=0")
+	f.sync(r)
+	f.commit("r/a=1 r/b r/c=1 r/same=3 s/a=1 s/b s/c=1")
+	f.write("r/a=2 r/b=2 r/c r/same=3 s/a=2 s/b=2 s/c")
+	f.sync(r)
+	f.both("r/a=1 r/c=1 r/same=3 s/a=2 s/b=2", "store:r/a=2 store:r/b=2 store:r/c git:s/a=1 git:s/b git:s/c=1")
+}
+
+func TestRecordersRace(t *testing.T) {
+	f := newFixture(t)
+	r, twin, s := f.open("r"), f.open("r"), f.open("s")
+	f.write("r/a=1 s/a=1")
+	f.meanwhile(func() { f.sync(s) })
+	f.sync(r)
+	f.both("r/a=1 s/a=1", "")
+	f.write("r/a=2")
+	f.meanwhile(func() { f.write("r/a=3"); f.sync(twin); f.write("r/a=4") })
+	f.sync(r)
+	f.both("r/a=4 s/a=1", "")
+}
+
+func TestFailedPushes(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r")
+	f.write("r/a=1")
+	f.hook("pre-receive", "echo closed today; exit 1")
+	f.fails(r, "closed today")
+
+	f.write("r/b=1")
+	f.hook("post-receive", "kill -9 $PPID") // the push arrives, and seems to fail
+	f.fails(r, "git push")
+	f.both("r/a=1 r/b=1", "")
+	f.write("r/a=2 r/b")
+	f.sync(r)
+	f.both("r/a=2", "")
+
+	f.write("r/a=3") // the watch would have to start before this
+	must(f.store.Compact(t.Context(), must(f.store.Put(t.Context(), "other", "")).Header.Revision))
+	f.sync(r)
+	f.both("r/a=3", "")
+}
+
+// A store from a backup must not record its old values over newer ones.
+func TestOlderStoreCatchesUp(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r")
+	f.write("r/a=1")
+	f.sync(r)
+	backup := "r/a=1 .sync/r/cursor=" + string(must(f.store.Get(t.Context(), ".sync/r/cursor")).Kvs[0].Value)
+	f.write("r/a=2")
+	f.sync(r)
+	f.write(backup)
+	f.sync(r)
+	f.both("r/a=2", "")
+}
+
+func TestKeysThatAreNoFiles(t *testing.T) {
+	f := newFixture(t)
+	f.write("r/../g/a=1 r/.git/config=1 r/a=1 r/a/b=1 r/c/=1 r/d=1")
+	f.fails(f.open("r"), `the key "r/../g/a" cannot be recorded`)
+	f.equal("files", f.files(), "r/a=1 r/d=1")
+}
+
+func TestMetrics(t *testing.T) {
+	f := newFixture(t)
+	handler := f.open().Metrics()
+	scrape := func() string {
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+		return w.Body.String()
+	}
+	f.write("r/a=1 r/b=1 r/c=1")
+	f.commit("g/a=1 r/a=2")
+	f.hook("pre-receive", "exit 1")
+	f.fails(f.open("r"), "declined")
+	metrics := scrape()
+	for _, want := range []string{
+		`compared{reason=""} 1`, `differing_keys{area="g",to="store"} 1`, `differing_keys{area="r",to="git"} 2`,
+		`conflicts{area="r"} 1`, `failing{area="r",reason="repository"} 1`, `lag_seconds{area="s"} 0`,
+	} {
+		contains(t, metrics, "rift_sync_"+want+"\n")
+	}
+	f.equal("g lags", regexp.MustCompile(`lag_seconds{area="g"} \d+\.`).MatchString(metrics), true)
+	for _, name := range regexp.MustCompile(`rift_sync_\w+`).FindAll(must(os.ReadFile(example+"alerts.yaml")), -1) {
+		contains(t, metrics, string(name)+"{")
+	}
+	must(0, os.RemoveAll(f.config.Repository))
+	contains(t, scrape(), `compared{reason="repository"} 0`)
+}

@@ -1,0 +1,107 @@
+package gitsync
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+)
+
+// storeTimeout bounds each request to the store.
+const storeTimeout = 5 * time.Second
+
+// Connect returns a client of the configuration's store. With a user, it logs in.
+func Connect(c Config, user, password string, dial ...grpc.DialOption) (client *clientv3.Client, err error) {
+	reconnect := grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: storeTimeout}
+	reconnect.Backoff.MaxDelay = time.Second
+	config := clientv3.Config{
+		Endpoints: c.Endpoints, Username: user, Password: password, Logger: zap.NewNop(),
+		DialTimeout: storeTimeout, DialKeepAliveTime: 30 * time.Second, DialKeepAliveTimeout: storeTimeout,
+		DialOptions: append(dial, grpc.WithConnectParams(reconnect)),
+	}
+	if c.CAFile != "" {
+		files := transport.TLSInfo{TrustedCAFile: c.CAFile, CertFile: c.CertFile, KeyFile: c.KeyFile}
+		if config.TLS, err = files.ClientConfig(); err != nil {
+			return nil, fmt.Errorf("read the certificates: %w", err)
+		}
+	}
+	client, err = clientv3.New(config)
+	return client, storeError(c.Endpoints, err)
+}
+
+// storeError says which store an error comes from. It returns nil for nil.
+func storeError(endpoints []string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("the store at %s does not answer within %s", strings.Join(endpoints, ", "), storeTimeout)
+	case errors.Is(err, rpctypes.ErrUserEmpty):
+		return errors.New("the store needs a login; give --user and --password-file")
+	case errors.Is(err, rpctypes.ErrPermissionDenied):
+		return fmt.Errorf("the store: %w; sync needs rights on each area's PREFIX and on %sPREFIX", err, StatePrefix)
+	}
+	return fmt.Errorf("the store: %w", err)
+}
+
+// txn runs a transaction. It returns errStale if a comparison fails.
+func (s *Syncer) txn(ctx context.Context, guards []clientv3.Cmp, ops ...clientv3.Op) (*clientv3.TxnResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	r, err := s.store.Txn(ctx).If(guards...).Then(ops...).Commit()
+	if err == nil && !r.Succeeded {
+		return nil, errStale
+	}
+	return r, storeError(s.store.Endpoints(), err)
+}
+
+// readEach reads something of each area, all at one revision.
+func (s *Syncer) readEach(ctx context.Context, key func(Area) string, options ...clientv3.OpOption) (*clientv3.TxnResponse, error) {
+	var gets []clientv3.Op
+	for _, a := range s.areas {
+		gets = append(gets, clientv3.OpGet(key(a), options...))
+	}
+	return s.txn(ctx, nil, gets...)
+}
+
+// unchanged holds if a key was last written at a revision; for 0, if the key does not exist.
+func unchanged(key string, revision int64) clientv3.Cmp {
+	return clientv3.Compare(clientv3.ModRevision(key), "=", revision)
+}
+
+// list visits the keys with a prefix as they are at one revision, which it returns.
+func list(ctx context.Context, store *clientv3.Client, prefix string, visit func(*mvccpb.KeyValue)) (revision int64, err error) {
+	const largePage, smallPage = 10000, 32 // the latter fits into an answer whatever the values are
+	from, end, page := prefix, clientv3.GetPrefixRangeEnd(prefix), int64(largePage)
+	for {
+		limited, cancel := context.WithTimeout(ctx, storeTimeout)
+		r, err := store.Get(limited, from, clientv3.WithRange(end), clientv3.WithRev(revision), clientv3.WithLimit(page))
+		cancel()
+		if err != nil && page == largePage {
+			page = smallPage
+			continue
+		}
+		if err != nil {
+			return 0, storeError(store.Endpoints(), err)
+		}
+		for _, kv := range r.Kvs {
+			visit(kv)
+		}
+		if revision == 0 {
+			revision = r.Header.Revision
+		}
+		if !r.More {
+			return revision, nil
+		}
+		from = string(r.Kvs[len(r.Kvs)-1].Key) + "\x00"
+	}
+}

@@ -1,0 +1,53 @@
+package syncnet
+
+import (
+	"path/filepath"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/nemesis"
+)
+
+const (
+	away    = "remote-away"
+	rejects = "remote-rejects"
+	slow    = "remote-slow"
+)
+
+// hooks delay and reject pushes. A push to the branch probe shows that, and changes nothing.
+var hooks = map[string]string{
+	"pre-receive": `#!/bin/sh
+if [ -e "${MARKER}remote-slow" ]; then sleep 1; echo "fault: remote-slow"; fi
+if [ -e "${MARKER}remote-rejects" ]; then echo "fault: remote-rejects"; exit 1; fi
+read -r _ _ ref; [ "$ref" != refs/heads/probe ]
+`,
+	"post-receive": `#!/bin/sh
+if [ -e "${MARKER}remote-slow" ]; then sleep 2; kill $PPID; fi
+`,
+}
+
+// marker returns the path of the file that exists while a node has a fault.
+func (s *System) marker(node, fault string) string { return filepath.Join(s.dir, node+"."+fault) }
+
+// OwnFaults returns the faults of the repository.
+func (*System) OwnFaults() []nemesis.Own {
+	return []nemesis.Own{
+		{Name: away, Doc: "The Git server drops the connections of nodes.", Heals: true, Proves: true},
+		{Name: rejects, Doc: "The Git server rejects the pushes of nodes.", Heals: true, Proves: true},
+		{Name: slow, Doc: "The Git server takes the pushes of nodes late, and drops the connection before it is done.", Heals: true, Proves: true},
+	}
+}
+
+// FaultCommand returns a step of a fault. Its proof is what git meets on the node.
+func (s *System) FaultCommand(fault, step string, n harness.Node, _ []harness.Node, _ history.Test) (command, env []string, err error) {
+	script := `git --git-dir "$REPOSITORY" push "$URL" main:probe 2>&1 | grep "fault: ` + fault + `"`
+	switch {
+	case step == nemesis.StepInject:
+		script = `: >"$MARKER"`
+	case step == nemesis.StepHeal:
+		script = `rm "$MARKER"`
+	case fault == away:
+		script = `! git ls-remote "$URL"`
+	}
+	return []string{"sh", "-c", script}, []string{"MARKER=" + s.marker(n.Name, fault), "URL=" + gitURL, "REPOSITORY=" + s.repository()}, nil
+}

@@ -1,0 +1,55 @@
+package workloads
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+
+	"rift/checker"
+	"rift/harness/gen"
+)
+
+// The shape of the sync workload. Keys retire soon, so that later writes do not hide a mistake.
+const (
+	syncRate       = 20 // operations a second; a branch takes only a few pushes in one
+	syncOpsPerName = 60
+)
+
+// gitSync changes the same keys in a Git repository and in a store that are to be kept the same.
+var gitSync = Workload{
+	Name:  "sync",
+	Doc:   "changes the same keys in a Git repository and in the store, and compares both at the end",
+	Needs: []string{"git-write", "store-write", "secret-write", "forbidden-write", "apply", "read-both"},
+	Main: func(p Params) gen.Generator {
+		return gen.Stagger(p.Seed, syncRate, gen.Func(func(i int) gen.Op { return syncOp(p, i) }))
+	},
+	Final: func(Params, []string, int) gen.Generator {
+		return gen.UntilOK(finalAttempts, gen.Op{F: "read-both"})
+	},
+	Checkers: func() []checker.Named { return []checker.Named{{Name: "sync", Checker: checker.Sync{}}} },
+}
+
+func syncOp(p Params, i int) gen.Op {
+	seed := int64(gen.Draw(p.Seed, i))
+	draw := func(j, n int) int { return gen.Below(gen.Draw(seed, j), n) }
+	name := fmt.Sprintf("k%d", i/syncOpsPerName+draw(0, 4))
+	keys := []string{"users/" + name, fmt.Sprintf("status/n%d/%s", 1+draw(1, max(1, p.Nodes)), name), "routes/" + name}
+	unique := json.RawMessage(strconv.Itoa(i))
+	value := unique
+	if draw(2, 4) == 0 {
+		value = json.RawMessage("null")
+	}
+	// The root node is mostly offline. Otherwise slow recorders would rarely win a push.
+	online := i/syncOpsPerName%5 == 1
+	switch percent := draw(3, 100); {
+	case online && percent >= 95:
+		return gen.Op{F: "apply"}
+	case online && percent >= 80:
+		return gen.Op{F: "git-write", Key: keys[draw(4, 3)], Value: value}
+	case percent < 5:
+		return gen.Op{F: "secret-write", Key: keys[0] + ".token", Value: unique}
+	case percent < 12:
+		return gen.Op{F: "forbidden-write", Key: keys[draw(4, 3)], Value: unique}
+	}
+	return gen.Op{F: "store-write", Key: keys[draw(4, 2)], Value: value}
+}
