@@ -1,23 +1,99 @@
 package values
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
+	"sync"
 )
 
-// fileBytes is the length from which a record gets a file of its own. The engine copies a record
-// several times on its way to the disk, which then costs more than creating a file.
-const fileBytes = 32 << 10
+const (
+	// fileBytes is the length from which a record goes to a plain file. The engine would copy it
+	// several times on its way to the disk.
+	fileBytes = 32 << 10
+	// packBytes is the length at which a file takes no more records.
+	packBytes = 2 << 20
+	// pageBytes is the alignment of records, so that removing one frees whole blocks.
+	pageBytes = 4 << 10
+)
 
-// files is a disk with one file for each record, in the folder that it names.
-type files string
+// files is a disk that appends records to plain files. A removed record leaves a hole, and a file
+// goes with its last record, so nothing is ever copied.
+type files struct {
+	dir string
 
-func (f files) path(number uint64) string {
-	return filepath.Join(string(f), strconv.FormatUint(number, 10)+".value")
+	mu      sync.Mutex // guards what follows, and the counts of all packs
+	newest  *pack
+	extents map[uint64]extent // by the record's number
 }
 
-func (f files) set(number uint64, b []byte) error { return os.WriteFile(f.path(number), b, 0o600) }
-func (f files) get(number uint64) ([]byte, error) { return os.ReadFile(f.path(number)) }
-func (f files) remove(number uint64, _ int) error { return os.Remove(f.path(number)) }
-func (files) close() error                        { return nil }
+// A pack is one file of records.
+type pack struct {
+	path    string
+	size    int64
+	records int // that have not been removed
+}
+
+// An extent is where a record is.
+type extent struct {
+	*pack
+	offset, length int64
+}
+
+func padded(length int64) int64 { return (length + pageBytes - 1) / pageBytes * pageBytes }
+
+// allocate finds the place for a new record.
+func (f *files) allocate(number uint64, length int64) extent {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.newest == nil || f.newest.records == 0 || f.newest.size >= packBytes {
+		f.newest = &pack{path: filepath.Join(f.dir, fmt.Sprintf("%d.value", number))}
+	}
+	e := extent{f.newest, f.newest.size, length}
+	f.newest.size += padded(length)
+	f.newest.records++
+	f.extents[number] = e
+	return e
+}
+
+func (f *files) set(number uint64, b []byte) error {
+	e := f.allocate(number, int64(len(b)))
+	file, err := os.OpenFile(e.path, os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteAt(b, e.offset)
+	return errors.Join(err, file.Close())
+}
+
+func (f *files) get(number uint64) ([]byte, error) {
+	f.mu.Lock()
+	e := f.extents[number]
+	f.mu.Unlock()
+	file, err := os.Open(e.path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	b := make([]byte, e.length)
+	_, err = file.ReadAt(b, e.offset)
+	return b, err
+}
+
+func (f *files) remove(number uint64, _ int) error {
+	f.mu.Lock()
+	e := f.extents[number]
+	delete(f.extents, number)
+	e.records--
+	empty := e.records == 0
+	f.mu.Unlock()
+	if empty {
+		return os.Remove(e.path)
+	}
+	// Where this fails, the room comes back with the whole file.
+	_ = punchHole(e.path, e.offset, padded(e.length))
+	return nil
+}
+
+func (*files) close() error { return nil }

@@ -55,3 +55,23 @@ func testAFullDisk(t *testing.T, length int) {
 		t.Error("the owner is not told")
 	}
 }
+
+// Every file keeps some of its records, so only holes can make room for them all.
+func TestRemovedRecordsGiveTheirRoomBack(t *testing.T) {
+	f := &files{dir: need.Disk(t, 8<<20), extents: map[uint64]extent{}}
+	text := randomText(rand.New(rand.NewPCG(1, 2)), 100_000)
+	for number := range uint64(200) {
+		err := f.set(number, []byte(text))
+		if number%10 != 1 && number > 0 {
+			err = errors.Join(err, f.remove(number-1, 0))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for number := range f.extents {
+		if b, err := f.get(number); err != nil || string(b) != text {
+			t.Errorf("record %d has changed: %v", number, err)
+		}
+	}
+}

@@ -70,6 +70,7 @@ type Store struct {
 	held    atomic.Int64  // bytes of all records that have not been removed
 	broken  atomic.Bool   // the disk has failed
 	begun   sync.Once
+	large   disk // for records of at least fileBytes
 	forget  bool // see LengthsOnly
 
 	mu     sync.RWMutex // held for reading by whoever uses the disk
@@ -95,7 +96,7 @@ func Open(dir string, minimum int, failed func(error)) (*Store, error) {
 	if err := os.RemoveAll(dir); err != nil || minimum == 0 {
 		return nil, err
 	}
-	s := &Store{dir: dir, minimum: minimum, cipher: newCipher()}
+	s := &Store{dir: dir, minimum: minimum, cipher: newCipher(), large: &files{dir: dir, extents: map[uint64]extent{}}}
 	s.failed = func(err error) {
 		s.broken.Store(true)
 		failed(err)
@@ -152,7 +153,7 @@ func (s *Store) use(length int, f func(d disk) error) error {
 	}
 	d := s.disk
 	if length >= fileBytes {
-		d = files(s.dir)
+		d = s.large
 	}
 	err := f(d)
 	if err != nil {

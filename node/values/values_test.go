@@ -119,7 +119,7 @@ func TestTheDiskForgetsWhatNobodyHas(t *testing.T) {
 	inBothPlaces(t, testTheDiskForgets)
 }
 
-// inBothPlaces runs a test with texts that the engine keeps, and with texts that get files.
+// inBothPlaces runs a test with texts that the engine keeps, and with texts in plain files.
 func inBothPlaces(t *testing.T, test func(t *testing.T, length int)) {
 	t.Run("engine", func(t *testing.T) { test(t, fileBytes/2) })
 	t.Run("files", func(t *testing.T) { test(t, 2*fileBytes) })
