@@ -2,6 +2,7 @@ package riftcmd
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"rift/harness"
@@ -70,7 +71,10 @@ func sections() []section {
 		s := make("")
 		all[2].entries = append(all[2].entries, aboutSystem(s))
 		for _, b := range s.Bugs() {
-			all[3].entries = append(all[3].entries, aboutBug(b, s))
+			// systems may share a bug
+			if !slices.ContainsFunc(all[3].entries, func(e entry) bool { return e.name == b.Name }) {
+				all[3].entries = append(all[3].entries, aboutBug(b, s))
+			}
 		}
 	}
 	for _, p := range promise.All {

@@ -82,6 +82,21 @@ func TestEtcdsClientPassesItsChecks(t *testing.T) {
 run: [--data-dir, $DATA/etcd, --listen-client-urls, "http://$IP:2379", --advertise-client-urls, "http://$IP:2379"]`, bin))
 }
 
+func TestEtcdsClientPassesItsChecksOnTheReferenceNode(t *testing.T) {
+	needCluster(t)
+	checkEtcdClient(t, `program: rift
+run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]`)
+}
+
+func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {
+	needCluster(t)
+	code, out, errOut := process(t, "run", "--system", "node-etcd", "--bug", "watch-gap", "--nemesis", "none", "--nodes", "1",
+		"--time", "2s", "--op-timeout", "3s", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
+	if code != exitInvalid || !strings.Contains(out, "✗ revisions: ") {
+		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
+	}
+}
+
 // checkEtcdClient checks etcd's client on one node, which the lines of a system's file start.
 func checkEtcdClient(t *testing.T, lines string) {
 	t.Helper()

@@ -1,0 +1,24 @@
+# Patroni, unchanged, on three of Rift's reference nodes in place of etcd.
+doc: PostgreSQL servers with Patroni, and reference nodes as their etcd
+roles:
+  etcd:
+    program: rift
+    ports: {client: 2379, peer: 2380}
+    view: etcd
+    env: {RIFT_JOIN_TOKEN: rift}
+    first: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]
+    run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", -join, "$FIRST:2379", $DATA]
+  postgres:
+    debian: [patroni, postgresql-15, python3-etcd]
+    user: postgres
+    ports: {client: 5432, peer: 8008}
+    files: {/tmp/patroni.yml: patroni.yml}
+    env: {HOME: /tmp}
+    run: exec patroni /tmp/patroni.yml
+    stop: SIGINT
+sql: {protocol: postgres, isolation: serializable, route: leader}
+options:
+  synchronous-mode: {default: "false", allowed: ["true", "false"], doc: whether a commit waits for a replica}
+op-timeout: 5s
+setup-time: 5m
+recovery: 1m

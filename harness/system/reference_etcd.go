@@ -1,0 +1,62 @@
+package system
+
+import (
+	"context"
+	"slices"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/internal/etcd"
+)
+
+// referenceEtcd is the reference node with etcd's client in place of its own.
+type referenceEtcd struct{ referenceCluster }
+
+// referenceCluster is all that Reference can do, except run in a simulation.
+type referenceCluster interface {
+	harness.System
+	harness.Optioned
+	harness.Membership
+	harness.Metered
+	harness.Resilient
+	harness.Snapshotter
+	harness.Versioned
+	Abilities() []string
+}
+
+// Name returns "node-etcd".
+func (referenceEtcd) Name() string { return "node-etcd" }
+
+// Doc returns a description for `rift list`.
+func (referenceEtcd) Doc() string { return "Rift's reference node, through etcd's v3 API" }
+
+// Functions returns what etcd's client can do.
+func (referenceEtcd) Functions() []string { return etcd.Driver{}.Functions() }
+
+// Open returns a client. Its first call opens the connection.
+func (referenceEtcd) Open(ctx context.Context, n harness.Node, t history.Test) (harness.Client, error) {
+	return etcd.Driver{Port: referenceHTTP}.Open(ctx, n, t)
+}
+
+// Options returns the options of the node, and that of etcd's client.
+func (s referenceEtcd) Options() []history.Option {
+	ofNode := slices.DeleteFunc(s.referenceCluster.Options(), func(o history.Option) bool {
+		return slices.Contains([]string{"consistency", "transactions", "locks", "sessions"}, o.Name)
+	})
+	ofClient := slices.DeleteFunc(Etcd{}.Options(), func(o history.Option) bool { return o.Name != "consistency" })
+	return append(ofClient, ofNode...)
+}
+
+// etcdBugs are the planted bugs that are known to show through etcd's API.
+var etcdBugs = []string{"stale-read", "lost-ack", "stale-revision-read", "watch-gap", "early-expiry", "no-fsync"}
+
+// Bugs returns the planted bugs that etcd's client finds.
+func (s referenceEtcd) Bugs() (bugs []harness.Bug) {
+	for _, b := range s.referenceCluster.Bugs() {
+		if slices.Contains(etcdBugs, b.Name) {
+			delete(b.Options, "locks") // those of etcd always have leases
+			bugs = append(bugs, b)
+		}
+	}
+	return bugs
+}
