@@ -50,7 +50,7 @@ func cover(run *history.Run, faults []fault) *coverage {
 	if len(run.Views) == 0 {
 		return nil
 	}
-	c := newCircumstances(served(run.Views))
+	c := newCircumstances(run.Views)
 	for _, f := range faults {
 		if f.State == faultProven || f.State == faultUnclear {
 			c.faults = append(c.faults, f)
