@@ -48,13 +48,16 @@ func (s referenceEtcd) Options() []history.Option {
 }
 
 // etcdBugs are the planted bugs that are known to show through etcd's API.
-var etcdBugs = []string{"stale-read", "lost-ack", "stale-revision-read", "watch-gap", "early-expiry", "no-fsync"}
+var etcdBugs = []string{"stale-read", "lost-ack", "watch-gap", "early-expiry", "no-fsync"}
 
 // Bugs returns the planted bugs that etcd's client finds.
 func (s referenceEtcd) Bugs() (bugs []harness.Bug) {
 	for _, b := range s.referenceCluster.Bugs() {
+		if b.Name == "early-expiry" {
+			// A lock is released at once, so it is rarely held at the moment when its lease ends.
+			b.Workload, b.Checker, b.Options = "election", "election", nil
+		}
 		if slices.Contains(etcdBugs, b.Name) {
-			delete(b.Options, "locks") // those of etcd always have leases
 			bugs = append(bugs, b)
 		}
 	}

@@ -241,9 +241,9 @@ func outcomeOf(err error) history.Type {
 	return history.Info
 }
 
-// TestEtcdRefusesInTwoForms has refusals as etcd's gateway writes them up to 3.5 and since 3.6.
-func TestEtcdRefusesInTwoForms(t *testing.T) {
-	for _, form := range []string{`{"error":%q,"code":%d,"message":%[1]q}`, `{"error":%q,"code":%d}`, `{"message":%q,"code":%d,"details":[]}`} {
+// TestFormatsOfRefusals has those of etcd's gateway up to 3.5, since 3.6, and in streams.
+func TestFormatsOfRefusals(t *testing.T) {
+	for _, form := range []string{`{"error":%q,"code":%d,"message":%[1]q}`, `{"error":%q,"code":%d}`, `{"message":%q,"code":%d,"details":[]}`, `{"error":{"message":%q,"code":%d}}`} {
 		for _, refused := range []struct {
 			message string
 			code    int

@@ -56,6 +56,10 @@ func (c *client) post(ctx context.Context, path string, in any) (io.ReadCloser, 
 	if json.Unmarshal(text, &refused) == nil && refused.Error() != "" {
 		return nil, &refused
 	}
+	var stream watchAnswer
+	if json.Unmarshal(text, &stream) == nil && stream.Error != nil {
+		return nil, stream.Error
+	}
 	return nil, fmt.Errorf("HTTP %s: %.200s", got.Status, bytes.TrimSpace(text))
 }
 
