@@ -91,7 +91,7 @@ run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]`)
 func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {
 	needCluster(t)
 	code, out, errOut := process(t, "run", "--system", "node-etcd", "--bug", "watch-gap", "--nemesis", "none", "--nodes", "1",
-		"--time", "2s", "--op-timeout", "3s", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
+		"--time", "2s", "--op-timeout", "3s", "--concurrency", "10", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
 	if code != exitInvalid || !strings.Contains(out, "✗ revisions: ") {
 		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"rift/workloads"
 )
@@ -167,22 +168,27 @@ func tryBank(t *trial) error {
 	return err
 }
 
-// tryChange calls a function before and after a change, and looks for it in the second answer.
+// tryChange calls a function before and after a change, and looks for the change in the answer. A
+// watch may answer before it has heard of anything, and is then called again.
 func tryChange(t *trial, f string) error {
 	k := t.key()
 	if err := t.play(step{f: f}, step{f: "revise", value: fmt.Sprintf(`{"keys":[%q],"value":1}`, k)}); err != nil {
 		return err
 	}
-	got, err := t.call(step{f: f})
-	if err != nil {
-		return fmt.Errorf("%s answered %s: %w; ok wanted", f, Outcome(err), err)
-	}
 	type change struct{ Key string }
-	var answer struct{ Told []change }
-	if json.Unmarshal(got, &answer) != nil || !slices.Contains(answer.Told, change{k}) {
-		return fmt.Errorf(`%s answered %.200s; the key %s in "told" wanted`, f, got, k)
+	for start := time.Now(); ; {
+		got, err := t.call(step{f: f})
+		if err != nil {
+			return fmt.Errorf("%s answered %s: %w; ok wanted", f, Outcome(err), err)
+		}
+		var answer struct{ Told []change }
+		if json.Unmarshal(got, &answer) == nil && slices.Contains(answer.Told, change{k}) {
+			return nil
+		}
+		if f != "watch" || time.Since(start) > t.Timeout {
+			return fmt.Errorf(`%s answered %.200s; the key %s in "told" wanted`, f, got, k)
+		}
 	}
-	return nil
 }
 
 // tryDead has the first function called at a node that does not run.

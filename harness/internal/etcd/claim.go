@@ -55,6 +55,15 @@ func (c *client) take(ctx context.Context, name string, wait func(context.Contex
 	return nil, ops.ChangedNothing(err)
 }
 
+// withPatience limits a wait for other clients to a third of the operation's remaining time.
+func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
+	left := time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		left = time.Until(deadline)
+	}
+	return context.WithTimeout(ctx, left/3)
+}
+
 // unusedLease returns a lease without keys, which can be revoked without ending another claim.
 func (c *client) unusedLease(ctx context.Context) (id int64, err error) {
 	if id, c.spare = c.spare, 0; id != 0 {

@@ -10,7 +10,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"time"
 
 	"rift/harness"
 	"rift/harness/internal/attempt"
@@ -61,15 +60,6 @@ func (c *client) post(ctx context.Context, path string, in any) (io.ReadCloser, 
 		return nil, stream.Error
 	}
 	return nil, fmt.Errorf("HTTP %s: %.200s", got.Status, bytes.TrimSpace(text))
-}
-
-// withPatience limits a wait for other clients to a third of the operation's remaining time.
-func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
-	left := time.Second
-	if deadline, ok := ctx.Deadline(); ok {
-		left = time.Until(deadline)
-	}
-	return context.WithTimeout(ctx, left/3)
 }
 
 // refusal is an error that a node returned. Up to etcd 3.5, both fields have its text, and

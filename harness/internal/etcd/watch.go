@@ -6,10 +6,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"time"
 
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
 )
+
+// watchPatience is how long an open watch waits for a change. etcd sends past ones every 100 ms.
+const watchPatience = 250 * time.Millisecond
 
 // watchRequest asks for the changes of a range of keys, from a revision on.
 type watchRequest struct {
@@ -56,13 +60,14 @@ func (c *client) watch(ctx context.Context) (json.RawMessage, error) {
 
 // events opens a watch at a revision, and returns its first events, or none if it stays silent.
 func (c *client) events(ctx context.Context, from uint64) ([]event, error) {
-	ctx, cancel := withPatience(ctx)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	body, err := c.post(ctx, "watch", map[string]watchRequest{"create_request": {revised.Key, revised.End, from}})
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
+	defer time.AfterFunc(watchPatience, cancel).Stop()
 	for stream := json.NewDecoder(io.LimitReader(body, attempt.MaxAnswer)); ; {
 		var got watchAnswer
 		switch err := stream.Decode(&got); {
