@@ -79,8 +79,9 @@ func attach(pid int, ownPage bool) (*Process, error) {
 	return p, nil
 }
 
-// execTime is how long a process may have no vDSO because of an exec.
-const execTime = 100 * time.Millisecond
+// execTime is how long a process may have no vDSO because of an exec. On a busy machine, it can
+// wait for a processor in the middle of one.
+const execTime = 5 * time.Second
 
 // open opens a process's memory, and finds the shim. If there is none, p.shim.base is 0.
 func open(pid int) (*Process, image, error) {
