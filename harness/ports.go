@@ -84,7 +84,9 @@ func listeners(pid int, own netip.Addr) (open []netip.AddrPort) {
 	if err != nil {
 		return nil // the process has ended
 	}
+	//lint:ignore SA1019 netlink would have to enter the process's namespace
 	v4, _ := proc.NetTCP() // a missing table has no sockets
+	//lint:ignore SA1019 as above
 	v6, _ := proc.NetTCP6()
 	for _, socket := range append(v4, v6...) {
 		ip, _ := netip.AddrFromSlice(socket.LocalAddr)
