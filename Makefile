@@ -31,7 +31,7 @@ LDFLAGS      = $(STRIP) -X 'rift/internal/build.stamp=$(COMMIT)' $(if $(VERSION)
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help build programs install package systems test test-concurrent test-plain test-full race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench proto kills machines engines doctor faults docs clean
+.PHONY: help build programs install package systems test race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench proto kills machines engines doctor faults docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
@@ -89,34 +89,19 @@ $(BIN)/etcd-%: harness/system/testdata/etcd.go.txt
 	@rm -r $@.part
 
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
-SLOW_TESTS  := ./cmd/riftcmd ./harness ./node/... ./cmd/clusterctl ./nemesis/... ./reports/web ./harness/internal/docker ./internal/clientcheck
-# Packages that only `make race` tests with the race detector, which makes them several times slower. They compute in one goroutine
-# at a time, except for cmd/nodecmd, whose nodes also run in the tests of ./node.
-PLAIN_TESTS := ./cmd/nodecmd ./reports ./harness/sim ./workloads ./checker ./checker/internal/... ./checker/txn ./harness/gen ./harness/history/...
-# `make lint` vets the tests, and linking is faster without symbols.
-GO_TEST      = RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -ldflags=-s -timeout 30m
-# By default, the race detector sleeps for a second at the end of each process.
-GO_TEST_RACE = GORACE=atexit_sleep_ms=0 $(GO_TEST) -race
+SLOW_TESTS := ./cmd/riftcmd ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./harness/internal/docker ./internal/gitsync
 
-# Tests start the programs of `build`. Go test does not list skipped tests, so they are listed at the end: see harness/need.
-test: PARTS := test-concurrent test-plain ## run all tests, on real containers where Docker answers
-race: PARTS := test-full ## like test, with all rounds of randomized tests and the race detector everywhere; CI runs this
+# Many tests mostly wait, so `test` runs more of them at once than there are cores. Its other flags are those of `build`, whose compiled
+# packages it reuses. By default, the race detector sleeps for a second at the end of each process.
+test: GO_TEST = CGO_ENABLED=0 $(GO) test -trimpath -p $(TEST_JOBS) -parallel $$(($(CORES) + 2)) ## run all tests, on real containers where Docker answers
+race: GO_TEST = RIFT_FULL=1 GORACE=atexit_sleep_ms=0 $(GO) test -race ## like test, with the race detector and all rounds of randomized tests; CI runs this
+
+# `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.
 test race: build
 	@$(MAKE) --no-print-directory -k systems || true
 	@skipped=$$(mktemp) && trap "rm -f $$skipped" EXIT && export RIFT_SKIPPED=$$skipped; \
-	  $(MAKE) --no-print-directory -k -j2 $(PARTS); exit=$$?; \
+	  (set -x; RIFT_TEST_BIN=$(abspath $(BIN)) $(GO_TEST) -vet=off -ldflags=-s -timeout 30m $(SLOW_TESTS) ./...); exit=$$?; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
-
-# These tests mostly wait, so more of them run at once than there are cores.
-test-concurrent:
-	$(GO_TEST_RACE) -p $(TEST_JOBS) -parallel $$(($(CORES) + 1)) \
-	  $$($(GO) list $(SLOW_TESTS) ./... | grep -vxFf <($(GO) list $(PLAIN_TESTS)))
-
-test-plain:
-	CGO_ENABLED=0 $(GO_TEST) -trimpath -p 1 $(PLAIN_TESTS)
-
-test-full:
-	RIFT_FULL=1 $(GO_TEST_RACE) ./...
 
 fuzz: ## fuzz everything that parses, FUZZ_TIME each (20s)
 	@set -e; for pkg in $$($(GO) list ./...); do \

@@ -39,7 +39,7 @@ func TestHistoriesOfOthers(t *testing.T) {
 {:process 3 :type :invoke :f :look :value [[:r 1 nil]]} {:process 3 :type :ok :f :look :value [[:r 1 []]]}`, exitInvalid, ""},
 		{"broadcast", "-w set-full", `{:process 0 :type :invoke :f :broadcast :value 1} {:process 0 :type :ok :f :broadcast} {:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value []}`, exitInvalid, ""},
 		{"a bank's total", "-w bank", `{:process 0 :type :invoke :f :transfer :value {:from 0 :to 1 :amount 5}} {:process 0 :type :ok :f :transfer} {:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value {0 45, 1 5}}
-{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value {0 45, 1 6}}`, exitInvalid, "it is always 50"},
+{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value {0 45, 1 6}}`, exitInvalid, "instead of 50"},
 		{"nothing", "-w register", "process,type\n0,ok\n", exitUnknown, "No operation was found"},
 	} {
 		args := append(append([]string{"check"}, strings.Fields(c.args)...), file(t, "history", c.history))

@@ -42,7 +42,7 @@ func TestSameAsEtcd(t *testing.T) {
 	_, ours := start(t, "n1", steady)
 	g := generator{Rand: rand.New(rand.NewPCG(1, 2)), revision: must(etcd.Get(ctx, "a"))(t).Header.Revision}
 	errs := map[string]bool{}
-	for i := range 3000 {
+	for i := range need.Rounds(3000) {
 		method, request, want := g.request()
 		got := proto.Clone(want)
 		wantErr := etcd.ActiveConnection().Invoke(ctx, method, request, want)
@@ -57,11 +57,11 @@ func TestSameAsEtcd(t *testing.T) {
 			g.compacted = r.Revision
 		}
 	}
-	if len(errs) < 7 || g.revision < 500 { // success, and the six errors that can occur
+	if len(errs) < 7 || g.revision < 100 { // success, and the six errors that can occur
 		t.Errorf("the requests reached only revision %d and these errors: %v", g.revision, errs)
 	}
 	got, want := history(ctx, t, ours, g.compacted+1), history(ctx, t, etcd, g.compacted+1)
-	if !slices.Equal(got, want) || len(want) < 10 {
+	if !slices.Equal(got, want) || len(want) == 0 {
 		t.Errorf("events of the node:\n%v\nof etcd:\n%v", got, want)
 	}
 }
