@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"rift/internal/gitsync"
 )
@@ -21,6 +22,7 @@ type syncOptions struct {
 	gitsync.Options
 	file, user, passwordFile string
 	json                     bool
+	log                      *slog.Logger // set for a recorder that keeps running
 }
 
 func (a *app) syncCommand() *cobra.Command {
@@ -59,11 +61,7 @@ func (o *syncOptions) run(use func(context.Context, *gitsync.Syncer) error) func
 		if err != nil {
 			return codedError{err, exitUsage}
 		}
-		password, err := o.password()
-		if err != nil {
-			return err
-		}
-		store, err := gitsync.Connect(config, o.user, password)
+		store, err := o.connect(c.Context(), config)
 		if err != nil {
 			return err
 		}
@@ -76,6 +74,19 @@ func (o *syncOptions) run(use func(context.Context, *gitsync.Syncer) error) func
 		defer s.Close()
 		return use(c.Context(), s)
 	}
+}
+
+// connect returns a client of the store. A recorder that keeps running waits for the store.
+func (o *syncOptions) connect(ctx context.Context, config gitsync.Config) (*clientv3.Client, error) {
+	password, err := o.password()
+	if err != nil {
+		return nil, err
+	}
+	connect := func() (*clientv3.Client, error) { return gitsync.Connect(config, o.user, password) }
+	if o.log == nil {
+		return connect()
+	}
+	return gitsync.AwaitStore(ctx, o.log, connect)
 }
 
 func (o *syncOptions) password() (string, error) {
@@ -147,12 +158,16 @@ changes in Git in these areas. It runs until it is interrupted. Several may run 
 			return exactly("owner")(c, args[:min(1, len(args))])
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		PreRun:            func(*cobra.Command, []string) { o.Cache = fmt.Sprint("once=", once) },
+		PreRun: func(*cobra.Command, []string) {
+			o.Cache = fmt.Sprint("once=", once)
+			if !once {
+				o.log = slog.New(slog.NewTextHandler(a.err, nil))
+			}
+		},
 		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
 			if !once {
-				log := slog.New(slog.NewTextHandler(a.err, nil))
-				log.Info("recording", "owners", o.Owners)
-				s.Run(ctx, log)
+				o.log.Info("recording", "owners", o.Owners)
+				s.Run(ctx, o.log)
 				return nil
 			}
 			r, err := s.Record(ctx)
@@ -204,7 +219,7 @@ func (a *app) serveSyncMetrics(ctx context.Context, address string, s *gitsync.S
 	}
 	fmt.Fprintf(a.out, "serving http://%s/metrics\n", l.Addr())
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.Metrics())
+	mux.Handle("GET /metrics", s.Metrics(ctx))
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(l) }()

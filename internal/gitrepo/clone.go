@@ -86,7 +86,11 @@ var (
 	// hookVariable matches what git sets for its hooks, which would redirect commands in the clone.
 	hookVariable = regexp.MustCompile(`^GIT_(WORK_TREE|COMMON_DIR|INDEX_FILE|QUARANTINE_PATH|\w*OBJECT_DIRECTOR\w+)=`)
 	needsLogin   = regexp.MustCompile(`could not read (Username|Password)|Authentication failed|Permission denied \(`)
+	userInURL    = regexp.MustCompile(`(?i)(https?://)[^/\s]*@`)
 )
+
+// redact removes the user from each HTTP URL in a text, since it may be a token.
+func redact(text string) string { return userInURL.ReplaceAllString(text, "$1") }
 
 // git runs a command in the clone, and returns its output. It never prompts.
 func (c *Clone) git(ctx context.Context, input []byte, args ...string) (string, error) {
@@ -110,9 +114,9 @@ func (c *Clone) git(ctx context.Context, input []byte, args ...string) (string, 
 	case limited.Err() != nil:
 		return "", &Error{args[0], fmt.Sprintf("not done within the timeout of %s", c.remote.Timeout)}
 	case needsLogin.MatchString(stderr.String()):
-		return "", &Error{args[0], c.remote.URL + " needs credentials; set up a credential helper or an SSH key for git"}
+		return "", &Error{args[0], redact(c.remote.URL) + " needs credentials; set up a credential helper or an SSH key for git"}
 	}
-	message, _, _ := strings.Cut(stderr.String(), "\n\n") // general advice follows
+	message, _, _ := strings.Cut(redact(stderr.String()), "\n\n") // general advice follows
 	message, _, _ = strings.Cut(message, "\nhint:")
 	message = strings.ReplaceAll(message, "fatal: ", "") // the caller decides that
 	return "", &Error{args[0], cmp.Or(strings.Join(strings.Fields(message), " "), err.Error())}

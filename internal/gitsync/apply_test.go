@@ -62,6 +62,10 @@ func TestAtomicCommits(t *testing.T) {
 	root.options.Split = true
 	f.sync(root)
 	f.equal("keys", f.keys(), f.files())
+
+	f.newStore()
+	f.sync(f.open())
+	f.equal("recovered keys", f.keys(), f.files())
 }
 
 func TestLargestValuesConflict(t *testing.T) {
@@ -102,6 +106,7 @@ func TestRewrittenHistory(t *testing.T) {
 	r := f.open("r") // its clone never had the lost commit
 	f.fails(root, "was rewritten")
 	f.fails(r, "was rewritten")
+	f.equal("unreachable", root.Status(t.Context()).Unreachable(), false)
 	f.equal("keys", f.keys(), "r/a=1 r/b=1")
 	root.options.AcceptRewrite = true
 	f.sync(root, r)
@@ -117,6 +122,8 @@ func TestRepositoryNeedsPassword(t *testing.T) {
 	f := newFixture(t)
 	f.config.Repository = server.URL
 	f.fails(f.open(), server.URL+" needs credentials")
+	f.config.Repository = strings.Replace(server.URL, "//", "//token@", 1)
+	f.fails(f.open(), server.URL+" needs credentials")
 }
 
 func TestCloneOfCrashedProcessIsReplaced(t *testing.T) {
@@ -129,4 +136,30 @@ func TestCloneOfCrashedProcessIsReplaced(t *testing.T) {
 	root := must(Open(t.Context(), f.config, f.store, Options{}))
 	defer root.Close()
 	f.sync(root)
+}
+
+func TestBinaryLoserSurvivesJSON(t *testing.T) {
+	f := newFixture(t)
+	root := f.open()
+	f.write("g/\xfe=\xff")
+	f.sync(root)
+	contains(t, toJSON(must(root.Conflicts(t.Context()))), `"key_base64":"Zy/+","value_base64":"/w=="`)
+}
+
+func TestBadFileThatEqualsItsKey(t *testing.T) {
+	f := newFixture(t)
+	f.write("g/a.yaml=[")
+	f.commit("g/a.yaml=[")
+	f.fails(f.open(), "invalid YAML")
+}
+
+func TestStatusOfUnfinishedApply(t *testing.T) {
+	f := newFixture(t)
+	root := f.open()
+	f.commit("g/a=1 g/b=1")
+	crashed := cursor{Folder: "g", Target: f.git("", "rev-parse", "main"), Through: "a"}
+	f.write("g/a=2 g/b=1 .sync/g/cursor=" + toJSON(crashed))
+	f.equal("same", root.Status(t.Context()).Same(), false)
+	f.sync(root)
+	f.equal("same after apply", root.Status(t.Context()).Same(), true)
 }

@@ -50,10 +50,10 @@ func (a Area) logPrefix() string       { return StatePrefix + a.Prefix + "confli
 // nameOf returns the name of a path, and reports whether it is in the area.
 func (a Area) nameOf(path string) (string, bool) { return strings.CutPrefix(path, a.Folder+"/") }
 
-// secret reports whether a pattern matches any element of a name.
+// secret reports whether a pattern matches any element of a name's key.
 func (a Area) secret(name string) bool {
 	return slices.ContainsFunc(a.Secrets, func(pattern string) bool {
-		for element := range strings.SplitSeq(name, "/") {
+		for element := range strings.SplitSeq(a.Prefix+name, "/") {
 			if ok, _ := path.Match(pattern, element); ok {
 				return true
 			}

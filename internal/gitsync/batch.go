@@ -39,7 +39,8 @@ func (b *batch) add(c *Change, next cursor) bool {
 	return true
 }
 
-// batches divides a plan's changes into transactions. The first has all atomic commits.
+// batches divides a plan's changes into transactions. The first has all atomic commits, unless
+// they are too large and part of a recovery.
 func batches(p *plan) (all []*batch, err error) {
 	var together, rest []*Change
 	cursors, left := make(map[*areaPlan]cursor), make(map[*areaPlan]int)
@@ -69,6 +70,12 @@ func batches(p *plan) (all []*batch, err error) {
 			continue
 		}
 		if i > 0 && i < len(together) {
+			if recovering(together) {
+				for _, a := range p.areas {
+					clear(a.atomic)
+				}
+				return batches(p)
+			}
 			return nil, refusef(reasonAtomic, "atomic commits change %d keys, and only %d of them fit into one transaction; "+
 				"revert them, or run `clusterctl sync apply --split`", len(together), i)
 		}
@@ -79,7 +86,12 @@ func batches(p *plan) (all []*batch, err error) {
 	return all, nil
 }
 
-// write commits a batch, unless one of its keys or cursors has changed since the plan was made.
+// recovering reports whether changes only add keys to areas that have no cursor yet.
+func recovering(changes []*Change) bool {
+	return !slices.ContainsFunc(changes, func(c *Change) bool { return c.Action != Add || c.area.cursorRevision != 0 })
+}
+
+// write commits a batch, unless a key or cursor that it writes has changed since the plan.
 func (s *Syncer) write(ctx context.Context, b *batch) error {
 	var guards []clientv3.Cmp
 	var ops []clientv3.Op
@@ -88,7 +100,9 @@ func (s *Syncer) write(ctx context.Context, b *batch) error {
 		guards, ops = append(guards, guard), append(ops, put)
 	}
 	for _, c := range b.changes {
-		guards = append(guards, unchanged(c.Key, c.stored.revision))
+		if c.Action != Keep { // the store wins whatever its value is by now
+			guards = append(guards, unchanged(c.Key, c.stored.revision))
+		}
 		switch c.Action {
 		case Add, Update:
 			ops = append(ops, clientv3.OpPut(c.Key, c.content))

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"unicode/utf8"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -22,6 +23,18 @@ type Conflict struct {
 	Deleted  bool   `json:"deleted"`  // the change was a deletion
 	Value    string `json:"value"`
 	Entry    string `json:"entry"` // the key that has the value
+
+	// JSON strings cannot hold invalid UTF-8, so such a key or value is repeated here.
+	BinaryKey   []byte `json:"key_base64,omitempty"`
+	BinaryValue []byte `json:"value_base64,omitempty"`
+}
+
+// ifBinary returns the bytes of s, or nil if s is valid UTF-8.
+func ifBinary(s string) []byte {
+	if utf8.ValidString(s) {
+		return nil
+	}
+	return []byte(s)
 }
 
 // logEntry returns the operation that logs a change's loser. All but the value is in the entry's
@@ -51,7 +64,8 @@ func (s *Syncer) Conflicts(ctx context.Context) ([]Conflict, error) {
 		_, err := list(ctx, s.store, a.logPrefix(), func(kv *mvccpb.KeyValue) {
 			if m := logName.FindStringSubmatch(string(kv.Key[len(a.logPrefix()):])); m != nil {
 				revision, _ := strconv.ParseInt(m[2], 10, 64)
-				log = append(log, Conflict{a.Prefix + m[1], revision, m[3], m[4] != "", string(kv.Value), string(kv.Key)})
+				key, value := a.Prefix+m[1], string(kv.Value)
+				log = append(log, Conflict{key, revision, m[3], m[4] != "", value, string(kv.Key), ifBinary(key), ifBinary(value)})
 			}
 		})
 		if err != nil {

@@ -1,6 +1,7 @@
 package gitsync
 
 import (
+	"context"
 	"net/http"
 	"sync"
 
@@ -9,11 +10,16 @@ import (
 )
 
 // Metrics returns a handler that serves the Status to Prometheus. It takes the Syncer over.
-func (s *Syncer) Metrics() http.Handler {
+// A comparison ends with ctx rather than with its scrape, so that the next one can build on it.
+func (s *Syncer) Metrics(ctx context.Context) http.Handler {
 	var mu sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
-		status := s.Status(r.Context())
+		if r.Context().Err() != nil { // the scrape gave up while it waited
+			mu.Unlock()
+			return
+		}
+		status := s.Status(ctx)
 		mu.Unlock()
 		promhttp.HandlerFor(status.registry(), promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})

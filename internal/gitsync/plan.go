@@ -77,6 +77,7 @@ func (s *Syncer) begin(ctx context.Context) (*plan, error) {
 
 // compare fills in a plan's changes, and checks every file that they need. It changes neither side.
 func (s *Syncer) compare(ctx context.Context, p *plan) error {
+	var equal []*Change
 	for _, a := range p.areas {
 		if err := s.locate(ctx, p, a); err != nil {
 			return err
@@ -93,6 +94,7 @@ func (s *Syncer) compare(ctx context.Context, p *plan) error {
 			return err
 		}
 		a.revision = m.revision
+		equal = append(equal, a.alreadyStored(old, m.entries)...)
 		for _, c := range a.differences(m.entries) {
 			base, changed := old[a.path(c.name)]
 			if !changed {
@@ -104,7 +106,22 @@ func (s *Syncer) compare(ctx context.Context, p *plan) error {
 			a.merge(c, base)
 		}
 	}
-	return s.readFiles(ctx, p.toStore())
+	return s.readFiles(ctx, append(p.toStore(), equal...))
+}
+
+// alreadyStored returns the changed files that equal their keys, if Git owns the area. They need no
+// write, but a recovery would fail on an invalid one. An unfinished apply has checked them.
+func (a *areaPlan) alreadyStored(changed map[string]string, entries map[string]entry) (files []*Change) {
+	if a.Owner != Git || a.cursor.Target != "" {
+		return nil
+	}
+	for path := range changed {
+		if name, ok := a.nameOf(path); ok && a.files[name] == entries[name].id {
+			files = append(files, &Change{area: a, name: name, id: a.files[name]})
+		}
+	}
+	slices.SortFunc(files, func(x, y *Change) int { return strings.Compare(x.name, y.name) })
+	return files
 }
 
 // differences returns the names whose file and key differ, in order.

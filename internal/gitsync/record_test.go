@@ -1,10 +1,17 @@
 package gitsync
 
 import (
+	"context"
+	"log/slog"
+	"net"
 	"net/http/httptest"
 	"os"
 	"regexp"
 	"testing"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 )
 
 func TestRecordAndRecover(t *testing.T) {
@@ -14,7 +21,11 @@ func TestRecordAndRecover(t *testing.T) {
 	f.sync(r)
 	f.write("r/a=2 r/b r/b/c=1")
 	f.sync(r)
-	f.equal("watching", r.mirrors["r/"].events != nil, true)
+	await(t, "a round that watches", func() bool { // a slow watch gives way to a list
+		f.write("other=1")
+		f.sync(r)
+		return r.mirrors["r/"].events != nil
+	})
 	message := regexp.MustCompile(`revision \d+`).ReplaceAllString(f.git("", "log", "-1", "--format=%B"), "revision N")
 	f.equal("message", message, "Record 3 changes at revision N\n\nupdate r/a (revision N)\ndelete r/b\nadd r/b/c (revision N)")
 
@@ -91,7 +102,7 @@ func TestKeysThatAreNoFiles(t *testing.T) {
 
 func TestMetrics(t *testing.T) {
 	f := newFixture(t)
-	handler := f.open().Metrics()
+	handler := f.open().Metrics(t.Context())
 	scrape := func() string {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
@@ -114,4 +125,56 @@ func TestMetrics(t *testing.T) {
 	}
 	must(0, os.RemoveAll(f.config.Repository))
 	contains(t, scrape(), `compared{reason="repository"} 0`)
+}
+
+func TestComparisonOutlastsScrape(t *testing.T) {
+	f := newFixture(t)
+	scrape, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	giveUp := func(ctx context.Context, method string, in, out any, c *grpc.ClientConn, next grpc.UnaryInvoker, o ...grpc.CallOption) error {
+		if method == "/etcdserverpb.KV/Range" {
+			cancel()
+		}
+		return next(ctx, method, in, out, c, o...)
+	}
+	f.store = must(Connect(f.config, "", "", grpc.WithChainUnaryInterceptor(giveUp)))
+	defer f.store.Close()
+	s := f.open()
+	s.Metrics(t.Context()).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(scrape, "GET", "/metrics", nil))
+	f.equal("scrape", scrape.Err(), context.Canceled)
+	f.equal("mirror is kept", s.mirrors["s/"].revision > 0, true)
+}
+
+func TestSecretsMatchPrefix(t *testing.T) {
+	if a := (Area{Prefix: "app/tokens/", Secrets: []string{"tokens"}}); !a.secret("ann") {
+		t.Error("app/tokens/ann does not match tokens")
+	}
+}
+
+func TestBusyKeyWinsConflict(t *testing.T) {
+	f := newFixture(t)
+	f.commit("s/a=1")
+	f.write("s/a=2")
+	f.beforeWrite = func() error { f.write("s/a=2"); return nil }
+	f.sync(f.open("s"))
+	f.both("s/a=2", "git:s/a=1")
+}
+
+func TestAwaitStore(t *testing.T) {
+	t.Parallel()
+	silent := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer silent.Close()
+	calls := 0
+	_, err := AwaitStore(t.Context(), slog.New(slog.DiscardHandler), func() (*clientv3.Client, error) {
+		switch calls++; calls {
+		case 1:
+			return Connect(Config{Endpoints: []string{silent.Addr().String()}}, "ann", "secret")
+		case 2:
+			return nil, storeError(nil, rpctypes.ErrNoLeader)
+		}
+		return nil, rpctypes.ErrAuthFailed
+	})
+	if err != rpctypes.ErrAuthFailed {
+		t.Errorf("got %v, want to wait until the login is refused", err)
+	}
 }

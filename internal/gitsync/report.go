@@ -19,6 +19,7 @@ const (
 	reasonContent    = "content"
 	reasonRewritten  = "rewritten"
 	reasonAtomic     = "atomic"
+	reasonUnfinished = "unfinished"
 )
 
 // A refusal is an error that lasts until a person acts.
@@ -46,6 +47,9 @@ type Failure struct {
 	Reason string `json:"reason,omitempty"` // one word, for metrics
 	Error  string `json:"error,omitempty"`
 }
+
+// Unreachable reports whether a request to the store or the repository failed.
+func (f Failure) Unreachable() bool { return f.Reason == reasonStore || f.Reason == reasonRepository }
 
 func failureOf(err error) Failure {
 	if err == nil {

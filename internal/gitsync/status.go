@@ -59,6 +59,10 @@ func (s *Syncer) fillStatus(ctx context.Context, status *Status) error {
 	}
 	status.Commit = p.head
 	for i, a := range p.areas {
+		// The plan for an unfinished apply leaves out later commits, and the names that are done.
+		if a.cursor.Target != "" && len(a.toStore)+len(a.toGit) == 0 {
+			return refusef(reasonUnfinished, "commit %.10s is only partly applied to %s; run `clusterctl sync apply`", a.to, a.Folder)
+		}
 		lag, err := s.lag(ctx, a, reports[i].LastSuccess)
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -14,6 +15,10 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"rift/internal/sleep"
 )
 
 // storeTimeout bounds each request to the store.
@@ -38,13 +43,40 @@ func Connect(c Config, user, password string, dial ...grpc.DialOption) (client *
 	return client, storeError(c.Endpoints, err)
 }
 
+// AwaitStore calls connect until the store accepts or refuses the client, or the context ends.
+func AwaitStore(ctx context.Context, log *slog.Logger, connect func() (*clientv3.Client, error)) (*clientv3.Client, error) {
+	for first := true; ; first = false {
+		client, err := connect()
+		if !unavailable(err) {
+			return client, err
+		}
+		if first {
+			log.Warn("waiting for the store", "error", err)
+		}
+		if !sleep.For(ctx, 250*time.Millisecond) {
+			return nil, err
+		}
+	}
+}
+
+var errNoAnswer = errors.New("does not answer")
+
+// unavailable reports whether an error means that the store is down or has no leader.
+func unavailable(err error) bool {
+	code := status.Code(err)
+	if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
+		code = e.Code()
+	}
+	return errors.Is(err, errNoAnswer) || code == codes.Unavailable || code == codes.DeadlineExceeded
+}
+
 // storeError says which store an error comes from. It returns nil for nil.
 func storeError(endpoints []string, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("the store at %s does not answer within %s", strings.Join(endpoints, ", "), storeTimeout)
+		return fmt.Errorf("the store at %s %w within %s", strings.Join(endpoints, ", "), errNoAnswer, storeTimeout)
 	case errors.Is(err, rpctypes.ErrUserEmpty):
 		return errors.New("the store needs a login; give --user and --password-file")
 	case errors.Is(err, rpctypes.ErrPermissionDenied):

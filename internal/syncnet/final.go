@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"math"
 	"strings"
@@ -29,18 +30,19 @@ type settling struct {
 	since  time.Time
 }
 
-// wait applies until the sides are the same, or get no closer.
-func (p *settling) wait(ctx context.Context, s *gitsync.Syncer) {
+// wait applies until the sides are the same, or get no closer. It returns an error if the last
+// comparison could not read a side, since the recorders may then still be catching up.
+func (p *settling) wait(ctx context.Context, s *gitsync.Syncer) error {
 	p.Lock()
 	defer p.Unlock()
 	if p.since.IsZero() {
 		p.fewest, p.since = math.MaxInt, time.Now()
 	}
-	for time.Since(p.since) < settleTime && sleep.For(ctx, time.Second) {
+	for sleep.For(ctx, time.Second) {
 		_, _ = s.Apply(ctx) // if it keeps failing, the checker sees the effect
 		status, n := s.Status(ctx), 0
 		if status.Same() {
-			return
+			return nil
 		}
 		for _, a := range status.Areas {
 			n += len(a.ToStore) + len(a.ToGit)
@@ -48,14 +50,24 @@ func (p *settling) wait(ctx context.Context, s *gitsync.Syncer) {
 		if status.Error == "" && n < p.fewest {
 			p.fewest, p.since = n, time.Now()
 		}
+		if time.Since(p.since) < settleTime {
+			continue
+		}
+		if status.Unreachable() {
+			return errors.New(status.Error)
+		}
+		return nil
 	}
+	return ctx.Err()
 }
 
 // readBoth applies, waits for the recorders, and returns what both sides have.
 func (c *client) readBoth(ctx context.Context) (json.RawMessage, error) {
 	sides := checker.SyncSides{Git: map[string]string{}, Store: map[string]string{}}
 	err := c.asRoot(ctx, func(s *gitsync.Syncer) error {
-		c.system.settling.wait(ctx, s)
+		if err := c.system.settling.wait(ctx, s); err != nil {
+			return err
+		}
 		log, err := s.Conflicts(ctx)
 		for _, lost := range log {
 			if !lost.Deleted {
