@@ -81,7 +81,7 @@ func (o *operator) do(actions ...chromedp.Action[chromedp.Void]) {
 // open loads a page of the first node.
 func (o *operator) open(target string) {
 	o.Helper()
-	o.do(chromedp.Navigate("http://"+o.home+target))
+	o.do(chromedp.Navigate("http://" + o.home + target))
 }
 
 // await waits until a script yields true. Each %s in it stands for a string.
