@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"runtime"
 	"strings"
 )
 
@@ -18,10 +19,9 @@ func operate(f, key string, value json.RawMessage) map[string]any {
 	} else if f == "cas" {
 		var pair [2]json.RawMessage
 		json.Unmarshal(value, &pair)
+		header.Set("If-Match", string(pair[0]))
 		if value = pair[1]; string(pair[0]) == "null" {
-			header.Set("If-None-Match", "*")
-		} else {
-			header.Set("If-Match", string(pair[0]))
+			header = http.Header{"If-None-Match": {"*"}}
 		}
 	}
 	request, _ := http.NewRequest(method, "http://"+os.Getenv("ADDRESS")+"/key/"+key, strings.NewReader(string(value)))
@@ -48,12 +48,12 @@ func operate(f, key string, value json.RawMessage) map[string]any {
 }
 
 func main() {
+	runtime.GOMAXPROCS(1) // one operation at a time is faster on one thread
 	var op struct {
 		F, Key string
 		Value  json.RawMessage
 	}
-	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
-	for in.Decode(&op) == nil {
+	for in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); in.Decode(&op) == nil; {
 		out.Encode(operate(op.F, op.Key, op.Value))
 	}
 }
