@@ -14,7 +14,7 @@ import (
 // The pause between two tries doubles from minPause to maxPause.
 const (
 	minPause = 5 * time.Millisecond
-	maxPause = 250 * time.Millisecond
+	maxPause = 50 * time.Millisecond
 )
 
 // maxTokens is the max number of tokens that one operation tries. It needs more than two only if
