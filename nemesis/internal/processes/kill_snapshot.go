@@ -164,6 +164,9 @@ func (k *killSnapshot) try(ctx context.Context, c fault.Cluster, s Snapshotter, 
 		return got, err, nil // there is no folder before the first snapshot
 	}
 	defer w.close()
+	if err := w.stopAtEvents(p); err != nil {
+		return got, nil, err
+	}
 	asking, cancel := context.WithTimeout(ctx, snapshotTime)
 	asked := make(chan error, 1)
 	go func() { asked <- askForSnapshots(asking, s, node) }()

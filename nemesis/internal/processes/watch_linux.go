@@ -11,6 +11,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"rift/nemesis/internal/proc"
 )
 
 // watch waits for names to appear in a folder. It keeps the folder open, which may be reached
@@ -18,7 +20,8 @@ import (
 type watch struct {
 	folder  *os.File
 	pattern string
-	events  int // inotify(7)
+	events  int    // inotify(7)
+	resume  func() // lets the writer go on; see stopAtEvents
 }
 
 // watchFolder begins to watch a folder. Names that are there already do not count.
@@ -32,7 +35,7 @@ func watchFolder(folder, pattern string) (*watch, error) {
 		held.Close()
 		return nil, fmt.Errorf("watch for snapshots: %w", err)
 	}
-	w := &watch{held, pattern, events}
+	w := &watch{held, pattern, events, func() {}}
 	if _, err := unix.InotifyAddWatch(events, fmt.Sprintf("/proc/self/fd/%d", held.Fd()), unix.IN_CREATE|unix.IN_MOVED_TO); err != nil {
 		w.close()
 		return nil, fmt.Errorf("watch %s for snapshots: %w", folder, err)
@@ -40,8 +43,23 @@ func watchFolder(folder, pattern string) (*watch, error) {
 	return w, nil
 }
 
+// stopAtEvents has the kernel stop a process whenever a name appears. On a busy machine, it could
+// otherwise finish its file before the watcher gets a processor.
+func (w *watch) stopAtEvents(p proc.Process) error {
+	w.resume = func() { _ = p.Signal(unix.SIGCONT) } // fails only if it has ended
+	for _, c := range [][2]int{{unix.F_SETOWN, p.PID}, {unix.F_SETSIG, int(unix.SIGSTOP)}, {unix.F_SETFL, unix.O_ASYNC | unix.O_NONBLOCK}} {
+		if _, err := unix.FcntlInt(uintptr(w.events), c[0], c[1]); err != nil {
+			return fmt.Errorf("stop process %d at its snapshot: %w", p.PID, err)
+		}
+	}
+	return nil
+}
+
 func (w *watch) close() {
+	// A child that is being started may share the descriptor, and keep the signals coming.
+	_, _ = unix.FcntlInt(uintptr(w.events), unix.F_SETOWN, 0)
 	unix.Close(w.events)
+	w.resume()
 	w.folder.Close()
 }
 
@@ -49,6 +67,7 @@ func (w *watch) close() {
 func (w *watch) wait(ctx context.Context) (string, error) {
 	const slice = 20 * time.Millisecond // how soon the end of the context is noticed
 	buffer := make([]byte, 64*(unix.SizeofInotifyEvent+unix.NAME_MAX+1))
+	others := false // a name that does not match has stopped the writer
 	for over := false; !over; {
 		over = ctx.Err() != nil // it looks once more then
 		ready, err := unix.Poll([]unix.PollFd{{Fd: int32(w.events), Events: unix.POLLIN}}, int(slice.Milliseconds()))
@@ -56,6 +75,9 @@ func (w *watch) wait(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("wait for a snapshot: %w", err)
 		}
 		if ready <= 0 {
+			if others {
+				w.resume()
+			}
 			continue
 		}
 		n, err := unix.Read(w.events, buffer)
@@ -65,6 +87,7 @@ func (w *watch) wait(ctx context.Context) (string, error) {
 		if name := w.match(buffer[:max(n, 0)]); name != "" {
 			return name, nil
 		}
+		others = true
 	}
 	return "", nil
 }
