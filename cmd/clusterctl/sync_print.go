@@ -72,7 +72,7 @@ func (a *app) printConflicts(log []gitsync.Conflict, asJSON bool) error {
 	table := tabwriter.NewWriter(a.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "REVISION\tKEY\tLOSER\tITS VALUE")
 	for _, c := range log {
-		value := strconv.Quote(clip(c.Value))
+		value := strconv.Quote(c.Value) // whole, since --clear deletes the only copy
 		if c.Deleted {
 			value = "deleted"
 		}
