@@ -20,7 +20,7 @@ BUG_TIME     ?= 45s
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 CORES        ?= $(shell getconf _NPROCESSORS_ONLN)
-TEST_JOBS    ?= $(shell expr $(CORES) + 3)
+TEST_JOBS    ?= $(shell expr $(CORES) + 4)
 PREFIX       ?= /usr/local
 PLATFORMS    ?= linux/amd64 linux/arm64 darwin/arm64
 
