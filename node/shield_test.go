@@ -282,9 +282,12 @@ func TestAnEncryptedClusterOutlivesItsLeader(t *testing.T) {
 			return false
 		})
 	}
-	nodetest.Await(t, "three voters", func() bool {
-		return !slices.ContainsFunc(nodes["n1"].node.Members(), func(m cluster.Member) bool { return !m.Voter }) && len(nodes["n1"].node.Members()) == 3
-	})
+	for _, id := range ids { // a node votes only for those that it knows as voters
+		nodetest.Await(t, id+" knows three voters", func() bool {
+			members := nodes[id].node.Members()
+			return len(members) == 3 && !slices.ContainsFunc(members, func(m cluster.Member) bool { return !m.Voter })
+		})
+	}
 	for round := range 3 {
 		put("before", ids...)
 		var leader string

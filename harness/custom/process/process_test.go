@@ -265,7 +265,7 @@ const killed = "RIFT_TEST_KILLED"
 // TestNothingOutlives kills a program whose client has started a process of its own.
 func TestNothingOutlives(t *testing.T) {
 	if dir := os.Getenv(killed); dir != "" {
-		d, _ := driverOf(t, dir, `sleep 1000 & echo $! >child; read -r op; echo '{"type":"ok"}'; read -r op`)
+		d, _ := driverOf(t, dir, `read -r op || exit; sleep 1000 & echo $! >child; echo '{"type":"ok"}'; read -r op`)
 		client, _ := d.Open(t.Context(), node, history.Test{})
 		if _, err := invoke(t, client, "write", 20*time.Second); err != nil {
 			t.Fatal(err)
