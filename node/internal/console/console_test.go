@@ -173,7 +173,7 @@ func turnPages(o *operator) {
 	}
 	o.open("/#key?key=q")
 	o.press("Older changes")
-	o.sees("2 created")
+	o.sees("As of revision 3", "2 created v")
 	o.press("Keys")
 	o.fill("Prefix", "p/")
 	o.press("Show")
