@@ -19,6 +19,7 @@ import (
 	"syscall"
 
 	"rift/cmd/nodecmd"
+	"rift/harness"
 	"rift/harness/system"
 	"rift/internal/agent"
 	"rift/internal/reexec"
@@ -55,5 +56,5 @@ func Main(additions ...Addition) {
 // hasRun reports whether there may be a run to be stopped that no other rift will report.
 func hasRun(args []string) bool {
 	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.HasPrefix(arg, "-") })
-	return !agent.Inside() && (len(words) == 0 || words[0] != reexec.EnclosedCommand && words[0] != serveName)
+	return !agent.Inside() && (len(words) == 0 || words[0] != reexec.EnclosedCommand && words[0] != serveName && words[0] != harness.AgentCommand)
 }

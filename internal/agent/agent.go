@@ -60,6 +60,9 @@ const (
 	engineStream = 'd'
 )
 
+// ServeArgument follows the name of the command that calls Serve.
+const ServeArgument = "command"
+
 // EngineSocket is the command's socket for the container engine.
 const EngineSocket = "/run/rift-engine.sock"
 

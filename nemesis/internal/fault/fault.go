@@ -10,14 +10,17 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/board"
 )
 
 // Host is a running node as a fault sees it, whatever started it.
 type Host struct {
 	Node string
-	// of the node's first process, in the harness's PID namespace; 0 in a simulated world, whose
-	// word is taken for what happens to it
+	// Machine is where the node runs, also while it is down; nil: on the harness's. The numbers and
+	// paths below mean something only there.
+	Machine *remote.Machine `json:"-"`
+	// of the node's first process; 0 in a simulated world, whose word is taken for what happens to it
 	PID   int
 	NetNS string // path of its network namespace: /proc/PID/ns/net
 	// its control group, below the root of every hierarchy: "/docker/0123"; empty if it has none of
@@ -112,6 +115,9 @@ type Kind struct {
 	// system can promise to serve again soon
 	Harmless bool
 	Disk     bool // it acts on the lossy file systems under the nodes' data: see Disks
+	// It works on nodes of other machines: it uses a Host's PID and paths only on Host.Machine. The
+	// kinds that Rift brings all do. An added kind that does not say so is refused there.
+	Remote bool
 	// Fits says why a run that offers this cannot have the fault, which is known before anything
 	// starts; nil if it can. It may be nil.
 	Fits func(s Setting) error

@@ -1,0 +1,140 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/yamux"
+)
+
+// Machine is the connection to an agent. It is safe for concurrent use.
+type Machine struct {
+	name    string
+	conn    *watchedConn
+	session *yamux.Session
+	pinging sync.WaitGroup
+}
+
+// functions returns a hash of the names of all functions, which tells builds apart.
+var functions = NewFunc("remote.functions", func(context.Context, None) (string, error) {
+	names := strings.Join(slices.Sorted(maps.Keys(handlers)), " ")
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(names))), nil
+})
+
+// Connect greets the agent at the other end of conn. The name is for messages. Connect takes conn
+// over, also if it fails. Closing conn must interrupt its reads and writes.
+func Connect(ctx context.Context, name string, conn io.ReadWriteCloser) (_ *Machine, err error) {
+	m := &Machine{name: name, conn: watch(conn)}
+	if m.session, err = yamux.Client(m.conn, muxConfig()); err != nil {
+		return nil, errors.Join(err, m.conn.Close())
+	}
+	defer context.AfterFunc(ctx, func() { m.session.Close() })()
+	theirs, err := functions.Call(ctx, m, None{})
+	if ours, _ := functions.Call(ctx, nil, None{}); err == nil && theirs != ours {
+		err = fmt.Errorf("%s: its agent is another build of rift; run the same on both sides", name)
+	}
+	if err != nil {
+		m.session.Close()
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	m.pinging.Go(m.ping)
+	return m, nil
+}
+
+// ping keeps the connection from being silent.
+func (m *Machine) ping() {
+	tick := time.NewTicker(pingInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			_, _ = m.session.Ping() // a missing answer counts as silence
+		case <-m.Done():
+			return
+		}
+	}
+}
+
+// Name returns the name that Connect was given.
+func (m *Machine) Name() string { return m.name }
+
+// Done returns a channel that is closed when the connection has ended.
+func (m *Machine) Done() <-chan struct{} { return m.session.CloseChan() }
+
+// Err returns an ErrLost if the connection has ended, or else nil.
+func (m *Machine) Err() error {
+	switch {
+	case !m.session.IsClosed():
+		return nil
+	case m.conn.silent.Load():
+		return fmt.Errorf("%s: %w after %v of silence", m.name, ErrLost, Silence)
+	}
+	return fmt.Errorf("%s: %w", m.name, ErrLost)
+}
+
+// Close has the agent release all that it keeps, and end. It returns the errors of that.
+func (m *Machine) Close() error {
+	err := m.call(context.Background(), request{Mode: modeEnd}, None{}, &None{})
+	m.session.Close()
+	m.pinging.Wait()
+	return err
+}
+
+func (m *Machine) call(ctx context.Context, r request, arg, result any) error {
+	stream, err := m.open(r, arg)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	defer context.AfterFunc(ctx, func() { stream.Close() })()
+	return m.await(stream, result)
+}
+
+// open sends a request on a new stream.
+func (m *Machine) open(r request, arg any) (stream net.Conn, err error) {
+	if r.Arg, err = json.Marshal(arg); err != nil {
+		return nil, fmt.Errorf("argument of %s: %w", r.Name, err)
+	}
+	if stream, err = m.session.Open(); err != nil || writeMessage(stream, r) != nil {
+		return nil, m.drop()
+	}
+	return stream, nil
+}
+
+// await reads the response to a request.
+func (m *Machine) await(stream net.Conn, result any) error {
+	var r response
+	if readMessage(stream, &r) != nil {
+		return m.drop()
+	}
+	if len(r.Result) > 0 {
+		if err := json.Unmarshal(r.Result, result); err != nil {
+			return fmt.Errorf("%s: read a result: %w", m.name, err)
+		}
+	}
+	if r.Error != nil {
+		return fmt.Errorf("%s: %w", m.name, r.Error)
+	}
+	if ref, ok := result.(interface{ bind(*Machine) }); ok {
+		ref.bind(m)
+	}
+	return nil
+}
+
+// drop ends the connection after a call that got no response. Nobody knows what that call did, and
+// only the agent's end undoes it for certain.
+func (m *Machine) drop() error {
+	m.session.Close()
+	return m.Err()
+}
