@@ -46,6 +46,7 @@ const (
 	CodeNotCaughtUp      = kv.CodeNotCaughtUp
 	CodeSequenceUsed     = kv.CodeSequenceUsed
 	CodeLeaseExists      = kv.CodeLeaseExists
+	CodeWrongShard       = kv.CodeWrongShard
 	CodeUpgradeNeeded    = kv.CodeUpgradeNeeded
 	CodeFutureRevision   = kv.CodeFutureRevision
 	CodeCompacted        = kv.CodeCompacted

@@ -41,7 +41,7 @@ func Bugs() []Bug {
 
 func bugNames() []string {
 	var names []string
-	for _, b := range Bugs() {
+	for _, b := range append(Bugs(), ShardBugs()...) {
 		names = append(names, b.Name)
 	}
 	return names

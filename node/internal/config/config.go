@@ -153,7 +153,7 @@ func (c *Config) Validate() error {
 	check(c.MaxRequests >= 1, "max-requests: %d is less than 1", c.MaxRequests)
 	check(c.PasswordCost == 0 || c.PasswordCost >= 4 && c.PasswordCost <= 16, "password-cost: %d is not between 4 and 16", c.PasswordCost)
 	for _, name := range c.Bugs {
-		check(slices.ContainsFunc(Bugs(), func(b Bug) bool { return b.Name == name }), "bug: there is no %q; there are %s", name, strings.Join(bugNames(), ", "))
+		check(slices.Contains(bugNames(), name), "bug: there is no %q; there are %s", name, strings.Join(bugNames(), ", "))
 	}
 	return errors.Join(problems...)
 }

@@ -49,6 +49,8 @@ const (
 	CodeOverloaded     Code = "overloaded"         // 429: too many requests are under way
 	// 421: and forwarding was not allowed, or already done
 	CodeNotLeader Code = "not_leader"
+	// 421: another group serves the key
+	CodeWrongShard Code = "wrong_shard"
 	// 507: the state must not grow; deletes and compaction go on
 	CodeNoSpace  Code = "no_space"
 	CodeStorage  Code = "storage_failed" // 500: the disk failed or stalled
@@ -74,8 +76,18 @@ type Error struct {
 	// Revision is where to go on: the first one that is known, where Code is CodeCompacted; the
 	// newest one, where it is CodeFutureRevision.
 	Revision uint64 `json:"revision,omitempty"`
+	// Shard says whom to ask, where Code is CodeWrongShard.
+	Shard *Redirect `json:"shard,omitempty"`
 
 	Audited bool `json:"-"` // it is in the audit log of this node or another
+}
+
+// A Redirect names the group to ask for the positions from From up to To.
+type Redirect struct {
+	From       string `json:"from"`
+	To         string `json:"to"`
+	Group      string `json:"group"`       // empty if it is not known
+	MapVersion uint64 `json:"map_version"` // the newest that the refusing group has heard of
 }
 
 // A Peer is a node as others reach it.

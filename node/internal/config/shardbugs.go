@@ -1,0 +1,11 @@
+package config
+
+// ShardBugs returns the bugs that show only in a sharded deployment, in the order of their names.
+func ShardBugs() []Bug {
+	return []Bug{
+		{"merge-resurrect", "a merge of shards in two groups brings deleted keys back"},
+		{"move-early-copy", "a move copies before it stops writes, and never sends the rest"},
+		{"split-boundary", "the key at which a shard was split off is left behind when the shard moves"},
+		{"stale-map", "groups trust the routing of gateways, which hear of a new map a second late"},
+	}
+}

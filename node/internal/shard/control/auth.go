@@ -1,0 +1,103 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/internal/sleep"
+	"rift/node/auth"
+	"rift/node/internal/kv"
+	"rift/node/internal/shard"
+)
+
+// Users and roles are changed in the metadata group. The other groups have copies, with the secret
+// that signs tokens. So one token is good everywhere, and each group checks rights itself.
+
+// authPause is the time between two copies that nobody has asked for.
+const authPause = 2 * time.Second
+
+// policy reads the users and roles of the metadata group. It returns nil if there never were any.
+func (c *Controller) policy(ctx context.Context) (*auth.Policy, error) {
+	var encoded json.RawMessage
+	err := c.client.do(ctx, c.meta, call{method: http.MethodGet, target: "/v1/group/policy", out: &encoded})
+	if err != nil || string(encoded) == "null" {
+		return nil, err
+	}
+	return auth.Unmarshal(encoded)
+}
+
+// SyncAuth copies the users and roles to all groups.
+func (c *Controller) SyncAuth(ctx context.Context) error {
+	p, err := c.policy(ctx)
+	if p == nil {
+		return err
+	}
+	return eachGroup(c.Map(), func(g shard.Group) error {
+		_, err := c.client.step(ctx, g, shard.Step{Action: shard.SetPolicy, Policy: p.Marshal()})
+		return err
+	})
+}
+
+// keepAuth completes the copies that a crash or an outage has prevented, until ctx ends.
+func (c *Controller) keepAuth(ctx context.Context) {
+	for sleep.For(ctx, authPause) {
+		if err := c.SyncAuth(ctx); err != nil {
+			c.options.Logger.Debug("could not copy the users and roles", "reason", err)
+		}
+	}
+}
+
+// Authorize returns an error if authentication is on, unless the value of an Authorization header
+// has a token with the role root.
+func (c *Controller) Authorize(ctx context.Context, header string) error {
+	p, err := c.policy(ctx)
+	if !p.On() {
+		return unchanged(err)
+	}
+	var who *auth.Claims
+	var refused *auth.Refusal
+	if scheme, token, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
+		who, refused = p.Read(token)
+	}
+	if refused == nil {
+		refused = p.AllowAdmin(who)
+	}
+	if refused != nil {
+		return kv.Definite(kv.Code(refused.Reason), "%s", refused.Message)
+	}
+	return nil
+}
+
+// callMeta calls the metadata group as a client. If that wants a token, the controller signs one
+// for the first user with the role root.
+func (c *Controller) callMeta(ctx context.Context, x call) error {
+	x.token, _ = c.token.Load().(string)
+	err := c.client.do(ctx, c.meta, x)
+	if !hasCode(err, kv.CodeUnauthenticated, kv.CodeTokenExpired, kv.CodePermissionDenied) {
+		return err
+	}
+	if x.method != http.MethodGet && !kv.ErrorOf(err).Definite {
+		return err // an earlier try may have had an effect
+	}
+	p, failed := c.policy(ctx)
+	if failed != nil {
+		return failed
+	}
+	x.token = rootToken(p)
+	c.token.Store(x.token)
+	return c.client.do(ctx, c.meta, x)
+}
+
+func rootToken(p *auth.Policy) string {
+	if !p.On() {
+		return ""
+	}
+	users := slices.Sorted(maps.Keys(p.Users))
+	i := slices.IndexFunc(users, func(name string) bool { return slices.Contains(p.Users[name].Roles, auth.Root) })
+	return p.Token(users[i], time.Hour) // an enabled policy always has one
+}
