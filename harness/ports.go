@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -8,6 +9,9 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"rift/internal/remote"
+	"rift/nemesis"
 )
 
 // portTime is how long a starting node may listen on other ports only, before people are told.
@@ -60,7 +64,8 @@ func (c *Cluster) wrongPort(nodes []Node) string {
 			continue
 		}
 		want := netip.AddrPortFrom(n.IP, s.ClientPortOf(n))
-		open := listeners(h.PID, n.IP)
+		h.IP = n.IP
+		open, _ := listListeners.Call(context.Background(), h.Machine, h) // it is only for a hint
 		if slices.Contains(open, want) || len(open) == 0 || len(open) == 1 && open[0] == c.Peer(n.Name) {
 			continue
 		}
@@ -72,6 +77,10 @@ func (c *Cluster) wrongPort(nodes []Node) string {
 	}
 	return ""
 }
+
+var listListeners = remote.NewFunc("harness.listeners", func(_ context.Context, h nemesis.Host) ([]netip.AddrPort, error) {
+	return listeners(h.PID, h.IP), nil
+})
 
 // dockerResolver is the address of the name server that Docker puts into each container.
 var dockerResolver = netip.MustParseAddr("127.0.0.11")

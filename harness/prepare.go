@@ -36,6 +36,8 @@ func (c *Cluster) syncDisks() error {
 	for i, n := range c.nodes {
 		if disk := c.Disk(n.Name); disk != nil {
 			wg.Go(func() { errs[i] = disk.Sync() })
+		} else if disk, ok := c.RemoteDisk(n.Name); ok {
+			wg.Go(func() { errs[i] = syncDisk.Do(disk) })
 		}
 	}
 	wg.Wait()

@@ -48,6 +48,6 @@ func (r *run) owns(t machine.Thing) bool {
 	}
 	return slices.ContainsFunc(r.cluster.Nodes(), func(node string) bool {
 		h, up := r.cluster.Host(node)
-		return up && t.Kind == machine.Stopped && t.Name == strconv.Itoa(h.PID)
+		return up && h.Machine == nil && t.Kind == machine.Stopped && t.Name == strconv.Itoa(h.PID)
 	})
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,6 +85,8 @@ func Run(ctx context.Context, s Spec) (err error) {
 	}()
 	stop := r.report()
 	defer stop()
+	ctx, lost := untilLost(ctx, s.Hosts)
+	defer func() { err = cmp.Or(lost(), err) }()
 	if err := r.setUp(ctx); err != nil {
 		return r.interrupted(ctx, err)
 	}
@@ -119,8 +122,10 @@ func (r *run) interrupted(ctx context.Context, err error) error {
 }
 
 func (r *run) setUp(ctx context.Context) error {
-	if err := nemesis.Here(r.Plan.Faults); err != nil {
-		return r.suggestKinds(err)
+	if _, elsewhere := r.Hosts.(remoteHosts); !elsewhere {
+		if err := nemesis.Here(r.Plan.Faults); err != nil {
+			return r.suggestKinds(err)
+		}
 	}
 	end := r.phase.begin("set-up", 0)
 	limit := setupTimeOf(r.System)

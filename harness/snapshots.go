@@ -20,7 +20,7 @@ func (c *Cluster) Snapshot(ctx context.Context, node string) error {
 	return s.Snapshot(ctx, n)
 }
 
-// Unfinished is where a node's unfinished snapshots are, as this machine sees them: through the
+// Unfinished is where a node's unfinished snapshots are, as its machine sees them: through the
 // node's process, whatever is mounted for it.
 func (c *Cluster) Unfinished(node string) (folder, pattern string, ok bool) {
 	s, ok := c.system.(Snapshotter)

@@ -121,6 +121,9 @@ func AimClocks(p history.PlannedFault, nodes []string, r *rand.Rand) (map[string
 // Disks is a cluster whose nodes' data lies on file systems that can be made to fail.
 type Disks = disks.Disks
 
+// RemoteDisks is Disks for nodes on other machines.
+type RemoteDisks = disks.RemoteDisks
+
 // Snapshotter is a cluster whose nodes can be asked to write a snapshot.
 type Snapshotter = processes.Snapshotter
 

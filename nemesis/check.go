@@ -58,6 +58,9 @@ func Able(plan []history.PlannedFault, c fault.Cluster) error {
 		}
 	}
 	problems = append(problems, checkKinds(plan, func(k fault.Kind) error {
+		if !k.Remote && !builtIn(k.Name) && !Learned(k.Name) && fault.Remote(c) {
+			return errors.New("the nodes run on other machines, and its Kind does not set Remote")
+		}
 		if k.Able == nil {
 			return nil
 		}

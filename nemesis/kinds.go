@@ -14,6 +14,7 @@ package nemesis
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 
 	"rift/harness/history"
 	"rift/nemesis/internal/clocks"
@@ -55,6 +56,13 @@ var Kinds = []fault.Kind{
 	members.Change,
 	members.Transfer,
 	members.LeaderKill,
+}
+
+// builtInKinds are the Kinds before any is added.
+var builtInKinds = slices.Clone(Kinds)
+
+func builtIn(name string) bool {
+	return slices.ContainsFunc(builtInKinds, func(k fault.Kind) bool { return k.Name == name })
 }
 
 // Find looks a kind of fault up by its name.

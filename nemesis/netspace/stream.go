@@ -53,30 +53,89 @@ func (s Stream) measure(ctx context.Context) Trace {
 	return trace
 }
 
+// Listen starts to receive the stream, which Send sends from the given address on another machine.
+// The caller closes the receiver.
+func (s Stream) Listen(sender netip.Addr) (*Receiver, error) {
+	in, err := s.listen()
+	if err != nil {
+		return nil, err
+	}
+	r := &Receiver{Port: portOf(in), Began: time.Now(), socket: in, done: make(chan struct{})}
+	if s.Greet {
+		if _, err := in.WriteToUDPAddrPort([]byte("hello"), netip.AddrPortFrom(sender, r.Port)); err != nil {
+			return nil, errors.Join(err, in.Close())
+		}
+	}
+	go func() {
+		defer close(r.done)
+		f := &flight{start: r.Began, sent: make([]time.Duration, s.Packets), in: in}
+		r.trace = f.receive(s)
+	}()
+	return r, nil
+}
+
+// Send sends the stream to the port of a Receiver, and returns when each packet left.
+func (s Stream) Send(port uint16) (sent []time.Time, err error) {
+	var own uint16
+	if s.Greet {
+		own = port // which the receiver has greeted
+	}
+	out, err := s.dial(own, port)
+	if err != nil {
+		return nil, err
+	}
+	defer out.Close()
+	f := &flight{start: time.Now(), sent: make([]time.Duration, s.Packets)}
+	err = f.send(out, s.Size)
+	for _, d := range f.sent {
+		sent = append(sent, f.start.Add(d))
+	}
+	return sent, err
+}
+
 // sockets returns two connected sockets: out sends to in.
 func (s Stream) sockets() (in, out *net.UDPConn, err error) {
-	if !s.Address.Is4() {
-		return nil, nil, errors.New("only IPv4 can be measured")
-	}
-	if err = Inside(s.To, func() (err error) {
-		in, err = net.ListenUDP("udp4", net.UDPAddrFromAddrPort(netip.AddrPortFrom(s.Address, 0)))
-		return err
-	}); err != nil {
+	if in, err = s.listen(); err != nil {
 		return nil, nil, err
 	}
-	err = errors.Join(enlargeBuffer(in), Inside(s.From, func() (err error) {
-		out, err = net.DialUDP("udp4", nil, in.LocalAddr().(*net.UDPAddr))
-		return err
-	}))
-	if err == nil && s.Greet {
-		_, err = in.WriteTo([]byte("hello"), out.LocalAddr())
+	if out, err = s.dial(0, portOf(in)); err != nil {
+		return nil, nil, errors.Join(err, in.Close())
 	}
-	if err != nil {
-		in.Close()
-		return nil, nil, err
+	if s.Greet {
+		if _, err := in.WriteTo([]byte("hello"), out.LocalAddr()); err != nil {
+			return nil, nil, errors.Join(err, in.Close(), out.Close())
+		}
 	}
 	return in, out, nil
 }
+
+// listen returns the receiver's socket.
+func (s Stream) listen() (in *net.UDPConn, err error) {
+	if !s.Address.Is4() {
+		return nil, errors.New("only IPv4 can be measured")
+	}
+	if err := Inside(s.To, func() (err error) {
+		in, err = net.ListenUDP("udp4", net.UDPAddrFromAddrPort(netip.AddrPortFrom(s.Address, 0)))
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	if err := enlargeBuffer(in); err != nil {
+		return nil, errors.Join(err, in.Close())
+	}
+	return in, nil
+}
+
+// dial returns the sender's socket, from one port to another. A from of 0 means any port.
+func (s Stream) dial(from, to uint16) (out *net.UDPConn, err error) {
+	err = Inside(s.From, func() (err error) {
+		out, err = net.DialUDP("udp4", &net.UDPAddr{Port: int(from)}, net.UDPAddrFromAddrPort(netip.AddrPortFrom(s.Address, to)))
+		return err
+	})
+	return out, err
+}
+
+func portOf(socket *net.UDPConn) uint16 { return socket.LocalAddr().(*net.UDPAddr).AddrPort().Port() }
 
 // enlargeBuffer gives a socket a large buffer, so that no packet is lost because this program reads
 // too slowly. In a user namespace, the machine limits the buffer (net.core.rmem_max).

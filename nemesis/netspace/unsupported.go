@@ -5,6 +5,7 @@ package netspace
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"time"
 )
 
@@ -43,3 +44,9 @@ func Measure(_ context.Context, streams []Stream) []Trace {
 	}
 	return traces
 }
+
+// Listen fails on this platform.
+func (Stream) Listen(netip.Addr) (*Receiver, error) { return nil, errLinux }
+
+// Send fails on this platform.
+func (Stream) Send(uint16) ([]time.Time, error) { return nil, errLinux }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis"
 	"rift/nemesis/vdso"
 )
@@ -35,8 +36,8 @@ type ClockRecord interface {
 // clockWatcher keeps reading the clocks of one node.
 type clockWatcher struct {
 	node    string
-	pid     int
-	watch   *vdso.Watch // nil: the node is down
+	pid     int // 0: none is watched
+	watch   remote.Ref[*vdso.Watch]
 	last    history.ClockSample
 	written time.Duration
 }
@@ -58,7 +59,7 @@ func WatchClocks(ctx context.Context, c Cluster, record ClockRecord) {
 	for {
 		for _, w := range nodes {
 			h, up := c.Host(w.node)
-			if sample, ok := w.read(h.PID, up, record.Now); ok {
+			if sample, ok := w.read(ctx, h, up, record.Now); ok {
 				w.write(sample, record)
 			}
 		}
@@ -72,23 +73,22 @@ func WatchClocks(ctx context.Context, c Cluster, record ClockRecord) {
 
 // read returns the node's sample; false if the process is in the middle of an exec, or this program
 // may not read its clocks.
-func (w *clockWatcher) read(pid int, up bool, now func() time.Duration) (s history.ClockSample, ok bool) {
-	if w.watch != nil && (!up || pid != w.pid) {
+func (w *clockWatcher) read(ctx context.Context, h nemesis.Host, up bool, now func() time.Duration) (s history.ClockSample, ok bool) {
+	if !up || h.PID != w.pid {
 		w.close()
 	}
 	if !up {
 		return history.ClockSample{Time: now(), Node: w.node, Down: true}, true
 	}
-	if w.watch == nil {
+	if w.pid == 0 {
 		var err error
-		if w.watch, err = vdso.NewWatch(pid); err != nil {
-			w.watch = nil
+		if w.watch, err = openWatch.Call(ctx, h.Machine, h.PID); err != nil {
 			return s, false
 		}
-		w.pid = pid
+		w.pid = h.PID
 	}
 	before := now()
-	v, err := w.watch.Look()
+	v, err := lookAtClocks.Get(w.watch)
 	if errors.Is(err, vdso.ErrGone) {
 		w.close()
 	}
@@ -121,8 +121,21 @@ func (w *clockWatcher) write(s history.ClockSample, record ClockRecord) {
 }
 
 func (w *clockWatcher) close() {
-	if w.watch != nil {
+	if w.pid != 0 {
 		w.watch.Close()
-		w.watch = nil
+		w.pid = 0
 	}
 }
+
+var (
+	openWatch = remote.NewFunc("samples.watch", func(ctx context.Context, pid int) (remote.Ref[*vdso.Watch], error) {
+		w, err := vdso.NewWatch(pid)
+		if err != nil {
+			return remote.Ref[*vdso.Watch]{}, err
+		}
+		return remote.Keep(ctx, w, w.Close), nil
+	})
+	lookAtClocks = remote.NewGetter("samples.clocks", (*vdso.Watch).Look)
+)
+
+func init() { remote.KnownErrors(vdso.ErrGone) }

@@ -9,6 +9,8 @@ import (
 	"github.com/prometheus/procfs"
 
 	"rift/harness/history"
+	"rift/internal/remote"
+	"rift/nemesis"
 )
 
 // How often nodes are measured, and how long one may take to tell its own figures.
@@ -42,7 +44,7 @@ func WatchMetrics(ctx context.Context, c Cluster, wanted Metrics, record MetricR
 			defer tick.Stop()
 			for {
 				h, up := c.Host(node)
-				if sample, ok := m.measure(ctx, h.PID, up, record.Now); ok {
+				if sample, ok := m.measure(ctx, h, up, record.Now); ok {
 					record.Metric(sample)
 				}
 				select {
@@ -68,31 +70,42 @@ type meter struct {
 }
 
 // measure returns the node's sample; false if there is nothing to record.
-func (m *meter) measure(ctx context.Context, pid int, up bool, now func() time.Duration) (s history.MetricSample, ok bool) {
+func (m *meter) measure(ctx context.Context, h nemesis.Host, up bool, now func() time.Duration) (s history.MetricSample, ok bool) {
 	if !up {
 		was := m.pid
 		m.pid = 0
 		return history.MetricSample{Time: now(), Node: m.node, Down: true}, was != 0
 	}
-	p, err := procfs.NewProc(pid)
+	used, err := readUsage.Call(ctx, h.Machine, h.PID)
 	if err != nil {
 		return s, false // it has just ended
 	}
-	stat, err := p.Stat()
-	if err != nil {
-		return s, false
-	}
-	s = history.MetricSample{Time: now(), Node: m.node, Values: map[string]float64{history.MetricMemory: float64(stat.ResidentMemory())}}
+	s = history.MetricSample{Time: now(), Node: m.node, Values: map[string]float64{history.MetricMemory: float64(used.Memory)}}
 	passed := s.Time - m.at
-	if pid != m.pid {
-		m.pid, m.last = pid, nil
+	if h.PID != m.pid {
+		m.pid, m.last = h.PID, nil
 	} else if passed > 0 {
-		s.Values[history.MetricCPU] = max(0, stat.CPUTime()-m.cpu) / passed.Seconds()
+		s.Values[history.MetricCPU] = max(0, used.CPU-m.cpu) / passed.Seconds()
 	}
-	m.at, m.cpu = s.Time, stat.CPUTime()
+	m.at, m.cpu = s.Time, used.CPU
 	if told, err := m.metrics.scrape(ctx, m.node); err == nil { // a node that is paused or cut off tells nothing
 		maps.Copy(s.Values, told.since(m.last, passed))
 		m.last = told
 	}
 	return s, true
 }
+
+// usage is what a process uses: resident memory in bytes, and CPU time in seconds.
+type usage struct {
+	Memory int
+	CPU    float64
+}
+
+var readUsage = remote.NewFunc("samples.usage", func(_ context.Context, pid int) (usage, error) {
+	p, err := procfs.NewProc(pid)
+	if err != nil {
+		return usage{}, err
+	}
+	stat, err := p.Stat()
+	return usage{stat.ResidentMemory(), stat.CPUTime()}, err
+})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/nemesis"
 )
 
 // metricSamples keeps what is taken down.
@@ -28,12 +29,12 @@ func (s *metricSamples) Metric(m history.MetricSample) {
 func TestAMeterTellsWhatANodeUses(t *testing.T) {
 	now := time.Second
 	m := &meter{node: "n1"}
-	if s, ok := m.measure(t.Context(), 0, false, func() time.Duration { return now }); ok {
+	if s, ok := m.measure(t.Context(), nemesis.Host{}, false, func() time.Duration { return now }); ok {
 		t.Errorf("a node that never ran gave %+v", s)
 	}
 	measure := func(up bool) history.MetricSample {
 		t.Helper()
-		s, ok := m.measure(t.Context(), os.Getpid(), up, func() time.Duration { return now })
+		s, ok := m.measure(t.Context(), nemesis.Host{PID: os.Getpid()}, up, func() time.Duration { return now })
 		if !ok {
 			t.Fatal("no sample")
 		}
@@ -53,7 +54,7 @@ func TestAMeterTellsWhatANodeUses(t *testing.T) {
 	if s := measure(false); !s.Down || s.Values != nil {
 		t.Errorf("a node that ended gave %+v", s)
 	}
-	if s, ok := m.measure(t.Context(), 0, false, func() time.Duration { return now }); ok {
+	if s, ok := m.measure(t.Context(), nemesis.Host{}, false, func() time.Duration { return now }); ok {
 		t.Errorf("a node that stays down gave %+v", s)
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/procevents"
 	"rift/nemesis/vdso"
@@ -40,30 +40,23 @@ var Kind = fault.Kind{
 		if err != nil {
 			return nil, err
 		}
-		return &clock{planned: p, skew: s, listen: procevents.Listen, applied: make(chan struct{})}, nil
+		return &clock{planned: p, skew: s, listen: procevents.Listen}, nil
 	},
 	Able: ableToSkew,
 }
 
 // ableToSkew returns an error unless this program may write to the memory of the nodes' processes,
 // as a debugger does, and supports this machine's vDSO.
-func ableToSkew(c fault.Cluster) error {
-	for _, node := range c.Nodes() {
-		h, up := c.Host(node)
-		if !up {
-			continue
-		}
-		mem, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", h.PID), os.O_RDWR, 0)
-		if errors.Is(err, os.ErrNotExist) {
-			continue // the process has just ended
-		}
-		if err != nil {
-			return fmt.Errorf("write to the memory of %s, which needs CAP_SYS_PTRACE: %w", node, err)
-		}
+var ableToSkew = fault.NewHostCheck("clock.able", func(h fault.Host) error {
+	mem, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", h.PID), os.O_RDWR, 0)
+	switch {
+	case err == nil:
 		mem.Close()
+	case !errors.Is(err, os.ErrNotExist): // else the process has just ended
+		return fmt.Errorf("write to the memory of %s, which needs CAP_SYS_PTRACE: %w", h.Node, err)
 	}
 	return vdso.Able()
-}
+})
 
 // clockProof is the max time for measuring a skew or its end, and for a process that has just been
 // started to make its execs.
@@ -72,24 +65,21 @@ const clockProof = 3 * time.Second
 // clock is one clock fault. It takes no nodes on the board, since a node whose clock is wrong can
 // still be killed or paused by other faults.
 //
-// From Inject to Heal, two things run in the background: one applies the segments of the schedule,
-// the other skews each program that the nodes start.
+// From Inject to Heal, it applies the segments of the schedule in the background, and has a skewer
+// on each machine with a skewed node.
 type clock struct {
 	planned history.PlannedFault
 	skew    skew
 	listen  func() (*procevents.Listener, error)
 	report  fault.Teller // nil: no reports
 
-	// by node. Each node has its own course, but the segments of all begin at the same times.
-	courses map[string]course
-	// when the courses began, on the host's monotonic clock: restarts of a node do not change it
-	began      time.Duration
-	current    atomic.Int32       // index of the last segment that processes are given
-	owners     owners             // finds the node of a process
-	delays     sync.Map           // by process ID: the time.Duration from its exec until it was skewed
-	applied    chan struct{}      // closed when Inject has skewed all processes
-	stop       context.CancelFunc // ends the background work
+	timetable
+	running    context.Context    // of the background work
+	stop       context.CancelFunc // ends it
 	background sync.WaitGroup
+
+	mu      sync.Mutex
+	skewers map[*remote.Machine]remote.Ref[*skewer]
 }
 
 // Report sets the function to call for each step that the fault takes by itself.
@@ -111,17 +101,20 @@ func (f *clock) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	if f.began, err = vdso.Now(); err != nil {
 		return history.Evidence{}, err
 	}
-	background := f.watchPrograms(ctx, c)
+	f.running, f.stop = context.WithCancel(context.WithoutCancel(ctx))
+	f.skewers = make(map[*remote.Machine]remote.Ref[*skewer])
+	if err := fault.Each(len(nodes), func(i int) error { return f.add(ctx, c, nodes[i]) }); err != nil {
+		return history.Evidence{Nodes: nodes}, err
+	}
 	first := f.courses[nodes[0]].firstSkewed()
 	if err := f.begin(ctx, first); err != nil {
 		return history.Evidence{Nodes: nodes}, err
 	}
-	f.background.Go(func() { f.followSchedule(background, c, first+1) })
+	f.background.Go(func() { f.followSchedule(f.running, c, first+1) })
 	e, err := fault.Measure(ctx, nodes, "skewed "+fault.Named(f.planned.Target, nodes), func(ctx context.Context, node string) (fault.Proof, error) {
 		return f.apply(ctx, c, node)
 	})
-	close(f.applied)
-	if e.Proven {
+	if err = errors.Join(err, f.eachSkewer(markApplied.Do)); err == nil && e.Proven {
 		err = f.proveDifferent(ctx, c, &e)
 	}
 	return e, err
@@ -134,15 +127,15 @@ func (f *clock) Reapply(ctx context.Context, c fault.Cluster, node string) (hist
 	if _, skewed := f.courses[node]; !skewed {
 		return history.Evidence{}, false, nil
 	}
-	h, up := c.Host(node)
-	if up {
-		f.owners.add(h)
+	if err := f.add(ctx, c, node); err != nil {
+		return history.Evidence{Nodes: []string{node}}, true, err
 	}
 	e, err := fault.Measure(ctx, []string{node}, "skewed "+node+" again", func(ctx context.Context, node string) (fault.Proof, error) {
 		return f.apply(ctx, c, node)
 	})
-	if delay, known := f.delays.Load(h.PID); known {
-		ms := fault.Milliseconds(delay.(time.Duration))
+	err = errors.Join(err, f.eachSkewer(markApplied.Do)) // the node may be on a new machine
+	if delay := f.execDelay(ctx, c, node); delay > 0 {
+		ms := fault.Milliseconds(delay)
 		e.Measures[node+"_exec_to_skewed_ms"] = ms
 		e.Summary += fmt.Sprintf("; its clocks were skewed %.1f ms after the exec", ms)
 	}
@@ -156,6 +149,7 @@ func (f *clock) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, er
 	if f.stop != nil {
 		f.stop()
 		f.background.Wait()
+		_ = f.eachSkewer(remote.Ref[*skewer].Close) // what counts is the measurement below
 	}
 	if len(f.courses) == 0 {
 		return fault.Skip("no clock was skewed"), nil
@@ -172,11 +166,11 @@ func (f *clock) apply(ctx context.Context, c fault.Cluster, node string) (fault.
 	if !up {
 		return fault.Proof{Ended: true, Saw: "it went down"}, nil
 	}
-	return changeProcesses(ctx, h.PID, func(p *vdso.Process) error {
-		return f.skewProcess(p, node)
-	}, func(ctx context.Context, p *vdso.Process) (fault.Proof, error) {
-		return f.prove(ctx, p, node)
-	})
+	k, err := f.skewerOn(ctx, c, h.Machine)
+	if err != nil {
+		return fault.Proof{}, err
+	}
+	return applySkew.Call(ctx, k, applyRequest{h, f.current.Load()})
 }
 
 // healNode heals all processes of a node. A node that is down has no clocks to heal.
@@ -185,11 +179,7 @@ func (f *clock) healNode(ctx context.Context, c fault.Cluster, node string) (fau
 	if !up {
 		return fault.Proof{Proven: true, Saw: "it is down"}, nil
 	}
-	healed, err := changeProcesses(ctx, h.PID, func(p *vdso.Process) error {
-		return p.Heal()
-	}, func(ctx context.Context, p *vdso.Process) (fault.Proof, error) {
-		return proveHealed(ctx, p, f.courses[node].skewsMonotonic())
-	})
+	healed, err := healClocks.Call(ctx, h.Machine, healRequest{h.PID, f.courses[node].skewsMonotonic()})
 	healed.Proven = healed.Proven || healed.Ended
 	return healed, err
 }

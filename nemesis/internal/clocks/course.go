@@ -1,6 +1,7 @@
 package clocks
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -93,4 +94,19 @@ func rateOrOne(rate float64) float64 {
 		return 1
 	}
 	return rate
+}
+
+// segmentJSON is a segment on its way to another machine.
+type segmentJSON struct {
+	From time.Duration
+	Skew vdso.Skew
+}
+
+func (s segment) MarshalJSON() ([]byte, error) { return json.Marshal(segmentJSON{s.from, s.skew}) }
+
+func (s *segment) UnmarshalJSON(b []byte) error {
+	var j segmentJSON
+	err := json.Unmarshal(b, &j)
+	s.from, s.skew = j.From, j.Skew
+	return err
 }

@@ -59,28 +59,28 @@ func (f *clock) proveDifferent(ctx context.Context, c fault.Cluster, e *history.
 // clock.
 func (f *clock) compareClocks(ctx context.Context, c fault.Cluster) ([]nodeClock, error) {
 	nodes := f.nodes()
-	readings := make([]vdso.Reading, len(nodes))
-	read := make([]bool, len(nodes))
+	readings := make([]*vdso.Reading, len(nodes))
 	err := fault.Each(len(nodes), func(i int) error {
 		h, up := c.Host(nodes[i])
 		if !up {
 			return nil
 		}
-		proof, err := withProcess(ctx, h.PID, func(p *vdso.Process) (proof fault.Proof, err error) {
-			readings[i], err = p.Read()
-			return fault.Proof{}, err
-		})
-		read[i] = err == nil && !proof.Ended
+		k, err := f.skewerOn(ctx, c, h.Machine)
+		if err == nil {
+			readings[i], err = readClocks.Call(ctx, k, h.PID)
+		}
 		return err
 	})
 	var last time.Duration
 	for _, r := range readings {
-		last = max(last, r.At)
+		if r != nil {
+			last = max(last, r.At)
+		}
 	}
 	var list []nodeClock
 	for i, r := range readings {
-		if read[i] {
-			clock := f.courses[nodes[i]][f.current.Load()].clockAt(last, r)
+		if r != nil {
+			clock := f.courses[nodes[i]][f.current.Load()].clockAt(last, *r)
 			clock.node = nodes[i]
 			list = append(list, clock)
 		}

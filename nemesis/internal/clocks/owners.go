@@ -18,6 +18,8 @@ import (
 type owners struct {
 	mu    sync.Mutex
 	nodes map[string]owner // by name
+	// their namespaces: the kernel gives the number of one that has ended to the next that is made
+	held []*os.File
 }
 
 // owner has what the processes of a node have in common, and no other process has. In a container,
@@ -39,21 +41,36 @@ var namespaces = []string{"net", "pid"}
 func (o *owners) add(h fault.Host) {
 	now, _ := vdso.Now() // it worked when the fault was injected
 	node := owner{first: h.PID, since: now, namespaces: make(map[string]os.FileInfo)}
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	for _, name := range namespaces {
+		file, err := os.Open(fmt.Sprintf("/proc/%d/ns/%s", h.PID, name))
+		if err != nil {
+			continue
+		}
+		o.held = append(o.held, file)
 		own, err := os.Stat("/proc/thread-self/ns/" + name)
-		if ns := namespaceOf(h.PID, name); ns != nil && err == nil && !os.SameFile(ns, own) {
+		if ns, failed := file.Stat(); failed == nil && err == nil && !os.SameFile(ns, own) {
 			node.namespaces[name] = ns
 		}
 	}
 	if cgroup := cgroupOf(h.PID); !bytes.Equal(cgroup, cgroupOf(os.Getpid())) {
 		node.cgroup = cgroup
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
 	if o.nodes == nil {
 		o.nodes = make(map[string]owner)
 	}
 	o.nodes[h.Node] = node
+}
+
+// close forgets all nodes.
+func (o *owners) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, file := range o.held {
+		file.Close()
+	}
+	o.nodes, o.held = nil, nil
 }
 
 // nodeOf returns the node that a process belongs to, or "" if it belongs to none that was added.

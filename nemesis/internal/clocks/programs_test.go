@@ -144,7 +144,7 @@ func TestRestartIsReportedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.skewProgram(t.Context(), c, "n1", procevents.Exec{PID: h.PID, At: now})
+	f.skewers[nil].Value().skewProgram(t.Context(), "n1", procevents.Exec{PID: h.PID, At: now})
 	before := viewOf(t, h.PID)
 	e, reapplied, err := f.Reapply(t.Context(), c, "n1")
 	if err != nil || !reapplied || !e.Proven || e.Measures["n1_exec_to_skewed_ms"] <= 0 {

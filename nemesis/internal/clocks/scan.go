@@ -36,20 +36,20 @@ func (s *scanner) close() {
 // scanForPrograms skews the programs that nodes start, in namespaces where the kernel does not
 // report execs. A program keeps its right clocks until the next scan. The first scan is made after
 // Inject has skewed all processes, so that it does not take these for new ones.
-func (f *clock) scanForPrograms(ctx context.Context, c fault.Cluster) {
+func (k *skewer) scanForPrograms(ctx context.Context) {
 	select {
-	case <-f.applied:
+	case <-k.applied:
 	case <-ctx.Done():
 		return
 	}
 	s := newScanner()
 	defer s.close()
-	for f.scan(ctx, c, s); fault.Wait(ctx, scanInterval); f.scan(ctx, c, s) {
+	for k.scan(ctx, s); fault.Wait(ctx, scanInterval); k.scan(ctx, s) {
 	}
 }
 
 // scan skews those processes of the nodes whose clocks have never been changed.
-func (f *clock) scan(ctx context.Context, c fault.Cluster, s *scanner) {
+func (k *skewer) scan(ctx context.Context, s *scanner) {
 	now, err := vdso.Now()
 	if err != nil {
 		return
@@ -61,14 +61,14 @@ func (f *clock) scan(ctx context.Context, c fault.Cluster, s *scanner) {
 		execAt = now
 	}
 	s.last = now
-	for node := range f.courses {
-		h, up := c.Host(node)
+	for node := range k.courses {
+		h, up := k.host(node)
 		if !up {
 			continue
 		}
 		for _, pid := range descendants(h.PID) {
 			if s.isUnchanged(pid) {
-				f.skewProgram(ctx, c, node, procevents.Exec{PID: pid, At: execAt})
+				k.skewProgram(ctx, node, procevents.Exec{PID: pid, At: execAt})
 			}
 		}
 	}

@@ -2,12 +2,14 @@ package disks
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -48,11 +50,8 @@ func newBitFlip(p history.PlannedFault) (fault.Fault, error) {
 		}
 		return &decay{
 			planned: p,
-			harm: func(disk *lossyfs.FS, r *rand.Rand) (lossyfs.Damage, error) {
-				return disk.FlipAtRest(p.Args[argPath], r)
-			},
-			tell:   func(d lossyfs.Damage) string { return fmt.Sprintf("has bit %d of byte %d flipped", d.Bit, d.Offset) },
-			proven: holdsByte,
+			harm:    flipBit,
+			tell:    func(d lossyfs.Damage) string { return fmt.Sprintf("has bit %d of byte %d flipped", d.Bit, d.Offset) },
 		}, nil
 	case flipRead:
 		if err := checkDecay(p, argMode, argNth, fault.ArgShare); err != nil {
@@ -82,6 +81,11 @@ func newBitFlip(p history.PlannedFault) (fault.Fault, error) {
 func checkDecay(p history.PlannedFault, args ...string) error {
 	return cmp.Or(fault.Check(p, decayTargets, append(args, argPath)), checkPattern(p))
 }
+
+var flipBit = remote.NewMethod("disk.flip", func(disk *lossyfs.FS, _ context.Context, s damageSpec) (provenDamage, error) {
+	d, err := disk.FlipAtRest(s.Pattern, s.Seed.Rand())
+	return provenDamage{d, err == nil && holdsByte(disk, d)}, err
+})
 
 // holdsByte reports whether the file holds, read through the mount, what the damage made of the
 // byte.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/lossyfs"
@@ -21,13 +22,25 @@ var decayTargets = []string{fault.One, fault.Leader, fault.Minority}
 // is damaged stays damaged: the heal starts the nodes, and those that find the damage and refuse
 // stay down. Over the whole run at most a minority is hit.
 type decay struct {
-	planned history.PlannedFault
-	harm    func(disk *lossyfs.FS, r *rand.Rand) (lossyfs.Damage, error)
-	tell    func(d lossyfs.Damage) string
-	// read through the mount, as the node will
-	proven func(disk *lossyfs.FS, d lossyfs.Damage) bool
+	planned  history.PlannedFault
+	harm     remote.Method[*lossyfs.FS, damageSpec, provenDamage]
+	maxBytes int64 // that may be cut off
+	tell     func(d lossyfs.Damage) string
 	// nodes that it has taken and not given back
 	down []string
+}
+
+// damageSpec says which file may be damaged, and how much.
+type damageSpec struct {
+	Pattern  string
+	MaxBytes int64
+	Seed     fault.Seed
+}
+
+// provenDamage is damage, and whether it was read back through the mount, as the node will.
+type provenDamage struct {
+	lossyfs.Damage
+	Proven bool
 }
 
 // damageable are the nodes whose data the fault may damage, of which it has then a mark; why says
@@ -92,10 +105,11 @@ func (f *decay) damage(ctx context.Context, c fault.Cluster, h fault.Host, r *ra
 	if _, err := lifecycle.Kill(ctx, c, h); err != nil {
 		return d, false, err
 	}
-	if d, err = f.harm(disk, r); err != nil {
+	done, err := f.harm.Call(ctx, disk, damageSpec{f.planned.Args[argPath], f.maxBytes, fault.DrawSeed(r)})
+	if err != nil {
 		return d, false, fmt.Errorf("%s: %w", h.Node, err)
 	}
-	return d, f.proven(disk, d), nil
+	return done.Damage, done.Proven, nil
 }
 
 // Heal starts the nodes on their damaged data. Those that it could not even try to start stay its

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -16,6 +17,12 @@ import (
 type Disks interface {
 	// Disk is the file system under a node's data directory; nil if the run has none there.
 	Disk(node string) *lossyfs.FS
+}
+
+// RemoteDisks is Disks for nodes on other machines.
+type RemoteDisks interface {
+	// RemoteDisk is the file system under a node's data directory; false if the run has none there.
+	RemoteDisk(node string) (remote.Ref[*lossyfs.FS], bool)
 }
 
 // needsDisk is what kinds that act on a lossy disk need.
@@ -30,14 +37,25 @@ func fitsDisk(s fault.Setting) error {
 }
 
 // diskOf is the lossy disk of a node.
-func diskOf(c fault.Cluster, node string) (*lossyfs.FS, error) {
-	if d, ok := c.(Disks); ok {
-		if fs := d.Disk(node); fs != nil {
-			return fs, nil
+func diskOf(c fault.Cluster, node string) (disk remote.Ref[*lossyfs.FS], err error) {
+	if d, ok := c.(Disks); ok && d.Disk(node) != nil {
+		return remote.Here(d.Disk(node)), nil
+	}
+	if d, ok := c.(RemoteDisks); ok {
+		if disk, ok := d.RemoteDisk(node); ok {
+			return disk, nil
 		}
 	}
-	return nil, fmt.Errorf("the data of %s lies on no lossy disk", node)
+	return disk, fmt.Errorf("the data of %s lies on no lossy disk", node)
 }
+
+// checkMounted asks the kernel whether a disk is mounted.
+var checkMounted = remote.NewAction("disk.check", func(disk *lossyfs.FS) error {
+	if !onFuse(disk.Mountpoint()) {
+		return fmt.Errorf("nothing is mounted on %s", disk.Mountpoint())
+	}
+	return nil
+})
 
 // ableDisk looks for the mount under each node's data.
 func ableDisk(c fault.Cluster) error {
@@ -46,8 +64,8 @@ func ableDisk(c fault.Cluster) error {
 		if err != nil {
 			return fmt.Errorf("%w; give the run one: --disk ext4, xfs, btrfs or strict", err)
 		}
-		if !onFuse(fs.Mountpoint()) {
-			return fmt.Errorf("nothing is mounted on %s, the data of %s", fs.Mountpoint(), node)
+		if err := checkMounted.Do(fs); err != nil {
+			return fmt.Errorf("%w, the data of %s", err, node)
 		}
 	}
 	if len(c.Nodes()) == 0 {

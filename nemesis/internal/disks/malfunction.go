@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -50,7 +51,7 @@ type symptom struct {
 // ailing is a node with a bad disk.
 type ailing struct {
 	node  string
-	armed *lossyfs.Armed
+	armed armedFaults
 }
 
 // newMalfunction makes a planned fault on disks that are in use, whose kind has the given arguments
@@ -118,7 +119,7 @@ func (f *malfunction) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 			return e, err
 		}
 		f.faults.Seed = r.Uint64()
-		armed, err := disk.Arm(f.faults)
+		armed, err := arm.Call(ctx, disk, f.faults)
 		if err != nil {
 			return e, fmt.Errorf("%s: %w", node, err)
 		}
@@ -153,9 +154,7 @@ func (f *malfunction) awaitBites(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(f.planned.For)/2)
 	defer cancel()
 	for _, a := range f.hit {
-		select {
-		case <-a.armed.Bitten():
-		case <-ctx.Done():
+		if _, err := awaitHit.Call(ctx, a.armed.Ref, remote.None{}); err != nil {
 			return
 		}
 	}
@@ -167,7 +166,7 @@ func (f *malfunction) count(e *history.Evidence) (bites int) {
 	calls := 0
 	var held time.Duration
 	for _, a := range f.hit {
-		counts := a.armed.Counts()
+		counts := a.armed.counts()
 		calls, bites, held = calls+f.what.of(counts), bites+f.what.bites(counts), held+counts.Held
 		said = append(said, fmt.Sprintf("on %s %d of %d %s %s", a.node, f.what.bites(counts), f.what.of(counts), f.what.calls, f.what.is))
 	}
@@ -187,14 +186,17 @@ func (f *malfunction) Heal(ctx context.Context, c fault.Cluster) (history.Eviden
 	e, start := history.Evidence{Proven: true}, time.Now()
 	for _, a := range f.hit {
 		e.Nodes = append(e.Nodes, a.node)
-		a.armed.Disarm()
+		if err := disarm.Do(a.armed.Ref); err != nil {
+			return history.Evidence{Nodes: e.Nodes}, err
+		}
 	}
 	e.Applied = time.Since(start)
 	e.Unmet = f.count(&e) == 0
 	revived := make([]string, len(e.Nodes))
 	err := fault.Each(len(e.Nodes), func(i int) (err error) {
+		defer f.hit[i].armed.Close()
 		// A node that has just met its last error may still be about to end.
-		if f.what.fatal && f.what.bites(f.hit[i].armed.Counts()) > 0 {
+		if f.what.fatal && f.what.bites(f.hit[i].armed.counts()) > 0 {
 			lifecycle.Ends(ctx, c, e.Nodes[i], lastGasp)
 		}
 		revived[i], err = revive(ctx, c, e.Nodes[i], f.planned.ID)

@@ -8,11 +8,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/internal/proc"
@@ -63,12 +65,12 @@ func newPower(p history.PlannedFault) (fault.Fault, error) {
 // outage is the power failure of one node.
 type outage struct {
 	host  fault.Host
-	draws *rand.Rand
-	disk  *lossyfs.FS
-	held  []proc.Process // that make the node up
-	ended time.Duration  // until the processes had ended
-	over  time.Duration  // until the disk had lost what it loses
-	gone  bool           // the mount was seen to be gone
+	seed  fault.Seed
+	disk  remote.Ref[*lossyfs.FS]
+	held  proc.Held     // the node's processes
+	ended time.Duration // until the processes had ended
+	over  time.Duration // until the disk had lost what it loses
+	gone  bool          // the mount was seen to be gone
 	lost  lossyfs.Lost
 }
 
@@ -86,7 +88,7 @@ func (f *power) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	outages := make([]outage, len(hosts))
 	for i, h := range hosts {
 		e.Nodes = append(e.Nodes, h.Node)
-		outages[i] = outage{host: h, draws: rand.New(rand.NewPCG(r.Uint64(), r.Uint64()))}
+		outages[i] = outage{host: h, seed: fault.DrawSeed(r)}
 	}
 	f.down = slices.Clone(e.Nodes)
 	if err = f.fail(ctx, c, outages); err == nil {
@@ -100,64 +102,84 @@ func (f *power) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 func (f *power) fail(ctx context.Context, c fault.Cluster, outages []outage) error {
 	defer func() {
 		for _, o := range outages {
-			for _, p := range o.held {
-				p.Close()
-			}
+			o.held.Close()
 		}
 	}()
 	for i := range outages {
-		if err := outages[i].hold(c); err != nil {
+		if err := outages[i].hold(ctx, c); err != nil {
 			return fmt.Errorf("fail the power of %s: %w", outages[i].host.Node, err)
 		}
 	}
 	start := time.Now()
-	for _, o := range outages {
-		for _, p := range o.held {
-			if err := p.Signal(unix.SIGKILL); err != nil {
-				return fmt.Errorf("fail the power of %s: %w", o.host.Node, err)
-			}
-		}
+	if err := killAll(outages); err != nil {
+		return err
 	}
 	return fault.Each(len(outages), func(i int) error { return outages[i].strike(ctx, f.loss, start) })
 }
 
+// killAll kills the processes of all nodes at the same moment. On this machine a loop is faster than
+// goroutines; other machines must not wait for each other's round trips.
+func killAll(outages []outage) error {
+	var others sync.WaitGroup
+	errs := make([]error, len(outages))
+	for i, o := range outages {
+		kill := func() {
+			if err := o.held.Signal(unix.SIGKILL); err != nil {
+				errs[i] = fmt.Errorf("fail the power of %s: %w", o.host.Node, err)
+			}
+		}
+		if o.host.Machine == nil {
+			kill()
+		} else {
+			others.Go(kill)
+		}
+	}
+	others.Wait()
+	return errors.Join(errs...)
+}
+
 // hold takes hold of a node's processes and of its disk.
-func (o *outage) hold(c fault.Cluster) (err error) {
+func (o *outage) hold(ctx context.Context, c fault.Cluster) (err error) {
 	if o.disk, err = diskOf(c, o.host.Node); err != nil {
 		return err
 	}
-	pids, err := proc.Family(o.host.PID)
-	if err != nil {
-		return err
-	}
-	for _, pid := range pids {
-		p, err := proc.Open(pid)
-		if errors.Is(err, unix.ESRCH) {
-			continue // it ended meanwhile
-		}
-		if err != nil {
-			return err
-		}
-		o.held = append(o.held, p)
-	}
-	return nil
+	o.held, err = proc.HoldFamily(ctx, o.host.Machine, o.host.PID)
+	return err
 }
 
 // strike waits for the processes that were killed at the start to end, and then fails the disk.
 func (o *outage) strike(ctx context.Context, loss lossyfs.Loss, start time.Time) (err error) {
-	for _, p := range o.held {
-		if !p.Ended(ctx, fault.ProofTime) {
-			return fmt.Errorf("fail the power of %s: process %d is still there %s after the kill", o.host.Node, p.PID, fault.ProofTime)
-		}
+	if !o.held.Ended(ctx, fault.ProofTime) {
+		return fmt.Errorf("fail the power of %s: a process is still there %s after the kill", o.host.Node, fault.ProofTime)
 	}
 	o.ended = time.Since(start)
-	if o.lost, err = o.disk.PowerFail(loss, o.draws); err != nil {
+	if o.lost, err = failDisk.Call(ctx, o.disk, lossSpec{loss, o.seed}); err != nil {
 		return fmt.Errorf("%s: %w", o.host.Node, err)
 	}
 	o.over = time.Since(start)
-	o.gone = !onFuse(o.disk.Mountpoint())
-	return nil
+	o.gone, err = isUnmounted.Get(o.disk)
+	return err
 }
+
+type lossSpec struct {
+	Loss lossyfs.Loss
+	Seed fault.Seed
+}
+
+var (
+	failDisk = remote.NewMethod("disk.fail", func(disk *lossyfs.FS, _ context.Context, s lossSpec) (lossyfs.Lost, error) {
+		return disk.PowerFail(s.Loss, s.Seed.Rand())
+	})
+	isUnmounted = remote.NewGetter("disk.unmounted", func(disk *lossyfs.FS) (bool, error) {
+		return !onFuse(disk.Mountpoint()), nil
+	})
+	remount = remote.NewAction("disk.remount", func(disk *lossyfs.FS) error {
+		if disk.Mounted() {
+			return nil
+		}
+		return disk.Remount()
+	})
+)
 
 // tell puts together what the outages came to.
 func (f *power) tell(e *history.Evidence, outages []outage) {
@@ -238,13 +260,11 @@ func (f *power) restore(ctx context.Context, c fault.Cluster, node string) (time
 	if err != nil {
 		return 0, err
 	}
-	if !fs.Mounted() {
-		if err := fs.Remount(); err != nil {
-			return 0, fmt.Errorf("%s: %w", node, err)
-		}
+	if err := remount.Do(fs); err != nil {
+		return 0, fmt.Errorf("%s: %w", node, err)
 	}
-	if !onFuse(fs.Mountpoint()) {
-		return 0, fmt.Errorf("%s: nothing is mounted on %s after the remount", node, fs.Mountpoint())
+	if err := checkMounted.Do(fs); err != nil {
+		return 0, fmt.Errorf("%s: %w after the remount", node, err)
 	}
 	took := time.Since(start)
 	_, err = lifecycle.Start(ctx, c, node)

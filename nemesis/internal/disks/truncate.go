@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -43,16 +45,20 @@ func newTruncate(p history.PlannedFault) (fault.Fault, error) {
 		return nil, fmt.Errorf("argument %s of truncate: %q given, a number from 1 allowed", argBytes, p.Args[argBytes])
 	}
 	return &decay{
-		planned: p,
-		harm: func(disk *lossyfs.FS, r *rand.Rand) (lossyfs.Damage, error) {
-			return disk.TruncateTail(p.Args[argPath], limit, r)
-		},
+		planned:  p,
+		harm:     cutTail,
+		maxBytes: limit,
 		tell: func(d lossyfs.Damage) string {
 			return fmt.Sprintf("has lost its last %d bytes, and has %d left", d.Bytes, d.Offset)
 		},
-		proven: func(disk *lossyfs.FS, d lossyfs.Damage) bool {
-			st, err := os.Stat(filepath.Join(disk.Mountpoint(), d.Path))
-			return err == nil && st.Size() == d.Offset
-		},
 	}, nil
 }
+
+var cutTail = remote.NewMethod("disk.truncate", func(disk *lossyfs.FS, _ context.Context, s damageSpec) (provenDamage, error) {
+	d, err := disk.TruncateTail(s.Pattern, s.MaxBytes, s.Seed.Rand())
+	if err != nil {
+		return provenDamage{}, err
+	}
+	st, err := os.Stat(filepath.Join(disk.Mountpoint(), d.Path))
+	return provenDamage{d, err == nil && st.Size() == d.Offset}, nil
+})

@@ -14,23 +14,19 @@ func GroupOf(h Host) (cgroup.Group, error) {
 	return cgroup.Open(h.Cgroup)
 }
 
-// AbleInGroups says why the nodes' control groups cannot be used with the given controllers; nil if
-// they can. It has tried.
-func AbleInGroups(c Cluster, controllers ...cgroup.Controller) error {
-	for _, node := range c.Nodes() {
-		h, up := c.Host(node)
-		if !up {
-			continue
-		}
+// NewGroupCheck is NewHostCheck for whether the nodes' control groups can be used with the given
+// controllers. It tries them.
+func NewGroupCheck(name string, controllers ...cgroup.Controller) func(Cluster) error {
+	return NewHostCheck(name, func(h Host) error {
 		g, err := GroupOf(h)
 		if err != nil {
 			return err
 		}
 		for _, controller := range controllers {
 			if err := g.Able(controller); err != nil {
-				return fmt.Errorf("control group of %s: %w", node, err)
+				return fmt.Errorf("control group of %s: %w", h.Node, err)
 			}
 		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"rift/internal/remote"
 	"rift/internal/sleep"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
@@ -26,7 +27,7 @@ func Ends(ctx context.Context, c fault.Cluster, node string, within time.Duratio
 	if !up {
 		return true
 	}
-	p, err := proc.Open(h.PID)
+	p, err := proc.Hold(ctx, h.Machine, h.PID)
 	if err != nil {
 		return true
 	}
@@ -60,7 +61,7 @@ func Kill(ctx context.Context, c fault.Cluster, h fault.Host) (time.Duration, er
 	if h.PID == 0 {
 		return 0, c.Kill(ctx, h.Node)
 	}
-	p, err := proc.Open(h.PID)
+	p, err := proc.Hold(ctx, h.Machine, h.PID)
 	if err != nil {
 		return 0, fmt.Errorf("kill %s: %w", h.Node, err)
 	}
@@ -103,6 +104,8 @@ func BringBack(c fault.Cluster, id int, nodes []string, restore func(node string
 // ErrEndedAtOnce is the error of a node that was started, and whose process ended at once.
 var ErrEndedAtOnce = errors.New("it ended at once; its log says why")
 
+func init() { remote.KnownErrors(ErrEndedAtOnce) }
+
 // Start starts a node unless it runs already, and returns how long it took until its process
 // was seen to run. One that always ends at once is left as it is, which is no error of the fault's:
 // the run starts it again when all is healed, and judges it by that.
@@ -142,7 +145,7 @@ func runNode(ctx context.Context, c fault.Cluster, node string) (time.Duration, 
 	if h.PID == 0 {
 		return 0, nil
 	}
-	p, err := proc.Open(h.PID)
+	p, err := proc.Hold(ctx, h.Machine, h.PID)
 	if err != nil {
 		return 0, fmt.Errorf("start %s: %w", node, err)
 	}

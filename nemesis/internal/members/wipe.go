@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -92,7 +93,7 @@ func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (histo
 	if !up {
 		return e, fmt.Errorf("wipe %s: the node has ended by itself", f.node)
 	}
-	data, err := os.Open(fmt.Sprintf("/proc/%d/root%s", h.PID, h.Data))
+	data, err := openData.Call(ctx, h.Machine, h)
 	if err != nil {
 		return e, fmt.Errorf("wipe %s: open its data directory: %w", f.node, err)
 	}
@@ -100,14 +101,14 @@ func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (histo
 	if _, err := lifecycle.Kill(ctx, c, h); err != nil {
 		return e, err
 	}
-	before, err := countEntries(data)
+	before, err := countEntries.Get(data)
 	if err != nil {
 		return e, err
 	}
 	if err := w.Wipe(ctx, f.node); err != nil {
 		return e, fmt.Errorf("wipe %s: %w", f.node, err)
 	}
-	after, err := countEntries(data)
+	after, err := countEntries.Get(data)
 	if err != nil {
 		return e, err
 	}
@@ -117,14 +118,23 @@ func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (histo
 	return e, nil
 }
 
+// openData opens the data directory of a running node.
+var openData = remote.NewFunc("wipe.open", func(ctx context.Context, h fault.Host) (remote.Ref[*os.File], error) {
+	dir, err := os.Open(fmt.Sprintf("/proc/%d/root%s", h.PID, h.Data))
+	if err != nil {
+		return remote.Ref[*os.File]{}, err
+	}
+	return remote.Keep(ctx, dir, dir.Close), nil
+})
+
 // countEntries returns the number of entries in a directory.
-func countEntries(dir *os.File) (int, error) {
+var countEntries = remote.NewGetter("wipe.count", func(dir *os.File) (int, error) {
 	if _, err := dir.Seek(0, io.SeekStart); err != nil {
 		return 0, err
 	}
 	names, err := dir.Readdirnames(-1)
 	return len(names), err
-}
+})
 
 // Heal starts the node without data.
 func (f *wipe) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {

@@ -2,10 +2,11 @@ package network
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"sync"
 	"time"
 
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/reach"
 	"rift/nemesis/netfilter"
@@ -16,15 +17,38 @@ import (
 // machine an answer takes well under a millisecond.
 const connectTime = 250 * time.Millisecond
 
-// connect tries links from inside the namespaces of the nodes that they come from. A node that has
-// ended meanwhile makes an outcome with an error.
-func connect(ctx context.Context, c fault.Cluster, links []link) []netspace.Outcome {
-	probes := make([]netspace.Probe, len(links))
+// outcome is what came of a connect. It was not tried if its node had ended.
+type outcome struct{ Tried, Answered, Silent bool }
+
+var tryProbes = remote.NewFunc("network.try", func(ctx context.Context, probes []netspace.Probe) (all []outcome, _ error) {
+	for _, o := range netspace.Try(ctx, probes, connectTime) {
+		all = append(all, outcome{o.Err == nil, o.Answered, o.Silent})
+	}
+	return all, nil
+})
+
+// connect tries links at the same time, from inside the namespaces of the nodes that they come
+// from.
+func connect(ctx context.Context, c fault.Cluster, links []link) []outcome {
+	probes := make(map[*remote.Machine][]netspace.Probe)
+	indexes := make(map[*remote.Machine][]int)
 	for i, l := range links {
 		h, _ := c.Host(l[0])
-		probes[i] = netspace.Probe{From: h.NetNS, To: c.Peer(l[1])}
+		probes[h.Machine] = append(probes[h.Machine], netspace.Probe{From: h.NetNS, To: c.Peer(l[1])})
+		indexes[h.Machine] = append(indexes[h.Machine], i)
 	}
-	return netspace.Try(ctx, probes, connectTime)
+	outcomes := make([]outcome, len(links))
+	var wg sync.WaitGroup
+	for m := range probes {
+		wg.Go(func() {
+			tried, _ := tryProbes.Call(ctx, m, probes[m]) // a lost machine has tried none
+			for i, o := range tried {
+				outcomes[indexes[m][i]] = o
+			}
+		})
+	}
+	wg.Wait()
+	return outcomes
 }
 
 // answers counts the links that were tried, and those of them that were answered.
@@ -69,22 +93,4 @@ func quietLinks(c fault.Cluster, links []link) ([]link, error) {
 		back := netfilter.Link{From: there.To, To: there.From}
 		return cut[there] || cut[back] || disturbed[l[0]] || disturbed[l[1]]
 	}), nil
-}
-
-// withoutIPv6 refuses nodes that have IPv6, on which they would talk past faults of the network.
-func withoutIPv6(c fault.Cluster) error {
-	for _, node := range c.Nodes() {
-		h, up := c.Host(node)
-		if !up {
-			continue
-		}
-		devices, err := netspace.IPv6Devices(h.NetNS)
-		if err != nil {
-			return fmt.Errorf("look for IPv6 on %s: %w", node, err)
-		}
-		if len(devices) > 0 {
-			return fmt.Errorf("only IPv4 can be cut, and %s has IPv6 on %v: turn it off in the nodes' network", node, devices)
-		}
-	}
-	return nil
 }

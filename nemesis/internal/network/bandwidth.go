@@ -61,10 +61,8 @@ func newBandwidth(p history.PlannedFault) (fault.Fault, error) {
 		return burstTook(t).Seconds() >= float64(len(t.Arrivals)*(burstSize+burstHeaders))/rate
 	}
 	return newPacketFault(p, packetEffect{
-		what: fmt.Sprintf("held to %v Mbit/s", mbit),
-		filter: func(s packets.Site, _ *rand.Rand) (*packets.Filter, error) {
-			return packets.Disturb(s, packets.Bandwidth(rate, maxWait))
-		},
+		what:    fmt.Sprintf("held to %v Mbit/s", mbit),
+		filter:  filterSpec{Kind: throttling, Rate: rate},
 		probe:   netspace.Stream{Packets: max(minBurst, int(rate*burstTime.Seconds()/burstSize)), Size: burstSize},
 		shows:   func(t netspace.Trace) bool { return len(t.Arrivals) > 1 && held(t) },
 		measure: burstRates,

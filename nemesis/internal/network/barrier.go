@@ -2,21 +2,20 @@ package network
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 
-	"golang.org/x/sys/unix"
-
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/reach"
 	"rift/nemesis/netfilter"
 )
 
 // barrier drops the packets of cut links where the nodes' bridge forwards them. On a kernel without
-// firewall tables for bridges it drops them where nodes receive them.
+// firewall tables for bridges, and on other machines, it drops them where nodes receive them.
 type barrier struct {
 	table string
 	links []link               // none after close
@@ -26,56 +25,58 @@ type barrier struct {
 // onBridge is the key of a cut that is on the bridge, in the place of a node's name.
 const onBridge = ""
 
-// placedCut is a cut, and the inode of the network namespace that it is in and keeps alive.
+// placedCut is a cut. It keeps the network namespace alive that it is in.
 type placedCut struct {
-	*netfilter.Cut
-	namespace uint64
+	remote.Ref[*netfilter.Cut]
+	namespace namespace
+	links     []netfilter.Link
 }
 
 // newBarrier cuts links: on the bridge all at the same moment, where nodes receive one after the
 // other.
 func newBarrier(c fault.Cluster, table string, links []link) (*barrier, error) {
 	b := &barrier{table: table, links: links, cuts: make(map[string]placedCut)}
-	cut, err := netfilter.Place{Clients: aimsAtClients(links)}.NewCut(table, addresses(c, links))
+	cut, err := cutOnBridge(c, table, links)
 	if err == nil {
-		b.cuts[onBridge] = placedCut{Cut: cut}
+		b.cuts[onBridge] = placedCut{Ref: cut}
 		return b, nil
 	}
 	if !errors.Is(err, netfilter.ErrNoBridges) {
 		return nil, err
 	}
+	if err := b.placeAll(c); err != nil {
+		_, failed := b.close()
+		return nil, errors.Join(err, failed)
+	}
+	return b, nil
+}
+
+// placeAll calls place for each node on which packets ought to be dropped.
+func (b *barrier) placeAll(c fault.Cluster) error {
 	for _, node := range c.Nodes() {
 		if !b.at(node) {
 			continue
 		}
 		if err := b.place(c, node); err != nil {
-			_, failed := b.close()
-			return nil, errors.Join(err, failed)
-		}
-	}
-	return b, nil
-}
-
-// tryBarrier makes a barrier that cuts nothing, and removes it.
-func tryBarrier(c fault.Cluster) error {
-	cut, err := netfilter.NewCut(c.Tag()+"-able", nil)
-	if err == nil || !errors.Is(err, netfilter.ErrNoBridges) {
-		return cmp.Or(err, closeCut(cut))
-	}
-	for _, node := range c.Nodes() {
-		if h, up := c.Host(node); up {
-			cut, err := netfilter.Place{NetNS: h.NetNS}.NewCut(c.Tag()+"-able", nil)
-			return cmp.Or(err, closeCut(cut))
+			return err
 		}
 	}
 	return nil
 }
 
-func closeCut(cut *netfilter.Cut) error {
-	if cut == nil {
-		return nil
+// tryBarrier makes a barrier that cuts nothing, and removes it.
+func tryBarrier(c fault.Cluster) error {
+	table := c.Tag() + "-able"
+	if cut, err := cutOnBridge(c, table, nil); !errors.Is(err, netfilter.ErrNoBridges) {
+		return cmp.Or(err, cut.Close())
 	}
-	return cut.Close()
+	for m, netNS := range namespacePerMachine(c) {
+		cut, err := openCut.Call(context.Background(), m, cutRequest{Place: netfilter.Place{NetNS: netNS}, Table: table})
+		if err := cmp.Or(err, cut.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // at reports whether packets are dropped, or ought to be, on the node.
@@ -96,25 +97,27 @@ func linksAt(node string, links []link) []link {
 // cut, and gets one when it has been started.
 func (b *barrier) place(c fault.Cluster, node string) error {
 	h, up := c.Host(node)
-	var namespace unix.Stat_t
-	if !up || unix.Stat(h.NetNS, &namespace) != nil {
+	in, exists := findNamespace(h)
+	if !up || !exists {
 		return nil
 	}
+	links := addresses(c, linksAt(node, b.links))
 	if old, hit := b.cuts[node]; hit {
-		if old.namespace == namespace.Ino {
+		if old.namespace == in && slices.Equal(old.links, links) {
 			return nil
 		}
-		_ = old.Close() // its namespace has no process left in it
+		_ = old.Close() // the node has left its namespace, or a sender its address
 		delete(b.cuts, node)
 	}
-	cut, err := netfilter.Place{NetNS: h.NetNS, Clients: aimsAtClients(b.links)}.NewCut(b.table, addresses(c, linksAt(node, b.links)))
+	place := netfilter.Place{NetNS: h.NetNS, Clients: aimsAtClients(b.links)}
+	cut, err := openCut.Call(context.Background(), h.Machine, cutRequest{place, b.table, links})
 	if err != nil {
-		if unix.Stat(h.NetNS, &namespace) != nil {
+		if _, exists := findNamespace(h); !exists {
 			return nil // the node has ended just now
 		}
 		return fmt.Errorf("on %s: %w", node, err)
 	}
-	b.cuts[node] = placedCut{cut, namespace.Ino}
+	b.cuts[node] = placedCut{cut, in, links}
 	return nil
 }
 
@@ -122,11 +125,13 @@ func (b *barrier) place(c fault.Cluster, node string) error {
 func (b *barrier) dropped() (map[netfilter.Link]uint64, error) {
 	all := make(map[netfilter.Link]uint64)
 	for _, cut := range b.cuts {
-		dropped, err := cut.Dropped()
+		dropped, err := countDropped.Get(cut.Ref)
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(all, dropped) // a link is cut in one place
+		for _, d := range dropped {
+			all[d.Link] = d.Packets // a link is cut in one place
+		}
 	}
 	return all, nil
 }

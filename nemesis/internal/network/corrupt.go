@@ -56,10 +56,8 @@ func newCorrupt(p history.PlannedFault) (fault.Fault, error) {
 		seen, count = "changed", func(t netspace.Trace) int { return t.Strange }
 	}
 	return newPacketFault(p, packetEffect{
-		what: fmt.Sprintf("corrupted (%v %%, checksum %s)", share*100, checksum),
-		filter: func(s packets.Site, r *rand.Rand) (*packets.Filter, error) {
-			return packets.Disturb(s, packets.Corrupt(share, checksum == mended, r))
-		},
+		what:    fmt.Sprintf("corrupted (%v %%, checksum %s)", share*100, checksum),
+		filter:  filterSpec{Kind: corrupting, Share: share, Mend: checksum == mended},
 		probe:   netspace.Stream{Packets: probePackets(share), Size: 64},
 		shows:   func(t netspace.Trace) bool { return len(t.Arrivals) > 0 && showsShare(count(t), t.Sent, share) },
 		measure: shareOf(seen, count),

@@ -38,16 +38,12 @@ const needsQueue = "CAP_NET_ADMIN over the nodes' namespaces, nftables, CONFIG_N
 
 // ableToDelay is the Able of kinds that let the kernel's packets wait for an answer.
 func ableToDelay(c fault.Cluster) error {
-	return ableToFilter(kernelQueue, func(s packets.Site) (*packets.Filter, error) {
-		return packets.Disturb(s, packets.Delay(0, 0, nil))
-	})(c)
+	return ableToFilter(kernelQueue, filterSpec{Kind: delaying})(c)
 }
 
 // ableToRewrite is the Able of kinds that read whole packets, and send changed ones or copies.
 func ableToRewrite(c fault.Cluster) error {
-	return ableToFilter(kernelQueue, func(s packets.Site) (*packets.Filter, error) {
-		return packets.Disturb(s, packets.Duplicate(0, rand.New(rand.NewPCG(0, 0))))
-	})(c)
+	return ableToFilter(kernelQueue, filterSpec{Kind: duplicating})(c)
 }
 
 // delays is the range of delays. Less cannot be told from a busy machine; more looks like a
@@ -78,10 +74,8 @@ func newDelay(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what: fmt.Sprintf("delayed by %v ± %v", delay, jitter),
-		filter: func(s packets.Site, r *rand.Rand) (*packets.Filter, error) {
-			return packets.Disturb(s, packets.Delay(delay, jitter, r))
-		},
+		what:     fmt.Sprintf("delayed by %v ± %v", delay, jitter),
+		filter:   filterSpec{Kind: delaying, Delay: delay, Jitter: jitter},
 		probe:    netspace.Stream{Packets: 20, Size: 64},
 		shows:    func(t netspace.Trace) bool { return len(t.Arrivals) > 0 && t.Fastest() >= delay-jitter },
 		measure:  oneWayTimes,

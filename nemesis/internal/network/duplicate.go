@@ -36,10 +36,8 @@ func newDuplicate(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what: fmt.Sprintf("repeated (%v %%)", share*100),
-		filter: func(s packets.Site, r *rand.Rand) (*packets.Filter, error) {
-			return packets.Disturb(s, packets.Duplicate(share, r))
-		},
+		what:     fmt.Sprintf("repeated (%v %%)", share*100),
+		filter:   filterSpec{Kind: duplicating, Share: share},
 		probe:    netspace.Stream{Packets: probePackets(share), Size: 64, Twice: true},
 		shows:    func(t netspace.Trace) bool { return showsShare(t.Copies(), t.Sent, share) },
 		measure:  shareOf("repeated", netspace.Trace.Copies),

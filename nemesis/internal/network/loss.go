@@ -8,7 +8,6 @@ import (
 	"rift/harness/history"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
-	"rift/nemesis/packets"
 )
 
 // Loss loses packets.
@@ -27,9 +26,7 @@ var Loss = fault.Kind{
 	},
 	Fits: needsLinks,
 	New:  newLoss,
-	Able: ableToFilter("nftables (CONFIG_NF_TABLES, CONFIG_NFT_NUMGEN)", func(s packets.Site) (*packets.Filter, error) {
-		return packets.Lose(s, 0.5)
-	}),
+	Able: ableToFilter("nftables (CONFIG_NF_TABLES, CONFIG_NFT_NUMGEN)", filterSpec{Kind: losing, Share: 0.5}),
 }
 
 func newLoss(p history.PlannedFault) (fault.Fault, error) {
@@ -38,10 +35,8 @@ func newLoss(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what: fmt.Sprintf("lost (%v %%)", share*100),
-		filter: func(s packets.Site, _ *rand.Rand) (*packets.Filter, error) {
-			return packets.Lose(s, share)
-		},
+		what:    fmt.Sprintf("lost (%v %%)", share*100),
+		filter:  filterSpec{Kind: losing, Share: share},
 		probe:   netspace.Stream{Packets: probePackets(share), Size: 64},
 		shows:   func(t netspace.Trace) bool { return len(t.Arrivals) > 0 && showsShare(t.Missing(), t.Sent, share) },
 		measure: shareOf("missing", netspace.Trace.Missing),

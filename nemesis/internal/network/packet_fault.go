@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -29,7 +29,7 @@ var LinkTargets = []string{fault.One, fault.Leader, Pair, fault.Minority, fault.
 // packetEffect is one way in which packets are disturbed, and how it is seen.
 type packetEffect struct {
 	what    string // what happens to packets, for a summary: "delayed by 50ms ± 20ms"
-	filter  func(s packets.Site, r *rand.Rand) (*packets.Filter, error)
+	filter  filterSpec
 	probe   netspace.Stream             // what each link is measured with
 	shows   func(t netspace.Trace) bool // reports whether a link that was measured has the effect
 	measure func(all []netspace.Trace) (name string, value float64, saw string)
@@ -52,11 +52,11 @@ type packetFault struct {
 	met     uint64 // packets that had met the fault when it was taken out
 }
 
-// placedFilter is the filter of a node that receives, and the inode of the namespace that it is in
-// and keeps alive: another process of the node may have another one.
+// placedFilter is the filter of a node that receives. It keeps its namespace alive.
 type placedFilter struct {
-	*packets.Filter
-	namespace uint64
+	remote.Ref[*packets.Filter]
+	namespace namespace
+	senders   []netip.Addr
 }
 
 // newPacketFault checks a planned fault on packets, whose kind has the given arguments besides
@@ -164,32 +164,34 @@ func (f *packetFault) receivers() []string {
 // has none, and gets its filter when it has been started.
 func (f *packetFault) place(c fault.Cluster, node string) error {
 	h, up := c.Host(node)
-	var namespace unix.Stat_t
-	if !up || unix.Stat(h.NetNS, &namespace) != nil {
+	in, exists := findNamespace(h)
+	if !up || !exists {
 		return nil
 	}
+	site := f.site(c, h)
 	f.mu.Lock()
 	old, placed := f.filters[node]
 	f.mu.Unlock()
-	if placed && old.namespace == namespace.Ino {
+	if placed && old.namespace == in && slices.Equal(old.senders, site.Senders) {
 		return nil
 	}
 	if placed {
-		_ = old.Close() // its namespace has no process left in it
+		_ = old.Close() // the node has left its namespace, or a sender its address
 		f.mu.Lock()
 		delete(f.filters, node)
 		f.mu.Unlock()
 	}
-	filter, err := f.filter(f.site(c, h), rand.New(rand.NewPCG(f.seeds[node], uint64(f.planned.ID))))
-	if err != nil && unix.Stat(h.NetNS, &namespace) != nil {
-		return nil // the node has ended just now
-	}
+	seed := fault.Seed{f.seeds[node], uint64(f.planned.ID)}
+	filter, err := openFilter.Call(context.Background(), h.Machine, filterRequest{f.filter, site, seed})
 	if err != nil {
+		if _, exists := findNamespace(h); !exists {
+			return nil // the node has ended just now
+		}
 		return fmt.Errorf("on %s: %w", node, err)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.filters[node] = placedFilter{filter, namespace.Ino}
+	f.filters[node] = placedFilter{filter, in, site.Senders}
 	return nil
 }
 
@@ -208,10 +210,17 @@ func (f *packetFault) site(c fault.Cluster, h fault.Host) packets.Site {
 // Reapply puts a node's filter in again, whose namespace went with its processes, and measures the
 // links to it.
 func (f *packetFault) Reapply(ctx context.Context, c fault.Cluster, node string) (history.Evidence, bool, error) {
+	c = seeClients(c)
+	for _, l := range f.hit.links { // the node may have come back with another address
+		if l[0] == node && f.in {
+			if err := f.place(c, l[1]); err != nil {
+				return history.Evidence{Nodes: []string{node}}, true, err
+			}
+		}
+	}
 	if !slices.Contains(f.receivers(), node) {
 		return history.Evidence{}, false, nil
 	}
-	c = seeClients(c)
 	e := history.Evidence{Nodes: []string{node}, Links: linksTo(node, f.hit.links)}
 	began := time.Now()
 	if err := f.place(c, node); err != nil {
@@ -279,21 +288,21 @@ func (f *packetFault) table(c fault.Cluster) string {
 	return fmt.Sprintf("%s-%s%d", c.Tag(), f.planned.Kind, f.planned.ID)
 }
 
-// ableToFilter is the Able of a kind that needs certain things of the kernel. It puts a filter that
-// touches nothing into a node's namespace and takes it out again, and looks for IPv6.
-func ableToFilter(needs string, filter func(packets.Site) (*packets.Filter, error)) func(fault.Cluster) error {
+// ableToFilter is the Able of a kind that needs certain things of the kernel. On each machine, it
+// puts a filter that touches nothing into a node's namespace and takes it out again. It also looks
+// for IPv6.
+func ableToFilter(needs string, spec filterSpec) func(fault.Cluster) error {
 	return func(c fault.Cluster) error {
-		for _, node := range c.Nodes() {
-			h, up := c.Host(node)
-			if !up {
-				continue
-			}
-			f, err := filter(packets.Site{NetNS: h.NetNS, Table: c.Tag() + "-able", Queue: 1<<16 - 1})
+		for m, netNS := range namespacePerMachine(c) {
+			site := packets.Site{NetNS: netNS, Table: c.Tag() + "-able", Queue: 1<<16 - 1}
+			f, err := openFilter.Call(context.Background(), m, filterRequest{Spec: spec, Site: site})
 			if err != nil {
 				return fmt.Errorf("it needs root, and %s: %w", needs, err)
 			}
-			return cmp.Or(f.Close(), withoutIPv6(c))
+			if err := f.Close(); err != nil {
+				return err
+			}
 		}
-		return nil
+		return withoutIPv6(c)
 	}
 }

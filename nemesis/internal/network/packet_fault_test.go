@@ -4,7 +4,6 @@ package network
 
 import (
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -122,7 +121,7 @@ func TestPacketFaultIsNotProvenWhereItDoesNotBite(t *testing.T) {
 	c := newNetCluster(t, 2)
 	d := packetFaults[0]
 	f := faulttest.MakeFault(t, d.kind, history.PlannedFault{Kind: d.kind.Name, ID: 1, Target: Pair, Args: d.args})
-	f.(*packetFault).filter = func(s packets.Site, _ *rand.Rand) (*packets.Filter, error) { return packets.Lose(s, 0) }
+	f.(*packetFault).filter = filterSpec{Kind: losing, Share: 0}
 	if e := faulttest.Inject(t, f, c); e.Proven || e.Skipped {
 		t.Errorf("inject: %+v", e)
 	}

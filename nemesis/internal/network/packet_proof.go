@@ -56,7 +56,7 @@ func (f *packetFault) prove(ctx context.Context, c fault.Cluster, e *history.Evi
 // asked, and counts as none.
 func (f *packetFault) hits() (all uint64) {
 	for _, filter := range f.filters {
-		n, _ := filter.Hits()
+		n, _ := filterHits.Get(filter.Ref)
 		all += n
 	}
 	return all
@@ -65,16 +65,16 @@ func (f *packetFault) hits() (all uint64) {
 // traces measures links, all at the same moment, and leaves out those that could not be, because a
 // node has ended meanwhile.
 func (f *packetFault) traces(ctx context.Context, c fault.Cluster, links []link) map[link]netspace.Trace {
-	var streams []netspace.Stream
+	var streams []stream
 	for _, l := range links {
 		from, _ := c.Host(l[0])
 		to, _ := c.Host(l[1])
 		s := f.probe
 		s.From, s.To, s.Address, s.Greet = from.NetNS, to.NetNS, c.Peer(l[1]).Addr(), l[1] == fault.Clients
-		streams = append(streams, s)
+		streams = append(streams, stream{s, c.Peer(l[0]).Addr(), from.Machine, to.Machine})
 	}
 	measured := make(map[link]netspace.Trace)
-	for i, t := range netspace.Measure(ctx, streams) {
+	for i, t := range measureStreams(ctx, streams) {
 		if t.Err == nil {
 			measured[links[i]] = t
 		}
@@ -129,7 +129,7 @@ func filterTables(c fault.Cluster, node string) ([]string, error) {
 	if !up {
 		return nil, nil
 	}
-	names, err := packets.Tables(h.NetNS, c.Tag()+"-")
+	names, err := listFilters.Call(context.Background(), h.Machine, packets.Site{NetNS: h.NetNS, Table: c.Tag() + "-"})
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil // the node has ended just now
 	}

@@ -132,7 +132,7 @@ func (p *partition) tryCut(ctx context.Context, c fault.Cluster, links []link) (
 		return 0, 0, err
 	}
 	for i, l := range links {
-		if outcomes[i].Err != nil {
+		if !outcomes[i].Tried {
 			continue
 		}
 		tried++
@@ -176,14 +176,18 @@ func (p *partition) Heal(ctx context.Context, c fault.Cluster) (history.Evidence
 // Reapply cuts the links to a node again where the cut went with the node's network namespace, and
 // tries them.
 func (p *partition) Reapply(ctx context.Context, c fault.Cluster, node string) (history.Evidence, bool, error) {
-	if p.barrier == nil || !p.barrier.at(node) {
+	if p.barrier == nil {
 		return history.Evidence{}, false, nil
 	}
 	c = seeClients(c)
 	e := history.Evidence{Nodes: []string{node}, Links: linksAt(node, p.hit.links)}
 	began := time.Now()
-	if err := p.barrier.place(c, node); err != nil {
+	// on all nodes, since this one may have come back with another address
+	if err := p.barrier.placeAll(c); err != nil {
 		return e, true, err
+	}
+	if !p.barrier.at(node) {
+		return history.Evidence{}, false, nil
 	}
 	e.Applied = time.Since(began)
 	tried, silent, err := p.tryCut(ctx, c, e.Links)

@@ -47,10 +47,8 @@ func newReorder(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what: fmt.Sprintf("held back for %v (%v %%)", hold, share*100),
-		filter: func(s packets.Site, r *rand.Rand) (*packets.Filter, error) {
-			return packets.Disturb(s, packets.Reorder(share, hold, r))
-		},
+		what:     fmt.Sprintf("held back for %v (%v %%)", hold, share*100),
+		filter:   filterSpec{Kind: reordering, Share: share, Delay: hold},
 		probe:    netspace.Stream{Packets: probePackets(share), Size: 64},
 		shows:    func(t netspace.Trace) bool { return showsShare(t.Overtaken(), t.Sent, share) },
 		measure:  shareOf("overtaken", netspace.Trace.Overtaken),

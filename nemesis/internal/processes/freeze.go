@@ -24,18 +24,22 @@ var Freeze = fault.Kind{
 		if err := fault.Check(p, fault.NodeTargets, nil); err != nil {
 			return nil, err
 		}
-		return &stopFault{planned: p, state: "frozen", stopperOf: func(h fault.Host) (stopper, error) {
-			g, err := fault.GroupOf(h)
-			return groupStopper{g}, err
-		}}, nil
+		return &stopFault{planned: p, state: "frozen", newStopper: newGroupStopper}, nil
 	},
 	Able: func(c fault.Cluster) error {
-		if err := fault.AbleInGroups(c, cgroup.Freezer); err != nil {
+		if err := ableToFreeze(c); err != nil {
 			return fmt.Errorf("%w; the fault pause stops processes with signals instead", err)
 		}
 		return nil
 	},
 }
+
+var ableToFreeze = fault.NewGroupCheck("freeze.able", cgroup.Freezer)
+
+var newGroupStopper = stopperFunc("freeze.new", func(h fault.Host) (stopper, error) {
+	g, err := fault.GroupOf(h)
+	return groupStopper{g}, err
+})
 
 // groupStopper freezes a node's control group.
 type groupStopper struct{ cgroup.Group }

@@ -7,13 +7,11 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/internal/sleep"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
-	"rift/nemesis/internal/proc"
 )
 
 // AbilitySnapshot is that of a system whose nodes can be asked for a snapshot.
@@ -25,7 +23,7 @@ type Snapshotter interface {
 	// did not.
 	Snapshot(ctx context.Context, node string) error
 	// Unfinished says what is in a node's file system only while it writes a snapshot: a folder, as
-	// this machine sees it as long as the node runs, and a pattern (path.Match) of names in it.
+	// its machine sees it as long as the node runs, and a pattern (path.Match) of names in it.
 	// It returns false if the system does not say.
 	Unfinished(node string) (folder, pattern string, ok bool)
 }
@@ -58,15 +56,15 @@ func ableToKillSnapshot(c fault.Cluster) error {
 		return err
 	}
 	for _, node := range c.Nodes() {
-		if _, up := c.Host(node); !up {
+		h, up := c.Host(node)
+		if !up {
 			continue
 		}
-		folder, pattern, _ := s.Unfinished(node)
-		w, err := watchFolder(folder, pattern)
+		t, err := watchSnapshots(context.Background(), s, h)
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)
 		}
-		w.close()
+		t.Close()
 	}
 	return nil
 }
@@ -95,13 +93,6 @@ const (
 // killSnapshot heals as a kill does.
 type killSnapshot struct{ kill }
 
-// attempt is what came of one try to kill a node while it writes.
-type attempt struct {
-	file string        // the unfinished file; empty if none appeared, and the node was not killed
-	left bool          // it was still there after the kill
-	took time.Duration // from its appearance until the process had ended
-}
-
 // Inject kills the node while it writes a snapshot. A kill that came too late is tried again, with
 // a new snapshot.
 func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
@@ -124,19 +115,19 @@ func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 		if err != nil {
 			return e, err
 		}
-		if got.file == "" && try == 1 {
+		if got.File == "" && try == 1 {
 			c.Board().Release(node, k.planned.ID)
 			k.down = nil
 			return fault.Skip(fmt.Sprintf("%s wrote no snapshot: %v", node, why)), nil
 		}
-		e.Measures["kills"], e.Measures["ended_ms"] = float64(try), fault.Milliseconds(got.took)
-		e.Applied = got.took
-		if e.Proven = got.left; e.Proven {
+		e.Measures["kills"], e.Measures["ended_ms"] = float64(try), fault.Milliseconds(got.Took)
+		e.Applied = got.Took
+		if e.Proven = got.Left; e.Proven {
 			e.Summary = fmt.Sprintf("killed %s at kill %d while it wrote %s; gone %.1f ms after that had appeared, and it is still there",
-				fault.Named(k.planned.Target, e.Nodes), try, got.file, fault.Milliseconds(got.took))
+				fault.Named(k.planned.Target, e.Nodes), try, got.File, fault.Milliseconds(got.Took))
 			return e, nil
 		}
-		if try == snapshotTries || got.file == "" {
+		if try == snapshotTries || got.File == "" {
 			e.Summary = fmt.Sprintf("killed %s %d times, but each time its snapshot was done before", node, try)
 			return e, nil
 		}
@@ -153,27 +144,26 @@ func (k *killSnapshot) try(ctx context.Context, c fault.Cluster, s Snapshotter, 
 	if !up {
 		return got, nil, fmt.Errorf("kill %s: it ended by itself", node)
 	}
-	p, err := proc.Open(h.PID)
-	if err != nil {
-		return got, nil, fmt.Errorf("kill %s: %w", node, err)
-	}
-	defer p.Close()
-	folder, pattern, _ := s.Unfinished(node)
-	w, err := watchFolder(folder, pattern)
+	t, err := watchSnapshots(ctx, s, h)
 	if err != nil {
 		return got, err, nil // there is no folder before the first snapshot
 	}
-	defer w.close()
-	if err := w.stopAtEvents(p); err != nil {
+	defer t.Close()
+	if err := armTrigger.Do(t); err != nil {
 		return got, nil, err
 	}
 	asking, cancel := context.WithTimeout(ctx, snapshotTime)
 	asked := make(chan error, 1)
 	go func() { asked <- askForSnapshots(asking, s, node) }()
-	got.file, err = w.wait(asking)
-	if err == nil && got.file != "" {
-		got.took, err = killAtOnce(ctx, c, node, p)
-		got.left = w.has(got.file)
+	got, err = awaitTrigger.Call(asking, t, remote.None{})
+	if got.File != "" {
+		err = errors.Join(err, c.Kill(ctx, node)) // what it has left behind
+	}
+	if got.File != "" && err == nil {
+		got.Left, err = hasFile.Call(ctx, t, got.File)
+	}
+	if err != nil {
+		err = fmt.Errorf("kill %s: %w", node, err)
 	}
 	cancel()
 	return got, <-asked, err
@@ -193,23 +183,4 @@ func askForSnapshots(ctx context.Context, s Snapshotter, node string) error {
 			return last
 		}
 	}
-}
-
-// killAtOnce kills a node's first process, and only then has the cluster kill the node, which may
-// take longer than the snapshot. It returns how long it took until the process was seen to have
-// ended.
-func killAtOnce(ctx context.Context, c fault.Cluster, node string, p proc.Process) (time.Duration, error) {
-	start := time.Now()
-	if err := p.Signal(unix.SIGKILL); err != nil {
-		return 0, err
-	}
-	ended := p.Ended(ctx, fault.ProofTime)
-	took := time.Since(start)
-	if err := c.Kill(ctx, node); err != nil { // what it has left behind
-		return 0, fmt.Errorf("kill %s: %w", node, err)
-	}
-	if !ended {
-		return 0, fmt.Errorf("kill %s: process %d is still there %s after the kill", node, p.PID, fault.ProofTime)
-	}
-	return took, nil
 }

@@ -25,27 +25,23 @@ var Pause = fault.Kind{
 		if err := fault.Check(p, fault.NodeTargets, nil); err != nil {
 			return nil, err
 		}
-		return &stopFault{planned: p, state: "paused", stopperOf: func(h fault.Host) (stopper, error) {
-			return &processStopper{first: h.PID}, nil
-		}}, nil
+		return &stopFault{planned: p, state: "paused", newStopper: newProcessStopper}, nil
 	},
 	Able: ableToSignal,
 }
 
 // ableToSignal checks that this program may send signals to the nodes' processes. It sends signal
 // 0, which does nothing.
-func ableToSignal(c fault.Cluster) error {
-	for _, node := range c.Nodes() {
-		h, up := c.Host(node)
-		if !up {
-			continue
-		}
-		if err := unix.Kill(h.PID, 0); err != nil && !errors.Is(err, unix.ESRCH) {
-			return fmt.Errorf("signal the process of %s: %w: run rift as root, or its nodes as your own with --cluster local", node, err)
-		}
+var ableToSignal = fault.NewHostCheck("pause.able", func(h fault.Host) error {
+	if err := unix.Kill(h.PID, 0); err != nil && !errors.Is(err, unix.ESRCH) {
+		return fmt.Errorf("signal the process of %s: %w: run rift as root, or its nodes as your own with --cluster local", h.Node, err)
 	}
 	return nil
-}
+})
+
+var newProcessStopper = stopperFunc("pause.new", func(h fault.Host) (stopper, error) {
+	return &processStopper{first: h.PID}, nil
+})
 
 // processStopper stops a node's processes with SIGSTOP.
 type processStopper struct {

@@ -46,7 +46,7 @@ func TestPauseIsHealedAgainWhereItFailed(t *testing.T) {
 	c := faulttest.NewProcessCluster(t, 2)
 	f := faulttest.MakeFault(t, Pause, history.PlannedFault{Target: fault.All})
 	faulttest.Inject(t, f, c)
-	first := f.(*stopFault).stopped[0].stopper.(*processStopper)
+	first := f.(*stopFault).stopped[0].stopper.Value().(*processStopper)
 	held := first.processes[0].FD
 	first.processes[0].FD = -1
 	if e, err := f.Heal(t.Context(), c); err == nil || e.Proven || c.Board().Free("n1") || !c.Board().Free("n2") {

@@ -193,7 +193,7 @@ func (f *restart) restart(ctx context.Context, c fault.Cluster, node string) err
 // killed.
 func shutDown(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Signal) (forced bool, err error) {
 	if signal != unix.SIGKILL {
-		p, err := proc.Open(h.PID)
+		p, err := proc.Hold(ctx, h.Machine, h.PID)
 		if err != nil {
 			return false, fmt.Errorf("shut %s down: %w", h.Node, err)
 		}
@@ -220,23 +220,13 @@ func awaitPeerPort(ctx context.Context, c fault.Cluster, node string) error {
 		if !up {
 			return fmt.Errorf("restart %s: it ended soon after its start; its log says why", node)
 		}
-		if listens(ctx, h) {
+		if reach.Listens(ctx, h) {
 			return nil
 		}
 		if !sleep.For(ctx, between) {
 			return fmt.Errorf("restart %s: it does not answer its peers on port %d after %s", node, h.Port, reach.UpTime)
 		}
 	}
-}
-
-// listens reports whether a node's peer port accepts a connection.
-func listens(ctx context.Context, h fault.Host) bool {
-	k, err := reach.Connect(h, 1)
-	if err != nil {
-		return false
-	}
-	k.Close()
-	return ctx.Err() == nil
 }
 
 // Heal ends the rolling restart, once the node that is just being restarted runs again.

@@ -8,34 +8,22 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 )
 
 // stopFault stops nodes for a while; their sockets stay open. Pause and Freeze differ only in how
 // they stop a node.
 type stopFault struct {
-	planned   history.PlannedFault
-	state     string // of the nodes: "paused"
-	stopperOf func(fault.Host) (stopper, error)
-	stopped   []stoppedNode // nodes that it has taken, and that were not yet seen to run again
+	planned    history.PlannedFault
+	state      string // of the nodes: "paused"
+	newStopper remote.Func[fault.Host, remote.Ref[stopper]]
+	stopped    []stoppedNode // nodes that it has taken, and that were not yet seen to run again
 }
 
 type stoppedNode struct {
-	name string
-	stopper
-}
-
-// stopper stops the processes of one node. All its methods may be called again.
-type stopper interface {
-	// stop begins to stop the processes: threads tells when they are.
-	stop() error
-	// resume lets the processes run. It ignores those that have ended meanwhile.
-	resume() error
-	// threads counts the node's threads, and those of them that are stopped.
-	threads() (all, stopped int, err error)
-	// resumed reports whether nothing is stopped any more.
-	resumed() (bool, error)
-	close()
+	name    string
+	stopper remote.Ref[stopper]
 }
 
 // Inject stops the nodes, and waits until all of their threads are seen stopped.
@@ -54,14 +42,14 @@ func (f *stopFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (
 	)
 	for _, h := range hosts {
 		e.Nodes = append(e.Nodes, h.Node)
-		s, err := f.stopperOf(h)
+		s, err := f.newStopper.Call(ctx, h.Machine, h)
 		if err != nil {
 			c.Board().Release(h.Node, f.planned.ID)
 			errs = append(errs, fmt.Errorf("%s: %w", h.Node, err))
 			continue
 		}
 		f.stopped = append(f.stopped, stoppedNode{h.Node, s})
-		if err := s.stop(); err != nil {
+		if err := stopNode.Do(s); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", h.Node, err))
 		}
 	}
@@ -89,12 +77,12 @@ func (f *stopFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (
 func (f *stopFault) count() (threads, stopped int, all bool, err error) {
 	all = true
 	for _, n := range f.stopped {
-		there, still, err := n.threads()
+		count, err := countThreads.Get(n.stopper)
 		if err != nil {
 			return threads, stopped, false, fmt.Errorf("%s: %w", n.name, err)
 		}
-		all = all && there > 0 && still == there
-		threads, stopped = threads+there, stopped+still
+		all = all && count.All > 0 && count.Stopped == count.All
+		threads, stopped = threads+count.All, stopped+count.Stopped
 	}
 	return threads, stopped, all, nil
 }
@@ -110,20 +98,20 @@ func (f *stopFault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence
 	failed := make([]error, len(f.stopped))
 	for i, n := range f.stopped {
 		e.Nodes = append(e.Nodes, n.name)
-		failed[i] = n.resume()
+		failed[i] = resumeNode.Do(n.stopper)
 	}
 	e.Applied = time.Since(start)
 	var left []stoppedNode
 	for i, n := range f.stopped {
 		if failed[i] == nil {
-			failed[i] = awaitRunning(ctx, n)
+			failed[i] = awaitRunning(ctx, n.stopper)
 		}
 		if failed[i] != nil {
 			failed[i] = fmt.Errorf("%s is still %s: %w", n.name, f.state, failed[i])
 			left = append(left, n)
 			continue
 		}
-		n.close()
+		_ = n.stopper.Close() // the node was seen to run
 		c.Board().Release(n.name, f.planned.ID)
 	}
 	f.stopped = left
@@ -138,11 +126,11 @@ func (f *stopFault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence
 }
 
 // awaitRunning waits until no process of a node is stopped any more.
-func awaitRunning(ctx context.Context, s stopper) (err error) {
+func awaitRunning(ctx context.Context, s remote.Ref[stopper]) (err error) {
 	var running bool
 	fault.Seen(ctx, func() bool {
-		running, err = s.resumed()
-		return running
+		running, err = isResumed.Get(s)
+		return running || errors.Is(err, remote.ErrLost)
 	})
 	if !running && err == nil {
 		err = fmt.Errorf("some of it is stopped %s after it was let run", fault.ProofTime)

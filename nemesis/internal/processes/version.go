@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/remote"
 	"rift/internal/sleep"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -35,19 +36,24 @@ func (v version) String() string {
 	return text
 }
 
-// versionOf is what a host runs; the zero version if that cannot be read.
+// versionOf is what a host runs; without the program if that cannot be read.
 func versionOf(h fault.Host) version {
-	f, err := os.Open(fmt.Sprintf("/proc/%d/exe", h.PID))
+	sum, _ := hashProgram.Call(context.Background(), h.Machine, h.PID)
+	return version{sum, h.Image}
+}
+
+var hashProgram = remote.NewFunc("upgrade.hash", func(_ context.Context, pid int) (string, error) {
+	f, err := os.Open(fmt.Sprintf("/proc/%d/exe", pid))
 	if err != nil {
-		return version{image: h.Image}
+		return "", err
 	}
 	defer f.Close()
 	sum := sha256.New()
 	if _, err := io.Copy(sum, f); err != nil {
-		return version{image: h.Image}
+		return "", err
 	}
-	return version{hex.EncodeToString(sum.Sum(nil)), h.Image}
-}
+	return hex.EncodeToString(sum.Sum(nil)), nil
+})
 
 // Serving is a Cluster that can tell whether a node serves.
 type Serving interface {

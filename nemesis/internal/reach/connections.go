@@ -59,25 +59,6 @@ func ConnectOnceUp(ctx context.Context, h fault.Host, n int) (*Connections, erro
 	}
 }
 
-// Able says why Connect cannot reach the nodes; nil if it can. It tries. A node that refuses has
-// been reached: it may have just been started, and not listen yet.
-func Able(c fault.Cluster) error {
-	for _, node := range c.Nodes() {
-		h, up := c.Host(node)
-		if !up {
-			continue
-		}
-		k, err := Connect(h, 1)
-		switch {
-		case err == nil:
-			k.Close()
-		case !errors.Is(err, unix.ECONNREFUSED):
-			return err
-		}
-	}
-	return nil
-}
-
 func (k *Connections) connect(h fault.Host) error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -15,6 +15,3 @@ func Connect(fault.Host, int) (*Connections, error) { return nil, proc.ErrLinux 
 
 // Close does nothing.
 func (k *Connections) Close() {}
-
-// Able says that it takes Linux.
-func Able(fault.Cluster) error { return proc.ErrLinux }

@@ -4,7 +4,6 @@ package reach
 
 import (
 	"errors"
-	"maps"
 	"os"
 	"time"
 
@@ -43,21 +42,9 @@ func Blocked(c fault.Cluster) (map[netfilter.Link]bool, error) {
 		if err != nil && !errors.Is(err, os.ErrNotExist) { // that node has ended just now
 			return nil, err
 		}
-		maps.Copy(all, links)
-	}
-	return all, nil
-}
-
-// Places are where links may be cut.
-func Places(c fault.Cluster) []netfilter.Place {
-	if !netfilter.NoBridges.Load() {
-		return []netfilter.Place{{}}
-	}
-	var places []netfilter.Place
-	for _, node := range c.Nodes() {
-		if h, up := c.Host(node); up {
-			places = append(places, netfilter.Place{NetNS: h.NetNS})
+		for _, l := range links {
+			all[l] = true
 		}
 	}
-	return places
+	return all, nil
 }

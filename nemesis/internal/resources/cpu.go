@@ -35,9 +35,9 @@ var CPU = fault.Kind{
 			return nil, err
 		}
 		did := fmt.Sprintf("left %v of a CPU to", share)
-		return newLimitFault(p, did, func() nodeLimit { return &cpuLimit{share: share} }), nil
+		return newLimitFault(p, did, limitSpec{CPUShare: share}), nil
 	},
-	Able: func(c fault.Cluster) error { return fault.AbleInGroups(c, cgroup.CPU, cgroup.Accounting) },
+	Able: fault.NewGroupCheck("cpu.able", cgroup.CPU, cgroup.Accounting),
 }
 
 // cpuShares are the shares of one CPU that a node may be left. The smallest is the smallest quota
@@ -91,7 +91,7 @@ func (l *cpuLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, error)
 	}, nil
 }
 
-func (l *cpuLimit) raise(ctx context.Context, _ fault.Cluster) (fault.Proof, error) {
+func (l *cpuLimit) raise(ctx context.Context, _ *fault.Host) (fault.Proof, error) {
 	if l.group == nil || !l.group.Exists() {
 		return fault.Proof{Proven: true, Saw: "it has no such limit"}, nil
 	}

@@ -35,7 +35,7 @@ var Files = fault.Kind{
 			return nil, fmt.Errorf("argument %s of %s: %q given, a whole number from 0 to %d allowed", argSpare, p.Kind, p.Args[argSpare], maxSpare)
 		}
 		did := fmt.Sprintf("left %d file descriptors to", spare)
-		return newLimitFault(p, did, func() nodeLimit { return &filesLimit{spare: spare} }), nil
+		return newLimitFault(p, did, limitSpec{SpareFiles: spare}), nil
 	},
 	Able: ableToLimitFiles,
 }

@@ -89,7 +89,7 @@ func (l *filesLimit) lowerProcess(pid int, limit uint64) error {
 
 // raise gives the processes that still run their old limits, has the kernel say so, and looks
 // whether the node accepts a connection, unless another fault has it.
-func (l *filesLimit) raise(ctx context.Context, c fault.Cluster) (fault.Proof, error) {
+func (l *filesLimit) raise(ctx context.Context, h *fault.Host) (fault.Proof, error) {
 	start := time.Now()
 	running := 0
 	for len(l.limited) > 0 {
@@ -105,15 +105,14 @@ func (l *filesLimit) raise(ctx context.Context, c fault.Cluster) (fault.Proof, e
 		l.limited = l.limited[:len(l.limited)-1]
 	}
 	applied := time.Since(start)
-	h, up := c.Host(l.host.Node)
 	switch {
 	case running == 0:
 		return fault.Proof{Proven: true, Applied: applied, Saw: "its processes have ended"}, nil
-	case !up || !c.Board().Free(l.host.Node):
+	case h == nil:
 		return fault.Proof{Proven: true, Applied: applied, Saw: "the kernel says that its old limits are back; another fault has it"}, nil
 	}
 	// When the node accepts a connection depends on itself, too, so that is no part of the proof.
-	took, accepted, err := accepts(ctx, h)
+	took, accepted, err := accepts(ctx, *h)
 	if err != nil || !accepted {
 		return fault.Proof{
 			Proven: true, Applied: applied,
@@ -152,22 +151,23 @@ func (p limitedProcess) restore(ctx context.Context) (bool, error) {
 // ableToLimitFiles says why the open files of the nodes cannot be limited; nil if they can. It sets
 // the limits that are set already.
 func ableToLimitFiles(c fault.Cluster) error {
-	for _, node := range c.Nodes() {
-		h, up := c.Host(node)
-		if !up {
-			continue
-		}
-		var limit unix.Rlimit
-		err := unix.Prlimit(h.PID, unix.RLIMIT_NOFILE, nil, &limit)
-		if err == nil {
-			err = unix.Prlimit(h.PID, unix.RLIMIT_NOFILE, &limit, nil)
-		}
-		if err == nil {
-			_, err = openFiles(h.PID)
-		}
-		if err != nil {
-			return fmt.Errorf("limit the open files of %s, which is another user's process without root: %w", node, err)
-		}
+	if err := ableToSetLimits(c); err != nil {
+		return err
 	}
 	return reach.Able(c)
 }
+
+var ableToSetLimits = fault.NewHostCheck("files.able", func(h fault.Host) error {
+	var limit unix.Rlimit
+	err := unix.Prlimit(h.PID, unix.RLIMIT_NOFILE, nil, &limit)
+	if err == nil {
+		err = unix.Prlimit(h.PID, unix.RLIMIT_NOFILE, &limit, nil)
+	}
+	if err == nil {
+		_, err = openFiles(h.PID)
+	}
+	if err != nil {
+		return fmt.Errorf("limit the open files of %s, which is another user's process without root: %w", h.Node, err)
+	}
+	return nil
+})

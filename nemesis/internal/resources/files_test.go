@@ -53,7 +53,7 @@ func TestFilesDoNotNeedANodeThatListens(t *testing.T) {
 	if _, err := l.lower(t.Context(), h); err == nil {
 		t.Error("a node that does not listen was seen to accept nothing")
 	}
-	if p, err := l.raise(t.Context(), c); err != nil || !p.Proven {
+	if p, err := l.raise(t.Context(), &h); err != nil || !p.Proven {
 		t.Errorf("raise: %+v, error %v", p, err)
 	}
 }

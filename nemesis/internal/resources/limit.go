@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -19,24 +20,15 @@ import (
 // none: such a node can be killed or paused all the same. One that ends because of the limit is
 // started again by the heal.
 type limitFault struct {
-	planned  history.PlannedFault
-	did      string // to the nodes, for summaries: "left 0.1 of a CPU to"
-	newLimit func() nodeLimit
-	hit      map[string]nodeLimit // by node
-	unmet    bool                 // no node had met the limit when it was put in
+	planned history.PlannedFault
+	did     string // to the nodes, for summaries: "left 0.1 of a CPU to"
+	spec    limitSpec
+	hit     map[string]remote.Ref[*keptLimit] // by node
+	unmet   bool                              // no node had met the limit when it was put in
 }
 
-// nodeLimit is a limit on one node. It keeps what the node had before it was lowered for the first
-// time.
-type nodeLimit interface {
-	// lower lowers the limit on a node's running process, and shows that it is felt.
-	lower(ctx context.Context, h fault.Host) (fault.Proof, error)
-	// raise gives a node back what it had, and shows that it has it, also if it is down by now.
-	raise(ctx context.Context, c fault.Cluster) (fault.Proof, error)
-}
-
-func newLimitFault(p history.PlannedFault, did string, newLimit func() nodeLimit) fault.Fault {
-	return &limitFault{planned: p, did: did, newLimit: newLimit, hit: make(map[string]nodeLimit)}
+func newLimitFault(p history.PlannedFault, did string, spec limitSpec) fault.Fault {
+	return &limitFault{planned: p, did: did, spec: spec, hit: make(map[string]remote.Ref[*keptLimit])}
 }
 
 // Inject lowers the limit on all nodes at once.
@@ -50,7 +42,9 @@ func (f *limitFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) 
 		return fault.SkipTarget(c, f.planned.Target), nil
 	}
 	for _, node := range nodes {
-		f.hit[node] = f.newLimit()
+		if err := f.place(ctx, c, node); err != nil {
+			return history.Evidence{Nodes: nodes}, err
+		}
 	}
 	e, err := fault.Measure(ctx, nodes, f.did+" "+fault.Named(f.planned.Target, nodes), f.lower(c))
 	f.unmet = e.Unmet
@@ -62,17 +56,35 @@ func (f *limitFault) Reapply(ctx context.Context, c fault.Cluster, node string) 
 	if _, hit := f.hit[node]; !hit {
 		return history.Evidence{}, false, nil
 	}
+	if err := f.place(ctx, c, node); err != nil {
+		return history.Evidence{Nodes: []string{node}}, true, err
+	}
 	e, err := fault.Measure(ctx, []string{node}, f.did+" "+node+" again", f.lower(c))
 	return e, true, err
+}
+
+// place makes a node's limit on the machine that the node is on, unless it has one there.
+func (f *limitFault) place(ctx context.Context, c fault.Cluster, node string) error {
+	h, _ := c.Host(node)
+	old, placed := f.hit[node]
+	if placed && old.Machine() == h.Machine {
+		return nil
+	}
+	l, err := newLimit.Call(ctx, h.Machine, f.spec)
+	if err != nil {
+		return err
+	}
+	f.hit[node] = l
+	return old.Close()
 }
 
 func (f *limitFault) lower(c fault.Cluster) func(context.Context, string) (fault.Proof, error) {
 	return func(ctx context.Context, node string) (fault.Proof, error) {
 		h, up := c.Host(node)
-		if !up {
+		if !up || h.Machine != f.hit[node].Machine() {
 			return fault.Proof{Ended: true, Saw: "it went down"}, nil
 		}
-		return f.hit[node].lower(ctx, h)
+		return lowerLimit.Call(ctx, f.hit[node], h)
 	}
 }
 
@@ -84,7 +96,11 @@ func (f *limitFault) Heal(ctx context.Context, c fault.Cluster) (history.Evidenc
 	}
 	nodes := slices.Sorted(maps.Keys(f.hit))
 	e, err := fault.Measure(ctx, nodes, "healed "+fault.Joined(nodes), func(ctx context.Context, node string) (fault.Proof, error) {
-		return f.hit[node].raise(ctx, c)
+		l := f.hit[node]
+		if h, up := c.Host(node); up && c.Board().Free(node) && h.Machine == l.Machine() {
+			return raiseLimit.Call(ctx, l, &h)
+		}
+		return raiseLimit.Call(ctx, l, nil)
 	})
 	e.Unmet = f.unmet
 	if err != nil {

@@ -40,9 +40,9 @@ var Memory = fault.Kind{
 			return nil, err
 		}
 		did := fmt.Sprintf("left %v MiB of memory to", mebibytes)
-		return newLimitFault(p, did, func() nodeLimit { return &memoryLimit{headroom: int64(mebibytes * mebibyte)} }), nil
+		return newLimitFault(p, did, limitSpec{Headroom: int64(mebibytes * mebibyte)}), nil
 	},
-	Able: func(c fault.Cluster) error { return fault.AbleInGroups(c, cgroup.Memory) },
+	Able: fault.NewGroupCheck("memory.able", cgroup.Memory),
 }
 
 const mebibyte = 1 << 20
@@ -100,7 +100,7 @@ func (l *memoryLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, err
 	}, nil
 }
 
-func (l *memoryLimit) raise(ctx context.Context, _ fault.Cluster) (fault.Proof, error) {
+func (l *memoryLimit) raise(ctx context.Context, _ *fault.Host) (fault.Proof, error) {
 	if l.group == nil || !l.group.Exists() {
 		return fault.Proof{Proven: true, Saw: "it has no such limit"}, nil
 	}

@@ -18,6 +18,6 @@ func (l *filesLimit) lower(context.Context, fault.Host) (fault.Proof, error) {
 	return fault.Proof{}, proc.ErrLinux
 }
 
-func (l *filesLimit) raise(context.Context, fault.Cluster) (fault.Proof, error) {
+func (l *filesLimit) raise(context.Context, *fault.Host) (fault.Proof, error) {
 	return fault.Proof{}, proc.ErrLinux
 }

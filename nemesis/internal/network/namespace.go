@@ -1,0 +1,68 @@
+package network
+
+import (
+	"context"
+	"fmt"
+
+	"golang.org/x/sys/unix"
+
+	"rift/internal/remote"
+	"rift/nemesis/internal/fault"
+	"rift/nemesis/netspace"
+)
+
+// namespace identifies a network namespace. After a restart, a node may be in another one.
+type namespace struct {
+	machine *remote.Machine
+	inode   uint64
+}
+
+var readInode = remote.NewFunc("network.inode", func(_ context.Context, path string) (uint64, error) {
+	var st unix.Stat_t
+	err := unix.Stat(path, &st)
+	return st.Ino, err
+})
+
+// findNamespace returns the namespace of a running node; false if the node has ended just now.
+func findNamespace(h fault.Host) (namespace, bool) {
+	inode, err := readInode.Call(context.Background(), h.Machine, h.NetNS)
+	return namespace{h.Machine, inode}, err == nil
+}
+
+// namespacePerMachine returns the path of one running node's namespace for each machine.
+func namespacePerMachine(c fault.Cluster) map[*remote.Machine]string {
+	paths := make(map[*remote.Machine]string)
+	for _, node := range c.Nodes() {
+		if h, up := c.Host(node); up && paths[h.Machine] == "" {
+			paths[h.Machine] = h.NetNS
+		}
+	}
+	return paths
+}
+
+// withoutIPv6 refuses nodes that have IPv6, on which they would talk past faults of the network.
+// Nodes on other machines may have link-local addresses, as all pods do: those are not routed.
+func withoutIPv6(c fault.Cluster) error {
+	if fault.Remote(c) {
+		return withoutRoutedIPv6(c)
+	}
+	return withoutAnyIPv6(c)
+}
+
+var (
+	withoutAnyIPv6    = newIPv6Check("network.ipv6", netspace.IPv6Devices)
+	withoutRoutedIPv6 = newIPv6Check("network.routedIPv6", netspace.RoutedIPv6Devices)
+)
+
+func newIPv6Check(name string, list func(netNS string) ([]string, error)) func(fault.Cluster) error {
+	return fault.NewHostCheck(name, func(h fault.Host) error {
+		devices, err := list(h.NetNS)
+		if err != nil {
+			return fmt.Errorf("look for IPv6 on %s: %w", h.Node, err)
+		}
+		if len(devices) > 0 {
+			return fmt.Errorf("only IPv4 can be cut, and %s has IPv6 on %v: turn it off in the nodes' network", h.Node, devices)
+		}
+		return nil
+	})
+}
