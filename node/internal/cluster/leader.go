@@ -37,6 +37,12 @@ func (n *Node) Leading() bool {
 	return n.raft.State() == raft.Leader && n.gate.opened(n.raft.CurrentTerm())
 }
 
+// needsFollower reports whether this node leads and cannot commit alone. The answer is exact only
+// on raft's main loop.
+func (n *Node) needsFollower() bool {
+	return n.leads.Load() && n.raft.State() == raft.Leader && len(voters(n.configuration())) > 1
+}
+
 // configuration returns the newest configuration in this node's log.
 func (n *Node) configuration() raft.Configuration {
 	return n.raft.GetConfiguration().Configuration() // answered from a copy, never fails

@@ -160,14 +160,16 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	if err != nil {
 		return fmt.Errorf("read the data directory: %w", err)
 	}
-	logs := n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites})
-	n.logs = n.Machine.KeepStep(storage.NewLogStore(logs, 4*n.config.HeartbeatTimeout, n.leads.Load), last, n.disk.Running)
+	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), 4*n.config.HeartbeatTimeout, n.leads.Load)
+	logs.WriteInBackground(n.needsFollower)
+	n.logs = n.Machine.KeepStep(logs, last, n.disk.Running)
 	logger := raftlog.Logger{Logger: n.logger.With("part", "raft")}
 	n.stream = newStream(host, listener, n.identity, 4*n.config.HeartbeatTimeout, n.logger)
 	if existing || len(n.config.Join) == 0 || n.vouched() {
 		n.stream.admit()
 	}
 	n.transport = newTransport(wire.New(n.stream, max(2*n.config.HeartbeatTimeout, 250*time.Millisecond), n.logger))
+	n.transport.log = logs
 	defer func() {
 		if err != nil {
 			n.transport.Close()

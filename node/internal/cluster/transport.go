@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"rift/node/internal/signal"
+	"rift/node/internal/storage"
 	"rift/node/wire"
 )
 
@@ -20,8 +21,15 @@ type transport struct {
 	*wire.Transport
 	contacts contacts
 	probes   probes
+	log      ownLog // nil if entries are durable before they are sent
 	// waits, and reports whether a message of the given term is to be sent again; nil: never
 	retry atomic.Pointer[func(to raft.Server, term uint64) bool]
+}
+
+// An ownLog is the log of a leader that sends entries while it writes them.
+type ownLog interface {
+	AwaitDurable(index uint64) error
+	Stalled() bool
 }
 
 func newTransport(w *wire.Transport) *transport {
@@ -56,7 +64,14 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 		args.Entries = first
 	}
 	for {
+		if t.log != nil && t.log.Stalled() {
+			return storage.ErrStalled // without heartbeats, the peers elect a leader whose disk works
+		}
 		err := t.appendOnce(id, target, args, resp)
+		if err == nil && t.log != nil && len(args.Entries) > 0 {
+			// Raft may commit on this answer, and counts on our own copy too.
+			return t.log.AwaitDurable(args.Entries[len(args.Entries)-1].Index)
+		}
 		if err == nil || args.PrevLogEntry == 0 || timedOut(err) {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"rift/node/internal/nodetest"
+	"rift/node/internal/storage"
 	"rift/node/wire"
 )
 
@@ -111,5 +112,39 @@ func TestEntriesAreSentAgainUntilThePeerIsBack(t *testing.T) {
 	message.PrevLogEntry = 3
 	if err := tr.AppendEntries("n1", tr.LocalAddr(), message, new(raft.AppendEntriesResponse)); err != nil {
 		t.Error(err)
+	}
+}
+
+// A slowLog has stored entries up to durable.
+type slowLog struct {
+	durable uint64
+	stalled bool
+}
+
+func (l slowLog) Stalled() bool { return l.stalled }
+
+func (l slowLog) AwaitDurable(index uint64) error {
+	if index > l.durable {
+		return storage.ErrStalled
+	}
+	return nil
+}
+
+func TestAcknowledgementsCountOnlyForDurableEntries(t *testing.T) {
+	tr := newTransport(nodetest.Wire(t))
+	go func() {
+		for range 2 {
+			rpc := <-tr.Consumer()
+			rpc.Respond(&raft.AppendEntriesResponse{Term: 7, Success: true}, nil)
+		}
+	}()
+	for log, want := range map[slowLog]error{
+		{durable: 2}: nil, {durable: 1}: storage.ErrStalled, {durable: 2, stalled: true}: storage.ErrStalled,
+	} {
+		tr.log = log
+		message := &raft.AppendEntriesRequest{Term: 7, Entries: []*raft.Log{{Index: 1}, {Index: 2}}}
+		if err := tr.AppendEntries("n1", tr.LocalAddr(), message, new(raft.AppendEntriesResponse)); err != want {
+			t.Errorf("%+v: got %v, want %v", log, err, want)
+		}
 	}
 }

@@ -33,8 +33,12 @@ type logStore struct {
 
 	// held, by sending, by whoever changes the log, until a late write is undone
 	turn chan struct{}
-	// set if a late write could not be undone: the store is useless from then on
+	// set if a late write could not be undone, or a background write failed; the store is useless
+	// from then on
 	broken error
+
+	background func() bool                     // see WriteInBackground
+	pending    atomic.Pointer[backgroundWrite] // nil if all entries are durable
 }
 
 // NewLogStore wraps inner. The function leads reports whether this node is the leader.
@@ -45,7 +49,7 @@ func NewLogStore(inner raft.LogStore, deadline time.Duration, leads func() bool)
 // StoreLog stores one entry.
 func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs stores consecutive entries behind the last one. On a leader it fails with errStalled
+// StoreLogs stores consecutive entries behind the last one. On a leader it fails with ErrStalled
 // after the deadline.
 func (s *logStore) StoreLogs(logs []*raft.Log) error {
 	late := time.NewTicker(s.deadline)
@@ -59,6 +63,9 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 				return fmt.Errorf("%w: an earlier write has not ended", ErrStalled)
 			}
 		}
+	}
+	if s.startWrite(logs) {
+		return nil
 	}
 	// by whoever comes first: the write that ends, or the caller that gives up
 	var settled atomic.Bool

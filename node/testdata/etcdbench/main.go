@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -48,10 +49,13 @@ func (o *options) setRows(list string) error {
 // wants reports whether a row is to be measured.
 func (o *options) wants(row string) bool { return len(o.rows) == 0 || slices.Contains(o.rows, row) }
 
+// servers are the commands with which this program starts itself.
+var servers = map[string]func(args []string) error{memberCommand: runMember, idleCommand: runIdle}
+
 func main() {
-	if len(os.Args) > 1 && os.Args[1] == memberCommand {
-		if err := runMember(os.Args[2:]); err != nil {
-			fmt.Fprintln(os.Stderr, "etcd:", err)
+	if len(os.Args) > 1 && servers[os.Args[1]] != nil {
+		if err := servers[os.Args[1]](os.Args[2:]); err != nil {
+			fmt.Fprintf(os.Stderr, "%s: %v\n", os.Args[1], err)
 			os.Exit(1)
 		}
 		return
@@ -66,6 +70,8 @@ func main() {
 	flag.IntVar(&o.load, "load", 1000, "megabytes of data for the start-up; 0 leaves it out")
 	flag.Func("rows", "comma-separated rows to measure (default all): "+strings.Join(rows, ", "), o.setRows)
 	flag.Parse()
+	// The clients keep little in memory, and would otherwise spend much of their time collecting.
+	debug.SetGCPercent(800)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	if err := run(ctx, o); err != nil {
@@ -83,15 +89,16 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.dir)) }()
-	var systems []*system
-	for _, kind := range []kind{etcdKind, nodeKind} {
+	var all []*system
+	for _, kind := range []kind{etcdKind, nodeKind, idleKind} {
 		s, err := start(ctx, kind, o)
 		if err != nil {
 			return fmt.Errorf("start %s: %w", kind.name, err)
 		}
 		defer s.stop()
-		systems = append(systems, s)
+		all = append(all, s)
 	}
+	systems := all[:2] // those that store data
 	r := newReport(o)
 	if o.wants("memory") {
 		if err := equalWrites(ctx, systems, o, r); err != nil {
@@ -104,7 +111,11 @@ func run(ctx context.Context, o options) (err error) {
 		}
 	}
 	for _, m := range measurements(o) {
-		if err := m.compare(ctx, systems, o.rounds, r); err != nil {
+		compared := all
+		if m.row == "ranges" {
+			compared = systems
+		}
+		if err := m.compare(ctx, compared, o.rounds, r); err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
 	}

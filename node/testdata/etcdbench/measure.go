@@ -62,7 +62,10 @@ func key(r *rand.Rand) string { return fmt.Sprintf(keyFormat, r.IntN(keys)) }
 type sample struct {
 	took []time.Duration // each operation
 	time time.Duration
+	cpu  time.Duration // of all members
 }
+
+func (s *sample) cpuPerOperation() time.Duration { return s.cpu / time.Duration(max(len(s.took), 1)) }
 
 func (s *sample) perSecond() float64 { return float64(len(s.took)) / s.time.Seconds() }
 
@@ -87,6 +90,7 @@ func (m measurement) compare(ctx context.Context, systems []*system, rounds int,
 			}
 			all[i].took = append(all[i].took, one.took...)
 			all[i].time += one.time
+			all[i].cpu += one.cpu
 		}
 	}
 	for i := range all {
@@ -136,7 +140,10 @@ func (m measurement) measure(ctx context.Context, s *system) (sample, error) {
 			mu.Unlock()
 		})
 	}
+	time.Sleep(time.Until(begin))
+	before, errBefore := s.cpu()
 	all.Wait()
-	total.time = s.options.each
-	return total, failed
+	after, errAfter := s.cpu()
+	total.time, total.cpu = s.options.each, after-before
+	return total, errors.Join(failed, errBefore, errAfter)
 }

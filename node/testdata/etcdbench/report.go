@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -18,7 +19,7 @@ type report struct {
 	rows    [][]string
 }
 
-var heading = []string{"what", "clients", "etcd", "node", "ratio", "etcd p50", "node p50", "etcd p99", "node p99"}
+var heading = []string{"what", "clients", "etcd", "node", "ratio", "limit", "etcd CPU", "node CPU", "etcd p50", "node p50", "etcd p99", "node p99"}
 
 func newReport(o options) *report {
 	r := &report{options: o}
@@ -28,7 +29,7 @@ func newReport(o options) *report {
 
 func (r *report) print(row []string) {
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	widths := []int{30, 8, 10, 10, 8, 9, 9, 9, 9}
+	widths := []int{30, 8, 10, 10, 8, 8, 9, 9, 9, 9, 9, 9}
 	for i, cell := range row {
 		fmt.Fprintf(w, "%-*s", widths[i], cell)
 	}
@@ -37,6 +38,7 @@ func (r *report) print(row []string) {
 }
 
 func (r *report) row(cells ...string) {
+	cells = append(cells, make([]string, len(heading)-len(cells))...)
 	r.rows = append(r.rows, cells)
 	r.print(cells)
 }
@@ -45,18 +47,23 @@ func (r *report) row(cells ...string) {
 func (r *report) add(m measurement, all []sample) {
 	etcd, node := &all[0], &all[1]
 	millis := func(d time.Duration) string { return fmt.Sprintf("%.2f ms", d.Seconds()*1000) }
+	micros := func(d time.Duration) string { return fmt.Sprintf("%d µs", d.Microseconds()) }
+	limit := ""
+	if len(all) > 2 {
+		limit = fmt.Sprintf("%.2f×", all[2].perSecond()/etcd.perSecond())
+	}
 	r.row(m.name+" a second", fmt.Sprint(m.clients), fmt.Sprintf("%.0f", etcd.perSecond()), fmt.Sprintf("%.0f", node.perSecond()),
-		fmt.Sprintf("%.2f×", node.perSecond()/etcd.perSecond()),
+		fmt.Sprintf("%.2f×", node.perSecond()/etcd.perSecond()), limit, micros(etcd.cpuPerOperation()), micros(node.cpuPerOperation()),
 		millis(etcd.quantile(0.5)), millis(node.quantile(0.5)), millis(etcd.quantile(0.99)), millis(node.quantile(0.99)))
 }
 
 // higher adds what should be high, and lower what should be low.
 func (r *report) higher(what string, values []float64) {
-	r.row(what, "", fmt.Sprintf("%.0f", values[0]), fmt.Sprintf("%.0f", values[1]), fmt.Sprintf("%.2f×", values[1]/values[0]), "", "", "", "")
+	r.row(what, "", fmt.Sprintf("%.0f", values[0]), fmt.Sprintf("%.0f", values[1]), fmt.Sprintf("%.2f×", values[1]/values[0]))
 }
 
 func (r *report) lower(what string, values []float64) {
-	r.row(what, "", fmt.Sprintf("%.1f", values[0]), fmt.Sprintf("%.1f", values[1]), fmt.Sprintf("%.2f×", values[1]/values[0]), "", "", "", "")
+	r.row(what, "", fmt.Sprintf("%.1f", values[0]), fmt.Sprintf("%.1f", values[1]), fmt.Sprintf("%.2f×", values[1]/values[0]))
 }
 
 // memory adds what the members of each system have in memory together.
@@ -69,7 +76,7 @@ func (r *report) memory(systems []*system, what string) error {
 		}
 	}
 	r.lower(what+", in MiB", now)
-	r.lower("the most of it, in MiB", highest)
+	r.lower("peak memory, in MiB", highest)
 	return nil
 }
 
@@ -80,13 +87,16 @@ func (r *report) markdown() []byte {
 
 Written by `+"`make etcdbench`"+` on %s. Three members each of etcd %s and of the reference node ran on one machine
 (%d processors), with their default settings, so that each write is on a majority's disk before it is acknowledged. Values have %d bytes, the keys are %d. The
-clients, of which up to %d share a connection, use etcd's official Go client on both systems and talk to the leader, each with one request at a time. The systems were measured in turns, %d times for %s each. A ratio is the node's figure by etcd's.
+clients, of which up to %d share a connection, use etcd's official Go client on both systems and talk to the leader, each with one request at a time. The systems were measured in turns, %d times for %s each.
+
+The ratio is the node's figure divided by etcd's. The limit is the ratio of a gRPC server that stores nothing and answers at once: the clients
+share the processors with the servers, so no store on that library gets further. CPU is the processor time of all members for one request.
 Start-up is the mean time from starting three killed members until each serves a write and a linearizable read. `+"`bin/etcdbench -rows writes-1,start`"+` measures single rows.
 
 `, time.Now().Format(time.DateOnly), version.Version, runtime.NumCPU(), r.options.value, keys, (1000+connections-1)/connections, r.options.rounds, r.options.each)
 	line := func(cells []string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }
 	line(heading)
-	line([]string{"---", "--:", "--:", "--:", "--:", "--:", "--:", "--:", "--:"})
+	line(append([]string{"---"}, slices.Repeat([]string{"--:"}, len(heading)-1)...))
 	for _, row := range r.rows {
 		line(row)
 	}

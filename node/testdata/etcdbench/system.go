@@ -18,7 +18,7 @@ import (
 // members is how many each system has.
 const members = 3
 
-// A kind is one of the two systems that are compared.
+// A kind is one of the systems that are compared.
 type kind struct {
 	name string
 	// command is the program of member i, whose addresses are those of all.
@@ -141,6 +141,26 @@ func (s *system) stop() (cpu time.Duration) {
 	}
 	s.running = nil
 	return cpu
+}
+
+// cpu returns the processor time that the running members have used.
+func (s *system) cpu() (total time.Duration, err error) {
+	const tick = 10 * time.Millisecond
+	for _, c := range s.running {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.Process.Pid))
+		if err != nil {
+			return 0, err
+		}
+		_, fields, _ := strings.Cut(string(stat), ") ")
+		for _, field := range strings.Fields(fields)[11:13] { // utime and stime
+			ticks, err := strconv.Atoi(field)
+			if err != nil {
+				return 0, err
+			}
+			total += time.Duration(ticks) * tick
+		}
+	}
+	return total, nil
 }
 
 // memory is what all members have in memory, in MiB: now, and at most since they started.
