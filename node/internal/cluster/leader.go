@@ -37,11 +37,12 @@ func (n *Node) Leading() bool {
 	return n.raft.State() == raft.Leader && n.gate.opened(n.raft.CurrentTerm())
 }
 
-// needsFollower reports whether this node leads and cannot commit alone. The answer is exact only
-// on raft's main loop.
-func (n *Node) needsFollower() bool {
-	return n.leads.Load() && n.raft.State() == raft.Leader && len(voters(n.configuration())) > 1
-}
+// isLeader reports whether raft has started and is the leader. The answer is exact only on raft's
+// main loop.
+func (n *Node) isLeader() bool { return n.disk.Running() && n.raft.State() == raft.Leader }
+
+// needsFollower reports whether the leader cannot commit alone.
+func (n *Node) needsFollower() bool { return len(voters(n.configuration())) > 1 }
 
 // configuration returns the newest configuration in this node's log.
 func (n *Node) configuration() raft.Configuration {

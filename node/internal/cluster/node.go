@@ -160,7 +160,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	if err != nil {
 		return fmt.Errorf("read the data directory: %w", err)
 	}
-	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), 4*n.config.HeartbeatTimeout, n.leads.Load)
+	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), 4*n.config.HeartbeatTimeout, n.isLeader)
 	logs.WriteInBackground(n.needsFollower)
 	n.logs = n.Machine.KeepStep(logs, last, n.disk.Running)
 	logger := raftlog.Logger{Logger: n.logger.With("part", "raft")}

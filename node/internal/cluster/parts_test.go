@@ -53,12 +53,12 @@ func TestAProposalThatWasNotLoggedDidNotHappen(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 	for len(p.queue) > 0 {
-		if batch := p.gather(<-p.queue); len(batch) != 0 {
+		if batch, _ := p.gather(<-p.queue); len(batch) != 0 {
 			t.Error("it was logged all the same")
 		}
 	}
 	waiting := &proposal{ctx: context.Background(), done: make(chan struct{})}
-	if batch := p.gather(waiting); len(batch) != 1 || !waiting.taken.Load() {
+	if batch, _ := p.gather(waiting); len(batch) != 1 || !waiting.taken.Load() {
 		t.Errorf("gathered %v", batch)
 	}
 }

@@ -18,8 +18,7 @@ import (
 const (
 	maxBatchCommands = 1024
 	maxBatchBytes    = 128 << 10 // a follower that lags is sent up to 512 entries at once
-	// maxInFlight bounds the entries that are logged but not yet applied. Proposals that come
-	// meanwhile gather into the next entry: the busier the node, the larger the entries.
+	// maxInFlight bounds the entries that are logged but not yet applied.
 	maxInFlight = 4
 	// maxQueued bounds the proposals that wait to be put into an entry.
 	maxQueued = 8192
@@ -100,6 +99,8 @@ func (p *proposer) propose(ctx context.Context, commands ...command.Command) ([]
 	}
 }
 
+// run logs entries until the proposer stops. After an entry that was not full, it waits for the
+// outcome. Proposals gather meanwhile: the busier the node, the fewer syncs and messages each costs.
 func (p *proposer) run() {
 	defer p.stopped.Done()
 	for {
@@ -109,22 +110,28 @@ func (p *proposer) run() {
 			return
 		}
 		var batch []*proposal
+		var full bool
 		for len(batch) == 0 {
 			select {
 			case first := <-p.queue:
-				batch = p.gather(first)
+				batch, full = p.gather(first)
 			case <-p.stop:
 				return
 			}
 		}
-		p.log(batch)
+		if done := p.log(batch); !full {
+			select {
+			case <-done:
+			case <-p.stop:
+				return
+			}
+		}
 	}
 }
 
 // gather takes first and whatever else waits, up to the size of a batch, and leaves out proposals
 // that nobody waits for any more.
-func (p *proposer) gather(first *proposal) []*proposal {
-	var batch []*proposal
+func (p *proposer) gather(first *proposal) (batch []*proposal, full bool) {
 	commands, bytes := 0, 0
 	for next := first; ; {
 		if next.ctx.Err() == nil && next.taken.CompareAndSwap(false, true) {
@@ -135,18 +142,19 @@ func (p *proposer) gather(first *proposal) []*proposal {
 			}
 		}
 		if commands >= maxBatchCommands || bytes >= maxBatchBytes {
-			return batch
+			return batch, true
 		}
 		select {
 		case next = <-p.queue:
 		default:
-			return batch
+			return batch, false
 		}
 	}
 }
 
-// log hands a batch to raft as one entry and sees to it that each proposal gets its answer.
-func (p *proposer) log(batch []*proposal) {
+// log hands a batch to raft as one entry. The channel is closed when each proposal has its answer.
+func (p *proposer) log(batch []*proposal) <-chan struct{} {
+	done := make(chan struct{})
 	e := command.Entry{Term: p.raft.CurrentTerm()}
 	for _, one := range batch {
 		e.Commands = append(e.Commands, one.commands...)
@@ -154,7 +162,8 @@ func (p *proposer) log(batch []*proposal) {
 	if p.raft.State() != raft.Leader {
 		<-p.inFlight
 		p.answer(batch, nil, raft.ErrNotLeader)
-		return
+		close(done)
+		return done
 	}
 	p.observe(len(e.Commands))
 	future := p.raft.Apply(command.EncodeEntry(e), enqueueTimeout)
@@ -179,7 +188,9 @@ func (p *proposer) log(batch []*proposal) {
 		}
 		p.stuck.note(err)
 		p.answer(batch, results, err)
+		close(done)
 	}()
+	return done
 }
 
 // answer gives each proposal its share of the results, or the error.

@@ -16,12 +16,12 @@ type backgroundWrite struct {
 	err   error // valid once done is closed
 }
 
-// WriteInBackground makes StoreLogs return before commands are durable, whenever allowed reports
-// true. This lets a leader replicate entries while its own disk writes them.
+// WriteInBackground makes a leader's StoreLogs return before commands are durable, whenever allowed
+// reports true. This lets it replicate entries while its own disk writes them.
 //
 // Raft counts the leader toward the majority as soon as StoreLogs returns. So allowed must report
-// true only on a leader that needs a follower to commit, and the caller must withhold each
-// follower's acknowledgement from raft until AwaitDurable returns.
+// true only if the leader needs a follower to commit, and the caller must withhold each follower's
+// acknowledgement from raft until AwaitDurable returns.
 func (s *logStore) WriteInBackground(allowed func() bool) { s.background = allowed }
 
 // startWrite starts a background write if that is allowed, and reports whether it did. The caller

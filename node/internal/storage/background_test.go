@@ -51,12 +51,12 @@ func TestWritesThatMustWaitForTheDisk(t *testing.T) {
 	}
 }
 
-type failingStore struct{ raft.LogStore }
+type unwritableStore struct{ raft.LogStore }
 
-func (failingStore) StoreLogs([]*raft.Log) error { return errPowerCut }
+func (unwritableStore) StoreLogs([]*raft.Log) error { return errPowerCut }
 
 func TestFailedBackgroundWriteIsNeverDurable(t *testing.T) {
-	s := NewLogStore(failingStore{}, time.Minute, always)
+	s := NewLogStore(unwritableStore{}, time.Minute, always)
 	s.WriteInBackground(always)
 	if err := s.StoreLogs(logsOf(1)); err != nil {
 		t.Fatal(err)

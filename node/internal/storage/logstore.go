@@ -52,17 +52,16 @@ func (s *logStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{
 // StoreLogs stores consecutive entries behind the last one. On a leader it fails with ErrStalled
 // after the deadline.
 func (s *logStore) StoreLogs(logs []*raft.Log) error {
-	late := time.NewTicker(s.deadline)
-	defer late.Stop()
-	for taken := false; !taken; {
-		select {
-		case s.turn <- struct{}{}:
-			taken = true
-		case <-late.C:
-			if s.leads() {
-				return fmt.Errorf("%w: an earlier write has not ended", ErrStalled)
-			}
-		}
+	if !s.leads() {
+		s.turn <- struct{}{}
+		defer func() { <-s.turn }()
+		return s.store(logs, new(atomic.Bool))
+	}
+	late := time.After(s.deadline)
+	select {
+	case s.turn <- struct{}{}:
+	case <-late:
+		return fmt.Errorf("%w: an earlier write has not ended", ErrStalled)
 	}
 	if s.startWrite(logs) {
 		return nil
@@ -74,15 +73,14 @@ func (s *logStore) StoreLogs(logs []*raft.Log) error {
 		defer func() { <-s.turn }()
 		done <- s.store(logs, &settled)
 	}()
-	for {
-		select {
-		case err := <-done:
-			return err
-		case <-late.C:
-			if s.leads() && settled.CompareAndSwap(false, true) {
-				return fmt.Errorf("%w: no answer within %s", ErrStalled, s.deadline)
-			}
+	select {
+	case err := <-done:
+		return err
+	case <-late:
+		if settled.CompareAndSwap(false, true) {
+			return fmt.Errorf("%w: no answer within %s", ErrStalled, s.deadline)
 		}
+		return <-done
 	}
 }
 
