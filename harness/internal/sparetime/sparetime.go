@@ -27,13 +27,18 @@ type Watch struct {
 // Start returns a context that ends when the machine has had enough time to spare, and after three
 // minutes more at the latest. The file is written in the folder.
 func Start(ctx context.Context, folder string, enough time.Duration) (context.Context, *Watch) {
+	return start(ctx, func() bool { return quick(folder) }, enough)
+}
+
+// start is Start with a probe that reports whether the machine has time to spare.
+func start(ctx context.Context, probe func() bool, enough time.Duration) (context.Context, *Watch) {
 	ctx, stop := context.WithTimeout(ctx, enough+maxBusy)
 	w := &Watch{stop: stop, killed: killedForMemory()}
 	w.done.Go(func() {
 		defer stop()
 		due := time.Now()
 		for w.spare < enough {
-			if onTime(due) && quick(folder) {
+			if onTime(due) && probe() {
 				w.spare += Interval
 			}
 			if due = due.Add(Interval); time.Until(due) < 0 {

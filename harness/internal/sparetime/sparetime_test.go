@@ -3,6 +3,7 @@ package sparetime
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -18,18 +19,22 @@ func TestNoTimeIsSparedWhereNothingCanBeWritten(t *testing.T) {
 	}
 }
 
-// TestSpareTimeEndsTheWait: the context ends when there was as much as asked for.
-func TestSpareTimeEndsTheWait(t *testing.T) {
-	var s *Watch
-	for range 5 { // other tests may keep the machine busy for longer than one watch waits
-		var ctx context.Context
-		ctx, s = Start(t.Context(), t.TempDir(), Interval)
-		<-ctx.Done()
-		if ctx.Err() != context.DeadlineExceeded {
-			break
-		}
-	}
-	if able, short := s.Result(); able != Interval || short != "" && killedForMemory() == s.killed {
-		t.Errorf("%s to spare, want %s; short of %q", able, Interval, short)
+func TestWaitGrowsWithTheLoad(t *testing.T) {
+	for _, c := range []struct {
+		every         int // the period of probes that succeed
+		waited, spare time.Duration
+	}{
+		{1, time.Second, time.Second},
+		{3, 3 * time.Second, time.Second},
+		{1e6, time.Second + maxBusy, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began, probes := time.Now(), 0
+			ctx, w := start(t.Context(), func() bool { probes++; return probes%c.every == 0 }, time.Second)
+			<-ctx.Done()
+			if spare, _ := w.Result(); spare != c.spare || time.Since(began) != c.waited {
+				t.Errorf("%+v: waited %v, with %v to spare", c, time.Since(began), spare)
+			}
+		})
 	}
 }
