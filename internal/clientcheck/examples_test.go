@@ -123,7 +123,7 @@ func TestExamples(t *testing.T) {
 			return []string{"/bin/sh", examples + "client.sh"}
 		},
 		"go": func(t *testing.T) []string {
-			return []string{build(t, "go", "build", "-o", "client", examples+"client.go")}
+			return []string{build(t, "go", "build", "-trimpath", "-ldflags=-s", "-o", "client", examples+"client.go")}
 		},
 		"java": func(t *testing.T) []string {
 			dir := build(t, "javac", "-d", ".", examples+"Client.java")
