@@ -10,9 +10,9 @@ import (
 )
 
 // Set skews the clocks from now on. It replaces the previous skew, but the monotonic clock keeps
-// the time that it has lost or gained. The process is not stopped. Set returns when the skew is in
-// force, which takes switchLead if it slows the monotonic clock. If a value is out of range, Set
-// returns an error and changes nothing.
+// the time that it has lost or gained. Set returns when the skew is in force. If it slows the
+// monotonic clock, that takes switchLead, and the process is stopped for a moment. If a value is
+// out of range, Set returns an error and changes nothing.
 func (p *Process) Set(s Skew) error {
 	now, err := Now()
 	if err != nil {
@@ -56,26 +56,49 @@ func (p *Process) set(s Skew, at time.Duration) error {
 	if err != nil {
 		return err
 	}
-	for {
-		begin, slows, err := p.prepare(sequence+1, current, s, at)
-		if err != nil {
-			return err
-		}
-		if left, err := until(begin); err != nil {
-			return err
-		} else if slows && left < switchLead/2 {
-			continue // this program was delayed: try again with a later time
-		}
-		if err := poke(p.mem, p.shim.base+sequenceAt, []byte{sequence + 1}); err != nil {
-			return err
-		}
-		left, err := until(begin)
-		if slows && left < 0 {
-			return fmt.Errorf("the slower clock was written up to %v late, so it may have stepped back", -left)
-		}
-		time.Sleep(left)
+	begin, slows, err := p.prepare(sequence+1, current, s, at)
+	if err != nil {
 		return err
 	}
+	activate := func() error { return poke(p.mem, p.shim.base+sequenceAt, []byte{sequence + 1}) }
+	if slows {
+		begin, err = p.slowDown(func() (time.Duration, error) {
+			begin, _, err := p.prepare(sequence+1, current, s, at)
+			if err != nil {
+				return 0, err
+			}
+			return begin, activate()
+		})
+	} else {
+		err = activate()
+	}
+	if err != nil {
+		return err
+	}
+	left, err := until(begin)
+	time.Sleep(left)
+	return err
+}
+
+// slowDown calls write, which activates a slower clock and returns when that begins. The process is
+// stopped meanwhile, so that it does not matter how long write takes. If it cannot be stopped, for
+// example because it is frozen, write must end in time.
+func (p *Process) slowDown(write func() (time.Duration, error)) (begin time.Duration, err error) {
+	stopErr := whileStopped(p.pid, func(*stopped) error {
+		begin, err = write()
+		return nil
+	})
+	if stopErr == nil {
+		return begin, err
+	}
+	if begin, err = write(); err != nil {
+		return 0, err
+	}
+	left, err := until(begin)
+	if left < 0 {
+		return 0, fmt.Errorf("the slower clock was written up to %v late, so it may have stepped back: %w", -left, stopErr)
+	}
+	return begin, err
 }
 
 // prepare writes the inactive block. It returns when the new skew begins: at the given time or now,

@@ -132,3 +132,17 @@ func TestSetChecksSkew(t *testing.T) {
 	r := read(t, p)
 	checkOffset(t, "the wall clock", r.Wall, time.Hour, r.Error)
 }
+
+// On a busy machine, any time may pass while a slower clock is written.
+func TestProcessWaitsForASlowerClock(t *testing.T) {
+	p := startChild(t, "idle").attach()
+	_, err := p.slowDown(func() (time.Duration, error) {
+		if state := threadState(p.pid, p.pid); state != "t" {
+			t.Errorf("the process is in state %q, want it stopped", state)
+		}
+		return 0, nil // long ago
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
