@@ -88,7 +88,9 @@ func checkC(t *testing.T, c *childProcess, b block) {
 		if clock.timeline >= 0 {
 			line = b[clock.timeline]
 		}
-		low, high := line.at(times[0]-int64(clock.resolution))-int64(clock.resolution), line.at(times[2])
+		// A coarse clock lags, so the skew may begin between the two readings, and set it back.
+		first, last := line.at(times[0]), line.at(times[2])
+		low, high := min(first, last)-int64(clock.resolution), max(first, last)
 		if !ok || times[1] < low || times[1] > high {
 			t.Errorf("%s shows %d, want %d to %d", words[0], times[1], low, high)
 		}

@@ -236,3 +236,25 @@ func BenchmarkClock(b *testing.B) {
 	b.ReportMetric(apply.Seconds()*1e3/float64(b.N), "apply-ms")
 	b.ReportMetric(heal.Seconds()*1e3/float64(b.N), "heal-ms")
 }
+
+// Until its exec, the child of a vfork has the memory of its parent, with skewed clocks.
+func TestScanFindsAChildThatItSawBeforeTheExec(t *testing.T) {
+	needClocks(t)
+	c := faulttest.NewProgramCluster(t, 2, "clock")
+	parent, _ := c.Host("n1")
+	child, _ := c.Host("n2")
+	if _, err := attach(parent.PID, func(p *vdso.Process) (fault.Proof, error) {
+		return fault.Proof{}, p.Set(vdso.Skew{Wall: vdso.Clock{Offset: time.Hour}})
+	}); err != nil {
+		t.Fatal(err)
+	}
+	s := newScanner()
+	defer s.close()
+	if s.isUnchanged(parent.PID) {
+		t.Fatal("the parent counts as unchanged")
+	}
+	s.watched[child.PID] = s.watched[parent.PID]
+	if !s.isUnchanged(child.PID) {
+		t.Error("the child counts as skewed")
+	}
+}

@@ -22,10 +22,16 @@ const scanInterval = 20 * time.Millisecond
 // scanner remembers the processes that earlier scans have found.
 type scanner struct {
 	last    time.Duration // time of the last scan, on the host's monotonic clock; 0: none yet
-	watched map[int]*vdso.Watch
+	watched map[int]watch
 }
 
-func newScanner() *scanner { return &scanner{watched: make(map[int]*vdso.Watch)} }
+// A watch follows the clocks of one program.
+type watch struct {
+	*vdso.Watch
+	auxv string // the program's auxiliary vector, which an exec replaces
+}
+
+func newScanner() *scanner { return &scanner{watched: make(map[int]watch)} }
 
 func (s *scanner) close() {
 	for _, w := range s.watched {
@@ -76,10 +82,20 @@ func (k *skewer) scan(ctx context.Context, s *scanner) {
 
 // isUnchanged reports whether a process runs a program whose clocks have never been changed.
 func (s *scanner) isUnchanged(pid int) bool {
-	w := s.watched[pid]
-	if w == nil {
-		var err error
-		if w, err = vdso.NewWatch(pid); err != nil {
+	auxv, err := os.ReadFile(fmt.Sprintf("/proc/%d/auxv", pid))
+	if err != nil {
+		return false
+	}
+	w, ok := s.watched[pid]
+	// A watch that was opened between a vfork and its exec goes on showing the parent.
+	if ok && w.auxv != string(auxv) {
+		w.Close()
+		delete(s.watched, pid)
+		ok = false
+	}
+	if !ok {
+		w.auxv = string(auxv)
+		if w.Watch, err = vdso.NewWatch(pid); err != nil {
 			return false // it has ended, or is in the middle of an exec, which the next scan will find
 		}
 		s.watched[pid] = w
