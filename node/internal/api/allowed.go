@@ -33,6 +33,7 @@ var routeParameters = map[string][]string{
 	"POST /v1/leases":          {"ttl"},
 	"PUT /v1/leases/{id}":      {"ttl"},
 	"DELETE /v1/kv":            {"prefix", "from", "to", "previous"},
+	"PUT /v1/sessions/{id}":    {"ttl"},
 	"POST /v1/sessions":        {"ttl"},
 }
 

@@ -23,6 +23,7 @@ import (
 	"rift/node/internal/etcdapi"
 	"rift/node/internal/kv"
 	"rift/node/internal/peers"
+	"rift/node/internal/shard"
 	"rift/node/internal/state"
 	"rift/node/rpc"
 )
@@ -168,6 +169,10 @@ func (s *grpcServer) begin(ctx context.Context, method string) (context.Context,
 		ctx = s.srv.originOfCall(ctx).within(ctx)
 	}
 	if !etcdapi.Serves(method) {
+		ctx, err := shard.WithLimit(ctx, shown(ctx, shard.Header))
+		if err != nil {
+			return ctx, err
+		}
 		return withBearer(ctx, shown(ctx, authorization))
 	}
 	if token := etcdapi.Token(ctx); token != "" {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"net/http"
 
+	"rift/node/internal/shard"
 	"rift/node/internal/state"
 )
 
@@ -31,6 +32,9 @@ func (srv *Server) keyHistory(w http.ResponseWriter, r *http.Request) error {
 	from, to := state.One(key)
 	if err := srv.node.Rules(s).MayRead(r.Context(), from, to); err != nil {
 		return err
+	}
+	if refused := s.CheckOwned(from, to, shard.Span{}); refused != nil {
+		return refused
 	}
 	if revision, err = s.Readable(revision); err != nil {
 		return err

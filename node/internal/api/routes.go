@@ -19,6 +19,7 @@ import (
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
 	"rift/node/internal/peers"
+	"rift/node/internal/shard"
 )
 
 // The limits of what a client may send.
@@ -68,6 +69,7 @@ func (srv *Server) routes() http.Handler {
 		"POST /v1/leases/{id}/keepalive": srv.onLeader(srv.leaseHandler(command.KeepLease)),
 		"DELETE /v1/leases/{id}":         srv.onLeader(srv.leaseHandler(command.RevokeLease)),
 		"POST /v1/sessions":              srv.onLeader(srv.createSession),
+		"PUT /v1/sessions/{id}":          srv.onLeader(srv.ensureSession),
 		"DELETE /v1/sessions/{id}":       srv.onLeader(srv.endSession),
 		"GET /healthz":                   srv.healthy,
 		"GET /readyz":                    srv.ready,
@@ -77,6 +79,7 @@ func (srv *Server) routes() http.Handler {
 		"POST /v1/members/{id}/promote": srv.onLeader(srv.forAdmins(srv.promoteMember)),
 	}
 	maps.Copy(routes, srv.authRoutes())
+	maps.Copy(routes, srv.groupRoutes())
 	maps.Copy(routes, srv.consoleRoutes())
 	for pattern, h := range routes {
 		mux.Handle(pattern, srv.timed(pattern, h))
@@ -129,6 +132,9 @@ func (srv *Server) timed(pattern string, h handler) http.Handler {
 		ctx := r.Context()
 		if err == nil {
 			ctx, err = identified(r)
+		}
+		if err == nil {
+			ctx, err = shard.WithLimit(ctx, r.Header.Get(shard.Header))
 		}
 		if srv.Audit != nil {
 			ctx = srv.originOf(r).within(ctx)
@@ -284,6 +290,7 @@ var statusOf = map[kv.Code]int{
 	kv.CodeTooLarge:   http.StatusRequestEntityTooLarge,
 	kv.CodeOverloaded: http.StatusTooManyRequests,
 	kv.CodeNotLeader:  http.StatusMisdirectedRequest,
+	kv.CodeWrongShard: http.StatusMisdirectedRequest,
 	kv.CodeNoSpace:    http.StatusInsufficientStorage,
 	kv.CodeStorage:    http.StatusInternalServerError, kv.CodeInternal: http.StatusInternalServerError,
 	kv.CodeNoLeader: http.StatusServiceUnavailable, kv.CodeLeadershipLost: http.StatusServiceUnavailable, kv.CodeShuttingDown: http.StatusServiceUnavailable,

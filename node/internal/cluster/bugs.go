@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"rift/node/internal/command"
+	"rift/node/internal/shard"
 	"rift/node/internal/state"
 	"rift/node/internal/storage"
 )
@@ -28,11 +29,15 @@ var bugs = map[string]func(*Node){
 	"late-revoke":          lateRevoke,
 	"lost-ack":             lostAck,
 	"lost-update":          lostUpdate,
+	"merge-resurrect":      mergeResurrect,
 	"missed-write":         missedWrite,
+	"move-early-copy":      moveEarlyCopy,
 	"no-fsync":             noFsync,
 	"no-restart":           noRestart,
 	"snapshot-drop":        snapshotDrop,
+	"split-boundary":       splitBoundary,
 	"split-clock-lease":    splitClockLease,
+	"stale-map":            staleMap,
 	"stale-read":           staleRead,
 	"stale-revision-read":  staleRevisionRead,
 	"torn-snapshot":        tornSnapshot,
@@ -72,6 +77,8 @@ type hooks struct {
 	writeTransaction func(context.Context, *command.Transaction) (state.Result, error)
 	// rules may know better than a state who may do what.
 	rules func(*state.State) *state.State
+	// exported may change a batch that the source of a move sends.
+	exported func(*state.State, shard.Move, *shard.Batch)
 	// background runs as long as the node does.
 	background func(context.Context)
 	// lapTimer takes the place of the function with this name: with it the leader measures the time

@@ -13,6 +13,7 @@ func (n *Node) Commit(ctx context.Context, commands ...command.Command) ([]state
 	if err := n.requireFormat(ctx, commands); err != nil {
 		return nil, err
 	}
+	n.meter(commands...)
 	if n.hooks.decide != nil {
 		if failed := n.hooks.decide(n.Machine.State(), commands); failed != nil {
 			return failed, nil

@@ -60,6 +60,7 @@ type Node struct {
 	leadership signal.Broadcast // changes when the leader or this node's role does
 	confirmed  *signal.Coalescer[uint64]
 	asked      *signal.Coalescer[uint64]
+	usage      shardUsage
 	fresh      freshness
 	caughtUp   atomic.Bool   // the node has applied all that was committed when it started
 	stale      chan struct{} // has one element if somebody was answered with data that may be old

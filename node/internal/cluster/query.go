@@ -7,6 +7,7 @@ import (
 
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
+	"rift/node/internal/shard"
 	"rift/node/internal/state"
 )
 
@@ -110,6 +111,10 @@ func (n *Node) AnswerFrom(ctx context.Context, s *state.State, q *state.Query) (
 	if q.Revision > s.Revision && n.hooks.early != nil && n.hooks.early() {
 		return s.Query(q, q.Revision, n.load.Holding(ctx))
 	}
+	if s.Shards != nil && !(n.Machine.Defects.StaleMap && q.To == q.From+"\x00") {
+		n.meter(command.Command{Op: command.OpGet, Key: q.From})
+		return s.QueryOwned(q, shard.LimitOf(ctx), n.load.Holding(ctx))
+	}
 	revision, err := s.Readable(q.Revision)
 	if err != nil {
 		return nil, err
@@ -142,12 +147,15 @@ func (n *Node) Watch(ctx context.Context, want state.Watch) (*state.Watcher, err
 		if err != nil {
 			return nil, err
 		}
+		if refused := s.CheckOwned(want.From, want.To, shard.LimitOf(ctx)); refused != nil {
+			return nil, refused
+		}
 		want.Revision = s.Revision + 1
 	}
 	if n.hooks.resumeAt != nil {
 		want.Revision = n.hooks.resumeAt(want.Revision)
 	}
-	return n.hub.Watch(want)
+	return n.hub.WatchWithin(want, shard.LimitOf(ctx))
 }
 
 // Lookup reads one key; revision 0 is the newest. The bug dirty-read has its hook here.

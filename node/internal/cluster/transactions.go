@@ -17,6 +17,7 @@ func (n *Node) ReadTransaction(ctx context.Context, x *command.Transaction) (*st
 	if err != nil {
 		return nil, 0, err
 	}
+	n.meter(x.Then...)
 	return s.Evaluate(x), s.Revision, nil
 }
 

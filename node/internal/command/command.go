@@ -30,6 +30,7 @@ const (
 
 	OpSpace  Op = 16 // value says how much space there is
 	OpFormat Op = 17 // every member understands the log format that value names
+	OpShard  Op = 18 // value is a shard.Step as JSON
 
 	OpAuth   Op = 64 // change the users and roles as value says
 	OpAge    Op = 65 // so much time has passed for tokens
@@ -144,7 +145,7 @@ const (
 // known reports whether a log entry may have a command with this op by itself.
 func (o Op) known() bool {
 	switch o {
-	case OpPut, OpDelete, OpMember, OpCluster, OpTxn, OpElapse, OpCompact, OpSession, OpLease, OpOnce, OpSpace, OpFormat, OpAuth, OpAge, OpBehalf:
+	case OpPut, OpDelete, OpMember, OpCluster, OpTxn, OpElapse, OpCompact, OpSession, OpLease, OpOnce, OpSpace, OpFormat, OpShard, OpAuth, OpAge, OpBehalf:
 		return true
 	}
 	return false

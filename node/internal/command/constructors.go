@@ -55,6 +55,13 @@ func OpenSession(id uint64, ttl time.Duration) Command {
 	return Command{Op: OpSession, Key: FormatID(id), Value: encodeDuration(ttl)}
 }
 
+// EnsureSession is like OpenSession, but a session that is open keeps its latest write.
+func EnsureSession(id uint64, ttl time.Duration) Command {
+	c := OpenSession(id, ttl)
+	c.Condition = IfRevision // 0, as for a key that must not exist
+	return c
+}
+
 // EndSession ends a session, if there is one with that id.
 func EndSession(id uint64) Command { return Command{Op: OpSession, Key: FormatID(id)} }
 

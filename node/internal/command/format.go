@@ -14,8 +14,10 @@ const (
 	// Format2 adds ranges, flags, nested transactions, comparisons of leases, leases with a chosen
 	// id, conditional changes of users and roles, and permissions without an end.
 	Format2 = 2
+	// Format3 adds shards, and sessions with a chosen id.
+	Format3 = 3
 
-	MaxFormat = Format2 // the newest format that this program understands
+	MaxFormat = Format3 // the newest format that this program understands
 )
 
 // SetFormat records that every member understands a format.
@@ -23,6 +25,9 @@ func SetFormat(format int) Command { return Command{Op: OpFormat, Value: strconv
 
 // Format returns the oldest log format that has a client's command.
 func (c *Command) Format() int {
+	if c.Op == OpShard || c.Op == OpSession && c.Condition != Always {
+		return Format3
+	}
 	if c.needsFormat2() {
 		return Format2
 	}

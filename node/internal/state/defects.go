@@ -14,6 +14,7 @@ type defects struct {
 	LateRevoke   bool   // the log's commands are carried out whoever asks for them
 	MissedWrite  uint64 // the log entry with this index is left out; 0: none
 	SnapshotDrop bool   // a restored snapshot misses the keys that were written last
+	StaleMap     bool   // a group serves keys that it does not own
 	// a snapshot is restored whatever its checksum says, and as far as it can be read
 	TornSnapshot bool
 }

@@ -1,6 +1,9 @@
 package state
 
-import "sort"
+import (
+	"iter"
+	"sort"
+)
 
 // A change is what one revision did to one key.
 type change struct {
@@ -89,4 +92,15 @@ func (l changelog) without(revision uint64, drop func(*change)) changelog {
 func (l *changelog) after(revision uint64) uint64 {
 	n := sort.Search(int(l.next-l.first), func(i int) bool { return l.at(l.first+uint64(i)).now.revision > revision })
 	return l.first + uint64(n)
+}
+
+// changesAfter yields the changes after a revision that is not compacted, in order.
+func (s *State) changesAfter(revision uint64) iter.Seq[*change] {
+	return func(yield func(*change) bool) {
+		for place := s.log.after(revision); place < s.log.next; place++ {
+			if !yield(s.log.at(place)) {
+				return
+			}
+		}
+	}
 }

@@ -138,7 +138,9 @@ func (h *Hub) announce(s *State) {
 	if s.Revision <= last { // nothing, or a snapshot that the node was ahead of
 		return
 	}
-	if last < s.log.compacted { // a snapshot of the leader's: some changes are lost to everybody
+	// After a snapshot of the leader's, some changes are lost to everybody. After a shard has left,
+	// its watchers must follow it.
+	if last < s.log.compacted || last < s.Shards.LastRelease() {
 		h.wakeAll(last + 1)
 	}
 	if len(h.keys)+len(h.prefixes)+len(h.ranges) > 0 {

@@ -14,7 +14,7 @@ func (it *item) shown(key string) kv.Item {
 
 // outlined is an item as clients see it who do not want the value.
 func (it *item) outlined(key string) kv.Item {
-	shown := kv.Item{ContentType: it.contentType, Revision: it.revision, Created: it.created, Version: it.version, Lease: it.leaseID()}
+	shown := kv.Item{ContentType: it.contentType, Revision: it.modified(), Created: it.created, Version: it.version, Lease: it.leaseID()}
 	shown.Key, shown.KeyEncoding = kv.TextOf(key)
 	return shown
 }

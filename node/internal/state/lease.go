@@ -108,7 +108,7 @@ func (t *transition) endLease(id string) {
 		t.next.Revision++
 	}
 	for _, key := range keys {
-		t.remove(key, t.next.Revision)
+		t.expire(key)
 	}
 }
 

@@ -19,6 +19,7 @@ var operations = [...]func(t *transition, c *command.Command) Result{
 	command.OpLease:   (*transition).changeLease,
 	command.OpSpace:   (*transition).setSpace,
 	command.OpFormat:  (*transition).setFormat,
+	command.OpShard:   (*transition).stepShard,
 	command.OpAuth:    (*transition).changeAuth,
 	command.OpAge:     (*transition).age,
 }
@@ -27,6 +28,9 @@ var operations = [...]func(t *transition, c *command.Command) Result{
 func (t *transition) apply(c *command.Command) Result {
 	if c.Op == command.OpOnce { // which applies another one
 		return t.carryOutOnce(c)
+	}
+	if refused := t.next.checkOwned(c); refused != nil && !(t.defects.StaleMap && refused.Shard != nil) {
+		return Result{Cluster: t.next.Revision, refused: refused}
 	}
 	if t.full != nil && grows(c) {
 		return Result{Cluster: t.next.Revision, refused: t.full}

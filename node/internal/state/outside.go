@@ -14,7 +14,7 @@ func (s *State) CompareOutside(commands []command.Command) (failed []Result) {
 		}
 		old, exists := s.get(c.Key)
 		if !holds(c, old, exists) {
-			return []Result{{Existed: exists, value: old.value, Revision: old.revision, Cluster: s.Revision}}
+			return []Result{{Existed: exists, value: old.value, Revision: old.modified(), Cluster: s.Revision}}
 		}
 		c.Condition = command.Always
 	}
@@ -109,7 +109,7 @@ func (d *draft) blind() *command.Transaction {
 	x := &command.Transaction{}
 	for _, w := range d.writes {
 		old, _ := d.before(w.key)
-		x.Compare = append(x.Compare, command.Command{Op: command.OpGet, Key: w.key, Condition: command.IfRevision, PrevRevision: old.revision})
+		x.Compare = append(x.Compare, command.Command{Op: command.OpGet, Key: w.key, Condition: command.IfRevision, PrevRevision: old.modified()})
 		c := command.Command{Op: command.OpPut, Key: w.key, Value: w.value.String()}
 		if !w.exists {
 			c = command.Command{Op: command.OpDelete, Key: w.key}

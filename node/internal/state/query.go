@@ -54,7 +54,7 @@ type match struct {
 // Orders are what items can be sorted by.
 var Orders = map[string]func(a, b match) int{
 	"key":             func(a, b match) int { return strings.Compare(a.key, b.key) },
-	"revision":        func(a, b match) int { return cmp.Compare(a.revision, b.revision) },
+	"revision":        func(a, b match) int { return cmp.Compare(a.modified(), b.modified()) },
 	"create_revision": func(a, b match) int { return cmp.Compare(a.created, b.created) },
 	"version":         func(a, b match) int { return cmp.Compare(a.version, b.version) },
 	"value":           func(a, b match) int { return strings.Compare(a.value.String(), b.value.String()) },
@@ -118,7 +118,7 @@ func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, hold fu
 	inOrder := (q.Sort == "" || q.Sort == "key") && !q.Descending
 	var found []match
 	items(func(key string, it *item) bool {
-		if it.revision < q.MinRevision || q.MaxRevision > 0 && it.revision > q.MaxRevision ||
+		if it.modified() < q.MinRevision || q.MaxRevision > 0 && it.modified() > q.MaxRevision ||
 			it.created < q.MinCreated || q.MaxCreated > 0 && it.created > q.MaxCreated {
 			return true
 		}

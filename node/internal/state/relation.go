@@ -18,7 +18,7 @@ func related(c *command.Command, it item, exists bool) bool {
 		}
 		order = strings.Compare(it.value.String(), c.PrevValue)
 	case command.TargetRevision:
-		order = cmp.Compare(it.revision, c.PrevRevision)
+		order = cmp.Compare(it.modified(), c.PrevRevision)
 	case command.TargetCreated:
 		order = cmp.Compare(it.created, c.PrevRevision)
 	case command.TargetVersion:
@@ -48,7 +48,7 @@ func holds(c *command.Command, old item, exists bool) bool {
 	case command.IfValue:
 		return exists && old.value.Is(c.PrevValue)
 	case command.IfRevision:
-		return old.revision == c.PrevRevision // a missing key has revision 0
+		return old.modified() == c.PrevRevision // a missing key has revision 0
 	case command.IfExists:
 		return exists
 	case command.IfRelation:

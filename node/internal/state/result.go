@@ -121,5 +121,5 @@ type StepAnswer struct {
 
 // stepAnswerOf is a key as the state machine answers it.
 func stepAnswerOf(key string, it item, exists bool) StepAnswer {
-	return StepAnswer{Key: key, Value: it.value.String(), ContentType: it.contentType, Found: exists, Revision: it.revision, Created: it.created, Version: it.version, Lease: it.leaseID()}
+	return StepAnswer{Key: key, Value: it.value.String(), ContentType: it.contentType, Found: exists, Revision: it.modified(), Created: it.created, Version: it.version, Lease: it.leaseID()}
 }

@@ -71,7 +71,7 @@ func readSteps(d *codec.Decoder) []StepAnswer {
 
 func appendItem(b []byte, it *item) []byte {
 	b = codec.AppendString(codec.AppendString(b, it.value.String()), it.contentType)
-	for _, v := range [...]uint64{it.created, it.revision, it.version} {
+	for _, v := range [...]uint64{it.created, it.modified(), it.version} {
 		b = binary.AppendUvarint(b, v)
 	}
 	return b

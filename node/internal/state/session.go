@@ -45,6 +45,10 @@ func (t *transition) session(id uint64) *session {
 	if !ok {
 		return nil
 	}
+	return readSession(id, kept)
+}
+
+func readSession(id uint64, kept string) *session {
 	d := codec.NewDecoder([]byte(kept))
 	s := &session{expires: d.Fixed(), ttl: time.Duration(d.Uvarint()), sequence: d.Uvarint(), request: d.Fixed()}
 	if d.Failed() {
@@ -67,7 +71,11 @@ func (t *transition) changeSession(c *command.Command) Result {
 		return t.done()
 	}
 	id, _ := strconv.ParseUint(c.Key, 16, 64)
-	t.keepSession(id, &session{ttl: c.Duration()})
+	s := t.session(id)
+	if s == nil || c.Condition == command.Always {
+		s = &session{ttl: c.Duration()}
+	}
+	t.keepSession(id, s)
 	return t.done()
 }
 

@@ -66,7 +66,7 @@ func (s *State) WriteSnapshot(w io.Writer) error {
 }
 
 func (s *State) writeContent(to *bufio.Writer) error {
-	w := snapshotWriter{Writer: to}
+	w := snapshotWriter{Writer: to, origins: s.Shards != nil}
 	w.WriteString(snapshotMagic)
 	w.numbers(s.Index, s.Revision, s.clock, s.log.compacted, s.log.forgotten)
 	w.text(s.Cluster)
@@ -94,6 +94,7 @@ func (s *State) writeContent(to *bufio.Writer) error {
 type snapshotWriter struct {
 	*bufio.Writer
 	scratch []byte
+	origins bool // items end with their origin, as they do in a group of shards
 }
 
 func (w *snapshotWriter) numbers(numbers ...uint64) {
@@ -115,6 +116,9 @@ func (w *snapshotWriter) item(key string, it *item) {
 	w.text(it.value.String())
 	w.text(it.contentType)
 	w.numbers(it.created, it.revision, it.version, it.expires, it.lease)
+	if w.origins {
+		w.numbers(it.origin)
+	}
 }
 
 // ReadSnapshot is the inverse of WriteSnapshot. The store, which may be nil, keeps long values. It
@@ -137,6 +141,8 @@ func (d defects) readSnapshot(source io.Reader, kept *values.Store) (*State, err
 	r.each(func() { id := r.text(); s.Members[id] = r.text() })
 	t := s.transition()
 	r.each(func() { key := r.text(); t.setRecord(key, r.text()) })
+	r.err = cmp.Or(r.err, t.readShards())
+	r.origins = t.next.Shards != nil
 	set := func(key string, it item) {
 		t.set(key, it)
 		// the memory may be too small for values that the disk does not take
@@ -174,6 +180,7 @@ type snapshotReader struct {
 	source  *bufio.Reader
 	sum     xxhash.Digest // of what has been read
 	scratch []byte
+	origins bool // as in snapshotWriter
 	err     error
 }
 
@@ -210,7 +217,11 @@ func (r *snapshotReader) each(f func()) {
 }
 
 func (r *snapshotReader) item() (string, item) {
-	return r.text(), item{value: values.Of(r.text()), contentType: r.text(), created: r.number(), revision: r.number(), version: r.number(), expires: r.number(), lease: r.number()}
+	key, it := r.text(), item{value: values.Of(r.text()), contentType: r.text(), created: r.number(), revision: r.number(), version: r.number(), expires: r.number(), lease: r.number()}
+	if r.origins {
+		it.origin = r.number()
+	}
+	return key, it
 }
 
 func (r *snapshotReader) text() string { return string(r.bytes(r.number())) }

@@ -5,12 +5,14 @@
 package state
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/cespare/xxhash/v2"
 
 	"rift/node/auth"
 	"rift/node/internal/command"
+	"rift/node/internal/shard"
 	"rift/node/values"
 )
 
@@ -27,7 +29,11 @@ type item struct {
 	lease   uint64 // the lease that the key is bound to; 0: none
 	hash    uint64 // hashItem
 	place   uint64 // of the change that made it, in the changelog
+	origin  uint64 // the revision of its last change, if another group made that; otherwise 0
 }
+
+// modified returns the revision of the last change as clients see it. A move does not alter it.
+func (it *item) modified() uint64 { return cmp.Or(it.origin, it.revision) }
 
 // A State is one immutable version of the state machine. Reads, listings and snapshots work on a
 // state as long as they like, while newer ones are published: nothing in it ever changes.
@@ -52,6 +58,8 @@ type State struct {
 	values *values.Store // keeps what the items hold
 	// the record of who may do what, ready for use; nil if nobody has ever said
 	Auth *auth.Policy
+	// the keys that this group of a sharded deployment serves; nil in a plain cluster
+	Shards *shard.Ownership
 }
 
 func newState() *State {
@@ -99,7 +107,7 @@ func hashItem(key string, it *item) uint64 {
 	d.WriteString(key)
 	d.WriteString(it.contentType)
 	d.WriteString(it.value.String())
-	return d.Sum64()
+	return d.Sum64() + it.origin
 }
 
 // Len returns the number of keys.

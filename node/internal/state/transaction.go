@@ -22,6 +22,9 @@ const (
 
 // Evaluate works out a transaction that changes nothing.
 func (s *State) Evaluate(x *command.Transaction) *Outcome {
+	if refused := s.checkOwned(&command.Command{Op: command.OpTxn, Txn: x}); refused != nil {
+		return &Outcome{Refused: refused}
+	}
 	return &s.evaluate(x, s.get).Outcome
 }
 

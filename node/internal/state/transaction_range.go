@@ -18,6 +18,9 @@ type RangeAnswer struct {
 
 // Range carries out a get with a range. Hold is asked for the memory of the values, as in Query.
 func (s *State) Range(c *command.Command, hold func(bytes int) error) (*RangeAnswer, error) {
+	if refused := s.checkOwned(c); refused != nil {
+		return nil, refused
+	}
 	revision := s.Revision
 	if c.Range.Past {
 		revision = c.Range.Revision

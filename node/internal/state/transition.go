@@ -49,7 +49,7 @@ func (t *transition) view() *State {
 func (t *transition) change(c *command.Command) Result {
 	before := t.keys.get(c.Key)
 	old, exists := before.copy()
-	r := Result{Existed: exists, value: old.value, Revision: old.revision, Cluster: t.next.Revision, before: before}
+	r := Result{Existed: exists, value: old.value, Revision: old.modified(), Cluster: t.next.Revision, before: before}
 	if !holds(c, old, exists) {
 		return r
 	}

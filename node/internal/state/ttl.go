@@ -41,7 +41,7 @@ func (t *transition) letPass(passed time.Duration) Result {
 			continue
 		}
 		t.next.Revision++
-		t.remove(first[8:], t.next.Revision)
+		t.expire(first[8:])
 	}
 }
 

@@ -10,15 +10,15 @@ type KeyHistory struct {
 
 // KeyHistory returns the changes of a key up to a revision, which must be readable. It stops after
 // limit events, or earlier if their values are long. The oldest known event is the write that was
-// current at the last compaction.
+// current at the last compaction, or when the key's shard arrived.
 func (s *State) KeyHistory(key string, revision uint64, limit int) KeyHistory {
-	h := KeyHistory{Events: []Event{}, Revision: revision, Compacted: s.Compacted()}
+	h := KeyHistory{Events: []Event{}, Revision: revision, Compacted: max(s.Compacted(), s.arrival(key))}
 	it := s.keys.get(key)
 	if it == nil {
 		it = s.gone.get(key)
 	}
 	for size := 0; it != nil; it = s.log.predecessor(it, h.Compacted) {
-		if it.revision > revision {
+		if it.modified() > revision || it.version == 0 && it.revision <= s.arrival(key) {
 			continue
 		}
 		if h.More = len(h.Events) == limit || size >= maxEventBytes; h.More {

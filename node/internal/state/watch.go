@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/node/internal/kv"
+	"rift/node/internal/shard"
 )
 
 // A Watch says which changes somebody wants to hear of: those of the keys from From, included, to
@@ -60,6 +61,7 @@ const (
 type Watcher struct {
 	hub    *Hub
 	watch  Watch
+	limit  shard.Span
 	same   *audience // itself, and whoever else wants the same keys
 	heard  uint64    // all changes up to this revision have been told, or are not wanted
 	caught bool      // whatever comes behind heard is announced by wake
@@ -70,12 +72,15 @@ type Watcher struct {
 }
 
 // Watch begins a watch at want.Revision, which must not be 0.
-func (h *Hub) Watch(want Watch) (*Watcher, error) {
-	w := &Watcher{hub: h, watch: want, heard: want.Revision - 1, wake: make(chan uint64, 1)}
+func (h *Hub) Watch(want Watch) (*Watcher, error) { return h.WatchWithin(want, shard.Span{}) }
+
+// WatchWithin is like Watch. In a group of shards, it watches only the keys within the limit.
+func (h *Hub) WatchWithin(want Watch, limit shard.Span) (*Watcher, error) {
+	w := &Watcher{hub: h, watch: want, limit: limit, heard: want.Revision - 1, wake: make(chan uint64, 1)}
 	h.add(w)
-	if s := h.machine.State(); w.heard < s.log.compacted {
+	if _, err := w.resume(h.machine.State()); err != nil {
 		w.Close()
-		return nil, s.log.lost(w.heard)
+		return nil, err
 	}
 	return w, nil
 }
@@ -174,13 +179,26 @@ func (w *Watcher) scan(ctx context.Context, last uint64) (*Events, error) {
 		e.Revision = w.heard + 1
 		return nil, e
 	}
-	if w.heard < s.log.compacted {
-		return nil, s.log.lost(w.heard)
+	tenures, err := w.resume(s)
+	if err != nil {
+		return nil, err
+	}
+	if s.Shards != nil {
+		return w.scanOwned(s, tenures, last)
 	}
 	if part := w.same.newest(w.watch.Previous).Load(); part != nil && part.after == w.heard && part.Revision <= last {
 		w.heard, w.caught = part.Revision, false // there may be more by now
 		return part, nil
 	}
+	part, bytes := w.collect(s, last, func(*change) bool { return true })
+	if w.caught && len(part.Events) > 0 && bytes <= maxShared {
+		w.same.newest(w.watch.Previous).Store(part)
+	}
+	return part, nil
+}
+
+// collect returns the next visible events up to a revision, and the bytes of their values.
+func (w *Watcher) collect(s *State, last uint64, visible func(*change) bool) (*Events, int) {
 	part := &Events{Events: []Event{}, after: w.heard}
 	keys := keyRange{w.watch.From, w.watch.To}
 	bytes := 0
@@ -190,9 +208,9 @@ func (w *Watcher) scan(ctx context.Context, last uint64) (*Events, error) {
 		if c.now.revision > last || full && c.now.revision > part.Events[len(part.Events)-1].Revision {
 			w.heard, w.caught = c.now.revision-1, false
 			part.Revision = w.heard
-			return part, nil
+			return part, bytes
 		}
-		if keys.has(c.key) {
+		if keys.has(c.key) && visible(c) {
 			part.Events = append(part.Events, c.event(w.watch.Previous))
 			bytes += c.now.value.Len()
 			if w.watch.Previous && c.before != nil {
@@ -202,10 +220,7 @@ func (w *Watcher) scan(ctx context.Context, last uint64) (*Events, error) {
 	}
 	w.heard, w.caught = max(w.heard, s.Revision), true // raft can restore an older state
 	part.Revision = w.heard
-	if len(part.Events) > 0 && bytes <= maxShared {
-		w.same.newest(w.watch.Previous).Store(part)
-	}
-	return part, nil
+	return part, bytes
 }
 
 func (c *change) event(previous bool) Event {

@@ -1,0 +1,73 @@
+package api
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"rift/node/internal/kv"
+	"rift/node/internal/peers"
+	"rift/node/internal/shard"
+	"rift/node/internal/state"
+)
+
+// groupRoutes are the routes for the controllers of shards. They take the join token: whoever has
+// that could become a member, and read everything.
+func (srv *Server) groupRoutes() map[string]handler {
+	usage := func(_ context.Context, spans []shard.Span) ([]shard.Usage, error) { return srv.node.ShardUsage(spans) }
+	step := func(ctx context.Context, s shard.Step) (shard.Transfer, error) { return srv.node.StepShard(ctx, &s) }
+	return map[string]handler{
+		"GET /v1/group":         srv.forJoiners(srv.showGroup),
+		"GET /v1/group/policy":  srv.forJoiners(srv.showPolicy),
+		"POST /v1/group/step":   srv.forJoiners(leaderCall(srv, step)),
+		"POST /v1/group/export": srv.forJoiners(leaderCall(srv, srv.node.ExportShard)),
+		"POST /v1/group/usage":  srv.forJoiners(leaderCall(srv, usage)),
+	}
+}
+
+// showGroup serves GET /v1/group from this node's own state.
+func (srv *Server) showGroup(w http.ResponseWriter, _ *http.Request) error {
+	o := srv.node.Machine.State().Shards
+	if o == nil {
+		return state.NoGroupError()
+	}
+	writeJSON(w, http.StatusOK, o)
+	return nil
+}
+
+// showPolicy serves GET /v1/group/policy: the users and roles with their secrets, or null.
+func (srv *Server) showPolicy(w http.ResponseWriter, r *http.Request) error {
+	s, err := srv.node.View(r.Context())
+	if err != nil {
+		return err
+	}
+	// Check again: a node that lagged may only now have heard that authentication is on.
+	return srv.forJoiners(func(w http.ResponseWriter, _ *http.Request) error {
+		writeJSON(w, http.StatusOK, s.Auth)
+		return nil
+	})(w, r)
+}
+
+// leaderCall serves a function with JSON, on the leader only. Unlike onLeader it never forwards, so
+// the body may be long enough for a batch with the longest key and value.
+func leaderCall[In, Out any](srv *Server, f func(context.Context, In) (Out, error)) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if !srv.node.Leader().Here {
+			return kv.Definite(kv.CodeNotLeader, "this node is not the leader")
+		}
+		var in In
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peers.MaxAnswer))
+		if err == nil {
+			err = decodeJSON(body, &in)
+		}
+		if err != nil {
+			return kv.Definite(kv.CodeBadRequest, "the body: %s", jsonError(err))
+		}
+		out, err := f(r.Context(), in)
+		if err != nil {
+			return err
+		}
+		writeJSON(w, http.StatusOK, out)
+		return nil
+	}
+}

@@ -1,0 +1,122 @@
+package state
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"rift/node/auth"
+	"rift/node/internal/command"
+	"rift/node/internal/kv"
+	"rift/node/internal/shard"
+)
+
+// shardsRecord holds State.Shards.
+const shardsRecord recordKind = "shards"
+
+// readShards decodes the record of the ownership, if there is one.
+func (t *transition) readShards() error {
+	kept, ok := t.record(shardsRecord, "")
+	if !ok {
+		return nil
+	}
+	t.next.Shards = new(shard.Ownership)
+	return json.Unmarshal([]byte(kept), t.next.Shards)
+}
+
+// keepShards replaces the ownership.
+func (t *transition) keepShards(o *shard.Ownership) {
+	b, _ := json.Marshal(o) // cannot fail: only strings and numbers
+	t.keepRecord(shardsRecord, "", string(b))
+	t.next.Shards = o
+}
+
+// maxRaise keeps revisions far from overflow, and exact in JavaScript.
+const maxRaise = 1 << 52
+
+// NeedsStep reports whether a step may change the state, or returns why it is refused.
+func (s *State) NeedsStep(step *shard.Step) (bool, error) {
+	o := s.Shards
+	switch {
+	case o == nil && step.Action != shard.Assign:
+		return false, NoGroupError()
+	case o != nil && o.Group != step.Group:
+		return false, kv.Definite(kv.CodeClusterMismatch, "this is group %s, not %.64q", o.Group, step.Group)
+	}
+	switch step.Action {
+	case shard.Assign:
+		return o == nil, s.checkAssign(step)
+	case shard.SetPolicy:
+		return s.needsPolicy(step.Policy)
+	case shard.Raise:
+		if step.Revision > maxRaise {
+			return false, kv.Definite(kv.CodeBadRequest, "revision: %d is more than %d", step.Revision, uint64(maxRaise))
+		}
+		return step.Revision > s.Revision, nil
+	case shard.Receive, shard.Import, shard.Freeze, shard.Cancel, shard.Clear:
+		return true, checkMove(o, step.Move)
+	}
+	return false, kv.Definite(kv.CodeBadRequest, "action: %.64q is not one of assign, policy, raise, receive, import, freeze, cancel, clear", step.Action)
+}
+
+// NoGroupError returns the error for a request that only a group of shards can serve.
+func NoGroupError() error {
+	return kv.Definite(kv.CodeClusterMismatch, "this cluster is not a group of a sharded deployment")
+}
+
+// checkAssign accepts an unused cluster, or a group that the same step has made.
+func (s *State) checkAssign(step *shard.Step) error {
+	same := func(t shard.Tenure, span shard.Span) bool { return t.Span == span }
+	switch o := s.Shards; {
+	case step.Group == "":
+		return kv.Definite(kv.CodeBadRequest, "group: empty")
+	case o == nil && (s.Revision > 0 || s.Auth != nil):
+		return kv.Definite(kv.CodeClusterMismatch, "this cluster has had keys or users; only a new one can become a group")
+	case o != nil && (o.Hash != step.Hash || o.Transfer.Phase != "" || !slices.EqualFunc(o.Owned, step.Spans, same)):
+		return kv.Definite(kv.CodeClusterMismatch, "this group already has the shards of another map")
+	}
+	return nil
+}
+
+// maxTokenDrift is how far the clock of a group's tokens may be from that of the metadata group.
+const maxTokenDrift = 30 * time.Second
+
+func (s *State) needsPolicy(encoded []byte) (bool, error) {
+	p, err := auth.Unmarshal(encoded)
+	if p == nil {
+		return false, kv.Definite(kv.CodeBadRequest, "policy: missing or malformed: %v", err)
+	}
+	own := cmp.Or(s.Auth, &auth.Policy{})
+	return p.Revision > own.Revision || p.Revision == own.Revision && (p.Clock-own.Clock).Abs() > maxTokenDrift, nil
+}
+
+// stepShard carries out an OpShard.
+func (t *transition) stepShard(c *command.Command) Result {
+	step := new(shard.Step)
+	if err := json.Unmarshal([]byte(c.Value), step); err != nil {
+		panic(fmt.Sprintf("a step of a shard in the log: %v", err))
+	}
+	needed, err := t.next.NeedsStep(step)
+	switch {
+	case err != nil || !needed:
+	case step.Action == shard.Assign:
+		o := &shard.Ownership{Group: step.Group, Hash: step.Hash, Owned: []shard.Tenure{}}
+		for _, span := range step.Spans {
+			o.Acquire(shard.Tenure{Span: span})
+		}
+		t.keepShards(o)
+	case step.Action == shard.SetPolicy:
+		t.next.Auth, _ = auth.Unmarshal(step.Policy) // NeedsStep has checked it
+		t.keepRecord(policyRecord, "", string(step.Policy))
+	case step.Action == shard.Raise:
+		t.next.Revision = step.Revision
+	default:
+		err = t.stepMove(step)
+	}
+	if err != nil {
+		return Result{Cluster: t.next.Revision, refused: kv.ErrorOf(err)}
+	}
+	return t.done()
+}
