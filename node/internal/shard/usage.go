@@ -45,7 +45,8 @@ type sample struct {
 	seen, shift uint64
 }
 
-const maxSample = 256
+// maxSample has room for all of a Meter, since every other operation may be on the same key.
+const maxSample = 2 * meterSize
 
 func (s *sample) add(position string) {
 	if s.seen%(1<<s.shift) == 0 {
