@@ -47,6 +47,7 @@ const (
 	CodeSequenceUsed     = kv.CodeSequenceUsed
 	CodeLeaseExists      = kv.CodeLeaseExists
 	CodeWrongShard       = kv.CodeWrongShard
+	CodeCrossShard       = kv.CodeCrossShard
 	CodeUpgradeNeeded    = kv.CodeUpgradeNeeded
 	CodeFutureRevision   = kv.CodeFutureRevision
 	CodeCompacted        = kv.CodeCompacted

@@ -24,6 +24,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"rift/node/internal/idle"
 )
 
 // A Transport is one node's end of all its connections.
@@ -164,7 +166,7 @@ func (t *Transport) Ask(to raft.ServerAddress, q []byte) (answer []byte, err err
 // answer. Sent reports whether it may have reached it at all.
 func (t *Transport) AskOnce(to raft.ServerAddress, q []byte, within time.Duration) (answer []byte, sent bool, err error) {
 	c := t.take(to)
-	for c != nil && !c.alive() {
+	for c != nil && !idle.Alive(c.Conn) {
 		t.drop(c)
 		c = t.take(to)
 	}

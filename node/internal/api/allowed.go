@@ -22,7 +22,7 @@ var routeParameters = map[string][]string{
 	"GET /v1/kv/{key...}":      {"consistency", "max-stale", "revision", "raw"},
 	"PUT /v1/kv/{key...}":      {"prev-value", "prev-revision", "previous", "ttl", "lease"},
 	"DELETE /v1/kv/{key...}":   {"prev-value", "prev-revision", "previous"},
-	"GET /v1/watch":            {"key", "prefix", "from", "to", "revision", "previous", "stream", "progress"},
+	"GET /v1/watch":            {"key", "prefix", "from", "to", "revision", "previous", "stream", "progress", "wait"},
 	"GET /v1/history":          {"key", "revision", "limit", "consistency", "max-stale"},
 	"GET /v1/cluster":          {"local"},
 	"GET /v1/watches":          {"local"},

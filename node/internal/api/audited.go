@@ -15,7 +15,7 @@ import (
 )
 
 // headerClient is where a request came from that another node passes on.
-const headerClient = "Rift-Client"
+const headerClient = peers.HeaderClient
 
 // An origin is where a request came from, and the node that passed it on, if one did.
 type origin struct{ from, via string }

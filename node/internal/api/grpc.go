@@ -71,15 +71,19 @@ func (s *grpcServer) serve(l net.Listener) {
 	})
 }
 
-func newGRPC(srv *Server) *grpcServer {
-	s := &grpcServer{srv: srv, conns: map[string]*grpc.ClientConn{}}
-	s.server = grpc.NewServer(
-		grpc.UnaryInterceptor(s.unary), grpc.StreamInterceptor(s.stream),
+// NewGRPCServer returns a server with the limits of a node, and further options.
+func NewGRPCServer(options ...grpc.ServerOption) *grpc.Server {
+	return grpc.NewServer(append(options,
 		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxSendMsgSize(peers.MaxAnswer),
 		grpc.InitialWindowSize(rpc.StreamWindow), grpc.InitialConnWindowSize(rpc.ConnectionWindow), grpc.WaitForHandlers(true),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: minPingInterval, PermitWithoutStream: true}),
 		grpc.NumStreamWorkers(streamWorkers),
-	)
+	)...)
+}
+
+func newGRPC(srv *Server) *grpcServer {
+	s := &grpcServer{srv: srv, conns: map[string]*grpc.ClientConn{}}
+	s.server = NewGRPCServer(grpc.UnaryInterceptor(s.unary), grpc.StreamInterceptor(s.stream))
 	rpc.RegisterKVServer(s.server, kvService{srv: srv})
 	rpc.RegisterBulkServer(s.server, bulkService{srv: srv})
 	rpc.RegisterWatchServer(s.server, watchService{srv: srv})

@@ -139,5 +139,6 @@ func dialGRPC(address string, dial func(context.Context, string) (net.Conn, erro
 	return grpc.NewClient("passthrough:///"+address,
 		grpc.WithContextDialer(dial), grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: retry, MinConnectTimeout: 2 * time.Second}),
+		grpc.WithInitialWindowSize(rpc.StreamWindow), grpc.WithInitialConnWindowSize(rpc.ConnectionWindow),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(peers.MaxAnswer)))
 }

@@ -19,19 +19,29 @@ type watchService struct {
 
 // Watch sends changes as they come, until the client has had enough.
 func (s watchService) Watch(r *rpc.WatchRequest, to grpc.ServerStreamingServer[rpc.WatchResponse]) error {
-	keys, err := queryFrom(&rpc.RangeRequest{Key: r.Key, RangeEnd: r.RangeEnd})
+	want, err := WatchFrom(r)
 	if err != nil {
 		return err
 	}
-	want := state.Watch{From: keys.From, To: keys.To, Revision: r.StartRevision, Previous: r.Previous}
-	ctx := to.Context()
-	w, err := s.srv.node.Watch(ctx, want)
+	w, err := s.srv.node.Watch(to.Context(), want)
 	if err != nil {
 		return err
 	}
 	defer w.Close()
+	return SendEvents(to, w)
+}
+
+// WatchFrom returns the watch that a request asks for.
+func WatchFrom(r *rpc.WatchRequest) (state.Watch, error) {
+	keys, err := queryFrom(&rpc.RangeRequest{Key: r.Key, RangeEnd: r.RangeEnd})
+	return state.Watch{From: keys.From, To: keys.To, Revision: r.StartRevision, Previous: r.Previous}, err
+}
+
+// SendEvents sends the events of a watcher until it fails or the client leaves.
+func SendEvents(to grpc.ServerStream, w Watcher) error {
+	ctx := to.Context()
 	// from now on, nothing is missed
-	if err := to.Send(&rpc.WatchResponse{Revision: w.Heard()}); err != nil {
+	if err := to.SendMsg(&rpc.WatchResponse{Revision: w.Heard()}); err != nil {
 		return err
 	}
 	late := time.NewTimer(defaultProgress)

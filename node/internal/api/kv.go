@@ -55,17 +55,34 @@ func ageOf(age time.Duration) *float64 {
 
 // get serves GET /v1/kv/{key}.
 func (srv *Server) get(w http.ResponseWriter, r *http.Request) error {
+	q, raw, err := keyQueryOf(r)
+	if err != nil {
+		return err
+	}
+	found, err := srv.node.Lookup(r.Context(), q.From, q.Reading, q.Revision)
+	if err != nil {
+		return err
+	}
+	return WriteItem(w, q.From, found, raw)
+}
+
+// keyQueryOf reads the key and the parameters of GET /v1/kv/{key}.
+func keyQueryOf(r *http.Request) (q state.Query, raw bool, err error) {
 	key, err := keyOf(r)
+	q.From, q.To = state.One(key)
+	if r.URL.RawQuery == "" {
+		return q, false, err
+	}
 	how, howErr := readingOf(r)
 	revision, revisionErr := numberOf(r, "revision")
 	raw, rawErr := flagOf(r, "raw")
-	if err := cmp.Or(err, howErr, revisionErr, rawErr); err != nil {
-		return err
-	}
-	found, err := srv.node.Lookup(r.Context(), key, how, revision)
+	q.Reading, q.Revision = how, revision
+	return q, raw, cmp.Or(err, howErr, revisionErr, rawErr)
+}
+
+// WriteItem answers a read of one key.
+func WriteItem(w http.ResponseWriter, key string, found *state.Answer, raw bool) error {
 	switch {
-	case err != nil:
-		return err
 	case len(found.Items) == 0:
 		return kv.Definite(kv.CodeKeyNotFound, "there is no key %q", key)
 	case raw:

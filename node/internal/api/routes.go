@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -86,7 +87,13 @@ func (srv *Server) routes() http.Handler {
 	}
 	srv.addEtcdRoutes(mux)
 	mux.Handle("GET /metrics", srv.serveMetrics())
-	mux.Handle("/", srv.timed("", func(_ http.ResponseWriter, r *http.Request) error {
+	return Strict(mux, func(refuse func(http.ResponseWriter, *http.Request) error) http.Handler { return srv.timed("", refuse) })
+}
+
+// Strict returns a handler that serves the routes of mux, and refuses all other requests. Wrap
+// makes a handler of a function that returns the refusal.
+func Strict(mux *http.ServeMux, wrap func(func(http.ResponseWriter, *http.Request) error) http.Handler) http.Handler {
+	mux.Handle("/", wrap(func(_ http.ResponseWriter, r *http.Request) error {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
 			if _, pattern := mux.Handler(&http.Request{Method: method, URL: r.URL, Host: r.Host}); pattern != "" && pattern != "/" {
 				return kv.Definite(kv.CodeMethodNotAllowed, "%s does not serve %s", r.URL.Path, r.Method)
@@ -94,7 +101,7 @@ func (srv *Server) routes() http.Handler {
 		}
 		return kv.Definite(kv.CodeNotFound, "there is no %s", r.URL.Path)
 	}))
-	unclean := srv.timed("", func(_ http.ResponseWriter, r *http.Request) error {
+	unclean := wrap(func(_ http.ResponseWriter, r *http.Request) error {
 		return kv.Definite(kv.CodeBadRequest, "path: %q has empty or dotted segments; percent-encode them in keys", r.URL.EscapedPath())
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -166,10 +173,7 @@ func (srv *Server) timed(pattern string, h handler) http.Handler {
 				e.Leader = &leader.Peer
 			}
 			outcome = string(e.Code)
-			if e.Code == kv.CodeOverloaded {
-				w.Header().Set("Retry-After", "1")
-			}
-			writeJSON(w, statusOf[e.Code], peers.ErrorBody{Error: &e})
+			WriteError(w, &e)
 		}
 		srv.metrics.request(pattern, outcome, time.Since(began))
 	})
@@ -188,6 +192,14 @@ func requestTimeout(r *http.Request) (time.Duration, error) {
 		return 0, kv.Definite(kv.CodeBadRequest, "timeout: %q is not a duration above 0 and up to %s, such as 500ms", given, maxTimeout)
 	}
 	return d, nil
+}
+
+// WriteError answers a request with an error.
+func WriteError(w http.ResponseWriter, e *kv.Error) {
+	if e.Code == kv.CodeOverloaded {
+		w.Header().Set("Retry-After", "1")
+	}
+	writeJSON(w, cmp.Or(statusOf[e.Code], http.StatusInternalServerError), peers.ErrorBody{Error: e})
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {
@@ -291,6 +303,7 @@ var statusOf = map[kv.Code]int{
 	kv.CodeOverloaded: http.StatusTooManyRequests,
 	kv.CodeNotLeader:  http.StatusMisdirectedRequest,
 	kv.CodeWrongShard: http.StatusMisdirectedRequest,
+	kv.CodeCrossShard: http.StatusConflict,
 	kv.CodeNoSpace:    http.StatusInsufficientStorage,
 	kv.CodeStorage:    http.StatusInternalServerError, kv.CodeInternal: http.StatusInternalServerError,
 	kv.CodeNoLeader: http.StatusServiceUnavailable, kv.CodeLeadershipLost: http.StatusServiceUnavailable, kv.CodeShuttingDown: http.StatusServiceUnavailable,

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,32 +32,58 @@ func streams(r *http.Request) bool {
 // watch serves GET /v1/watch: the next events, as soon as there are any, or all that come, as
 // server-sent events.
 func (srv *Server) watch(w http.ResponseWriter, r *http.Request) error {
-	want, err := watchOf(r)
+	want, err := ParseWatch(r)
 	if err != nil {
 		return err
 	}
-	if _, err := flagOf(r, "stream"); err != nil {
-		return err
-	}
-	progress, err := progressOf(r)
-	if err != nil {
-		return err
-	}
-	watcher, err := srv.node.Watch(r.Context(), want)
+	watcher, err := srv.node.Watch(r.Context(), want.Watch)
 	if err != nil {
 		return err
 	}
 	defer watcher.Close()
+	return want.Serve(w, r, watcher)
+}
+
+// A Watcher yields the events of a watch; see state.Watcher.
+type Watcher interface {
+	Heard() uint64
+	NextBefore(ctx context.Context, late <-chan time.Time) (*state.Events, error)
+}
+
+// A WatchRequest is a parsed GET /v1/watch.
+type WatchRequest struct {
+	state.Watch
+	Wait     bool // for events, if there are none yet
+	progress time.Duration
+}
+
+// ParseWatch parses GET /v1/watch.
+func ParseWatch(r *http.Request) (WatchRequest, error) {
+	want, err := watchOf(r)
+	_, streamErr := flagOf(r, "stream")
+	progress, progressErr := progressOf(r)
+	wait, waitErr := choice(r, "wait", "true", "false")
+	if wait == "false" && streams(r) {
+		waitErr = kv.Definite(kv.CodeBadRequest, "wait: false is not allowed for a stream")
+	}
+	return WatchRequest{want, wait == "true", progress}, cmp.Or(err, streamErr, progressErr, waitErr)
+}
+
+// Serve answers the request with the events of a watcher.
+func (want *WatchRequest) Serve(w http.ResponseWriter, r *http.Request, watcher Watcher) error {
 	if streams(r) {
-		return streamEvents(w, r, watcher, progress)
+		return streamEvents(w, r, watcher, want.progress)
 	}
 	ctx := r.Context()
 	if deadline, ok := ctx.Deadline(); ok { // leave time for the answer
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-time.Until(deadline)/20))
 		defer cancel()
+		if !want.Wait {
+			cancel()
+		}
 	}
-	events, err := watcher.Next(ctx)
+	events, err := watcher.NextBefore(ctx, nil)
 	if err != nil {
 		return err
 	}
@@ -105,7 +132,7 @@ func progressOf(r *http.Request) (time.Duration, error) {
 
 // streamEvents sends what a watcher hears until the client leaves, or the watch fails: the last
 // event then says why, and where to go on.
-func streamEvents(w http.ResponseWriter, r *http.Request, watcher *state.Watcher, progress time.Duration) error {
+func streamEvents(w http.ResponseWriter, r *http.Request, watcher Watcher, progress time.Duration) error {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	to := http.NewResponseController(w)
@@ -124,7 +151,7 @@ func streamEvents(w http.ResponseWriter, r *http.Request, watcher *state.Watcher
 	}
 	for {
 		ctx, cancel := context.WithTimeout(r.Context(), progress)
-		events, err := watcher.Next(ctx)
+		events, err := watcher.NextBefore(ctx, nil)
 		cancel()
 		if r.Context().Err() != nil {
 			return nil // the client has left

@@ -137,7 +137,7 @@ func (c *Config) Validate() error {
 		check(a != "" && strings.Contains(a, ":"), "join: %q is not an address of the form host:port", a)
 	}
 	check(!c.Learner || len(c.Join) > 0, "learner: without an address to join, a node founds a cluster, in which it must vote; give -join")
-	problems = append(problems, c.TLS.problems()...)
+	problems = append(problems, c.TLS.Problems()...)
 	check(c.AuditLog != "" || len(c.Audit) == 0, "audit: without audit-log, nothing is written down")
 	for _, class := range c.Audit {
 		check(slices.Contains(audit.Classes(), audit.Class(class)), "audit: %q is not one of %v", class, audit.Classes())
@@ -152,8 +152,16 @@ func (c *Config) Validate() error {
 	check(c.HistoryAge == 0 || c.HistoryAge >= time.Second, "history-age: %s is neither 0 nor at least 1s", c.HistoryAge)
 	check(c.MaxRequests >= 1, "max-requests: %d is less than 1", c.MaxRequests)
 	check(c.PasswordCost == 0 || c.PasswordCost >= 4 && c.PasswordCost <= 16, "password-cost: %d is not between 4 and 16", c.PasswordCost)
-	for _, name := range c.Bugs {
-		check(slices.Contains(bugNames(), name), "bug: there is no %q; there are %s", name, strings.Join(bugNames(), ", "))
+	return errors.Join(append(problems, CheckBugs(c.Bugs))...)
+}
+
+// CheckBugs reports every name that is not that of a bug.
+func CheckBugs(names []string) error {
+	var problems []error
+	for _, name := range names {
+		if !slices.Contains(bugNames(), name) {
+			problems = append(problems, fmt.Errorf("bug: there is no %q; there are %s", name, strings.Join(bugNames(), ", ")))
+		}
 	}
 	return errors.Join(problems...)
 }

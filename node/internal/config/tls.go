@@ -17,8 +17,8 @@ type TLS struct {
 	PeerCA            string // other nodes must show a certificate that one of these CAs has signed
 }
 
-// problems are the files that are missing.
-func (t *TLS) problems() []error {
+// Problems are the files that are missing.
+func (t *TLS) Problems() []error {
 	if *t == (TLS{}) {
 		return nil
 	}

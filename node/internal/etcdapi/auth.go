@@ -25,9 +25,9 @@ type authService struct {
 func (s authService) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	token, err := s.Backend.Login(ctx, r.Name, r.Password)
 	switch {
-	case hasCode(err, kv.CodeUnauthenticated):
+	case kv.HasCode(err, kv.CodeUnauthenticated):
 		return nil, refuse(rpctypes.ErrGRPCAuthFailed)
-	case hasCode(err, kv.CodeOperationRefused):
+	case kv.HasCode(err, kv.CodeOperationRefused):
 		return nil, refuse(rpctypes.ErrGRPCAuthNotEnabled)
 	}
 	return &pb.AuthenticateResponse{Header: s.localHeader(), Token: token}, err
@@ -107,7 +107,7 @@ func (s authService) apply(ctx context.Context, f plan) error {
 			return refuse(err)
 		}
 		c.IfRevision = &p.Revision
-		if _, err := s.Backend.Commit(ctx, command.ChangeAuth(c)); !hasCode(err, kv.CodeCompareFailed) {
+		if _, err := s.Backend.Commit(ctx, command.ChangeAuth(c)); !kv.HasCode(err, kv.CodeCompareFailed) {
 			return err
 		}
 	}

@@ -80,7 +80,7 @@ func (s electionService) Observe(r *v3electionpb.LeaderRequest, stream v3electio
 		if err == nil {
 			first.Revision, err = s.awaitChange(stream.Context(), first.Key, first.RangeEnd, cmp.Or(first.Revision, found.Header.Revision))
 		}
-		if hasCode(err, kv.CodeCompacted) {
+		if kv.HasCode(err, kv.CodeCompacted) {
 			first.Revision = 0 // skip to the present
 		} else if err != nil {
 			return err

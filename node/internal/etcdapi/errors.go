@@ -60,7 +60,4 @@ func Status(ctx context.Context, e *kv.Error) error {
 // to a follower like any other. Status unwraps it.
 func refuse(err error) error { return kv.Definite(kv.CodeBadRequest, "%s", rpctypes.ErrorDesc(err)) }
 
-// hasCode reports whether err is one of the node's errors with the given code.
-func hasCode(err error, code kv.Code) bool { return err != nil && kv.ErrorOf(err).Code == code }
-
 var errShuttingDown = kv.Definite(kv.CodeShuttingDown, "the node is shutting down")

@@ -97,7 +97,7 @@ func (s leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error
 // renew renews one lease. A time to live of 0 says that it does not exist.
 func (s leaseService) renew(ctx context.Context, id int64) renewal {
 	ttl, revision, err := s.Backend.KeepLease(ctx, uint64(id))
-	if id == 0 || hasCode(err, kv.CodeLeaseNotFound) {
+	if id == 0 || kv.HasCode(err, kv.CodeLeaseNotFound) {
 		return renewal{response: &pb.LeaseKeepAliveResponse{Header: s.localHeader(), ID: id}}
 	}
 	return renewal{&pb.LeaseKeepAliveResponse{Header: s.header(revision), ID: id, TTL: max(1, seconds(ttl))}, err}
@@ -111,7 +111,7 @@ func (s leaseService) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLive
 	}
 	out := &pb.LeaseTimeToLiveResponse{Header: s.header(now.Revision), ID: r.ID, TTL: -1}
 	l, err := now.VisibleLease(ctx, uint64(r.ID))
-	if hasCode(err, kv.CodeLeaseNotFound) {
+	if kv.HasCode(err, kv.CodeLeaseNotFound) {
 		return out, nil
 	}
 	out.TTL, out.GrantedTTL = seconds(l.Left), seconds(l.Ttl)

@@ -102,7 +102,7 @@ func (s maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequ
 		return nil, refuse(rpctypes.ErrGRPCNotLeader)
 	}
 	err := s.onMember(ctx, "hand-over", r.TargetID, func(m cluster.Member) error { return s.Node.Transfer(ctx, m.ID) })
-	if hasCode(err, kv.CodeMemberNotFound) {
+	if kv.HasCode(err, kv.CodeMemberNotFound) {
 		return nil, refuse(rpctypes.ErrGRPCBadLeaderTransferee)
 	}
 	if err != nil {

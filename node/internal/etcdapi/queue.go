@@ -70,7 +70,7 @@ func (s *Server) awaitTurn(ctx context.Context, own *v3electionpb.LeaderKey) (*p
 		if len(found) == 0 {
 			return r.Header, nil
 		}
-		if _, err := s.awaitChange(ctx, found[0].Key, nil, r.Header.Revision); err != nil && !hasCode(err, kv.CodeCompacted) {
+		if _, err := s.awaitChange(ctx, found[0].Key, nil, r.Header.Revision); err != nil && !kv.HasCode(err, kv.CodeCompacted) {
 			return nil, err
 		}
 	}

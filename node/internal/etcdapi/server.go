@@ -70,7 +70,7 @@ type Server struct {
 // the context, call Admit, and translate errors with Status.
 func (s *Server) Register(to grpc.ServiceRegistrar) {
 	pb.RegisterKVServer(to, kvService{Server: s})
-	pb.RegisterWatchServer(to, watchService{Server: s})
+	pb.RegisterWatchServer(to, s.watches())
 	pb.RegisterLeaseServer(to, leaseService{Server: s})
 	pb.RegisterClusterServer(to, clusterService{Server: s})
 	pb.RegisterMaintenanceServer(to, maintenanceService{Server: s})
@@ -103,7 +103,7 @@ func Token(ctx context.Context) string {
 // clients have seen of it, until it learns which entries are committed. Like etcd, it serves
 // nothing before that.
 func (s *Server) Admit(ctx context.Context) error {
-	if err := s.requireLeader(ctx); err != nil || s.caughtUp.Load() {
+	if err := requireLeader(ctx, s.hasLeader()); err != nil || s.caughtUp.Load() {
 		return err
 	}
 	_, err := s.Node.View(ctx)
@@ -113,9 +113,11 @@ func (s *Server) Admit(ctx context.Context) error {
 	return err
 }
 
+func (s *Server) hasLeader() bool { return s.Node.Leader().ID != "" }
+
 // requireLeader returns an error if there is no leader and the client has asked to fail then.
-func (s *Server) requireLeader(ctx context.Context) error {
-	if s.Node.Leader().ID == "" && slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
+func requireLeader(ctx context.Context, hasLeader bool) error {
+	if !hasLeader && slices.Contains(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey), rpctypes.MetadataHasLeader) {
 		return kv.Definite(kv.CodeNoLeader, "no leader is known")
 	}
 	return nil
@@ -123,10 +125,18 @@ func (s *Server) requireLeader(ctx context.Context) error {
 
 // header returns the header of a response at one of the node's revisions.
 func (s *Server) header(revision uint64) *pb.ResponseHeader {
-	return &pb.ResponseHeader{
-		ClusterId: numericID(s.Node.ClusterID()), MemberId: numericID(s.Config.ID),
-		Revision: toEtcd(revision), RaftTerm: s.Node.Term(),
-	}
+	return Header(s.Node.ClusterID(), s.Config.ID, s.Node.Term(), revision)
+}
+
+// Header returns the header of a member's response at one of the node's revisions.
+func Header(cluster, member string, term, revision uint64) *pb.ResponseHeader {
+	return &pb.ResponseHeader{ClusterId: numericID(cluster), MemberId: numericID(member), Revision: toEtcd(revision), RaftTerm: term}
+}
+
+// Keys returns the range that a key and a range end select.
+func Keys(key, end []byte) (r kv.Range) {
+	r.From, r.To = keysOf(key, end)
+	return r
 }
 
 // localHeader returns a header with the revision that this node has applied.

@@ -2,6 +2,7 @@ package etcdapi
 
 import (
 	"cmp"
+	"context"
 	"sync"
 	"time"
 
@@ -22,16 +23,49 @@ const (
 	leaderlessTicks = 3
 )
 
-// watchService implements etcd's Watch service.
-type watchService struct {
+// A Watcher yields the events of one watch; see state.Watcher.
+type Watcher interface {
+	Notify(func())
+	Poll(ctx context.Context, last uint64) (events *state.Events, more bool, err error)
+	Heard() uint64
+	Close()
+}
+
+// Watches implements etcd's Watch service for a node or a gateway. Its revisions are the node's.
+type Watches struct {
 	pb.UnimplementedWatchServer
-	*Server
+
+	Open func(context.Context, state.Watch) (Watcher, error)
+	// Present returns a revision that has all writes that this server has acknowledged.
+	Present func(context.Context) (uint64, error)
+	// Applied returns a recent revision without waiting.
+	Applied   func() uint64
+	Header    func(revision uint64) *pb.ResponseHeader
+	HasLeader func() bool
+	// Refused is told of an error about rights that does not end its stream.
+	Refused func(context.Context, error)
+
+	ElectionTimeout time.Duration
+	Closing         <-chan struct{}
+}
+
+// watches returns the node's Watch service.
+func (s *Server) watches() *Watches {
+	return &Watches{
+		Open:    func(ctx context.Context, w state.Watch) (Watcher, error) { return s.Node.Watch(ctx, w) },
+		Present: func(ctx context.Context) (uint64, error) { return s.local(ctx).Revision, nil },
+		Applied: func() uint64 { return s.Node.Machine.State().Revision },
+		Refused: func(ctx context.Context, err error) {
+			s.Backend.AuditRefusal(ctx, pb.Watch_Watch_FullMethodName, "", err)
+		},
+		Header: s.header, HasLeader: s.hasLeader, ElectionTimeout: s.Config.ElectionTimeout, Closing: s.Closing,
+	}
 }
 
 // A watchStream serves all watches of one gRPC stream. One goroutine sends all responses, so that a
 // progress notification is in order with the events of every watch.
 type watchStream struct {
-	*Server
+	*Watches
 	stream  pb.Watch_WatchServer
 	watches map[int64]*watch
 	nextID  int64
@@ -44,7 +78,7 @@ type watchStream struct {
 
 // A watch is one watch of a stream.
 type watch struct {
-	*state.Watcher
+	Watcher
 	id      int64
 	request *pb.WatchCreateRequest
 	active  bool // it has had events since the last progress notification
@@ -52,10 +86,10 @@ type watch struct {
 }
 
 // Watch serves a stream until the client leaves.
-func (s watchService) Watch(stream pb.Watch_WatchServer) (err error) {
-	ws := &watchStream{Server: s.Server, stream: stream, watches: map[int64]*watch{}, wake: make(chan struct{}, 1)}
+func (s *Watches) Watch(stream pb.Watch_WatchServer) (err error) {
+	ws := &watchStream{Watches: s, stream: stream, watches: map[int64]*watch{}, wake: make(chan struct{}, 1)}
 	defer ws.close()
-	progress, leader := time.Tick(progressInterval), time.Tick(s.Config.ElectionTimeout)
+	progress, leader := time.Tick(progressInterval), time.Tick(s.ElectionTimeout)
 	requests, leaderless := receive(stream), 0
 	for err == nil {
 		select {
@@ -70,7 +104,7 @@ func (s watchService) Watch(stream pb.Watch_WatchServer) (err error) {
 		case <-progress:
 			err = ws.notifyIdle()
 		case <-leader:
-			if missing := s.requireLeader(stream.Context()); missing == nil {
+			if missing := requireLeader(stream.Context(), s.HasLeader()); missing == nil {
 				leaderless = 0
 			} else if leaderless++; leaderless == leaderlessTicks {
 				err = missing
@@ -115,12 +149,15 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 	case r.WatchId != 0 && ws.watches[r.WatchId] != nil:
 		return ws.reject("mvcc: duplicate watch ID provided on the WatchStream")
 	}
-	now := ws.local(ws.stream.Context())
-	if want.Revision = now.Revision + 1; r.StartRevision > 0 {
+	now, err := ws.Present(ws.stream.Context())
+	if err != nil {
+		return kv.Definite(kv.CodeTimeout, "%v", err) // the client connects again
+	}
+	if want.Revision = now + 1; r.StartRevision > 0 {
 		want.Revision = max(fromEtcd(r.StartRevision), 1)
 	}
-	watcher, err := ws.Node.Watch(ws.stream.Context(), want)
-	if err != nil && !hasCode(err, kv.CodeCompacted) {
+	watcher, err := ws.Open(ws.stream.Context(), want)
+	if err != nil && !kv.HasCode(err, kv.CodeCompacted) {
 		reason, err := ws.reason(err)
 		if err != nil {
 			return err
@@ -133,7 +170,7 @@ func (ws *watchStream) create(r *pb.WatchCreateRequest) error {
 		w.Notify(func() { ws.enqueue(w) })
 		ws.enqueue(w)
 	}
-	if err := ws.stream.Send(&pb.WatchResponse{Header: ws.header(now.Revision), WatchId: w.id, Created: true}); err != nil {
+	if err := ws.stream.Send(&pb.WatchResponse{Header: ws.Header(now), WatchId: w.id, Created: true}); err != nil {
 		return err
 	}
 	if err != nil {
@@ -156,7 +193,7 @@ func (ws *watchStream) chooseID(wanted int64) int64 {
 
 // reject tells the client that a watch was not created.
 func (ws *watchStream) reject(reason string) error {
-	return ws.stream.Send(&pb.WatchResponse{Header: ws.localHeader(), WatchId: noWatch, Created: true, Canceled: true, CancelReason: reason})
+	return ws.stream.Send(&pb.WatchResponse{Header: ws.Header(ws.Applied()), WatchId: noWatch, Created: true, Canceled: true, CancelReason: reason})
 }
 
 // cancel ends a watch. The cause is nil if the client has asked for that.
@@ -165,8 +202,8 @@ func (ws *watchStream) cancel(id int64, cause error) (err error) {
 		w.Close()
 		delete(ws.watches, id)
 	}
-	r := &pb.WatchResponse{Header: ws.localHeader(), WatchId: id, Canceled: true}
-	if hasCode(cause, kv.CodeCompacted) {
+	r := &pb.WatchResponse{Header: ws.Header(ws.Applied()), WatchId: id, Canceled: true}
+	if kv.HasCode(cause, kv.CodeCompacted) {
 		r.CompactRevision = toEtcd(kv.ErrorOf(cause).Revision)
 	} else if cause != nil {
 		if r.CancelReason, err = ws.reason(cause); err != nil {
@@ -179,9 +216,9 @@ func (ws *watchStream) cancel(id int64, cause error) (err error) {
 // reason returns the text that tells a client why one watch has failed. If a new stream may help,
 // it returns an error instead, after which clients connect again, with a new token, and resume.
 func (ws *watchStream) reason(cause error) (string, error) {
-	badToken := hasCode(cause, kv.CodeTokenExpired) || hasCode(cause, kv.CodeUnauthenticated)
-	if badToken && !ws.trusted || hasCode(cause, kv.CodePermissionDenied) {
-		ws.Backend.AuditRefusal(ws.stream.Context(), pb.Watch_Watch_FullMethodName, "", cause)
+	badToken := kv.HasCode(cause, kv.CodeTokenExpired) || kv.HasCode(cause, kv.CodeUnauthenticated)
+	if badToken && !ws.trusted || kv.HasCode(cause, kv.CodePermissionDenied) {
+		ws.Refused(ws.stream.Context(), cause)
 		return Status(ws.stream.Context(), kv.ErrorOf(cause)).Error(), nil
 	}
 	return "", kv.Definite(kv.CodeTimeout, "%v", cause)

@@ -64,7 +64,7 @@ func (ws *watchStream) deliver(w *watch, last uint64) error {
 		if w.request.Fragment {
 			n = fragmentLength(events)
 		}
-		r := &pb.WatchResponse{Header: ws.header(part.Revision), WatchId: w.id, Events: events[:n], Fragment: n < len(events)}
+		r := &pb.WatchResponse{Header: ws.Header(part.Revision), WatchId: w.id, Events: events[:n], Fragment: n < len(events)}
 		if err := ws.stream.Send(r); err != nil {
 			return err
 		}
@@ -111,25 +111,28 @@ func (ws *watchStream) catchUp(w *watch, revision uint64) (ok bool, err error) {
 
 // notifyAll tells the client a revision up to which every watch has had its events.
 func (ws *watchStream) notifyAll() error {
-	now := ws.local(ws.stream.Context())
+	now, err := ws.Present(ws.stream.Context())
+	if err != nil {
+		return nil // the request may go unanswered, as in etcd
+	}
 	for _, w := range ws.watches {
-		if ok, err := ws.catchUp(w, now.Revision); !ok {
+		if ok, err := ws.catchUp(w, now); !ok {
 			return err
 		}
 	}
-	return ws.stream.Send(&pb.WatchResponse{Header: ws.header(now.Revision), WatchId: noWatch})
+	return ws.stream.Send(&pb.WatchResponse{Header: ws.Header(now), WatchId: noWatch})
 }
 
 // notifyIdle tells the revision to each watch that has asked for it and had no events.
 func (ws *watchStream) notifyIdle() error {
-	revision := ws.Node.Machine.State().Revision
+	revision := ws.Applied()
 	for _, w := range ws.watches {
 		if !w.request.ProgressNotify {
 			continue
 		}
 		ok, err := ws.catchUp(w, revision)
 		if ok && ws.open(w) && !w.active {
-			err = ws.stream.Send(&pb.WatchResponse{Header: ws.header(revision), WatchId: w.id})
+			err = ws.stream.Send(&pb.WatchResponse{Header: ws.Header(w.Heard()), WatchId: w.id})
 		}
 		if err != nil {
 			return err

@@ -51,6 +51,8 @@ const (
 	CodeNotLeader Code = "not_leader"
 	// 421: another group serves the key
 	CodeWrongShard Code = "wrong_shard"
+	// 409: a request that must be atomic has keys of several shards
+	CodeCrossShard Code = "cross_shard"
 	// 507: the state must not grow; deletes and compaction go on
 	CodeNoSpace  Code = "no_space"
 	CodeStorage  Code = "storage_failed" // 500: the disk failed or stalled
@@ -121,6 +123,9 @@ func ErrorOf(err error) *Error {
 		return Indefinite(CodeInternal, "%v", err)
 	}
 }
+
+// HasCode reports whether err is an error with the given code.
+func HasCode(err error, code Code) bool { return err != nil && ErrorOf(err).Code == code }
 
 // Retryable reports whether the operation may be tried again on another node, or later.
 func (e *Error) Retryable() bool {

@@ -28,6 +28,8 @@ const (
 	HeaderForwardedBy = "Rift-Forwarded-By"
 	// what is left of the client's deadline, in milliseconds
 	HeaderTimeout = "Rift-Timeout"
+	// the address of the client whose request is passed on
+	HeaderClient = "Rift-Client"
 	// proves that a node may join
 	HeaderJoinToken = "Rift-Join-Token"
 )

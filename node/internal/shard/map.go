@@ -93,6 +93,9 @@ func New(l Layout) (*Map, error) {
 // Position returns the position of a key.
 func (m *Map) Position(key string) string { return position(key, m.Hash) }
 
+// Positions returns the smallest span that has the positions of all keys in a range.
+func (m *Map) Positions(from, to string) Span { return positions(from, to, m.Hash) }
+
 // Locate returns the shard of a key.
 func (m *Map) Locate(key string) Shard { return m.Shards[m.search(m.Position(key))] }
 

@@ -1,6 +1,6 @@
 //go:build unix
 
-package wire
+package idle
 
 import (
 	"net"
@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// alive reports whether the peer has not ended an idle connection, as far as that is known here: a
+// Alive reports whether the peer has not ended an idle connection, as far as that is known here: a
 // request on one that it has ended might have arrived, for all that the sender knows.
-func (c *connection) alive() bool {
-	below := c.Conn
+func Alive(conn net.Conn) bool {
+	below := conn
 	for {
 		wrapped, ok := below.(interface{ NetConn() net.Conn })
 		if !ok {

@@ -1,0 +1,2 @@
+// Package idle checks pooled connections before they are used again.
+package idle
