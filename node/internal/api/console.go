@@ -23,7 +23,7 @@ func (srv *Server) consoleRoutes() map[string]handler {
 }
 
 func serveConsole(w http.ResponseWriter, r *http.Request) error {
-	console.Serve(w, r)
+	console.ForNode(w, r)
 	return nil
 }
 

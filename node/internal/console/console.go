@@ -1,4 +1,4 @@
-// Package console is the web page of the reference node.
+// Package console is the web page of the reference node and its gateway.
 //
 // The page is an ordinary client of the HTTP API and has no rights of its own. It is served as one
 // document, so its Content-Security-Policy can name the script by its hash. Allowing scripts by
@@ -24,14 +24,26 @@ var assets embed.FS
 // scripts are joined into one module. The order of the views is their order in the navigation.
 var scripts = []string{
 	"dom.js", "format.js", "api.js", "dialog.js", "app.js", "session.js",
-	"cluster.js", "keys.js", "key.js", "leases.js", "watches.js", "access.js",
+	"shards.js", "cluster.js", "keys.js", "key.js", "leases.js", "watches.js", "access.js",
 }
 
 type document struct{ html, policy, etag string }
 
-var page = sync.OnceValue(func() document {
+// The page, for each kind of server. It expects the API at the relative URL "v1/".
+var (
+	ForNode    = handler("node")
+	ForGateway = handler("gateway") // of a cluster without shards
+	ForShards  = handler("shards")
+)
+
+func handler(server string) http.HandlerFunc {
+	page := sync.OnceValue(func() document { return build(server) })
+	return func(w http.ResponseWriter, r *http.Request) { page().serve(w, r) }
+}
+
+func build(server string) document {
 	style, script := join("console.css"), join(scripts...)
-	html := strings.NewReplacer("{{style}}", style, "{{script}}", script).Replace(join("index.html"))
+	html := strings.NewReplacer("{{style}}", style, "{{script}}", script, "{{server}}", server).Replace(join("index.html"))
 	policy := []string{
 		"default-src 'none'",
 		"script-src 'sha256-" + hash(script) + "'",
@@ -46,11 +58,10 @@ var page = sync.OnceValue(func() document {
 		"trusted-types 'none'",
 	}
 	return document{html, strings.Join(policy, "; "), `"` + hash(html) + `"`}
-})
+}
 
-// Serve answers a request with the page. The page expects the API at the relative URL "v1/".
-func Serve(w http.ResponseWriter, r *http.Request) {
-	p, h := page(), w.Header()
+func (p document) serve(w http.ResponseWriter, r *http.Request) {
+	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", p.policy)
 	h.Set("X-Content-Type-Options", "nosniff")

@@ -1,6 +1,9 @@
 // Requests to the node. The token is kept for this tab only, and never in a cookie, so the browser
 // does not add it to requests of other sites.
 
+const sharded = document.body.dataset.server === "shards";
+const server = document.body.dataset.server === "node" ? "node" : "gateway";
+
 const answerTimeout = 10_000; // ms; the node itself gives up after 5 s
 
 function percentEncode(value) {
@@ -42,7 +45,7 @@ async function send(method, route, { query, json, body, type, signal } = {}) {
   if (signal === undefined) signal = AbortSignal.timeout(answerTimeout);
   const options = { method, headers, body, signal, cache: "no-store" };
   const response = await fetch(`v1/${route}${queryString(query)}`, options).catch(() => {
-    throw failure(method, { message: "This node does not answer" });
+    throw failure(method, { message: `This ${server} does not answer` });
   });
   if (response.ok) return response;
   const answer = await response.json().catch(() => ({}));

@@ -10,6 +10,7 @@
 //
 // A visit lasts until the user navigates. Its signal is aborted then. Views may keep state in it.
 const views = new Map();
+const home = sharded ? "shards" : "cluster";
 
 const main = document.querySelector("main");
 const problem = document.querySelector("#problem");
@@ -36,7 +37,7 @@ function navigate() {
   leaving?.abort();
   leaving = new AbortController();
   visit = {
-    name: views.has(name) ? name : "cluster",
+    name: views.has(name) ? name : home,
     parameters: Object.fromEntries(new URLSearchParams(query)),
     signal: leaving.signal,
   };
@@ -88,8 +89,8 @@ function showProblem(error) {
 function showHeader(current) {
   const tabs = [...views].filter(([, view]) => view.title).map(([name, view]) =>
     h("a", { href: address(name), "aria-current": name === current && "page" }, view.title));
-  document.title = `${views.get(current).title ?? "Log in"} · Rift node ${location.host}`;
-  update(document.querySelector("header"), h("strong", {}, "Rift node"), h("nav", {}, tabs), account());
+  document.title = `${views.get(current).title ?? "Log in"} · Rift ${server} ${location.host}`;
+  update(document.querySelector("header"), h("strong", {}, `Rift ${server}`), h("nav", {}, tabs), account());
 }
 
 addEventListener("DOMContentLoaded", navigate);

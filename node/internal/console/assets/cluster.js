@@ -1,24 +1,28 @@
-// The cluster: its health, its members and their load.
+// The cluster, or one group of shards: its health, its members and their load.
 
 const chartSpan = 120_000; // ms
 
+// inGroup returns the route of a request about the members of a group, if there are groups.
+const inGroup = (group, route) => (sharded ? path`groups/${group}/` + route : route);
+
 views.set("cluster", {
-  title: "Cluster",
+  ...sharded ? { parent: "shards" } : { title: "Cluster" },
   public: true,
   interval: 1000,
-  async render(_, visit) {
-    const { node, members } = await get("cluster");
+  async render({ group = "meta" }, visit) {
+    const { node, members } = await get(inGroup(group, "cluster"));
     members.sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
     const leader = findLeader(members);
     const { status, keys } = leader ?? members.find((m) => m.id === node);
     const rate = measureLoad(members, visit);
     const quota = status.quota_bytes ? `of ${formatSize(status.quota_bytes)}` : "no quota";
+    const title = sharded ? ["Group ", code(group)] : ["Cluster ", code(status.cluster)];
     return [
-      heading("h1", ["Cluster ", code(status.cluster)], session.admin && [
-        button("Back up", backUp),
-        button("Compact", () => compact(status), { style: "danger" }),
+      heading("h1", title, session.admin && [
+        button("Back up", () => backUp(group)),
+        button("Compact", () => compact(group, status), { style: "danger" }),
       ]),
-      h("div", { role: "status" }, health(members, leader, status)),
+      h("div", { role: "status" }, health(findProblems(members, leader, status))),
       facts(
         ["Leader", leader?.id ?? "none", `term ${status.term}`],
         ["Requests/s", formatCount(rate), "on all members"],
@@ -26,7 +30,7 @@ views.set("cluster", {
         ["Data with history", formatSize(status.state_bytes), quota]),
       loadChart(visit.rates),
       heading("h2", "Members"),
-      memberTable(members, leader, node),
+      memberTable(group, members, leader, server === "node" && node),
     ];
   },
 });
@@ -74,22 +78,28 @@ function describeAlarm(alarm) {
   return alarm.replace(/^disk:(.*)/, "the disk of $1 is nearly full");
 }
 
-// health returns a banner for each thing that is wrong, or one that says that nothing is.
-function health(members, leader, status) {
+// findProblems returns [text, tone] for each thing that is wrong.
+function findProblems(members, leader, status) {
   const alarms = new Set(members.flatMap((m) => m.status?.alarms ?? []));
-  const found = [...alarms].map((alarm) => banner(`Alarm: ${describeAlarm(alarm)}.`, "bad"));
-  if (!leader) found.unshift(banner("This node reaches no leader, so it cannot take writes.", "bad"));
+  const found = [...alarms].map((alarm) => [`Alarm: ${describeAlarm(alarm)}.`, "bad"]);
+  if (!leader) found.unshift([`This ${server} reaches no leader, so it cannot take writes.`, "bad"]);
   for (const { id, error, status: own } of members) {
-    if (error) found.push(banner(`${id} does not answer: ${error}`, "warn"));
-    if (own?.bugs.length) found.push(banner(`${id} has planted bugs: ${own.bugs.join(", ")}.`, "warn"));
+    if (error) found.push([`${id} does not answer: ${error}`, "warn"]);
+    if (own?.bugs.length) found.push([`${id} has planted bugs: ${own.bugs.join(", ")}.`, "warn"]);
     if (own?.revision === status.revision && own.state_hash !== status.state_hash) {
-      found.push(banner(`${id} and ${status.id} differ at revision ${own.revision}.`, "bad"));
+      found.push([`${id} and ${status.id} differ at revision ${own.revision}.`, "bad"]);
     }
   }
-  return found.length > 0 ? found : banner("All members answer. No alarms.", "good");
+  return found;
 }
 
-function memberTable(members, leader, node) {
+// health returns a banner for each problem, or one that says that there is none.
+function health(problems) {
+  if (problems.length === 0) return banner("All members answer. No alarms.", "good");
+  return problems.map(([text, tone]) => banner(text, tone));
+}
+
+function memberTable(group, members, leader, node) {
   const lag = (m) =>
     leader && m.status && Math.max(0, leader.status.applied_index - m.status.applied_index);
   const details = (m) => small([m.http, m.status?.version].filter(Boolean).join(" · "));
@@ -102,7 +112,7 @@ function memberTable(members, leader, node) {
     ["Latency", (m) => m.latency ?? "–", "number"],
     ["Data", (m) => formatSize(m.status?.state_bytes), "number"],
     ["Disk free", (m) => formatSize(m.status?.disk_free_bytes || null), "number"],
-    ["", (m) => session.admin && members.length > 1 && memberActions(m, leader), "wide"]);
+    ["", (m) => session.admin && members.length > 1 && memberActions(group, m, leader), "wide"]);
 }
 
 function memberState({ status, voter }) {
@@ -111,39 +121,39 @@ function memberState({ status, voter }) {
   return badge(status.state, { leader: "good", candidate: "warn" }[status.state]);
 }
 
-function memberActions({ id, voter, status }, leader) {
+function memberActions(group, { id, voter, status }, leader) {
   return row(
-    status && !voter && button("Promote", () => promote(id), { subject: id }),
-    status && voter && id !== leader?.id && button("Make leader", () => transfer(id), { subject: id }),
-    button("Remove", () => removeMember(id), { style: "danger", subject: id }));
+    status && !voter && button("Promote", () => promote(group, id), { subject: id }),
+    status && voter && id !== leader?.id && button("Make leader", () => transfer(group, id), { subject: id }),
+    button("Remove", () => removeMember(group, id), { style: "danger", subject: id }));
 }
 
-const transfer = (to) => ask({
+const transfer = (group, to) => ask({
   title: `Make ${to} the leader?`,
   text: "Writes pause during the handover.",
   verb: "Make leader",
   async run() {
-    const { leader } = await call("POST", "leader/transfer", { query: { to } });
+    const { leader } = await call("POST", inGroup(group, "leader/transfer"), { query: { to } });
     return `${leader.id} is the leader.`;
   },
 });
 
-const promote = (id) => ask({
+const promote = (group, id) => ask({
   title: `Promote ${id}?`,
   text: "It gets a vote and counts towards the quorum.",
   verb: "Promote",
-  run: () => call("POST", path`members/${id}/promote`).then(() => `${id} is a voter.`),
+  run: () => call("POST", inGroup(group, path`members/${id}/promote`)).then(() => `${id} is a voter.`),
 });
 
-const removeMember = (id) => ask({
+const removeMember = (group, id) => ask({
   title: `Remove ${id} from the cluster?`,
   text: "It can join again only with an empty data directory.",
   verb: "Remove",
   danger: true,
-  run: () => call("DELETE", path`members/${id}`).then(() => `Removed ${id}.`),
+  run: () => call("DELETE", inGroup(group, path`members/${id}`)).then(() => `Removed ${id}.`),
 });
 
-const compact = ({ revision, compacted_revision: compacted }) => ask({
+const compact = (group, { revision, compacted_revision: compacted }) => ask({
   title: "Compact the history?",
   text: "Earlier revisions can no longer be read or watched. This cannot be undone.",
   fields: field("Oldest revision to keep", "revision", {
@@ -151,16 +161,17 @@ const compact = ({ revision, compacted_revision: compacted }) => ask({
   }),
   verb: "Compact",
   danger: true,
-  run: (query) => call("POST", "compact", { query }).then(() => `Compacted to ${query.revision}.`),
+  run: (query) => call("POST", inGroup(group, "compact"), { query })
+    .then(() => `Compacted to ${query.revision}.`),
 });
 
-const backUp = () => ask({
+const backUp = (group) => ask({
   title: "Download a backup?",
   text: "The file has all keys and the password hashes of all users. It is not encrypted.",
   verb: "Download",
   async run() {
-    const response = await send("GET", "backup", { signal: null });
-    const name = `rift-${response.headers.get("Rift-Revision")}.backup`;
+    const response = await send("GET", inGroup(group, "backup"), { signal: null });
+    const name = `${sharded ? group : "rift"}-${response.headers.get("Rift-Revision")}.backup`;
     download(name, await response.blob());
     return `Downloaded ${name}.`;
   },

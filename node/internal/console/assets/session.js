@@ -18,7 +18,7 @@ async function loadSession() {
 
 async function logIn(json) {
   sessionStorage.token = (await call("POST", "auth/token", { json })).token;
-  if (visit.name === "login") go("cluster");
+  if (visit.name === "login") go(home);
   else navigate();
 }
 
