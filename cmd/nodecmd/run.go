@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -24,6 +23,7 @@ const usage = `node runs one member of a replicated key-value store.
 
 Usage:
   node -id ID -haddr IP:PORT -raddr IP:PORT [flags] DATA_DIR
+  node gateway -haddr IP:PORT ...         runs a proxy for a cluster, or for shards; see 'node gateway -help'
   node restore -from FILE ... DATA_DIR    makes the data of a new cluster from a backup; see 'node restore -help'
   node verify DATA_DIR                    says what there is, and what is damaged, while the node does not run
   node from-etcd SNAPSHOT BACKUP          converts a snapshot of etcd to a backup
@@ -85,9 +85,8 @@ Examples:
 
 // A command line is what the arguments say.
 type commandLine struct {
-	config  node.Config
-	format  string
-	level   slog.Level
+	config node.Config
+	logFlags
 	version bool
 }
 
@@ -114,12 +113,7 @@ func parse(args []string) (commandLine, error) {
 	f.BoolVar(&c.config.Profiles, "pprof", false, "")
 	f.IntVar(&c.config.PasswordCost, "password-cost", 0, "")
 	f.Func("join-token-file", "", secret(&c.config.JoinToken))
-	for name, to := range map[string]*string{
-		"cert-file": &c.config.TLS.Cert, "key-file": &c.config.TLS.Key, "client-ca-file": &c.config.TLS.ClientCA,
-		"peer-cert-file": &c.config.TLS.PeerCert, "peer-key-file": &c.config.TLS.PeerKey, "peer-ca-file": &c.config.TLS.PeerCA,
-	} {
-		f.StringVar(to, name, "", "")
-	}
+	addTLSFlags(f, &c.config.TLS)
 	f.StringVar(&c.config.KeyFile, "encryption-key-file", "", "")
 	f.StringVar(&c.config.AuditLog, "audit-log", "", "")
 	f.Func("audit", "", list(&c.config.Audit))
@@ -132,8 +126,7 @@ func parse(args []string) (commandLine, error) {
 	f.Uint64Var(&c.config.TrailingLogs, "trailing-logs", c.config.TrailingLogs, "")
 	f.Uint64Var(&c.config.HistoryRevisions, "history-revisions", c.config.HistoryRevisions, "")
 	f.DurationVar(&c.config.HistoryAge, "history-age", 0, "")
-	f.StringVar(&c.format, "log-format", "text", "")
-	f.TextVar(&c.level, "log-level", slog.LevelInfo, "")
+	c.logFlags.addFlags(f)
 	f.BoolVar(&c.config.Trace, "trace", false, "")
 	f.BoolVar(&c.version, "version", false, "")
 	f.Func("join", "", list(&c.config.Join))
@@ -144,8 +137,8 @@ func parse(args []string) (commandLine, error) {
 	if c.version {
 		return c, nil
 	}
-	if c.format != "text" && c.format != "json" {
-		return c, fmt.Errorf("log-format: %q is neither text nor json", c.format)
+	if err := c.logFlags.validate(); err != nil {
+		return c, err
 	}
 	switch {
 	case f.NArg() > 1:
@@ -196,6 +189,9 @@ func list(to *[]string) func(string) error {
 // or 1 after an error, which it has printed.
 func Run(ctx context.Context, host node.Host, args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 {
+		if args[0] == "gateway" {
+			return gatewayTool(ctx, stderr).runTool(host, args, stdout, stderr)
+		}
 		if t, ok := tools[args[0]]; ok {
 			return t.runTool(host, args, stdout, stderr)
 		}
@@ -213,11 +209,7 @@ func Run(ctx context.Context, host node.Host, args []string, stdout, stderr io.W
 		return 0
 	}
 	before := runtime.NumGoroutine()
-	options := &slog.HandlerOptions{Level: c.level}
-	logger := slog.New(slog.NewTextHandler(stderr, options))
-	if c.format == "json" {
-		logger = slog.New(slog.NewJSONHandler(stderr, options))
-	}
+	logger := c.logger(stderr)
 	n, err := node.Start(c.config, host, logger)
 	if err != nil {
 		fmt.Fprintf(stderr, "node: %v\n", err)

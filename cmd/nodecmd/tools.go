@@ -13,7 +13,7 @@ import (
 	"rift/node"
 )
 
-// A tool works on the data of a node that does not run. The first argument names it.
+// A tool is a command other than the node itself. The first argument names it.
 type tool struct {
 	usage string
 	run   func(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) error

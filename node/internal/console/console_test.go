@@ -29,6 +29,7 @@ func TestConsole(t *testing.T) {
 	}{
 		{"members", manageMembers},
 		{"maintenance", maintain},
+		{"shards", manageShards},
 		{"keys", editKeys},
 		{"odd keys", editOddKeys},
 		{"pages", turnPages},

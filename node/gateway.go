@@ -1,0 +1,25 @@
+package node
+
+import (
+	"log/slog"
+
+	"rift/node/internal/gateway"
+	"rift/node/internal/shard/control"
+)
+
+// A Gateway is a running proxy for a cluster, or for groups of shards. See docs/gateway.md.
+type Gateway = gateway.Gateway
+
+// A GatewayConfig configures a Gateway.
+type GatewayConfig = gateway.Config
+
+// ShardFlagUsage describes the flags that GatewayConfig.Shards.AddFlags defines.
+const ShardFlagUsage = control.FlagUsage
+
+// DefaultGatewayConfig returns the defaults. The addresses are missing.
+func DefaultGatewayConfig() GatewayConfig { return gateway.DefaultConfig() }
+
+// StartGateway starts a gateway. It does not wait for the nodes.
+func StartGateway(config GatewayConfig, host Host, logger *slog.Logger) (*Gateway, error) {
+	return gateway.Start(config, host, logger)
+}

@@ -1,0 +1,179 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"rift/node/internal/api"
+	"rift/node/internal/gateway/cache"
+	"rift/node/internal/gateway/upstream"
+	"rift/node/internal/kv"
+	"rift/node/internal/state"
+)
+
+// send sends a request to the group that owns its keys.
+func (g *Gateway) send(ctx context.Context, r *upstream.Request, keys ...kv.Range) (response *upstream.Response, err error) {
+	if !r.ReadOnly {
+		defer g.cache.Invalidate(keys...)
+	}
+	err = g.router.Do(ctx, keys, func(to *upstream.Group) error {
+		response, err = to.Do(ctx, r)
+		return err
+	})
+	return response, err
+}
+
+// toOwner passes a request to the group that owns its keys.
+func (g *Gateway) toOwner(w http.ResponseWriter, r *http.Request, keys kv.Range) error {
+	request, err := requestOf(w, r)
+	if err != nil {
+		return err
+	}
+	response, err := g.send(r.Context(), request, keys)
+	return respond(w, response, err)
+}
+
+// writeKey serves a PUT or DELETE of one key.
+func (g *Gateway) writeKey(w http.ResponseWriter, r *http.Request) error {
+	return g.toOwner(w, r, kv.OneKey(r.PathValue("key")))
+}
+
+// history serves GET /v1/history.
+func (g *Gateway) history(w http.ResponseWriter, r *http.Request) error {
+	return g.toOwner(w, r, kv.OneKey(r.URL.Query().Get("key")))
+}
+
+// deleteRange serves DELETE /v1/kv.
+func (g *Gateway) deleteRange(w http.ResponseWriter, r *http.Request) error {
+	q, err := api.ParseQuery(r)
+	if err != nil {
+		return err
+	}
+	return g.toOwner(w, r, rangeOf(&q))
+}
+
+// transact serves POST /v1/txn.
+func (g *Gateway) transact(w http.ResponseWriter, r *http.Request) error {
+	request, err := requestOf(w, r)
+	if err != nil {
+		return err
+	}
+	x, err := api.ParseTransaction(request.Body)
+	if err != nil {
+		return err
+	}
+	request.ReadOnly = x.ReadOnly()
+	response, err := g.send(r.Context(), request, keysOf(x)...)
+	return respond(w, response, err)
+}
+
+// putPairs serves the small store's POST. If the body is a JSON object, that has the keys.
+func (g *Gateway) putPairs(w http.ResponseWriter, r *http.Request) error {
+	request, err := requestOf(w, r)
+	if err != nil {
+		return err
+	}
+	var pairs map[string]*string
+	if json.Unmarshal(request.Body, &pairs) != nil || pairs == nil {
+		pairs = map[string]*string{r.PathValue("key"): nil}
+	}
+	var keys []kv.Range
+	for _, key := range slices.Sorted(maps.Keys(pairs)) {
+		keys = append(keys, kv.OneKey(key))
+	}
+	response, err := g.send(r.Context(), request, keys...)
+	return respond(w, response, err)
+}
+
+// get serves a GET of one key.
+func (g *Gateway) get(w http.ResponseWriter, r *http.Request) error {
+	q, raw, err := api.ParseKeyQuery(r)
+	if err != nil {
+		return err
+	}
+	if !g.merges(&q) {
+		return g.passRead(w, r, &q)
+	}
+	found, err := g.query(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	return api.WriteItem(w, q.From, found, raw)
+}
+
+// list serves GET /v1/kv.
+func (g *Gateway) list(w http.ResponseWriter, r *http.Request) error {
+	q, err := api.ParseQuery(r)
+	if err != nil {
+		return err
+	}
+	if !g.merges(&q) {
+		return g.passRead(w, r, &q)
+	}
+	found, err := g.query(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	return api.WriteList(w, found)
+}
+
+// passRead passes a read through the cache to one group.
+func (g *Gateway) passRead(w http.ResponseWriter, r *http.Request, q *state.Query) error {
+	target := r.URL.RequestURI()
+	result := g.read(r.Context(), "GET "+target, q, func(ctx context.Context) cache.Result {
+		response, err := g.send(ctx, upstream.Get(target), rangeOf(q))
+		if err != nil {
+			return cache.Result{Err: err}
+		}
+		return cache.Result{Value: response, Size: cap(response.Body)}
+	})
+	response, _ := result.Value.(*upstream.Response)
+	if response != nil && result.Age > 0 {
+		response = aged(response, result.Age)
+	}
+	return respond(w, response, result.Err)
+}
+
+// aged returns a response with a duration added to age_ms, which is its last field if it has one.
+func aged(r *upstream.Response, by time.Duration) *upstream.Response {
+	const field = `,"age_ms":`
+	rest, number, _ := bytes.Cut(r.Body, []byte(field))
+	ms, err := strconv.ParseFloat(string(bytes.TrimRight(number, "}\n")), 64)
+	if raw := r.Header.Get("Rift-Revision") != ""; raw || err != nil {
+		return r
+	}
+	return &upstream.Response{
+		Header: http.Header{"Content-Type": r.Header["Content-Type"]},
+		Body:   fmt.Appendf(nil, "%s%s%.3f}\n", rest, field, ms+1000*by.Seconds()),
+	}
+}
+
+// serveWatch serves GET /v1/watch.
+func (g *Gateway) serveWatch(w http.ResponseWriter, r *http.Request) error {
+	want, err := api.ParseWatch(r)
+	if err := cmp.Or(api.CheckQuery(r), err); err != nil {
+		return err
+	}
+	watcher, err := g.watch(r.Context(), want.Watch)
+	if err != nil {
+		return err
+	}
+	if want.Wait {
+		defer g.metrics.watching()()
+		return want.Serve(w, r, watcher)
+	}
+	want.Revision = watcher.Heard() + 1
+	events, err := g.router.Changes(r.Context(), want.Watch)
+	if err == nil {
+		api.WriteJSON(w, events)
+	}
+	return err
+}
