@@ -31,6 +31,9 @@ no leader. Only you can read the file, since it has the password hashes of all u
 		Args: exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
 			config, nodes, err := a.targets(c, o)
+			if err == nil {
+				err = config.requireOneCluster()
+			}
 			if err != nil {
 				return err
 			}

@@ -204,6 +204,9 @@ func keyPath(key string) string {
 
 // status returns the status of a node.
 func (c *client) status(ctx context.Context, r replica) (node.Status, error) {
+	if r.gateway {
+		return node.Status{ID: r.alias, State: "gateway"}, c.ready(ctx, r)
+	}
 	var s node.Status
 	answer, failed := c.askOne(ctx, r, request{method: http.MethodGet, path: "/v1/status"})
 	if failed != nil {

@@ -33,6 +33,8 @@ type config struct {
 
 	name     string    // of the cluster, in a file with several
 	clusters []*config // in a file with several clusters, which then have all other fields
+	// In a file with sharding, the config of the whole file, which describes the gateways.
+	deployment *config
 }
 
 // A replica is one node of the cluster.
@@ -41,6 +43,8 @@ type replica struct {
 	http  string // IP:port for clients
 	rpc   string // IP:port for the other nodes
 	dir   string // absolute; the node's directory, below the data directory
+
+	gateway bool // it has neither rpc nor data
 }
 
 func (r replica) pidFile() string { return filepath.Join(r.dir, "node.pid") }
@@ -80,7 +84,7 @@ func loadConfig(path string) (*config, error) {
 	if err != nil {
 		return nil, codedError{err, exitUsage}
 	}
-	for _, one := range c.all() {
+	for _, one := range c.parts() {
 		if err := one.locate(); err != nil {
 			return nil, err
 		}
@@ -91,15 +95,8 @@ func loadConfig(path string) (*config, error) {
 	return c, nil
 }
 
-// all returns the clusters of the file.
-func (c *config) all() []*config {
-	if len(c.clusters) > 0 {
-		return c.clusters
-	}
-	return []*config{c}
-}
-
-// load reads the configuration, and returns the cluster that --cluster selects.
+// load reads the configuration, and returns the cluster that --cluster selects, or else the whole
+// sharded deployment.
 func (a *app) load() (*config, error) {
 	c, err := loadConfig(a.config)
 	if err != nil {
@@ -113,7 +110,7 @@ func (a *app) load() (*config, error) {
 		names = append(names, one.name)
 	}
 	switch {
-	case len(names) == 0 && a.cluster == "":
+	case (len(names) == 0 || c.sharded()) && a.cluster == "":
 		return c, nil
 	case len(names) == 0:
 		return nil, usagef("cluster: %q given, but %s has only one cluster, without a name", a.cluster, a.config)

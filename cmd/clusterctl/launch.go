@@ -51,8 +51,12 @@ func (r replica) start(program string, flags []string) (*launch, error) {
 	if filepath.Base(program) == riftName {
 		args = []string{nodeCommand}
 	}
-	args = append(args, "-id", r.alias, "-haddr", r.http, "-raddr", r.rpc)
-	args = append(append(args, flags...), r.data())
+	if r.gateway {
+		args = append(append(args, gatewayCommand, "-id", r.alias, "-haddr", r.http), flags...)
+	} else {
+		args = append(args, "-id", r.alias, "-haddr", r.http, "-raddr", r.rpc)
+		args = append(append(args, flags...), r.data())
+	}
 	l := &launch{replica: r, logged: info.Size(), command: exec.Command(program, args...)}
 	l.command.Dir = r.dir
 	l.command.Stdout, l.command.Stderr = log, log
@@ -148,6 +152,9 @@ func (l *launch) logExcerpt() string {
 // has the name of the field, which the one in the node's log would not have.
 func (r replica) checkAddresses() error {
 	for _, a := range []struct{ field, address string }{{"http_address", r.http}, {"rpc_address", r.rpc}} {
+		if a.address == "" { // a gateway has only one
+			continue
+		}
 		listener, err := net.Listen("tcp", a.address)
 		if err != nil {
 			return fmt.Errorf("%s: %s: %w", r.alias, a.field, err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 const loginPath = "/v1/auth/token"
 
 // tokenFile returns the path of the file that login stores the token in.
-func (c *config) tokenFile() string { return filepath.Join(c.dataDir, "token") }
+func (c *config) tokenFile() string { return filepath.Join(cmp.Or(c.deployment, c).dataDir, "token") }
 
 // token returns the token from login, or "". If the file cannot be read, that is not an error here:
 // the nodes will ask for a token.

@@ -21,7 +21,7 @@ func fieldOf(n *yaml.Node, name string) *yaml.Node {
 // clusters parses a file with several named clusters. The data_dir and bin_path of the file are the
 // defaults for all of them.
 func (p *parser) clusters(root *yaml.Node, c *config) {
-	fields := p.mapping(root, "", "clusters", "data_dir", "bin_path")
+	fields := p.mapping(root, "", "clusters", "data_dir", "bin_path", "sharding")
 	for name, to := range map[string]*string{"data_dir": &c.dataDir, "bin_path": &c.binPath} {
 		if fields[name] != nil {
 			*to, _ = p.text(fields, root, name, "a path")
@@ -41,6 +41,9 @@ func (p *parser) clusters(root *yaml.Node, c *config) {
 		p.cluster(list.Content[i+1], one)
 		p.prefix = ""
 		c.clusters = append(c.clusters, one)
+	}
+	if section := fields["sharding"]; section != nil {
+		p.sharding(section, c, taken)
 	}
 }
 

@@ -41,6 +41,9 @@ func isNode(pid int, r replica) bool {
 	if len(args) > 1 && args[1] == nodeCommand {
 		args = args[1:]
 	}
+	if r.gateway { // it has no data, but runs in its directory
+		return len(args) > 3 && args[1] == gatewayCommand && args[3] == r.alias && sameFile(fmt.Sprintf("/proc/%d/cwd", pid), r.dir)
+	}
 	return len(args) > 3 && args[1] == "-id" && args[2] == r.alias && sameFile(args[len(args)-1], r.data())
 }
 

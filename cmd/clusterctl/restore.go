@@ -24,6 +24,9 @@ not valid in the new cluster. docs/node-data.md has the other differences.`,
 		Args: exactly("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			config, err := a.load()
+			if err == nil {
+				err = config.requireOneCluster()
+			}
 			if err != nil {
 				return err
 			}

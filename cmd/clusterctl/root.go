@@ -93,7 +93,7 @@ arguments or configuration. The exit code of status is 0 only if all nodes answe
 	root.AddCommand(a.startCommand(), a.statusCommand(), a.stopCommand(),
 		a.getCommand(), a.putCommand(), a.deleteCommand(), a.listCommand(), a.txnCommand(), a.watchCommand(), a.leaseCommand(),
 		a.membersCommand(), a.leaderCommand(), a.compactCommand(), a.backupCommand(), a.restoreCommand(), a.topCommand(),
-		a.loginCommand(), a.logoutCommand(), a.authCommand(), a.userCommand(), a.roleCommand(), a.syncCommand(), manual.Command("clusterctl"))
+		a.loginCommand(), a.logoutCommand(), a.authCommand(), a.userCommand(), a.roleCommand(), a.syncCommand(), a.shardsCommand(), manual.Command("clusterctl"))
 	root.Args = subcommandOf(root)
 	return root
 }
@@ -145,6 +145,6 @@ func (a *app) aliases(_ *cobra.Command, given []string, _ string) ([]string, cob
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	rest := slices.DeleteFunc(c.aliases(), func(alias string) bool { return slices.Contains(given, alias) })
+	rest := slices.DeleteFunc(c.whole().aliases(), func(alias string) bool { return slices.Contains(given, alias) })
 	return rest, cobra.ShellCompDirectiveNoFileComp
 }

@@ -44,10 +44,13 @@ a second. The pause doubles each time, up to a minute. An interrupt ends the sup
 			}
 			ctx, cancel := context.WithTimeout(c.Context(), timeout)
 			defer cancel()
+			if !supervise && config.sharded() {
+				return a.startDeployment(ctx, config, names)
+			}
 			if !supervise {
 				return a.start(ctx, config, names)
 			}
-			if err := a.startMissing(ctx, config, names); err != nil {
+			if err := a.startParts(ctx, config, names); err != nil {
 				return err
 			}
 			return a.supervise(c.Context(), config, names)
@@ -108,6 +111,14 @@ func (a *app) start(ctx context.Context, c *config, names []string) error {
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
+	}
+	if c.deployment != nil {
+		if err := c.deployment.makeJoinToken(); err != nil {
+			return err
+		}
+	}
+	if c.sharded() {
+		return a.launch(ctx, c, program, nodes)
 	}
 	isLeader := func(r replica) bool { return r.alias == c.leader }
 	if c.founderIsAlone() && slices.ContainsFunc(nodes, isLeader) {
@@ -188,13 +199,16 @@ func (a *app) launch(ctx context.Context, c *config, program string, nodes []rep
 // flagsOf returns the flags of a node, except those for its alias, addresses and data.
 func (c *config) flagsOf(r replica) []string {
 	flags := slices.Clone(c.flags)
+	if c.deployment != nil { // first, so that the configuration can name another file
+		flags = slices.Insert(flags, 0, "-join-token-file", c.deployment.joinTokenFile())
+	}
 	if c.caFile != "" {
 		flags = append(flags, "-cert-file", c.certFile, "-key-file", c.keyFile, "-peer-ca-file", c.caFile)
 	}
 	if c.clientCAFile != "" {
 		flags = append(flags, "-client-ca-file", c.clientCAFile)
 	}
-	if join := c.joinFrom(r); len(join) > 0 {
+	if join := c.joinFrom(r); len(join) > 0 && !r.gateway {
 		flags = append(flags, "-join", strings.Join(join, ","))
 	}
 	return flags

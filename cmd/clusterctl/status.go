@@ -22,7 +22,7 @@ type nodeStatus struct {
 	PID   int    `json:"pid"` // 0: no process
 	HTTP  string `json:"http"`
 	RPC   string `json:"rpc"`
-	// leader, follower, candidate, silent (the process runs, but does not answer) or down
+	// leader, follower, candidate, gateway, silent (the process runs, but does not answer) or down
 	State  string `json:"state"`
 	Leader string `json:"leader"` // as this node knows it
 	Term   uint64 `json:"term"`
@@ -58,6 +58,24 @@ process. The exit code is 0 only if all nodes answer and one is the leader.`,
 }
 
 func (a *app) status(ctx context.Context, c *config, asJSON bool) error {
+	if c.sharded() {
+		return a.deploymentStatus(ctx, c, asJSON)
+	}
+	s, problems := c.status(ctx)
+	if asJSON {
+		return errors.Join(problems, printJSON(a.out, s))
+	}
+	return errors.Join(problems, a.printStatus(s))
+}
+
+type clusterStatus struct {
+	Healthy bool         `json:"healthy"`
+	Leader  string       `json:"leader"`
+	Nodes   []nodeStatus `json:"nodes"`
+}
+
+// status returns the status of the cluster, and an error with all of its problems.
+func (c *config) status(ctx context.Context) (clusterStatus, error) {
 	nodes := c.survey(ctx)
 	leader := currentLeader(nodes)
 	var problems []error
@@ -66,39 +84,38 @@ func (a *app) status(ctx context.Context, c *config, asJSON bool) error {
 			problems = append(problems, fmt.Errorf("%s: %s", n.Alias, n.Problem))
 		}
 	}
-	if leader == "" {
+	switch {
+	case leader != "" || c.sharded(): // gateways have none
+	case c.deployment != nil:
+		problems = append(problems, fmt.Errorf("no node is the leader of %s", c.name))
+	default:
 		problems = append(problems, errors.New("no node is the leader"))
 	}
-	var err error
-	if asJSON {
-		err = printJSON(a.out, struct {
-			Healthy bool         `json:"healthy"`
-			Leader  string       `json:"leader"`
-			Nodes   []nodeStatus `json:"nodes"`
-		}{len(problems) == 0, leader, nodes})
-	} else {
-		err = a.statusTable(nodes)
-		for _, n := range nodes {
-			if n.Alias == leader && len(n.Alarms) > 0 {
-				fmt.Fprintf(a.out, "space is running out: %s\n", strings.Join(n.Alarms, ", "))
-			}
+	return clusterStatus{len(problems) == 0, leader, nodes}, errors.Join(problems...)
+}
+
+func (a *app) printStatus(s clusterStatus) error {
+	err := a.statusTable(s.Nodes)
+	for _, n := range s.Nodes {
+		if n.Alias == s.Leader && len(n.Alarms) > 0 {
+			fmt.Fprintf(a.out, "space is running out: %s\n", strings.Join(n.Alarms, ", "))
 		}
 	}
-	return errors.Join(append(problems, err)...)
+	return err
 }
 
 func (a *app) statusTable(nodes []nodeStatus) error {
 	rows := [][]string{{"ALIAS", "PID", "HTTP", "RPC", "STATE", "LEADER", "TERM", "APPLIED"}}
 	for _, n := range nodes {
 		term, applied := "-", "-"
-		if n.answers() {
+		if n.answers() && n.RPC != "" {
 			term, applied = strconv.FormatUint(n.Term, 10), strconv.FormatUint(n.Applied, 10)
 		}
 		pid := "-"
 		if n.PID > 0 {
 			pid = strconv.Itoa(n.PID)
 		}
-		rows = append(rows, []string{n.Alias, pid, n.HTTP, n.RPC, n.State, orDash(n.Leader), term, applied})
+		rows = append(rows, []string{n.Alias, pid, n.HTTP, orDash(n.RPC), n.State, orDash(n.Leader), term, applied})
 	}
 	colour := func(row int) string {
 		switch {

@@ -33,7 +33,7 @@ Stop only ends nodes that "clusterctl start" has started. It keeps data and logs
 			if err != nil {
 				return err
 			}
-			return a.stop(c.Context(), config, names, timeout)
+			return a.stopParts(c.Context(), config, names, timeout)
 		},
 	}
 	timeoutFlag(c, &timeout, 20*time.Second, "max time for the followers, and then for the leader, to shut down")

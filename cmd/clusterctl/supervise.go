@@ -18,8 +18,7 @@ import (
 // A supervisor restarts nodes that have ended, but were not stopped.
 type supervisor struct {
 	*app
-	config  *config
-	program string
+	config *config
 
 	mu sync.Mutex // guards out
 }
@@ -35,15 +34,16 @@ const (
 
 // supervise restarts nodes that end, until ctx ends or all nodes were stopped.
 func (a *app) supervise(ctx context.Context, c *config, names []string) error {
-	program, err := c.program()
+	for _, part := range c.parts() {
+		if _, err := part.program(); err != nil {
+			return err
+		}
+	}
+	nodes, err := c.whole().choose(names)
 	if err != nil {
 		return err
 	}
-	nodes, err := c.choose(names)
-	if err != nil {
-		return err
-	}
-	s := &supervisor{app: a, config: c, program: program}
+	s := &supervisor{app: a, config: c}
 	s.printf("supervising %d nodes; they continue to run when this program ends", len(nodes))
 	errs := make([]error, len(nodes))
 	var supervising sync.WaitGroup
@@ -108,7 +108,8 @@ func (s *supervisor) find(r replica) (*launch, error) {
 // restart restarts a node after a pause. It returns false if the node was stopped or removed, or
 // ctx has ended. A stopped node has no PID file: stop removes it before it releases the lock.
 func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, pause time.Duration) (again bool, err error) {
-	unlock, err := s.waitForLock(ctx)
+	c := s.config.partOf(r)
+	unlock, err := c.waitForLock(ctx)
 	if err != nil {
 		return false, nil // ctx has ended
 	}
@@ -130,7 +131,7 @@ func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, paus
 	if !sleep.For(ctx, pause) {
 		return false, nil
 	}
-	if unlock, err = s.waitForLock(ctx); err != nil {
+	if unlock, err = c.waitForLock(ctx); err != nil {
 		return false, nil
 	}
 	defer unlock()
@@ -144,7 +145,11 @@ func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, paus
 		}
 		return true, err
 	}
-	l, err := r.start(s.program, s.config.flagsOf(r))
+	program, err := c.program()
+	if err != nil {
+		return true, err
+	}
+	l, err := r.start(program, c.flagsOf(r))
 	if err != nil {
 		return true, fmt.Errorf("start: %w", err)
 	}
@@ -154,9 +159,9 @@ func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, paus
 }
 
 // waitForLock waits until no other program starts or stops nodes.
-func (s *supervisor) waitForLock(ctx context.Context) (unlock func(), err error) {
+func (c *config) waitForLock(ctx context.Context) (unlock func(), err error) {
 	for {
-		if unlock, err = lock(s.config.dataDir); err == nil {
+		if unlock, err = lock(c.dataDir); err == nil {
 			return unlock, nil
 		}
 		if !sleep.For(ctx, lockPause) {

@@ -37,7 +37,7 @@ func (c *config) readCertificates() error {
 // checkClientCertificate returns an error if the nodes will ask for a certificate, and there is
 // none to show.
 func (c *config) checkClientCertificate() error {
-	asks := slices.ContainsFunc(c.flagsOf(c.founder()), func(flag string) bool {
+	asks := slices.ContainsFunc(c.flagsOf(c.replicas[0]), func(flag string) bool {
 		name, _, _ := strings.Cut(flag, "=")
 		return name == "-client-ca-file" || name == "--client-ca-file"
 	})

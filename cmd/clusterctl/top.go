@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -40,7 +41,9 @@ the leader counts for both. Top prints tables until it is interrupted; on a term
 			if err != nil {
 				return err
 			}
-			return a.top(c.Context(), config, interval, count)
+			nodes := config.whole()
+			nodes.replicas = slices.DeleteFunc(nodes.replicas, func(r replica) bool { return r.gateway })
+			return a.top(c.Context(), nodes, interval, count)
 		},
 	}
 	c.Flags().DurationVar(&interval, "interval", time.Second, "time between two tables")

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// gatewayCommand is the argument that makes the node's program a gateway.
+const gatewayCommand = "gateway"
+
+// sharded reports whether c is a sharded deployment. Its replicas are then the gateways.
+func (c *config) sharded() bool { return c.deployment == c }
+
+// parts returns the groups and then the gateways of a deployment, or else only c.
+func (c *config) parts() []*config { return append(slices.Clone(c.clusters), c) }
+
+// partOf returns the part that has a node.
+func (c *config) partOf(r replica) *config {
+	parts := c.parts()
+	return parts[slices.IndexFunc(parts, func(part *config) bool { return slices.Contains(part.replicas, r) })]
+}
+
+// whole returns a copy of c with the nodes of all parts, to choose from them and to ask them.
+func (c *config) whole() *config {
+	whole := *c
+	whole.replicas = nil
+	for _, part := range c.parts() {
+		whole.replicas = append(whole.replicas, part.replicas...)
+	}
+	return &whole
+}
+
+// among returns those of the names that are aliases of c. It reports whether the names choose any
+// node of c; no names choose all.
+func (c *config) among(names []string) (own []string, chosen bool) {
+	own = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(c.aliases(), name) })
+	return own, len(names) == 0 || len(own) > 0
+}
+
+// startParts starts the named nodes that do not run, or all of them, one part after another.
+func (a *app) startParts(ctx context.Context, c *config, names []string) error {
+	if _, err := c.whole().choose(names); err != nil {
+		return err
+	}
+	for _, part := range c.parts() {
+		if own, chosen := part.among(names); chosen {
+			if err := a.startMissing(ctx, part, own); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// startDeployment is start for a sharded deployment.
+func (a *app) startDeployment(ctx context.Context, c *config, names []string) error {
+	if _, err := a.notRunning(c.whole(), names); err != nil {
+		return err
+	}
+	return a.startParts(ctx, c, names)
+}
+
+// stopParts stops the named nodes, or all, the gateways first.
+func (a *app) stopParts(ctx context.Context, c *config, names []string, timeout time.Duration) error {
+	if _, err := c.whole().choose(names); err != nil {
+		return err
+	}
+	var errs []error
+	for _, part := range slices.Backward(c.parts()) {
+		if own, chosen := part.among(names); chosen {
+			errs = append(errs, a.stop(ctx, part, own, timeout))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// deploymentStatus is status for a sharded deployment: a table for each part.
+func (a *app) deploymentStatus(ctx context.Context, c *config, asJSON bool) error {
+	var problems []error
+	groups := map[string]clusterStatus{}
+	for _, group := range c.clusters {
+		s, err := group.status(ctx)
+		groups[group.name], problems = s, append(problems, err)
+	}
+	gateways, err := c.status(ctx)
+	err = errors.Join(append(problems, err)...)
+	if asJSON {
+		return errors.Join(err, printJSON(a.out, map[string]any{"healthy": err == nil, "groups": groups, "gateways": gateways.Nodes}))
+	}
+	for _, group := range c.clusters {
+		fmt.Fprintln(a.out, "group", group.name)
+		err = errors.Join(err, a.printStatus(groups[group.name]))
+		fmt.Fprintln(a.out)
+	}
+	fmt.Fprintln(a.out, "gateways")
+	return errors.Join(err, a.printStatus(gateways))
+}
+
+// requireOneCluster returns an error if c is a whole deployment.
+func (c *config) requireOneCluster() error {
+	if c.sharded() {
+		return usagef("cluster: missing; this command is for one group of the deployment, such as --cluster %s", metaName)
+	}
+	return nil
+}
+
+func (c *config) joinTokenFile() string { return filepath.Join(c.dataDir, "join-token") }
+
+// makeJoinToken writes the secret that the nodes and gateways of a deployment share, unless there
+// is one. An empty file is what a power failure has left.
+func (c *config) makeJoinToken() error {
+	info, err := os.Stat(c.joinTokenFile())
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+		if err = os.MkdirAll(c.dataDir, 0o755); err == nil {
+			err = storeToken(c.joinTokenFile(), rand.Text())
+		}
+	}
+	return err
+}
