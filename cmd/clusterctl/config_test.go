@@ -40,8 +40,8 @@ func TestConfigOfTheOriginalStore(t *testing.T) {
 		t.Errorf("got %+v", c)
 	}
 	want := []replica{
-		{"node1", "127.0.0.1:8080", "127.0.0.1:9000", filepath.Join(here, "var", "node1")},
-		{"node2", "127.0.0.1:8081", "127.0.0.1:9001", filepath.Join(here, "var", "node2")},
+		{"node1", "127.0.0.1:8080", "127.0.0.1:9000", filepath.Join(here, "var", "node1"), false},
+		{"node2", "127.0.0.1:8081", "127.0.0.1:9001", filepath.Join(here, "var", "node2"), false},
 	}
 	if !slices.Equal(c.replicas, want) {
 		t.Errorf("got %v, want %v", c.replicas, want)
