@@ -608,7 +608,7 @@ type RangeRequest struct {
 	MaxModRevision    uint64 `protobuf:"varint,9,opt,name=max_mod_revision,json=maxModRevision,proto3" json:"max_mod_revision,omitempty"`
 	MinCreateRevision uint64 `protobuf:"varint,10,opt,name=min_create_revision,json=minCreateRevision,proto3" json:"min_create_revision,omitempty"`
 	MaxCreateRevision uint64 `protobuf:"varint,11,opt,name=max_create_revision,json=maxCreateRevision,proto3" json:"max_create_revision,omitempty"`
-	// Answer from what this node has, if that has everything that was acknowledged more than so many milliseconds ago; 0: no such leave.
+	// The max age of this node's own data that may be used, in milliseconds; 0 means no such reads.
 	MaxStaleMs uint64 `protobuf:"varint,12,opt,name=max_stale_ms,json=maxStaleMs,proto3" json:"max_stale_ms,omitempty"`
 	// What to sort by: key, which is the default, revision, create_revision, version or value. Limit keeps the first.
 	Sort          string `protobuf:"bytes,13,opt,name=sort,proto3" json:"sort,omitempty"`
@@ -821,7 +821,7 @@ type PutRequest struct {
 	Key         string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Value       []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	ContentType string                 `protobuf:"bytes,3,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
-	// The key lives for so many milliseconds, until it is written again; 0: for ever.
+	// The time to live in milliseconds, until the key is written again; 0 means no limit.
 	TtlMs uint64 `protobuf:"varint,4,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
 	// The key is bound to this lease, and goes with it. There is no ttl_ms then.
 	Lease         string `protobuf:"bytes,5,opt,name=lease,proto3" json:"lease,omitempty"`

@@ -270,7 +270,7 @@ func (l *Log) flush(ticket uint64) error {
 	return l.dropSegments()
 }
 
-// reuse keeps a buffer for the next time, unless it has grown beyond what is usual.
+// reuse keeps a buffer for the next time, unless it has grown too large.
 func reuse(b []byte) []byte {
 	if cap(b) > 2*groupBytes {
 		return nil
@@ -346,7 +346,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(v) != 8 {
-		return 0, fmt.Errorf("the value of %q is no number: %d bytes", key, len(v))
+		return 0, fmt.Errorf("the value of %q is not a number: %d bytes", key, len(v))
 	}
 	return binary.BigEndian.Uint64(v), nil
 }

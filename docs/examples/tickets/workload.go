@@ -39,7 +39,7 @@ func (growing) Check(_ context.Context, h history.History) checker.Result {
 		}
 		number, err := strconv.Atoi(string(op.Value))
 		if err != nil {
-			return checker.Result{Summary: fmt.Sprintf("Operation %d answered %q, which is no number.", i, op.Value)}
+			return checker.Result{Summary: fmt.Sprintf("Operation %d answered %q, which is not a number.", i, op.Value)}
 		}
 		before := asked[op.Process]
 		if number <= before[1] {

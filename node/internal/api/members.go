@@ -12,7 +12,7 @@ import (
 // addMember serves POST /v1/members.
 func (srv *Server) addMember(w http.ResponseWriter, r *http.Request) error {
 	var m cluster.MemberRequest
-	if err := decodeBodyAs(w, r, &m, "the body is no JSON object with id, raft, http and voter"); err != nil {
+	if err := decodeBodyAs(w, r, &m, "the body is not a JSON object with id, raft, http and voter"); err != nil {
 		return err
 	}
 	if err := srv.join(r.Context(), m, "raft", "http"); err != nil {

@@ -115,7 +115,7 @@ func (out *exporter) addLease(id, seconds int64) {
 	out.Leases++
 }
 
-// leaseFor returns the lease for all keys that have so many seconds to live.
+// leaseFor returns the lease for all keys with the given time to live.
 func (out *exporter) leaseFor(seconds int64) int64 {
 	for out.ttlLeases[seconds] == 0 {
 		if out.lastLease++; !out.leases[out.lastLease] {

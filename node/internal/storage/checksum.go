@@ -102,7 +102,7 @@ func (s checkedStable) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(v) != 8 {
-		return 0, fmt.Errorf("the record %q is no number: %d bytes", key, len(v))
+		return 0, fmt.Errorf("the record %q is not a number: %d bytes", key, len(v))
 	}
 	return binary.BigEndian.Uint64(v), nil
 }
