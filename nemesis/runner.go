@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/internal/sleep"
 	"rift/nemesis/internal/fault"
 )
@@ -207,7 +208,7 @@ func (r *Runner) untilHealed(ctx context.Context, a *activeFault) (history.Evide
 	const again = 200 * time.Millisecond
 	for {
 		e, err := a.fault.Heal(ctx, r.Cluster)
-		if err == nil && (e.Proven || e.Skipped) || !r.waitUntil(ctx, r.Record.Now()+again) {
+		if err == nil && (e.Proven || e.Skipped) || errors.Is(err, remote.ErrLost) || !r.waitUntil(ctx, r.Record.Now()+again) {
 			return e, err
 		}
 	}

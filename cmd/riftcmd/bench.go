@@ -61,7 +61,7 @@ faults are in that disturb nobody.`,
 	f.StringVar(&o.test.System, "system", "node", "system under test")
 	f.StringVar(&o.test.Program, "bin", "", "program to run as a node, in place of the system's default")
 	f.IntVarP(&o.test.Nodes, "nodes", "n", 5, "number of nodes")
-	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local or auto")
+	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, ssh or auto")
 	f.DurationVar(&o.each, "each", 5*time.Second, "length of each load")
 	f.IntVar(&o.faults, "faults", 0, "trials of each kind of fault")
 	f.StringSliceVar(&o.kinds, "kinds", nil, "kinds of fault to measure with --faults, such as kill,wipe; default: all")

@@ -65,7 +65,7 @@ client can be used. The exit code is 1 if it can be used for none, or if an answ
 	f := c.Flags()
 	f.BoolVar(&o.check, "check", false, "check the client")
 	f.StringSliceVar(&o.at, "at", nil, "addresses of nodes that run already, such as 127.0.0.1:8080")
-	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local or auto")
+	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, ssh or auto")
 	f.IntVarP(&o.test.Nodes, "nodes", "n", 3, "number of nodes (default: the file's)")
 	f.DurationVar(&o.test.OpTimeout, "op-timeout", clientTimeout, "time limit of an operation")
 	f.StringToStringVar(&o.test.Set, "set", nil, "options of the system")

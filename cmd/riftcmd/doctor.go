@@ -22,7 +22,7 @@ that it bites, takes it out, and measures that it is gone. The nodes do nothing 
 is taken down again. Exits 0 if all is available that was asked for, else 1.
 
 With the file of a system, it starts that system's nodes instead, and tries its client, as 'rift client FILE --check' does.`,
-		Example: "  rift doctor\n  rift doctor --cluster local --json\n  rift doctor kv.yaml", Args: maySystem,
+		Example: "  rift doctor\n  rift doctor --cluster local --json\n  rift doctor --cluster ssh --hosts a,b,c\n  rift doctor kv.yaml", Args: maySystem,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if len(args) > 0 {
 				return a.examineSystem(c, args[0], cluster)
@@ -39,7 +39,7 @@ With the file of a system, it starts that system's nodes instead, and tries its 
 			return err
 		},
 	}
-	c.Flags().StringVar(&cluster, "cluster", "all", "where faults are tried: docker, local or all")
+	c.Flags().StringVar(&cluster, "cluster", "all", "where faults are tried: docker, local, all (both), or ssh")
 	c.Flags().BoolVar(&asJSON, "json", false, "write a JSON object a line")
 	return c
 }

@@ -51,6 +51,7 @@ func (a *app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err != nil {
 		return err
 	}
+	a.hosts = run.Test.Hosts
 	r := replay.Replay{Runner: a.runner(run.Test.Cluster, o.store), Times: o.times, As: o.as}
 	again := r.OnNodes
 	if run.Test.Cluster == history.Simulated {

@@ -29,6 +29,7 @@ const (
 type app struct {
 	out, err io.Writer
 	args     []string // of the command line
+	hosts    []string // of --cluster ssh
 	verbose  bool
 	exit     int // set by a command that ended without an error
 }
@@ -82,6 +83,7 @@ not be made, 64 bad usage.`,
 		a.nodeCommand(), a.schemaCommand(), a.docsCommand(), a.overlayCommand(), a.enclosedCommand(), a.agentCommand(), a.echoCommand(),
 		manual.Command("rift"),
 	)
+	a.addHostsFlags(root)
 	completeArguments(root)
 	a.fillHelp(root)
 	return root
@@ -98,7 +100,7 @@ func (a *app) logger() *slog.Logger {
 
 // runner makes runs for a command.
 func (a *app) runner(cluster, store string) runner.Runner {
-	return runner.Runner{Cluster: cluster, Store: store, Out: a.out, Err: a.err, Progress: a.err, Log: a.logger()}
+	return runner.Runner{Cluster: cluster, Hosts: a.hosts, Store: store, Out: a.out, Err: a.err, Progress: a.err, Log: a.logger()}
 }
 
 // command is this command, for another process of rift to carry out if need be.

@@ -70,6 +70,7 @@ func (a *app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 	if !simulated && !o.budgetGiven {
 		o.Budget = shrinker.NodesBudget
 	}
+	a.hosts = run.Test.Hosts
 	o.Runner = a.runner(run.Test.Cluster, o.store)
 	s, err := shrinker.New(ctx, run, spec, o.Options)
 	if err != nil {

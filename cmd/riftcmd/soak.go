@@ -26,6 +26,7 @@ type soakFlags struct {
 	time      time.Duration // after which no further run begins
 	runs      int
 	cluster   string
+	hosts     []string
 	store     string
 	keep      int
 	budget    string
@@ -75,7 +76,8 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.DurationVarP(&o.time, "time", "t", 0, "after which no further run begins")
 	f.IntVar(&o.runs, "runs", 0, "number of runs")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "length of each run's main phase")
-	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, auto, or sim for simulated runs")
+	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, ssh, auto, or sim for simulated runs")
+	hostsFlag(c, &o.hosts)
 	f.IntVar(&o.keep, "keep", 20, "number of the newest runs to keep whole although they broke no promise")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "what all runs of the soak may take on the disk")
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "after which, beyond its main phase, a run is ended from outside")
@@ -134,7 +136,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 
 // series is what the runs are drawn from.
 func (o *soakFlags) series() soak.Series {
-	return soak.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Store: o.store}
+	return soak.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Hosts: o.hosts, Store: o.store}
 }
 
 // soak makes a soak, or goes on with one.

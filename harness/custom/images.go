@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/internal/docker"
 	"rift/internal/debian"
+	"rift/internal/sshconn"
 	"rift/internal/systemfile"
 	"rift/internal/usage"
 )
@@ -48,7 +49,7 @@ func (s *System) UseImages(digests map[string]string) {
 }
 
 // Provide finds the images that nodes run in containers, and makes or gets those that the engine
-// lacks. That can take minutes. Other clusters than Docker have no images.
+// lacks. That can take minutes. A local cluster has no images.
 func (s *System) Provide(ctx context.Context, cluster string, progress io.Writer) error {
 	wanted := make(map[string]systemfile.Role)
 	for _, r := range s.file.Roles {
@@ -65,12 +66,15 @@ func (s *System) Provide(ctx context.Context, cluster string, progress io.Writer
 		return nil
 	}
 	first := slices.Min(slices.Collect(maps.Keys(wanted)))
+	if sshconn.Relayed() {
+		return fmt.Errorf("the nodes of %s run in containers (%s), for which --cluster ssh needs root on this machine", s.Name(), first)
+	}
 	engine, err := harness.DockerEngine(ctx)
 	if err != nil {
 		return fmt.Errorf("the nodes of %s run in containers (%s): %w; start Docker, and join the group docker if you are not root", s.Name(), first, err)
 	}
 	defer engine.Close()
-	if cluster != "docker" {
+	if cluster != "docker" && cluster != harness.SSH {
 		return usage.Errorf("--cluster: %s given, and the nodes of %s run in containers (%s); use --cluster docker", cluster, s.Name(), first)
 	}
 	found := make(map[string]string)

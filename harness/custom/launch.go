@@ -66,7 +66,7 @@ func scripted(l harness.Launch, script, program string, t history.Test) harness.
 	switch {
 	case l.Image != "":
 		l.Program = "image:" + shell
-	case t.Cluster == "docker":
+	case t.Cluster == "docker", t.Cluster == harness.SSH:
 		l.Files[program] = l.Program
 		l.Program = "image:" + shell
 	default:

@@ -10,6 +10,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/internal/systemfile"
 )
 
@@ -65,12 +66,12 @@ func (s *System) facts(n harness.Node, all []harness.Node, t history.Test) map[s
 	return map[string]string{
 		"NAME": n.Name, "INDEX": strings.TrimPrefix(n.Name, "n"), "IP": n.IP.String(), "DATA": n.Data, "ROLE": role.Name,
 		"NODES": strconv.Itoa(len(alike)), "IPS": joinIPs(alike), "FIRST": alike[0].IP.String(),
-		"PROGRAM": programPath(role, t),
+		"PROGRAM": programPath(role, n, t),
 	}
 }
 
 // programPath returns the path under which a node sees its role's program.
-func programPath(r systemfile.Role, t history.Test) string {
+func programPath(r systemfile.Role, n harness.Node, t history.Test) string {
 	switch {
 	case r.Program == "":
 		return ""
@@ -80,6 +81,9 @@ func programPath(r systemfile.Role, t history.Test) string {
 	path, err := filepath.Abs(r.Program)
 	if err != nil {
 		return r.Program
+	}
+	if t.Cluster == harness.SSH {
+		return host.CopyPath(n, path)
 	}
 	return path
 }

@@ -39,8 +39,10 @@ type Test struct {
 	// path of the file that describes the system; empty: Rift knows it by its name
 	SystemFile string `json:"system_file,omitempty"`
 	Workload   string `json:"workload"` //
-	Cluster    string `json:"cluster"`  // docker, local or sim
+	Cluster    string `json:"cluster"`  // as --cluster names it, or sim
 	Nodes      int    `json:"nodes"`    // 1 to 9
+	// the machines of the cluster ssh
+	Hosts []string `json:"hosts,omitempty"`
 	// the role of each node, n1 first, of a system with several kinds of node
 	Roles []string `json:"roles,omitempty"`
 	// further nodes that membership faults may add

@@ -1,6 +1,9 @@
 package need
 
-import "os"
+import (
+	"os"
+	"testing"
+)
 
 // fullVariable, set to 1, asks for the full length of all tests. CI sets it.
 const fullVariable = "RIFT_FULL"
@@ -12,4 +15,10 @@ func Rounds(n int) int {
 		return n
 	}
 	return (n + 4) / 5
+}
+
+// Full is for a test that takes too long for each `make test`: it runs only with RIFT_FULL=1.
+func Full(t testing.TB) {
+	t.Helper()
+	Asked(t, os.Getenv(fullVariable) == "1", fullVariable+"=1")
 }

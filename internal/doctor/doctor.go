@@ -5,18 +5,16 @@ package doctor
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 
 	"rift/harness"
-	"rift/harness/machine"
 	"rift/internal/faulttrial"
 	"rift/internal/reexec"
+	"rift/internal/remote"
 	"rift/internal/runner"
 )
 
 // Clusters lists where faults can be tried.
-var Clusters = []string{"all", "docker", "local"}
+var Clusters = []string{"all", "docker", "local", harness.SSH}
 
 // ExitMissing is the exit code for a machine that lacks something.
 const ExitMissing = 1
@@ -47,6 +45,9 @@ func (d *Doctor) Examine(ctx context.Context, cluster string) (exit int, err err
 }
 
 func (d *Doctor) examine(ctx context.Context, cluster string) error {
+	if cluster == harness.SSH {
+		return d.examineHosts(ctx)
+	}
 	if cluster == "docker" { // what counts is what the engine's machine can do
 		if done, err := d.nextToNodes(ctx); done || err != nil {
 			return err
@@ -100,37 +101,30 @@ func (d *Doctor) nextToNodes(ctx context.Context) (done bool, err error) {
 }
 
 // examineMachine tries the features, and Docker if it was asked for.
-func (d *Doctor) examineMachine(ctx context.Context, cluster string) (err error) {
-	owner, err := harness.Claim()
+func (d *Doctor) examineMachine(ctx context.Context, cluster string) error {
+	findings, err := tryFeatures.Call(ctx, nil, remote.None{})
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(harness.DataRoot(), owner.Tag)
-	defer func() { err = errors.Join(err, os.RemoveAll(dir), owner.Release()) }()
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
+	findings = append(findings, tryUserNamespaces(ctx))
+	if cluster != "local" {
+		findings = append(findings, tryDocker(ctx))
 	}
-	for _, feature := range machine.Features {
-		f := Finding{Where: "machine", Name: feature.Name, Spare: feature.Spare}
-		if f.Saw, err = feature.Try(machine.Trial{Tag: owner.Tag, Dir: dir}); err != nil {
-			f.Saw, f.Why, f.Get = "", err.Error(), feature.Get
+	return d.reportMachine("machine", findings)
+}
+
+// reportMachine reports the findings of one machine.
+func (d *Doctor) reportMachine(name string, findings []Finding) error {
+	for _, f := range findings {
+		f.Where = name
+		if !f.Available && (f.Name == forwarding || f.Name == agent) {
+			d.nodesIsolated = true
 		}
-		f.Available = err == nil
 		if err := d.report(f); err != nil {
 			return err
 		}
 	}
-	if harness.LocalAble() == nil { // else there is nothing to try it with
-		f := tryForwarding(ctx, owner.Tag)
-		d.nodesIsolated = !f.Available
-		if err := d.report(f); err != nil {
-			return err
-		}
-	}
-	if err := d.report(tryUserNamespaces(ctx)); err != nil || cluster == "local" {
-		return err
-	}
-	return d.report(tryDocker(ctx))
+	return nil
 }
 
 // examineFaults carries every kind of fault out on one kind of cluster.

@@ -2,15 +2,51 @@ package doctor
 
 import (
 	"context"
+	"errors"
+	"os"
+	"path/filepath"
 
 	"rift/harness"
+	"rift/harness/machine"
 	"rift/internal/reexec"
+	"rift/internal/remote"
 	"rift/internal/runner"
 )
 
+// The findings without which no fault can be tried.
+const (
+	forwarding = "firewall lets nodes talk"
+	agent      = "agent"
+)
+
+// tryFeatures tries what faults need of a machine.
+var tryFeatures = remote.NewFunc("doctor.features", func(ctx context.Context, _ remote.None) (all []Finding, err error) {
+	owner, err := harness.Claim()
+	if err != nil {
+		return nil, err
+	}
+	dir := filepath.Join(harness.DataRoot(), owner.Tag)
+	defer func() { err = errors.Join(err, os.RemoveAll(dir), owner.Release()) }()
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	for _, feature := range machine.Features {
+		saw, err := feature.Try(machine.Trial{Tag: owner.Tag, Dir: dir})
+		f := Finding{Name: feature.Name, Spare: feature.Spare, Available: err == nil, Saw: saw}
+		if err != nil {
+			f.Saw, f.Why, f.Get = "", err.Error(), feature.Get
+		}
+		all = append(all, f)
+	}
+	if harness.LocalAble() == nil { // else there is nothing to try it with
+		all = append(all, tryForwarding(ctx, owner.Tag))
+	}
+	return all, nil
+})
+
 // tryForwarding tries whether nodes on a bridge reach each other through the machine's firewall.
 func tryForwarding(ctx context.Context, tag string) Finding {
-	f := Finding{Where: "machine", Name: "firewall lets nodes talk", Saw: "two hosts on a bridge reached each other", Available: true}
+	f := Finding{Name: forwarding, Saw: "two hosts on a bridge reached each other", Available: true}
 	if err := harness.TryForwarding(ctx, tag); err != nil {
 		f.Available, f.Saw, f.Why = false, "", err.Error()
 		f.Get = "as it says; no fault is tried before nodes reach each other"
@@ -20,7 +56,7 @@ func tryForwarding(ctx context.Context, tag string) Finding {
 
 // tryUserNamespaces tries what an ordinary user's local cluster needs.
 func tryUserNamespaces(ctx context.Context) Finding {
-	f := Finding{Where: "machine", Name: "user namespaces", Saw: "rift was started in one", Available: true, Spare: true}
+	f := Finding{Name: "user namespaces", Saw: "rift was started in one", Available: true, Spare: true}
 	if _, err := reexec.FindEnclosure(ctx); err != nil {
 		f.Available, f.Saw, f.Why = false, "", err.Error()
 		f.Get = "user.max_user_namespaces above 0, and kernel.apparmor_restrict_unprivileged_userns=0 where there is AppArmor; only ordinary users need it"
@@ -30,7 +66,7 @@ func tryUserNamespaces(ctx context.Context) Finding {
 
 // tryDocker asks the container engine for its version.
 func tryDocker(ctx context.Context) Finding {
-	f := Finding{Where: "machine", Name: "Docker", Get: runner.StartDocker}
+	f := Finding{Name: "Docker", Get: runner.StartDocker}
 	client, err := harness.DockerEngine(ctx)
 	if err != nil {
 		f.Why = err.Error()

@@ -9,7 +9,7 @@ import (
 
 // Finding is what the doctor says of one feature of the machine, or of one kind of fault.
 type Finding struct {
-	Where     string `json:"where"` // machine, docker or local
+	Where     string `json:"where"` // machine, one of --hosts, or a kind of cluster
 	Name      string `json:"name"`  // of a feature or of a kind of fault
 	Available bool   `json:"available"`
 	Spare     bool   `json:"spare,omitempty"` // rift does without it

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"rift/harness"
+	"rift/internal/sshconn"
 )
 
 // EnclosedCommand is the hidden command of rift that runs in new namespaces: it sets them up, and
@@ -29,7 +30,33 @@ func (c Command) inUserNamespace(ctx context.Context, cluster string) (exit int,
 		return 0, false, fmt.Errorf("--cluster %s: %w; run rift as root, or use --cluster docker", cluster, err)
 	}
 	fmt.Fprintln(c.Out, "nodes run in a user namespace, since this user is not root")
-	exit, err = rerun(ctx, enclosure, c.on("local").Args)
+	cmd, err := enclosed(ctx, enclosure, c.on("local").Args)
+	if err == nil {
+		exit, err = rerun(cmd)
+	}
+	return exit, true, err
+}
+
+// withRelay carries the command out in a user namespace, unless this process may make the device
+// that leads to the nodes of other machines. ssh still runs out here, as the user.
+func (c Command) withRelay(ctx context.Context) (exit int, done bool, err error) {
+	if sshconn.Relayed() || harness.LocalAble() == nil {
+		return 0, false, nil
+	}
+	enclosure, err := FindEnclosure(ctx)
+	if err != nil {
+		return 0, false, fmt.Errorf("--cluster ssh: %w; run rift as root", err)
+	}
+	cmd, err := enclosed(ctx, enclosure, c.Args)
+	if err != nil {
+		return 0, false, err
+	}
+	stop, err := sshconn.Relay(cmd)
+	if err != nil {
+		return 0, false, err
+	}
+	defer stop()
+	exit, err = rerun(cmd)
 	return exit, true, err
 }
 
@@ -77,11 +104,7 @@ func enclosed(ctx context.Context, e harness.Enclosure, args []string) (*exec.Cm
 
 // rerun runs this program once more, in an enclosure, and returns its exit code. The first signal
 // that asks this program to stop is handed on; the second ends both.
-func rerun(ctx context.Context, e harness.Enclosure, args []string) (exit int, err error) {
-	cmd, err := enclosed(ctx, e, args)
-	if err != nil {
-		return 0, err
-	}
+func rerun(cmd *exec.Cmd) (exit int, err error) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr.Setpgid = true // a signal from the terminal comes once
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

@@ -31,6 +31,9 @@ func (c Command) Do(ctx context.Context, cluster string) (exit int, done bool, e
 	if agent.Inside() {
 		return 0, false, nil
 	}
+	if cluster == harness.SSH {
+		return c.withRelay(ctx)
+	}
 	unreachable := false // Docker answers, and nothing reaches its containers
 	if cluster != "local" {
 		answers, exit, done, err := c.on("docker").nextToNodes(ctx)

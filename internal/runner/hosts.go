@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"rift/harness"
@@ -13,15 +14,15 @@ import (
 	"rift/internal/usage"
 )
 
-// Clusters lists where nodes can run. With auto it is the first of the others that is available.
-var Clusters = []string{"auto", "docker", "local"}
+// Clusters lists where nodes can run. With auto it is docker if that is available, or else local.
+var Clusters = []string{"auto", "docker", "local", harness.SSH}
 
 // StartDocker is what to do where Docker does not answer.
 const StartDocker = "start it (`systemctl start docker`) and join the group docker; or leave --cluster out, and rift chooses what works here"
 
 // chooseHosts makes the hosts that were asked for.
-func chooseHosts(ctx context.Context, cluster string, o harness.HostsOptions) (harness.Hosts, error) {
-	switch cluster {
+func (r Runner) chooseHosts(ctx context.Context, o harness.HostsOptions) (harness.Hosts, error) {
+	switch r.Cluster {
 	case "docker":
 		docker, err := harness.NewDocker(ctx, o)
 		if err != nil {
@@ -30,6 +31,9 @@ func chooseHosts(ctx context.Context, cluster string, o harness.HostsOptions) (h
 		return docker, nil
 	case "local":
 		return harness.NewLocal(o)
+	case harness.SSH:
+		fmt.Fprintf(r.Progress, "starting agents on %s\n", strings.Join(r.Hosts, ", "))
+		return harness.NewSSH(ctx, o, r.Hosts)
 	case "auto":
 		docker, err := harness.NewDocker(ctx, o)
 		if err == nil {
@@ -41,7 +45,7 @@ func chooseHosts(ctx context.Context, cluster string, o harness.HostsOptions) (h
 		}
 		return nil, fmt.Errorf("nodes can run nowhere: %w, and %w; start Docker (`systemctl start docker`), or run rift as root", err, unable)
 	}
-	return nil, usage.OneOf("--cluster", cluster, Clusters)
+	return nil, usage.OneOf("--cluster", r.Cluster, Clusters)
 }
 
 // Scratch prepares a cluster that belongs to no run, for the nodes of a test. Done removes what
@@ -57,13 +61,13 @@ func (r Runner) Scratch(ctx context.Context, s harness.System, t history.Test) (
 	if err := os.MkdirAll(filepath.Join(dir, history.NodesDir), 0o755); err != nil {
 		return harness.Spec{}, nil, errors.Join(err, done())
 	}
-	hosts, err := chooseHosts(ctx, r.Cluster, harness.HostsOptions{
+	hosts, err := r.chooseHosts(ctx, harness.HostsOptions{
 		Tag: owner.Tag, Dir: dir, Data: data, Log: r.Log, Disk: harness.DiskOptions{Model: t.Disk, DurableAfter: time.Duration(t.DurableAfter)},
 	})
 	if err != nil {
 		return harness.Spec{}, nil, errors.Join(err, done())
 	}
-	if err := r.provide(ctx, s, hosts.Kind()); err != nil {
+	if err := r.provide(ctx, s, hosts); err != nil {
 		return harness.Spec{}, nil, errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), done())
 	}
 	t.Cluster = hosts.Kind()

@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,6 +27,7 @@ import (
 // Runner makes runs.
 type Runner struct {
 	Cluster  string    // where nodes run: one of Clusters
+	Hosts    []string  // the machines of the cluster ssh
 	Store    string    // folder in which runs are kept
 	Out      io.Writer // for what is done, and what comes of it
 	Err      io.Writer // for what goes wrong and does not end the run
@@ -93,7 +96,7 @@ type described interface {
 }
 
 // provide gets what the nodes of a system need before they can be started.
-func (r Runner) provide(ctx context.Context, s harness.System, cluster string) error {
+func (r Runner) provide(ctx context.Context, s harness.System, hosts harness.Hosts) error {
 	d, ok := s.(described)
 	if !ok {
 		return nil
@@ -101,21 +104,37 @@ func (r Runner) provide(ctx context.Context, s harness.System, cluster string) e
 	for _, warning := range d.Warnings() {
 		fmt.Fprintln(r.Err, "rift:", warning)
 	}
-	return d.Provide(ctx, cluster, r.Out)
+	if err := d.Provide(ctx, hosts.Kind(), r.Out); err != nil {
+		return err
+	}
+	return r.copyImages(ctx, s, hosts)
+}
+
+// copyImages gives a system's images to hosts that have engines of their own.
+func (r Runner) copyImages(ctx context.Context, s harness.System, hosts harness.Hosts) error {
+	from, has := s.(interface{ Images() map[string]string })
+	to, takes := hosts.(interface {
+		UseImages(ctx context.Context, images []string) error
+	})
+	if !has || !takes || len(from.Images()) == 0 {
+		return nil
+	}
+	fmt.Fprintln(r.Progress, "copying images to the machines that lack them")
+	return to.UseImages(ctx, slices.Sorted(maps.Values(from.Images())))
 }
 
 // carryOut makes the run that has this tag and this folder.
 func (r Runner) carryOut(ctx context.Context, s runspec.Spec, tag, dir string) error {
-	hosts, err := chooseHosts(ctx, r.Cluster, harness.HostsOptions{
+	hosts, err := r.chooseHosts(ctx, harness.HostsOptions{
 		Tag: tag, Dir: dir, Data: filepath.Join(harness.DataRoot(), tag), Log: r.Log,
 		Disk: harness.DiskOptions{Model: s.Test.Disk, DurableAfter: time.Duration(s.Test.DurableAfter)},
 	})
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
-	s.Test.Cluster = hosts.Kind()
+	s.Test.Cluster, s.Test.Hosts = hosts.Kind(), r.Hosts
 	plan := s.Plan()
-	if err := r.provide(ctx, s.System, hosts.Kind()); err != nil {
+	if err := r.provide(ctx, s.System, hosts); err != nil {
 		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), os.RemoveAll(dir))
 	}
 	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/internal/shell"
@@ -60,6 +61,9 @@ func Args(t history.Test, program, planFile string) []string {
 	}
 	if !simulated {
 		args = append(args, "--cluster", t.Cluster)
+	}
+	if t.Cluster == harness.SSH {
+		args = append(args, "--hosts", strings.Join(t.Hosts, ","))
 	}
 	args = append(args, "--seed", fmt.Sprint(t.Seed))
 	if simulated && t.Schedule != "" && t.Schedule != sim.Schedules[0] {

@@ -12,8 +12,9 @@ import (
 type Series struct {
 	Options   runspec.Options // of all runs; the seed is the soak's
 	Workloads []string
-	Cluster   string // where nodes run, or history.Simulated
-	Store     string // folder in which runs are kept
+	Cluster   string   // where nodes run, or history.Simulated
+	Hosts     []string // the machines of the cluster ssh
+	Store     string   // folder in which runs are kept
 }
 
 // Run draws run number n, from 1: a function of the soak's seed and of n. Each workload comes once
@@ -42,7 +43,7 @@ func (s Series) Run(n int) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	spec.Test.Cluster = s.Cluster
+	spec.Test.Cluster, spec.Test.Hosts = s.Cluster, s.Hosts
 	args := runspec.Args(spec.Test, o.Program, "") // there is no plan as text
 	return Run{
 		Workload: spec.Test.Workload, Seed: spec.Test.Seed, Faults: runspec.FaultKinds(spec.Faults()),

@@ -9,6 +9,8 @@ import (
 	"net/netip"
 
 	"github.com/vishvananda/netlink"
+
+	"rift/harness/internal/host"
 )
 
 // testRange is the range from which runs take their networks. RFC 2544 sets it aside for tests of
@@ -28,6 +30,14 @@ func addr(subnet netip.Prefix, last int) netip.Addr {
 	a := subnet.Addr().As4()
 	a[3] = byte(last)
 	return netip.AddrFrom4(a)
+}
+
+// Subnets lists the subnets that hosts may take: the shared one if there is one, or free ones.
+func Subnets(tag string, shared *host.Network) ([]netip.Prefix, error) {
+	if shared != nil {
+		return []netip.Prefix{shared.Subnet}, nil
+	}
+	return FreeSubnets(tag)
 }
 
 // FreeSubnets lists some /24 networks that nothing on this machine uses. The tag decides which is

@@ -159,7 +159,7 @@ func (d *Hosts) containerRequest(n *node, launch host.Launch, image string) test
 			}
 		},
 		HostConfigModifier: func(h *mobycontainer.HostConfig) {
-			h.Resources = d.resources
+			h.Resources, h.ExtraHosts = d.resources, d.others
 			h.Binds = []string{d.dataDir(n.Name) + ":" + containerData, d.assertions.Folder(n.Name) + ":" + containerAssertions}
 			for _, v := range launch.Volumes {
 				if folder := d.volumeFolder(n, v); folder != d.dataDir(n.Name) {

@@ -49,6 +49,8 @@ type Hosts struct {
 	resources  mobycontainer.Resources // of each node
 
 	network *testcontainers.DockerNetwork
+	shared  *host.Network
+	others  []string // NAME:ADDRESS of nodes on other machines
 	subnet  netip.Prefix
 	bridge  string // name of the network's device
 
@@ -90,7 +92,7 @@ func On(engine *dockerclient.Client, o host.Options) *Hosts {
 	tclog.SetDefault(debugLogger{o.Log})
 	return &Hosts{
 		tag: o.Tag, dir: o.Dir, data: o.Data, log: o.Log, engine: engine, disks: host.NewDisks(o), assertions: host.Assertions{Options: o},
-		digests: make(map[string]string), built: make(map[string]builtImage), nodes: make(map[string]*node),
+		shared: o.Network, digests: make(map[string]string), built: make(map[string]builtImage), nodes: make(map[string]*node),
 	}
 }
 
@@ -119,6 +121,9 @@ func (d *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error)
 			return nil, err
 		}
 		n := host.Node{Name: name, IP: bridge.NodeAddr(d.subnet, i), Data: containerData}
+		if d.shared != nil {
+			n.IP = d.shared.Nodes[name]
+		}
 		d.nodes[name] = &node{Node: n}
 		nodes = append(nodes, n)
 	}

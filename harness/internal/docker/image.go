@@ -143,6 +143,29 @@ func sendImage(ctx context.Context, engine *dockerclient.Client, name string, co
 	return pruneImages(ctx, engine, name)
 }
 
+// AsImage builds the image of a launch that runs a program, and returns one that runs that image.
+func AsImage(ctx context.Context, l host.Launch) (host.Launch, error) {
+	engine, err := Engine(ctx)
+	if err != nil {
+		return l, err
+	}
+	defer engine.Close()
+	built, err := buildImage(ctx, engine, l)
+	l.Image, l.Program, l.Root, l.Files = built.name, imagePrefix+imageProgram(l), "", nil
+	l.Env = slices.Concat(built.libraries.ImageEnv(), l.Env)
+	return l, err
+}
+
+// Load gives the engine the images of an archive, as `docker load` does.
+func Load(ctx context.Context, engine *dockerclient.Client, archive io.Reader) error {
+	answer, err := engine.ImageLoad(ctx, archive, dockerclient.ImageLoadWithQuiet(true))
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	return buildOutcome("from an archive", answer.Body)
+}
+
 // keepImages is how long an image is kept that no container uses. Another run may have found it,
 // and be about to make its containers.
 const keepImages = time.Hour

@@ -5,6 +5,7 @@ package docker
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/docker/docker/api/types/network"
@@ -14,6 +15,7 @@ import (
 	tcnetwork "github.com/testcontainers/testcontainers-go/network"
 
 	"rift/harness/internal/bridge"
+	"rift/harness/internal/host"
 	"rift/harness/internal/tags"
 )
 
@@ -23,7 +25,7 @@ const bridgeOption = "com.docker.network.bridge.name"
 // createNetwork tries subnets until the engine accepts one: others may have made networks in the
 // meantime.
 func (d *Hosts) createNetwork(ctx context.Context) error {
-	subnets, err := bridge.FreeSubnets(d.tag)
+	subnets, err := bridge.Subnets(d.tag, d.shared)
 	if err != nil {
 		return err
 	}
@@ -32,7 +34,7 @@ func (d *Hosts) createNetwork(ctx context.Context) error {
 			tcnetwork.WithDriver("bridge"), tcnetwork.WithInternal(),
 			tcnetwork.WithLabels(map[string]string{labelTag: d.tag, labelKeeper: tags.Keeper()}),
 			tcnetwork.WithIPAM(&mobynetwork.IPAM{Config: []mobynetwork.IPAMConfig{{Subnet: subnet, Gateway: bridge.Gateway(subnet)}}}),
-			bridgeNamed(d.tag))
+			bridgeNamed(d.tag), sharedMTU(d.shared))
 		if err == nil {
 			d.subnet = subnet
 			d.bridge, err = bridgeOf(ctx, d.engine, d.network.ID)
@@ -52,6 +54,24 @@ func bridgeNamed(name string) tcnetwork.CustomizeNetworkOption {
 		o.Options = map[string]string{bridgeOption: name}
 		o.EnableIPv6 = new(bool)
 		return nil
+	}
+}
+
+// sharedMTU gives the network the MTU of the one that spans machines, if there is one.
+func sharedMTU(shared *host.Network) tcnetwork.CustomizeNetworkOption {
+	return func(o *client.NetworkCreateOptions) error {
+		if shared != nil {
+			o.Options["com.docker.network.driver.mtu"] = strconv.Itoa(shared.MTU)
+		}
+		return nil
+	}
+}
+
+// AddNames lets nodes resolve the names of a node on another machine, which the engine does not
+// know. It is called before Prepare.
+func (d *Hosts) AddNames(node string, names []string) {
+	for _, name := range append([]string{node}, names...) {
+		d.others = append(d.others, name+":"+d.shared.Nodes[node].String())
 	}
 }
 

@@ -62,7 +62,7 @@ type Executor interface {
 // Hosts starts and stops the nodes' processes: in containers (docker) or in network namespaces
 // (local).
 type Hosts interface {
-	// Kind is "docker" or "local".
+	// Kind is the name that --cluster takes.
 	Kind() string
 	// Create makes the network and gives each name an address and an empty data directory. Nothing
 	// runs yet.
@@ -101,7 +101,20 @@ type Options struct {
 	Data string // base folder of the nodes' data directories
 	Disk DiskOptions
 	Log  *slog.Logger
+	// the network that nodes of several machines share; nil: the hosts choose one of their own
+	Network *Network
 }
+
+// Network is a network that spans machines.
+type Network struct {
+	Subnet netip.Prefix
+	MTU    int
+	Nodes  map[string]netip.Addr // of all machines, by name
+}
+
+// CopyPath returns where a node on another machine finds the copy of a file of this one, whose path
+// is absolute.
+func CopyPath(n Node, path string) string { return filepath.Join(filepath.Dir(n.Data), "files", path) }
 
 // LogPath is the path of a node's log in the run's folder.
 func LogPath(dir, node string) string {

@@ -42,6 +42,7 @@ type Hosts struct {
 
 	assertions host.Assertions
 	subnet     netip.Prefix
+	shared     *host.Network
 
 	mu    sync.Mutex
 	nodes map[string]*node
@@ -62,7 +63,10 @@ func New(o host.Options) (*Hosts, error) {
 	if err := Able(); err != nil {
 		return nil, err
 	}
-	return &Hosts{tag: o.Tag, dir: o.Dir, data: o.Data, log: o.Log, disks: host.NewDisks(o), assertions: host.Assertions{Options: o}, nodes: make(map[string]*node)}, nil
+	return &Hosts{
+		tag: o.Tag, shared: o.Network, dir: o.Dir, data: o.Data, log: o.Log,
+		disks: host.NewDisks(o), assertions: host.Assertions{Options: o}, nodes: make(map[string]*node),
+	}, nil
 }
 
 // Able returns why this program cannot make a local cluster; nil if it can.
@@ -82,7 +86,7 @@ func (l *Hosts) Kind() string { return "local" }
 
 // Create makes the bridge, a namespace for each node and the data directories.
 func (l *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error) {
-	subnets, err := bridge.FreeSubnets(l.tag)
+	subnets, err := bridge.Subnets(l.tag, l.shared)
 	if err != nil {
 		return nil, err
 	}
@@ -90,6 +94,9 @@ func (l *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error)
 	var nodes []host.Node
 	for i, name := range names {
 		n := host.Node{Name: name, IP: bridge.NodeAddr(l.subnet, i), Data: filepath.Join(l.data, name)}
+		if l.shared != nil {
+			n.IP = l.shared.Nodes[name]
+		}
 		if err := l.disks.MakeData(name, n.Data); err != nil {
 			return nil, err
 		}

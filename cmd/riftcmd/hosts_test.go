@@ -1,0 +1,27 @@
+package riftcmd
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestBadHostsAreRefused(t *testing.T) {
+	for args, want := range map[string]string{
+		"plan --hosts a":                     "--hosts",
+		"run --cluster ssh":                  "--hosts: none given",
+		"soak --cluster ssh --runs 1":        "--hosts: none given",
+		"run --cluster local --hosts a":      `--cluster: "local" given with --hosts`,
+		"run --hosts a,b,a":                  `"a" given twice`,
+		"run --hosts a,,b":                   `"" given`,
+		"doctor --hosts=-V":                  `"-V" given`,
+		"bench --hosts a=b":                  "an IPv4 address after = allowed",
+		"bugs --hosts tls://a":               "tls://HOST:PORT allowed",
+		"agent --listen 127.0.0.1:0":         "both or none allowed",
+		"agent --listen 127.0.0.1:0 --tls .": "--tls: open tls.crt",
+	} {
+		t.Setenv("PATH", "") // no ssh, should a check let something pass
+		if code, _, errOut := rift(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errOut, want) {
+			t.Errorf("rift %s: exit %d, %q; want %q", args, code, errOut, want)
+		}
+	}
+}
