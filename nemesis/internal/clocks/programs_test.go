@@ -258,3 +258,18 @@ func TestScanFindsAChildThatItSawBeforeTheExec(t *testing.T) {
 		t.Error("the child counts as skewed")
 	}
 }
+
+func TestAgentSkewsNewProgramsAndHealsWithoutHarness(t *testing.T) {
+	needClocks(t)
+	c := faulttest.NewProgramCluster(t, 1, "clock")
+	agent := faulttest.ThroughAgent(t, c)
+	f := clockFault(t, fault.All, "skew=bump", "offset=1h")
+	reports := collectReports(f)
+	faulttest.Inject(t, f, agent)
+	checkOffset(t, c, time.Hour)
+	c.Ask("n1", "exec")
+	checkReapplied(t, reports)
+	checkOffset(t, c, time.Hour)
+	agent.Abandon()
+	checkOffset(t, c, 0)
+}

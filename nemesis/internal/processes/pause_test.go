@@ -3,9 +3,11 @@
 package processes
 
 import (
+	"errors"
 	"testing"
 
 	"rift/harness/history"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/internal/proc"
@@ -92,5 +94,23 @@ func TestPauseOutlivesItsNode(t *testing.T) {
 	}
 	if e := faulttest.Heal(t, f, c); !e.Proven {
 		t.Errorf("heal: %+v", e)
+	}
+}
+
+func TestAgentResumesWithoutHarness(t *testing.T) {
+	c := faulttest.NewProcessCluster(t, 1)
+	agent := faulttest.ThroughAgent(t, c)
+	f := faulttest.MakeFault(t, Pause, history.PlannedFault{Target: fault.All})
+	if e := faulttest.Inject(t, f, agent); !e.Proven {
+		t.Fatalf("inject: %+v", e)
+	}
+	agent.Abandon()
+	for _, pid := range familyOf(t, c, "n1") {
+		if all, stopped := threadsOf(t, pid); all == 0 || stopped > 0 {
+			t.Errorf("process %d has %d of %d threads stopped", pid, stopped, all)
+		}
+	}
+	if e, err := f.Heal(t.Context(), agent); e.Proven || !errors.Is(err, remote.ErrLost) {
+		t.Errorf("heal on a lost machine: %+v, %v", e, err)
 	}
 }
