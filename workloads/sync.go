@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"time"
 
 	"rift/checker"
 	"rift/harness/gen"
@@ -27,6 +28,8 @@ var gitSync = Workload{
 		return gen.UntilOK(finalAttempts, gen.Op{F: "read-both"})
 	},
 	Checkers: func() []checker.Named { return []checker.Named{{Name: "sync", Checker: checker.Sync{}}} },
+	// Each operation logs in, or runs git.
+	OpTimeout: 3 * time.Second,
 }
 
 func syncOp(p Params, i int) gen.Op {

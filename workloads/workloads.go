@@ -7,6 +7,8 @@
 package workloads
 
 import (
+	"time"
+
 	"rift/checker"
 	"rift/harness/gen"
 	"rift/harness/history"
@@ -39,6 +41,8 @@ type Workload struct {
 	Final func(p Params, keys []string, workers int) gen.Generator
 	// Checkers judge the history; further ones that suit every workload are added by the caller.
 	Checkers func() []checker.Named
+	// OpTimeout is the default of --op-timeout, for operations that are slow. 0: the usual one.
+	OpTimeout time.Duration
 }
 
 // All are the workloads, in the order in which they are listed.

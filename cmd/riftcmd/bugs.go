@@ -21,7 +21,7 @@ type bugsFlags struct {
 }
 
 func (a *app) bugsCommand() *cobra.Command {
-	o := bugsFlags{test: runspec.Options{Concurrency: "2n", OpTimeout: time.Second}}
+	o := bugsFlags{test: runspec.Options{Concurrency: "2n", OpTimeout: time.Second, DefaultOpTimeout: true}}
 	c := &cobra.Command{
 		Use: "bugs", Short: "Show that every bug planted in the reference node is found, and the healthy node is clean",
 		Long: `Runs every bug that can be switched on in the system under the workload and faults that should show it, with several
@@ -56,6 +56,11 @@ func (a *app) bugs(ctx context.Context, o bugsFlags) error {
 	if err != nil {
 		return err
 	}
+	system, err := runspec.FindSystem(o.test.System, o.test.Program)
+	if err != nil {
+		return err
+	}
+	o.cluster = clusterFor(o.cluster, system)
 	if done, err := a.reachNodes(ctx, o.cluster); done || err != nil {
 		return err
 	}

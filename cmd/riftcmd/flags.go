@@ -42,7 +42,7 @@ func (t *testFlags) add(c *cobra.Command) {
 	f.DurationVar(&t.DurableAfter, "durable-after", 0, "after which a lossy disk keeps what was not synced, as a kernel writes back by itself (default: never)")
 	f.StringSliceVar(&t.Bugs, "bug", nil, "bugs to switch on in the system; see 'rift list'. With one, the workload and the faults are those that show it, unless given")
 	f.DurationVarP(&t.Time, "time", "t", 60*time.Second, "length of the main phase")
-	f.DurationVar(&t.OpTimeout, "op-timeout", time.Second, "after which an operation counts as indeterminate")
+	f.DurationVar(&t.OpTimeout, "op-timeout", time.Second, "after which an operation counts as indeterminate; a workload or a system's file may have another default")
 	f.IntVarP(&t.Nodes, "nodes", "n", 5, "number of nodes, 1 to 9")
 	f.IntVar(&t.Spares, "spares", 0, "further nodes, which run only while a membership fault has made them members")
 	f.StringVarP(&t.Concurrency, "concurrency", "c", "2n", "clients: a number, or a multiple of the nodes such as 3n")

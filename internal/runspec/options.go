@@ -48,6 +48,9 @@ type Options struct {
 	Rate         float64
 	Seed         int64
 	Set          map[string]string
+
+	// DefaultOpTimeout means that nobody chose OpTimeout, so a workload may raise it.
+	DefaultOpTimeout bool
 }
 
 // FillForSystem fills in what the file of a system says of its tests, as far as the flags with
@@ -65,6 +68,7 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 	if able := WorkloadsOf(s); !given("workload") && len(able) > 0 && !slices.Contains(able, o.Workload) {
 		o.Workload = able[0]
 	}
+	o.DefaultOpTimeout = !given("op-timeout")
 	c, ok := s.(*custom.System)
 	if !ok {
 		return nil
@@ -73,7 +77,7 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 		o.Nodes = c.Nodes()
 	}
 	if timeout := c.File().OpTimeout; timeout > 0 && !given("op-timeout") {
-		o.OpTimeout = timeout
+		o.OpTimeout, o.DefaultOpTimeout = timeout, false
 	}
 	return nil
 }

@@ -79,3 +79,15 @@ func TestNemesisNone(t *testing.T) {
 		t.Errorf("kill,none: %v", err)
 	}
 }
+
+func TestWorkloadRaisesOnlyTheDefaultTimeout(t *testing.T) {
+	for given, want := range map[string]time.Duration{"": 3 * time.Second, "op-timeout": time.Second} {
+		o := Options{System: "network", Time: time.Second, OpTimeout: time.Second, Nodes: 3, Concurrency: "1"}
+		if err := o.FillForSystem(func(flag string) bool { return flag == given }); err != nil {
+			t.Fatal(err)
+		}
+		if s, err := New(o); err != nil || time.Duration(s.Test.OpTimeout) != want {
+			t.Errorf("flag %q given: got %s, %v, want %s", given, time.Duration(s.Test.OpTimeout), err, want)
+		}
+	}
+}

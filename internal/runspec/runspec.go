@@ -62,6 +62,9 @@ func New(o Options) (Spec, error) {
 	if o.Plan != "" && (len(o.Nemesis) > 0 || o.Swarm) {
 		return s, usage.Errorf("--plan and --nemesis or --swarm are both given; one of them is allowed")
 	}
+	if o.DefaultOpTimeout {
+		o.OpTimeout = max(o.OpTimeout, s.Workload.OpTimeout)
+	}
 	clients, err := o.checkNumbers()
 	if err != nil {
 		return s, err
