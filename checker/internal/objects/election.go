@@ -176,13 +176,13 @@ func (e *elections) judgeAnswer(seen sighting, before, now electionState) {
 	switch {
 	case certain && seen.term != now.leader.term:
 		e.report(wrongLeader, seen, now.leader, stillLed)
-	case certain:
-		e.confirmed++
 	case seen.term == 0:
 	case seen.term < before.newest.term:
 		e.report(oldTerm, seen, before.newest, wasTold)
 	case seen.term <= before.ended.term:
 		e.report(oldTerm, seen, before.ended, hadResigned)
+	case certain:
+		e.confirmed++
 	}
 }
 
