@@ -22,7 +22,7 @@ type syncOptions struct {
 	gitsync.Options
 	file, user, passwordFile string
 	json                     bool
-	log                      *slog.Logger // set for a recorder that keeps running
+	log                      *slog.Logger // set for a command that keeps running
 }
 
 func (a *app) syncCommand() *cobra.Command {
@@ -63,26 +63,35 @@ func (o *syncOptions) run(use func(context.Context, *gitsync.Syncer) error) func
 		}
 		store, err := o.connect(c.Context(), config)
 		if err != nil {
-			return err
+			return o.unlessStopped(c.Context(), err)
 		}
 		defer store.Close()
 		o.Owners = owners
 		s, err := gitsync.Open(c.Context(), config, store, o.Options)
 		if err != nil {
-			return err
+			return o.unlessStopped(c.Context(), err)
 		}
 		defer s.Close()
 		return use(c.Context(), s)
 	}
 }
 
-// connect returns a client of the store. A recorder that keeps running waits for the store.
+// unlessStopped drops the error of a command that runs until it is interrupted, once it is.
+func (o *syncOptions) unlessStopped(ctx context.Context, err error) error {
+	if o.log != nil && ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
+
+// connect returns a client of the store. A command that keeps running waits for the store.
 func (o *syncOptions) connect(ctx context.Context, config gitsync.Config) (*clientv3.Client, error) {
 	password, err := o.password()
 	if err != nil {
 		return nil, err
 	}
-	connect := func() (*clientv3.Client, error) { return gitsync.Connect(config, o.user, password) }
+	login := gitsync.Login{User: o.user, Password: password}
+	connect := func() (*clientv3.Client, error) { return gitsync.Connect(ctx, config, login) }
 	if o.log == nil {
 		return connect()
 	}
@@ -192,7 +201,11 @@ func (a *app) syncStatusCommand(o *syncOptions) *cobra.Command {
 		Long:    "Status compares both sides, and changes neither. The exit code is 0 only if they are the same.",
 		Example: "  clusterctl sync status\n  clusterctl sync status --listen 127.0.0.1:9470",
 		Args:    exactly(), ValidArgsFunction: cobra.NoFileCompletions,
-		PreRun: func(*cobra.Command, []string) { o.Cache = listen },
+		PreRun: func(*cobra.Command, []string) {
+			if o.Cache = listen; listen != "" {
+				o.log = slog.New(slog.NewTextHandler(a.err, nil))
+			}
+		},
 		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
 			if listen != "" {
 				return a.serveSyncMetrics(ctx, listen, s)

@@ -85,7 +85,7 @@ func (c *Clone) Close() error { return errors.Join(c.lock.Truncate(0), c.lock.Cl
 var (
 	// hookVariable matches what git sets for its hooks, which would redirect commands in the clone.
 	hookVariable = regexp.MustCompile(`^GIT_(WORK_TREE|COMMON_DIR|INDEX_FILE|QUARANTINE_PATH|\w*OBJECT_DIRECTOR\w+)=`)
-	needsLogin   = regexp.MustCompile(`could not read (Username|Password)|Authentication failed|Permission denied \(`)
+	needsLogin   = regexp.MustCompile(`could not read (Username|Password)|Permission denied \(`)
 	userInURL    = regexp.MustCompile(`(?i)(https?://)[^/\s]*@`)
 )
 
@@ -113,6 +113,8 @@ func (c *Clone) git(ctx context.Context, input []byte, args ...string) (string, 
 		return "", ctx.Err()
 	case limited.Err() != nil:
 		return "", &Error{args[0], fmt.Sprintf("not done within the timeout of %s", c.remote.Timeout)}
+	case strings.Contains(stderr.String(), "Authentication failed"):
+		return "", &Error{args[0], redact(c.remote.URL) + " refuses the credentials that git has for it"}
 	case needsLogin.MatchString(stderr.String()):
 		return "", &Error{args[0], redact(c.remote.URL) + " needs credentials; set up a credential helper or an SSH key for git"}
 	}

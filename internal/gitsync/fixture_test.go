@@ -24,6 +24,7 @@ func TestMain(m *testing.M) {
 	os.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	os.Setenv("GIT_CONFIG_NOSYSTEM", "1")
 	os.Setenv("no_proxy", "*")
+	os.Unsetenv("GIT_SSL_CAINFO")
 	os.Exit(built.Main(m))
 }
 
@@ -66,14 +67,22 @@ func (f *fixture) newStore() {
 		f.Cleanup(func() { cmd.Wait() })
 		f.config.Endpoints = []string{host + ":8379"}
 	} else {
-		c := node.DefaultConfig()
-		c.ID, c.HTTPAddr, c.RaftAddr, c.DataDir = "n1", "127.0.0.1:0", "127.0.0.1:0", f.TempDir()
-		c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = 2*time.Second, 2*time.Second, 2*time.Second
-		n := must(node.Start(c, node.LocalHost(), slog.New(slog.DiscardHandler)))
-		f.Cleanup(func() { n.Shutdown() })
-		f.config.Endpoints = []string{n.HTTPAddr()}
+		f.startNode(node.DefaultConfig())
 	}
-	store := must(Connect(f.config, "", "", grpc.WithChainUnaryInterceptor(f.intercept)))
+	f.connect()
+}
+
+func (f *fixture) startNode(c node.Config) {
+	c.ID, c.HTTPAddr, c.RaftAddr, c.DataDir = "n1", "127.0.0.1:0", "127.0.0.1:0", f.TempDir()
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = 2*time.Second, 2*time.Second, 2*time.Second
+	n := must(node.Start(c, node.LocalHost(), slog.New(slog.DiscardHandler)))
+	f.Cleanup(func() { n.Shutdown() })
+	f.config.Endpoints = []string{n.HTTPAddr()}
+}
+
+// connect waits until the store takes writes.
+func (f *fixture) connect() {
+	store := must(Connect(f.Context(), f.config, Login{}, grpc.WithChainUnaryInterceptor(f.intercept)))
 	f.Cleanup(func() { store.Close() })
 	f.store = store
 	await(f, "the store", func() bool { _, err := store.Put(f.Context(), "ready", ""); return err == nil })

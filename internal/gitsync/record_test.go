@@ -137,7 +137,7 @@ func TestComparisonOutlastsScrape(t *testing.T) {
 		}
 		return next(ctx, method, in, out, c, o...)
 	}
-	f.store = must(Connect(f.config, "", "", grpc.WithChainUnaryInterceptor(giveUp)))
+	f.store = must(Connect(t.Context(), f.config, Login{}, grpc.WithChainUnaryInterceptor(giveUp)))
 	defer f.store.Close()
 	s := f.open()
 	s.Metrics(t.Context()).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(scrape, "GET", "/metrics", nil))
@@ -168,7 +168,7 @@ func TestAwaitStore(t *testing.T) {
 	_, err := AwaitStore(t.Context(), slog.New(slog.DiscardHandler), func() (*clientv3.Client, error) {
 		switch calls++; calls {
 		case 1:
-			return Connect(Config{Endpoints: []string{silent.Addr().String()}}, "ann", "secret")
+			return Connect(t.Context(), Config{Endpoints: []string{silent.Addr().String()}}, Login{"ann", "secret"})
 		case 2:
 			return nil, storeError(nil, rpctypes.ErrNoLeader)
 		}

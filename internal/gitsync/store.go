@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"strings"
 	"time"
 
@@ -24,14 +25,17 @@ import (
 // storeTimeout bounds each request to the store.
 const storeTimeout = 5 * time.Second
 
-// Connect returns a client of the configuration's store. With a user, it logs in.
-func Connect(c Config, user, password string, dial ...grpc.DialOption) (client *clientv3.Client, err error) {
+// A Login is a user of the store. The zero Login is none.
+type Login struct{ User, Password string }
+
+// Connect returns a client of the configuration's store, for use until the context ends.
+func Connect(ctx context.Context, c Config, login Login, dial ...grpc.DialOption) (client *clientv3.Client, err error) {
 	reconnect := grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: storeTimeout}
 	reconnect.Backoff.MaxDelay = time.Second
 	config := clientv3.Config{
-		Endpoints: c.Endpoints, Username: user, Password: password, Logger: zap.NewNop(),
+		Context: ctx, Endpoints: c.Endpoints, Username: login.User, Password: login.Password, Logger: zap.NewNop(),
 		DialTimeout: storeTimeout, DialKeepAliveTime: 30 * time.Second, DialKeepAliveTimeout: storeTimeout,
-		DialOptions: append(dial, grpc.WithConnectParams(reconnect)),
+		DialOptions: append(dial, grpc.WithConnectParams(reconnect), grpc.WithChainUnaryInterceptor(keepDialError)),
 	}
 	if c.CAFile != "" {
 		files := transport.TLSInfo{TrustedCAFile: c.CAFile, CertFile: c.CertFile, KeyFile: c.KeyFile}
@@ -41,6 +45,25 @@ func Connect(c Config, user, password string, dial ...grpc.DialOption) (client *
 	}
 	client, err = clientv3.New(config)
 	return client, storeError(c.Endpoints, err)
+}
+
+// A dialError says why there was no connection until a request timed out.
+type dialError string
+
+func (e dialError) Error() string { return string(e) }
+
+var lastDialError = regexp.MustCompile(`latest balancer error: (?:last connection error: )?(?:connection error: desc = )?(.*)`)
+
+// keepDialError saves the cause of a timeout, such as a wrong certificate. gRPC has it only as
+// text, and etcd's client drops that.
+func keepDialError(ctx context.Context, method string, in, out any, c *grpc.ClientConn, next grpc.UnaryInvoker, o ...grpc.CallOption) error {
+	err := next(ctx, method, in, out, c, o...)
+	if s := status.Convert(err); s.Code() == codes.DeadlineExceeded {
+		if m := lastDialError.FindStringSubmatch(s.Message()); m != nil {
+			return dialError(strings.Trim(m[1], `"`))
+		}
+	}
+	return err
 }
 
 // AwaitStore calls connect until the store accepts or refuses the client, or the context ends.
@@ -75,6 +98,8 @@ func storeError(endpoints []string, err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.As(err, new(dialError)):
+		return fmt.Errorf("the store at %s %w: %w", strings.Join(endpoints, ", "), errNoAnswer, err)
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("the store at %s %w within %s", strings.Join(endpoints, ", "), errNoAnswer, storeTimeout)
 	case errors.Is(err, rpctypes.ErrUserEmpty):

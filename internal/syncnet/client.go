@@ -145,7 +145,7 @@ func (c *client) asRoot(ctx context.Context, use func(*gitsync.Syncer) error) er
 		return err // sooner than Connect would
 	}
 	config := config(c.system.repository(), c.system.address(c.node), c.system.clones(), c.system.nodes)
-	store, err := gitsync.Connect(config, "root", "root", dialFrom(c.node))
+	store, err := gitsync.Connect(ctx, config, gitsync.Login{User: "root", Password: "root"}, dialFrom(c.node))
 	if err != nil {
 		return notDone(err)
 	}

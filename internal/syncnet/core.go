@@ -2,6 +2,7 @@ package syncnet
 
 import (
 	"context"
+	"errors"
 	"io"
 	"log"
 	"log/slog"
@@ -24,7 +25,11 @@ func Core(args []string, node func(args []string)) {
 		name := args[0]
 		c := config(gitURL, args[2], args[3], []string{name})
 		o := gitsync.Options{Owners: []string{name, "core"}, Bugs: strings.Split(args[4], ",")}
-		go func() { log.Fatal(forward(args[1])) }()
+		l, err := net.Listen("tcp", gitAddress)
+		if err != nil {
+			log.Fatal(err)
+		}
+		go forward(l, args[1])
 		go func() {
 			for range time.Tick(200 * time.Millisecond) {
 				slog.Info("the recorder waits", "for", record(context.Background(), c, o))
@@ -35,7 +40,7 @@ func Core(args []string, node func(args []string)) {
 }
 
 func record(ctx context.Context, c gitsync.Config, o gitsync.Options) error {
-	store, err := gitsync.Connect(c, o.Owners[0], o.Owners[0])
+	store, err := gitsync.Connect(ctx, c, gitsync.Login{User: o.Owners[0], Password: o.Owners[0]})
 	if err != nil {
 		return err
 	}
@@ -54,18 +59,18 @@ const (
 	gitURL     = "git://" + gitAddress + "/remote.git"
 )
 
-// forward passes connections on to the server's Unix socket, which git cannot dial.
-func forward(socket string) error {
-	l, err := net.Listen("tcp", gitAddress)
-	if err != nil {
-		return err
-	}
+// forward passes connections on to the server's Unix socket, which git cannot dial. It ends when
+// the listener is closed.
+func forward(l net.Listener, socket string) {
 	pipe := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		to.Close()
 	}
 	for {
 		client, err := l.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
 		if err != nil { // a fault may have taken all file descriptors
 			time.Sleep(100 * time.Millisecond)
 			continue

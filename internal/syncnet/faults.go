@@ -1,7 +1,9 @@
 package syncnet
 
 import (
+	"os"
 	"path/filepath"
+	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -14,27 +16,37 @@ const (
 	slow    = "remote-slow"
 )
 
-// hooks delay and reject pushes. A push to the branch probe shows that, and changes nothing.
+// slowDelay is how long a slow server lets each connection wait.
+const slowDelay = 1500 * time.Millisecond
+
+// hooks reject pushes, and drop the connections that were slow. A push to the branch probe shows
+// the faults, and changes nothing.
 var hooks = map[string]string{
 	"pre-receive": `#!/bin/sh
-if [ -e "${MARKER}remote-slow" ]; then sleep 1; echo "fault: remote-slow"; fi
-if [ -e "${MARKER}remote-rejects" ]; then echo "fault: remote-rejects"; exit 1; fi
+if [ -n "$SLOW" ]; then echo "fault: remote-slow"; fi
+if [ -n "$REJECTS" ]; then echo "fault: remote-rejects"; exit 1; fi
 read -r _ _ ref; [ "$ref" != refs/heads/probe ]
 `,
 	"post-receive": `#!/bin/sh
-if [ -e "${MARKER}remote-slow" ]; then sleep 2; kill $PPID; fi
+if [ -n "$SLOW" ]; then sleep 2; kill $PPID; fi
 `,
 }
 
 // marker returns the path of the file that exists while a node has a fault.
 func (s *System) marker(node, fault string) string { return filepath.Join(s.dir, node+"."+fault) }
 
+// has reports whether a node has a fault.
+func (s *System) has(node, fault string) bool {
+	_, err := os.Stat(s.marker(node, fault))
+	return err == nil
+}
+
 // OwnFaults returns the faults of the repository.
 func (*System) OwnFaults() []nemesis.Own {
 	return []nemesis.Own{
 		{Name: away, Doc: "The Git server drops the connections of nodes.", Heals: true, Proves: true},
 		{Name: rejects, Doc: "The Git server rejects the pushes of nodes.", Heals: true, Proves: true},
-		{Name: slow, Doc: "The Git server takes the pushes of nodes late, and drops the connection before it is done.", Heals: true, Proves: true},
+		{Name: slow, Doc: "The Git server answers nodes late, and drops the connection after it has taken a push.", Heals: true, Proves: true},
 	}
 }
 

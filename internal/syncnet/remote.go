@@ -15,6 +15,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/sleep"
 )
 
 func (s *System) repository() string { return filepath.Join(s.dir, "remote.git") }
@@ -75,10 +76,10 @@ func (s *System) create() error {
 	return nil
 }
 
-// serve answers a node's connection, unless the repository is away for it.
+// serve answers a node's connection, with the faults that the node has.
 func (s *System) serve(ctx context.Context, conn *net.UnixConn, node string) {
 	defer conn.Close()
-	if _, err := os.Stat(s.marker(node, away)); err == nil {
+	if s.has(node, away) {
 		return
 	}
 	socket, err := conn.File()
@@ -87,7 +88,13 @@ func (s *System) serve(ctx context.Context, conn *net.UnixConn, node string) {
 	}
 	defer socket.Close()
 	cmd := s.command(ctx, "daemon", "--inetd", "--log-destination=none", "--export-all", "--enable=receive-pack", "--base-path="+s.dir)
-	cmd.Stdin, cmd.Stdout, cmd.Env = socket, socket, append(cmd.Env, "MARKER="+s.marker(node, ""))
+	cmd.Stdin, cmd.Stdout = socket, socket
+	if s.has(node, slow) && sleep.For(ctx, slowDelay) {
+		cmd.Env = append(cmd.Env, "SLOW=1")
+	}
+	if s.has(node, rejects) {
+		cmd.Env = append(cmd.Env, "REJECTS=1")
+	}
 	_ = cmd.Run() // the node logs what went wrong
 }
 

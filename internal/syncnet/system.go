@@ -58,7 +58,12 @@ func (*System) Bugs() []harness.Bug {
 		return harness.Bug{Name: name, Doc: doc, Workload: "sync", Nemesis: []string{fault}, Checker: "sync"}
 	}
 	return []harness.Bug{
-		bug(gitsync.BugForcePush, "partition", "a recorder that is behind forces its push"),
+		{
+			Name: gitsync.BugForcePush, Doc: "a recorder that is behind forces its push",
+			// A commit that is dropped at once is recorded again, which does no harm. So pushes
+			// must be late enough for others to have built on what they drop.
+			Workload: "sync", Checker: "sync", Plan: "at 1s every 20s " + slow + " minority for 15s\n",
+		},
 		bug(gitsync.BugWatchFromNow, away, "after a failure, a recorder watches from the current revision"),
 		bug(gitsync.BugUndelete, "kill", "a file whose key was deleted counts as new in Git"),
 		bug(gitsync.BugLeakSecrets, "kill", "a recorder commits secrets like other keys"),
@@ -107,7 +112,7 @@ func config(repository, endpoint, cache string, nodes []string) gitsync.Config {
 
 // Prepare adds the users root, entry, and one for each core node. Names serve as passwords.
 func (s *System) Prepare(ctx context.Context, all []harness.Node, _ harness.Executor, _ history.Test) error {
-	store, err := gitsync.Connect(gitsync.Config{Endpoints: []string{s.address(all[0])}}, "", "", dialFrom(all[0]))
+	store, err := gitsync.Connect(ctx, gitsync.Config{Endpoints: []string{s.address(all[0])}}, gitsync.Login{}, dialFrom(all[0]))
 	if err != nil {
 		return err
 	}

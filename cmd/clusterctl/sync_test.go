@@ -1,0 +1,39 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestSyncInterruptedWhileItWaits(t *testing.T) {
+	for command, want := range map[string]int{"record r": 0, "status --listen 127.0.0.1:0": 0, "record r --once": 1} {
+		store, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer store.Close()
+		ctx, interrupt := context.WithCancel(t.Context())
+		go func() {
+			defer interrupt()
+			if conn, err := store.Accept(); err == nil {
+				conn.Close()
+			}
+		}()
+		file := filepath.Join(t.TempDir(), "sync.yaml")
+		text := fmt.Appendf(nil, "{repository: r.git, endpoints: [%q], areas: [{folder: r, owner: r}]}", store.Addr())
+		if err := os.WriteFile(file, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var out bytes.Buffer
+		args := append(strings.Fields("sync "+command), "-f", file, "--user", "ann", "--password-file", file)
+		if code := run(ctx, args, &out, &out); code != want {
+			t.Errorf("%s: exit code %d, want %d\n%s", command, code, want, &out)
+		}
+	}
+}
