@@ -59,7 +59,8 @@ type Soak struct {
 	Unproven []SoakGroup `json:"unproven"`
 	// assertions of the system's own code, and whether each has held in some run
 	Assertions map[string]bool `json:"assertions,omitempty"`
-	Runs       []SoakRun       `json:"runs"`
+	Merged     *Merged         `json:"merged,omitempty"` // nil unless `rift merge` wrote it
+	Runs       []SoakRun       `json:"runs"`             // sorted by number
 }
 
 // SoakCounts counts runs by outcome. The sum is the number of runs that have ended.

@@ -35,6 +35,12 @@ func (s *Soak) Sum() {
 		slices.SortStableFunc(groups, func(a, b SoakGroup) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
 	}
 	s.Verdict, s.Reason = s.judge()
+	if s.lacksParts() {
+		s.Reason += fmt.Sprintf(" It was %s.", s.Merged)
+		if s.Verdict == checker.Valid {
+			s.Verdict = checker.Unknown
+		}
+	}
 }
 
 func (c *SoakCounts) add(o SoakOutcome) {

@@ -34,6 +34,11 @@ func writeSoakJUnit(w io.Writer, s *Soak) error {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
+	if s.lacksParts() {
+		suite.Errors++
+		problem := &junitProblem{s.Merged.String(), string(OutcomeUnknown), visible(strings.Join(s.Merged.Notes, "; "))}
+		suite.Cases = append(suite.Cases, junitCase{Name: "all parts", Class: suite.Name, Time: junitTime(0), Error: problem})
+	}
 	suite.Tests = len(suite.Cases)
 	return encodeJUnit(w, suite)
 }

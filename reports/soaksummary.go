@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,6 +64,11 @@ func (c SoakCounts) String() string {
 // facts returns what the user asked for, and the soak's progress.
 func (s *Soak) facts() []fact {
 	list := []fact{{"System", s.System}, {"Seed", fmt.Sprint(s.Seed)}, {"Runs", s.Counts.String()}, {"Made in", s.pace()}, {"State", s.state()}}
+	if s.Merged != nil {
+		for _, note := range s.Merged.Notes {
+			list = append(list, fact{"Parts", note})
+		}
+	}
 	if s.Resumed > 0 {
 		list = append(list, fact{"Resumed", plural.Count(s.Resumed, "time")})
 	}
@@ -84,6 +90,9 @@ func (s *Soak) pace() string {
 }
 
 func (s *Soak) state() string {
+	if s.Merged != nil {
+		return s.Merged.String()
+	}
 	switch s.State {
 	case SoakDone:
 		return "done"
@@ -95,8 +104,11 @@ func (s *Soak) state() string {
 	return "running; if it was killed, it can be resumed"
 }
 
-// run returns a run by its number.
-func (s *Soak) run(number int) SoakRun { return s.Runs[number-1] }
+// run returns a run by its number. A part of a soak has only some numbers.
+func (s *Soak) run(number int) SoakRun {
+	i, _ := slices.BinarySearchFunc(s.Runs, number, func(r SoakRun, n int) int { return r.Number - n })
+	return s.Runs[i]
+}
 
 // numbersShown is how many runs of a group are named. The others are only counted.
 const numbersShown = 10

@@ -36,7 +36,7 @@ func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
 	if err != nil || len(files) < 2 {
 		t.Fatalf("workflows: %v, %v", files, err)
 	}
-	for _, file := range files {
+	for _, file := range append(files, "../../docs/examples/parts/matrix.yml") {
 		checkWorkflow(t, file, string(makefile))
 	}
 	unit, err := os.ReadFile("../../docs/examples/systemd/rift-soak.service")
@@ -76,7 +76,7 @@ func checkWorkflow(t *testing.T, file, makefile string) {
 }
 
 // node24 are the first versions of the actions that run on Node 24. Runners have no older one.
-var node24 = map[string]int{"actions/checkout": 5, "actions/setup-go": 6, "actions/upload-artifact": 6}
+var node24 = map[string]int{"actions/checkout": 5, "actions/setup-go": 6, "actions/upload-artifact": 6, "actions/download-artifact": 7}
 
 func checkAction(t *testing.T, file, uses string) {
 	t.Helper()
@@ -132,6 +132,7 @@ func checkCommands(t *testing.T, where, text string) (n int) {
 	t.Helper()
 	for _, line := range regexp.MustCompile(`bin/rift ([^>\n']+)`).FindAllStringSubmatch(text, -1) {
 		n++
+		line[1] = strings.ReplaceAll(line[1], `"$PART"`, "3/20")
 		args := strings.Fields(regexp.MustCompile(`"[^"]*\$\(.*\)"|"\$\w+"`).ReplaceAllString(line[1], "1h"))
 		command, rest, err := new(app).root().Find(args)
 		if err == nil {

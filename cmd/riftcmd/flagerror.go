@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"rift/internal/nearest"
+	"rift/internal/part"
 	"rift/internal/runspec"
 	"rift/internal/shell"
 	"rift/internal/usage"
@@ -76,6 +77,8 @@ func wantedBy(f *pflag.Flag) string {
 		return "true or false"
 	case "stringToString":
 		return "name=value"
+	case part.Part{}.Type():
+		return part.Syntax
 	}
 	return "a value"
 }

@@ -76,7 +76,7 @@ not be made, 64 bad usage.`,
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "log what is done, and how, to standard error")
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(
-		a.initCommand(), a.runCommand(), a.soakCommand(), a.simCommand(), a.planCommand(), a.listCommand(),
+		a.initCommand(), a.runCommand(), a.soakCommand(), a.simCommand(), a.mergeCommand(), a.planCommand(), a.listCommand(),
 		a.checkCommand(), a.reportCommand(), a.exportCommand(), a.convertCommand(), a.serveCommand(),
 		a.replayCommand(), a.shrinkCommand(), a.adoptCommand(), a.regressCommand(),
 		a.bugsCommand(), a.clientCommand(), a.benchCommand(), a.doctorCommand(), a.sweepCommand(), a.versionCommand(),

@@ -38,7 +38,8 @@ the same history to the byte, on any machine and under any load.
 
 The faults that can be simulated: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 		Example: `  rift sim --seed 42 --nemesis kill,partition,pause
-  rift sim --bug stale-read --time 20s --seed 1`,
+  rift sim --bug stale-read --time 20s --seed 1
+  rift sim --seeds 1..100000 --part 3/100`,
 		Args: maySystem,
 		RunE: func(c *cobra.Command, _ []string) error { return a.sim(c, o) },
 	}
@@ -59,8 +60,11 @@ The faults that can be simulated: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 }
 
 func (a *app) sim(c *cobra.Command, o simFlags) error {
-	ctx, r := c.Context(), a.runner("", o.store)
+	ctx, r := c.Context(), a.runner("", o.search.part.Store(o.store))
 	if o.from != "" {
+		if !o.search.part.Whole() {
+			return usage.Errorf("--from and --part are both given; one of them is allowed")
+		}
 		if err := checkRunFolder(o.from); err != nil {
 			return err
 		}
@@ -86,7 +90,7 @@ func (a *app) sim(c *cobra.Command, o simFlags) error {
 			Drawn: runspec.Drawn{Concurrency: !given("concurrency"), Rate: !given("rate"), Spares: !given("spares")},
 		}.Work(ctx, os.Stdin, a.out)
 	case o.search.seeds != "":
-		return a.searchSeeds(ctx, o.search)
+		return a.searchSeeds(c, o, spec.Test.Name)
 	}
 	spec.Test.Schedule = o.schedule
 	return a.simulate(ctx, spec, o.store)

@@ -12,6 +12,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/part"
 	"rift/internal/runner"
 	"rift/internal/runspec"
 	"rift/internal/soak"
@@ -25,6 +26,7 @@ type soakFlags struct {
 	workloads []string
 	time      time.Duration // after which no further run begins
 	runs      int
+	part      part.Part
 	cluster   string
 	hosts     []string
 	store     string
@@ -55,6 +57,7 @@ Exit codes: 0 if no promise was broken and some run is valid, 1 if one was broke
 		Example: `  rift soak --time 8h
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
+  rift soak --time 8h --seed 7 --part 3/100
   rift soak --resume`,
 		Args: maySystem,
 		RunE: func(c *cobra.Command, _ []string) error { return a.soak(c, &o) },
@@ -69,12 +72,13 @@ func (o *soakFlags) add(c *cobra.Command) {
 	for _, name := range sharedFlags {
 		f.AddFlag(run.Flags().Lookup(name))
 	}
-	f.Lookup("name").Usage = "name of the soak, and of its folder in the store (default: soak- and the time)"
+	f.Lookup("name").Usage = "name of the soak, and of its folder in the store (default: soak- and the time, or the seed with --part)"
 	f.Lookup("nemesis").Usage = "faults of which each run's are drawn (default: all that fit)"
 	f.Lookup("seed").Usage = "that everything is drawn from (default: a random one, printed first)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "what clients do, each in turn (default: all that the system can)")
 	f.DurationVarP(&o.time, "time", "t", 0, "after which no further run begins")
-	f.IntVar(&o.runs, "runs", 0, "number of runs")
+	f.IntVar(&o.runs, "runs", 0, "number of runs, of all parts together")
+	f.Var(&o.part, "part", "make only this part of the runs, as in 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "length of each run's main phase")
 	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, ssh, auto, or sim for simulated runs")
 	hostsFlag(c, &o.hosts)
@@ -98,6 +102,8 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("--runs: %d given, 1 or more allowed", o.runs)
 	case o.time == 0 && o.runs == 0:
 		return usage.Errorf("--time, --runs: neither is given, one or both wanted, such as --time 8h")
+	case o.runs > 0 && o.part.Count > o.runs:
+		return usage.Errorf("--part: %s given, at most %d parts allowed with --runs %[2]d", o.part, o.runs)
 	case o.test.Time <= 0:
 		return usage.Errorf("--run-time: %s given, more than 0 allowed", o.test.Time)
 	case o.keep < 0:

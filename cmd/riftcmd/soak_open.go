@@ -23,6 +23,10 @@ import (
 
 // openSoak begins a soak or, with --resume, opens one that was killed or stopped. It is locked.
 func (a *app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
+	o.store = o.part.Store(o.store)
+	if !o.part.Whole() && c.Flags().Changed("seed") {
+		o.test.Name = cmp.Or(o.test.Name, fmt.Sprint("soak-", o.test.Seed))
+	}
 	if o.resume {
 		dir, record, err := soak.Find(o.store, o.test.Name)
 		if err != nil {
@@ -37,6 +41,9 @@ func (a *app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	o.setSimDefaults(c.Flags())
 	if !c.Flags().Changed("seed") {
+		if !o.part.Whole() {
+			return nil, usage.Errorf("--part: %s given without --seed; all parts need the same seed, such as --seed 1", o.part)
+		}
 		o.test.Seed = int64(rand.Uint32())
 	}
 	now := time.Now()
@@ -55,7 +62,7 @@ func (a *app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	s := a.newSoak(*o, dir, &reports.Soak{
 		Version: reports.SoakVersion, Name: o.test.Name, Seed: o.test.Seed, System: o.test.System,
-		Time: history.Duration(o.time), Wanted: o.runs, Flags: givenFlags(c.Flags()), Rift: build.Version(),
+		Time: history.Duration(o.time), Wanted: o.part.Share(o.runs), Flags: givenFlags(c.Flags()), Rift: build.Version(),
 		Started: now, State: reports.SoakRunning,
 	})
 	if err := s.Lock(); err != nil {
@@ -67,7 +74,7 @@ func (a *app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 // newSoak is the soak in a folder, with the flags that it has now.
 func (a *app) newSoak(o soakFlags, dir string, record *reports.Soak) *soak.Soak {
 	return &soak.Soak{
-		Dir: dir, Record: record, Log: a.logger(), Draw: o.series().Run,
+		Dir: dir, Record: record, Part: o.part, Log: a.logger(), Draw: o.series().Run,
 		Limits: soak.Limits{Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
 	}
 }
@@ -87,6 +94,9 @@ var changeableFlags = []string{"time", "runs", "keep", "disk-budget", "give-up"}
 // resumeSoak opens a soak with the flags that it was begun with. Those of changeableFlags may have
 // been changed on the command line.
 func (a *app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *reports.Soak) (*soak.Soak, error) {
+	if record.Merged != nil {
+		return nil, usage.Errorf("--resume: %s was merged from parts; resume those with --part, and merge again", dir)
+	}
 	begun := &cobra.Command{}
 	var o soakFlags
 	o.add(begun)
@@ -107,7 +117,7 @@ func (a *app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *re
 		return nil, err
 	}
 	record.Flags = givenFlags(begun.Flags())
-	record.Time, record.Wanted = history.Duration(o.time), o.runs
+	record.Time, record.Wanted = history.Duration(o.time), o.part.Share(o.runs)
 	if record.State != reports.SoakDone || s.Wanted() {
 		record.State = reports.SoakRunning
 		record.Resumed++
@@ -122,7 +132,7 @@ var unrecordedFlags = []string{"resume", "store", "name", "seed", "verbose"}
 func givenFlags(flags *pflag.FlagSet) map[string]string {
 	all := make(map[string]string)
 	flags.Visit(func(f *pflag.Flag) {
-		if !slices.Contains(unrecordedFlags, f.Name) {
+		if f.Changed && !slices.Contains(unrecordedFlags, f.Name) {
 			// lists are printed in brackets, and read without
 			all[f.Name] = strings.TrimSuffix(strings.TrimPrefix(f.Value.String(), "["), "]")
 		}

@@ -17,7 +17,7 @@ import (
 // LoadProgram reads and compiles the program that nodes run in the simulation. Without a path it
 // is node.wasm beside rift, or the one in rift, or bin/node.wasm.
 func LoadProgram(ctx context.Context, path string) (*sim.Program, error) {
-	wasm, err := readProgram(path)
+	wasm, err := ReadProgram(path)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +28,8 @@ func LoadProgram(ctx context.Context, path string) (*sim.Program, error) {
 	return sim.LoadProgram(ctx, wasm, cache)
 }
 
-func readProgram(path string) ([]byte, error) {
+// ReadProgram returns the program that LoadProgram compiles.
+func ReadProgram(path string) ([]byte, error) {
 	if path != "" {
 		wasm, err := os.ReadFile(path)
 		if err != nil {

@@ -2,17 +2,21 @@
 //
 // Runs are made by workers: processes of this program that read seeds from their standard input and
 // write a Result for each to their standard output. Each calls the workers, a Tally adds up what
-// they found, and a Hunt looks for planted bugs.
+// they found, a Journal records it for a part of a search, and a Hunt looks for planted bugs.
 package search
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"math"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"rift/internal/part"
 )
 
 // Seeds is a range of seeds, both ends included.
@@ -34,6 +38,21 @@ func ParseSeeds(s string) (r Seeds, err error) {
 	return r, nil
 }
 
+// Len returns the number of seeds, but at most math.MaxInt.
+func (s Seeds) Len() int { return int(min(uint64(s.Last-s.First), math.MaxInt-1)) + 1 }
+
+// Left returns the seeds of a part that have no result yet, in ascending order.
+func (s Seeds) Left(p part.Part, results map[int64]Result) iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		for n := range p.Share(s.Len()) {
+			seed := s.First + int64(p.Number(n)-1)
+			if _, done := results[seed]; !done && !yield(seed) {
+				return
+			}
+		}
+	}
+}
+
 // Workers says how runs are made.
 type Workers struct {
 	Args []string      // command line of a simulated run, without its seed
@@ -44,8 +63,10 @@ type Workers struct {
 // Each has workers make the runs of the seeds, and hands each result to take as it comes. It ends
 // when no seed is left, when take returns false, or when the context ends; runs that are under way
 // then are waited for, and handed on too. A worker that broke down or hung is replaced.
-func Each(ctx context.Context, w Workers, seeds Seeds, take func(Result) (more bool)) error {
-	q := &queue{next: seeds.First, last: seeds.Last, take: take}
+func Each(ctx context.Context, w Workers, seeds iter.Seq[int64], take func(Result) (more bool)) error {
+	next, stop := iter.Pull(seeds)
+	defer stop()
+	q := &queue{next: next, take: take}
 	failed := make([]error, w.Jobs)
 	var working sync.WaitGroup
 	for i := range failed {
@@ -57,20 +78,19 @@ func Each(ctx context.Context, w Workers, seeds Seeds, take func(Result) (more b
 
 // queue gives seeds to several workers, and takes their results.
 type queue struct {
-	mu         sync.Mutex
-	next, last int64
-	stopped    bool
-	take       func(Result) (more bool)
+	mu      sync.Mutex
+	next    func() (int64, bool)
+	stopped bool
+	take    func(Result) (more bool)
 }
 
 func (q *queue) pull() (seed int64, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.stopped || q.next > q.last {
+	if q.stopped {
 		return 0, false
 	}
-	q.next++
-	return q.next - 1, true
+	return q.next()
 }
 
 func (q *queue) put(r Result) {

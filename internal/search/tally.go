@@ -17,6 +17,8 @@ import (
 
 // Tally is what a search has found so far.
 type Tally struct {
+	Unfinished bool // some seeds were not searched
+
 	began          time.Time
 	wall           time.Duration
 	seeds          int
@@ -73,6 +75,12 @@ func (t *Tally) Add(r Result) {
 	}
 }
 
+// AddRecorded counts a result from a journal, and the time that it took.
+func (t *Tally) AddRecorded(r Result) {
+	t.Add(r)
+	t.wall += r.Wall
+}
+
 // join adds a result to the group of that name.
 func join(groups map[string]*failures, what string, r Result) {
 	g := groups[what]
@@ -96,14 +104,22 @@ func (t *Tally) Failed() (n int) {
 
 // Line is the search so far in one line.
 func (t *Tally) Line(total int64, took time.Duration) string {
-	return fmt.Sprintf("%d of %d seeds (%.0f a minute): %s", t.seeds, total, float64(t.seeds)/took.Minutes(), t.outcomes())
+	return fmt.Sprintf("%d of %d seeds (%.0f a minute): %s", t.seeds, total, float64(t.seeds)/(t.wall+took).Minutes(), t.outcomes())
 }
 
-// Done ends the search's time.
-func (t *Tally) Done() { t.wall = time.Since(t.began) }
+// Done adds the time since the tally began.
+func (t *Tally) Done() { t.wall += time.Since(t.began) }
 
-// Valid is how many seeds were valid.
-func (t *Tally) Valid() int { return t.valid }
+// Verdict is invalid if a seed failed, and otherwise valid if all were searched and one is valid.
+func (t *Tally) Verdict() checker.Verdict {
+	switch {
+	case t.Failed() > 0:
+		return checker.Invalid
+	case t.valid > 0 && !t.Unfinished:
+		return checker.Valid
+	}
+	return checker.Unknown
+}
 
 func (t *Tally) outcomes() string {
 	s := fmt.Sprintf("%d valid, %d failed", t.valid, t.Failed())
@@ -116,8 +132,7 @@ func (t *Tally) outcomes() string {
 	return s
 }
 
-// Write writes what the search has tested and then, at its end, what it has found. Done must have
-// been called.
+// Write writes what the search has tested and then, at its end, what it has found.
 func (t *Tally) Write(out io.Writer) error {
 	faults := terminal.Table{Head: []string{"fault", "planned", "bit"}}
 	for _, kind := range slices.Sorted(maps.Keys(t.faults)) {
@@ -148,14 +163,14 @@ func (t *Tally) Write(out io.Writer) error {
 		fmt.Fprintln(out)
 	}
 	sign := "?"
-	switch {
-	case t.Failed() > 0:
+	switch t.Verdict() {
+	case checker.Invalid:
 		sign = "✗"
-	case t.valid > 0:
+	case checker.Valid:
 		sign = "✓"
 	}
 	_, err := fmt.Fprintf(out, "%s %s in %s (%.1f a minute), %s virtual seconds, %s: %s\n", sign, plural.Count(t.seeds, "seed"), t.wall.Round(100*time.Millisecond),
-		float64(t.seeds)/t.wall.Minutes(), plural.Thousands(int(t.virtual.Seconds())), plural.Count(t.operations, "operation"), t.outcomes())
+		float64(t.seeds)/max(1, t.wall).Minutes(), plural.Thousands(int(t.virtual.Seconds())), plural.Count(t.operations, "operation"), t.outcomes())
 	return err
 }
 

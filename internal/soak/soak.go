@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/part"
 	"rift/reports"
 )
 
@@ -25,6 +26,7 @@ import (
 type Soak struct {
 	Dir    string
 	Record *reports.Soak
+	Part   part.Part // of the runs that are made here
 	Limits Limits
 	Log    *slog.Logger
 	// Draw returns run number n, from 1. The same number gives the same run.

@@ -58,7 +58,7 @@ func (s *Soak) hopeless() bool {
 
 // begin draws the next run, and records it before anything of it is done.
 func (s *Soak) begin() (run *reports.SoakRun, args []string, err error) {
-	number := len(s.Record.Runs) + 1
+	number := s.Part.Number(len(s.Record.Runs))
 	drawn, err := s.Draw(number)
 	if err != nil {
 		return nil, nil, err
@@ -67,7 +67,7 @@ func (s *Soak) begin() (run *reports.SoakRun, args []string, err error) {
 		Number: number, Workload: drawn.Workload, Seed: drawn.Seed, Faults: drawn.Faults,
 		Command: drawn.Command, Started: time.Now(),
 	})
-	return &s.Record.Runs[number-1], drawn.Args, s.Save()
+	return &s.Record.Runs[len(s.Record.Runs)-1], drawn.Args, s.Save()
 }
 
 // ended makes room on the disk after a run, and saves the record.

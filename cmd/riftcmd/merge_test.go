@@ -1,0 +1,79 @@
+package riftcmd
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rift/harness/built"
+	"rift/harness/need"
+	"rift/reports"
+)
+
+// fullOnly skips a test that starts many simulations, except in CI.
+func fullOnly(t *testing.T) {
+	need.Asked(t, os.Getenv("RIFT_FULL") != "", "set RIFT_FULL=1")
+	t.Parallel()
+}
+
+func TestSearchInParts(t *testing.T) {
+	fullOnly(t)
+	program, dir := built.Program(t, "rift"), t.TempDir()
+	cmd := exec.CommandContext(t.Context(), "../../docs/examples/parts/compare.sh", dir, "2",
+		"--seeds", "1..5", "--bug", "stale-read", "--nodes", "3", "--time", "6s")
+	cmd.Env = append(os.Environ(), "RIFT="+program)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	again := regexp.MustCompile(`again +(.*)`).FindStringSubmatch(read(t, filepath.Join(dir, "merged.txt")))
+	if err := os.RemoveAll(filepath.Join(dir, "parts")); err != nil || again == nil {
+		t.Fatalf("%v, or no seed failed", err)
+	}
+	cmd = exec.CommandContext(t.Context(), "sh", "-c", again[1]+" --store "+dir)
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != exitInvalid {
+		t.Errorf("%s does not fail again:\n%s", again[1], out)
+	}
+}
+
+func TestSoakInParts(t *testing.T) {
+	fullOnly(t)
+	program, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
+	_, _, whole := soaked(t, program, soakArgs(wasm, t.TempDir(), "--runs", "3"))
+	for _, p := range []string{"0/2", "1/2", "1/2"} {
+		out, _ := exec.CommandContext(t.Context(), program, soakArgs(wasm, store, "--runs", "3", "--part", p, "--resume")...).CombinedOutput()
+		t.Logf("%s", out)
+	}
+	_, out, errOut := rift(t, "merge", store, "--store", store)
+	merged, err := reports.ReadSoak(filepath.Join(store, "night"))
+	if err != nil || len(merged.Runs) != 3 || !merged.Merged.Complete() {
+		t.Fatalf("%v\n%s%s", err, out, errOut)
+	}
+	for i, want := range whole.Runs {
+		if got := merged.Runs[i]; got.Command != want.Command || got.Reason != want.Reason || got.Dir == "" {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+	if code, _, errOut := rift(t, soakArgs(wasm, store, "--resume")...); code != exitUsage {
+		t.Errorf("a merged soak was resumed: exit %d, %s", code, errOut)
+	}
+}
+
+func TestBadPartsAreRefused(t *testing.T) {
+	for args, want := range map[string]string{
+		"sim --part 1/2":                    "without --seeds",
+		"sim --seeds 1..3 --part 1/4":       "at most 3 parts",
+		"sim --seeds 1..9 --part 5/4":       `--part: "5/4" given, a part such as 3/100`,
+		"soak --runs 3 --part 1/2":          "without --seed",
+		"soak --runs 3 --part 1/4 --seed 1": "at most 3 parts",
+		"merge":                             "FOLDER: none given",
+	} {
+		store := t.TempDir()
+		code, _, errOut := rift(t, append(strings.Fields(args), "--store", store)...)
+		if left, _ := os.ReadDir(store); code != exitUsage || !strings.Contains(errOut, want) || len(left) > 0 {
+			t.Errorf("rift %s: exit %d, %s, and %d files", args, code, errOut, len(left))
+		}
+	}
+}
