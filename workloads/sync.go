@@ -3,6 +3,7 @@ package workloads
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -12,8 +13,9 @@ import (
 
 // The shape of the sync workload. Keys retire soon, so that later writes do not hide a mistake.
 const (
-	syncRate       = 20 // operations a second; a branch takes only a few pushes in one
-	syncOpsPerName = 60
+	syncRate        = 20 // operations a second; a branch takes only a few pushes in one
+	syncOpsPerName  = 60
+	syncSettleSteps = 20
 )
 
 // gitSync changes the same keys in a Git repository and in a store that are to be kept the same.
@@ -25,7 +27,11 @@ var gitSync = Workload{
 		return gen.Stagger(p.Seed, syncRate, gen.Func(func(i int) gen.Op { return syncOp(p, i) }))
 	},
 	Final: func(Params, []string, int) gen.Generator {
-		return gen.UntilOK(finalAttempts, gen.Op{F: "read-both"})
+		// Recorders may need longer to catch up than one operation has. An apply with this value
+		// also waits for them for a while.
+		settle := gen.UntilOK(1, gen.Op{F: "apply", Value: json.RawMessage(`"settle"`)})
+		steps := slices.Repeat([]gen.Generator{settle}, syncSettleSteps)
+		return gen.Phases(append(steps, gen.UntilOK(finalAttempts, gen.Op{F: "read-both"}))...)
 	},
 	Checkers: func() []checker.Named { return []checker.Named{{Name: "sync", Checker: checker.Sync{}}} },
 	// Each operation logs in, or runs git.

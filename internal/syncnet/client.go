@@ -56,6 +56,9 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	case "store-write", "secret-write", "forbidden-write":
 		return c.write(ctx, op)
 	case "apply":
+		if string(op.Value) == `"settle"` {
+			return nil, c.settle(ctx)
+		}
 		return nil, c.asRoot(ctx, func(s *gitsync.Syncer) error {
 			_, err := s.Apply(ctx)
 			return err

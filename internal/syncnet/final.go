@@ -2,10 +2,8 @@ package syncnet
 
 import (
 	"archive/tar"
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"math"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
 	"rift/checker"
@@ -20,54 +19,80 @@ import (
 	"rift/internal/sleep"
 )
 
-// settleTime is how long the sides may differ without getting closer when nothing is broken.
-const settleTime = 40 * time.Second
+const (
+	// settleTime is how long the sides may differ without getting closer when nothing is broken.
+	settleTime = 40 * time.Second
+	// settleStep is how long one operation waits for that.
+	settleStep = 5 * time.Second
+)
 
-// settling is the progress of the recorders at the end. It outlasts a read that times out.
+// settling is the progress of the recorders at the end, over several operations.
 type settling struct {
 	sync.Mutex
 	fewest int // keys that differed
 	since  time.Time
+	done   bool // the sides are the same, or get no closer
 }
 
-// wait applies until the sides are the same, or get no closer. It returns an error if the last
-// comparison could not read a side, since the recorders may then still be catching up.
-func (p *settling) wait(ctx context.Context, s *gitsync.Syncer) error {
+// observe takes in a comparison. One that could not read a side ends nothing, since the recorders
+// may then still be catching up.
+func (p *settling) observe(status gitsync.Status, now time.Time) {
+	if p.since.IsZero() {
+		p.fewest, p.since = math.MaxInt, now
+	}
+	n := 0
+	for _, a := range status.Areas {
+		n += len(a.ToStore) + len(a.ToGit)
+	}
+	if status.Error == "" && n < p.fewest {
+		p.fewest, p.since = n, now
+	}
+	p.done = status.Same() || now.Sub(p.since) >= settleTime && !status.Unreachable()
+}
+
+func (p *settling) isDone() bool {
 	p.Lock()
 	defer p.Unlock()
-	if p.since.IsZero() {
-		p.fewest, p.since = math.MaxInt, time.Now()
-	}
-	for sleep.For(ctx, time.Second) {
-		_, _ = s.Apply(ctx) // if it keeps failing, the checker sees the effect
-		status, n := s.Status(ctx), 0
-		if status.Same() {
-			return nil
-		}
-		for _, a := range status.Areas {
-			n += len(a.ToStore) + len(a.ToGit)
-		}
-		if status.Error == "" && n < p.fewest {
-			p.fewest, p.since = n, time.Now()
-		}
-		if time.Since(p.since) < settleTime {
-			continue
-		}
-		if status.Unreachable() {
-			return errors.New(status.Error)
-		}
-		return nil
-	}
-	return ctx.Err()
+	return p.done
 }
 
-// readBoth applies, waits for the recorders, and returns what both sides have.
-func (c *client) readBoth(ctx context.Context) (json.RawMessage, error) {
-	sides := checker.SyncSides{Git: map[string]string{}, Store: map[string]string{}}
-	err := c.asRoot(ctx, func(s *gitsync.Syncer) error {
-		if err := c.system.settling.wait(ctx, s); err != nil {
-			return err
+// settle applies and compares until the sides have settled, or for about settleStep.
+func (c *client) settle(ctx context.Context) error {
+	p := c.system.settling
+	p.Lock()
+	defer p.Unlock()
+	if p.done {
+		return nil
+	}
+	return c.asRoot(ctx, func(s *gitsync.Syncer) error {
+		for end := time.Now().Add(settleStep); !p.done && time.Now().Before(end) && sleep.For(ctx, time.Second); {
+			_, _ = s.Apply(ctx) // if it keeps failing, the checker sees the effect
+			p.observe(s.Status(ctx), time.Now())
 		}
+		return ctx.Err()
+	})
+}
+
+// readBoth returns what both sides have, once they have settled.
+func (c *client) readBoth(ctx context.Context) (json.RawMessage, error) {
+	for !c.system.settling.isDone() {
+		if err := c.settle(ctx); err != nil {
+			return nil, notDone(err)
+		}
+	}
+	sides := checker.SyncSides{Git: map[string]string{}, Store: map[string]string{}}
+	var reads errgroup.Group
+	for _, read := range []func(context.Context, *checker.SyncSides) error{c.readLosers, c.readStore, c.readFiles, c.readHistory} {
+		reads.Go(func() error { return read(ctx, &sides) })
+	}
+	if err := reads.Wait(); err != nil {
+		return nil, notDone(err)
+	}
+	return json.Marshal(sides)
+}
+
+func (c *client) readLosers(ctx context.Context, sides *checker.SyncSides) error {
+	return c.asRoot(ctx, func(s *gitsync.Syncer) error {
 		log, err := s.Conflicts(ctx)
 		for _, lost := range log {
 			if !lost.Deleted {
@@ -76,13 +101,6 @@ func (c *client) readBoth(ctx context.Context) (json.RawMessage, error) {
 		}
 		return err
 	})
-	if err == nil {
-		err = cmp.Or(c.readStore(ctx, &sides), c.readFiles(ctx, &sides), c.readHistory(ctx, &sides))
-	}
-	if err != nil {
-		return nil, notDone(err)
-	}
-	return json.Marshal(sides)
 }
 
 func (c *client) readStore(ctx context.Context, sides *checker.SyncSides) error {

@@ -141,3 +141,30 @@ func TestClient(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestSettling(t *testing.T) {
+	differ := func(keys int) gitsync.Status {
+		return gitsync.Status{Areas: []gitsync.AreaStatus{{ToGit: make([]*gitsync.Change, keys)}}}
+	}
+	failed := func(reason string) gitsync.Status {
+		return gitsync.Status{Failure: gitsync.Failure{Reason: reason, Error: "failed"}}
+	}
+	for name, c := range map[string]struct {
+		then  gitsync.Status
+		after time.Duration
+		done  bool
+	}{
+		"same":        {differ(0), time.Second, true},
+		"waiting":     {differ(2), settleTime - 1, false},
+		"stuck":       {differ(2), settleTime, true},
+		"closer":      {differ(1), settleTime, false},
+		"unreachable": {failed("store"), settleTime, false},
+		"rewritten":   {failed("rewritten"), settleTime, true},
+	} {
+		p, start := new(settling), time.Now()
+		p.observe(differ(2), start)
+		if p.observe(c.then, start.Add(c.after)); p.done != c.done {
+			t.Errorf("%s: done is %t", name, p.done)
+		}
+	}
+}
