@@ -62,3 +62,13 @@ func TestFailuresAreGroupedByWhatBroke(t *testing.T) {
 		t.Errorf("the largest group does not come first:\n%s", text)
 	}
 }
+
+func TestReasonsAreGroupedWithoutTheirNumbers(t *testing.T) {
+	found := NewTally()
+	for _, reason := range []string{"only 7 succeeded", "only 1,200 succeeded", "no fault bit"} {
+		found.Add(Result{Reason: reason})
+	}
+	if len(found.nothing) != 2 {
+		t.Errorf("got the groups %v, want 2", found.nothing)
+	}
+}

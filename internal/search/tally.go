@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -48,6 +49,9 @@ func NewTally() *Tally {
 	}
 }
 
+// digits matches the numbers in a reason, which do not make it another one.
+var digits = regexp.MustCompile(`\d[\d,.]*`)
+
 // Add counts the result of a seed. Results may come in any order.
 func (t *Tally) Add(r Result) {
 	t.seeds++
@@ -71,7 +75,7 @@ func (t *Tally) Add(r Result) {
 		t.valid++
 	default:
 		t.unknown++
-		join(t.nothing, r.Reason, r)
+		join(t.nothing, digits.ReplaceAllString(r.Reason, "0"), r)
 	}
 }
 
