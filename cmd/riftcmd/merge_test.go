@@ -13,14 +13,9 @@ import (
 	"rift/reports"
 )
 
-// fullOnly skips a test that starts many simulations, except in CI.
-func fullOnly(t *testing.T) {
-	need.Asked(t, os.Getenv("RIFT_FULL") != "", "set RIFT_FULL=1")
-	t.Parallel()
-}
-
 func TestSearchInParts(t *testing.T) {
-	fullOnly(t)
+	need.Full(t)
+	t.Parallel()
 	program, dir := built.Program(t, "rift"), t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "../../docs/examples/parts/compare.sh", dir, "2",
 		"--seeds", "1..5", "--bug", "stale-read", "--nodes", "3", "--time", "6s")
@@ -39,7 +34,8 @@ func TestSearchInParts(t *testing.T) {
 }
 
 func TestSoakInParts(t *testing.T) {
-	fullOnly(t)
+	need.Full(t)
+	t.Parallel()
 	program, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
 	_, _, whole := soaked(t, program, soakArgs(wasm, t.TempDir(), "--runs", "3"))
 	for _, p := range []string{"0/2", "1/2", "1/2"} {
