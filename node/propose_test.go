@@ -44,7 +44,8 @@ func TestALeaderWhoseDiskHangsStepsDown(t *testing.T) {
 	leader := c.leader()
 	c.net.hang(leader, true)
 	defer c.net.hang(leader, false)
-	if e := c.call(leader, "PUT", "/v1/kv/x?forward=false", "lost or not").failure(); e.Definite && e.Code != kv.CodeNotLeader && e.Code != kv.CodeNoLeader {
+	a := c.call(leader, "PUT", "/v1/kv/x?forward=false", "lost or not")
+	if e := a.failure(); a.status == 200 || e.Definite && e.Code != kv.CodeNotLeader && e.Code != kv.CodeNoLeader {
 		t.Errorf("the write on the hanging disk: %+v", e)
 	}
 	next := c.leader(c.others(leader)...)

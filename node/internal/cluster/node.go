@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -275,6 +276,7 @@ func (n *Node) Stop(endRequests func() error) error {
 	case <-time.After(stopTimeout):
 		return errors.Join(append(errs, fmt.Errorf("raft did not stop within %s", stopTimeout))...)
 	}
+	_ = n.transport.log.AwaitDurable(math.MaxUint64) // nothing was acknowledged that depends on it
 	n.running.Wait()
 	n.proposer.stopped.Wait()
 	n.transport.probes.sending.Wait()

@@ -119,7 +119,8 @@ func (p *proposer) run() {
 				return
 			}
 		}
-		if done := p.log(batch); !full {
+		// A bug that shows entries before their outcome does not wait for it.
+		if done := p.log(batch); !full && p.hooks.logged == nil {
 			select {
 			case <-done:
 			case <-p.stop:
