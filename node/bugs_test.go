@@ -33,6 +33,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 		for i := range 110 {
 			c.must(leader, "PUT", fmt.Sprintf("/v1/kv/key%d", i), "value")
 		}
+		c.must(leader, "GET", "/v1/kv/key0", "") // it may have been deposed, and lag
 		want := c.statusOf(leader)
 		for _, id := range c.others(leader) {
 			nodetest.Await(c.t, id+" has applied all", func() bool { return c.statusOf(id).AppliedIndex >= want.AppliedIndex })
