@@ -62,13 +62,10 @@ func (p *Process) set(s Skew, at time.Duration) error {
 	}
 	activate := func() error { return poke(p.mem, p.shim.base+sequenceAt, []byte{sequence + 1}) }
 	if slows {
-		begin, err = p.slowDown(func() (time.Duration, error) {
-			begin, _, err := p.prepare(sequence+1, current, s, at)
-			if err != nil {
-				return 0, err
-			}
-			return begin, activate()
-		})
+		err = p.slowDown(func() (_ time.Duration, err error) {
+			begin, _, err = p.prepare(sequence+1, current, s, at)
+			return begin, err
+		}, activate)
 	} else {
 		err = activate()
 	}
@@ -80,25 +77,42 @@ func (p *Process) set(s Skew, at time.Duration) error {
 	return err
 }
 
-// slowDown calls write, which activates a slower clock and returns when that begins. The process is
-// stopped meanwhile, so that it does not matter how long write takes. If it cannot be stopped, for
-// example because it is frozen, write must end in time.
-func (p *Process) slowDown(write func() (time.Duration, error)) (begin time.Duration, err error) {
-	stopErr := whileStopped(p.pid, func(*stopped) error {
-		begin, err = write()
+// slowDown prepares and activates a slower clock. The process is stopped meanwhile, so it does not
+// matter how long that takes. A process that cannot be stopped is changed while it runs.
+func (p *Process) slowDown(prepare func() (begin time.Duration, err error), activate func() error) error {
+	var err error
+	if whileStopped(p.pid, func(*stopped) error {
+		if _, err = prepare(); err == nil {
+			err = activate()
+		}
 		return nil
-	})
-	if stopErr == nil {
-		return begin, err
+	}) != nil {
+		return activateInTime(prepare, activate)
 	}
-	if begin, err = write(); err != nil {
-		return 0, err
+	return err
+}
+
+// activateInTime activates a slower clock before it begins, or returns an error.
+func activateInTime(prepare func() (begin time.Duration, err error), activate func() error) error {
+	for {
+		begin, err := prepare()
+		if err != nil {
+			return err
+		}
+		if left, err := until(begin); err != nil {
+			return err
+		} else if left < switchLead/2 {
+			continue // this program was delayed: try again with a later time
+		}
+		if err := activate(); err != nil {
+			return err
+		}
+		left, err := until(begin)
+		if left < 0 {
+			return fmt.Errorf("the slower clock was written up to %v late, so it may have stepped back", -left)
+		}
+		return err
 	}
-	left, err := until(begin)
-	if left < 0 {
-		return 0, fmt.Errorf("the slower clock was written up to %v late, so it may have stepped back: %w", -left, stopErr)
-	}
-	return begin, err
 }
 
 // prepare writes the inactive block. It returns when the new skew begins: at the given time or now,

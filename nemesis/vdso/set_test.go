@@ -136,13 +136,25 @@ func TestSetChecksSkew(t *testing.T) {
 // On a busy machine, any time may pass while a slower clock is written.
 func TestProcessWaitsForASlowerClock(t *testing.T) {
 	p := startChild(t, "idle").attach()
-	_, err := p.slowDown(func() (time.Duration, error) {
+	err := p.slowDown(Now, func() error {
 		if state := threadState(p.pid, p.pid); state != "t" {
 			t.Errorf("the process is in state %q, want it stopped", state)
 		}
-		return 0, nil // long ago
+		return nil
 	})
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLateClockIsPreparedAgain(t *testing.T) {
+	leads := []time.Duration{0, time.Hour}
+	err := activateInTime(func() (time.Duration, error) {
+		now, err := Now()
+		now, leads = now+leads[0], leads[1:]
+		return now, err
+	}, func() error { return nil })
+	if err != nil || len(leads) != 0 {
+		t.Errorf("error %v, with %d tries unused", err, len(leads))
 	}
 }
