@@ -4,6 +4,7 @@ package ssh_test
 
 import (
 	"cmp"
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -27,17 +28,19 @@ at 600ms power n3 for 5m
 at 800ms disk-slow n4 mode=stall for 5m
 at 800ms crash-loop n5 up=300ms for 5m
 at 1s partition n4 for 5m
-at 1200ms partition clients for 5m`
+at 1200ms loss clients share=0.2 for 5m`
 
-// RIFT_SSH_KILLS sets how often the harness is killed. Each third kill comes during the set-up.
+// RIFT_SSH_KILLS sets how often the harness is killed, and RIFT_KILLS_SEED draws the moments.
+// Each third kill comes during the set-up.
 func TestKilledHarnessLeavesNothing(t *testing.T) {
 	need.Full(t)
 	kills, err := strconv.Atoi(cmp.Or(os.Getenv("RIFT_SSH_KILLS"), "3"))
-	if err != nil {
-		t.Fatal("RIFT_SSH_KILLS: ", err)
+	seed, bad := strconv.ParseUint(cmp.Or(os.Getenv("RIFT_KILLS_SEED"), "1"), 10, 64)
+	if err := errors.Join(err, bad); err != nil {
+		t.Fatal(err)
 	}
 	withMachines(t, 3, func(l *lab) {
-		r := rand.New(rand.NewPCG(1, 0))
+		r := rand.New(rand.NewPCG(seed, 0))
 		for i := range kills {
 			p := l.run(overlapping, "--time", "10m")
 			if i%3 < 2 {
@@ -94,7 +97,7 @@ func TestInterruptedRunIsHealedAndJudged(t *testing.T) {
 		p := l.run("at 0s pause n1 for 5m", "--nodes", "1", "--time", "10m")
 		l.awaitFaults(p, 1)
 		_ = p.Process.Signal(os.Interrupt)
-		_ = p.Wait()
+		<-p.ended
 		if l.latest(history.ResultsFile) == "" || !strings.Contains(l.latest(history.EvidenceFile), "let n1 run") {
 			l.Errorf("no verdict, or no heal:\n%s", &p.out)
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -132,16 +133,21 @@ func (l *lab) latest(name string) string {
 // process is a running rift.
 type process struct {
 	*exec.Cmd
-	t   *testing.T
-	out bytes.Buffer
+	t     *testing.T
+	out   bytes.Buffer
+	ended chan struct{}
 }
 
 func (l *lab) start(command ...string) *process {
-	p := &process{Cmd: exec.Command(command[0], command[1:]...), t: l.T}
+	p := &process{Cmd: exec.Command(command[0], command[1:]...), t: l.T, ended: make(chan struct{})}
 	p.Stdout, p.Stderr = &p.out, &p.out
 	if err := p.Start(); err != nil {
 		l.Fatal(err)
 	}
+	go func() {
+		defer close(p.ended)
+		_ = p.Wait() // want checks the exit code
+	}()
 	return p
 }
 
@@ -158,7 +164,9 @@ func (l *lab) run(plan string, args ...string) *process {
 
 // awaitFaults waits until the run has put n faults in.
 func (l *lab) awaitFaults(p *process, n int) {
-	if !l.await(func() bool { return strings.Count(l.latest(history.EvidenceFile), `"step":"inject"`) >= n }) {
+	enough := func() bool { return strings.Count(l.latest(history.EvidenceFile), `"step":"inject"`) >= n }
+	l.await(func() bool { return enough() || p.Process.Signal(syscall.Signal(0)) != nil })
+	if !enough() {
 		p.kill()
 		l.Fatalf("fewer than %d faults were put in:\n%s", n, &p.out)
 	}
@@ -166,14 +174,14 @@ func (l *lab) awaitFaults(p *process, n int) {
 
 func (p *process) kill() {
 	_ = p.Process.Kill()
-	_ = p.Wait()
+	<-p.ended
 }
 
 // want waits for the process, and checks its exit code and output. On a busy machine, a run that
 // should be valid may have too few operations.
 func (p *process) want(exit int, texts ...string) {
 	p.t.Helper()
-	_ = p.Wait()
+	<-p.ended
 	got, out := p.ProcessState.ExitCode(), p.out.String()
 	if got == 2 && strings.Contains(out, "The run proves too little: only ") {
 		got = 0
