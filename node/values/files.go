@@ -1,7 +1,6 @@
 package values
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,6 +22,9 @@ const (
 type files struct {
 	dir string
 
+	writing sync.Mutex // held by set
+	open    *os.File   // the newest file, or nil
+
 	mu      sync.Mutex // guards what follows, and the counts of all packs
 	newest  *pack
 	extents map[uint64]extent // by the record's number
@@ -43,28 +45,34 @@ type extent struct {
 
 func padded(length int64) int64 { return (length + pageBytes - 1) / pageBytes * pageBytes }
 
-// allocate finds the place for a new record.
-func (f *files) allocate(number uint64, length int64) extent {
+// allocate finds the place for a new record, and reports whether it begins a new file.
+func (f *files) allocate(number uint64, length int64) (e extent, first bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.newest == nil || f.newest.records == 0 || f.newest.size >= packBytes {
+	if first = f.newest == nil || f.newest.records == 0 || f.newest.size >= packBytes; first {
 		f.newest = &pack{path: filepath.Join(f.dir, fmt.Sprintf("%d.value", number))}
 	}
-	e := extent{f.newest, f.newest.size, length}
+	e = extent{f.newest, f.newest.size, length}
 	f.newest.size += padded(length)
 	f.newest.records++
 	f.extents[number] = e
-	return e
+	return e, first
 }
 
-func (f *files) set(number uint64, b []byte) error {
-	e := f.allocate(number, int64(len(b)))
-	file, err := os.OpenFile(e.path, os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
+func (f *files) set(number uint64, b []byte) (err error) {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	e, first := f.allocate(number, int64(len(b)))
+	if first {
+		if err := f.close(); err != nil {
+			return err
+		}
+		if f.open, err = os.OpenFile(e.path, os.O_CREATE|os.O_WRONLY, 0o600); err != nil {
+			return err
+		}
 	}
-	_, err = file.WriteAt(b, e.offset)
-	return errors.Join(err, file.Close())
+	_, err = f.open.WriteAt(b, e.offset)
+	return err
 }
 
 func (f *files) get(number uint64) ([]byte, error) {
@@ -96,4 +104,11 @@ func (f *files) remove(number uint64, _ int) error {
 	return nil
 }
 
-func (*files) close() error { return nil }
+func (f *files) close() error {
+	file := f.open
+	if file == nil {
+		return nil
+	}
+	f.open = nil
+	return file.Close()
+}

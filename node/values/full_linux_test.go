@@ -59,6 +59,7 @@ func testAFullDisk(t *testing.T, length int) {
 // Every file keeps some of its records, so only holes can make room for them all.
 func TestRemovedRecordsGiveTheirRoomBack(t *testing.T) {
 	f := &files{dir: need.Disk(t, 8<<20), extents: map[uint64]extent{}}
+	defer f.close()
 	text := randomText(rand.New(rand.NewPCG(1, 2)), 100_000)
 	for number := range uint64(200) {
 		err := f.set(number, []byte(text))

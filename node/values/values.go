@@ -261,5 +261,5 @@ func (s *Store) end() error {
 	}
 	d := s.disk
 	s.disk = nil
-	return d.close()
+	return errors.Join(d.close(), s.large.close())
 }

@@ -35,10 +35,17 @@ const (
 )
 
 func blockSum(b []byte, segment uint64, number int64) uint32 {
-	var place [16]byte
-	binary.LittleEndian.PutUint64(place[:], segment)
-	binary.LittleEndian.PutUint64(place[8:], uint64(number))
-	return crc32.Update(crc32.Checksum(place[:], castagnoli), castagnoli, b[4:blockSize])
+	place := ^sumWord(sumWord(^uint32(0), segment), uint64(number))
+	return crc32.Update(place, castagnoli, b[4:blockSize])
+}
+
+// sumWord adds a little-endian word to an inverted CRC. Package crc32 would move the word to the
+// heap, once for each block.
+func sumWord(crc uint32, word uint64) uint32 {
+	for range 8 {
+		crc, word = castagnoli[byte(crc)^byte(word)]^crc>>8, word>>8
+	}
+	return crc
 }
 
 // blocksOf is how many blocks a payload takes.

@@ -147,26 +147,27 @@ func (l *Log) numbers() ([]uint64, error) {
 type scan struct {
 	*segment
 	in     *bufio.Reader
-	block  []byte
 	number int64 // of the block that was read last
 }
 
 // next reads the next block. The error is io.EOF where the file ends, wherever that is.
 func (s *scan) next() (content, blockState, error) {
 	s.number++
-	if _, err := io.ReadFull(s.in, s.block); errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
+	block, err := s.in.Peek(blockSize)
+	if errors.Is(err, io.EOF) {
 		return content{}, free, io.EOF
 	} else if err != nil {
 		return content{}, free, fmt.Errorf("read %s: %w", s.path, err)
 	}
-	c, state := parseBlock(s.block, s.segment.number, s.number)
+	_, _ = s.in.Discard(blockSize) // it is buffered
+	c, state := parseBlock(block, s.segment.number, s.number)
 	return c, state, nil
 }
 
 // loadSegment carries out all groups of a segment. newest says that it is the last, the only one
 // that may have a torn end.
 func (l *Log) loadSegment(s *segment, newest bool) error {
-	in := &scan{segment: s, in: bufio.NewReaderSize(s.file, 256<<10), block: make([]byte, blockSize), number: -1}
+	in := &scan{segment: s, in: bufio.NewReaderSize(s.file, 256<<10), number: -1}
 	var payload []byte // of one group after the other: nothing that is kept refers to it
 	for {
 		c, state, err := in.next()

@@ -164,7 +164,9 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	}
 	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), 4*n.config.HeartbeatTimeout, n.isLeader)
 	logs.WriteInBackground(n.needsFollower)
-	n.logs = n.Machine.KeepStep(logs, last, n.disk.Running)
+	if n.logs = logs; n.storage.Header == nil { // it cannot be skimmed
+		n.logs = n.Machine.KeepStep(logs, last, n.disk.Running)
+	}
 	logger := raftlog.Logger{Logger: n.logger.With("part", "raft")}
 	n.stream = newStream(host, listener, n.identity, 4*n.config.HeartbeatTimeout, n.logger)
 	if existing || len(n.config.Join) == 0 || n.vouched() {
@@ -184,8 +186,9 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 		}
 	}
 	snapshots := n.disk.Snapshots(timedSnapshots{n.storage.Snapshots, n.Metrics.snapshots})
-	skimmed := &skimmedLog{n.logs, n.storage.Header}
-	n.raft, err = raft.NewRaft(configuration, n.Machine, skimmed, stable, snapshots, startingTransport{n.transport, skimmed})
+	skimmed := &skimmedLog{n.logs, n.storage.Header, last}
+	machine := completingMachine{n.Machine, skimmed, n.Fail}
+	n.raft, err = raft.NewRaft(configuration, machine, skimmed, stable, snapshots, completingTransport{n.transport, skimmed})
 	if err != nil {
 		return fmt.Errorf("start raft on the data directory: %w", err)
 	}

@@ -1,17 +1,26 @@
 package cluster
 
-import "github.com/hashicorp/raft"
+import (
+	"fmt"
+	"runtime"
 
-// A skimmedLog leaves out the data of commands until raft runs. raft.NewRaft reads every entry
-// after the last snapshot, and looks only at configurations.
+	"github.com/hashicorp/raft"
+)
+
+// A skimmedLog gives raft the commands from before the start without their data. Raft only passes
+// the data on, so the state machine and the transport read it when they need it.
+//
+// Otherwise raft would read the whole log twice: once to find configurations, and once on its main
+// loop, where it answers no heartbeat meanwhile and runs far ahead of the state machine.
 type skimmedLog struct {
 	raft.LogStore
 	header func(index uint64) (raft.Log, bool) // nil: entries are read whole
+	last   uint64                              // the last index at the start
 }
 
-// GetLog reads an entry.
+// GetLog reads an entry, or only its header.
 func (s *skimmedLog) GetLog(index uint64, l *raft.Log) error {
-	if s.header != nil {
+	if s.header != nil && index <= s.last {
 		if h, ok := s.header(index); ok && h.Type == raft.LogCommand {
 			*l = h
 			return nil
@@ -20,11 +29,79 @@ func (s *skimmedLog) GetLog(index uint64, l *raft.Log) error {
 	return s.LogStore.GetLog(index, l)
 }
 
-// A startingTransport ends the skimming of a log.
-type startingTransport struct {
-	*transport
-	log *skimmedLog
+// covers reports whether some of these consecutive entries may lack their data.
+func (s *skimmedLog) covers(entries []*raft.Log) bool {
+	return s.header != nil && len(entries) > 0 && entries[0].Index <= s.last
 }
 
-// SetHeartbeatHandler is the last call of raft.NewRaft before it starts its goroutines.
-func (t startingTransport) SetHeartbeatHandler(func(raft.RPC)) { t.log.header = nil }
+// complete returns the first entries with their data, about messageBytes of it. It fails if one has
+// been removed or replaced since its header was read.
+func (s *skimmedLog) complete(entries []*raft.Log) (whole []*raft.Log, err error) {
+	for size := 0; len(whole) < len(entries) && size < messageBytes; {
+		l := entries[len(whole)]
+		if header := l; l.Type == raft.LogCommand && l.Data == nil {
+			l = new(raft.Log)
+			if err = s.LogStore.GetLog(header.Index, l); err == nil && l.Term != header.Term {
+				err = raft.ErrLogNotFound
+			}
+			if err != nil {
+				return nil, fmt.Errorf("read the log entry %d of term %d: %w", header.Index, header.Term, err)
+			}
+		}
+		whole, size = append(whole, l), size+len(l.Data)
+	}
+	return whole, nil
+}
+
+// A completingMachine reads the data of skimmed entries as it applies them.
+type completingMachine struct {
+	raft.BatchingFSM
+	log  *skimmedLog
+	fail func(error)
+}
+
+// Apply applies one entry.
+func (m completingMachine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
+
+// ApplyBatch applies entries. If one cannot be read, it ends the node and the calling goroutine.
+func (m completingMachine) ApplyBatch(entries []*raft.Log) []any {
+	if !m.log.covers(entries) {
+		return m.BatchingFSM.ApplyBatch(entries)
+	}
+	answers := make([]any, 0, len(entries))
+	for len(answers) < len(entries) {
+		whole, err := m.log.complete(entries[len(answers):])
+		if err != nil {
+			m.fail(err)
+			runtime.Goexit()
+		}
+		for _, answer := range m.BatchingFSM.ApplyBatch(whole) {
+			if entries[len(answers)].Data == nil {
+				answer = nil // nobody waits for it, and it may hold long values
+			}
+			answers = append(answers, answer)
+		}
+	}
+	return answers
+}
+
+// A completingTransport reads the data of skimmed entries before it sends them.
+type completingTransport struct {
+	*transport
+	skimmed *skimmedLog
+}
+
+// AppendEntries sends the first entries of args, and leaves only those there.
+func (t completingTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
+	if t.skimmed.covers(args.Entries) {
+		if args.Entries, err = t.skimmed.complete(args.Entries); err != nil {
+			return err
+		}
+	}
+	return t.transport.AppendEntries(id, target, args, resp)
+}
+
+// AppendEntriesPipeline refuses, since a pipeline would send entries without their data.
+func (completingTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}

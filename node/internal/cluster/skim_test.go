@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"errors"
+	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -13,32 +16,52 @@ import (
 	"rift/node/wal"
 )
 
-// Skimming relies on the order of the steps in raft.NewRaft, which a new version may change.
-func TestRaftSkimsTheLogOnlyWhileItStarts(t *testing.T) {
+// skimmingRaft starts raft on a skimmed log. With puts, it is the only voter, and its log has them.
+func skimmingRaft(t *testing.T, id string, puts uint64) (*raft.Raft, *state.Machine, completingTransport) {
+	t.Helper()
 	log, err := wal.Open(t.TempDir(), wal.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	config, tr := nodetest.Config("n1"), newTransport(nodetest.Wire(t))
+	t.Cleanup(func() { log.Close() })
+	skimmed := &skimmedLog{log, log.Header, 1 + puts}
+	config, tr := nodetest.Config(id), completingTransport{newTransport(nodetest.Wire(t)), skimmed}
 	c := raftConfig(&config, raftlog.Logger{Logger: slog.New(slog.DiscardHandler)}, nil)
 	snapshots, machine := raft.NewInmemSnapshotStore(), state.NewMachine()
-	members := raft.Configuration{Servers: []raft.Server{{ID: c.LocalID, Address: tr.LocalAddr()}}}
-	if err := raft.BootstrapCluster(c, log, log, snapshots, tr, members); err != nil {
-		t.Fatal(err)
+	if puts > 0 {
+		members := raft.Configuration{Servers: []raft.Server{{ID: c.LocalID, Address: tr.LocalAddr()}}}
+		err = raft.BootstrapCluster(c, log, log, snapshots, tr, members)
 	}
-	if err := log.StoreLog(nodetest.LogEntry(2, 1, 1, command.Command{Op: command.OpPut, Key: "x"})); err != nil {
-		t.Fatal(err)
+	for i := range puts {
+		put := command.Command{Op: command.OpPut, Key: fmt.Sprint(i), Value: strings.Repeat("v", messageBytes/2)}
+		err = errors.Join(err, log.StoreLog(nodetest.LogEntry(2+i, 1, 1, put)))
 	}
-	skimmed := &skimmedLog{log, log.Header}
-	var entry raft.Log
-	if err := skimmed.GetLog(2, &entry); err != nil || entry.Term != 1 || entry.Data != nil {
-		t.Errorf("a skimmed entry: %+v, %v", entry, err)
-	}
-	r, err := raft.NewRaft(c, machine, skimmed, log, snapshots, startingTransport{tr, skimmed})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = r.Shutdown().Error() }()
-	nodetest.Await(t, "the put is applied", func() bool { return machine.State().Len() == 1 })
+	r, err := raft.NewRaft(c, completingMachine{machine, skimmed, func(err error) { t.Error(err) }}, skimmed, log, snapshots, tr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = r.Shutdown().Error() })
+	return r, machine, tr
+}
+
+func TestSkimmedEntriesAreAppliedAndReplicatedWhole(t *testing.T) {
+	leader, machine, tr := skimmingRaft(t, "n1", 3)
+	nodetest.Await(t, "the puts are applied", func() bool { return machine.State().Len() == 3 })
+	_, replica, to := skimmingRaft(t, "n2", 0)
+	if err := leader.AddNonvoter("n2", to.LocalAddr(), 0, 0).Error(); err != nil {
+		t.Fatal(err)
+	}
+	nodetest.Await(t, "the puts are replicated", func() bool { return replica.State().Digest() == machine.State().Digest() })
+
+	var entry raft.Log
+	if err := tr.skimmed.GetLog(2, &entry); err != nil || entry.Term != 1 || entry.Data != nil {
+		t.Errorf("a skimmed entry has term %d and %d bytes: %v", entry.Term, len(entry.Data), err)
+	}
+	entry.Term++
+	if _, err := tr.skimmed.complete([]*raft.Log{&entry}); !errors.Is(err, raft.ErrLogNotFound) {
+		t.Errorf("completing an entry that was replaced: %v", err)
+	}
 }

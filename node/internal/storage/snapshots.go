@@ -26,7 +26,7 @@ func OpenSnapshots(o Options) (raft.SnapshotStore, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the snapshots in %s: %w", o.Dir, err)
 	}
-	s := durableSnapshots{files, filepath.Join(o.Dir, SnapshotFolder)}
+	s := durableSnapshots{files, filepath.Join(o.Dir, SnapshotFolder), o.KeyFile != ""}
 	if !o.ReadOnly {
 		if err := s.settle(); err != nil {
 			return nil, fmt.Errorf("make the snapshots in %s durable: %w", o.Dir, err)
@@ -44,7 +44,8 @@ func OpenSnapshots(o Options) (raft.SnapshotStore, error) {
 // the folder that a snapshot's files are in.
 type durableSnapshots struct {
 	*raft.FileSnapshotStore
-	dir string // holds a folder for each snapshot
+	dir    string // holds a folder for each snapshot
+	sealed bool   // new snapshots are encrypted
 }
 
 // Create begins a snapshot. Its files are there already, and only their content is to come.
