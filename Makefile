@@ -31,7 +31,7 @@ LDFLAGS      = $(STRIP) -X 'rift/internal/build.stamp=$(COMMIT)' $(if $(VERSION)
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help build programs install package systems test race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench proto kills machines engines doctor faults docs clean
+.PHONY: help build programs install package systems test race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines doctor faults docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
@@ -147,6 +147,9 @@ bench-report: ## measure the report of 10,000, 100,000 and 1,000,000 operations 
 etcdbench: build ## compare the reference node with etcd, side by side on this machine (7 minutes); etcd is built for it alone
 	cd node/testdata/etcdbench && $(GO) build -o $(abspath $(BIN))/etcdbench .
 	$(BIN)/etcdbench -node $(BIN)/node -write docs/etcd.md
+
+manykeys: ## write 20 million keys to a node with -storage lsm and 1 GiB of memory; snapshot, back up and restart it
+	CGO_ENABLED=0 $(GO) test -trimpath ./cmd/nodecmd -run '^$$' -bench ManyKeys -benchtime 1x -timeout 0 $(KEYS_FLAGS)
 
 proto: ## write the generated code of the node's gRPC interface again (needs protoc: apt install protobuf-compiler)
 	@mkdir -p $(BIN)/proto && for plugin in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2; do \

@@ -168,6 +168,12 @@ const (
 	LogStoreBolt = storage.LogStoreBolt
 )
 
+// The values of Config.Storage.
+const (
+	StorageMemory = config.StorageMemory
+	StorageLSM    = config.StorageLSM
+)
+
 // OpenWAL opens a data directory whose log is package wal's. It needs nothing of the machine but
 // files, so that a simulated one can use it too.
 func OpenWAL(o StorageOptions) (*Storage, error) { return storage.OpenWAL(o) }

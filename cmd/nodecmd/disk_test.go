@@ -230,10 +230,17 @@ func TestValuesOnADiskThatFails(t *testing.T) {
 		"reads of files fail": {ReadError: always, Path: "*.value"},
 		"bits of files flip":  {FlipRead: always, Path: "*.value"},
 		"no space for files":  {NoSpace: always, Path: "*.value"},
+
+		"lsm: bits flip": {FlipRead: always, Path: "*.sst"},
+		"lsm: no space":  {NoSpace: always, Path: "*.sst"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l := newLab(t, "", "-spill-bytes", "1", "-trace")
+			storage := "memory"
+			if strings.HasPrefix(name, "lsm") {
+				storage = "lsm"
+			}
+			l := newLab(t, "", "-storage", storage, "-spill-bytes", "1", "-trace")
 			size, first := 30_000, 200 // more than the engine keeps in memory at the beginning
 			if faults.Path == "*.value" {
 				size, first = 100_000, 3

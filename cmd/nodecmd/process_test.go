@@ -24,7 +24,10 @@ import (
 const roleVariable = "RIFT_NODE_TEST_ROLE"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(roleVariable) != "" {
+	switch os.Getenv(roleVariable) {
+	case "program":
+		Main(os.Args[1:])
+	case "node":
 		os.Exit(Run(context.Background(), node.LocalHost(), os.Args[1:], os.Stdout, os.Stderr))
 	}
 	os.Exit(m.Run())
@@ -46,8 +49,20 @@ type process struct {
 // test at the latest.
 func launch(t testing.TB, args ...string) *process {
 	t.Helper()
+	return launching{role: "node", patience: patience}.launch(t, args...)
+}
+
+// A launching says how to start a node.
+type launching struct {
+	role     string // "program" has the signals and the garbage collection of Main, unlike "node"
+	patience time.Duration
+	started  func(pid int) error // may be nil
+}
+
+func (how launching) launch(t testing.TB, args ...string) *process {
+	t.Helper()
 	p := &process{Cmd: exec.Command(os.Args[0], append([]string{"-haddr", "127.0.0.1:0", "-raddr", "127.0.0.1:0"}, args...)...), t: t, gone: make(chan struct{})}
-	p.Env = append(os.Environ(), roleVariable+"=node", "GORACE=atexit_sleep_ms=0")
+	p.Env = append(os.Environ(), roleVariable+"="+how.role, "GORACE=atexit_sleep_ms=0")
 	pipe, err := p.StderrPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -69,10 +84,15 @@ func launch(t testing.TB, args ...string) *process {
 		}
 		p.Wait()
 	}()
+	if how.started != nil {
+		if err := how.started(p.Process.Pid); err != nil {
+			t.Fatal(err)
+		}
+	}
 	select {
 	case p.http = <-started:
 	case <-p.gone:
-	case <-time.After(patience):
+	case <-time.After(how.patience):
 		t.Fatalf("it neither starts nor ends:\n%s", p.errors.String())
 	}
 	return p

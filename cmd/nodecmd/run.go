@@ -64,6 +64,8 @@ Flags:
   -trailing-logs N        log entries to keep after a snapshot, for followers that lag (default %[6]d)
   -history-revisions N    revisions that stay readable after they were overwritten; 0: all (default %[8]d)
   -history-age D          forget what was overwritten longer ago than this; 0: whatever its age (default 0)
+  -storage NAME           where keys, history and leases are while the node runs: memory, or lsm, which is on the disk,
+                          for more keys than the memory holds (default memory)
   -spill-bytes SIZE       keep values that are at least so long on the disk, and not in memory; 0: none (default %[10]d)
   -quota-bytes SIZE       at this size, such as 2GiB, the state must not grow: only deletes and compaction go on (default: any)
   -reserve-bytes SIZE     a disk with less left than this and a snapshot raises an alarm; the state must not grow
@@ -106,6 +108,7 @@ func parse(args []string) (commandLine, error) {
 	f.BoolVar(&c.config.InMemory, "inmem", false, "")
 	f.StringVar(&c.config.LogStore, "log-store", "", "")
 	f.StringVar(&c.config.ClusterID, "cluster-id", "", "")
+	f.StringVar(&c.config.Storage, "storage", "", "")
 	f.Func("spill-bytes", "", size(&c.config.SpillBytes))
 	f.Func("quota-bytes", "", size(&c.config.QuotaBytes))
 	f.Func("reserve-bytes", "", size(&c.config.ReserveBytes))

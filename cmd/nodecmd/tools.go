@@ -65,6 +65,7 @@ Flags:
   -skip-revisions N    leave out N revisions. More than the old cluster has had since the backup: then no revision, and no
                        fencing token, means two things (default 0)
   -log-store NAME      wal or boltdb (default wal)
+  -storage NAME        lsm restores more keys than the memory holds; the result is the same (default memory)
   -encryption-key-file FILE
                        encrypt the data, as the node does that is given the same file
 
@@ -83,6 +84,7 @@ func restore(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) (
 	f.StringVar(&c.RaftAddr, "raddr", "", "")
 	f.StringVar(&c.ClusterID, "cluster-id", "", "")
 	f.StringVar(&c.LogStore, "log-store", "", "")
+	f.StringVar(&c.Storage, "storage", "", "")
 	f.StringVar(&c.KeyFile, "encryption-key-file", "", "")
 	if err := f.Parse(args); err != nil {
 		return err

@@ -61,8 +61,8 @@ func (Reference) Options() []history.Option {
 		},
 		{Name: "snapshot-threshold", Usual: "2000", Doc: "log entries after which a snapshot is taken"},
 		{
-			Name: "storage", Usual: "mixed", Allowed: []string{"mixed", "disk"},
-			Doc: "of values, while a node runs: disk keeps all on the disk, mixed only the long ones; in a simulation, all are in memory",
+			Name: "storage", Usual: "mixed", Allowed: []string{"mixed", "disk", "lsm"},
+			Doc: "of values, while a node runs: disk keeps all on the disk, mixed only the long ones, lsm the keys too; in a simulation, all are in memory",
 		},
 		{Name: "trace", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "nodes log their state transitions, on which the invariants are checked"},
 		{Name: "trailing-logs", Usual: "4000", Doc: "log entries that are kept after a snapshot"},
@@ -101,11 +101,13 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 		"--trailing-logs", optionOf(s, t, "trailing-logs"), "--snapshot-interval", "2s", "--commit-timeout", commit, "--password-cost", "4",
 	)
 	l.Args = append(l.Args, join...)
-	if optionOf(s, t, "storage") == "disk" {
-		if t.Cluster == history.Simulated {
-			return harness.Launch{}, errors.New("storage=disk: simulated nodes keep all values in memory")
-		}
+	switch storage := optionOf(s, t, "storage"); {
+	case storage != "mixed" && t.Cluster == history.Simulated:
+		return harness.Launch{}, fmt.Errorf("storage=%s: simulated nodes keep all values in memory", storage)
+	case storage == "disk":
 		l.Args = append(l.Args, "--spill-bytes", "1")
+	case storage == "lsm":
+		l.Args = append(l.Args, "--storage", "lsm")
 	}
 	if optionOf(s, t, "trace") == "yes" {
 		l.Args = append(l.Args, "--trace")

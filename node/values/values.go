@@ -35,10 +35,17 @@ type record struct {
 	store  *Store
 	number uint64
 	length int
+	load   func() string // if not nil, returns the text, and there is no store
 }
 
 // Of returns a text as a Value in memory.
 func Of(text string) Value { return Value{text: text} }
+
+// Lazy returns a Value of the given length whose text is kept elsewhere. It calls load whenever the
+// text is needed.
+func Lazy(length int, load func() string) Value {
+	return Value{record: &record{length: length, load: load}}
+}
 
 // Len is how many bytes the text has. It does not read the disk.
 func (v Value) Len() int {
@@ -187,7 +194,7 @@ func (s *Store) Keep(v Value) Value {
 		return Value{record: &record{store: s, length: len(v.text)}}
 	}
 	s.begun.Do(s.begin)
-	r := &record{s, s.last.Add(1), len(v.text)}
+	r := &record{store: s, number: s.last.Add(1), length: len(v.text)}
 	buffer := buffers.Get().(*[]byte)
 	defer buffers.Put(buffer)
 	b := append((*buffer)[:0], v.text...)
@@ -208,6 +215,9 @@ func (s *Store) remove(r [2]uint64) {
 }
 
 func (r *record) read() (text string) {
+	if r.load != nil {
+		return r.load()
+	}
 	err := r.store.use(r.length+r.store.cipher.Overhead(), func(d disk) error {
 		b, err := d.get(r.number)
 		if err == nil {

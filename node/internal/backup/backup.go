@@ -10,7 +10,6 @@ import (
 	"os"
 
 	"rift/node/internal/state"
-	"rift/node/values"
 	"rift/node/wal"
 )
 
@@ -45,24 +44,36 @@ func Write(to io.Writer, about Info, s *state.State) error {
 	return frames.Close()
 }
 
-// Read reads a whole backup, whose values a store keeps. If it is not as it was written, the
+// Read reads a whole backup, whose state a store keeps. If it is not as it was written, the
 // error is, or wraps, a *wal.DamageError, which names the file and the place.
-func Read(path string, kept *values.Store) (about Info, s *state.State, err error) {
-	f, err := os.Open(path)
+func Read(path string, store *state.Store) (about Info, s *state.State, err error) {
+	about, err = read(path, func(snapshot io.Reader) (err error) {
+		s, err = state.ReadSnapshot(snapshot, store)
+		return err
+	})
 	if err != nil {
 		return about, nil, err
+	}
+	return about, s, nil
+}
+
+// read reads a whole backup, and passes its snapshot to consume.
+func read(path string, consume func(snapshot io.Reader) error) (about Info, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return about, err
 	}
 	defer f.Close()
 	in := bufio.NewReaderSize(f, 2*framePayload)
 	magic := make([]byte, len(signature))
 	if n, err := io.ReadFull(in, magic); string(magic) != signature {
 		if err != nil && string(magic[:n]) == signature[:n] {
-			return about, nil, &wal.DamageError{File: path, Offset: int64(n), What: "it is cut off"}
+			return about, &wal.DamageError{File: path, Offset: int64(n), What: "it is cut off"}
 		}
 		if IsEtcdSnapshot(f) {
-			return about, nil, fmt.Errorf("%s looks like a snapshot of etcd; 'node from-etcd' turns it into a backup", path)
+			return about, fmt.Errorf("%s looks like a snapshot of etcd; 'node from-etcd' turns it into a backup", path)
 		}
-		return about, nil, fmt.Errorf("%s is no backup that this version can read: it begins with %q", path, magic[:n])
+		return about, fmt.Errorf("%s is no backup that this version can read: it begins with %q", path, magic[:n])
 	}
 	frames := &frameReader{name: path, from: in, at: int64(len(signature))}
 	content := bufio.NewReaderSize(frames, framePayload)
@@ -71,7 +82,7 @@ func Read(path string, kept *values.Store) (about Info, s *state.State, err erro
 		err = json.Unmarshal(head, &about)
 	}
 	if err == nil {
-		s, err = state.ReadSnapshot(content, kept)
+		err = consume(content)
 	}
 	if err == nil {
 		_, err = io.Copy(io.Discard, content) // up to the end, which must be there
@@ -82,15 +93,14 @@ func Read(path string, kept *values.Store) (about Info, s *state.State, err erro
 	if err == nil {
 		err = frames.checkTrailer(f)
 	}
-	if err != nil {
-		return about, nil, err
-	}
-	return about, s, nil
+	return about, err
 }
 
 // Verify reads a whole backup, and says what it is of. If it is damaged, the error names the
 // file and the place.
 func Verify(path string) (Info, error) {
-	about, _, err := Read(path, values.LengthsOnly())
-	return about, err
+	return read(path, func(snapshot io.Reader) error {
+		_, _, err := state.CheckSnapshot(snapshot)
+		return err
+	})
 }

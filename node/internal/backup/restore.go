@@ -57,11 +57,12 @@ func Restore(r Restoration, c config.Config, host config.Host, logger *slog.Logg
 	return about, nil
 }
 
-// into writes what a node of the new cluster needs. Meanwhile long values are where that node will
-// have them, since they may be more than the memory holds.
-func (r Restoration) into(to *storage.Storage, config config.Config) (about Info, err error) {
+// into writes what a node of the new cluster needs. Meanwhile the state is where that node will
+// have it, since it may be more than the memory holds.
+func (r Restoration) into(to *storage.Storage, c config.Config) (about Info, err error) {
 	failures := make(chan error, 1)
-	kept, err := to.OpenValues(config.SpillBytes, func(err error) {
+	o := state.StoreOptions{Dir: to.Values, LSM: c.Storage == config.StorageLSM, SpillBytes: c.SpillBytes}
+	kept, err := state.OpenStore(o, func(err error) {
 		select {
 		case failures <- err:
 		default: // the first reason is the one that counts
@@ -76,11 +77,11 @@ func (r Restoration) into(to *storage.Storage, config config.Config) (about Info
 		if about, s, err = Read(r.From, kept); err != nil {
 			return
 		}
-		if fresh, err = s.Transplanted(config.ClusterID, r.SkipRevisions); err != nil {
+		if fresh, err = s.Transplanted(c.ClusterID, r.SkipRevisions); err != nil {
 			return
 		}
-		about.Cluster, about.Revision, about.StateHash = config.ClusterID, fresh.Revision, fmt.Sprintf("%016x", fresh.Digest())
-		err = plant(to, config, fresh)
+		about.Cluster, about.Revision, about.StateHash = c.ClusterID, fresh.Revision, fmt.Sprintf("%016x", fresh.Digest())
+		err = plant(to, c, fresh)
 	})
 	work.Wait()
 	select {

@@ -19,7 +19,6 @@ import (
 	"rift/node/internal/state"
 	"rift/node/internal/storage"
 	"rift/node/seal"
-	"rift/node/values"
 	"rift/node/wal"
 )
 
@@ -167,11 +166,11 @@ func readSnapshotInfo(store raft.SnapshotStore, name string) (SnapshotInfo, erro
 		return info, err
 	}
 	defer content.Close()
-	s, err := state.ReadSnapshot(content, values.LengthsOnly())
+	revision, keys, err := state.CheckSnapshot(content)
 	if err != nil {
 		return info, err
 	}
-	info.Whole, info.Index, info.Term, info.Bytes, info.Revision, info.Keys = true, meta.Index, meta.Term, meta.Size, s.Revision, s.Len()
+	info.Whole, info.Index, info.Term, info.Bytes, info.Revision, info.Keys = true, meta.Index, meta.Term, meta.Size, revision, keys
 	for _, server := range meta.Configuration.Servers {
 		info.Members = append(info.Members, string(server.ID))
 	}
@@ -199,7 +198,7 @@ func damageOf(o storage.Options, name string, why error) error {
 	// which the reader of snapshots takes as it is
 	in := bufio.NewReaderSize(plain, 64<<10)
 	// it fails, or it is the checksum that does not fit
-	_, _ = state.ReadSnapshot(in, values.LengthsOnly())
+	_, _, _ = state.CheckSnapshot(in)
 	return &wal.DamageError{File: path, Offset: seen.count - int64(in.Buffered()), What: fmt.Sprintf("%v (or before: up to there it can be read)", why)}
 }
 

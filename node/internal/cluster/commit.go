@@ -31,11 +31,14 @@ func (n *Node) Commit(ctx context.Context, commands ...command.Command) ([]state
 
 // commitOnBehalf carries out commands with the rights of whoever asks.
 func (n *Node) commitOnBehalf(ctx context.Context, commands []command.Command) ([]state.Result, error) {
-	commands, err := n.authored(ctx, commands)
+	authored, err := n.authored(ctx, commands)
 	if err != nil {
 		return nil, err
 	}
-	results, err := n.proposer.propose(ctx, commands...)
+	if err := n.Machine.State().CheckRanges(commands); err != nil {
+		return nil, err
+	}
+	results, err := n.proposer.propose(ctx, authored...)
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func (n *Node) watchDisk(ctx context.Context) {
 			_, short := n.disks.last()
 			n.logger.Warn("the disk", "nearly_full", short, "free_bytes", free)
 		}
-		if _, short := n.disks.last(); short && n.values.Held() > n.Machine.State().Size {
+		if _, short := n.disks.last(); short && n.store.ValueBytes() > n.Machine.State().Size {
 			runtime.GC() // so that the disk is rid of values that the state no longer has
 		}
 		select {

@@ -29,7 +29,6 @@ import (
 	"rift/node/internal/signal"
 	"rift/node/internal/state"
 	"rift/node/internal/storage"
-	"rift/node/values"
 	"rift/node/wire"
 )
 
@@ -40,7 +39,7 @@ type Node struct {
 	logger    *slog.Logger
 	load      *load.Load
 	storage   *storage.Storage
-	values    *values.Store // nil: all are in memory
+	store     *state.Store
 	identity  *identity
 	stream    *stream
 	transport *transport
@@ -96,18 +95,19 @@ func New(config *config.Config, host config.Host, listener net.Listener, load *l
 	}
 	if err := n.open(host, listener); err != nil {
 		n.cancel()
-		return nil, errors.Join(err, n.values.Close(), n.storage.Close())
+		return nil, errors.Join(err, n.store.Close(), n.storage.Close())
 	}
 	return n, nil
 }
 
 // open puts the node together on its storage.
 func (n *Node) open(host config.Host, listener net.Listener) (err error) {
-	n.values, err = n.storage.OpenValues(n.config.SpillBytes, func(err error) { n.disk.End("keep values on the disk", err) })
+	o := state.StoreOptions{Dir: n.storage.Values, LSM: n.config.Storage == config.StorageLSM, SpillBytes: n.config.SpillBytes}
+	n.store, err = state.OpenStore(o, func(err error) { n.disk.End("keep values on the disk", err) })
 	if err != nil {
 		return err
 	}
-	n.Machine.KeepIn(n.values)
+	n.Machine.KeepIn(n.store)
 	err = storage.Guarded(func() error { return n.assemble(host, listener) })
 	if err != nil {
 		select {
@@ -284,7 +284,7 @@ func (n *Node) Stop(endRequests func() error) error {
 	n.proposer.stopped.Wait()
 	n.transport.probes.sending.Wait()
 	n.peers.Close()
-	return errors.Join(append(errs, n.values.Close(), n.storage.Close())...)
+	return errors.Join(append(errs, n.store.Close(), n.storage.Close())...)
 }
 
 // raftConfig returns the library's view of the configuration.

@@ -66,8 +66,11 @@ type Config struct {
 	HistoryRevisions uint64
 	HistoryAge       time.Duration
 
+	// Storage is where the state is while the node runs: StorageMemory, which is also what ""
+	// means, or StorageLSM. It may differ between nodes, and from one start to the next.
+	Storage string
 	// SpillBytes is the length from which on values are on the disk while the node runs, and not in
-	// memory; 0: all are in memory, as they are with InMemory.
+	// memory; 0: all are in memory, as they are with InMemory. StorageLSM ignores it.
 	SpillBytes uint64
 	// QuotaBytes is the size at which the state must not grow any more; 0: there is no limit. The
 	// leader's counts.
@@ -89,6 +92,12 @@ type Config struct {
 	// WallClock is for tests of bugs that go by the time of day; nil: time.Now
 	WallClock func() time.Time
 }
+
+// The values of Config.Storage.
+const (
+	StorageMemory = "memory" // everything but long values is in memory
+	StorageLSM    = "lsm"    // keys, history, leases and sessions are in an LSM store on the disk
+)
 
 // JoinTokenVariable is where the environment may have Config.JoinToken.
 const JoinTokenVariable = "RIFT_JOIN_TOKEN"
@@ -133,6 +142,9 @@ func (c *Config) Validate() error {
 	}
 	check(slices.Contains([]string{"", storage.LogStoreWAL, storage.LogStoreBolt}, c.LogStore), "log-store: %q is neither %s nor %s", c.LogStore, storage.LogStoreWAL, storage.LogStoreBolt)
 	check(values.Supported || c.SpillBytes == 0, "spill-bytes: this program can keep values in memory only")
+	check(slices.Contains([]string{"", StorageMemory, StorageLSM}, c.Storage), "storage: %q is neither %s nor %s", c.Storage, StorageMemory, StorageLSM)
+	check(c.Storage != StorageLSM || !c.InMemory, "storage: lsm needs a disk; leave out -inmem")
+	check(c.Storage != StorageLSM || values.Supported, "storage: this program can keep its state in memory only")
 	for _, a := range c.Join {
 		check(a != "" && strings.Contains(a, ":"), "join: %q is not an address of the form host:port", a)
 	}

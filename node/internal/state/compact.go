@@ -49,14 +49,16 @@ func (t *transition) forgetHistory(c *command.Command) Result {
 // forgetChange drops what only a change has kept, when that is forgotten: what its key held before,
 // and a removal itself.
 func (t *transition) forgetChange(c *change) {
+	t.reserve(itemOverhead)
 	if c.before != nil && c.before.version > 0 {
 		t.next.Size -= c.before.size(c.key)
+		t.next.disk.dropValue(c.before)
 	}
 	if c.now.version > 0 {
 		return
 	}
 	t.next.Size -= c.now.size(c.key)
-	if t.gone.get(c.key) == c.now {
+	if removal := t.gone.get(c.key); removal != nil && removal.link == c.now.link {
 		t.gone.remove(c.key)
 	}
 }

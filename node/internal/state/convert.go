@@ -34,8 +34,7 @@ func (s *State) KeyVersions(revision uint64) iter.Seq[KeyVersion] {
 			return true
 		})
 		slices.SortStableFunc(all, func(a, b match) int { return cmp.Compare(a.revision, b.revision) })
-		for place := s.log.after(revision); place < s.log.next; place++ {
-			c := s.log.at(place)
+		for c := range s.changesAfter(revision) {
 			all = append(all, match{c.key, c.now})
 		}
 		for _, m := range all {
@@ -43,7 +42,7 @@ func (s *State) KeyVersions(revision uint64) iter.Seq[KeyVersion] {
 				Key: m.key, Value: m.value.String(), ContentType: m.contentType,
 				Created: m.created, Revision: m.revision, Version: m.version, Lease: m.lease,
 			}
-			if m.expires > 0 && s.keys.get(m.key) == m.item {
+			if now, _ := s.get(m.key); m.expires > 0 && now.revision == m.revision {
 				v.TTL = time.Duration(m.expires - s.clock)
 			}
 			if !yield(v) {

@@ -144,8 +144,8 @@ func (h *Hub) announce(s *State) {
 		h.wakeAll(last + 1)
 	}
 	if len(h.keys)+len(h.prefixes)+len(h.ranges) > 0 {
-		for place := s.log.after(max(last, s.log.compacted)); place < s.log.next; place++ {
-			h.tell(s.log.at(place))
+		for c := range s.changesAfter(max(last, s.log.compacted)) {
+			h.tell(c)
 		}
 	}
 	h.announced.Store(s.Revision)

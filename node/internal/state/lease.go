@@ -61,11 +61,7 @@ func boundKey(lease uint64, key string) string {
 
 // eachBound calls f with each key that is bound to a lease.
 func eachBound(bound tree[struct{}], lease uint64, f func(key string)) {
-	from := boundKey(lease, "")
-	bound.data.Ascend(from, func(place string, _ struct{}) bool {
-		if place[:8] != from {
-			return false
-		}
+	bound.scanRange(below(boundKey(lease, "")), func(place string, _ struct{}) bool {
 		f(place[8:])
 		return true
 	})

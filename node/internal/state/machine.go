@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"rift/node/internal/command"
-	"rift/node/values"
 )
 
 // A Machine is the replicated state machine as raft sees it (raft.BatchingFSM). It is a thin shell:
@@ -23,7 +22,7 @@ type Machine struct {
 	OnCluster func(id string)
 	Defects   defects
 	Trace     *Tracer
-	values    *values.Store // keeps long values; nil: they are in memory
+	store     *Store
 
 	published chan struct{} // has one element if there is a state that the watch hub has not seen
 
@@ -44,11 +43,10 @@ func NewMachine() *Machine {
 	return m
 }
 
-// KeepIn has long values kept by a store. It comes before anything is applied.
-func (m *Machine) KeepIn(s *values.Store) {
-	first := newState()
-	first.values, m.values = s, s
-	m.current.Store(first)
+// KeepIn has the states kept by a store. It comes before anything is applied.
+func (m *Machine) KeepIn(store *Store) {
+	m.store = store
+	m.current.Store(store.newState())
 }
 
 // State returns the newest published state.
@@ -75,8 +73,9 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 		switch l.Type {
 		case raft.LogCommand:
 			if m.Defects.MissedWrite == l.Index {
-				t = m.transition(t.commit())
-				answers[i] = applyEntry(m.transition(t.commit()), l) // on what is thrown away
+				s := t.commit()
+				t = m.transition(s)
+				answers[i] = applyEntry(s.transition(), l) // on what is thrown away
 				break
 			}
 			answers[i] = applyEntry(t, l)
@@ -96,7 +95,7 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 
 func (m *Machine) transition(from *State) *transition {
 	t := from.transition()
-	t.defects = m.Defects
+	t.defects, t.flushes = m.Defects, true
 	return t
 }
 
@@ -174,11 +173,12 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.State
 // Restore replaces everything by a snapshot that some machine's Snapshot wrote.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	defer r.Close()
-	s, err := m.Defects.readSnapshot(r, m.values)
+	s, err := m.Defects.readSnapshot(r, m.store)
 	if err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
 	}
 	m.Restores.Add(1)
+	m.State().discard()
 	m.publish(s)
 	m.Trace.state("restore", s)
 	return nil

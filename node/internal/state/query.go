@@ -109,13 +109,24 @@ func admit(found []match, hold func(bytes int) error) error {
 // Only the values that are answered are read, and those that are compared, after hold has allowed
 // the memory that they take.
 func (s *State) Query(q *Query, revision uint64, hold func(bytes int) error) (*Answer, error) {
-	return q.collect(s.items(keyRange{q.From, q.To}, revision), revision, hold)
+	return q.collect(s.items(keyRange{q.From, q.To}, revision), revision, budget{s.maxKeys(), hold})
 }
 
+// A budget bounds the memory of an answer.
+type budget struct {
+	keys int // max number of matches
+	hold func(bytes int) error
+}
+
+// minSorted is how many matches gather at least before those beyond the limit are dropped.
+const minSorted = 512
+
 // collect answers the query from the keys of its range.
-func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, hold func(bytes int) error) (*Answer, error) {
+func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, b budget) (*Answer, error) {
 	a := &Answer{Revision: revision}
 	inOrder := (q.Sort == "" || q.Sort == "key") && !q.Descending
+	// Matches beyond the limit are dropped on the way, unless that takes their values.
+	trims := !inOrder && q.Sort != "value" && q.Limit > 0 && q.Limit <= b.keys
 	var found []match
 	items(func(key string, it *item) bool {
 		if it.modified() < q.MinRevision || q.MaxRevision > 0 && it.modified() > q.MaxRevision ||
@@ -131,10 +142,16 @@ func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, hold fu
 		default:
 			found = append(found, match{key, it})
 		}
-		return true
+		if trims && len(found)/2 > max(q.Limit, minSorted) {
+			found, a.More = q.sorted(found)
+		}
+		return trims || len(found) <= b.keys
 	})
+	if !trims && len(found) > b.keys {
+		return nil, tooManyKeys(b.keys)
+	}
 	if q.Sort == "value" {
-		if err := admit(found, hold); err != nil {
+		if err := admit(found, b.hold); err != nil {
 			return nil, err
 		}
 		for i, m := range found { // read each once, and not for each comparison
@@ -144,7 +161,8 @@ func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, hold fu
 		}
 	}
 	if !inOrder {
-		found, a.More = q.sorted(found)
+		kept, more := q.sorted(found)
+		found, a.More = kept, a.More || more
 	}
 	a.Count += len(found)
 	a.Items = make([]kv.Item, len(found))
@@ -155,7 +173,7 @@ func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, hold fu
 		return a, nil
 	}
 	if q.Sort != "value" {
-		if err := admit(found, hold); err != nil {
+		if err := admit(found, b.hold); err != nil {
 			return nil, err
 		}
 	}

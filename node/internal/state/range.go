@@ -48,7 +48,7 @@ func (s *State) ValueAt(key string, revision uint64) string {
 // nil if nothing did.
 func (l *changelog) back(it *item, revision uint64) *item {
 	for it != nil && it.revision > revision {
-		it = l.at(it.place).before
+		it = l.replaced(it)
 	}
 	if it == nil || it.version == 0 {
 		return nil
@@ -68,6 +68,10 @@ func (s *State) walk(r keyRange, revision uint64, f func(key string, it *item) b
 		if it := s.at(r.from, revision); it != nil {
 			f(r.from, it)
 		}
+		return
+	}
+	if s.disk != nil {
+		s.walkDisk(r, revision, f)
 		return
 	}
 	now, gone := s.keys.data.Iter(), s.gone.data.Iter()

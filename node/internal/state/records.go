@@ -26,24 +26,25 @@ func hashRecord(key, v string) uint64 { return xxhash.Sum64String(key) * (xxhash
 
 // record returns the record of a kind with an id, and whether there is one.
 func (s *State) record(kind recordKind, id string) (string, bool) {
-	return s.records.data.Get(kind.key(id))
+	return s.records.lookup(kind.key(id))
 }
 
 // eachRecord calls f with each record of a kind, in the order of the ids, until it returns false.
 func (s *State) eachRecord(kind recordKind, f func(id, v string) bool) {
 	begin, end := kind.key(""), string(kind)+"0" // 0 follows the slash
-	s.records.data.Ascend(begin, func(key, v string) bool { return key < end && f(key[len(begin):], v) })
+	s.records.scanRange(keyRange{begin, end}, func(key, v string) bool { return f(key[len(begin):], v) })
 }
 
 // record is as the state's, amid a transition.
 func (t *transition) record(kind recordKind, id string) (string, bool) {
-	return t.records.data.Get(kind.key(id))
+	return t.records.lookup(kind.key(id))
 }
 
 // keepRecord puts a record in the place of the one with the same kind and id, if there is one.
 func (t *transition) keepRecord(kind recordKind, id, v string) { t.setRecord(kind.key(id), v) }
 
 func (t *transition) setRecord(key, v string) {
+	t.reserve(uint64(len(v) + itemOverhead))
 	if old, existed := t.records.set(key, v); existed {
 		t.forgetRecord(key, old)
 	}
@@ -65,6 +66,7 @@ func (t *transition) forgetRecord(key, old string) {
 
 // dropRecord removes a record, if it exists.
 func (t *transition) dropRecord(kind recordKind, id string) {
+	t.reserve(itemOverhead)
 	key := kind.key(id)
 	if old, existed := t.records.remove(key); existed {
 		t.forgetRecord(key, old)

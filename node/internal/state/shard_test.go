@@ -185,6 +185,10 @@ func TestMovesWithLateAndRepeatedSteps(t *testing.T) {
 	for seed := range uint64(need.Rounds(50)) {
 		r := rand.New(rand.NewPCG(seed, 18))
 		a, b := newGroups(t, seed%2 == 1)
+		if seed%5 == 0 { // one group switches to the LSM store
+			b.machine.store = diskMachine(t, diskLimits{1 << 10, maxDiskKeys}).store
+			restoreFrom(t, b.machine, snapshotBytes(t, b.state()))
+		}
 		m := &shardedModel{t, map[string]testGroup{"a": a, "b": b}, map[string][]Event{}}
 		spans := []shard.Span{{}, {To: "4"}, {To: "8"}, {From: "4", To: "8"}, {From: "4"}, {From: "8"}}
 		var sent []func()

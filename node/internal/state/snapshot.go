@@ -84,8 +84,7 @@ func (s *State) writeContent(to *bufio.Writer) error {
 	s.walk(keyRange{}, s.log.compacted, func(key string, it *item) bool { w.item(key, it); return true })
 	w.item("", &item{}) // no key was removed at the last compaction: this is the end
 	w.numbers(s.log.next - s.log.first)
-	for place := s.log.first; place < s.log.next; place++ {
-		c := s.log.at(place)
+	for c := range s.log.since(s.log.first) {
 		w.item(c.key, c.now)
 	}
 	return w.Flush() // a bufio.Writer remembers its first error
@@ -121,52 +120,50 @@ func (w *snapshotWriter) item(key string, it *item) {
 	}
 }
 
-// ReadSnapshot is the inverse of WriteSnapshot. The store, which may be nil, keeps long values. It
-// returns no state of a snapshot that is damaged.
-func ReadSnapshot(source io.Reader, kept *values.Store) (*State, error) {
-	return defects{}.readSnapshot(source, kept)
+// ReadSnapshot is the inverse of WriteSnapshot. The state is kept in the store, or in memory if
+// that is nil. It returns no state of a snapshot that is damaged.
+func ReadSnapshot(source io.Reader, store *Store) (*State, error) {
+	return defects{}.readSnapshot(source, store)
 }
 
-func (d defects) readSnapshot(source io.Reader, kept *values.Store) (*State, error) {
-	r := newSnapshotReader(source)
-	if magic := r.bytes(uint64(len(snapshotMagic))); string(magic) != snapshotMagic {
-		return nil, fmt.Errorf("not a snapshot of this program, or of another version: it begins with %q", magic)
+func (d defects) readSnapshot(source io.Reader, store *Store) (s *State, err error) {
+	empty := store.newState()
+	err = store.guard(func() (err error) {
+		s, err = d.fill(empty, newSnapshotReader(source))
+		return err
+	})
+	if err != nil {
+		empty.discard()
 	}
-	s := newState()
-	s.values = kept
-	s.Index, s.Revision, s.clock = r.number(), r.number(), r.number()
-	s.log.compacted, s.log.forgotten = r.number(), r.number()
-	s.log.all = s.log.forgotten
-	s.Cluster = r.text()
-	r.each(func() { id := r.text(); s.Members[id] = r.text() })
+	return s, err
+}
+
+// fill reads a snapshot into an empty state.
+func (d defects) fill(s *State, r *snapshotReader) (*State, error) {
+	if err := r.header(s); err != nil {
+		return nil, err
+	}
 	t := s.transition()
-	r.each(func() { key := r.text(); t.setRecord(key, r.text()) })
-	r.err = cmp.Or(r.err, t.readShards())
-	r.origins = t.next.Shards != nil
-	set := func(key string, it item) {
-		t.set(key, it)
-		// the memory may be too small for values that the disk does not take
-		r.err = cmp.Or(r.err, kept.Err())
-	}
-	for key, it := r.item(); it.version > 0 && r.err == nil; key, it = r.item() {
-		set(key, it)
-	}
-	t.changes = nil // the log begins after these
-	r.each(func() {
-		switch key, it := r.item(); {
-		case r.err != nil:
-		case it.version == 0:
+	t.flushes = true
+	r.records(t, t.setRecord)
+	// The memory may be too small for values that the disk does not take.
+	r.items(func(key string, it item) {
+		t.load(key, it)
+		r.err = s.values.Err()
+	}, func(key string, it item) {
+		if it.version == 0 {
 			t.remove(key, it.revision)
-		default:
-			set(key, it)
+		} else {
+			t.set(key, it)
 		}
+		r.err = s.values.Err()
 	})
 	r.checksum()
 	if r.err != nil && !d.TornSnapshot {
 		return nil, fmt.Errorf("read snapshot: %w", r.err)
 	}
 	s = t.commit()
-	if err := errors.Join(s.readPolicy(), s.readSpaceRecord()); err != nil && !d.TornSnapshot {
+	if err := s.decodeRecords(); err != nil && !d.TornSnapshot {
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	}
 	if d.SnapshotDrop {
@@ -174,6 +171,9 @@ func (d defects) readSnapshot(source io.Reader, kept *values.Store) (*State, err
 	}
 	return s, nil
 }
+
+// decodeRecords sets the fields that hold a record ready for use.
+func (s *State) decodeRecords() error { return errors.Join(s.readPolicy(), s.readSpaceRecord()) }
 
 // A snapshotReader remembers its first error, so that callers check once.
 type snapshotReader struct {
@@ -188,6 +188,42 @@ func newSnapshotReader(source io.Reader) *snapshotReader {
 	r := &snapshotReader{source: bufio.NewReaderSize(source, 64<<10)}
 	r.sum.Reset()
 	return r
+}
+
+// header reads what precedes the records into s. It fails only if this is no snapshot at all.
+func (r *snapshotReader) header(s *State) error {
+	if magic := r.bytes(uint64(len(snapshotMagic))); string(magic) != snapshotMagic {
+		return fmt.Errorf("not a snapshot of this program, or of another version: it begins with %q", magic)
+	}
+	s.Index, s.Revision, s.clock = r.number(), r.number(), r.number()
+	s.log.compacted, s.log.forgotten = r.number(), r.number()
+	s.log.all = s.log.forgotten
+	s.Cluster = r.text()
+	r.each(func() { id := r.text(); s.Members[id] = r.text() })
+	return nil
+}
+
+// records calls set for each record. It must put that of the shards into t.
+func (r *snapshotReader) records(t *transition, set func(key, v string)) {
+	r.each(func() {
+		if key, v := r.text(), r.text(); r.err == nil {
+			set(key, v)
+		}
+	})
+	r.err = cmp.Or(r.err, t.readShards())
+	r.origins = t.next.Shards != nil
+}
+
+// items calls old for each key as of the last compaction, and then changed for each change since.
+func (r *snapshotReader) items(old, changed func(key string, it item)) {
+	for key, it := r.item(); it.version > 0 && r.err == nil; key, it = r.item() {
+		old(key, it)
+	}
+	r.each(func() {
+		if key, it := r.item(); r.err == nil {
+			changed(key, it)
+		}
+	})
 }
 
 // ReadByte is for binary.ReadUvarint.

@@ -21,7 +21,7 @@ import (
 func spillingMachine(t *testing.T) *Machine {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "values")
-	s, err := values.Open(dir, 1, func(err error) { t.Errorf("the disk fails: %v", err) })
+	s, err := OpenStore(StoreOptions{Dir: dir, SpillBytes: 1}, func(err error) { t.Errorf("the disk fails: %v", err) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestASnapshotThatTheDiskHasNoRoomForIsRefused(t *testing.T) {
 	from.Apply(nodetest.LogEntry(1, 1, 1, command.Command{Op: command.OpPut, Key: "a", Value: "value"}, command.Command{Op: command.OpPut, Key: "b", Value: "value"}))
 	dir := filepath.Join(t.TempDir(), "values")
 	told := 0
-	s, err := values.Open(dir, 1, func(error) { told++ })
+	s, err := OpenStore(StoreOptions{Dir: dir, SpillBytes: 1}, func(error) { told++ })
 	if err != nil {
 		t.Fatal(err)
 	}

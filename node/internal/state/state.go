@@ -1,7 +1,8 @@
 // Package state is the replicated state machine: what is applied from the log, and what it keeps.
 //
 // A State never changes. A transition collects what log entries do to it, and ends with the next
-// one; a Machine is raft's view of that, and publishes each new state.
+// one; a Machine is raft's view of that, and publishes each new state. A state is in memory, or in
+// an LSM store (disk.go).
 package state
 
 import (
@@ -28,7 +29,7 @@ type item struct {
 	expires uint64
 	lease   uint64 // the lease that the key is bound to; 0: none
 	hash    uint64 // hashItem
-	place   uint64 // of the change that made it, in the changelog
+	link    link
 	origin  uint64 // the revision of its last change, if another group made that; otherwise 0
 }
 
@@ -56,6 +57,7 @@ type State struct {
 	Size   uint64
 	Space  command.Space // how much space there is for more
 	values *values.Store // keeps what the items hold
+	disk   *diskState    // nil unless the state is in the LSM store
 	// the record of who may do what, ready for use; nil if nobody has ever said
 	Auth *auth.Policy
 	// the keys that this group of a sharded deployment serves; nil in a plain cluster

@@ -121,7 +121,7 @@ func slowlyHolds(c command.Command, old item, exists bool) bool {
 // plain is an item without what only the fast state keeps with it.
 func plain(it *item) item {
 	copied := *it
-	copied.hash, copied.place = 0, 0
+	copied.hash, copied.link = 0, 0
 	return copied
 }
 
@@ -279,6 +279,9 @@ func TestSnapshotsKeepEverything(t *testing.T) {
 		flipped[n] ^= 1 << (n % 8)
 		if _, err := ReadSnapshot(bytes.NewReader(flipped), nil); err == nil {
 			t.Errorf("a flipped bit in byte %d of %d was accepted", n, len(b))
+		}
+		if _, _, err := CheckSnapshot(bytes.NewReader(flipped)); err == nil {
+			t.Errorf("a flipped bit in byte %d of %d passed the check", n, len(b))
 		}
 	}
 }

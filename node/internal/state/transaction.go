@@ -25,6 +25,9 @@ func (s *State) Evaluate(x *command.Transaction) *Outcome {
 	if refused := s.checkOwned(&command.Command{Op: command.OpTxn, Txn: x}); refused != nil {
 		return &Outcome{Refused: refused}
 	}
+	if !s.fits(x) {
+		return &Outcome{Refused: tooManyKeys(s.maxKeys())}
+	}
 	return &s.evaluate(x, s.get).Outcome
 }
 

@@ -21,6 +21,10 @@ func (s *State) Range(c *command.Command, hold func(bytes int) error) (*RangeAns
 	if refused := s.checkOwned(c); refused != nil {
 		return nil, refused
 	}
+	return s.getRange(c, budget{s.maxKeys(), hold})
+}
+
+func (s *State) getRange(c *command.Command, b budget) (*RangeAnswer, error) {
 	revision := s.Revision
 	if c.Range.Past {
 		revision = c.Range.Revision
@@ -28,13 +32,13 @@ func (s *State) Range(c *command.Command, hold func(bytes int) error) (*RangeAns
 			return nil, err
 		}
 	}
-	return collectRange(c.Range, s.items(rangeOf(c), revision), hold)
+	return collectRange(c.Range, s.items(rangeOf(c), revision), b)
 }
 
 func rangeOf(c *command.Command) keyRange { return keyRange{c.Key, c.Range.To} }
 
 // collectRange counts all items, and returns those that r selects.
-func collectRange(r *command.Range, items iter.Seq2[string, *item], hold func(bytes int) error) (*RangeAnswer, error) {
+func collectRange(r *command.Range, items iter.Seq2[string, *item], b budget) (*RangeAnswer, error) {
 	q := Query{
 		Limit: int(min(r.Limit, math.MaxInt32)), KeysOnly: r.KeysOnly, CountOnly: r.CountOnly,
 		MinRevision: r.MinRevision, MaxRevision: r.MaxRevision, MinCreated: r.MinCreated, MaxCreated: r.MaxCreated,
@@ -48,7 +52,7 @@ func collectRange(r *command.Range, items iter.Seq2[string, *item], hold func(by
 			wanted = wanted && yield(key, it)
 		}
 	}
-	a, err := q.collect(counted, 0, hold)
+	a, err := q.collect(counted, 0, b)
 	if err != nil {
 		return nil, err
 	}
@@ -58,17 +62,18 @@ func collectRange(r *command.Range, items iter.Seq2[string, *item], hold func(by
 // rangeStep works out a get or a delete of a range.
 func (d *draft) rangeStep(c *command.Command) (found *RangeAnswer, err error) {
 	hold := func(bytes int) error { return d.charge(bytes / 2) } // queries count each value twice
+	b := budget{math.MaxInt, hold}                               // see CheckRanges
 	items := d.items(rangeOf(c))
 	switch {
 	case c.Op == command.OpDelete:
-		found, err = collectRange(&command.Range{CountOnly: c.Flags&command.WithPrevious == 0}, items, hold)
+		found, err = collectRange(&command.Range{CountOnly: c.Flags&command.WithPrevious == 0}, items, b)
 		for key := range items {
 			d.write(write{key: key})
 		}
 	case c.Range.Past:
-		found, err = d.base.Range(c, hold)
+		found, err = d.base.getRange(c, b)
 	default:
-		found, err = collectRange(c.Range, items, hold)
+		found, err = collectRange(c.Range, items, b)
 	}
 	if err != nil {
 		return nil, err

@@ -20,21 +20,39 @@ type transition struct {
 	compact  uint64    // the revision up to which the changelog is to be forgotten, if it is not yet
 	full     *kv.Error // the error of what would make the state grow; nil if it may
 	defects  defects
+	// flushes says that the transition may write to the LSM store. Only one line of states can.
+	flushes bool
 }
 
 func (s *State) transition() *transition {
-	return &transition{next: *s, keys: s.keys.edit(), gone: s.gone.edit(), expiring: s.expiring.edit(), bound: s.bound.edit(), records: s.records.edit()}
+	t := &transition{next: *s, keys: s.keys.edit(), gone: s.gone.edit(), expiring: s.expiring.edit(), bound: s.bound.edit(), records: s.records.edit()}
+	if s.disk != nil {
+		t.cloneTables()
+	}
+	return t
 }
 
 // commit returns the new state. The transition must not be used again.
 func (t *transition) commit() *State {
-	t.next.log = t.next.log.with(t.changes)
+	t.logChanges()
 	if t.compact > t.next.log.compacted {
-		t.next.log = t.next.log.without(t.compact, t.forgetChange)
+		t.next.log.forget(t.compact, t.forgetChange)
+	}
+	if t.next.disk != nil {
+		t.flushIfFull()
+		t.keys.disk.reads = nil // readers share the table
 	}
 	t.next.keys, t.next.gone, t.next.expiring, t.next.records.tree = t.keys.tree, t.gone.tree, t.expiring.tree, t.records.tree
 	t.next.bound = t.bound.tree
 	return &t.next
+}
+
+// logChanges moves the changes so far to the changelog.
+func (t *transition) logChanges() {
+	for i := range t.changes {
+		t.next.log.add(&t.changes[i])
+	}
+	t.changes = nil
 }
 
 // view returns the state so far. It is valid until the transition changes anything.
@@ -95,16 +113,18 @@ func successor(c *command.Command, old item, revision uint64) item {
 
 // set puts an item under a key, and returns it as it is kept.
 func (t *transition) set(key string, it item) *item {
+	t.reserve(it.size(key))
 	it.hash = hashItem(key, &it)
 	t.next.hash += it.hash
 	it.value = t.next.values.Keep(it.value)
-	before, existed := t.keys.set(key, t.note(key, &it))
+	before, existed := t.keys.set(key, &it)
 	if existed {
 		t.forget(key, before)
 	} else if t.gone.len() > 0 {
 		before, _ = t.gone.remove(key)
 	}
-	t.changes[len(t.changes)-1].before = before
+	t.note(change{key, &it, before})
+	t.next.disk.keepValue(&it)
 	if it.expires > 0 {
 		t.expiring.set(it.expiry(key), struct{}{})
 	}
@@ -116,6 +136,7 @@ func (t *transition) set(key string, it item) *item {
 
 // remove removes a key, if it exists, at a revision.
 func (t *transition) remove(key string, revision uint64) {
+	t.reserve(uint64(len(key) + itemOverhead))
 	before, existed := t.keys.remove(key)
 	if !existed {
 		return
@@ -123,16 +144,25 @@ func (t *transition) remove(key string, revision uint64) {
 	t.forget(key, before)
 	removal := &item{revision: revision}
 	removal.hash = hashItem(key, removal)
-	t.gone.set(key, t.note(key, removal))
-	t.changes[len(t.changes)-1].before = before
+	t.gone.set(key, removal)
+	t.note(change{key, removal, before})
 }
 
 // note adds a change to the changelog, and gives the item its place there.
-func (t *transition) note(key string, now *item) *item {
-	now.place = t.next.log.next + uint64(len(t.changes))
-	t.next.Size += now.size(key)
-	t.changes = append(t.changes, change{key: key, now: now})
-	return now
+func (t *transition) note(c change) {
+	c.now.link = newLink(t.next.log.next+uint64(len(t.changes)), c.before != nil)
+	t.next.Size += c.now.size(c.key)
+	t.changes = append(t.changes, c)
+}
+
+// load is set for an item that is older than the changelog, which must be empty.
+func (t *transition) load(key string, it item) {
+	t.set(key, it)
+	t.changes = t.changes[:0]
+	if t.next.disk != nil { // the place names the item's value, and cannot be used again
+		t.next.log.first++
+		t.next.log.next++
+	}
 }
 
 // forget drops what is kept besides about an item that is no longer there.

@@ -30,12 +30,16 @@ func (it *item) expiry(key string) string {
 // letPass lets replicated time pass. It removes the records whose time has come, and the keys, each
 // as a change of its own.
 func (t *transition) letPass(passed time.Duration) Result {
+	// Nothing is due before the old time. Both bounds spare the LSM store a scan of deleted keys.
+	due := keyRange{numberKey(t.next.clock), numberKey(t.next.clock + uint64(passed) + 1)}
 	t.next.clock += uint64(passed)
 	for {
-		first, _, ok := t.expiring.data.Min()
-		if !ok || binary.BigEndian.Uint64([]byte(first[:8])) > t.next.clock {
+		first := ""
+		t.expiring.scanRange(due, func(place string, _ struct{}) bool { first = place; return false })
+		if first == "" {
 			return t.done()
 		}
+		due.from = first
 		if key, is := strings.CutPrefix(first[8:], endedRecord); is {
 			t.endRecord(key)
 			continue

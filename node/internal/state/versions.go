@@ -36,7 +36,7 @@ func (l *changelog) predecessor(it *item, compacted uint64) *item {
 	if it.revision <= compacted {
 		return nil
 	}
-	before := l.at(it.place).before
+	before := l.replaced(it)
 	if before != nil && before.version == 0 && before.revision <= compacted {
 		return nil // snapshots lack it, and all nodes must give the same answer
 	}

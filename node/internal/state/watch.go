@@ -202,8 +202,7 @@ func (w *Watcher) collect(s *State, last uint64, visible func(*change) bool) (*E
 	part := &Events{Events: []Event{}, after: w.heard}
 	keys := keyRange{w.watch.From, w.watch.To}
 	bytes := 0
-	for place := s.log.after(w.heard); place < s.log.next; place++ {
-		c := s.log.at(place)
+	for c := range s.changesAfter(w.heard) {
 		full := len(part.Events) >= maxEvents || bytes >= maxEventBytes
 		if c.now.revision > last || full && c.now.revision > part.Events[len(part.Events)-1].Revision {
 			w.heard, w.caught = c.now.revision-1, false

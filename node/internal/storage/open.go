@@ -16,7 +16,7 @@ import (
 const (
 	// boltFile is where a log in bbolt is. The log of package wal has the folder walFolder.
 	boltFile = "raft.db"
-	// valuesFolder is where long values are while the node runs.
+	// valuesFolder is where long values, or the whole state, are while the node runs.
 	valuesFolder = "values"
 )
 

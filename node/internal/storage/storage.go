@@ -9,8 +9,6 @@ import (
 	"log/slog"
 
 	"github.com/hashicorp/raft"
-
-	"rift/node/values"
 )
 
 // Options say what storage to open, and how.
@@ -42,7 +40,7 @@ type Storage struct {
 	Sync      func() error // nil where the storage was not opened unsynced
 	// returns a log entry without its data, from memory; nil if the store cannot
 	Header func(index uint64) (raft.Log, bool)
-	// the folder for values that are on the disk while the node runs; "": they are all in memory
+	// the folder for what is on the disk only while the node runs; "": all of that is in memory
 	Values string
 	// the log and the records have checksums of their own, and all were read when the storage was
 	// opened
@@ -103,17 +101,4 @@ func (s *Storage) check(snapshots *soundSnapshots) error {
 		}
 	}
 	return snapshots.check(first)
-}
-
-// OpenValues makes the store for values that are at least so long. It is nil if the storage has no
-// place for them. The store tells when its disk fails.
-func (s *Storage) OpenValues(least uint64, failed func(error)) (*values.Store, error) {
-	if s.Values == "" {
-		return nil, nil
-	}
-	kept, err := values.Open(s.Values, int(least), failed)
-	if err != nil {
-		return nil, fmt.Errorf("remove the values of an earlier process: %w", err)
-	}
-	return kept, nil
 }

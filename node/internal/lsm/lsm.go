@@ -1,0 +1,144 @@
+// Package lsm keeps ordered tables of strings in Pebble, for a state that is larger than memory.
+//
+// All reads go through a Snapshot, which never changes. A Batch leads from one snapshot to the
+// next. The garbage collector releases a snapshot, so readers have nothing to close.
+//
+// The files are scratch space: they are not synced, only this process can decrypt them, and Open
+// removes them. Raft's log and snapshots are what lasts.
+//
+// Reads and writes return no errors. If the disk fails, the owner of the DB is told. From then on,
+// and after Close, every goroutine that uses the DB ends with runtime.Goexit.
+package lsm
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A DB holds any number of independent keyspaces. It is safe for concurrent use.
+type DB struct {
+	dir       string
+	failed    func(error)
+	err       atomic.Pointer[error] // why the DB cannot be used
+	keyspaces atomic.Uint32         // how many were made
+
+	mu     sync.RWMutex // held for reading while the engine is in use
+	engine engine       // nil after Close
+}
+
+// An engine hides Pebble, which does not compile for WebAssembly.
+type engine interface {
+	apply([]write) (view, error) // returns a view that has the writes
+	deleteRange(from, to []byte) error
+	close() error // closes all views, too
+}
+
+// A view is the content of an engine at one moment.
+type view interface {
+	get(key []byte) (value string, ok bool, err error)
+	// scan calls f for the keys in [from, to) until it returns false. F must not keep its arguments.
+	scan(from, to []byte, f func(key, value []byte) bool) error
+	close() error
+}
+
+// Open returns an empty DB in a folder, whose content it removes. It calls failed, from any
+// goroutine, at the first failure of the disk. That call must not block.
+func Open(dir string, failed func(error)) (*DB, error) {
+	if err := os.RemoveAll(dir); err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	db := &DB{dir: dir, failed: failed}
+	var err error
+	if db.engine, err = openEngine(dir, db.fail); err != nil {
+		return nil, fmt.Errorf("open %s: %w", dir, err)
+	}
+	return db, nil
+}
+
+func (db *DB) fail(err error) {
+	if db.err.CompareAndSwap(nil, &err) {
+		db.failed(err)
+	}
+}
+
+// Err returns why the DB cannot be used any more, or nil.
+func (db *DB) Err() error {
+	if err := db.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// try calls f unless the DB has failed or is closed, and reports whether f succeeded.
+func (db *DB) try(f func() error) bool {
+	db.mu.RLock()
+	defer db.mu.RUnlock()
+	if db.Err() != nil {
+		return false
+	}
+	err := f()
+	if err != nil {
+		db.fail(err)
+	}
+	return err == nil
+}
+
+// must is like try, but ends the goroutine unless f succeeded.
+func (db *DB) must(f func() error) {
+	if !db.try(f) {
+		runtime.Goexit()
+	}
+}
+
+// Guard calls f in a goroutine of its own and waits for it. It returns the error of f, or that of
+// the DB if a read or a write ended f.
+func (db *DB) Guard(f func() error) (err error) {
+	returned := false
+	var wg sync.WaitGroup
+	wg.Go(func() { err, returned = f(), true })
+	wg.Wait()
+	if !returned {
+		return db.Err()
+	}
+	return err
+}
+
+// closeTimeout bounds how long Close waits for a disk that hangs.
+const closeTimeout = 5 * time.Second
+
+var errClosed = errors.New("the LSM store is closed")
+
+// Close closes the DB and all its snapshots. It does nothing if db is nil.
+func (db *DB) Close() error {
+	if db == nil {
+		return nil
+	}
+	db.err.CompareAndSwap(nil, &errClosed)
+	closed := make(chan error, 1)
+	go func() { closed <- db.closeEngine() }()
+	select {
+	case err := <-closed:
+		return err
+	case <-time.After(closeTimeout):
+		return fmt.Errorf("%s was not closed within %s", db.dir, closeTimeout)
+	}
+}
+
+func (db *DB) closeEngine() error {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	e := db.engine
+	if e == nil {
+		return nil
+	}
+	db.engine = nil
+	return e.close()
+}

@@ -1,0 +1,150 @@
+//go:build !wasip1
+
+package lsm
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+)
+
+const (
+	// cacheBytes bounds the block cache and the memory tables together.
+	cacheBytes    = 128 << 20
+	memTableBytes = 16 << 20
+	// manifestBytes bounds the manifest, which is in memory.
+	manifestBytes = 2 << 20
+	// levelZeroFiles is so high that the state machine never waits for a compaction.
+	levelZeroFiles = 1000
+	bloomBits      = 10 // for each key
+)
+
+type pebbleEngine struct {
+	db    *pebble.DB
+	views sync.Map // has each open pebbleView as a key
+}
+
+func openEngine(dir string, failed func(error)) (engine, error) {
+	o := &pebble.Options{
+		FS:                    newScratchFS(failed),
+		FormatMajorVersion:    pebble.FormatNewest,
+		DisableWAL:            true,
+		CacheSize:             cacheBytes,
+		MemTableSize:          memTableBytes,
+		MaxManifestFileSize:   manifestBytes,
+		L0StopWritesThreshold: levelZeroFiles,
+		Logger:                fatalLogger(failed),
+		EventListener: &pebble.EventListener{
+			BackgroundError: failed,
+			DataCorruption:  func(pebble.DataCorruptionInfo) {}, // the reader gets an error
+		},
+	}
+	o.Experimental.SpanPolicyFunc = endOfTable
+	for i := range o.Levels {
+		o.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBits)
+	}
+	db, err := pebble.Open(dir, o)
+	if err != nil {
+		return nil, err
+	}
+	return &pebbleEngine{db: db}, nil
+}
+
+// endOfTable has a file end where its table does. The files of a table that is only appended to
+// then overlap no others, and compactions need not rewrite them.
+func endOfTable(key []byte) (_ pebble.SpanPolicy, end []byte, _ error) {
+	if len(key) >= prefixLen && key[prefixLen-1] < 255 {
+		end = slices.Clone(key[:prefixLen])
+		end[prefixLen-1]++
+	}
+	return pebble.SpanPolicy{}, end, nil
+}
+
+func (e *pebbleEngine) apply(writes []write) (view, error) {
+	b := e.db.NewBatch()
+	defer b.Close()
+	for _, w := range writes { // only an indexed batch can fail here
+		if w.deleted {
+			_ = b.Delete(w.key, nil)
+		} else {
+			_ = b.Set(w.key, w.value, nil)
+		}
+	}
+	if err := b.Commit(pebble.NoSync); err != nil {
+		return nil, err
+	}
+	v := pebbleView{e, e.db.NewSnapshot()}
+	e.views.Store(v, nil)
+	return v, nil
+}
+
+func (e *pebbleEngine) deleteRange(from, to []byte) error {
+	if err := e.db.DeleteRange(from, to, pebble.NoSync); err != nil {
+		return err
+	}
+	_, err := e.db.AsyncFlush() // a deletion frees nothing while it is in memory
+	return err
+}
+
+func (e *pebbleEngine) close() (err error) {
+	for v := range e.views.Range {
+		err = errors.Join(err, v.(pebbleView).close())
+	}
+	return errors.Join(err, e.db.Close())
+}
+
+type pebbleView struct {
+	engine   *pebbleEngine
+	snapshot *pebble.Snapshot
+}
+
+func (v pebbleView) get(key []byte) (string, bool, error) {
+	b, release, err := v.snapshot.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return "", false, nil
+	}
+	if err != nil {
+		return "", false, err
+	}
+	value := string(b)
+	return value, true, release.Close()
+}
+
+func (v pebbleView) scan(from, to []byte, f func(key, value []byte) bool) error {
+	it, err := v.snapshot.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	if err != nil {
+		return err
+	}
+	for ok := it.First(); ok; ok = it.Next() {
+		var value []byte
+		if value, err = it.ValueAndErr(); err != nil || !f(it.Key(), value) {
+			break
+		}
+	}
+	return errors.Join(err, it.Close())
+}
+
+func (v pebbleView) close() error {
+	v.engine.views.Delete(v)
+	return v.snapshot.Close()
+}
+
+// A fatalLogger passes on Pebble's fatal errors. All others are returned, or go to the listener.
+type fatalLogger func(error)
+
+// Infof does nothing.
+func (fatalLogger) Infof(string, ...any) {}
+
+// Errorf does nothing.
+func (fatalLogger) Errorf(string, ...any) {}
+
+// Fatalf reports the error and ends the goroutine, since Pebble does not expect it to return.
+func (l fatalLogger) Fatalf(format string, args ...any) {
+	l(fmt.Errorf(format, args...))
+	runtime.Goexit()
+}

@@ -1,0 +1,85 @@
+package state
+
+import (
+	"math"
+
+	"rift/node/internal/command"
+	"rift/node/internal/kv"
+)
+
+// maxDiskKeys is how many keys one request may list or delete in the LSM store. They are all in
+// memory at once, and the state may have far more than fit there.
+const maxDiskKeys = 250_000
+
+// maxKeys returns how many keys one request may list or delete.
+func (s *State) maxKeys() int {
+	if s.disk == nil {
+		return math.MaxInt
+	}
+	return s.disk.maxKeys
+}
+
+func tooManyKeys(limit int) *kv.Error {
+	return kv.Definite(kv.CodeTooLarge,
+		"with -storage lsm, one request may list or delete %d keys; use a limit or a narrower range", limit)
+}
+
+// CheckRanges returns an error if a command could list or delete more keys than fit in memory. It
+// must come before the log: the state machine refuses nothing on account of the storage, in which
+// replicas may differ.
+func (s *State) CheckRanges(commands []command.Command) error {
+	if s.disk == nil {
+		return nil
+	}
+	for i := range commands {
+		c := &commands[i]
+		if c.Op == command.OpOnce {
+			_, c = c.Attempted()
+		}
+		if c.Txn != nil && !s.fits(c.Txn) {
+			return tooManyKeys(s.maxKeys())
+		}
+	}
+	return nil
+}
+
+// fits reports whether the ranges of a transaction are within the limit.
+func (s *State) fits(x *command.Transaction) bool {
+	return s.disk == nil || s.rangeKeys(x) <= s.maxKeys()
+}
+
+// rangeKeys returns how many keys the ranges of a transaction's larger branch may hold in memory.
+// It stops counting above the limit.
+func (s *State) rangeKeys(x *command.Transaction) (most int) {
+	for _, branch := range [][]command.Command{x.Then, x.Otherwise} {
+		n := 0
+		for i := 0; i < len(branch) && n <= s.maxKeys(); i++ {
+			switch c := &branch[i]; {
+			case c.Txn != nil:
+				n += s.rangeKeys(c.Txn)
+			case c.Range != nil:
+				n += s.heldKeys(c)
+			}
+		}
+		most = max(most, n)
+	}
+	return most
+}
+
+// heldKeys is rangeKeys for one get or delete.
+func (s *State) heldKeys(c *command.Command) (n int) {
+	r, limit, revision := c.Range, uint64(s.maxKeys())+1, s.Revision
+	if c.Op == command.OpGet {
+		if r.CountOnly {
+			return 0
+		}
+		if r.Limit > 0 && r.Sort != "value" {
+			limit = min(limit, r.Limit)
+		}
+		if r.Past && s.CheckRevision(r.Revision) == nil {
+			revision = r.Revision
+		}
+	}
+	s.walk(rangeOf(c), revision, func(string, *item) bool { n++; return uint64(n) < limit })
+	return n
+}
