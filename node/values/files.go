@@ -96,11 +96,11 @@ func (f *files) remove(number uint64, _ int) error {
 	e.records--
 	empty := e.records == 0
 	f.mu.Unlock()
+	// Where this fails, the room comes back once the whole file is removed and closed.
+	_ = punchHole(e.path, e.offset, padded(e.length))
 	if empty {
 		return os.Remove(e.path)
 	}
-	// Where this fails, the room comes back with the whole file.
-	_ = punchHole(e.path, e.offset, padded(e.length))
 	return nil
 }
 

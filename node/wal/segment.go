@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/hashicorp/raft"
 
@@ -58,11 +60,18 @@ func (s *segment) append(blocks []byte, sync bool) error {
 	return nil
 }
 
-// read reads an entry at its place.
-func (s *segment) read(p place) (e raft.Log, err error) {
+// readBuffers hold the blocks of an entry while it is read.
+var readBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// read reads an entry at its place. Its data is appended to data.
+func (s *segment) read(p place, data []byte) (e raft.Log, err error) {
 	first := p.block + int64(p.offset/blockPayload)
 	last := p.block + int64((p.offset+p.length-1)/blockPayload)
-	b := make([]byte, (last-first+1)*blockSize)
+	size := int(last-first+1) * blockSize
+	buffer := readBuffers.Get().(*[]byte)
+	defer readBuffers.Put(buffer)
+	*buffer = slices.Grow((*buffer)[:0], size)
+	b := (*buffer)[:size]
 	if _, err := s.file.ReadAt(b, first*blockSize); err != nil {
 		return e, err
 	}
@@ -79,6 +88,7 @@ func (s *segment) read(p place) (e raft.Log, err error) {
 		return e, errRecord
 	}
 	e = r.entry()
+	e.Data, e.Extensions = append(data, e.Data...), slices.Clone(e.Extensions)
 	return e, r.err("an entry")
 }
 

@@ -178,7 +178,8 @@ func (l *Log) Header(index uint64) (raft.Log, bool) {
 	return raft.Log{Index: index, Term: p.term, Type: p.kind}, true
 }
 
-// GetLog reads an entry. The error is raft.ErrLogNotFound if there is none.
+// GetLog reads an entry. The error is raft.ErrLogNotFound if there is none. If to.Data is empty,
+// its capacity may be used for the data.
 func (l *Log) GetLog(index uint64, to *raft.Log) error {
 	l.mu.Lock()
 	p := l.index.at(index)
@@ -193,7 +194,11 @@ func (l *Log) GetLog(index uint64, to *raft.Log) error {
 	}
 	from, where := l.segment(p.segment), *p
 	l.mu.Unlock()
-	e, err := from.read(where)
+	var room []byte
+	if len(to.Data) == 0 {
+		room = to.Data
+	}
+	e, err := from.read(where, room)
 	if err == nil && e.Index != index {
 		err = errRecord
 	}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"runtime"
+	"sync"
 
 	"github.com/hashicorp/raft"
 )
@@ -35,12 +36,12 @@ func (s *skimmedLog) covers(entries []*raft.Log) bool {
 }
 
 // complete returns the first entries with their data, about messageBytes of it. It fails if one has
-// been removed or replaced since its header was read.
-func (s *skimmedLog) complete(entries []*raft.Log) (whole []*raft.Log, err error) {
+// been removed or replaced since its header was read. The data may be in buffer, which may be nil.
+func (s *skimmedLog) complete(entries []*raft.Log, buffer []byte) (whole []*raft.Log, err error) {
 	for size := 0; len(whole) < len(entries) && size < messageBytes; {
 		l := entries[len(whole)]
 		if header := l; l.Type == raft.LogCommand && l.Data == nil {
-			l = new(raft.Log)
+			l = &raft.Log{Data: buffer[min(size, len(buffer)):][:0]}
 			if err = s.LogStore.GetLog(header.Index, l); err == nil && l.Term != header.Term {
 				err = raft.ErrLogNotFound
 			}
@@ -60,6 +61,9 @@ type completingMachine struct {
 	fail func(error)
 }
 
+// replayBuffers hold entries while they are applied. The state machine copies what it keeps.
+var replayBuffers = sync.Pool{New: func() any { return new(make([]byte, messageBytes*5/4)) }}
+
 // Apply applies one entry.
 func (m completingMachine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
@@ -68,9 +72,11 @@ func (m completingMachine) ApplyBatch(entries []*raft.Log) []any {
 	if !m.log.covers(entries) {
 		return m.BatchingFSM.ApplyBatch(entries)
 	}
+	buffer := replayBuffers.Get().(*[]byte)
+	defer replayBuffers.Put(buffer)
 	answers := make([]any, 0, len(entries))
 	for len(answers) < len(entries) {
-		whole, err := m.log.complete(entries[len(answers):])
+		whole, err := m.log.complete(entries[len(answers):], *buffer)
 		if err != nil {
 			m.fail(err)
 			runtime.Goexit()
@@ -94,7 +100,7 @@ type completingTransport struct {
 // AppendEntries sends the first entries of args, and leaves only those there.
 func (t completingTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
 	if t.skimmed.covers(args.Entries) {
-		if args.Entries, err = t.skimmed.complete(args.Entries); err != nil {
+		if args.Entries, err = t.skimmed.complete(args.Entries, nil); err != nil {
 			return err
 		}
 	}

@@ -33,7 +33,7 @@ func skimmingRaft(t *testing.T, id string, puts uint64) (*raft.Raft, *state.Mach
 		err = raft.BootstrapCluster(c, log, log, snapshots, tr, members)
 	}
 	for i := range puts {
-		put := command.Command{Op: command.OpPut, Key: fmt.Sprint(i), Value: strings.Repeat("v", messageBytes/2)}
+		put := command.Command{Op: command.OpPut, Key: fmt.Sprint(i), Value: strings.Repeat(fmt.Sprint(i%10), messageBytes/2)}
 		err = errors.Join(err, log.StoreLog(nodetest.LogEntry(2+i, 1, 1, put)))
 	}
 	if err != nil {
@@ -48,20 +48,24 @@ func skimmingRaft(t *testing.T, id string, puts uint64) (*raft.Raft, *state.Mach
 }
 
 func TestSkimmedEntriesAreAppliedAndReplicatedWhole(t *testing.T) {
-	leader, machine, tr := skimmingRaft(t, "n1", 3)
-	nodetest.Await(t, "the puts are applied", func() bool { return machine.State().Len() == 3 })
+	const puts = 12 // more than the log caches
+	leader, machine, tr := skimmingRaft(t, "n1", puts)
+	nodetest.Await(t, "the puts are applied", func() bool { return machine.State().Len() == puts })
 	_, replica, to := skimmingRaft(t, "n2", 0)
 	if err := leader.AddNonvoter("n2", to.LocalAddr(), 0, 0).Error(); err != nil {
 		t.Fatal(err)
 	}
 	nodetest.Await(t, "the puts are replicated", func() bool { return replica.State().Digest() == machine.State().Digest() })
+	if value := machine.State().ValueAt("0", puts); strings.Count(value, "0") != messageBytes/2 {
+		t.Errorf("the first value has become %.20q", value)
+	}
 
 	var entry raft.Log
 	if err := tr.skimmed.GetLog(2, &entry); err != nil || entry.Term != 1 || entry.Data != nil {
 		t.Errorf("a skimmed entry has term %d and %d bytes: %v", entry.Term, len(entry.Data), err)
 	}
 	entry.Term++
-	if _, err := tr.skimmed.complete([]*raft.Log{&entry}); !errors.Is(err, raft.ErrLogNotFound) {
+	if _, err := tr.skimmed.complete([]*raft.Log{&entry}, nil); !errors.Is(err, raft.ErrLogNotFound) {
 		t.Errorf("completing an entry that was replaced: %v", err)
 	}
 }
