@@ -238,6 +238,7 @@ func TestValuesOnADiskThatFails(t *testing.T) {
 			t.Parallel()
 			storage := "memory"
 			if strings.HasPrefix(name, "lsm") {
+				need.Full(t)
 				storage = "lsm"
 			}
 			l := newLab(t, "", "-storage", storage, "-spill-bytes", "1", "-trace")

@@ -41,7 +41,7 @@ type engine interface {
 // A view is the content of an engine at one moment.
 type view interface {
 	get(key []byte) (value string, ok bool, err error)
-	// scan calls f for the keys in [from, to) until it returns false. F must not keep its arguments.
+	// scan calls f for the keys in [from, to) until it returns false. F must copy what it keeps.
 	scan(from, to []byte, f func(key, value []byte) bool) error
 	close() error
 }
@@ -99,8 +99,11 @@ func (db *DB) must(f func() error) {
 }
 
 // Guard calls f in a goroutine of its own and waits for it. It returns the error of f, or that of
-// the DB if a read or a write ended f.
+// the DB if a read or a write ended f. It does not call f if the DB has failed already.
 func (db *DB) Guard(f func() error) (err error) {
+	if err := db.Err(); err != nil {
+ return err
+}
 	returned := false
 	var wg sync.WaitGroup
 	wg.Go(func() { err, returned = f(), true })

@@ -36,16 +36,16 @@ func newDiskState(db *lsm.DB, limits diskLimits) *State {
 		gone:     tree[*item]{disk: newTable(itemSchema(goneTable), base)},
 		expiring: tree[struct{}]{disk: newTable(setSchema(expiringTable), base)},
 		bound:    tree[struct{}]{disk: newTable(setSchema(boundTable), base)},
-		records:  records{tree: tree[string]{disk: newTable(textSchema(recordsTable, numerous), base)}},
+		records:  records{tree: tree[string]{disk: newTable(textSchema(recordsTable, isBulkRecord), base)}},
 		log:      changelog{disk: newTable(changeSchema, base)},
 		disk:     &diskState{values: newTable(textSchema(valuesTable, nil), base), diskLimits: limits},
 		Members:  map[string]string{},
 	}
 }
 
-// numerous reports whether there may be many records of a key's kind. The others are settings that
-// most requests read, and stay in memory.
-func numerous(key string) bool { return ends(key) || strings.HasPrefix(key, overdueRecord.key("")) }
+// isBulkRecord reports whether there may be many records of a key's kind. The others are settings
+// that most requests read, and stay in memory.
+func isBulkRecord(key string) bool { return ends(key) || strings.HasPrefix(key, overdueRecord.key("")) }
 
 // discard frees the disk space of a state that no other will follow. It can still be read.
 func (s *State) discard() {

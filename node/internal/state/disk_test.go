@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"rift/harness/need"
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
@@ -216,6 +218,20 @@ func TestLSMSurvivesAFailedRestore(t *testing.T) {
 	}
 }
 
+func TestNothingIsAppliedOrSavedAfterTheLSMStoreFails(t *testing.T) {
+	m := diskMachine(t, diskLimits{bufferBytes, maxDiskKeys})
+	if err := m.store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	answer := m.Apply(nodetest.LogEntry(1, 1, 1, command.Command{Op: command.OpPut, Key: "a"}))
+	if _, failed := answer.(error); !failed || m.State().Index != 0 {
+		t.Errorf("got %v, at entry %d", answer, m.State().Index)
+	}
+	if snapshot, err := m.Snapshot(); err == nil && snapshot.Persist(new(raft.DiscardSnapshotSink)) == nil {
+		t.Error("a snapshot without the entry was written")
+	}
+}
+
 func TestLSMBoundsTheKeysOfARequest(t *testing.T) {
 	const keys, limit = 5 * minSorted, 10
 	m := diskMachine(t, diskLimits{bufferBytes, limit})
@@ -246,6 +262,10 @@ func TestLSMBoundsTheKeysOfARequest(t *testing.T) {
 		if err != nil || !a.More || len(a.Items) != 1 || a.Items[0].Key != want {
 			t.Errorf("the first by %s: %+v, %v; want %s", sort, a, err, want)
 		}
+	}
+	busy := errors.New("overloaded")
+	if _, err := s.Query(&Query{KeysOnly: true, Descending: true, Limit: 1}, s.Revision, func(int) error { return busy }); err != busy {
+		t.Errorf("many keys were read without memory for them: %v", err)
 	}
 	deleteAll := txnOf(command.Command{Op: command.OpDelete, Range: &command.Range{}})
 	if s.CheckRanges([]command.Command{new(command.Attempt).Once(deleteAll)}) == nil {

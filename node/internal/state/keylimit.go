@@ -19,6 +19,31 @@ func (s *State) maxKeys() int {
 	return s.disk.maxKeys
 }
 
+// A budget bounds the memory of an answer.
+type budget struct {
+	keys   int // max number of matches
+	hold   func(bytes int) error
+	copies bool // matches are read from the disk, and take memory of their own
+	held   int  // the number of matches that hold has allowed
+}
+
+func (s *State) budget(hold func(bytes int) error) budget {
+	return budget{keys: s.maxKeys(), hold: hold, copies: s.disk != nil}
+}
+
+// holdEvery is how many copies gather before their memory is asked for.
+const holdEvery = 1024
+
+// holdCopies asks for the memory of the matches that are new since the last time.
+func (b *budget) holdCopies(found []match) error {
+	size := 0
+	for _, m := range found[b.held:] {
+		size += 2*(len(m.key)+len(m.contentType)+itemOverhead) + min(m.value.Len(), longValue)
+	}
+	b.held = len(found)
+	return b.hold(size)
+}
+
 func tooManyKeys(limit int) *kv.Error {
 	return kv.Definite(kv.CodeTooLarge,
 		"with -storage lsm, one request may list or delete %d keys; use a limit or a narrower range", limit)
@@ -34,13 +59,22 @@ func (s *State) CheckRanges(commands []command.Command) error {
 	for i := range commands {
 		c := &commands[i]
 		if c.Op == command.OpOnce {
-			_, c = c.Attempted()
+			var a *command.Attempt
+			if a, c = c.Attempted(); c.Txn != nil && s.answered(a) {
+				continue
+			}
 		}
 		if c.Txn != nil && !s.fits(c.Txn) {
 			return tooManyKeys(s.maxKeys())
 		}
 	}
 	return nil
+}
+
+// answered reports whether a write of a session has been applied before.
+func (s *State) answered(a *command.Attempt) bool {
+	kept, ok := s.record(sessionRecord, command.FormatID(a.Session))
+	return ok && readSession(a.Session, kept).sequence >= a.Sequence
 }
 
 // fits reports whether the ranges of a transaction are within the limit.

@@ -63,7 +63,20 @@ func (m *Machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0
 // is skipped, on every replica alike. The library can let a deposed leader log a client's command
 // under its successor's term (hashicorp/raft issue 695); transport.SetHeartbeatHandler closes the
 // race itself, and this check makes sure that nothing which slips through is ever taken for done.
+//
+// Once the LSM store has failed, nothing is applied any more, and each answer is its error.
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
+	if !m.store.isLSM() {
+		return m.applyBatch(logs)
+	}
+	var answers []any
+	if err := m.store.guard(func() error { answers = m.applyBatch(logs); return nil }); err != nil {
+		return slices.Repeat([]any{err}, len(logs))
+	}
+	return answers
+}
+
+func (m *Machine) applyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	t := m.transition(m.State())
 	for i, l := range logs {
@@ -168,7 +181,9 @@ func (m *Machine) Wait(ctx context.Context, index uint64) (*State, error) {
 }
 
 // Snapshot hands the current state to raft, which writes it out while newer ones are published.
-func (m *Machine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.State(), m.Trace}, nil }
+func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
+	return snapshot{m.State(), m.Trace, m.store}, nil
+}
 
 // Restore replaces everything by a snapshot that some machine's Snapshot wrote.
 func (m *Machine) Restore(r io.ReadCloser) error {

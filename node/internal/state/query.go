@@ -109,46 +109,56 @@ func admit(found []match, hold func(bytes int) error) error {
 // Only the values that are answered are read, and those that are compared, after hold has allowed
 // the memory that they take.
 func (s *State) Query(q *Query, revision uint64, hold func(bytes int) error) (*Answer, error) {
-	return q.collect(s.items(keyRange{q.From, q.To}, revision), revision, budget{s.maxKeys(), hold})
-}
-
-// A budget bounds the memory of an answer.
-type budget struct {
-	keys int // max number of matches
-	hold func(bytes int) error
+	return q.collect(s.items(keyRange{q.From, q.To}, revision), revision, s.budget(hold))
 }
 
 // minSorted is how many matches gather at least before those beyond the limit are dropped.
 const minSorted = 512
 
-// collect answers the query from the keys of its range.
-func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, b budget) (*Answer, error) {
-	a := &Answer{Revision: revision}
-	inOrder := (q.Sort == "" || q.Sort == "key") && !q.Descending
+// inOrder reports whether the answer is in the order of the keys.
+func (q *Query) inOrder() bool { return (q.Sort == "" || q.Sort == "key") && !q.Descending }
+
+// gather returns the matches that may be part of the answer. It notes in a if it has left some out.
+func (q *Query) gather(items iter.Seq2[string, *item], a *Answer, b budget) ([]match, error) {
+	inOrder := q.inOrder()
 	// Matches beyond the limit are dropped on the way, unless that takes their values.
 	trims := !inOrder && q.Sort != "value" && q.Limit > 0 && q.Limit <= b.keys
-	var found []match
+	g := struct { // one allocation for all that the function below changes
+		budget
+		found []match
+		err   error
+	}{budget: b}
 	items(func(key string, it *item) bool {
-		if it.modified() < q.MinRevision || q.MaxRevision > 0 && it.modified() > q.MaxRevision ||
-			it.created < q.MinCreated || q.MaxCreated > 0 && it.created > q.MaxCreated {
-			return true
-		}
 		switch {
+		case it.modified() < q.MinRevision || q.MaxRevision > 0 && it.modified() > q.MaxRevision:
+		case it.created < q.MinCreated || q.MaxCreated > 0 && it.created > q.MaxCreated:
 		case q.CountOnly:
 			a.Count++
-		case inOrder && q.Limit > 0 && len(found) == q.Limit:
+		case inOrder && q.Limit > 0 && len(g.found) == q.Limit:
 			a.More = true
 			return false
 		default:
-			found = append(found, match{key, it})
+			g.found = append(g.found, match{key, it})
 		}
-		if trims && len(found)/2 > max(q.Limit, minSorted) {
-			found, a.More = q.sorted(found)
+		switch n := len(g.found); {
+		case !trims && n > g.keys:
+			g.err = tooManyKeys(g.keys)
+		case g.copies && n >= g.held+holdEvery:
+			g.err = g.holdCopies(g.found)
+		case trims && n/2 > max(q.Limit, minSorted):
+			g.found, a.More = q.sorted(g.found)
 		}
-		return trims || len(found) <= b.keys
+		return g.err == nil
 	})
-	if !trims && len(found) > b.keys {
-		return nil, tooManyKeys(b.keys)
+	return g.found, g.err
+}
+
+// collect answers the query from the keys of its range.
+func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, b budget) (*Answer, error) {
+	a := &Answer{Revision: revision}
+	found, err := q.gather(items, a, b)
+	if err != nil {
+		return nil, err
 	}
 	if q.Sort == "value" {
 		if err := admit(found, b.hold); err != nil {
@@ -160,7 +170,7 @@ func (q *Query) collect(items iter.Seq2[string, *item], revision uint64, b budge
 			found[i].item = &it
 		}
 	}
-	if !inOrder {
+	if !q.inOrder() {
 		kept, more := q.sorted(found)
 		found, a.More = kept, a.More || more
 	}

@@ -100,7 +100,7 @@ func (s *State) QueryOwned(q *Query, limit shard.Span, hold func(bytes int) erro
 		s.walk(r, revision, func(key string, it *item) bool {
 			return !limit.Has(s.Shards.Position(key)) || yield(key, it)
 		})
-	}, asked, budget{s.maxKeys(), hold})
+	}, asked, s.budget(hold))
 }
 
 // arrival returns the revision at which a key's shard came from another group, or 0.

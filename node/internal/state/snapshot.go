@@ -27,12 +27,14 @@ const maxField = 16 << 20
 type snapshot struct {
 	*State
 	trace *Tracer
+	store *Store
 }
 
-// Persist writes the state.
+// Persist writes the state. It fails if the LSM store has: the state may then lack entries that
+// raft takes for applied.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	s.trace.state("snapshot", s.State)
-	if err := s.State.Persist(sink); err != nil {
+	if err := s.store.guard(func() error { return s.State.Persist(sink) }); err != nil {
 		return err
 	}
 	s.trace.state("snapshot-end", s.State)

@@ -15,7 +15,7 @@ func CheckSnapshot(source io.Reader) (revision uint64, keys int, err error) {
 	}
 	t := s.transition()
 	r.records(t, func(key, v string) {
-		if !numerous(key) {
+		if !isBulkRecord(key) {
 			t.setRecord(key, v)
 		}
 	})

@@ -29,7 +29,7 @@ type item struct {
 	expires uint64
 	lease   uint64 // the lease that the key is bound to; 0: none
 	hash    uint64 // hashItem
-	link    link
+	link    link   // to the change that made it
 	origin  uint64 // the revision of its last change, if another group made that; otherwise 0
 }
 

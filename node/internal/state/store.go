@@ -57,9 +57,11 @@ func (st *Store) newState() *State {
 	return s
 }
 
-// guard calls f. If the LSM store fails meanwhile, it returns an error, and the caller goes on.
+func (st *Store) isLSM() bool { return st != nil && st.db != nil }
+
+// guard calls f. If the LSM store has failed, or does meanwhile, it returns that error.
 func (st *Store) guard(f func() error) error {
-	if st == nil || st.db == nil {
+	if !st.isLSM() {
 		return f()
 	}
 	return st.db.Guard(f)

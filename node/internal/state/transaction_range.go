@@ -21,7 +21,7 @@ func (s *State) Range(c *command.Command, hold func(bytes int) error) (*RangeAns
 	if refused := s.checkOwned(c); refused != nil {
 		return nil, refused
 	}
-	return s.getRange(c, budget{s.maxKeys(), hold})
+	return s.getRange(c, s.budget(hold))
 }
 
 func (s *State) getRange(c *command.Command, b budget) (*RangeAnswer, error) {
@@ -62,7 +62,7 @@ func collectRange(r *command.Range, items iter.Seq2[string, *item], b budget) (*
 // rangeStep works out a get or a delete of a range.
 func (d *draft) rangeStep(c *command.Command) (found *RangeAnswer, err error) {
 	hold := func(bytes int) error { return d.charge(bytes / 2) } // queries count each value twice
-	b := budget{math.MaxInt, hold}                               // see CheckRanges
+	b := budget{keys: math.MaxInt, hold: hold}                   // see CheckRanges
 	items := d.items(rangeOf(c))
 	switch {
 	case c.Op == command.OpDelete:

@@ -20,7 +20,8 @@ type transition struct {
 	compact  uint64    // the revision up to which the changelog is to be forgotten, if it is not yet
 	full     *kv.Error // the error of what would make the state grow; nil if it may
 	defects  defects
-	// flushes says that the transition may write to the LSM store. Only one line of states can.
+	// flushes says that the transition may write to the LSM store. Those whose state is never
+	// published must not.
 	flushes bool
 }
 
