@@ -72,6 +72,7 @@ type (
 type (
 	Convergence = replicas.Convergence
 	Entry       = replicas.Entry
+	EachGroup   = replicas.EachGroup
 	Invariants  = replicas.Invariants
 	Transition  = replicas.Transition
 	Watch       = replicas.Watch
@@ -81,6 +82,7 @@ type (
 type (
 	Availability   = runs.Availability
 	Evidence       = runs.Evidence
+	KeyService     = runs.KeyService
 	Liveness       = runs.Liveness
 	LogPattern     = runs.LogPattern
 	CodeAssertions = runs.Assertions
@@ -136,6 +138,14 @@ func DefaultLogPatterns() []runs.LogPattern { return runs.DefaultLogPatterns() }
 
 // Met is [replicas.Met].
 func Met(r *history.Run, trace []replicas.Transition) map[string]int { return replicas.Met(r, trace) }
+
+// GroupTrace is [replicas.GroupTrace].
+func GroupTrace(trace []replicas.Transition, t history.Test, group string) []replicas.Transition {
+	return replicas.GroupTrace(trace, t, group)
+}
+
+// NewGroupWatch is [replicas.NewGroupWatch].
+func NewGroupWatch(t history.Test) *replicas.Watch { return replicas.NewGroupWatch(t) }
 
 // NewWatch is [replicas.NewWatch].
 func NewWatch() *replicas.Watch { return replicas.NewWatch() }

@@ -49,5 +49,5 @@ type Workload struct {
 var All = []Workload{
 	register, set, setFull, counter, queue, lock, uniqueIDs, durability,
 	listAppend, rwRegister, bank, longFork, writeSkew,
-	sequential, causal, sessions, prefix, staleBound, ttl, revisions, watch, permission, gitSync, election,
+	sequential, causal, sessions, prefix, staleBound, ttl, revisions, watch, permission, gitSync, election, keyRevisions,
 }

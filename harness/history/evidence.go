@@ -54,6 +54,8 @@ type View struct {
 	Voters    []string `json:"voters,omitempty"`
 	// clients do not talk to nodes of its role, so that the system is not judged by it
 	Internal bool `json:"internal,omitempty"`
+	// in a sharded system, the group with whose other members the node is compared
+	Group string `json:"group,omitempty"`
 }
 
 // ClockSample compares one node's clocks with the host's at one instant: one line of clocks.jsonl.

@@ -40,11 +40,13 @@ type Test struct {
 	SystemFile string `json:"system_file,omitempty"`
 	Workload   string `json:"workload"` //
 	Cluster    string `json:"cluster"`  // as --cluster names it, or sim
-	Nodes      int    `json:"nodes"`    // 1 to 9
+	Nodes      int    `json:"nodes"`    // of all roles
 	// the machines of the cluster ssh
 	Hosts []string `json:"hosts,omitempty"`
 	// the role of each node, n1 first, of a system with several kinds of node
 	Roles []string `json:"roles,omitempty"`
+	// the roles whose nodes are replicas of each other, in a sharded system
+	Groups []string `json:"groups,omitempty"`
 	// further nodes that membership faults may add
 	Spares      int `json:"spares,omitempty"`
 	Concurrency int `json:"concurrency"` // workers, one connection each

@@ -135,9 +135,19 @@ var checkerRows = []checkerRow{
 		rejects: "checker/internal/replicas/invariants_test.go", accepts: "checker/internal/replicas/invariants_test.go",
 	},
 	{
+		code: "replicas.EachGroup", name: "convergence, invariants", promise: "in a sharded system, both hold within each group",
+		cost: "O(n) for each group", source: "Rift's own",
+		rejects: "internal/judge/groups_test.go", accepts: "internal/judge/groups_test.go",
+	},
+	{
 		code: "runs.Availability", name: "availability", promise: "how long nobody was served, and how long recovery took; a bound if one is given",
 		cost: "O(n log n + n·f) for f faults", source: "Rift's own",
 		rejects: "checker/internal/runs/availability_test.go", accepts: "checker/internal/runs/availability_test.go",
+	},
+	{
+		code: "runs.KeyService", name: "key-service", promise: "how long a key of a sharded system was not served; a bound if one is given",
+		cost: "O(n log n + n·f) for f faults", source: "Rift's own",
+		rejects: "checker/internal/runs/testdata/key-service/invalid-one-key", accepts: "checker/internal/runs/testdata/key-service/valid-near-one-key",
 	},
 	{
 		code: "runs.Recovery", name: "recovery", promise: "all nodes start and serve again, after faults that the system promises to survive",

@@ -21,8 +21,10 @@ func TestScenarios(t *testing.T) {
 		"mutual-exclusion": func(name string) verdict.Checker {
 			return MutualExclusion{Fenced: true, Leased: strings.Contains(name, "leased")}
 		},
-		"revisions": func(name string) verdict.Checker { return Revisions{Watched: strings.Contains(name, "watched")} },
-		"sync":      func(string) verdict.Checker { return Sync{} },
+		"revisions": func(name string) verdict.Checker {
+			return Revisions{Watched: strings.Contains(name, "watched"), PerKey: strings.Contains(name, "per-key")}
+		},
+		"sync": func(string) verdict.Checker { return Sync{} },
 		"total-queue": func(name string) verdict.Checker {
 			return TotalQueue{FIFO: true, AtLeastOnce: strings.Contains(name, "at-least-once")}
 		},

@@ -12,12 +12,7 @@ import (
 
 // judgeReads holds what was read at a revision against the changes up to it.
 func (s *revisions) judgeReads(known []*revision) {
-	byKey := make(map[string][]*revision)
-	for _, c := range known {
-		for _, key := range c.keys {
-			byKey[key] = append(byKey[key], c)
-		}
-	}
+	byKey := changesByKey(known)
 	keys := slices.Sorted(maps.Keys(byKey)) // the same history has the same answer, to the letter
 	for _, r := range s.reads {
 		held := make(map[string]keyChange, len(r.Told))

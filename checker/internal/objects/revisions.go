@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 
@@ -28,6 +29,8 @@ import (
 // there, however old it is. It takes O(n log n), and n times what reads and watches tell.
 type Revisions struct {
 	Watched bool // watches have to be put to the test, and not reads
+	// changes of different keys may share a revision, and need not be numbered in real-time order
+	PerKey bool
 }
 
 // The anomalies of revisions.
@@ -106,7 +109,10 @@ func (c Revisions) Check(_ context.Context, h history.History) verdict.Result {
 		}
 	}
 	known := s.order()
-	s.findBackward(known)
+	for _, sequence := range c.sequences(known) {
+		s.findShared(sequence)
+		s.findBackward(sequence)
+	}
 	s.judgeReads(known)
 	s.judgeWatches(known)
 	r.Counts = map[string]int{verdict.CountOperations: s.total, "changes": len(known), "reads": len(s.reads), "watches": len(s.watches), "events": s.heard}
@@ -205,12 +211,39 @@ func (s *revisions) matchChanges(a *revisionAnswer) {
 func (s *revisions) order() []*revision {
 	known := slices.DeleteFunc(slices.Clone(s.changes), func(c *revision) bool { return c.number == 0 })
 	slices.SortStableFunc(known, func(a, b *revision) int { return cmp.Compare(a.number, b.number) })
+	return known
+}
+
+// sequences returns the lists of changes that one counter must have numbered.
+func (c Revisions) sequences(known []*revision) (all [][]*revision) {
+	if !c.PerKey {
+		return [][]*revision{known}
+	}
+	byKey := changesByKey(known)
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		all = append(all, byKey[key])
+	}
+	return all
+}
+
+// changesByKey returns the changes of each key, in their order.
+func changesByKey(known []*revision) map[string][]*revision {
+	byKey := make(map[string][]*revision)
+	for _, c := range known {
+		for _, key := range c.keys {
+			byKey[key] = append(byKey[key], c)
+		}
+	}
+	return byKey
+}
+
+// findShared looks for changes with the same revision.
+func (s *revisions) findShared(known []*revision) {
 	for i := 1; i < len(known); i++ {
 		if a, b := known[i-1], known[i]; a.number == b.number {
 			s.b.Add(sharedRevision, []history.Operation{s.Operation(a.told), s.Operation(b.told)}, "%s and %s are both revision %d.", a.value, b.value, a.number)
 		}
 	}
-	return known
 }
 
 // findBackward looks for changes, and reads of the newest revision, that are behind what had been

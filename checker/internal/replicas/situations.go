@@ -172,7 +172,8 @@ func (w *whatHappened) count(is func(timed) bool) (n int) {
 func (w *whatHappened) overlaps(name string) (n int) {
 	for _, r := range w.roles {
 		if r.name == name && slices.ContainsFunc(w.roles, func(o role) bool {
-			return o.name == name && o.node != r.node && o.from <= r.from && r.from < o.to
+			return o.name == name && o.node != r.node && o.from <= r.from && r.from < o.to &&
+				w.run.Test.Group(o.node) == w.run.Test.Group(r.node)
 		}) {
 			n++
 		}

@@ -1,13 +1,23 @@
 package replicas
 
-import "strings"
+import (
+	"strings"
+
+	"rift/harness/history"
+)
 
 // Watch checks the assertions of Invariants on the lines that nodes write to their logs, as they
 // write them. Those about the end of a run are left to Invariants.
-type Watch struct{ s *asserter }
+type Watch struct {
+	test   history.Test
+	groups map[string]*asserter
+}
 
 // NewWatch has seen nothing yet.
-func NewWatch() *Watch { return &Watch{newAsserter()} }
+func NewWatch() *Watch { return NewGroupWatch(history.Test{}) }
+
+// NewGroupWatch is NewWatch for a test whose nodes may form several groups.
+func NewGroupWatch(t history.Test) *Watch { return &Watch{t, make(map[string]*asserter)} }
 
 // Line takes a line of a node's log, and reports whether an assertion has been broken.
 func (w *Watch) Line(line string) (broken bool) {
@@ -18,6 +28,10 @@ func (w *Watch) Line(line string) (broken bool) {
 	if err != nil { // node-logs says it
 		return false
 	}
-	w.s.take(t)
-	return w.s.broken.Total() > 0
+	group := w.test.Group(t.Node)
+	if w.groups[group] == nil {
+		w.groups[group] = newAsserter()
+	}
+	w.groups[group].take(t)
+	return w.groups[group].broken.Total() > 0
 }

@@ -49,6 +49,7 @@ type Evidence struct {
 	Phases          []history.Phase
 	Problems        []string // what is missing of the run's records, in sentences
 	Nodes           int      // of the cluster; 0: not known
+	Roles, Groups   []string // of a sharded system, as in history.Test
 	Swarm           bool     // the seed drew the kinds of fault
 	LeastOperations int      // 0: DefaultLeastOperations
 	LeastUnderFault int      // 0: DefaultLeastUnderFault

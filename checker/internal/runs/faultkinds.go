@@ -97,7 +97,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []string) {
 }
 
 // changes are the kinds of fault that change the cluster. They disturb only while they are put in.
-var changes = []string{"membership", "restart", "transfer"}
+var changes = []string{"membership", "restart", "transfer", reshard}
 
 // follow goes through one fault's steps, and gives the time in which it was proven to be on.
 func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on interval, healed bool) {

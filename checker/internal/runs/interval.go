@@ -21,7 +21,7 @@ func (e Evidence) leftAlone(within []interval) (total time.Duration) {
 	var edges []time.Duration
 	for _, s := range e.Evidence {
 		switch h, in := hits[s.Fault]; {
-		case s.Step == history.StepInject && !s.Skipped:
+		case s.Step == history.StepInject && !s.Skipped && s.Kind != reshard:
 			hits[s.Fault] = hit{interval{s.Time, history.Never}, s.Nodes}
 			edges = append(edges, s.Time)
 		case s.Step == history.StepHeal && in:
@@ -50,11 +50,29 @@ func (e Evidence) leftAlone(within []interval) (total time.Duration) {
 				}
 			}
 		}
-		if !all && len(nodes) <= (e.Nodes-1)/2 {
+		if !all && e.canSpare(nodes) {
 			total += to - from
 		}
 	}
 	return total
+}
+
+// canSpare reports whether the system can serve without the nodes. A cluster needs a majority. A
+// sharded system needs a majority of each group, and one node of each other role.
+func (e Evidence) canSpare(nodes map[string]bool) bool {
+	if len(e.Groups) == 0 {
+		return len(nodes) <= (e.Nodes-1)/2
+	}
+	size, hit := make(map[string]int), make(map[string]int)
+	for _, role := range e.Roles {
+		size[role]++
+	}
+	for node := range nodes {
+		hit[history.Test{Roles: e.Roles}.Role(node)]++
+	}
+	return !slices.ContainsFunc(e.Roles, func(role string) bool {
+		return hit[role] == size[role] || slices.Contains(e.Groups, role) && 2*hit[role] >= size[role]
+	})
 }
 
 // events counts the clients' events of a type within any of the intervals.

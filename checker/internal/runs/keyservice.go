@@ -1,0 +1,196 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"rift/checker/internal/breach"
+	"rift/checker/internal/words"
+	"rift/checker/verdict"
+	"rift/harness/history"
+)
+
+// KeyService measures the longest time without service for one key. In a sharded system, other keys
+// are served meanwhile, so Availability does not see it. A key is without service while clients ask
+// for it and none gets an answer.
+//
+// It gives two figures: one for the whole run, and one for the times in which nothing was broken
+// and only shards changed. It informs; only a bound that is given can be broken, by the second
+// figure. It takes O(n log n + n·f) for n operations and f faults.
+type KeyService struct {
+	Evidence []history.Evidence
+	Max      time.Duration // without service while nothing is broken; 0: any
+}
+
+const (
+	reshard        = "reshard" // the kind of fault that changes shards, and breaks nothing
+	keyUnavailable = "key-unavailable"
+
+	// maxPause is the longest pause between two attempts that belong to the same outage. Clients
+	// back off for less.
+	maxPause = 250 * time.Millisecond
+	// aftermath is how long a healed fault still counts: nodes start, reconnect and elect.
+	aftermath = 3 * time.Second
+)
+
+// unmeasured are the functions that say nothing of one key's service: they wait on purpose, read
+// ranges, or are refused in the normal course of things.
+var unmeasured = []string{"watch", "list", "read-at", "compact", "acquire", "release", "resign"}
+
+// keyOutage is a time in which a key was asked for and not served.
+type keyOutage struct {
+	interval
+	last history.Operation // with which it ended
+}
+
+// Check implements Checker.
+func (c KeyService) Check(_ context.Context, h history.History) verdict.Result {
+	r := verdict.Result{Checker: "key-service", Method: "times from a request for a key to the next answer for it"}
+	ops, err := h.Operations()
+	if err != nil {
+		return breach.Unreadable(r, err)
+	}
+	b := breach.New(breach.Promise{
+		Kind: keyUnavailable, Rule: fmt.Sprintf("While nothing is broken, no key is without service for more than %s.", words.Lasting(c.Max)),
+	})
+	outages, broken := keyOutages(ops), c.broken()
+	excused := merge(broken)
+	var longest, calm time.Duration
+	for _, o := range outages {
+		longest = max(longest, o.length())
+		o.interval = o.longestOutside(excused)
+		calm = max(calm, o.length())
+		if c.Max > 0 && o.length() > c.Max {
+			b.Add(keyUnavailable, []history.Operation{o.last}, "Key %q was without service for %s from %s on, while nothing was broken.",
+				keyOf(o.last), words.Lasting(o.length()), words.Seconds(o.from))
+		}
+	}
+	r.Counts = c.changes(broken)
+	r.Verdict, r.Summary = verdict.Valid, "No operation showed for how long a key was without service."
+	if len(outages) > 0 {
+		r.Counts["longest_ms"] = int(longest.Milliseconds())
+		r.Summary = fmt.Sprintf("The longest time without service for a key was %s.", words.Lasting(longest))
+	}
+	if calm > 0 {
+		r.Counts["longest_unbroken_ms"] = int(calm.Milliseconds())
+		r.Summary += fmt.Sprintf(" While nothing was broken, it was %s.", words.Lasting(calm))
+	} else if c.Max > 0 {
+		r.Verdict = verdict.Unknown
+		r.Summary += " No key was asked for while nothing was broken, so the bound was not tested."
+	}
+	r.Summary += fmt.Sprintf(" %s, %s and %s were proven; %s began during a move.", words.Count(r.Counts["splits"], "split"),
+		words.Count(r.Counts["merges"], "merge"), words.Count(r.Counts["moves"], "move"), words.Count(r.Counts["faults_in_moves"], "other fault"))
+	b.Settle(&r)
+	return r
+}
+
+func (i interval) overlaps(o interval) bool { return i.from <= o.to && o.from <= i.to }
+
+// longestOutside returns the longest part of i that is in none of the others, which are merged.
+func (i interval) longestOutside(others []interval) (longest interval) {
+	for _, o := range others {
+		if before := (interval{i.from, min(i.to, o.from)}); before.length() > longest.length() {
+			longest = before
+		}
+		i.from = max(i.from, o.to)
+	}
+	if i.length() > longest.length() {
+		return i
+	}
+	return longest
+}
+
+// broken returns the times of the faults that broke something, with their aftermath.
+func (c KeyService) broken() (times []interval) {
+	at := make(map[int]int)
+	for _, e := range c.Evidence {
+		switch i, in := at[e.Fault]; {
+		case e.Step == history.StepInject && !e.Skipped && e.Kind != reshard:
+			at[e.Fault] = len(times)
+			times = append(times, interval{e.Time, history.Never})
+		case e.Step == history.StepHeal && in && e.Error == "":
+			times[i].to = e.Time + e.Took + aftermath
+		}
+	}
+	return times
+}
+
+// changes counts the proven changes of shards, and the faults that began during a move.
+func (c KeyService) changes(broken []interval) map[string]int {
+	counts := make(map[string]int)
+	var moves []interval
+	for _, e := range c.Evidence {
+		if e.Kind != reshard || !e.Proven {
+			continue
+		}
+		for _, name := range []string{"splits", "merges", "moves"} {
+			counts[name] += int(e.Measures[name])
+		}
+		if e.Measures["moves"] > 0 {
+			moves = append(moves, interval{e.Time, e.Time + e.Took})
+		}
+	}
+	for _, fault := range broken {
+		if slices.ContainsFunc(moves, interval{fault.from, fault.from}.overlaps) {
+			counts["faults_in_moves"]++
+		}
+	}
+	return counts
+}
+
+// keyOf returns the key of an operation. Each element of a set is a key of its own.
+func keyOf(o history.Operation) string {
+	if o.F == "add" {
+		return o.Key + "/" + string(o.Input)
+	}
+	return o.Key
+}
+
+// keyOutages returns the outages of all keys. The operations are sorted by invocation.
+func keyOutages(ops []history.Operation) (all []keyOutage) {
+	var keys []string
+	asked := make(map[string][][]history.Operation) // by key: attempts without a pause between them
+	until := make(map[string]time.Duration)
+	for _, o := range ops {
+		if o.Completed == history.Never || slices.Contains(unmeasured, o.F) {
+			continue
+		}
+		key := keyOf(o)
+		series := asked[key]
+		if series == nil {
+			keys = append(keys, key)
+		}
+		if series == nil || o.Invoked > until[key]+maxPause {
+			series = append(series, nil)
+		}
+		series[len(series)-1] = append(series[len(series)-1], o)
+		asked[key], until[key] = series, max(until[key], o.Completed)
+	}
+	for _, key := range keys {
+		for _, attempts := range asked[key] {
+			all = append(all, outagesIn(attempts)...)
+		}
+	}
+	return all
+}
+
+// outagesIn returns the outages in a series of attempts on one key, sorted by invocation. An outage
+// begins with the first request after an answer, and ends with the next answer or the last attempt.
+func outagesIn(attempts []history.Operation) (all []keyOutage) {
+	byEnd := slices.SortedFunc(slices.Values(attempts), func(a, b history.Operation) int { return cmp.Compare(a.End, b.End) })
+	for i, o := range byEnd {
+		if !answered(o) && i < len(byEnd)-1 {
+			continue
+		}
+		if len(attempts) > 0 && attempts[0].Index < o.End {
+			all = append(all, keyOutage{interval{attempts[0].Invoked, o.Completed}, o})
+		}
+		for len(attempts) > 0 && attempts[0].Index < o.End {
+			attempts = attempts[1:]
+		}
+	}
+	return all
+}

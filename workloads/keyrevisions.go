@@ -1,0 +1,36 @@
+package workloads
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"rift/checker"
+	"rift/harness/gen"
+)
+
+// keyRevisions is revisions and watch for keys that may lie in different shards. Each change is of
+// one key, and only the revisions of one key need to follow real time.
+var keyRevisions = Workload{
+	Name:  "key-revisions",
+	Doc:   "changes single keys, which may lie in different shards, while others watch and list all: nothing is missed",
+	Needs: []string{"revise", "watch", "read-at"},
+	Main: func(p Params) gen.Generator {
+		return gen.Func(func(i int) gen.Op {
+			draw := gen.Draw(p.Seed, i)
+			switch what := gen.Below(draw, 10); {
+			case what < 5:
+				key := reviseKeys[gen.Below(gen.Draw(int64(draw), 0), len(reviseKeys))]
+				return gen.Op{F: "revise", Key: key, Value: json.RawMessage(fmt.Sprintf(`{"keys":[%q],"value":%d}`, key, i))}
+			case what < 6:
+				return gen.Op{F: "read-at"}
+			}
+			return gen.Op{F: "watch"}
+		})
+	},
+	Final: func(Params, []string, int) gen.Generator {
+		return gen.EachNode(gen.UntilOK(finalAttempts, gen.Op{F: "read-at"}))
+	},
+	Checkers: func() []checker.Named {
+		return []checker.Named{{Name: "revisions", Checker: checker.Revisions{Watched: true, PerKey: true}}}
+	},
+}
