@@ -127,6 +127,7 @@ soak: build ## make runs for SOAK_TIME (8h), drawn from one seed; a soak that wa
 
 bugs: build ## show that every planted bug is found, and the healthy node is clean
 	$(RIFT) bugs --seeds $(BUG_SEEDS) --time $(BUG_TIME)
+	$(RIFT) bugs --system sharded --seeds $(BUG_SEEDS) --time $(BUG_TIME)
 
 etcd: build systems ## show that etcd keeps what it acknowledged through kills and power failures
 	$(RIFT) run --name etcd --system etcd --nodes 3 --workload durability --nemesis kill,power --time $(SYSTEMS_TIME) --seed 1

@@ -30,6 +30,8 @@ type Cluster struct {
 	log     *slog.Logger
 	board   nemesis.Board
 	view    nemesis.MembershipView
+	turns   GroupTurns
+	record  *Recorder // nil if the cluster has no clients
 	// how each node is started with its own version
 	launches map[string]Launch
 	end      func() error // of what Assisted began; nil if nothing was
@@ -241,8 +243,11 @@ func (c *Cluster) onRestart(f func(ctx context.Context, node string)) {
 }
 
 // Leader asks the nodes that clients talk to who leads, until one says that it leads itself. If
-// several do, it is the one with the highest term.
+// several do, it is the one with the highest term. In a sharded system it asks each group in turn.
 func (c *Cluster) Leader(ctx context.Context) (string, error) {
+	if group := c.turns.Next(c.test); group != "" {
+		return c.RoleLeader(ctx, group)
+	}
 	v, err := c.Lead(ctx)
 	return v.Node, err
 }
@@ -296,7 +301,7 @@ func (c *Cluster) Views(ctx context.Context) []history.View {
 			continue
 		}
 		if c.board.Kept(n.Name) != "" {
-			views[i] = history.View{Node: n.Name, State: history.Retired}
+			views[i] = history.View{Node: n.Name, State: history.Retired, Group: c.test.Group(n.Name)}
 			continue
 		}
 		wg.Go(func() {
@@ -304,7 +309,7 @@ func (c *Cluster) Views(ctx context.Context) []history.View {
 			if err != nil {
 				v = history.View{State: history.Unreachable}
 			}
-			v.Node, v.Internal = n.Name, c.internal(n)
+			v.Node, v.Internal, v.Group = n.Name, c.internal(n), c.test.Group(n.Name)
 			views[i] = c.ByNode(v)
 		})
 	}

@@ -31,6 +31,7 @@ type Recorder struct {
 	mu    sync.Mutex // orders history events: an event's index, time and place in the file agree
 	index int
 	line  []byte
+	last  history.Op // the latest invocation of a client
 
 	stop    chan struct{}
 	stopped chan struct{}
@@ -72,12 +73,22 @@ func (r *Recorder) Append(op history.Op) history.Op {
 	defer r.mu.Unlock()
 	op.Index, op.Time = r.index, r.Now()
 	r.index++
+	if op.Type == history.Invoke && !op.Nemesis() {
+		r.last = op
+	}
 	r.line = append(op.AppendJSON(r.line[:0]), '\n')
 	r.history.write(r.line)
 	if r.tap != nil {
 		r.tap(op)
 	}
 	return op
+}
+
+// lastInvoked returns the latest invocation of a client; the zero Op before the first.
+func (r *Recorder) lastInvoked() history.Op {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.last
 }
 
 // Event records an event of a nemesis lane.

@@ -14,7 +14,7 @@ import (
 // Scratch brings a healthy cluster up, calls use with it, and takes it down again. Nothing is
 // recorded.
 func Scratch(ctx context.Context, s Spec, use func(c *Cluster) error) (err error) {
-	s.Test.Roles = RolesOf(s.System, s.Test)
+	s.Test.Roles, s.Test.Groups = RolesOf(s.System, s.Test), GroupsOf(s.System, s.Test)
 	c := &Cluster{hosts: s.Hosts, system: s.System, test: s.Test, tag: s.Tag, dir: s.Dir, log: s.Log}
 	defer func() {
 		down, cancel := context.WithTimeout(context.WithoutCancel(ctx), tearDownTime)

@@ -94,8 +94,12 @@ func (c *Cluster) addHashes(ctx context.Context, views []history.View) {
 	}
 }
 
-// Level reports whether all nodes that count answer, and are at the same revision.
+// Level reports whether all nodes that count answer, and are at the same revision. In a
+// sharded system that must hold within each group.
 func Level(views []history.View) bool {
+	if slices.ContainsFunc(views, func(v history.View) bool { return v.Group != "" && !Level(history.GroupViews(views, v.Group)) }) {
+		return false
+	}
 	counted := slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return !v.Counts() })
 	return !slices.ContainsFunc(counted, func(v history.View) bool {
 		return v.State == history.Unreachable || v.Revision != counted[0].Revision

@@ -18,6 +18,9 @@ func Fit(plan []history.PlannedFault, s fault.Setting) error {
 		if err := fault.CheckRole(p.Kind, p.Target, s.Test.Roles); err != nil {
 			return err
 		}
+		if fault.AtMove(p.Target) && !slices.Contains(s.Abilities, AbilityShards) {
+			return fmt.Errorf("target of %s: %q given, and this system has no shards that move", p.Kind, p.Target)
+		}
 		kind, err := Find(p.Kind)
 		if err != nil {
 			return err

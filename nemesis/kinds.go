@@ -24,6 +24,7 @@ import (
 	"rift/nemesis/internal/network"
 	"rift/nemesis/internal/processes"
 	"rift/nemesis/internal/resources"
+	"rift/nemesis/internal/shards"
 )
 
 // Kinds are all kinds of fault, in the order in which they are listed.
@@ -56,6 +57,7 @@ var Kinds = []fault.Kind{
 	members.Change,
 	members.Transfer,
 	members.LeaderKill,
+	shards.Reshard,
 }
 
 // builtInKinds are the Kinds before any is added.

@@ -24,7 +24,7 @@ func TestEveryKindTakesWhatItDraws(t *testing.T) {
 
 func TestPlansTellWhetherTheyNeedALossyDisk(t *testing.T) {
 	onDisks := []string{"power", "disk-error", "disk-full", "disk-slow", "bit-flip", "truncate"}
-	able := fault.Setting{Test: history.Test{Nodes: 5, Upgrade: "store:2"}, OwnDisk: true, Abilities: []string{"membership", "transfer", "snapshot"}}
+	able := fault.Setting{Test: history.Test{Nodes: 5, Upgrade: "store:2"}, OwnDisk: true, Abilities: []string{"membership", "transfer", "snapshot", "shards"}}
 	for _, k := range Kinds {
 		plan := []history.PlannedFault{{Kind: "kill"}, {Kind: k.Name}}
 		ours := slices.Contains(onDisks, k.Name)

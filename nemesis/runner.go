@@ -47,7 +47,7 @@ type activeFault struct {
 	planned history.PlannedFault
 	lane    int
 	fault   fault.Fault
-	tried   time.Duration // when the last try to put it in began
+	tried   atomic.Int64 // when the last try to put it in began, or ended its wait for a move
 	// set before the heal takes the lock: a heal may start nodes, and Restarted must not wait for
 	// it
 	healing atomic.Bool
@@ -156,12 +156,14 @@ func (r *Runner) putIn(ctx context.Context, p history.PlannedFault, lane int, la
 func (r *Runner) inject(ctx context.Context, a *activeFault, latest time.Duration) (history.Evidence, error) {
 	const again = 100 * time.Millisecond
 	draws := rand.New(rand.NewPCG(uint64(a.planned.Seed), uint64(a.planned.ID)))
+	begin := func() { a.tried.Store(int64(r.Record.Now())) }
+	ctx = fault.OnMoment(ctx, begin)
 	for {
 		a.mu.Lock()
-		a.tried = r.Record.Now()
+		begin()
 		e, err := a.fault.Inject(ctx, r.Cluster, draws)
 		a.mu.Unlock()
-		if errors.Is(err, fault.ErrNoLeader) || errors.Is(err, ErrQuorum) {
+		if errors.Is(err, fault.ErrNoLeader) || errors.Is(err, ErrQuorum) || errors.Is(err, ErrNoMove) {
 			e, err = fault.Skip(err.Error()), nil
 		}
 		e = r.addSpared(a, e)
@@ -219,7 +221,7 @@ func (r *Runner) step(a *activeFault, step string, do func() (history.Evidence, 
 	r.Record.Event(a.event(history.Invoke, map[string]any{"fault": a.planned.ID, "step": step, "target": a.planned.Target}))
 	began := r.Record.Now()
 	e, err := do()
-	r.record(a, step, max(began, a.tried), e, err)
+	r.record(a, step, max(began, time.Duration(a.tried.Load())), e, err)
 	return err
 }
 

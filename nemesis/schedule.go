@@ -42,12 +42,26 @@ type lane struct {
 // phase. It is a pure function of its arguments.
 func Schedule(seed int64, length time.Duration, choices []Choice) []history.PlannedFault {
 	windows := drawWindows(history.Rand(seed, "nemesis/windows"), length, defaultTempo)
-	var plan []history.PlannedFault
+	plan, choices := drawContinual(seed, length, choices)
 	for _, c := range choices {
 		l := lane{c.Kind.Name, []Choice{c}, defaultTempo}
 		plan = append(plan, l.draw(history.Rand(seed, "nemesis/lane/"+c.Kind.Name), windows)...)
 	}
 	return numbered(plan)
+}
+
+// drawContinual fills the main phase with the faults of continual kinds, one right after the other.
+// It returns them, and the other choices.
+func drawContinual(seed int64, length time.Duration, choices []Choice) (plan []history.PlannedFault, others []Choice) {
+	for _, c := range choices {
+		if !c.Kind.Continual {
+			others = append(others, c)
+			continue
+		}
+		l := lane{name: c.Kind.Name, choices: []Choice{c}}
+		plan = l.fill(plan, history.Rand(seed, "nemesis/lane/"+l.name), window{min(minLength, length/8), length})
+	}
+	return plan, others
 }
 
 // numbered puts faults in the order of their times, and numbers them.

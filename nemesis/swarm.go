@@ -16,12 +16,12 @@ import (
 // time never gets to the states that only a pause shows (Groce et al., Swarm Testing, ISSTA 2012).
 // It is a pure function of its arguments.
 func Swarm(seed int64, length time.Duration, candidates []Choice) []history.PlannedFault {
+	plan, candidates := drawContinual(seed, length, candidates)
 	if len(candidates) == 0 {
-		return nil
+		return numbered(plan)
 	}
 	r := history.Rand(seed, "nemesis/swarm")
 	windows := drawWindows(r, length, drawTempo(r))
-	var plan []history.PlannedFault
 	for _, l := range drawLanes(r, drawChoices(r, candidates)) {
 		plan = append(plan, l.draw(history.Rand(seed, "nemesis/swarm/lane/"+l.name), windows)...)
 	}

@@ -49,8 +49,8 @@ func TestSwarmRunsDiffer(t *testing.T) {
 		if drawn[k.Name] < seeds/8 {
 			t.Errorf("%s takes part in %d of %d plans", k.Name, drawn[k.Name], seeds)
 		}
-		if drawn[k.Name] > 3*seeds/4 {
-			t.Errorf("%s is left out of %d of %d plans only", k.Name, seeds-drawn[k.Name], seeds)
+		if k.Continual && drawn[k.Name] < seeds || !k.Continual && drawn[k.Name] > 3*seeds/4 {
+			t.Errorf("%s is left out of %d of %d plans", k.Name, seeds-drawn[k.Name], seeds)
 		}
 	}
 	if len(subsets) < seeds/2 || len(lanes) < 3 {

@@ -30,7 +30,12 @@ expect and the healthy system was valid throughout.`,
 		Example: `  rift bugs
   rift bugs --only stale-read,lost-ack --seeds 1 --time 20s`,
 		Args: noArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return a.bugs(c.Context(), o) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := o.test.FillForSystem(c.Flags().Changed); err != nil {
+				return err
+			}
+			return a.bugs(c.Context(), o)
+		},
 	}
 	f := c.Flags()
 	f.StringVar(&o.test.System, "system", "node", "system under test")
@@ -38,7 +43,8 @@ expect and the healthy system was valid throughout.`,
 	f.IntVar(&o.seeds, "seeds", 3, "runs of each bug, with the seeds --seed, --seed+1, ...")
 	f.Int64Var(&o.test.Seed, "seed", 1, "first seed")
 	f.DurationVarP(&o.test.Time, "time", "t", 45*time.Second, "length of the main phase")
-	f.IntVarP(&o.test.Nodes, "nodes", "n", 5, "number of nodes")
+	f.IntVarP(&o.test.Nodes, "nodes", "n", 5, "number of nodes, unless the system has a size of its own")
+	f.Float64Var(&o.test.Rate, "rate", 0, "operations a second over all clients; 0: as fast as they go")
 	f.StringSliceVar(&o.only, "only", nil, "only these bugs")
 	clusterFlag(c, &o.cluster)
 	storeFlag(c, &o.store)

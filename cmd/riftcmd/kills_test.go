@@ -151,7 +151,7 @@ func overlapping(t *testing.T, r *rand.Rand, dir string) string {
 	t.Helper()
 	var faults []history.PlannedFault
 	for _, k := range nemesis.Kinds {
-		if k.Name == "upgrade" { // it needs a second program
+		if k.Name == "upgrade" || k.Name == "reshard" { // they need a second program, or shards
 			continue
 		}
 		f := k.Draw(r, k.Targets)

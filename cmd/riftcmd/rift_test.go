@@ -37,6 +37,7 @@ func TestBadUsageNamesTheFieldAndWhatIsAllowed(t *testing.T) {
 		"run --time soon":                      "--time",
 		"run --nodes 10":                       "--nodes: 10 given, 1 to 9 allowed",
 		"run --nodes 0":                        "--nodes: 0 given, 1 to 9 allowed",
+		"run sharded --nodes 5":                "--nodes: 5 given, only 11 allowed",
 		"run --concurrency 2m":                 "--concurrency",
 		"run --rate -1":                        "--rate",
 		"run --rate NaN":                       "--rate",

@@ -122,7 +122,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		return err
 	}
 	if len(o.workloads) == 0 {
-		o.workloads = runspec.WorkloadsOf(s)
+		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool { return o.test.Fits(w, s) != nil })
 	}
 	for _, w := range o.workloads {
 		if _, err := runspec.FindWorkload(w); err != nil {

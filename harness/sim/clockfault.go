@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -16,7 +15,7 @@ import (
 type skewed struct{ nodes []string }
 
 func (f *skewed) inject(l *lane, p history.PlannedFault, r *rand.Rand) (history.Evidence, error) {
-	picked, err := nemesis.Pick(context.Background(), l, p.Target, r)
+	picked, err := nemesis.Pick(l.aiming(p), l, p.Target, r)
 	if err != nil {
 		return history.Evidence{}, err
 	}

@@ -25,7 +25,9 @@ type cluster struct {
 	system harness.Simulated
 	test   history.Test
 	*harness.Roster
-	nodes    []harness.Node // the initial members, which clients use
+	nodes    []harness.Node // the initial members
+	serving  []harness.Node // those of them that clients use
+	turns    harness.GroupTurns
 	machines map[string]*machine
 	board    nemesis.Board
 	believed nemesis.MembershipView
@@ -44,7 +46,7 @@ func newCluster(w *world, s Spec, log func(node string) io.Writer) (*cluster, er
 	var all []harness.Node
 	for i, name := range harness.NodeNames(t.Nodes + t.Spares) {
 		ip := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
-		n := harness.Node{Name: name, IP: ip, Data: dataDir}
+		n := harness.Node{Name: name, Role: t.Role(name), IP: ip, Data: dataDir}
 		all = append(all, n)
 		c.machines[n.Name] = &machine{
 			world: w, program: s.Program, name: n.Name, output: log(n.Name), disk: newDisk(w.net.syncs[i]), clock: newClock(w), host: w.net.join(ip.String()),
@@ -54,6 +56,8 @@ func newCluster(w *world, s Spec, log func(node string) io.Writer) (*cluster, er
 	}
 	c.nodes = all[:t.Nodes:t.Nodes]
 	c.Roster = harness.NewRoster(c.nodes, all[t.Nodes:])
+	c.serving = slices.DeleteFunc(slices.Clone(c.nodes), c.internal)
+	c.board.GiveRoles(t.Role)
 	w.who = c.whoWaits
 	if t.KeepQuorum {
 		c.board.KeepQuorum(c.names, func(node string) bool { return c.machines[node].process != nil })
@@ -168,7 +172,7 @@ func (c *cluster) transport(t *task, n harness.Node, timeout time.Duration) *tra
 
 // client opens a worker's client.
 func (c *cluster) client(t *task, worker int) (harness.Node, harness.Client) {
-	n := c.nodes[worker%len(c.nodes)]
+	n := c.serving[worker%len(c.serving)]
 	carrier := c.transport(t, n, c.patience)
 	client, err := c.system.Over(func(harness.Node) http.RoundTripper { return carrier }).Open(context.Background(), n, c.test)
 	if err != nil {
@@ -189,9 +193,12 @@ func (r failedClient) Invoke(context.Context, history.Op) (json.RawMessage, erro
 func (failedClient) Close() error { return nil }
 
 // views asks one node after another for its view.
-func (c *cluster) views(s harness.Simulated) []history.View {
+func (c *cluster) views(s harness.Simulated) []history.View { return c.viewsOf(s, c.All()) }
+
+// viewsOf is views for some of the nodes.
+func (c *cluster) viewsOf(s harness.Simulated, nodes []harness.Node) []history.View {
 	var views []history.View
-	for _, n := range c.All() {
+	for _, n := range nodes {
 		v, err := history.View{State: history.NoMember}, error(nil)
 		switch {
 		case c.board.Kept(n.Name) != "":
@@ -202,7 +209,7 @@ func (c *cluster) views(s harness.Simulated) []history.View {
 		if err != nil {
 			v = history.View{State: history.Unreachable}
 		}
-		v.Node, v.Time = n.Name, c.world.now
+		v.Node, v.Time, v.Internal, v.Group = n.Name, c.world.now, c.internal(n), c.test.Group(n.Name)
 		views = append(views, c.ByNode(v))
 	}
 	return views

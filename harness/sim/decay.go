@@ -29,7 +29,7 @@ func (d *decay) inject(l *lane, p history.PlannedFault, r *rand.Rand) (history.E
 	for _, node := range taken {
 		m := l.machines[node]
 		found := m.disk.holding(p.Args["path"])
-		if err = l.board.Damage(node, p.ID, len(l.names())); err == nil && len(found) == 0 {
+		if err = l.board.Damage(node, p.ID, len(l.alike(node))); err == nil && len(found) == 0 {
 			err = fmt.Errorf("%s has no such file yet: %s", node, p.Args["path"])
 		}
 		if err != nil {

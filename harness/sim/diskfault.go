@@ -22,11 +22,11 @@ type diskFault struct {
 
 func (f *diskFault) inject(l *lane, p history.PlannedFault, r *rand.Rand) (history.Evidence, error) {
 	var err error
-	if f.nodes, err = nemesis.Pick(l.cluster.world.ctx, l, p.Target, r); err != nil || len(f.nodes) == 0 {
+	if f.nodes, err = nemesis.Pick(l.aiming(p), l, p.Target, r); err != nil || len(f.nodes) == 0 {
 		return nobody(p), err
 	}
 	if p.Kind == "bit-flip" { // wrong data may be written back, so this fault damages data
-		f.nodes = slices.DeleteFunc(f.nodes, func(node string) bool { return l.board.Damage(node, p.ID, len(l.names())) != nil })
+		f.nodes = slices.DeleteFunc(f.nodes, func(node string) bool { return l.board.Damage(node, p.ID, len(l.alike(node))) != nil })
 		if len(f.nodes) == 0 {
 			return nemesis.Skip("the data of a minority is damaged, and no more may be"), nil
 		}

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -51,7 +50,7 @@ type linkFault struct {
 }
 
 func (w *linkFault) inject(l *lane, p history.PlannedFault, r *rand.Rand) (history.Evidence, error) {
-	nodes, links, what, err := nemesis.AimLinks(context.Background(), l, p, r)
+	nodes, links, what, err := nemesis.AimLinks(l.aiming(p), l, p, r)
 	if err != nil || len(links) == 0 {
 		return nemesis.Skip("no link to disturb"), err
 	}

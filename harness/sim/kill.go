@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -15,7 +14,7 @@ import (
 // take chooses the nodes that a fault is aimed at. On the board, it takes those that no other fault
 // has, and returns them.
 func (l *lane) take(p history.PlannedFault, state string, r *rand.Rand) ([]string, error) {
-	picked, err := nemesis.Pick(context.Background(), l, p.Target, r)
+	picked, err := nemesis.Pick(l.aiming(p), l, p.Target, r)
 	if err != nil {
 		return nil, err
 	}

@@ -27,6 +27,7 @@ type lane struct {
 	record *harness.Recorder
 	asker  harness.Simulated // for short questions
 	orders harness.Simulated // for commands that take longer
+	began  time.Duration     // of the current step
 }
 
 // effect is a kind of fault in the simulation.
@@ -52,6 +53,7 @@ var effects = map[string]func() effect{
 	"leader-kill":   func() effect { return &leaderKill{} },
 	"transfer":      func() effect { return &realFault{} },
 	"membership":    func() effect { return &realFault{} },
+	"reshard":       func() effect { return &realFault{} },
 	"kill":          func() effect { return &kill{} },
 	"power":         func() effect { return &kill{power: true} },
 	"pause":         func() effect { return &pause{} },
@@ -163,7 +165,7 @@ func (l *lane) putIn(p history.PlannedFault, planned time.Duration, meanwhile fu
 	l.step(p, history.StepInject, func() (history.Evidence, error) {
 		for {
 			seen, err := e.inject(l, p, draws)
-			if errors.Is(err, nemesis.ErrNoLeader) || errors.Is(err, nemesis.ErrQuorum) {
+			if errors.Is(err, nemesis.ErrNoLeader) || errors.Is(err, nemesis.ErrQuorum) || errors.Is(err, nemesis.ErrNoMove) {
 				seen, err = nemesis.Skip(err.Error()), nil
 			}
 			if spared := l.board.Spared(p.ID); len(spared) > 0 {
@@ -182,6 +184,15 @@ func (l *lane) putIn(p history.PlannedFault, planned time.Duration, meanwhile fu
 	l.board.Relieve(p.ID)
 }
 
+// aiming returns the context in which a fault finds its nodes. If it waits for a move, it does so
+// in virtual time, and its step begins afterwards.
+func (l *lane) aiming(p history.PlannedFault) context.Context {
+	if !nemesis.AtMove(p.Target) {
+		return context.Background()
+	}
+	return nemesis.OnMoment(l.timed(), func() { l.began = l.now() })
+}
+
 // see waits until a fault has an effect, for at most half of its time, and reports whether it has.
 func (l *lane) see(p history.PlannedFault, effect func() bool) bool {
 	const look = 5 * time.Millisecond
@@ -195,9 +206,9 @@ func (l *lane) now() time.Duration { return l.cluster.world.now }
 // step runs one step of a fault, and records its evidence.
 func (l *lane) step(p history.PlannedFault, step string, do func() (history.Evidence, error)) {
 	l.event(p, history.Invoke, map[string]any{"fault": p.ID, "step": step, "target": p.Target}, "")
-	began := l.now()
+	l.began = l.now()
 	e, err := do()
-	e.Fault, e.Kind, e.Step, e.Time, e.Took = p.ID, p.Kind, step, began, l.now()-began
+	e.Fault, e.Kind, e.Step, e.Time, e.Took = p.ID, p.Kind, step, l.began, l.now()-l.began
 	if err != nil {
 		e.Error, e.Proven = err.Error(), false
 	}
@@ -243,8 +254,12 @@ func (l *lane) Board() *nemesis.Board { return &l.board }
 // leaderWait is how long a fault waits for a leader, in virtual time.
 const leaderWait = 3 * time.Second
 
-// Leader asks all nodes, until one answers that it leads.
+// Leader asks all nodes, until one answers that it leads. In a sharded system it asks each group in
+// turn.
 func (l *lane) Leader(ctx context.Context) (string, error) {
+	if group := l.turns.Next(l.test); group != "" {
+		return l.RoleLeader(ctx, group)
+	}
 	v, err := l.Lead(ctx)
 	return v.Node, err
 }

@@ -35,12 +35,12 @@ func (k *leaderKill) strike(l *lane, r *rand.Rand) (why string, err error) {
 		return "", err
 	}
 	up := 0
-	for _, node := range l.names() {
+	for _, node := range l.alike(leader) {
 		if l.machines[node].process != nil && l.board.Free(node) {
 			up++
 		}
 	}
-	if up-1 < len(l.nodes)/2+1 {
+	if up-1 < len(withRole(l.nodes, l.Role(leader)))/2+1 {
 		return fmt.Sprintf("without %s no majority would be up", leader), nil
 	}
 	if l.board.Claim(leader, k.planned.ID, "down") != nil {

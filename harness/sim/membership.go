@@ -105,9 +105,14 @@ func (l *lane) Leadership() (nemesis.Leadership, error) { return l.electorate() 
 
 // Lead waits for a leader, and returns its view.
 func (l *lane) Lead(ctx context.Context) (history.View, error) {
+	return l.leadAmong(ctx, slices.DeleteFunc(l.All(), l.internal))
+}
+
+// leadAmong is Lead for some of the nodes.
+func (l *lane) leadAmong(ctx context.Context, nodes []harness.Node) (history.View, error) {
 	const between = 50 * time.Millisecond
 	for until := earliest(ctx, l.now()+leaderWait); l.now() < until; l.sleep(between) {
-		if leader, ok := harness.LeaderOf(l.views(l.asker)); ok {
+		if leader, ok := harness.LeaderOf(l.viewsOf(l.asker, nodes)); ok {
 			return leader, nil
 		}
 	}

@@ -34,7 +34,7 @@ const (
 
 func (f *restart) inject(l *lane, p history.PlannedFault, r *rand.Rand) (history.Evidence, error) {
 	f.planned = p
-	picked, err := nemesis.Pick(context.Background(), l, p.Target, r)
+	picked, err := nemesis.Pick(l.aiming(p), l, p.Target, r)
 	if err != nil {
 		return history.Evidence{}, err
 	}
@@ -62,7 +62,7 @@ func (f *restart) restart(l *lane, node string) bool {
 	m.start()
 	n, _ := l.node(node) // cannot fail: it is a node
 	for until := l.now() + upTime; l.now() < until && l.sleep(50*time.Millisecond); {
-		if v, err := l.asker.View(context.Background(), n); err == nil && v.Leader != "" {
+		if v, err := l.asker.View(context.Background(), n); err == nil && (v.Leader != "" || v.State == harness.StateGateway) {
 			break
 		}
 	}
@@ -74,7 +74,7 @@ func (f *restart) restart(l *lane, node string) bool {
 func (f *restart) goOn(l *lane, until time.Duration, r *rand.Rand) {
 	rounds, _ := strconv.Atoi(cmp.Or(f.planned.Args["rounds"], "1")) // it was checked
 	for round := range rounds {
-		picked, err := nemesis.Pick(context.Background(), l, f.planned.Target, r)
+		picked, err := nemesis.Pick(l.aiming(f.planned), l, f.planned.Target, r)
 		if err != nil {
 			continue
 		}

@@ -55,6 +55,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 	if err := able(s.Plan.Faults); err != nil {
 		return err
 	}
+	s.Test.Roles, s.Test.Groups = harness.RolesOf(s.System, s.Test), harness.GroupsOf(s.System, s.Test)
 	harness.Promise(s.System, &s.Test)
 	if err := history.WriteJSON(filepath.Join(s.Dir, history.TestFile), s.Test); err != nil {
 		return err
@@ -73,7 +74,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 	}
 	defer w.end()
 	defer c.down()
-	r := &run{Spec: s, world: w, cluster: c, record: record, driver: &driver{world: w, record: record, open: c.client, nodes: len(c.nodes), known: make(map[string]bool)}}
+	r := &run{Spec: s, world: w, cluster: c, record: record, driver: &driver{world: w, record: record, open: c.client, nodes: len(c.serving), known: make(map[string]bool)}}
 	if err := r.phases(); err != nil && !errors.Is(err, errBroken) {
 		if ctx.Err() != nil {
 			return harness.ErrInterrupted

@@ -21,6 +21,9 @@ const (
 	referenceRaft = 7000
 )
 
+// joinToken is the secret that all nodes of a run share.
+const joinToken = "rift"
+
 // simulatedCommit is the default of commit-timeout in a simulation, where idle messages cost as
 // much time as others.
 const simulatedCommit = "50ms"
@@ -82,14 +85,20 @@ func (s Reference) Launch(n harness.Node, all []harness.Node, t history.Test) (h
 	return s.launch(n, n.Name, join, t)
 }
 
+// command returns how to start the node's program, without the node's own arguments.
+func (s Reference) command(t history.Test) (l harness.Launch, err error) {
+	l = harness.Launch{Program: s.Bin, Env: []string{"RIFT_JOIN_TOKEN=" + joinToken}}
+	if t.Cluster != history.Simulated { // simulated nodes run the program for WebAssembly
+		l.Program, l.Args, err = s.program()
+	}
+	return l, err
+}
+
 // launch returns how to start a node with an identity.
 func (s Reference) launch(n harness.Node, identity string, join []string, t history.Test) (harness.Launch, error) {
-	l := harness.Launch{Program: s.Bin, Env: []string{"RIFT_JOIN_TOKEN=rift"}}
-	if t.Cluster != history.Simulated { // simulated nodes run the program for WebAssembly
-		var err error
-		if l.Program, l.Args, err = s.program(); err != nil {
-			return harness.Launch{}, err
-		}
+	l, err := s.command(t)
+	if err != nil {
+		return harness.Launch{}, err
 	}
 	commit := optionOf(s, t, "commit-timeout")
 	if _, given := t.Options["commit-timeout"]; !given && t.Cluster == history.Simulated {

@@ -139,17 +139,22 @@ func (s Reference) ask(ctx context.Context, n harness.Node, r attempt.Request) e
 
 // askAsAdmin makes a request that only the admin may make, once clients have created users.
 func (s Reference) askAsAdmin(ctx context.Context, n harness.Node, r attempt.Request) error {
+	_, err := s.callAsAdmin(ctx, n, r)
+	return err
+}
+
+// callAsAdmin is like askAsAdmin, and returns the body of the answer.
+func (s Reference) callAsAdmin(ctx context.Context, n harness.Node, r attempt.Request) ([]byte, error) {
 	c := s.client(n, history.Test{})
 	defer c.Close()
-	_, err := c.do(ctx, r)
+	body, err := c.do(ctx, r)
 	if refused := new(refusal); !errors.As(err, &refused) || refused.Code != "unauthenticated" {
-		return err
+		return body, err
 	}
 	c.tokens = make(map[string]string)
 	if err := c.login(ctx, admin); err != nil {
-		return fmt.Errorf("sign %s in: %w (%w)", admin, err, harness.ErrDidNotHappen)
+		return nil, fmt.Errorf("sign %s in: %w (%w)", admin, err, harness.ErrDidNotHappen)
 	}
 	c.token = c.tokens[admin]
-	_, err = c.do(ctx, r)
-	return err
+	return c.do(ctx, r)
 }

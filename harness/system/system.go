@@ -19,6 +19,7 @@ var All = []func(bin string) harness.System{
 	func(bin string) harness.System { return fromFile("redis", bin) },
 	func(bin string) harness.System { return syncnet.New(Reference{}, bin) },
 	func(bin string) harness.System { return referenceEtcd{Reference{Bin: bin}} },
+	func(bin string) harness.System { return Sharded{Reference{Bin: bin}} },
 }
 
 // optionOf returns the value of a test's option, or the default.

@@ -105,18 +105,34 @@ func (t trials) try(ctx context.Context, kinds []nemesis.Kind) error {
 	if err != nil {
 		return t.failed(ctx, kinds, err)
 	}
-	if len(rest) == 0 {
+	for _, s := range []harness.System{system.Reference{}, system.Sharded{}} {
+		kinds := slices.DeleteFunc(slices.Clone(rest), func(k nemesis.Kind) bool { return referenceFor(k) != s.Name() })
+		if err := t.tryOnReference(ctx, s, kinds); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// referenceFor names the system of reference nodes on which a kind of fault is tried.
+func referenceFor(k nemesis.Kind) string {
+	if k.Name == "reshard" {
+		return system.Sharded{}.Name()
+	}
+	return system.Reference{}.Name()
+}
+
+// tryOnReference tries kinds of fault that cannot be shown on echo nodes.
+func (t trials) tryOnReference(ctx context.Context, s harness.System, kinds []nemesis.Kind) error {
+	if len(kinds) == 0 {
 		return nil
 	}
-	reference, err := runspec.FindSystem("node", "")
-	if err == nil {
-		err = t.tryOn(ctx, reference, rest, func(one Trial, first bool) (goOn bool) {
-			t.take(one)
-			return !first || one.Proven()
-		})
-	}
+	err := t.tryOn(ctx, s, kinds, func(one Trial, first bool) (goOn bool) {
+		t.take(one)
+		return !first || one.Proven()
+	})
 	if err != nil {
-		return t.failed(ctx, rest, fmt.Errorf("it cannot be shown on echo nodes, and on reference nodes: %w", err))
+		return t.failed(ctx, kinds, fmt.Errorf("it cannot be shown on echo nodes, and on reference nodes: %w", err))
 	}
 	return nil
 }
@@ -135,7 +151,12 @@ func (t trials) failed(ctx context.Context, kinds []nemesis.Kind, err error) err
 // tryOn tries kinds of fault on the nodes of one system. Each kind is tried n times, or until take
 // returns false.
 func (t trials) tryOn(ctx context.Context, s harness.System, kinds []nemesis.Kind, take func(one Trial, first bool) (goOn bool)) (err error) {
-	spec, done, err := t.runner.Scratch(ctx, s, history.Test{Nodes: Nodes, Spares: spares, System: s.Name(), Disk: t.disk})
+	test := history.Test{Nodes: Nodes, Spares: spares, System: s.Name(), Disk: t.disk}
+	if sharded, ok := s.(system.Sharded); ok {
+		test.Options = map[string]string{"replicas": "1", "gateways": "1", "move-pause": "0s"}
+		test.Nodes, test.Spares = sharded.Size(test.Options), 0
+	}
+	spec, done, err := t.runner.Scratch(ctx, s, test)
 	if err != nil {
 		return err
 	}

@@ -85,7 +85,11 @@ func faultsOn(run *history.Run, from, to time.Duration) []string {
 			}
 		}
 		if end >= from {
-			list = append(list, fmt.Sprintf("%s of %s from %.3f s", e.Kind, strings.Join(e.Nodes, ", "), e.Time.Seconds()))
+			what := e.Kind
+			if len(e.Nodes) > 0 {
+				what += " of " + strings.Join(e.Nodes, ", ")
+			}
+			list = append(list, fmt.Sprintf("%s from %.3f s", what, e.Time.Seconds()))
 		}
 	}
 	return list

@@ -36,7 +36,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 func checkersOf(r *history.Run) []checker.Named {
 	var all []checker.Named
 	if canCompare(r) {
-		all = append(all, checker.Named{Name: "convergence", Checker: checker.Convergence{Views: r.Views, Phases: r.Phases}})
+		all = append(all, checker.Named{Name: "convergence", Checker: convergence(r)})
 	}
 	if within := time.Duration(r.Test.Liveness); within > 0 {
 		all = append(all, checker.Named{Name: "liveness", Checker: checker.Liveness{
@@ -50,7 +50,7 @@ func checkersOf(r *history.Run) []checker.Named {
 	}
 	// The checker node-logs reports a log that cannot be read.
 	if trace, err := checker.ReadTrace(r.Logs); err == nil && len(trace) > 0 {
-		all = append(all, checker.Named{Name: "invariants", Checker: checker.Invariants{Trace: trace, Phases: r.Phases}})
+		all = append(all, checker.Named{Name: "invariants", Checker: invariants(r, trace)})
 	}
 	for _, f := range Further {
 		if c := f.Of(r); c != nil {
@@ -61,17 +61,22 @@ func checkersOf(r *history.Run) []checker.Named {
 	if len(r.Assertions) > 0 {
 		all = append(all, checker.Named{Name: "assertions", Checker: checker.CodeAssertions{Files: r.Assertions, MustHit: r.Test.MustHit, Damaged: damaged}})
 	}
+	evidence := checker.Evidence{Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Problems: r.Problems, Nodes: r.Test.Nodes, Swarm: r.Test.Swarm}
+	if len(r.Test.Groups) > 0 {
+		evidence.Roles, evidence.Groups = r.Test.Roles, r.Test.Groups
+		all = append(all, checker.Named{Name: "key-service", Checker: keyService(r)})
+	}
 	return append(all,
 		checker.Named{Name: "availability", Checker: checker.Availability{Phases: r.Phases, Evidence: r.Evidence}},
 		checker.Named{Name: "stats", Checker: checker.Stats{}},
-		checker.Named{Name: "evidence", Checker: checker.Evidence{Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Problems: r.Problems, Nodes: r.Test.Nodes, Swarm: r.Test.Swarm}},
+		checker.Named{Name: "evidence", Checker: evidence},
 		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Damaged: damaged}},
 	)
 }
 
 // canCompare reports whether there is something by which nodes can be compared: of more than one,
 // a hash of its state, or a revision from when nobody wrote any more. Only nodes that clients talk
-// to count.
+// to count, and members of the same group.
 func canCompare(r *history.Run) bool {
 	quiet := time.Duration(math.MaxInt64) // since when nobody has written
 	for _, p := range r.Phases {
@@ -79,15 +84,15 @@ func canCompare(r *history.Run) bool {
 			quiet = p.End
 		}
 	}
-	node := ""
+	seen := make(map[string]string) // a node of each group
 	for _, v := range r.Views {
-		if v.Internal || v.StateHash == "" && (v.Revision == 0 || v.Time < quiet) {
+		if v.Internal && v.Group == "" || v.StateHash == "" && (v.Revision == 0 || v.Time < quiet) {
 			continue
 		}
-		if node != "" && v.Node != node {
+		if node := seen[v.Group]; node != "" && v.Node != node {
 			return true
 		}
-		node = v.Node
+		seen[v.Group] = v.Node
 	}
 	return false
 }

@@ -65,6 +65,9 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 		most, _ := b.MostNodes()
 		o.Nodes = min(o.Nodes, most)
 	}
+	if sized, ok := s.(harness.Sized); ok && !given("nodes") {
+		o.Nodes = sized.Size(o.Set)
+	}
 	if able := WorkloadsOf(s); !given("workload") && len(able) > 0 && !slices.Contains(able, o.Workload) {
 		o.Workload = able[0]
 	}
@@ -125,6 +128,14 @@ func (o *Options) dropFaults() error {
 	return nil
 }
 
+// Fits returns an error if the system's options rule out a workload.
+func (o Options) Fits(workload string, s harness.System) error {
+	if sharded, ok := s.(harness.Sharded); ok {
+		return sharded.Fits(workload, o.Set)
+	}
+	return nil
+}
+
 // checkNames checks that the system has what the workload needs, and the bugs and options that
 // were asked for.
 func (o Options) checkNames(w workloads.Workload, s harness.System) error {
@@ -133,6 +144,9 @@ func (o Options) checkNames(w workloads.Workload, s harness.System) error {
 			return usage.Errorf("--workload: %s needs the function %q, which the client of %s does not have; it has %s",
 				w.Name, f, s.Name(), strings.Join(s.Functions(), ", "))
 		}
+	}
+	if err := o.Fits(w.Name, s); err != nil {
+		return usage.Errorf("--workload: %w", err)
 	}
 	for _, b := range o.Bugs {
 		if _, err := usage.Find("--bug", b, s.Bugs(), func(b harness.Bug) string { return b.Name }); err != nil {
@@ -149,10 +163,6 @@ func (o Options) checkNumbers() (clients int, err error) {
 		return 0, usage.Errorf("--time: %s given, more than 0 allowed", o.Time)
 	case o.OpTimeout <= 0:
 		return 0, usage.Errorf("--op-timeout: %s given, more than 0 allowed", o.OpTimeout)
-	case o.Nodes < 1 || o.Nodes > MaxNodes:
-		return 0, usage.Errorf("--nodes: %d given, 1 to %d allowed", o.Nodes, MaxNodes)
-	case o.Spares < 0 || o.Nodes+o.Spares > MaxNodes:
-		return 0, usage.Errorf("--spares: %d given, 0 to %d allowed with --nodes %d", o.Spares, MaxNodes-o.Nodes, o.Nodes)
 	case o.Liveness < 0:
 		return 0, usage.Errorf("--liveness: %s given, 0 (no such phase) or more allowed", o.Liveness)
 	case !(o.Rate >= 0) || math.IsInf(o.Rate, 1):

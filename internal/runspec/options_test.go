@@ -91,3 +91,12 @@ func TestWorkloadRaisesOnlyTheDefaultTimeout(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkloadsThatNeedOneShardAreRefusedOnARing(t *testing.T) {
+	for workload, fits := range map[string]bool{"bank": false, "prefix": false, "set": true} {
+		w, _ := FindWorkload(workload)
+		if err := (Options{Set: map[string]string{"placement": "ring"}}).checkNames(w, system.Sharded{}); (err == nil) != fits {
+			t.Errorf("%s: %v, want it to fit: %t", workload, err, fits)
+		}
+	}
+}

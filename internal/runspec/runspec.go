@@ -65,6 +65,9 @@ func New(o Options) (Spec, error) {
 	if o.DefaultOpTimeout {
 		o.OpTimeout = max(o.OpTimeout, s.Workload.OpTimeout)
 	}
+	if err := o.checkSize(s.System); err != nil {
+		return s, err
+	}
 	clients, err := o.checkNumbers()
 	if err != nil {
 		return s, err
@@ -87,7 +90,7 @@ func New(o Options) (Spec, error) {
 		return s, usage.Errorf("--name: %q given, a name without slashes allowed, and not \"latest\"", o.Name)
 	}
 	s.Test = o.test(s, clients)
-	s.Test.Roles = harness.RolesOf(s.System, s.Test)
+	s.Test.Roles, s.Test.Groups = harness.RolesOf(s.System, s.Test), harness.GroupsOf(s.System, s.Test)
 	if err := s.fitFaults(); err != nil {
 		return s, err
 	}
@@ -134,6 +137,9 @@ func (s *Spec) fitFaults() error {
 		for _, f := range s.faults {
 			s.Test.Nemesis = append(s.Test.Nemesis, f.Kind.Name)
 		}
+	}
+	if sharded, ok := s.System.(harness.Sharded); ok {
+		s.faults = nemesis.AimAtMoves(s.faults, sharded.Movers())
 	}
 	planned, err := nemesis.Expand(s.Test.Plan, s.Test.Seed, time.Duration(s.Test.Time))
 	if err != nil {

@@ -40,9 +40,18 @@ func (o *Options) FillForSimulation() error {
 	maps.Copy(set, o.Set)
 	o.Set = set
 	if o.Swarm && len(o.Nemesis) == 0 {
-		o.Nemesis = sim.Kinds()
+		o.Nemesis = simulatedKinds(s)
 	}
 	return nil
+}
+
+// simulatedKinds lists the kinds of fault that can be simulated, and for which a system has the
+// abilities.
+func simulatedKinds(s harness.System) []string {
+	setting := nemesis.Setting{Test: history.Test{Nodes: MaxNodes}, Abilities: harness.Abilities(s)}
+	return slices.DeleteFunc(sim.Kinds(), func(kind string) bool {
+		return nemesis.Fit([]history.PlannedFault{{Kind: kind}}, setting) != nil
+	})
 }
 
 // Simulable returns the options for the same test in the simulation, and the kinds of fault that

@@ -77,6 +77,10 @@ func CheckTarget(kind, target string, targets []string) error {
 	}
 	unknown := UnknownError{Field: "target of " + kind, Given: target, Allowed: targets}
 	if TakesNames(targets) {
+		if AtMove(target) {
+			_, err := parseMoment(kind, target)
+			return err
+		}
 		if NamedNodes(target) != nil || Finds(target) {
 			return nil
 		}

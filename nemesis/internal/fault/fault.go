@@ -118,6 +118,8 @@ type Kind struct {
 	// It works on nodes of other machines: it uses a Host's PID and paths only on Host.Machine. The
 	// kinds that Rift brings all do. An added kind that does not say so is refused there.
 	Remote bool
+	// schedules have it from the start of the main phase to its end, and swarms never leave it out
+	Continual bool
 	// Fits says why a run that offers this cannot have the fault, which is known before anything
 	// starts; nil if it can. It may be nil.
 	Fits func(s Setting) error

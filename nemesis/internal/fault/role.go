@@ -70,10 +70,10 @@ func splitRole(target string) (role, among string) {
 }
 
 // Finds reports whether a target means nodes that only Pick finds, whatever the kind of fault:
-// followers, or nodes of a role.
+// followers, nodes of a role, or nodes at a step of a move.
 func Finds(target string) bool {
 	role, among := splitRole(target)
-	return among == Followers || role != "" && slices.Contains(NodeTargets, among)
+	return AtMove(target) || among == Followers || role != "" && slices.Contains(NodeTargets, among)
 }
 
 // CheckRole refuses a target of a kind that names a role which this cluster does not have.

@@ -78,6 +78,9 @@ func Pick(ctx context.Context, c Cluster, target string, r *rand.Rand) ([]string
 		}
 		return slices.DeleteFunc(named, func(n string) bool { return !Available(c, n) }), nil
 	}
+	if AtMove(target) {
+		return pickAtMove(ctx, c, target, r)
+	}
 	role, target := splitRole(target)
 	if target == Leader || target == Followers {
 		return pickByLeader(ctx, c, role, target)

@@ -111,8 +111,12 @@ func (k *leaderKill) killLeader(ctx context.Context, c fault.Cluster) (took time
 	if err != nil {
 		return 0, "", err
 	}
-	if left := max(0, countUp(c)-1); left < len(c.Nodes())/2+1 {
-		return 0, fmt.Sprintf("without %s only %d of %d nodes would be up: no majority", leader, left, len(c.Nodes())), nil
+	peers := c.Nodes()
+	if _, err := fault.ShardsOf(c); err == nil { // each group needs its own majority
+		peers = fault.Alike(c, leader)
+	}
+	if left := max(0, countUp(c, peers)-1); left < len(peers)/2+1 {
+		return 0, fmt.Sprintf("without %s only %d of %d nodes would be up: no majority", leader, left, len(peers)), nil
 	}
 	h, up := c.Host(leader)
 	if !up || c.Board().Claim(leader, k.planned.ID, "down") != nil {
@@ -129,9 +133,9 @@ func (k *leaderKill) killLeader(ctx context.Context, c fault.Cluster) (took time
 	return took, "", err
 }
 
-// countUp returns the number of nodes that run and that no fault has taken.
-func countUp(c fault.Cluster) (n int) {
-	for _, node := range c.Nodes() {
+// countUp returns how many of the nodes run, and are not taken by a fault.
+func countUp(c fault.Cluster, nodes []string) (n int) {
+	for _, node := range nodes {
 		if fault.Available(c, node) {
 			n++
 		}

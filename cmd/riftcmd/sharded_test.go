@@ -1,0 +1,36 @@
+package riftcmd
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"rift/harness/need"
+	"rift/harness/system"
+)
+
+// simulateSharded makes simulated runs of the system sharded.
+func simulateSharded(t *testing.T, args ...string) (code int, out string) {
+	t.Helper()
+	code, out, errOut := process(t, append([]string{"sim", "--system", "sharded", "--store", t.TempDir()}, args...)...)
+	return code, out + errOut
+}
+
+func TestShardsSurviveAPowerFailureDuringAMove(t *testing.T) {
+	code, out := simulateSharded(t, "--seed", "1", "--time", "8s", "--nemesis", "reshard:move,power:source/leader@freeze")
+	hit := regexp.MustCompile(`[1-9]\d* other faults? began during a move`)
+	if code != exitValid || !hit.MatchString(strings.Join(strings.Fields(out), " ")) {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
+func TestPlantedBugsOfShardsAreFound(t *testing.T) {
+	need.Full(t)
+	for _, b := range (system.Sharded{}).Bugs() {
+		code, out := simulateSharded(t, "--bug", b.Name, "--nemesis", strings.Join(b.Nemesis, ","),
+			"--seeds", "1..20", "--jobs", "1", "--time", "6s", "--rate", "70", "--set", "replicas=1")
+		if code != exitInvalid || !strings.Contains(out, b.Checker+": ") {
+			t.Errorf("%s: exit code %d, want a violation from %s:\n%s", b.Name, code, b.Checker, out)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"rift/harness/history"
+	"rift/nemesis"
+)
+
+// Sized is a system whose number of nodes follows from its options.
+type Sized interface {
+	Size(options map[string]string) int
+}
+
+// Sharded is a system that divides its keys among groups of nodes. The nodes of its ClientRole are
+// its gateways.
+type Sharded interface {
+	Roled
+	// Groups lists the roles whose nodes are replicas of each other, with a leader of their own.
+	Groups(t history.Test) []string
+	// Movers lists the nodes that take part in a move besides its two groups, as targets of faults.
+	Movers() []string
+	// Fits returns an error if a workload cannot be judged with these options.
+	Fits(workload string, options map[string]string) error
+	// KeyOf returns a key at which a shard can begin that has all keys of an operation.
+	KeyOf(op history.Op, t history.Test) string
+	// ShardMap asks a gateway for the current map.
+	ShardMap(ctx context.Context, gateway Node) (nemesis.ShardMap, error)
+	// Reshard asks a gateway to begin a change. If the error wraps ErrDidNotHappen, it has not.
+	Reshard(ctx context.Context, gateway Node, c nemesis.ShardChange) error
+	// Ownership asks a member what its group owns, according to the member's own state.
+	Ownership(ctx context.Context, member Node) (nemesis.Ownership, error)
+}
+
+// StateGateway is the State of a View of a gateway that is ready.
+const StateGateway = "gateway"
+
+// GroupsOf returns the groups of a sharded system, and nil for any other.
+func GroupsOf(s System, t history.Test) []string {
+	if sharded, ok := s.(Sharded); ok {
+		return sharded.Groups(t)
+	}
+	return nil
+}
+
+// GroupTurns says whose leader is meant where a fault names no role. The zero value is ready.
+type GroupTurns struct{ turn atomic.Uint64 }
+
+// Next returns each of a test's groups in turn; the seed says which is first. It returns "" if
+// there are none.
+func (g *GroupTurns) Next(t history.Test) string {
+	if len(t.Groups) == 0 {
+		return ""
+	}
+	return t.Groups[(uint64(t.Seed)+g.turn.Add(1))%uint64(len(t.Groups))]
+}
+
+// Shards returns the interface for faults that change shards, or wait for their moves.
+func (c *Cluster) Shards() (nemesis.Shards, error) {
+	return ShardsOf(c.system, c.test, c.Roster, c.record)
+}
+
+// ShardsOf returns a system's shards as faults see them, or an error if it has none. The recorder
+// knows which keys clients use; it is nil if there are no clients.
+func ShardsOf(s System, t history.Test, nodes *Roster, record *Recorder) (nemesis.Shards, error) {
+	sharded, ok := s.(Sharded)
+	if !ok {
+		return nil, fmt.Errorf("system %s has no shards", s.Name())
+	}
+	return shards{sharded, t, nodes, record}, nil
+}
+
+// shards implements nemesis.Shards.
+type shards struct {
+	system Sharded
+	test   history.Test
+	nodes  *Roster
+	record *Recorder
+}
+
+func (s shards) Gateways() (names []string) {
+	for _, n := range s.nodes.Belonging() {
+		if n.Role == s.system.ClientRole() {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+func (s shards) ActiveKey() string {
+	if s.record == nil {
+		return ""
+	}
+	return s.system.KeyOf(s.record.lastInvoked(), s.test)
+}
+
+func (s shards) Map(ctx context.Context, gateway string) (nemesis.ShardMap, error) {
+	n, _ := s.nodes.Node(gateway)
+	return s.system.ShardMap(ctx, n)
+}
+
+func (s shards) Change(ctx context.Context, gateway string, c nemesis.ShardChange) error {
+	n, _ := s.nodes.Node(gateway)
+	err := s.system.Reshard(ctx, n, c)
+	if errors.Is(err, ErrDidNotHappen) {
+		return fmt.Errorf("%w: %w", nemesis.ErrChangeRefused, err)
+	}
+	return err
+}
+
+func (s shards) Ownership(ctx context.Context, member string) (nemesis.Ownership, error) {
+	n, _ := s.nodes.Node(member)
+	return s.system.Ownership(ctx, n)
+}

@@ -1,0 +1,214 @@
+package system
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/nemesis"
+)
+
+// The roles of a sharded store, besides its data groups g1, g2 and so on.
+const (
+	metadataRole = "metadata"
+	gatewayRole  = "gateway"
+)
+
+// Sharded is a store of several clusters of the reference node. One has the map of shards, the
+// others have the data, and clients talk to gateways.
+type Sharded struct{ Node Reference }
+
+var (
+	_ harness.Sharded   = Sharded{}
+	_ harness.Simulated = Sharded{}
+)
+
+// Name returns "sharded".
+func (Sharded) Name() string { return "sharded" }
+
+// Doc returns a description for `rift list`.
+func (Sharded) Doc() string {
+	return "groups of reference nodes behind gateways, with shards that split, merge and move"
+}
+
+// Functions returns what the client can do. It is the client of the reference node.
+func (s Sharded) Functions() []string { return s.Node.Functions() }
+
+// Options returns the options of the deployment, and those of the node and its client.
+func (s Sharded) Options() []history.Option {
+	return append([]history.Option{
+		{Name: "groups", Usual: "2", Allowed: []string{"2", "3", "4"}, Doc: "that hold data; their roles are g1, g2, ..."},
+		{Name: "replicas", Usual: "3", Allowed: []string{"1", "3", "5"}, Doc: "members of each group, also of the metadata group"},
+		{Name: "gateways", Usual: "2", Allowed: []string{"1", "2", "3"}, Doc: "to which clients talk"},
+		{Name: "placement", Usual: "ranges", Allowed: []string{"ranges", "ring"}, Doc: "ring: shards are ranges of hashes"},
+		{Name: "balance", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "gateways also split, merge and move shards by themselves, even under a light load"},
+		{Name: "move-pause", Usual: "50ms", Doc: "after each step of a move, so that faults can hit it"},
+		{Name: "max-outage", Usual: "0s", Doc: "a run is invalid if a key is without service for longer while nothing is broken; 0s: no bound"},
+	}, s.Node.Options()...)
+}
+
+// oneShardWorkloads are the workloads that need several keys in the same shard.
+var oneShardWorkloads = []string{"list-append", "rw-register", "bank", "long-fork", "write-skew", "lock", "revisions", "watch", "prefix"}
+
+// Fits returns an error if the options may separate keys that a workload needs in one shard.
+func (Sharded) Fits(workload string, options map[string]string) error {
+	if slices.Contains(oneShardWorkloads, workload) && (options["placement"] == "ring" || options["balance"] == "yes") {
+		return fmt.Errorf("%s needs several keys in one shard, so only placement=ranges and balance=no are allowed", workload)
+	}
+	return nil
+}
+
+// count returns the value of an option that is a number.
+func (s Sharded) count(t history.Test, option string) int {
+	n, _ := strconv.Atoi(optionOf(s, t, option)) // 0 for values that runs refuse
+	return n
+}
+
+// Groups lists the metadata group, and then the data groups.
+func (s Sharded) Groups(t history.Test) []string {
+	groups := []string{metadataRole}
+	for i := range s.count(t, "groups") {
+		groups = append(groups, fmt.Sprintf("g%d", i+1))
+	}
+	return groups
+}
+
+// Roles returns the role of each node. The members of the groups come first, and the gateways last.
+func (s Sharded) Roles(t history.Test) (roles []string) {
+	for _, group := range s.Groups(t) {
+		roles = append(roles, slices.Repeat([]string{group}, s.count(t, "replicas"))...)
+	}
+	return append(roles, slices.Repeat([]string{gatewayRole}, s.count(t, "gateways"))...)
+}
+
+// Size returns the number of nodes.
+func (s Sharded) Size(options map[string]string) int {
+	t := history.Test{Options: options}
+	return (1+s.count(t, "groups"))*s.count(t, "replicas") + s.count(t, "gateways")
+}
+
+// ClientRole returns the role of the gateways.
+func (Sharded) ClientRole() string { return gatewayRole }
+
+// TellsLeaderOf reports whether a role has a leader.
+func (Sharded) TellsLeaderOf(role string) bool { return role != gatewayRole }
+
+// Movers returns the gateways, which carry out moves, and the node that records their steps.
+func (Sharded) Movers() []string { return []string{gatewayRole, metadataRole + "/" + nemesis.Leader} }
+
+// Abilities returns what the store can be asked to do.
+func (Sharded) Abilities() []string { return []string{nemesis.AbilityShards} }
+
+// Survives returns the promise of the reference node, which changes of shards do not weaken.
+func (s Sharded) Survives(t history.Test) (within time.Duration, kinds []string) {
+	within, kinds = s.Node.Survives(t)
+	return within, append(kinds, "reshard")
+}
+
+// Launch returns how to start a node. Each group starts like a cluster by itself.
+func (s Sharded) Launch(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
+	for _, option := range []string{"move-pause", "max-outage"} {
+		if d, err := time.ParseDuration(optionOf(s, t, option)); err != nil || d < 0 {
+			return harness.Launch{}, fmt.Errorf("%s: %q given, a time such as 500ms allowed", option, optionOf(s, t, option))
+		}
+	}
+	if n.Role == gatewayRole {
+		return s.launchGateway(n, all, t)
+	}
+	return s.Node.Launch(n, withRole(all, n.Role), t)
+}
+
+// launchGateway returns how to start a gateway. The first to reach all groups makes the map.
+func (s Sharded) launchGateway(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
+	l, err := s.Node.command(t)
+	if err != nil {
+		return l, err
+	}
+	l.Args = append(l.Args, "gateway", "-id", n.Name, "-haddr", address(n, referenceHTTP),
+		"-meta", addresses(withRole(all, metadataRole)), "-move-pause", optionOf(s, t, "move-pause"))
+	for _, group := range s.Groups(t)[1:] {
+		l.Args = append(l.Args, "-group", group+"="+addresses(withRole(all, group)))
+	}
+	if optionOf(s, t, "placement") == "ring" {
+		l.Args = append(l.Args, "-hash")
+	}
+	if optionOf(s, t, "balance") == "yes" {
+		l.Args = append(l.Args, "-balance", "1s", "-shard-rate", "10")
+	}
+	if len(t.Bugs) > 0 {
+		l.Args = append(l.Args, "-bug", strings.Join(t.Bugs, ","))
+	}
+	return l, nil
+}
+
+// withRole returns those of the nodes that have a role.
+func withRole(nodes []harness.Node, role string) []harness.Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n harness.Node) bool { return n.Role != role })
+}
+
+// addresses returns the nodes' HTTP addresses, with commas between them.
+func addresses(nodes []harness.Node) string {
+	var list []string
+	for _, n := range nodes {
+		list = append(list, address(n, referenceHTTP))
+	}
+	return strings.Join(list, ",")
+}
+
+// PeerPort returns the raft port.
+func (Sharded) PeerPort() uint16 { return referenceRaft }
+
+// PeerPortOf returns the raft port of a member, and the only port of a gateway.
+func (Sharded) PeerPortOf(n harness.Node) uint16 {
+	if n.Role == gatewayRole {
+		return referenceHTTP
+	}
+	return referenceRaft
+}
+
+// ClientPort returns the port on which gateways and members speak HTTP.
+func (Sharded) ClientPort() uint16 { return referenceHTTP }
+
+// Open returns a client of a gateway. Its first call opens the connection.
+func (s Sharded) Open(ctx context.Context, n harness.Node, t history.Test) (harness.Client, error) {
+	return s.Node.Open(ctx, n, t)
+}
+
+// Over returns the same system, but it sends its requests through the given transports.
+func (s Sharded) Over(transport func(n harness.Node) http.RoundTripper) harness.Simulated {
+	s.Node.Transport = transport
+	return s
+}
+
+// Metrics asks a node for its metrics.
+func (s Sharded) Metrics(ctx context.Context, n harness.Node) ([]byte, error) {
+	return s.Node.Metrics(ctx, n)
+}
+
+// Metered returns the metrics that runs record.
+func (s Sharded) Metered() []harness.Metric { return s.Node.Metered() }
+
+// Snapshot has a member write a snapshot.
+func (s Sharded) Snapshot(ctx context.Context, n harness.Node) error {
+	if n.Role == gatewayRole {
+		return fmt.Errorf("%s is a gateway, which has no data", n.Name)
+	}
+	return s.Node.Snapshot(ctx, n)
+}
+
+// Unfinished returns the pattern of the snapshots that are being written.
+func (s Sharded) Unfinished() string { return s.Node.Unfinished() }
+
+// Upgrade returns none: there is one version of the node here.
+func (s Sharded) Upgrade() string { return s.Node.Upgrade() }
+
+// LaunchVersion has a member or a gateway run the program of another build.
+func (s Sharded) LaunchVersion(l harness.Launch, program string) (harness.Launch, error) {
+	return s.Node.LaunchVersion(l, program)
+}
