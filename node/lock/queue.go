@@ -25,13 +25,23 @@ func (l *Lock) queue(ctx context.Context, value string) error {
 		case <-ctx.Done():
 		}
 	}()
-	err := l.createKey(ctx, value)
+	// a random name: with the lease's ID, every client that can read the keys could end the lease
+	key := queuePrefix(l.Name) + rand.Text()
+	err := l.createKey(ctx, key, value)
 	for err == nil {
 		var previous *rpc.KeyValue
-		if previous, err = l.cluster.lastBefore(ctx, l.Name, l.Token); err != nil || previous == nil {
+		if previous, err = l.previous(ctx, key); err != nil || previous == nil {
 			break
 		}
-		err = l.cluster.awaitDeletion(ctx, previous)
+		if previous.CreateRevision < l.Token || previous.Key > key {
+			err = l.cluster.awaitDeletion(ctx, previous)
+			continue
+		}
+		// Keys in two groups of shards can have the same revision. The greater key queues again.
+		if err = l.cluster.deleteKey(ctx, key); err == nil {
+			key = queuePrefix(l.Name) + rand.Text()
+			err = l.createKey(ctx, key, value)
+		}
 	}
 	if errors.Is(context.Cause(ctx), ErrLost) {
 		return ErrLost
@@ -41,9 +51,7 @@ func (l *Lock) queue(ctx context.Context, value string) error {
 
 // createKey creates a unique key, and sets the token to its revision. If an answer is lost, the
 // next try finds the key.
-func (l *Lock) createKey(ctx context.Context, value string) error {
-	// a random name: with the lease's ID, every client that can read the keys could end the lease
-	key := queuePrefix(l.Name) + rand.Text()
+func (l *Lock) createKey(ctx context.Context, key, value string) error {
 	create := &rpc.TxnRequest{
 		Compare: []*rpc.Compare{{Key: key, Target: rpc.Compare_CREATE_REVISION}},
 		Then:    []*rpc.Operation{{Kind: rpc.Operation_PUT, Key: key, Value: []byte(value), Lease: l.lease.ID}},
@@ -82,25 +90,33 @@ func retry(ctx context.Context, try func() error) error {
 // queuePrefix returns the prefix of the keys of a lock.
 func queuePrefix(name string) string { return prefix + url.PathEscape(name) + "/" }
 
-// lastBefore returns the newest key of a lock that was created before a revision, or nil.
-func (c Cluster) lastBefore(ctx context.Context, name string, revision uint64) (*rpc.KeyValue, error) {
-	if revision <= 1 { // in the request, 0 means no limit
-		return nil, nil
+// previous returns the newest other key of the lock that is no newer than its own, or nil.
+func (l *Lock) previous(ctx context.Context, own string) (*rpc.KeyValue, error) {
+	found, err := l.cluster.keys(ctx, l.Name, &rpc.RangeRequest{MaxCreateRevision: l.Token, Descending: true, Limit: 2})
+	for _, kv := range found {
+		if kv.Key != own {
+			return kv, nil
+		}
 	}
-	return c.firstKey(ctx, name, &rpc.RangeRequest{MaxCreateRevision: revision - 1, Descending: true})
+	return nil, err
 }
 
-// firstKey returns the first key of a lock that a query finds, in the order of creation, or nil.
-func (c Cluster) firstKey(ctx context.Context, name string, query *rpc.RangeRequest) (first *rpc.KeyValue, err error) {
-	query.Key, query.RangeEnd, query.Sort, query.Limit = queuePrefix(name), rpc.PrefixEnd(queuePrefix(name)), "create_revision", 1
+// keys returns the keys of a lock that a query finds, in the order of creation.
+func (c Cluster) keys(ctx context.Context, name string, query *rpc.RangeRequest) (keys []*rpc.KeyValue, err error) {
+	query.Key, query.RangeEnd, query.Sort = queuePrefix(name), rpc.PrefixEnd(queuePrefix(name)), "create_revision"
 	err = retry(ctx, func() error {
 		found, err := c.Client.Range(ctx, query)
-		if err == nil && len(found.Kvs) > 0 {
-			first = found.Kvs[0]
-		}
+		keys = found.GetKvs()
 		return err
 	})
-	return first, err
+	return keys, err
+}
+
+func (c Cluster) deleteKey(ctx context.Context, key string) error {
+	return retry(ctx, func() error {
+		_, err := c.Client.Delete(ctx, key)
+		return err
+	})
 }
 
 // errDeleted ends a watch when the key was deleted.
@@ -123,9 +139,9 @@ func (c Cluster) awaitDeletion(ctx context.Context, kv *rpc.KeyValue) error {
 // Holder returns the value and the token of a lock's holder. The token is 0 if nobody holds the
 // lock.
 func (c Cluster) Holder(ctx context.Context, name string) (value string, token uint64, err error) {
-	first, err := c.firstKey(ctx, name, &rpc.RangeRequest{})
-	if err != nil || first == nil {
+	first, err := c.keys(ctx, name, &rpc.RangeRequest{Limit: 1})
+	if err != nil || len(first) == 0 {
 		return "", 0, err
 	}
-	return string(first.Value), first.CreateRevision, nil
+	return string(first[0].Value), first[0].CreateRevision, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"rift/node"
 	"rift/node/client"
+	"rift/node/lock"
 	"rift/node/rpc"
 )
 
@@ -194,4 +195,24 @@ func TestLeasesAndSessionsSpanGroups(t *testing.T) {
 	g.expect("GET /v1/kv", `"count":2`)
 	g.expect("POST /v1/leases/0000000000000001/keepalive", `"definite":true`)
 	g.expect("POST /v1/leases?tll=1s", "did you mean")
+}
+
+// On a ring, the keys of a lock are in several groups, and often get the same revision.
+func TestLockOnARing(t *testing.T) {
+	t.Parallel()
+	groups, _ := shards(t, true)
+	locks, ctx := lock.Cluster{Client: startGateway(t, groups).grpc()}, patient(t)
+	var last atomic.Uint64
+	for range 5 {
+		var contending sync.WaitGroup
+		for range 4 {
+			contending.Go(func() {
+				l := must(locks.Acquire(ctx, "l", lock.Options{TTL: time.Hour}))
+				if before, err := last.Swap(l.Token), l.Release(ctx); before >= l.Token || err != nil {
+					t.Errorf("token %d follows %d: %v", l.Token, before, err)
+				}
+			})
+		}
+		contending.Wait()
+	}
 }
