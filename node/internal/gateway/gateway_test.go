@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -136,6 +137,19 @@ func TestThousandWatchesCostOne(t *testing.T) {
 	g.expect("GET /metrics", "rift_gateway_upstream_watches 1\n")
 	n.expect("PUT /v1/kv/k v")
 	wait()
+}
+
+func TestShutdownSaysWhereToResume(t *testing.T) {
+	t.Parallel()
+	g := startGateway(t, before(startNode(t, "n1")))
+	g.expect("PUT /v1/kv/k v")
+	response := must(http.Get("http://" + g.address + "/v1/watch?stream=true&revision=1&progress=1m"))
+	defer response.Body.Close()
+	g.stop()
+	want := regexp.MustCompile(`(?s)^event: changes.*event: error.*shutting_down.*"revision":2}`)
+	if got := must(io.ReadAll(response.Body)); !want.Match(got) {
+		t.Errorf("the stream has %s", got)
+	}
 }
 
 func TestFloodIsRefused(t *testing.T) {

@@ -11,6 +11,8 @@ async function showShards(_, visit) {
     session.admin ? get("shards/usage").catch((error) => ({ error })) : {},
     ...visit.groups.map(loadGroup),
   ]);
+  // Measuring looks at every key, so a large store is asked less often.
+  views.get("shards").interval = 1000 + (totalUsage(map, map.shards, "keys") ?? 0) / 100;
   const problems = groups.flatMap((g) => g.problems.map(([text, tone]) => [`${g.name}: ${text}`, tone]));
   return [
     heading("h1", "Shards"),
