@@ -97,6 +97,9 @@ func (a *app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *re
 	if record.Merged != nil {
 		return nil, usage.Errorf("--resume: %s was merged from parts; resume those with --part, and merge again", dir)
 	}
+	if record.Flags["part"] != "" && record.Rift != build.Version() {
+		return nil, usage.Errorf("--resume: the part in %s needs rift %s, and this is %s", dir, record.Rift, build.Version())
+	}
 	begun := &cobra.Command{}
 	var o soakFlags
 	o.add(begun)

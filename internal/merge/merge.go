@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -48,6 +49,7 @@ func Run(ctx context.Context, o Options) (checker.Verdict, error) {
 		return checker.Unknown, usage.Wrap(err)
 	}
 	m := merger{Options: o, sources: sources, dir: filepath.Join(o.Store, sources[0].name), account: account(sources)}
+	m.account.Unreadable = len(unreadable)
 	for _, err := range unreadable {
 		m.account.Notes = append(m.account.Notes, fmt.Sprint("unreadable: ", err))
 	}
@@ -60,18 +62,42 @@ func Run(ctx context.Context, o Options) (checker.Verdict, error) {
 	return m.search(ctx)
 }
 
-// settingsFile says what was merged into its folder.
-const settingsFile = "merged.json"
+// contentsFile has the contents of its folder.
+const contentsFile = "merged.json"
+
+// contents say what was merged.
+type contents struct {
+	Settings part.Settings `json:"settings"`
+	Parts    []int         `json:"parts"` // indexes, sorted
+}
+
+// replaces returns an error if a summary of c would drop something of an earlier one.
+func (c contents) replaces(earlier contents) error {
+	if diff := earlier.Settings.Diff(c.Settings); diff != "" {
+		return fmt.Errorf("a merge of other parts (%s)", diff)
+	}
+	dropped := slices.DeleteFunc(earlier.Parts, func(i int) bool {
+		_, found := slices.BinarySearch(c.Parts, i)
+		return found
+	})
+	if len(dropped) > 0 {
+		return fmt.Errorf("a merge with part %s, which the folders lack", ranges(slices.Compact(dropped)))
+	}
+	return nil
+}
 
 // claim makes the folder in the store, unless it has the record of something else.
 func (m *merger) claim() error {
-	path, settings := filepath.Join(m.dir, settingsFile), m.sources[0].settings
-	var earlier part.Settings
+	path, now := filepath.Join(m.dir, contentsFile), contents{Settings: m.sources[0].settings}
+	for _, s := range m.sources {
+		now.Parts = append(now.Parts, s.part.Index)
+	}
+	var earlier contents
 	text, err := os.ReadFile(path)
 	switch {
 	case err == nil && json.Unmarshal(text, &earlier) == nil:
-		if diff := earlier.Diff(settings); diff != "" {
-			return usage.Errorf("--store: %s has a merge of other parts (%s); choose another store", m.dir, diff)
+		if err := now.replaces(earlier); err != nil {
+			return usage.Errorf("--store: %s has %w; choose another store", m.dir, err)
 		}
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("--store: %w", err)
@@ -81,7 +107,7 @@ func (m *merger) claim() error {
 	if err := os.MkdirAll(m.dir, 0o755); err != nil {
 		return fmt.Errorf("--store: %w", err)
 	}
-	return history.WriteJSON(path, settings)
+	return history.WriteJSON(path, now)
 }
 
 func exists(dir, name string) bool {

@@ -119,6 +119,7 @@ func TestIncompleteSearchIsUnknown(t *testing.T) {
 		searched{part: fmt.Sprint(i, "/6"), last: 18}.write()
 	}
 	contains(t, merged(t, checker.Valid, "parts"), "✓ 18 seeds")
+	contains(t, merged(t, checker.Unknown, "parts", "bad"), "without 1 unreadable record")
 }
 
 func TestFailureWithoutFolderCounts(t *testing.T) {
@@ -135,9 +136,14 @@ func TestRefusals(t *testing.T) {
 		"there are parts of m, n":            searched{part: "1/3", last: 3, name: "m"}.write,
 		"command: soak, not sim":             func() { soaked("parts/soak", "1/3", reports.SoakDone) },
 		"store/n has a soak":                 func() { write("store/n/"+reports.SoakFile, "{}") },
-		"store/n has a merge of other parts": func() { write("store/n/"+settingsFile, `{"last":"4"}`) },
-		"parts: there is no such folder":     func() { os.RemoveAll("parts") },
-		"parts: no part is there":            func() { os.RemoveAll("parts"); soaked("parts", "", reports.SoakDone) },
+		"store/n has a merge of other parts": func() { write("store/n/"+contentsFile, `{"settings":{"last":"4"}}`) },
+		"with part 1, which the folders lack": func() {
+			searched{part: "1/3", last: 3, dir: "early"}.write()
+			merged(t, checker.Unknown, "early")
+			os.Remove("store/n/" + summaryFile)
+		},
+		"parts: there is no such folder": func() { os.RemoveAll("parts") },
+		"parts: no part is there":        func() { os.RemoveAll("parts"); soaked("parts", "", reports.SoakDone) },
 	} {
 		t.Chdir(t.TempDir())
 		searched{part: "2/3", last: 3}.write()

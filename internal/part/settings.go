@@ -24,7 +24,7 @@ func NewSettings(version string, flags map[string]string) Settings {
 }
 
 // ownFlags may differ from part to part.
-var ownFlags = []string{"part", "jobs", "keep", "keep-going", "give-up", "disk-budget"}
+var ownFlags = []string{"part", "jobs", "keep", "keep-going", "give-up", "disk-budget", "hosts", "context", "namespace", "image"}
 
 // Diff describes how s differs from want, as in "--nodes: 3, not 5". It is empty if they are equal.
 func (s Settings) Diff(want Settings) string {
