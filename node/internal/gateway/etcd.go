@@ -26,6 +26,12 @@ func (p *grpcProxy) addEtcdMethods() {
 		pb.Lease_LeaseKeepAlive_FullMethodName: p.etcdKeepAlive,
 		pb.Watch_Watch_FullMethodName:          p.etcdWatch,
 	})
+	for _, name := range []string{
+		"/v3lockpb.Lock/Lock", "/v3lockpb.Lock/Unlock",
+		"/v3electionpb.Election/Campaign", "/v3electionpb.Election/Proclaim", "/v3electionpb.Election/Resign",
+	} {
+		p.methods[name] = p.flushingCall(p.pipe)
+	}
 	for _, m := range pb.Auth_ServiceDesc.Methods {
 		if m.MethodName != "Authenticate" {
 			p.methods["/"+pb.Auth_ServiceDesc.ServiceName+"/"+m.MethodName] = p.flushingCall(p.pipe)

@@ -18,8 +18,8 @@ func (s server) etcd(user string) *clientv3.Client {
 
 func TestEtcdWatches(t *testing.T) {
 	t.Parallel()
-	g := startGateway(t, before(startNode(t, "n1")))
-	c, ctx := g.etcd(""), patient(t)
+	g := startGateway(t, inFrontOf(startNode(t, "n1")))
+	c, ctx := g.etcd(""), testContext(t)
 	var watches []clientv3.WatchChan
 	for range 3 {
 		watches = append(watches, c.Watch(ctx, "k"))
@@ -51,10 +51,10 @@ func TestEtcdWatches(t *testing.T) {
 func TestEtcdCalls(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, "n1")
-	g := startGateway(t, before(n))
+	g := startGateway(t, inFrontOf(n))
 	g.expect(`POST /v3/kv/put {"key":"eg==","value":"b25l"}`)
 	root, _ := n.enableAuth()
-	c, ctx := g.etcd("root"), patient(t)
+	c, ctx := g.etcd("root"), testContext(t)
 	expect := func(want string, options ...clientv3.OpOption) {
 		t.Helper()
 		if got := must(c.Get(ctx, "z", options...)).Kvs[0].Value; string(got) != want {

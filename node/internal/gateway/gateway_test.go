@@ -26,7 +26,7 @@ import (
 func TestAnswersLikeANode(t *testing.T) {
 	t.Parallel()
 	same := func(c *node.Config) { c.ClusterID = "test" }
-	twin, g := startNode(t, "n1", same), startGateway(t, before(startNode(t, "n1", same)))
+	twin, g := startNode(t, "n1", same), startGateway(t, inFrontOf(startNode(t, "n1", same)))
 	twin.await("/readyz", `"ready"`)
 	g.await("/v1/members", `"http":"127`)
 	varying := regexp.MustCompile(`"leader":(null|{[^}]*})|,"(term|age_ms|\w*index|state_bytes)":[\d.]+|127.0.0.1:\d+|[0-9a-f]{16}`)
@@ -55,7 +55,7 @@ func TestAnswersLikeANode(t *testing.T) {
 func TestCache(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, "n1")
-	g, broken := startGateway(t, before(n)), startGateway(t, before(n), bug("cached-read"))
+	g, broken := startGateway(t, inFrontOf(n)), startGateway(t, inFrontOf(n), bug("cached-read"))
 	const stale = "GET /v1/kv/k?consistency=serializable"
 	g.expect("PUT /v1/kv/k one")
 	g.expect("GET /v1/kv/k", "one")
@@ -82,7 +82,7 @@ func TestCache(t *testing.T) {
 func TestRights(t *testing.T) {
 	t.Parallel()
 	groups, _ := shards(t, false)
-	for _, upstream := range []option{before(startNode(t, "n1")), groups} {
+	for _, upstream := range []option{inFrontOf(startNode(t, "n1")), groups} {
 		nobody := startGateway(t, upstream)
 		root, ann := nobody.enableAuth()
 		root.expect("PUT /v1/kv/z classified")
@@ -112,7 +112,7 @@ var errDone = errors.New("done")
 // had an event.
 func watchOnce(s server, key string, clients ...*client.Client) (wait func()) {
 	var begun, done sync.WaitGroup
-	ctx := patient(s.t)
+	ctx := testContext(s.t)
 	for _, c := range clients {
 		begun.Add(1)
 		done.Go(func() {
@@ -130,7 +130,7 @@ func watchOnce(s server, key string, clients ...*client.Client) (wait func()) {
 func TestThousandWatchesCostOne(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, "n1")
-	g := startGateway(t, before(n))
+	g := startGateway(t, inFrontOf(n))
 	wait := watchOnce(g, "k", slices.Repeat([]*client.Client{g.grpc()}, 1000)...)
 	g.expect("GET /metrics", "rift_gateway_watchers 1000\n")
 	n.await("/v1/watches", `"watchers":1}`)
@@ -141,7 +141,7 @@ func TestThousandWatchesCostOne(t *testing.T) {
 
 func TestShutdownSaysWhereToResume(t *testing.T) {
 	t.Parallel()
-	g := startGateway(t, before(startNode(t, "n1")))
+	g := startGateway(t, inFrontOf(startNode(t, "n1")))
 	g.expect("PUT /v1/kv/k v")
 	response := must(http.Get("http://" + g.address + "/v1/watch?stream=true&revision=1&progress=1m"))
 	defer response.Body.Close()
@@ -154,7 +154,7 @@ func TestShutdownSaysWhereToResume(t *testing.T) {
 
 func TestFloodIsRefused(t *testing.T) {
 	t.Parallel()
-	g := startGateway(t, before(startNode(t, "n1")), func(c *node.GatewayConfig) { c.ClientRate = 1 })
+	g := startGateway(t, inFrontOf(startNode(t, "n1")), func(c *node.GatewayConfig) { c.ClientRate = 1 })
 	g.await("/v1/kv/k?timeout=1ms", "-client-rate")
 	g.expect("GET /metrics", `rift_gateway_throttled_total{outcome="refused"} 1`)
 	g.token = "another client's"
@@ -168,7 +168,7 @@ func TestFollowsTheLeader(t *testing.T) {
 	for _, n := range []server{startNode(t, "n2", join), startNode(t, "n3", join)} {
 		n.await("/readyz", `"ready"`)
 	}
-	g := startGateway(t, before(n1))
+	g := startGateway(t, inFrontOf(n1))
 	wait := watchOnce(g, "k", g.grpc())
 	n1.stop() // the only member that the gateway was given
 	session := must(g.grpc().OpenSession(t.Context(), time.Minute))
@@ -217,11 +217,11 @@ func TestTLS(t *testing.T) {
 	files := must(must(certs.NewAuthority("test")).Issue(t.TempDir(), certs.Holder{Name: "n1", Hosts: []string{"127.0.0.1"}, Until: time.Now().Add(time.Hour)}))
 	tls, log := node.TLS{Cert: files.Cert, Key: files.Key, PeerCA: files.CA}, filepath.Join(t.TempDir(), "audit")
 	n := startNode(t, "n1", func(c *node.Config) { c.TLS, c.AuditLog = tls, log })
-	g := startGateway(t, before(n), func(c *node.GatewayConfig) { c.TLS = tls })
+	g := startGateway(t, inFrontOf(n), func(c *node.GatewayConfig) { c.TLS = tls })
 	c := must(client.New(client.Options{Endpoints: []string{g.address}, TLS: &certs.Files{CA: files.CA}}))
 	defer c.Close()
 	wait := watchOnce(g, "k", c)
-	must(c.Put(patient(t), "k", nil))
+	must(c.Put(testContext(t), "k", nil))
 	wait()
 	n.stop()
 	if text := string(must(os.ReadFile(log))); !strings.Contains(text, `"via":"gateway"`) {

@@ -124,7 +124,7 @@ func unary[Request, Reply any](p *grpcProxy, serve func(context.Context, *Reques
 	}
 }
 
-// flushingCall is flushing for gRPC.
+// flushingCall empties the cache after a method, which may change the result of any read.
 func (p *grpcProxy) flushingCall(serve method) method {
 	return func(stream grpc.ServerStream) error {
 		defer p.cache.Invalidate(allKeys)

@@ -47,7 +47,7 @@ func (p *grpcProxy) listLeasesCall(ctx context.Context, _ *rpc.ListLeasesRequest
 }
 
 func (p *grpcProxy) openSessionCall(ctx context.Context, r *rpc.OpenSessionRequest) (*rpc.Session, error) {
-	s, err := p.router.OpenSession(ctx, "", durationOf(r.TtlMs))
+	s, err := p.router.OpenSession(ctx, durationOf(r.TtlMs))
 	return &rpc.Session{Session: s.ID, TtlMs: s.TTL.Milliseconds()}, err
 }
 
@@ -57,7 +57,7 @@ func (p *grpcProxy) endSessionCall(ctx context.Context, r *rpc.EndSessionRequest
 }
 
 func (p *grpcProxy) compactCall(ctx context.Context, r *rpc.CompactRequest) (*rpc.CompactResponse, error) {
-	done, err := p.router.Compact(ctx, r.Revision)
+	done, err := p.compactShards(ctx, r.Revision)
 	if kv.HasCode(err, kv.CodeCompacted) { // which is no error over gRPC
 		return &rpc.CompactResponse{Compacted: kv.ErrorOf(err).Revision}, nil
 	}

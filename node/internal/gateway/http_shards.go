@@ -30,6 +30,7 @@ func (g *Gateway) shardRoutes() map[string]handler {
 	for _, pattern := range groupRoutes {
 		routes[strings.Replace(pattern, "/v1/", "/v1/groups/{group}/", 1)] = g.toGroup
 	}
+	routes["POST /v1/groups/{group}/compact"] = g.flushing(g.toGroup)
 	for pattern, route := range g.controller.Routes() {
 		routes[pattern] = asJSON(route)
 	}
@@ -60,19 +61,20 @@ func (g *Gateway) broadcastRoutes() map[string]handler {
 	id := func(r *http.Request) string { return r.PathValue("id") }
 	ttl := func(r *http.Request) router.Duration { return router.Duration(r.URL.Query().Get("ttl")) }
 	grant := asJSON(func(r *http.Request) (any, error) { return g.router.Grant(r.Context(), id(r), ttl(r)) })
-	open := asJSON(func(r *http.Request) (any, error) { return g.router.OpenSession(r.Context(), id(r), ttl(r)) })
+	open := asJSON(func(r *http.Request) (any, error) { return g.router.OpenSession(r.Context(), ttl(r)) })
+	renew := asJSON(func(r *http.Request) (any, error) { return g.router.RenewSession(r.Context(), id(r), ttl(r)) })
 	return map[string]handler{
-		"POST /v1/leases":                grant,
-		"PUT /v1/leases/{id}":            grant,
-		"GET /v1/leases":                 asJSON(g.listLeases),
-		"GET /v1/leases/{id}":            asJSON(func(r *http.Request) (any, error) { return g.router.Lease(r.Context(), id(r)) }),
-		"POST /v1/leases/{id}/keepalive": asJSON(func(r *http.Request) (any, error) { return g.router.KeepAlive(r.Context(), id(r)) }),
-		"DELETE /v1/leases/{id}":         asJSON(func(r *http.Request) (any, error) { return g.router.Revoke(r.Context(), id(r)) }),
-		"POST /v1/sessions":              open,
-		"PUT /v1/sessions/{id}":          open,
-		"DELETE /v1/sessions/{id}":       asJSON(func(r *http.Request) (any, error) { return g.router.EndSession(r.Context(), id(r)) }),
-		"POST /v1/compact":               asJSON(g.compact),
-		"GET /v1/watches":                asJSON(g.listWatches),
+		"POST /v1/leases":                  grant,
+		"PUT /v1/leases/{id}":              grant,
+		"GET /v1/leases":                   asJSON(g.listLeases),
+		"GET /v1/leases/{id}":              asJSON(func(r *http.Request) (any, error) { return g.router.Lease(r.Context(), id(r)) }),
+		"POST /v1/leases/{id}/keepalive":   asJSON(func(r *http.Request) (any, error) { return g.router.KeepAlive(r.Context(), id(r)) }),
+		"DELETE /v1/leases/{id}":           asJSON(func(r *http.Request) (any, error) { return g.router.Revoke(r.Context(), id(r)) }),
+		"POST /v1/sessions":                open,
+		"POST /v1/sessions/{id}/keepalive": renew,
+		"DELETE /v1/sessions/{id}":         asJSON(func(r *http.Request) (any, error) { return g.router.EndSession(r.Context(), id(r)) }),
+		"POST /v1/compact":                 asJSON(g.compact),
+		"GET /v1/watches":                  asJSON(g.listWatches),
 	}
 }
 
@@ -100,7 +102,7 @@ func (g *Gateway) compact(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g.router.Compact(r.Context(), q.Revision)
+	return g.compactShards(r.Context(), q.Revision)
 }
 
 // listWatches returns the watches on the members of all groups.

@@ -9,6 +9,7 @@ import (
 	"rift/node/internal/command"
 	"rift/node/internal/gateway/cache"
 	"rift/node/internal/gateway/feed"
+	"rift/node/internal/gateway/router"
 	"rift/node/internal/gateway/throttle"
 	"rift/node/internal/gateway/upstream"
 	"rift/node/internal/kv"
@@ -73,7 +74,7 @@ func (g *Gateway) query(ctx context.Context, q state.Query) (*state.Answer, erro
 	return found, result.Err
 }
 
-// merges reports whether a query takes the way of query, and is not just passed on. With shards,
+// merges reports whether a query needs router.Query, and cannot just be passed on. With shards,
 // any range may be split at any moment, and any revision may be another group's.
 func (g *Gateway) merges(q *state.Query) bool {
 	return g.sharded() && (!rangeOf(q).Single() || q.Revision > 0)
@@ -104,6 +105,15 @@ func (g *Gateway) present(ctx context.Context, w state.Watch) (uint64, error) {
 		return 0, err
 	}
 	return found.Revision, nil
+}
+
+// compactShards compacts all groups. It checks the caller's rights first, since the groups are
+// raised with the gateway's own.
+func (g *Gateway) compactShards(ctx context.Context, revision uint64) (router.Compaction, error) {
+	if err := g.controller.Authorize(ctx, upstream.CallerOf(ctx).Authorization); err != nil {
+		return router.Compaction{}, err
+	}
+	return g.router.Compact(ctx, revision)
 }
 
 func rangeOf(q *state.Query) kv.Range { return kv.Range{From: q.From, To: q.To} }

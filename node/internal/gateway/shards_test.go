@@ -59,7 +59,7 @@ func TestRangesAsOnOneCluster(t *testing.T) {
 // another gateway, and each range read is the state after the events up to its revision.
 func TestOneHistoryDuringMoves(t *testing.T) {
 	onBothLayouts(t, func(t *testing.T, g, other server) {
-		ctx, stop := context.WithCancel(patient(t))
+		ctx, stop := context.WithCancel(testContext(t))
 		var working sync.WaitGroup
 		defer working.Wait()
 		defer stop()
@@ -195,13 +195,20 @@ func TestLeasesAndSessionsSpanGroups(t *testing.T) {
 	g.expect("GET /v1/kv", `"count":2`)
 	g.expect("POST /v1/leases/0000000000000001/keepalive", `"definite":true`)
 	g.expect("POST /v1/leases?tll=1s", "did you mean")
+
+	root, ann := g.enableAuth()
+	root.expect("PUT /v1/leases/0000000000000001?ttl=1h")
+	root.expect("PUT /v1/kv/a?lease=0000000000000001")
+	ann.expect("DELETE /v1/leases/0000000000000001", "permission_denied")
+	root.expect("POST /v1/leases/0000000000000001/keepalive") // g2 has none of its keys
+	ann.expect("POST /v1/compact?revision=1000", "permission_denied")
 }
 
 // On a ring, the keys of a lock are in several groups, and often get the same revision.
 func TestLockOnARing(t *testing.T) {
 	t.Parallel()
 	groups, _ := shards(t, true)
-	locks, ctx := lock.Cluster{Client: startGateway(t, groups).grpc()}, patient(t)
+	locks, ctx := lock.Cluster{Client: startGateway(t, groups).grpc()}, testContext(t)
 	var last atomic.Uint64
 	for range 5 {
 		var contending sync.WaitGroup

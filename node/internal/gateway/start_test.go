@@ -69,7 +69,9 @@ func startGateway(t *testing.T, options ...option) server {
 	return s
 }
 
-func before(n server) option { return func(c *node.GatewayConfig) { c.Cluster = []string{n.address} } }
+func inFrontOf(n server) option {
+	return func(c *node.GatewayConfig) { c.Cluster = []string{n.address} }
+}
 func bug(name string) option { return func(c *node.GatewayConfig) { c.Bugs = []string{name} } }
 
 // shards starts the groups meta, g1 and g2, of one node each. Unless they form a ring, g1 has the
@@ -93,7 +95,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func patient(t testing.TB) context.Context {
+func testContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), nodetest.Patience)
 	t.Cleanup(cancel)
 	return ctx
@@ -135,7 +137,7 @@ func decode[T any](s server, request string) (answer T) {
 // await waits until the answer to a GET contains a text.
 func (s server) await(target, want string) {
 	s.t.Helper()
-	for ctx := patient(s.t); !strings.Contains(s.do("GET "+target), want); time.Sleep(5 * time.Millisecond) {
+	for ctx := testContext(s.t); !strings.Contains(s.do("GET "+target), want); time.Sleep(5 * time.Millisecond) {
 		if ctx.Err() != nil {
 			s.t.Fatalf("GET %s: got %s, want %s", target, s.do("GET "+target), want)
 		}

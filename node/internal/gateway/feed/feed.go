@@ -20,6 +20,8 @@ import (
 const (
 	// maxBytes is about how much a feed keeps besides its latest part.
 	maxBytes = 1 << 20
+	// fullPart is the number of events at which a node ends a part.
+	fullPart = 1000
 	// overhead is what an event or a part counts for besides keys and values.
 	overhead = 256
 	// linger is how long a feed waits for a watcher to ask for more, as long polls do.
@@ -51,6 +53,7 @@ type feed struct {
 	start, end uint64
 	parts      []*state.Events
 	bytes      int
+	replaying  bool          // its last part was full, so it may be far behind
 	err        error         // why it has failed
 	changed    chan struct{} // closed after the next poll; nil while nobody waits for one
 	demand     chan struct{} // has an element if that poll has not begun
@@ -81,13 +84,18 @@ func (h *Hub) Feeds() (n int) {
 	return n
 }
 
-// find returns the oldest feed that has, or will get, the changes after a revision. It starts one
-// if there is none. The caller holds h.mu.
+// find returns the most advanced feed that has, or will soon get, the changes after a revision. It
+// starts one if there is none. The caller holds h.mu.
 func (h *Hub) find(ctx context.Context, t topic, after uint64) *feed {
+	var best *feed
 	for _, f := range h.feeds[t] {
-		if f.start <= after {
-			return f
+		fits := f.start <= after && (after <= f.end || !f.replaying)
+		if fits && (best == nil || f.end > best.end) {
+			best = f
 		}
+	}
+	if best != nil {
+		return best
 	}
 	f := &feed{start: after, end: after, demand: make(chan struct{}, 1)}
 	h.feeds[t] = append(h.feeds[t], f)
@@ -151,6 +159,7 @@ func (f *feed) wake() {
 // add appends the result of a poll, and drops the oldest parts if there are too many.
 func (f *feed) add(part *state.Events) {
 	f.end = max(f.end, part.Revision)
+	f.replaying = len(part.Events) >= fullPart || size(part) >= maxBytes
 	if len(part.Events) == 0 {
 		return
 	}

@@ -60,11 +60,21 @@ func (r *Router) Grant(ctx context.Context, id string, ttl Duration) (Lease, err
 
 // KeepAlive renews a lease. It fails if the lease has ended in any group.
 func (r *Router) KeepAlive(ctx context.Context, id string) (Lease, error) {
-	return r.lease(ctx, &upstream.Request{Method: http.MethodPost, Target: pathOf("leases", id) + "/keepalive"}, "")
+	return r.lease(ctx, renewal(id), "")
+}
+
+func renewal(id string) *upstream.Request {
+	return &upstream.Request{Method: http.MethodPost, Target: pathOf("leases", id) + "/keepalive"}
 }
 
 // Revoke ends a lease in all groups that still have it.
 func (r *Router) Revoke(ctx context.Context, id string) (Lease, error) {
+	if upstream.CallerOf(ctx).Authorization != "" {
+		// A group judges by its own keys only. A renewal needs the same rights, and does no harm.
+		if _, err := r.lease(ctx, renewal(id), kv.CodeLeaseNotFound); err != nil {
+			return Lease{}, kv.Definite(kv.ErrorOf(err).Code, "%s", kv.ErrorOf(err).Message)
+		}
+	}
 	return r.lease(ctx, &upstream.Request{Method: http.MethodDelete, Target: pathOf("leases", id)}, kv.CodeLeaseNotFound)
 }
 
@@ -114,9 +124,15 @@ func mergeLease(copies []Lease) Lease {
 	return l
 }
 
-// OpenSession opens a session, or keeps it alive in all groups. The default ID is random.
-func (r *Router) OpenSession(ctx context.Context, id string, ttl Duration) (Session, error) {
-	return r.session(ctx, create("sessions", id, ttl))
+// OpenSession opens a session.
+func (r *Router) OpenSession(ctx context.Context, ttl Duration) (Session, error) {
+	return r.session(ctx, create("sessions", "", ttl))
+}
+
+// RenewSession keeps a session alive. It fails if the session has ended in any group.
+func (r *Router) RenewSession(ctx context.Context, id string, ttl Duration) (Session, error) {
+	target := pathOf("sessions", id) + "/keepalive?ttl=" + url.QueryEscape(string(ttl))
+	return r.session(ctx, &upstream.Request{Method: http.MethodPost, Target: target})
 }
 
 // EndSession ends a session.

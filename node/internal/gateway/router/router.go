@@ -66,6 +66,7 @@ func (r *Router) Group(name string) *upstream.Group {
 func (r *Router) Do(ctx context.Context, keys []kv.Range, send func(*upstream.Group) error) error {
 	var g *upstream.Group
 	for attempt := 0; ; attempt++ {
+		version := r.Map().Version
 		s, err := r.locate(ctx, keys)
 		if err != nil {
 			return err
@@ -77,21 +78,27 @@ func (r *Router) Do(ctx context.Context, keys []kv.Range, send func(*upstream.Gr
 		if err := r.backOff(ctx, attempt, err); err != nil {
 			return err
 		}
-		if to := kv.ErrorOf(err).Shard; to != nil {
+		switch to := kv.ErrorOf(err).Shard; {
+		case to != nil:
 			g = r.Group(to.Group)
-		} else {
-			g = r.guess(s, g)
+		case r.Map().Version != version:
+			g = nil // the new map decides
+		default:
+			g = r.guess(s, g, attempt)
 		}
 	}
 }
 
+// maxAlternations is after how many refusals a move in the map is taken to be out of date.
+const maxAlternations = 20
+
 // guess returns the group to try after a refusal that names none, as those over gRPC do.
-func (r *Router) guess(s shard.Shard, refused *upstream.Group) *upstream.Group {
+func (r *Router) guess(s shard.Shard, refused *upstream.Group, attempt int) *upstream.Group {
 	v, moving := r.Map().MoveOf(s.ID)
 	switch {
-	case moving && refused.Name == v.Source:
+	case moving && attempt < maxAlternations && refused.Name == v.Source:
 		return r.Group(v.Target)
-	case moving && v.Step == shard.StepCopy && refused.Name == v.Target:
+	case moving && attempt < maxAlternations:
 		return r.Group(v.Source)
 	}
 	return r.Groups[(slices.Index(r.Groups, refused)+1)%len(r.Groups)]

@@ -28,6 +28,7 @@ type Group struct {
 	target  atomic.Pointer[target]
 	status  atomic.Pointer[Status]
 	suspect chan struct{} // has an element if a request has failed since the last check
+	led     time.Time     // when a leader last answered quickly; only Run uses it
 }
 
 // A target is the node that gets a group's requests.

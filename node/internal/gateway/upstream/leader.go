@@ -23,6 +23,7 @@ type Status struct {
 	Voters             []string
 
 	address string
+	took    time.Duration // to answer
 }
 
 // Leads reports whether the node is the leader. The status may be nil.
@@ -48,7 +49,9 @@ func (g *Group) Run(ctx context.Context, seeds func() []string) {
 				members, voters = found, s.Voters
 			}
 		}
-		g.choose(s)
+		if g.choose(s); s.Leads() && s.took < checkTimeout {
+			g.led = time.Now()
+		}
 		if !sleep.For(ctx, minCheckInterval) {
 			return
 		}
@@ -107,11 +110,12 @@ func (g *Group) search(ctx context.Context, addresses []string) *Status {
 
 // check returns the status of a node, or nil if it does not answer.
 func (g *Group) check(ctx context.Context, address string) *Status {
-	s := &Status{address: address}
+	s, began := &Status{address: address}, time.Now()
 	if !g.ask(ctx, address, "/v1/status", s) {
 		g.client.forget(address)
 		return nil
 	}
+	s.took = time.Since(began)
 	return s
 }
 
@@ -132,7 +136,7 @@ func (g *Group) members(ctx context.Context, address string) (addresses []string
 // ask reads a target from one node, and reports whether that succeeded.
 func (g *Group) ask(ctx context.Context, address, target string, answer any) bool {
 	timeout := checkTimeout
-	if g.Status().State == "" { // all nodes may be far away
+	if time.Since(g.led) > electionWait { // the leader may just be far away
 		timeout = dialTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
