@@ -79,10 +79,10 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []comma
 	case simulated:
 		add("Replay it", "makes the run again, the same to the byte", "replay")
 	case broken:
-		add("Replay it", "makes the run again, and says whether it breaks the same promise", "replay")
+		add("Replay it", "makes the run again, and says whether it breaks the same promise", t.OnHosts("replay")...)
 	}
 	if t.Command != "" && broken {
-		add("Shrink it", "finds the fewest faults and operations that still break the promise", "shrink")
+		add("Shrink it", "finds the fewest faults and operations that still break the promise", t.OnHosts("shrink")...)
 		if t.System == simulable && t.SystemFile == "" && !simulated {
 			add("Simulate it", "the same faults in a simulation, which repeats exactly", "sim", "--from")
 		}

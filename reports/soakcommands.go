@@ -7,8 +7,11 @@ import (
 	"rift/internal/shell"
 )
 
-// replayable reports whether `rift replay` accepts the run's folder.
+// replayable reports whether `rift replay` accepts the run's folder without further flags.
 func (r SoakRun) replayable() bool {
+	if strings.Contains(r.Command, " --hosts ") {
+		return false
+	}
 	simulated := strings.HasPrefix(r.Command, "rift sim ")
 	return r.Report() != "" && (r.Outcome == OutcomeInvalid || simulated && r.Outcome == OutcomeUnknown)
 }

@@ -84,8 +84,8 @@ func (a *app) servePort(ctx context.Context, o agentFlags) error {
 	return remote.ServeTLS(ctx, l, config, o.wait)
 }
 
-// serveWholeCommand runs in a container next to the nodes, and carries out a whole command of the rift
-// that has started it.
+// serveWholeCommand runs in a container next to the nodes, and carries out a whole command of the
+// rift that has started it.
 func serveWholeCommand() error {
 	const place = "/command"
 	if err := os.MkdirAll(place, 0o755); err != nil {

@@ -2,10 +2,13 @@ package riftcmd
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/shell"
 	"rift/internal/sshconn"
 	"rift/internal/usage"
 )
@@ -43,6 +46,23 @@ func checkHosts(c *cobra.Command, _ []string) error {
 		}
 	case flags.Changed("hosts"):
 		return usage.Errorf("--cluster: %q given with --hosts, ssh allowed", cluster)
+	}
+	return nil
+}
+
+// checkHostsFor checks --hosts for a recorded test that is made again. The recorded machines are
+// no default: the folder may come from somebody to whom their names mean other ones.
+func (a *app) checkHostsFor(t history.Test) error {
+	switch {
+	case t.Cluster != harness.SSH && len(a.hosts) > 0:
+		return usage.Errorf("--hosts: given for a run on %s, allowed for one on ssh", t.Cluster)
+	case t.Cluster != harness.SSH:
+		return nil
+	case len(a.hosts) == 0:
+		return usage.Errorf("--hosts: none given; for the machines of the run, add --hosts %s", shell.Quote(strings.Join(t.Hosts, ",")))
+	}
+	if err := sshconn.Check(a.hosts); err != nil {
+		return usage.Errorf("--hosts: %w", err)
 	}
 	return nil
 }

@@ -37,6 +37,7 @@ Exit codes: 1 the violation was shown again, 2 it was not, 3 a replay could not 
 	f.IntVar(&o.times, "times", 1, "how often")
 	f.StringVar(&o.as, "as", replay.AsPlanned, "which faults: plan, as they were planned, or ran, at the nodes and times at which they hit")
 	o.repeatFlags.add(c)
+	hostsFlag(c, &a.hosts)
 	return c
 }
 
@@ -51,7 +52,9 @@ func (a *app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err != nil {
 		return err
 	}
-	a.hosts = run.Test.Hosts
+	if err := a.checkHostsFor(run.Test); err != nil {
+		return err
+	}
 	r := replay.Replay{Runner: a.runner(run.Test.Cluster, o.store), Times: o.times, As: o.as}
 	again := r.OnNodes
 	if run.Test.Cluster == history.Simulated {

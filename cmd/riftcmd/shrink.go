@@ -43,6 +43,7 @@ The result is an ordinary run, in a folder of its own, with the plan and the ope
 	f.IntVar(&o.Seeds, "seeds", 3, "seeds under which a candidate is tried in the simulation before it is given up")
 	f.IntVar(&o.Trials, "trials", 3, "runs of each candidate in containers, of which more than half must show the violation")
 	o.repeatFlags.add(c)
+	hostsFlag(c, &a.hosts)
 	return c
 }
 
@@ -70,7 +71,9 @@ func (a *app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 	if !simulated && !o.budgetGiven {
 		o.Budget = shrinker.NodesBudget
 	}
-	a.hosts = run.Test.Hosts
+	if err := a.checkHostsFor(run.Test); err != nil {
+		return err
+	}
 	o.Runner = a.runner(run.Test.Cluster, o.store)
 	s, err := shrinker.New(ctx, run, spec, o.Options)
 	if err != nil {

@@ -137,6 +137,22 @@ func (r Runner) carryOut(ctx context.Context, s runspec.Spec, tag, dir string) e
 	if err := r.provide(ctx, s.System, hosts); err != nil {
 		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), os.RemoveAll(dir))
 	}
+	if err := r.writeFolder(dir, &s, plan); err != nil {
+		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)))
+	}
+	fmt.Fprintf(r.Out, "%s on %s: %s (%s, tag %s), %s, %s, %s planned (%s)\n", s.Test.Workload, s.Test.System, plural.Count(s.Test.Nodes, "node"),
+		s.Test.Cluster, tag, plural.Count(s.Test.Concurrency, "client"), time.Duration(s.Test.Time), plural.Count(len(plan.Faults), "fault"), cmp.Or(strings.Join(runspec.FaultKinds(plan.Faults), ", "), "none"))
+	fmt.Fprintf(r.Out, "folder %s\n", dir)
+	progress := newProgress(r.Progress)
+	defer progress.end()
+	return harness.Run(ctx, harness.Spec{
+		Test: s.Test, Plan: plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: hosts, Tag: tag, Dir: dir,
+		Log: r.Log, Observe: progress.show,
+	})
+}
+
+// writeFolder writes what a run will do into its folder, and makes that the latest.
+func (r Runner) writeFolder(dir string, s *runspec.Spec, plan history.Plan) error {
 	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {
 		return err
 	}
@@ -150,16 +166,5 @@ func (r Runner) carryOut(ctx context.Context, s runspec.Spec, tag, dir string) e
 	if err := runspec.Write(dir, s.Test, plan); err != nil {
 		return err
 	}
-	if err := history.PointLatest(r.Store, dir); err != nil {
-		return err
-	}
-	fmt.Fprintf(r.Out, "%s on %s: %s (%s, tag %s), %s, %s, %s planned (%s)\n", s.Test.Workload, s.Test.System, plural.Count(s.Test.Nodes, "node"),
-		s.Test.Cluster, tag, plural.Count(s.Test.Concurrency, "client"), time.Duration(s.Test.Time), plural.Count(len(plan.Faults), "fault"), cmp.Or(strings.Join(runspec.FaultKinds(plan.Faults), ", "), "none"))
-	fmt.Fprintf(r.Out, "folder %s\n", dir)
-	progress := newProgress(r.Progress)
-	defer progress.end()
-	return harness.Run(ctx, harness.Spec{
-		Test: s.Test, Plan: plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: hosts, Tag: tag, Dir: dir,
-		Log: r.Log, Observe: progress.show,
-	})
+	return history.PointLatest(r.Store, dir)
 }

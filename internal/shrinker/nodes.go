@@ -50,7 +50,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	if err != nil {
 		return checker.Unknown, err
 	}
-	next := shell.Rift("replay", made.Dir)
+	next := shell.Rift(made.Run.Test.OnHosts("replay", made.Dir)...)
 	if _, able := s.spec.System.(harness.Simulated); able {
 		next = shell.Rift("sim", "--from", made.Dir)
 	}

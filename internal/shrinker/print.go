@@ -34,9 +34,9 @@ func (s *Shrinker) print(result shrink.Result, made judge.Outcome, next string) 
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {
 		fmt.Fprintf(out, "%s:\n%s", filepath.Join(made.Dir, history.OpsFile), indent(string(history.OpsText(ops))))
 	}
-	fmt.Fprintf(out, "\nTo see it again, and to go on with it:\n  %s\n  %s\n", shell.Rift("replay", made.Dir), next)
+	fmt.Fprintf(out, "\nTo see it again, and to go on with it:\n  %s\n  %s\n", shell.Rift(made.Run.Test.OnHosts("replay", made.Dir)...), next)
 	if !result.Minimal {
-		fmt.Fprintf(out, "To make it smaller still:\n  %s\n", shell.Rift("shrink", made.Dir))
+		fmt.Fprintf(out, "To make it smaller still:\n  %s\n", shell.Rift(made.Run.Test.OnHosts("shrink", made.Dir)...))
 	}
 	fmt.Fprintln(out, "report", filepath.Join(made.Dir, history.ReportFile))
 }

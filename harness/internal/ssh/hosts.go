@@ -15,7 +15,7 @@ import (
 	"rift/internal/sshconn"
 )
 
-// hosts runs nodes on the machines of agents, in turn: n1 on the first, n2 on the second, and so on.
+// hosts runs nodes on the machines of agents, in turn: n1 on the first, n2 on the second.
 type hosts struct {
 	options    host.Options
 	machines   []*machine

@@ -65,6 +65,8 @@ func (h *hosts) Start(ctx context.Context, node string) error {
 
 // startNode returns the node's process, or nil if none runs.
 var startNode = remote.NewMethod("site.start", func(s *site, ctx context.Context, node string) (*nemesis.Host, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	err := s.hosts.Start(ctx, node)
 	if p, up := s.hosts.Host(node); up {
 		return &p, err
@@ -137,6 +139,8 @@ type relaunchRequest struct {
 }
 
 var relaunchNode = siteStep("site.relaunch", func(s *site, ctx context.Context, r relaunchRequest) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	return s.hosts.Relaunch(ctx, r.Node, r.Launch)
 })
 

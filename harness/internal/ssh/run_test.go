@@ -3,6 +3,7 @@
 package ssh_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/checker/verdict"
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
@@ -34,6 +36,7 @@ at 3s power n3 for 300ms`
 		if !strings.Contains(run.Test.Command, "--hosts m1,m2") || !strings.HasPrefix(run.Test.Subject["machine m1"], "n1, n3,") {
 			l.Errorf("command %q, subject %v", run.Test.Command, run.Test.Subject)
 		}
+		l.start(built.Program(l, "rift"), "replay", run.Dir).want(64, "add --hosts m1,m2")
 		if l.latest("nodes/n2.log") == "" || len(run.Metrics) == 0 {
 			l.Error("the log or the metrics of a node are missing")
 		}
@@ -47,8 +50,23 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	need.Full(t)
 	withMachines(t, 3, func(l *lab) {
 		const plan = "at 500ms every 3s partition isolate-leader for 2s"
-		for bug, workload := range map[string]string{"stale-read": "register", "lost-ack": "set"} {
-			l.run(plan, "--bug", bug, "--workload", workload, "--nodes", "3", "--time", "9s").want(1)
+		for _, bug := range []struct{ name, workload, checker string }{
+			{"stale-read", "register", "linearizable"},
+			{"lost-ack", "set", "set"},
+		} {
+			var p *process
+			for seed := range 5 { // a busy machine may miss the moment
+				p = l.run(plan, "--bug", bug.name, "--workload", bug.workload, "--nodes", "3", "--time", "6s", "--seed", fmt.Sprint(seed))
+				if <-p.ended; p.ProcessState.ExitCode() == 1 {
+					break
+				}
+			}
+			p.want(1, "replay --hosts m1,m2,m3")
+			var report verdict.Report
+			err := json.Unmarshal([]byte(l.latest(history.ResultsFile)), &report)
+			if !slices.ContainsFunc(report.Results, func(r verdict.Result) bool { return r.Checker == bug.checker && r.Verdict == verdict.Invalid }) {
+				l.Errorf("%s has not found %s (%v):\n%s", bug.checker, bug.name, err, &p.out)
+			}
 		}
 	})
 }

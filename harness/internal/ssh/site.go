@@ -29,7 +29,8 @@ type site struct {
 	options host.Options
 	hosts   host.Hosts // nil before create
 
-	mu      sync.Mutex
+	// Calls that make something hold it for reading, so that stop removes that, too.
+	mu      sync.RWMutex
 	stopped bool
 	images  []string // that were copied here for the run
 }
@@ -80,6 +81,8 @@ type siteInfo struct {
 
 // create makes the site's network and data directories, and joins the overlay.
 func (s *site) create(ctx context.Context, r createRequest) (info siteInfo, err error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	s.options.Network = &r.Overlay.Network
 	var hosts host.Hosts
 	if r.Containers {
@@ -105,6 +108,8 @@ type prepareRequest struct {
 }
 
 func (s *site) prepare(ctx context.Context, r prepareRequest) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	if d, ok := s.hosts.(*docker.Hosts); ok {
 		for _, node := range slices.Sorted(maps.Keys(r.Others)) {
 			d.AddNames(node, r.Others[node])

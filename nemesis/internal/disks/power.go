@@ -117,8 +117,8 @@ func (f *power) fail(ctx context.Context, c fault.Cluster, outages []outage) err
 	return fault.Each(len(outages), func(i int) error { return outages[i].strike(ctx, f.loss, start) })
 }
 
-// killAll kills the processes of all nodes at the same moment. On this machine a loop is faster than
-// goroutines; other machines must not wait for each other's round trips.
+// killAll kills the processes of all nodes at the same moment. On this machine a loop is faster
+// than goroutines; other machines must not wait for each other's round trips.
 func killAll(outages []outage) error {
 	var others sync.WaitGroup
 	errs := make([]error, len(outages))

@@ -20,7 +20,8 @@ type Host struct {
 	// Machine is where the node runs, also while it is down; nil: on the harness's. The numbers and
 	// paths below mean something only there.
 	Machine *remote.Machine `json:"-"`
-	// of the node's first process; 0 in a simulated world, whose word is taken for what happens to it
+	// of the node's first process; 0 in a simulated world, whose word is taken for what happens
+	// to it
 	PID   int
 	NetNS string // path of its network namespace: /proc/PID/ns/net
 	// its control group, below the root of every hierarchy: "/docker/0123"; empty if it has none of

@@ -14,8 +14,8 @@ import (
 type nodeLimit interface {
 	// lower lowers the limit on a node's running process, and shows that it is felt.
 	lower(ctx context.Context, h fault.Host) (fault.Proof, error)
-	// raise gives a node back what it had, and shows that it has it. h is nil if the node is down by
-	// now, or another fault has it.
+	// raise gives a node back what it had, and shows that it has it. h is nil if the node is down
+	// by now, or another fault has it.
 	raise(ctx context.Context, h *fault.Host) (fault.Proof, error)
 }
 
