@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -35,8 +36,7 @@ func (w *watcher) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		leader, _ := LeaderOf(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return v.Internal }))
-		w.leader.Store(leader.Node)
+		w.leader.Store(leaders(views, w.cluster.test.Groups))
 		for _, v := range views {
 			v.Time = w.record.Now()
 			if tellsNothingNew(last[v.Node], v) && v.Time-written[v.Node] < repeatInterval {
@@ -51,6 +51,21 @@ func (w *watcher) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// leaders names the leader of the nodes that clients talk to, or those of the groups: "n1,n5,n7".
+func leaders(views []history.View, groups []string) string {
+	if len(groups) == 0 {
+		leader, _ := LeaderOf(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return v.Internal }))
+		return leader.Node
+	}
+	var names []string
+	for _, group := range groups {
+		if leader, ok := LeaderOf(history.GroupViews(views, group)); ok {
+			names = append(names, leader.Node)
+		}
+	}
+	return strings.Join(names, ",")
 }
 
 // tellsNothingNew reports whether a node's view b says the same as its view a.
