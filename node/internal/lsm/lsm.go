@@ -102,8 +102,8 @@ func (db *DB) must(f func() error) {
 // the DB if a read or a write ended f. It does not call f if the DB has failed already.
 func (db *DB) Guard(f func() error) (err error) {
 	if err := db.Err(); err != nil {
- return err
-}
+		return err
+	}
 	returned := false
 	var wg sync.WaitGroup
 	wg.Go(func() { err, returned = f(), true })
