@@ -35,6 +35,8 @@ var routeParameters = map[string][]string{
 	"DELETE /v1/kv":            {"prefix", "from", "to", "previous"},
 	"PUT /v1/sessions/{id}":    {"ttl"},
 	"POST /v1/sessions":        {"ttl"},
+
+	"POST /v1/sessions/{id}/keepalive": {"ttl"},
 }
 
 // checkQuery refuses a query of which the route would ignore a part: a parameter that is unknown,

@@ -11,18 +11,28 @@ import (
 	"rift/node/internal/state"
 )
 
-// groupRoutes are the routes for the controllers of shards. They take the join token: whoever has
-// that could become a member, and read everything.
+// groupRoutes are the routes for the controllers of shards.
 func (srv *Server) groupRoutes() map[string]handler {
 	usage := func(_ context.Context, spans []shard.Span) ([]shard.Usage, error) { return srv.node.ShardUsage(spans) }
 	step := func(ctx context.Context, s shard.Step) (shard.Transfer, error) { return srv.node.StepShard(ctx, &s) }
 	return map[string]handler{
 		"GET /v1/group":         srv.forJoiners(srv.showGroup),
-		"GET /v1/group/policy":  srv.forJoiners(srv.showPolicy),
-		"POST /v1/group/step":   srv.forJoiners(leaderCall(srv, step)),
-		"POST /v1/group/export": srv.forJoiners(leaderCall(srv, srv.node.ExportShard)),
-		"POST /v1/group/usage":  srv.forJoiners(leaderCall(srv, usage)),
+		"GET /v1/group/policy":  srv.forControllers(srv.showPolicy),
+		"POST /v1/group/step":   srv.forControllers(leaderCall(srv, step)),
+		"POST /v1/group/export": srv.forControllers(leaderCall(srv, srv.node.ExportShard)),
+		"POST /v1/group/usage":  srv.forControllers(leaderCall(srv, usage)),
 	}
+}
+
+// forControllers has a handler serve only those who could become a member, and so read everything.
+// With TLS that takes a node's certificate, which a gateway must not lend to its clients.
+func (srv *Server) forControllers(h handler) handler {
+	return srv.forJoiners(func(w http.ResponseWriter, r *http.Request) error {
+		if srv.encrypted() && (r.Context().Value(nodeConnKey{}) == nil || r.Header.Get(peers.HeaderForwardedBy) != "") {
+			return kv.Definite(kv.CodePermissionDenied, "%s needs the certificate of a node", r.URL.Path)
+		}
+		return h(w, r)
+	})
 }
 
 // showGroup serves GET /v1/group from this node's own state.
@@ -35,7 +45,7 @@ func (srv *Server) showGroup(w http.ResponseWriter, _ *http.Request) error {
 	return nil
 }
 
-// showPolicy serves GET /v1/group/policy: the users and roles with their secrets, or null.
+// showPolicy serves GET /v1/group/policy: the users and roles with their secrets.
 func (srv *Server) showPolicy(w http.ResponseWriter, r *http.Request) error {
 	s, err := srv.node.View(r.Context())
 	if err != nil {
@@ -43,7 +53,7 @@ func (srv *Server) showPolicy(w http.ResponseWriter, r *http.Request) error {
 	}
 	// Check again: a node that lagged may only now have heard that authentication is on.
 	return srv.forJoiners(func(w http.ResponseWriter, _ *http.Request) error {
-		writeJSON(w, http.StatusOK, s.Auth)
+		writeJSON(w, http.StatusOK, shard.Policy{Cluster: s.Cluster, Encoded: s.Auth.Marshal()})
 		return nil
 	})(w, r)
 }

@@ -70,14 +70,15 @@ func (srv *Server) routes() http.Handler {
 		"POST /v1/leases/{id}/keepalive": srv.onLeader(srv.leaseHandler(command.KeepLease)),
 		"DELETE /v1/leases/{id}":         srv.onLeader(srv.leaseHandler(command.RevokeLease)),
 		"POST /v1/sessions":              srv.onLeader(srv.createSession),
-		"PUT /v1/sessions/{id}":          srv.onLeader(srv.ensureSession),
+		"PUT /v1/sessions/{id}":          srv.onLeader(srv.sessionHandler(command.EnsureSession)),
 		"DELETE /v1/sessions/{id}":       srv.onLeader(srv.endSession),
 		"GET /healthz":                   srv.healthy,
 		"GET /readyz":                    srv.ready,
 
 		profiles: srv.forAdmins(srv.profile),
 
-		"POST /v1/members/{id}/promote": srv.onLeader(srv.forAdmins(srv.promoteMember)),
+		"POST /v1/members/{id}/promote":    srv.onLeader(srv.forAdmins(srv.promoteMember)),
+		"POST /v1/sessions/{id}/keepalive": srv.onLeader(srv.sessionHandler(command.KeepSession)),
 	}
 	maps.Copy(routes, srv.authRoutes())
 	maps.Copy(routes, srv.groupRoutes())

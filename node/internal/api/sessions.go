@@ -60,19 +60,21 @@ func (srv *Server) createSession(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// ensureSession serves PUT /v1/sessions/{id}. It opens the session, or keeps it alive.
-func (srv *Server) ensureSession(w http.ResponseWriter, r *http.Request) error {
-	id, idErr := parseID("session", r.PathValue("id"))
-	ttl, ttlErr := spanOf(r, "ttl", minSession, maxSession)
-	if err := cmp.Or(idErr, ttlErr); err != nil {
-		return err
+// sessionHandler serves a change of the session that the path names.
+func (srv *Server) sessionHandler(change func(id uint64, ttl time.Duration) command.Command) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		id, idErr := parseID("session", r.PathValue("id"))
+		ttl, ttlErr := spanOf(r, "ttl", minSession, maxSession)
+		if err := cmp.Or(idErr, ttlErr); err != nil {
+			return err
+		}
+		ttl = cmp.Or(ttl, defaultSession)
+		if _, err := srv.commit(r.Context(), change(id, ttl)); err != nil {
+			return err
+		}
+		writeJSON(w, http.StatusOK, sessionAnswer{command.FormatID(id), ttl.String()})
+		return nil
 	}
-	ttl = cmp.Or(ttl, defaultSession)
-	if _, err := srv.commit(r.Context(), command.EnsureSession(id, ttl)); err != nil {
-		return err
-	}
-	writeJSON(w, http.StatusOK, sessionAnswer{command.FormatID(id), ttl.String()})
-	return nil
 }
 
 // newSession opens a session that lives for so long after each write; 0: for the default.

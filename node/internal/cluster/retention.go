@@ -56,8 +56,11 @@ func (n *Node) keepHistoryShort(ctx context.Context) {
 			return
 		}
 		s := n.Machine.State()
+		if n.config.HistoryRevisions > 0 && s.Shards != nil { // skipped revisions do not count
+			keep.revisions = max(n.config.HistoryRevisions, s.RevisionsFor(n.config.HistoryRevisions))
+		}
 		// By number, a tenth more is kept, so that not every tick is a log entry.
-		if due := keep.due(time.Now(), s.Revision); due > s.Compacted() && (keep.age > 0 || due-s.Compacted() > keep.revisions/10) {
+		if due := keep.due(time.Now(), s.Revision); due > s.Compacted() && (keep.age > 0 || due-s.Compacted() > n.config.HistoryRevisions/10) {
 			// if that fails, the next tick tries again
 			_, _ = n.proposer.propose(ctx, command.Compact(due))
 		}

@@ -17,7 +17,7 @@ import (
 func (n *Node) StepShard(ctx context.Context, step *shard.Step) (shard.Transfer, error) {
 	before := n.Machine.State()
 	needed, err := before.NeedsStep(step)
-	if err != nil { // by what this node knows; there may be news
+	if err != nil { // the local state may be stale
 		if before, err = n.View(ctx); err == nil {
 			needed, err = before.NeedsStep(step)
 		}
@@ -81,10 +81,10 @@ type shardUsage struct {
 	expires time.Time
 }
 
-// Sizes that took longer than slowMeasure are reused for measureRest times as long as they took.
+// Sizes that took longer than slowMeasure are reused for reuseFactor times as long as they took.
 const (
 	slowMeasure = 100 * time.Millisecond
-	measureRest = 20
+	reuseFactor = 20
 )
 
 // ShardUsage returns the size of each span, and its load on this node.
@@ -99,7 +99,7 @@ func (n *Node) ShardUsage(spans []shard.Span) ([]shard.Usage, error) {
 	if began := time.Now(); !began.Before(u.expires) || !slices.Equal(spans, u.spans) {
 		u.spans, u.sizes, u.expires = spans, s.Measure(spans), began
 		if took := time.Since(began); took > slowMeasure {
-			u.expires = began.Add(measureRest * took)
+			u.expires = began.Add(reuseFactor * took)
 		}
 	}
 	usage := slices.Clone(u.sizes)

@@ -62,6 +62,13 @@ func EnsureSession(id uint64, ttl time.Duration) Command {
 	return c
 }
 
+// KeepSession gives a session a new time to live. It is refused if the session has ended.
+func KeepSession(id uint64, ttl time.Duration) Command {
+	c := OpenSession(id, ttl)
+	c.Condition = IfExists
+	return c
+}
+
 // EndSession ends a session, if there is one with that id.
 func EndSession(id uint64) Command { return Command{Op: OpSession, Key: FormatID(id)} }
 

@@ -27,8 +27,8 @@ func refuse(format string, args ...any) error {
 	return kv.Definite(kv.CodeOperationRefused, format, args...)
 }
 
-// checkResting returns an error if a shard is moving.
-func (m *Map) checkResting(s Shard) error {
+// checkNotMoving returns an error if a shard is moving.
+func (m *Map) checkNotMoving(s Shard) error {
 	if v, ok := m.MoveOf(s.ID); ok {
 		return refuse("shard %d is moving from %s to %s; try again afterwards", s.ID, v.Source, v.Target)
 	}
@@ -47,7 +47,7 @@ func (m *Map) Split(at string) (*Map, error) {
 	case len(m.Shards) >= maxShards:
 		return nil, refuse("there are %d shards, which is the max; merge some first", len(m.Shards))
 	}
-	if err := m.checkResting(s); err != nil {
+	if err := m.checkNotMoving(s); err != nil {
 		return nil, err
 	}
 	next := m.next()
@@ -65,7 +65,7 @@ func (m *Map) Merge(s Shard) (*Map, error) {
 		return nil, refuse("shard %d is the first, and has no left neighbour to merge with", s.ID)
 	}
 	left := m.Shards[i-1]
-	if err := cmp.Or(m.checkResting(left), m.checkResting(s)); err != nil {
+	if err := cmp.Or(m.checkNotMoving(left), m.checkNotMoving(s)); err != nil {
 		return nil, err
 	}
 	if left.Group != s.Group {

@@ -17,6 +17,8 @@ type Ownership struct {
 	Owned    []Tenure `json:"owned"`          // in the order of their positions
 	Past     []Tenure `json:"past,omitempty"` // in the order in which they ended
 	Transfer Transfer `json:"transfer,omitzero"`
+	// PolicySource is the Cluster of the last Policy that the group has adopted.
+	PolicySource string `json:"policy_source,omitempty"`
 	// Forgotten is the End of the last tenure that was dropped from Past.
 	Forgotten uint64 `json:"forgotten,omitempty"`
 }

@@ -76,16 +76,23 @@ type Session struct {
 	Answer   []byte `json:"answer,omitempty"`
 }
 
+// A Policy is the users and roles of the metadata group.
+type Policy struct {
+	// Cluster is the ID of the metadata group. A restore changes it, and may set revisions back.
+	Cluster string          `json:"cluster"`
+	Encoded json.RawMessage `json:"encoded,omitempty"` // an auth.Policy; empty if there is none
+}
+
 // A Step is a controller's command to a group. A step that is repeated or late does no harm.
 type Step struct {
-	Action   Action          `json:"action"`
-	Group    string          `json:"group"` // any other group refuses the step
-	Hash     bool            `json:"hash,omitempty"`
-	Spans    []Span          `json:"spans,omitempty"`
-	Policy   json.RawMessage `json:"policy,omitempty"`
-	Revision uint64          `json:"revision,omitempty"`
-	Move     Move            `json:"move,omitzero"`
-	Batch    Batch           `json:"batch,omitzero"`
+	Action   Action `json:"action"`
+	Group    string `json:"group"` // any other group refuses the step
+	Hash     bool   `json:"hash,omitempty"`
+	Spans    []Span `json:"spans,omitempty"`
+	Policy   Policy `json:"policy,omitzero"`
+	Revision uint64 `json:"revision,omitempty"`
+	Move     Move   `json:"move,omitzero"`
+	Batch    Batch  `json:"batch,omitzero"`
 }
 
 // An Action is what a step does.

@@ -72,9 +72,13 @@ func (t *transition) changeSession(c *command.Command) Result {
 	}
 	id, _ := strconv.ParseUint(c.Key, 16, 64)
 	s := t.session(id)
-	if s == nil || c.Condition == command.Always {
-		s = &session{ttl: c.Duration()}
+	if s == nil && c.Condition == command.IfExists {
+		return t.refuse(kv.CodeSessionExpired, "the session %s has ended, or never was", c.Key)
 	}
+	if s == nil || c.Condition == command.Always {
+		s = &session{}
+	}
+	s.ttl = c.Duration()
 	t.keepSession(id, s)
 	return t.done()
 }

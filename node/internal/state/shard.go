@@ -83,13 +83,31 @@ func (s *State) checkAssign(step *shard.Step) error {
 // maxTokenDrift is how far the clock of a group's tokens may be from that of the metadata group.
 const maxTokenDrift = 30 * time.Second
 
-func (s *State) needsPolicy(encoded []byte) (bool, error) {
-	p, err := auth.Unmarshal(encoded)
+func (s *State) needsPolicy(offered shard.Policy) (bool, error) {
+	p, err := auth.Unmarshal(offered.Encoded)
 	if p == nil {
 		return false, kv.Definite(kv.CodeBadRequest, "policy: missing or malformed: %v", err)
 	}
+	if offered.Cluster != s.Shards.PolicySource {
+		return true, nil
+	}
 	own := cmp.Or(s.Auth, &auth.Policy{})
 	return p.Revision > own.Revision || p.Revision == own.Revision && (p.Clock-own.Clock).Abs() > maxTokenDrift, nil
+}
+
+func (t *transition) setPolicySource(cluster string) {
+	o := *t.next.Shards
+	o.PolicySource = cluster
+	t.keepShards(&o)
+}
+
+// RevisionsFor returns how many of the latest revisions hold the last n changes. In a group, which
+// skips revisions, they may be far more than n.
+func (s *State) RevisionsFor(n uint64) uint64 {
+	if s.log.next-s.log.first <= n {
+		return s.Revision
+	}
+	return s.Revision - s.log.at(s.log.next-n-1).now.revision
 }
 
 // stepShard carries out an OpShard.
@@ -108,8 +126,9 @@ func (t *transition) stepShard(c *command.Command) Result {
 		}
 		t.keepShards(o)
 	case step.Action == shard.SetPolicy:
-		t.next.Auth, _ = auth.Unmarshal(step.Policy) // NeedsStep has checked it
-		t.keepRecord(policyRecord, "", string(step.Policy))
+		t.next.Auth, _ = auth.Unmarshal(step.Policy.Encoded) // NeedsStep has checked it
+		t.keepRecord(policyRecord, "", string(step.Policy.Encoded))
+		t.setPolicySource(step.Policy.Cluster)
 	case step.Action == shard.Raise:
 		t.next.Revision = step.Revision
 	default:

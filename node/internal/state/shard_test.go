@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/need"
+	"rift/node/auth"
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
 	"rift/node/internal/nodetest"
@@ -266,8 +267,12 @@ func TestKeysThatEndDuringAMoveAreDeletedOnce(t *testing.T) {
 		b.do(command.GrantLease(id+1, time.Hour))
 	}
 	for _, c := range []command.Command{
-		{Key: "revoked before", Lease: 1}, {Key: "revoked during", Lease: 2}, {Key: "leased", Lease: 3},
-		{Key: "short", Span: time.Second}, {Key: "rewritten", Span: time.Second}, {Key: "long", Span: time.Minute},
+		{Key: "revoked before", Lease: 1},
+		{Key: "revoked during", Lease: 2},
+		{Key: "leased", Lease: 3},
+		{Key: "short", Span: time.Second},
+		{Key: "rewritten", Span: time.Second},
+		{Key: "long", Span: time.Minute},
 	} {
 		c.Op = command.OpPut
 		a.do(c)
@@ -315,6 +320,7 @@ func TestRetryAfterAMoveIsNotDoneTwice(t *testing.T) {
 	if r := write(b, 1, 1); r.Revision != 1 {
 		t.Errorf("the retry: %+v", r)
 	}
+	b.do(command.KeepSession(2, time.Hour))
 	if r := write(b, 2, 1); r.refused == nil || r.refused.Code != kv.CodeSessionExpired {
 		t.Errorf("a retry that the source has forgotten: %+v", r)
 	}
@@ -363,5 +369,31 @@ func TestGroupRefusesTransactionsWithAForeignKey(t *testing.T) {
 		if (written != nil) != foreign || (read != nil) != foreign {
 			t.Errorf("up to %q: %v, %v", to, written, read)
 		}
+	}
+}
+
+func TestOlderUsersAreAdoptedOnlyAfterARestore(t *testing.T) {
+	a, _ := newGroups(t, false)
+	offer := func(cluster string, revision uint64) uint64 {
+		p := auth.Policy{Revision: revision}
+		a.step(shard.Step{Action: shard.SetPolicy, Policy: shard.Policy{Cluster: cluster, Encoded: p.Marshal()}})
+		return a.state().Auth.Revision
+	}
+	got := []uint64{offer("meta", 5), offer("meta", 4), offer("restored meta", 3)}
+	restored, _ := a.state().Transplanted("restored group", 0)
+	a.machine.publish(restored)
+	if got = append(got, offer("restored meta", 2)); !slices.Equal(got, []uint64{5, 5, 3, 2}) {
+		t.Errorf("revisions of the policy: %v", got)
+	}
+}
+
+func TestSkippedRevisionsAreNoHistory(t *testing.T) {
+	a, _ := newGroups(t, false)
+	for range 3 {
+		a.put("x", "")
+	}
+	a.step(shard.Step{Action: shard.Raise, Revision: 1000})
+	if two, all := a.state().RevisionsFor(2), a.state().RevisionsFor(3); two != 999 || all != 1000 {
+		t.Errorf("%d revisions for two changes, %d for all", two, all)
 	}
 }

@@ -2,7 +2,6 @@ package control
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"net/http"
 	"slices"
@@ -23,22 +22,26 @@ const authPause = 2 * time.Second
 
 // policy reads the users and roles of the metadata group. It returns nil if there never were any.
 func (c *Controller) policy(ctx context.Context) (*auth.Policy, error) {
-	var encoded json.RawMessage
-	err := c.client.do(ctx, c.meta, call{method: http.MethodGet, target: "/v1/group/policy", out: &encoded})
-	if err != nil || string(encoded) == "null" {
+	p, err := c.encodedPolicy(ctx)
+	if err != nil {
 		return nil, err
 	}
-	return auth.Unmarshal(encoded)
+	return auth.Unmarshal(p.Encoded)
+}
+
+func (c *Controller) encodedPolicy(ctx context.Context) (p shard.Policy, err error) {
+	err = c.client.do(ctx, c.meta, call{method: http.MethodGet, target: "/v1/group/policy", out: &p})
+	return p, err
 }
 
 // SyncAuth copies the users and roles to all groups.
 func (c *Controller) SyncAuth(ctx context.Context) error {
-	p, err := c.policy(ctx)
-	if p == nil {
+	p, err := c.encodedPolicy(ctx)
+	if err != nil || len(p.Encoded) == 0 {
 		return err
 	}
 	return eachGroup(c.Map(), func(g shard.Group) error {
-		_, err := c.client.step(ctx, g, shard.Step{Action: shard.SetPolicy, Policy: p.Marshal()})
+		_, err := c.client.step(ctx, g, shard.Step{Action: shard.SetPolicy, Policy: p})
 		return err
 	})
 }
