@@ -72,6 +72,7 @@ func Start(config Config, host Host, logger *slog.Logger) (_ *Node, err error) {
 		return nil, fmt.Errorf("raddr: %w", err)
 	}
 	undo = append(undo, listener.Close)
+	web, listener = advertised(web, config.HTTPAddr), advertised(listener, config.RaftAddr)
 	// An open port would keep clients waiting while the data are loaded; a closed one sends them to
 	// another node. A port that the system chose has no clients yet, and could be lost.
 	reopen := config.HTTPAddr == web.Addr().String()

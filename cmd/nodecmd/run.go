@@ -22,7 +22,7 @@ import (
 const usage = `node runs one member of a replicated key-value store.
 
 Usage:
-  node -id ID -haddr IP:PORT -raddr IP:PORT [flags] DATA_DIR
+  node -id ID -haddr HOST:PORT -raddr HOST:PORT [flags] DATA_DIR
   node gateway -haddr IP:PORT ...         runs a proxy for a cluster, or for shards; see 'node gateway -help'
   node restore -from FILE ... DATA_DIR    makes the data of a new cluster from a backup; see 'node restore -help'
   node verify DATA_DIR                    says what there is, and what is damaged, while the node does not run
@@ -34,8 +34,8 @@ existing one. A node with data goes on where it was, with or without -join.
 
 Flags:
   -id ID                  the node's name, unique in the cluster
-  -haddr IP:PORT          where it serves HTTP; others are told this address, so it must be a concrete one
-  -raddr IP:PORT          where it speaks raft with the other nodes; likewise
+  -haddr HOST:PORT        where it serves HTTP; others are told this address, so it must be a concrete one
+  -raddr HOST:PORT        where it speaks raft with the other nodes; likewise
   -join ADDR[,ADDR...]    HTTP addresses of members of the cluster to join
   -learner                join without asking for a vote; POST /v1/members/ID/promote gives it one
   -inmem                  keep everything in memory: nothing survives the process

@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,9 +23,9 @@ import (
 // fields.
 type Config struct {
 	ID string // unique in the cluster, 1 to 64 characters of [A-Za-z0-9._-]
-	// IP:port for clients and other nodes; it must be concrete, for others are told it
+	// host:port for clients and other nodes; it must be concrete, for others are told it
 	HTTPAddr string
-	RaftAddr string // IP:port for raft; likewise
+	RaftAddr string // host:port for raft; likewise
 	DataDir  string // where the node keeps its log, vote and snapshots; created if it is missing
 
 	// HTTP addresses of members; empty: a node without data founds a cluster of its own
@@ -184,12 +186,20 @@ func ValidID(s string) bool {
 	return len(s) >= 1 && len(s) <= 64 && strings.Trim(s, allowed) == ""
 }
 
+// hostName matches a name in DNS. Its last label begins with a letter, unlike that of an address.
+var hostName = regexp.MustCompile(`^([A-Za-z0-9-]+\.)*[A-Za-z][A-Za-z0-9-]*$`)
+
 // ValidAddress wants an address that other machines can be told. Port 0 is for tests: the node then
 // goes by the port that it got.
 func ValidAddress(s string) error {
+	if name, port, _ := strings.Cut(s, ":"); hostName.MatchString(name) {
+		if _, err := strconv.ParseUint(port, 10, 16); err == nil {
+			return nil
+		}
+	}
 	a, err := netip.ParseAddrPort(s)
 	if err != nil {
-		return fmt.Errorf("%q is not an address of the form IP:port", s)
+		return fmt.Errorf("%q is not an address of the form IP:port or name:port", s)
 	}
 	if a.Addr().IsUnspecified() {
 		return fmt.Errorf("%q names no interface; other nodes are told this address, so it must be a concrete one", s)
