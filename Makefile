@@ -15,6 +15,8 @@ KILLS        ?= 100
 KILLS_SEED   ?= 1
 MACHINES     ?=
 ENGINES      ?= trixie forky podman
+RIFT_KUBE_BIN?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/rift/kubernetes
+KUBE_TESTS   ?=
 FAULT_TRIALS ?= 20
 BUG_TIME     ?= 45s
 FUZZ_TIME    ?= 20s
@@ -31,7 +33,7 @@ LDFLAGS      = $(STRIP) -X 'rift/internal/build.stamp=$(COMMIT)' $(if $(VERSION)
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help build programs install package systems test race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines doctor faults docs clean
+.PHONY: help build programs install package systems test race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
@@ -173,6 +175,15 @@ $(BIN)/engines/podman:
 
 $(BIN)/engines/%:
 	@internal/machines/unpack $* $@ docker.io iptables mount
+
+kubernetes: ## build Kubernetes and Helm into RIFT_KUBE_BIN, once; kubernetes-test tests on them: docs/kubernetes.md
+	internal/kubelab/build $(RIFT_KUBE_BIN)
+
+kubernetes-test: build kubernetes ## start a cluster of three machines, test --cluster kubernetes on it, and remove it
+	@set -e; dir=$$(mktemp -d -p /var/tmp); export RIFT_KUBE_BIN=$(RIFT_KUBE_BIN) RIFT_KUBE_DIR=$$dir/cluster; \
+	  trap "internal/kubelab/cluster down; rm -r $$dir" EXIT; set -x; \
+	  internal/kubelab/cluster up; $(RIFT) image $$dir/rift.tar; internal/kubelab/cluster import $$dir/rift.tar; \
+	  RIFT_KUBE_TEST=1 RIFT_TEST_BIN=$(abspath $(BIN)) CGO_ENABLED=0 $(GO) test -trimpath -count=1 -timeout 60m -v -run '$(KUBE_TESTS)' ./internal/kubelab
 
 doctor: build ## try every fault on this machine, and say what is missing
 	$(RIFT) doctor

@@ -193,6 +193,10 @@ func (c *Cluster) Peer(node string) netip.AddrPort {
 	if p, ok := c.system.(Ported); ok {
 		port = p.PeerPortOf(n)
 	}
+	if c.Kubernetes() != nil { // each new pod has another address
+		pod, _ := c.hosts.Host(node)
+		n.IP = pod.IP
+	}
 	return netip.AddrPortFrom(n.IP, port)
 }
 

@@ -63,8 +63,8 @@ func (c *Cluster) wrongPort(nodes []Node) string {
 		if !up {
 			continue
 		}
-		want := netip.AddrPortFrom(n.IP, s.ClientPortOf(n))
-		h.IP = n.IP
+		h.IP = c.Peer(n.Name).Addr()
+		want := netip.AddrPortFrom(h.IP, s.ClientPortOf(n))
 		open, _ := listListeners.Call(context.Background(), h.Machine, h) // it is only for a hint
 		if slices.Contains(open, want) || len(open) == 0 || len(open) == 1 && open[0] == c.Peer(n.Name) {
 			continue

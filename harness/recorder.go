@@ -27,6 +27,7 @@ type Recorder struct {
 	phases   *appender
 	clocks   *appender
 	metrics  *appender
+	cluster  *appender
 
 	mu    sync.Mutex // orders history events: an event's index, time and place in the file agree
 	index int
@@ -49,6 +50,7 @@ func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
 		history.HistoryFile: &r.history, history.EvidenceFile: &r.evidence,
 		history.ViewsFile: &r.views, history.PhasesFile: &r.phases,
 		history.ClocksFile: &r.clocks, history.MetricsFile: &r.metrics,
+		history.ClusterFile: &r.cluster,
 	} {
 		f, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND|os.O_EXCL, 0o644)
 		if err != nil {
@@ -109,6 +111,12 @@ func (r *Recorder) Clock(s history.ClockSample) { r.clocks.record(s) }
 // Metric records what a node used, and what it told of itself.
 func (r *Recorder) Metric(s history.MetricSample) { r.metrics.record(s) }
 
+// ClusterEvent gives its time to something that Kubernetes did, and records it.
+func (r *Recorder) ClusterEvent(e history.ClusterEvent) {
+	e.Time = r.Now()
+	r.cluster.record(e)
+}
+
 // Err is the first error of writing.
 func (r *Recorder) Err() error {
 	for _, a := range r.files() {
@@ -120,7 +128,7 @@ func (r *Recorder) Err() error {
 }
 
 func (r *Recorder) files() []*appender {
-	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics}
+	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster}
 }
 
 func (r *Recorder) flush() {

@@ -76,6 +76,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 	}
 	defer func() { err = errors.Join(err, record.Close()) }()
 	r := newRun(s, record)
+	r.followSupervisor()
 	defer func() {
 		down, cancel := context.WithTimeout(context.WithoutCancel(ctx), tearDownTime)
 		defer cancel()
@@ -126,6 +127,9 @@ func (r *run) setUp(ctx context.Context) error {
 		if err := nemesis.Here(r.Plan.Faults); err != nil {
 			return r.suggestKinds(err)
 		}
+	}
+	if err := checkOnKubernetes(r.Test, r.Plan.Faults); err != nil {
+		return r.suggestKinds(err)
 	}
 	end := r.phase.begin("set-up", 0)
 	limit := setupTimeOf(r.System)

@@ -70,7 +70,7 @@ func builtIn(name string) bool {
 // Find looks a kind of fault up by its name.
 func Find(name string) (fault.Kind, error) {
 	var names []string
-	for _, k := range Kinds {
+	for _, k := range AllKinds() {
 		if k.Name == name {
 			return k, nil
 		}
@@ -81,7 +81,7 @@ func Find(name string) (fault.Kind, error) {
 
 // Harmless names the kinds of fault that damage no data, and whose effects end with them.
 func Harmless() (names []string) {
-	for _, k := range Kinds {
+	for _, k := range AllKinds() {
 		if k.Harmless {
 			names = append(names, k.Name)
 		}

@@ -32,6 +32,7 @@ type pageData struct {
 	Errors   errorOutcomes
 	Omitted  int // faults with a proven effect that are left out of a long list
 	Tallies  []tally
+	Cluster  []clusterEvent
 	Coverage *coverage // nil if the nodes were not asked
 	Results  []result
 	Logs     []excerpt
@@ -78,6 +79,7 @@ func newPage(run *history.Run, rep checker.Report) pageData {
 		p.Notes = append(p.Notes, fmt.Sprintf("The operations cannot be drawn: %v.", err))
 	}
 	p.Faults, p.Omitted = worthShowing(list)
+	p.Cluster = clusterEvents(run, list)
 	drawn := plot(ops, run.Length())
 	p.Latencies = drawn.Series
 	p.Data = data{

@@ -148,6 +148,7 @@ func (p *printer) report(r pageData) {
 		rows := tallyRows(r.Tallies)
 		p.table(rows[0], rows[1:])
 	}
+	p.cluster(r.Cluster)
 	if lines := r.Errors.Lines(); len(lines) > 0 {
 		p.heading("What errors meant")
 		for _, line := range lines {

@@ -47,6 +47,7 @@ expect and the healthy system was valid throughout.`,
 	f.Float64Var(&o.test.Rate, "rate", 0, "operations a second over all clients; 0: as fast as they go")
 	f.StringSliceVar(&o.only, "only", nil, "only these bugs")
 	clusterFlag(c, &o.cluster)
+	namespaceFlags(c, &a.namespace)
 	storeFlag(c, &o.store)
 	return c
 }

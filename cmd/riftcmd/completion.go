@@ -80,7 +80,7 @@ func systemNames(*cobra.Command) (names []string) {
 
 // faultNames are those of the kinds, and of the kinds with each target.
 func faultNames(*cobra.Command) (names []string) {
-	for _, k := range nemesis.Kinds {
+	for _, k := range nemesis.AllKinds() {
 		names = append(names, k.Name+"\t"+k.Doc)
 		for _, target := range k.Targets {
 			names = append(names, k.Name+":"+target)

@@ -90,7 +90,7 @@ var simDefaults = map[string]string{
 
 // clusterFlag says where nodes run, and storeFlag where runs are kept.
 func clusterFlag(c *cobra.Command, cluster *string) {
-	c.Flags().StringVar(cluster, "cluster", "auto", "where the nodes run: docker, local (network namespaces, made in a user namespace where rift is not root), ssh (the machines of --hosts) or auto")
+	c.Flags().StringVar(cluster, "cluster", "auto", "where the nodes run: docker, local (network namespaces, made in a user namespace where rift is not root), ssh (the machines of --hosts), kubernetes (in --namespace) or auto")
 }
 
 func storeFlag(c *cobra.Command, store *string) {

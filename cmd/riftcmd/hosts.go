@@ -47,7 +47,7 @@ func checkHosts(c *cobra.Command, _ []string) error {
 	case flags.Changed("hosts"):
 		return usage.Errorf("--cluster: %q given with --hosts, ssh allowed", cluster)
 	}
-	return nil
+	return checkNamespace(c)
 }
 
 // checkHostsFor checks --hosts for a recorded test that is made again. The recorded machines are

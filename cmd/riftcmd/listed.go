@@ -59,7 +59,7 @@ func sections() []section {
 	for _, w := range workloads.All {
 		all[0].entries = append(all[0].entries, aboutWorkload(w))
 	}
-	for _, k := range nemesis.Kinds {
+	for _, k := range nemesis.AllKinds() {
 		e := entry{name: k.Name, doc: k.Doc}
 		e.add("targets", append(append([]string{}, k.Targets...), k.Named...)...)
 		e.add("how", k.How)

@@ -40,6 +40,9 @@ var keptFlags = map[string]struct {
 	"plan":              {value: "faults.plan"},
 	"rate":              {value: "12.5"},
 	"seed":              {value: "42"},
+	"namespace":         {}, // a replay is given it, with the context and the image
+	"context":           {},
+	"image":             {},
 	"set":               {value: "consistency=stale"},
 	"spares":            {value: "2"},
 	"store":             {},

@@ -38,6 +38,7 @@ Exit codes: 1 the violation was shown again, 2 it was not, 3 a replay could not 
 	f.StringVar(&o.as, "as", replay.AsPlanned, "which faults: plan, as they were planned, or ran, at the nodes and times at which they hit")
 	o.repeatFlags.add(c)
 	hostsFlag(c, &a.hosts)
+	namespaceFlags(c, &a.namespace)
 	return c
 }
 
@@ -50,6 +51,9 @@ func (a *app) replay(ctx context.Context, dir string, o replayFlags) error {
 	}
 	run, spec, err := runspec.LoadSame(dir, o.program)
 	if err != nil {
+		return err
+	}
+	if err := a.checkNamespaceFor(run.Test); err != nil {
 		return err
 	}
 	if err := a.checkHostsFor(run.Test); err != nil {

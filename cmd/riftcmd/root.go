@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/checker"
+	"rift/harness/history"
 	"rift/internal/manual"
 	"rift/internal/reexec"
 	"rift/internal/runner"
@@ -27,11 +28,12 @@ const (
 
 // app is what the commands share.
 type app struct {
-	out, err io.Writer
-	args     []string // of the command line
-	hosts    []string // of --cluster ssh
-	verbose  bool
-	exit     int // set by a command that ended without an error
+	out, err  io.Writer
+	args      []string          // of the command line
+	hosts     []string          // of --cluster ssh
+	namespace history.Namespace // of --cluster kubernetes
+	verbose   bool
+	exit      int // set by a command that ended without an error
 }
 
 // run is the program without the process around it.
@@ -81,6 +83,7 @@ not be made, 64 bad usage.`,
 		a.replayCommand(), a.shrinkCommand(), a.adoptCommand(), a.regressCommand(),
 		a.bugsCommand(), a.clientCommand(), a.benchCommand(), a.doctorCommand(), a.sweepCommand(), a.versionCommand(),
 		a.nodeCommand(), a.schemaCommand(), a.docsCommand(), a.overlayCommand(), a.enclosedCommand(), a.agentCommand(), a.echoCommand(),
+		a.imageCommand(), a.podCommand(),
 		manual.Command("rift"),
 	)
 	a.addHostsFlags(root)
@@ -100,7 +103,7 @@ func (a *app) logger() *slog.Logger {
 
 // runner makes runs for a command.
 func (a *app) runner(cluster, store string) runner.Runner {
-	return runner.Runner{Cluster: cluster, Hosts: a.hosts, Store: store, Out: a.out, Err: a.err, Progress: a.err, Log: a.logger()}
+	return runner.Runner{Cluster: cluster, Hosts: a.hosts, Namespace: a.namespace, Store: store, Out: a.out, Err: a.err, Progress: a.err, Log: a.logger()}
 }
 
 // command is this command, for another process of rift to carry out if need be.

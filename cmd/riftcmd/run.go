@@ -65,6 +65,7 @@ unless --cluster asks for one of them.`,
 	}
 	o.test.add(c)
 	clusterFlag(c, &o.cluster)
+	namespaceFlags(c, &a.namespace)
 	storeFlag(c, &o.store)
 	return c
 }

@@ -44,6 +44,7 @@ The result is an ordinary run, in a folder of its own, with the plan and the ope
 	f.IntVar(&o.Trials, "trials", 3, "runs of each candidate in containers, of which more than half must show the violation")
 	o.repeatFlags.add(c)
 	hostsFlag(c, &a.hosts)
+	namespaceFlags(c, &a.namespace)
 	return c
 }
 
@@ -70,6 +71,9 @@ func (a *app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 	simulated := run.Test.Cluster == history.Simulated
 	if !simulated && !o.budgetGiven {
 		o.Budget = shrinker.NodesBudget
+	}
+	if err := a.checkNamespaceFor(run.Test); err != nil {
+		return err
 	}
 	if err := a.checkHostsFor(run.Test); err != nil {
 		return err

@@ -29,6 +29,7 @@ type soakFlags struct {
 	part      part.Part
 	cluster   string
 	hosts     []string
+	namespace history.Namespace
 	store     string
 	keep      int
 	budget    string
@@ -80,8 +81,9 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.IntVar(&o.runs, "runs", 0, "number of runs, of all parts together")
 	f.Var(&o.part, "part", "make only this part of the runs, as in 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "length of each run's main phase")
-	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, ssh, auto, or sim for simulated runs")
+	f.StringVar(&o.cluster, "cluster", "auto", "where the nodes run: docker, local, ssh, kubernetes, auto, or sim for simulated runs")
 	hostsFlag(c, &o.hosts)
+	namespaceFlags(c, &o.namespace)
 	f.IntVar(&o.keep, "keep", 20, "number of the newest runs to keep whole although they broke no promise")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "what all runs of the soak may take on the disk")
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "after which, beyond its main phase, a run is ended from outside")
@@ -142,7 +144,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 
 // series is what the runs are drawn from.
 func (o *soakFlags) series() soak.Series {
-	return soak.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Hosts: o.hosts, Store: o.store}
+	return soak.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Hosts: o.hosts, Namespace: o.namespace, Store: o.store}
 }
 
 // soak makes a soak, or goes on with one.

@@ -5,12 +5,16 @@ import (
 	"os"
 	"slices"
 
+	"rift/harness/history"
 	"rift/internal/systemfile"
 )
 
 // Cluster returns "local" if a node's program is a script: its interpreter and that one's modules
-// are on this machine, and in no image.
+// are on this machine, and in no image. It returns "kubernetes" if the nodes are pods.
 func (s *System) Cluster() string {
+	if s.file.Kubernetes != nil {
+		return history.Kubernetes
+	}
 	if slices.ContainsFunc(s.file.Roles, func(r systemfile.Role) bool { return isScript(r.Program) }) {
 		return "local"
 	}

@@ -51,6 +51,9 @@ func (s *System) UseImages(digests map[string]string) {
 // Provide finds the images that nodes run in containers, and makes or gets those that the engine
 // lacks. That can take minutes. A local cluster has no images.
 func (s *System) Provide(ctx context.Context, cluster string, progress io.Writer) error {
+	if err := s.checkKubernetes(cluster); err != nil {
+		return err
+	}
 	wanted := make(map[string]systemfile.Role)
 	for _, r := range s.file.Roles {
 		for i := range max(1, len(r.Each)) {

@@ -23,6 +23,9 @@ func (s *System) Launch(n harness.Node, all []harness.Node, t history.Test) (har
 	if err != nil {
 		return harness.Launch{}, err
 	}
+	if s.file.Kubernetes != nil {
+		return s.launchPods(role, v)
+	}
 	alike := s.ofRole(role.Name, all, t)
 	if role.First.IsZero() || alike[0].Name != n.Name {
 		return s.launch(role, role.Run, v, t)

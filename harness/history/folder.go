@@ -26,6 +26,7 @@ const (
 	PhasesFile   = "phases.jsonl"
 	ClocksFile   = "clocks.jsonl"
 	MetricsFile  = "metrics.jsonl"
+	ClusterFile  = "cluster.jsonl"
 	ResultsFile  = "results.json"
 	SummaryFile  = "summary.json"
 	PinFile      = "pinned"
@@ -101,7 +102,8 @@ type Run struct {
 	Phases   []Phase
 	Clocks   []ClockSample // empty for runs of old versions
 	Metrics  []MetricSample
-	Logs     []string // paths of the nodes' logs, sorted
+	Cluster  []ClusterEvent // empty unless the nodes were pods
+	Logs     []string       // paths of the nodes' logs, sorted
 	// paths of the files with what the nodes' programs asserted, sorted; most systems have none
 	Assertions []string
 	Replays    *Replays // nil: the run was never replayed
@@ -126,6 +128,7 @@ func Load(dir string) (*Run, error) {
 	r.Views = readRecords[View](r, ViewsFile)
 	r.Clocks = readNewer[ClockSample](r, ClocksFile)
 	r.Metrics = readNewer[MetricSample](r, MetricsFile)
+	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))
 	sort.Strings(r.Logs)
 	r.Assertions, _ = filepath.Glob(filepath.Join(dir, AssertionsDir, "*.jsonl"))

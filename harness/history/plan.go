@@ -43,6 +43,8 @@ type Test struct {
 	Nodes      int    `json:"nodes"`    // of all roles
 	// the machines of the cluster ssh
 	Hosts []string `json:"hosts,omitempty"`
+	// where the cluster kubernetes is
+	Namespace Namespace `json:"namespace,omitzero"`
 	// the role of each node, n1 first, of a system with several kinds of node
 	Roles []string `json:"roles,omitempty"`
 	// the roles whose nodes are replicas of each other, in a sharded system

@@ -59,6 +59,15 @@ func Kernel(t testing.TB, err error) {
 	check(t, err, "")
 }
 
+// Kubernetes is for the cluster that `make kubernetes-test` starts. Its programs take minutes to
+// build, so any other command only lists such a test.
+func Kubernetes(t testing.TB) {
+	t.Helper()
+	if os.Getenv("RIFT_KUBE_TEST") != "1" {
+		check(t, errors.New("it needs Kubernetes: run `make kubernetes-test`"), "")
+	}
+}
+
 // Root is for what only root may do.
 func Root(t testing.TB, what string) {
 	t.Helper()

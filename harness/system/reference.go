@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,7 +81,7 @@ func (Reference) PeerPort() uint16 { return referenceRaft }
 func (s Reference) Launch(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
 	var join []string
 	if n.Name != all[0].Name {
-		join = []string{"-join", address(all[0], referenceHTTP)}
+		join = []string{"-join", advertised(all[0], referenceHTTP)}
 	}
 	return s.launch(n, n.Name, join, t)
 }
@@ -88,8 +89,14 @@ func (s Reference) Launch(n harness.Node, all []harness.Node, t history.Test) (h
 // command returns how to start the node's program, without the node's own arguments.
 func (s Reference) command(t history.Test) (l harness.Launch, err error) {
 	l = harness.Launch{Program: s.Bin, Env: []string{"RIFT_JOIN_TOKEN=" + joinToken}}
-	if t.Cluster != history.Simulated { // simulated nodes run the program for WebAssembly
+	switch {
+	case t.Cluster == history.Simulated: // nodes run the program for WebAssembly
+	case t.Cluster != history.Kubernetes:
 		l.Program, l.Args, err = s.program()
+	case s.Bin != "":
+		err = errors.New("--bin: given, but on Kubernetes the reference node runs from Rift's own image")
+	case t.System == "node" || t.System == "node-etcd": // the others need addresses that stay
+		l.Args, l.Pods = []string{NodeWord}, &harness.Pods{Port: referenceHTTP}
 	}
 	return l, err
 }
@@ -105,7 +112,7 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 		commit = simulatedCommit
 	}
 	l.Args = append(l.Args,
-		"-id", identity, "-haddr", address(n, referenceHTTP), "-raddr", address(n, referenceRaft),
+		"-id", identity, "-haddr", advertised(n, referenceHTTP), "-raddr", advertised(n, referenceRaft),
 		"--cluster-id", "rift", "--snapshot-threshold", optionOf(s, t, "snapshot-threshold"),
 		"--trailing-logs", optionOf(s, t, "trailing-logs"), "--snapshot-interval", "2s", "--commit-timeout", commit, "--password-cost", "4",
 	)
@@ -130,6 +137,11 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 
 func address(n harness.Node, port int) string {
 	return net.JoinHostPort(n.IP.String(), fmt.Sprint(port))
+}
+
+// advertised returns the address at which other nodes reach a node.
+func advertised(n harness.Node, port int) string {
+	return net.JoinHostPort(cmp.Or(n.DNS, n.IP.String()), fmt.Sprint(port))
 }
 
 // Form waits until every node knows the same leader, every node has a vote, and every node answers

@@ -103,7 +103,7 @@ func (s Reference) membersAt(ctx context.Context, n harness.Node, query url.Valu
 func (s Reference) LaunchMember(n harness.Node, identity string, others []harness.Node, t history.Test) (harness.Launch, error) {
 	var join []string
 	for _, other := range others {
-		join = append(join, address(other, referenceHTTP))
+		join = append(join, advertised(other, referenceHTTP))
 	}
 	return s.launch(n, identity, []string{"-learner", "-join", strings.Join(join, ",")}, t)
 }

@@ -27,6 +27,7 @@ func (d Docs) parts() map[string]map[string]func() (string, error) {
 	return map[string]map[string]func() (string, error){
 		"histories.md":   {"example": d.example, "values": promises},
 		"faults.md":      {"faults": d.faults, "measured": d.measured},
+		"kubernetes.md":  {"faults": kubernetesFaults},
 		"system-file.md": systemFile,
 		"checkers.md":    {"checkers": checkers, "models": models, "workloads": workloadTable},
 	}

@@ -35,6 +35,15 @@ func (d Docs) faults() (string, error) {
 	return table(rows), nil
 }
 
+// kubernetesFaults says what each kind of fault is that only Kubernetes has.
+func kubernetesFaults() (string, error) {
+	rows := [][]string{{"fault", "targets", "how it works", "needs", "evidence"}}
+	for _, k := range nemesis.KubernetesKinds {
+		rows = append(rows, []string{"**" + k.Name + "**: " + k.Doc, strings.Join(k.Targets, ", "), k.How, k.Needs, k.Proof})
+	}
+	return table(rows), nil
+}
+
 // arguments are the names of the arguments that schedules draw for a kind, in the order in which
 // they are met, each with one value.
 func arguments(k nemesis.Kind) []string {

@@ -4,15 +4,16 @@ import "rift/internal/systemfile"
 
 // systemFile are the tables of docs/system-file.md.
 var systemFile = map[string]func() (string, error){
-	"system":    func() (string, error) { return fieldTable("system"), nil },
-	"node":      func() (string, error) { return fieldTable("node"), nil },
-	"ports":     func() (string, error) { return fieldTable("ports"), nil },
-	"client":    func() (string, error) { return fieldTable("client"), nil },
-	"request":   func() (string, error) { return fieldTable("request"), nil },
-	"sql":       func() (string, error) { return fieldTable("sql"), nil },
-	"option":    func() (string, error) { return fieldTable("option"), nil },
-	"fault":     func() (string, error) { return fieldTable("fault"), nil },
-	"variables": func() (string, error) { return variableTable(), nil },
+	"system":     func() (string, error) { return fieldTable("system"), nil },
+	"node":       func() (string, error) { return fieldTable("node"), nil },
+	"ports":      func() (string, error) { return fieldTable("ports"), nil },
+	"client":     func() (string, error) { return fieldTable("client"), nil },
+	"request":    func() (string, error) { return fieldTable("request"), nil },
+	"sql":        func() (string, error) { return fieldTable("sql"), nil },
+	"option":     func() (string, error) { return fieldTable("option"), nil },
+	"fault":      func() (string, error) { return fieldTable("fault"), nil },
+	"kubernetes": func() (string, error) { return fieldTable("kubernetes"), nil },
+	"variables":  func() (string, error) { return variableTable(), nil },
 }
 
 // fieldTable has a row for each field of a part of a system's file.

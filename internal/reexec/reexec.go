@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"rift/harness"
+	"rift/harness/history"
 	"rift/internal/agent"
 )
 
@@ -28,7 +29,7 @@ type Command struct {
 // reports whether it did, and the exit code. If the cluster is auto, it prefers Docker where that
 // answers.
 func (c Command) Do(ctx context.Context, cluster string) (exit int, done bool, err error) {
-	if agent.Inside() {
+	if agent.Inside() || cluster == history.Kubernetes {
 		return 0, false, nil
 	}
 	if cluster == harness.SSH {

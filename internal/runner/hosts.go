@@ -15,7 +15,7 @@ import (
 )
 
 // Clusters lists where nodes can run. With auto it is docker if that is available, or else local.
-var Clusters = []string{"auto", "docker", "local", harness.SSH}
+var Clusters = []string{"auto", "docker", "local", harness.SSH, history.Kubernetes}
 
 // StartDocker is what to do where Docker does not answer.
 const StartDocker = "start it (`systemctl start docker`) and join the group docker; or leave --cluster out, and rift chooses what works here"
@@ -23,6 +23,12 @@ const StartDocker = "start it (`systemctl start docker`) and join the group dock
 // chooseHosts makes the hosts that were asked for.
 func (r Runner) chooseHosts(ctx context.Context, o harness.HostsOptions) (harness.Hosts, error) {
 	switch r.Cluster {
+	case history.Kubernetes:
+		if r.Namespace.Name == "" {
+			return nil, usage.Errorf("--namespace: not given, but the nodes run on Kubernetes")
+		}
+		fmt.Fprintf(r.Out, "namespace %s of context %s\n", r.Namespace.Name, r.Namespace.Context)
+		return harness.NewKubernetes(ctx, o, r.Namespace)
 	case "docker":
 		docker, err := harness.NewDocker(ctx, o)
 		if err != nil {

@@ -26,13 +26,14 @@ import (
 
 // Runner makes runs.
 type Runner struct {
-	Cluster  string    // where nodes run: one of Clusters
-	Hosts    []string  // the machines of the cluster ssh
-	Store    string    // folder in which runs are kept
-	Out      io.Writer // for what is done, and what comes of it
-	Err      io.Writer // for what goes wrong and does not end the run
-	Progress io.Writer
-	Log      *slog.Logger
+	Cluster   string            // where nodes run: one of Clusters
+	Hosts     []string          // the machines of the cluster ssh
+	Namespace history.Namespace // of the cluster kubernetes
+	Store     string            // folder in which runs are kept
+	Out       io.Writer         // for what is done, and what comes of it
+	Err       io.Writer         // for what goes wrong and does not end the run
+	Progress  io.Writer
+	Log       *slog.Logger
 }
 
 // Quiet returns a runner that writes nothing but what goes wrong.
@@ -132,7 +133,7 @@ func (r Runner) carryOut(ctx context.Context, s runspec.Spec, tag, dir string) e
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
-	s.Test.Cluster, s.Test.Hosts = hosts.Kind(), r.Hosts
+	s.Test.Cluster, s.Test.Hosts, s.Test.Namespace = hosts.Kind(), r.Hosts, r.Namespace
 	plan := s.Plan()
 	if err := r.provide(ctx, s.System, hosts); err != nil {
 		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), os.RemoveAll(dir))

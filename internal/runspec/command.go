@@ -65,6 +65,9 @@ func Args(t history.Test, program, planFile string) []string {
 	if t.Cluster == harness.SSH {
 		args = append(args, "--hosts", strings.Join(t.Hosts, ","))
 	}
+	if t.Cluster == history.Kubernetes {
+		args = append(args, t.Namespace.Flags()...)
+	}
 	args = append(args, "--seed", fmt.Sprint(t.Seed))
 	if simulated && t.Schedule != "" && t.Schedule != sim.Schedules[0] {
 		args = append(args, "--schedule", t.Schedule)

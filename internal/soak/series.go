@@ -12,9 +12,10 @@ import (
 type Series struct {
 	Options   runspec.Options // of all runs; the seed is the soak's
 	Workloads []string
-	Cluster   string   // where nodes run, or history.Simulated
-	Hosts     []string // the machines of the cluster ssh
-	Store     string   // folder in which runs are kept
+	Cluster   string            // where nodes run, or history.Simulated
+	Hosts     []string          // the machines of the cluster ssh
+	Namespace history.Namespace // of the cluster kubernetes
+	Store     string            // folder in which runs are kept
 }
 
 // Run draws run number n, from 1: a function of the soak's seed and of n. Each workload comes once
@@ -43,7 +44,7 @@ func (s Series) Run(n int) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	spec.Test.Cluster, spec.Test.Hosts = s.Cluster, s.Hosts
+	spec.Test.Cluster, spec.Test.Hosts, spec.Test.Namespace = s.Cluster, s.Hosts, s.Namespace
 	args := runspec.Args(spec.Test, o.Program, "") // there is no plan as text
 	return Run{
 		Workload: spec.Test.Workload, Seed: spec.Test.Seed, Faults: runspec.FaultKinds(spec.Faults()),

@@ -15,9 +15,12 @@ func (r *reader) complete(d *document) File {
 	if f.Name == "" {
 		f.Name = defaultName(r.path)
 	}
-	if d.compose != "" {
+	switch {
+	case f.Kubernetes != nil:
+		r.kubernetes(&f, d.role)
+	case d.compose != "":
 		r.services(&f, d)
-	} else {
+	default:
 		r.roles(&f, d.role)
 		r.client(&f)
 		for i := range f.Roles {
@@ -149,6 +152,9 @@ const missingRecovery = "missing; the time in which the system serves again want
 // survives checks the kinds of fault that the system survives.
 func (r *reader) survives(f *File) {
 	allowed := kinds()
+	for _, k := range nemesis.KubernetesKinds {
+		allowed = append(allowed, k.Name)
+	}
 	for _, own := range f.Faults {
 		allowed = append(allowed, own.Name)
 	}

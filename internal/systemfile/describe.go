@@ -58,6 +58,8 @@ func Fields() map[string][]Documented {
 		"sql":     documented(sqlFields),
 		"option":  documented(optionFields),
 		"fault":   documented(faultFields),
+
+		"kubernetes": documented(kubernetesFields),
 	}
 }
 

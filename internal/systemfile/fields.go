@@ -25,6 +25,7 @@ var (
 		has("name", systemName, func(d *document, v string) { d.Name = v }, "the system's name; default: the file's name without its ending"),
 		has("doc", text, func(d *document, v string) { d.Doc = v }, "a phrase for rift list"),
 		has("compose", text, func(d *document, v string) { d.compose = v }, "a Docker Compose file, whose services are the roles"),
+		has("kubernetes", object("manifests or a chart, and the labels of pods", kubernetesFields), func(d *document, v Kubernetes) { d.Kubernetes = &v }, "what is installed on Kubernetes, in place of what a node runs; see kubernetes.md"),
 		has("roles", mapping("roles by their names", roleName, object("what a node runs", roleFields)), setRoles, "several kinds of node, in the order in which they are started"),
 		has("clients", text, func(d *document, v string) { d.Clients = v }, "the role whose nodes clients talk to; default: the last"),
 		has("max-nodes", number(1, 9), func(d *document, v int) { d.MaxNodes = v }, "the max that --nodes takes, such as 1 for a server that forms no cluster; default: 9"),

@@ -15,7 +15,9 @@ type File struct {
 	MaxNodes int    // of all roles together; 0: no limit
 	Clients  string // the role whose nodes clients talk to
 	Client   Client
-	Options  []Option // that --set takes
+	// what is installed, if the nodes are pods; their only role then runs nothing by itself
+	Kubernetes *Kubernetes `json:",omitempty"`
+	Options    []Option    // that --set takes
 	// what is done once, on the first node that clients talk to, when the cluster has formed
 	Setup  Command
 	Faults []Fault // of the system's own

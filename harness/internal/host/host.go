@@ -18,6 +18,7 @@ type Node struct {
 	Role string     // of a system with several kinds of node; else empty
 	IP   netip.Addr // its own address, the same over restarts; nodes may use any port on it
 	From netip.Addr // this machine's address on the nodes' network, to which clients bind
+	DNS  string     // by which reference nodes find it, where addresses change; else empty
 	Data string     // its data directory, as its process sees it
 }
 
@@ -49,7 +50,8 @@ type Launch struct {
 	// how the node is started in place of all this as long as its data directory is empty; nil: in
 	// the same way
 	First      *Launch
-	FirstAgain bool // whether First is also used after the node's data have been wiped
+	FirstAgain bool  // whether First is also used after the node's data have been wiped
+	Pods       *Pods // how the nodes run on Kubernetes; nil: they cannot
 }
 
 // Executor is a Hosts that can carry out commands beside a running node.

@@ -1,0 +1,22 @@
+package riftcmd
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestMistakesInTheFlagsOfKubernetes(t *testing.T) {
+	t.Setenv("PATH", t.TempDir()) // without kubectl, no cluster can be reached by mistake
+	for args, want := range map[string]string{
+		"run --cluster kubernetes":          "--namespace: not given",
+		"soak --image rift:1":               "--namespace: not given",
+		"run --namespace a --cluster local": "kubernetes allowed",
+		"bugs --namespace a/b":              "lowercase letters",
+		"bench --cluster kubernetes":        "does not support",
+		"image":                             "one file",
+	} {
+		if code, _, errOut := rift(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errOut, want) {
+			t.Errorf("%s: exit code %d, %s", args, code, errOut)
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package custom
+
+import (
+	"fmt"
+	"strings"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/kubectl"
+	"rift/internal/systemfile"
+	"rift/internal/usage"
+	"rift/nemesis"
+)
+
+// Abilities tells whether an operator manages the system.
+func (s *System) Abilities() []string {
+	if k := s.file.Kubernetes; k != nil && len(k.Operator) > 0 {
+		return []string{nemesis.AbilityOperator}
+	}
+	return nil
+}
+
+// checkKubernetes refuses a file with manifests on another cluster, and one without on Kubernetes.
+func (s *System) checkKubernetes(cluster string) error {
+	switch pods := s.file.Kubernetes != nil; {
+	case pods && cluster != history.Kubernetes:
+		return usage.Errorf("--cluster: %s given, and the nodes of %s are pods; use --cluster kubernetes", cluster, s.Name())
+	case !pods && cluster == history.Kubernetes:
+		return usage.Errorf("--cluster: kubernetes given, but %s lacks the field kubernetes, which names manifests or a chart", s.file.Path)
+	}
+	return nil
+}
+
+// launchPods says how the nodes run on Kubernetes.
+func (s *System) launchPods(r systemfile.Role, variables map[string]string) (_ harness.Launch, err error) {
+	k := s.file.Kubernetes
+	release := strings.ToLower(strings.ReplaceAll(s.Name(), "_", "-"))
+	chart := kubectl.Chart{Release: release, Path: k.Chart, Values: k.Values, Set: make(map[string]string)}
+	for name, value := range k.Set {
+		if chart.Set[name], err = systemfile.Expand(value, variables); err != nil {
+			return harness.Launch{}, fmt.Errorf("kubernetes.set.%s: %w", name, err)
+		}
+	}
+	return harness.Launch{Stop: r.Stop, Pods: &harness.Pods{
+		Manifests: k.Manifests, Chart: chart, Labels: k.Pods, Container: k.Container, Port: r.Ports.Client,
+		Operator: k.Operator, OperatorNamespace: k.OperatorNamespace,
+	}}, nil
+}

@@ -1,0 +1,64 @@
+//go:build linux
+
+package podagent
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"rift/harness/history"
+	"rift/harness/internal/host"
+	"rift/internal/remote"
+	"rift/nemesis/lossyfs"
+)
+
+// Where the files of a reference node are.
+const (
+	Root  = "/var/tmp"            // of all runs' folders, on a machine and in an agent's pod
+	Mount = "/node"               // the node's folder, as the node sees it
+	Data  = Mount + "/" + dataDir // its data directory, likewise
+
+	dataDir    = "data"
+	launchFile = "launch.json"
+)
+
+// Folder is the folder of a reference node on its machine.
+type Folder struct {
+	Tag, Node string
+	Disk      host.DiskOptions
+}
+
+// Path returns the folder's path on the machine.
+func (f Folder) Path() string { return filepath.Join(Root, f.Tag, f.Node) }
+
+// Launch says how the node of a folder is started.
+type Launch struct {
+	Folder    Folder
+	Args, Env []string
+}
+
+// MakeFolder makes a folder with an empty data directory. It returns the lossy file system under
+// that, if the folder has one.
+var MakeFolder = remote.NewFunc("pod.folder", func(ctx context.Context, f Folder) (remote.Ref[*lossyfs.FS], error) {
+	disks := host.NewDisks(host.Options{Tag: f.Tag, Disk: f.Disk})
+	if err := disks.MakeData(f.Node, filepath.Join(f.Path(), dataDir)); err != nil {
+		return remote.Ref[*lossyfs.FS]{}, err
+	}
+	return remote.Keep(ctx, disks.Of(f.Node), disks.Close), nil
+})
+
+// Enable lets a node start whenever its container does.
+var Enable = remote.NewFunc("pod.enable", func(_ context.Context, l Launch) (remote.None, error) {
+	return remote.None{}, history.WriteJSON(filepath.Join(l.Folder.Path(), launchFile), l)
+})
+
+// Disable keeps a node from starting again.
+var Disable = remote.NewFunc("pod.disable", func(_ context.Context, f Folder) (remote.None, error) {
+	return remote.None{}, os.RemoveAll(filepath.Join(f.Path(), launchFile))
+})
+
+// Wipe removes the data of a node.
+var Wipe = remote.NewFunc("pod.wipe", func(_ context.Context, f Folder) (remote.None, error) {
+	return remote.None{}, host.EmptyFolder(filepath.Join(f.Path(), dataDir))
+})

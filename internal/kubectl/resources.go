@@ -1,0 +1,141 @@
+package kubectl
+
+import (
+	"maps"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The types of this file have those fields of the API that Rift reads.
+
+// Metadata is what all objects have.
+type Metadata struct {
+	Name, Namespace, UID string
+	Labels               Labels
+	OwnerReferences      []struct{ Kind string }
+	CreationTimestamp    time.Time
+}
+
+func (m Metadata) uid() string { return m.UID }
+
+// Labels are the labels of an object, or those by which objects are selected.
+type Labels map[string]string
+
+// Has reports whether l has all of the wanted labels.
+func (l Labels) Has(wanted Labels) bool {
+	for name, value := range wanted {
+		if got, ok := l[name]; !ok || got != value {
+			return false
+		}
+	}
+	return true
+}
+
+// String returns the labels as a selector: "app=kv,tier=data".
+func (l Labels) String() string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(l)) {
+		pairs = append(pairs, name+"="+l[name])
+	}
+	return strings.Join(pairs, ",")
+}
+
+// Query returns the query of a URL that selects by the labels.
+func (l Labels) Query() string { return "labelSelector=" + url.QueryEscape(l.String()) }
+
+// Node is a machine of the cluster.
+type Node struct {
+	Metadata `json:"metadata"`
+	Spec     struct{ Taints []Taint }
+	Status   struct {
+		DaemonEndpoints struct{ KubeletEndpoint struct{ Port uint16 } }
+	}
+}
+
+// Taint keeps pods off a machine.
+type Taint struct{ Effect string }
+
+// Pod is a group of containers that share an address.
+type Pod struct {
+	Metadata `json:"metadata"`
+	Spec     struct {
+		NodeName    string
+		HostNetwork bool
+		Containers  []struct{ Name string }
+		Volumes     []struct{ PersistentVolumeClaim struct{ ClaimName string } }
+	}
+	Status struct {
+		Phase             string
+		PodIP, HostIP     netip.Addr
+		Conditions        []Condition
+		ContainerStatuses []Container
+	}
+}
+
+// Condition is one aspect of a pod's state.
+type Condition struct{ Type, Status, Reason, Message string }
+
+// Condition returns the condition of a type, or the zero Condition.
+func (p Pod) Condition(name string) Condition {
+	for _, c := range p.Status.Conditions {
+		if c.Type == name {
+			return c
+		}
+	}
+	return Condition{}
+}
+
+// Ready reports whether all containers of the pod run and pass their probes.
+func (p Pod) Ready() bool { return p.Condition("Ready").Status == "True" }
+
+// Finished reports whether the pod's containers have ended for good.
+func (p Pod) Finished() bool { return p.Status.Phase == "Succeeded" || p.Status.Phase == "Failed" }
+
+// Container returns the status of a container, or the zero Container. The default is the first.
+func (p Pod) Container(name string) Container {
+	if name == "" && len(p.Spec.Containers) > 0 {
+		name = p.Spec.Containers[0].Name
+	}
+	for _, c := range p.Status.ContainerStatuses {
+		if c.Name == name {
+			return c
+		}
+	}
+	return Container{}
+}
+
+// Container is the status of a container.
+type Container struct {
+	Name, Image, ImageID string
+	ContainerID          string
+	RestartCount         int
+	State, LastState     struct{ Waiting, Terminated State }
+}
+
+// State says why a container waits, or how it has ended.
+type State struct {
+	Reason, Message string
+	ExitCode        int
+	ContainerID     string
+}
+
+// Started returns the runtime's ID of the instance that was started last, or "" if none was.
+func (c Container) Started() string {
+	id := c.ContainerID
+	if c.State.Waiting.Reason != "" {
+		id = c.LastState.Terminated.ContainerID
+	}
+	_, id, _ = strings.Cut(id, "://")
+	return id
+}
+
+// Event is what a part of Kubernetes reports about an object.
+type Event struct {
+	Metadata              `json:"metadata"`
+	InvolvedObject        struct{ Kind, Name, UID, FieldPath string }
+	Type, Reason, Message string
+	Count                 int // grows when the same happens again
+}

@@ -1,0 +1,16 @@
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+---
+apiVersion: rift.test/v1
+kind: Store
+metadata: {name: store}
+spec:
+  hostname: store
+  containers:
+  - name: node
+    image: rift
+    args: [node, -id=n1, "-haddr=store:8080", "-raddr=store:7000", /data]
+    volumeMounts: [{name: data, mountPath: /data}]
+  volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]

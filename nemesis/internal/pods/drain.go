@@ -1,0 +1,74 @@
+package pods
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"rift/harness/history"
+	"rift/nemesis/internal/fault"
+)
+
+// Drain drains a machine.
+var Drain = fault.Kind{
+	Name:     "drain",
+	Doc:      "Evicts all nodes from a machine and keeps them off it, as for its maintenance; other pods stay.",
+	Targets:  machineTargets,
+	Harmless: true, Remote: true,
+	How:   "a pod on the machine whose anti-affinity repels the nodes' pods, then the Eviction API",
+	Needs: needs,
+	Proof: "as for evict, and each new pod is on another machine or cannot be scheduled",
+	Draw:  fault.DrawAimed,
+	New: func(p history.PlannedFault) (fault.Fault, error) {
+		return &drain{removal{outage{planned: p}, "evicted", evict, removeTime}}, fault.Check(p, machineTargets, nil)
+	},
+	Able: onKubernetes,
+}
+
+type drain struct{ removal }
+
+// Inject cordons the machines, evicts their nodes, and sees where the scheduler puts these.
+func (f *drain) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
+	machines, err := f.takeMachines(ctx, c, r)
+	if err != nil {
+		return history.Evidence{}, err
+	}
+	if len(machines) == 0 {
+		return fault.SkipTarget(c, f.planned.Target), nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.limit)
+	defer cancel()
+	k := kubernetesOf(c)
+	if err := k.Evict(ctx, f.victims[0].pod, true); err != nil {
+		return f.giveUp(ctx, c, err)
+	}
+	if err := f.change(ctx, machines, k.Cordon); err != nil {
+		return f.giveUp(ctx, c, err)
+	}
+	e, err := f.removeAll(ctx, c)
+	if err != nil || !e.Proven {
+		return e, err
+	}
+	e.Summary = fmt.Sprintf("drained %s: %s", fault.Joined(machines), e.Summary)
+	for _, node := range e.Nodes {
+		var pod Pod
+		fault.Seen(ctx, func() bool {
+			pod = k.Pod(node)
+			return pod.Machine != "" || pod.Unschedulable
+		})
+		switch {
+		case slices.Contains(machines, pod.Machine):
+			e.Proven = false
+			e.Summary += fmt.Sprintf("; but %s came back to %s", node, pod.Machine)
+		case pod.Machine != "":
+			e.Summary += fmt.Sprintf("; %s moved to %s", node, pod.Machine)
+		case pod.Unschedulable:
+			e.Summary += fmt.Sprintf("; %s cannot be scheduled", node)
+		default:
+			e.Proven = false
+			e.Summary += fmt.Sprintf("; but the scheduler has seen no new pod of %s", node)
+		}
+	}
+	return e, nil
+}
