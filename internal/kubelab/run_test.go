@@ -74,6 +74,13 @@ func TestDrainMovesAPod(t *testing.T) {
 	l.event(run, "n2", history.EventNewPod, "")
 }
 
+func TestDrainedNodeWaitsForItsMachine(t *testing.T) {
+	run := newLab(t).valid("at 1s drain n3 for 5s", "--time", "10s")
+	if e := step(run, 1, history.StepInject); !strings.Contains(e.Summary, "n3 cannot be scheduled") {
+		t.Errorf("the data of n3 are on its machine: %s", e.Summary)
+	}
+}
+
 func TestKubernetesNoticesALostMachine(t *testing.T) {
 	l := newLab(t)
 	l.event(l.valid("at 1s lose-node n2 for 35s", "--time", "38s"), "n2", history.EventMachineLost, "m2")

@@ -71,9 +71,25 @@ func deleteOptions(p nemesis.Pod) (kubectl.Object, error) {
 func (h *Hosts) Cordon(ctx context.Context, machine string) (nemesis.Undo, error) {
 	name := fmt.Sprintf("%s-cordon-%08x", h.options.Tag, crc32.ChecksumIEEE([]byte(machine)))
 	undo := func(ctx context.Context) error {
-		return h.api.Delete(ctx, h.api.Path("v1", "pods", name), kubectl.Object{"gracePeriodSeconds": 0})
+		if err := h.api.Delete(ctx, h.api.Path("v1", "pods", name), kubectl.Object{"gracePeriodSeconds": 0}); err != nil {
+			return err
+		}
+		return h.reschedule(ctx)
 	}
 	return undo, h.createOwn(ctx, "cordon", values{"Name": name, "Machine": machine, "Labels": h.labels()})
+}
+
+// reschedule deletes the nodes' pods that have found no machine, so that new ones are tried at
+// once. The end of the pod that repelled them does not wake the scheduler.
+func (h *Hosts) reschedule(ctx context.Context) error {
+	for _, n := range h.nodes {
+		if p := h.Pod(n.name); p.Unschedulable {
+			if err := h.Delete(ctx, p); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // Isolate cuts a machine off from its cluster, unless it has pods that are not the run's.
