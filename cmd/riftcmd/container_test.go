@@ -32,6 +32,7 @@ func dockerGroup(t *testing.T) uint32 {
 // TestAMemberOfTheGroupDockerMakesARun makes a run of somebody who may use the engine and nothing
 // else. Whatever it leaves is that user's own.
 func TestAMemberOfTheGroupDockerMakesARun(t *testing.T) {
+	need.Full(t)
 	group := dockerGroup(t)
 	cmd, home := asNobody(t, "run", "--time", "6500ms")
 	cmd.Args = append(cmd.Args, "--cluster", "docker")
@@ -55,6 +56,7 @@ func TestAMemberOfTheGroupDockerMakesARun(t *testing.T) {
 // TestARunWhoseEngineHasOtherProcessNumbers starts rift in a PID namespace of its own, as in a
 // container that was given the engine's socket.
 func TestARunWhoseEngineHasOtherProcessNumbers(t *testing.T) {
+	need.Full(t)
 	dockerGroup(t)
 	asked, _ := asNobody(t, "run", "--time", "6500ms")
 	cmd := exec.Command("unshare", append([]string{"--pid", "--fork", "--mount-proc", "--kill-child"}, append(asked.Args, "--cluster", "docker")...)...)

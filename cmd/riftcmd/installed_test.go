@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"rift/harness/built"
+	"rift/harness/need"
 )
 
 // TestInstalled packs rift, unpacks it, and uses it in an empty folder, where there is neither Go
 // nor any other program of ours.
 func TestInstalled(t *testing.T) {
+	need.Full(t)
 	dir, bin := t.TempDir(), built.Dir(t)
 	archive := filepath.Join(dir, "rift.tar.gz")
 	for _, command := range [][]string{

@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/machine"
+	"rift/harness/need"
 	"rift/internal/echo"
 )
 
@@ -22,6 +23,7 @@ import (
 // and where other things change meanwhile: it looks for what carries the run's tag. A container and
 // a network of somebody else, with names and labels like those of a run, must stay.
 func TestAKilledRunInContainersIsSweptAway(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	rift, store, draws := built.Program(t, "rift"), t.TempDir(), killDraws(t)
 	name := fmt.Sprintf("rift12345-bystander%d", os.Getpid())

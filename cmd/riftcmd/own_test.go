@@ -37,6 +37,7 @@ func TestAModuleOfOnesOwn(t *testing.T) {
 
 // TestAProgramOfOnesOwn finds the bug of the example's store with the example.
 func TestAProgramOfOnesOwn(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s", "-o", bin+"/", "./"+tickets+"/...")

@@ -20,6 +20,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 var (
@@ -147,6 +148,7 @@ func folder(t *testing.T, out string) string {
 // TestPrintedCommandsCanBePasted makes simulated runs and judges a history. Then it pastes every
 // command that it finds in the output, in the files and on the pages.
 func TestPrintedCommandsCanBePasted(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	d := newDesk(t)
 	const short = "bin/rift sim --time 300ms --nodes 3 --rate 200 --seed "
@@ -236,6 +238,7 @@ func TestCommandsOfRunsOnNodesCanBePasted(t *testing.T) {
 // TestCommandsOfASoakCanBePasted stops a soak in a store of its own, and resumes it as told. Its
 // program is gone when the commands of the summaries are pasted in another place.
 func TestCommandsOfASoakCanBePasted(t *testing.T) {
+	need.Full(t)
 	d := newDesk(t)
 	if err := os.Symlink(built.Program(t, "node.wasm"), filepath.Join(d.dir, "my.wasm")); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/internal/regression"
 )
 
@@ -36,6 +37,7 @@ func simRun(t *testing.T, wasm, store string) string {
 
 // TestFromARunToATest goes the whole way: a run that fails is made again, shrunk and adopted.
 func TestFromARunToATest(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	dir := simRun(t, wasm, store)
