@@ -14,8 +14,11 @@ type tree[V any] struct {
 	disk    *table[V]   // replaces both if the state is in the LSM store
 }
 
+// treeDegree is a quarter of the library's default, since each version copies the nodes it changes.
+const treeDegree = 8
+
 func newTree[V any]() tree[V] {
-	return tree[V]{data: new(btree.Map[string, V]), copying: new(sync.Mutex)}
+	return tree[V]{data: btree.NewMap[string, V](treeDegree), copying: new(sync.Mutex)}
 }
 
 // lookup returns what a key holds, and whether it exists.
