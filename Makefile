@@ -95,8 +95,8 @@ SLOW_TESTS := ./cmd/riftcmd ./harness ./harness/sim ./node ./nemesis/... ./repor
 
 # Many tests mostly wait, so `test` runs more of them at once than there are cores. Its other flags are those of `build`, whose compiled
 # packages it reuses. By default, the race detector sleeps for a second at the end of each process.
-test: GO_TEST = CGO_ENABLED=0 $(GO) test -trimpath -p $(TEST_JOBS) -parallel $$(($(CORES) + 2)) ## run all tests, on real containers where Docker answers
-race: GO_TEST = RIFT_FULL=1 GORACE=atexit_sleep_ms=0 $(GO) test -race ## like test, with the race detector and all rounds of randomized tests; CI runs this
+test: GO_TEST = CGO_ENABLED=0 $(GO) test -trimpath -p $(TEST_JOBS) -parallel $$(($(CORES) + 2)) ## run all but the longest tests, on real containers where Docker answers
+race: GO_TEST = RIFT_FULL=1 GORACE=atexit_sleep_ms=0 $(GO) test -race ## like test, with the race detector, the longest tests and all rounds of randomized ones; CI runs this
 
 # `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.
 test race: build
