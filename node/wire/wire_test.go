@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"rift/node/internal/idle"
 )
 
 // layer is plain TCP.
@@ -177,7 +179,8 @@ func awaitEnd(t *testing.T, w *Transport, to raft.ServerAddress) {
 	t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for deadline := time.Now().Add(patience); slices.ContainsFunc(w.idle[to], (*connection).alive); time.Sleep(time.Millisecond) {
+	alive := func(c *connection) bool { return idle.Alive(c.Conn) }
+	for deadline := time.Now().Add(patience); slices.ContainsFunc(w.idle[to], alive); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("an idle connection to a closed node goes on")
 		}
