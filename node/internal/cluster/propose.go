@@ -100,7 +100,7 @@ func (p *proposer) propose(ctx context.Context, commands ...command.Command) ([]
 }
 
 // run logs entries until the proposer stops. After an entry that was not full, it waits for the
-// outcome. Proposals gather meanwhile: the busier the node, the fewer syncs and messages each costs.
+// outcome. Proposals gather meanwhile, and then share one sync and one message.
 func (p *proposer) run() {
 	defer p.stopped.Done()
 	for {
