@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"rift/harness/need"
 )
 
 // tickets is the example of a program that is a rift with a system, a workload and a fault of its
