@@ -110,7 +110,12 @@ func TestUsersMayDoWhatTheirRolesSay(t *testing.T) {
 		{"ann", "GET", "/v1/kv/entry%2Fann%2Fphone", "", unknown},
 	} {
 		for _, id := range c.ids {
-			if got := c.as(tokens[test.user], id, test.method, test.target, test.body); got != test.want {
+			var got string
+			nodetest.Await(t, "an answer without an election", func() bool {
+				got = c.as(tokens[test.user], id, test.method, test.target, test.body)
+				return got != string(kv.CodeNoLeader) && got != string(kv.CodeLeadershipLost)
+			})
+			if got != test.want {
 				t.Errorf("%q: %s %s %s on %s: %s, want %s", test.user, test.method, test.target, test.body, id, got, test.want)
 			}
 			if test.target == "/v1/auth/users/ann" && test.want == "ok" {

@@ -57,7 +57,7 @@ func (s *System) FaultCommand(fault, step string, n harness.Node, _ []harness.No
 	case step == nemesis.StepInject:
 		script = `: >"$MARKER"`
 	case step == nemesis.StepHeal:
-		script = `rm "$MARKER"`
+		script = `rm -f "$MARKER"`
 	case fault == away:
 		script = `! git ls-remote "$URL"`
 	}

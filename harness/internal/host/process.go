@@ -74,8 +74,9 @@ func Thaw(path string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := g.Frozen(); err != nil {
-		return nil // it has gone, or nothing can freeze it
+	err = g.Thaw()
+	if _, unknown := g.Frozen(); unknown != nil {
+		return nil // it has gone, perhaps just now, or nothing can freeze it
 	}
-	return g.Thaw()
+	return err
 }

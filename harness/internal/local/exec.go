@@ -16,6 +16,7 @@ import (
 	"rift/harness/internal/bridge"
 	"rift/harness/internal/host"
 	"rift/nemesis/netspace"
+	"rift/nemesis/vdso"
 )
 
 var _ host.Executor = (*Hosts)(nil)
@@ -42,6 +43,7 @@ func (l *Hosts) Exec(ctx context.Context, node string, command, env []string) ([
 	if err := netspace.Inside(netspace.Path(bridge.Namespace(l.tag, node)), cmd.Start); err != nil {
 		return nil, err
 	}
+	_ = vdso.AwaitEnd(cmd.Process.Pid) // the clock fault may stop it, which Wait takes for its end
 	if err := cmd.Wait(); err != nil {
 		return printed.Bytes(), host.Output(err, printed.Bytes())
 	}
