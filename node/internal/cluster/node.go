@@ -135,6 +135,9 @@ func (n *Node) openChecked(host config.Host) (*storage.Storage, error) {
 	return s, nil
 }
 
+// minStall is the min time after which a log write counts as stalled.
+const minStall = 2 * time.Second
+
 // assemble builds the node up to the running raft library.
 func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	existing, err := raft.HasExistingState(n.storage.Logs, n.storage.Stable, n.storage.Snapshots)
@@ -162,7 +165,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	if err != nil {
 		return fmt.Errorf("read the data directory: %w", err)
 	}
-	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), 4*n.config.HeartbeatTimeout, n.isLeader)
+	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), max(4*n.config.HeartbeatTimeout, minStall), n.isLeader)
 	logs.WriteInBackground(n.needsFollower)
 	if n.logs = logs; n.storage.Header == nil { // it cannot be skimmed
 		n.logs = n.Machine.KeepStep(logs, last, n.disk.Running)

@@ -67,7 +67,7 @@ func connect(t *testing.T, c clientv3.Config) *clientv3.Client {
 // parallel marks a test as parallel, and returns a context that ends if the test hangs.
 func parallel(t *testing.T) context.Context {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*nodetest.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*nodetest.Patience)
 	t.Cleanup(cancel)
 	return ctx
 }

@@ -47,7 +47,7 @@ type call struct {
 	method, target string
 	in, out        any
 	token          string
-	slow           time.Duration // how long the node may work on it, besides the usual
+	slow           time.Duration // how long the node may work on it, besides the timeout
 }
 
 // do sends a call to one node of a group after another, until one decides it. The error is a
