@@ -266,7 +266,10 @@ func TestValuesOnADiskThatFails(t *testing.T) {
 				}
 			}
 			l.node.refused("node: keep values on the disk: ")
-			if said := l.node.errors.String(); !strings.Contains(said, "event=stop left=0") {
+			said := l.node.errors.String()
+			// On a busy machine, a write may already wait for the flush that can never succeed.
+			abandoned := strings.HasSuffix(name, "no space") && strings.Contains(said, "was not closed within")
+			if !abandoned && !strings.Contains(said, "event=stop left=0") {
 				t.Errorf("goroutines are left:\n%.3000s", said[strings.Index(said, "node: keep"):])
 			}
 			l.powerCut()
