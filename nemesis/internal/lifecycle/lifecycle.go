@@ -151,6 +151,10 @@ func runNode(ctx context.Context, c fault.Cluster, node string) (time.Duration, 
 	}
 	defer p.Close()
 	if p.Ended(ctx, 0) {
+		// The cluster learns of the end a little later, and callers ask it which nodes are down.
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		fault.Seen(ctx, func() bool { now, up := c.Host(node); return !up || now.PID != h.PID })
 		return 0, fmt.Errorf("start %s: process %d: %w", node, h.PID, ErrEndedAtOnce)
 	}
 	return time.Since(start), nil
