@@ -76,7 +76,8 @@ start() {
 # control COUNT COMMAND... is the first process of all.
 control() {
   # Copies of other programs' mounts would keep those busy.
-  findmnt -rno TARGET | grep -E '^/(run/(docker/)?netns|var/lib/(rift|docker))/' |
+  findmnt -rno TARGET,FSTYPE |
+    grep -E '^/(run/(docker/)?netns|var/lib/(rift|docker))/| fuse.lossyfs$' | cut -d' ' -f1 |
     xargs -r umount -cl 2>/dev/null || true
   empty /run
   mkdir "$lab"
