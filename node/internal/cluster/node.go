@@ -57,6 +57,7 @@ type Node struct {
 	answer    func(question []byte) ([]byte, error) // answers what clients of other nodes want
 
 	gate       gate
+	quorum     quorum
 	leadership signal.Broadcast // changes when the leader or this node's role does
 	confirmed  *signal.Coalescer[uint64]
 	asked      *signal.Coalescer[uint64]
@@ -227,6 +228,7 @@ func (n *Node) Run(answer func(question []byte) ([]byte, error)) {
 	n.proposer = newProposer(n)
 	n.peers = peers.NewPeers(n.config.ID, n.host, n.config.HeartbeatTimeout)
 	n.peers.Join = n.config.JoinToken
+	n.quorum = quorum{self: raft.ServerID(n.config.ID), contacts: &n.transport.contacts, probe: n.probeAll}
 	n.confirmed = signal.NewCoalescer(n.confirmLeadership)
 	n.asked = signal.NewCoalescer(n.askReadIndex)
 	n.transport.Answer(n.answerNode)

@@ -81,7 +81,7 @@ func (n *Node) confirmLeadership(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, kv.Definite(kv.CodeNoLeader, "the leader of term %d cannot read its log: %v", term, err)
 	}
-	if err := n.contactQuorum(ctx, term, began); err != nil {
+	if err := n.quorum.confirm(ctx, voters(n.configuration()), term, began); err != nil {
 		return 0, kv.Definite(kv.CodeNoLeader, "the leader of term %d has not reached a quorum", term)
 	}
 	if n.raft.CurrentTerm() != term {
@@ -108,15 +108,6 @@ func (n *Node) committed() (uint64, error) {
 		}
 	}
 	return applied, nil
-}
-
-// contactQuorum probes all voters and waits until a majority of them answered to a message that was
-// sent in the given term and after began.
-func (n *Node) contactQuorum(ctx context.Context, term, began uint64) error {
-	all := voters(n.configuration())
-	want := len(all)/2 + 1
-	n.probeAll(all, term)
-	return n.transport.contacts.awaitLive(ctx, raft.ServerID(n.config.ID), all, term, began, want)
 }
 
 // probeAll sends a heartbeat to each of the servers but this one.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -169,54 +168,5 @@ func (c *contacts) awaitLive(ctx context.Context, self raft.ServerID, voters []r
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	}
-}
-
-// probes sends heartbeats of our own to peers, at most one at a time to each.
-type probes struct {
-	mu      sync.Mutex
-	peers   map[raft.ServerID]*probed
-	sending sync.WaitGroup
-}
-
-// A probed peer has a heartbeat of ours under way, and maybe one that must follow it.
-type probed struct {
-	next *raft.AppendEntriesRequest
-	to   raft.Server
-}
-
-// probe sends a peer a heartbeat, soon, and certainly after the call began. It returns at once.
-func (t *transport) probe(to raft.Server, heartbeat *raft.AppendEntriesRequest) {
-	p := &t.probes
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if busy := p.peers[to.ID]; busy != nil {
-		busy.next, busy.to = heartbeat, to
-		return
-	}
-	peer := &probed{next: heartbeat, to: to}
-	p.peers[to.ID] = peer
-	p.sending.Add(1)
-	go t.send(peer)
-}
-
-// send sends a peer's heartbeats until none is waiting.
-func (t *transport) send(peer *probed) {
-	p := &t.probes
-	defer p.sending.Done()
-	for {
-		p.mu.Lock()
-		heartbeat, to := peer.next, peer.to
-		peer.next = nil
-		if heartbeat == nil {
-			delete(p.peers, to.ID)
-		}
-		p.mu.Unlock()
-		if heartbeat == nil {
-			return
-		}
-		var resp raft.AppendEntriesResponse
-		// a failure shows as a missing contact
-		_ = t.AppendEntries(to.ID, to.Address, heartbeat, &resp)
 	}
 }

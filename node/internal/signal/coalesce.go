@@ -2,6 +2,7 @@ package signal
 
 import (
 	"context"
+	"runtime"
 	"sync"
 )
 
@@ -35,6 +36,7 @@ func (c *Coalescer[T]) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+		runtime.Gosched() // callers that are ready to run join this round
 		c.mu.Lock()
 		r := c.next
 		c.next = nil
