@@ -68,6 +68,12 @@ var value = strings.Repeat("v", 100)
 // An operation makes one request about a key.
 type operation func(key string)
 
+func (op operation) latency(key string) time.Duration {
+	began := time.Now()
+	op(key)
+	return time.Since(began)
+}
+
 func overHTTP(method, body string) func(server) operation {
 	return func(s server) operation {
 		transport := &http.Transport{MaxIdleConnsPerHost: callers}
@@ -122,9 +128,7 @@ func drive(op operation, keys int, rate float64) []time.Duration {
 					}
 					time.Sleep(due - time.Since(start))
 				}
-				began := time.Now()
-				op(key)
-				latencies[i] = append(latencies[i], time.Since(began))
+				latencies[i] = append(latencies[i], op.latency(key))
 			}
 		})
 	}
@@ -144,6 +148,17 @@ func cpu(servers ...server) (sum float64) {
 		sum += 1e6 * s.metric("process_cpu_seconds_total")
 	}
 	return sum
+}
+
+// addedAlone returns the milliseconds that a gateway adds at p50 for a single caller, who never
+// waits for a processor.
+func addedAlone(toLeader, toGateway operation) float64 {
+	var direct, proxied []time.Duration
+	for range 1000 {
+		direct = append(direct, toLeader.latency("0"))
+		proxied = append(proxied, toGateway.latency("0"))
+	}
+	return percentile(proxied, 50) - percentile(direct, 50)
 }
 
 // BenchmarkCost compares a gateway with direct access, at half of the highest direct rate. Each
@@ -168,6 +183,7 @@ func BenchmarkCost(b *testing.B) {
 			b.ReportMetric(percentile(proxied, 50)-percentile(direct, 50), "added-p50-ms")
 			b.ReportMetric((cpu(g)-gatewayBefore)/float64(len(proxied)), "gateway-cpu-µs")
 			b.ReportMetric((cpu(nodes...)-nodesBefore)/float64(len(direct)+len(proxied)), "nodes-cpu-µs")
+			b.ReportMetric(addedAlone(toLeader, toGateway), "alone-added-p50-ms")
 		})
 	}
 	run("http-get", overHTTP("GET", ""))
