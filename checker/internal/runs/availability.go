@@ -174,8 +174,9 @@ func (c Availability) faults(s successes, outages []outage) []faulted {
 	return faults
 }
 
-// during names the faults that an outage overlaps.
+// during names the faults that an outage overlaps. If there are many, it names the first ones.
 func during(faults []faulted, o outage) string {
+	const maxNames = 3
 	var names []string
 	for _, f := range faults {
 		if o.from < f.healed && o.to > f.in {
@@ -184,6 +185,9 @@ func during(faults []faulted, o outage) string {
 	}
 	if len(names) == 0 {
 		return ""
+	}
+	if len(names) > maxNames {
+		names = append(names[:maxNames-1], fmt.Sprintf("%d more faults", len(names)-maxNames+1))
 	}
 	return ", during " + strings.Join(names, " and ")
 }

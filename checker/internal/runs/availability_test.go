@@ -65,3 +65,18 @@ func TestAvailability(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageNamesOnlyTheFirstOfManyFaults(t *testing.T) {
+	var faults []faulted
+	for _, what := range []string{"kill", "pause", "power", "clock"} {
+		faults = append(faults, faulted{what: what, healed: history.Never})
+	}
+	for n, want := range map[int]string{
+		3: ", during kill and pause and power",
+		4: ", during kill and pause and 2 more faults",
+	} {
+		if got := during(faults[:n], outage{interval: interval{1, 2}}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
