@@ -124,6 +124,29 @@ func (l lab) refuses(want string, args ...string) {
 	}
 }
 
+// Kubernetes deletes a run's objects in any order, so a node may restart after its agent has gone.
+func TestLateRestartLeavesNothing(t *testing.T) {
+	l := newLab(t)
+	defer l.await(l.state, l.state())
+	cmd := l.command(t.TempDir(), "--nodes", "1", "--time", "1m")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	restarts := func() string {
+		return l.kubectl("get", "pods", "--selector", "rift-node", "--output", "jsonpath={..restartCount} {..ready}")
+	}
+	l.await(restarts, "0 true")
+	_ = cmd.Process.Kill()
+	_ = cmd.Wait()
+	job := strings.TrimSpace(l.kubectl("get", "jobs", "--output", "name"))
+	l.kubectl("patch", job, "--patch", `{"spec": {"activeDeadlineSeconds": 600}}`)
+	defer l.kubectl("delete", job)
+	l.kubectl("delete", "--cascade=foreground", "daemonsets", "--all")
+	node := strings.TrimSpace(l.cluster("on", "m1", "pgrep", "-x", "rift"))
+	l.cluster("on", "m1", "kill", "-KILL", node)
+	l.await(restarts, "1 true")
+}
+
 // The moments cover the set-up, the faults and the end of a run. RIFT_KILLS is their number.
 func TestKilledHarnessLeavesNothing(t *testing.T) {
 	l := newLab(t)

@@ -55,7 +55,10 @@ func (h *Hosts) createReference(ctx context.Context) error {
 		if n.disk, err = podagent.MakeFolder.Call(ctx, n.host.Machine, folder); err != nil {
 			return err
 		}
-		v := values{"Node": n.name, "Pod": h.referencePod(n.name), "Machine": machine, "Folder": folder.Path(), "Mount": podagent.Mount}
+		v := values{
+			"Node": n.name, "Pod": h.referencePod(n.name), "Machine": machine,
+			"Root": podagent.Root, "Variable": podagent.FolderVariable, "Folder": folder.Path(),
+		}
 		if err := h.createOwn(ctx, "reference", v); err != nil {
 			return err
 		}

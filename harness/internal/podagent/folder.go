@@ -15,10 +15,11 @@ import (
 
 // Where the files of a reference node are.
 const (
-	Root  = "/var/tmp"            // of all runs' folders, on a machine and in an agent's pod
-	Mount = "/node"               // the node's folder, as the node sees it
-	Data  = Mount + "/" + dataDir // its data directory, likewise
+	Root           = "/var/tmp"                 // of all runs' folders, on a machine and in Rift's pods
+	Data           = folderLink + "/" + dataDir // the data directory, as the node sees it
+	FolderVariable = "RIFT_FOLDER"              // has the path of the node's folder
 
+	folderLink = "/node"
 	dataDir    = "data"
 	launchFile = "launch.json"
 )

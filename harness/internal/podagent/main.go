@@ -81,9 +81,15 @@ func siblings() (pids []int) {
 
 // launch waits until the node's folder says how to start the node, and then becomes the node. That
 // keeps a killed node down although the kubelet restarts its container.
+//
+// The folder is linked, not mounted. A runtime creates the source of a mount if it is missing, so a
+// late restart would bring back a folder that cleanUp has removed.
 func launch(ctx context.Context) error {
+	if err := os.Symlink(os.Getenv(FolderVariable), folderLink); err != nil {
+		return err
+	}
 	for sleep.For(ctx, pollInterval) {
-		text, err := os.ReadFile(filepath.Join(Mount, launchFile))
+		text, err := os.ReadFile(filepath.Join(folderLink, launchFile))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
