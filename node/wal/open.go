@@ -168,7 +168,7 @@ func (s *scan) next() (content, blockState, error) {
 // that may have a torn end.
 func (l *Log) loadSegment(s *segment, newest bool) error {
 	in := &scan{segment: s, in: bufio.NewReaderSize(s.file, 256<<10), number: -1}
-	var payload []byte // of one group after the other: nothing that is kept refers to it
+	var payload, previous []byte // of the last two groups: nothing that is kept refers to them
 	for {
 		c, state, err := in.next()
 		if err != nil && err != io.EOF {
@@ -184,7 +184,10 @@ func (l *Log) loadSegment(s *segment, newest bool) error {
 			}
 		}
 		if state != whole || c.group != l.group+1 {
-			return l.loadEnd(in, c, state, err, newest)
+			if err := l.loadEnd(in, c, state, err, newest); err != nil || !newest {
+				return err
+			}
+			return l.rewrite(s, previous)
 		}
 		payload = append(payload, c.payload...)
 		if !c.last {
@@ -194,8 +197,21 @@ func (l *Log) loadSegment(s *segment, newest bool) error {
 			return fmt.Errorf("%s, the group at byte %d: %w", s.path, s.used*blockSize, err)
 		}
 		l.group++
-		s.used, payload = in.number+1, payload[:0]
+		s.used, previous, payload = in.number+1, payload, previous[:0]
 	}
+}
+
+// rewrite writes the last group again, for settle to sync. If its fsync had failed, the group is
+// only in the page cache, and Linux has marked those pages as clean.
+func (l *Log) rewrite(s *segment, payload []byte) error {
+	if l.options.ReadOnly {
+		return nil
+	}
+	first := s.used - blocksOf(len(payload))
+	if _, err := s.file.WriteAt(appendGroup(nil, payload, l.group, s.number, first), first*blockSize); err != nil {
+		return fmt.Errorf("make the log durable: %w", err)
+	}
+	return nil
 }
 
 // loadEnd looks at all that follows the last whole group, from the block on that was just read. It
