@@ -158,10 +158,12 @@ at 7s every 10s power all loss=all for 1s
 		{
 			// Data that could not be synced are in the files until the power fails. A healthy node
 			// has exited by then, and is running again when the second power failure comes.
+			// Fsyncs fail only early, before a snapshot could end a node with the bug too. Such a
+			// node would miss the power failure, and the next one would keep it from starting.
 			Name: "fsync-eio-continue", Doc: "a failed fsync is taken for done",
 			Workload: "set", Checker: "set", Plan: `
-at 2s every 14s disk-error all op=fsync share=1 for 4s
-at 4s every 14s power all loss=all for 1s
+at 1s disk-error all op=fsync share=1 for 4s
+at 2s power all loss=all for 1s
 at 8s every 14s power one loss=all for 2s
 at 11s every 14s disk-error one op=write nth=2 for 3s
 `,
