@@ -68,10 +68,13 @@ func newDelay(p history.PlannedFault) (fault.Fault, error) {
 	if err != nil {
 		return nil, err
 	}
-	// no more than half the delay, so that every packet is delayed
-	jitter, err := fault.Span{Min: 0, Max: delay / 2}.Parse(p, argJitter)
-	if err != nil {
-		return nil, err
+	var jitter time.Duration
+	if _, given := p.Args[argJitter]; given {
+		// no more than half the delay, so that every packet is delayed
+		jitter, err = fault.Span{Min: 0, Max: delay / 2}.Parse(p, argJitter)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return newPacketFault(p, packetEffect{
 		what:     fmt.Sprintf("delayed by %v ± %v", delay, jitter),
