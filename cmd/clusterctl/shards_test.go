@@ -142,4 +142,5 @@ func benchmarkShardMove(b *testing.B, keys int) {
 	elapsed := b.Elapsed()
 	b.ReportMetric(moving.Seconds()*1000, "max-ms-moving")
 	b.ReportMetric(longestWrite(func() { time.Sleep(elapsed) }).Seconds()*1000, "max-ms-resting")
+	command("stop")
 }

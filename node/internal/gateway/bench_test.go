@@ -199,8 +199,8 @@ func BenchmarkFlood(b *testing.B) {
 	run := func(name string, s server) {
 		b.Run(name, func(b *testing.B) {
 			others := overHTTP("GET", "")(s)
-			s.token = "flood" // makes it another client
-			flood := overHTTP("GET", "")(s)
+			// The token makes it another client.
+			flood := overHTTP("GET", "")(server{t: b, address: s.address, token: "flood"})
 			var alone, flooded []time.Duration
 			served := 0
 			for b.Loop() {
@@ -218,6 +218,7 @@ func BenchmarkFlood(b *testing.B) {
 	}
 	run("direct", leader)
 	run("gateway", spawnGateway(leader))
+	run("gateway-rate-1000", spawnGateway(leader, "-client-rate", "1000"))
 }
 
 // BenchmarkWatches has 1,000 clients watch one key, each on its own connection. It measures the

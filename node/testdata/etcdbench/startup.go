@@ -55,7 +55,7 @@ func startUp(ctx context.Context, systems []*system, o options, r *report) error
 	}
 	r.lower(fmt.Sprintf("start-up with %d MB, in s", o.load), took)
 	r.lower(fmt.Sprintf("memory with %d MB, in MiB", o.load), now)
-	r.lower("the most of it, in MiB", most)
+	r.lower("peak memory, in MiB", most)
 	return nil
 }
 
