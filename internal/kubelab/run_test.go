@@ -25,6 +25,7 @@ func TestReferenceNodeIsValid(t *testing.T) {
 		lane a at 19s clock n2 skew=bump offset=1m for 2s
 		lane a at 22s power n3 for 1s`, "--time", "35s")
 	l.event(run, "n1", history.EventRestart, "a fault killed it")
+	l.event(run, "n3", history.EventRestart, "a fault killed it")
 }
 
 func TestBugsAreFound(t *testing.T) {

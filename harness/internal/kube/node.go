@@ -3,6 +3,7 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -76,6 +77,8 @@ func (h *Hosts) Start(ctx context.Context, name string) error {
 // Kill ends a node's container. The kubelet restarts it, but a reference node waits for Start.
 func (h *Hosts) Kill(ctx context.Context, name string) error {
 	n, victim := h.node(name), h.state(name).host
+	// The process may be gone already: a fault such as power sends the signal itself.
+	h.change(func() { n.killer = cmp.Or(n.killer, "a fault") })
 	if h.reference() && victim.Machine != nil {
 		if _, err := podagent.Disable.Call(ctx, victim.Machine, h.folder(name)); err != nil {
 			return err
@@ -84,7 +87,6 @@ func (h *Hosts) Kill(ctx context.Context, name string) error {
 	if victim.PID == 0 {
 		return nil
 	}
-	h.change(func() { n.killer = "a fault" })
 	if _, err := podagent.Kill.Call(ctx, victim.Machine, podagent.Process{PID: victim.PID, Cgroup: victim.Cgroup}); err != nil {
 		return err
 	}
