@@ -51,7 +51,7 @@ func diskOf(c fault.Cluster, node string) (disk remote.Ref[*lossyfs.FS], err err
 
 // checkMounted asks the kernel whether a disk is mounted.
 var checkMounted = remote.NewAction("disk.check", func(disk *lossyfs.FS) error {
-	if !onFuse(disk.Mountpoint()) {
+	if !isMounted(disk.Mountpoint()) {
 		return fmt.Errorf("nothing is mounted on %s", disk.Mountpoint())
 	}
 	return nil

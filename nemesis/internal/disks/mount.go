@@ -2,11 +2,17 @@
 
 package disks
 
-import "golang.org/x/sys/unix"
+import (
+	"path/filepath"
 
-// onFuse reports whether what lies at a path is on a FUSE file system that somebody serves, as the
-// kernel tells it.
-func onFuse(path string) bool {
-	var st unix.Statfs_t
-	return unix.Statfs(path, &st) == nil && st.Type == unix.FUSE_SUPER_MAGIC
+	"golang.org/x/sys/unix"
+)
+
+// isMounted reports whether a file system is mounted on path. It sends no request to that file
+// system: a process that is killed while it waits for its own answer never ends.
+func isMounted(path string) bool {
+	var own, parent unix.Statx_t
+	return unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, 0, &own) == nil &&
+		unix.Statx(unix.AT_FDCWD, filepath.Dir(path), unix.AT_STATX_DONT_SYNC, 0, &parent) == nil &&
+		(own.Dev_major != parent.Dev_major || own.Dev_minor != parent.Dev_minor)
 }

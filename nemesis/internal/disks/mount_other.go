@@ -2,4 +2,4 @@
 
 package disks
 
-func onFuse(string) bool { return false }
+func isMounted(string) bool { return false }

@@ -171,7 +171,7 @@ var (
 		return disk.PowerFail(s.Loss, s.Seed.Rand())
 	})
 	isUnmounted = remote.NewGetter("disk.unmounted", func(disk *lossyfs.FS) (bool, error) {
-		return !onFuse(disk.Mountpoint()), nil
+		return !isMounted(disk.Mountpoint()), nil
 	})
 	remount = remote.NewAction("disk.remount", func(disk *lossyfs.FS) error {
 		if disk.Mounted() {
