@@ -65,8 +65,8 @@ func (r *reader) sees(text string) {
 	defer cancel()
 	var shown string
 	for ctx.Err() == nil {
-		// between two pages there is none
-		if shown, _ = chromedp.Run(ctx, chromedp.Evaluate[string](`document.body?.innerText ?? ""`)); strings.Contains(shown, text) {
+		// A page that still loads does not count: the browser is yet to renumber its nodes.
+		if shown, _ = chromedp.Run(ctx, chromedp.Evaluate[string](`document.readyState === "complete" ? document.body?.innerText ?? "" : ""`)); strings.Contains(shown, text) {
 			return
 		}
 		select {
