@@ -15,7 +15,7 @@ import (
 
 // Where the files of a reference node are.
 const (
-	Root           = "/var/tmp"                 // of all runs' folders, on a machine and in Rift's pods
+	Root           = "/var/tmp"                 // of all runs' folders, also in Rift's pods
 	Data           = folderLink + "/" + dataDir // the data directory, as the node sees it
 	FolderVariable = "RIFT_FOLDER"              // has the path of the node's folder
 
