@@ -19,8 +19,9 @@ import (
 // FS is a lossy file system. It is mounted from Mount until Close, except between PowerFail and
 // Remount. Its methods are safe for concurrent use.
 type FS struct {
-	options Options
-	faults  injector
+	options      Options
+	faults       injector
+	stopWatchdog func()
 
 	life sync.Mutex // guards the fields below
 	// the folder of removed files, locked so that no other FS uses the same backing folder; nil
@@ -38,6 +39,10 @@ func Mount(o Options) (*FS, error) {
 	f := &FS{options: o}
 	if f.aside, err = lockAside(o.Backing); err != nil {
 		return nil, fmt.Errorf("mount a lossy file system: %w", err)
+	}
+	if f.stopWatchdog, err = startWatchdog(o.Mountpoint); err != nil {
+		o.Log.Warn("start the watchdog of a lossy file system", "mountpoint", o.Mountpoint, "error", err)
+		f.stopWatchdog = func() {}
 	}
 	if err := f.Remount(); err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -91,6 +96,7 @@ func (f *FS) Close() error {
 		err = errors.Join(syncfs(f.options.Mountpoint), f.volume.abort(), f.volume.close())
 		f.volume = nil
 	}
+	f.stopWatchdog()
 	err = errors.Join(err, os.RemoveAll(f.aside.Name()), f.aside.Close())
 	f.aside = nil
 	if err != nil {

@@ -36,6 +36,9 @@
 // or working folder is on one. That can deadlock, since the thread that waits for a page may be the
 // one that must serve it.
 //
+// Mount starts the program's own binary once more, as "lossyfs-watchdog". That process never
+// reaches main. It lets the program end if that is killed during a call to its own mount.
+//
 // The package needs /dev/fuse and the right to mount. Its models were checked on Linux 6.18.
 package lossyfs
 

@@ -36,6 +36,7 @@ var children = map[string]func(args []string) error{
 	"mapped": mappedChild,
 	"pebble": pebbleChild,
 	"wal":    walChild,
+	"stuck":  stuckChild,
 	"sync":   syncChild,
 }
 
