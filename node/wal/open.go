@@ -238,14 +238,18 @@ func (l *Log) loadEnd(in *scan, c content, state blockState, err error, newest b
 	if in.number < s.blocks && !room {
 		return s.damage(in.number*blockSize, "the file should be %d bytes long, and is cut off", s.blocks*blockSize)
 	}
-	if l.torn = torn; torn == 0 && in.number >= s.blocks || l.options.ReadOnly {
+	if l.torn = torn; torn == 0 && in.number >= s.blocks && !s.wipeUnfinished() || l.options.ReadOnly {
 		return nil
 	}
 	return s.wipe()
 }
 
 // wipe makes everything free that follows the last group, and gives the file its length.
+//
+// If its fsync fails, the blocks are free only in the page cache. A marker file then tells the next
+// start to wipe them again. It need not be durable, since a power failure empties the cache.
 func (s *segment) wipe() error {
+	_ = os.WriteFile(s.path+wipeSuffix, nil, 0o600) // a full disk must not prevent the start
 	chunk := make([]byte, 64<<10)
 	for at, end := s.used*blockSize, s.blocks*blockSize; at < end; at += int64(len(chunk)) {
 		if _, err := s.file.WriteAt(chunk[:min(int64(len(chunk)), end-at)], at); err != nil {
@@ -255,7 +259,14 @@ func (s *segment) wipe() error {
 	if err := s.file.Sync(); err != nil {
 		return fmt.Errorf("remove a torn write: %w", err)
 	}
+	_ = os.Remove(s.path + wipeSuffix) // if it stays, the next start wipes free blocks
 	return nil
+}
+
+// wipeUnfinished reports whether a wipe has begun and not succeeded.
+func (s *segment) wipeUnfinished() bool {
+	_, err := os.Stat(s.path + wipeSuffix)
+	return err == nil
 }
 
 // carryOut takes in the records of a group of which s.used is the first block.

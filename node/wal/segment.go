@@ -20,8 +20,9 @@ const (
 	firstSegment = 256 << 10
 	maxSegment   = 32 << 20
 
-	suffix = ".wal"
-	unborn = "next.tmp" // the segment that is made ready beforehand
+	suffix     = ".wal"
+	wipeSuffix = ".wipe"    // after the name of a segment: see wipe
+	unborn     = "next.tmp" // the segment that is made ready beforehand
 )
 
 // A segment is one file of the log.
