@@ -31,15 +31,19 @@ func freeAddress() string {
 	return l.Addr().String()
 }
 
-// spawn starts the program node, with an address in place of the argument ADDRESS.
-func spawn(b *testing.B, args ...string) server {
-	s := server{t: b, address: freeAddress()}
-	args[slices.Index(args, "ADDRESS")] = s.address
-	cmd := exec.CommandContext(b.Context(), built.Program(b, "node"), args...)
+// startProcess starts a command that ends with the context of b.
+func startProcess(b *testing.B, cmd *exec.Cmd) {
 	if err := cmd.Start(); err != nil {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = cmd.Wait() })
+}
+
+// spawn starts the program node, with an address in place of the argument ADDRESS.
+func spawn(b *testing.B, args ...string) server {
+	s := server{t: b, address: freeAddress()}
+	args[slices.Index(args, "ADDRESS")] = s.address
+	startProcess(b, exec.CommandContext(b.Context(), built.Program(b, "node"), args...))
 	s.await("/readyz", `"ready"`)
 	return s
 }
@@ -79,21 +83,29 @@ func overHTTP(method, body string) func(server) operation {
 		transport := &http.Transport{MaxIdleConnsPerHost: callers}
 		s.t.Cleanup(transport.CloseIdleConnections)
 		return func(key string) {
-			r := must(http.NewRequest(method, "http://"+s.address+"/v1/kv/"+key, strings.NewReader(body)))
-			if s.token != "" {
-				r.Header.Set("Authorization", "Bearer "+s.token)
-			}
-			response, err := transport.RoundTrip(r)
-			if err != nil {
+			if err := request(transport, s, method, key, body); err != nil {
 				s.t.Error(err)
-				return
-			}
-			defer response.Body.Close()
-			if answer, err := io.ReadAll(response.Body); err != nil || response.StatusCode != http.StatusOK {
-				s.t.Errorf("%s %v", answer, err)
 			}
 		}
 	}
+}
+
+// request makes an HTTP request about a key.
+func request(transport *http.Transport, s server, method, key, body string) error {
+	r := must(http.NewRequest(method, "http://"+s.address+"/v1/kv/"+key, strings.NewReader(body)))
+	if s.token != "" {
+		r.Header.Set("Authorization", "Bearer "+s.token)
+	}
+	response, err := transport.RoundTrip(r)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s: %s", response.Status, answer)
+	}
+	return err
 }
 
 func overGRPC(put bool) func(server) operation {
@@ -161,28 +173,30 @@ func addedAlone(toLeader, toGateway operation) float64 {
 	return percentile(proxied, 50) - percentile(direct, 50)
 }
 
-// BenchmarkCost compares a gateway with direct access, at half of the highest direct rate. Each
-// caller has its own key, so nothing is cached or joined.
+// BenchmarkCost compares a gateway and a relay with direct access, at half of the highest direct
+// rate. Each caller has its own key, so nothing is cached or joined.
 func BenchmarkCost(b *testing.B) {
 	nodes := spawnCluster(b)
-	g := spawnGateway(nodes[0], "-client-rate", "0")
+	g, r := spawnGateway(nodes[0], "-client-rate", "0"), spawnRelay(b, nodes[0])
 	run := func(name string, connect func(server) operation) {
 		b.Run(name, func(b *testing.B) {
-			toLeader, toGateway := connect(nodes[0]), connect(g)
+			toLeader, toGateway, toRelay := connect(nodes[0]), connect(g), connect(r)
 			highest := float64(len(drive(toLeader, callers, 0))) / phase.Seconds()
-			var direct, proxied []time.Duration
+			var direct, proxied, relayed []time.Duration
 			nodesBefore, gatewayBefore := cpu(nodes...), cpu(g)
 			for b.Loop() {
 				direct = append(direct, drive(toLeader, callers, highest/2)...)
 				proxied = append(proxied, drive(toGateway, callers, highest/2)...)
+				relayed = append(relayed, drive(toRelay, callers, highest/2)...)
 			}
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(highest, "max-direct/s")
 			b.ReportMetric(float64(len(proxied))/float64(b.N)/phase.Seconds(), "gateway/s")
 			b.ReportMetric(percentile(direct, 50), "direct-p50-ms")
 			b.ReportMetric(percentile(proxied, 50)-percentile(direct, 50), "added-p50-ms")
+			b.ReportMetric(percentile(relayed, 50)-percentile(direct, 50), "relay-added-p50-ms")
 			b.ReportMetric((cpu(g)-gatewayBefore)/float64(len(proxied)), "gateway-cpu-µs")
-			b.ReportMetric((cpu(nodes...)-nodesBefore)/float64(len(direct)+len(proxied)), "nodes-cpu-µs")
+			b.ReportMetric((cpu(nodes...)-nodesBefore)/float64(len(direct)+len(proxied)+len(relayed)), "nodes-cpu-µs")
 			b.ReportMetric(addedAlone(toLeader, toGateway), "alone-added-p50-ms")
 		})
 	}
@@ -190,35 +204,6 @@ func BenchmarkCost(b *testing.B) {
 	run("http-put", overHTTP("PUT", value))
 	run("grpc-get", overGRPC(false))
 	run("grpc-put", overGRPC(true))
-}
-
-// BenchmarkFlood reads four hot keys 500 times a second, alone and while another client reads them
-// as fast as it can.
-func BenchmarkFlood(b *testing.B) {
-	leader := spawnCluster(b)[0]
-	run := func(name string, s server) {
-		b.Run(name, func(b *testing.B) {
-			others := overHTTP("GET", "")(s)
-			// The token makes it another client.
-			flood := overHTTP("GET", "")(server{t: b, address: s.address, token: "flood"})
-			var alone, flooded []time.Duration
-			served := 0
-			for b.Loop() {
-				alone = append(alone, drive(others, 4, 500)...)
-				var flooding sync.WaitGroup
-				flooding.Go(func() { served += len(drive(flood, 4, 0)) })
-				flooded = append(flooded, drive(others, 4, 500)...)
-				flooding.Wait()
-			}
-			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(percentile(alone, 99), "alone-p99-ms")
-			b.ReportMetric(percentile(flooded, 99), "flooded-p99-ms")
-			b.ReportMetric(float64(served)/float64(b.N)/phase.Seconds(), "flood/s")
-		})
-	}
-	run("direct", leader)
-	run("gateway", spawnGateway(leader))
-	run("gateway-rate-1000", spawnGateway(leader, "-client-rate", "1000"))
 }
 
 // BenchmarkWatches has 1,000 clients watch one key, each on its own connection. It measures the

@@ -21,7 +21,16 @@ import (
 	"rift/node/internal/shard"
 )
 
-func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
+func TestMain(m *testing.M) {
+	switch {
+	case os.Getenv(relayVariable) != "":
+		relay(os.Getenv(relayVariable))
+	case os.Getenv(floodVariable) != "":
+		flood(os.Getenv(floodVariable))
+	default:
+		os.Exit(built.Main(m))
+	}
+}
 
 const joinToken = "secret"
 
