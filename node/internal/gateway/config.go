@@ -37,7 +37,7 @@ type Config struct {
 
 // DefaultConfig returns the defaults.
 func DefaultConfig() Config {
-	return Config{ID: "gateway", CacheAge: time.Second, CacheBytes: 64 << 20, ClientRate: 2000, MaxRequests: 8192}
+	return Config{ID: "gateway", CacheAge: time.Second, CacheBytes: 64 << 20, ClientRate: 1000, MaxRequests: 8192}
 }
 
 // Validate reports every field that is out of range, by the name of its flag.
