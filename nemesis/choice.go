@@ -43,7 +43,7 @@ func ParseChoices(parts []string) ([]Choice, error) {
 // Fitting are all kinds that a run can have, each with all its targets.
 func Fitting(s fault.Setting) []Choice {
 	var fitting []Choice
-	for _, k := range Kinds {
+	for _, k := range slices.Concat(Kinds, learnedKinds()) {
 		if k.Fits == nil || k.Fits(s) == nil {
 			fitting = append(fitting, Choice{Kind: k, Targets: k.Targets})
 		}

@@ -63,8 +63,11 @@ var Kinds = []fault.Kind{
 // builtInKinds are the Kinds before any is added.
 var builtInKinds = slices.Clone(Kinds)
 
-func builtIn(name string) bool {
-	return slices.ContainsFunc(builtInKinds, func(k fault.Kind) bool { return k.Name == name })
+func builtIn(name string) bool { return slices.ContainsFunc(builtInKinds, named(name)) }
+
+// named returns a function that reports whether a kind has the name.
+func named(name string) func(fault.Kind) bool {
+	return func(k fault.Kind) bool { return k.Name == name }
 }
 
 // Find looks a kind of fault up by its name.

@@ -11,8 +11,8 @@ import (
 // swarm draws them only if they are named.
 var KubernetesKinds = []fault.Kind{pods.Evict, pods.Delete, pods.Drain, pods.Lose, pods.StopOperator}
 
-// AllKinds returns Kinds and KubernetesKinds.
-func AllKinds() []fault.Kind { return slices.Concat(Kinds, KubernetesKinds) }
+// AllKinds returns Kinds, the faults that Learn has added, and KubernetesKinds.
+func AllKinds() []fault.Kind { return slices.Concat(Kinds, learnedKinds(), KubernetesKinds) }
 
 // What KubernetesKinds need of a cluster.
 type (

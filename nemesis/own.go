@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/processes"
@@ -28,27 +29,35 @@ const (
 	ArgTo       = processes.ArgTo
 )
 
-// Learn adds the faults of a system to Kinds. What was learned before under the same name is
-// forgotten, so that files may change. It refuses the names of other faults.
+// learned holds the faults that Learn has added. They are kept out of Kinds, which is read without
+// a lock.
+var learned struct {
+	sync.Mutex
+	kinds []Kind
+}
+
+// Learn lets plans and swarms use the faults of a system. A fault replaces one that was learned
+// under the same name, so that files may change. Learn refuses the names of Rift's own faults. It is
+// safe for concurrent use.
 func Learn(faults []Own) error {
-	kinds := Kinds
 	for _, f := range faults {
-		i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == f.Name })
-		switch {
-		case i >= 0 && !learned[f.Name]:
+		if slices.ContainsFunc(Kinds, named(f.Name)) {
 			return fmt.Errorf("fault %s: Rift has a fault of this name; choose another one", f.Name)
-		case i >= 0:
-			kinds = slices.Delete(slices.Clone(kinds), i, i+1)
 		}
-		learned[f.Name] = true
-		kinds = append(slices.Clone(kinds), f.Kind())
 	}
-	Kinds = kinds
+	learned.Lock()
+	defer learned.Unlock()
+	for _, f := range faults {
+		learned.kinds = append(slices.DeleteFunc(learned.kinds, named(f.Name)), f.Kind())
+	}
 	return nil
 }
 
 // Learned reports whether a kind of fault is there because of Learn.
-func Learned(kind string) bool { return learned[kind] }
+func Learned(kind string) bool { return slices.ContainsFunc(learnedKinds(), named(kind)) }
 
-// learned are the names of the faults that Learn has added.
-var learned = make(map[string]bool)
+func learnedKinds() []Kind {
+	learned.Lock()
+	defer learned.Unlock()
+	return slices.Clone(learned.kinds)
+}

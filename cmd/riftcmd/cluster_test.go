@@ -96,7 +96,7 @@ func truncate(t *testing.T, path string) {
 	}
 }
 
-// trigger is a writer that does something when a text appears.
+// trigger is a buffer that does something when a text appears. It is safe for concurrent use.
 type trigger struct {
 	mu   sync.Mutex
 	seen bytes.Buffer

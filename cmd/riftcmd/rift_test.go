@@ -1,7 +1,6 @@
 package riftcmd
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"os"
@@ -20,7 +19,7 @@ import (
 // rift runs the program without the process around it.
 func rift(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
-	var o, e bytes.Buffer
+	var o, e trigger // progress and warnings are written concurrently
 	code = run(t.Context(), args, &o, &e)
 	return code, o.String(), e.String()
 }

@@ -58,9 +58,7 @@ func levels() (all []string) {
 // kinds are the kinds of fault.
 func kinds() (all []string) {
 	for _, k := range nemesis.Kinds {
-		if !nemesis.Learned(k.Name) { // it may be of this very file, read before
-			all = append(all, k.Name)
-		}
+		all = append(all, k.Name)
 	}
 	return all
 }
