@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -177,9 +178,15 @@ func addedAlone(toLeader, toGateway operation) float64 {
 // rate. Each caller has its own key, so nothing is cached or joined.
 func BenchmarkCost(b *testing.B) {
 	nodes := spawnCluster(b)
-	g, r := spawnGateway(nodes[0], "-client-rate", "0"), spawnRelay(b, nodes[0])
+	measureCost(b, nodes, spawnGateway(nodes[0], "-client-rate", "0"), spawnRelay(b, nodes[0]))
+}
+
+// measureCost measures each kind of request directly, through a gateway and through a relay.
+func measureCost(b *testing.B, nodes []server, g, r server) {
 	run := func(name string, connect func(server) operation) {
 		b.Run(name, func(b *testing.B) {
+			defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+			runtime.SetDefaultGOMAXPROCS() // the process may be pinned to fewer cores
 			toLeader, toGateway, toRelay := connect(nodes[0]), connect(g), connect(r)
 			highest := float64(len(drive(toLeader, callers, 0))) / phase.Seconds()
 			var direct, proxied, relayed []time.Duration
