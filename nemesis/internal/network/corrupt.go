@@ -56,7 +56,7 @@ func newCorrupt(p history.PlannedFault) (fault.Fault, error) {
 		seen, count = "changed", func(t netspace.Trace) int { return t.Strange }
 	}
 	return newPacketFault(p, packetEffect{
-		what:    fmt.Sprintf("corrupted (%v %%, checksum %s)", share*100, checksum),
+		what:    fmt.Sprintf("corrupted (%s, checksum %s)", percent(share), checksum),
 		filter:  filterSpec{Kind: corrupting, Share: share, Mend: checksum == mended},
 		probe:   netspace.Stream{Packets: probePackets(share), Size: 64},
 		shows:   func(t netspace.Trace) bool { return len(t.Arrivals) > 0 && showsShare(count(t), t.Sent, share) },

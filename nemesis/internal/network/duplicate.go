@@ -36,7 +36,7 @@ func newDuplicate(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what:     fmt.Sprintf("repeated (%v %%)", share*100),
+		what:     fmt.Sprintf("repeated (%s)", percent(share)),
 		filter:   filterSpec{Kind: duplicating, Share: share},
 		probe:    netspace.Stream{Packets: probePackets(share), Size: 64, Twice: true},
 		shows:    func(t netspace.Trace) bool { return showsShare(t.Copies(), t.Sent, share) },

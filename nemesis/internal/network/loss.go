@@ -35,7 +35,7 @@ func newLoss(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what:    fmt.Sprintf("lost (%v %%)", share*100),
+		what:    fmt.Sprintf("lost (%s)", percent(share)),
 		filter:  filterSpec{Kind: losing, Share: share},
 		probe:   netspace.Stream{Packets: probePackets(share), Size: 64},
 		shows:   func(t netspace.Trace) bool { return len(t.Arrivals) > 0 && showsShare(t.Missing(), t.Sent, share) },
@@ -43,6 +43,9 @@ func newLoss(p history.PlannedFault) (fault.Fault, error) {
 		clients: true,
 	}, fault.ArgShare)
 }
+
+// percent formats a share without the rounding errors of its multiplication.
+func percent(share float64) string { return fmt.Sprintf("%.4g %%", share*100) }
 
 // probePackets is how many packets a share is measured with: on average at least twenty of them are
 // hit, and at least twenty are not.

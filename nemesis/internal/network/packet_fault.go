@@ -49,7 +49,7 @@ type packetFault struct {
 	mu      sync.Mutex        // nodes get their filters side by side
 	filters map[string]placedFilter
 	in      bool   // from the first filter until all are seen to be gone
-	met     uint64 // packets that had met the fault when it was taken out
+	met     uint64 // packets that have met filters which are gone
 }
 
 // placedFilter is the filter of a node that receives. It keeps its namespace alive.
@@ -129,15 +129,14 @@ func (f *packetFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 	e := history.Evidence{Nodes: f.hit.nodes, Links: f.hit.links}
 	began := time.Now()
 	f.in = true
-	receivers := f.receivers()
-	if err := fault.Each(len(receivers), func(i int) error { return f.place(c, receivers[i]) }); err != nil {
+	if err := f.placeAll(c); err != nil {
 		return e, err
 	}
 	e.Applied = time.Since(began)
 	if err := f.prove(ctx, c, &e); err != nil {
 		return e, err
 	}
-	if e.Measures["measured_links"] == 0 { // a partition has come between
+	if e.Measures["measured_links"] == 0 { // a partition or a kill has come between
 		if err := f.removeFilters(); err != nil {
 			return e, err
 		}
@@ -160,6 +159,12 @@ func (f *packetFault) receivers() []string {
 	return slices.Compact(nodes)
 }
 
+// placeAll calls place for all receivers at once.
+func (f *packetFault) placeAll(c fault.Cluster) error {
+	receivers := f.receivers()
+	return fault.Each(len(receivers), func(i int) error { return f.place(c, receivers[i]) })
+}
+
 // place puts a node's filter in, unless it is in the node's namespace already. A node that is down
 // has none, and gets its filter when it has been started.
 func (f *packetFault) place(c fault.Cluster, node string) error {
@@ -176,8 +181,10 @@ func (f *packetFault) place(c fault.Cluster, node string) error {
 		return nil
 	}
 	if placed {
-		_ = old.Close() // the node has left its namespace, or a sender its address
+		hits, _ := filterHits.Get(old.Ref) // none if its machine is lost
+		_ = old.Close()                    // the node has left its namespace, or a sender its address
 		f.mu.Lock()
+		f.met += hits
 		delete(f.filters, node)
 		f.mu.Unlock()
 	}
@@ -210,26 +217,31 @@ func (f *packetFault) site(c fault.Cluster, h fault.Host) packets.Site {
 // Reapply puts a node's filter in again, whose namespace went with its processes, and measures the
 // links to it.
 func (f *packetFault) Reapply(ctx context.Context, c fault.Cluster, node string) (history.Evidence, bool, error) {
-	c = seeClients(c)
-	for _, l := range f.hit.links { // the node may have come back with another address
-		if l[0] == node && f.in {
-			if err := f.place(c, l[1]); err != nil {
-				return history.Evidence{Nodes: []string{node}}, true, err
-			}
-		}
-	}
-	if !slices.Contains(f.receivers(), node) {
+	if !f.in {
 		return history.Evidence{}, false, nil
 	}
+	c = seeClients(c)
 	e := history.Evidence{Nodes: []string{node}, Links: linksTo(node, f.hit.links)}
 	began := time.Now()
-	if err := f.place(c, node); err != nil {
+	// on all nodes, since this one may have come back with another address
+	if err := f.placeAll(c); err != nil {
 		return e, true, err
+	}
+	if len(e.Links) == 0 {
+		return history.Evidence{}, false, nil
 	}
 	e.Applied = time.Since(began)
 	err := f.prove(ctx, c, &e)
+	if err == nil && e.Measures["measured_links"] == 0 {
+		return unmeasured(node), true, nil
+	}
 	e.Summary = "again on " + node + ": " + e.Summary
 	return e, true, err
+}
+
+// unmeasured is the evidence of a Reapply that had no link to measure.
+func unmeasured(node string) history.Evidence {
+	return fault.Skip("again on " + node + ", but none of its links could be measured")
 }
 
 // removeFilters takes all filters out. Whatever goes wrong, their sockets are closed, and the

@@ -220,3 +220,11 @@ func TestPacketFaultIsHealedAgainUntilItIsProven(t *testing.T) {
 		t.Errorf("heal again: %+v", e)
 	}
 }
+
+func TestPercent(t *testing.T) {
+	for share, want := range map[float64]string{0.14: "14 %", 0.29: "29 %", 0.025: "2.5 %"} {
+		if got := percent(share); got != want {
+			t.Errorf("percent(%v) = %q, want %q", share, got, want)
+		}
+	}
+}

@@ -21,10 +21,15 @@ func (f *packetFault) prove(ctx context.Context, c fault.Cluster, e *history.Evi
 	measured := make(map[link]netspace.Trace)
 	shown := 0
 	fault.Seen(ctx, func() bool {
-		var open []link
-		if open, err = uncut(c, e.Links); err != nil {
+		// A node that has just started has no filter yet, and its Reapply waits for this proof.
+		if err = f.placeAll(c); err != nil {
 			return true
 		}
+		var open []link
+		if open, err = uncut(c, e.Links); err != nil || len(open) == 0 {
+			return true
+		}
+		maps.DeleteFunc(measured, func(l link, t netspace.Trace) bool { return !f.shows(t) && !slices.Contains(open, l) })
 		todo := slices.DeleteFunc(open, func(l link) bool { return f.shows(measured[l]) })
 		maps.Copy(measured, f.traces(ctx, c, todo))
 		shown = 0
@@ -54,7 +59,8 @@ func (f *packetFault) prove(ctx context.Context, c fault.Cluster, e *history.Evi
 
 // hits counts the packets that have met the fault. A filter whose namespace is gone cannot be
 // asked, and counts as none.
-func (f *packetFault) hits() (all uint64) {
+func (f *packetFault) hits() uint64 {
+	all := f.met
 	for _, filter := range f.filters {
 		n, _ := filterHits.Get(filter.Ref)
 		all += n

@@ -194,6 +194,9 @@ func (p *partition) Reapply(ctx context.Context, c fault.Cluster, node string) (
 	if err != nil {
 		return e, true, err
 	}
+	if tried == 0 {
+		return unmeasured(node), true, nil
+	}
 	e.Proven = silent == tried
 	e.Measures = map[string]float64{"cut_links": float64(len(e.Links)), "probed_links": float64(tried), "silent_links": float64(silent)}
 	e.Summary = fmt.Sprintf("again on %s: %d of %d probes over cut links timed out", node, silent, tried)

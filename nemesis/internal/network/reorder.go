@@ -47,7 +47,7 @@ func newReorder(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	return newPacketFault(p, packetEffect{
-		what:     fmt.Sprintf("held back for %v (%v %%)", hold, share*100),
+		what:     fmt.Sprintf("held back for %v (%s)", hold, percent(share)),
 		filter:   filterSpec{Kind: reordering, Share: share, Delay: hold},
 		probe:    netspace.Stream{Packets: probePackets(share), Size: 64},
 		shows:    func(t netspace.Trace) bool { return showsShare(t.Overtaken(), t.Sent, share) },
