@@ -140,7 +140,7 @@ func (f *packetFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 		if err := f.removeFilters(); err != nil {
 			return e, err
 		}
-		f.in = false
+		f.in, f.met = false, 0
 		return nothing, nil
 	}
 	name, value, saw := f.measure(slices.Collect(maps.Values(before)))

@@ -274,6 +274,9 @@ func (f *restart) summarize(e *history.Evidence) {
 		}
 	}
 	e.Measures["restarts"] = float64(len(f.done))
-	e.Summary = fmt.Sprintf("%d restarts, of %s, one after the other; all run again; the longest: %s", len(f.done), fault.Joined(e.Nodes), longest)
+	e.Summary = "no restart was completed; all run again"
+	if len(f.done) > 0 {
+		e.Summary = fmt.Sprintf("%d restarts, of %s, one after the other; all run again; the longest: %s", len(f.done), fault.Joined(e.Nodes), longest)
+	}
 	slices.Sort(e.Nodes)
 }

@@ -3,6 +3,7 @@ package processes
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"rift/harness/history"
@@ -59,7 +60,7 @@ func TestRestartKeepsWhatItCannotStart(t *testing.T) {
 	if _, err := f.Heal(t.Context(), faulttest.Unstartable{ProcessCluster: c, Err: noStart}); !errors.Is(err, noStart) || c.Board().Free("n1") {
 		t.Errorf("heal: %v, board %v", err, c.Board().Taken())
 	}
-	if e := faulttest.Heal(t, f, c); !e.Proven || !c.Board().Free("n1") {
+	if e := faulttest.Heal(t, f, c); !e.Proven || !c.Board().Free("n1") || !strings.HasPrefix(e.Summary, "no restart was completed") {
 		t.Errorf("heal again: %+v", e)
 	}
 }
