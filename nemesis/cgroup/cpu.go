@@ -109,7 +109,7 @@ func microseconds(text string) (time.Duration, error) {
 }
 
 // Prefer gives the group the max priority for processors, so that it can reach its limit even on a
-// busy machine. undo restores the old priority.
+// busy machine. Without a limit it can starve all other processes. undo restores the old priority.
 func (g Group) Prefer() (undo func() error, err error) {
 	h, err := g.at(CPU)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"time"
 
 	"rift/harness/history"
@@ -80,7 +81,7 @@ func (l *cpuLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, error)
 		return fault.Proof{}, err
 	}
 	applied := time.Since(start)
-	u, err := useCPU(ctx, g, func(u cpuUse) bool { return u.stops >= cpuStops })
+	u, err := reachLimit(ctx, g)
 	if err != nil {
 		return fault.Proof{}, err
 	}
@@ -137,6 +138,33 @@ type cpuUse struct {
 // share is how much of one CPU the group used.
 func (u cpuUse) share() float64 { return float64(u.used) / float64(max(u.took, 1)) }
 
+var (
+	// preferred has an element for each group that has the max priority. Each may use half a CPU at
+	// most, so half of the machine is left for others, and for Rift, which must end the probes.
+	preferred = make(chan struct{}, runtime.NumCPU())
+	prefer    = cgroup.Group.Prefer // replaced in tests
+)
+
+// reachLimit runs a probe in a limited group until the kernel has stopped it often enough. The group
+// has the max priority meanwhile, since it might never reach its limit on a busy machine.
+func reachLimit(ctx context.Context, g cgroup.Group) (cpuUse, error) {
+	select {
+	case preferred <- struct{}{}:
+		defer func() { <-preferred }()
+	case <-ctx.Done():
+		return cpuUse{}, nil // nothing was seen
+	}
+	undo, err := prefer(g)
+	if err != nil {
+		return cpuUse{}, err
+	}
+	u, err := useCPU(ctx, g, func(u cpuUse) bool { return u.stops >= cpuStops })
+	if failed := undo(); failed != nil && g.Exists() {
+		err = errors.Join(err, failed)
+	}
+	return u, err
+}
+
 // useCPU has a probe use all the CPU time that it can get inside a group, until enough was seen, at
 // most for fault.ProofTime.
 func useCPU(ctx context.Context, g cgroup.Group, enough func(cpuUse) bool) (u cpuUse, err error) {
@@ -150,15 +178,6 @@ func useCPU(ctx context.Context, g cgroup.Group, enough func(cpuUse) bool) (u cp
 	if err != nil {
 		return u, err
 	}
-	undo, err := g.Prefer()
-	if err != nil {
-		return u, err
-	}
-	defer func() {
-		if failed := undo(); failed != nil && g.Exists() {
-			err = errors.Join(err, failed)
-		}
-	}()
 	start := time.Now()
 	p := groupProbe{g, []cgroup.Controller{cgroup.CPU, cgroup.Accounting}, "while :; do :; done"}
 	_, ran := p.run(ctx, func() bool {
