@@ -125,6 +125,9 @@ var (
 	absences = append([]string{"kill", "power", "wipe"}, pauses...) // no node that was hit runs meanwhile
 )
 
+// damages are the kinds of fault that change what a node has stored.
+var damages = []string{"bit-flip", "truncate"}
+
 // hit returns the last fault of some kinds that was on a node between two times.
 func (s *scene) hit(node string, kinds []string, from, to time.Duration) *fault {
 	for i := range slices.Backward(s.faults) {

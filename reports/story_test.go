@@ -161,6 +161,17 @@ func TestWhoIsToBlame(t *testing.T) {
 	}
 }
 
+func TestADivergedNodeIsToldWithItsDamage(t *testing.T) {
+	flip := fault{Kind: "bit-flip", Nodes: []string{"n1"}, State: faultProven, Start: time.Second, End: 2 * time.Second}
+	s := newScene(troubled(), []fault{flip})
+	for node, want := range map[string]string{"n1": "n1 had its data damaged (bit-flip, 1.000 s to 2.000 s).", "n2": "n2"} {
+		v := violation{Suspect: s.suspect(nil, checker.Anomaly{Kind: "diverged", Node: node})}
+		if got := v.blame(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestAPausedLeaderIsCalledOne(t *testing.T) {
 	run := &history.Run{Views: []history.View{{Time: 1001 * time.Millisecond, Node: "n1", State: "leader"}, {Time: 2 * time.Second, Node: "n1"}}}
 	s := newScene(run, nil)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -37,7 +38,7 @@ func (s suspect) Told() string {
 	if rest, ok := strings.CutPrefix(s.Story, s.Node+" "); ok {
 		return " " + rest
 	}
-	if s.Node == "" {
+	if s.Node == "" || s.Story == "" {
 		return s.Story
 	}
 	return ": " + s.Story
@@ -63,7 +64,7 @@ func (s *scene) suspect(ops []history.Operation, a checker.Anomaly) suspect {
 	}
 	answer := lastOf(proof, func(o *history.Operation) bool { return o.Node == a.Node && o.Type != history.Info })
 	if answer == nil || a.Node == "" {
-		return suspect{Node: a.Node, Cause: kindName(a.Kind)}
+		return suspect{Node: a.Node, Story: s.damage(a.Node), Cause: kindName(a.Kind)}
 	}
 	if early := unsafeRead(proof, answer); a.Kind == "dirty-read" && early != nil {
 		is := s.blame(early, "showed a value that was not safe yet", a.Kind)
@@ -80,6 +81,16 @@ func (s *scene) suspect(ops []history.Operation, a checker.Anomaly) suspect {
 		return s.earlyOrLate(early, answer, a.Kind)
 	}
 	return s.blameOneOf(ack, answer, a.Kind)
+}
+
+// damage says when a fault last changed a node's data, which may show at any later time. It returns
+// "" if none did.
+func (s *scene) damage(node string) string {
+	f := s.hit(node, damages, 0, math.MaxInt64)
+	if f == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s had its data damaged (%s, %s to %s).", node, f.Kind, moment(f.Start), moment(f.End))
 }
 
 // kindName returns the name of a kind of anomaly, for groups: "Stale read", "G2-item".
