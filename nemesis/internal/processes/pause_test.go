@@ -97,6 +97,32 @@ func TestPauseOutlivesItsNode(t *testing.T) {
 	}
 }
 
+// endedStopper stops a node that has just ended.
+type endedStopper struct {
+	processStopper
+	looks int
+}
+
+func (*endedStopper) stop() error { return nil }
+
+func (s *endedStopper) threads() (all, stopped int, err error) {
+	s.looks++
+	return 0, 0, nil
+}
+
+var newEndedStopper = stopperFunc("test.ended", func(fault.Host) (stopper, error) { return new(endedStopper), nil })
+
+func TestPauseDoesNotWaitForANodeThatHasEnded(t *testing.T) {
+	c := faulttest.NewProcessCluster(t, 1)
+	f := faulttest.MakeFault(t, Pause, history.PlannedFault{Target: fault.All}).(*stopFault)
+	f.newStopper = newEndedStopper
+	e := faulttest.Inject(t, f, c)
+	if looks := f.stopped[0].stopper.Value().(*endedStopper).looks; e.Proven || looks != 1 {
+		t.Errorf("after %d looks: %+v", looks, e)
+	}
+	faulttest.Heal(t, f, c)
+}
+
 func TestAgentResumesWithoutHarness(t *testing.T) {
 	c := faulttest.NewProcessCluster(t, 1)
 	agent := faulttest.ThroughAgent(t, c)

@@ -57,11 +57,10 @@ func (f *stopFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (
 		return e, fmt.Errorf("%s: %w", f.planned.Kind, err)
 	}
 	var threads, stopped int
-	e.Proven = fault.Seen(ctx, func() bool {
-		var all bool
-		threads, stopped, all, err = f.count()
-		return all || err != nil
-	}) && err == nil
+	fault.Seen(ctx, func() bool {
+		threads, stopped, e.Proven, err = f.count()
+		return stopped == threads || err != nil // do not wait for a node that has ended
+	})
 	if err != nil {
 		return e, fmt.Errorf("%s: %w", f.planned.Kind, err)
 	}
