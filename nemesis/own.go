@@ -37,8 +37,8 @@ var learned struct {
 }
 
 // Learn lets plans and swarms use the faults of a system. A fault replaces one that was learned
-// under the same name, so that files may change. Learn refuses the names of Rift's own faults. It is
-// safe for concurrent use.
+// under the same name, so that files may change. Learn refuses the names of Rift's own faults. It
+// is safe for concurrent use.
 func Learn(faults []Own) error {
 	for _, f := range faults {
 		if slices.ContainsFunc(Kinds, named(f.Name)) {

@@ -145,8 +145,8 @@ var (
 	prefer    = cgroup.Group.Prefer // replaced in tests
 )
 
-// reachLimit runs a probe in a limited group until the kernel has stopped it often enough. The group
-// has the max priority meanwhile, since it might never reach its limit on a busy machine.
+// reachLimit runs a probe in a limited group until the kernel has stopped it often enough. The
+// group has the max priority meanwhile, since it might never reach its limit on a busy machine.
 func reachLimit(ctx context.Context, g cgroup.Group) (cpuUse, error) {
 	select {
 	case preferred <- struct{}{}:
