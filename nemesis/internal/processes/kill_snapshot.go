@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"time"
 
@@ -48,23 +49,33 @@ var KillSnapshot = fault.Kind{
 	Able: ableToKillSnapshot,
 }
 
-// ableToKillSnapshot says why no node can be killed while it writes a snapshot; nil if each can. It
-// tries to watch the folders in which snapshots are written.
+// ableToKillSnapshot says why no node can be killed while it writes a snapshot; nil if some can. It
+// tries to watch the folders in which snapshots are written. A node without data has none.
 func ableToKillSnapshot(c fault.Cluster) error {
 	s, err := snapshotterOf(c)
 	if err != nil {
 		return err
 	}
+	var missing error
+	watched := false
 	for _, node := range c.Nodes() {
 		h, up := c.Host(node)
 		if !up {
 			continue
 		}
 		t, err := watchSnapshots(context.Background(), s, h)
-		if err != nil {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			missing = fmt.Errorf("%s: %w", node, err)
+		case err != nil:
 			return fmt.Errorf("%s: %w", node, err)
+		default:
+			t.Close()
+			watched = true
 		}
-		t.Close()
+	}
+	if !watched {
+		return missing
 	}
 	return nil
 }

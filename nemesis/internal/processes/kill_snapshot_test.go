@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"rift/harness/history"
@@ -113,5 +114,28 @@ func TestKillSnapshotSkipsANodeThatWritesNone(t *testing.T) {
 func TestKillSnapshotNeedsASystemThatWritesSnapshots(t *testing.T) {
 	if err := KillSnapshot.Able(faulttest.NewProcessCluster(t, 1)); err == nil {
 		t.Error("a cluster that knows of no snapshots was found able")
+	}
+}
+
+// gatewayCluster has nodes without a folder for snapshots.
+type gatewayCluster struct {
+	*snapshotCluster
+	gateways []string
+}
+
+func (c gatewayCluster) Unfinished(node string) (folder, pattern string, ok bool) {
+	if slices.Contains(c.gateways, node) {
+		return filepath.Join(c.folder, "missing"), "*.tmp", true
+	}
+	return c.snapshotCluster.Unfinished(node)
+}
+
+func TestKillSnapshotNeedsOneNodeWithSnapshots(t *testing.T) {
+	c := newSnapshotCluster(t, nil)
+	if err := KillSnapshot.Able(gatewayCluster{c, []string{"n1", "n3"}}); err != nil {
+		t.Errorf("with two gateways: %v", err)
+	}
+	if err := KillSnapshot.Able(gatewayCluster{c, c.Nodes()}); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("with gateways only: %v", err)
 	}
 }
