@@ -144,3 +144,21 @@ func bytesIn(path string) int64 {
 	}
 	return info.Size()
 }
+
+func TestASoakGivesUpIfNodesDoNotStart(t *testing.T) {
+	needCluster(t)
+	store := t.TempDir()
+	args := []string{
+		"soak", "--system", kvFile(t, ", -no-such-flag"), "--cluster", "local", "--store", store, "--name", "night", "--runs", "9",
+		"--run-time", "2s", "--nemesis", "kill",
+	}
+	out, exit, record := soaked(t, built.Program(t, "rift"), args)
+	if exit != exitFailed || len(record.Runs) != 5 {
+		t.Errorf("exit %d after %d runs, want %d after 5\n%s", exit, len(record.Runs), exitFailed, out)
+	}
+	for _, run := range record.Runs {
+		if run.Outcome != reports.OutcomeUnmade || !strings.Contains(run.Reason, "no-such-flag") {
+			t.Errorf("run %d is %s: %s", run.Number, run.Outcome, run.Reason)
+		}
+	}
+}

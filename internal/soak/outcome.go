@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +22,9 @@ import (
 
 // errKilled is the error of a run that was killed with its soak.
 var errKilled = errors.New("it was killed with the soak")
+
+// exitFailed is the exit code of a run that could not be made.
+const exitFailed = 3
 
 // note records the outcome of a run whose process has ended: what it wrote on standard error, and
 // its error. A run that ended before it was judged is judged as far as it went.
@@ -43,6 +47,9 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 	if err != nil {
 		run.Reason = strings.TrimSpace(run.Reason + "; what it left cannot be judged: " + err.Error())
 		return
+	}
+	if exit := new(exec.ExitError); errors.As(failed, &exit) && exit.ExitCode() == exitFailed && report.Verdict != checker.Invalid {
+		return // its own error says more than the verdict on what it left
 	}
 	run.Reason, run.Violations = report.Reason, store.Violations(report)
 	run.Alike = alike(report)
