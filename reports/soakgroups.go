@@ -66,6 +66,8 @@ func (s *Soak) judge() (checker.Verdict, string) {
 		return checker.Invalid, fmt.Sprintf("%d of %s broke a promise, in %s.", c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "way"))
 	case c.Valid > 0:
 		return checker.Valid, fmt.Sprintf("No promise was broken, and %d of %s put the system to the test.", c.Valid, plural.Count(made, "run"))
+	case made == 0 && c.Unmade > 0:
+		return checker.Unknown, "No run could be made."
 	}
 	return checker.Unknown, fmt.Sprintf("Nothing was proven in %s.", plural.Count(made, "run"))
 }

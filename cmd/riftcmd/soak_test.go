@@ -153,11 +153,11 @@ func TestASoakGivesUpIfNodesDoNotStart(t *testing.T) {
 		"--run-time", "2s", "--nemesis", "kill",
 	}
 	out, exit, record := soaked(t, built.Program(t, "rift"), args)
-	if exit != exitFailed || len(record.Runs) != 5 {
+	if exit != exitFailed || len(record.Runs) != 5 || !strings.Contains(out, "No run could be made.") {
 		t.Errorf("exit %d after %d runs, want %d after 5\n%s", exit, len(record.Runs), exitFailed, out)
 	}
 	for _, run := range record.Runs {
-		if run.Outcome != reports.OutcomeUnmade || !strings.Contains(run.Reason, "no-such-flag") {
+		if run.Outcome != reports.OutcomeUnmade || !strings.Contains(run.Reason, "no-such-flag") || strings.Contains(run.Reason, run.Dir) {
 			t.Errorf("run %d is %s: %s", run.Number, run.Outcome, run.Reason)
 		}
 	}

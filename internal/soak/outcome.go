@@ -49,7 +49,9 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 		return
 	}
 	if exit := new(exec.ExitError); errors.As(failed, &exit) && exit.ExitCode() == exitFailed && report.Verdict != checker.Invalid {
-		return // its own error says more than the verdict on what it left
+		// Its error says more than the verdict. Without the folder, equal errors form one group.
+		run.Reason = strings.ReplaceAll(run.Reason, dir, "FOLDER")
+		return
 	}
 	run.Reason, run.Violations = report.Reason, store.Violations(report)
 	run.Alike = alike(report)
@@ -104,7 +106,7 @@ func outcome(r checker.Report) reports.SoakOutcome {
 // unmadeReason says why a run could not be made, as far as its process did.
 func unmadeReason(stderr string, failed error) string {
 	if at := strings.LastIndex(stderr, "rift: "); at >= 0 {
-		return strings.TrimSpace(stderr[at+len("rift: "):])
+		return strings.Join(strings.Fields(stderr[at+len("rift: "):]), " ")
 	}
 	if failed != nil {
 		return failed.Error()
