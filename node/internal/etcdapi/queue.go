@@ -21,7 +21,7 @@ import (
 const (
 	// defaultTTL is the time to live of the lease for a contender that has none, in seconds.
 	defaultTTL = 60
-	// leaveTimeout bounds the deletion of the key of a contender that has given up.
+	// leaveTimeout bounds each write for a contender that has given up.
 	leaveTimeout = 5 * time.Second
 )
 
@@ -40,18 +40,31 @@ func (s *Server) contend(ctx context.Context, name, value []byte, lease int64) (
 		lease = granted.ID
 	}
 	own := &v3electionpb.LeaderKey{Name: name, Key: fmt.Appendf(nil, "%s/%x", name, lease), Lease: lease}
-	put, err := s.keys().Put(ctx, &pb.PutRequest{Key: own.Key, Value: value, Lease: lease, PrevKv: true})
+	// A put that is abandoned may still happen, and its key would block all who come later.
+	writing, cancel := outliving(ctx, leaveTimeout)
+	defer cancel()
+	put, err := s.keys().Put(writing, &pb.PutRequest{Key: own.Key, Value: value, Lease: lease, PrevKv: true})
 	if err != nil {
 		return nil, err
 	}
 	own.Rev = cmp.Or(put.PrevKv.GetCreateRevision(), put.Header.Revision)
 	header, err := s.awaitTurn(ctx, own)
-	if err != nil && put.PrevKv == nil {
+	if err = cmp.Or(err, ctx.Err()); err != nil && put.PrevKv == nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 		defer cancel()
 		_, _ = s.leave(ctx, own) // if this fails, the key goes with its lease
 	}
 	return &v3electionpb.CampaignResponse{Header: header, Leader: own}, err
+}
+
+// outliving returns a context that ends a given time after ctx.
+func outliving(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(by, cancel) })
+	return longer, func() {
+		stop()
+		cancel()
+	}
 }
 
 // awaitTurn returns once no key is ahead of a contender's. It watches only the one next to it.

@@ -3,6 +3,7 @@ package etcdapi_test
 import (
 	"context"
 	"fmt"
+	"sync"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -53,6 +54,28 @@ func TestLocksExcludeThoseOfTheClientLibrary(t *testing.T) {
 	fails(nil, mutex.TryLock(ctx))(t, concurrency.ErrLocked)
 	must(locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: fmt.Appendf(nil, "l/%x", kept)}))(t)
 	must(0, mutex.TryLock(ctx))(t)
+}
+
+func TestContendersThatGiveUpAtOnceLeaveNoKeys(t *testing.T) {
+	ctx := parallel(t)
+	_, c := pair(t)
+	locks := v3lockpb.NewLockClient(c.ActiveConnection())
+	var requests []*v3lockpb.LockRequest
+	for range 50 {
+		requests = append(requests, &v3lockpb.LockRequest{Name: []byte("l"), Lease: int64(must(c.Grant(ctx, 600))(t).ID)})
+	}
+	must(locks.Lock(ctx, requests[0]))(t)
+	queue := c.Watch(ctx, "l/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	<-queue
+	impatient, giveUp := context.WithCancel(ctx)
+	var waiting sync.WaitGroup
+	for _, r := range requests[1:] {
+		waiting.Go(func() { _, _ = locks.Lock(impatient, r) })
+	}
+	<-queue // the keys of others are still being put
+	giveUp()
+	waiting.Wait()
+	nodetest.Await(t, "the holder's key alone", func() bool { return must(c.Get(ctx, "l/", clientv3.WithPrefix()))(t).Count == 1 })
 }
 
 func TestElections(t *testing.T) {
