@@ -3,11 +3,12 @@
 package values
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"runtime"
 	"slices"
-	"sync/atomic"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -22,9 +23,6 @@ const (
 	// that wait to be written.
 	cacheBytes    = 32 << 20
 	memTableBytes = 16 << 20
-	// flushBytes is about how much of what is removed may stay on the disk until something is
-	// written.
-	flushBytes = 8 << 20
 	// levelZeroFiles is how many files one read may have to look at before writes wait for the
 	// engine to merge them: never, since who writes is the state machine.
 	levelZeroFiles = 1000
@@ -34,7 +32,9 @@ const (
 // moves down its levels without being copied.
 type engine struct {
 	*pebble.DB
-	removed atomic.Int64 // bytes since the last flush
+	garbage    *garbage
+	stop       context.CancelFunc // ends compact
+	compacting sync.WaitGroup
 }
 
 // openDisk opens an empty engine. It has no log of its own, because nothing in it is needed by
@@ -60,12 +60,36 @@ func openEngine(on vfs.FS, dir string, failed func(error)) (disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &engine{DB: db}, nil
+	ctx, stop := context.WithCancel(context.Background())
+	e := &engine{DB: db, garbage: newGarbage(), stop: stop}
+	e.compacting.Go(func() { e.compact(ctx, failed) })
+	return e, nil
+}
+
+// compact frees the space of removed records until ctx is done. Pebble alone would wait for further
+// writes: it does not compact deletions that overlap no others.
+func (e *engine) compact(ctx context.Context, failed func(error)) {
+	for {
+		first, last, ok := e.garbage.take(ctx)
+		if !ok {
+			return
+		}
+		const split = true // smaller compactions need less free space
+		if err := e.Compact(ctx, keyOf(first), keyOf(last+1), split); err != nil {
+			if ctx.Err() == nil {
+				failed(fmt.Errorf("compact: %w", err))
+			}
+			return
+		}
+	}
 }
 
 func keyOf(number uint64) []byte { return binary.BigEndian.AppendUint64(nil, number) }
 
-func (e *engine) set(number uint64, b []byte) error { return e.Set(keyOf(number), b, pebble.NoSync) }
+func (e *engine) set(number uint64, b []byte) error {
+	e.garbage.noteSet(len(b))
+	return e.Set(keyOf(number), b, pebble.NoSync)
+}
 
 func (e *engine) get(number uint64) ([]byte, error) {
 	b, release, err := e.Get(keyOf(number))
@@ -75,21 +99,19 @@ func (e *engine) get(number uint64) ([]byte, error) {
 	return slices.Clone(b), release.Close()
 }
 
-// remove has the engine flush now and then: a removal frees nothing as long as it is only in
-// memory.
 func (e *engine) remove(number uint64, length int) error {
 	if err := e.DeleteSized(keyOf(number), uint32(length), pebble.NoSync); err != nil {
 		return err
 	}
-	if e.removed.Add(int64(length)) < flushBytes {
-		return nil
-	}
-	e.removed.Store(0)
-	_, err := e.AsyncFlush()
-	return err
+	e.garbage.noteRemoved(number, length)
+	return nil
 }
 
-func (e *engine) close() error { return e.Close() }
+func (e *engine) close() error {
+	e.stop()
+	e.compacting.Wait()
+	return e.Close()
+}
 
 // An engineLog hears what the engine says. Only its last words count.
 type engineLog func(error)

@@ -4,6 +4,7 @@ package values
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -41,5 +42,39 @@ func TestADiskThatCannotSyncIsGoodEnough(t *testing.T) {
 	}
 	if err := d.close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// Pebble's own compactions leave all of these records on the disk, since no two flushes of
+// deletions overlap.
+func TestRecordsRemovedInOrderLeaveAnIdleDisk(t *testing.T) {
+	const length = 16 << 10
+	const records = 4 * garbageBytes / length
+	dir := t.TempDir()
+	d, err := openDisk(dir, func(err error) { t.Error(err) })
+	check(t, err)
+	defer func() { check(t, d.close()) }()
+	record := func(number uint64) []byte { return slices.Repeat(keyOf(number), length/8) }
+	for number := range uint64(records) {
+		check(t, d.set(number, record(number)))
+	}
+	check(t, d.(*engine).Compact(t.Context(), keyOf(0), keyOf(records), false))
+	for number := range uint64(records) {
+		if number%100 != 0 {
+			check(t, d.remove(number, length))
+		}
+	}
+	await(t, "the disk forgets", func() bool { return sizeOf(t, dir) < garbageBytes*5/4 })
+	for number := uint64(0); number < records; number += 100 {
+		if b, err := d.get(number); err != nil || !slices.Equal(b, record(number)) {
+			t.Errorf("record %d has changed: %v", number, err)
+		}
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

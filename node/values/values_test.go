@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io/fs"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -94,21 +95,19 @@ func TestANilStoreKeepsAllInMemory(t *testing.T) {
 	}
 }
 
-// sizeOf is how many bytes the files in a folder have.
+// sizeOf returns how many bytes the files in a folder have.
 func sizeOf(t *testing.T, dir string) (size int64) {
 	t.Helper()
-	err := filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return err
-		}
-		info, err := e.Info()
-		if err == nil {
-			size += info.Size()
-		}
-		return err
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // files come and go
+	entries, err := os.ReadDir(dir)
+	if err != nil {
 		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil {
+			size += info.Size()
+		} else if !errors.Is(err, fs.ErrNotExist) { // files come and go
+			t.Fatal(err)
+		}
 	}
 	return size
 }
@@ -131,13 +130,13 @@ func testTheDiskForgets(t *testing.T, length int) {
 	s := open(t, dir, 100)
 	var texts []string
 	var kept []Value
-	for i := range 4 * flushBytes / length {
+	for i := range 4 * garbageBytes / length {
 		text := randomText(r, length)
 		if v := s.Keep(Of(text)); i%100 == 0 {
 			texts, kept = append(texts, text), append(kept, v)
 		}
 	}
-	await(t, "the disk forgets", func() bool { runtime.GC(); return sizeOf(t, dir) < 2*flushBytes })
+	await(t, "the disk forgets", func() bool { runtime.GC(); return sizeOf(t, dir) < 2*garbageBytes })
 	for i, v := range kept {
 		if !v.Is(texts[i]) {
 			t.Fatalf("the text %d has become another", i)
