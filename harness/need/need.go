@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -57,6 +58,15 @@ func Histories(t testing.TB) string {
 func Kernel(t testing.TB, err error) {
 	t.Helper()
 	check(t, err, "")
+}
+
+// KernelAllows is like Kernel for a command that must succeed.
+func KernelAllows(t testing.TB, name string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(name, args...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		Kernel(t, fmt.Errorf("`%s`: %w: %s", cmd, err, strings.Join(strings.Fields(string(out)), " ")))
+	}
 }
 
 // Kubernetes is for the cluster that `make kubernetes-test` starts. Its programs take minutes to

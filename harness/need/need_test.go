@@ -74,3 +74,14 @@ func TestWhatIsMissing(t *testing.T) {
 		})
 	}
 }
+
+func TestKernelAllowsQuotesTheCommand(t *testing.T) {
+	t.Setenv(listed, "")
+	if got := end(func(t testing.TB) { KernelAllows(t, "true") }); got != "went on" {
+		t.Errorf("a command that succeeds: %s", got)
+	}
+	got := end(func(t testing.TB) { KernelAllows(t, "sh", "-c", "echo no; echo moon >&2; false") })
+	if !strings.HasPrefix(got, "skipped: ") || !strings.HasSuffix(got, "false`: exit status 1: no moon") {
+		t.Errorf("a command that fails: %s", got)
+	}
+}

@@ -52,8 +52,8 @@ func withMachines(t *testing.T, n int, f func(l *lab)) {
 	for _, program := range []string{"ssh", "sshd", "ip", "nft", "nsenter"} {
 		need.Program(t, program)
 	}
-	need.Kernel(t, exec.Command("unshare", "--net", "--time", "sh", "-c",
-		"ip link add v type vxlan id 1 dstport 1 && ip tuntap add t mode tap").Run())
+	need.KernelAllows(t, "unshare", "--net", "--time", "sh", "-c",
+		"ip link add v type vxlan id 1 dstport 1 && ip tuntap add t mode tap")
 	cmd := exec.Command("../../../docs/examples/machines.sh", fmt.Sprint(n), os.Args[0], "-test.v", "-test.timeout=20m", "-test.run=^"+t.Name()+"$")
 	cmd.Env = append(os.Environ(), insideVariable+"=1", built.Inherited(t))
 	out, err := cmd.CombinedOutput()

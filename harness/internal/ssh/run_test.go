@@ -5,7 +5,6 @@ package ssh_test
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -86,7 +85,7 @@ func TestDoctorProvesEveryFault(t *testing.T) {
 func TestAnOrdinaryUserTestsAFile(t *testing.T) {
 	need.Full(t)
 	need.Program(t, "python3")
-	need.Kernel(t, exec.Command("setpriv", "--reuid=65534", "unshare", "-rn", "ip", "tuntap", "add", "t", "mode", "tap").Run())
+	need.KernelAllows(t, "setpriv", "--reuid=65534", "unshare", "-rn", "ip", "tuntap", "add", "t", "mode", "tap")
 	withMachines(t, 1, func(l *lab) {
 		l.write("kv.yaml", "program: ./kv.py\nrun: exec $PROGRAM 8080 $DATA\nport: 8080\nnodes: 1\n"+
 			"http: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}")
