@@ -26,6 +26,8 @@ const (
 	// levelZeroFiles is how many files one read may have to look at before writes wait for the
 	// engine to merge them: never, since who writes is the state machine.
 	levelZeroFiles = 1000
+	// compactionRecords limits the range of a compaction, and so the free space that it needs.
+	compactionRecords = 8192
 )
 
 // An engine is a log-structured store. Since numbers only grow, what it writes seldom overlaps, and
@@ -74,12 +76,15 @@ func (e *engine) compact(ctx context.Context, failed func(error)) {
 		if !ok {
 			return
 		}
-		const split = true // smaller compactions need less free space
-		if err := e.Compact(ctx, keyOf(first), keyOf(last+1), split); err != nil {
-			if ctx.Err() == nil {
-				failed(fmt.Errorf("compact: %w", err))
+		for from := first; from <= last; from += compactionRecords {
+			err := e.Compact(ctx, keyOf(from), keyOf(min(from+compactionRecords, last+1)), false)
+			if ctx.Err() != nil {
+				return
 			}
-			return
+			if err != nil {
+				failed(fmt.Errorf("compact: %w", err))
+				return
+			}
 		}
 	}
 }
