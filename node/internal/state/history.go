@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"slices"
 	"sort"
 )
 
@@ -28,8 +29,7 @@ func newLink(place uint64, replaces bool) link {
 func (l link) place() uint64  { return uint64(l >> 1) }
 func (l link) replaces() bool { return l&1 == 1 }
 
-// chunkSize is how many changes share one piece of memory, which is given back when all of them are
-// forgotten.
+// chunkSize is how many changes share one piece of memory.
 const chunkSize = 512
 
 // A chunk holds consecutive changes. Those behind used belong to nobody yet; the others never
@@ -146,10 +146,22 @@ func (l *changelog) forget(revision uint64, drop func(*change)) {
 		l.forgotten = c.digest(l.forgotten)
 		l.first++
 	}
-	if l.disk == nil {
-		l.chunks = l.chunks[l.first/chunkSize-old.first/chunkSize:]
+	if l.disk == nil && l.first > old.first {
+		l.trimChunks(old.first)
 	}
 	l.compacted = max(l.compacted, revision)
+}
+
+// trimChunks drops the changes from a place up to first. It copies what shares memory with them, or
+// the garbage collector would keep their values.
+func (l *changelog) trimChunks(place uint64) {
+	l.chunks = slices.Clone(l.chunks[l.first/chunkSize-place/chunkSize:])
+	if from := l.first % chunkSize; from > 0 {
+		to := min(from+l.next-l.first, chunkSize)
+		rest := &chunk{used: int(to)}
+		copy(rest.changes[from:to], l.chunks[0].changes[from:to])
+		l.chunks[0] = rest
+	}
 }
 
 // after returns the place of the first change with a revision above the given one, which is not

@@ -8,8 +8,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
@@ -155,5 +157,26 @@ func TestAnAnswerThatIsTooLongIsRefused(t *testing.T) {
 	}
 	if a, err := s.Query(&Query{Limit: maxListed / size}, 1, hold); err != nil || len(a.Items) != maxListed/size || !a.More || held != 2*maxListed {
 		t.Errorf("with a limit: %v, and %d bytes are held", err, held)
+	}
+}
+
+// No write follows the compaction, as on a node whose disk is nearly full.
+func TestACompactionReleasesAllThatItForgets(t *testing.T) {
+	for _, writes := range []uint64{10, chunkSize, 2*chunkSize + 10} {
+		m := spillingMachine(t)
+		put := command.Command{Op: command.OpPut, Key: "a", Value: "value"}
+		applyNext(m, put)
+		one := m.store.ValueBytes()
+		for range writes - 1 {
+			applyNext(m, put)
+		}
+		for _, kept := range []uint64{3, 1} {
+			applyNext(m, command.Compact(writes+1-kept))
+			for deadline := time.Now().Add(time.Minute); m.store.ValueBytes() != kept*one; runtime.GC() {
+				if time.Now().After(deadline) {
+					t.Fatalf("%d of %d values are held, want %d", m.store.ValueBytes()/one, writes, kept)
+				}
+			}
+		}
 	}
 }
