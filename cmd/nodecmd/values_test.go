@@ -6,11 +6,34 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 )
+
+func TestAnIdleNodeFreesTheSpaceOfCompactedValues(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	p := launch(t, "-id", "n1", "-pprof", dir)
+	files := func() int {
+		paths, _ := filepath.Glob(filepath.Join(dir, "values", "*.value")) // the pattern is valid
+		return len(paths)
+	}
+	for i := range 40 {
+		p.must("PUT", fmt.Sprint("/v1/kv/k", i), strings.Repeat("v", 64<<10))
+	}
+	if files() == 0 {
+		t.Fatal("the values are not on the disk")
+	}
+	p.must("DELETE", "/v1/kv?prefix=k", "")
+	p.must("POST", "/v1/compact?revision="+revisionIn(t, p.must("GET", "/v1/status", "")), "")
+	p.await("the values' files are gone", func() bool {
+		p.must("GET", "/debug/pprof/heap?gc=1", "") // an idle node collects every two minutes
+		return files() == 0
+	})
+}
 
 // BenchmarkValues writes 1 GiB of values of 64 KiB to one node, kills it, and starts it again, for
 // each place where values can be kept. It says how fast that was, and how much memory the node took

@@ -112,7 +112,7 @@ func (l *Log) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 
 // StoreLogs stores entries, each behind the last, and returns when they are on disk. If the first
 // leaves a gap, it follows a snapshot, and all that came before is removed. The log keeps the
-// entries: they must not be changed any more.
+// entries' data, which must not be changed any more.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
 	for len(entries) > 0 {
 		l.mu.Lock()
@@ -141,6 +141,8 @@ func (l *Log) stage(entries []*raft.Log) (int, error) {
 			l.payload = appendRemoval(l.payload, all.first, all.last)
 			l.index.remove(all)
 		}
+		// A pointer into one of raft's futures would keep the future's response alive.
+		e = new(*e)
 		at := len(l.payload)
 		l.payload = appendEntry(l.payload, e)
 		l.staged = append(l.staged, staged{e, at, len(l.payload) - at})

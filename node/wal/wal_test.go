@@ -9,9 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
+	"weak"
 
 	"github.com/hashicorp/raft"
 )
@@ -391,5 +393,23 @@ func TestHeadersSurviveARestart(t *testing.T) {
 			t.Errorf("start %d: got %+v, %t", i, h, ok)
 		}
 		l.Close()
+	}
+}
+
+// A leader's entry is a field of the future that holds the state machine's answer.
+func TestTheCacheDoesNotKeepWhatSurroundsAnEntry(t *testing.T) {
+	l := open(t, t.TempDir())
+	future := &struct {
+		log      raft.Log
+		response *[1 << 10]byte
+	}{*entry(1, 1, "data"), new([1 << 10]byte)}
+	response := weak.Make(future.response)
+	must(t, l.StoreLog(&future.log))
+	runtime.GC()
+	if response.Value() != nil {
+		t.Error("the response is still reachable")
+	}
+	if got, want := contents(t, l), (model{entries: []*raft.Log{entry(1, 1, "data")}}); !got.equal(want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
