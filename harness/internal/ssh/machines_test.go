@@ -43,6 +43,10 @@ func withMachines(t *testing.T, n int, f func(l *lab)) {
 		for i := range n {
 			l.names = append(l.names, fmt.Sprint("m", i+1))
 		}
+		// The machines inherit the mounts of other packages' tests, which vanish when those end.
+		for _, name := range l.names {
+			l.on(name, "cat /proc/mounts >/run/inherited")
+		}
 		l.before = l.state()
 		defer l.awaitClean()
 		f(l)
@@ -85,7 +89,7 @@ func (l *lab) state() string {
 	const script = `
 ip -br link | cut -d' ' -f1
 nft list tables
-grep rift /proc/mounts
+grep -vxFf /run/inherited /proc/mounts | grep rift
 find /tmp /var/tmp /root /var/lib/rift /run/rift /run/netns -mindepth 1 -maxdepth 1 2>/dev/null
 grep -hv '^sshd' /proc/[0-9]*/comm 2>/dev/null
 [ -z "$DOCKER" ] || { docker ps -aq; docker images -aq; docker network ls -q; }`
