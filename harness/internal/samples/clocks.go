@@ -40,6 +40,7 @@ type clockWatcher struct {
 	watch   remote.Ref[*vdso.Watch]
 	last    history.ClockSample
 	written time.Duration
+	offset  time.Duration // from the time of the node's machine to that of the run
 }
 
 // WatchClocks records the clocks of all nodes until the context ends. Where they cannot be read,
@@ -96,10 +97,18 @@ func (w *clockWatcher) read(ctx context.Context, h nemesis.Host, up bool, now fu
 		return s, false
 	}
 	s = history.ClockSample{
-		Time: before, Node: w.node, Wall: v.Wall.Offset, WallRate: v.Wall.Rate, Swing: v.Wall.Swing,
+		Time: w.runTime(v.At, before, now()), Node: w.node, Wall: v.Wall.Offset, WallRate: v.Wall.Rate, Swing: v.Wall.Swing,
 		Monotonic: v.Monotonic.Offset, MonotonicRate: v.Monotonic.Rate,
 	}
 	return w.atChange(s, v.At-v.Changed), true
+}
+
+// runTime converts the time of a reading, which was made between two times of the run. These are
+// far apart if the watcher was held up, so the offset changes only as much as they require.
+func (w *clockWatcher) runTime(at, before, after time.Duration) time.Duration {
+	t := min(max(at+w.offset, before), after)
+	w.offset = t - at
+	return t
 }
 
 // atChange moves a sample to the instant at which the clocks were changed, if that was since the

@@ -148,3 +148,23 @@ func TestClockSamplesAreThinned(t *testing.T) {
 		t.Errorf("samples were taken down at %v, want %v", at, want)
 	}
 }
+
+func TestASampleHasItsTimeIfTheWatcherIsHeldUp(t *testing.T) {
+	need.Root(t, "reading clocks")
+	need.Machine(t, vdso.Able())
+	w := &clockWatcher{node: "n1"}
+	defer w.close()
+	host, start := nemesis.Host{Node: "n1", PID: startCat(t)}, time.Now()
+	// The watcher is held up before and after each reading, except the second.
+	for i, delay := range []time.Duration{time.Minute, 0, time.Minute} {
+		shift := delay
+		now := func() time.Duration {
+			shift = -shift
+			return time.Since(start) + shift
+		}
+		s, ok := w.read(t.Context(), host, true, now)
+		if off := (time.Since(start) - s.Time).Abs(); !ok || i > 0 && off > time.Minute/2 {
+			t.Errorf("sample %d: got %t, and a time that is off by %v", i, ok, off)
+		}
+	}
+}
