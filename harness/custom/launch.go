@@ -82,7 +82,7 @@ func scripted(l harness.Launch, script, program string, t history.Test) harness.
 // needsShell reports whether a command is to run on nodes of a role that only a shell can carry
 // out.
 func (s *System) needsShell(r systemfile.Role) bool {
-	commands := []systemfile.Command{r.Run, r.First, r.Ready, s.file.Setup}
+	commands := []systemfile.Command{r.Run, r.First, r.Ready, s.file.Init, s.file.Setup}
 	for _, f := range s.file.Faults {
 		commands = append(commands, f.Inject, f.Heal, f.Prove)
 	}

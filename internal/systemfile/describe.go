@@ -56,6 +56,8 @@ func Fields() map[string][]Documented {
 		"client":  documented(clientFields),
 		"request": documented(requestFields),
 		"sql":     documented(sqlFields),
+		"redis":   documented(redisFields),
+		"tls":     documented(tlsFields),
 		"option":  documented(optionFields),
 		"fault":   documented(faultFields),
 

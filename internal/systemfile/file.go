@@ -19,7 +19,9 @@ type File struct {
 	Kubernetes *Kubernetes `json:",omitempty"`
 	Options    []Option    // that --set takes
 	// what is done once, on the first node that clients talk to, when the cluster has formed
-	Setup  Command
+	Setup Command
+	// what makes the nodes a cluster: it runs once, on the same node, before they have to serve
+	Init   Command `json:",omitzero"`
 	Faults []Fault // of the system's own
 	// another version for the fault upgrade: what the role of Clients has as Program, Image,
 	// Dockerfile or Debian, with spaces between packages
@@ -38,8 +40,13 @@ type File struct {
 	Durable string
 	Fatal   []string // regular expressions of lines that no node may log; nil: the defaults
 	// an assertion of the system's own code that has to hold at least once does so in each run
-	MustHit  bool
-	Promises string // the level of isolation that transactions have; empty: strict serializability
+	MustHit bool
+	// regular expressions of further lines with which a node stops itself on purpose
+	Stops []string `json:",omitempty"`
+	// what the checkers are told, as with --model-arg
+	Model    map[string]string `json:",omitempty"`
+	Pace     string            `json:",omitempty"` // as with --pace; empty: its default
+	Promises string            // the level of isolation that transactions have; empty: strict serializability
 }
 
 // Role is one kind of node. Exactly one of Program, Image, Dockerfile and Debian is set.
@@ -118,63 +125,6 @@ type Fault struct {
 	Prove Command
 }
 
-// Client says how clients talk to the system. Exactly one of Command, HTTP, SQL, Redis and Etcd is
-// set.
-type Client struct {
-	Functions []string // what it can do; nil: what the driver can
-	// a program that speaks the protocol of docs/clients.md, started in the file's folder
-	Command []string
-	HTTP    map[string]Request
-	SQL     *SQL
-	Redis   *Redis
-	Etcd    *Etcd
-	// regular expressions of errors after which an operation certainly had no effect
-	Fail []string
-}
-
-// Request is how an operation is carried out over HTTP. Path, Body and Headers may use options and
-// RequestVariables.
-type Request struct {
-	Method  string
-	Path    string
-	Body    string
-	Headers map[string]string
-	OK      []int // statuses of success; default: 200 to 299
-	Fail    []int // statuses after which nothing has happened
-	Missing []int // statuses of a read whose key does not exist; default: 404
-	// of a cas, whose comparison did not hold
-	Mismatch []int
-	// where the value is in the answer, such as .kvs[0].value; empty: all of the answer. After a
-	// write or a cas, true stands there if it took effect.
-	Value string
-	// how the value is encoded in the answer: empty, or "base64"
-	Encoding string
-	// where the answer to a read has the value's version, for a cas that uses $VERSION: a place
-	// such as .kvs[0].version, or a header such as ETag
-	Version string
-	Follow  bool // redirects, such as those to the leader
-}
-
-// SQL says how clients talk to a relational database.
-type SQL struct {
-	Protocol  string // postgres or mysql
-	User      string
-	Password  string
-	Database  string
-	Isolation string // of transactions: read-committed, repeatable-read, serializable; empty: the server's
-	// statements that each connection begins with; may use options, as $NAME
-	Session []string
-	// where a client of a replica goes: empty: nowhere else, or "leader": to the node that the
-	// replica follows
-	Route string
-}
-
-// Redis says how clients talk to a server with Redis' protocol.
-type Redis struct{ Password string }
-
-// Etcd says how clients talk to etcd's version 3 API.
-type Etcd struct{ Stale bool }
-
 // Variables are what commands, templates and addresses may use, as $NAME or ${NAME}. Scripts have
 // them in their environment.
 //
@@ -190,5 +140,6 @@ var Variables = []struct{ Name, Doc string }{
 	{"IPS", "the addresses of all nodes of its role, joined by commas"},
 	{"FIRST", "the address of the first node of its role; for `run` of that node itself, if it also has `first`: of the second"},
 	{"PEERS", "all nodes of its role as their address: says, joined by commas"},
+	{"OTHERS", "the same without the node itself"},
 	{"PROGRAM", "the program's path"},
 }

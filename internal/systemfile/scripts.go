@@ -24,6 +24,7 @@ func (r *reader) misspelt(f *File) {
 		if role.Name != f.Clients {
 			continue
 		}
+		r.checkScript(f, "init", f.Init, known)
 		r.checkScript(f, "setup", f.Setup, known)
 		for _, fault := range f.Faults {
 			for name, c := range map[string]Command{"inject": fault.Inject, "heal": fault.Heal, "prove": fault.Prove} {

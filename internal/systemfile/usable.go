@@ -31,11 +31,23 @@ func (r *reader) client(f *File) {
 			r.wrong(r.line(at), at, "no path given; one of these wanted: %s", strings.Join(methods, ", "))
 		}
 	}
+	r.encryption(c)
 	if c.SQL != nil && c.SQL.Protocol == "" && !r.anyUnusable("sql") {
 		r.wrong(r.line("sql"), "sql.protocol", "missing; allowed: %s", strings.Join(protocols, ", "))
 	}
 	if c.SQL != nil && !slices.ContainsFunc(f.Options, func(o Option) bool { return o.Name == "isolation" }) {
 		f.Options = append(f.Options, Option{Name: "isolation", Default: c.SQL.Isolation, Allowed: isolations, Doc: "the isolation level of transactions"})
+	}
+}
+
+// encryption checks that the clients can use TLS as the file says.
+func (r *reader) encryption(c *Client) {
+	switch {
+	case c.TLS == nil || r.anyUnusable("tls"):
+	case c.Etcd != nil || len(c.Command) > 0:
+		r.wrong(r.line("tls"), "tls", "only the clients of http, sql and redis can use it")
+	case (c.TLS.Cert == "") != (c.TLS.Key == ""):
+		r.wrong(r.line("tls"), "tls", "cert and key must be given together")
 	}
 }
 
@@ -83,6 +95,7 @@ func (r *reader) variables(f *File) {
 		}
 		if role.Name == f.Clients {
 			r.checkVariables("setup", known, f.Setup.Args...)
+			r.checkVariables("init", known, f.Init.Args...)
 		}
 	}
 	if f.Client.SQL != nil {
@@ -99,7 +112,7 @@ func (r *reader) variables(f *File) {
 func (r *reader) newVariables(f *File) (options []string) {
 	taken := make(map[string]bool)
 	for _, v := range Variables {
-		taken[v.Name] = true
+		taken[v.Name] = v.Name != "OTHERS" // an option or a role of that name takes its place
 	}
 	take := func(field, name string) {
 		v := capitals(name)
@@ -139,7 +152,7 @@ func (f *File) names(role *Role) (all []string) {
 // addressVariables returns the variables that an address may use: those of the node that it names.
 func addressVariables() (all []string) {
 	for _, v := range Variables {
-		if v.Name != "PEERS" {
+		if v.Name != "PEERS" && v.Name != "OTHERS" {
 			all = append(all, v.Name)
 		}
 	}
