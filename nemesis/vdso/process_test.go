@@ -3,6 +3,8 @@
 package vdso
 
 import (
+	"bytes"
+	"debug/elf"
 	"errors"
 	"os"
 	"strings"
@@ -67,6 +69,56 @@ func TestRestore(t *testing.T) {
 	}
 	if err := Restore(c.pid()); err != nil {
 		t.Errorf("Restore of a process without a shim: %v", err)
+	}
+}
+
+// Some kernels, such as Ubuntu 22.04's, have functions that are a single jump.
+func TestFunctionsThatAreOneJump(t *testing.T) {
+	c := startChild(t, "idle")
+	makeFunctionsJumps(t, c.pid())
+	checkRight(t, c)
+	if skewed, err := Skewed(c.pid()); skewed || err != nil {
+		t.Fatalf("before Attach: %v, %v", skewed, err)
+	}
+	original := imageOf(t, c.pid())
+	p := c.attach()
+	set(t, p, Skew{Wall: Clock{Offset: time.Hour}})
+	checkSkewed(t, c, p)
+	r := read(t, c.attach())
+	checkOffset(t, "the wall clock", r.Wall, time.Hour, r.Error)
+	if err := Restore(c.pid()); err != nil {
+		t.Fatal(err)
+	}
+	checkRight(t, c)
+	if now := imageOf(t, c.pid()); !bytes.Equal(now.bytes[:now.used], original.bytes[:original.used]) {
+		t.Error("the vDSO is not the original one")
+	}
+}
+
+// makeFunctionsJumps begins each function of a process's vDSO with a jump to its first
+// instructions. It moves those into the unwind tables, which the process does not read.
+func makeFunctionsJumps(t *testing.T, pid int) {
+	t.Helper()
+	img := imageOf(t, pid)
+	file, err := elf.NewFile(bytes.NewReader(img.bytes))
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := img.start + file.Section(".eh_frame").Offset
+	err = whileStopped(pid, func(s *stopped) error {
+		var copies shim
+		for i, entry := range img.entry {
+			code, err := relocate(img.at(entry), entry, at)
+			if err = errors.Join(err, poke(s.mem, at, code), poke(s.mem, entry, jump(entry, at))); err != nil {
+				return err
+			}
+			copies.moved[i] = at
+			at += uint64(len(code))
+		}
+		return s.clear(&img, copies)
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -11,8 +11,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-
-	"golang.org/x/arch/x86/x86asm"
 )
 
 // The layout of the shim: first the data at fixed offsets, then the code of the listing, then the
@@ -29,8 +27,7 @@ const (
 	timelineSize = 7 * 8                    //
 	// clock_gettime is first, so the shim is found by its jump
 	codeAt     = blocksAt + 2*blockSize
-	jumpSize   = 5    // jmp with a 32-bit distance
-	noTimeline = 0xff //
+	noTimeline = 0xff
 )
 
 //go:embed shim.lst
@@ -108,11 +105,15 @@ func header(img *image) []byte {
 // If another program patched it, findShim returns an error.
 func findShim(img *image, mem *os.File) (shim, error) {
 	entry := img.entry[0]
-	if img.at(entry)[0] != 0xe9 {
+	if img.at(entry)[0] != jumpOpcode {
 		return shim{}, nil
 	}
 	distance := int32(binary.LittleEndian.Uint32(img.at(entry)[1:]))
-	base := entry + jumpSize + uint64(int64(distance)) - codeAt
+	target := entry + jumpSize + uint64(int64(distance))
+	if target >= img.start && target < img.start+uint64(img.used) {
+		return shim{}, nil // the kernel's own tail call; a shim is never inside the ELF image
+	}
+	base := target - codeAt
 	found := make([]byte, codeAt)
 	if err := peek(mem, base, found); errors.Is(err, ErrGone) {
 		return shim{}, err
@@ -123,43 +124,6 @@ func findShim(img *image, mem *os.File) (shim, error) {
 		copy(img.at(img.entry[i]), found[originalsAt+8*i:][:jumpSize])
 	}
 	return newShim(img, base)
-}
-
-// jump returns the instruction that jumps from a function's entry to its replacement.
-func jump(from, to uint64) []byte {
-	return binary.LittleEndian.AppendUint32([]byte{0xe9}, uint32(to-from-jumpSize))
-}
-
-// relocate copies the instructions at the beginning of a function that a jump overwrites, for
-// another address, and adds a jump to the rest of the function. Each instruction keeps its offset.
-func relocate(code []byte, from, to uint64) ([]byte, error) {
-	var moved []byte
-	for len(moved) < jumpSize {
-		at := len(moved)
-		inst, err := x86asm.Decode(code[at:], 64)
-		if err == nil && inst.Op == 0 {
-			err = x86asm.ErrTruncated // a lone prefix
-		}
-		if err != nil {
-			return nil, fmt.Errorf("instruction % x: %w", code[at:min(at+15, len(code))], err)
-		}
-		moved = append(moved, code[at:at+inst.Len]...)
-		switch {
-		case inst.Op == x86asm.RET || inst.Op == x86asm.JMP, inst.PCRel != 0 && inst.PCRel != 4,
-			// the decoder returns a wrong position of the distance for this one
-			inst.Prefix[0].IsVEX() || inst.Prefix[0].IsEVEX():
-			return nil, fmt.Errorf("%v cannot be moved: %w", inst, ErrUnsupported)
-		case inst.PCRel == 4:
-			field := moved[at+inst.PCRelOff:]
-			distance := int64(int32(binary.LittleEndian.Uint32(field))) + int64(from) - int64(to)
-			if distance != int64(int32(distance)) {
-				return nil, fmt.Errorf("%v cannot be moved from %#x to %#x: %w", inst, from, to, ErrUnsupported)
-			}
-			binary.LittleEndian.PutUint32(field, uint32(distance))
-		}
-	}
-	end := uint64(len(moved))
-	return append(moved, jump(to+end, from+end)...), nil
 }
 
 // assemble parses a listing. It returns the code with holes of four bytes for distances, the
