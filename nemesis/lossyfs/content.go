@@ -11,6 +11,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -32,6 +34,7 @@ type content struct {
 	set     *lengths        // lengths set since the journal's last commit; nil: none
 	resized time.Time       // when the live length began to differ from size; zero: it does not differ
 	pages   map[int64]dirty // by the page's number
+	doomed  bool            // whether any of the pages may be doomed
 }
 
 // lengths has the lengths that truncate and fallocate gave a file. The journal records them. A file
@@ -73,15 +76,45 @@ func (c *content) preserve(file io.ReaderAt, off, n int64, now time.Time) error 
 	return nil
 }
 
+// discard saves the durable content of pages before the n bytes at off are cut off or become a
+// hole. It skips existing holes: they read as zeros afterwards, too. So the cost does not depend on
+// the length of a sparse file.
+func (c *content) discard(file *os.File, off, n int64, now time.Time) error {
+	end := off + n
+	if c.doomed {
+		for i, d := range c.pages {
+			if d.doomed && i >= off/pageSize && i*pageSize < end { // even a hole is dirty again
+				c.pages[i] = dirty{before: d.before, since: now}
+			}
+		}
+	}
+	for off < end {
+		data, err := file.Seek(off, unix.SEEK_DATA)
+		if errors.Is(err, unix.ENXIO) || data >= end {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if off, err = file.Seek(data, unix.SEEK_HOLE); err != nil {
+			return err
+		}
+		if err := c.preserve(file, data, min(off, end)-data, now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // resize records a change of the file's length from live to size, and saves the content that this
 // cuts off. Call it before the change.
-func (c *content) resize(file io.ReaderAt, live, size int64, now time.Time) error {
+func (c *content) resize(file *os.File, live, size int64, now time.Time) error {
 	if c.resized.IsZero() && live != size {
 		c.resized = now
 	}
 	// Content beyond the live length was saved when it was cut off.
 	if end := min(live, c.size); size < end {
-		return c.preserve(file, size, end-size, now)
+		return c.discard(file, size, end-size, now)
 	}
 	return nil
 }
@@ -103,7 +136,7 @@ func (c *content) commitLength(live int64) {
 	shortest, last := c.set.shortest, c.set.last
 	c.set = nil
 	c.damage(shortest/pageSize, func(before *page) { clear(before[shortest%pageSize:]) })
-	maps.DeleteFunc(c.pages, func(i int64, _ dirty) bool { return i*pageSize >= max(live, last) })
+	c.forget(func(i int64, _ dirty) bool { return i*pageSize >= max(live, last) })
 	for i, d := range c.pages {
 		if i*pageSize >= shortest {
 			d.before = &zeros
@@ -118,14 +151,23 @@ func (c *content) commitLength(live int64) {
 // commit makes the live content durable, as a successful fsync does. live is its length.
 func (c *content) commit(live int64) {
 	c.commitLength(live)
-	maps.DeleteFunc(c.pages, func(_ int64, d dirty) bool { return !d.doomed })
+	c.forget(func(_ int64, d dirty) bool { return !d.doomed })
 	c.cut(live)
 	c.size, c.resized = live, time.Time{}
+}
+
+// forget removes the pages for which del returns true. A map never shrinks, and each fsync walks
+// through it, so forget drops an empty one.
+func (c *content) forget(del func(i int64, d dirty) bool) {
+	if maps.DeleteFunc(c.pages, del); len(c.pages) == 0 {
+		c.pages, c.doomed = nil, false
+	}
 }
 
 // doom marks the pages of a failed fsync. The kernel marks them as clean, though they were not
 // written.
 func (c *content) doom() {
+	c.doomed = true
 	for i, d := range c.pages {
 		d.doomed = true
 		c.pages[i] = d
@@ -134,7 +176,7 @@ func (c *content) doom() {
 
 // expire makes changes durable that are older than before, as the kernel's write-back does.
 func (c *content) expire(before time.Time, live int64) {
-	maps.DeleteFunc(c.pages, func(_ int64, d dirty) bool { return !d.doomed && d.since.Before(before) })
+	c.forget(func(_ int64, d dirty) bool { return !d.doomed && d.since.Before(before) })
 	if !c.resized.IsZero() && c.resized.Before(before) {
 		c.commitLength(live)
 		c.cut(live)
@@ -154,7 +196,7 @@ func (c *content) damage(i int64, do func(before *page)) {
 
 // cut durably truncates the file to size.
 func (c *content) cut(size int64) {
-	maps.DeleteFunc(c.pages, func(i int64, _ dirty) bool { return i*pageSize >= size })
+	c.forget(func(i int64, _ dirty) bool { return i*pageSize >= size })
 	c.damage(size/pageSize, func(before *page) { clear(before[size%pageSize:]) })
 	c.size = min(c.size, size)
 }

@@ -182,7 +182,7 @@ func (n *node) allocate(in *fuse.FallocateIn) error {
 	now, live := time.Now(), n.size()
 	if in.Mode&(unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_ZERO_RANGE) != 0 {
 		if off < live {
-			if err := n.content.preserve(n.file, off, min(length, live-off), now); err != nil {
+			if err := n.content.discard(n.file, off, min(length, live-off), now); err != nil {
 				return err
 			}
 		}

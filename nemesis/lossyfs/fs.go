@@ -93,7 +93,7 @@ func (f *FS) Close() error {
 	}
 	var err error
 	if f.volume != nil {
-		err = errors.Join(syncfs(f.options.Mountpoint), f.volume.abort(), f.volume.close())
+		err = errors.Join(f.writeBackMapped(), f.volume.abort(), f.volume.close())
 		f.volume = nil
 	}
 	f.stopWatchdog()
@@ -103,6 +103,17 @@ func (f *FS) Close() error {
 		return fmt.Errorf("close %s: %w", f.options.Mountpoint, err)
 	}
 	return nil
+}
+
+// writeBackMapped writes changed pages of mapped files to the backing folder. The kernel also
+// reports earlier write-backs that failed, which is no error if a fault made them fail.
+func (f *FS) writeBackMapped() error {
+	err := syncfs(f.options.Mountpoint)
+	counts := f.Counts()
+	if counts.WriteErrors+counts.NoSpace > 0 && (errors.Is(err, unix.EIO) || errors.Is(err, unix.ENOSPC)) {
+		return nil
+	}
+	return err
 }
 
 // resolved returns the options with defaults and absolute paths, or an error if they are invalid.

@@ -35,6 +35,7 @@ var children = map[string]func(args []string) error{
 	"hold":   holdChild,
 	"mapped": mappedChild,
 	"pebble": pebbleChild,
+	"sparse": sparseChild,
 	"wal":    walChild,
 	"stuck":  stuckChild,
 	"sync":   syncChild,
