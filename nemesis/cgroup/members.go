@@ -41,23 +41,34 @@ func (g Group) Make() error {
 	return fmt.Errorf("make control group %s: %w", g.Path, explained(errors.Join(errs...)))
 }
 
-// make creates the group's folder. In version 2, it also enables the controllers in the parent
-// group, since a group only has those.
+// make creates the group's folder. In version 2, it also enables the controllers in the groups
+// above, since a group only has those.
 func (h home) make() error {
-	above := home{path.Dir(h.folder), h.unified}
 	if err := os.MkdirAll(h.folder, 0o755); err != nil || !h.unified {
 		return err
 	}
-	has, err := above.read("cgroup.controllers")
+	return errors.Join(h.parent().enable(CPU), h.parent().enable(Memory))
+}
+
+func (h home) parent() home { return home{path.Dir(h.folder), h.unified} }
+
+// enable gives a controller to the children of a group of version 2. If the group lacks it, enable
+// first tries to get it from the groups above. It is no error if they refuse.
+func (h home) enable(c Controller) error {
+	has, err := h.read("cgroup.controllers")
 	if err != nil {
+		return err // above the root of the hierarchy, too
+	}
+	if !slices.Contains(strings.Fields(has), string(c)) {
+		if h.parent().enable(c) != nil {
+			return nil
+		}
+		has, err = h.read("cgroup.controllers")
+	}
+	if err != nil || !slices.Contains(strings.Fields(has), string(c)) {
 		return err
 	}
-	for _, c := range strings.Fields(has) {
-		if slices.Contains(controllers, Controller(c)) {
-			err = errors.Join(err, above.write("cgroup.subtree_control", "+"+c))
-		}
-	}
-	return err
+	return h.write("cgroup.subtree_control", "+"+string(c))
 }
 
 // Join moves a process with all its threads into the group. Its future children will be in the

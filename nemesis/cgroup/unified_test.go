@@ -131,6 +131,19 @@ func TestUnifiedGroupsGetTheControllersOfTheGroupAbove(t *testing.T) {
 	checkFile(t, above, "cgroup.subtree_control", "+memory")
 }
 
+// Without systemd, or before any service needs it, the root has not enabled cpu.
+func TestUnifiedRootEnablesAMissingController(t *testing.T) {
+	g, folder := newUnified(t, map[string]string{
+		"../../cgroup.controllers": "cpu memory\n", "../../cgroup.subtree_control": "memory\n",
+		"../cgroup.controllers": "memory\n", "../cgroup.subtree_control": "",
+	})
+	if err := g.Make(); err != nil {
+		t.Fatal(err)
+	}
+	checkFile(t, folder, "../../cgroup.subtree_control", "+cpu")
+	checkFile(t, folder, "../cgroup.subtree_control", "+memory")
+}
+
 func TestWhatIsMissingIsNamed(t *testing.T) {
 	g, _ := newUnified(t, map[string]string{"cpu.max": "soon 100000", "memory.stat": "anon 1\n", "memory.current": "5"})
 	for what, do := range map[string]func() error{
