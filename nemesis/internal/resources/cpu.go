@@ -179,7 +179,7 @@ func useCPU(ctx context.Context, g cgroup.Group, enough func(cpuUse) bool) (u cp
 		return u, err
 	}
 	start := time.Now()
-	p := groupProbe{g, []cgroup.Controller{cgroup.CPU, cgroup.Accounting}, "while :; do :; done"}
+	p := groupProbe{group: g, in: []cgroup.Controller{cgroup.CPU, cgroup.Accounting}}
 	_, ran := p.run(ctx, func() bool {
 		now, readStops := g.Throttled()
 		nowUsed, readUsed := g.CPUTime()

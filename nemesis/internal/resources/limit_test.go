@@ -160,7 +160,7 @@ func TestAProbeEndsWithItsContext(t *testing.T) {
 	c := faulttest.NewGroupCluster(t, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	looks := 0
-	status, err := groupProbe{c.Group("n1"), []cgroup.Controller{cgroup.CPU}, "while :; do :; done"}.run(ctx, func() bool {
+	status, err := groupProbe{c.Group("n1"), []cgroup.Controller{cgroup.CPU}, 0}.run(ctx, func() bool {
 		if looks++; looks == 3 {
 			cancel()
 		}
@@ -171,7 +171,7 @@ func TestAProbeEndsWithItsContext(t *testing.T) {
 	}
 	gone, err := cgroup.Open("/nemesis-test-nowhere")
 	faulttest.Check(t, err)
-	if _, err := (groupProbe{gone, []cgroup.Controller{cgroup.CPU}, "exit 0"}).run(t.Context(), func() bool { return false }); err == nil {
+	if _, err := (groupProbe{gone, []cgroup.Controller{cgroup.CPU}, 1}).run(t.Context(), func() bool { return false }); err == nil {
 		t.Error("a probe ran in a group that does not exist")
 	}
 }

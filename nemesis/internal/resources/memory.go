@@ -146,11 +146,13 @@ func useMemory(ctx context.Context, g cgroup.Group, bytes int64) (u memoryUse, e
 	if err != nil {
 		return u, err
 	}
-	// dd fills a buffer in one call, so that on a busy machine it needs only one turn.
-	script := fmt.Sprintf("echo 1000 >/proc/self/oom_score_adj; dd if=/dev/zero of=/dev/null bs=%d count=1 2>/dev/null", bytes)
-	p := groupProbe{g, []cgroup.Controller{cgroup.Memory}, script}
-	status, err := p.run(ctx, func() bool { return false })
+	unshield, err := g.Shield()
 	if err != nil {
+		return u, err
+	}
+	p := groupProbe{g, []cgroup.Controller{cgroup.Memory}, bytes}
+	status, err := p.run(ctx, func() bool { return false })
+	if err := errors.Join(err, unshield()); err != nil {
 		return u, err
 	}
 	nowHits, err := g.MemoryHits()

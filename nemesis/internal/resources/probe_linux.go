@@ -4,26 +4,72 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"os/exec"
 	"runtime"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-// shell runs the scripts of probes.
-const shell = "/bin/sh"
+// probeName is the os.Args[0] with which this program is a probe. It cannot rely on any other
+// program, since the image of an agent has none.
+const probeName = "rift-probe"
 
-// run runs the script until it ends or enough returns true. It returns the shell's exit status, or
-// -1 if the probe was killed.
+func init() {
+	if len(os.Args) != 2 || os.Args[0] != probeName {
+		return
+	}
+	if err := probe(os.Args[1]); err != nil {
+		fmt.Fprint(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// probe is the main function of a probe. It closes its standard output when it is ready to be moved
+// into the group, and begins when its standard input ends. So it starts outside of the limits.
+func probe(bytes string) error {
+	size, err := strconv.Atoi(bytes)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0); err != nil {
+		return err
+	}
+	os.Stdout.Close()
+	if _, err := io.Copy(io.Discard, os.Stdin); err != nil {
+		return err
+	}
+	for size == 0 {
+		unix.Getppid() // any work will do
+	}
+	// One call fills the memory, so that on a busy machine the probe needs only one turn.
+	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
+	for i := 0; i < len(memory); i += os.Getpagesize() {
+		memory[i] = 1 // the call does not report pages that it could not get
+	}
+	return err
+}
+
+// run runs the probe until it exits or enough returns true. It returns the exit status, or -1 if
+// the probe was killed.
 func (p groupProbe) run(ctx context.Context, enough func() bool) (status int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, shell, "-c", "read begin; "+p.script)
+	var complaint strings.Builder
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", strconv.FormatInt(p.bytes, 10))
+	cmd.Args[0], cmd.Stderr = probeName, &complaint
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: unix.SIGKILL}
-	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) }
 	begin, err := cmd.StdinPipe()
+	if err != nil {
+		return -1, err
+	}
+	ready, err := cmd.StdoutPipe()
 	if err != nil {
 		return -1, err
 	}
@@ -33,6 +79,7 @@ func (p groupProbe) run(ctx context.Context, enough func() bool) (status int, er
 	if err := cmd.Start(); err != nil {
 		return -1, fmt.Errorf("start a probe: %w", err)
 	}
+	_, _ = io.Copy(io.Discard, ready) // Wait reports a probe that has failed
 	ended := make(chan error, 1)
 	joined := p.group.Join(cmd.Process.Pid, p.in...)
 	if joined != nil {
@@ -48,6 +95,9 @@ func (p groupProbe) run(ctx context.Context, enough func() bool) (status int, er
 			var exit *exec.ExitError
 			if err != nil && !errors.As(err, &exit) && ctx.Err() == nil {
 				return -1, err
+			}
+			if cmd.ProcessState.ExitCode() > 0 {
+				return -1, fmt.Errorf("run a probe: %w: %s", err, &complaint)
 			}
 			return cmd.ProcessState.ExitCode(), joined
 		case <-look.C:
