@@ -38,13 +38,18 @@ func (a archive) request() string {
 var archiveLine = regexp.MustCompile(`(?m)^'[^']*' ([^ /]+_[^ /]+_[^ /]+\.deb) (\d+)`)
 
 // closure returns the packages and all that they depend on, sorted by file. It asks apt-get what it
-// would download for a machine on which nothing is installed.
+// would download for a machine on which nothing is installed or cached.
 func closure(ctx context.Context, packages []string) ([]archive, error) {
 	if _, err := exec.LookPath("apt-get"); err != nil {
 		return nil, errNoApt
 	}
-	args := append([]string{"--print-uris", "-qq", "--no-install-recommends", "-o", "Dir::State::status=/dev/null", "install"}, essential...)
-	printed, err := apt(ctx, "", append(args, packages...)...)
+	cache, err := os.MkdirTemp("", "rift-apt-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(cache)
+	args := []string{"--print-uris", "-qq", "--no-install-recommends", "-o", "Dir::State::status=/dev/null", "-o", "Dir::Cache::archives=" + cache, "install"}
+	printed, err := apt(ctx, "", slices.Concat(args, essential, packages)...)
 	if err != nil {
 		return nil, explain(ctx, err)
 	}
