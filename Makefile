@@ -39,9 +39,9 @@ help: ## list the targets
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
 
 build: ## build rift, node (also for the simulation) and clusterctl into bin/
-	@overlay=$$($(GO) run -trimpath ./harness/sim/engine -schedule $(BIN)/overlay) && flag=-overlay=$$overlay || \
-	  echo "make: node.wasm is built without seeded scheduling: its goroutines run in the order fifo only" >&2; \
-	  set -x; GOOS=wasip1 GOARCH=wasm $(GO) build -trimpath $$flag -o $(BIN)/node.wasm ./cmd/node
+	@mkdir -p $(BIN)/overlay; args="-trimpath -o $(BIN)/node.wasm ./cmd/node"; \
+	  (set -x; $(GO) run -trimpath ./harness/sim/engine -schedule $(BIN)/overlay $$args) || { GOOS=wasip1 GOARCH=wasm $(GO) build $$args && \
+	  echo "make: node.wasm is built without seeded scheduling: its goroutines run in the order fifo only" >&2; }
 	@gzip -nc $(BIN)/node.wasm >$(BIN)/overlay/node.wasm.gz
 	@echo '{"Replace": {"$(CURDIR)/internal/wasmnode/node.wasm.gz": "$(abspath $(BIN))/overlay/node.wasm.gz"}}' >$(BIN)/overlay/rift.json
 	@$(MAKE) --no-print-directory programs

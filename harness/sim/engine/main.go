@@ -2,8 +2,7 @@
 // check whether an address is in a guest's memory. The hardware does that instead, since package
 // sim reserves all addresses that a guest can name, and opens only those that the guest may use.
 // `make build` builds rift with the copy. A plain `go build` uses the original wazero. Both give
-// the same results for a seed. With -schedule, it writes what the simulated nodes' program is built
-// with instead.
+// the same results for a seed. With -schedule, it builds the simulated nodes' program instead.
 package main
 
 import (
@@ -14,16 +13,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
-
-	"rift/harness/sim/internal/scheduler"
 )
 
-const usage = `engine writes what 'make build' builds the simulation with, and prints a file for 'go build'.
+const usage = `engine prepares the simulation for 'make build'.
 
 Usage:
-  engine DIR             a copy of wazero without checks of memory's bounds; the file is for -modfile
-  engine -schedule DIR   a scheduler for the nodes' program that follows the seed; the file is for -overlay
+  engine DIR                    writes a copy of wazero without bounds checks, and prints a file for -modfile
+  engine -schedule DIR ARG...   runs 'go build ARG...' for WebAssembly, with a scheduler that follows the seed
 
 It is run at the root of the module. Example:
   go build -modfile=$(go run ./harness/sim/engine bin/engine) ./cmd/rift
@@ -36,30 +32,23 @@ func main() {
 	flag.Usage = func() { fmt.Fprint(flag.CommandLine.Output(), usage) }
 	schedule := flag.Bool("schedule", false, "")
 	flag.Parse()
-	if flag.NArg() != 1 {
+	var err error
+	switch {
+	case *schedule && flag.NArg() > 1:
+		err = buildSeeded(os.Stderr, flag.Arg(0), flag.Args()[1:])
+	case !*schedule && flag.NArg() == 1:
+		var path string
+		if path, err = writeEngine(flag.Arg(0)); err == nil {
+			fmt.Println(path)
+		}
+	default:
 		flag.Usage()
 		os.Exit(64)
 	}
-	write := writeEngine
-	if *schedule {
-		write = writeScheduler
-	}
-	path, err := write(flag.Arg(0))
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "engine: %v\n", err)
 		os.Exit(1)
 	}
-	fmt.Println(path)
-}
-
-// writeScheduler writes a changed scheduler for the installed Go, and returns the path of the
-// overlay.
-func writeScheduler(dir string) (string, error) {
-	root, err := exec.Command("go", "env", "GOROOT").Output()
-	if err != nil {
-		return "", fmt.Errorf("find Go's sources: %w", err)
-	}
-	return scheduler.WriteOverlay(strings.TrimSpace(string(root)), dir)
 }
 
 // download returns the folder of the module's sources. It gets them first where they are missing,
