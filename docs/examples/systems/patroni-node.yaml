@@ -9,12 +9,14 @@ roles:
     first: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]
     run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", -join, "$FIRST:2379", $DATA]
   postgres:
-    debian: [patroni, postgresql-15, python3-etcd]
+    debian: [patroni, postgresql, python3-etcd]
     user: postgres
     ports: {client: 5432, peer: 8008}
     files: {/tmp/patroni.yml: patroni.yml}
     env: {HOME: /tmp}
-    run: exec patroni /tmp/patroni.yml
+    run: |
+      export PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
+      exec patroni /tmp/patroni.yml
     stop: SIGINT
 sql: {protocol: postgres, isolation: serializable, route: leader}
 options:

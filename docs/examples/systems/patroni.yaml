@@ -11,12 +11,14 @@ roles:
       exec etcd --name $NAME --data-dir $DATA/etcd --listen-client-urls http://$IP:2379 --advertise-client-urls http://$IP:2379 \
         --listen-peer-urls http://$IP:2380 --initial-advertise-peer-urls http://$IP:2380 --initial-cluster $PEERS
   postgres:
-    debian: [patroni, postgresql-15, python3-etcd]
+    debian: [patroni, postgresql, python3-etcd]
     user: postgres
     ports: {client: 5432, peer: 8008}
     files: {/tmp/patroni.yml: patroni.yml}
     env: {HOME: /tmp}
-    run: exec patroni /tmp/patroni.yml
+    run: |
+      export PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
+      exec patroni /tmp/patroni.yml
     stop: SIGINT
 sql: {protocol: postgres, isolation: serializable, route: leader}
 options:

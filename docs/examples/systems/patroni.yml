@@ -14,7 +14,6 @@ postgresql:
   listen: "$IP:5432"
   connect_address: "$IP:5432"
   data_dir: $DATA/pg
-  bin_dir: /usr/lib/postgresql/15/bin
   pgpass: /tmp/pgpass
   parameters: {unix_socket_directories: /tmp, jit: "off"}
   pg_hba: ["local all all trust", "host all all all trust", "host replication all all trust"]
