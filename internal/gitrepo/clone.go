@@ -75,8 +75,29 @@ func (c *Clone) acquire(ctx context.Context) error {
 	if _, err := os.Stat(c.dir); err == nil {
 		return nil
 	}
-	_, err := c.git(ctx, nil, "init", "--quiet", "--bare", "--template=", "--object-format=sha1")
+	return c.create(ctx, SHA1)
+}
+
+// create makes an empty clone.
+func (c *Clone) create(ctx context.Context, f Format) error {
+	_, err := c.git(ctx, nil, "init", "--quiet", "--bare", "--template=", "--object-format="+string(f))
 	return err
+}
+
+// switchFormat replaces the clone by an empty one of the other Format.
+func (c *Clone) switchFormat(ctx context.Context) error {
+	current, err := c.git(ctx, nil, "rev-parse", "--show-object-format")
+	if err != nil {
+		return err
+	}
+	other := SHA256
+	if Format(strings.TrimSpace(current)) == SHA256 {
+		other = SHA1
+	}
+	if err := os.RemoveAll(c.dir); err != nil {
+		return err
+	}
+	return c.create(ctx, other)
 }
 
 // Close releases the clone.

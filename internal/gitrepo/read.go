@@ -2,27 +2,27 @@ package gitrepo
 
 import (
 	"context"
-	"crypto/sha1"
-	"encoding/hex"
-	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// emptyTree is the ID of the tree without files, which every repository knows.
-const emptyTree = "4b825dc642cb6eb9a060e54bf8d69288fbee4904"
+// otherFormat matches git's errors, in protocols 2 and 0, for a remote with another Format.
+var otherFormat = regexp.MustCompile(`mismatched algorithms|does not support this repository's object format`)
 
-// BlobID returns the ID that Git gives to a file's content.
-func BlobID(content []byte) string {
-	sum := sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content))
-	return hex.EncodeToString(sum[:])
-}
-
-// Fetch updates the clone, and returns the branch's newest commit.
+// Fetch updates the clone, and returns the branch's newest commit. It replaces a clone that does
+// not have the remote's Format.
 func (c *Clone) Fetch(ctx context.Context) (string, error) {
 	const ref = "refs/heads/fetched"
-	if _, err := c.git(ctx, nil, "fetch", "--quiet", "--no-tags", "--", c.remote.URL, "+refs/heads/"+c.remote.Branch+":"+ref); err != nil {
+	fetch := []string{"fetch", "--quiet", "--no-tags", "--", c.remote.URL, "+refs/heads/" + c.remote.Branch + ":" + ref}
+	_, err := c.git(ctx, nil, fetch...)
+	if err != nil && otherFormat.MatchString(err.Error()) {
+		if err = c.switchFormat(ctx); err == nil {
+			_, err = c.git(ctx, nil, fetch...)
+		}
+	}
+	if err != nil {
 		return "", err
 	}
 	head, err := c.git(ctx, nil, "rev-parse", ref)
@@ -53,7 +53,7 @@ func (c *Clone) Changed(ctx context.Context, from, to string) (map[string]string
 	case to:
 		return nil, nil
 	case "":
-		from = emptyTree
+		from = FormatOf(to).emptyTree()
 	}
 	out, err := c.git(ctx, nil, "diff-tree", "-r", "-z", from, to)
 	old := make(map[string]string)

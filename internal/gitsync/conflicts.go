@@ -46,7 +46,7 @@ func (c *Change) logEntry() clientv3.Op {
 	}
 	name := c.name
 	if len(c.Key) > maxKey { // a stray key in an area that Git owns
-		name = fmt.Sprintf("%.64s...%.10s", name, gitrepo.BlobID([]byte(name)))
+		name = fmt.Sprintf("%.64s...%.10s", name, gitrepo.SHA1.BlobID([]byte(name)))
 	}
 	key := fmt.Sprintf("%s%s@%d-%s", c.area.logPrefix(), name, c.area.revision, c.Loser)
 	if id == "" {

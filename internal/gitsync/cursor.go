@@ -26,7 +26,7 @@ type cursor struct {
 // maxOffered bounds Offered. An older push that still arrives counts as a change in Git.
 const maxOffered = 32
 
-var optionalID = regexp.MustCompile(`^([0-9a-f]{40})?$`)
+var optionalID = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})?$`)
 
 // parse reads a stored cursor, and reports whether it is valid. Its IDs become arguments of git.
 func (c *cursor) parse(text []byte) bool {

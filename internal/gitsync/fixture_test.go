@@ -44,13 +44,16 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t *testing.T) *fixture { return newFixtureOf(t, "sha1") }
+
+// newFixtureOf is newFixture for a repository with the given object format.
+func newFixtureOf(t *testing.T, format string) *fixture {
 	t.Parallel()
 	f := &fixture{TB: t, config: Config{
 		Repository: t.TempDir(), Branch: "main", CacheDir: t.TempDir(), Timeout: time.Minute,
 		Areas: []Area{{"g", "g/", Git, Git, nil}, {"r", "r/", "r", Git, []string{"*.key"}}, {"s", "s/", "s", Store, nil}},
 	}}
-	f.git("", "init", "--bare", "--template=", "--initial-branch=main")
+	f.git("", "init", "--bare", "--template=", "--initial-branch=main", "--object-format="+format)
 	f.git("commit refs/heads/main\ncommitter t <> now\ndata 0\n", "fast-import", "--date-format=now")
 	f.newStore()
 	return f

@@ -21,11 +21,20 @@ type entry struct {
 type mirror struct {
 	store    *clientv3.Client
 	prefix   string
+	format   gitrepo.Format   // of the entries' IDs
 	entries  map[string]entry // by name
 	revision int64            // 0 if the keys must be listed
 	watcher  clientv3.Watcher
 	events   clientv3.WatchChan
 	skipGap  bool // see BugWatchFromNow
+}
+
+// setFormat sets the format of the entries' IDs. After a change, the next advance lists the keys.
+func (m *mirror) setFormat(f gitrepo.Format) {
+	if m.format != f {
+		m.format = f
+		m.stop()
+	}
 }
 
 // advance brings the mirror to a revision that the store has just reported, or to a later one.
@@ -87,7 +96,7 @@ func (m *mirror) take(r clientv3.WatchResponse) {
 }
 
 func (m *mirror) put(kv *mvccpb.KeyValue) {
-	m.entries[string(kv.Key[len(m.prefix):])] = entry{string(kv.Value), gitrepo.BlobID(kv.Value), kv.ModRevision}
+	m.entries[string(kv.Key[len(m.prefix):])] = entry{string(kv.Value), m.format.BlobID(kv.Value), kv.ModRevision}
 }
 
 // stop ends the watch. The next advance lists the keys.

@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"rift/internal/gitrepo"
 )
 
 // The actions of a Change.
@@ -90,6 +92,7 @@ func (s *Syncer) compare(ctx context.Context, p *plan) error {
 			return err
 		}
 		m := s.mirrors[a.Prefix]
+		m.setFormat(gitrepo.FormatOf(p.head))
 		if err := m.advance(ctx, p.revision); err != nil {
 			return err
 		}

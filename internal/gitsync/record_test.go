@@ -34,6 +34,17 @@ func TestRecordAndRecover(t *testing.T) {
 	f.both(`r/"é"=1 r/a=2 r/b/c=1 r/c.json={`, "")
 }
 
+func TestSHA256Repository(t *testing.T) {
+	f := newFixtureOf(t, "sha256")
+	r := f.open("r")
+	f.commit("r/a=1 r/same=1")
+	f.sync(r)
+	f.commit("r/a=2 r/same=2")
+	f.write("r/b=1 r/same=2")
+	f.sync(r, f.open("r"))
+	f.both("r/a=2 r/b=1 r/same=2", "")
+}
+
 func TestConflicts(t *testing.T) {
 	f := newFixture(t)
 	r := f.open("r", "s")
