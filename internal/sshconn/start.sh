@@ -10,12 +10,18 @@ echo "rift-machine $(uname -sm) ${3:--} ${sum:--}"
 
 # The size is 0 if the installed rift is the same as ours.
 read -r size || exit
-dir=$(mktemp -d "${TMPDIR:-/var/tmp}/rift-agent.XXXXXX") || exit
+dir=
 clean() { rm -rf "$dir"; }
 trap clean EXIT
 trap exit HUP INT PIPE TERM
+
+# A directory may be read-only or mounted with noexec, so an empty program is tried in each.
+try() { dir=$(mktemp -d "$1/rift-agent.XXXXXX") && rift=$dir/rift && touch "$rift" && chmod 700 "$rift" && "$rift"; }
+place() { for parent in "${TMPDIR:-/var/tmp}" /var/tmp /tmp "$HOME"; do try "$parent" 2>/dev/null && return; clean; done; false; }
+advice="install this build of rift in the PATH, or set TMPDIR to a writable directory without noexec"
+[ "$size" = 0 ] || place || { echo "no program can be run from ${TMPDIR:+$TMPDIR, }/var/tmp, /tmp or $HOME: $advice" >&2; exit 1; }
 receive() { timeout 900 head -c "$size" >"$rift" && [ "$(wc -c <"$rift")" = "$size" ]; }
-[ "$size" = 0 ] || { rift=$dir/rift; receive && chmod 700 "$rift"; } || exit
+[ "$size" = 0 ] || receive || exit
 echo rift-ready
 
 # An agent that was killed could not remove what it made.
