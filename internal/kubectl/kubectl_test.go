@@ -2,6 +2,7 @@ package kubectl
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -74,6 +75,28 @@ func TestObjectsStayInTheNamespace(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+// The wanted values are those that kubectl and Helm send to the API server.
+func TestParseReadsYAMLAsKubernetesDoes(t *testing.T) {
+	for text, want := range map[string]string{
+		"{a: 1, b: 2, a: 3}":                          `{"a":3,"b":2}`,
+		"{a: &x {b: 1, b: yes}, a: 2, c: *x}":         `{"a":2,"c":{"b":true}}`,
+		"{a: &x {b: 1, c: 1}, d: {<<: *x, c: 2}}":     `{"a":{"b":1,"c":1},"d":{"b":1,"c":2}}`,
+		"[2024-01-01, 2024-01-01T10:00:00.50Z]":       `["2024-01-01","2024-01-01T10:00:00.50Z"]`,
+		`[yes, No, ON, off, y, "yes", !!str no, yEs]`: `[true,false,true,false,true,"yes","no","yEs"]`,
+		`{9000: udp, 0x10: a, on: b, 1.5: c}`:         `{"1.5":"c","16":"a","9000":"udp","true":"b"}`,
+		"[0644, 9007199254740993, ~]":                 `[420,9007199254740993,null]`,
+	} {
+		objects, err := Parse([]byte("apiVersion: v1\nkind: Store\nmetadata: {name: a}\nspec: " + text))
+		if err != nil {
+			t.Errorf("%s: %v", text, err)
+			continue
+		}
+		if got, err := json.Marshal(objects[0]["spec"]); string(got) != want {
+			t.Errorf("%s: got %s (%v), want %s", text, got, err, want)
 		}
 	}
 }

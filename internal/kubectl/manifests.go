@@ -38,10 +38,11 @@ func Title(o Object) string {
 func Parse(text []byte) (objects []Object, err error) {
 	documents := yaml.NewDecoder(bytes.NewReader(text))
 	for {
-		var document Object
-		if err := documents.Decode(&document); errors.Is(err, io.EOF) {
+		document, err := nextDocument(documents)
+		if errors.Is(err, io.EOF) {
 			return objects, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
 		items := []any{document}
