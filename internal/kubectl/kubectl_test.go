@@ -101,6 +101,25 @@ func TestParseReadsYAMLAsKubernetesDoes(t *testing.T) {
 	}
 }
 
+func TestSidecarIsNotTakenForTheMainContainer(t *testing.T) {
+	const pod = `{"metadata": {"annotations": {"kubectl.kubernetes.io/default-container": %q}},
+		"spec": {"containers": [{"name": "proxy"}, {"name": "manager"}]},
+		"status": {"containerStatuses": [{"name": "manager"}, {"name": "proxy"}]}}`
+	for annotation, want := range map[string][]string{
+		"manager": {"manager"},
+		"":        {"proxy", "manager"},
+		"removed": {"proxy", "manager"},
+	} {
+		var p Pod
+		if err := json.Unmarshal(fmt.Appendf(nil, pod, annotation), &p); err != nil {
+			t.Fatal(err)
+		}
+		if got := p.MainContainers(); !slices.Equal(got, want) || p.Container("").Name != want[0] {
+			t.Errorf("annotation %q: got %q with the default %q, want %q", annotation, got, p.Container("").Name, want)
+		}
+	}
+}
+
 func TestFailedProgramSaysWhy(t *testing.T) {
 	p, err := start("sh", "-c", "echo forbidden >&2; exit 1")
 	if err != nil {

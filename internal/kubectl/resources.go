@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 type Metadata struct {
 	Name, Namespace, UID string
 	Labels               Labels
+	Annotations          map[string]string
 	OwnerReferences      []struct{ Kind string }
 	CreationTimestamp    time.Time
 }
@@ -94,10 +96,23 @@ func (p Pod) Ready() bool { return p.Condition("Ready").Status == "True" }
 // Finished reports whether the pod's containers have ended for good.
 func (p Pod) Finished() bool { return p.Status.Phase == "Succeeded" || p.Status.Phase == "Failed" }
 
-// Container returns the status of a container, or the zero Container. The default is the first.
+// MainContainers returns the names of the containers that may be the pod's main one, as opposed to
+// a sidecar: the one that is annotated as its default, or else all.
+func (p Pod) MainContainers() (names []string) {
+	for _, c := range p.Spec.Containers {
+		if c.Name == p.Annotations["kubectl.kubernetes.io/default-container"] {
+			return []string{c.Name}
+		}
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// Container returns the status of a container, or the zero Container. The default is that of
+// kubectl: the first of MainContainers.
 func (p Pod) Container(name string) Container {
-	if name == "" && len(p.Spec.Containers) > 0 {
-		name = p.Spec.Containers[0].Name
+	if name == "" {
+		name = cmp.Or(p.MainContainers()...)
 	}
 	for _, c := range p.Status.ContainerStatuses {
 		if c.Name == name {

@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"net/http"
 	"net/netip"
+	"slices"
 
 	"rift/harness/internal/podagent"
 	"rift/internal/kubectl"
@@ -136,7 +137,8 @@ func (h *Hosts) ReachesAPI(ctx context.Context, machine string) (bool, error) {
 	return podagent.ReachesAPI.Call(ctx, m, remote.None{})
 }
 
-// Operator returns the first process of each pod of the operator.
+// Operator returns the first process of each container that may be the operator's. In a pod with
+// several such containers, they are named POD/CONTAINER.
 func (h *Hosts) Operator(ctx context.Context) (hosts []nemesis.Host, err error) {
 	namespace := cmp.Or(h.spec.OperatorNamespace, h.api.Namespace)
 	pods, err := h.list(ctx, namespace, h.spec.Operator)
@@ -144,14 +146,20 @@ func (h *Hosts) Operator(ctx context.Context) (hosts []nemesis.Host, err error) 
 		return nil, err
 	}
 	for _, p := range pods {
-		if p.Finished() || startedIn(p, "") == "" {
+		containers := p.MainContainers()
+		if p.Finished() || slices.ContainsFunc(containers, func(c string) bool { return startedIn(p, c) == "" }) {
 			continue
 		}
-		found, err := h.find(ctx, p, "")
-		if err != nil {
-			return nil, fmt.Errorf("pod %s of the operator: %w", p.Name, err)
+		for _, c := range containers {
+			found, err := h.find(ctx, p, c)
+			if err != nil {
+				return nil, fmt.Errorf("container %s in pod %s of the operator: %w", c, p.Name, err)
+			}
+			if len(containers) > 1 {
+				found.Node += "/" + c
+			}
+			hosts = append(hosts, found)
 		}
-		hosts = append(hosts, found)
 	}
 	if len(hosts) == 0 {
 		return nil, fmt.Errorf("kubernetes.operator: no running pod of namespace %s has the labels %s", namespace, h.spec.Operator)

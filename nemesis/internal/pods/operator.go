@@ -22,7 +22,7 @@ var StopOperator = fault.Kind{
 	Doc:      "Stops the system's operator, so that nobody repairs what other faults break meanwhile.",
 	Targets:  operatorTargets,
 	Harmless: true, Remote: true,
-	How:   "SIGSTOP to the processes of the first container in each of its pods; SIGCONT heals",
+	How:   "SIGSTOP to the processes of each of its pods: of the default container if the pod names one, or else of all; SIGCONT heals",
 	Needs: needs + ", and `kubernetes.operator` in the system's file",
 	Proof: processes.Pause.Proof,
 	Draw:  fault.DrawAimed,
@@ -81,7 +81,7 @@ func (f *stopOperator) Heal(ctx context.Context, c fault.Cluster) (history.Evide
 	return e, err
 }
 
-// operatorPods is a cluster whose nodes are the pods of the operator.
+// operatorPods is a cluster whose nodes are the containers of the operator.
 type operatorPods struct {
 	fault.Cluster
 	hosts map[string]fault.Host

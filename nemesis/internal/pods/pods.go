@@ -32,7 +32,7 @@ type Kubernetes interface {
 	Isolate(ctx context.Context, machine string) (Undo, error)
 	// ReachesAPI reports whether a machine can connect to the API server.
 	ReachesAPI(ctx context.Context, machine string) (bool, error)
-	// Operator returns the running processes of the operator, named after their pods.
+	// Operator returns the running processes of the operator, each with a name of its own.
 	Operator(ctx context.Context) ([]fault.Host, error)
 }
 
