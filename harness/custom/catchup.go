@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -19,44 +21,85 @@ const catchUpTime = 10 * time.Second
 // readyKey is a key that no workload uses.
 const readyKey = "rift-ready"
 
-// catchUp writes a value, and waits until each node reads it: a node that was restarted may answer
+// probeInterval is the time between two operations on readyKey.
+const probeInterval = 50 * time.Millisecond
+
+// CatchUp waits until the nodes have caught up after faults: a node that was restarted may serve
 // before it has replayed its log, and the final reads would take that for lost data. Nodes that
-// never catch up are left to the checkers. A role that clients do not talk to has no nodes here.
-func (s *System) catchUp(ctx context.Context, nodes []harness.Node) {
-	if f := s.driver.Functions(); len(nodes) == 0 || !slices.Contains(f, "read") || !slices.Contains(f, "write") {
-		return
+// never catch up are left to the checkers.
+func (s *System) CatchUp(ctx context.Context, all []harness.Node) {
+	if nodes := s.serving(all); len(nodes) > 0 && s.hasRegisters() {
+		ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+		defer cancel()
+		_ = s.replicate(ctx, nodes)
 	}
-	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
-	defer cancel()
-	const between = 50 * time.Millisecond
-	value := json.RawMessage(strconv.FormatInt(s.marks.Add(1), 10))
-	written := func(n harness.Node) bool {
-		_, err := s.invoke(ctx, n, history.Op{F: "write", Key: readyKey, Value: value})
-		return err == nil
-	}
-	for !slices.ContainsFunc(nodes, written) {
-		if !sleep.For(ctx, between) {
-			return
+}
+
+// hasRegisters reports whether clients can read and write.
+func (s *System) hasRegisters() bool {
+	f := s.driver.Functions()
+	return slices.Contains(f, "read") && slices.Contains(f, "write")
+}
+
+// replicate writes a value, and waits until each node reads it, or refuses as followers do in this
+// system.
+func (s *System) replicate(ctx context.Context, nodes []harness.Node) error {
+	value, err := s.mark(ctx, nodes)
+	for err != nil {
+		if !sleep.For(ctx, probeInterval) {
+			return err
 		}
+		value, err = s.mark(ctx, nodes)
 	}
 	for _, n := range nodes {
 		for {
 			got, err := s.invoke(ctx, n, history.Op{F: "read", Key: readyKey})
-			if err == nil && bytes.Equal(got, value) {
+			if err == nil && bytes.Equal(got, value) || s.state().refusals && errors.Is(err, harness.ErrDidNotHappen) {
 				break
 			}
-			if !sleep.For(ctx, between) {
-				return
+			if !sleep.For(ctx, probeInterval) {
+				return fmt.Errorf("%s does not see what another node wrote", n.Name)
 			}
+		}
+	}
+	return nil
+}
+
+// mark writes a new value through the first node that takes it.
+func (s *System) mark(ctx context.Context, nodes []harness.Node) (value json.RawMessage, err error) {
+	for _, n := range nodes {
+		value = strconv.AppendInt(nil, s.marks.Add(1), 10)
+		if _, err = s.invoke(ctx, n, history.Op{F: "write", Key: readyKey, Value: value}); err == nil {
+			return value, nil
+		}
+		err = fmt.Errorf("no node takes a write; %s: %w", n.Name, err)
+	}
+	return nil, err
+}
+
+// findRefusals notes whether some nodes of the healthy cluster refuse to read.
+func (s *System) findRefusals(ctx context.Context, nodes []harness.Node) {
+	if len(nodes) < 2 || !s.hasRegisters() {
+		return
+	}
+	refuses := func(n harness.Node) bool {
+		_, err := s.invoke(ctx, n, history.Op{F: "read", Key: readyKey})
+		return errors.Is(err, harness.ErrDidNotHappen)
+	}
+	// A follower may not know the new leader yet.
+	for since := time.Now(); slices.ContainsFunc(nodes, refuses) && sleep.For(ctx, probeInterval); {
+		if time.Since(since) >= askTime {
+			s.update(func(p *progress) { p.refusals = true })
+			return
 		}
 	}
 }
 
-// invoke carries out one operation that is no part of the history.
+// invoke executes one operation that is no part of the history.
 func (s *System) invoke(ctx context.Context, n harness.Node, op history.Op) (json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(ctx, max(firstReadTime, s.file.OpTimeout))
 	defer cancel()
-	c, err := s.driver.Open(ctx, n, s.now().test)
+	c, err := s.Open(ctx, n, s.now().test)
 	if err != nil {
 		return nil, err
 	}

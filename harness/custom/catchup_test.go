@@ -31,14 +31,8 @@ func TestNodesThatLagAreWaitedFor(t *testing.T) {
 	defer store.Close()
 	s := onPort(t, store.Listener.Addr().String())
 	all := []harness.Node{here}
-	for _, want := range []struct{ reads, writes int }{{1, 0}, {4, 1}} { // before clients can use it, and after faults
-		reads, writes = 0, 0
-		if err := s.Form(t.Context(), all); err != nil || reads != want.reads || writes != want.writes {
-			t.Errorf("%v after %d reads and %d writes; want %+v", err, reads, writes, want)
-		}
-		if err := s.Prepare(t.Context(), all, nil, history.Test{}); err != nil {
-			t.Fatal(err)
-		}
+	if s.CatchUp(t.Context(), all); reads != 4 || writes != 1 {
+		t.Errorf("%d reads and %d writes; want 4 and 1", reads, writes)
 	}
 }
 
@@ -53,7 +47,7 @@ func TestOnlyNodesThatClientsTalkToAreWaitedFor(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), catchUpTime)
 	defer cancel()
-	s.catchUp(ctx, nil)
+	s.CatchUp(ctx, nil)
 	if ctx.Err() != nil {
 		t.Error("it has waited for a write, and there is no node that takes one")
 	}

@@ -13,9 +13,11 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/directory"
 	"rift/internal/systemfile"
 )
 
@@ -42,13 +44,16 @@ type System struct {
 	driver Driver
 	fail   []*regexp.Regexp // see failPatterns
 
+	retryTime time.Duration // the constant, except in tests
+
 	mu       sync.Mutex
 	images   map[string]string // digests, by what the file says
 	recorded bool              // whether they are those of another run
 	run      run
-	prepared bool // whether clients can use the system of the run
+	nodes    directory.Directory // of the run
+	progress progress
 
-	marks atomic.Int64 // values that catchUp has written
+	marks atomic.Int64 // values that mark has written
 }
 
 // run is what the system knows of the run that is made.
@@ -56,6 +61,27 @@ type run struct {
 	hosts harness.Executor // nil: there is none
 	all   []harness.Node
 	test  history.Test
+}
+
+// progress is what is known of the cluster of a run.
+type progress struct {
+	initialized bool   // the file's init has succeeded
+	prepared    bool   // clients can use the system
+	manyLeaders bool   // several nodes take writes while the cluster is healthy
+	refusals    bool   // some nodes refuse reads while the cluster is healthy
+	waiting     string // what keeps it from serving
+}
+
+func (s *System) state() progress {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.progress
+}
+
+func (s *System) update(change func(*progress)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change(&s.progress)
 }
 
 // New returns the system that a file describes.
@@ -68,7 +94,7 @@ func New(f systemfile.File) (harness.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &System{file: f, driver: d, fail: fail}, nil
+	return &System{file: f, driver: d, fail: fail, retryTime: retryTime}, nil
 }
 
 // File returns the file that describes the system.
@@ -167,17 +193,17 @@ func (s *System) roleNamed(name string) systemfile.Role {
 // Open connects a client to a node.
 func (s *System) Open(ctx context.Context, n harness.Node, t history.Test) (harness.Client, error) {
 	c, err := s.driver.Open(ctx, n, t)
-	if err != nil || len(s.fail) == 0 {
-		return c, err
+	if err != nil {
+		return nil, err
 	}
-	return failClient{c, s.fail}, nil
+	return client{c, s.fail, s.directory()}, nil
 }
 
 // Attend has commands that tell whether nodes serve carried out by their hosts.
 func (s *System) Attend(hosts harness.Executor, all []harness.Node, t history.Test) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.run, s.prepared = run{hosts, all, t}, false
+	s.run, s.progress = run{hosts, all, t}, progress{}
 }
 
 // now returns the run that is made.
@@ -189,10 +215,31 @@ func (s *System) now() run {
 
 // Assist begins what the driver needs on this machine.
 func (s *System) Assist(dir string, all []harness.Node, t history.Test) (end func() error, err error) {
+	s.locate(all, t)
 	if d, ok := s.driver.(harness.Assisted); ok {
 		return d.Assist(dir, s.serving(all), t)
 	}
 	return nil, nil
+}
+
+// locate notes the names and addresses of the nodes, also for a driver that follows redirects.
+func (s *System) locate(all []harness.Node, t history.Test) {
+	var nodes directory.Directory
+	for _, n := range all {
+		nodes = append(nodes, directory.Entry{Node: n, Aliases: s.role(n, t).Names})
+	}
+	if d, ok := s.driver.(interface{ Locate(directory.Directory) }); ok {
+		d.Locate(nodes)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.nodes = nodes
+}
+
+func (s *System) directory() directory.Directory {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.nodes
 }
 
 // Describe returns which images the nodes run, and what the nodes tell of themselves.

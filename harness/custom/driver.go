@@ -10,7 +10,6 @@ import (
 	"rift/harness/custom/process"
 	"rift/harness/custom/sql"
 	"rift/harness/custom/web"
-	"rift/harness/history"
 	"rift/harness/internal/etcd"
 	"rift/harness/internal/redis"
 	"rift/internal/systemfile"
@@ -26,7 +25,9 @@ func driverOf(f systemfile.File) (Driver, error) {
 	case c.SQL != nil:
 		return sql.New(f)
 	case c.Redis != nil:
-		return redis.Driver{Port: clientPorts(f).Client, Password: c.Redis.Password}, nil
+		config, err := c.TLS.Config()
+		account := redis.Account{User: c.Redis.User, Password: c.Redis.Password, TLS: config}
+		return &redis.Driver{Port: clientPorts(f).Client, Account: account, Master: c.Redis.Master, Stale: c.Redis.Stale}, err
 	case c.Etcd != nil:
 		ports := clientPorts(f)
 		return etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}, nil
@@ -98,25 +99,5 @@ func (s *System) viewerOf(r systemfile.Role) Viewer {
 	case r.Name == s.file.Clients && s.TellsLeader():
 		return s.driver.(Viewer)
 	}
-	return nil
-}
-
-// Prepare carries out the file's setup on the first node that clients talk to, and then the
-// driver's own steps.
-func (s *System) Prepare(ctx context.Context, all []harness.Node, hosts harness.Executor, t history.Test) error {
-	clients := s.serving(all)
-	if !s.file.Setup.IsZero() {
-		if err := s.exec(ctx, hosts, clients[0], all, s.file.Setup, t); err != nil {
-			return fmt.Errorf("setup on %s: %w", clients[0].Name, err)
-		}
-	}
-	if d, ok := s.driver.(Preparer); ok {
-		if err := d.Prepare(ctx, clients, t); err != nil {
-			return err
-		}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.prepared = true
 	return nil
 }

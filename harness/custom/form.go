@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,6 +13,8 @@ import (
 	"rift/harness"
 	"rift/harness/custom/process"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 	"rift/internal/sleep"
 	"rift/internal/systemfile"
 )
@@ -34,7 +35,7 @@ type lateError struct {
 
 // Error says what is still missing.
 func (e lateError) Error() string {
-	return fmt.Sprintf("after %s, %s", e.after.Round(time.Second), strings.ReplaceAll(e.what.Error(), " ("+harness.ErrDidNotHappen.Error()+")", ""))
+	return fmt.Sprintf("after %s, %s", e.after.Round(time.Second), withoutOutcome(e.what))
 }
 
 // Unwrap returns the error of the context that has ended.
@@ -45,36 +46,86 @@ type former interface {
 	Form(ctx context.Context, all []harness.Node) error
 }
 
-// Form waits until all nodes serve, and after faults until they have caught up. It gives up early
-// if the program of the clients never works.
+// joiner is a driver that knows when a node that serves has also taken its place in the cluster.
+type joiner interface {
+	Joined(ctx context.Context, n harness.Node) error
+}
+
+// Form waits until all nodes serve. It gives up early if the program of the clients never works, or
+// if a new cluster keeps returning an error that only a change of the file can cure.
 func (s *System) Form(ctx context.Context, all []harness.Node) error {
 	const between = 100 * time.Millisecond
+	if err := s.initialize(ctx, all); err != nil {
+		return err
+	}
+	defer s.setWaiting(nil)
 	start := time.Now()
+	curable := start // when the error last looked as if it could pass
 	var what error
 	for {
 		now := s.missing(ctx, all)
-		clients := s.serving(all)
-		if d, ok := s.driver.(former); ok && now == nil && len(clients) > 0 {
-			if err := d.Form(ctx, clients); err != nil {
-				return err
-			}
+		if d, ok := s.driver.(former); ok && now == nil && len(s.serving(all)) > 0 {
+			return d.Form(ctx, s.serving(all))
 		}
-		if now == nil {
-			if s.isPrepared() {
-				s.catchUp(ctx, clients)
-			}
-			return nil
+		wrong, isWrong := errors.AsType[ops.Misconfigured](now)
+		if s.state().prepared || !isWrong {
+			curable = time.Now()
 		}
-		if errors.Is(now, process.ErrNeverWorked) {
+		patience := s.retryTime
+		if !wrong.Doubtful {
+			patience /= 5
+		}
+		if now == nil || errors.Is(now, process.ErrNeverWorked) {
 			return now
 		}
 		if what == nil || ctx.Err() == nil {
 			what = now // when the time is over, every question fails
 		}
-		if !sleep.For(ctx, between) {
+		s.setWaiting(what)
+		if time.Since(curable) >= patience || !sleep.For(ctx, between) {
 			return lateError{time.Since(start), what, ctx.Err()}
 		}
 	}
+}
+
+// initialize runs the file's init once the nodes that clients talk to have opened their ports.
+func (s *System) initialize(ctx context.Context, all []harness.Node) error {
+	clients := s.serving(all)
+	if s.file.Init.IsZero() || len(clients) == 0 || s.state().initialized {
+		return nil
+	}
+	err := s.retry(ctx, func() error {
+		for _, n := range clients {
+			asking, cancel := context.WithTimeout(ctx, askTime)
+			err := accepts(asking, n, s.ports(n).Peer)
+			cancel()
+			if err != nil {
+				return ops.ChangedNothing(fmt.Errorf("%s does not serve: %w", n.Name, err))
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		err = s.runUntilSuccess(ctx, "init", s.file.Init, s.now())
+	}
+	s.update(func(p *progress) { p.initialized = err == nil })
+	return err
+}
+
+// Waiting returns what keeps the cluster from serving, while Form or Prepare waits for it.
+func (s *System) Waiting() string { return s.state().waiting }
+
+func (s *System) setWaiting(err error) {
+	s.update(func(p *progress) {
+		if p.waiting = ""; err != nil {
+			p.waiting = withoutOutcome(err)
+		}
+	})
+}
+
+// withoutOutcome returns the message of an error without the remark that nothing happened.
+func withoutOutcome(err error) string {
+	return strings.ReplaceAll(err.Error(), " ("+harness.ErrDidNotHappen.Error()+")", "")
 }
 
 // missing returns why the nodes do not all serve yet; nil if they do.
@@ -85,13 +136,22 @@ func (s *System) missing(ctx context.Context, all []harness.Node) error {
 		}
 	}
 	clients := s.serving(all)
-	if len(clients) > 0 && s.TellsLeader() {
+	if len(clients) == 0 {
+		return nil
+	}
+	if s.TellsLeader() {
 		if err := s.missingViews(ctx, clients); err != nil {
 			return err
 		}
 	}
-	if len(clients) > 0 && s.readsAtOnce() {
-		return s.missingReads(ctx, clients)
+	if s.canRead() {
+		if err := s.missingReads(ctx, clients); err != nil {
+			return err
+		}
+	}
+	if s.state().prepared && s.file.Recovery > 0 && s.hasRegisters() {
+		_, err := s.mark(ctx, clients) // a store that only reads has not recovered
+		return err
 	}
 	return nil
 }
@@ -99,15 +159,22 @@ func (s *System) missing(ctx context.Context, all []harness.Node) error {
 // missingViews returns which node cannot tell yet what it believes, or follows another leader than
 // the others; nil if there is none.
 func (s *System) missingViews(ctx context.Context, nodes []harness.Node) error {
-	leader := ""
+	leader, p := "", s.state()
+	oneLeader := !p.manyLeaders && (p.prepared || !s.mayAllLead())
+	// The file's setup may be what joins the nodes.
+	j, joins := s.driver.(joiner)
+	joins = joins && (p.prepared || s.file.Setup.IsZero())
 	for _, n := range nodes {
 		ctx, cancel := context.WithTimeout(ctx, askTime)
 		defer cancel()
 		v, err := s.View(ctx, n)
+		if err == nil && joins {
+			err = j.Joined(ctx, n)
+		}
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s does not serve: %w", n.Name, err)
-		case leader != "" && v.Leader != "" && v.Leader != leader:
+		case oneLeader && leader != "" && v.Leader != "" && v.Leader != leader:
 			return fmt.Errorf("%s follows %s, and others follow %s", n.Name, v.Leader, leader)
 		}
 		leader = cmp.Or(v.Leader, leader)
@@ -135,13 +202,12 @@ func (s *System) serves(ctx context.Context, n harness.Node) error {
 // ports returns the ports of a node.
 func (s *System) ports(n harness.Node) systemfile.Ports { return s.role(n, s.now().test).Ports }
 
-// accepts returns nil if a node accepts connections on a port.
+// accepts returns nil if a node accepts connections on a port, or if it has none: port 0.
 func accepts(ctx context.Context, n harness.Node, port uint16) error {
-	d := net.Dialer{}
-	if n.From.IsValid() {
-		d.LocalAddr = &net.TCPAddr{IP: n.From.AsSlice()}
+	if port == 0 {
+		return nil
 	}
-	conn, err := d.DialContext(ctx, "tcp", netip.AddrPortFrom(n.IP, port).String())
+	conn, err := attempt.Dialer(n).DialContext(ctx, "tcp", netip.AddrPortFrom(n.IP, port).String())
 	if err != nil {
 		return fmt.Errorf("nothing answers on its port %d", port)
 	}
@@ -170,27 +236,22 @@ func (s *System) missingReads(ctx context.Context, nodes []harness.Node) error {
 	return nil
 }
 
-// readsAtOnce reports whether clients can read before the system has been prepared for them.
-func (s *System) readsAtOnce() bool {
-	f := s.driver.Functions()
-	return slices.Contains(f, "read") && !slices.Contains(s.file.Client.Functions, "setup") && s.file.Client.SQL == nil && s.file.Setup.IsZero()
-}
-
-// isPrepared reports whether clients can use the system.
-func (s *System) isPrepared() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.prepared
+// canRead reports whether clients can read by now.
+func (s *System) canRead() bool {
+	needsSetup := slices.Contains(s.file.Client.Functions, setupFunction) || s.file.Client.SQL != nil || !s.file.Setup.IsZero()
+	return slices.Contains(s.driver.Functions(), "read") && (!needsSetup || s.state().prepared)
 }
 
 // View asks a node what it believes. If the clients cannot tell that, a node that accepts
 // connections is up.
 func (s *System) View(ctx context.Context, n harness.Node) (history.View, error) {
 	if d := s.viewerOf(s.role(n, s.now().test)); d != nil {
-		return d.View(ctx, n)
+		v, err := d.View(ctx, n)
+		v.Leader = s.directory().Name(v.Leader)
+		return v, err
 	}
 	if err := accepts(ctx, n, s.ports(n).Client); err != nil {
 		return history.View{}, err
 	}
-	return history.View{Node: n.Name, State: "up"}, nil
+	return history.View{Node: n.Name, State: history.Up}, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/nemesis"
 )
 
 var _ interface {
@@ -27,6 +28,25 @@ func (s *System) Survives(t history.Test) (within time.Duration, kinds []string)
 	}
 	return s.file.Recovery, s.file.Survives
 }
+
+// Restarts returns the kinds of fault after which the nodes must start again. Unless the file says
+// otherwise, those are the faults that damage no files, and power failures.
+func (s *System) Restarts(t history.Test) []string {
+	_, kinds := s.Survives(t)
+	if len(s.file.Survives) == 0 || slices.Equal(s.file.Survives, nemesis.Harmless()) {
+		kinds = slices.Concat(nemesis.Harmless(), hindering, kinds)
+	}
+	if s.file.Durable == "" && t.Disk != "strict" {
+		kinds = append(slices.Clone(kinds), "power")
+	}
+	return slices.Compact(slices.Sorted(slices.Values(kinds)))
+}
+
+// hindering lists faults that may keep a store from recovering in time, but damage no files.
+var hindering = []string{"corrupt", "cpu", "memory", "files", "disk-slow"}
+
+// StopLines returns the patterns of the panics with which a node stops itself on purpose.
+func (s *System) StopLines() []string { return s.file.Stops }
 
 // Isolation returns the level that the file promises for transactions.
 func (s *System) Isolation(history.Test) string { return s.file.Promises }

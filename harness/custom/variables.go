@@ -18,6 +18,17 @@ import (
 func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (map[string]string, error) {
 	role := s.role(n, t)
 	v := s.facts(n, all, t)
+	var peers, others []string
+	for _, p := range s.ofRole(role.Name, all, t) {
+		address, err := systemfile.Expand(role.Address, s.facts(p, all, t))
+		if err != nil {
+			return nil, fmt.Errorf("address: %w", err)
+		}
+		if peers = append(peers, address); p.Name != n.Name {
+			others = append(others, address)
+		}
+	}
+	v["PEERS"], v["OTHERS"] = strings.Join(peers, ","), strings.Join(others, ",")
 	for _, r := range s.file.Roles {
 		if r.Name != "" {
 			v[variableName(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
@@ -26,15 +37,6 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 	for name, value := range s.options(t) {
 		v[variableName(name)] = value
 	}
-	var peers []string
-	for _, p := range s.ofRole(role.Name, all, t) {
-		address, err := systemfile.Expand(role.Address, s.facts(p, all, t))
-		if err != nil {
-			return nil, fmt.Errorf("address: %w", err)
-		}
-		peers = append(peers, address)
-	}
-	v["PEERS"] = strings.Join(peers, ",")
 	// Last, since a program may know a variable of the same name.
 	for _, name := range slices.Sorted(maps.Keys(role.Env)) {
 		value, err := systemfile.Expand(role.Env[name], v)

@@ -54,6 +54,10 @@ type View struct {
 	Voters    []string `json:"voters,omitempty"`
 	// clients do not talk to nodes of its role, so that the system is not judged by it
 	Internal bool `json:"internal,omitempty"`
+	// although it is Internal, the nodes that clients talk to name it as their leader
+	Named bool `json:"named,omitempty"`
+	// the size of its log in bytes, which tells when a line was written
+	Logged int64 `json:"logged,omitempty"`
 	// in a sharded system, the group with whose other members the node is compared
 	Group string `json:"group,omitempty"`
 }
@@ -95,6 +99,9 @@ func (s ClockSample) Foretells(later ClockSample) bool {
 
 // Unreachable is the State of a View of a node that did not answer.
 const Unreachable = "unreachable"
+
+// Up is the State of a View of a node that answers, but cannot say whether it leads.
+const Up = "up"
 
 // NoMember is the State of a View of a spare node that is not a member. Nothing runs on it.
 const NoMember = "no member"
@@ -150,4 +157,27 @@ type Recovery struct {
 	Short   string   `json:"short,omitempty"`
 	Missing string   `json:"missing,omitempty"` // what kept the nodes from serving
 	Down    []string `json:"down,omitempty"`    // nodes that exited each time they were started
+	// those of them that exited with the same error so often that the harness gave up
+	Exits []Exit `json:"exits,omitempty"`
+	// nodes that had exited by themselves, at any time of the run, and were started again
+	Restarted []Restart `json:"restarted,omitempty"`
+	// times of the main phase, SpareInterval apart or more, at which nothing succeeded although no
+	// fault was in force, all nodes ran, and the machine had time to spare
+	Spare []time.Duration `json:"spare,omitempty"`
+}
+
+// Restart is the start of a node that had exited by itself.
+type Restart struct {
+	Node string        `json:"node"`
+	Time time.Duration `json:"time"` // nanoseconds since the run's start
+}
+
+// SpareInterval is the time that each entry of Recovery.Spare stands for.
+const SpareInterval = 250 * time.Millisecond
+
+// Exit is the error with which a node exited at every start.
+type Exit struct {
+	Node  string `json:"node"`
+	Count int    `json:"count"` // of starts in a row
+	Line  string `json:"line"`  // of its output; empty if it printed nothing
 }

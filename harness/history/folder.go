@@ -14,28 +14,29 @@ import (
 
 // The files of a run's folder. docs/results.md explains each field.
 const (
-	TestFile     = "test.json"
-	PlanFile     = "plan.json"
-	PlanTextFile = "plan.txt"
-	OpsFile      = "ops.jsonl"
-	ReplaysFile  = "replays.json"
-	RanFile      = "ran.txt"
-	HistoryFile  = "history.jsonl"
-	EvidenceFile = "evidence.jsonl"
-	ViewsFile    = "views.jsonl"
-	PhasesFile   = "phases.jsonl"
-	ClocksFile   = "clocks.jsonl"
-	MetricsFile  = "metrics.jsonl"
-	ClusterFile  = "cluster.jsonl"
-	ResultsFile  = "results.json"
-	SummaryFile  = "summary.json"
-	PinFile      = "pinned"
-	ReportFile   = "report.html"
-	JUnitFile    = "junit.xml"
-	NodesDir     = "nodes"
-	ProgramFile  = "program"     // the program that was tested instead of the system's default one
-	SystemFile   = "system.json" // the system, if a file describes it
-	ProgramsDir  = "programs"    // the programs that this file names
+	TestFile      = "test.json"
+	PlanFile      = "plan.json"
+	PlanTextFile  = "plan.txt"
+	OpsFile       = "ops.jsonl"
+	ReplaysFile   = "replays.json"
+	RanFile       = "ran.txt"
+	HistoryFile   = "history.jsonl"
+	EvidenceFile  = "evidence.jsonl"
+	ViewsFile     = "views.jsonl"
+	PhasesFile    = "phases.jsonl"
+	ClocksFile    = "clocks.jsonl"
+	MetricsFile   = "metrics.jsonl"
+	ClusterFile   = "cluster.jsonl"
+	ExchangesFile = "exchanges.jsonl"
+	ResultsFile   = "results.json"
+	SummaryFile   = "summary.json"
+	PinFile       = "pinned"
+	ReportFile    = "report.html"
+	JUnitFile     = "junit.xml"
+	NodesDir      = "nodes"
+	ProgramFile   = "program"     // the program that was tested instead of the system's default one
+	SystemFile    = "system.json" // the system, if a file describes it
+	ProgramsDir   = "programs"    // the programs that this file names
 	// what the system's own code asserted, a file for each node
 	AssertionsDir = "assertions"
 )

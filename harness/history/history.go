@@ -66,7 +66,7 @@ type Op struct {
 	Key string `json:"key,omitempty"`
 	// argument or result, in the workload's format
 	Value json.RawMessage `json:"value,omitempty"`
-	Node  string          `json:"node,omitempty"`  // the node the client is connected to
+	Node  string          `json:"node,omitempty"`  // of the client; in a completion: that served it
 	Error string          `json:"error,omitempty"` // why it failed or is indeterminate
 }
 

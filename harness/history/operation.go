@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -15,7 +16,7 @@ type Operation struct {
 	Process int
 	F       string
 	Key     string
-	Node    string
+	Node    string          // that served it, or else the one that the client was connected to
 	Input   json.RawMessage // the invocation's value
 	Output  json.RawMessage // the completion's value; nil where there is none
 	// OK, Fail or Info; Info also where the history ends before the completion
@@ -63,6 +64,7 @@ func (h History) Operations() ([]Operation, error) {
 			return nil, fmt.Errorf("history line %d: process %d completes %q, but it invoked %q", e.Index+1, e.Process, e.F, o.F)
 		}
 		o.Type, o.Output, o.Error, o.Completed, o.End = e.Type, e.Value, e.Error, e.Time, e.Index
+		o.Node = cmp.Or(e.Node, o.Node)
 		delete(open, e.Process)
 		if e.Type == Info {
 			retired[e.Process] = true

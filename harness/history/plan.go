@@ -73,6 +73,10 @@ type Test struct {
 	Swarm bool `json:"swarm,omitempty"`
 	// faults always leave a majority of the nodes untouched
 	KeepQuorum bool `json:"keep_quorum,omitempty"`
+	// how long the system gets to recover between generated faults
+	Pace Pace `json:"pace,omitempty"`
+	// kinds of fault that a swarm left out because they cannot be injected here, with the reasons
+	Unable map[string]string `json:"unable,omitempty"`
 	// after the main phase, faults leave a majority untouched, which must make progress within this
 	// time; 0: no such phase
 	Liveness Duration `json:"liveness,omitempty"`
@@ -81,6 +85,10 @@ type Test struct {
 	Options map[string]string `json:"options,omitempty"`
 	// the level of isolation that transactions are held to; empty: that of the workload
 	Promises string `json:"promises,omitempty"`
+	// what the workload's checkers are told about the system, as with --model-arg
+	Model map[string]string `json:"model,omitempty"`
+	// regular expressions of panics that are expected while a node's disk or resources fail
+	Stops []string `json:"stops,omitempty"`
 	// regular expressions of lines that no node may log; nil: the defaults
 	Fatal []string `json:"fatal,omitzero"`
 	// an assertion of the system's own code that has to hold at least once does so in each run
@@ -104,6 +112,8 @@ type Test struct {
 	Recovery Duration `json:"recovery,omitempty"`
 	// the kinds of fault that the system promises to survive
 	Survives []string `json:"survives,omitempty"`
+	// further kinds after which its nodes must start again, in whatever time
+	Restarts []string `json:"restarts,omitempty"`
 }
 
 // Role is a node's role; empty if it has none.

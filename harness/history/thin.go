@@ -14,7 +14,7 @@ const ThinnedFile = "thinned.txt"
 
 // bulky lists the large files of a run's folder. The test, the plan, the faults that ran and the
 // verdicts are small.
-var bulky = []string{HistoryFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, ReportFile, NodesDir, AssertionsDir, ProgramFile, ProgramsDir}
+var bulky = []string{HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, ReportFile, NodesDir, AssertionsDir, ProgramFile, ProgramsDir}
 
 // Thin removes the large files from a run's folder. The run keeps its verdict and can be repeated,
 // but it cannot be judged again.

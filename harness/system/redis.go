@@ -41,6 +41,12 @@ func (Redis) Survives(t history.Test) (within time.Duration, kinds []string) {
 	return redisFile().Survives(t)
 }
 
+// Restarts returns the kinds of fault after which the nodes must start again.
+func (Redis) Restarts(t history.Test) []string { return redisFile().Restarts(t) }
+
+// StopLines returns the patterns of the panics with which a node stops itself on purpose.
+func (Redis) StopLines() []string { return redisFile().StopLines() }
+
 // Launch returns how to start a node.
 func (s Redis) Launch(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
 	return fromFile("redis", s.Bin).Launch(n, all, t)

@@ -12,7 +12,7 @@ type Kubernetes struct {
 	Values    []string          // files with values of the chart
 	Set       map[string]string // single values of the chart; may use options and $NODES
 	Pods      map[string]string // labels
-	Container string            // default: the first
+	Container string            // default: as for kubectl
 
 	Operator          map[string]string // labels of its pods; nil: there is none
 	OperatorNamespace string            // default: the run's
@@ -28,7 +28,7 @@ var (
 		has("values", list(text, "a list of files"), func(k *Kubernetes, v []string) { k.Values = v }, "values of the chart"),
 		has("set", mapping("texts by their names", text, anyText), func(k *Kubernetes, v []named[string]) { k.Set = toMap(v) }, "single values of the chart, which may use options and $NODES"),
 		has("pods", labels, func(k *Kubernetes, v []named[string]) { k.Pods = toMap(v) }, "the labels of the pods that are the nodes"),
-		has("container", shortName, func(k *Kubernetes, v string) { k.Container = v }, "the container of each pod that faults hit; default: the first"),
+		has("container", shortName, func(k *Kubernetes, v string) { k.Container = v }, "the container of each pod that faults hit; default: the one in the annotation kubectl.kubernetes.io/default-container, or else the first"),
 		has("operator", labels, func(k *Kubernetes, v []named[string]) { k.Operator = toMap(v) }, "the labels of the operator's pods, for the fault stop-operator"),
 		has("operator-namespace", shortName, func(k *Kubernetes, v string) { k.OperatorNamespace = v }, "where the operator runs; default: in the run's namespace"),
 	}

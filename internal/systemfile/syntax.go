@@ -48,7 +48,7 @@ var unknownAnchor = regexp.MustCompile(`^unknown anchor '(.+)' referenced`)
 var syntaxErrors = []struct{ found, means string }{
 	{"mapping values are not allowed", "this is indented too far, or a text with a colon and a space needs quotes"},
 	{"did not find expected ',' or ']'", "this list in [ ] does not end, or a text in it needs quotes"},
-	{"did not find expected ',' or '}'", "this mapping in { } does not end, or a text in it needs quotes"},
+	{"did not find expected ',' or '}'", "this mapping in { } does not end, or a text in it needs quotes, as one with ?, [ or { does"},
 	{"did not find expected key", "this is not indented like the lines around it"},
 	{"did not find expected '-' indicator", "this is not indented like the list around it"},
 	{"could not find expected ':'", "a field without a colon and a space after its name"},

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/exchange"
 )
 
 // client is one worker's connection. It has a process, and another one when that has ended.
@@ -23,7 +25,10 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
 	}
 	c.line = appendRequest(c.line[:0], op)
+	log := exchange.From(ctx)
+	log.Sent(strings.TrimSpace(exchange.Head(c.line)))
 	line, err := c.child.exchange(ctx, c.line)
+	log.Received(exchange.Head(line))
 	if err != nil {
 		return nil, c.lost(ctx, line, err)
 	}
@@ -37,6 +42,7 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	if !c.child.answered.Swap(true) {
 		c.pool.works()
 	}
+	log.ServedBy(a.Node)
 	return a.outcome(op, c.pool.driver.refuses)
 }
 

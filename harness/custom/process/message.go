@@ -44,6 +44,7 @@ type answer struct {
 	Type  string          `json:"type"`
 	Value json.RawMessage `json:"value"`
 	Error string          `json:"error"`
+	Node  string          `json:"node"` // that served the operation, if the client went to another one
 }
 
 // telling are the functions whose answer tells something that the argument does not. A client that

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -18,6 +19,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/exchange"
 	"rift/internal/systemfile"
 )
 
@@ -238,15 +240,11 @@ func TestLingers(t *testing.T) {
 	}
 }
 
-// TestView has a client that tells what its node believes, and is prepared.
+// TestView has a client that tells what its node believes.
 func TestView(t *testing.T) {
 	dir := t.TempDir()
-	d, end := driverOf(t, dir, `while read -r op; do case $op in
-*setup*) touch prepared; echo '{"type":"ok"}';; *) echo '{"type":"ok","value":{"state":"leader","term":7}}';; esac; done`, "read", "setup", "view")
+	d, end := driverOf(t, dir, `while read -r op; do echo '{"type":"ok","value":{"state":"leader","term":7}}'; done`, "read", "setup", "view")
 	if err := d.Prepare(t.Context(), []harness.Node{node}, history.Test{}); err != nil {
-		t.Error(err)
-	}
-	if _, err := os.Stat(filepath.Join(dir, "prepared")); err != nil {
 		t.Error(err)
 	}
 	if v, err := d.View(t.Context(), node); err != nil || v.State != "leader" || v.Term != 7 {
@@ -297,4 +295,19 @@ func TestNothingOutlives(t *testing.T) {
 func gone(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err != nil || strings.Contains(string(stat), ") Z ")
+}
+
+func TestAClientReportsTheNodeThatServed(t *testing.T) {
+	const response = `{"type":"ok","node":"10.0.0.9"}`
+	d, end := driverOf(t, t.TempDir(), "while read -r op; do echo '"+response+"'; done")
+	client, _ := d.Open(t.Context(), node, history.Test{})
+	ctx, log := exchange.With(t.Context(), nil)
+	_, err := client.Invoke(ctx, history.Op{F: "write", Key: "k"})
+	want := []history.Call{{Request: `{"f":"write","key":"k"}`, Response: response}}
+	if err != nil || log.Node() != "10.0.0.9" || !slices.Equal(log.Calls(), want) {
+		t.Errorf("%v, served by %q, with %q", err, log.Node(), log.Calls())
+	}
+	if err := errors.Join(client.Close(), end()); err != nil {
+		t.Error(err)
+	}
 }

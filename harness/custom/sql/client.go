@@ -3,12 +3,13 @@ package sql
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/netip"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/ops"
+	"rift/internal/exchange"
+	"rift/internal/plural"
 )
 
 // functions are the operations that clients can do.
@@ -29,6 +30,7 @@ type client struct {
 	driver  *Driver
 	node    harness.Node
 	session []string // statements with which a connection begins
+	serving string   // the node at the other end of the connection, if it is not node
 	connection
 }
 
@@ -40,12 +42,13 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	}
 	if c.connection == nil || !c.usable() {
 		if err := c.connect(ctx); err != nil {
-			return nil, changedNothing(err)
+			return nil, ops.ChangedNothing(err)
 		}
 	}
+	exchange.From(ctx).ServedBy(c.serving)
 	answer, err := f(c, ctx, op)
 	if err != nil && (certain(err) || c.driver.refused(err)) {
-		err = changedNothing(err)
+		err = ops.ChangedNothing(err)
 	}
 	return answer, err
 }
@@ -62,6 +65,7 @@ func (c *client) Close() error {
 // connect opens the connection and prepares it.
 func (c *client) connect(ctx context.Context) error {
 	c.Close()
+	c.serving = ""
 	conn, err := c.driver.dial(ctx, c.driver.account(), c.node)
 	if err != nil {
 		return err
@@ -92,19 +96,35 @@ func (c *client) toLeader(ctx context.Context, conn connection) (connection, err
 	if err != nil {
 		return nil, err
 	}
-	leader := c.node
-	if leader.IP, err = netip.ParseAddr(address); err != nil {
-		return nil, err
+	leader, known := c.driver.nodes.Find(address)
+	if !known {
+		return nil, fmt.Errorf("the replica follows %s, which is no node", address)
 	}
+	leader.From, c.serving = c.node.From, leader.Name
 	return c.driver.dial(ctx, c.driver.account(), leader)
 }
 
-// changedNothing marks an error after which certainly nothing has changed.
-func changedNothing(err error) error {
-	if err == nil || errors.Is(err, harness.ErrDidNotHappen) {
-		return err
+// exec executes one statement, and records it in the operation's log.
+func (c *client) exec(ctx context.Context, statement string, parameters ...string) (result, error) {
+	log := exchange.From(ctx)
+	if log == nil {
+		return c.connection.exec(ctx, statement, parameters...)
 	}
-	return fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
+	if len(parameters) > 0 {
+		log.Sent(fmt.Sprintf("%s %q", statement, parameters))
+	} else {
+		log.Sent(statement)
+	}
+	got, err := c.connection.exec(ctx, statement, parameters...)
+	switch {
+	case err != nil:
+		log.Received(err.Error())
+	case len(got.rows) > 0:
+		log.Received(fmt.Sprintf("%q", got.rows[:min(len(got.rows), exchange.MaxText)]))
+	default:
+		log.Received("OK, " + plural.Count(int(got.matched), "row"))
+	}
+	return got, err
 }
 
 // do carries out one of the driver's statements.
@@ -114,7 +134,7 @@ func (c *client) do(ctx context.Context, name string, parameters ...string) (res
 
 func (c *client) read(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	value, err := c.value(ctx, op.Key)
-	return value, changedNothing(err)
+	return value, ops.ChangedNothing(err)
 }
 
 // value reads a value; null if there is none.
@@ -162,7 +182,7 @@ func (c *client) add(ctx context.Context, op history.Op) (json.RawMessage, error
 func (c *client) list(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	got, err := c.do(ctx, listElements, op.Key)
 	if err != nil {
-		return nil, changedNothing(err)
+		return nil, ops.ChangedNothing(err)
 	}
 	elements := make([]json.RawMessage, len(got.rows))
 	for i, row := range got.rows {

@@ -60,7 +60,8 @@ func certainPostgres(err *pgconn.PgError) bool {
 
 // certainMySQL lists the numbers of MySQL's and MariaDB's errors after which a transaction has been
 // rolled back, or was refused. Any other may come after the commit, such as 1180, an error during
-// it.
+// it, or 3101: a member that leaves its replication group rolls back transactions that the others
+// may have committed.
 var certainMySQL = []uint16{
 	1020, // a row has changed since the snapshot (innodb_snapshot_isolation)
 	1040, // too many connections
@@ -74,7 +75,6 @@ var certainMySQL = []uint16{
 	1290, // read-only server
 	1792, // read-only transaction
 	1836, // read-only mode
-	3101, // rolled back by group replication
 }
 
 // hopeless reports whether a server refuses clients for a reason that does not pass, such as a

@@ -14,6 +14,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
 )
 
 var mysql = dialect{dial: dialMySQL, statements: mysqlStatements, view: mysqlView}
@@ -27,7 +28,7 @@ func dialMySQL(ctx context.Context, a account, n harness.Node) (connection, erro
 	c := mysqldriver.NewConfig()
 	c.User, c.Passwd, c.DBName = a.user, a.password, a.database
 	c.Net, c.Addr = "tcp", net.JoinHostPort(n.IP.String(), strconv.Itoa(int(a.port)))
-	c.DialFunc = dialer(n).DialContext
+	c.DialFunc, c.TLS = attempt.Dialer(n).DialContext, a.tls
 	c.Logger = &mysqldriver.NopLogger{}
 	c.InterpolateParams = true // one round trip for each statement
 	c.ClientFoundRows = true
@@ -123,7 +124,7 @@ func mysqlReplicaView(ctx context.Context, c connection) (history.View, error) {
 	if err != nil {
 		return history.View{}, err
 	}
-	if len(got.rows) == 1 && got.rows[0][0] == "1" {
+	if len(got.rows) == 1 && got.rows[0][0] != "0" && got.rows[0][0] != "OFF" { // in MariaDB 12, it is an enum
 		return history.View{State: "follower"}, nil
 	}
 	return history.View{State: harness.StateLeader}, nil

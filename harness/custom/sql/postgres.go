@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/attempt"
 )
 
 var postgres = dialect{dial: dialPostgres, statements: postgresStatements, view: postgresView, leader: postgresLeader}
@@ -27,7 +30,16 @@ func dialPostgres(ctx context.Context, a account, n harness.Node) (connection, e
 	}
 	c.Host, c.Port, c.User, c.Password, c.Database = n.IP.String(), a.port, a.user, a.password, a.database
 	c.RuntimeParams = map[string]string{"application_name": "rift"}
-	c.DialFunc = dialer(n).DialContext
+	c.TLSConfig = a.tls
+	// When a call times out, the library connects again to cancel it. That would end a wait for a
+	// synchronous replica, and make the commit visible early, so only one connection is allowed.
+	var dialed atomic.Bool
+	c.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if dialed.Swap(true) {
+			return nil, errors.ErrUnsupported
+		}
+		return attempt.Dialer(n).DialContext(ctx, network, address)
+	}
 	c.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	conn, err := pgconn.ConnectConfig(ctx, c)
 	if err != nil {
@@ -71,11 +83,14 @@ func (c postgresConnection) close() {
 }
 
 // postgresView reports whether the node takes writes, and the timeline, which grows with each
-// promotion.
+// promotion. A database that only speaks the protocol has neither, and is just up.
 func postgresView(ctx context.Context, c connection, n harness.Node) (history.View, error) {
 	got, err := c.exec(ctx, `SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()
 		THEN (SELECT received_tli FROM pg_stat_wal_receiver)
 		ELSE ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int END`)
+	if refused, ok := errors.AsType[*pgconn.PgError](err); ok && lacksFeature(refused) {
+		return history.View{State: history.Up}, nil
+	}
 	if err != nil {
 		return history.View{}, err
 	}
@@ -90,7 +105,13 @@ func postgresView(ctx context.Context, c connection, n harness.Node) (history.Vi
 	return v, nil
 }
 
-// postgresLeader returns the address from which a replica gets its changes.
+// lacksFeature reports whether an error is that of a function, a table or a cast that the server
+// does not have, or that the user may not use.
+func lacksFeature(err *pgconn.PgError) bool {
+	return strings.HasPrefix(err.Code, "0A") || strings.HasPrefix(err.Code, "42") || err.Code == "XX000"
+}
+
+// postgresLeader returns the host from which a replica gets its changes.
 func postgresLeader(ctx context.Context, c connection) (string, error) {
 	got, err := c.exec(ctx, "SELECT pg_is_in_recovery(), (SELECT sender_host FROM pg_stat_wal_receiver)")
 	switch {
@@ -98,7 +119,7 @@ func postgresLeader(ctx context.Context, c connection) (string, error) {
 		return "", err
 	case len(got.rows) != 1 || got.rows[0][0] != "t":
 		return "", nil
-	case net.ParseIP(got.rows[0][1]) == nil:
+	case got.rows[0][1] == "":
 		return "", errors.New("a replica that follows no leader")
 	}
 	return got.rows[0][1], nil

@@ -7,15 +7,17 @@ package sql
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"maps"
-	"net"
 	"regexp"
 	"slices"
 	"strings"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/directory"
+	"rift/harness/internal/ops"
 	"rift/internal/systemfile"
 )
 
@@ -31,6 +33,8 @@ type Driver struct {
 	port    uint16
 	options []systemfile.Option
 	refuses []*regexp.Regexp // errors that certainly did nothing, says the file
+	tls     *tls.Config
+	nodes   directory.Directory // that replicas may follow
 	dialect
 }
 
@@ -40,7 +44,7 @@ type dialect struct {
 	dial       func(ctx context.Context, a account, n harness.Node) (connection, error)
 	statements map[string]string // by their names in statements.go
 	view       func(ctx context.Context, c connection, n harness.Node) (history.View, error)
-	// leader returns the address of the node that a replica follows; empty for a node that takes
+	// leader returns the name or the address of the node that a replica follows; empty for a node that takes
 	// writes. It is nil where nobody can tell.
 	leader func(ctx context.Context, c connection) (string, error)
 }
@@ -49,6 +53,7 @@ type dialect struct {
 type account struct {
 	user, password, database string
 	port                     uint16
+	tls                      *tls.Config // nil: connections are not encrypted
 }
 
 // New returns the driver of a system whose file has sql:.
@@ -82,8 +87,13 @@ func New(f systemfile.File) (*Driver, error) {
 			d.port = r.Ports.Client
 		}
 	}
-	return d, nil
+	var err error
+	d.tls, err = f.Client.TLS.Config()
+	return d, err
 }
+
+// Locate gives the driver the nodes that replicas may follow.
+func (d *Driver) Locate(nodes directory.Directory) { d.nodes = nodes }
 
 // Functions implements the driver of package custom.
 func (*Driver) Functions() []string { return slices.Sorted(maps.Keys(functions)) }
@@ -122,7 +132,7 @@ func (d *Driver) session(t history.Test) ([]string, error) {
 }
 
 // account returns how clients log in.
-func (d *Driver) account() account { return account{d.User, d.Password, d.Database, d.port} }
+func (d *Driver) account() account { return account{d.User, d.Password, d.Database, d.port, d.tls} }
 
 // View implements the driver of package custom: what a node says of itself.
 func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error) {
@@ -131,18 +141,12 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 		a.database = "" // it may not be there yet
 	}
 	c, err := d.dial(ctx, a, n)
+	if hopeless(err) {
+		err = ops.Misconfigured{Err: err, Fix: "set `user:`, `password:` and `database:` in sql, or let the server accept clients from other hosts"}
+	}
 	if err != nil {
 		return history.View{}, err
 	}
 	defer c.close()
 	return d.view(ctx, c, n)
-}
-
-// dialer returns a dialer that uses this machine's address in the nodes' network.
-func dialer(n harness.Node) *net.Dialer {
-	d := &net.Dialer{}
-	if n.From.IsValid() {
-		d.LocalAddr = &net.TCPAddr{IP: n.From.AsSlice()}
-	}
-	return d
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"rift/harness/history"
+	"rift/harness/internal/ops"
 )
 
 const (
@@ -22,9 +23,9 @@ func (c *client) transact(ctx context.Context, writes bool, f func() error) erro
 		err = f()
 	}
 	if err != nil {
-		err = changedNothing(err)
+		err = ops.ChangedNothing(err)
 	} else if _, err = c.exec(ctx, commit); err != nil && !writes {
-		err = changedNothing(err)
+		err = ops.ChangedNothing(err)
 	}
 	if err != nil && c.usable() {
 		if _, rolledBack := c.exec(ctx, rollback); rolledBack != nil {

@@ -3,26 +3,22 @@ package web
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"reflect"
-	"slices"
 
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
+	"rift/internal/exchange"
 )
-
-// maxRedirects is how often a request is sent on.
-const maxRedirects = 3
 
 // client is one connection to one node. It makes one attempt for each operation.
 type client struct {
 	driver   *Driver
-	host     string
+	base     string // URL without a path
 	requests map[string]*request
 	http     *http.Client
 }
@@ -49,10 +45,17 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	}
 	if r.tells() {
 		value, err := r.read(a, values)
+		if err != nil {
+			err = ops.Misconfigured{Err: err, Fix: "check `value:` in http." + r.function, Doubtful: true}
+		}
 		return value, r.harmless(err)
 	}
-	if held, err := r.held(a, values); err != nil || !held {
-		return nil, fmt.Errorf("the answer %s does not say that it took effect", quote(a.body))
+	done, err := r.tookEffect(a, values)
+	if err == nil && !done {
+		err = fmt.Errorf("the response %s does not say that it took effect", quote(a.body))
+	}
+	if err != nil {
+		return nil, err
 	}
 	return op.Value, nil
 }
@@ -80,7 +83,7 @@ func (c *client) cas(ctx context.Context, op history.Op, values map[string]strin
 	if err != nil {
 		return op.Value, err
 	}
-	held, err := r.held(a, values)
+	held, err := r.tookEffect(a, values)
 	switch {
 	case err != nil:
 		return nil, err
@@ -98,17 +101,17 @@ func (c *client) look(ctx context.Context, expected json.RawMessage, values map[
 	r := c.requests["read"]
 	a, err := c.do(ctx, r, values)
 	if err != nil {
-		return neverHappened(err)
+		return ops.ChangedNothing(err)
 	}
 	value, err := r.read(a, values)
 	if err != nil {
-		return neverHappened(err)
+		return ops.ChangedNothing(err)
 	}
 	if !equal(value, expected) {
 		return harness.ErrMismatch
 	}
 	values[version], err = r.readVersion(a, values)
-	return neverHappened(err)
+	return ops.ChangedNothing(err)
 }
 
 func equal(a, b json.RawMessage) bool {
@@ -116,104 +119,38 @@ func equal(a, b json.RawMessage) bool {
 	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
 }
 
-// neverHappened marks an error as one after which nothing has happened.
-func neverHappened(err error) error {
-	if err == nil || errors.Is(err, harness.ErrDidNotHappen) {
-		return err
-	}
-	return fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
-}
-
 // harmless marks the errors of functions that change nothing.
 func (r *request) harmless(err error) error {
 	switch r.function {
 	case "read", "list", "balances", "read-at", "watch", "leader":
-		return neverHappened(err)
+		return ops.ChangedNothing(err)
 	}
 	return err
 }
 
-// held reports whether an answer says that the operation took effect.
-func (r *request) held(a answer, values map[string]string) (bool, error) {
-	if !r.ok(a) {
-		return false, nil // it is one of Mismatch
-	}
-	if r.Value == "" {
-		return true, nil
-	}
-	found, err := r.value.find(a.body, values)
-	if errors.Is(err, errNowhere) {
-		return false, nil
-	}
+// do sends a request, and follows redirects if the file says so. It returns an error unless the
+// response is a success, or says that a key is missing or that a comparison did not hold.
+func (c *client) do(ctx context.Context, r *request, values map[string]string) (response, error) {
+	to, err := url.Parse(c.base + r.path.fill(values))
 	if err != nil {
-		return false, fmt.Errorf("no value at %s of the answer %s: %w", r.Value, quote(a.body), err)
+		return response{}, ops.ChangedNothing(err)
 	}
-	return string(found) == "true", nil
-}
-
-// do makes a request. It returns answers of success, and those that say that a key is missing or
-// that a comparison did not hold.
-func (c *client) do(ctx context.Context, r *request, values map[string]string) (answer, error) {
-	host := c.host
 	for range maxRedirects + 1 {
-		req, err := r.fill(ctx, host, values)
+		got, body, err := attempt.Do(ctx, c.http, to, r.fill(values))
 		if err != nil {
-			return answer{}, neverHappened(err)
+			return response{}, r.harmless(err)
 		}
-		got, body, err := attempt.Do(c.http, req)
-		if err != nil {
-			return answer{}, r.harmless(err)
+		a := response{status: got.StatusCode, header: got.Header, body: body}
+		if !r.Follow || !isRedirect(a.status) || r.ok(a) {
+			err := r.classify(&a, values)
+			return a, r.harmless(err)
 		}
-		a := answer{got.StatusCode, got.Header, body}
-		if r.ok(a) || r.tells() && slices.Contains(r.Missing, a.status) || r.compares() && slices.Contains(r.Mismatch, a.status) {
-			return a, nil
+		if to, err = c.driver.redirected(to, got); err != nil {
+			return a, ops.ChangedNothing(err)
 		}
-		if !r.Follow || a.status < 300 || a.status > 399 {
-			return a, c.refusal(r, a)
-		}
-		if host, err = c.sentOn(got); err != nil {
-			return a, neverHappened(err)
-		}
+		exchange.From(ctx).ServedBy(to.Host)
 	}
-	return answer{}, fmt.Errorf("sent on more than %d times (%w)", maxRedirects, harness.ErrDidNotHappen)
+	return response{}, fmt.Errorf("redirected more than %d times (%w)", maxRedirects, harness.ErrDidNotHappen)
 }
 
 func (r *request) compares() bool { return r.function == "cas" || r.function == create }
-
-// refusal returns the error that an answer stands for.
-func (c *client) refusal(r *request, a answer) error {
-	err := fmt.Errorf("HTTP %d %s: %s", a.status, http.StatusText(a.status), quote(a.body))
-	for _, p := range c.driver.refuses {
-		if p.MatchString(err.Error()) {
-			return neverHappened(err)
-		}
-	}
-	if slices.Contains(r.Fail, a.status) {
-		return neverHappened(err)
-	}
-	return r.harmless(err)
-}
-
-// sentOn returns the node to which a redirect leads. It may be named or have an address.
-func (c *client) sentOn(got *http.Response) (host string, err error) {
-	location, err := got.Location()
-	if err != nil {
-		return "", fmt.Errorf("HTTP %d without a place to go on: %w", got.StatusCode, err)
-	}
-	return c.driver.nodeAt(location)
-}
-
-// nodeAt returns the address of the node that a URL leads to. Requests go to nodes alone.
-func (d *Driver) nodeAt(u *url.URL) (host string, err error) {
-	name := u.Hostname()
-	ip, _ := netip.ParseAddr(name) // else it is a name
-	for _, n := range d.nodes {
-		if n.Name == name || ip.IsValid() && n.IP == ip {
-			if u.Port() != "" {
-				return n.IP.String() + ":" + u.Port(), nil
-			}
-			return d.address(n), nil
-		}
-	}
-	return "", fmt.Errorf("sent on to %s, which is no node", u.Host)
-}

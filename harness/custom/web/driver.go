@@ -4,16 +4,17 @@ package web
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
+	"rift/harness/internal/directory"
 	"rift/internal/systemfile"
 )
 
@@ -29,10 +30,10 @@ const version = "VERSION"
 
 // Driver makes the requests of a file.
 type Driver struct {
-	file    systemfile.File
-	port    uint16
-	refuses []*regexp.Regexp
-	nodes   []harness.Node // to which redirects may lead
+	file  systemfile.File
+	port  uint16
+	tls   *tls.Config         // nil: plain HTTP
+	nodes directory.Directory // to which redirects may lead
 }
 
 // New returns the driver of a file that has requests.
@@ -43,14 +44,11 @@ func New(f systemfile.File) (*Driver, error) {
 			d.port = r.Ports.Client
 		}
 	}
-	for _, text := range f.Client.Fail {
-		p, err := regexp.Compile(text)
-		if err != nil {
-			return nil, fmt.Errorf("fail: %w", err)
-		}
-		d.refuses = append(d.refuses, p)
+	var err error
+	if d.tls, err = f.Client.TLS.Config(); err != nil {
+		return nil, err
 	}
-	_, err := d.requests(history.Test{})
+	_, err = d.requests(history.Test{})
 	return d, err
 }
 
@@ -60,11 +58,8 @@ func (d *Driver) Functions() []string {
 	return slices.DeleteFunc(all, func(f string) bool { return f == create || f == setup || f == view })
 }
 
-// Assist takes notice of the nodes.
-func (d *Driver) Assist(_ string, all []harness.Node, _ history.Test) (end func() error, err error) {
-	d.nodes = all
-	return nil, nil
-}
+// Locate gives the driver the nodes to which redirects may lead.
+func (d *Driver) Locate(nodes directory.Directory) { d.nodes = nodes }
 
 // requests reads all requests, with the options of a test in them.
 func (d *Driver) requests(t history.Test) (map[string]*request, error) {
@@ -72,7 +67,9 @@ func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 	all := make(map[string]*request)
 	var wrong []error
 	for _, f := range slices.Sorted(maps.Keys(d.file.Client.HTTP)) {
-		r, err := newRequest(f, d.file.Client.HTTP[f], options)
+		from := d.file.Client.HTTP[f]
+		from.FailText = slices.Concat(from.FailText, d.file.Client.Fail)
+		r, err := newRequest(f, from, options)
 		if err != nil {
 			wrong = append(wrong, fmt.Errorf("http.%s: %w", f, err))
 		}
@@ -94,28 +91,19 @@ func (d *Driver) Open(_ context.Context, n harness.Node, t history.Test) (harnes
 		return nil, err
 	}
 	return &client{
-		driver: d, host: d.address(n), requests: all,
+		driver: d, base: d.base(n), requests: all,
 		http: &http.Client{
-			Transport:     attempt.Transport(attempt.Dialer(n)),
+			Transport:     attempt.Transport(attempt.Dialer(n), d.tls),
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}, nil
 }
 
-func (d *Driver) address(n harness.Node) string { return fmt.Sprintf("%s:%d", n.IP, d.port) }
-
-// Prepare makes the request of the set-up, if the file has one.
-func (d *Driver) Prepare(ctx context.Context, all []harness.Node, t history.Test) error {
-	if _, ok := d.file.Client.HTTP[setup]; !ok {
-		return nil
+// base returns the URL of a node, without a path.
+func (d *Driver) base(n harness.Node) string {
+	scheme := "http"
+	if d.tls != nil {
+		scheme = "https"
 	}
-	c, err := d.Open(ctx, all[0], t)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if _, err := c.Invoke(ctx, history.Op{F: setup}); err != nil {
-		return fmt.Errorf("setup at %s: %w", all[0].Name, err)
-	}
-	return nil
+	return fmt.Sprintf("%s://%s:%d", scheme, n.IP, d.port)
 }

@@ -3,7 +3,6 @@ package web
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/harness/internal/attempt"
 	"rift/internal/systemfile"
 )
 
@@ -23,6 +23,9 @@ type request struct {
 	value         place
 	version       place
 	versionHeader string
+	errors        []place
+
+	fail, missing, mismatch patterns
 }
 
 func newRequest(function string, from systemfile.Request, options map[string]string) (*request, error) {
@@ -51,6 +54,18 @@ func newRequest(function string, from systemfile.Request, options map[string]str
 	} else if r.version, err = parsePlace(from.Version, options); err != nil {
 		wrong = append(wrong, fmt.Errorf("version: %w", err))
 	}
+	for _, text := range from.Error {
+		p, err := parsePlace(text, options)
+		if err != nil {
+			wrong = append(wrong, fmt.Errorf("error: %w", err))
+		}
+		r.errors = append(r.errors, p)
+	}
+	var invalid [3]error
+	r.fail, invalid[0] = compile(from.FailText)
+	r.missing, invalid[1] = compile(from.MissingText)
+	r.mismatch, invalid[2] = compile(from.MismatchText)
+	wrong = append(wrong, invalid[:]...)
 	r.Missing, r.Mismatch = orDefault(r.Missing, http.StatusNotFound), orDefault(r.Mismatch, http.StatusPreconditionFailed)
 	return r, errors.Join(wrong...)
 }
@@ -72,59 +87,38 @@ func (r *request) uses(variable string) bool {
 	return r.path.uses(variable) || r.body.uses(variable)
 }
 
-// tellsVersion reports whether the answer has a version.
+// tellsVersion reports whether the response has a version.
 func (r *request) tellsVersion() bool { return r.Version != "" }
 
-// tells reports whether the answer has a value. Those of other functions say at most whether they
+// tells reports whether the response has a value. Those of other functions say at most whether they
 // took effect.
 func (r *request) tells() bool {
 	return !slices.Contains([]string{"write", "cas", create, setup, "add", "enqueue", "transfer", "acquire", "release", "resign", "increment"}, r.function)
 }
 
-// fill makes the HTTP request of an operation.
-func (r *request) fill(ctx context.Context, host string, values map[string]string) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, r.Method, "http://"+host+r.path.fill(values), bytes.NewReader([]byte(r.body.fill(values))))
-	if err != nil {
-		return nil, err
-	}
+// fill returns the method, the headers and the body for an operation.
+func (r *request) fill(values map[string]string) attempt.Request {
+	header := make(http.Header)
 	for name, t := range r.headers {
-		req.Header.Set(name, t.fill(values))
+		header.Set(name, t.fill(values))
 	}
-	if host := req.Header.Get("Host"); host != "" {
-		req.Host = host
-	}
-	return req, nil
+	return attempt.Request{Method: r.Method, Header: header, Body: []byte(r.body.fill(values))}
 }
 
-// answer is what a node answered.
-type answer struct {
-	status int
-	header http.Header
-	body   []byte
-}
-
-// ok reports whether the status is one of success.
-func (r *request) ok(a answer) bool {
-	if r.OK == nil {
-		return a.status >= 200 && a.status <= 299
-	}
-	return slices.Contains(r.OK, a.status)
-}
-
-// read returns the value in an answer: null, or no elements, if there is none.
-func (r *request) read(a answer, values map[string]string) (json.RawMessage, error) {
+// read returns the value in a response: null, or no elements, if there is none.
+func (r *request) read(a response, values map[string]string) (json.RawMessage, error) {
 	none := json.RawMessage("null")
 	if r.function == "list" || r.function == "drain" {
 		none = json.RawMessage("[]")
 	}
-	if !r.ok(a) { // it is missing
+	if a.negative || r.missing.match(string(a.body)) {
 		return none, nil
 	}
 	if r.Value == "" && r.Encoding == "" {
 		return orNone(stored(a.body), none), nil
 	}
 	if !json.Valid(a.body) && r.Value != "" {
-		return nil, fmt.Errorf("the answer is not JSON: %s", quote(a.body))
+		return nil, fmt.Errorf("the response is not JSON: %s", quote(a.body))
 	}
 	found := json.RawMessage(a.body)
 	if r.Value == "" {
@@ -138,7 +132,7 @@ func (r *request) read(a answer, values map[string]string) (json.RawMessage, err
 		found, err = decode(found, r.Encoding == "base64")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("no value at %s of the answer %s: %w", cmp.Or(r.Value, "."), quote(a.body), err)
+		return nil, fmt.Errorf("no value at %s of the response %s: %w", cmp.Or(r.Value, "."), quote(a.body), err)
 	}
 	return orNone(found, none), nil
 }
@@ -150,19 +144,19 @@ func orNone(value, none json.RawMessage) json.RawMessage {
 	return value
 }
 
-// readVersion returns the version in an answer; 0 if there is none.
-func (r *request) readVersion(a answer, values map[string]string) (string, error) {
+// readVersion returns the version in a response; 0 if there is none.
+func (r *request) readVersion(a response, values map[string]string) (string, error) {
 	if r.versionHeader != "" {
 		return a.header.Get(r.versionHeader), nil
 	}
 	found, err := r.version.find(a.body, values)
 	if err != nil {
-		return "", fmt.Errorf("no version at %s of the answer %s: %w", r.Version, quote(a.body), err)
+		return "", fmt.Errorf("no version at %s of the response %s: %w", r.Version, quote(a.body), err)
 	}
 	return strings.Trim(string(found), `"`), nil
 }
 
-// quote quotes the beginning of an answer.
+// quote quotes the beginning of a response.
 func quote(text []byte) string {
 	const limit = 200
 	text = bytes.TrimSpace(text)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/netip"
-	"strings"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -32,7 +30,7 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 			return v, err
 		}
 	}
-	v.Leader = d.nodeNamed(v.Leader)
+	v.Leader = d.nodes.Name(v.Leader)
 	if v.State == "" {
 		v.State = "follower"
 		if v.Leader == n.Name {
@@ -40,21 +38,4 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 		}
 	}
 	return v, nil
-}
-
-// nodeNamed returns the name of the node that has a name or an address, perhaps in a URL. It
-// returns other texts as they are.
-func (d *Driver) nodeNamed(text string) string {
-	host := text
-	if _, after, ok := strings.Cut(text, "://"); ok {
-		host = after
-	}
-	host, _, _ = strings.Cut(host, ":")
-	ip, _ := netip.ParseAddr(host) // else it is a name
-	for _, n := range d.nodes {
-		if n.Name == host || ip.IsValid() && n.IP == ip {
-			return n.Name
-		}
-	}
-	return text
 }

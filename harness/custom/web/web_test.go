@@ -18,6 +18,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/directory"
 	"rift/internal/systemfile"
 )
 
@@ -36,9 +37,7 @@ func clientOf(t *testing.T, c systemfile.Client, port int) harness.Client {
 		t.Fatal(err)
 	}
 	n := harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}
-	if _, err := d.Assist("", []harness.Node{n}, history.Test{}); err != nil {
-		t.Fatal(err)
-	}
+	d.Locate(directory.Directory{{Node: n}})
 	client, err := d.Open(t.Context(), n, history.Test{})
 	if err != nil {
 		t.Fatal(err)
@@ -216,8 +215,8 @@ func TestAnswers(t *testing.T) {
 		{"read", at(".kvs[0].value", "base64"), 200, `{"kvs":[{"value":"Nw=="}]}`, "7"},
 		{"read", at(".kvs[0].value", "base64"), 200, `{}`, "null"},
 		{"read", at(".kvs[0].value", "base64"), 200, `{"kvs":[{"value":"?"}]}`, `fail: no value at .kvs[0].value`},
-		{"read", at(".value", ""), 200, `<html>`, `fail: the answer is not JSON: "<html>"`},
-		{"read", at(".value", ""), 200, `[1]`, `fail: no value at .value of the answer "[1]"`},
+		{"read", at(".value", ""), 200, `<html>`, `fail: the response is not JSON: "<html>"`},
+		{"read", at(".value", ""), 200, `[1]`, `fail: no value at .value of the response "[1]"`},
 		{"list", at("[].v", "base64"), 200, `[{"v":"MQ=="},{"v":"Mg=="}]`, "[1,2]"},
 		{"list", at("[].v", "base64"), 404, ``, "[]"},
 		{"write", write, 204, "", "3"},
@@ -246,7 +245,7 @@ func TestRedirects(t *testing.T) {
 	write := systemfile.Request{Method: "PUT", Path: "/$KEY", Body: "$VALUE", Follow: true}
 	for to, want := range map[string]string{
 		"http://n1": "3", "http://127.0.0.1": "3", "/here": "3",
-		"http://elsewhere.invalid/": "fail: sent on to elsewhere.invalid, which is no node (did not happen)",
+		"http://elsewhere.invalid/": "fail: redirected to elsewhere.invalid, which is no node; have the store advertise $IP (did not happen)",
 	} {
 		times := 0
 		client := clientAt(t, systemfile.Client{HTTP: map[string]systemfile.Request{"write": write}}, func(w http.ResponseWriter, r *http.Request) {
@@ -309,8 +308,8 @@ func TestView(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.nodes = []harness.Node{{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}, {Name: "n2", IP: netip.MustParseAddr("127.0.0.2")}}
-		if got, err := d.View(t.Context(), d.nodes[0]); err != nil || !reflect.DeepEqual(got, want) {
+		d.nodes = directory.Directory{{Node: harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")}}, {Node: harness.Node{Name: "n2", IP: netip.MustParseAddr("127.0.0.2")}}}
+		if got, err := d.View(t.Context(), d.nodes[0].Node); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, %v, want %+v", answer, got, err, want)
 		}
 		server.Close()

@@ -4,10 +4,13 @@ package attempt
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"slices"
 	"sync"
 
 	"rift/harness"
@@ -17,47 +20,76 @@ import (
 // Go's own transport does not say whether the node was slow or there never was a connection.
 type attempts struct{ *http.Transport }
 
-// requestKey is the key under which a request's context has the context itself. The transport dials
-// with the values of that context, but does not stop dialing when the request ends. Without the
-// key, the next request would wait for that connection, which the kernel may retry only after many
-// seconds.
-type requestKey struct{}
+// trip is the state of one request.
+type trip struct {
+	// The transport dials with the values of this context, but does not stop dialing when it ends.
+	// The next request would wait for that connection, which the kernel may retry only after many
+	// seconds.
+	ctx context.Context
+
+	mu   sync.Mutex
+	used []*wire // more than one if the first had ended before anything was sent
+}
+
+type tripKey struct{}
+
+// errBroken stops the transport from sending a request again. It does so by itself for a GET, but
+// some stores take writes by GET.
+var errBroken = errors.New("the connection broke before the response")
+
+// sent reports whether any part of the request was sent. If not, none will be on the connections
+// that it has had so far.
+func (t *trip) sent() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(t.used, func(w *wire) bool { return !w.unused() })
+}
+
+// use begins the request on a connection.
+func (t *trip) use(w *wire) {
+	again := t.sent()
+	w.begin()
+	if again {
+		w.unused() // closes it for writing
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.used = append(t.used, w)
+}
 
 // Transport returns a transport with one connection at a time to each address, which it opens with
-// the dialer. An error of a request wraps harness.ErrDidNotHappen if no part of it was sent.
-func Transport(dialer *net.Dialer) http.RoundTripper {
-	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		if request, ok := ctx.Value(requestKey{}).(context.Context); ok {
-			ctx = request
+// the dialer. It uses config for HTTPS. An error of a request wraps harness.ErrDidNotHappen if no
+// part of it was sent.
+func Transport(dialer *net.Dialer, config *tls.Config) http.RoundTripper {
+	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
+		if t, ok := ctx.Value(tripKey{}).(*trip); ok {
+			if t.sent() {
+				return nil, errBroken
+			}
+			ctx = t.ctx
 		}
-		conn, err := dialer.DialContext(ctx, network, address)
+		conn, err := Dial(ctx, dialer, address, config)
 		if err != nil {
 			return nil, err
 		}
 		return &wire{Conn: conn}, nil
 	}
-	return attempts{&http.Transport{DialContext: dial, MaxConnsPerHost: 1, DisableCompression: true}}
+	return attempts{&http.Transport{DialContext: dial, DialTLSContext: dial, MaxConnsPerHost: 1, DisableCompression: true}}
 }
 
-// RoundTrip makes a request. An error wraps harness.ErrDidNotHappen if no part of the request was
-// sent, or will be.
+// RoundTrip sends a request at most once. An error wraps harness.ErrDidNotHappen if no part of the
+// request was sent, or will be.
 func (a attempts) RoundTrip(req *http.Request) (*http.Response, error) {
-	var used []*wire // more than one if the first had ended before anything was sent
-	ctx := httptrace.WithClientTrace(context.WithValue(req.Context(), requestKey{}, req.Context()), &httptrace.ClientTrace{
-		GotConn: func(got httptrace.GotConnInfo) {
-			w := got.Conn.(*wire)
-			w.begin()
-			used = append(used, w)
-		},
+	t := &trip{ctx: req.Context()}
+	ctx := httptrace.WithClientTrace(context.WithValue(req.Context(), tripKey{}, t), &httptrace.ClientTrace{
+		GotConn: func(got httptrace.GotConnInfo) { t.use(got.Conn.(*wire)) },
 	})
-	answer, err := a.Transport.RoundTrip(req.WithContext(ctx))
-	if err == nil {
-		return answer, nil
-	}
-	for _, w := range used {
-		if !w.unused() {
-			return nil, err
-		}
+	response, err := a.Transport.RoundTrip(req.WithContext(ctx))
+	switch {
+	case err == nil || t.sent():
+		return response, err
+	case errors.As(err, new(connectError)):
+		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
 	}
 	return nil, fmt.Errorf("nothing was sent: %w (%w)", err, harness.ErrDidNotHappen)
 }

@@ -1,10 +1,8 @@
 package attempt
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -31,7 +29,7 @@ type Request struct {
 func Connect(n harness.Node, port uint16) Connection {
 	return Connection{
 		Base: "http://" + net.JoinHostPort(n.IP.String(), fmt.Sprint(port)),
-		HTTP: &http.Client{Transport: Transport(Dialer(n))},
+		HTTP: &http.Client{Transport: Transport(Dialer(n), nil)},
 	}
 }
 
@@ -48,9 +46,8 @@ func (c Connection) Send(ctx context.Context, r Request) (status int, answer []b
 	if err != nil {
 		return 0, nil, err
 	}
-	defer got.Body.Close()
-	if answer, err = io.ReadAll(io.LimitReader(got.Body, MaxAnswer)); err != nil {
-		return 0, nil, Plain(err)
+	if answer, err = readBody(got); err != nil {
+		return 0, nil, err
 	}
 	return got.StatusCode, answer, nil
 }
@@ -61,14 +58,7 @@ func (c Connection) Stream(ctx context.Context, r Request) (*http.Response, erro
 	if len(r.Query) > 0 {
 		path += "?" + r.Query.Encode()
 	}
-	req, err := http.NewRequestWithContext(ctx, r.Method, c.Base+path, bytes.NewReader(r.Body))
-	if err != nil {
-		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
-	}
-	req.Header = r.Header
-	req.GetBody = nil // so that the transport never sends a request twice
-	got, err := c.HTTP.Do(req)
-	return got, Plain(err)
+	return send(ctx, c.HTTP, c.Base+path, r)
 }
 
 // Metrics asks a node for its metrics at the standard path.

@@ -1,6 +1,9 @@
 package attempt
 
 import (
+	"bytes"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -23,31 +26,43 @@ func Dialer(n harness.Node) *net.Dialer {
 	return d
 }
 
-// Do makes a request through a client with a Transport, once, and returns the answer and its body.
-func Do(client *http.Client, req *http.Request) (*http.Response, []byte, error) {
-	req.GetBody = nil // so that the transport never sends a request twice
-	got, err := client.Do(req)
+// Do sends a request to a URL, once, through a client with a Transport. The URL takes the place of
+// the request's path and query. It returns the response and its body, and records both in the
+// operation's exchange.Log.
+func Do(ctx context.Context, client *http.Client, to *url.URL, r Request) (*http.Response, []byte, error) {
+	got, err := send(ctx, client, to.String(), r)
 	if err != nil {
-		return nil, nil, Plain(err)
+		return nil, nil, err
 	}
-	defer got.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(got.Body, MaxAnswer))
-	if err != nil {
-		return nil, nil, Plain(err)
-	}
-	return got, body, nil
+	body, err := readBody(got)
+	return got, body, err
 }
 
-// Plain removes the address and the method from an error, since the history has them. It marks
-// errors of requests that were not sent.
-func Plain(err error) error {
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
-		err = wrapped.Err
+// send sends a request. The caller reads and closes the body of the response.
+func send(ctx context.Context, client *http.Client, to string, r Request) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, r.Method, to, bytes.NewReader(r.Body))
+	if err != nil {
+		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
 	}
-	var dial *net.OpError
-	if errors.As(err, &dial) && dial.Op == "dial" {
-		return fmt.Errorf("connect: %w (%w)", dial.Err, harness.ErrDidNotHappen)
+	req.Header, req.Host = r.Header, cmp.Or(r.Header.Get("Host"), req.Host)
+	req.GetBody = nil // so that the client never sends a body twice
+	recordRequest(req, r.Body)
+	got, err := client.Do(req)
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		err = wrapped.Err // the history has the method and the address
 	}
-	return err
+	return got, err
+}
+
+// readBody reads and closes the body of a response.
+func readBody(got *http.Response) ([]byte, error) {
+	defer got.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(got.Body, MaxAnswer+1))
+	if got.Request != nil {
+		recordResponse(got.Request, got, body)
+	}
+	if len(body) > MaxAnswer {
+		return nil, fmt.Errorf("the response has more than %d MiB", MaxAnswer>>20)
+	}
+	return body, err
 }

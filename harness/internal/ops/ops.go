@@ -63,3 +63,17 @@ func TTL(op history.Op) (value json.RawMessage, ttl history.Duration, err error)
 	}
 	return pair[0], ttl, nil
 }
+
+// Misconfigured is an error that waiting will not cure, such as a wrong password.
+type Misconfigured struct {
+	Err error
+	Fix string // what to change in the system file
+	// Doubtful says that a store may also return the error for a while as it starts.
+	Doubtful bool
+}
+
+// Error returns the error with its fix.
+func (e Misconfigured) Error() string { return e.Err.Error() + "; " + e.Fix }
+
+// Unwrap returns the error without its fix.
+func (e Misconfigured) Unwrap() error { return e.Err }

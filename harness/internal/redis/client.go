@@ -1,9 +1,11 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"rift/harness"
@@ -11,10 +13,8 @@ import (
 	"rift/harness/internal/ops"
 )
 
-// client is one connection to one redis server.
-type client struct {
-	connection
-}
+// client executes the operations of one worker.
+type client struct{ router }
 
 // The server executes each script atomically.
 const (
@@ -42,37 +42,50 @@ return seen`
 
 // Invoke executes one operation in one request.
 func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	if err := c.locate(ctx); err != nil {
+		return nil, err
+	}
 	value := string(op.Value)
 	switch op.F {
 	case "read":
-		got, err := c.call(ctx, "GET", op.Key)
+		got, err := c.read(ctx, "GET", op.Key)
 		return valueOf(got, ops.ChangedNothing(err))
 	case "write":
-		_, err := c.call(ctx, "SET", op.Key, value)
+		_, err := c.do(ctx, "SET", op.Key, value)
 		return op.Value, err
 	case "cas":
 		return c.cas(ctx, op)
 	case "add":
-		_, err := c.call(ctx, "SADD", ops.SetPrefix(op.Key), value)
+		_, err := c.do(ctx, "SADD", ops.SetPrefix(op.Key), value)
 		return op.Value, err
 	case "list":
-		got, err := c.call(ctx, "SMEMBERS", ops.SetPrefix(op.Key))
+		got, err := c.read(ctx, "SMEMBERS", ops.SetPrefix(op.Key))
 		return valuesOf(got, ops.ChangedNothing(err))
 	case "txn":
 		return c.txn(ctx, op)
 	case "increment":
-		return numberOf(c.call(ctx, "INCRBY", op.Key, value))
+		return numberOf(c.do(ctx, "INCRBY", op.Key, value))
 	case "generate":
-		return numberOf(c.call(ctx, "INCR", ops.IDPrefix+op.Key))
+		return numberOf(c.do(ctx, "INCR", ops.IDPrefix+op.Key))
 	case "enqueue":
-		_, err := c.call(ctx, "RPUSH", ops.QueuePrefix+op.Key, value)
+		_, err := c.do(ctx, "RPUSH", ops.QueuePrefix+op.Key, value)
 		return op.Value, err
 	case "dequeue":
-		return valueOf(c.call(ctx, "LPOP", ops.QueuePrefix+op.Key))
+		return valueOf(c.do(ctx, "LPOP", ops.QueuePrefix+op.Key))
 	case "drain":
-		return valuesOf(c.call(ctx, "EVAL", drainScript, "1", ops.QueuePrefix+op.Key))
+		return valuesOf(c.eval(ctx, drainScript, []string{ops.QueuePrefix + op.Key}))
 	}
 	return nil, fmt.Errorf("function %q is not one of this client's (%w)", op.F, harness.ErrDidNotHappen)
+}
+
+// do sends a command whose first argument is a key.
+func (c *client) do(ctx context.Context, command, key string, args ...string) (any, error) {
+	return c.call(ctx, key, append([]string{command, key}, args...)...)
+}
+
+// eval has the server execute a script.
+func (c *client) eval(ctx context.Context, script string, keys []string, args ...string) (any, error) {
+	return c.call(ctx, keys[0], slices.Concat([]string{"EVAL", script, strconv.Itoa(len(keys))}, keys, args)...)
 }
 
 func (c *client) cas(ctx context.Context, op history.Op) (json.RawMessage, error) {
@@ -80,7 +93,7 @@ func (c *client) cas(ctx context.Context, op history.Op) (json.RawMessage, error
 	if err := json.Unmarshal(op.Value, &pair); err != nil {
 		return nil, ops.Unusable(op, "[old, new]")
 	}
-	done, err := numberOf(c.call(ctx, "EVAL", casScript, "1", op.Key, string(pair[0]), string(pair[1])))
+	done, err := numberOf(c.eval(ctx, casScript, []string{op.Key}, string(pair[0]), string(pair[1])))
 	if err == nil && string(done) == "0" {
 		err = harness.ErrMismatch
 	}
@@ -93,16 +106,17 @@ func (c *client) txn(ctx context.Context, op history.Op) (json.RawMessage, error
 	if err != nil {
 		return nil, err
 	}
-	command := []string{"EVAL", txnScript, strconv.Itoa(len(parts))}
-	for _, o := range parts {
-		command = append(command, ops.AsKey(o[1]))
+	tag := ""
+	if c.mode == cluster { // the keys of a script must be in one slot
+		tag = "{" + cmp.Or(op.Key, "txn") + "}"
 	}
+	var keys, args []string
 	writes := false
 	for _, o := range parts {
-		command = append(command, string(o[0]), string(o[2]))
+		keys, args = append(keys, tag+ops.AsKey(o[1])), append(args, string(o[0]), string(o[2]))
 		writes = writes || string(o[0]) != ops.MicroRead
 	}
-	got, err := c.call(ctx, command...)
+	got, err := c.eval(ctx, txnScript, keys, args...)
 	switch {
 	case err != nil && !writes:
 		return nil, ops.ChangedNothing(err)

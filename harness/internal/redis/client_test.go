@@ -37,7 +37,8 @@ func redisAt(t *testing.T, answers ...string) (*client, *redisServer) {
 		defer close(done)
 		s.serve()
 	}()
-	c := &client{connection{dialer: &net.Dialer{}, address: listener.Addr().String()}}
+	at := listener.Addr().(*net.TCPAddr).AddrPort()
+	c := &client{router{driver: Driver{Port: at.Port()}, home: harness.Node{IP: at.Addr()}}}
 	t.Cleanup(func() {
 		c.Close()
 		listener.Close()
@@ -56,6 +57,10 @@ func (s *redisServer) serve() {
 			request, err := readAnswer(r, maxDepth)
 			if err != nil {
 				break
+			}
+			if request.([]any)[0] == "INFO" {
+				_, _ = conn.Write([]byte("+role:master\r\n"))
+				continue
 			}
 			s.requests = append(s.requests, request.([]any))
 			if len(s.answers) == 0 {
@@ -153,7 +158,7 @@ func TestACallToRedisEndsWithItsContext(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	c := &client{connection{dialer: &net.Dialer{}, address: listener.Addr().String()}}
+	c := &connection{dialer: &net.Dialer{}, address: listener.Addr().String()}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()

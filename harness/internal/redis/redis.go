@@ -1,22 +1,37 @@
-// Package redis is Rift's client of servers that speak Redis' protocol.
+// Package redis is Rift's client of servers that speak Redis' protocol: a single server, a primary
+// with replicas, sentinels, or a cluster.
 package redis
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
-	"net/netip"
-	"strings"
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/harness/internal/attempt"
+	"rift/harness/internal/directory"
 )
+
+// Account says how a client logs in.
+type Account struct {
+	User     string      // empty: the default user
+	Password string      // empty: none is needed
+	TLS      *tls.Config // nil: connections are not encrypted
+}
 
 // Driver opens clients, and asks servers about their state.
 type Driver struct {
-	Port     uint16
-	Password string // empty: none is asked for
+	Port uint16
+	Account
+	Master string              // the name under which sentinels know the primary; empty: the only one
+	Stale  bool                // whether replicas serve the reads of their clients
+	Nodes  directory.Directory // to which servers may point
 }
+
+// Locate gives the driver the nodes to which servers may point.
+func (d *Driver) Locate(nodes directory.Directory) { d.Nodes = nodes }
 
 // Functions returns what the client can do.
 func (Driver) Functions() []string {
@@ -25,35 +40,65 @@ func (Driver) Functions() []string {
 
 // Open returns a client. Its first call opens the connection.
 func (d Driver) Open(_ context.Context, n harness.Node, _ history.Test) (harness.Client, error) {
-	return d.client(n), nil
+	return &client{router{driver: d, home: n}}, nil
 }
 
-func (d Driver) client(n harness.Node) *client {
-	return &client{connection{dialer: attempt.Dialer(n), address: netip.AddrPortFrom(n.IP, d.Port).String(), password: d.Password}}
+// ask returns the status of a node, and the connection to it, which the caller closes.
+func (d Driver) ask(ctx context.Context, n harness.Node) (status, *connection, error) {
+	r := router{driver: d, home: n}
+	c := r.connection(r.homeAddress())
+	s, err := d.status(ctx, c)
+	return s, c, err
 }
 
-// View asks whether the server serves. If it does, it is its own leader.
+// View asks a server whether it is a primary, and otherwise which server is.
 func (d Driver) View(ctx context.Context, n harness.Node) (history.View, error) {
-	c := d.client(n)
+	s, c, err := d.ask(ctx, n)
 	defer c.Close()
-	if _, err := c.call(ctx, "PING"); err != nil {
+	switch {
+	case err != nil:
 		return history.View{}, err
+	case s.fields["loading"] == "1":
+		return history.View{}, errors.New("the server is loading its data")
+	case s.mode == cluster && s.follows == "": // each primary leads only its own slots
+		return history.View{Node: n.Name, State: harness.StateLeader}, nil
+	case s.mode == cluster:
+		return history.View{Node: n.Name, State: "follower"}, nil
+	case s.follows != "":
+		return history.View{Node: n.Name, State: "follower", Leader: d.Nodes.Name(s.follows)}, nil
 	}
 	return history.View{Node: n.Name, State: harness.StateLeader, Leader: n.Name, Voters: []string{n.Name}}, nil
 }
 
-// Describe returns redis's version.
-func (d Driver) Describe(ctx context.Context, n harness.Node) (map[string]string, error) {
-	c := d.client(n)
+// Joined returns nil if a node has taken its place: a replica is in sync, sentinels can agree on a
+// failover, and a cluster covers all slots.
+func (d Driver) Joined(ctx context.Context, n harness.Node) error {
+	s, c, err := d.ask(ctx, n)
 	defer c.Close()
-	about, err := textOf(c.call(ctx, "INFO", "server"))
+	switch {
+	case err != nil:
+		return err
+	case s.mode == sentinel:
+		_, err = c.call(ctx, "SENTINEL", "CKQUORUM", s.master)
+		return err
+	case s.follows != "" && s.fields["master_link_status"] != "up":
+		return fmt.Errorf("it has not synced with its primary, %s", s.follows)
+	case s.mode == cluster:
+		text, err := textOf(c.call(ctx, "CLUSTER", "INFO"))
+		if err == nil && parseFields(text, "\n", ":")["cluster_state"] != "ok" {
+			err = errors.New("its cluster is down; a new one needs `init:`, such as redis-cli --cluster create")
+		}
+		return err
+	}
+	return nil
+}
+
+// Describe returns the server's version, if it reports one.
+func (d Driver) Describe(ctx context.Context, n harness.Node) (map[string]string, error) {
+	s, c, err := d.ask(ctx, n)
+	defer c.Close()
 	if err != nil {
 		return nil, fmt.Errorf("version of %s: %w", n.Name, err)
 	}
-	for line := range strings.Lines(about) {
-		if version, ok := strings.CutPrefix(strings.TrimSpace(line), "redis_version:"); ok {
-			return map[string]string{"redis": version}, nil
-		}
-	}
-	return nil, fmt.Errorf("version of %s: its answer has none", n.Name)
+	return map[string]string{"redis": cmp.Or(s.fields["redis_version"], "unknown")}, nil
 }

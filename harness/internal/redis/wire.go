@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
+	"rift/internal/exchange"
 )
 
 // maxDepth is how deep an answer may be nested.
@@ -23,17 +25,23 @@ const maxDepth = 8
 // After any error except one that the server returned, a late answer may still arrive. So the
 // connection is closed, and the next request opens a new one.
 type connection struct {
-	dialer   *net.Dialer
-	address  string
-	password string   // empty: none
-	conn     net.Conn // nil: none
-	answers  *bufio.Reader
+	dialer  *net.Dialer
+	address string
+	account Account
+	conn    net.Conn // nil: none
+	answers *bufio.Reader
 }
 
 // serverError is an error that the server returned. It begins with a code in capitals.
 type serverError string
 
 func (e serverError) Error() string { return string(e) }
+
+// code returns the first word of the error.
+func (e serverError) code() string {
+	code, _, _ := strings.Cut(string(e), " ")
+	return code
+}
 
 // refusals lists the codes with which the server refuses a command before it changes anything.
 // A script, too, gets them only before its first write. After other errors, a script may have
@@ -45,6 +53,9 @@ var refusals = map[string]bool{
 	"BUSY":    true, // a script is running
 	"NOAUTH":  true, "NOPERM": true,
 	"DENIED": true, // the server only accepts clients on its own machine
+	// another server is responsible, or none is
+	"READONLY": true, "MASTERDOWN": true, "NOREPLICAS": true,
+	"MOVED": true, "ASK": true, "TRYAGAIN": true, "CLUSTERDOWN": true, "CROSSSLOT": true,
 }
 
 // tooManyClients is the server's answer to any command if it has too many connections.
@@ -52,7 +63,7 @@ const tooManyClients = "ERR max number of clients reached"
 
 // Unwrap returns harness.ErrDidNotHappen for a refusal.
 func (e serverError) Unwrap() error {
-	if code, _, _ := strings.Cut(string(e), " "); refusals[code] || e == tooManyClients {
+	if refusals[e.code()] || e == tooManyClients {
 		return harness.ErrDidNotHappen
 	}
 	return nil
@@ -63,17 +74,13 @@ func (e serverError) Unwrap() error {
 // refused.
 func (c *connection) call(ctx context.Context, command ...string) (any, error) {
 	if c.conn == nil {
-		conn, err := c.dialer.DialContext(ctx, "tcp", c.address)
-		if err != nil {
-			return nil, attempt.Plain(err)
+		if err := c.open(ctx); err != nil {
+			return nil, ops.ChangedNothing(err)
 		}
-		c.conn, c.answers = conn, bufio.NewReader(conn)
-		if c.password != "" {
-			if _, err := c.call(ctx, "AUTH", c.password); err != nil {
-				c.Close()
-				return nil, ops.ChangedNothing(fmt.Errorf("log in: %w", err))
-			}
-		}
+	}
+	log := exchange.From(ctx)
+	if log != nil {
+		log.Sent(commandText(command))
 	}
 	conn := c.conn
 	if err := conn.SetDeadline(time.Time{}); err != nil {
@@ -90,10 +97,71 @@ func (c *connection) call(ctx context.Context, command ...string) (any, error) {
 	if err != nil {
 		return nil, c.broken(ctx, err)
 	}
-	if refused, ok := answer.(serverError); ok {
-		return nil, refused
+	if log != nil {
+		log.Received(answerText(answer))
 	}
-	return answer, nil
+	refused, ok := answer.(serverError)
+	switch {
+	case !ok:
+		return answer, nil
+	case refused.code() == "NOAUTH" || refused.code() == "WRONGPASS":
+		return nil, ops.Misconfigured{Err: refused, Fix: "set the password with `redis: {password: ...}`"}
+	case refused.code() == "DENIED":
+		return nil, ops.Misconfigured{Err: refused, Fix: "start the server with --protected-mode no, or with a password"}
+	}
+	return nil, refused
+}
+
+// open connects, and logs in.
+func (c *connection) open(ctx context.Context) error {
+	conn, err := attempt.Dial(ctx, c.dialer, c.address, c.account.TLS)
+	if err != nil {
+		return err
+	}
+	c.conn, c.answers = conn, bufio.NewReader(conn)
+	if c.account.Password == "" {
+		return nil
+	}
+	login := []string{"AUTH", c.account.Password}
+	if c.account.User != "" {
+		login = slices.Insert(login, 1, c.account.User)
+	}
+	_, err = c.call(exchange.Without(ctx), login...)
+	if refused, ok := errors.AsType[serverError](err); ok && strings.Contains(string(refused), "without any password configured") {
+		return nil // sentinels often have none, although their primary has
+	}
+	if err != nil {
+		c.Close()
+		return fmt.Errorf("log in: %w", err)
+	}
+	return nil
+}
+
+// commandText returns a command as people type it, without the source of a script.
+func commandText(command []string) string {
+	if command[0] == "EVAL" {
+		return "EVAL (script) " + strings.Join(command[2:], " ")
+	}
+	return strings.Join(command, " ")
+}
+
+// answerText returns a response as text. Of a long array it has only the beginning.
+func answerText(answer any) string {
+	switch a := answer.(type) {
+	case nil:
+		return "(nil)"
+	case serverError:
+		return "-" + string(a)
+	case string:
+		return strconv.Quote(a)
+	case []any:
+		var elements []string
+		for _, element := range a[:min(len(a), exchange.MaxText)] {
+			elements = append(elements, answerText(element))
+		}
+		return "[" + strings.Join(elements, ", ") + "]"
+	}
+	return fmt.Sprint(answer)
 }
 
 // broken closes the connection, and returns the reason as a plain error.

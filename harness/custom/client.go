@@ -9,7 +9,9 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/directory"
 	"rift/harness/internal/ops"
+	"rift/internal/exchange"
 	"rift/internal/systemfile"
 )
 
@@ -28,17 +30,23 @@ func failPatterns(f systemfile.File) (patterns []*regexp.Regexp, err error) {
 	return patterns, nil
 }
 
-// failClient takes errors that match a pattern for certain failures.
-type failClient struct {
+// client completes the client of a driver. It treats errors that match a pattern as certain
+// failures, and records the node that served an operation by its name.
+type client struct {
 	harness.Client
 	patterns []*regexp.Regexp
+	nodes    directory.Directory
 }
 
 // Invoke executes one operation.
-func (c failClient) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
+func (c client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	value, err := c.Client.Invoke(ctx, op)
 	if err != nil && slices.ContainsFunc(c.patterns, func(p *regexp.Regexp) bool { return p.MatchString(err.Error()) }) {
 		err = ops.ChangedNothing(err)
+	}
+	if log := exchange.From(ctx); log != nil && log.Node() != "" {
+		n, _ := c.nodes.Find(log.Node())
+		log.ServedBy(n.Name)
 	}
 	return value, err
 }

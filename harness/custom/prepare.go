@@ -1,0 +1,137 @@
+package custom
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"rift/harness"
+	"rift/harness/custom/process"
+	"rift/harness/history"
+	"rift/harness/internal/ops"
+	"rift/internal/sleep"
+	"rift/internal/systemfile"
+)
+
+// setupFunction is the function of a client that prepares the store.
+const setupFunction = "setup"
+
+// retryTime is how long a step of the set-up is repeated while nothing says that it came too early.
+const retryTime = 15 * time.Second
+
+// Prepare runs the file's setup on the first node that clients talk to, and then the clients' own.
+// It returns when the nodes serve.
+func (s *System) Prepare(ctx context.Context, all []harness.Node, hosts harness.Executor, t history.Test) error {
+	clients := s.serving(all)
+	if err := s.runUntilSuccess(ctx, "setup", s.file.Setup, run{hosts, all, t}); err != nil {
+		return err
+	}
+	if d, ok := s.driver.(Preparer); ok {
+		if err := d.Prepare(ctx, clients, t); err != nil {
+			return err
+		}
+	}
+	if err := s.setUpClients(ctx, clients, t); err != nil {
+		return err
+	}
+	if d, ok := s.driver.(*process.Driver); ok {
+		d.Ready()
+	}
+	if err := s.learnTopology(ctx, clients); err != nil {
+		return err
+	}
+	s.update(func(p *progress) { p.prepared = true })
+	if err := s.Form(ctx, all); err != nil {
+		return err
+	}
+	s.findRefusals(ctx, clients)
+	return nil
+}
+
+// runUntilSuccess runs a command of the file on the first node that clients talk to.
+func (s *System) runUntilSuccess(ctx context.Context, field string, c systemfile.Command, r run) error {
+	if c.IsZero() {
+		return nil
+	}
+	first := s.serving(r.all)[0]
+	return s.retry(ctx, func() error {
+		if err := s.exec(ctx, r.hosts, first, r.all, c, r.test); err != nil {
+			return fmt.Errorf("%s on %s: %w", field, first.Name, err)
+		}
+		return nil
+	})
+}
+
+// setUpClients calls the clients' function setup, at one node after the other until it succeeds.
+func (s *System) setUpClients(ctx context.Context, nodes []harness.Node, t history.Test) error {
+	if !slices.Contains(s.file.Client.Functions, setupFunction) {
+		return nil
+	}
+	next := 0
+	return s.retry(ctx, func() error {
+		n := nodes[next%len(nodes)]
+		next++
+		c, err := s.Open(ctx, n, t)
+		if err == nil {
+			_, err = c.Invoke(ctx, history.Op{F: setupFunction})
+			c.Close()
+		}
+		if err != nil {
+			return fmt.Errorf("setup at %s: %w", n.Name, err)
+		}
+		return nil
+	})
+}
+
+// retry repeats a step until it succeeds. A store that refuses it, as one without a leader does,
+// has until the context ends. Any other error may be the step's own, and is final after retryTime.
+func (s *System) retry(ctx context.Context, step func() error) error {
+	const between = 250 * time.Millisecond
+	defer s.setWaiting(nil)
+	var last error
+	for since := time.Now(); ; {
+		err := step()
+		switch {
+		case err == nil || errors.Is(err, process.ErrNeverWorked):
+			return err
+		case ctx.Err() != nil && last != nil:
+			return last
+		case errors.Is(err, harness.ErrDidNotHappen) && !errors.As(err, new(ops.Misconfigured)):
+			since = time.Now()
+		case time.Since(since) >= s.retryTime:
+			return fmt.Errorf("%w (tried for %s)", err, s.retryTime)
+		}
+		last = err
+		s.setWaiting(err)
+		if !sleep.For(ctx, between) {
+			return err
+		}
+	}
+}
+
+// learnTopology finds out whether several nodes take writes. Servers that were never made a cluster
+// look the same, and would break every guarantee, so such nodes must show that they share data.
+func (s *System) learnTopology(ctx context.Context, nodes []harness.Node) error {
+	if !s.mayAllLead() || len(nodes) < 2 {
+		return nil
+	}
+	leaders := slices.DeleteFunc(slices.Clone(nodes), func(n harness.Node) bool {
+		v, err := s.View(ctx, n)
+		return err != nil || v.State != harness.StateLeader && v.State != history.Up
+	})
+	if len(leaders) < 2 {
+		return nil
+	}
+	s.update(func(p *progress) { p.manyLeaders = true })
+	ctx, cancel := context.WithTimeout(ctx, s.retryTime)
+	defer cancel()
+	if err := s.replicate(ctx, leaders); err != nil {
+		return fmt.Errorf("%s and %s both take writes, but %w; make the nodes one cluster with `run:` or `init:`, or set `nodes: 1`", leaders[0].Name, leaders[1].Name, err)
+	}
+	return nil
+}
+
+// mayAllLead reports whether a node's view says only that it takes writes, and not who leads.
+func (s *System) mayAllLead() bool { return s.file.Client.SQL != nil || s.file.Client.Redis != nil }

@@ -1,0 +1,249 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rift/harness/internal/ops"
+)
+
+// response is what a node returned.
+type response struct {
+	status int
+	header http.Header
+	body   []byte
+	// negative is set if the response says that the key is missing, or that the comparison failed.
+	negative bool
+}
+
+func (a response) String() string {
+	return fmt.Sprintf("HTTP %d %s: %s", a.status, http.StatusText(a.status), quote(a.body))
+}
+
+// patterns are regular expressions, of which any may match.
+type patterns []*regexp.Regexp
+
+func compile(texts []string) (all patterns, err error) {
+	for _, text := range texts {
+		p, err := regexp.Compile(text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// match reports whether a pattern matches one of the texts.
+func (all patterns) match(texts ...string) bool {
+	return slices.ContainsFunc(all, func(p *regexp.Regexp) bool { return slices.ContainsFunc(texts, p.MatchString) })
+}
+
+// keyNotFound matches the usual errors for a key that does not exist. It must not match "leader not
+// found", or a missing table.
+var keyNotFound = patterns{regexp.MustCompile(`(?i)^(?:not[ _-]?found|no such key)\b|\bkey[ _-]?(?:not[ _-]?found|does not exist)|\bno rows in result set`)}
+
+// classify returns an error unless the response is a success, or a negative one. The error wraps
+// harness.ErrDidNotHappen only if the system file says so.
+func (r *request) classify(a *response, values map[string]string) error {
+	inBody, stated := r.errorsIn(a.body, values)
+	if r.ok(*a) && len(inBody) == 0 {
+		return nil
+	}
+	texts := append([]string{a.String(), string(a.body)}, inBody...)
+	switch {
+	case r.tells() && (slices.Contains(r.Missing, a.status) || r.missing.match(texts...)),
+		r.tells() && r.ok(*a) && r.MissingText == nil && keyNotFound.match(inBody...),
+		r.compares() && (slices.Contains(r.Mismatch, a.status) || r.mismatch.match(texts...)):
+		a.negative = true
+		return nil
+	}
+	err := errors.New(a.String())
+	switch {
+	case r.ok(*a) && !stated:
+		return fmt.Errorf("%w matches a pattern in fail, but may be a success; name the place of errors with `error:` in http.%s", err, r.function)
+	case slices.Contains(r.Fail, a.status) || r.fail.match(append(inBody, a.String())...):
+		return ops.ChangedNothing(err)
+	case r.ok(*a):
+		return ops.Misconfigured{Err: err, Fix: r.errorHint(), Doubtful: true}
+	case isRedirect(a.status):
+		return fmt.Errorf("%w; to follow redirects, add `follow: true` to http.%s", err, r.function)
+	case a.status == http.StatusUnauthorized || a.status == http.StatusForbidden:
+		return ops.Misconfigured{Err: err, Fix: "add credentials with `headers:` in http." + r.function}
+	case a.status == http.StatusBadRequest && bytes.Contains(a.body, []byte("HTTPS")):
+		return ops.Misconfigured{Err: err, Fix: "add `tls: true` to the system file"}
+	}
+	return err
+}
+
+// errorHint says which fields give a meaning to an error in a response with a status of success.
+func (r *request) errorHint() string {
+	const certain = "if this error means that nothing happened, list it in `fail:`"
+	switch {
+	case r.tells():
+		return certain + "; if the key does not exist, in `missing:` of http." + r.function
+	case r.compares():
+		return certain + "; if the comparison failed, in `mismatch:` of http." + r.function
+	}
+	return certain
+}
+
+// ok reports whether the status is one of success.
+func (r *request) ok(a response) bool {
+	if r.OK == nil {
+		return a.status >= 200 && a.status <= 299
+	}
+	return slices.Contains(r.OK, a.status)
+}
+
+// errorsIn returns the errors that a body reports. If stated is false, they are only strings that
+// match a pattern in fail: a success may contain those, too.
+func (r *request) errorsIn(body []byte, values map[string]string) (found []string, stated bool) {
+	if r.Error != nil {
+		for _, p := range r.errors {
+			var v any
+			if at, err := p.find(body, values); err == nil && json.Unmarshal(at, &v) == nil && !isEmpty(v) {
+				found = append(found, messagesIn(v)...)
+			}
+		}
+		return found, true
+	}
+	if r.function == view { // a status page may list errors of any kind
+		return nil, true
+	}
+	var v any
+	if json.Unmarshal(body, &v) != nil {
+		v = string(bytes.TrimSpace(body))
+	}
+	if found = usualErrors(v, !r.tells() && !r.compares()); len(found) > 0 {
+		return found, true
+	}
+	for _, s := range stringsIn(v) {
+		if !json.Valid([]byte(s)) && s != values["KEY"] && r.fail.match(s) { // workloads write JSON
+			found = append(found, s)
+		}
+	}
+	_, plain := v.(string)
+	return found, plain
+}
+
+// errorLine matches plain text that reports an error.
+var errorLine = regexp.MustCompile(`(?i)^-?(?:err|error|exception|fail|failed|failure)\b`)
+
+// usualErrors returns the errors in a JSON value that stand where stores usually put them. For a
+// write, "ok": false is one, too.
+func usualErrors(v any, write bool) (found []string) {
+	switch v := v.(type) {
+	case string:
+		if errorLine.MatchString(v) {
+			return []string{v}
+		}
+	case []any:
+		for _, element := range v {
+			found = append(found, usualErrors(element, write)...)
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			switch member := v[name]; strings.ToLower(name) {
+			case "error", "errors", "err", "exception":
+				if !isEmpty(member) {
+					found = slices.Concat(found, messagesIn(member), stringsIn(v["message"]))
+				}
+			case "ok", "success":
+				if write && member == false {
+					found = append(found, messagesIn(v)...)
+				}
+			case "status", "result":
+				if s, _ := member.(string); errorLine.MatchString(s) {
+					found = append(found, messagesIn(v)...)
+				} else {
+					found = append(found, usualErrors(member, write)...)
+				}
+			default:
+				if _, scalar := member.(string); !scalar {
+					found = append(found, usualErrors(member, write)...)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// noError matches the strings with which stores say that there is no error.
+var noError = regexp.MustCompile(`(?i)^(?:|0|ok|none|null|nil|success|no[ _]?error)$`)
+
+// isEmpty reports whether a JSON value in the place of an error means that there is none.
+func isEmpty(v any) bool {
+	switch v := v.(type) {
+	case string:
+		return noError.MatchString(v)
+	case []any:
+		return !slices.ContainsFunc(v, func(element any) bool { return !isEmpty(element) })
+	case map[string]any:
+		return isEmpty(slices.Collect(maps.Values(v)))
+	}
+	return v == nil || v == false || v == 0.0
+}
+
+// messagesIn returns the strings in an error, or else the error as JSON.
+func messagesIn(v any) []string {
+	if found := stringsIn(v); len(found) > 0 {
+		return found
+	}
+	text, _ := json.Marshal(v) // it was JSON before
+	return []string{string(text)}
+}
+
+// stringsIn returns the strings in a JSON value, without the names of members.
+func stringsIn(v any) (found []string) {
+	switch v := v.(type) {
+	case string:
+		return []string{v}
+	case []any:
+		for _, element := range v {
+			found = append(found, stringsIn(element)...)
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			found = append(found, stringsIn(v[name])...)
+		}
+	}
+	return found
+}
+
+// tookEffect reports whether the response to a write or a cas says that it took effect. It returns
+// an error if the response says neither that nor the opposite.
+func (r *request) tookEffect(a response, values map[string]string) (bool, error) {
+	if a.negative || r.Value == "" && r.Success == "" {
+		return !a.negative && !(r.compares() && r.mismatch.match(string(a.body))), nil
+	}
+	found, err := r.value.find(stored(a.body), values)
+	if errors.Is(err, errNowhere) { // many encoders leave out false and 0
+		found, err = json.RawMessage("null"), nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("no value at %s of the response %s: %w", r.Value, quote(a.body), err)
+	}
+	found, _ = decode(found, false) // only base64 can be invalid
+	var v any
+	_ = json.Unmarshal(found, &v) // it is JSON
+	count, _ := v.(float64)
+	switch {
+	case r.Success != "" && equal(found, stored([]byte(r.Success))), r.Success == "" && (v == true || count > 0):
+		return true, nil
+	case v == nil || v == false || v == 0.0 || r.mismatch.match(string(a.body)):
+		return false, nil
+	}
+	err = fmt.Errorf("the response %s has %s, which means neither success nor a mismatch; say which with `success:` or `mismatch:` in http.%s", quote(a.body), found, r.function)
+	if r.fail.match(string(a.body)) && r.Success != "" {
+		err = ops.ChangedNothing(errors.New(a.String()))
+	}
+	return false, err
+}

@@ -1,0 +1,70 @@
+package attempt
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rift/internal/exchange"
+)
+
+// credentials matches the names of headers, query parameters and JSON members that hold secrets.
+const credentials = `[\w-]*(?:authorization|cookie|token|secret|passw(?:or)?d|api[-_]?key|credential|signature)[\w-]*`
+
+var (
+	secretHeader    = regexp.MustCompile(`(?i)^(?:` + credentials + `|[\w-]*auth[\w-]*|x-[\w-]*access-key)$`)
+	secretParameter = regexp.MustCompile(`(?i)([?&]` + credentials + `=)[^&\s]*`)
+	secretMember    = regexp.MustCompile(`(?i)("` + credentials + `"\s*:\s*")(?:[^"\\]|\\.)*`)
+)
+
+// routine lists the headers that say nothing about an operation.
+var routine = []string{"Connection", "Content-Length", "Content-Type", "Date", "Keep-Alive", "Server", "Vary"}
+
+// recordRequest adds a request to the log of its operation.
+func recordRequest(req *http.Request, body []byte) {
+	if log := exchange.From(req.Context()); log != nil {
+		log.Sent(message(req.Method+" "+req.URL.RequestURI(), req.Header, body))
+	}
+}
+
+// recordResponse adds a response to the log of its operation.
+func recordResponse(req *http.Request, got *http.Response, body []byte) {
+	if log := exchange.From(req.Context()); log != nil {
+		log.Received(message(got.Status, got.Header, body))
+	}
+}
+
+// message returns a request or a response as text, without credentials. The body comes before the
+// headers, so that it is not what a log cuts off.
+func message(start string, header http.Header, body []byte) string {
+	var b strings.Builder
+	b.WriteString(redact(start, secretParameter))
+	if text := strings.TrimSpace(exchange.Head(body)); text != "" {
+		b.WriteString("\n" + redact(text, secretMember))
+	}
+	for _, name := range slices.Sorted(maps.Keys(header)) {
+		switch {
+		case slices.Contains(routine, name) || strings.HasPrefix(name, "Access-Control-"):
+		case secretHeader.MatchString(name):
+			fmt.Fprintf(&b, "\n%s: %s", name, exchange.Redacted)
+		default:
+			fmt.Fprintf(&b, "\n%s: %s", name, redact(strings.Join(header[name], ", "), secretParameter))
+		}
+	}
+	return b.String()
+}
+
+// hints are parts of the names in credentials. Searching for them is much faster than matching.
+var hints = []string{"auth", "cookie", "token", "secret", "passw", "api", "credential", "signature"}
+
+// redact replaces what follows the first group in each match.
+func redact(text string, secret *regexp.Regexp) string {
+	lower := strings.ToLower(text)
+	if !slices.ContainsFunc(hints, func(h string) bool { return strings.Contains(lower, h) }) {
+		return text
+	}
+	return secret.ReplaceAllString(text, "${1}"+exchange.Redacted)
+}

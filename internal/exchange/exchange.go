@@ -1,0 +1,126 @@
+// Package exchange records what a client sent for one operation, and what it received.
+//
+// The caller of a client puts a Log into the operation's context. The client finds it there:
+//
+//	log := exchange.From(ctx)
+//	log.Sent("GET " + key)
+//	log.Received(response)
+//
+// A context without a log gives nil, whose methods do nothing.
+package exchange
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"rift/harness/history"
+)
+
+// Limits on what is kept of one operation.
+const (
+	MaxText  = 1000 // bytes of a request or a response
+	MaxCalls = 12   // the last one is always among them
+)
+
+// Redacted replaces secrets.
+const Redacted = "[redacted]"
+
+// A Log holds the requests and responses of one operation. It is safe for concurrent use.
+type Log struct {
+	secrets []string
+
+	mu    sync.Mutex
+	calls []history.Call
+	node  string
+}
+
+type logKey struct{}
+
+// With returns a context with a new log, which redacts the secrets.
+func With(ctx context.Context, secrets []string) (context.Context, *Log) {
+	l := &Log{secrets: secrets}
+	return context.WithValue(ctx, logKey{}, l), l
+}
+
+// From returns the log of a context, or nil.
+func From(ctx context.Context) *Log {
+	l, _ := ctx.Value(logKey{}).(*Log)
+	return l
+}
+
+// Without returns a context whose requests are not recorded, such as those that log in.
+func Without(ctx context.Context) context.Context {
+	return context.WithValue(ctx, logKey{}, (*Log)(nil))
+}
+
+// Sent records a request.
+func (l *Log) Sent(request string) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.calls = append(l.calls[:min(len(l.calls), MaxCalls-1)], history.Call{Request: l.clean(request)})
+}
+
+// Received records the response to the last request.
+func (l *Log) Received(response string) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if n := len(l.calls); n > 0 {
+		l.calls[n-1].Response = l.clean(response)
+	}
+}
+
+// ServedBy records which node served the operation, which need not be the one that the client was
+// opened for. The node is given by a name or an address, with or without a port.
+func (l *Log) ServedBy(node string) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.node = node
+}
+
+// Calls returns the requests with their responses.
+func (l *Log) Calls() []history.Call {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.calls)
+}
+
+// Node returns what ServedBy has recorded, or "".
+func (l *Log) Node() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.node
+}
+
+// Head returns as much of a long message as a log needs, so that callers need not copy all of it.
+// It has room for the rest of a secret that begins in the part that is kept.
+func Head(message []byte) string { return string(message[:min(len(message), 8*MaxText)]) }
+
+// clean redacts a message, and then cuts it.
+func (l *Log) clean(message string) string {
+	message = Redact(message, l.secrets)
+	if len(message) > MaxText {
+		message = message[:MaxText] + "..."
+	}
+	return strings.ToValidUTF8(message, "\uFFFD")
+}
+
+// Redact replaces the secrets in a message.
+func Redact(message string, secrets []string) string {
+	for _, s := range secrets {
+		if s != "" {
+			message = strings.ReplaceAll(message, s, Redacted)
+		}
+	}
+	return message
+}
