@@ -35,6 +35,15 @@ type Runner struct {
 	Record   Recorder
 	Log      *slog.Logger
 	HealTime time.Duration // after which the healing of one fault is given up; 0: HealTime
+	// Rest lets the system recover. Run calls it when a fault is due and none has been in force since
+	// the given time, and postpones the rest of the plan by as long as the call takes. If it is nil,
+	// faults come at their planned times.
+	Rest func(ctx context.Context, since time.Duration)
+	// Serial postpones the plan while an exclusive fault lasts longer than planned, as it may on a
+	// slow system. It is for plans that TakeTurns has returned.
+	Serial bool
+
+	pacing pacing
 
 	mu     sync.Mutex
 	active map[int]*activeFault
@@ -47,6 +56,7 @@ type activeFault struct {
 	planned history.PlannedFault
 	lane    int
 	fault   fault.Fault
+	skipped bool         // it found no target
 	tried   atomic.Int64 // when the last try to put it in began, or ended its wait for a move
 	// set before the heal takes the lock: a heal may start nodes, and Restarted must not wait for
 	// it
@@ -116,14 +126,19 @@ func splitLanes(plan []history.PlannedFault) (names []string, lanes map[string][
 
 // carryOut puts one fault in at its time, and heals it at its time or when the context ends.
 func (r *Runner) carryOut(ctx context.Context, p history.PlannedFault, lane int, start time.Duration) error {
-	if !r.waitUntil(ctx, start+time.Duration(p.At)) {
+	if !r.awaitTurn(ctx, p, start+time.Duration(p.At)) {
 		return nil
 	}
-	a, err := r.putIn(ctx, p, lane, start+time.Duration(p.At+p.For/2))
+	defer r.endTurn(p)
+	at, length, extra := start+r.Delay()+time.Duration(p.At), time.Duration(p.For), r.extraWait(p)
+	a, err := r.putIn(ctx, p, lane, at+length/2+extra)
 	if err != nil {
 		return err
 	}
-	r.waitUntil(ctx, start+time.Duration(p.At+p.For))
+	if extra > 0 && !a.skipped { // it lasts its time, however long it has waited
+		at = max(at, time.Duration(a.tried.Load()))
+	}
+	r.waitUntil(ctx, at+length)
 	return r.heal(ctx, a)
 }
 
@@ -168,6 +183,7 @@ func (r *Runner) inject(ctx context.Context, a *activeFault, latest time.Duratio
 		}
 		e = r.addSpared(a, e)
 		if !e.Skipped || err != nil || r.Record.Now() > latest || !r.waitUntil(ctx, r.Record.Now()+again) {
+			a.skipped = e.Skipped
 			return e, err
 		}
 	}

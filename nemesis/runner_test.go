@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"rift/harness/history"
@@ -204,4 +206,55 @@ func TestAHealThatIsNotProvenIsTriedAgain(t *testing.T) {
 	if err != nil || tries != 2 || len(evidence) != 2 || !evidence[1].Proven {
 		t.Errorf("%d tries, evidence %+v, error %v", tries, evidence, err)
 	}
+}
+
+// TestRestPostponesThePlan has two faults, of which the second comes after a rest of a minute.
+func TestRestPostponesThePlan(t *testing.T) {
+	withKind(t, scripted{inject: good, heal: good})
+	kind := Kinds[len(Kinds)-1].Name
+	c := faulttest.NewProcessCluster(t, 1)
+	synctest.Test(t, func(t *testing.T) {
+		const second = history.Duration(time.Second)
+		record := &notes{start: time.Now()}
+		var since []time.Duration
+		r := &Runner{Cluster: c, Record: record, Log: slog.New(slog.DiscardHandler), Rest: func(_ context.Context, quiet time.Duration) {
+			since = append(since, quiet)
+			time.Sleep(time.Minute)
+		}}
+		err := r.Run(t.Context(), []history.PlannedFault{
+			{ID: 1, Kind: kind, Lane: "a", At: second, For: second},
+			{ID: 2, Kind: kind, Lane: "a", At: 3 * second, For: 2 * second},
+			{ID: 3, Kind: kind, Lane: "b", At: 4 * second, For: 2 * second},
+		})
+		var times []int
+		for _, e := range record.evidence {
+			times = append(times, int(e.Time.Seconds()))
+		}
+		if want := []int{1, 2, 63, 64, 65, 66}; err != nil || !slices.Equal(times, want) || !slices.Equal(since, []time.Duration{2 * time.Second}) || r.Delay() != time.Minute {
+			t.Errorf("%v; steps at %v, want %v; rests since %v, for %s", err, times, want, since, r.Delay())
+		}
+	})
+}
+
+// TestASerialPlanWaitsForAFaultThatIsLate has a heal of a minute, where a second was planned.
+func TestASerialPlanWaitsForAFaultThatIsLate(t *testing.T) {
+	withKind(t, scripted{inject: good, heal: func() (history.Evidence, error) {
+		time.Sleep(time.Minute)
+		return good()
+	}})
+	kind := &Kinds[len(Kinds)-1]
+	kind.Exclusive = true
+	c := faulttest.NewProcessCluster(t, 1)
+	synctest.Test(t, func(t *testing.T) {
+		const second = history.Duration(time.Second)
+		record := &notes{start: time.Now()}
+		r := &Runner{Cluster: c, Record: record, Log: slog.New(slog.DiscardHandler), Serial: true}
+		err := r.Run(t.Context(), []history.PlannedFault{
+			{ID: 1, Kind: kind.Name, Lane: "a", For: second},
+			{ID: 2, Kind: kind.Name, Lane: "b", At: 2 * second, For: second},
+		})
+		if want := time.Second + time.Minute + turnGap; err != nil || record.evidence[2].Time != want {
+			t.Errorf("%v; the second fault must begin at %s: %+v", err, want, record.evidence)
+		}
+	})
 }

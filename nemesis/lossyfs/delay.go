@@ -15,6 +15,9 @@ import (
 
 // admit waits until a call may reach the disk. If the call must fail, it returns the status.
 func (v *volume) admit(c call, n *node, h *fuse.InHeader, cancel <-chan struct{}) fuse.Status {
+	if c == callWrite || c == callWriteReserved {
+		v.faults.usage.note(h.Pid)
+	}
 	where := func() string { return v.path(n) }
 	e := v.faults.decide(c, where, false)
 	for e.stall {

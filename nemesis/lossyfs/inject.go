@@ -37,6 +37,7 @@ const (
 // injector decides which calls go wrong, and how.
 type injector struct {
 	reserved reserved // what a full disk has space for
+	usage    usage
 
 	mu     sync.Mutex // guards the fields below, and those of all armed faults
 	armed  []*Armed   // in the order of Arm

@@ -36,6 +36,7 @@ func (f *FS) Sync() error {
 			return fmt.Errorf("sync %s: %w", f.options.Mountpoint, err)
 		}
 	}
+	f.faults.usage.writes.Store(0)
 	return nil
 }
 

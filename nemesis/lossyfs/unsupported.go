@@ -28,6 +28,9 @@ func (f *FS) Mountpoint() string { return "" }
 // Mounted returns false.
 func (f *FS) Mounted() bool { return false }
 
+// Writes returns 0.
+func (f *FS) Writes() int { return 0 }
+
 // Close does nothing.
 func (f *FS) Close() error { return nil }
 

@@ -16,12 +16,13 @@ import (
 type Board struct {
 	mu       sync.Mutex
 	claims   map[string]claim
-	impaired map[int][]string  // nodes, by fault
-	severed  map[int][]link    // by fault
-	spared   map[int][]string  // nodes that a fault was refused for the quorum's sake
-	quorum   *quorum           // nil: none is kept
-	damaged  map[string]int    // the fault that first damaged a node's data
-	kept     map[string]string // why a node stays down for the rest of the run
+	impaired map[int][]string       // nodes, by fault
+	severed  map[int][]link         // by fault
+	spared   map[int][]string       // nodes that a fault was refused for the quorum's sake
+	quorum   *quorum                // nil: none is kept
+	damaged  map[string]int         // the fault that first damaged a node's data
+	kept     map[string]string      // why a node stays down for the rest of the run
+	starts   map[string]*sync.Mutex // see HoldStart
 	roles    func(node string) string
 }
 
@@ -35,6 +36,9 @@ type claim struct {
 	fault int
 	state string
 }
+
+// Killed is the state of a node that a fault keeps down without touching its files.
+const Killed = "killed"
 
 // ErrQuorum is the error of a fault that would leave no quorum, in a test that keeps one.
 var ErrQuorum = errors.New("it would leave no quorum")
@@ -214,6 +218,31 @@ func (b *Board) Free(node string) bool {
 	_, taken := b.claims[node]
 	_, kept := b.kept[node]
 	return !taken && !kept
+}
+
+// FreeDisk reports whether no fault needs the files of a node that is down.
+func (b *Board) FreeDisk(node string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c, taken := b.claims[node]
+	_, kept := b.kept[node]
+	return (!taken || c.state == Killed) && !kept
+}
+
+// HoldStart waits until nobody else holds the start of a node, and holds it until release is
+// called. A cluster holds it while it starts the node, and a fault while the node's disk is away.
+func (b *Board) HoldStart(node string) (release func()) {
+	b.mu.Lock()
+	if b.starts == nil {
+		b.starts = make(map[string]*sync.Mutex)
+	}
+	if b.starts[node] == nil {
+		b.starts[node] = new(sync.Mutex)
+	}
+	start := b.starts[node]
+	b.mu.Unlock()
+	start.Lock()
+	return start.Unlock
 }
 
 // Damage marks a node's data as damaged for the rest of the run. It is refused if that would be

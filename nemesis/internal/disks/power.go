@@ -28,13 +28,14 @@ var losses = []string{string(lossyfs.All), string(lossyfs.RandomPages), string(l
 
 // Power is the fault that takes from nodes what they had not synced.
 var Power = fault.Kind{
-	Name:    "power",
-	Doc:     "Fails the nodes' power: their processes end at the same moment, and their disks lose what was not synced; then starts them again on what is left.",
-	Targets: fault.NodeTargets,
-	How:     "SIGKILL, then the lossy disk's mount is aborted and what was not synced is put back as it was; the heal mounts it again and starts the node",
-	Needs:   needsDisk,
-	Proof:   "the processes are seen to end through their pidfds and the mount to be gone, and what the disk put back is counted; after the heal both are there again",
-	Disk:    true,
+	Name:      "power",
+	Doc:       "Fails the nodes' power: their processes end at the same moment, and their disks lose what was not synced; then starts them again on what is left. It also hits nodes that are down.",
+	Targets:   fault.NodeTargets,
+	How:       "SIGKILL, then the lossy disk's mount is aborted and what was not synced is put back as it was; the heal mounts it again and starts the node",
+	Needs:     needsDisk,
+	Proof:     "the node has written to the disk, its processes are seen to end through their pidfds and the mount to be gone, and what the disk put back is counted; after the heal both are there again",
+	Disk:      true,
+	Exclusive: true,
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawDown(r, allowed)
 		p.Args = map[string]string{argLoss: losses[r.IntN(len(losses))]}
@@ -49,6 +50,7 @@ type power struct {
 	planned history.PlannedFault
 	loss    lossyfs.Loss
 	down    []string // nodes that it has taken and not given back
+	struck  []string // nodes that were down already
 }
 
 func newPower(p history.PlannedFault) (fault.Fault, error) {
@@ -72,30 +74,84 @@ type outage struct {
 	over  time.Duration // until the disk had lost what it loses
 	gone  bool          // the mount was seen to be gone
 	lost  lossyfs.Lost
+
+	wasDown   bool
+	writes    int      // of the node to its disk, since the set-up
+	elsewhere []string // files that it was writing outside of its disk
+}
+
+// fewWrites is more than a store writes to its data directory whenever it starts, such as a PID or
+// its configuration, and less than one that keeps its data there writes under load.
+const fewWrites = 20
+
+// used reports whether the node keeps its data on the disk that has failed.
+func (o outage) used() bool {
+	return o.writes >= fewWrites || o.writes > 0 && len(o.elsewhere) == 0 && (!o.wasDown || o.lost.Bytes() > 0)
 }
 
 // Inject fails the power of all nodes at the same moment. The processes are ended here, not by the
-// cluster, which takes its time to learn of it.
+// cluster, which takes its time to learn of it. A node that is down already loses what its last
+// process had not synced, and stays with the fault that has it.
 func (f *power) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
-	hosts, err := fault.TakeHosts(ctx, c, f.planned, "down", r)
+	nodes, err := fault.PickAmong(ctx, c, f.planned.Target, r, func(node string) bool { return fault.Available(c, node) || isDown(c, node) })
 	if err != nil {
 		return history.Evidence{}, err
 	}
-	if len(hosts) == 0 {
+	var outages []outage
+	for _, h := range fault.Take(c, slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !fault.Available(c, node) }), f.planned.ID, "down", r) {
+		f.down = append(f.down, h.Node)
+		outages = append(outages, outage{host: h, seed: fault.DrawSeed(r)})
+	}
+	if len(outages) > 0 {
+		err = f.fail(ctx, c, outages)
+		// The cluster tidies up, whatever came of it.
+		err = errors.Join(err, fault.Each(len(f.down), func(i int) error { return c.Kill(ctx, f.down[i]) }))
+	}
+	for _, node := range nodes {
+		if err != nil || slices.Contains(f.down, node) {
+			continue
+		}
+		o := outage{host: fault.Host{Node: node}, seed: fault.DrawSeed(r), wasDown: true}
+		var hit bool
+		if hit, err = o.strikeDown(ctx, c, f.loss); hit {
+			outages, f.struck = append(outages, o), append(f.struck, node)
+		}
+	}
+	if len(outages) == 0 && err == nil {
 		return fault.SkipTarget(c, f.planned.Target), nil
 	}
 	var e history.Evidence
-	outages := make([]outage, len(hosts))
-	for i, h := range hosts {
-		e.Nodes = append(e.Nodes, h.Node)
-		outages[i] = outage{host: h, seed: fault.DrawSeed(r)}
+	slices.SortFunc(outages, func(a, b outage) int { return strings.Compare(a.host.Node, b.host.Node) })
+	for _, o := range outages {
+		e.Nodes = append(e.Nodes, o.host.Node)
 	}
-	f.down = slices.Clone(e.Nodes)
-	if err = f.fail(ctx, c, outages); err == nil {
+	if err == nil {
 		f.tell(&e, outages)
 	}
-	// The cluster tidies up, whatever came of it.
-	return e, errors.Join(err, fault.Each(len(hosts), func(i int) error { return c.Kill(ctx, hosts[i].Node) }))
+	return e, err
+}
+
+// isDown reports whether a node is down, and no fault needs its files.
+func isDown(c fault.Cluster, node string) bool {
+	_, up := c.Host(node)
+	return !up && c.Board().FreeDisk(node)
+}
+
+// strikeDown fails the disk of a node that is down, and mounts it again at once. It returns false
+// if the node has been started meanwhile.
+func (o *outage) strikeDown(ctx context.Context, c fault.Cluster, loss lossyfs.Loss) (hit bool, err error) {
+	node, start := o.host.Node, time.Now()
+	defer c.Board().HoldStart(node)()
+	if !isDown(c, node) {
+		return false, nil
+	}
+	if o.disk, err = diskOf(c, node); err != nil {
+		return false, err
+	}
+	if err := c.Kill(ctx, node); err != nil { // it may have left processes behind
+		return false, err
+	}
+	return true, errors.Join(o.loseData(ctx, loss, start), remount.Do(o.disk))
 }
 
 // fail ends the processes of all nodes, and then fails the disks.
@@ -143,6 +199,7 @@ func (o *outage) hold(ctx context.Context, c fault.Cluster) (err error) {
 	if o.disk, err = diskOf(c, o.host.Node); err != nil {
 		return err
 	}
+	o.elsewhere, _ = writtenElsewhere.Call(ctx, o.host.Machine, o.host.PID) // it is only a hint
 	o.held, err = proc.HoldFamily(ctx, o.host.Machine, o.host.PID)
 	return err
 }
@@ -153,10 +210,18 @@ func (o *outage) strike(ctx context.Context, loss lossyfs.Loss, start time.Time)
 		return fmt.Errorf("fail the power of %s: a process is still there %s after the kill", o.host.Node, fault.ProofTime)
 	}
 	o.ended = time.Since(start)
+	return o.loseData(ctx, loss, start)
+}
+
+// loseData fails the disk of a node that has no process.
+func (o *outage) loseData(ctx context.Context, loss lossyfs.Loss, start time.Time) (err error) {
 	if o.lost, err = failDisk.Call(ctx, o.disk, lossSpec{loss, o.seed}); err != nil {
 		return fmt.Errorf("%s: %w", o.host.Node, err)
 	}
 	o.over = time.Since(start)
+	if o.writes, err = countWrites.Get(o.disk); err != nil {
+		return err
+	}
 	o.gone, err = isUnmounted.Get(o.disk)
 	return err
 }
@@ -173,7 +238,8 @@ var (
 	isUnmounted = remote.NewGetter("disk.unmounted", func(disk *lossyfs.FS) (bool, error) {
 		return !isMounted(disk.Mountpoint()), nil
 	})
-	remount = remote.NewAction("disk.remount", func(disk *lossyfs.FS) error {
+	countWrites = remote.NewGetter("disk.writes", func(disk *lossyfs.FS) (int, error) { return disk.Writes(), nil })
+	remount     = remote.NewAction("disk.remount", func(disk *lossyfs.FS) error {
 		if disk.Mounted() {
 			return nil
 		}
@@ -184,14 +250,20 @@ var (
 // tell puts together what the outages came to.
 func (f *power) tell(e *history.Evidence, outages []outage) {
 	var ended, over time.Duration
-	var bytes, files, names float64
+	var bytes, files, names, writes float64
 	var lost []string
-	e.Proven = true
+	// A node may have nothing to write, as a monitor or a replica that is cut off.
+	onDisk := slices.ContainsFunc(outages, outage.used) &&
+		!slices.ContainsFunc(outages, func(o outage) bool { return !o.used() && len(o.elsewhere) > 0 })
+	e.Proven = onDisk
 	for i, o := range outages {
 		ended, over = max(ended, o.ended), max(over, o.over)
 		e.Proven = e.Proven && o.gone
 		bytes, files, names = bytes+float64(o.lost.Bytes()), files+float64(len(o.lost.Files)), names+float64(len(o.lost.Names))
-		lost = append(lost, e.Nodes[i]+" lost "+whatIsLost(o.lost))
+		if onDisk {
+			writes += float64(o.writes)
+		}
+		lost = append(lost, o.describe())
 		if !o.gone {
 			lost[i] += ", but its disk is still mounted"
 		}
@@ -199,9 +271,30 @@ func (f *power) tell(e *history.Evidence, outages []outage) {
 	e.Applied = over
 	e.Measures = map[string]float64{
 		"ended_ms": fault.Milliseconds(ended), "failed_ms": fault.Milliseconds(over),
-		"lost_bytes": bytes, "lost_files": files, "lost_names": names,
+		"lost_bytes": bytes, "lost_files": files, "lost_names": names, "data_writes": writes,
 	}
 	e.Summary = fmt.Sprintf("power of %s failed (%s) within %.1f ms: %s", fault.Named(f.planned.Target, e.Nodes), f.loss, fault.Milliseconds(over), strings.Join(lost, "; "))
+}
+
+// describe says what a node lost, or why that shows nothing.
+func (o outage) describe() string {
+	text := o.host.Node
+	if o.wasDown {
+		text += ", which was down,"
+	}
+	switch {
+	case o.used():
+		text += " lost " + whatIsLost(o.lost)
+	case o.writes == 0:
+		text += " has written nothing to its data directory since the set-up"
+	default:
+		text += fmt.Sprintf(" has written to its data directory only %d times", o.writes)
+	}
+	if len(o.elsewhere) > 0 && (!o.used() || o.lost.Bytes() == 0) {
+		const limit = 3
+		text += ", and writes outside of it: " + firstFew(o.elsewhere, limit, func(path string) string { return path })
+	}
+	return text
 }
 
 // whatIsLost tells what a disk lost, with the first few of its files.
@@ -236,6 +329,9 @@ func firstFew[T any](all []T, limit int, name func(T) string) string {
 // Heal mounts the disks again and starts the nodes. Those that it could not start stay its own, so
 // that it can be called again.
 func (f *power) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {
+	if len(f.down) == 0 && len(f.struck) > 0 {
+		return history.Evidence{Nodes: f.struck, Proven: true, Summary: "power of " + fault.Joined(f.struck) + " is back"}, nil
+	}
 	if len(f.down) == 0 {
 		return fault.Skip("no power was failed"), nil
 	}

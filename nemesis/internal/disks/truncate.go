@@ -19,13 +19,14 @@ const argBytes = "bytes"
 
 // Truncate is the fault that cuts off the end of files.
 var Truncate = fault.Kind{
-	Name:    "truncate",
-	Doc:     "Cuts 1 to n bytes (n is the argument bytes) off the end of a file of nodes while they are stopped. It hits a minority over the whole run; a node that finds the damage and refuses to start stays down.",
-	Targets: decayTargets,
-	How:     "the lossy disk under the node's data cuts the file",
-	Needs:   needsDisk,
-	Proof:   "the file's length is read back through the mount",
-	Disk:    true,
+	Name:      "truncate",
+	Doc:       "Cuts 1 to n bytes (n is the argument bytes) off the end of a file of nodes while they are stopped. It hits a minority over the whole run; a node that finds the damage and refuses to start stays down.",
+	Targets:   decayTargets,
+	How:       "the lossy disk under the node's data cuts the file",
+	Needs:     needsDisk,
+	Proof:     "the file's length is read back through the mount",
+	Disk:      true,
+	Exclusive: true,
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argBytes: fmt.Sprint(1 << r.IntN(13))}

@@ -106,21 +106,26 @@ func TakeHosts(ctx context.Context, c Cluster, p history.PlannedFault, state str
 	if err != nil {
 		return nil, err
 	}
+	return Take(c, nodes, p.ID, state, r), nil
+}
+
+// Take is TakeHosts for nodes that have been picked. It may reorder them.
+func Take(c Cluster, nodes []string, id int, state string, r *rand.Rand) []Host {
 	if c.Board().KeepsQuorum() { // let it not always be the last that are spared
 		r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	}
 	var hosts []Host
 	for _, node := range nodes {
-		if c.Board().Claim(node, p.ID, state) != nil {
+		if c.Board().Claim(node, id, state) != nil {
 			continue // another lane was quicker, or a quorum needs it
 		}
 		host, up := c.Host(node)
 		if !up {
-			c.Board().Release(node, p.ID)
+			c.Board().Release(node, id)
 			continue
 		}
 		hosts = append(hosts, host)
 	}
 	slices.SortFunc(hosts, func(a, b Host) int { return strings.Compare(a.Node, b.Node) })
-	return hosts, nil
+	return hosts
 }

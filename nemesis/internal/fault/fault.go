@@ -116,6 +116,8 @@ type Kind struct {
 	// system can promise to serve again soon
 	Harmless bool
 	Disk     bool // it acts on the lossy file systems under the nodes' data: see Disks
+	// While it lasts, its nodes are down or paused, so that other faults cannot hit them.
+	Exclusive bool
 	// It works on nodes of other machines: it uses a Host's PID and paths only on Host.Machine. The
 	// kinds that Rift brings all do. An added kind that does not say so is refused there.
 	Remote bool

@@ -72,18 +72,25 @@ func KnownNames(kind string, named, nodes []string) error {
 // are chosen, so it may be fewer than the target asks for, or none. The error is of a system that
 // has no leader, or of an unknown target.
 func Pick(ctx context.Context, c Cluster, target string, r *rand.Rand) ([]string, error) {
+	return PickAmong(ctx, c, target, r, func(node string) bool { return Available(c, node) })
+}
+
+// PickAmong is Pick among the nodes that a fault can hit.
+func PickAmong(ctx context.Context, c Cluster, target string, r *rand.Rand, canHit func(node string) bool) ([]string, error) {
+	cannot := func(node string) bool { return !canHit(node) }
 	if named := NamedNodes(target); named != nil {
 		if err := KnownNames("a fault", named, c.Nodes()); err != nil {
 			return nil, err
 		}
-		return slices.DeleteFunc(named, func(n string) bool { return !Available(c, n) }), nil
+		return slices.DeleteFunc(named, cannot), nil
 	}
 	if AtMove(target) {
 		return pickAtMove(ctx, c, target, r)
 	}
 	role, target := splitRole(target)
 	if target == Leader || target == Followers {
-		return pickByLeader(ctx, c, role, target)
+		nodes, err := pickByLeader(ctx, c, role, target)
+		return slices.DeleteFunc(nodes, cannot), err
 	}
 	nodes := ofRole(c, role)
 	if target == Minority || target == Majority {
@@ -108,7 +115,7 @@ func Pick(ctx context.Context, c Cluster, target string, r *rand.Rand) ([]string
 	}
 	var chosen []string
 	for _, i := range picked {
-		if Available(c, nodes[i]) {
+		if canHit(nodes[i]) {
 			chosen = append(chosen, nodes[i])
 		}
 	}
@@ -144,7 +151,7 @@ func pickByLeader(ctx context.Context, c Cluster, role, target string) ([]string
 	if target == Followers {
 		nodes = slices.DeleteFunc(Alike(c, leader), func(n string) bool { return n == leader })
 	}
-	return slices.DeleteFunc(nodes, func(n string) bool { return !Available(c, n) }), nil
+	return nodes, nil
 }
 
 // upFirst orders the places so that those of nodes that can be hit come first, and keeps their

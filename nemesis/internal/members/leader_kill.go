@@ -10,19 +10,21 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
 
 // LeaderKill is the fault that kills one leader after another.
 var LeaderKill = fault.Kind{
-	Name:     "leader-kill",
-	Doc:      "Kills the leader, and every new one that is elected, again and again; a majority stays up.",
-	Targets:  []string{fault.Leader},
-	Harmless: true,
-	How:      "SIGKILL to the node that says it leads; each is started again with its data after a while",
-	Needs:    "a system that reports its leader",
-	Proof:    "each process is seen to end through its pidfd; all run again after the heal",
+	Name:      "leader-kill",
+	Doc:       "Kills the leader, and every new one that is elected, again and again; a majority stays up.",
+	Targets:   []string{fault.Leader},
+	Harmless:  true,
+	Exclusive: true,
+	How:       "SIGKILL to the node that says it leads; each is started again with its data after a while",
+	Needs:     "a system that reports its leader",
+	Proof:     "each process is seen to end through its pidfd; all run again after the heal",
 	Draw: func(r *rand.Rand, _ []string) history.PlannedFault {
 		return history.PlannedFault{
 			Target: fault.Leader, For: history.Duration(fault.Between(r, leaderKillMin, leaderKillMax)),
@@ -119,7 +121,7 @@ func (k *leaderKill) killLeader(ctx context.Context, c fault.Cluster) (took time
 		return 0, fmt.Sprintf("without %s only %d of %d nodes would be up: no majority", leader, left, len(peers)), nil
 	}
 	h, up := c.Host(leader)
-	if !up || c.Board().Claim(leader, k.planned.ID, "down") != nil {
+	if !up || c.Board().Claim(leader, k.planned.ID, board.Killed) != nil {
 		return 0, fault.SkipTarget(c, fault.Leader).Summary, nil
 	}
 	startAt := time.Now().Add(k.down)

@@ -23,11 +23,12 @@ var Change = fault.Kind{
 	Targets: membershipTargets,
 	How: "the system is asked to remove and promote members; a node that leaves is killed, and comes back on an empty disk, under a new identity, " +
 		"as a learner",
-	Needs: "a system whose members can be changed while it runs; grow needs --spares",
-	Proof: "the nodes report the configuration before and after, confirmed by a majority",
-	Draw:  drawMembership,
-	New:   newMembership,
-	Fits:  fault.NeedsAbility(AbilityMembership),
+	Needs:     "a system whose members can be changed while it runs; grow needs --spares",
+	Proof:     "the nodes report the configuration before and after, confirmed by a majority",
+	Exclusive: true,
+	Draw:      drawMembership,
+	New:       newMembership,
+	Fits:      fault.NeedsAbility(AbilityMembership),
 	Able: func(c fault.Cluster) error {
 		_, err := membershipOf(c)
 		return err

@@ -22,10 +22,11 @@ var WipeNode = fault.Kind{
 	Targets: []string{fault.One, fault.Leader},
 	How: "SIGKILL, and everything in the node's data directory is removed; the node then starts as it first did, or, where members can be changed, " +
 		"joins the others",
-	Needs: "three nodes; if no faults are named, it is used only where members can be changed, since many systems do not promise to survive it",
-	Proof: "the data directory had files before, and has none when the node starts",
-	Draw:  fault.DrawDown,
-	Fits:  fitsWipe,
+	Needs:     "three nodes; if no faults are named, it is used only where members can be changed, since many systems do not promise to survive it",
+	Proof:     "the data directory had files before, and has none when the node starts",
+	Exclusive: true,
+	Draw:      fault.DrawDown,
+	Fits:      fitsWipe,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
 		if err := fault.Check(p, []string{fault.One, fault.Leader}, nil); err != nil {
 			return nil, err

@@ -19,13 +19,14 @@ const argUp = "up"
 
 // CrashLoop kills nodes again and again.
 var CrashLoop = fault.Kind{
-	Name:     "crash-loop",
-	Doc:      "Kills nodes again and again, each time soon after their start, as a supervisor does with a program that keeps crashing.",
-	Targets:  fault.NodeTargets,
-	Harmless: true,
-	How:      "SIGKILL, a start on the data left, a life of a given length, and again",
-	Needs:    "",
-	Proof:    "each end is seen through the process's pidfd; every node has crashed twice before the fault counts as in; after the heal a process runs",
+	Name:      "crash-loop",
+	Doc:       "Kills nodes again and again, each time soon after their start, as a supervisor does with a program that keeps crashing.",
+	Targets:   fault.NodeTargets,
+	Harmless:  true,
+	Exclusive: true,
+	How:       "SIGKILL, a start on the data left, a life of a given length, and again",
+	Needs:     "",
+	Proof:     "each end is seen through the process's pidfd; every node has crashed twice before the fault counts as in; after the heal a process runs",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		up := fault.Between(r, upTimes.Min, 2*time.Second)

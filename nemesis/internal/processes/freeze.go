@@ -12,14 +12,15 @@ import (
 
 // Freeze freezes the control groups of nodes.
 var Freeze = fault.Kind{
-	Name:     "freeze",
-	Doc:      "Freezes whole nodes at once, with all that they have started, as a container engine's pause or a snapshot of a virtual machine does.",
-	Targets:  fault.NodeTargets,
-	Harmless: true,
-	How:      "the freezer of the node's control group, in which no process gets a signal that it could see",
-	Needs:    "control groups that can be written, with the freezer; pause does without",
-	Proof:    "the kernel says that the group is frozen, and every thread's state is seen to be one that the freezer keeps it in; after the heal it says that it is not",
-	Draw:     fault.DrawAimed,
+	Name:      "freeze",
+	Doc:       "Freezes whole nodes at once, with all that they have started, as a container engine's pause or a snapshot of a virtual machine does.",
+	Targets:   fault.NodeTargets,
+	Harmless:  true,
+	Exclusive: true,
+	How:       "the freezer of the node's control group, in which no process gets a signal that it could see",
+	Needs:     "control groups that can be written, with the freezer; pause does without",
+	Proof:     "the kernel says that the group is frozen, and every thread's state is seen to be one that the freezer keeps it in; after the heal it says that it is not",
+	Draw:      fault.DrawAimed,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
 		if err := fault.Check(p, fault.NodeTargets, nil); err != nil {
 			return nil, err

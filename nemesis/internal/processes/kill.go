@@ -11,19 +11,21 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
 
 // Kill kills nodes.
 var Kill = fault.Kind{
-	Name:     "kill",
-	Doc:      "Ends nodes with SIGKILL and starts them again on the data they left.",
-	Targets:  fault.NodeTargets,
-	Harmless: true,
-	How:      "SIGKILL to all of a node's processes, from outside; its container or namespace and its data stay",
-	Proof:    "the process is seen to end through its pidfd, and a new one to run after the heal",
-	Draw:     fault.DrawDown,
+	Name:      "kill",
+	Doc:       "Ends nodes with SIGKILL and starts them again on the data they left.",
+	Targets:   fault.NodeTargets,
+	Harmless:  true,
+	Exclusive: true,
+	How:       "SIGKILL to all of a node's processes, from outside; its container or namespace and its data stay",
+	Proof:     "the process is seen to end through its pidfd, and a new one to run after the heal",
+	Draw:      fault.DrawDown,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
 		if err := fault.Check(p, fault.NodeTargets, nil); err != nil {
 			return nil, err
@@ -40,7 +42,7 @@ type kill struct {
 // Inject kills the nodes at the same moment. That they have ended is seen through descriptors of
 // their processes, which were taken before; the cluster's word is not enough.
 func (k *kill) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
-	hosts, err := fault.TakeHosts(ctx, c, k.planned, "down", r)
+	hosts, err := fault.TakeHosts(ctx, c, k.planned, board.Killed, r)
 	if err != nil {
 		return history.Evidence{}, err
 	}

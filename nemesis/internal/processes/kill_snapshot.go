@@ -31,14 +31,15 @@ type Snapshotter interface {
 
 // KillSnapshot kills nodes while they write a snapshot.
 var KillSnapshot = fault.Kind{
-	Name:     "kill-snapshot",
-	Doc:      "Kills a node in the middle of writing a snapshot, and starts it again on the half that it left.",
-	Targets:  []string{fault.Leader, fault.One},
-	Harmless: true,
-	How:      "the node is asked for a snapshot, and killed the moment its unfinished file appears, which inotify(7) tells",
-	Needs:    "a system that says how to ask for a snapshot, and what is on the disk while it is unfinished",
-	Proof:    "the unfinished file was there at the kill and is still there after the process has ended",
-	Draw:     fault.DrawAimed,
+	Name:      "kill-snapshot",
+	Doc:       "Kills a node in the middle of writing a snapshot, and starts it again on the half that it left.",
+	Targets:   []string{fault.Leader, fault.One},
+	Harmless:  true,
+	Exclusive: true,
+	How:       "the node is asked for a snapshot, and killed the moment its unfinished file appears, which inotify(7) tells",
+	Needs:     "a system that says how to ask for a snapshot, and what is on the disk while it is unfinished",
+	Proof:     "the unfinished file was there at the kill and is still there after the process has ended",
+	Draw:      fault.DrawAimed,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
 		if err := fault.Check(p, []string{fault.Leader, fault.One}, nil); err != nil {
 			return nil, err

@@ -13,14 +13,15 @@ import (
 
 // Pause stops nodes with signals.
 var Pause = fault.Kind{
-	Name:     "pause",
-	Doc:      "Stops nodes with SIGSTOP, as a long garbage collection or a frozen virtual machine does; their sockets stay open.",
-	Targets:  fault.NodeTargets,
-	Harmless: true,
-	How:      "SIGSTOP to all of a node's processes through pidfds, again until no new one is found; SIGCONT heals",
-	Needs:    "the right to signal the nodes' processes",
-	Proof:    "every thread's state in /proc is seen to be stopped, and not stopped after the heal",
-	Draw:     fault.DrawAimed,
+	Name:      "pause",
+	Doc:       "Stops nodes with SIGSTOP, as a long garbage collection or a frozen virtual machine does; their sockets stay open.",
+	Targets:   fault.NodeTargets,
+	Harmless:  true,
+	Exclusive: true,
+	How:       "SIGSTOP to all of a node's processes through pidfds, again until no new one is found; SIGCONT heals",
+	Needs:     "the right to signal the nodes' processes",
+	Proof:     "every thread's state in /proc is seen to be stopped, and not stopped after the heal",
+	Draw:      fault.DrawAimed,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
 		if err := fault.Check(p, fault.NodeTargets, nil); err != nil {
 			return nil, err

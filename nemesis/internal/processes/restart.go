@@ -29,13 +29,14 @@ var restartSignals = map[string]unix.Signal{"": unix.SIGTERM, "term": unix.SIGTE
 
 // Restart restarts nodes one after the other.
 var Restart = fault.Kind{
-	Name:     "restart",
-	Doc:      "Restarts nodes one after the other, as an upgrade does: asks each to shut down, starts it, and waits until it answers its peers.",
-	Targets:  []string{fault.All, fault.Minority, fault.Leader, fault.Majority, fault.One, fault.Random},
-	Harmless: true,
-	How:      "SIGTERM, or SIGKILL, and a start on the data left; the order is drawn, and the targets are picked again for each round",
-	Needs:    "",
-	Proof:    "each process is seen to end through its pidfd, and a new one to answer on the node's peer port",
+	Name:      "restart",
+	Doc:       "Restarts nodes one after the other, as an upgrade does: asks each to shut down, starts it, and waits until it answers its peers.",
+	Targets:   []string{fault.All, fault.Minority, fault.Leader, fault.Majority, fault.One, fault.Random},
+	Harmless:  true,
+	Exclusive: true,
+	How:       "SIGTERM, or SIGKILL, and a start on the data left; the order is drawn, and the targets are picked again for each round",
+	Needs:     "",
+	Proof:     "each process is seen to end through its pidfd, and a new one to answer on the node's peer port",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argSignal: []string{"term", "term", "kill"}[r.IntN(3)], argRounds: fmt.Sprint(1 + r.IntN(3))}

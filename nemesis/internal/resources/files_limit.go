@@ -75,13 +75,13 @@ func (l *filesLimit) lowerProcess(pid int, limit uint64) error {
 		return err
 	}
 	before := limitedProcess{Process: p}
-	if err := unix.Prlimit(pid, unix.RLIMIT_NOFILE, nil, &before.old); err != nil {
+	if err := prlimit(pid, nil, &before.old); err != nil {
 		p.Close()
 		return fmt.Errorf("read the limit on open files of process %d: %w", pid, err)
 	}
 	l.limited = append(l.limited, before)
 	lowered := unix.Rlimit{Cur: min(limit, before.old.Cur), Max: before.old.Max}
-	if err := unix.Prlimit(pid, unix.RLIMIT_NOFILE, &lowered, nil); err != nil && !errors.Is(err, unix.ESRCH) {
+	if err := prlimit(pid, &lowered, nil); err != nil && !errors.Is(err, unix.ESRCH) {
 		return fmt.Errorf("limit the open files of process %d: %w", pid, err)
 	}
 	return nil
@@ -133,9 +133,9 @@ func (p limitedProcess) restore(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	var now unix.Rlimit
-	err := unix.Prlimit(p.PID, unix.RLIMIT_NOFILE, &p.old, nil)
+	err := prlimit(p.PID, &p.old, nil)
 	if err == nil {
-		err = unix.Prlimit(p.PID, unix.RLIMIT_NOFILE, nil, &now)
+		err = prlimit(p.PID, nil, &now)
 	}
 	switch {
 	case p.Ended(ctx, 0):
@@ -159,9 +159,9 @@ func ableToLimitFiles(c fault.Cluster) error {
 
 var ableToSetLimits = fault.NewHostCheck("files.able", func(h fault.Host) error {
 	var limit unix.Rlimit
-	err := unix.Prlimit(h.PID, unix.RLIMIT_NOFILE, nil, &limit)
+	err := prlimit(h.PID, nil, &limit)
 	if err == nil {
-		err = unix.Prlimit(h.PID, unix.RLIMIT_NOFILE, &limit, nil)
+		err = prlimit(h.PID, &limit, nil)
 	}
 	if err == nil {
 		_, err = openFiles(h.PID)

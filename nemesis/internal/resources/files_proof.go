@@ -102,7 +102,7 @@ func (l *filesLimit) prove(ctx context.Context, applied time.Duration) (fault.Pr
 // listen yet.
 func (l *filesLimit) proveRestarted(applied time.Duration) (fault.Proof, error) {
 	var now unix.Rlimit
-	err := unix.Prlimit(l.host.PID, unix.RLIMIT_NOFILE, nil, &now)
+	err := prlimit(l.host.PID, nil, &now)
 	if errors.Is(err, unix.ESRCH) {
 		return fault.Proof{Ended: true, Saw: "its process ended"}, nil
 	}

@@ -1,0 +1,122 @@
+package nemesis
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"rift/harness/history"
+)
+
+// turnTime is how much longer than usual the first fault of a kind waits for a node that other
+// faults have taken. Few generated faults last longer.
+const turnTime = 6 * time.Second
+
+// pacing is the state of a Runner that postpones faults.
+type pacing struct {
+	mu      sync.Mutex
+	begun   int             // faults that are between their turn and the end of their heal
+	quiet   time.Duration   // when the last of them was healed
+	delay   time.Duration   // of all rests that have ended
+	resting chan struct{}   // closed when the current rest ends; nil if there is none
+	since   time.Duration   // when the current rest began
+	free    chan struct{}   // closed when the exclusive fault that has its turn is healed; see Runner.Serial
+	hadTurn map[string]bool // kinds of which a fault has begun
+}
+
+// Delay returns by how much the plan has been postponed so far.
+func (r *Runner) Delay() time.Duration {
+	p := &r.pacing
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.resting != nil {
+		return p.delay + r.Record.Now() - p.since
+	}
+	return p.delay
+}
+
+// LastHeal returns when Run last healed a fault, or 0 if it has not.
+func (r *Runner) LastHeal() time.Duration {
+	r.pacing.mu.Lock()
+	defer r.pacing.mu.Unlock()
+	return r.pacing.quiet
+}
+
+// awaitTurn waits until a fault that is planned for a time of the run may begin. If it returns
+// true, the caller must call endTurn when the fault is healed.
+func (r *Runner) awaitTurn(ctx context.Context, f history.PlannedFault, at time.Duration) bool {
+	p := &r.pacing
+	for r.waitUntil(ctx, at+r.Delay()) {
+		p.mu.Lock()
+		resting, due := p.resting, r.Record.Now() >= at+p.delay
+		if resting == nil && due {
+			defer p.mu.Unlock()
+			return r.beginTurn(ctx, f)
+		}
+		p.mu.Unlock()
+		if resting != nil { // another lane's
+			<-resting
+		}
+	}
+	return false
+}
+
+// beginTurn waits for an exclusive fault that is late, and lets the system rest if no fault is in
+// force. It is called with the lock held, and releases it meanwhile.
+func (r *Runner) beginTurn(ctx context.Context, f history.PlannedFault) bool {
+	p := &r.pacing
+	if free := p.free; free != nil {
+		r.postpone(func() {
+			<-free
+			r.waitUntil(ctx, r.Record.Now()+turnGap)
+		})
+	}
+	if quiet := p.quiet; r.Rest != nil && p.begun == 0 && quiet > 0 && ctx.Err() == nil {
+		r.postpone(func() { r.Rest(ctx, quiet) })
+	}
+	if ctx.Err() != nil {
+		return false
+	}
+	if p.begun++; r.Serial && exclusive(f) {
+		p.free = make(chan struct{})
+	}
+	return true
+}
+
+// postpone stops the plan's clock while wait runs. It releases the lock meanwhile.
+func (r *Runner) postpone(wait func()) {
+	p := &r.pacing
+	p.resting, p.since = make(chan struct{}), r.Record.Now()
+	p.mu.Unlock()
+	wait()
+	p.mu.Lock()
+	close(p.resting)
+	p.resting, p.delay = nil, p.delay+r.Record.Now()-p.since
+}
+
+func (r *Runner) endTurn(f history.PlannedFault) {
+	p := &r.pacing
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.begun, p.quiet = p.begun-1, r.Record.Now()
+	if r.Serial && exclusive(f) {
+		close(p.free)
+		p.free = nil
+	}
+}
+
+// extraWait returns how much longer than usual a fault may wait for a target, so that every kind of
+// a paced plan gets a turn.
+func (r *Runner) extraWait(f history.PlannedFault) time.Duration {
+	p := &r.pacing
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.Rest == nil || p.hadTurn[f.Kind] {
+		return 0
+	}
+	if p.hadTurn == nil {
+		p.hadTurn = make(map[string]bool)
+	}
+	p.hadTurn[f.Kind] = true
+	return turnTime
+}

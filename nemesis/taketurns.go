@@ -1,0 +1,69 @@
+package nemesis
+
+import (
+	"slices"
+	"time"
+
+	"rift/harness/history"
+)
+
+// turnGap is how long nodes run between a fault that takes them and the faults before and after.
+const turnGap = time.Second
+
+// SmallCluster is the most nodes of a cluster that has none to spare.
+const SmallCluster = 2
+
+// TakeTurns fits a generated plan to a cluster that has no node to spare, where a fault finds no
+// target while another one holds a node. It shortens and postpones faults so that each begins while
+// the nodes run, and drops repetitions for which there is no room. The plan must be in the order of
+// its times; it is not changed.
+func TakeTurns(plan []history.PlannedFault, length time.Duration) []history.PlannedFault {
+	if !slices.ContainsFunc(plan, exclusive) || !slices.ContainsFunc(plan, func(f history.PlannedFault) bool { return f.Kind != plan[0].Kind }) {
+		return plan
+	}
+	// The first fault of each kind must begin early enough to leave room for those of the others.
+	waiting := make(map[string]bool)
+	for _, f := range plan {
+		waiting[f.Kind] = true
+	}
+	slot := min(turnGap+minLength, length/time.Duration(len(waiting)+1))
+	gap, shortest := history.Duration(slot*2/3), history.Duration(slot/3)
+	var fitted []history.PlannedFault
+	for _, f := range plan {
+		first := waiting[f.Kind]
+		delete(waiting, f.Kind)
+		latest := history.Duration(length - slot*time.Duration(len(waiting)+1))
+		end := f.At + f.For
+		if first {
+			f.At = min(f.At, latest)
+		}
+		blocks := func(g history.PlannedFault) bool { return exclusive(g) || g.Lane == f.Lane }
+		for _, g := range fitted {
+			switch {
+			case blocks(g) && first:
+				f.At = max(f.At, g.At+shortest+gap)
+			case blocks(g):
+				f.At = max(f.At, g.At+max(shortest, g.For/2)+gap)
+			case exclusive(f):
+				f.At = max(f.At, g.At+gap)
+			}
+		}
+		if !first && (f.At > latest || f.At+shortest > end) {
+			continue
+		}
+		for i, g := range fitted {
+			if blocks(g) {
+				fitted[i].For = min(g.For, f.At-gap-g.At)
+			}
+		}
+		f.For = max(min(f.For, end-f.At), shortest)
+		fitted = append(fitted, f)
+	}
+	return numbered(fitted)
+}
+
+// exclusive reports whether a fault keeps other faults away from the nodes that it hits.
+func exclusive(f history.PlannedFault) bool {
+	k, err := Find(f.Kind)
+	return err == nil && k.Exclusive
+}
