@@ -82,6 +82,7 @@ type (
 type (
 	Availability   = runs.Availability
 	Evidence       = runs.Evidence
+	FinalReads     = runs.FinalReads
 	KeyService     = runs.KeyService
 	Liveness       = runs.Liveness
 	LogPattern     = runs.LogPattern

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/sleep"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )
@@ -38,6 +37,7 @@ type Cluster struct {
 
 	mu        sync.Mutex
 	restarted func(ctx context.Context, node string) // nil until faults run
+	starts    map[string]int                         // how often each node has been started again
 }
 
 // NodeNames returns the names of the nodes of a cluster: n1, n2, ...
@@ -103,8 +103,8 @@ func (c *Cluster) startRoles(ctx context.Context) error {
 	return nil
 }
 
-// down removes everything that Up made.
-func (c *Cluster) down(ctx context.Context) error {
+// tearDown removes everything that Up made.
+func (c *Cluster) tearDown(ctx context.Context) error {
 	if c.end != nil {
 		if err := c.end(); err != nil {
 			c.log.Warn(err.Error())
@@ -126,7 +126,7 @@ func (c *Cluster) Recover(ctx context.Context) (started []string, err error) {
 			return started, err
 		}
 		belonging = append(belonging, group...)
-		if err := c.system.Form(ctx, c.remaining(belonging)); err != nil {
+		if err := c.formAgain(ctx, c.remaining(belonging)); err != nil {
 			return started, err
 		}
 	}
@@ -136,6 +136,14 @@ func (c *Cluster) Recover(ctx context.Context) (started []string, err error) {
 // remaining returns the nodes without those that stay down for the rest of the run.
 func (c *Cluster) remaining(nodes []Node) []Node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return c.board.Kept(n.Name) != "" })
+}
+
+// down returns the nodes that should run, and do not.
+func (c *Cluster) down() []string {
+	return slices.DeleteFunc(namesOf(c.remaining(c.Belonging())), func(node string) bool {
+		_, up := c.hosts.Host(node)
+		return up
+	})
 }
 
 // startDown starts those of the nodes that are down and need not stay so, and returns them. It
@@ -222,12 +230,21 @@ func (c *Cluster) Kill(ctx context.Context, node string) error { return c.hosts.
 
 // Start starts a node that is down, and injects the faults again that its restart has undone.
 func (c *Cluster) Start(ctx context.Context, node string) error {
+	c.mu.Lock()
+	if c.starts == nil {
+		c.starts = make(map[string]int)
+	}
+	c.starts[node]++
+	c.mu.Unlock()
 	// If the process ended by itself, its container or its control group is still there. Kill
 	// tidies up.
 	if err := c.hosts.Kill(ctx, node); err != nil {
 		return err
 	}
-	if err := c.hosts.Start(ctx, node); err != nil {
+	release := c.board.HoldStart(node)
+	err := c.hosts.Start(ctx, node)
+	release()
+	if err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -239,56 +256,19 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 	return nil
 }
 
+// startsOf returns how often a node has been started again.
+func (c *Cluster) startsOf(node string) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.starts[node]
+}
+
 // onRestart has f called whenever a node has been started.
 func (c *Cluster) onRestart(f func(ctx context.Context, node string)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.restarted = f
 }
-
-// Leader asks the nodes that clients talk to who leads, until one says that it leads itself. If
-// several do, it is the one with the highest term. In a sharded system it asks each group in turn.
-func (c *Cluster) Leader(ctx context.Context) (string, error) {
-	if group := c.turns.Next(c.test); group != "" {
-		return c.RoleLeader(ctx, group)
-	}
-	v, err := c.Lead(ctx)
-	return v.Node, err
-}
-
-// Lead is the leader's view.
-func (c *Cluster) Lead(ctx context.Context) (history.View, error) {
-	return c.lead(ctx, func(v history.View) bool { return !v.Internal })
-}
-
-// lead is Lead among the nodes whose views are wanted.
-func (c *Cluster) lead(ctx context.Context, wanted func(history.View) bool) (history.View, error) {
-	const interval = 50 * time.Millisecond
-	for {
-		views := slices.DeleteFunc(c.Views(ctx), func(v history.View) bool { return !wanted(v) })
-		if v, ok := LeaderOf(views); ok {
-			return v, nil
-		}
-		if !sleep.For(ctx, interval) {
-			return history.View{}, nemesis.ErrNoLeader
-		}
-	}
-}
-
-// LeaderOf returns the view of the node that says it leads; if several do, the one with the highest
-// term. It returns false if none does.
-func LeaderOf(views []history.View) (history.View, bool) {
-	var best history.View
-	for _, v := range views {
-		if v.State == StateLeader && (best.Node == "" || v.Term > best.Term) {
-			best = v
-		}
-	}
-	return best, best.Node != ""
-}
-
-// StateLeader is the State of a View of a node that says it leads.
-const StateLeader = "leader"
 
 // Views asks every node what it believes, all at once. A node that does not answer in time is
 // unreachable. A spare that is no member and a node that stays down are not asked. The views name
@@ -318,5 +298,6 @@ func (c *Cluster) Views(ctx context.Context) []history.View {
 		})
 	}
 	wg.Wait()
+	nameLeader(views)
 	return views
 }

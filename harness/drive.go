@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/exchange"
 	"rift/internal/sleep"
 )
 
@@ -36,11 +38,18 @@ type driver struct {
 	open      func(ctx context.Context, n Node) (Client, error)
 	record    func(op history.Op) history.Op
 	now       func() time.Duration
+	exchange  func(history.Exchange) // may be nil
+	secrets   []string               // that must not be recorded
+	final     *finalProgress         // nil before the final phase
 	counts    Counts
 	keys      keySet
 
 	nextProcess atomic.Int64
+	succeeded   atomic.Int64 // see lastSuccess
 }
+
+// lastSuccess returns when the latest operation that succeeded was invoked.
+func (d *driver) lastSuccess() time.Duration { return time.Duration(d.succeeded.Load()) }
 
 // Counts are what a run has done so far. All fields may be read while it goes on.
 type Counts struct {
@@ -125,13 +134,17 @@ func (d *driver) work(ctx context.Context, s *source, id int) {
 		if !ok {
 			return
 		}
+		if d.final != nil && !sleep.For(ctx, d.final.delay(step.Op)) {
+			return
+		}
 		ended := d.invoke(ctx, w, step.Op)
+		refuses := d.final != nil && d.final.ended(step.Op, w.node.Name, ended, d.now())
 		s.mu.Lock()
 		s.busy--
 		s.g = gen.Observe(s.g, id, ended)
 		s.mu.Unlock()
 		s.ended.Broadcast()
-		if !sleep.For(ctx, w.backOff) {
+		if refuses || !sleep.For(ctx, w.backOff) {
 			return
 		}
 	}
@@ -171,11 +184,17 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 	event := d.record(history.Op{
 		Process: w.process, Type: history.Invoke, F: op.F, Key: op.Key, Value: op.Value, Node: w.node.Name,
 	})
+	ctx, log := exchange.With(ctx, d.secrets)
 	output, err := d.call(ctx, w, event)
+	if d.exchange != nil {
+		d.exchange(history.Exchange{Op: event.Index, Calls: log.Calls()})
+	}
+	event.Node = cmp.Or(log.Node(), event.Node)
 	switch {
 	case err == nil:
 		event.Type, event.Value = history.OK, output
 		d.counts.OK.Add(1)
+		d.succeeded.Store(int64(event.Time))
 		w.backOff = 0
 	case errors.Is(err, ErrDidNotHappen):
 		event.Type, event.Error = history.Fail, err.Error()
@@ -192,6 +211,7 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 		event.Type, event.Error = history.Info, err.Error()
 		d.counts.Info.Add(1)
 	}
+	event.Error = exchange.Redact(event.Error, d.secrets)
 	ended := event.Type
 	d.record(event)
 	if ended == history.Info {

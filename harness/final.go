@@ -3,8 +3,10 @@ package harness
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
+	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/internal/sleep"
 )
@@ -13,35 +15,52 @@ import (
 const (
 	// finalOpTime bounds one read: it may list all that a run has written.
 	finalOpTime = 30 * time.Second
-	// finalIdle is how long the reads may go on without a success.
+	// finalIdle is how long the reads may continue without a success.
 	finalIdle = 2 * finalOpTime
-	// maxFinalTime bounds all reads. Twice the length of the main phase is added to it.
-	maxFinalTime = 5 * time.Minute
+	// refusalTime is how long a node may refuse every read, while others serve, before its workers
+	// stop. In many stores only the leader serves.
+	refusalTime = 3 * time.Second
+	// A read that failed is repeated after a delay that doubles each time, so that a few attempts
+	// outlast an election.
+	minRetryDelay = 25 * time.Millisecond
+	maxRetryDelay = 2 * time.Second
 )
 
-// finalPhase reads what must be there now. Every node has at least one worker. The phase may take
-// long on a busy machine, as long as reads succeed.
+// finalPhase reads what must be there now. Every node has at least one worker. The phase lasts as
+// long as reads succeed.
 func (r *run) finalPhase(ctx context.Context) {
 	end := r.phase.begin(history.FinalPhase, 0)
 	if r.Final == nil {
+		r.driveAfterFaults(ctx)
 		end("")
 		return
 	}
 	if len(r.driver.nodes) == 0 {
-		end("no node answers, so that nothing could be read")
+		end("no node responds, so nothing could be read")
 		return
 	}
-	r.driver.opTimeout = max(finalOpTime, r.driver.opTimeout)
 	start := r.record.Now()
-	final, cancel := context.WithTimeout(ctx, maxFinalTime+2*time.Duration(r.Test.Time))
+	r.driver.opTimeout, r.driver.final = max(finalOpTime, r.driver.opTimeout), newFinalProgress(start)
+	final, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go cancelIdle(final, cancel, &r.driver.counts)
 	r.driver.drive(final, r.Final(r.driver.keys.list), FinalWorkers(r.Test))
 	if final.Err() != nil && ctx.Err() == nil {
-		end(fmt.Sprintf("not done after %s", (r.record.Now() - start).Round(time.Second)))
+		end(fmt.Sprintf("no final read succeeded for %s", finalIdle))
 		return
 	}
 	end(interruption(ctx))
+}
+
+// driveAfterFaults continues the load of the main phase for a moment, if nothing has succeeded since
+// its last fault. A workload without final reads would otherwise never see what that fault did.
+func (r *run) driveAfterFaults(ctx context.Context) {
+	if !paced(r.Test) || len(r.driver.nodes) == 0 || r.driver.lastSuccess() >= r.faults.LastHeal() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, serveTime+2*r.driver.opTimeout)
+	defer cancel()
+	r.driver.driveSince(ctx, r.loaded, gen.Until(r.record.Now()-r.loaded+serveTime, r.left), r.Test.Concurrency)
 }
 
 // FinalWorkers is the number of workers of the final phase.
@@ -59,4 +78,42 @@ func cancelIdle(ctx context.Context, cancel context.CancelFunc, counts *Counts) 
 		}
 	}
 	cancel()
+}
+
+// finalProgress decides when final reads are repeated, and which nodes are not worth asking. It is
+// safe for concurrent use.
+type finalProgress struct {
+	start time.Duration
+
+	mu     sync.Mutex
+	delays map[finalRead]time.Duration // of the reads that have failed
+	served map[string]bool             // nodes at which a read has succeeded
+}
+
+// finalRead identifies a read, at whichever node.
+type finalRead struct{ f, key string }
+
+func newFinalProgress(start time.Duration) *finalProgress {
+	return &finalProgress{start: start, delays: make(map[finalRead]time.Duration), served: make(map[string]bool)}
+}
+
+// delay returns how long to wait before an operation.
+func (f *finalProgress) delay(op gen.Op) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.delays[finalRead{op.F, op.Key}]
+}
+
+// ended records the outcome of an operation, and reports whether the node's workers should stop.
+func (f *finalProgress) ended(op gen.Op, node string, outcome history.Type, now time.Duration) (stop bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	read := finalRead{op.F, op.Key}
+	if outcome == history.OK {
+		f.served[node] = true
+		delete(f.delays, read)
+		return false
+	}
+	f.delays[read] = min(max(2*f.delays[read], minRetryDelay), maxRetryDelay)
+	return !f.served[node] && len(f.served) > 0 && now-f.start >= refusalTime
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,7 +13,9 @@ import (
 	"rift/internal/sleep"
 )
 
-// finalReads carries out the final phase of a run with ten lists on each of two nodes, and returns
+const lists = 50
+
+// finalReads carries out the final phase of a run with many lists on each of two nodes, and returns
 // how many were read, and how the phase ended.
 func finalReads(t *testing.T, call clientFunc) (read int64, phase history.Phase) {
 	t.Helper()
@@ -27,8 +30,10 @@ func finalReads(t *testing.T, call clientFunc) (read int64, phase history.Phase)
 		list := gen.Op{F: "list"}
 		r := &run{
 			Spec: Spec{
-				Test:  history.Test{Nodes: 2, Time: history.Duration(10 * time.Second)},
-				Final: func([]string) gen.Generator { return gen.EachNode(gen.UntilOK(10, list, list, list, list, list)) },
+				Test: history.Test{Nodes: 2, Time: history.Duration(10 * time.Second)},
+				Final: func([]string) gen.Generator {
+					return gen.EachNode(gen.UntilOK(10, slices.Repeat([]gen.Op{list}, lists)...))
+				},
 			},
 			record: record, driver: d, phase: phaseClock{record: record},
 		}
@@ -54,8 +59,8 @@ func TestLongListsAreReadInTheEnd(t *testing.T) {
 		}
 		return json.RawMessage("[]"), nil
 	})
-	if read != 10 || phase.Note != "" {
-		t.Errorf("%d lists were read, want 10; the phase notes %q", read, phase.Note)
+	if read != 2*lists || phase.Note != "" {
+		t.Errorf("%d lists were read, want %d; the phase notes %q", read, 2*lists, phase.Note)
 	}
 }
 
@@ -65,7 +70,20 @@ func TestNobodyWaitsForReadsThatNeverSucceed(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
-	if took := phase.End - phase.Start; read != 0 || phase.Note != "not done after 1m0s" || took > finalIdle+2*grace {
+	if took := phase.End - phase.Start; read != 0 || phase.Note != "no final read succeeded for 1m0s" || took > finalIdle+2*grace {
+		t.Errorf("%d lists were read; the phase took %s and notes %q", read, took, phase.Note)
+	}
+}
+
+// TestAFollowerThatRefusesIsLeftAlone: where only the leader serves, the phase ends with its reads.
+func TestAFollowerThatRefusesIsLeftAlone(t *testing.T) {
+	read, phase := finalReads(t, func(_ context.Context, op history.Op) (json.RawMessage, error) {
+		if op.Node != "n1" {
+			return nil, ErrDidNotHappen
+		}
+		return json.RawMessage("[]"), nil
+	})
+	if took := phase.End - phase.Start; read != lists || phase.Note != "" || took > refusalTime+2*maxRetryDelay {
 		t.Errorf("%d lists were read; the phase took %s and notes %q", read, took, phase.Note)
 	}
 }

@@ -124,6 +124,25 @@ type Asserting interface {
 	MustHit() bool
 }
 
+// A restarter is a system that states after which faults its nodes must start again, and how they
+// stop themselves.
+type restarter interface {
+	Restarts(t history.Test) (kinds []string)
+	StopLines() []string
+}
+
+// A laggard is a system whose nodes may serve before they have caught up. That time does not count
+// as part of its recovery.
+type laggard interface {
+	// CatchUp waits until the nodes that serve have caught up, or for a limited time.
+	CatchUp(ctx context.Context, all []Node)
+}
+
+// A secretive system has secrets that must not be recorded.
+type secretive interface {
+	Secrets(t history.Test) []string
+}
+
 // Promise adds to a test what the system states of itself. A level of isolation that the test has
 // already stays.
 func Promise(s System, t *history.Test) {
@@ -139,6 +158,9 @@ func Promise(s System, t *history.Test) {
 	if r, ok := s.(Resilient); ok {
 		within, kinds := r.Survives(*t)
 		t.Recovery, t.Survives = history.Duration(within), kinds
+	}
+	if r, ok := s.(restarter); ok {
+		t.Restarts, t.Stops = r.Restarts(*t), r.StopLines()
 	}
 }
 

@@ -27,6 +27,7 @@ func (r *run) livenessPhase(ctx context.Context) error {
 		}
 	}
 	ended, err := r.cluster.startDown(ctx, r.Plan.Core)
+	r.noteRestarts(ended)
 	if errors.Is(err, nemesis.ErrEndedAtOnce) { // the next phase shows whether it ever starts
 		end(err.Error())
 		return nil
@@ -39,21 +40,13 @@ func (r *run) livenessPhase(ctx context.Context) error {
 	driving, cancel := context.WithTimeout(ctx, within+2*time.Duration(r.Test.OpTimeout))
 	defer cancel()
 	until := r.record.Now() - r.loaded + within
-	r.driver.driveSince(driving, r.loaded, gen.Until(until, r.left), r.Test.Concurrency)
+	r.left = gen.Rest(r.driver.driveSince(driving, r.loaded, gen.Until(until, r.left), r.Test.Concurrency))
 	if err := release(); err != nil {
 		end("failed: " + err.Error())
 		return r.notHealed(ctx, err)
 	}
-	switch {
-	case ctx.Err() != nil:
-		end(interruption(ctx))
-		return ctx.Err()
-	case len(ended) > 0:
-		end(fmt.Sprintf("%v had ended by themselves and were started again", ended))
-	default:
-		end("")
-	}
-	return nil
+	end(interruption(ctx))
+	return ctx.Err()
 }
 
 // inPhase are the faults of one phase of a plan.

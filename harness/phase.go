@@ -29,10 +29,14 @@ func (p *phaseClock) begin(name string, length time.Duration) (end func(note str
 	}
 }
 
-// look returns the current phase, how long it has lasted, and how much time is left.
-func (p *phaseClock) look() (name string, elapsed, left time.Duration) {
+// look returns the current phase, how long it has lasted, and how much time is left. The main
+// phase lasts longer by the delay of its faults.
+func (p *phaseClock) look(delay time.Duration) (name string, elapsed, left time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	elapsed = p.record.Now() - p.start
-	return p.name, elapsed, max(0, p.length-elapsed)
+	if p.name != history.MainPhase {
+		delay = 0
+	}
+	return p.name, elapsed, max(0, p.length+delay-elapsed)
 }

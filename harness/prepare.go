@@ -22,6 +22,7 @@ func setupTimeOf(s System) time.Duration {
 // back neither these steps nor the forming of the cluster.
 func (c *Cluster) prepare(ctx context.Context) error {
 	if p, ok := c.system.(Preparer); ok {
+		defer c.reportWaiting()()
 		if err := p.Prepare(ctx, c.nodes, c, c.test); err != nil {
 			return fmt.Errorf("prepare the system for clients: %w", err)
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"rift/harness/history"
@@ -19,15 +20,18 @@ const flushInterval = 20 * time.Millisecond
 // Recorder writes everything that happens into the run's folder, by the run's clock. It is safe for
 // concurrent use.
 type Recorder struct {
-	now      func() time.Duration
-	tap      func(history.Op) // may be nil
-	history  *appender
-	evidence *appender
-	views    *appender
-	phases   *appender
-	clocks   *appender
-	metrics  *appender
-	cluster  *appender
+	now       func() time.Duration
+	tap       func(history.Op) // may be nil
+	history   *appender
+	evidence  *appender
+	views     *appender
+	phases    *appender
+	clocks    *appender
+	metrics   *appender
+	cluster   *appender
+	exchanges *appender
+
+	exchanged atomic.Int64 // bytes of requests and responses
 
 	mu    sync.Mutex // orders history events: an event's index, time and place in the file agree
 	index int
@@ -50,7 +54,7 @@ func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
 		history.HistoryFile: &r.history, history.EvidenceFile: &r.evidence,
 		history.ViewsFile: &r.views, history.PhasesFile: &r.phases,
 		history.ClocksFile: &r.clocks, history.MetricsFile: &r.metrics,
-		history.ClusterFile: &r.cluster,
+		history.ClusterFile: &r.cluster, history.ExchangesFile: &r.exchanges,
 	} {
 		f, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND|os.O_EXCL, 0o644)
 		if err != nil {
@@ -96,6 +100,20 @@ func (r *Recorder) lastInvoked() history.Op {
 // Event records an event of a nemesis lane.
 func (r *Recorder) Event(op history.Op) { r.Append(op) }
 
+// maxExchanged bounds the requests and responses that a run keeps, in bytes.
+const maxExchanged = 256 << 20
+
+// exchange records what a client sent and received, until the run has maxExchanged of that.
+func (r *Recorder) exchange(e history.Exchange) {
+	size := 0
+	for _, c := range e.Calls {
+		size += len(c.Request) + len(c.Response)
+	}
+	if size > 0 && r.exchanged.Add(int64(size)) <= maxExchanged {
+		r.exchanges.record(e)
+	}
+}
+
 // Evidence records what a fault measured.
 func (r *Recorder) Evidence(e history.Evidence) { r.evidence.record(e) }
 
@@ -128,7 +146,7 @@ func (r *Recorder) Err() error {
 }
 
 func (r *Recorder) files() []*appender {
-	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster}
+	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster, r.exchanges}
 }
 
 func (r *Recorder) flush() {

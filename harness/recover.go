@@ -12,6 +12,7 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/sparetime"
 	"rift/internal/sleep"
+	"rift/nemesis"
 )
 
 // Times of a recovery.
@@ -32,14 +33,18 @@ const (
 func (r *run) recoverPhase(ctx context.Context) bool {
 	r.phase.begin("quiesce", 0)
 	start := r.record.Now()
-	started, recovery := r.comeBack(ctx)
+	recovery := r.comeBack(ctx)
 	note := ""
 	switch {
 	case ctx.Err() != nil:
 		note = interruption(ctx)
 	case recovery.Served:
-		note = recovered(started)
-		r.driver.nodes = r.cluster.serving(r.cluster.remaining(r.cluster.Belonging()))
+		note = recovered(recovery.Restarted)
+		remaining := r.cluster.remaining(r.cluster.Belonging())
+		r.driver.nodes = r.cluster.serving(remaining)
+		if s, ok := r.System.(laggard); ok {
+			s.CatchUp(ctx, remaining)
+		}
 		r.settle(ctx)
 	default:
 		note = fmt.Sprintf("the cluster did not recover within %s of the last fault's healing: %s", recovery.Took.Round(time.Second), recovery.Missing)
@@ -54,59 +59,63 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 }
 
 // comeBack starts the nodes that are down, again and again as a supervisor does, until the cluster
-// serves, or until it has had the time that its system states, and more. It returns the nodes that
-// it had to start.
-func (r *run) comeBack(ctx context.Context) (started []string, recovery history.Recovery) {
+// serves, or until it has had the time that its system states, and more. It gives up early when a
+// node keeps exiting with the same error.
+func (r *run) comeBack(ctx context.Context) (recovery history.Recovery) {
 	const between = 500 * time.Millisecond
 	patience := patienceFor(r.System, r.Test)
+	if r.Test.Recovery == 0 && r.stuck > r.driver.lastSuccess() && patience == quiesceTime {
+		patience = formTime // it has had that time between two faults, and has not served since
+	}
 	begun := r.record.Now()
 	waiting, spare := sparetime.Start(ctx, r.Dir, patience)
 	defer spare.Stop()
+	exits := newExitWatch(r.cluster, r.Test)
+	exits.look(waiting, begun)
 	for {
 		forming, cancel := context.WithTimeout(waiting, formTime)
 		again, err := r.cluster.Recover(forming)
 		cancel()
-		started = append(started, again...)
+		r.noteRestarts(again)
 		if recovery.Served = err == nil; recovery.Served {
+			recovery.Missing = ""
 			break
 		}
-		if missing := r.cluster.missing(err); missing != recovery.Missing && (waiting.Err() == nil || recovery.Missing == "") {
+		recovery.Exits = exits.look(waiting, r.record.Now())
+		if missing := r.cluster.missing(err); !alike(missing, recovery.Missing) && (waiting.Err() == nil || recovery.Missing == "") {
 			recovery.Missing = missing
 			r.Log.Warn("the cluster does not serve yet", "missing", missing, "waiting_at_most", patience)
 		}
-		if !sleep.For(waiting, between) {
+		if len(recovery.Exits) > 0 || !sleep.For(waiting, between) {
+			recovery.Down = r.cluster.down()
 			break
 		}
 	}
 	recovery.Took = r.record.Now() - begun
 	recovery.Able, recovery.Short = spare.Result()
-	if recovery.Served {
-		recovery.Missing = ""
-		return started, recovery
-	}
-	for _, n := range r.cluster.remaining(r.cluster.Belonging()) {
-		if _, up := r.cluster.Host(n.Name); !up {
-			recovery.Down = append(recovery.Down, n.Name)
-		}
-	}
-	return started, recovery
+	recovery.Restarted, recovery.Spare = r.restarted, r.spare
+	return recovery
 }
 
-// missing returns why the cluster does not serve: an error, and the last line of each node that has
-// ended. If time was up, these lines say more than the error.
+// noteRestarts records that nodes which had exited by themselves have just been started again.
+func (r *run) noteRestarts(nodes []string) {
+	for _, node := range nodes {
+		r.restarted = append(r.restarted, history.Restart{Node: node, Time: r.record.Now()})
+	}
+}
+
+// missing returns why the cluster does not serve: the error of each node that has exited, or else
+// the given one.
 func (c *Cluster) missing(err error) string {
 	var reasons []string
-	for _, n := range c.remaining(c.Belonging()) {
-		if _, up := c.Host(n.Name); up {
-			continue
-		}
-		reason := n.Name + " has ended"
-		if line, err := endOfLog(host.LogPath(c.dir, n.Name), 1); err == nil && line != "" {
-			reason += ": " + strings.TrimSpace(line)
+	for _, node := range c.down() {
+		reason := node + " has exited"
+		if end, _ := readEnd(host.LogPath(c.dir, node), 8<<10); errorLine(string(end)) != "" {
+			reason += ": " + errorLine(string(end))
 		}
 		reasons = append(reasons, reason)
 	}
-	if len(reasons) == 0 || !errors.Is(err, context.DeadlineExceeded) {
+	if len(reasons) == 0 || !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, nemesis.ErrEndedAtOnce) {
 		reasons = slices.Insert(reasons, 0, err.Error())
 	}
 	return strings.Join(reasons, "; ")
@@ -126,12 +135,16 @@ func patienceFor(s System, t history.Test) time.Duration {
 // recovered is the note on how the cluster recovered: which nodes had to be started. It leaves out
 // nodes that stay down because their data was damaged: the evidence of the fault and the views tell
 // of them.
-func recovered(started []string) string {
+func recovered(restarts []history.Restart) string {
+	var started []string
+	for _, r := range restarts {
+		started = append(started, r.Node)
+	}
+	slices.Sort(started)
 	if len(started) == 0 {
 		return ""
 	}
-	slices.Sort(started)
-	return fmt.Sprintf("%v had ended by themselves and were started again", slices.Compact(started))
+	return fmt.Sprintf("%s exited without being killed, and had to be started again", strings.Join(slices.Compact(started), ", "))
 }
 
 // answering returns the nodes that answer.

@@ -104,7 +104,7 @@ func TestANodeThatDoesNotStartAgain(t *testing.T) {
 	}
 	checkNoRestart(t, run)
 	quiesce := run.Phases[slices.IndexFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.QuiescePhase })]
-	if missing := quiesce.Recovery.Missing; !strings.Contains(missing, "n1 has ended: the disk is not mine") {
+	if missing := quiesce.Recovery.Missing; !strings.Contains(missing, "n1 has exited: the disk is not mine") {
 		t.Errorf("what kept the cluster from serving is %q; want the last line of n1", missing)
 	}
 	final := run.Phases[slices.IndexFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase })]

@@ -9,12 +9,14 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/internal/samples"
+	"rift/internal/sleep"
 	"rift/nemesis"
 )
 
@@ -57,6 +59,11 @@ type run struct {
 	phase   phaseClock
 	loaded  time.Duration // when the main phase's load began
 	left    gen.Generator // of it, when the main phase had ended
+
+	restarted []history.Restart // nodes that had exited by themselves, and were started again
+	spare     []time.Duration   // see history.Recovery
+	// when the system did not recover between faults, after which they no longer wait for it
+	stuck time.Duration
 }
 
 // ErrNotHealed is the error of a run that stopped because a fault could not be taken out. Its
@@ -80,7 +87,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 	defer func() {
 		down, cancel := context.WithTimeout(context.WithoutCancel(ctx), tearDownTime)
 		defer cancel()
-		if closed := r.cluster.down(down); closed != nil {
+		if closed := r.cluster.tearDown(down); closed != nil {
 			err = errors.Join(err, fmt.Errorf("take the cluster down: %w; run `rift sweep`", closed))
 		}
 	}()
@@ -100,17 +107,24 @@ func newRun(s Spec, record *Recorder) *run {
 	if s.Test.KeepQuorum {
 		c.keepQuorum()
 	}
-	return &run{
+	r := &run{
 		Spec: s, record: record, cluster: c,
 		driver: &driver{
 			opTimeout: time.Duration(s.Test.OpTimeout),
 			open:      func(ctx context.Context, n Node) (Client, error) { return s.System.Open(ctx, n, s.Test) },
-			record:    record.Append, now: record.Now,
+			record:    record.Append, now: record.Now, exchange: record.exchange,
 		},
 		faults:  &nemesis.Runner{Cluster: c, Record: record, Log: s.Log, HealTime: s.Heal},
 		watcher: &watcher{cluster: c, record: record},
 		phase:   phaseClock{record: record},
 	}
+	if system, ok := s.System.(secretive); ok {
+		r.driver.secrets = system.Secrets(s.Test)
+	}
+	if paced(s.Test) {
+		r.faults.Rest, r.faults.Serial = r.rest, s.Test.Nodes <= nemesis.SmallCluster
+	}
+	return r
 }
 
 // interrupted turns the error of a run whose context has ended into ErrInterrupted, unless
@@ -124,7 +138,7 @@ func (r *run) interrupted(ctx context.Context, err error) error {
 
 func (r *run) setUp(ctx context.Context) error {
 	if _, elsewhere := r.Hosts.(remoteHosts); !elsewhere {
-		if err := nemesis.Here(r.Plan.Faults); err != nil {
+		if err := r.require(nemesis.Here); err != nil {
 			return r.suggestKinds(err)
 		}
 	}
@@ -143,7 +157,7 @@ func (r *run) setUp(ctx context.Context) error {
 		return fmt.Errorf("set the cluster up: %w; the nodes' logs are in %s%s", err, filepath.Join(r.Dir, history.NodesDir), r.cluster.lastWords(ctx, err))
 	}
 	r.driver.nodes = r.cluster.serving(r.cluster.nodes)
-	if err := nemesis.Able(r.Plan.Faults, r.cluster); err != nil {
+	if err := r.require(func(faults []history.PlannedFault) error { return nemesis.Able(faults, r.cluster) }); err != nil {
 		end("failed: " + err.Error())
 		return r.suggestKinds(err)
 	}
@@ -166,6 +180,35 @@ func (r *run) setUp(ctx context.Context) error {
 	}
 	end("")
 	return history.WriteJSON(filepath.Join(r.Dir, history.TestFile), r.Test)
+}
+
+// require returns an error if the planned faults cannot be injected. A swarm does without the kinds
+// that cannot, since nobody asked for them, as long as others are left.
+func (r *run) require(able func([]history.PlannedFault) error) error {
+	failed := able(r.Plan.Faults)
+	if failed == nil || !r.Test.Swarm {
+		return failed
+	}
+	unable := maps.Clone(r.Test.Unable)
+	if unable == nil {
+		unable = make(map[string]string)
+	}
+	checked := make(map[string]bool)
+	for _, f := range inPhase(r.Plan.Faults, "") {
+		if checked[f.Kind] {
+			continue
+		}
+		checked[f.Kind] = true
+		if err := able(slices.DeleteFunc(slices.Clone(r.Plan.Faults), func(g history.PlannedFault) bool { return g.Kind != f.Kind })); err != nil {
+			unable[f.Kind] = err.Error()
+		}
+	}
+	left := slices.DeleteFunc(slices.Clone(r.Plan.Faults), func(f history.PlannedFault) bool { return f.Phase == "" && unable[f.Kind] != "" })
+	if len(inPhase(left, "")) == 0 || able(left) != nil {
+		return failed
+	}
+	r.Plan.Faults, r.Test.Unable = left, unable
+	return history.WriteJSON(filepath.Join(r.Dir, history.PlanFile), r.Plan)
 }
 
 // suggestKinds adds to the error of a fault that cannot be done what to do about it.
@@ -215,10 +258,23 @@ func (r *run) mainPhase(ctx context.Context) error {
 	healed := make(chan error, 1)
 	breaking, stopFaults := context.WithCancel(ctx)
 	defer stopFaults()
-	// Operations that are open at the end have their own time-out. This deadline is for a generator
-	// that never ends.
-	driving, cancel := context.WithTimeout(ctx, length+2*time.Duration(r.Test.OpTimeout))
+	driving, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
 	defer cancel()
+	r.loaded = r.record.Now()
+	until := func() time.Duration { return length + r.faults.Delay() }
+	watching.Go(func() {
+		// Operations that are open at the end have their own time-out. This deadline is for a
+		// generator that never ends.
+		defer cancel()
+		left := func() time.Duration { return r.loaded + until() + 2*time.Duration(r.Test.OpTimeout) - r.record.Now() }
+		for left() > 0 && sleep.For(driving, left()) {
+		}
+	})
+	if r.Test.Recovery > 0 {
+		watching.Go(func() { r.spare = r.watchOutages(driving) })
+	}
 	go func() {
 		err := r.faults.Run(breaking, inPhase(r.Plan.Faults, ""))
 		if err != nil {
@@ -226,8 +282,8 @@ func (r *run) mainPhase(ctx context.Context) error {
 		}
 		healed <- err
 	}()
-	r.loaded = r.record.Now()
-	r.left = gen.Rest(r.driver.driveSince(driving, r.loaded, gen.Until(length, r.Main), r.Test.Concurrency))
+	r.left = r.driver.driveSince(driving, r.loaded, untilEnd{until, r.Main}, r.Test.Concurrency).(untilEnd).g
+	cancel()
 	end(interruption(ctx))
 	end = r.phase.begin("heal", 0)
 	stopFaults() // what is still in is healed now
@@ -278,7 +334,7 @@ func (r *run) status() Status {
 		OK: r.driver.counts.OK.Load(), Fail: r.driver.counts.Fail.Load(), Info: r.driver.counts.Info.Load(),
 		Faults: r.faults.Active(), Leader: r.watcher.Leader(),
 	}
-	s.Phase, s.Elapsed, s.Left = r.phase.look()
+	s.Phase, s.Elapsed, s.Left = r.phase.look(r.faults.Delay())
 	return s
 }
 

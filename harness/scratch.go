@@ -19,7 +19,7 @@ func Scratch(ctx context.Context, s Spec, use func(c *Cluster) error) (err error
 	defer func() {
 		down, cancel := context.WithTimeout(context.WithoutCancel(ctx), tearDownTime)
 		defer cancel()
-		err = errors.Join(err, c.down(down))
+		err = errors.Join(err, c.tearDown(down))
 	}()
 	up, cancel := context.WithTimeout(ctx, setupTimeOf(s.System))
 	defer cancel()

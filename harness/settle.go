@@ -47,7 +47,12 @@ func (r *run) settle(ctx context.Context) (since, views []history.View) {
 	}
 	views = look()
 	since = views
-	for !Level(views) && r.record.Now()-since[0].Time < settleTime && sleep.For(ctx, between) {
+	// A node that has exited will not catch up.
+	level := func() bool {
+		down := r.cluster.down()
+		return Level(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return slices.Contains(down, v.Node) }))
+	}
+	for !level() && r.record.Now()-since[0].Time < settleTime && sleep.For(ctx, between) {
 		if views = look(); !noProgress(since, views) {
 			since = views
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/harness/internal/samples"
 )
 
@@ -20,9 +21,10 @@ const (
 
 // watcher keeps asking the nodes what they believe, for the report and for the progress line.
 type watcher struct {
-	cluster *Cluster
-	record  *Recorder
-	leader  atomic.Value // string
+	cluster  *Cluster
+	record   *Recorder
+	leader   atomic.Value // string
+	complete atomic.Int64 // when all nodes that should run last responded
 }
 
 // run asks until the context ends.
@@ -32,17 +34,22 @@ func (w *watcher) run(ctx context.Context) {
 	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
 	for {
+		asked := w.record.Now()
 		views := w.cluster.Views(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		w.leader.Store(leaders(views, w.cluster.test.Groups))
+		if !slices.ContainsFunc(views, func(v history.View) bool { return v.State == history.Unreachable }) {
+			w.complete.Store(int64(asked))
+		}
 		for _, v := range views {
 			v.Time = w.record.Now()
 			if tellsNothingNew(last[v.Node], v) && v.Time-written[v.Node] < repeatInterval {
 				continue
 			}
 			last[v.Node], written[v.Node] = v, v.Time
+			v.Logged = fileSize(host.LogPath(w.cluster.dir, v.Node))
 			w.record.View(v)
 		}
 		select {
@@ -56,7 +63,7 @@ func (w *watcher) run(ctx context.Context) {
 // leaders names the leader of the nodes that clients talk to, or those of the groups: "n1,n5,n7".
 func leaders(views []history.View, groups []string) string {
 	if len(groups) == 0 {
-		leader, _ := LeaderOf(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return v.Internal }))
+		leader, _ := LeaderOf(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return v.Internal && !v.Named }))
 		return leader.Node
 	}
 	var names []string
@@ -78,6 +85,9 @@ func (w *watcher) Leader() string {
 	leader, _ := w.leader.Load().(string)
 	return leader
 }
+
+// lastComplete returns when all nodes last responded.
+func (w *watcher) lastComplete() time.Duration { return time.Duration(w.complete.Load()) }
 
 // metrics are what is recorded of the nodes, spares included.
 func (c *Cluster) metrics() samples.Metrics {

@@ -79,7 +79,7 @@ func writeJUnit(w io.Writer, run *history.Run, rep checker.Report) error {
 			c.Out = r.Summary
 		default:
 			suite.Errors++
-			c.Error = &junitProblem{r.Summary, "unknown", ""}
+			c.Error = &junitProblem{r.Summary, "unknown", visible(strings.TrimSpace(r.Summary + " " + r.Advice))}
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
@@ -131,6 +131,9 @@ func explain(anomalies []checker.Anomaly) string {
 		}
 		if len(a.Ops) > 0 {
 			fmt.Fprintf(&b, "   Operations: %s\n", joinInts(a.Ops))
+		}
+		for _, line := range exchangeLines(a) {
+			fmt.Fprintf(&b, "   %s\n", line)
 		}
 	}
 	return b.String()

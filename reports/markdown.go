@@ -40,6 +40,9 @@ func markdown(p pageData) string {
 		if lines := sketch(v.Rows, 0); len(lines) > 0 {
 			fmt.Fprintf(&b, "\n%s", fenced("text", lines))
 		}
+		if lines := exchangeLines(v.Anomaly); len(lines) > 0 {
+			fmt.Fprintf(&b, "\nRequests and responses:\n\n%s", fenced("text", lines))
+		}
 		b.WriteByte('\n')
 	}
 	if more := p.Found - mdAnomalies; more > 0 {

@@ -50,7 +50,7 @@ type Soak struct {
 	// how often it was resumed after it was stopped or killed
 	Resumed int             `json:"resumed"`
 	State   SoakState       `json:"state"`
-	Verdict checker.Verdict `json:"verdict"` // invalid if a run is, else valid if a run is
+	Verdict checker.Verdict `json:"verdict"` // invalid if a run is, else valid if half are
 	Reason  string          `json:"reason"`  // why, in a sentence
 	Counts  SoakCounts      `json:"counts"`  //
 	// groups of runs that broke the same promises, the largest first

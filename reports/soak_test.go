@@ -124,3 +124,21 @@ func TestASoakTellsWhatNeverHeld(t *testing.T) {
 		t.Errorf("never held: %v", got)
 	}
 }
+
+func TestASoakNeedsHalfOfItsRunsValid(t *testing.T) {
+	for _, c := range []struct {
+		valid, others int
+		other         SoakOutcome
+		want          checker.Verdict
+		says          string
+	}{
+		{5, 5, OutcomeUnknown, checker.Valid, "5 of 10 runs (50 %)"},
+		{5, 10, OutcomeUnknown, checker.Unknown, "only 5 of 15 runs (33 %)"},
+		{2, 3, OutcomeUnmade, checker.Unknown, "The most common cause: no port"},
+	} {
+		s := Soak{Runs: slices.Concat(slices.Repeat([]SoakRun{{Outcome: OutcomeValid}}, c.valid), slices.Repeat([]SoakRun{{Outcome: c.other, Reason: "no port"}}, c.others))}
+		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {
+			t.Errorf("%+v: %s: %s", c, s.Verdict, s.Reason)
+		}
+	}
+}

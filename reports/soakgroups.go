@@ -60,16 +60,27 @@ func (c *SoakCounts) add(o SoakOutcome) {
 
 func (s *Soak) judge() (checker.Verdict, string) {
 	c := s.Counts
-	made := c.Valid + c.Invalid + c.Unknown + c.Interrupted
+	all := plural.Count(c.Ended(), "run")
 	switch {
 	case c.Invalid > 0:
+		made := c.Ended() - c.Unmade
 		return checker.Invalid, fmt.Sprintf("%d of %s broke a promise, in %s.", c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "way"))
+	case c.Valid > 0 && 2*c.Valid >= c.Ended():
+		return checker.Valid, fmt.Sprintf("No promise was broken, and %d of %s (%d %%) put the system to the test.", c.Valid, all, 100*c.Valid/c.Ended())
 	case c.Valid > 0:
-		return checker.Valid, fmt.Sprintf("No promise was broken, and %d of %s put the system to the test.", c.Valid, plural.Count(made, "run"))
-	case made == 0 && c.Unmade > 0:
-		return checker.Unknown, "No run could be made."
+		return checker.Unknown, fmt.Sprintf("No promise was broken, but only %d of %s (%d %%) put the system to the test, and half of them must.", c.Valid, all, 100*c.Valid/c.Ended()) + s.mainCause()
+	case c.Unmade > 0 && c.Unmade == c.Ended():
+		return checker.Unknown, "No run could be made." + s.mainCause()
 	}
-	return checker.Unknown, fmt.Sprintf("Nothing was proven in %s.", plural.Count(made, "run"))
+	return checker.Unknown, fmt.Sprintf("Nothing was proven in %s.", all) + s.mainCause()
+}
+
+// mainCause returns why most of the runs that proved nothing did, to follow a sentence.
+func (s *Soak) mainCause() string {
+	if len(s.Unproven) == 0 {
+		return ""
+	}
+	return " The most common cause: " + s.Unproven[0].Reason
 }
 
 // join adds a run to the group of runs in which the same happened. If why is not empty, the reason

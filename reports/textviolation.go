@@ -61,6 +61,12 @@ func (p *printer) violation(v violation) {
 	for _, l := range sketch(v.Rows, p.columns-indent) {
 		p.line("%s%s", strings.Repeat(" ", indent), l)
 	}
+	if lines := exchangeLines(v.Anomaly); len(lines) > 0 {
+		p.line("     Requests and responses:")
+		for _, l := range lines {
+			p.line("       %s", l)
+		}
+	}
 }
 
 // blame says which node is to blame, and what it did; empty if that is not known.

@@ -81,7 +81,9 @@ type Result struct {
 	Checker string  `json:"checker"`
 	Verdict Verdict `json:"verdict"` //
 	// one sentence that a newcomer understands
-	Summary   string    `json:"summary"`
+	Summary string `json:"summary"`
+	// if the verdict is unknown: the change that would most likely give one, in a sentence
+	Advice    string    `json:"advice,omitempty"`
 	Method    string    `json:"method,omitempty"`    // which algorithm gave the verdict
 	Anomalies []Anomaly `json:"anomalies,omitempty"` // severest first
 	// figures by name; names end in their unit where they have one
@@ -111,6 +113,8 @@ type Anomaly struct {
 	// what else went on and may have caused it, in sentences; no checker needs it
 	Meanwhile []string `json:"meanwhile,omitempty"`
 	Ops       []int    `json:"ops,omitempty"` // invocations to be shown
+	// what the clients of the last few Ops sent and received, if the run has recorded that
+	Exchanges []history.Exchange `json:"exchanges,omitempty"`
 	// what the texts and the drawing call some of Ops; empty if they name none
 	Names []OpName `json:"names,omitempty"`
 	// further invocations of the same key around them, for the timeline

@@ -16,6 +16,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/historyfile"
 	"rift/internal/judge"
+	"rift/internal/modelarg"
 	"rift/internal/promise"
 	"rift/internal/runspec"
 	"rift/internal/shell"
@@ -125,9 +126,6 @@ func (a *app) check(c *cobra.Command, path string, o checkFlags) error {
 		}
 		return a.checkHistory(c.Context(), run, dir, o.json)
 	}
-	if len(o.modelArgs) > 0 {
-		return usage.Errorf("--model-arg: given for %s, which is the folder of a run with a workload", dir)
-	}
 	if o.workload == "" {
 		o.workload = run.Test.Workload
 	}
@@ -135,6 +133,10 @@ func (a *app) check(c *cobra.Command, path string, o checkFlags) error {
 	if err != nil {
 		return err
 	}
+	if err := modelarg.Check(w, o.modelArgs); err != nil {
+		return usage.Errorf("--model-arg: %w", err)
+	}
+	run.Test.Model = modelarg.Select(w, run.Test.Model, o.modelArgs)
 	if o.consistencyModel != "" {
 		if run.Test.Promises, err = runspec.FindLevel(o.consistencyModel, w); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -195,6 +196,9 @@ func (a *app) checkClient(ctx context.Context, s *clientcheck.Session, limit tim
 			}
 		}
 	}()
+	if system, ok := s.Nodes[0].System.(interface{ Secrets(history.Test) []string }); ok {
+		subject.Secrets = system.Secrets(s.Test)
+	}
 	var err error
 	for i := range s.Nodes {
 		c, err := s.Open(ctx, i)
@@ -216,6 +220,7 @@ func (a *app) checkClient(ctx context.Context, s *clientcheck.Session, limit tim
 		fmt.Fprintln(a.out, sign, r.What)
 		if r.Wrong != nil {
 			fmt.Fprintln(a.out, "   ", r.Wrong)
+			printCalls(a.out, r.Calls)
 			unsure = unsure || strings.Contains(r.Wrong.Error(), " answered info: ") && !errors.Is(r.Wrong, clientcheck.ErrTimeout)
 			s.ShowErrors(a.err)
 		}
@@ -231,6 +236,17 @@ func (a *app) checkClient(ctx context.Context, s *clientcheck.Session, limit tim
 	}
 	printFitting(a.out, subject.Functions, fit)
 	return nil
+}
+
+// printCalls prints the last few requests of a check, with their responses.
+func printCalls(out io.Writer, calls []history.Call) {
+	const limit = 8
+	for _, call := range calls[max(0, len(calls)-limit):] {
+		for _, line := range call.Lines() {
+			quoted := strconv.QuoteToGraphic(line) // a response must not control the terminal
+			fmt.Fprintln(out, "     ", strings.NewReplacer(`\"`, `"`, `\\`, `\`).Replace(quoted[1:len(quoted)-1]))
+		}
+	}
 }
 
 // printFitting says for which workloads a client can be used, and what others would need.

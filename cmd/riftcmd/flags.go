@@ -38,6 +38,8 @@ func (t *testFlags) add(c *cobra.Command) {
 	f.StringVar(&t.Upgrade, "upgrade", "", "another version of the nodes' program, for the fault upgrade: a program, or an image if the nodes run from one")
 	f.DurationVar(&t.Liveness, "liveness", 0, "after the main phase, leave a majority in peace and the others broken: it must serve within this time")
 	f.StringVar(&t.Promises, promise.ConsistencyModel, "", "what transactions promise: serializable, snapshot-isolation, ... (default: what the system states, or else the workload)")
+	f.StringToStringVar(&t.Model, "model-arg", nil, "what the store guarantees, for the workload's checkers: at-least-once=true (default: what the system's file says)")
+	f.StringVar((*string)(&t.Pace), "pace", "", "how long real nodes get to recover between generated faults: auto, a duration, or 0s for no longer than planned (default: what the system's file says, or auto)")
 	f.StringVar(&t.Disk, "disk", runspec.AutoDisk, "what the nodes' data lies on: host, a lossy disk (ext4, xfs, btrfs, strict), or auto: ext4 if a fault needs it")
 	f.DurationVar(&t.DurableAfter, "durable-after", 0, "after which a lossy disk keeps what was not synced, as a kernel writes back by itself (default: never)")
 	f.StringSliceVar(&t.Bugs, "bug", nil, "bugs to switch on in the system; see 'rift list'. With one, the workload and the faults are those that show it, unless given")

@@ -162,5 +162,5 @@ func judgeEarly(t history.Test) func(context.Context, history.History) checker.R
 	if err != nil {
 		return nil
 	}
-	return judge.Early(judge.AtLevel(w, t.Promises))
+	return judge.EarlyFor(w, t)
 }

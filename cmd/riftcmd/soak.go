@@ -12,6 +12,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/modelarg"
 	"rift/internal/part"
 	"rift/internal/runner"
 	"rift/internal/runspec"
@@ -40,7 +41,7 @@ type soakFlags struct {
 
 // sharedFlags are the flags of a run that all runs of a soak share.
 var sharedFlags = []string{
-	"name", "system", "bin", "nemesis", "keep-quorum", "upgrade", "liveness", "consistency-model", "disk", "durable-after", "bug", "op-timeout", "nodes", "spares", "concurrency", "rate", "seed", "set",
+	"name", "system", "bin", "nemesis", "keep-quorum", "upgrade", "liveness", "consistency-model", "model-arg", "pace", "disk", "durable-after", "bug", "op-timeout", "nodes", "spares", "concurrency", "rate", "seed", "set",
 }
 
 func (a *app) soakCommand() *cobra.Command {
@@ -54,7 +55,7 @@ The runs are in a folder of their own, store/<name>, with soak.json and a summar
 Runs that broke a promise are kept whole, and so are the newest others; of older ones, only the plan and the results.
 
 A soak that was killed or stopped goes on with --resume: the newest in the store, or that with --name, which is begun if there is none.
-Exit codes: 0 if no promise was broken and some run is valid, 1 if one was broken, 2 if nothing was proven, 3 if runs could not be made.`,
+Exit codes: 0 if no promise was broken and at least half of the runs are valid, 1 if one was broken, 2 if fewer are valid, 3 if runs could not be made.`,
 		Example: `  rift soak --time 8h
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
@@ -133,6 +134,14 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	}
 	if o.test.Promises != "" && !slices.ContainsFunc(o.workloads, soak.HasTransactions) {
 		return usage.Errorf("--consistency-model: %q given, but none of the workloads has transactions: %s", o.test.Promises, strings.Join(o.workloads, ", "))
+	}
+	for name, value := range o.test.Model {
+		if err := modelarg.CheckValue(name, value); err != nil {
+			return usage.Errorf("--model-arg: %w", err)
+		}
+		if !slices.ContainsFunc(o.workloads, func(w string) bool { return soak.ModelOf(w, o.test.Model)[name] != "" }) {
+			return usage.Errorf("--model-arg: none of the workloads takes %s: %s", name, strings.Join(o.workloads, ", "))
+		}
 	}
 	for number := range len(o.workloads) {
 		if _, err := o.series().Run(number + 1); err != nil {

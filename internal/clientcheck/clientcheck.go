@@ -13,6 +13,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/exchange"
 	"rift/workloads"
 )
 
@@ -24,6 +25,7 @@ type Subject struct {
 	// Dead is a connection to a node that does not run; it may be nil.
 	Dead    harness.Client
 	Timeout time.Duration // of each operation
+	Secrets []string      // that are removed from requests and responses
 }
 
 // Result is what became of one check.
@@ -32,6 +34,7 @@ type Result struct {
 	Wrong error  // why it does not; nil if it does
 	// reports whether the client can be used in spite of it
 	Harmless bool
+	Calls    []history.Call // what the client sent and received
 }
 
 // Run makes all checks that concern the client's functions, and calls each with every result. It
@@ -43,11 +46,12 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 		if len(lacking(c.functions, s.Functions)) > 0 || c.dead && s.Dead == nil {
 			continue
 		}
+		t.calls = nil
 		wrong := c.try(t)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		each(Result{What: c.what, Wrong: wrong, Harmless: c.harmless})
+		each(Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Calls: t.calls})
 		if wrong != nil && !c.harmless {
 			serves = slices.DeleteFunc(serves, c.concerns)
 		}
@@ -66,6 +70,7 @@ type trial struct {
 	ctx    context.Context
 	prefix string // of all keys, so that nothing is there from earlier checks
 	keys   int
+	calls  []history.Call // of the current check
 }
 
 // key returns a key that was never used.
@@ -131,7 +136,9 @@ func (t *trial) ask(c harness.Client, s step) (json.RawMessage, error) {
 	if s.value != "" {
 		op.Value = json.RawMessage(s.value)
 	}
-	return invoke(t.ctx, c, op, t.Timeout)
+	ctx, log := exchange.With(t.ctx, t.Secrets)
+	defer func() { t.calls = append(t.calls, log.Calls()...) }()
+	return invoke(ctx, c, op, t.Timeout)
 }
 
 // ErrTimeout marks the error of an operation that ran out of time.

@@ -150,8 +150,8 @@ var checkerRows = []checkerRow{
 		rejects: "checker/internal/runs/testdata/key-service/invalid-one-key", accepts: "checker/internal/runs/testdata/key-service/valid-near-one-key",
 	},
 	{
-		code: "runs.Recovery", name: "recovery", promise: "all nodes start and serve again, after faults that the system promises to survive",
-		cost: "O(f) for f faults", source: "Rift's own",
+		code: "runs.Recovery", name: "recovery", promise: "all nodes start and serve again, in the stated time, after faults that the system promises to survive",
+		cost: "O(n·f) for f faults", source: "Rift's own",
 		rejects: "checker/internal/runs/testdata/recovery/invalid-down", accepts: "checker/internal/runs/testdata/recovery/valid-back",
 	},
 	{
@@ -160,7 +160,12 @@ var checkerRows = []checkerRow{
 		rejects: "checker/internal/runs/testdata/liveness/invalid-nothing", accepts: "checker/internal/runs/testdata/liveness/valid-near-nothing",
 	},
 	{
-		code: "runs.NodeLogs", name: "node-logs", promise: "no panic, no data race, no fatal line",
+		code: "runs.FinalReads", name: "final-reads", promise: "every read at the end of a run succeeded; else unknown",
+		cost: "O(n)", source: "Rift's own",
+		rejects: "checker/internal/runs/finalreads_test.go", accepts: "checker/internal/runs/finalreads_test.go",
+	},
+	{
+		code: "runs.NodeLogs", name: "node-logs", promise: "no panic, no data race, and no fatal line that no fault explains",
 		cost: "O(bytes)", source: "Rift's own",
 		rejects: "checker/internal/runs/nodelogs_test.go", accepts: "checker/internal/runs/nodelogs_test.go",
 	},

@@ -10,6 +10,8 @@ var systemFile = map[string]func() (string, error){
 	"client":     func() (string, error) { return fieldTable("client"), nil },
 	"request":    func() (string, error) { return fieldTable("request"), nil },
 	"sql":        func() (string, error) { return fieldTable("sql"), nil },
+	"redis":      func() (string, error) { return fieldTable("redis"), nil },
+	"tls":        func() (string, error) { return fieldTable("tls"), nil },
 	"option":     func() (string, error) { return fieldTable("option"), nil },
 	"fault":      func() (string, error) { return fieldTable("fault"), nil },
 	"kubernetes": func() (string, error) { return fieldTable("kubernetes"), nil },

@@ -20,14 +20,10 @@ const maxFaults = 4
 
 // addContext adds to each anomaly what went on meanwhile: the faults that were on, and who led.
 func addContext(run *history.Run, results []checker.Result) {
-	for i := range results {
-		for j := range results[i].Anomalies {
-			a := &results[i].Anomalies[j]
-			if from, to, ok := span(run.History, a.Ops); ok {
-				a.Meanwhile = describe(run, from-leadTime, to)
-			}
+	for _, a := range anomaliesOf(results) {
+		if from, to, ok := span(run.History, a.Ops); ok {
+			a.Meanwhile = describe(run, from-leadTime, to)
 		}
-		addContext(run, results[i].Parts)
 	}
 }
 
@@ -102,7 +98,7 @@ func leadersIn(run *history.Run, from, to time.Duration) []string {
 		if v.Term > 0 { // not every system counts terms
 			leader = fmt.Sprintf("%s in term %d", v.Node, v.Term)
 		}
-		if v.State == harness.StateLeader && !v.Internal && v.Time >= from && v.Time <= to && !slices.Contains(list, leader) {
+		if v.State == harness.StateLeader && (!v.Internal || v.Named) && v.Time >= from && v.Time <= to && !slices.Contains(list, leader) {
 			list = append(list, leader)
 		}
 	}

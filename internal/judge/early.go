@@ -6,12 +6,24 @@ import (
 	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/history"
+	"rift/internal/modelarg"
 	"rift/workloads"
 )
 
 // earlySteps is the budget for one key when the beginning of a history is judged. What it cannot
 // decide is decided in the end.
 const earlySteps = 200_000
+
+// EarlyFor is Early for a workload with the guarantees that a test states.
+func EarlyFor(w workloads.Workload, t history.Test) func(context.Context, history.History) checker.Result {
+	check := Early(modelarg.Apply(AtLevel(w, t.Promises), t.Model))
+	if check == nil {
+		return nil
+	}
+	return func(ctx context.Context, h history.History) checker.Result {
+		return check(ctx, modelarg.Normalize(h, t.Model))
+	}
+}
 
 // Early returns a checker for the beginning of a workload's history, while its run goes on: a
 // violation there stays one, whatever comes. It is nil if the workload has no such checker.

@@ -5,6 +5,7 @@ package judge
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -12,14 +13,35 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/modelarg"
 	"rift/workloads"
 )
 
 // Run judges a run by its workload's checkers, and by those that all runs have. The notes are
 // added to the report.
 func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...string) checker.Report {
-	results := checker.Run(ctx, r.History, append(AtLevel(w, r.Test.Promises).Checkers(), checkersOf(r)...))
+	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
+	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
+	own := len(checkers)
+	if c, ok := finalReads(r, w); ok {
+		checkers = append(checkers, checker.Named{Name: "final-reads", Checker: c})
+	}
+	results := checker.Run(ctx, h, append(checkers, checkersOf(r)...))
 	addContext(r, results)
+	if err := addExchanges(r.Dir, results); err != nil {
+		notes = append(notes, fmt.Sprintf("Requests and responses cannot be shown: %v.", err))
+	}
+	if r.Test.SystemFile != "" && checker.NewReport(results[:own], nil).Verdict == checker.Invalid {
+		if note := weakerModel(ctx, h, w, r.Test.Model); note != "" {
+			notes = append(notes, note)
+		}
+	}
+	if note := unnamedServers(r); note != "" && len(anomaliesOf(results[:own])) > 0 {
+		notes = append(notes, note)
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.Test.Unable)) {
+		notes = append(notes, fmt.Sprintf("Not tested: %s.", r.Test.Unable[kind]))
+	}
 	if without := r.Test.Without; len(without) > 0 {
 		notes = append(notes, fmt.Sprintf("Not tested: %s, which the client of %s does not have.", strings.Join(without, ", "), r.Test.System))
 	}
@@ -28,7 +50,9 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 			notes = append(notes, fmt.Sprintf("Assertions of the system's own code that never held in this run, and should at least once: %s.", strings.Join(never, "; ")))
 		}
 	}
-	return checker.NewReport(results, append(notes, r.Problems...))
+	report := checker.NewReport(results, append(notes, r.Problems...))
+	explainUnknown(r, &report)
+	return report
 }
 
 // checkersOf lists the checkers that a run has besides those of its workload. Some need something
@@ -45,7 +69,8 @@ func checkersOf(r *history.Run) []checker.Named {
 	}
 	if slices.ContainsFunc(r.Phases, func(p history.Phase) bool { return p.Recovery != nil }) {
 		all = append(all, checker.Named{Name: "recovery", Checker: checker.Recovery{
-			Phases: r.Phases, Evidence: r.Evidence, Within: time.Duration(r.Test.Recovery), Survives: r.Test.Survives, Logs: r.Logs,
+			Phases: r.Phases, Evidence: r.Evidence, Within: time.Duration(r.Test.Recovery), Survives: r.Test.Survives,
+			Restarts: r.Test.Restarts, Nodes: servingNodes(r), Logs: r.Logs,
 		}})
 	}
 	// The checker node-logs reports a log that cannot be read.
@@ -57,8 +82,8 @@ func checkersOf(r *history.Run) []checker.Named {
 			all = append(all, checker.Named{Name: f.Name, Checker: c})
 		}
 	}
-	damaged := checker.DamagedNodes(r.Plan, r.Evidence)
 	if len(r.Assertions) > 0 {
+		damaged := checker.DamagedNodes(r.Plan, r.Evidence)
 		all = append(all, checker.Named{Name: "assertions", Checker: checker.CodeAssertions{Files: r.Assertions, MustHit: r.Test.MustHit, Damaged: damaged}})
 	}
 	evidence := checker.Evidence{Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Problems: r.Problems, Nodes: r.Test.Nodes, Swarm: r.Test.Swarm}
@@ -70,8 +95,21 @@ func checkersOf(r *history.Run) []checker.Named {
 		checker.Named{Name: "availability", Checker: checker.Availability{Phases: r.Phases, Evidence: r.Evidence}},
 		checker.Named{Name: "stats", Checker: checker.Stats{}},
 		checker.Named{Name: "evidence", Checker: evidence},
-		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Damaged: damaged}},
+		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{
+			Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Evidence: r.Evidence, Views: r.Views, Stops: r.Test.Stops,
+		}},
 	)
+}
+
+// servingNodes returns the number of nodes that clients talk to.
+func servingNodes(r *history.Run) int {
+	internal := make(map[string]bool)
+	for _, v := range r.Views {
+		if v.Internal {
+			internal[v.Node] = true
+		}
+	}
+	return r.Test.Nodes - len(internal)
 }
 
 // canCompare reports whether there is something by which nodes can be compared: of more than one,

@@ -20,7 +20,7 @@ import (
 // An argument is a setting of one kind of checker.
 type argument struct {
 	name string
-	// weaker is the value that asks less of a store than the workload does; empty if none stands out.
+	// weaker is the value that asks less of a store than the workload does; it may be empty.
 	weaker string
 	check  func(value string) error
 	// apply returns the checker with a valid value, or false if it does not take the argument.

@@ -108,7 +108,7 @@ func simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (faults int
 // shows it, and of those promises of the workload that Early can judge soon after.
 func EarlyEnd(s runspec.Spec) sim.Early {
 	early := sim.Early{Line: checker.NewGroupWatch(s.Test).Line}
-	if check := judge.Early(judge.AtLevel(s.Workload, s.Test.Promises)); check != nil {
+	if check := judge.EarlyFor(s.Workload, s.Test); check != nil {
 		early.History = func(h history.History) bool { return check(context.Background(), h).Verdict == checker.Invalid }
 	}
 	return early

@@ -53,6 +53,12 @@ func Args(t history.Test, program, planFile string) []string {
 	if w, err := FindWorkload(t.Workload); err == nil && t.Promises != "" && hasTransactions(w) {
 		args = append(args, "--consistency-model", t.Promises)
 	}
+	for _, name := range slices.Sorted(maps.Keys(t.Model)) {
+		args = append(args, "--model-arg", name+"="+t.Model[name])
+	}
+	if t.Pace != "" && (t.Pace != history.AutoPace || t.SystemFile != "") && t.Plan == "" && !simulated {
+		args = append(args, "--pace", string(t.Pace))
+	}
 	if t.Spares > 0 {
 		args = append(args, "--spares", fmt.Sprint(t.Spares))
 	}

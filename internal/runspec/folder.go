@@ -79,7 +79,7 @@ func FromTest(t history.Test, program string) (Spec, error) {
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),
 		Rate: t.Rate, Seed: t.Seed, Set: t.Options,
 	})
-	s.Test.Schedule, s.Test.Promises = t.Schedule, t.Promises
+	s.Test.Schedule, s.Test.Promises, s.Test.Model, s.Test.Pace = t.Schedule, t.Promises, t.Model, t.Pace
 	return s, err
 }
 

@@ -34,8 +34,10 @@ type Options struct {
 	Ops          []history.TimedOp // of the main phase, in place of those that the workload draws
 	Swarm        bool
 	KeepQuorum   bool
-	Promises     string // --consistency-model; empty: what the system states
-	Upgrade      string // the other version for fault upgrade; empty: the system's, if it names one
+	Promises     string            // --consistency-model; empty: what the system states
+	Model        map[string]string // --model-arg, besides what the system's file says
+	Pace         history.Pace      // empty: what the system's file says, or auto
+	Upgrade      string            // the other version for fault upgrade; empty: the system's, if it names one
 	Liveness     time.Duration
 	Disk         string // empty: AutoDisk
 	DurableAfter time.Duration

@@ -51,9 +51,17 @@ func (s Spec) Faults() []history.PlannedFault {
 		faults, _ := nemesis.Expand(t.Plan, t.Seed, length) // New has checked it
 		return faults
 	case t.Swarm:
-		return nemesis.Swarm(t.Seed, length, s.faults)
+		return s.fit(nemesis.Swarm(t.Seed, length, s.faults))
 	}
-	return nemesis.Schedule(t.Seed, length, s.faults)
+	return s.fit(nemesis.Schedule(t.Seed, length, s.faults))
+}
+
+// fit has generated faults take turns on a cluster that is too small for them to overlap.
+func (s Spec) fit(faults []history.PlannedFault) []history.PlannedFault {
+	if s.Test.Nodes > nemesis.SmallCluster {
+		return faults
+	}
+	return nemesis.TakeTurns(faults, time.Duration(s.Test.Time))
 }
 
 // FaultKinds names the kinds of fault in a plan's main phase, in the order of their first.

@@ -4,6 +4,7 @@
 package runspec
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,6 +15,8 @@ import (
 	"rift/harness/history"
 	"rift/harness/system"
 	"rift/internal/build"
+	"rift/internal/modelarg"
+	"rift/internal/systemfile"
 	"rift/internal/usage"
 	"rift/nemesis"
 	"rift/workloads"
@@ -90,6 +93,9 @@ func New(o Options) (Spec, error) {
 		return s, usage.Errorf("--name: %q given, a name without slashes allowed, and not \"latest\"", o.Name)
 	}
 	s.Test = o.test(s, clients)
+	if err := o.setGuarantees(&s); err != nil {
+		return s, err
+	}
 	s.Test.Roles, s.Test.Groups = harness.RolesOf(s.System, s.Test), harness.GroupsOf(s.System, s.Test)
 	if err := s.fitFaults(); err != nil {
 		return s, err
@@ -110,6 +116,23 @@ func (o Options) test(s Spec, clients int) history.Test {
 		t.SystemFile = o.System
 	}
 	return t
+}
+
+// setGuarantees sets the test's model and pace, from the options or else from the system's file.
+func (o Options) setGuarantees(s *Spec) error {
+	if err := modelarg.Check(s.Workload, o.Model); err != nil {
+		return usage.Errorf("--model-arg: %w", err)
+	}
+	if err := o.Pace.Check(); err != nil {
+		return usage.Errorf("--pace: %w", err)
+	}
+	var file systemfile.File
+	if c, ok := s.System.(*custom.System); ok {
+		file = c.File()
+	}
+	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
+	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
+	return nil
 }
 
 // otherVersion is the version that fault upgrade gives the nodes. A program has its absolute path,

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"rift/harness/history"
+	"rift/internal/modelarg"
 	"rift/internal/runspec"
 	"rift/internal/shell"
 )
@@ -27,6 +28,7 @@ func (s Series) Run(n int) (Run, error) {
 	o.Workload = s.Workloads[order[place]]
 	o.Seed = int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
 	o.Swarm = true
+	o.Model = ModelOf(o.Workload, o.Model)
 	if !HasTransactions(o.Workload) {
 		o.Promises = ""
 	}
@@ -51,6 +53,15 @@ func (s Series) Run(n int) (Run, error) {
 		Command: shell.Line(append([]string{"rift"}, args...)),
 		Args:    append(args, "--store", s.Store),
 	}, nil
+}
+
+// ModelOf returns those of the model's arguments that a workload takes.
+func ModelOf(workload string, args map[string]string) map[string]string {
+	w, err := runspec.FindWorkload(workload)
+	if err != nil {
+		return nil
+	}
+	return modelarg.Select(w, args)
 }
 
 // HasTransactions reports whether a workload has transactions, which promise a level of isolation.

@@ -38,6 +38,21 @@ func (q *queueHistory) lost() (open int) {
 	return open
 }
 
+// unaccounted returns how many acknowledged values never came out, if there are more than the
+// dequeues with an unknown outcome can have taken. Otherwise it returns 0.
+func (q *queueHistory) unaccounted() int {
+	missing := 0
+	for _, i := range q.order {
+		if i.ok && i.out.Start == timeline.Never {
+			missing++
+		}
+	}
+	if missing <= len(q.pending) {
+		return 0
+	}
+	return missing
+}
+
 // emptyTooEarly finds the last removal that found nothing although more of the missing values were
 // in the queue than others may have taken.
 func (q *queueHistory) emptyTooEarly(missing []*queued) (empty timeline.Span, excused int, found bool) {

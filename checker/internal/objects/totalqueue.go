@@ -78,6 +78,7 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 	b := breach.New(queuePromises...)
 	queues := v.Objects(all)
 	put, removed, open := 0, 0, 0
+	var unseen []string // queues of which values are missing without an explanation
 	for _, o := range queues {
 		q := &queueHistory{View: v, asked: c, found: b, items: make(map[string]*queued), failed: make(map[string]timeline.Span)}
 		for _, s := range o.Spans {
@@ -91,6 +92,9 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 			}
 		}
 		put, removed, open = put+len(q.order), removed+q.removed, open+q.lost()
+		if n := q.unaccounted(); n > 0 {
+			unseen = append(unseen, fmt.Sprintf("%s of %s", words.Count(n, "value"), queueOf(history.Operation{Key: q.Events[o.Spans[0].Start].Key})))
+		}
 		q.notEmpty()
 		if c.FIFO {
 			q.reordered()
@@ -101,6 +105,9 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 	case b.Settle(&r):
 	case removed == 0:
 		r.Summary = "Nothing ever came out of a queue, so nothing was put to the test."
+	case len(unseen) > 0:
+		r.Summary = fmt.Sprintf("Acknowledged values never came out, and no complete drain shows whether they were lost: %s.", words.Few(len(unseen), func(i int) string { return unseen[i] }))
+		r.Advice = "Make sure that each queue is drained at the end, within --op-timeout."
 	default:
 		r.Verdict = verdict.Valid
 		r.Summary = fmt.Sprintf("%s went into %s and %s came out; nothing was lost or made up%s.",

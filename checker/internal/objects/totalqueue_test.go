@@ -3,11 +3,13 @@ package objects
 import (
 	"context"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"rift/checker/internal/checkertest"
 	"rift/checker/internal/decode"
 	"rift/checker/verdict"
+	"rift/harness/history"
 )
 
 // TestAtLeastOnce holds that a queue which gives a value back when nobody heard of its removal is
@@ -39,5 +41,23 @@ func TestAtLeastOnce(t *testing.T) {
 	}
 	if tally[verdict.Valid] < 1000 {
 		t.Errorf("few histories were put to the test: %v", tally)
+	}
+}
+
+// TestAQueueThatWasNotDrainedProvesNothing: 2 and 3 are acknowledged, and never come out.
+func TestAQueueThatWasNotDrainedProvesNothing(t *testing.T) {
+	for _, drain := range []history.Type{history.Fail, history.Info} {
+		var h history.History
+		for i, op := range [][2]string{{"enqueue", "1"}, {"dequeue", "1"}, {"enqueue", "2"}, {"enqueue", "3"}, {"drain", "null"}} {
+			e := history.Op{Index: 2 * i, Type: history.Invoke, F: op[0], Key: "q1", Value: []byte(op[1])}
+			h = append(h, e)
+			if e.Index, e.Type = e.Index+1, history.OK; op[0] == "drain" {
+				e.Type = drain
+			}
+			h = append(h, e)
+		}
+		if r := (TotalQueue{}).Check(t.Context(), h); r.Verdict != verdict.Unknown || !strings.Contains(r.Summary, "2 values of queue q1") {
+			t.Errorf("after a drain that ended %s: %s: %s", drain, r.Verdict, r.Summary)
+		}
 	}
 }

@@ -37,7 +37,7 @@ func (f *freshness) unseen(bound time.Duration) string {
 		case within(keys[x.key], now-2*bound, now-bound):
 			delete(blind, node)
 		case !within(all, now-2*bound, now-bound): // nobody can miss anything
-		case !going:
+		case !going || now-s.to > bound: // after a pause, it has not answered all that time
 			blind[node] = stretch{node, now, now}
 		default:
 			s.to = now

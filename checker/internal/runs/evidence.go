@@ -39,7 +39,7 @@ const (
 //
 // In a swarm the seed drew the kinds, so nobody asked for a certain one. Some kinds may then prove
 // nothing, as long as more than half of them do: those that found nobody to hit, those that
-// nothing met, and those whose turn never came because earlier faults took longer than planned.
+// nothing met, those that could not be injected, and those whose turn never came.
 //
 // Faults of the liveness phase have rows of their own. What succeeded under them counts for the
 // liveness checker alone.
@@ -62,9 +62,12 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	}}
 	minimum, minUnder := cmp.Or(e.LeastOperations, DefaultLeastOperations), cmp.Or(e.LeastUnderFault, DefaultLeastUnderFault)
 	kinds, problems := e.kinds()
-	problems = append(append(problems, e.unfinished()...), e.Problems...)
-	bit := 0            // kinds that were proven
-	var missed []string // what a swarm may miss
+	problems = append(problems, e.unfinished()...)
+	for _, p := range e.Problems {
+		problems = append(problems, problem{p, repeatRun})
+	}
+	bit := 0             // kinds that were proven
+	var missed []problem // what a swarm may miss
 	for _, k := range kinds {
 		k.tried, k.ok = events(h, history.Invoke, k.on), events(h, history.OK, k.on)
 		r.Counts["faults_planned"] += k.planned
@@ -73,12 +76,12 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 		if k.proven > 0 {
 			bit++
 		}
-		switch problem := e.shortfall(k, h, minUnder); {
-		case problem == "":
-		case k.proven == 0 && e.Swarm && (k.hitNobody() || k.neverTried()):
-			missed = append(missed, problem)
+		switch p := e.shortfall(k, h, minUnder); {
+		case p.what == "":
+		case k.proven == 0 && e.Swarm && k.neverInForce():
+			missed = append(missed, p)
 		default:
-			problems = append(problems, problem)
+			problems = append(problems, p)
 		}
 	}
 	if 2*bit <= len(kinds) {
@@ -88,12 +91,16 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	under, when := e.underFaults(h, kinds, minUnder)
 	r.Counts["ok"], r.Counts["ok_under_faults"] = ok, under
 	if ok < minimum {
-		problems = append(problems, fmt.Sprintf("only %s succeeded, where at least %d are asked for", words.Count(ok, "operation"), minimum))
+		problems = append(problems, problem{fmt.Sprintf("only %s succeeded, where at least %d are asked for", words.Count(ok, "operation"), minimum), moreLoad})
 	} else if under < minUnder && slices.ContainsFunc(kinds, func(k faultKind) bool { return !k.otherPhase }) {
-		problems = append(problems, fmt.Sprintf("only %s succeeded %s, where at least %d are asked for", words.Count(under, "operation"), when, minUnder))
+		problems = append(problems, problem{fmt.Sprintf("only %s succeeded %s, where at least %d are asked for", words.Count(under, "operation"), when, minUnder), moreLoad})
 	}
 	if len(problems) > 0 {
-		r.Summary = fmt.Sprintf("The run proves too little: %s.", strings.Join(problems, "; "))
+		var all []string
+		for _, p := range problems {
+			all = append(all, p.what)
+		}
+		r.Summary, r.Advice = fmt.Sprintf("The run proves too little: %s.", strings.Join(all, "; ")), problems[0].advice
 		return r
 	}
 	r.Verdict = verdict.Valid
@@ -113,34 +120,65 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	return r
 }
 
-// shortfall says why a kind of fault has not put the system to the test; empty if it has.
-func (e Evidence) shortfall(k faultKind, h history.History, minimum int) string {
+// A problem is a reason why a run proves too little, and the change that would most likely cure it.
+type problem struct{ what, advice string }
+
+// Advice that fits several problems.
+const (
+	moreLoad  = "Raise --time or --rate, so that more operations succeed."
+	repeatRun = "Repeat the run, and let it finish."
+	tryFault  = "Run `rift doctor`, which tries each fault by itself."
+)
+
+// shortfall says why a kind of fault has not put the system to the test; it is zero if it has.
+func (e Evidence) shortfall(k faultKind, h history.History, minimum int) problem {
 	switch {
 	case k.proven == 0:
-		return k.unproven()
+		return problem{k.unproven(), k.advice()}
 	case k.otherPhase:
-		return ""
 	case slices.Contains(restarts, k.name):
-		return k.loadAround(h, minimum)
+		return problem{k.loadAround(h, minimum), moreLoad}
 	case k.nothingSucceeded() && k.tried >= minimum:
 		if alone := e.leftAlone(k.on); alone >= DefaultLongUnderKind {
-			return fmt.Sprintf("nothing succeeded while %s was on, also not in the %s in which all faults together left a majority alone", k.name, words.Lasting(alone))
+			return problem{
+				fmt.Sprintf("nothing succeeded while %s was on, also not in the %s in which all faults together left a majority alone", k.name, words.Lasting(alone)),
+				"Write a --plan whose faults outlast the store's failover, or raise --op-timeout.",
+			}
 		}
 	}
-	return ""
+	return problem{}
 }
 
-// unfinished tells what did not go as planned: a phase that ended badly, or a run that stopped
-// before its last one. A history without phases is not Rift's, and is taken as it is.
-func (e Evidence) unfinished() (problems []string) {
+// unfinished tells what did not go as planned: a phase that ended badly, a node that exited for no
+// reason, or a run that stopped before its last phase. A history without phases is not Rift's, and
+// is taken as it is.
+func (e Evidence) unfinished() (problems []problem) {
 	for _, p := range e.Phases {
-		if p.Note != "" {
-			problems = append(problems, fmt.Sprintf("phase %s did not go as planned (%s)", p.Name, p.Note))
+		switch {
+		case p.Recovery != nil && p.Recovery.Served && len(p.Recovery.Restarted) > 0:
+			problems = append(problems, e.unexplainedExits(p.Recovery.Restarted)...)
+		case p.Note != "":
+			problems = append(problems, problem{fmt.Sprintf("phase %s did not go as planned (%s)", p.Name, p.Note), repeatRun})
 		}
 	}
 	last := func(p history.Phase) bool { return p.Name == history.FinalPhase }
 	if len(e.Phases) > 0 && !slices.ContainsFunc(e.Phases, last) {
-		problems = append(problems, "the run ended before its final phase")
+		problems = append(problems, problem{"the run ended before its final phase", repeatRun})
 	}
 	return problems
+}
+
+// unexplainedExits returns a problem for the first node that exited although no fault had given it
+// reason to stop itself.
+func (e Evidence) unexplainedExits(restarts []history.Restart) []problem {
+	stressed := stresses(e.Evidence)
+	for _, r := range restarts {
+		if !slices.ContainsFunc(stressed, func(s stress) bool { return s.node == r.Node && s.from < r.Time }) {
+			return []problem{{
+				fmt.Sprintf("%s exited by itself under no disk or resource fault, and was started again %s", r.Node, words.At(r.Time)),
+				"Its log says why; if the store is meant to exit and be restarted, have `run:` start it in a loop.",
+			}}
+		}
+	}
+	return nil
 }

@@ -17,6 +17,8 @@ type faultKind struct {
 	planned, proven, skipped, failed int
 	// of the failed ones, those that were in force while no operation met them
 	unmet int
+	// of the failed ones, those that could not be injected, and power failures of unused disks
+	refused, unused int
 	// of the proven ones, power failures that took nothing, as all had been synced
 	harmless int
 	on       []interval
@@ -55,6 +57,24 @@ func (k faultKind) tookNothing() bool { return k.proven > 0 && k.harmless == k.p
 // hitNobody reports whether no fault of the kind found a node to hit, or an operation that met it.
 func (k faultKind) hitNobody() bool { return k.skipped+k.unmet == k.planned }
 
+// neverInForce reports whether no fault of the kind was injected and then failed to show an effect.
+func (k faultKind) neverInForce() bool { return k.failed == k.unmet+k.refused }
+
+// advice returns what would most likely let a fault of the kind take effect.
+func (k faultKind) advice() string {
+	switch {
+	case k.unused > 0:
+		return "Have the store keep its data in $DATA, or list its directory in `volumes:`."
+	case k.unmet > 0:
+		return "Raise --rate, and check that the store keeps its data in $DATA."
+	case k.failed > 0:
+		return tryFault
+	case k.skipped > 0:
+		return fmt.Sprintf("Give --nemesis %s alone, so that no other fault takes its nodes.", strings.Fields(k.name)[0])
+	}
+	return "Raise --time, so that every kind of fault has its turn."
+}
+
 // neverTried reports whether no fault of the kind was ever tried, although some were planned.
 func (k faultKind) neverTried() bool { return k.planned > 0 && k.proven+k.skipped+k.failed == 0 }
 
@@ -64,7 +84,7 @@ func (k faultKind) nothingSucceeded() bool { return !k.otherPhase && k.tried > 0
 
 // kinds matches the planned faults with what was measured. The problems are faults that were still
 // on at the end.
-func (e Evidence) kinds() (kinds []faultKind, problems []string) {
+func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 	steps := make(map[int][]history.Evidence)
 	end := time.Duration(0)
 	for _, s := range e.Evidence {
@@ -89,8 +109,8 @@ func (e Evidence) kinds() (kinds []faultKind, problems []string) {
 		if on != (interval{}) {
 			k.on = append(k.on, on)
 		}
-		if problem := unhealed(planned, steps[planned.ID], healed, on); problem != "" {
-			problems = append(problems, problem)
+		if what := unhealed(planned, steps[planned.ID], healed, on); what != "" {
+			problems = append(problems, problem{what, tryFault})
 		}
 	}
 	return kinds, problems
@@ -119,6 +139,10 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on inte
 			k.failed++
 			if s.Unmet {
 				k.unmet++
+			} else if s.Error != "" {
+				k.refused++
+			} else if writes, counted := s.Measures["data_writes"]; counted && writes == 0 {
+				k.unused++
 			}
 			k.why = s.Error
 			if k.why == "" {

@@ -24,20 +24,23 @@ type NodeLogs struct {
 	Patterns []LogPattern // the severest first; nil: DefaultLogPatterns
 	// regular expressions of lines that are expected; nil: DefaultExpectedLines
 	Expected []string
-	// Damaged are the nodes whose files Rift has damaged, or whose disks it has failed. It is right
-	// that such a node gives up, so it is not a violation, however the node does it.
+	// Damaged are nodes whose files were damaged at an unknown time; see Evidence.
 	Damaged []string
-}
 
-// damaging are the kinds of fault after which a node may have to give up. A program that maps its
-// files into memory gets SIGBUS where a read fails.
-var damaging = []string{"bit-flip", "truncate", "disk-error", "disk-full"}
+	// A node that stops itself because a fault has failed its disk, damaged its files or taken its
+	// resources does the right thing, and its fatal line is expected. Evidence says when that was,
+	// and Views which part of the log was written then. A panic stays a finding, unless it matches one
+	// of the regular expressions in Stops.
+	Evidence []history.Evidence
+	Views    []history.View
+	Stops    []string
+}
 
 // DamagedNodes lists the nodes whose files a fault has changed, or whose disks it has failed.
 func DamagedNodes(plan history.Plan, evidence []history.Evidence) (nodes []string) {
 	for _, e := range evidence {
 		at := slices.IndexFunc(plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault })
-		if at >= 0 && slices.Contains(damaging, plan.Faults[at].Kind) {
+		if at >= 0 && strains[plan.Faults[at].Kind] >= failing {
 			nodes = append(nodes, e.Nodes...)
 		}
 	}
@@ -102,10 +105,14 @@ type logRule struct {
 	match *regexp.Regexp
 }
 
+// lenient reports whether the rule is only a guess at what a system's fatal lines look like.
+func (r logRule) lenient() bool { return r.Verdict == verdict.Unknown }
+
 // logRules are what lines are held against.
 type logRules struct {
-	faults   []logRule // the severest first
-	expected []*regexp.Regexp
+	faults          []logRule // the severest first
+	expected, stops []*regexp.Regexp
+	stress          []logStress // of the log that is being read
 }
 
 // Check implements Checker; the history is not looked at.
@@ -121,18 +128,22 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		return r
 	}
 	r.Verdict = verdict.Valid
+	stressed := stresses(n.Evidence)
+	for _, node := range n.Damaged {
+		stressed = append(stressed, stress{interval{0, history.Never}, node, corrupted})
+	}
 	for _, file := range n.Files {
-		own := rules
-		if node := strings.TrimSuffix(filepath.Base(file), ".log"); slices.Contains(n.Damaged, node) {
-			own = excused(rules)
-		}
-		if err := scanLog(ctx, file, own, &r); err != nil {
+		rules.stress = inLog(nodeOf(file), stressed, n.Views)
+		if err := scanLog(ctx, file, rules, &r); err != nil {
 			r.Verdict, r.Anomalies = verdict.Unknown, nil
 			r.Summary = fmt.Sprintf("The logs cannot be read: %v.", err)
 			return r
 		}
 	}
 	severity := func(a verdict.Anomaly) int {
+		if r.Verdict == verdict.Invalid && a.Rule == doubtfulPanic {
+			return len(rules.faults)
+		}
 		return slices.IndexFunc(rules.faults, func(rule logRule) bool { return rule.Kind == a.Kind })
 	}
 	slices.SortStableFunc(r.Anomalies, func(a, b verdict.Anomaly) int { return severity(a) - severity(b) })
@@ -141,19 +152,10 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		return r
 	}
 	r.Summary = fmt.Sprintf("No panic, no data race and no fatal line in %s of %s.", words.Count(r.Counts["lines"], "line"), words.Count(len(n.Files), "log"))
-	return r
-}
-
-// excused are the rules for a damaged node: that it gave up proves nothing.
-func excused(rules logRules) logRules {
-	rules.faults = slices.Clone(rules.faults)
-	for i := range rules.faults {
-		if rule := &rules.faults[i]; rule.Kind != "data-race" {
-			rule.Verdict = verdict.Unknown
-			rule.Doc = "The node gave up after its files had been damaged or its disk had failed, which is right if it cannot go on."
-		}
+	if stops := r.Counts[countStops]; stops > 0 {
+		r.Summary = strings.TrimSuffix(r.Summary, ".") + fmt.Sprintf(", except %s with which a node stopped itself under a fault.", words.Count(stops, "line"))
 	}
-	return rules
+	return r
 }
 
 func (n NodeLogs) compile() (rules logRules, err error) {
@@ -171,15 +173,34 @@ func (n NodeLogs) compile() (rules logRules, err error) {
 		}
 		rules.faults = append(rules.faults, logRule{p, match})
 	}
-	for _, line := range lines {
-		match, err := regexp.Compile(line)
-		if err != nil {
-			return rules, fmt.Errorf("expected line: %w", err)
-		}
-		rules.expected = append(rules.expected, match)
+	if rules.expected, err = compileAll(lines); err != nil {
+		return rules, fmt.Errorf("expected line: %w", err)
+	}
+	if rules.stops, err = compileAll(n.Stops); err != nil {
+		return rules, fmt.Errorf("stops: %w", err)
 	}
 	return rules, nil
 }
+
+func compileAll(texts []string) (all []*regexp.Regexp, err error) {
+	for _, text := range texts {
+		p, err := regexp.Compile(text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// nodeOf returns the node whose log a file is.
+func nodeOf(file string) string { return strings.TrimSuffix(filepath.Base(file), ".log") }
+
+// doubtfulPanic is the rule of a panic that may be a deliberate stop.
+const doubtfulPanic = "The node panicked while its disk or its resources were failing, which is right only if it is meant to."
+
+// countStops is the name of the count of lines with which nodes rightly stopped themselves.
+const countStops = "expected_stops"
 
 // scanLog adds what one file tells to the result.
 func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result) error {
@@ -188,7 +209,6 @@ func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result
 		return err
 	}
 	defer f.Close()
-	node := strings.TrimSuffix(filepath.Base(file), ".log")
 	in := bufio.NewReaderSize(f, maxLogLine)
 	var told *verdict.Anomaly // being quoted
 	quote := 0
@@ -212,26 +232,63 @@ func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result
 		if rule == nil {
 			continue
 		}
-		r.Counts[rule.Kind]++
-		if r.Verdict != verdict.Invalid {
-			r.Verdict = rule.Verdict
+		read, err := f.Seek(0, io.SeekCurrent)
+		if err != nil {
+			return err
 		}
 		told, quote = nil, rule.Lines-1
-		if r.Counts[rule.Kind] <= maxLogReports {
-			r.Anomalies = append(r.Anomalies, verdict.Anomaly{
-				Kind: rule.Kind, Rule: rule.Doc, Node: node, Steps: []string{line},
-				Summary: fmt.Sprintf("Line %d of the log of %s: %s", number, node, line),
-			})
-			told = &r.Anomalies[len(r.Anomalies)-1]
+		lastByte := read - int64(in.Buffered()) - 1
+		if a := rules.count(r, line, rule, strainAt(rules.stress, lastByte)); a != nil {
+			a.Node, a.Summary = nodeOf(file), fmt.Sprintf("Line %d of the log of %s: %s", number, nodeOf(file), shorten(line))
+			told = a
 		}
 	}
 	return ctx.Err()
 }
 
+// count adds a line that breaks a rule to the result. It returns the line's anomaly, or nil if it
+// is expected, or only counted.
+func (r logRules) count(result *verdict.Result, line string, rule *logRule, s strain) *verdict.Anomaly {
+	v, doc := rule.Verdict, rule.Doc
+	advice := "No disk or resource fault explains it: fix its cause, or list the lines that are really fatal in `fatal:`."
+	switch r.reactionTo(line, rule, s) {
+	case expected:
+		result.Counts[countStops]++
+		return nil
+	case doubtful:
+		v, doc = verdict.Unknown, doubtfulPanic
+		advice = "If the store stops itself in this way on purpose, add the line to `stops:` in its file."
+	}
+	result.Counts[rule.Kind]++
+	a := verdict.Anomaly{Kind: rule.Kind, Rule: doc, Steps: []string{line}}
+	if v == verdict.Invalid && result.Verdict != verdict.Invalid { // it decides the verdict
+		result.Verdict, result.Advice = v, ""
+		result.Anomalies = slices.Insert(result.Anomalies, 0, a)
+		return &result.Anomalies[0]
+	}
+	if v == verdict.Unknown && result.Verdict == verdict.Valid {
+		result.Verdict, result.Advice = v, advice
+	}
+	if result.Counts[rule.Kind] > maxLogReports {
+		return nil
+	}
+	result.Anomalies = append(result.Anomalies, a)
+	return &result.Anomalies[len(result.Anomalies)-1]
+}
+
+// shorten cuts a long line for a summary.
+func shorten(line string) string {
+	const limit = 300
+	if len(line) <= limit {
+		return line
+	}
+	return strings.ToValidUTF8(line[:limit], "") + "..."
+}
+
 // find returns the rule that a line breaks; nil if there is none.
 func (r logRules) find(line string) *logRule {
 	at := slices.IndexFunc(r.faults, func(rule logRule) bool { return rule.match.MatchString(line) })
-	if at < 0 || slices.ContainsFunc(r.expected, func(e *regexp.Regexp) bool { return e.MatchString(line) }) {
+	if at < 0 || matchesAny(r.expected, line) {
 		return nil
 	}
 	return &r.faults[at]

@@ -2,10 +2,10 @@ package runs
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,15 +17,18 @@ import (
 )
 
 // Recovery checks that the system comes back when every fault is healed: all nodes run, and serve
-// again. It is invalid if it does not come back after nothing but faults that it promises to
-// survive. A slow machine is no fault of the system, so it gets three times as long as it states,
-// and only time counts in which the machine had time to spare. In all other cases the verdict is
-// unknown.
+// again within the time that it states. Only faults that it promises to survive count against it.
+//
+// A slow machine is no fault of the system, so only time counts in which the machine had time to
+// spare. A node that exits with the same error at every start is a violation however busy the
+// machine is. In all other cases in which the system does not come back, the verdict is unknown.
 type Recovery struct {
 	Phases   []history.Phase
 	Evidence []history.Evidence
 	Within   time.Duration // that the system states; 0: it states nothing
 	Survives []string      // the kinds of fault that it promises to survive
+	Restarts []string      // further kinds after which its nodes must start, in whatever time
+	Nodes    int           // that clients talk to
 	Logs     []string      // the nodes' logs, by their paths; a node is named after its file
 }
 
@@ -35,11 +38,16 @@ const (
 	noRecovery = "no-recovery"
 )
 
-// longerTry is how many times the stated time a system must have had before it is blamed.
+// longerTry is how many times the stated time a system must have had before it is said never to
+// come back.
 const longerTry = 3
 
-// Check implements Checker; of the history only the faults count.
-func (c Recovery) Check(context.Context, history.History) verdict.Result {
+// An excuse says why a system that did not come back may be right, or may not have had the chance,
+// and what would settle that. The zero value is none.
+type excuse struct{ why, advice string }
+
+// Check implements Checker.
+func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "recovery", Method: "nodes and service after the last fault's healing"}
 	at := slices.IndexFunc(c.Phases, func(p history.Phase) bool { return p.Recovery != nil })
 	if at < 0 {
@@ -49,34 +57,71 @@ func (c Recovery) Check(context.Context, history.History) verdict.Result {
 	back := c.Phases[at].Recovery
 	r.Counts = map[string]int{"took_ms": int(back.Took.Milliseconds())}
 	if back.Served {
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("All nodes served again %s after the last fault was healed.", words.Lasting(back.Took))
+		c.checkTimes(&r, h, c.Phases[at])
 		return r
 	}
-	kind, what := noRecovery, fmt.Sprintf("The cluster did not serve again within %s of the last fault's healing: %s.", words.Lasting(back.Took), strings.TrimSuffix(back.Missing, "."))
+	a := verdict.Anomaly{Kind: noRecovery, Steps: c.quote(back.Down), Rule: c.rule()}
+	a.Summary = fmt.Sprintf("The cluster did not serve again within %s of the last fault's healing: %s.", words.Lasting(back.Took), strings.TrimSuffix(back.Missing, "."))
 	if len(back.Down) > 0 {
-		kind, what = noRestart, fmt.Sprintf("%s did not start again, in %s of trying.", strings.Join(back.Down, ", "), words.Lasting(back.Took))
+		a.Kind, a.Node = noRestart, back.Down[0]
+		a.Summary = fmt.Sprintf("%s did not start again, in %s of trying.", strings.Join(back.Down, ", "), words.Lasting(back.Took))
 	}
-	rule := "When all faults are healed, the system serves again, with all nodes."
-	if c.Within > 0 {
-		rule = fmt.Sprintf("After such faults the system serves again within %s, with all nodes.", words.Lasting(c.Within))
+	e := c.excuseFaults(c.Survives)
+	if c.Within == 0 && c.excuseFaults(slices.Concat(c.Survives, c.Restarts)).why == "" {
+		e = excuse{"it states no time for it", "State that time with `recovery:` in its file, and add `durable: true` if it also holds after power failures."}
 	}
-	a := verdict.Anomaly{Kind: kind, Summary: what, Steps: c.quote(back.Down), Rule: rule}
-	if len(back.Down) > 0 {
-		a.Node = back.Down[0]
+	e = cmp.Or(e, c.excuseTime(back.Short, back.Able, longerTry*c.Within))
+	if len(back.Exits) > 0 {
+		exit := back.Exits[0]
+		a.Node, a.Rule = exit.Node, "A node starts again on the files that it has left."
+		a.Summary = fmt.Sprintf("%s does not start again: it exited %d times in a row with %s.", exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
+		if e = c.excuseFaults(slices.Concat(c.Survives, c.Restarts)); e.why == "" && exit.Line == "" {
+			e = c.excuseTime(back.Short, 0, 0) // the kernel may have killed it
+		}
 	}
-	r.Anomalies = []verdict.Anomaly{a}
-	if excuse := c.excuse(back); excuse != "" {
-		r.Summary = what + " That is not held against the system: " + excuse + "."
-		return r
-	}
-	r.Verdict, r.Summary = verdict.Invalid, what
+	conclude(&r, a, e)
 	return r
 }
 
-// excuse says why a system that did not come back may be right, or may not have had the chance;
-// empty if neither is so.
-func (c Recovery) excuse(back *history.Recovery) string {
+// conclude makes an anomaly the result: a violation, unless there is an excuse.
+func conclude(r *verdict.Result, a verdict.Anomaly, e excuse) {
+	r.Verdict, r.Summary, r.Anomalies = verdict.Invalid, a.Summary, []verdict.Anomaly{a}
+	if e.why != "" {
+		r.Verdict, r.Advice = verdict.Unknown, e.advice
+		r.Summary += " That is not held against the system: " + e.why + "."
+	}
+}
+
+func (c Recovery) rule() string {
+	if c.Within > 0 {
+		return fmt.Sprintf("After such faults the system serves again within %s, with all nodes.", words.Lasting(c.Within))
+	}
+	return "When all faults are healed, the system serves again, with all nodes."
+}
+
+// checkTimes checks a system that came back against the time that it states.
+func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.Phase) {
+	r.Verdict = verdict.Valid
+	r.Summary = fmt.Sprintf("All nodes served again %s after the last fault was healed.", words.Lasting(end.Recovery.Took))
+	if c.Within == 0 {
+		return
+	}
+	late := slices.DeleteFunc(c.times(h, end), func(t recoveryTime) bool {
+		before := c
+		before.Evidence = slices.DeleteFunc(slices.Clone(c.Evidence), func(e history.Evidence) bool { return e.Time > t.from })
+		return t.took <= c.Within || before.excuseFaults(c.Survives).why != ""
+	})
+	if len(late) == 0 {
+		return
+	}
+	worst := slices.MaxFunc(late, func(a, b recoveryTime) int { return cmp.Compare(a.able, b.able) })
+	conclude(r, verdict.Anomaly{Kind: slowRecovery, Rule: c.rule(), Summary: fmt.Sprintf("The cluster did not serve for %s after all faults were healed %s, but states %s.",
+		words.Lasting(worst.took), words.At(worst.from), words.Lasting(c.Within))}, c.excuseTime(end.Recovery.Short, worst.able, c.Within+history.SpareInterval))
+}
+
+// excuseFaults returns an excuse if a fault was of another kind than the promised ones, or was not
+// healed.
+func (c Recovery) excuseFaults(promised []string) excuse {
 	healed := make(map[int]bool)
 	for _, e := range c.Evidence {
 		if e.Step == history.StepHeal && e.Error == "" && (e.Proven || e.Skipped) {
@@ -86,21 +131,32 @@ func (c Recovery) excuse(back *history.Recovery) string {
 	for _, e := range c.Evidence {
 		switch {
 		case e.Step != history.StepInject || e.Skipped:
-		case !slices.Contains(c.Survives, e.Kind):
-			return fmt.Sprintf("it does not promise to survive the fault %s", e.Kind)
+		case !slices.Contains(promised, e.Kind):
+			advice := fmt.Sprintf("If it should, state `recovery:` in its file, and list %s in `survives:`; if not, leave %[1]s out of --nemesis.", e.Kind)
+			if e.Kind == "power" {
+				advice = "If it should, state `recovery:` and `durable: true` in its file; if not, leave power out of --nemesis."
+			}
+			return excuse{"it does not promise to survive the fault " + e.Kind, advice}
 		case !healed[e.Fault]:
-			return fmt.Sprintf("fault %d, %s, was not shown to be healed", e.Fault, e.Kind)
+			return excuse{fmt.Sprintf("fault %d, %s, was not shown to be healed", e.Fault, e.Kind), "Run `rift doctor`, which tries that fault by itself."}
 		}
 	}
+	return excuse{}
+}
+
+// excuseTime returns an excuse if the machine was short of something, or had less time to spare
+// than is needed to blame the system.
+func (c Recovery) excuseTime(short string, able, needed time.Duration) excuse {
 	switch {
-	case c.Within == 0:
-		return "it states no time for it"
-	case back.Short != "":
-		return "the machine was short of " + back.Short
-	case back.Able < longerTry*c.Within:
-		return fmt.Sprintf("the machine was busy, and had only %s to spare for it, where %s are given", words.Lasting(back.Able), words.Lasting(longerTry*c.Within))
+	case short != "":
+		return excuse{"the machine was short of " + short, "Repeat the run with more memory, or with fewer nodes."}
+	case able < needed:
+		return excuse{
+			fmt.Sprintf("the machine was busy, and had only %s to spare for it, where %s are given", words.Lasting(able), words.Lasting(needed)),
+			"Repeat the run on an idle machine, or with a lower --rate.",
+		}
 	}
-	return ""
+	return excuse{}
 }
 
 // quoted is how many lines of a log's end are looked at.
@@ -111,7 +167,7 @@ const quoted = 12
 func (c Recovery) quote(nodes []string) (lines []string) {
 	told := make(map[string]bool)
 	for _, path := range c.Logs {
-		node := strings.TrimSuffix(filepath.Base(path), ".log")
+		node := nodeOf(path)
 		if len(nodes) > 0 && !slices.Contains(nodes, node) {
 			continue
 		}

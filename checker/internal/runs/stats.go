@@ -92,6 +92,7 @@ func (Stats) Check(_ context.Context, h history.History) verdict.Result {
 		r.Summary = "There were no operations, so nothing was put to the test."
 	case len(never) > 0:
 		r.Summary = fmt.Sprintf("No %s ever succeeded, so nothing is known of it.", strings.Join(never, " and no "))
+		r.Advice = "Check the client with `rift client --check`."
 		if e := rows[[2]string{never[0], "all"}].commonest(); e != "" {
 			r.Summary += fmt.Sprintf(" The commonest error: %s.", e)
 		}

@@ -7,11 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"rift/harness/history"
 	"rift/internal/sleep"
 )
 
 // Interval is how often the machine is tried.
-const Interval = 250 * time.Millisecond
+const Interval = history.SpareInterval
 
 // maxBusy is how much longer a machine is waited for that has no time to spare.
 const maxBusy = 3 * time.Minute
@@ -51,6 +52,10 @@ func start(ctx context.Context, probe func() bool, enough time.Duration) (contex
 	})
 	return ctx, w
 }
+
+// Probe reports whether the machine has time to spare now, for a caller that was due to run at the
+// given time. It writes a file in the directory.
+func Probe(dir string, due time.Time) bool { return onTime(due) && quick(dir) }
 
 // onTime reports whether this goroutine runs when it is due, or hardly later.
 func onTime(due time.Time) bool { return time.Since(due) < Interval/20 }

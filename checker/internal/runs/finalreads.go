@@ -1,0 +1,126 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/checker/internal/breach"
+	"rift/checker/internal/words"
+	"rift/checker/verdict"
+	"rift/harness/history"
+)
+
+// FinalReads checks that the reads at the end of a run succeeded. Data that nobody could read may
+// be lost, so the verdict is unknown if one is missing; it is never invalid.
+type FinalReads struct {
+	Wanted []history.Op  // the reads, by F and Key
+	Start  time.Duration // of the final phase
+	// EachNode says that every node is asked, since each may have lost other data. A node must then
+	// return the keys that it has served before, unless only one node serves at a time.
+	EachNode bool
+}
+
+// finalRead identifies a read. Without a node, it stands for any.
+type finalRead struct{ f, key, node string }
+
+// finalState is what a history shows of its final reads.
+type finalState struct {
+	done   map[finalRead]bool
+	errors map[finalRead]string // the last one of each read that was tried
+	served map[finalRead]bool   // by key and node: an operation succeeded there before
+	asked  []string             // the nodes at which final reads were tried
+	// successes before the final reads, and those at another node than the one before
+	successes, switches int
+}
+
+// Check implements Checker.
+func (c FinalReads) Check(_ context.Context, h history.History) verdict.Result {
+	r := verdict.Result{Checker: "final-reads", Method: "the reads that the workload ends with, against those that succeeded"}
+	ops, err := h.Operations()
+	if err != nil {
+		return breach.Unreadable(r, err)
+	}
+	s := c.read(h, ops)
+	var missing []finalRead
+	for _, w := range c.Wanted {
+		if m, ok := s.lacks(w, c.EachNode); ok {
+			missing = append(missing, m)
+		}
+	}
+	r.Counts = map[string]int{"wanted": len(c.Wanted), "missing": len(missing)}
+	if len(missing) == 0 {
+		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("Every final read succeeded (%s).", words.Thousands(len(c.Wanted)))
+		return r
+	}
+	first := missing[0]
+	r.Summary = fmt.Sprintf("%d of %s never succeeded, so data may be lost: %s.", len(missing), words.Count(len(c.Wanted), "final read"),
+		words.Few(len(missing), func(i int) string { return missing[i].String() }))
+	r.Advice = "Check the client with `rift client --check`, and read the node's log; if the store is only slow, raise --op-timeout above 30s."
+	if e, tried := s.errors[first]; tried {
+		r.Summary += fmt.Sprintf(" The last error of %s: %s.", first, strings.TrimSuffix(e, " (did not happen)"))
+	} else {
+		r.Summary += " The first was never tried."
+	}
+	return r
+}
+
+func (r finalRead) String() string {
+	text := r.f
+	if r.key != "" {
+		text += " of " + r.key
+	}
+	if r.node != "" {
+		text += " at " + r.node
+	}
+	return text
+}
+
+func (c FinalReads) read(h history.History, ops []history.Operation) *finalState {
+	s := &finalState{done: make(map[finalRead]bool), errors: make(map[finalRead]string), served: make(map[finalRead]bool)}
+	last := ""
+	for _, o := range ops {
+		node := h[o.Index].Node // that the client asked, whichever served it
+		if o.Invoked < c.Start {
+			if o.Type == history.OK {
+				s.served[finalRead{key: o.Key, node: node}] = true
+				if s.successes++; node != last {
+					s.switches, last = s.switches+1, node
+				}
+			}
+			continue
+		}
+		if !slices.Contains(s.asked, node) {
+			s.asked = append(s.asked, node)
+		}
+		for _, read := range []finalRead{{o.F, o.Key, ""}, {o.F, o.Key, node}} {
+			if o.Type == history.OK {
+				s.done[read] = true
+			} else {
+				s.errors[read] = cmp.Or(o.Error, "no response")
+			}
+		}
+	}
+	slices.Sort(s.asked)
+	return s
+}
+
+// lacks returns where a read is missing, if it is.
+func (s *finalState) lacks(w history.Op, eachNode bool) (finalRead, bool) {
+	if anywhere := (finalRead{f: w.F, key: w.Key}); !s.done[anywhere] {
+		return anywhere, true
+	}
+	// Where only the leader serves, successes change their node only when the leader changes.
+	if allServe := s.switches > s.successes/10; !eachNode || !allServe {
+		return finalRead{}, false
+	}
+	for _, node := range s.asked {
+		if there := (finalRead{w.F, w.Key, node}); s.served[finalRead{key: w.Key, node: node}] && !s.done[there] {
+			return there, true
+		}
+	}
+	return finalRead{}, false
+}

@@ -1,0 +1,83 @@
+package runs
+
+import (
+	"time"
+
+	"rift/harness/history"
+)
+
+// recoveryTime is how long a system did not serve after faults were healed.
+type recoveryTime struct {
+	from time.Duration // when the last of them was healed
+	took time.Duration
+	able time.Duration // the part of took in which the machine had time to spare
+}
+
+// times returns the recoveries of a run that ended with the system serving: one for each time of
+// the main phase without a fault, and the one at the end.
+func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
+	back := end.Recovery
+	last := recoveryTime{end.Start, back.Took, back.Able}
+	var main interval
+	for _, p := range c.Phases {
+		if p.Name == history.MainPhase {
+			main = interval{p.Start, p.End}
+		}
+	}
+	var spans []interval
+	for _, f := range faultSpans(c.Evidence) {
+		spans = append(spans, f.interval)
+	}
+	spans = merge(spans)
+	ops, err := h.Operations()
+	if err != nil || !everyNodeAsked(h, c.Nodes) {
+		return []recoveryTime{last}
+	}
+	var all []recoveryTime
+	for i, span := range spans {
+		quiet := interval{span.to, main.to}
+		if i+1 < len(spans) {
+			quiet.to = min(quiet.to, spans[i+1].from)
+		}
+		t, served := outageIn(ops, quiet, back.Spare)
+		if !served && i+1 == len(spans) && t.took > 0 { // it lasted beyond the main phase
+			last = recoveryTime{t.from, t.took + last.took, t.able + last.able}
+		} else {
+			all = append(all, t)
+		}
+	}
+	return append(all, last)
+}
+
+// everyNodeAsked reports whether clients were connected to that many nodes. If not, the one node
+// that serves may have had no client.
+func everyNodeAsked(h history.History, nodes int) bool {
+	asked := make(map[string]bool)
+	for i := 0; i < len(h) && len(asked) < nodes; i++ {
+		if h[i].Type == history.Invoke && !h[i].Nemesis() {
+			asked[h[i].Node] = true
+		}
+	}
+	return len(asked) >= nodes
+}
+
+// outageIn returns for how long, from the beginning of an interval, operations are known to have
+// failed: until the invocation of the last one before the first success.
+func outageIn(ops []history.Operation, in interval, spare []time.Duration) (t recoveryTime, served bool) {
+	t.from = in.from
+	for _, o := range ops {
+		if o.Invoked >= in.to {
+			break
+		}
+		if served = o.Type == history.OK && o.Completed > in.from; served {
+			break
+		}
+		t.took = max(t.took, o.Invoked-in.from)
+	}
+	for _, at := range spare {
+		if at > t.from && at <= t.from+t.took {
+			t.able += history.SpareInterval
+		}
+	}
+	return t, served
+}

@@ -1,0 +1,65 @@
+package runs
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"rift/checker/verdict"
+	"rift/harness/history"
+)
+
+// TestTheStatedRecoveryTimeHolds has a system that states 5 s, a fault from 1 s to 2 s, and a main
+// phase of 20 s.
+func TestTheStatedRecoveryTimeHolds(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		name         string
+		kind         string
+		healed, back time.Duration // when clients were served again
+		took         time.Duration // after the main phase
+		busy         bool
+		nodes        int
+		want         verdict.Verdict
+	}{
+		{"in time", "kill", 2, 6 * s, 0, false, 1, verdict.Valid},
+		{"late in the main phase", "kill", 2, 10 * s, 0, false, 1, verdict.Invalid},
+		{"late at the end", "kill", 20, 20 * s, 8 * s, false, 1, verdict.Invalid},
+		{"late over both", "kill", 16, 21 * s, 4 * s, false, 1, verdict.Invalid},
+		{"on a busy machine", "kill", 2, 10 * s, 0, true, 1, verdict.Unknown},
+		{"after a fault without a promise", "disk-full", 2, 10 * s, 0, false, 1, verdict.Valid},
+		{"with no client at the leader", "kill", 2, 10 * s, 0, false, 2, verdict.Valid},
+	} {
+		var h timed
+		back := &history.Recovery{Served: true, Took: c.took, Able: c.took}
+		for at := time.Duration(0); at < 20*s; at += history.SpareInterval {
+			if at < s || at >= c.back {
+				h.add(at, "read", "", "n1", history.OK)
+				continue
+			}
+			if h.add(at, "read", "", "n1", history.Fail); !c.busy {
+				back.Spare = append(back.Spare, at)
+			}
+		}
+		r := Recovery{
+			Phases:   []history.Phase{{Name: history.MainPhase, End: 20 * s}, {Name: history.QuiescePhase, Start: 20 * s, Recovery: back}},
+			Evidence: faultOn(1, c.kind, "n1", 1, c.healed), Within: 5 * s, Survives: []string{"kill"}, Nodes: c.nodes,
+		}.Check(t.Context(), h.History)
+		if r.Verdict != c.want {
+			t.Errorf("%s: %s, want %s: %s", c.name, r.Verdict, c.want, r.Summary)
+		}
+	}
+}
+
+// TestANodeThatAlwaysExitsIsAFinding needs no stated time, and no time to spare.
+func TestANodeThatAlwaysExitsIsAFinding(t *testing.T) {
+	back := &history.Recovery{Took: 5 * time.Second, Down: []string{"n1"}, Exits: []history.Exit{{Node: "n1", Count: 9, Line: "ValueError: bad record"}}}
+	for restarts, want := range map[string]verdict.Verdict{"kill power": verdict.Invalid, "kill": verdict.Unknown} {
+		r := Recovery{
+			Phases: []history.Phase{{Recovery: back}}, Evidence: faultOn(1, "power", "n1", 1, 2), Restarts: strings.Fields(restarts),
+		}.Check(t.Context(), nil)
+		if r.Verdict != want || !strings.Contains(r.Summary, "ValueError: bad record") || strings.Contains(r.Advice, "durable: true") != (want == verdict.Unknown) {
+			t.Errorf("with %s: %s, want %s: %s %s", restarts, r.Verdict, want, r.Summary, r.Advice)
+		}
+	}
+}

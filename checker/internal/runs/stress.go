@@ -1,0 +1,170 @@
+package runs
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+)
+
+// A strain is what a kind of fault does to a node that may make it stop itself. A larger one
+// excuses more.
+type strain int
+
+const (
+	unstrained strain = iota
+	slowed            // it hardly gets time to run
+	starved           // it lacks memory or files
+	failing           // its disk returns errors
+	corrupted         // its files were changed
+)
+
+var strains = map[string]strain{
+	"cpu": slowed, "disk-slow": slowed,
+	"memory": starved, "files": starved,
+	"disk-error": failing, "disk-full": failing,
+	"bit-flip": corrupted, "truncate": corrupted,
+}
+
+// stopTime is how long after a fault's heal a node may still stop because of it.
+const stopTime = 10 * time.Second
+
+// stress is a time in which a node had reason to stop itself.
+type stress struct {
+	interval
+	node   string
+	strain strain
+}
+
+// stresses returns when the faults gave nodes reason to stop themselves. Corrupted files stay so. A
+// disk that has failed may have left files that a node meets only when it starts again.
+func stresses(evidence []history.Evidence) (all []stress) {
+	spans := faultSpans(evidence)
+	for i, f := range spans {
+		s := strains[f.kind]
+		for _, node := range f.nodes {
+			switch {
+			case s == corrupted:
+				all = append(all, stress{interval{f.from, history.Never}, node, s})
+			case s != unstrained:
+				all = append(all, stress{f.extended(), node, s})
+			}
+			for _, later := range spans[i+1:] {
+				if s == failing && slices.Contains(restarts, later.kind) && slices.Contains(later.nodes, node) {
+					all = append(all, stress{later.extended(), node, s})
+				}
+			}
+		}
+	}
+	return all
+}
+
+// faultSpan is a fault from the beginning of its injection to the end of its heal.
+type faultSpan struct {
+	interval
+	kind  string
+	nodes []string
+}
+
+func (f faultSpan) extended() interval {
+	return interval{f.from, min(f.to, history.Never-stopTime) + stopTime}
+}
+
+// faultSpans returns the faults that were injected, in that order. It leaves out those that no call
+// of a node ever met.
+func faultSpans(evidence []history.Evidence) (spans []faultSpan) {
+	at := make(map[int]int)
+	for _, e := range evidence {
+		i, begun := at[e.Fault]
+		switch {
+		case e.Step == history.StepInject && !e.Skipped && !begun:
+			at[e.Fault] = len(spans)
+			spans = append(spans, faultSpan{interval{e.Time, history.Never}, e.Kind, e.Nodes})
+		case e.Step == history.StepHeal && begun:
+			spans[i].to = e.Time + e.Took
+			if e.Unmet {
+				spans[i].nodes = nil
+			}
+		}
+	}
+	slices.SortStableFunc(spans, func(a, b faultSpan) int { return int(a.from - b.from) })
+	return spans
+}
+
+// logStress is a part of a node's log that was written under stress, in bytes.
+type logStress struct {
+	from, to int64
+	strain   strain
+}
+
+// inLog returns the parts of a node's log that may have been written under stress. The views have
+// the size of the log from time to time; without them, any part may have been.
+func inLog(node string, all []stress, views []history.View) (parts []logStress) {
+	for _, s := range all {
+		if s.node != node {
+			continue
+		}
+		part := logStress{0, math.MaxInt64, s.strain}
+		for _, v := range views {
+			switch {
+			case v.Node != node || v.Logged == 0:
+			case v.Time <= s.from:
+				part.from = v.Logged
+			case v.Time >= s.to:
+				part.to = min(part.to, v.Logged)
+			}
+		}
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+// strainAt returns the largest strain under which a byte of a log was written.
+func strainAt(parts []logStress, offset int64) strain {
+	s := unstrained
+	for _, p := range parts {
+		if p.from <= offset && offset < p.to {
+			s = max(s, p.strain)
+		}
+	}
+	return s
+}
+
+var (
+	// injectedError matches the errors that faults cause.
+	injectedError = regexp.MustCompile(`(?i)input/output error|no space left|too many open files|cannot allocate|out of memory|resource temporarily unavailable`)
+	// badMapping matches how a Go program ends whose mapped file cannot be read.
+	badMapping = regexp.MustCompile(`^fatal error: fault$|^\[signal SIGBUS`)
+	// programError matches the panics that no program means to cause.
+	programError = regexp.MustCompile(`runtime error|^\[signal SIG|^fatal error: `)
+)
+
+// A reaction is how a line in a node's log is to be taken.
+type reaction int
+
+const (
+	unexcused reaction = iota // as if there had been no fault
+	doubtful                  // it may be a deliberate stop, or a defect
+	expected                  // the node stopped itself, as is right
+)
+
+// reactionTo classifies a line that breaks a rule, and was written under a strain.
+func (r logRules) reactionTo(line string, rule *logRule, s strain) reaction {
+	switch {
+	case s == unstrained || rule.Kind == "data-race":
+		return unexcused
+	case rule.Kind == fatalLog && (s > slowed || rule.lenient()), matchesAny(r.stops, line),
+		s >= failing && badMapping.MatchString(line),
+		s >= starved && rule.Kind == "fatal-error" && injectedError.MatchString(line):
+		return expected
+	case s == corrupted, s >= starved && injectedError.MatchString(line), s == failing && !programError.MatchString(line):
+		return doubtful
+	}
+	return unexcused
+}
+
+func matchesAny(patterns []*regexp.Regexp, line string) bool {
+	return slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(line) })
+}

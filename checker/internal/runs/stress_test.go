@@ -1,0 +1,94 @@
+package runs
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/checker/verdict"
+	"rift/harness/history"
+)
+
+// faultOn returns the evidence of a fault on a node between two times, in seconds.
+func faultOn(id int, kind, node string, from, to time.Duration) []history.Evidence {
+	e := history.Evidence{Fault: id, Kind: kind, Step: history.StepInject, Time: from * time.Second, Nodes: []string{node}, Proven: true}
+	healed := e
+	healed.Step, healed.Time = history.StepHeal, to*time.Second
+	return []history.Evidence{e, healed}
+}
+
+// TestANodeMayStopItselfUnderAFault has n1 write a line at 30 s.
+func TestANodeMayStopItselfUnderAFault(t *testing.T) {
+	const (
+		before     = "starting\n"
+		fatal      = `{"level":"fatal","msg":"cannot sync"}`
+		deliberate = "panic: sync wal: input/output error"
+		defect     = "panic: runtime error: index out of range"
+	)
+	during := func(kind string) []history.Evidence { return faultOn(1, kind, "n1", 25, 35) }
+	unmet := during("disk-error")
+	unmet[1].Unmet = true
+	for _, c := range []struct {
+		name, line   string
+		evidence     []history.Evidence
+		fatal, stops []string
+		want         verdict.Verdict
+	}{
+		{name: "under a disk error", line: fatal, evidence: during("disk-error"), want: verdict.Valid},
+		{name: "without files", line: fatal, evidence: during("files"), want: verdict.Valid},
+		{name: "just after the heal", line: fatal, evidence: faultOn(1, "disk-full", "n1", 20, 27), want: verdict.Valid},
+		{name: "long after a flipped bit", line: fatal, evidence: faultOn(1, "bit-flip", "n1", 1, 2), want: verdict.Valid},
+		{name: "at the next start", line: fatal, evidence: append(faultOn(1, "disk-error", "n1", 1, 2), faultOn(2, "power", "n1", 28, 29)...), want: verdict.Valid},
+		{name: "long after the heal", line: fatal, evidence: faultOn(1, "disk-error", "n1", 1, 2), want: verdict.Unknown},
+		{name: "before the fault", line: fatal, evidence: faultOn(1, "disk-error", "n1", 40, 45), want: verdict.Unknown},
+		{name: "under a fault on another node", line: fatal, evidence: faultOn(1, "disk-error", "n2", 25, 35), want: verdict.Unknown},
+		{name: "under a fault that no call met", line: fatal, evidence: unmet, want: verdict.Unknown},
+		{name: "under a partition", line: fatal, evidence: during("partition"), want: verdict.Unknown},
+		{name: "the file's line under a disk error", line: "PANIC: no space", fatal: []string{"PANIC:"}, evidence: during("disk-full"), want: verdict.Valid},
+		{name: "the file's line on a slow node", line: "PANIC: bad page", fatal: []string{"PANIC:"}, evidence: during("cpu"), want: verdict.Invalid},
+		{name: "a mapped file that cannot be read", line: "fatal error: fault", evidence: during("disk-error"), want: verdict.Valid},
+		{name: "a panic with the disk's error", line: deliberate, evidence: during("disk-error"), want: verdict.Unknown},
+		{name: "a panic that the file expects", line: deliberate, stops: []string{"input/output"}, evidence: during("disk-error"), want: verdict.Valid},
+		{name: "the same without a fault", line: deliberate, stops: []string{"input/output"}, want: verdict.Invalid},
+		{name: "a defect on an error path", line: defect, evidence: during("disk-error"), want: verdict.Invalid},
+		{name: "a defect on damaged data", line: defect, evidence: during("bit-flip"), want: verdict.Unknown},
+	} {
+		path := filepath.Join(t.TempDir(), "n1.log")
+		if err := os.WriteFile(path, []byte(before+c.line+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var views []history.View
+		for at := time.Duration(0); at < time.Minute; at += time.Second {
+			v := history.View{Time: at, Node: "n1", Logged: int64(len(before))}
+			if at > 30*time.Second {
+				v.Logged += int64(len(c.line) + 1)
+			}
+			views = append(views, v)
+		}
+		r := NodeLogs{Files: []string{path}, Patterns: FatalLogPatterns(c.fatal), Evidence: c.evidence, Views: views, Stops: c.stops}.Check(t.Context(), nil)
+		if r.Verdict != c.want || (r.Advice != "") != (c.want == verdict.Unknown) {
+			t.Errorf("%s: %s, want %s: %s %s", c.name, r.Verdict, c.want, r.Summary, r.Advice)
+		}
+	}
+}
+
+func TestAnExitNeedsAReason(t *testing.T) {
+	back := &history.Recovery{Served: true, Restarted: []history.Restart{{Node: "n1", Time: 30 * time.Second}}}
+	phases := []history.Phase{{Name: history.QuiescePhase, Note: "n1 exited", Recovery: back}, {Name: history.FinalPhase}}
+	for _, c := range []struct {
+		evidence  []history.Evidence
+		explained bool
+	}{
+		{faultOn(1, "disk-error", "n1", 20, 25), true},
+		{faultOn(1, "disk-error", "n1", 40, 45), false},
+		{faultOn(1, "disk-error", "n2", 20, 25), false},
+		{faultOn(1, "pause", "n1", 20, 25), false},
+	} {
+		problems := Evidence{Phases: phases, Evidence: c.evidence}.unfinished()
+		if c.explained != (len(problems) == 0) || !c.explained && !strings.Contains(problems[0].what, "n1 exited by itself") {
+			t.Errorf("after %+v: %q", c.evidence[0], problems)
+		}
+	}
+}

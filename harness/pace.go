@@ -1,0 +1,91 @@
+package harness
+
+import (
+	"context"
+	"time"
+
+	"rift/harness/gen"
+	"rift/harness/history"
+	"rift/harness/internal/sparetime"
+	"rift/internal/sleep"
+)
+
+const (
+	// maxOutage is how long a system may have been unhealthy when the next fault hits it without
+	// waiting. Faults during a recovery find bugs, but a system that never recovers proves nothing.
+	maxOutage = 5 * time.Second
+	// serveTime is how long a system that was waited for serves before the next fault.
+	serveTime = time.Second
+	// minRestBudget is the least time that a run may spend waiting. A longer run may double.
+	minRestBudget = time.Minute
+)
+
+// paced reports whether the faults of a test wait for the system. Those of a plan that somebody
+// wrote come at their times, and so do faults among listed operations.
+func paced(t history.Test) bool {
+	return (t.Pace == history.AutoPace || t.Pace.Fixed() > 0) && t.Plan == "" && t.Ops == nil
+}
+
+// rest lets the system recover before the next fault. No fault has been in force since the given
+// time. Nodes that have exited by themselves are started again, as a supervisor would.
+func (r *run) rest(ctx context.Context, since time.Duration) {
+	started, _ := r.cluster.startDown(ctx, r.cluster.Nodes()) // the recovery reports nodes that fail
+	r.noteRestarts(started)
+	if fixed := r.Test.Pace.Fixed(); fixed > 0 {
+		sleep.For(ctx, since+fixed-r.record.Now())
+		return
+	}
+	healthy := func() time.Duration { return min(r.driver.lastSuccess(), r.watcher.lastComplete()) }
+	if r.stuck > 0 || healthy() > since || r.record.Now()-healthy() < maxOutage {
+		return
+	}
+	const interval = 50 * time.Millisecond
+	budget := max(time.Duration(r.Test.Time), minRestBudget) - r.faults.Delay()
+	waiting, cancel := context.WithTimeout(ctx, min(budget, quiesceTime))
+	defer cancel()
+	for healthy() <= since {
+		if len(r.cluster.down()) > 0 {
+			return
+		}
+		if !sleep.For(waiting, interval) {
+			r.stuck = r.record.Now()
+			return
+		}
+	}
+	sleep.For(ctx, serveTime)
+}
+
+// untilEnd is gen.Until for an end that may move.
+type untilEnd struct {
+	end func() time.Duration
+	g   gen.Generator
+}
+
+func (u untilEnd) Next(c gen.Context) (gen.Step, gen.Generator) {
+	if c.Time >= u.end() {
+		return gen.Step{}, u
+	}
+	step, rest := u.g.Next(c)
+	if step.Status == gen.Ready && step.At >= u.end() {
+		return gen.Step{}, untilEnd{func() time.Duration { return 0 }, rest}
+	}
+	return step, untilEnd{u.end, rest}
+}
+
+func (u untilEnd) Observe(worker int, ended history.Type) gen.Generator {
+	return untilEnd{u.end, gen.Observe(u.g, worker, ended)}
+}
+
+// watchOutages returns the times at which nothing succeeded although no fault was in force, all
+// nodes ran, and the machine had time to spare. It returns when the context ends.
+func (r *run) watchOutages(ctx context.Context) (spare []time.Duration) {
+	for due := time.Now().Add(sparetime.Interval); sleep.For(ctx, time.Until(due)) && ctx.Err() == nil; {
+		now, began := r.record.Now(), time.Now()
+		idle := now-r.driver.lastSuccess() > sparetime.Interval && len(r.faults.Active()) == 0 && len(r.cluster.down()) == 0
+		if idle && sparetime.Probe(r.Dir, due) {
+			spare = append(spare, now)
+		}
+		due = began.Add(sparetime.Interval)
+	}
+	return spare
+}

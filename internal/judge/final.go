@@ -1,0 +1,54 @@
+package judge
+
+import (
+	"slices"
+
+	"rift/checker"
+	"rift/harness"
+	"rift/harness/gen"
+	"rift/harness/history"
+	"rift/workloads"
+)
+
+// finalReads returns the checker of a run's final reads. It returns false if the workload has none,
+// if it is not the one that the run used, or if the run ended before them.
+func finalReads(r *history.Run, w workloads.Workload) (checker.FinalReads, bool) {
+	i := slices.IndexFunc(r.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase })
+	if i < 0 || w.Final == nil || w.Name != r.Test.Workload {
+		return checker.FinalReads{}, false
+	}
+	c, t := checker.FinalReads{Start: r.Phases[i].Start}, r.Test
+	params := workloads.Params{Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Options: t.Options, Without: t.Without}
+	g := w.Final(params, keysOf(r.History), harness.FinalWorkers(t))
+
+	// One worker takes all reads. If a worker at another node still gets one, each node has its own.
+	at := gen.Context{Workers: 2, Nodes: 2}
+	seen := make(map[[2]string]bool)
+	for {
+		var step gen.Step
+		if step, g = g.Next(at); step.Status != gen.Ready {
+			break
+		}
+		if read := [2]string{step.Op.F, step.Op.Key}; !seen[read] {
+			seen[read] = true
+			c.Wanted = append(c.Wanted, history.Op{F: step.Op.F, Key: step.Op.Key})
+		}
+		g = gen.Observe(g, at.Worker, history.OK)
+	}
+	at.Worker++
+	step, _ := g.Next(at)
+	c.EachNode = step.Status == gen.Ready
+	return c, true
+}
+
+// keysOf returns the keys of a history, in the order of their first use.
+func keysOf(h history.History) (keys []string) {
+	seen := map[string]bool{"": true}
+	for i := range h {
+		if key := h[i].Key; !seen[key] {
+			seen[key] = true
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
