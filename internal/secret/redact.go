@@ -1,0 +1,123 @@
+package secret
+
+import (
+	"bufio"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Redactor replaces secrets with as many asterisks as they have bytes, so that offsets in a log
+// stay right. It is safe for concurrent use.
+type Redactor struct{ forms []form }
+
+// Redactor returns a redactor of the set's secrets. It also knows the single lines of those that
+// have several, and the password in the credentials of basic authentication.
+func (s Set) Redactor() *Redactor {
+	all := slices.Clone(s)
+	for _, one := range s {
+		for line := range strings.Lines(one.Value) {
+			if strengthOf(strings.TrimSpace(line)) == distinctive && !strings.HasPrefix(line, "-----") {
+				all.Add(one.Name, line)
+			}
+		}
+		if strings.Contains(one.Value, "\n") {
+			all.Scan(one.Name, one.Value)
+		}
+		if decoded, err := base64.StdEncoding.DecodeString(one.Value); err == nil {
+			_, password, _ := strings.Cut(string(decoded), ":")
+			all.Add(one.Name, password)
+		}
+	}
+	return &Redactor{all.forms()}
+}
+
+// Text redacts free text.
+func (r *Redactor) Text(text string) string { return r.redact(text, plainWord) }
+
+func (r *Redactor) redact(text string, anywhere strength) string {
+	return replace(text, find(r.forms, text, anywhere), func(f form) string { return strings.Repeat("*", len(f.text)) })
+}
+
+var (
+	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(\s*:)?`)
+	// structural are the members of records that checkers go by, and that have no free text.
+	structural = []string{"type", "f", "key", "node", "nodes", "kind", "step", "name", "state", "leader", "target", "phase", "process"}
+)
+
+// Record redacts a line of JSON. It changes only the values that are strings, and of these none
+// that says what the record is.
+func (r *Redactor) Record(line string) string {
+	if !slices.ContainsFunc(r.forms, func(f form) bool { return strings.Contains(line, f.text) }) && !strings.Contains(line, `\`) {
+		return line
+	}
+	member := ""
+	return jsonString.ReplaceAllStringFunc(line, func(token string) string {
+		var text string
+		if strings.HasSuffix(token, ":") {
+			member = strings.Trim(token, `": `)
+			return token
+		}
+		if slices.Contains(structural, member) || json.Unmarshal([]byte(token), &text) != nil {
+			return token
+		}
+		redacted := r.redact(text, distinctive)
+		if redacted == text {
+			return token
+		}
+		return `"` + encodings[":json"](redacted) + `"`
+	})
+}
+
+// File redacts a file line by line: as records if its name ends with .jsonl, and else as text.
+func (r *Redactor) File(path string) (err error) {
+	redact := r.Text
+	if filepath.Ext(path) == ".jsonl" {
+		redact = r.Record
+	}
+	in, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.Create(path + ".next")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(out.Name())
+	lines, w := bufio.NewReader(in), bufio.NewWriter(out)
+	for err == nil {
+		var line string
+		line, err = lines.ReadString('\n')
+		_, _ = w.WriteString(redact(line)) // Flush reports the error
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	if err := errors.Join(err, w.Flush(), out.Close()); err != nil {
+		return err
+	}
+	return os.Rename(out.Name(), path)
+}
+
+// Error returns an error that wraps err, and whose message is redacted. It returns nil for nil.
+func (r *Redactor) Error(err error) error {
+	if err == nil {
+		return nil
+	}
+	return redactedError{r.Text(err.Error()), err}
+}
+
+type redactedError struct {
+	message string
+	err     error
+}
+
+func (e redactedError) Error() string { return e.message }
+func (e redactedError) Unwrap() error { return e.err }

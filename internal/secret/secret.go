@@ -1,0 +1,87 @@
+// Package secret keeps passwords, tokens and keys out of what Rift stores.
+//
+// Descriptions that a replay reads are concealed: a placeholder such as {secret:DB_PASSWORD} takes
+// the value's place, and Reveal puts it back. Logs are redacted: asterisks take its place.
+//
+// A value such as "postgres" or "1" also occurs where it is no secret. Replacing it there would
+// corrupt the data and give the value away. So the less distinctive a value is, the more its
+// context must look like that of a secret.
+package secret
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Secret is a value that must not be stored.
+type Secret struct {
+	Name  string // in capitals, digits and _
+	Value string
+}
+
+// Set is a list of secrets with different names and values. The zero value is empty.
+type Set []Secret
+
+// Of returns a set of values whose names do not matter.
+func Of(values ...string) (s Set) {
+	for _, v := range values {
+		s.Add("secret", v)
+	}
+	return s
+}
+
+var notInName = regexp.MustCompile(`[^A-Z0-9]+`)
+
+// normalize returns a name as that of a variable.
+func normalize(name string) string {
+	return strings.Trim(notInName.ReplaceAllString(strings.ToUpper(name), "_"), "_")
+}
+
+// Add adds a value without the white space around it, unless it is empty or the set has it. If
+// another secret has the name, this one gets a number too.
+func (s *Set) Add(name, value string) {
+	value = strings.TrimSpace(value)
+	if value == "" || placeholder.MatchString(value) || slices.ContainsFunc(*s, func(o Secret) bool { return o.Value == value }) {
+		return
+	}
+	stem := normalize(name)
+	if stem == "" {
+		stem = "SECRET"
+	}
+	name = stem
+	for n := 2; slices.ContainsFunc(*s, func(o Secret) bool { return o.Name == name }); n++ {
+		name = fmt.Sprint(stem, "_", n)
+	}
+	*s = append(*s, Secret{name, value})
+}
+
+// Values returns the values.
+func (s Set) Values() (values []string) {
+	for _, one := range s {
+		values = append(values, one.Value)
+	}
+	return values
+}
+
+// Variable returns the environment variable that supplies the secret of this name to a replay.
+func Variable(name string) string { return "RIFT_SECRET_" + normalize(name) }
+
+// FromEnv returns a secret from its Variable, or from the file that the variable with the suffix
+// _FILE names. It is empty if neither is set.
+func FromEnv(name string) (string, error) {
+	path := os.Getenv(Variable(name) + "_FILE")
+	if value := os.Getenv(Variable(name)); value != "" || path == "" {
+		return strings.TrimSpace(value), nil
+	}
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return "", fmt.Errorf("$%s_FILE: %w", Variable(name), err)
+	}
+	return strings.TrimSpace(string(b)), nil
+}
+
+// OptionName returns the name of the secret that is given as an option with --set.
+func OptionName(option string) string { return normalize("set " + option) }

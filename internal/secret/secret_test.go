@@ -1,0 +1,113 @@
+package secret
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestScan(t *testing.T) {
+	const key = "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----"
+	for text, want := range map[string]string{
+		"exec redis-server --requirepass one --port 1": "one",
+		"kv --admin-token=one":                         "one",
+		"port 1\nrequirepass one\n":                    "one",
+		"sentinel auth-pass main one\n":                "one",
+		"db:\n  password: one\n":                       "one",
+		`{"user": "me", "apiKey": "one two"}`:          "one two",
+		`OPTS="-Dssl.password=one"`:                    "one",
+		"<password>one</password>":                     "one",
+		"postgres://me:one@db/app":                     "one",
+		"/v1/$KEY?access_token=one&x=1":                "one",
+		"curl -u me:one http://n1":                     "one",
+		"redis-cli -a one ping":                        "one",
+		"mysql -uroot -pone":                           "one",
+		"CREATE USER me IDENTIFIED BY 'one'":           "one",
+		"Authorization: Bearer abcdefgh1":              "abcdefgh1",
+		"cert\n" + key:                                 key,
+
+		"# requirepass commented":                  "",
+		`kv --password "$PASSWORD" --token=${T}`:   "",
+		`mysqladmin --password="$(cat /run/pw)"`:   "",
+		"kv --tls-key /certs/kv.key --auth=false":  "",
+		"etcd --initial-cluster-token one":         "",
+		"PASSWORD_FILE=x ALLOW_EMPTY_PASSWORD=1":   "",
+		"key: one\npassword_encryption = scram256": "",
+	} {
+		var s Set
+		s.Scan("config", text)
+		if got := strings.Join(s.Values(), "|"); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestConcealAndReveal(t *testing.T) {
+	s := Set{{"A", "s3cr$t/x"}, {"B", "postgres"}, {"C", "1"}, {"D", "swordfish"}}
+	for _, tc := range []struct{ key, text, want string }{
+		{"", "xs3cr$t/xx s3cr$$t/x s3cr%24t%2Fx", "x{secret:A}x {secret:A:template} {secret:A:url}"},
+		{"POSTGRES_PASSWORD", "postgres", "{secret:B}"},
+		{"POSTGRES_USER", "postgres", "postgres"},
+		{"", "postgres://postgres:postgres@db/postgres", "postgres://postgres:{secret:B}@db/postgres"},
+		{"--requirepass", "1", "{secret:C}"},
+		{"--replicas", "1", "1"},
+		{"", "redis-cli -h 127.0.0.1 -n 1 -a 1 --pass 10", "redis-cli -h 127.0.0.1 -n 1 -a {secret:C} --pass 10"},
+		{"", "swordfish swordfishes", "{secret:D} swordfishes"},
+	} {
+		got := s.Conceal(tc.key, tc.text)
+		if got != tc.want || s.Reveal(got) != tc.text {
+			t.Errorf("%s %q: got %q, and from that %q; want %q", tc.key, tc.text, got, s.Reveal(got), tc.want)
+		}
+	}
+}
+
+func TestRedact(t *testing.T) {
+	r := Of("1", "timeout", `to"ken-9`, "line-one-1\nline-two-2", "bWU6aHVudGVyMg==").Redactor()
+	for text, want := range map[string]string{
+		"n1 term 1: password=1":    "n1 term 1: password=*",
+		"got timeout, line-two-2":  "got *******, **********",
+		"me logs in with hunter2.": "me logs in with *******.",
+	} {
+		if got := r.Text(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	const record = `{"type":"info","f":"timeout","value":[1,"1"],"error":"timeout: AUTH 1, to\"ken-9"}` + "\n"
+	if got, want := r.Record(record), `{"type":"info","f":"timeout","value":[1,"1"],"error":"timeout: AUTH *, ********"}`+"\n"; got != want {
+		t.Errorf("got  %swant %s", got, want)
+	}
+	if err := r.Error(errors.Join(io.EOF, errors.New("hunter2"))); !errors.Is(err, io.EOF) || strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestNamesAreUnique(t *testing.T) {
+	var s Set
+	for _, value := range []string{"a", "a\n", "", "b"} {
+		s.Add("--db-password", value)
+	}
+	if want := (Set{{"DB_PASSWORD", "a"}, {"DB_PASSWORD_2", "b"}}); !slices.Equal(s, want) {
+		t.Errorf("got %v", s)
+	}
+}
+
+func TestInFile(t *testing.T) {
+	s := Of("postgres", "t0ken-9")
+	for _, tc := range []struct {
+		path, content string
+		want          bool
+	}{
+		{"client.py", `connect(user="postgres", password="postgres"); token = lexer.next_token`, false},
+		{"client.py", `send("t0ken-9")`, true},
+		{"client.py", `API_KEY = "an0ther-1"`, true},
+		{"db.yaml", "password: postgres", true},
+		{"db.yaml", "user: postgres", false},
+		{".env", "A=b", true},
+	} {
+		if got := s.InFile(tc.path, tc.content); got != tc.want {
+			t.Errorf("%s with %q: got %t", tc.path, tc.content, got)
+		}
+	}
+}
