@@ -10,28 +10,17 @@ import (
 	"strings"
 
 	"github.com/containerd/errdefs"
+	"github.com/docker/docker/api/types/image"
 	dockerclient "github.com/docker/docker/client"
 
 	"rift/harness"
 	"rift/harness/internal/docker"
 	"rift/internal/debian"
+	"rift/internal/dockerfile"
 	"rift/internal/sshconn"
 	"rift/internal/systemfile"
 	"rift/internal/usage"
 )
-
-// imageOf says in words which image the nodes of a role run; empty if they run a program.
-func imageOf(r systemfile.Role) string {
-	switch {
-	case r.Image != "":
-		return r.Image
-	case r.Dockerfile != "":
-		return "dockerfile " + r.Dockerfile
-	case len(r.Debian) > 0:
-		return "debian " + strings.Join(r.Debian, " ")
-	}
-	return ""
-}
 
 // Images returns the digests of the images that nodes run, by what the file says of them, as far as
 // they have been found.
@@ -55,16 +44,14 @@ func (s *System) Provide(ctx context.Context, cluster string, progress io.Writer
 		return err
 	}
 	wanted := make(map[string]systemfile.Role)
-	for _, r := range s.file.Roles {
-		for i := range max(1, len(r.Each)) {
-			if name := imageOf(r.Node(i)); name != "" {
-				wanted[name] = r.Node(i)
-			}
-			if other := versionOf(r.Node(i), s.file.Upgrade); s.file.Upgrade != "" && r.Name == s.file.Clients && imageOf(other) != "" {
-				wanted[imageOf(other)] = other
-			}
+	for _, r := range s.file.Containers() {
+		wanted[r.ImageName()] = r
+		if s.file.Upgrade != "" && r.Name == s.file.Clients {
+			other := versionOf(r, s.file.Upgrade)
+			wanted[other.ImageName()] = other
 		}
 	}
+	delete(wanted, "")
 	if len(wanted) == 0 {
 		return nil
 	}
@@ -80,45 +67,80 @@ func (s *System) Provide(ctx context.Context, cluster string, progress io.Writer
 	if cluster != "docker" && cluster != harness.SSH {
 		return usage.Errorf("--cluster: %s given, and the nodes of %s run in containers (%s); use --cluster docker", cluster, s.Name(), first)
 	}
-	found := make(map[string]string)
-	for name, role := range wanted {
-		if found[name], err = s.provide(ctx, engine, role, progress); err != nil {
+	found, digests := make(map[string]image.InspectResponse), make(map[string]string)
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		if found[name], err = s.provide(ctx, engine, wanted[name], progress); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+		digests[name] = found[name].ID
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.images = found
-	return nil
+	s.images = digests
+	s.mu.Unlock()
+	return s.learn(found)
 }
 
-// provide returns the digest of the image of a role.
-func (s *System) provide(ctx context.Context, engine *dockerclient.Client, r systemfile.Role, progress io.Writer) (digest string, err error) {
-	if digest, recorded := s.recordedImage(imageOf(r)); recorded {
-		if _, err := engine.ImageInspect(ctx, digest); err != nil {
-			return "", fmt.Errorf("the recorded run used the image %.19s, which the engine does not have any more; make a new run from %s", digest, s.file.Path)
-		}
-		return digest, nil
+// provide returns the image of a role. In a replay that is the recorded one. If the engine lacks
+// it, it is pulled or built again, with a warning if it differs.
+func (s *System) provide(ctx context.Context, engine *dockerclient.Client, r systemfile.Role, progress io.Writer) (image.InspectResponse, error) {
+	digest, recorded := s.recordedImage(r.ImageName())
+	if !recorded {
+		return obtain(ctx, engine, r, progress)
 	}
-	name := r.Image
+	seen, err := engine.ImageInspect(ctx, digest)
+	if err != nil && r.Pin != "" {
+		seen, err = pull(ctx, engine, systemfile.Role{Image: r.Pin, Platform: r.Platform}, progress)
+	}
+	if err != nil {
+		seen, err = obtain(ctx, engine, r, progress)
+	}
+	if err != nil {
+		return seen, fmt.Errorf("the recorded run used the image %.19s, which the engine does not have any more, and it cannot be replaced: %w", digest, err)
+	}
+	if seen.ID != digest {
+		warning := fmt.Sprintf("%s: the recorded run used the image %.19s, which the engine does not have; this run uses %.19s, which may behave differently", r.ImageName(), digest, seen.ID)
+		s.file.Warnings = append(slices.Clip(s.file.Warnings), warning)
+	}
+	return seen, nil
+}
+
+// obtain builds or pulls the image of a role.
+func obtain(ctx context.Context, engine *dockerclient.Client, r systemfile.Role, progress io.Writer) (seen image.InspectResponse, err error) {
 	switch {
 	case r.Dockerfile != "":
 		fmt.Fprintf(progress, "building the image of %s\n", r.Dockerfile)
-		return docker.BuildDockerfile(ctx, engine, r.Dockerfile)
+		var f dockerfile.File
+		if f, err = dockerfile.Read(r.Dockerfile, r.Build); err == nil {
+			r.Image, err = docker.Build(ctx, engine, f, r.Platform)
+		}
 	case len(r.Debian) > 0:
-		if name, err = debian.Image(ctx, engine, r.Debian, progress); err != nil {
-			return "", err
-		}
+		r.Image, err = debian.Image(ctx, engine, r.Debian, progress)
+	default:
+		return pull(ctx, engine, r, progress)
 	}
-	seen, err := engine.ImageInspect(ctx, name)
-	if errdefs.IsNotFound(err) {
-		fmt.Fprintf(progress, "pulling the image %s\n", name)
-		if pulled := docker.Pull(ctx, engine, name); pulled != nil {
-			return "", fmt.Errorf("the engine does not have this image, and cannot get it: %w", pulled)
-		}
-		seen, err = engine.ImageInspect(ctx, name)
+	if err != nil {
+		return seen, err
 	}
-	return seen.ID, err
+	return engine.ImageInspect(ctx, r.Image)
+}
+
+// pull pulls the image of a role, unless the engine has it for the role's platform.
+func pull(ctx context.Context, engine *dockerclient.Client, r systemfile.Role, progress io.Writer) (image.InspectResponse, error) {
+	seen, err := engine.ImageInspect(ctx, r.Image)
+	if !errdefs.IsNotFound(err) && (err != nil || isFor(seen, r.Platform)) {
+		return seen, err
+	}
+	fmt.Fprintf(progress, "pulling the image %s\n", r.Image)
+	if err := docker.Pull(ctx, engine, r.Image, r.Platform); err != nil {
+		return seen, fmt.Errorf("the engine does not have this image, and cannot get it: %w", err)
+	}
+	return engine.ImageInspect(ctx, r.Image)
+}
+
+// isFor reports whether an image has the architecture of a platform, which may be empty.
+func isFor(seen image.InspectResponse, platform string) bool {
+	parts := strings.Split(strings.NewReplacer("x86_64", "amd64", "x86-64", "amd64", "aarch64", "arm64").Replace(platform), "/")
+	return platform == "" || platform == seen.Os || slices.Contains(parts, seen.Architecture)
 }
 
 func (s *System) recordedImage(name string) (digest string, ok bool) {
@@ -131,7 +153,7 @@ func (s *System) recordedImage(name string) (digest string, ok bool) {
 // image returns the image that a node of a role runs, by its digest once that is known; empty if
 // the node runs a program.
 func (s *System) image(r systemfile.Role) string {
-	name := imageOf(r)
+	name := r.ImageName()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return cmp.Or(s.images[name], name)

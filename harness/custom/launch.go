@@ -28,7 +28,8 @@ func (s *System) Launch(n harness.Node, all []harness.Node, t history.Test) (har
 	}
 	alike := s.ofRole(role.Name, all, t)
 	if role.First.IsZero() || alike[0].Name != n.Name {
-		return s.launch(role, role.Run, v, t)
+		l, err := s.launch(role, role.Run, v, t)
+		return l, errors.Join(err, s.compose(&l, n, all, t))
 	}
 	first, err := s.launch(role, role.First, v, t)
 	if err != nil || len(alike) == 1 && role.Run.IsZero() {
@@ -49,6 +50,9 @@ func (s *System) launch(r systemfile.Role, c systemfile.Command, v map[string]st
 		l.Root = root // of an unpacked package, which has libraries of its own
 	}
 	if l.Texts, err = texts(r, v); err != nil {
+		return l, err
+	}
+	if l.Container, err = containerOptions(r); err != nil {
 		return l, err
 	}
 	if r.Program != "" && s.needsShell(r) {

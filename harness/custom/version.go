@@ -25,9 +25,12 @@ func versionOf(r systemfile.Role, version string) systemfile.Role {
 	case r.Program != "":
 		r.Program = version
 	case r.Image != "":
-		r.Image = version
+		r.Image, r.Pin = version, ""
 	case r.Dockerfile != "":
-		r.Dockerfile = version
+		if r.Dockerfile = version; r.Build != nil {
+			build := *r.Build
+			build.Context, build.Inline, r.Build = "", "", &build
+		}
 	default:
 		r.Debian = strings.Fields(version)
 	}
@@ -62,7 +65,7 @@ const imageTime = 5 * time.Minute
 
 // find makes the image of a role unless there is one.
 func (s *System) find(r systemfile.Role) error {
-	name := imageOf(r)
+	name := r.ImageName()
 	if _, known := s.Images()[name]; known || name == "" {
 		return nil
 	}
@@ -73,13 +76,13 @@ func (s *System) find(r systemfile.Role) error {
 		return err
 	}
 	defer engine.Close()
-	digest, err := s.provide(ctx, engine, r, io.Discard)
+	seen, err := s.provide(ctx, engine, r, io.Discard)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.images = maps.Clone(s.images)
-	s.images[name] = digest
+	s.images[name] = seen.ID
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,23 +13,36 @@ import (
 	"sync"
 
 	"github.com/compose-spec/compose-go/v2/cli"
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/compose-spec/compose-go/v2/loader"
+	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
 	"go.yaml.in/yaml/v3"
+
+	"rift/internal/secret"
 )
 
 // composition is a Docker Compose file on its way to a system's file.
 type composition struct {
-	r        *reader
-	path     string
-	project  *types.Project
-	lines    map[string]int // of each field in the Compose file, such as services.db.image
-	warnings []string
+	r         *reader
+	path      string
+	project   *types.Project
+	lines     map[string]int // of each field in the Compose file, such as services.db.image
+	warnings  []string
+	warned    []string          // the topics of warnOnce
+	given     secret.Set        // see File.Given
+	variables map[string]string // that were interpolated
+	clients   string            // the service that the system file calls the store; may be empty
+
+	running []group // the roles of the test
+	jobs    []job
 }
 
-// compose reads a Docker Compose file; nil if that has mistakes.
-func (r *reader) compose(path string) *composition {
-	c := &composition{r: r, path: path, lines: make(map[string]int)}
+// compose reads a Docker Compose file; nil if that has mistakes. The profiles of the service
+// that clients talk to, which may be empty, are enabled.
+func (r *reader) compose(path, clients string) *composition {
+	c := &composition{r: r, path: path, clients: clients, lines: make(map[string]int), variables: make(map[string]string)}
 	text, err := readText(path)
 	if err != nil {
 		r.wrong(r.line("compose"), "compose", "%v", err)
@@ -44,6 +58,7 @@ func (r *reader) compose(path string) *composition {
 		r.mistakes = append(r.mistakes, Mistake{path, max(line, 1), field, why})
 		return nil
 	}
+	c.noteValues(c.variables)
 	return c
 }
 
@@ -72,30 +87,17 @@ func (c *composition) warn(field, format string, args ...any) {
 	c.warnings = append(c.warnings, fmt.Sprintf("%s:%d: %s: %s", c.path, c.lineOf(field), field, fmt.Sprintf(format, args...)))
 }
 
+// warnOnce is like warn for a topic that several services have.
+func (c *composition) warnOnce(topic, field, format string, args ...any) {
+	if !slices.Contains(c.warned, topic) {
+		c.warned = append(c.warned, topic)
+		c.warn(field, format, args...)
+	}
+}
+
 // refuse adds a mistake in the Compose file.
 func (c *composition) refuse(field, format string, args ...any) {
 	c.r.mistakes = append(c.r.mistakes, Mistake{c.path, c.lineOf(field), field, fmt.Sprintf(format, args...)})
-}
-
-// used are the attributes of services that Rift follows, and those that change nothing for it.
-var used = strings.Fields(`image build command entrypoint environment env_file ports expose user stop_signal
-	healthcheck deploy scale depends_on volumes hostname container_name configs secrets
-	networks restart labels logging init tty stdin_open attach profiles pull_policy platform
-	stop_grace_period develop extends links annotations`)
-
-// leftOut warns of the attributes of a service that Rift does not follow.
-func (c *composition) leftOut(service string) {
-	var others []string
-	for field := range c.lines {
-		attribute, ok := strings.CutPrefix(field, "services."+service+".")
-		if ok && !strings.Contains(attribute, ".") && !strings.HasPrefix(attribute, "x-") && !slices.Contains(used, attribute) {
-			others = append(others, attribute)
-		}
-	}
-	slices.Sort(others)
-	for _, attribute := range others {
-		c.warn("services."+service+"."+attribute, "left out")
-	}
 }
 
 // logs guards the log of the Compose library, which all of a program share.
@@ -115,12 +117,84 @@ func (c *composition) load() (*types.Project, error) {
 	if err != nil {
 		return nil, err
 	}
-	options, err := cli.NewProjectOptions([]string{path},
-		cli.WithWorkingDirectory(filepath.Dir(path)), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv)
+	options, err := cli.NewProjectOptions(withOverride(path),
+		cli.WithWorkingDirectory(filepath.Dir(path)), cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv, cli.WithDefaultProfiles(),
+		cli.WithLoadOptions(c.noteVariables))
 	if err != nil {
 		return nil, err
 	}
-	return options.LoadProject(context.Background())
+	project, err := options.LoadProject(context.Background())
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(project.DisabledServices)) {
+		if stem, _ := splitName(name); name == c.clients || stem == c.clients {
+			if project, err = project.WithServicesEnabled(name); err != nil {
+				return nil, err
+			}
+			return project.WithServicesEnvironmentResolved(false)
+		}
+	}
+	return project, nil
+}
+
+// withOverride returns a file, and the override file that `docker compose up` would merge into it.
+func withOverride(path string) []string {
+	if slices.Contains(cli.DefaultFileNames, filepath.Base(path)) {
+		for _, name := range cli.DefaultOverrideFileNames {
+			override := filepath.Join(filepath.Dir(path), name)
+			if _, err := os.Stat(override); err == nil {
+				return []string{path, override}
+			}
+		}
+	}
+	return []string{path}
+}
+
+// noteVariables has the values that are interpolated noted as secrets.
+func (c *composition) noteVariables(o *loader.Options) {
+	if o.Interpolate == nil {
+		return
+	}
+	substitute := o.Interpolate.Substitute
+	o.Interpolate.Substitute = func(text string, lookUp template.Mapping) (string, error) {
+		return substitute(text, func(name string) (string, bool) {
+			value, ok := lookUp(name)
+			c.variables[name] = value
+			return value, ok
+		})
+	}
+}
+
+// noteEnvironment notes as secrets the values that a service takes from its env files, and from the
+// environment without interpolation.
+func (c *composition) noteEnvironment(s types.ServiceConfig) {
+	values := make(map[string]string)
+	for _, file := range s.EnvFiles {
+		if f, err := os.Open(file.Path); err == nil { // it may be optional
+			_ = dotenv.ParseWithFormat(f, file.Path, values, c.project.Environment.Resolve, file.Format) // it has been parsed before
+			f.Close()
+		}
+	}
+	passed := maps.Clone(s.Environment)
+	if s.Build != nil {
+		passed = make(types.MappingWithEquals).OverrideBy(s.Build.Args).OverrideBy(s.Environment)
+	}
+	for name, v := range passed {
+		if v != nil && *v == c.project.Environment[name] {
+			values[name] = *v
+		}
+	}
+	c.noteValues(values)
+}
+
+// noteValues notes values as secrets, unless they evidently are none.
+func (c *composition) noteValues(values map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if !secret.IsPlain(name, values[name]) {
+			c.given.Add(name, values[name])
+		}
+	}
 }
 
 // hook takes the warnings of the Compose library.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"rift/internal/containerspec"
 )
 
 func TestComposeFileOfAKnownStoreNeedsNothingMore(t *testing.T) {
@@ -15,7 +17,7 @@ func TestComposeFileOfAKnownStoreNeedsNothingMore(t *testing.T) {
 services:
   db:
     image: registry.example/library/postgres:16
-    shm_size: 128mb
+    dns: 192.0.2.1
     entrypoint: [/entry, -x]
     command: -c fsync=$$on
     environment: {POSTGRES_USER: me, POSTGRES_PASSWORD: "a$$b"}
@@ -29,11 +31,19 @@ volumes: {data: }
 	if err != nil {
 		t.Fatal(err)
 	}
+	script, err := containerspec.ReadFiles(filepath.Join(filepath.Dir(path), "init.sql"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	want := Role{
 		Nodes: 1, Image: "registry.example/library/postgres:16", Entrypoint: "/entry",
 		Run: Command{Args: []string{"-x", "-c", "fsync=$$on"}}, Ready: Command{Script: "pg_isready"},
-		Env: map[string]string{"POSTGRES_USER": "me", "POSTGRES_PASSWORD": "a$$b"}, Files: map[string]string{"/init/a.sql": "select $$1"},
-		Volumes: []string{"/var/lib/postgresql/data"}, Names: []string{"db"}, Ports: Ports{5432, 5432}, Address: "$IP:5432", Stop: "SIGINT",
+		Env: map[string]string{"POSTGRES_USER": "me", "POSTGRES_PASSWORD": "a$$b"}, Files: map[string]string{},
+		Container: containerspec.Options{Mounts: []containerspec.Mount{
+			{Target: "/var/lib/postgresql/data", Volume: "data"},
+			{Target: "/init/a.sql", Place: containerspec.Aside, ReadOnly: true, Files: script},
+		}},
+		Names: []string{"db"}, Ports: Ports{5432, 5432}, Address: "$IP:5432", Stop: "SIGINT",
 	}
 	if len(f.Roles) != 1 || !reflect.DeepEqual(f.Roles[0], want) {
 		t.Errorf("got  %+v\nwant %+v", f.Roles, want)
@@ -42,7 +52,7 @@ volumes: {data: }
 		t.Errorf("client: %+v", f.Client.SQL)
 	}
 	if w := strings.Join(f.Warnings, "\n"); len(f.Warnings) != 2 ||
-		!strings.Contains(w, "docker-compose.yml:5: services.db.shm_size: left out") || !strings.Contains(w, "services.adminer: left out, since db") {
+		!strings.Contains(w, "docker-compose.yml:5: services.db.dns: left out") || !strings.Contains(w, "services.adminer: left out, since db") {
 		t.Errorf("warnings: %q", w)
 	}
 }

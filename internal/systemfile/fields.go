@@ -58,7 +58,7 @@ var (
 		has("user", text, func(r *Role, v string) { r.User = v }, "the user who runs the program and owns its data; default: root"),
 		has("env", mapping("texts by their names", variableName, anyText), func(r *Role, v []named[string]) { r.Env = toMap(v) }, "the environment of the program"),
 		has("files", mapping("templates by their paths in the node", text, text), func(r *Role, v []named[string]) { r.Files = toMap(v) }, "text files that a node gets: its path in the node, and a template's path or its text"),
-		has("volumes", list(volume, "a list of folders, such as /var/lib/redis"), func(r *Role, v []string) { r.Volumes = v }, "folders in which the image keeps the node's data; default: it uses $DATA"),
+		has("volumes", list(volume, "a list of folders, such as /var/lib/redis"), func(r *Role, v []string) { r.Volumes = v }, "further directories in which the node keeps data; $DATA and the image's own volumes are on its disk anyway"),
 		has("port", port, func(r *Role, v int) { r.Ports.Client = uint16(v) }, "the TCP port on which nodes serve clients and each other"),
 		has("ports", object("ports, such as {client: 8080, peer: 9000}", portFields), func(r *Role, v Ports) { r.Ports = v }, "the ports, if clients and other nodes use different ones"),
 		has("address", text, func(r *Role, v string) { r.Address = v }, "how a node is named in $PEERS; default: $IP and the port for other nodes"),

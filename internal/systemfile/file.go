@@ -1,7 +1,14 @@
 // Package systemfile reads the YAML files with which people describe the systems that they test.
 package systemfile
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"rift/internal/containerspec"
+	"rift/internal/secret"
+)
 
 // File is what a system's file says. Where the file leaves something out, it has the default. Paths
 // in the file start at its folder; here they can be opened from where Rift runs.
@@ -29,6 +36,10 @@ type File struct {
 	// what a Docker Compose file says and Rift leaves out, and what is probably misspelt, a line
 	// each
 	Warnings []string
+	// the addresses and subnets that a Docker Compose file gives its services
+	FixedIPs []FixedIP `json:",omitempty"`
+	// values from the environment and from other files that may be secrets; see File.Secrets
+	Given secret.Set `json:"-"`
 
 	OpTimeout time.Duration // after which an operation is indeterminate; 0: that of --op-timeout
 	SetupTime time.Duration // in which the cluster must have formed
@@ -49,6 +60,34 @@ type File struct {
 	Promises string            // the level of isolation that transactions have; empty: strict serializability
 }
 
+// FixedIP is an address that stands for that of a node, wherever the file has it.
+type FixedIP struct {
+	IP     string
+	Subnet string `json:",omitempty"` // which stands for that of the run
+	Role   string
+	Index  int // of the node in its role, from 0
+}
+
+// Containers returns all roles, their single nodes, and their jobs.
+func (f File) Containers() (all []Role) {
+	f.EachContainer(func(r *Role) { all = append(all, *r) })
+	return all
+}
+
+// EachContainer calls visit for all roles, their single nodes, and their jobs. Changes do not
+// affect copies of the file.
+func (f *File) EachContainer(visit func(*Role)) { f.Roles = visitRoles(f.Roles, visit) }
+
+func visitRoles(roles []Role, visit func(*Role)) []Role {
+	roles = slices.Clone(roles)
+	for i := range roles {
+		r := &roles[i]
+		visit(r)
+		r.Each, r.Before, r.After = visitRoles(r.Each, visit), visitRoles(r.Before, visit), visitRoles(r.After, visit)
+	}
+	return roles
+}
+
 // Role is one kind of node. Exactly one of Program, Image, Dockerfile and Debian is set.
 type Role struct {
 	Name  string // empty if the file has no roles
@@ -62,6 +101,14 @@ type Role struct {
 	Dockerfile string   // from which an image is built: a file, or a folder that has one
 	Debian     []string // packages of which an image is made
 
+	Build    *containerspec.Build `json:",omitempty"` // of Dockerfile; nil: the defaults
+	Platform string               `json:",omitempty"` // of the image, such as linux/amd64; empty: the engine's
+	// names the content that Image had in its registry when a run used it; may be empty
+	Pin       string                `json:",omitempty"`
+	Container containerspec.Options `json:",omitzero"`
+	// jobs that run once: before a node's first start, and after that of the role's last node
+	Before, After []Role `json:",omitempty"`
+
 	// path of the program in the image that takes the place of its entrypoint; empty: none does
 	Entrypoint string
 	Run        Command           // how a node is started
@@ -71,7 +118,7 @@ type Role struct {
 	// text files that a node gets: path in the node -> text, in which Variables are replaced. The
 	// path may use them, too.
 	Files map[string]string
-	// folders of the image that belong to the node's data; each is a folder in its data directory
+	// directories that belong to the node's data besides the image's own volumes
 	Volumes []string
 	Names   []string // by which other nodes find a node, besides its address
 	Ports   Ports
@@ -90,7 +137,26 @@ func (r Role) Node(i int) Role {
 	return r
 }
 
+// ImageName says in words which image the nodes of a role run; empty if they run a program.
+func (r Role) ImageName() (name string) {
+	switch {
+	case r.Image != "":
+		name = r.Image
+	case r.Dockerfile != "" && r.Build != nil:
+		name = "dockerfile " + r.Dockerfile + " of " + r.Build.Name
+	case r.Dockerfile != "":
+		name = "dockerfile " + r.Dockerfile
+	case len(r.Debian) > 0:
+		name = "debian " + strings.Join(r.Debian, " ")
+	}
+	if r.Platform != "" {
+		name += " for " + r.Platform
+	}
+	return name
+}
+
 // Ports are the TCP ports of a node. Every node has an address of its own, so all have the same.
+// They are 0 if a Docker Compose file names none.
 type Ports struct {
 	Client uint16 // for clients
 	Peer   uint16 // for other nodes; default: Client

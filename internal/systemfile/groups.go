@@ -1,6 +1,8 @@
 package systemfile
 
 import (
+	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,43 +11,69 @@ import (
 )
 
 // group is services that are nodes of one role: they have the same image, and names that differ in
-// their number.
+// a number or a final letter.
 type group struct {
 	name     string
 	image    string
 	services []types.ServiceConfig
 }
 
-// groups returns the roles of which a Compose file consists, in its order.
+// groups returns the roles of which a Compose file consists, in its order. Jobs are not among them.
 func (c *composition) groups() (all []group) {
 	for _, name := range c.inOrder() {
 		s := c.project.Services[name]
-		stem, image := strings.TrimRight(strings.TrimRight(name, "0123456789"), "-_."), s.Image
-		if s.Build != nil && image == "" {
-			image = s.Build.Context + " " + s.Build.Dockerfile
+		if c.isJob(s) {
+			continue
 		}
-		if stem == "" {
-			stem = name
-		}
-		i := slices.IndexFunc(all, func(g group) bool { return g.name == stem && g.image == image })
+		stem, _ := splitName(name)
+		i := slices.IndexFunc(all, func(g group) bool { return g.name == stem && g.image == imageOf(s) })
 		if i < 0 {
-			all, i = append(all, group{name: stem, image: image}), len(all)
+			all, i = append(all, group{name: stem, image: imageOf(s)}), len(all)
 		}
 		all[i].services = append(all[i].services, s)
 	}
 	for i, g := range all {
+		slices.SortStableFunc(g.services, func(a, b types.ServiceConfig) int {
+			_, x := splitName(a.Name)
+			_, y := splitName(b.Name)
+			return x - y
+		})
 		if len(g.services) == 1 {
 			all[i].name = g.services[0].Name
 		}
-		slices.SortStableFunc(g.services, func(a, b types.ServiceConfig) int { return ordinal(a.Name) - ordinal(b.Name) })
+	}
+	for i, g := range all {
+		if slices.IndexFunc(all, func(o group) bool { return o.name == g.name }) != i {
+			all[i].name = g.services[0].Name
+		}
 	}
 	return all
 }
 
-// ordinal returns the number at the end of a service's name.
-func ordinal(name string) int {
-	n, _ := strconv.Atoi(name[len(strings.TrimRight(name, "0123456789")):])
-	return n
+// imageOf returns what tells the image of a service from others.
+func imageOf(s types.ServiceConfig) string {
+	if s.Build != nil && s.Image == "" {
+		return s.Build.Context + " " + s.Build.Dockerfile
+	}
+	return s.Image
+}
+
+// numbered are the ways in which names count nodes: db1, db-a, node1-db.
+var numbered = []*regexp.Regexp{
+	regexp.MustCompile(`^(.*[^\d._-])[._-]*(\d+)()$`),
+	regexp.MustCompile(`^(.+)[._-]([a-i])()$`),
+	regexp.MustCompile(`^(.*[^\d._-])[._-]*(\d+)([._-]\D+)$`),
+}
+
+// splitName returns the name of a service without what counts it, and that as a number.
+func splitName(name string) (stem string, ordinal int) {
+	for _, pattern := range numbered {
+		if m := pattern.FindStringSubmatch(name); m != nil {
+			n, _ := strconv.ParseInt(m[2], 36, 32) // the order of digits and of letters is kept
+			return m[1] + m[3], int(n)
+		}
+	}
+	return name, 0
 }
 
 // has reports whether a service of this name is in the group, or the group has the name itself.
@@ -53,16 +81,14 @@ func (g group) has(name string) bool {
 	return g.name == name || slices.ContainsFunc(g.services, func(s types.ServiceConfig) bool { return s.Name == name })
 }
 
-// needed returns a group and those that its services depend on, which come first.
-func needed(all []group, of group, seen []string) (order []group) {
+// needed returns a group and those that it needs, which come first.
+func (c *composition) needed(all []group, of group, seen []string) (order []group) {
 	seen = append(seen, of.name)
 	for _, other := range all {
-		if slices.Contains(seen, other.name) || !slices.ContainsFunc(of.services, func(s types.ServiceConfig) bool {
-			return slices.ContainsFunc(s.GetDependencies(), other.has)
-		}) {
+		if slices.Contains(seen, other.name) || !c.dependsOn(of, other) && (!c.connectsTo(of, other) || c.reaches(all, other, of)) {
 			continue
 		}
-		for _, g := range needed(all, other, seen) {
+		for _, g := range c.needed(all, other, seen) {
 			if !slices.ContainsFunc(order, func(o group) bool { return o.name == g.name }) {
 				order = append(order, g)
 			}
@@ -71,24 +97,108 @@ func needed(all []group, of group, seen []string) (order []group) {
 	return append(order, of)
 }
 
+// dependsOn reports whether a group depends on another, by itself or through a job.
+func (c *composition) dependsOn(g, other group) bool {
+	return slices.ContainsFunc(slices.Concat(g.services, c.jobsBefore(g.services)), func(s types.ServiceConfig) bool {
+		return slices.ContainsFunc(s.GetDependencies(), other.has)
+	})
+}
+
+// reaches reports whether a chain of dependencies leads from one group to another.
+func (c *composition) reaches(all []group, from, to group) bool {
+	rest := slices.DeleteFunc(slices.Clone(all), func(g group) bool { return g.name == from.name })
+	return slices.ContainsFunc(rest, func(g group) bool {
+		return c.dependsOn(from, g) && (g.name == to.name || c.reaches(rest, g, to))
+	})
+}
+
+// namesHosts matches the names of settings whose values are hosts.
+var namesHosts = regexp.MustCompile(`(?i)host|addr|seed|node|peer|join|server|connect|endpoint|replicaof|slaveof`)
+
+// connectsTo reports whether a group's environment, command or bound files have another group as a
+// host. Many files leave out depends_on, since the store retries.
+func (c *composition) connectsTo(g, other group) bool {
+	var names []string
+	for _, s := range other.services {
+		for _, name := range c.names(s) {
+			names = append(names, regexp.QuoteMeta(name))
+		}
+	}
+	host := `(` + strings.Join(names, "|") + `)`
+	withPort := regexp.MustCompile(`(^|[\s=,;'"@]|//)` + host + `:\d`)
+	alone := regexp.MustCompile(`(^|[\s=,;'"@]|//)` + host + `($|[\s,;'"/])`)
+	is := func(setting, value string) bool {
+		return withPort.MatchString(value) || namesHosts.MatchString(setting) && alone.MatchString(value)
+	}
+	for _, s := range g.services {
+		for name, v := range s.Environment {
+			if v != nil && is(name, *v) {
+				return true
+			}
+		}
+		for _, v := range s.Volumes {
+			if v.Type == types.VolumeTypeBind && withPort.MatchString(configuration(v.Source)) {
+				return true
+			}
+		}
+		previous := ""
+		for _, word := range strings.Fields(strings.Join(slices.Concat(s.Entrypoint, s.Command), " ")) {
+			if flag, value, ok := strings.Cut(word, "="); ok && is(flag, value) || strings.HasPrefix(previous, "-") && is(previous, word) || is("", word) {
+				return true
+			}
+			previous = word
+		}
+	}
+	return false
+}
+
+var commentLine = regexp.MustCompile(`(?m)^\s*#.*$`)
+
+// configuration returns the text of a small file without its comments; empty for anything else.
+func configuration(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxSize || isOfMachine(path) {
+		return ""
+	}
+	text, _ := os.ReadFile(path) // the mount reports an error
+	return commentLine.ReplaceAllString(string(text), "")
+}
+
 // role makes a role of a group.
 func (c *composition) role(g group) Role {
-	for _, s := range g.services {
-		c.leftOut(s.Name)
-	}
-	if len(g.services) == 1 {
-		r := c.service(g.services[0])
-		r.Name = g.name
-		return r
-	}
-	var r Role
+	var each []Role
 	for _, s := range g.services {
 		one := c.service(s)
-		one.Name, one.Nodes = g.name, 1
-		r.Each = append(r.Each, one)
+		one.Name = g.name
+		for _, job := range c.jobsBefore([]types.ServiceConfig{s}) {
+			one.Before = append(one.Before, c.job(job))
+		}
+		c.awaited(&one, s, g)
+		if len(g.services) == 1 {
+			return one
+		}
+		if one.Nodes > 1 {
+			c.warn("services."+s.Name, "its replicas are left out: it is one node of %s", g.name)
+		}
+		one.Nodes = 1
+		each = append(each, one)
 	}
-	each := r.Each
-	r = each[0]
+	r := each[0]
 	r.Each, r.Nodes = each, len(each)
 	return r
+}
+
+// awaited has a node's start wait for its health check if another node of its group depends on
+// that. Between groups it needs nothing: a role is started when those before it serve.
+func (c *composition) awaited(r *Role, s types.ServiceConfig, g group) {
+	for _, other := range c.running {
+		for _, waiting := range other.services {
+			switch {
+			case waiting.DependsOn[s.Name].Condition != types.ServiceConditionHealthy:
+			case r.Ready.IsZero():
+				c.warn("services."+s.Name, "%s waits for its health check, but the file has none, and the image's is not used; add a healthcheck", waiting.Name)
+			case other.name == g.name:
+				r.Container.Healthy = healthCheck(s)
+			}
+		}
+	}
 }

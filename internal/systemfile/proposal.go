@@ -8,12 +8,13 @@ type Service struct {
 	Nodes  []string // the services that are its nodes
 	Ports  []uint16 // TCP ports that the file names
 	Client string   // the protocol, if the image is one that Rift knows: postgres, mysql, redis or etcd
+	Built  bool     // whether the file builds its image
 }
 
 // Services returns what could be the store in a Docker Compose file, the most likely one first.
 func Services(path string) (all []Service, err error) {
 	r := newReader(path)
-	c := r.compose(path)
+	c := r.compose(path, "")
 	if c == nil {
 		return nil, usage.Wrap(r.mistakes.sorted())
 	}
@@ -26,9 +27,7 @@ func Services(path string) (all []Service, err error) {
 		first = likely(groups)
 	}
 	for _, g := range groups {
-		var client Client
-		known(g, &client)
-		s := Service{Name: g.name, Ports: targets(g.services[0]), Client: client.protocol()}
+		s := Service{Name: g.name, Ports: targets(g.services[0]), Client: known(g).protocol, Built: g.services[0].Build != nil}
 		for _, node := range g.services {
 			s.Nodes = append(s.Nodes, node.Name)
 		}

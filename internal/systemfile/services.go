@@ -1,50 +1,47 @@
 package systemfile
 
 import (
+	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"rift/internal/containerspec"
 )
 
 // service makes a role with the nodes of one service.
 func (c *composition) service(s types.ServiceConfig) Role {
-	at := "services." + s.Name
+	c.leftOut(s)
 	r := Role{
-		Nodes: replicas(s), Image: s.Image, User: s.User, Stop: "SIGTERM",
+		Nodes: replicas(s), Image: s.Image, Platform: s.Platform, User: s.User, Stop: "SIGTERM",
 		Env: make(map[string]string), Files: make(map[string]string),
-		Run: Command{Args: literal(s.Command)},
+		Run: Command{Args: literal(s.Command)}, Names: c.names(s), Ready: ready(s.HealthCheck), Container: c.options(s),
 	}
 	if r.Nodes == 0 {
-		c.refuse(at, "0 replicas given; at least 1 wanted")
+		c.refuse("services."+s.Name, "0 replicas given; at least 1 wanted")
 	}
 	if s.StopSignal != "" {
 		r.Stop = "SIG" + strings.TrimPrefix(strings.ToUpper(s.StopSignal), "SIG")
 	}
-	if len(s.Entrypoint) > 0 {
-		r.Entrypoint, r.Run.Args = s.Entrypoint[0], slices.Concat(literal(s.Entrypoint[1:]), r.Run.Args)
+	// An empty entrypoint removes the image's, so that the command begins with the program.
+	if all := slices.Concat(s.Entrypoint, s.Command); s.Entrypoint != nil && len(all) > 0 {
+		r.Entrypoint, r.Run.Args = all[0], literal(all[1:])
 	}
 	for name, v := range s.Environment {
 		if v != nil {
 			r.Env[name] = escape(*v)
 		}
 	}
-	for _, name := range []string{s.Name, s.ContainerName, s.Hostname} {
-		if name != "" && !slices.Contains(r.Names, name) {
-			r.Names = append(r.Names, name)
-		}
+	if all := targets(s); len(all) > 0 {
+		r.Ports = Ports{Client: all[0], Peer: all[0]}
 	}
 	c.build(&r, s)
-	r.Ports = c.ports(s)
-	r.Ready = ready(s.HealthCheck)
-	for _, v := range s.Volumes {
-		c.volume(&r, at, v)
-	}
-	c.references(&r, s)
+	c.noteEnvironment(s)
 	return r
 }
 
@@ -69,36 +66,113 @@ func literal(args []string) (escaped []string) {
 	return escaped
 }
 
-// build finds the Dockerfile of a service. One that is built in another way must have been built.
+// names returns the host names under which other services find one.
+func (c *composition) names(s types.ServiceConfig) (unique []string) {
+	all := []string{s.Name, s.ContainerName, s.Hostname}
+	if s.Hostname != "" && s.DomainName != "" {
+		all = append(all, s.Hostname+"."+s.DomainName)
+	}
+	for _, network := range slices.Sorted(maps.Keys(s.Networks)) {
+		if n := s.Networks[network]; n != nil {
+			all = append(all, n.Aliases...)
+		}
+	}
+	for _, other := range c.inOrder() {
+		for _, link := range c.project.Services[other].Links {
+			if name, alias, _ := strings.Cut(link, ":"); name == s.Name {
+				all = append(all, alias)
+			}
+		}
+	}
+	for _, name := range all {
+		if name != "" && !slices.Contains(unique, name) {
+			unique = append(unique, name)
+		}
+	}
+	return unique
+}
+
+// options returns the settings of a service's containers.
+func (c *composition) options(s types.ServiceConfig) containerspec.Options {
+	at := "services." + s.Name
+	o := containerspec.Options{
+		Hostname: s.Hostname, Domain: s.DomainName, WorkDir: s.WorkingDir, Init: s.Init != nil && *s.Init, Stdin: s.StdinOpen,
+		Restart: restartPolicy(s) != "", CapAdd: s.CapAdd, CapDrop: s.CapDrop, GroupAdd: s.GroupAdd, Sysctls: s.Sysctls, ShmSize: int64(s.ShmSize),
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.ExtraHosts)) {
+		for _, address := range s.ExtraHosts[name] {
+			if address == "host-gateway" {
+				c.warn(at+".extra_hosts", "%s is left out: nodes cannot reach the services of this machine", name)
+			} else {
+				o.ExtraHosts = append(o.ExtraHosts, name+":"+address)
+			}
+		}
+	}
+	for _, option := range s.SecurityOpt {
+		if strings.HasPrefix(option, "seccomp") && !strings.HasSuffix(option, "unconfined") {
+			c.warn(at+".security_opt", "%s is left out: nodes get the engine's default profile", option)
+		} else {
+			o.SecurityOpt = append(o.SecurityOpt, option)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Ulimits)) {
+		u := s.Ulimits[name]
+		o.Ulimits = append(o.Ulimits, containerspec.Ulimit{Name: name, Soft: int64(cmp.Or(u.Single, u.Soft)), Hard: int64(cmp.Or(u.Single, u.Hard))})
+	}
+	c.mounts(&o, s)
+	return o
+}
+
+// restartPolicy returns when a service is restarted: "always", "on-failure", or "" for never.
+func restartPolicy(s types.ServiceConfig) string {
+	policy, _, _ := strings.Cut(s.Restart, ":")
+	if s.Deploy != nil && s.Deploy.RestartPolicy != nil {
+		policy = cmp.Or(s.Deploy.RestartPolicy.Condition, "any")
+	}
+	switch policy {
+	case "", "no", "none":
+		return ""
+	case "on-failure":
+		return policy
+	}
+	return "always"
+}
+
+// build finds the Dockerfile of a service. An image that only Docker's own command can build must
+// have been built.
 func (c *composition) build(r *Role, s types.ServiceConfig) {
-	b := s.Build
+	b, at := s.Build, "services."+s.Name+".build"
 	if b == nil {
+		return
+	}
+	if !filepath.IsAbs(b.Context) || len(b.Secrets)+len(b.SSH)+len(b.AdditionalContexts) > 0 {
+		r.Image = cmp.Or(r.Image, c.project.Name+"-"+s.Name)
+		c.warn(at, "left out, since it has a remote context, additional contexts, secrets or ssh; the image %s is used, which docker compose build makes", r.Image)
 		return
 	}
 	path := b.Dockerfile
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(b.Context, path)
 	}
-	if filepath.Dir(path) != filepath.Clean(b.Context) || b.Target != "" || len(b.Args) > 0 || b.DockerfileInline != "" {
-		if r.Image == "" {
-			r.Image = c.project.Name + "-" + s.Name
-		}
-		c.warn("services."+s.Name+".build", "left out; the image %s is used, which docker compose build makes", r.Image)
-		return
+	if b.DockerfileInline != "" {
+		path = b.Context
 	}
-	if _, err := os.Stat(path); err != nil {
-		c.refuse("services."+s.Name+".build", "there is no file %s", path)
+	if _, err := os.Stat(path); err != nil && r.Image != "" {
+		c.warn(at, "left out, since there is no file %s; the image %s is used", path, r.Image)
+		return
+	} else if err != nil {
+		c.refuse(at, "there is no file %s", path)
 	}
 	r.Image, r.Dockerfile = "", path
-}
-
-// ports returns the first port that a service names, for all.
-func (c *composition) ports(s types.ServiceConfig) Ports {
-	all := targets(s)
-	if len(all) == 0 {
-		return Ports{}
+	if filepath.Dir(path) == filepath.Clean(b.Context) && b.Target == "" && len(b.Args) == 0 {
+		return
 	}
-	return Ports{Client: all[0], Peer: all[0]}
+	r.Build = &containerspec.Build{Name: s.Name, Context: b.Context, Inline: b.DockerfileInline, Target: b.Target, Args: make(map[string]string)}
+	for name, v := range b.Args {
+		if v != nil {
+			r.Build.Args[name] = *v
+		}
+	}
 }
 
 // targets returns the TCP ports of a service that the file names.
@@ -124,94 +198,18 @@ func ready(h *types.HealthCheckConfig) Command {
 		return Command{}
 	}
 	if h.Test[0] == "CMD-SHELL" {
-		return Command{Script: h.Test[1]}
+		return Command{Script: strings.Join(h.Test[1:], " ")}
 	}
 	return Command{Args: literal(h.Test[1:])}
 }
 
-// volume makes a folder of the node's data, or files, of what a service mounts.
-func (c *composition) volume(r *Role, at string, v types.ServiceVolumeConfig) {
-	switch v.Type {
-	case types.VolumeTypeVolume:
-		r.Volumes = append(r.Volumes, v.Target)
-	case types.VolumeTypeBind:
-		files, whole := textFiles(v.Source)
-		if !whole {
-			c.warn(at+".volumes", "nodes begin with an empty folder %s, without what is in %s", v.Target, v.Source)
-		}
-		if len(files) == 0 {
-			r.Volumes = append(r.Volumes, v.Target)
-		}
-		for path, text := range files {
-			r.Files[filepath.Join(v.Target, path)] = escape(text)
-		}
-	default:
-		c.warn(at+".volumes", "%s is left out: a mount of type %s", v.Target, v.Type)
+// healthCheck returns a service's health check as a program and its arguments; nil if it has none.
+func healthCheck(s types.ServiceConfig) []string {
+	switch c := ready(s.HealthCheck); {
+	case c.IsZero():
+		return nil
+	case c.Script != "":
+		return []string{"/bin/sh", "-c", c.Script}
 	}
-}
-
-// textFiles returns the text files in a folder, or of one file, by their paths in it. Whole is
-// false if there is anything else, or too much.
-func textFiles(root string) (files map[string]string, whole bool) {
-	files = make(map[string]string)
-	size := 0
-	err := filepath.WalkDir(root, func(path string, entry os.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxSize {
-			return os.ErrInvalid
-		}
-		text, err := os.ReadFile(path)
-		if size += len(text); err != nil || size > maxSize || !utf8.Valid(text) {
-			return os.ErrInvalid
-		}
-		within, err := filepath.Rel(root, path)
-		files[within] = string(text)
-		return err
-	})
-	if os.IsNotExist(err) {
-		return nil, true // Docker makes an empty folder
-	}
-	if err != nil {
-		return nil, false
-	}
-	return files, true
-}
-
-// references adds the configs and secrets of a service to its files.
-func (c *composition) references(r *Role, s types.ServiceConfig) {
-	for _, ref := range s.Configs {
-		c.reference(r, "services."+s.Name+".configs", types.FileReferenceConfig(ref), types.FileObjectConfig(c.project.Configs[ref.Source]))
-	}
-	for _, ref := range s.Secrets {
-		if !filepath.IsAbs(ref.Target) {
-			ref.Target = filepath.Join("/run/secrets", filepath.Base(ref.Target))
-		}
-		if ref.Target == "/run/secrets" {
-			ref.Target = filepath.Join(ref.Target, ref.Source)
-		}
-		c.reference(r, "services."+s.Name+".secrets", types.FileReferenceConfig(ref), types.FileObjectConfig(c.project.Secrets[ref.Source]))
-	}
-}
-
-func (c *composition) reference(r *Role, at string, ref types.FileReferenceConfig, object types.FileObjectConfig) {
-	text := object.Content
-	if object.File != "" {
-		b, err := os.ReadFile(object.File)
-		if err != nil {
-			c.refuse(at, "%v", err)
-			return
-		}
-		text = string(b)
-	}
-	if bool(object.External) {
-		c.warn(at, "%s is left out: it is external", ref.Source)
-		return
-	}
-	to := ref.Target
-	if to == "" {
-		to = "/" + ref.Source
-	}
-	r.Files[to] = escape(text)
+	return s.HealthCheck.Test[1:]
 }

@@ -1,6 +1,9 @@
 package systemfile
 
 import (
+	"cmp"
+	"maps"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,7 +23,7 @@ func (r *reader) services(f *File, d *document) {
 	if file != r.path && !filepath.IsAbs(file) {
 		file = filepath.Join(filepath.Dir(r.path), file)
 	}
-	c := r.compose(file)
+	c := r.compose(file, f.Clients)
 	if c == nil {
 		return
 	}
@@ -30,44 +33,92 @@ func (r *reader) services(f *File, d *document) {
 		return
 	}
 	store, found := c.store(all, f)
-	if !found || len(r.only("", drivers)) == 0 && !known(store, &f.Client) {
+	if !found || len(r.only("", drivers)) == 0 && !speak(store, &f.Client) {
 		r.ask(c, f, all, store)
 		return
 	}
 	if len(r.only("", drivers)) > 0 {
 		r.client(f)
-		login(store, &f.Client)
 	}
 	r.templates(&d.role, "files")
-	used := needed(all, store, nil)
-	for _, g := range used {
-		f.Roles = append(f.Roles, c.composedRole(f, d, g, g.name == store.name))
+	c.running = c.needed(all, store, nil)
+	c.findJobs(store, f.Init.IsZero() && f.Setup.IsZero())
+	for _, g := range c.running {
+		role := c.composedRole(f, d, g, g.name == store.name)
+		f.Roles, f.Clients = append(f.Roles, role), role.Name // the store is the last
+		f.FixedIPs = append(f.FixedIPs, c.fixedIPs(g, role.Name)...)
 	}
-	f.Clients = store.name
-	if len(used) == 1 {
-		f.Clients = ""
-		f.Roles[0].rename("")
-	}
-	for _, g := range all {
-		if !slices.ContainsFunc(used, func(u group) bool { return u.name == g.name }) {
-			c.warn("services."+g.services[0].Name, "left out, since %s does not depend on it", store.name)
+	c.notRunning(store)
+	f.Given = c.given
+	for _, w := range c.warnings {
+		if !slices.Contains(f.Warnings, w) {
+			f.Warnings = append(f.Warnings, w)
 		}
 	}
-	f.Warnings = c.warnings
+}
+
+// notRunning warns of the services that are no part of the test.
+func (c *composition) notRunning(store group) {
+	for _, name := range c.inOrder() {
+		switch s := c.project.Services[name]; {
+		case c.runs(name):
+		case c.isJob(s):
+			c.warn("services."+name, "left out; if the store needs what it does, give that as init: or setup: in the system file")
+		default:
+			c.warn("services."+name, "left out, since %s does not depend on it", store.name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.project.DisabledServices)) {
+		c.warn("services."+name, "left out, since $COMPOSE_PROFILES has none of its profiles")
+	}
 }
 
 // composedRole makes a role of a group. What the system's file says of nodes is about the store.
 func (c *composition) composedRole(f *File, d *document, g group, isStore bool) Role {
 	role := c.role(g)
 	if isStore {
+		c.login(g, role, &f.Client)
 		c.r.override(&role, d.role)
 		c.storePorts(f, &role, g)
+		role.After = c.initializers()
 	}
 	role.defaults()
 	for i := range role.Each {
-		role.Each[i].Ports, role.Each[i].Address = role.Ports, role.Address
+		if isStore {
+			role.Each[i].Ports, role.Each[i].After = role.Ports, role.After
+		}
+		role.Each[i].defaults()
+	}
+	switch {
+	case len(c.running) == 1:
+		role.rename("")
+	case slices.ContainsFunc(Variables, func(v struct{ Name, Doc string }) bool { return v.Name == capitals(g.name) && v.Name != "OTHERS" }):
+		role.rename(g.name + "-service") // a role has a variable of its name
 	}
 	return role
+}
+
+// fixedIPs returns the addresses that the file gives the services of a group.
+func (c *composition) fixedIPs(g group, role string) (all []FixedIP) {
+	for i, s := range g.services {
+		for _, network := range slices.Sorted(maps.Keys(s.Networks)) {
+			if n := s.Networks[network]; n != nil && n.Ipv4Address != "" {
+				all = append(all, FixedIP{IP: n.Ipv4Address, Subnet: subnetOf(c.project.Networks[network], n.Ipv4Address), Role: role, Index: i})
+			}
+		}
+	}
+	return all
+}
+
+// subnetOf returns the subnet of a network that has an address; empty if the file names none.
+func subnetOf(network types.NetworkConfig, address string) string {
+	ip, _ := netip.ParseAddr(address) // no subnet contains an invalid one
+	for _, pool := range network.Ipam.Config {
+		if subnet, err := netip.ParsePrefix(pool.Subnet); err == nil && subnet.Contains(ip) {
+			return pool.Subnet
+		}
+	}
+	return ""
 }
 
 // rename gives a role and its nodes another name.
@@ -94,9 +145,12 @@ func (c *composition) store(all []group, f *File) (group, bool) {
 	}
 	var stores []group
 	for _, g := range all {
-		if known(g, new(Client)) {
+		if known(g).protocol != "" {
 			stores = append(stores, g)
 		}
+	}
+	if len(stores) > 1 {
+		stores = slices.DeleteFunc(stores, func(g group) bool { return known(g).variant })
 	}
 	if len(stores) != 1 {
 		return group{}, false
@@ -142,22 +196,39 @@ func (r *reader) override(role *Role, with Role) {
 	}
 }
 
-// storePorts finds the port for clients: the one that is given, that of the protocol, or the only
-// one of the service.
+// sentinelPort is where Redis Sentinel listens.
+const sentinelPort = 26379
+
+// storePorts finds the port for clients: the one that is given, that which the server is told, that
+// of the protocol, or the only one of the service. If the service names none, the image must.
 func (c *composition) storePorts(f *File, role *Role, store group) {
 	r, all := c.r, targets(store.services[0])
 	if r.given("port") || r.given("ports") {
 		r.ports(f, role, "")
 		return
 	}
-	if role.Ports = wellKnownPorts(f.Client); role.Ports.Client > 0 {
-		return
+	protocol, image := f.Client.protocol(), known(store)
+	if image.protocol != protocol {
+		image = knownImage{}
 	}
-	if len(all) != 1 {
+	told := func(i int) uint16 {
+		return cmp.Or(settings{store.services[i], role.Node(i)}.port(protocol), image.port)
+	}
+	ports := wellKnownPorts(f.Client)
+	switch {
+	case told(0) > 0:
+		ports = Ports{told(0), told(0)}
+	case len(all) == 1 && (ports.Client == 0 || protocol == "redis" && all[0] == sentinelPort):
+		ports = Ports{all[0], all[0]}
+	case ports.Client == 0 && len(all) > 1:
 		r.wrong(1, "port", "missing; the TCP port on which %s serves clients wanted; its service names %v", store.name, all)
-		return
 	}
-	role.Ports = Ports{all[0], all[0]}
+	for i, s := range store.services {
+		if port := told(i); port > 0 && port != ports.Client {
+			c.refuse("services."+s.Name, "it listens on port %d, and %s on %d; clients need the same port on all nodes, which have an address each", port, store.services[0].Name, ports.Client)
+		}
+	}
+	role.Ports = ports
 }
 
 // ask reports what a Compose file does not tell, with the lines that would.
@@ -175,7 +246,7 @@ func (r *reader) ask(c *composition, f *File, all []group, store group) {
 		missing = append(missing, "which service is the store")
 		lines = append(lines, "clients: "+store.name+"  # or "+strings.Join(others, ", "))
 	}
-	if len(r.only("", drivers)) == 0 && !known(store, &f.Client) {
+	if len(r.only("", drivers)) == 0 && known(store).protocol == "" {
 		missing = append(missing, "how clients talk to it")
 		if !r.given("port") && !r.given("ports") && len(targets(store.services[0])) != 1 {
 			lines = append(lines, "port: 8080")
@@ -190,10 +261,13 @@ func (r *reader) ask(c *composition, f *File, all []group, store group) {
 	r.wrong(r.line("compose"), "", "%s does not tell %s; %s:\n\n    %s\n", what, strings.Join(missing, " and "), to, strings.Join(lines, "\n    "))
 }
 
-// likely returns the group that is most likely the store: what keeps data, and what others depend
-// on; of several, what people build themselves.
+// likely returns the group that is most likely the store: a known one, what keeps data, and what
+// others depend on; of several, what people build themselves.
 func likely(all []group) group {
 	score := func(g group) (n int) {
+		if known(g).protocol != "" {
+			n += 8
+		}
 		if len(g.services[0].Volumes) > 0 {
 			n += 4
 		}

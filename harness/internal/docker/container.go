@@ -3,13 +3,12 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,6 +19,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/tags"
+	"rift/internal/containerspec"
 )
 
 // containerData is where a node's data directory is mounted in its container.
@@ -32,56 +32,12 @@ const containerAssertions = "/rift-assertions"
 // containerName is the name of a node's container.
 func (d *Hosts) containerName(node string) string { return d.tag + "-" + node }
 
-// makeContainer makes a node's container, and its image unless this run has built it before.
-func (d *Hosts) makeContainer(ctx context.Context, n *node, launch host.Launch) (*testcontainers.DockerContainer, error) {
-	i, err := d.imageOf(ctx, launch)
-	if err != nil {
-		return nil, err
-	}
-	launch.Env = slices.Concat(i.libraries.ImageEnv(), launch.Env)
-	c, err := testcontainers.GenericContainer(ctx, testcontainers.GenericContainerRequest{
-		Logger: debugLogger{d.log}, ContainerRequest: d.containerRequest(n, launch, i.name),
-	})
-	if err != nil {
-		return nil, fmt.Errorf("make the container of %s: %w", n.Name, err)
-	}
-	made, ok := c.(*testcontainers.DockerContainer)
-	if !ok {
-		return nil, fmt.Errorf("make the container of %s: testcontainers made a %T, not a Docker container", n.Name, c)
-	}
-	if err := d.furnish(ctx, made.GetContainerID(), n, launch); err != nil {
-		return nil, fmt.Errorf("make the container of %s: %w", n.Name, err)
-	}
-	return made, nil
-}
-
-// furnish gives a container that has just been made its user and its text files. The user owns the
-// node's data.
-func (d *Hosts) furnish(ctx context.Context, id string, n *node, launch host.Launch) (err error) {
-	if n.owner, err = d.userOf(ctx, id, launch.User); err != nil {
-		return err
-	}
-	if err := n.owner.Own(d.dataDir(n.Name)); err != nil {
-		return err
-	}
-	elsewhere := make(map[string]string)
-	for path, text := range launch.Texts {
-		if _, below := host.Below(n.Data, path); !below {
-			elsewhere[path] = text
-		}
-	}
-	return d.putFiles(ctx, id, elsewhere, n.owner)
-}
-
 // take has a node started in this way from now on, and makes its container.
 func (d *Hosts) take(ctx context.Context, n *node, launch host.Launch) error {
-	if err := d.makeVolumes(n, launch.Volumes); err != nil {
-		return err
-	}
-	now, first := launch.Now(n.Node, d.dataDir(n.Name), n.wiped)
-	made, err := d.makeContainer(ctx, n, now)
+	now, first := launch.For(launch.First != nil && n.unused(), n.wiped)
+	made, err := d.makeContainer(ctx, n, readdressed(now))
 	if err != nil {
-		return err
+		return fmt.Errorf("make the container of %s: %w", n.Name, err)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -89,51 +45,77 @@ func (d *Hosts) take(ctx context.Context, n *node, launch host.Launch) error {
 	return nil
 }
 
-// makeVolumes makes the folders for the volumes of a node's image. Whoever the image runs as may
-// write there.
-func (d *Hosts) makeVolumes(n *node, volumes []string) error {
-	for _, v := range volumes {
-		folder := d.volumeFolder(n, v)
-		if err := os.MkdirAll(folder, 0o777); err != nil {
-			return fmt.Errorf("make the volume %s of %s: %w", v, n.Name, err)
-		}
-		// a folder that is in use has the mode that the node's program gave it
-		if files, err := os.ReadDir(folder); len(files) > 0 || errors.Is(err, fs.ErrPermission) {
-			continue
-		}
-		if err := os.Chmod(folder, 0o777); err != nil {
-			return err
-		}
+// readdressed returns a launch in which fixed addresses are replaced by those of the run.
+func readdressed(l host.Launch) host.Launch {
+	m := l.Addresses
+	l.Args, l.Env, l.Container.ExtraHosts = m.ReplaceAll(l.Args), m.ReplaceAll(l.Env), m.ReplaceAll(l.Container.ExtraHosts)
+	l.Texts = maps.Clone(l.Texts)
+	for path, text := range l.Texts {
+		l.Texts[path] = m.Replace(text)
 	}
-	return nil
+	l.Container.Mounts = slices.Clone(l.Container.Mounts)
+	for i := range l.Container.Mounts {
+		files := slices.Clone(l.Container.Mounts[i].Files)
+		for j, f := range files {
+			if len(m) > 0 && f.Content.IsText() {
+				files[j].Content = containerspec.Content(m.Replace(string(f.Content)))
+			}
+		}
+		l.Container.Mounts[i].Files = files
+	}
+	return l
 }
 
-// volumeFolder returns the folder here that is a volume of a node's image. A volume at the path of
-// the data directory is the data directory.
-func (d *Hosts) volumeFolder(n *node, volume string) string {
-	if path.Clean(volume) == containerData {
-		return d.dataDir(n.Name)
+// makeContainer makes a container with its user, its mounts and its files, and its image unless
+// this run has built it before.
+func (d *Hosts) makeContainer(ctx context.Context, n *node, launch host.Launch) (*testcontainers.DockerContainer, error) {
+	i, err := d.imageOf(ctx, launch)
+	if err != nil {
+		return nil, err
 	}
-	return host.VolumeFolder(d.dataDir(n.Name), volume)
+	launch.Env = slices.Concat(i.libraries.ImageEnv(), launch.Env)
+	owner, accounts, err := d.userOf(ctx, i, launch.User)
+	if err != nil {
+		return nil, err
+	}
+	n.arrange(launch, i, owner)
+	if err := d.seed(ctx, n); err != nil {
+		return nil, err
+	}
+	c, err := testcontainers.GenericContainer(ctx, testcontainers.GenericContainerRequest{
+		Logger: debugLogger{d.log}, ContainerRequest: d.containerRequest(n, launch, i.name),
+	})
+	if err != nil {
+		return nil, err
+	}
+	made, ok := c.(*testcontainers.DockerContainer)
+	if !ok {
+		return nil, fmt.Errorf("testcontainers made a %T, not a Docker container", c)
+	}
+	return made, d.putFiles(ctx, made.GetContainerID(), append(accounts, n.copied...))
 }
 
 // refresh prepares a node for its next start with the data that it has now.
 func (d *Hosts) refresh(ctx context.Context, n *node) error {
-	if err := d.makeVolumes(n, n.launch.Volumes); err != nil {
-		return err
-	}
-	now, first := n.launch.Now(n.Node, d.dataDir(n.Name), n.wiped)
-	if first != n.first {
+	if _, first := n.launch.For(n.launch.First != nil && n.unused(), n.wiped); first != n.first {
 		if err := d.Relaunch(ctx, n.Name, n.launch); err != nil {
 			return err
 		}
 	}
-	return now.WriteTexts(n.Node, d.dataDir(n.Name), n.owner)
+	if err := d.seed(ctx, n); err != nil {
+		return err
+	}
+	return n.writeTexts()
 }
 
 func (d *Hosts) containerRequest(n *node, launch host.Launch, image string) testcontainers.ContainerRequest {
 	env := map[string]string{nameVariable: d.containerName(n.Name)}
-	for _, e := range append([]string{d.assertions.Env(containerAssertions)}, launch.Env...) {
+	binds := n.binds()
+	if n.disk != "" {
+		launch.Env = append([]string{d.assertions.Env(containerAssertions)}, launch.Env...)
+		binds = append(binds, d.assertions.Folder(n.Name)+":"+containerAssertions)
+	}
+	for _, e := range launch.Env {
 		k, v, _ := strings.Cut(e, "=")
 		env[k] = v
 	}
@@ -141,6 +123,7 @@ func (d *Hosts) containerRequest(n *node, launch host.Launch, image string) test
 	if launch.Program != "" {
 		entrypoint = []string{imageProgram(launch)}
 	}
+	o := launch.Container
 	return testcontainers.ContainerRequest{
 		Image:      image,
 		Name:       d.containerName(n.Name),
@@ -152,29 +135,37 @@ func (d *Hosts) containerRequest(n *node, launch host.Launch, image string) test
 		// the names of which the network's name server knows the node's address
 		NetworkAliases: map[string][]string{d.network.Name: launch.Names},
 		ConfigModifier: func(c *mobycontainer.Config) {
-			c.User = launch.User
+			c.User, c.WorkingDir, c.Domainname, c.OpenStdin = launch.User, o.WorkDir, o.Domain, o.Stdin
 			if launch.Image != "" {
-				c.Hostname = n.Name
+				c.Hostname = cmp.Or(o.Hostname, n.Name)
 				c.Healthcheck = &mobycontainer.HealthConfig{Test: []string{"NONE"}} // nobody asks for it
 			}
 		},
 		HostConfigModifier: func(h *mobycontainer.HostConfig) {
-			h.Resources, h.ExtraHosts = d.resources, d.others
-			h.Binds = []string{d.dataDir(n.Name) + ":" + containerData, d.assertions.Folder(n.Name) + ":" + containerAssertions}
-			for _, v := range launch.Volumes {
-				if folder := d.volumeFolder(n, v); folder != d.dataDir(n.Name) {
-					h.Binds = append(h.Binds, folder+":"+v)
-				}
-			}
+			h.Resources, h.ExtraHosts, h.Binds = d.resources, d.others, binds
 			// The data directory is this machine's, whose owners and labels an engine may keep from
 			// its containers.
 			h.UsernsMode, h.SecurityOpt = "host", []string{"label=disable"}
+			applyOptions(h, o)
 		},
 		EndpointSettingsModifier: func(m map[string]*mobynetwork.EndpointSettings) {
 			for _, e := range m {
 				e.IPAMConfig = &mobynetwork.EndpointIPAMConfig{IPv4Address: n.IP}
 			}
 		},
+	}
+}
+
+// applyOptions adds a container's options to its configuration.
+func applyOptions(h *mobycontainer.HostConfig, o containerspec.Options) {
+	h.ExtraHosts, h.SecurityOpt = slices.Concat(h.ExtraHosts, o.ExtraHosts), append(h.SecurityOpt, o.SecurityOpt...)
+	h.CapAdd, h.CapDrop, h.GroupAdd = o.CapAdd, o.CapDrop, o.GroupAdd
+	h.Tmpfs, h.Sysctls, h.ShmSize = o.Tmpfs, o.Sysctls, o.ShmSize
+	for _, u := range o.Ulimits {
+		h.Ulimits = append(h.Ulimits, &mobycontainer.Ulimit{Name: u.Name, Soft: u.Soft, Hard: u.Hard})
+	}
+	if o.Init {
+		h.Init = &o.Init
 	}
 }
 
@@ -198,7 +189,7 @@ func (d *Hosts) Relaunch(ctx context.Context, node string, l host.Launch) error 
 	n.container = nil
 	d.mu.Unlock()
 	if old != nil {
-		if err := d.engine.ContainerRemove(ctx, old.GetContainerID(), container.RemoveOptions{Force: true}); err != nil {
+		if err := d.engine.ContainerRemove(ctx, old.GetContainerID(), container.RemoveOptions{Force: true, RemoveVolumes: true}); err != nil {
 			return fmt.Errorf("relaunch %s: remove its container: %w", node, err)
 		}
 	}
@@ -215,7 +206,7 @@ func (d *Hosts) Wipe(_ context.Context, node string) error {
 		return fmt.Errorf("wipe %s: %w", node, err)
 	}
 	n.wiped = true
-	return host.EmptyFolder(d.dataDir(node))
+	return n.wipe()
 }
 
 // stopped returns a node that must not run.

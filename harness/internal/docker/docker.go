@@ -58,19 +58,34 @@ type Hosts struct {
 	digests map[string]string     // of the images, by name
 	built   map[string]builtImage // by program, root and files
 	nodes   map[string]*node
+
+	reading  sync.Mutex
+	readers  map[string]string // containers that are never started, by the image that is read
+	archives map[string][]byte // of small paths in images, by image and path
+
+	seeding  sync.Mutex
+	common   map[string]bool // the directories of shared volumes that have been seeded
+	prepared map[string]bool // the volumes that jobs have prepared for nodes, by name
+
+	jobs      sync.Mutex      // held while a job runs
+	done      map[string]bool // jobs, by name
+	lingering []*logFollower  // of jobs that still ran when they were healthy
 }
 
 // node is a node, and how it runs.
 type node struct {
 	host.Node
-	launch    host.Launch
-	wiped     bool
-	owner     host.Owner // of its data
-	first     bool       // whether the container is that of launch.First
-	container *testcontainers.DockerContainer
-	process   *host.Process // nil while it is down
-	group     string        // path of its control group while it runs; empty if it has none of its own
-	logs      *logFollower
+	storage
+	launch  host.Launch
+	wiped   bool
+	started bool // whether it has ever been started
+	// restarts it during the set-up; nil if nothing does
+	supervisor *supervisor
+	first      bool // whether the container is that of launch.First
+	container  *testcontainers.DockerContainer
+	process    *host.Process // nil while it is down
+	group      string        // path of its control group while it runs; empty if it has none of its own
+	logs       *logFollower
 }
 
 // New connects to the engine that the environment names; an error says why it does not answer.
@@ -93,6 +108,8 @@ func On(engine *dockerclient.Client, o host.Options) *Hosts {
 	return &Hosts{
 		tag: o.Tag, dir: o.Dir, data: o.Data, log: o.Log, engine: engine, disks: host.NewDisks(o), assertions: host.Assertions{Options: o},
 		shared: o.Network, digests: make(map[string]string), built: make(map[string]builtImage), nodes: make(map[string]*node),
+		readers: make(map[string]string), archives: make(map[string][]byte),
+		common: make(map[string]bool), prepared: make(map[string]bool), done: make(map[string]bool),
 	}
 }
 
@@ -124,7 +141,7 @@ func (d *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error)
 		if d.shared != nil {
 			n.IP = d.shared.Nodes[name]
 		}
-		d.nodes[name] = &node{Node: n}
+		d.nodes[name] = &node{Node: n, storage: d.newStorage(name, d.dataDir(name))}
 		nodes = append(nodes, n)
 	}
 	return nodes, nil
@@ -147,12 +164,21 @@ func (d *Hosts) Prepare(ctx context.Context, launches map[string]host.Launch) er
 	return nil
 }
 
-// Start starts a node's container.
+// Start starts a node's container. The first start also runs the node's jobs.
 func (d *Hosts) Start(ctx context.Context, node string) error {
 	n, err := d.node(node)
 	if err != nil {
 		return err
 	}
+	if !n.started {
+		n.started = true
+		return d.firstStart(ctx, n)
+	}
+	return d.start(ctx, n)
+}
+
+func (d *Hosts) start(ctx context.Context, n *node) error {
+	node := n.Name
 	if err := d.assertions.Keep(node); err != nil {
 		return err
 	}
@@ -192,7 +218,12 @@ func (d *Hosts) Kill(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	id := n.container.GetContainerID()
+	d.endSupervision(n)
+	return d.kill(ctx, n)
+}
+
+func (d *Hosts) kill(ctx context.Context, n *node) error {
+	node, id := n.Name, n.container.GetContainerID()
 	d.mu.Lock()
 	group := n.group
 	d.mu.Unlock()
@@ -226,13 +257,17 @@ func (d *Hosts) release(n *node) {
 	}
 }
 
-// Host is the node's process, if it runs.
+// Host is the node's process, if it runs. A node that is being restarted during the set-up counts
+// as running, and has no process.
 func (d *Hosts) Host(node string) (nemesis.Host, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.nodes[node]
-	if n == nil || n.process == nil || n.process.Ended() {
+	if n == nil {
 		return nemesis.Host{}, false
+	}
+	if n.process == nil || n.process.Ended() {
+		return nemesis.Host{}, n.supervisor.active()
 	}
 	pid := n.process.PID
 	return nemesis.Host{Node: node, PID: pid, NetNS: fmt.Sprintf("/proc/%d/ns/net", pid), Cgroup: n.group, IP: n.IP, Image: imageName(n), Stop: n.launch.Stop}, true
@@ -268,10 +303,16 @@ func (d *Hosts) Describe() map[string]string {
 // Close removes the containers, the network and the data. It goes by the labels: if the run was
 // interrupted, the engine may have made something without an answer.
 func (d *Hosts) Close(ctx context.Context) error {
+	for _, n := range d.nodes {
+		d.endSupervision(n)
+	}
 	_, err := removeLabelled(ctx, d.engine, func(labels map[string]string) bool { return labels[labelTag] == d.tag })
 	for _, n := range d.nodes {
 		d.release(n)
 		err = errors.Join(err, d.assertions.Keep(n.Name))
+	}
+	for _, logs := range d.lingering {
+		logs.wait()
 	}
 	return errors.Join(err, d.disks.Close(), os.RemoveAll(d.data), d.engine.Close())
 }

@@ -82,7 +82,7 @@ func TestVolumesAreBelowTheDataDirectory(t *testing.T) {
 	hosttest.Await(t, nodes[0])
 	h, _ := d.Host("n1")
 	inside := fmt.Sprintf("/proc/%d/root", h.PID)
-	for volume, folder := range map[string]string{"/data": "", "/data/db": "data-db", "/var/lib/store": "var-lib-store"} {
+	for volume, folder := range map[string]string{"/data": "data", "/data/db": "data-db", "/var/lib/store": "var-lib-store"} {
 		if err := os.WriteFile(filepath.Join(inside, volume, "kept"), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}

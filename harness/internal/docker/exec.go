@@ -24,8 +24,13 @@ func (d *Hosts) Exec(ctx context.Context, node string, command, env []string) ([
 	if err != nil {
 		return nil, err
 	}
+	return d.exec(ctx, n, command, env)
+}
+
+func (d *Hosts) exec(ctx context.Context, n *node, command, env []string) ([]byte, error) {
+	addresses := n.launch.Addresses
 	made, err := d.engine.ContainerExecCreate(ctx, n.container.GetContainerID(), container.ExecOptions{
-		Cmd: command, Env: env, User: n.launch.User, AttachStdout: true, AttachStderr: true,
+		Cmd: addresses.ReplaceAll(command), Env: addresses.ReplaceAll(env), User: n.launch.User, AttachStdout: true, AttachStderr: true,
 	})
 	if err != nil {
 		return nil, err

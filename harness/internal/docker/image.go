@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,10 +36,12 @@ func imageProgram(l host.Launch) string {
 	return "/" + filepath.Base(l.Program)
 }
 
-// builtImage is an image that this run has built, and the libraries that its program finds in it.
+// builtImage is an image that containers are made of.
 type builtImage struct {
 	name      string
-	libraries libraries.Set
+	libraries libraries.Set // that its program finds in it, if this run has built it
+	user      string        // its USER
+	volumes   []string      // its VOLUMEs, sorted
 }
 
 // imageOf returns the image for a node, and builds it unless this run has done so before.
@@ -82,7 +85,11 @@ func (d *Hosts) ownImage(ctx context.Context, name string) (builtImage, error) {
 		defer d.mu.Unlock()
 		d.digests[name] = seen.ID
 	}
-	return builtImage{name: seen.ID}, nil
+	i := builtImage{name: seen.ID}
+	if seen.Config != nil {
+		i.user, i.volumes = seen.Config.User, slices.Sorted(maps.Keys(seen.Config.Volumes))
+	}
+	return i, nil
 }
 
 // buildImage builds the image of a program and the files and libraries that it needs, unless the

@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/internal/agent"
+	"rift/internal/dockerfile"
 )
 
 // errLinux is the error of all that this package cannot do here: an engine on this platform has its
@@ -36,10 +37,10 @@ func Beside(context.Context, *dockerclient.Client, []string, agent.Side) (int, e
 // Sweep fails on this platform.
 func Sweep(context.Context, *dockerclient.Client) ([]string, error) { return nil, errLinux }
 
-// BuildDockerfile fails on this platform.
-func BuildDockerfile(context.Context, *dockerclient.Client, string) (string, error) {
+// Build fails on this platform.
+func Build(context.Context, *dockerclient.Client, dockerfile.File, string) (string, error) {
 	return "", errLinux
 }
 
 // Pull fails on this platform.
-func Pull(context.Context, *dockerclient.Client, string) error { return errLinux }
+func Pull(context.Context, *dockerclient.Client, string, string) error { return errLinux }

@@ -15,9 +15,14 @@ func EmptyFolder(dir string) error {
 	for _, e := range entries {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, e.Name())))
 	}
+	return errors.Join(append(errs, SyncFolder(dir))...)
+}
+
+// SyncFolder makes the names in a directory durable.
+func SyncFolder(dir string) error {
 	f, err := os.Open(dir)
-	if err == nil {
-		err = errors.Join(f.Sync(), f.Close())
+	if err != nil {
+		return err
 	}
-	return errors.Join(append(errs, err)...)
+	return errors.Join(f.Sync(), f.Close())
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
+	"rift/internal/containerspec"
 	"rift/nemesis"
 )
 
@@ -44,7 +45,8 @@ type Launch struct {
 	Stop  string // the signal that asks the program to stop; empty: SIGTERM
 	// text files that the node gets, rewritten at each start: path as the node sees it -> content
 	Texts map[string]string
-	// folders of the image that belong to the node's data: each is a folder in its data directory
+	// directories that belong to the node's data besides the image's own volumes; all of them are
+	// on the node's disk
 	Volumes []string
 	Names   []string // by which other nodes find this one, where the cluster can do that
 	// how the node is started in place of all this as long as its data directory is empty; nil: in
@@ -52,6 +54,21 @@ type Launch struct {
 	First      *Launch
 	FirstAgain bool  // whether First is also used after the node's data have been wiped
 	Pods       *Pods // how the nodes run on Kubernetes; nil: they cannot
+
+	// The rest applies only to nodes in containers.
+
+	Container containerspec.Options
+	// applied to the node's arguments, environment and text files, and to commands beside it
+	Addresses containerspec.AddressMap
+	// jobs that run, in this order, before and after the node's first start
+	Before, After []Job
+}
+
+// Job is a container that runs once for a cluster, however many launches name it. It must exit with
+// code 0, or else become healthy if its options have a command for that.
+type Job struct {
+	Name   string
+	Launch Launch
 }
 
 // Executor is a Hosts that can carry out commands beside a running node.

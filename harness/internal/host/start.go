@@ -11,7 +11,12 @@ import (
 // Now returns how a node is started with the data that it has now, and whether that is First. data
 // is its data directory here, and wiped whether it has lost what was in there.
 func (l Launch) Now(n Node, data string, wiped bool) (now Launch, first bool) {
-	if l.First == nil || wiped && !l.FirstAgain || !l.empty(n, data) {
+	return l.For(l.First != nil && l.empty(n, data), wiped)
+}
+
+// For is like Now for a caller that knows whether the node has no data.
+func (l Launch) For(empty, wiped bool) (now Launch, first bool) {
+	if l.First == nil || wiped && !l.FirstAgain || !empty {
 		return l, false
 	}
 	return *l.First, true
@@ -45,18 +50,12 @@ func Below(folder, path string) (rel string, ok bool) {
 func (l Launch) WriteTexts(n Node, data string, owner Owner) error {
 	for path, text := range l.Texts {
 		if below, ok := Below(n.Data, path); ok {
-			if err := owner.write(data, below, text); err != nil {
+			if err := owner.WriteText(data, below, text); err != nil {
 				return fmt.Errorf("write %s for %s: %w", path, n.Name, err)
 			}
 		}
 	}
 	return nil
-}
-
-// VolumeFolder returns the folder in a node's data directory, data here, that takes the place of a
-// folder of its image.
-func VolumeFolder(data, volume string) string {
-	return filepath.Join(data, strings.ReplaceAll(strings.Trim(volume, "/"), "/", "-"))
 }
 
 // Owner is whom files belong to.
@@ -70,8 +69,8 @@ func (o Owner) Own(path string) error {
 	return os.Lchown(path, o.UID, o.GID)
 }
 
-// write writes a text file below a folder, with the folders that it needs.
-func (o Owner) write(folder, below, text string) error {
+// WriteText writes a text file below a directory, with the directories that it needs.
+func (o Owner) WriteText(folder, below, text string) error {
 	path := folder
 	for part := range strings.SplitSeq(filepath.Dir(below), string(filepath.Separator)) {
 		path = filepath.Join(path, part)

@@ -1,0 +1,97 @@
+package custom
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"rift/harness/history"
+	"rift/internal/secret"
+	"rift/internal/systemfile"
+	"rift/internal/usage"
+)
+
+// Secrets returns the values that must not be stored with a test of the system: those of its file,
+// and of options that are set. Some may be as short as "1"; package secret knows where such a value
+// can be replaced.
+func (s *System) Secrets(t history.Test) []string {
+	all := s.file.Secrets()
+	for _, o := range s.file.Options {
+		if value := t.Options[o.Name]; o.IsSecret(value) {
+			all.Add(o.Name, value)
+		}
+	}
+	return all.Values()
+}
+
+// TakeSecrets moves the options that are secrets out of a test, which is stored as it is, and makes
+// them defaults of the system's file. It returns all options as a command may show them, with
+// placeholders. An option that is given as a placeholder gets its value from the environment.
+func (s *System) TakeSecrets(t *history.Test) (shown map[string]string, err error) {
+	shown, t.Options = maps.Clone(t.Options), maps.Clone(t.Options)
+	f := s.file
+	f.Options, f.Given = slices.Clone(f.Options), slices.Clone(f.Given)
+	for i, o := range f.Options {
+		if !o.IsSecret(t.Options[o.Name]) {
+			continue
+		}
+		value, err := secretOption(o.Name, t.Options[o.Name])
+		if err != nil {
+			return nil, err
+		}
+		name := secret.OptionName(o.Name)
+		f.Options[i].Default, shown[o.Name] = value, secret.Placeholder(name)
+		f.Given.Add(name, value)
+		delete(t.Options, o.Name)
+	}
+	if len(t.Options) == len(shown) {
+		return shown, nil
+	}
+	return shown, s.use(f)
+}
+
+// ExportSecrets replaces the options that are secrets with placeholders, and puts their values into
+// the environment, where TakeSecrets finds them in child processes.
+func (s *System) ExportSecrets(options map[string]string) error {
+	for _, o := range s.file.Options {
+		if !o.IsSecret(options[o.Name]) {
+			continue
+		}
+		value, err := secretOption(o.Name, options[o.Name])
+		if err != nil {
+			return err
+		}
+		name := secret.OptionName(o.Name)
+		if err := os.Setenv(secret.Variable(name), value); err != nil {
+			return fmt.Errorf("--set %s: %w", o.Name, err)
+		}
+		options[o.Name] = secret.Placeholder(name)
+	}
+	return nil
+}
+
+// secretOption returns the value of an option that may be given as a placeholder.
+func secretOption(option, given string) (string, error) {
+	name := secret.OptionName(option)
+	if given != secret.Placeholder(name) {
+		return given, nil
+	}
+	value, err := secret.FromEnv(name)
+	if err == nil && value == "" {
+		err = fmt.Errorf("--set %s: its value is a secret, which was not stored; put it in $%s", option, secret.Variable(name))
+	}
+	if err != nil {
+		return "", usage.Wrap(err)
+	}
+	return value, nil
+}
+
+// use replaces the system's file with one that has been completed. No run may be in progress.
+func (s *System) use(f systemfile.File) error {
+	d, err := driverOf(f)
+	if err == nil {
+		s.file, s.driver = f, d
+	}
+	return err
+}
