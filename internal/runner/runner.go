@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
@@ -48,6 +49,10 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	if err := harness.CheckStore(r.Store); err != nil {
 		return judge.Outcome{}, err
 	}
+	shown, secrets, err := takeSecrets(&s)
+	if err != nil {
+		return judge.Outcome{}, err
+	}
 	fmt.Fprintf(r.Out, "seed %d\n", s.Test.Seed)
 	r.Sweep(ctx)
 	owner, err := harness.Claim()
@@ -63,7 +68,13 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	if err != nil {
 		return judge.Outcome{}, errors.Join(err, owner.Release())
 	}
-	failed := r.carryOut(ctx, s, owner.Tag, dir)
+	failed := r.carryOut(ctx, prepared{s, shown}, owner.Tag, dir)
+	if secrets != nil {
+		failed = secrets.Error(failed)
+		if err := redact(dir, secrets); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			failed = errors.Join(failed, fmt.Errorf("remove secrets from %s: %w", dir, err))
+		}
+	}
 	release()
 	if err := owner.Release(); err != nil {
 		r.Log.Warn("give the run's tag back", "error", err)
@@ -102,9 +113,15 @@ func (r Runner) provide(ctx context.Context, s harness.System, hosts harness.Hos
 	if !ok {
 		return nil
 	}
-	for _, warning := range d.Warnings() {
-		fmt.Fprintln(r.Err, "rift:", warning)
+	warned := 0
+	warn := func() {
+		for _, warning := range d.Warnings()[warned:] {
+			fmt.Fprintln(r.Err, "rift:", warning)
+			warned++
+		}
 	}
+	warn()
+	defer warn() // of the images
 	if err := d.Provide(ctx, hosts.Kind(), r.Out); err != nil {
 		return err
 	}
@@ -124,8 +141,14 @@ func (r Runner) copyImages(ctx context.Context, s harness.System, hosts harness.
 	return to.UseImages(ctx, slices.Sorted(maps.Values(from.Images())))
 }
 
+// prepared is a run whose test has no secrets.
+type prepared struct {
+	runspec.Spec
+	options map[string]string // as its commands show them, with placeholders for secrets
+}
+
 // carryOut makes the run that has this tag and this folder.
-func (r Runner) carryOut(ctx context.Context, s runspec.Spec, tag, dir string) error {
+func (r Runner) carryOut(ctx context.Context, s prepared, tag, dir string) error {
 	hosts, err := r.chooseHosts(ctx, harness.HostsOptions{
 		Tag: tag, Dir: dir, Data: filepath.Join(harness.DataRoot(), tag), Log: r.Log,
 		Disk: harness.DiskOptions{Model: s.Test.Disk, DurableAfter: time.Duration(s.Test.DurableAfter)},
@@ -153,13 +176,15 @@ func (r Runner) carryOut(ctx context.Context, s runspec.Spec, tag, dir string) e
 }
 
 // writeFolder writes what a run will do into its folder, and makes that the latest.
-func (r Runner) writeFolder(dir string, s *runspec.Spec, plan history.Plan) error {
+func (r Runner) writeFolder(dir string, s *prepared, plan history.Plan) error {
 	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {
 		return err
 	}
-	s.Test.Command = runspec.Command(s.Test, s.Program, filepath.Join(dir, history.PlanTextFile))
+	shown := s.Test
+	shown.Options = s.options
+	s.Test.Command = runspec.Command(shown, s.Program, filepath.Join(dir, history.PlanTextFile))
 	if len(plan.Faults) > 0 {
-		s.Test.Replay = runspec.RanCommand(s.Test, s.Program, filepath.Join(dir, history.RanFile))
+		s.Test.Replay = runspec.RanCommand(shown, s.Program, filepath.Join(dir, history.RanFile))
 	}
 	if err := runspec.KeepProgram(dir, s.Program, &s.Test); err != nil {
 		return err

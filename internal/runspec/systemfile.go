@@ -13,6 +13,7 @@ import (
 	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
+	"rift/internal/secret"
 	"rift/internal/systemfile"
 	"rift/internal/usage"
 )
@@ -29,6 +30,9 @@ type kept struct {
 	Programs []history.Program `json:"programs,omitempty"`
 	// digests of the images that nodes ran, by what the file says of them
 	Images map[string]string `json:"images,omitempty"`
+	// the names of the secrets, for which File has placeholders
+	Secrets []string `json:"secrets,omitempty"`
+	Inputs  *inputs  `json:"inputs,omitempty"`
 }
 
 // readSystem returns the system that a file describes, or that a run's folder has kept. Its nodes
@@ -74,8 +78,9 @@ func replaceProgram(f *systemfile.File, program string) error {
 	return nil
 }
 
-// KeepSystem writes into a run's folder the file that describes the system, and keeps the programs
-// that it names. It does nothing for a system that no file describes.
+// KeepSystem writes into a run's folder the file that describes the system, without its secrets,
+// and keeps the programs and files that it needs. It does nothing for a system that no file
+// describes.
 func KeepSystem(dir string, s harness.System, t *history.Test) error {
 	c, ok := s.(*custom.System)
 	if !ok {
@@ -92,6 +97,7 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 	if k.File.Path, err = filepath.Abs(k.File.Path); err != nil {
 		return err
 	}
+	secrets := k.File.Secrets()
 	for _, path := range programsOf(&k.File) {
 		if *path, err = filepath.Abs(*path); err != nil {
 			return err
@@ -102,12 +108,40 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 		}
 		if !slices.ContainsFunc(k.Programs, func(p history.Program) bool { return p.Path == *path }) {
 			k.Programs = append(k.Programs, history.Program{Path: *path, SHA256: sum})
+			if hasSecret(*path, secrets) {
+				continue
+			}
 			if err := keepFile(*path, keptPath(dir, k.Programs[len(k.Programs)-1])); err != nil {
 				return fmt.Errorf("keep the programs of %s: %w", k.File.Name, err)
 			}
 		}
 	}
+	if k.Inputs, err = keepInputs(dir, k.File, secrets); err != nil {
+		return fmt.Errorf("keep the files of %s: %w", k.File.Name, err)
+	}
+	k.File, k.Secrets = k.File.Concealed()
 	return history.WriteJSON(filepath.Join(dir, history.SystemFile), k)
+}
+
+// hasSecret reports whether a program is a script, or another small file, with a secret in it.
+func hasSecret(path string, secrets secret.Set) bool {
+	if info, err := os.Stat(path); err != nil || info.Size() > maxScript {
+		return false
+	}
+	content, err := os.ReadFile(path)
+	return err == nil && secrets.InFile(path, string(content))
+}
+
+// isInstalled reports whether a program belongs to the machine, and not to the system in home.
+func isInstalled(path, home string) bool {
+	under := func(dir string) bool { return strings.HasPrefix(path, dir+"/") }
+	return !under(home) && slices.ContainsFunc([]string{"/usr", "/bin", "/snap", "/nix"}, under)
+}
+
+// isInterpreter reports whether the first word of a client's command is an installed program that
+// runs the rest. A copy of it would not work on another machine, which has its own.
+func isInterpreter(f *systemfile.File) bool {
+	return len(f.Client.Command) > 1 && isInstalled(f.Client.Command[0], filepath.Dir(f.Path))
 }
 
 // keptPath is where a run's folder has a program, if it is kept there.
@@ -129,7 +163,7 @@ func programsOf(f *systemfile.File) (paths []*string) {
 		if !filepath.IsAbs(word) {
 			word = filepath.Join(filepath.Dir(f.Path), word)
 		}
-		if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() {
+		if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() && (i > 0 || !isInterpreter(f)) {
 			f.Client.Command[i] = word
 			paths = append(paths, &f.Client.Command[i])
 		}
@@ -151,9 +185,19 @@ func readKept(path, program string) (k kept, err error) {
 	if len(k.File.Roles) == 0 {
 		return k, fmt.Errorf("%s: it describes no system", path)
 	}
-	places := wordsOf(&k.File)
+	dir := filepath.Dir(path)
+	if err := k.reveal(dir); err != nil {
+		return k, err
+	}
+	if isInterpreter(&k.File) && !isFile(k.File.Client.Command[0]) {
+		k.File.Client.Command[0] = filepath.Base(k.File.Client.Command[0]) // wherever $PATH has it
+	}
+	moved, places := k.relocate(dir), wordsOf(&k.File)
 	for _, p := range k.Programs {
-		found, err := findKept(filepath.Dir(path), p)
+		if !slices.ContainsFunc(places, func(place *string) bool { return *place == p.Path }) || isInterpreter(&k.File) && p.Path == k.File.Client.Command[0] {
+			continue // earlier versions kept the interpreter
+		}
+		found, err := findKept(dir, p, moved(p.Path))
 		if err != nil && program == "" {
 			return k, err
 		}
@@ -177,10 +221,11 @@ func wordsOf(f *systemfile.File) (words []*string) {
 	return words
 }
 
-// findKept returns the path of a program that a run used, with the same content.
-func findKept(dir string, p history.Program) (string, error) {
-	why := "is not there any more"
-	for _, path := range []string{p.Path, keptPath(dir, p)} {
+// findKept returns the path of a program that a run used, with the same content. It looks first
+// among the run's other inputs.
+func findKept(dir string, p history.Program, amongInputs string) (string, error) {
+	why := "is not there any more (a run keeps no copy of a file with a secret, nor of every large one)"
+	for _, path := range []string{amongInputs, p.Path, keptPath(dir, p)} {
 		switch sum, err := digestOf(path); {
 		case err == nil && sum == p.SHA256:
 			return filepath.Abs(path)
