@@ -95,6 +95,9 @@ func (a *app) init(c *cobra.Command, o initFlags, dir string) error {
 	if err := starter.Write(dir, files); err != nil {
 		return err
 	}
+	if o.yes || !terminal.Is(os.Stdin) {
+		fmt.Fprintln(a.out, plan.Choice(dir))
+	}
 	for _, f := range files {
 		fmt.Fprintf(a.out, "%s: %s\n", filepath.Join(dir, f.Path), f.Doc)
 	}

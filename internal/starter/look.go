@@ -21,14 +21,15 @@ func Look(dir string) Plan {
 	if info, err := os.Stat(filepath.Join(dir, ".github")); err == nil && info.IsDir() {
 		p.Workflow = !isFile(filepath.Join(dir, workflowFile))
 	}
-	for _, name := range composeFiles {
-		if isFile(filepath.Join(dir, name)) {
-			p.Field, p.Value = "compose", name
-			if all, err := systemfile.Services(filepath.Join(dir, name)); err == nil && len(all) > 0 {
-				p.serve(all)
-			}
-			return p
+	compose, all := composeFile(dir)
+	_, program := goProgram(dir)
+	own := program != "" || isFile(filepath.Join(dir, "Dockerfile"))
+	// A file that builds nothing and has no known store has only sidecars.
+	if compose != "" && (!own || len(all) == 0 || slices.ContainsFunc(all, func(s systemfile.Service) bool { return s.Built || s.Client != "" })) {
+		if p.Field, p.Value = "compose", compose; len(all) > 0 {
+			p.serve(all)
 		}
+		return p
 	}
 	if main, name := goProgram(dir); name != "" {
 		p.Field, p.Value, p.Name = "program", "./"+name, name
@@ -47,6 +48,49 @@ func Look(dir string) Plan {
 		p.Field, p.Value, p.Port = "program", "./"+name, 8080
 	}
 	return p
+}
+
+// composeFile returns the name of a directory's Compose file, if any, and its services as far as it
+// can be read.
+func composeFile(dir string) (name string, all []systemfile.Service) {
+	for _, name := range composeFiles {
+		if isFile(filepath.Join(dir, name)) {
+			all, _ = systemfile.Services(filepath.Join(dir, name)) // a run reports its errors
+			return name, all
+		}
+	}
+	return "", nil
+}
+
+// Choice says what a plan tests, and with which flags the rest of a directory would be tested.
+func (p Plan) Choice(dir string) string {
+	chosen := "the " + p.Field + " " + p.Value
+	var others []string
+	compose, _ := composeFile(dir)
+	if p.Field == "compose" {
+		chosen = p.Value
+		all, _ := systemfile.Services(filepath.Join(dir, p.Value)) // a run reports its errors
+		for _, s := range all {
+			if len(all) == 1 || s.Name == p.Service || slices.Contains(s.Nodes, p.Service) {
+				chosen = "the service " + s.Name + " of " + p.Value
+			} else {
+				others = append(others, "--service "+s.Name)
+			}
+		}
+	} else if compose != "" {
+		others = append(others, "--compose "+compose)
+	}
+	if _, name := goProgram(dir); name != "" && p.Field != "program" {
+		others = append(others, "--program ./"+name)
+	}
+	if isFile(filepath.Join(dir, "Dockerfile")) && p.Field != "dockerfile" {
+		others = append(others, "--dockerfile .")
+	}
+	choice := "Testing " + chosen + ", with the client " + p.Client + "."
+	if len(others) > 0 {
+		choice += " If that is not the store, remove the new files and use one of: " + strings.Join(others, ", ")
+	}
+	return choice
 }
 
 // serve has clients talk to the service that the plan names, or else to the most likely one.
