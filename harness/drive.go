@@ -14,6 +14,7 @@ import (
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/internal/exchange"
+	"rift/internal/secret"
 	"rift/internal/sleep"
 )
 
@@ -39,7 +40,7 @@ type driver struct {
 	record    func(op history.Op) history.Op
 	now       func() time.Duration
 	exchange  func(history.Exchange) // may be nil
-	secrets   []string               // that must not be recorded
+	secrets   *secret.Redactor       // nil if there are none
 	final     *finalProgress         // nil before the final phase
 	counts    Counts
 	keys      keySet
@@ -211,7 +212,9 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 		event.Type, event.Error = history.Info, err.Error()
 		d.counts.Info.Add(1)
 	}
-	event.Error = exchange.Redact(event.Error, d.secrets)
+	if d.secrets != nil {
+		event.Error = d.secrets.Text(event.Error)
+	}
 	ended := event.Type
 	d.record(event)
 	if ended == history.Info {

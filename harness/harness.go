@@ -138,11 +138,6 @@ type laggard interface {
 	CatchUp(ctx context.Context, all []Node)
 }
 
-// A secretive system has secrets that must not be recorded.
-type secretive interface {
-	Secrets(t history.Test) []string
-}
-
 // Promise adds to a test what the system states of itself. A level of isolation that the test has
 // already stays.
 func Promise(s System, t *history.Test) {

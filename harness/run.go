@@ -16,6 +16,7 @@ import (
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/internal/samples"
+	"rift/internal/exchange"
 	"rift/internal/sleep"
 	"rift/nemesis"
 )
@@ -113,13 +114,11 @@ func newRun(s Spec, record *Recorder) *run {
 			opTimeout: time.Duration(s.Test.OpTimeout),
 			open:      func(ctx context.Context, n Node) (Client, error) { return s.System.Open(ctx, n, s.Test) },
 			record:    record.Append, now: record.Now, exchange: record.exchange,
+			secrets: exchange.RedactorFor(s.System, s.Test),
 		},
 		faults:  &nemesis.Runner{Cluster: c, Record: record, Log: s.Log, HealTime: s.Heal},
 		watcher: &watcher{cluster: c, record: record},
 		phase:   phaseClock{record: record},
-	}
-	if system, ok := s.System.(secretive); ok {
-		r.driver.secrets = system.Secrets(s.Test)
 	}
 	if paced(s.Test) {
 		r.faults.Rest, r.faults.Serial = r.rest, s.Test.Nodes <= nemesis.SmallCluster

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/nemesis"
 )
 
 // laggingSystem has nodes that come to hold the same after a while, or never.
@@ -51,6 +52,7 @@ func TestTheLastViewsWaitForWhoIsBehind(t *testing.T) {
 			}
 			c := &Cluster{
 				system: laggingSystem{began: time.Now(), behind: tc.behind}, log: slog.New(slog.NewTextHandler(io.Discard, nil)),
+				hosts:  runningHosts{},
 				Roster: NewRoster([]Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}, nil),
 			}
 			(&run{record: record, cluster: c}).lastViews(t.Context())
@@ -80,3 +82,8 @@ func TestTheLastViewsWaitForWhoIsBehind(t *testing.T) {
 		}
 	}
 }
+
+// runningHosts has a running process for every node.
+type runningHosts struct{ Hosts }
+
+func (runningHosts) Host(string) (nemesis.Host, bool) { return nemesis.Host{}, true }

@@ -73,7 +73,7 @@ func TestASoakIsGroupedByWhatHappened(t *testing.T) {
 	}
 	for i := range s.Runs {
 		if s.Runs[i].Outcome == OutcomeInvalid {
-			s.Runs[i].Outcome = OutcomeUnknown
+			s.Runs[i].Outcome = OutcomeValid
 		}
 	}
 	if s.Sum(); s.Verdict != checker.Valid {

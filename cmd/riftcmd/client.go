@@ -17,6 +17,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/clientcheck"
+	"rift/internal/exchange"
 	"rift/internal/plural"
 	"rift/internal/runspec"
 	"rift/internal/shell"
@@ -188,7 +189,7 @@ func (a *app) useClient(ctx context.Context, s *clientcheck.Session, o clientFla
 }
 
 func (a *app) checkClient(ctx context.Context, s *clientcheck.Session, limit time.Duration) error {
-	subject := clientcheck.Subject{Functions: s.Nodes[0].System.Functions(), Timeout: limit}
+	subject := clientcheck.Subject{Functions: s.Nodes[0].System.Functions(), Timeout: limit, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test)}
 	defer func() {
 		for _, c := range append(subject.Clients, subject.Dead) {
 			if c != nil {
@@ -196,9 +197,6 @@ func (a *app) checkClient(ctx context.Context, s *clientcheck.Session, limit tim
 			}
 		}
 	}()
-	if system, ok := s.Nodes[0].System.(interface{ Secrets(history.Test) []string }); ok {
-		subject.Secrets = system.Secrets(s.Test)
-	}
 	var err error
 	for i := range s.Nodes {
 		c, err := s.Open(ctx, i)

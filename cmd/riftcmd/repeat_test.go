@@ -32,6 +32,8 @@ var keptFlags = map[string]struct {
 	"help":              {},
 	"keep-quorum":       {value: "true"},
 	"liveness":          {value: "5s"},
+	"model-arg":         {value: "fifo=false", with: map[string]string{"workload": "queue"}},
+	"pace":              {value: "7s"},
 	"name":              {value: "other"},
 	"nemesis":           {value: "kill:leader,power"},
 	"nodes":             {value: "4"},

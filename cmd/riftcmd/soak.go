@@ -124,6 +124,11 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	if err != nil {
 		return err
 	}
+	if s, ok := s.(interface{ ExportSecrets(map[string]string) error }); ok {
+		if err := s.ExportSecrets(o.test.Set); err != nil { // the soak's record gets placeholders
+			return err
+		}
+	}
 	if len(o.workloads) == 0 {
 		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool { return o.test.Fits(w, s) != nil })
 	}

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -136,7 +137,12 @@ func TestASilentNodeMayHaveDoneIt(t *testing.T) {
 				return
 			}
 			defer conn.Close()
-			_, _ = conn.Read(make([]byte, 1)) // the request is under way
+			first := make([]byte, 64)
+			if n, _ := conn.Read(first); strings.Contains(string(first[:n]), "INFO") { // Redis's client asks who leads
+				_, _ = io.WriteString(conn, "+role:master\r\n")
+				_, _ = conn.Read(first)
+			}
+			// The request is under way.
 			cancel()
 			_, _ = io.Copy(io.Discard, conn)
 		}()

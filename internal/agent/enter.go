@@ -79,7 +79,9 @@ func Enter() error {
 	if err := errors.Join(unix.Chroot(e.Place), unix.Chdir(e.Dir)); err != nil {
 		return fmt.Errorf("go to folder %s: %w", e.Dir, err)
 	}
-	env := slices.DeleteFunc(e.Env, func(v string) bool { return strings.HasPrefix(v, "DOCKER_") })
+	env := slices.DeleteFunc(e.Env, func(v string) bool {
+		return strings.HasPrefix(v, "DOCKER_") && !strings.HasPrefix(v, "DOCKER_CONFIG=") // which has the logins
+	})
 	env = append(env, "DOCKER_HOST=unix://"+EngineSocket, insideVariable+"=1")
 	return fmt.Errorf("run %s: %w", e.Program, unix.Exec(e.Program, append([]string{e.Program}, e.Args...), env))
 }

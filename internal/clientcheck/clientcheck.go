@@ -14,6 +14,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/exchange"
+	"rift/internal/secret"
 	"rift/workloads"
 )
 
@@ -24,8 +25,8 @@ type Subject struct {
 	Clients []harness.Client
 	// Dead is a connection to a node that does not run; it may be nil.
 	Dead    harness.Client
-	Timeout time.Duration // of each operation
-	Secrets []string      // that are removed from requests and responses
+	Timeout time.Duration    // of each operation
+	Secrets *secret.Redactor // for requests and responses; may be nil
 }
 
 // Result is what became of one check.

@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"rift/harness/history"
+	"rift/internal/secret"
 )
 
 // Limits on what is kept of one operation.
@@ -24,12 +25,9 @@ const (
 	MaxCalls = 12   // the last one is always among them
 )
 
-// Redacted replaces secrets.
-const Redacted = "[redacted]"
-
 // A Log holds the requests and responses of one operation. It is safe for concurrent use.
 type Log struct {
-	secrets []string
+	secrets *secret.Redactor // may be nil
 
 	mu    sync.Mutex
 	calls []history.Call
@@ -38,8 +36,8 @@ type Log struct {
 
 type logKey struct{}
 
-// With returns a context with a new log, which redacts the secrets.
-func With(ctx context.Context, secrets []string) (context.Context, *Log) {
+// With returns a context with a new log, which redacts the secrets, if there are any.
+func With(ctx context.Context, secrets *secret.Redactor) (context.Context, *Log) {
 	l := &Log{secrets: secrets}
 	return context.WithValue(ctx, logKey{}, l), l
 }
@@ -108,19 +106,26 @@ func Head(message []byte) string { return string(message[:min(len(message), 8*Ma
 
 // clean redacts a message, and then cuts it.
 func (l *Log) clean(message string) string {
-	message = Redact(message, l.secrets)
+	if l.secrets != nil {
+		message = l.secrets.Text(message)
+	}
 	if len(message) > MaxText {
 		message = message[:MaxText] + "..."
 	}
 	return strings.ToValidUTF8(message, "\uFFFD")
 }
 
-// Redact replaces the secrets in a message.
-func Redact(message string, secrets []string) string {
-	for _, s := range secrets {
-		if s != "" {
-			message = strings.ReplaceAll(message, s, Redacted)
+// A Secretive system has secrets that must not be recorded.
+type Secretive interface {
+	Secrets(t history.Test) []string
+}
+
+// RedactorFor returns the redactor of a system's secrets, or nil if it has none.
+func RedactorFor(system any, t history.Test) *secret.Redactor {
+	if s, ok := system.(Secretive); ok {
+		if values := s.Secrets(t); len(values) > 0 {
+			return secret.Of(values...).Redactor()
 		}
 	}
-	return message
+	return nil
 }

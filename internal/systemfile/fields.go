@@ -55,7 +55,7 @@ var (
 		has("debian", list(packageName, "a list of Debian packages"), func(r *Role, v []string) { r.Debian = v }, "Debian packages, of which an image is made"),
 		has("run", command, func(r *Role, v Command) { r.Run = v }, "how a node is started: arguments, or a script"),
 		has("first", command, func(r *Role, v Command) { r.First = v }, "how the first node of a new cluster is started; when it has lost its data, it is started with run; default: like the others"),
-		has("user", text, func(r *Role, v string) { r.User = v }, "the user who runs the program and owns its data; default: root"),
+		has("user", text, func(r *Role, v string) { r.User = v }, "the user, or USER:GROUP, who runs the program and owns its data; default: root"),
 		has("env", mapping("texts by their names", variableName, anyText), func(r *Role, v []named[string]) { r.Env = toMap(v) }, "the environment of the program"),
 		has("files", mapping("templates by their paths in the node", text, text), func(r *Role, v []named[string]) { r.Files = toMap(v) }, "text files that a node gets: its path in the node, and a template's path or its text"),
 		has("volumes", list(volume, "a list of folders, such as /var/lib/redis"), func(r *Role, v []string) { r.Volumes = v }, "further directories in which the node keeps data; $DATA and the image's own volumes are on its disk anyway"),

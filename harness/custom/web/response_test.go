@@ -18,6 +18,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/ops"
 	"rift/internal/exchange"
+	"rift/internal/secret"
 	"rift/internal/systemfile"
 )
 
@@ -151,19 +152,19 @@ func TestHTTPS(t *testing.T) {
 
 func TestRequestsAndResponsesAreRecordedWithoutSecrets(t *testing.T) {
 	write := systemfile.Request{
-		Method: "PUT", Path: "/kv?token=one&level=strong", Body: `{"password": "two", "pin": "three", "value": $VALUE}`,
+		Method: "PUT", Path: "/kv?token=one&level=strong", Body: `{"password": "two", "pin": "three-9f2c7e", "value": $VALUE}`,
 		Headers: map[string]string{"Authorization": "Bearer four", "If-Match": "9"},
 	}
 	client := clientAt(t, systemfile.Client{HTTP: map[string]systemfile.Request{"write": write}}, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Set-Cookie", "five")
 		fmt.Fprint(w, strings.Repeat("x", 100_000))
 	})
-	ctx, recorded := exchange.With(t.Context(), []string{"three"})
+	ctx, recorded := exchange.With(t.Context(), secret.Of("three-9f2c7e").Redactor())
 	if _, err := client.Invoke(ctx, history.Op{F: "write", Value: json.RawMessage("3")}); err != nil {
 		t.Fatal(err)
 	}
 	const want = `PUT /kv?token=[redacted]&level=strong
-{"password": "[redacted]", "pin": "[redacted]", "value": 3}
+{"password": "[redacted]", "pin": "************", "value": 3}
 Authorization: [redacted]
 If-Match: 9`
 	calls := recorded.Calls()

@@ -20,6 +20,9 @@ var (
 	secretMember    = regexp.MustCompile(`(?i)("` + credentials + `"\s*:\s*")(?:[^"\\]|\\.)*`)
 )
 
+// redacted takes the place of a credential.
+const redacted = "[redacted]"
+
 // routine lists the headers that say nothing about an operation.
 var routine = []string{"Connection", "Content-Length", "Content-Type", "Date", "Keep-Alive", "Server", "Vary"}
 
@@ -49,7 +52,7 @@ func message(start string, header http.Header, body []byte) string {
 		switch {
 		case slices.Contains(routine, name) || strings.HasPrefix(name, "Access-Control-"):
 		case secretHeader.MatchString(name):
-			fmt.Fprintf(&b, "\n%s: %s", name, exchange.Redacted)
+			fmt.Fprintf(&b, "\n%s: %s", name, redacted)
 		default:
 			fmt.Fprintf(&b, "\n%s: %s", name, redact(strings.Join(header[name], ", "), secretParameter))
 		}
@@ -66,5 +69,5 @@ func redact(text string, secret *regexp.Regexp) string {
 	if !slices.ContainsFunc(hints, func(h string) bool { return strings.Contains(lower, h) }) {
 		return text
 	}
-	return secret.ReplaceAllString(text, "${1}"+exchange.Redacted)
+	return secret.ReplaceAllString(text, "${1}"+redacted)
 }
