@@ -97,7 +97,7 @@ func (w *world) effect(c *call) {
 	if w.effects++; w.old == nil || w.effects%lag == 0 {
 		w.old = maps.Clone(w.now)
 	}
-	mishap := w.r.Float64() < mishaps
+	mishap := w.r.Float64() < mishaps && c.event.F != "drain" // its values would be unaccounted for
 	if mishap && w.r.IntN(2) == 0 {
 		c.event.Type, c.event.Error = history.Info, "timeout"
 		return
