@@ -70,7 +70,7 @@ func idle() {
 			fmt.Println(err)
 			os.Exit(1)
 		}
-		go keepConnections(l)
+		go keepConnections(l, os.Getenv(HandsOff) != "")
 		fmt.Println("ready", l.Addr().(*net.TCPAddr).Port)
 	} else {
 		fmt.Println("up")
@@ -106,13 +106,21 @@ func tellTime() {
 	}
 }
 
+// HandsOff is the environment variable that has idle nodes close what they accept, as the first
+// process of a server that forks does.
+const HandsOff = "RIFT_TEST_HANDS_OFF"
+
 // keepConnections accepts until the program ends, also when it has no descriptor for a while. What
-// it accepts stays open as long as the other side keeps it.
-func keepConnections(l net.Listener) {
+// it accepts stays open as long as the other side keeps it, unless the program hands it off.
+func keepConnections(l net.Listener, handsOff bool) {
 	for {
 		c, err := l.Accept()
 		if err != nil {
 			time.Sleep(5 * time.Millisecond)
+			continue
+		}
+		if handsOff {
+			c.Close()
 			continue
 		}
 		go func() {

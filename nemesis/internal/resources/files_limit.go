@@ -62,7 +62,27 @@ func (l *filesLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, erro
 	if restarted {
 		return l.proveRestarted(applied)
 	}
-	return l.prove(ctx, applied)
+	p, err := l.prove(ctx, applied)
+	if err != nil || p.Measures["free"] == 0 || p.Measures["waiting"] > 0 {
+		return p, err
+	}
+	return l.tighten(ctx, applied)
+}
+
+// tighten takes the spare descriptors from a first process that never uses them up, as a server
+// does that hands each connection to a new process.
+func (l *filesLimit) tighten(ctx context.Context, applied time.Duration) (fault.Proof, error) {
+	open, err := openFiles(l.host.PID)
+	if err != nil {
+		return fault.Proof{}, err
+	}
+	l.limit = min(l.limit, limitFor(open, 0))
+	if err := l.lowerProcess(l.host.PID, l.limit); err != nil {
+		return fault.Proof{}, err
+	}
+	p, err := l.prove(ctx, applied)
+	p.Saw = "it keeps no connections open, so its first process was left none: " + p.Saw
+	return p, err
 }
 
 // lowerProcess limits one process, and keeps the limit that it had. One that has ended needs none.

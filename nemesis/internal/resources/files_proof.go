@@ -20,6 +20,10 @@ import (
 // extraConnections is how many more connections are made than there are spare descriptors.
 const extraConnections = 4
 
+// handOffTime is after how long a node that has accepted all connections, and still has free
+// descriptors, is taken not to keep them.
+const handOffTime = 500 * time.Millisecond
+
 // openFiles is the set of a process's open file descriptors. A process that has ended has none.
 func openFiles(pid int) (map[int]bool, error) {
 	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
@@ -74,7 +78,8 @@ func (l *filesLimit) prove(ctx context.Context, applied time.Duration) (fault.Pr
 		left, waiting int
 		failed        error
 	)
-	proven := fault.Seen(ctx, func() bool {
+	connected := time.Now()
+	seen := fault.Seen(ctx, func() bool {
 		var open map[int]bool
 		if open, failed = openFiles(l.host.PID); failed != nil {
 			return true
@@ -83,7 +88,7 @@ func (l *filesLimit) prove(ctx context.Context, applied time.Duration) (fault.Pr
 		if waiting, failed = k.Waiting(); failed != nil {
 			return true
 		}
-		return left == 0 && waiting > 0
+		return left == 0 && waiting > 0 || left > 0 && waiting == 0 && time.Since(connected) > handOffTime
 	})
 	if failed != nil && !errors.Is(failed, fs.ErrNotExist) {
 		return fault.Proof{}, failed
@@ -92,7 +97,7 @@ func (l *filesLimit) prove(ctx context.Context, applied time.Duration) (fault.Pr
 		return fault.Proof{Ended: true, Applied: applied, Saw: "its process ended"}, nil
 	}
 	return fault.Proof{
-		Proven: proven, Applied: applied,
+		Proven: seen && left == 0, Applied: applied,
 		Saw:      fmt.Sprintf("%d of the %d descriptors allowed are free, and of %d connections %d wait to be accepted", left, l.limit, len(k.Sockets), waiting),
 		Measures: map[string]float64{"limit": float64(l.limit), "free": float64(left), "waiting": float64(waiting)},
 	}, nil

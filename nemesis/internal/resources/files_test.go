@@ -3,6 +3,7 @@
 package resources
 
 import (
+	"strings"
 	"testing"
 
 	"rift/nemesis/internal/faulttest"
@@ -52,6 +53,18 @@ func TestFilesDoNotNeedANodeThatListens(t *testing.T) {
 	l := &filesLimit{spare: 0}
 	if _, err := l.lower(t.Context(), h); err == nil {
 		t.Error("a node that does not listen was seen to accept nothing")
+	}
+	if p, err := l.raise(t.Context(), &h); err != nil || !p.Proven {
+		t.Errorf("raise: %+v, error %v", p, err)
+	}
+}
+
+func TestFilesRunOutInAServerThatForks(t *testing.T) {
+	t.Setenv(faulttest.HandsOff, "1")
+	h, _ := faulttest.NewProcessCluster(t, 1).Host("n1")
+	l := &filesLimit{spare: 3}
+	if p, err := l.lower(t.Context(), h); err != nil || !p.Proven || !strings.Contains(p.Saw, "was left none") {
+		t.Errorf("lower: %+v, error %v", p, err)
 	}
 	if p, err := l.raise(t.Context(), &h); err != nil || !p.Proven {
 		t.Errorf("raise: %+v, error %v", p, err)
