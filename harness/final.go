@@ -20,6 +20,8 @@ const (
 	// refusalTime is how long a node may refuse every read, while others serve, before its workers
 	// stop. In many stores only the leader serves.
 	refusalTime = 3 * time.Second
+	// lapseTime is the same for a node that has served, and may have exited since.
+	lapseTime = 15 * time.Second
 	// A read that failed is repeated after a delay that doubles each time, so that a few attempts
 	// outlast an election.
 	minRetryDelay = 25 * time.Millisecond
@@ -31,7 +33,6 @@ const (
 func (r *run) finalPhase(ctx context.Context) {
 	end := r.phase.begin(history.FinalPhase, 0)
 	if r.Final == nil {
-		r.driveAfterFaults(ctx)
 		end("")
 		return
 	}
@@ -50,17 +51,6 @@ func (r *run) finalPhase(ctx context.Context) {
 		return
 	}
 	end(interruption(ctx))
-}
-
-// driveAfterFaults continues the load of the main phase for a moment, if nothing has succeeded since
-// its last fault. A workload without final reads would otherwise never see what that fault did.
-func (r *run) driveAfterFaults(ctx context.Context) {
-	if !paced(r.Test) || len(r.driver.nodes) == 0 || r.driver.lastSuccess() >= r.faults.LastHeal() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, serveTime+2*r.driver.opTimeout)
-	defer cancel()
-	r.driver.driveSince(ctx, r.loaded, gen.Until(r.record.Now()-r.loaded+serveTime, r.left), r.Test.Concurrency)
 }
 
 // FinalWorkers is the number of workers of the final phase.
@@ -87,14 +77,15 @@ type finalProgress struct {
 
 	mu     sync.Mutex
 	delays map[finalRead]time.Duration // of the reads that have failed
-	served map[string]bool             // nodes at which a read has succeeded
+	served map[string]time.Duration    // when a read last succeeded at each node
+	latest time.Duration               // of those times
 }
 
 // finalRead identifies a read, at whichever node.
 type finalRead struct{ f, key string }
 
 func newFinalProgress(start time.Duration) *finalProgress {
-	return &finalProgress{start: start, delays: make(map[finalRead]time.Duration), served: make(map[string]bool)}
+	return &finalProgress{start: start, delays: make(map[finalRead]time.Duration), served: make(map[string]time.Duration)}
 }
 
 // delay returns how long to wait before an operation.
@@ -110,10 +101,13 @@ func (f *finalProgress) ended(op gen.Op, node string, outcome history.Type, now 
 	defer f.mu.Unlock()
 	read := finalRead{op.F, op.Key}
 	if outcome == history.OK {
-		f.served[node] = true
+		f.served[node], f.latest = now, now
 		delete(f.delays, read)
 		return false
 	}
 	f.delays[read] = min(max(2*f.delays[read], minRetryDelay), maxRetryDelay)
-	return !f.served[node] && len(f.served) > 0 && now-f.start >= refusalTime
+	if last, served := f.served[node]; served {
+		return f.latest > last && now-last >= lapseTime
+	}
+	return len(f.served) > 0 && now-f.start >= refusalTime
 }

@@ -42,6 +42,7 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 		note = recovered(recovery.Restarted)
 		remaining := r.cluster.remaining(r.cluster.Belonging())
 		r.driver.nodes = r.cluster.serving(remaining)
+		r.driveAfterFaults(ctx)
 		if s, ok := r.System.(laggard); ok {
 			s.CatchUp(ctx, remaining)
 		}

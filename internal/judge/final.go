@@ -17,7 +17,7 @@ func finalReads(r *history.Run, w workloads.Workload) (checker.FinalReads, bool)
 	if i < 0 || w.Final == nil || w.Name != r.Test.Workload {
 		return checker.FinalReads{}, false
 	}
-	c, t := checker.FinalReads{Start: r.Phases[i].Start}, r.Test
+	c, t := checker.FinalReads{Start: r.Phases[i].Start, Damaged: checker.DamagedNodes(r.Plan, r.Evidence)}, r.Test
 	params := workloads.Params{Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Options: t.Options, Without: t.Without}
 	g := w.Final(params, keysOf(r.History), harness.FinalWorkers(t))
 

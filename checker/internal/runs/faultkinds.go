@@ -17,7 +17,7 @@ type faultKind struct {
 	planned, proven, skipped, failed int
 	// of the failed ones, those that were in force while no operation met them
 	unmet int
-	// of the failed ones, those that could not be injected, and power failures of unused disks
+	// of the failed ones, those that could not be injected or proven, and power failures of unused disks
 	refused, unused int
 	// of the proven ones, power failures that took nothing, as all had been synced
 	harmless int
@@ -86,7 +86,7 @@ func (k faultKind) nothingSucceeded() bool { return !k.otherPhase && k.tried > 0
 // on at the end.
 func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 	steps := make(map[int][]history.Evidence)
-	end := time.Duration(0)
+	end, spans := time.Duration(0), faultSpans(e.Evidence)
 	for _, s := range e.Evidence {
 		steps[s.Fault] = append(steps[s.Fault], s)
 		end = max(end, s.Time+s.Took)
@@ -105,7 +105,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 		}
 		k := &kinds[at]
 		k.planned++
-		on, healed := k.follow(steps[planned.ID], end)
+		on, healed := k.follow(steps[planned.ID], end, spans)
 		if on != (interval{}) {
 			k.on = append(k.on, on)
 		}
@@ -120,7 +120,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 var changes = []string{"membership", "restart", "transfer", reshard}
 
 // follow goes through one fault's steps, and gives the time in which it was proven to be on.
-func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on interval, healed bool) {
+func (k *faultKind) follow(steps []history.Evidence, end time.Duration, all []faultSpan) (on interval, healed bool) {
 	for _, s := range hitLater(metLater(steps)) {
 		switch {
 		case s.Step == history.StepInject && s.Proven:
@@ -139,7 +139,7 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on inte
 			k.failed++
 			if s.Unmet {
 				k.unmet++
-			} else if s.Error != "" {
+			} else if s.Error != "" || cutShort(s, all) {
 				k.refused++
 			} else if writes, counted := s.Measures["data_writes"]; counted && writes == 0 {
 				k.unused++
@@ -154,6 +154,15 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on inte
 		}
 	}
 	return on, healed
+}
+
+// cutShort reports whether another fault ended a node's process while a fault on it was being
+// proven.
+func cutShort(s history.Evidence, all []faultSpan) bool {
+	return !slices.Contains(restarts, s.Kind) && slices.ContainsFunc(all, func(f faultSpan) bool {
+		return slices.Contains(restarts, f.kind) && f.from < s.Time+s.Took && s.Time < f.to &&
+			slices.ContainsFunc(f.nodes, func(node string) bool { return slices.Contains(s.Nodes, node) })
+	})
 }
 
 // tookNothing reports whether a power failure left the disks as they were.

@@ -22,6 +22,8 @@ type FinalReads struct {
 	// EachNode says that every node is asked, since each may have lost other data. A node must then
 	// return the keys that it has served before, unless only one node serves at a time.
 	EachNode bool
+	// Damaged are the nodes whose files or disks have failed. They may stop when they read them.
+	Damaged []string
 }
 
 // finalRead identifies a read. Without a node, it stands for any.
@@ -32,7 +34,7 @@ type finalState struct {
 	done   map[finalRead]bool
 	errors map[finalRead]string // the last one of each read that was tried
 	served map[finalRead]bool   // by key and node: an operation succeeded there before
-	asked  []string             // the nodes at which final reads were tried
+	asked  []string             // the sound nodes at which final reads were tried
 	// successes before the final reads, and those at another node than the one before
 	successes, switches int
 }
@@ -93,7 +95,7 @@ func (c FinalReads) read(h history.History, ops []history.Operation) *finalState
 			}
 			continue
 		}
-		if !slices.Contains(s.asked, node) {
+		if !slices.Contains(s.asked, node) && !slices.Contains(c.Damaged, node) {
 			s.asked = append(s.asked, node)
 		}
 		for _, read := range []finalRead{{o.F, o.Key, ""}, {o.F, o.Key, node}} {

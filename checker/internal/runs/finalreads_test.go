@@ -28,6 +28,7 @@ func TestFinalReads(t *testing.T) {
 		failing  string // "KEY@NODE" of the final reads that fail
 		untried  string // a key
 		eachNode bool
+		damaged  []string
 		missing  string // empty: valid
 	}{
 		{name: "all succeed", writers: "n1 n2", eachNode: true},
@@ -36,6 +37,7 @@ func TestFinalReads(t *testing.T) {
 		{name: "one node is enough", writers: "n1 n2", failing: "b@n2"},
 		{name: "each node must return it", writers: "n1 n2", failing: "b@n2", eachNode: true, missing: "read of b at n2"},
 		{name: "a node returns nothing any more", writers: "n1 n2", failing: "a@n2 b@n2", eachNode: true, missing: "read of a at n2"},
+		{name: "a damaged node stops", writers: "n1 n2", failing: "b@n2", eachNode: true, damaged: []string{"n2"}},
 		{name: "only the leader serves", writers: "n1", failing: "a@n2 b@n2", eachNode: true},
 		{name: "the leader has changed", writers: strings.Repeat("n2 ", 50) + strings.Repeat("n1 ", 50), failing: "a@n2 b@n2", eachNode: true},
 	} {
@@ -53,7 +55,7 @@ func TestFinalReads(t *testing.T) {
 				}
 			}
 		}
-		r := FinalReads{Wanted: []history.Op{{F: "read", Key: "a"}, {F: "read", Key: "b"}}, Start: time.Second, EachNode: c.eachNode}.Check(t.Context(), h.History)
+		r := FinalReads{Wanted: []history.Op{{F: "read", Key: "a"}, {F: "read", Key: "b"}}, Start: time.Second, EachNode: c.eachNode, Damaged: c.damaged}.Check(t.Context(), h.History)
 		if (r.Verdict == verdict.Valid) != (c.missing == "") || r.Verdict == verdict.Invalid || !strings.Contains(r.Summary, c.missing) {
 			t.Errorf("%s: %s: %s", c.name, r.Verdict, r.Summary)
 		}

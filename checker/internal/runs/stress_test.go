@@ -92,3 +92,13 @@ func TestAnExitNeedsAReason(t *testing.T) {
 		}
 	}
 }
+
+func TestASwarmDoesWithoutAFaultThatWasCutShort(t *testing.T) {
+	files := history.Evidence{Fault: 2, Kind: "files", Step: history.StepInject, Time: 4 * time.Second, Took: 2 * time.Second, Nodes: []string{"n1"}}
+	for killed, want := range map[string]bool{"n1": true, "n2": false} {
+		e := Evidence{Plan: history.Plan{Faults: []history.PlannedFault{{ID: 2, Kind: "files"}}}, Evidence: append(faultOn(1, "kill", killed, 5, 7), files)}
+		if kinds, _ := e.kinds(); kinds[0].neverInForce() != want {
+			t.Errorf("with %s killed meanwhile: %+v", killed, kinds[0])
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 
 	"rift/harness/internal/ops"
 )
@@ -36,7 +37,10 @@ func Dial(ctx context.Context, dialer *net.Dialer, address string, config *tls.C
 
 // dialCause returns the error of a dial without the addresses.
 func dialCause(err error) error {
-	if op, ok := err.(*net.OpError); ok {
+	if call, ok := errors.AsType[*os.SyscallError](err); ok {
+		return call.Err
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return op.Err
 	}
 	return err
