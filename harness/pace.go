@@ -55,9 +55,9 @@ func (r *run) rest(ctx context.Context, since time.Duration) {
 	sleep.For(ctx, serveTime)
 }
 
-// driveAfterFaults continues the load of the main phase for a moment, if nothing has succeeded since
-// its last fault. A workload without final reads would otherwise never see what that fault did.
-// It must end before the final phase, in which checkers rely on nobody writing.
+// driveAfterFaults continues the load of the main phase for a moment, if nothing has succeeded
+// since its last fault. A workload without final reads would otherwise never see what that fault
+// did. It must end before the final phase, in which checkers rely on nobody writing.
 func (r *run) driveAfterFaults(ctx context.Context) {
 	if r.Final != nil || !paced(r.Test) || len(r.driver.nodes) == 0 || r.driver.lastSuccess() >= r.faults.LastHeal() {
 		return

@@ -35,9 +35,9 @@ type Runner struct {
 	Record   Recorder
 	Log      *slog.Logger
 	HealTime time.Duration // after which the healing of one fault is given up; 0: HealTime
-	// Rest lets the system recover. Run calls it when a fault is due and none has been in force since
-	// the given time, and postpones the rest of the plan by as long as the call takes. If it is nil,
-	// faults come at their planned times.
+	// Rest lets the system recover. Run calls it when a fault is due and none has been in force
+	// since the given time, and postpones the rest of the plan by as long as the call takes. If it
+	// is nil, faults come at their planned times.
 	Rest func(ctx context.Context, since time.Duration)
 	// Serial postpones the plan while an exclusive fault lasts longer than planned, as it may on a
 	// slow system. It is for plans that TakeTurns has returned.

@@ -17,8 +17,8 @@ import (
 // the most likely first. A cluster that does not recover also fails its final reads, and so on.
 var causes = []string{"recovery", "node-logs", "final-reads"}
 
-// explainUnknown makes the reason of an unknown report its most likely cause, followed by the change
-// that would most likely cure it.
+// explainUnknown makes the reason of an unknown report its most likely cause, followed by the
+// change that would most likely cure it.
 func explainUnknown(r *history.Run, report *checker.Report) {
 	if report.Verdict != checker.Unknown {
 		return
@@ -77,8 +77,8 @@ func defaultAdvice(r *history.Run, name string) string {
 	return "Raise --time or --rate, so that more operations succeed."
 }
 
-// weakerModel returns a note if the workload's checkers reject a history, but would accept it from a
-// store that guarantees less. Otherwise the note is empty.
+// weakerModel returns a note if the workload's checkers reject a history, but would accept it from
+// a store that guarantees less. Otherwise the note is empty.
 func weakerModel(ctx context.Context, h history.History, w workloads.Workload, given map[string]string) string {
 	for _, weaker := range modelarg.Weaker(w, given) {
 		results := checker.Run(ctx, h, modelarg.Apply(w, weaker).Checkers())
@@ -95,8 +95,8 @@ func weakerModel(ctx context.Context, h history.History, w workloads.Workload, g
 	return ""
 }
 
-// unnamedServers returns a note if the clients' nodes only point to a leader of another role, and no
-// client has reported which node served it. Otherwise the note is empty.
+// unnamedServers returns a note if the clients' nodes only point to a leader of another role, and
+// no client has reported which node served it. Otherwise the note is empty.
 func unnamedServers(r *history.Run) string {
 	var leaders []string
 	for _, v := range r.Views {

@@ -21,7 +21,8 @@ func finalReads(r *history.Run, w workloads.Workload) (checker.FinalReads, bool)
 	params := workloads.Params{Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Options: t.Options, Without: t.Without}
 	g := w.Final(params, keysOf(r.History), harness.FinalWorkers(t))
 
-	// One worker takes all reads. If a worker at another node still gets one, each node has its own.
+	// One worker takes all reads. If a worker at another node still gets one, each node has its
+	// own.
 	at := gen.Context{Workers: 2, Nodes: 2}
 	seen := make(map[[2]string]bool)
 	for {

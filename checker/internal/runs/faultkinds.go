@@ -17,7 +17,8 @@ type faultKind struct {
 	planned, proven, skipped, failed int
 	// of the failed ones, those that were in force while no operation met them
 	unmet int
-	// of the failed ones, those that could not be injected or proven, and power failures of unused disks
+	// of the failed ones, those that could not be injected or proven, and power failures of unused
+	// disks
 	refused, unused int
 	// of the proven ones, power failures that took nothing, as all had been synced
 	harmless int

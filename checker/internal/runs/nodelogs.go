@@ -29,8 +29,8 @@ type NodeLogs struct {
 
 	// A node that stops itself because a fault has failed its disk, damaged its files or taken its
 	// resources does the right thing, and its fatal line is expected. Evidence says when that was,
-	// and Views which part of the log was written then. A panic stays a finding, unless it matches one
-	// of the regular expressions in Stops.
+	// and Views which part of the log was written then. A panic stays a finding, unless it matches
+	// one of the regular expressions in Stops.
 	Evidence []history.Evidence
 	Views    []history.View
 	Stops    []string

@@ -44,8 +44,8 @@ type dialect struct {
 	dial       func(ctx context.Context, a account, n harness.Node) (connection, error)
 	statements map[string]string // by their names in statements.go
 	view       func(ctx context.Context, c connection, n harness.Node) (history.View, error)
-	// leader returns the name or the address of the node that a replica follows; empty for a node that takes
-	// writes. It is nil where nobody can tell.
+	// leader returns the name or the address of the node that a replica follows; empty for a node
+	// that takes writes. It is nil where nobody can tell.
 	leader func(ctx context.Context, c connection) (string, error)
 }
 
