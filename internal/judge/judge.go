@@ -24,6 +24,11 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
 	own := len(checkers)
 	if c, ok := finalReads(r, w); ok {
+		for i, named := range checkers {
+			if _, ok := named.Checker.(checker.Set); ok {
+				checkers[i].Checker = checker.Set{AnyNode: true}
+			}
+		}
 		checkers = append(checkers, checker.Named{Name: "final-reads", Checker: c})
 	}
 	results := checker.Run(ctx, h, append(checkers, checkersOf(r)...))

@@ -211,7 +211,7 @@ func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result
 	defer f.Close()
 	in := bufio.NewReaderSize(f, maxLogLine)
 	var told *verdict.Anomaly // being quoted
-	quote := 0
+	quote, faulted := 0, -1   // faulted is the number of the line in which Go last announced a fault
 	for number := 1; ctx.Err() == nil; number++ {
 		line, err := readLogLine(in)
 		if errors.Is(err, io.EOF) {
@@ -228,6 +228,9 @@ func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result
 			}
 			continue
 		}
+		if strings.Contains(line, "unexpected fault address") {
+			faulted = number
+		}
 		rule := rules.find(line)
 		if rule == nil {
 			continue
@@ -238,7 +241,13 @@ func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result
 		}
 		told, quote = nil, rule.Lines-1
 		lastByte := read - int64(in.Buffered()) - 1
-		if a := rules.count(r, line, rule, strainAt(rules.stress, lastByte)); a != nil {
+		s := strainAt(rules.stress, lastByte)
+		// Go prints its message in pieces, between which other threads may log.
+		if s >= failing && rule.Kind == "fatal-error" && faulted > 0 && number-faulted <= rule.Lines {
+			r.Counts[countStops]++
+			continue
+		}
+		if a := rules.count(r, line, rule, s); a != nil {
 			a.Node, a.Summary = nodeOf(file), fmt.Sprintf("Line %d of the log of %s: %s", number, nodeOf(file), shorten(line))
 			told = a
 		}

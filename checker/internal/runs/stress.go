@@ -136,7 +136,7 @@ var (
 	// injectedError matches the errors that faults cause.
 	injectedError = regexp.MustCompile(`(?i)input/output error|no space left|too many open files|cannot allocate|out of memory|resource temporarily unavailable`)
 	// badMapping matches how a Go program ends whose mapped file cannot be read.
-	badMapping = regexp.MustCompile(`^fatal error: fault$|^\[signal SIGBUS`)
+	badMapping = regexp.MustCompile(`^fatal error: fault|^\[signal SIGBUS`)
 	// programError matches the panics that no program means to cause.
 	programError = regexp.MustCompile(`runtime error|^\[signal SIG|^fatal error: `)
 )

@@ -49,6 +49,7 @@ func TestANodeMayStopItselfUnderAFault(t *testing.T) {
 		{name: "the file's line under a disk error", line: "PANIC: no space", fatal: []string{"PANIC:"}, evidence: during("disk-full"), want: verdict.Valid},
 		{name: "the file's line on a slow node", line: "PANIC: bad page", fatal: []string{"PANIC:"}, evidence: during("cpu"), want: verdict.Invalid},
 		{name: "a mapped file that cannot be read", line: "fatal error: fault", evidence: during("disk-error"), want: verdict.Valid},
+		{name: "the same among other output", line: "unexpected fault address 0x7f00\nfatal error: {\"level\":\"info\"}\nfault", evidence: during("disk-error"), want: verdict.Valid},
 		{name: "a panic with the disk's error", line: deliberate, evidence: during("disk-error"), want: verdict.Unknown},
 		{name: "a panic that the file expects", line: deliberate, stops: []string{"input/output"}, evidence: during("disk-error"), want: verdict.Valid},
 		{name: "the same without a fault", line: deliberate, stops: []string{"input/output"}, want: verdict.Invalid},

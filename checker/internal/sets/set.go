@@ -4,6 +4,7 @@ package sets
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"rift/checker/internal/breach"
@@ -17,7 +18,12 @@ import (
 // that a list has shown, is in the list that each node began last. Earlier lists may miss it;
 // SetFull judges them as well. No list may show an element that nobody was adding, or one twice.
 // Nothing is proven for a node that did not list after the last acknowledgement.
-type Set struct{}
+type Set struct {
+	// AnyNode accepts a history in which some nodes never listed the set at the end, as followers
+	// and retired nodes do not. It is for runs, whose checker of final reads knows which nodes
+	// must.
+	AnyNode bool
+}
 
 // The kinds of a set's anomalies.
 const (
@@ -38,7 +44,7 @@ var setRules = map[string]string{
 }
 
 // Check implements Checker.
-func (Set) Check(_ context.Context, h history.History) verdict.Result {
+func (c Set) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "set", Method: "the last list of each node against every add"}
 	s, err := readSet(h)
 	if err != nil {
@@ -50,7 +56,11 @@ func (Set) Check(_ context.Context, h history.History) verdict.Result {
 	for _, kind := range []string{setLost, setLostOnNode, setUnexpected, setDuplicated} {
 		r.Anomalies = append(r.Anomalies, s.anomalies(kind)...)
 	}
-	silent := s.silent()
+	silent, which := s.silent(), "every node"
+	listed := slices.DeleteFunc(slices.Clone(s.nodes), func(node string) bool { return slices.Contains(silent, node) })
+	if c.AnyNode && len(listed) > 0 && len(silent) > 0 {
+		silent, which = nil, "each node that serves"
+	}
 	switch {
 	case len(r.Anomalies) > 0:
 		r.Verdict, r.Summary = verdict.Invalid, r.Anomalies[0].Summary
@@ -64,7 +74,7 @@ func (Set) Check(_ context.Context, h history.History) verdict.Result {
 		r.Verdict = verdict.Valid
 		where := "the last list"
 		if len(s.nodes) > 0 {
-			where = fmt.Sprintf("the last list of every node (%s)", strings.Join(s.nodes, ", "))
+			where = fmt.Sprintf("the last list of %s (%s)", which, strings.Join(listed, ", "))
 		}
 		r.Summary = fmt.Sprintf("%s acknowledged and is in %s, and nothing is there that was not added.", each(r.Counts["acknowledged"]), where)
 	}
