@@ -88,6 +88,7 @@ func (k faultKind) nothingSucceeded() bool { return !k.otherPhase && k.tried > 0
 func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 	steps := make(map[int][]history.Evidence)
 	end, spans := time.Duration(0), faultSpans(e.Evidence)
+	cut := func(s history.Evidence) bool { return cutShort(s, spans) || e.overran(s) }
 	for _, s := range e.Evidence {
 		steps[s.Fault] = append(steps[s.Fault], s)
 		end = max(end, s.Time+s.Took)
@@ -106,7 +107,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 		}
 		k := &kinds[at]
 		k.planned++
-		on, healed := k.follow(steps[planned.ID], end, spans)
+		on, healed := k.follow(steps[planned.ID], end, cut)
 		if on != (interval{}) {
 			k.on = append(k.on, on)
 		}
@@ -121,7 +122,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 var changes = []string{"membership", "restart", "transfer", reshard}
 
 // follow goes through one fault's steps, and gives the time in which it was proven to be on.
-func (k *faultKind) follow(steps []history.Evidence, end time.Duration, all []faultSpan) (on interval, healed bool) {
+func (k *faultKind) follow(steps []history.Evidence, end time.Duration, cut func(history.Evidence) bool) (on interval, healed bool) {
 	for _, s := range hitLater(metLater(steps)) {
 		switch {
 		case s.Step == history.StepInject && s.Proven:
@@ -140,9 +141,9 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration, all []fa
 			k.failed++
 			if s.Unmet {
 				k.unmet++
-			} else if s.Error != "" || cutShort(s, all) {
+			} else if s.Error != "" || !unusedDisk(s) && cut(s) {
 				k.refused++
-			} else if writes, counted := s.Measures["data_writes"]; counted && writes == 0 {
+			} else if unusedDisk(s) {
 				k.unused++
 			}
 			k.why = s.Error
@@ -155,6 +156,19 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration, all []fa
 		}
 	}
 	return on, healed
+}
+
+// unusedDisk reports whether a power failure hit disks on which the nodes do not keep their data.
+func unusedDisk(s history.Evidence) bool {
+	writes, counted := s.Measures["data_writes"]
+	return counted && writes == 0
+}
+
+// overran reports whether the main phase ended while a fault was being proven.
+func (e Evidence) overran(s history.Evidence) bool {
+	return slices.ContainsFunc(e.Phases, func(p history.Phase) bool {
+		return p.Name == history.MainPhase && s.Time < p.End && s.Time+s.Took >= p.End
+	})
 }
 
 // cutShort reports whether another fault ended a node's process while a fault on it was being

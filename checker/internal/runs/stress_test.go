@@ -101,5 +101,9 @@ func TestASwarmDoesWithoutAFaultThatWasCutShort(t *testing.T) {
 		if kinds, _ := e.kinds(); kinds[0].neverInForce() != want {
 			t.Errorf("with %s killed meanwhile: %+v", killed, kinds[0])
 		}
+		e.Phases = []history.Phase{{Name: history.MainPhase, End: 5 * time.Second}}
+		if kinds, _ := e.kinds(); !kinds[0].neverInForce() {
+			t.Errorf("with the main phase over meanwhile: %+v", kinds[0])
+		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 // counts is how things end, as in Jepsen's set checker: an element whose add was acknowledged, or
 // that a list has shown, is in the list that each node began last. Earlier lists may miss it;
 // SetFull judges them as well. No list may show an element that nobody was adding, or one twice.
-// Nothing is proven for a node that did not list after the last acknowledgement.
+// Nothing is proven for a node that did not list after the last acknowledgement; see AnyNode.
 type Set struct {
 	// AnyNode accepts a history in which some nodes never listed the set at the end, as followers
 	// and retired nodes do not. It is for runs, whose checker of final reads knows which nodes
