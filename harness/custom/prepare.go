@@ -28,16 +28,8 @@ func (s *System) Prepare(ctx context.Context, all []harness.Node, hosts harness.
 	if err := s.runUntilSuccess(ctx, "setup", s.file.Setup, run{hosts, all, t}); err != nil {
 		return err
 	}
-	if d, ok := s.driver.(Preparer); ok {
-		if err := d.Prepare(ctx, clients, t); err != nil {
-			return err
-		}
-	}
-	if err := s.setUpClients(ctx, clients, t); err != nil {
+	if err := s.prepareClients(ctx, clients, t); err != nil {
 		return err
-	}
-	if d, ok := s.driver.(*process.Driver); ok {
-		d.Ready()
 	}
 	if err := s.learnTopology(ctx, clients); err != nil {
 		return err
@@ -64,24 +56,20 @@ func (s *System) runUntilSuccess(ctx context.Context, field string, c systemfile
 	})
 }
 
-// setUpClients calls the clients' function setup, at one node after the other until it succeeds.
-func (s *System) setUpClients(ctx context.Context, nodes []harness.Node, t history.Test) error {
-	if !slices.Contains(s.file.Client.Functions, setupFunction) {
+// prepareClients takes the driver's own steps. The clients' function setup is tried at one node
+// after the other, until it succeeds.
+func (s *System) prepareClients(ctx context.Context, nodes []harness.Node, t history.Test) error {
+	d, ok := s.driver.(Preparer)
+	switch {
+	case !ok:
 		return nil
+	case !slices.Contains(s.file.Client.Functions, setupFunction):
+		return d.Prepare(ctx, nodes, t)
 	}
-	next := 0
 	return s.retry(ctx, func() error {
-		n := nodes[next%len(nodes)]
-		next++
-		c, err := s.Open(ctx, n, t)
-		if err == nil {
-			_, err = c.Invoke(ctx, history.Op{F: setupFunction})
-			c.Close()
-		}
-		if err != nil {
-			return fmt.Errorf("setup at %s: %w", n.Name, err)
-		}
-		return nil
+		err := d.Prepare(ctx, nodes, t)
+		nodes = slices.Concat(nodes[1:], nodes[:1])
+		return err
 	})
 }
 

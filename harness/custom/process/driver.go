@@ -183,8 +183,8 @@ func (d *Driver) Open(_ context.Context, n harness.Node, _ history.Test) (harnes
 	return &client{pool: p}, nil
 }
 
-// Prepare starts the processes that the run will need first. It fails if the program cannot be a
-// client.
+// Prepare has a client do its set-up, if it has one, and starts the processes that the run will
+// need first. It fails if the program cannot be a client.
 func (d *Driver) Prepare(ctx context.Context, all []harness.Node, t history.Test) error {
 	for _, n := range all {
 		p, err := d.pool(n)
@@ -195,8 +195,16 @@ func (d *Driver) Prepare(ctx context.Context, all []harness.Node, t history.Test
 			return fmt.Errorf("a client of %s: %w", n.Name, err)
 		}
 	}
+	if d.has(setup) {
+		c, err := d.Open(ctx, all[0], t)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		if _, err := c.Invoke(ctx, history.Op{F: setup}); err != nil {
+			return fmt.Errorf("setup at %s: %w", all[0].Name, err)
+		}
+	}
+	d.trouble.served.Store(true)
 	return nil
 }
-
-// Ready is called when the store is set up. From then on, a client that fails is to blame.
-func (d *Driver) Ready() { d.trouble.served.Store(true) }

@@ -240,11 +240,15 @@ func TestLingers(t *testing.T) {
 	}
 }
 
-// TestView has a client that tells what its node believes.
+// TestView has a client that tells what its node believes, and is prepared.
 func TestView(t *testing.T) {
 	dir := t.TempDir()
-	d, end := driverOf(t, dir, `while read -r op; do echo '{"type":"ok","value":{"state":"leader","term":7}}'; done`, "read", "setup", "view")
+	d, end := driverOf(t, dir, `while read -r op; do case $op in
+*setup*) touch prepared; echo '{"type":"ok"}';; *) echo '{"type":"ok","value":{"state":"leader","term":7}}';; esac; done`, "read", "setup", "view")
 	if err := d.Prepare(t.Context(), []harness.Node{node}, history.Test{}); err != nil {
+		t.Error(err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "prepared")); err != nil {
 		t.Error(err)
 	}
 	if v, err := d.View(t.Context(), node); err != nil || v.State != "leader" || v.Term != 7 {

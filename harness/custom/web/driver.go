@@ -61,6 +61,16 @@ func (d *Driver) Functions() []string {
 // Locate gives the driver the nodes to which redirects may lead.
 func (d *Driver) Locate(nodes directory.Directory) { d.nodes = nodes }
 
+// Assist gives the driver the nodes to which redirects may lead, unless Locate has.
+func (d *Driver) Assist(_ string, all []harness.Node, _ history.Test) (end func() error, err error) {
+	if d.nodes == nil {
+		for _, n := range all {
+			d.nodes = append(d.nodes, directory.Entry{Node: n})
+		}
+	}
+	return nil, nil
+}
+
 // requests reads all requests, with the options of a test in them.
 func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 	options := d.file.OptionVariables(t.Options)
@@ -106,4 +116,20 @@ func (d *Driver) base(n harness.Node) string {
 		scheme = "https"
 	}
 	return fmt.Sprintf("%s://%s:%d", scheme, n.IP, d.port)
+}
+
+// Prepare sends the request of the set-up to the first node, if the file has one.
+func (d *Driver) Prepare(ctx context.Context, all []harness.Node, t history.Test) error {
+	if _, ok := d.file.Client.HTTP[setup]; !ok {
+		return nil
+	}
+	c, err := d.Open(ctx, all[0], t)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if _, err := c.Invoke(ctx, history.Op{F: setup}); err != nil {
+		return fmt.Errorf("setup at %s: %w", all[0].Name, err)
+	}
+	return nil
 }
