@@ -206,13 +206,15 @@ func draw(k nemesis.Kind, id int) history.PlannedFault {
 	return p
 }
 
-// tryUntilMet carries one fault out. If nothing has met it, as on a machine that is busy with other
-// things, it is tried again for longer.
+// tryUntilMet carries one fault out. If nothing has met it, or it came too late, as on a machine
+// that is busy with other things, it is tried again for longer.
 func tryUntilMet(ctx context.Context, c *harness.Cluster, p history.PlannedFault) (t harness.Trial) {
 	ctx, cancel := context.WithTimeout(ctx, maxTime)
 	defer cancel()
 	for ; p.For <= history.Duration(maxFault); p.For *= 4 {
-		if t = c.Try(ctx, p); !t.Inject.Unmet || t.Proven() {
+		t = c.Try(ctx, p)
+		late := t.Err == nil && t.Inject.Measures["kills"] > 0 && !t.Inject.Proven
+		if !t.Inject.Unmet && !late || t.Proven() {
 			break
 		}
 	}

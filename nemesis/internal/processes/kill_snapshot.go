@@ -132,6 +132,10 @@ func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 			k.down = nil
 			return fault.Skip(fmt.Sprintf("%s wrote no snapshot: %v", node, why)), nil
 		}
+		if got.File == "" {
+			e.Summary = fmt.Sprintf("killed %s %d times, but each time its snapshot was done before, and it wrote no further one", node, try-1)
+			return e, nil
+		}
 		e.Measures["kills"], e.Measures["ended_ms"] = float64(try), fault.Milliseconds(got.Took)
 		e.Applied = got.Took
 		if e.Proven = got.Left; e.Proven {
@@ -139,7 +143,7 @@ func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 				fault.Named(k.planned.Target, e.Nodes), try, got.File, fault.Milliseconds(got.Took))
 			return e, nil
 		}
-		if try == snapshotTries || got.File == "" {
+		if try == snapshotTries {
 			e.Summary = fmt.Sprintf("killed %s %d times, but each time its snapshot was done before", node, try)
 			return e, nil
 		}
