@@ -57,9 +57,11 @@ func (r *run) rest(ctx context.Context, since time.Duration) {
 
 // driveAfterFaults continues the load of the main phase for a moment, if nothing has succeeded
 // since its last fault. A workload without final reads would otherwise never see what that fault
-// did. It must end before the final phase, in which checkers rely on nobody writing.
+// did, and any workload would see little of a store that was slow to recover. It must end before
+// the final phase, in which checkers rely on nobody writing.
 func (r *run) driveAfterFaults(ctx context.Context) {
-	if r.Final != nil || !paced(r.Test) || len(r.driver.nodes) == 0 || r.driver.lastSuccess() >= r.faults.LastHeal() {
+	last := r.driver.lastSuccess()
+	if !paced(r.Test) || len(r.driver.nodes) == 0 || last >= r.faults.LastHeal() || r.Final != nil && r.record.Now()-last < maxOutage {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, serveTime+2*r.driver.opTimeout)

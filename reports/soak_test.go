@@ -72,7 +72,7 @@ func TestASoakIsGroupedByWhatHappened(t *testing.T) {
 		t.Errorf("failures %+v, unproven %+v", s.Failures, s.Unproven)
 	}
 	for i := range s.Runs {
-		if s.Runs[i].Outcome == OutcomeInvalid {
+		if o := s.Runs[i].Outcome; o == OutcomeInvalid || o == OutcomeInterrupted {
 			s.Runs[i].Outcome = OutcomeValid
 		}
 	}
@@ -81,7 +81,7 @@ func TestASoakIsGroupedByWhatHappened(t *testing.T) {
 	}
 	s.Runs = s.Runs[3:]
 	if s.Sum(); s.Verdict != checker.Unknown {
-		t.Errorf("without a valid run it is %s", s.Verdict)
+		t.Errorf("with few valid runs it is %s", s.Verdict)
 	}
 }
 
