@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 
+	"rift/checker/internal/changes"
 	"rift/checker/internal/decode"
 	"rift/checker/internal/logs"
 	"rift/checker/internal/objects"
@@ -314,6 +315,13 @@ type TTL = objects.TTL
 //	Watched bool // the workload tests watches rather than reads
 //	PerKey  bool // revisions need only be distinct and in real-time order per key
 type Revisions = objects.Revisions
+
+// Changes checks that all responses of a versioned store agree on one log of puts and deletions,
+// that its watches are ordered, unique, reliable, atomic, resumable and bookmarkable, and that keys
+// end exactly with their leases. docs/guides/streams.md defines the operations. Its field is:
+//
+//	LeaseBound time.Duration // how long a lease may outlive its TTL while no fault is active
+type Changes = changes.Changes
 
 // Sync checks a Git repository and a store that are kept in sync: both match at the end, no
 // acknowledged value is lost, no forbidden write takes effect, and no secret is committed.

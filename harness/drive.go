@@ -16,6 +16,7 @@ import (
 	"rift/internal/base/sched"
 	"rift/internal/base/secret"
 	"rift/internal/history/exchange"
+	"rift/internal/history/padding"
 )
 
 // ErrMismatch is the definite failure of a compare-and-swap whose comparison did not hold. Unlike
@@ -46,6 +47,7 @@ type driver struct {
 
 	nextProcess atomic.Int64
 	succeeded   atomic.Int64 // see lastSuccess
+	padded      atomic.Bool  // whether the store may hold values of package padding
 }
 
 // lastSuccess returns when the latest operation that succeeded was invoked.
@@ -242,7 +244,15 @@ func (d *driver) call(ctx context.Context, w *worker, op history.Op) (json.RawMe
 		}
 		w.client = client
 	}
-	return invokeInTime(ctx, w.client, op)
+	if expanded, found := padding.Expand(op.Value); found {
+		op.Value = expanded
+		d.padded.Store(true)
+	}
+	output, err := invokeInTime(ctx, w.client, op)
+	if d.padded.Load() {
+		output = padding.Contract(output)
+	}
+	return output, err
 }
 
 // grace is how long after its context's end a call may take to return before it is abandoned.

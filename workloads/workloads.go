@@ -29,6 +29,9 @@ type Params struct {
 	Without []string
 }
 
+// has reports whether the client has one of the workload's optional functions.
+func (p Params) has(function string) bool { return !slices.Contains(p.Without, function) }
+
 // Workload describes the operations of a test, and how to check their history.
 type Workload struct {
 	Name  string
@@ -55,6 +58,7 @@ var All = []Workload{
 	register, set, setFull, counter, queue, lock, uniqueIDs, durability,
 	listAppend, rwRegister, bank, longFork, writeSkew,
 	sequential, causal, sessions, prefix, staleBound, ttl, revisions, watch, permission, gitSync, election, keyRevisions,
+	changes, leases,
 }
 
 // Fitting returns the workloads that a client with the given functions can run, possibly none. The

@@ -25,6 +25,7 @@ type world struct {
 	effects  int
 	past     []event     // what the store has told of each change of a key
 	heard    map[int]int // process -> up to which revision it has watched
+	log      changeLog
 	h        history.History
 	next     int // process
 }
@@ -55,7 +56,7 @@ func (w *world) drive(g gen.Generator, workers, operations int) {
 		switch {
 		case !c.open:
 			var s gen.Step
-			s, g = g.Next(gen.Context{Worker: i, Workers: workers, Nodes: params.Nodes, Busy: busy})
+			s, g = g.Next(gen.Context{Worker: i, Workers: workers, Nodes: params.Nodes, Busy: busy, Time: w.time() - start})
 			idle++
 			if s.Status != gen.Ready {
 				continue
@@ -158,6 +159,8 @@ var bugsOf = map[string][]string{
 	"revisions":     {"stale", "lost", "torn"},
 	"sync":          {"lost"},
 	"key-revisions": {"gap", "lost", "stale"},
+	"changes":       {"gap", "repeated", "lost", "stale"},
+	"leases":        {"hasty", "immortal", "sticky"},
 	"watch":         {"gap", "lost"},
 }
 

@@ -77,6 +77,8 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return w.synced(o)
 	case "txn":
 		return w.txn(o), ""
+	case "change", "scan", "open-watch", "read-watches", "compact", "flood", "grant", "renew", "revoke":
+		return w.changed(o)
 	case "revise":
 		return w.revise(o), ""
 	case "read-at":

@@ -36,6 +36,8 @@ type referenceClient struct {
 	known  map[string]bool   // users known to exist
 	token  string            // sent with requests; empty: none
 
+	watches []*polledWatch
+
 	leased bool   // whether locks are bound to a lease
 	lease  string // that lease; empty: none yet
 
@@ -96,6 +98,9 @@ func (c *referenceClient) Invoke(ctx context.Context, op history.Op) (json.RawMe
 		return c.watch(ctx, op)
 	}
 	if f, ok := transactions[op.F]; ok {
+		return f(c, ctx, op)
+	}
+	if f, ok := ranged[op.F]; ok {
 		return f(c, ctx, op)
 	}
 	if f, ok := rights[op.F]; ok {
@@ -186,6 +191,7 @@ type refusal struct {
 	Code     string `json:"code"`
 	Message  string `json:"message"`
 	Definite bool   `json:"definite"`
+	Revision uint64 `json:"revision"` // at which to resume a watch
 }
 
 func (r *refusal) Error() string { return r.Code + ": " + r.Message }

@@ -52,6 +52,9 @@ type step struct {
 	Key   string  `json:"key"`
 	Value *string `json:"value,omitempty"`
 	Lease string  `json:"lease,omitempty"` // for a put: the key ends with this lease
+
+	To       *string `json:"to,omitempty"` // the end of a range
+	KeysOnly bool    `json:"keys_only,omitempty"`
 }
 
 func get(key string) step            { return step{Op: "get", Key: key} }

@@ -38,7 +38,9 @@ func (Sharded) Doc() string {
 }
 
 // Functions returns the operations of the reference node's client.
-func (s Sharded) Functions() []string { return s.Node.Functions() }
+func (s Sharded) Functions() []string {
+	return slices.DeleteFunc(s.Node.Functions(), func(f string) bool { return ranged[f] != nil })
+}
 
 // Traits returns the store's options and abilities.
 func (s Sharded) Traits() harness.Traits {

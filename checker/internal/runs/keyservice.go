@@ -38,7 +38,7 @@ const (
 
 // unmeasured lists the functions that say nothing about one key's availability: they block on
 // purpose, read ranges, or routinely fail.
-var unmeasured = []string{"watch", "list", "read-at", "compact", "acquire", "release", "resign"}
+var unmeasured = []string{"watch", "list", "read-at", "compact", "acquire", "release", "resign", "open-watch", "read-watches"}
 
 // keyOutage is an interval in which a key was requested but not served.
 type keyOutage struct {

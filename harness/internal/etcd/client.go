@@ -4,7 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"slices"
+
+	"google.golang.org/grpc"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -27,6 +30,20 @@ type client struct {
 
 	held  map[string]claim // locks and elections, by name
 	spare int64            // a lease without keys, for the next claim; 0: none
+
+	dialer  *net.Dialer
+	conn    *grpc.ClientConn // for requests; nil until it is needed
+	stream  *stream          // for watches; likewise
+	watches map[int]*watch   // by their numbers
+}
+
+// Close closes the client's connections.
+func (c *client) Close() error {
+	c.closeStream()
+	if c.conn != nil {
+		c.conn.Close()
+	}
+	return c.Connection.Close()
 }
 
 // responseHeader is part of every response. The gateway writes 64-bit numbers as strings, and omits
@@ -100,6 +117,22 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		return c.compact(ctx, op)
 	case "watch":
 		return c.watch(ctx)
+	case "change":
+		return c.change(ctx, op)
+	case "scan":
+		return c.scan(ctx, op)
+	case "flood":
+		return c.flood(ctx, op)
+	case "open-watch":
+		return c.openWatch(ctx, op)
+	case "read-watches":
+		return c.readWatches(ctx, op)
+	case "grant":
+		return op.Value, c.grantNumbered(ctx, op)
+	case "renew":
+		return op.Value, c.renew(ctx, op)
+	case "revoke":
+		return op.Value, c.revokeNumbered(ctx, op)
 	case "acquire":
 		return c.take(ctx, ops.LockPrefix+op.Key, c.lock)
 	case "release":

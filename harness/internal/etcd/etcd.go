@@ -1,7 +1,7 @@
 // Package etcd is Rift's client for etcd's v3 API, for etcd 3.4 or later and the reference node.
 //
 // It uses the API's JSON gateway: over HTTP/1 it can tell whether any part of a request was sent,
-// which the gRPC client does not report.
+// which the gRPC client does not report. Streams, which need no such report, use gRPC.
 package etcd
 
 import (
@@ -24,6 +24,7 @@ func (Driver) Functions() []string {
 	return []string{
 		"read", "write", "cas", "add", "list", "txn", "put-ttl", "revise", "read-at", "compact", "watch",
 		"acquire", "release", "campaign", "resign", "leader",
+		"change", "scan", "flood", "open-watch", "read-watches", "grant", "renew", "revoke",
 	}
 }
 
@@ -36,6 +37,8 @@ func (d Driver) client(n harness.Node, t history.Test) *client {
 	return &client{
 		Connection:   attempt.Connect(n, d.Port),
 		serializable: d.Stale || t.Options["consistency"] == "stale",
+		dialer:       attempt.Dialer(n),
+		watches:      make(map[int]*watch),
 		held:         make(map[string]claim),
 	}
 }

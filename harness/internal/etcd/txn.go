@@ -29,8 +29,9 @@ type comparison struct {
 
 // step is one request within a transaction. Exactly one field is set.
 type step struct {
-	Range *rangeRequest `json:"request_range,omitempty"`
-	Put   *putRequest   `json:"request_put,omitempty"`
+	Range  *rangeRequest  `json:"request_range,omitempty"`
+	Put    *putRequest    `json:"request_put,omitempty"`
+	Delete *deleteRequest `json:"request_delete_range,omitempty"`
 }
 
 // txnRequest executes its steps if all comparisons hold.
@@ -43,7 +44,8 @@ type txnAnswer struct {
 	Header    responseHeader `json:"header"`
 	Succeeded bool           `json:"succeeded"`
 	Responses []struct {
-		Range rangeAnswer `json:"response_range"`
+		Range  rangeAnswer  `json:"response_range"`
+		Delete deleteAnswer `json:"response_delete_range"`
 	} `json:"responses"`
 }
 

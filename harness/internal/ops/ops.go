@@ -118,3 +118,11 @@ func Back(op history.Op, newest uint64) (uint64, error) {
 	}
 	return newest - min(n, newest-1), nil
 }
+
+// Argument decodes the argument of an operation.
+func Argument[T any](op history.Op) (argument T, err error) {
+	if err := json.Unmarshal(op.Value, &argument); err != nil {
+		return argument, fmt.Errorf("%s: invalid value %.200s: %w (%w)", op.F, op.Value, err, harness.ErrDidNotHappen)
+	}
+	return argument, nil
+}

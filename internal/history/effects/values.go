@@ -90,7 +90,7 @@ func shown(o history.Operation, yield func(key string, value []byte)) {
 // onlyReads reports whether an operation changes nothing.
 func onlyReads(o history.Operation) bool {
 	if o.F != "txn" {
-		return slices.Contains([]string{"read", "list", "balances", "read-at", "watch", "leader"}, o.F)
+		return slices.Contains([]string{"read", "list", "balances", "read-at", "watch", "leader", "scan", "open-watch", "read-watches"}, o.F)
 	}
 	for op := range elements(o.Input) {
 		if string(element(op, 0)) != `"r"` {

@@ -142,6 +142,13 @@ var checkerRows = []checkerRow{
 		accepts:   "checker/internal/objects/testdata/revisions/valid-old-and-new",
 	},
 	{
+		code: "changes.Changes", name: "changes",
+		guarantee: "scans and long-lived watches agree on one log of puts and deletions, and keys end exactly with their leases",
+		cost:      "O(n log n), plus O(n) per watch", source: "etcd's API guarantees",
+		rejects: "checker/internal/changes/testdata/changes/invalid-missed-event",
+		accepts: "checker/internal/changes/testdata/changes/valid-near-missed-event",
+	},
+	{
 		code: "objects.Bank", name: "bank",
 		guarantee: "the total balance never changes",
 		cost:      "O(n)", source: "Jepsen",

@@ -1,0 +1,172 @@
+package workloads
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"rift/checker"
+	"rift/harness/gen"
+	"rift/harness/history"
+	"rift/internal/history/keyspace"
+)
+
+// changes uses a store with revisions as its applications do. Some clients keep watches open, while
+// the others put, delete and scan keys, and compact the history.
+var changes = Workload{
+	Name:  "changes",
+	Doc:   "puts, deletes and scans keys while watches stay open across compactions; all responses agree on one log",
+	Needs: []string{"change", "scan"}, Optional: []string{"open-watch", "read-watches", "compact", "flood"},
+	Options: []history.Option{largestValue},
+	Main: func(p Params) gen.Generator {
+		m := mixOf(p)
+		return withWatchers(p, m, writer{mix: m})
+	},
+	Final: func(Params, []string, int) gen.Generator {
+		return gen.EachNode(gen.UntilOK(finalAttempts, opOf("scan", keyspace.Scan{Range: allKeys})))
+	},
+	Checkers: func() []checker.Named { return []checker.Named{{Name: "changes", Checker: checker.Changes{}}} },
+}
+
+// The keys of the changes workload. A few hot keys are written constantly. A new key is named after
+// the operation that creates it, and is touched again only shortly afterwards.
+const (
+	hotKeys    = 16
+	newKeys    = 50_000 // then their names are reused, which bounds the final scans
+	recentKeys = 40
+)
+
+var (
+	allKeys    = keyspace.Range{From: "c/", To: "c0"}
+	allHotKeys = keyspace.Range{From: "c/h", To: "c/i"}
+	allNewKeys = keyspace.Range{From: "c/n", To: "c/o"}
+)
+
+func hotKey(i int) string { return fmt.Sprintf("c/h%02d", i) }
+func newKey(i int) string { return fmt.Sprintf("c/n%05d", max(0, i)%newKeys) }
+
+// someHotKeys returns one hot key or a range of them.
+func someHotKeys(r *rand.Rand) keyspace.Range {
+	first := zipf(r, hotKeys)
+	if r.IntN(2) == 0 {
+		return keyspace.Range{From: hotKey(first)}
+	}
+	return keyspace.Range{From: hotKey(first), To: hotKey(first + 1 + r.IntN(hotKeys/2))}
+}
+
+// A mix is what a seed varies. Shares are in percent.
+type mix struct {
+	sizes
+	seed    int64
+	fresh   int // the share of keys that are not hot
+	deletes int // the share of changes that delete
+	scans   int // the share of operations that scan
+
+	// Compactions come in spells. Between them history accumulates, so that watches can start far
+	// back, and floods of writes leave slow members far behind.
+	compacting, retaining time.Duration
+	compacts              bool
+	flood                 int // writes in one flood; 0: none
+
+	watches  int           // on each client's stream
+	progress bool          // whether clients request progress notifications
+	stall    time.Duration // the longest time for which a client does not read its stream
+}
+
+func mixOf(p Params) *mix {
+	r := history.Rand(p.Seed, "workload/changes")
+	m := &mix{
+		sizes: sizesOf(p, r), seed: p.Seed, fresh: oneOf(r, 10, 30, 60), deletes: oneOf(r, 15, 30, 45), scans: oneOf(r, 5, 15, 30),
+		compacting: time.Duration(2+r.IntN(3)) * time.Second, retaining: oneOf(r, 4*time.Second, 20*time.Second, 20*time.Second, time.Minute),
+		compacts: p.has("compact"), flood: oneOf(r, 0, 200, 200, 400, 400),
+		watches: oneOf(r, 3, 6, 12), progress: r.IntN(2) == 0, stall: oneOf(r, 0, 300*time.Millisecond, 2*time.Second),
+	}
+	if !p.has("flood") {
+		m.flood = 0
+	}
+	return m
+}
+
+// spell returns the number of the spell at a time. The even ones have compactions.
+func (m *mix) spell(t time.Duration) int {
+	cycle := m.compacting + m.retaining
+	if t%cycle < m.compacting {
+		return 2 * int(t/cycle)
+	}
+	return 2*int(t/cycle) + 1
+}
+
+// A writer generates all operations except those on watches and leases.
+type writer struct {
+	*mix
+	i int
+	// lease returns the lease for a put, or 0. It may be nil.
+	lease func(r *rand.Rand) int64
+}
+
+// Next implements gen.Generator.
+func (w writer) Next(c gen.Context) (gen.Step, gen.Generator) {
+	var op gen.Op
+	r, compacting := randomAt(w.seed, w.i), w.spell(c.Time)%2 == 0
+	switch x := r.IntN(100); {
+	case x < w.scans:
+		op = opOf("scan", w.scan(r))
+	case x >= 94 && compacting && w.compacts:
+		op = opOf("compact", zipf(r, 50))
+	case x >= 88 && !compacting && w.flood > 0:
+		op = opOf("flood", w.flood)
+	default:
+		op = opOf("change", w.change(r))
+	}
+	w.i++
+	return gen.Step{Status: gen.Ready, Op: op}, w
+}
+
+// someKeys returns hot keys, or new keys that were created recently.
+func (w writer) someKeys(r *rand.Rand) keyspace.Range {
+	if r.IntN(100) >= w.fresh {
+		return someHotKeys(r)
+	}
+	first := w.i - r.IntN(recentKeys)
+	if last := newKey(first + r.IntN(recentKeys/2)); last > newKey(first) {
+		return keyspace.Range{From: newKey(first), To: last}
+	}
+	return keyspace.Range{From: newKey(first)}
+}
+
+func (w writer) scan(r *rand.Rand) keyspace.Scan {
+	s := keyspace.Scan{Range: w.someKeys(r)}
+	if r.IntN(4) == 0 { // a page
+		s.To, s.Limit = allKeys.To, 1+r.IntN(hotKeys)
+	}
+	if r.IntN(3) == 0 {
+		s.Back = new(zipf(r, 50))
+	}
+	return s
+}
+
+// maxPuts is the most keys that one change puts.
+const maxPuts = 4
+
+func (w writer) change(r *rand.Rand) keyspace.Change {
+	c, puts := keyspace.Change{Put: make(map[string]string)}, oneOf(r, 1, 1, 1, 2, maxPuts)
+	if r.IntN(100) < w.deletes {
+		c.Delete, puts = new(w.someKeys(r)), oneOf(r, 0, 0, 0, 1)
+	}
+	for n := range puts {
+		// Only a single put of a hot key is large, which bounds both requests and the store.
+		key, s := hotKey(zipf(r, hotKeys)), w.sizes
+		if r.IntN(100) < w.fresh {
+			key, s = newKey(w.i-r.IntN(2)*r.IntN(recentKeys)), sizes{smallValue}
+		} else if puts > 1 {
+			s = sizes{smallValue}
+		}
+		if c.Delete == nil || !c.Delete.Has(key) {
+			c.Put[key] = s.value(r, w.i*maxPuts+n)
+		}
+	}
+	if w.lease != nil && len(c.Put) > 0 {
+		c.Lease = w.lease(r)
+	}
+	return c
+}

@@ -1,0 +1,68 @@
+package workloads
+
+import (
+	"encoding/json"
+	"math"
+	"math/rand/v2"
+
+	"rift/harness/gen"
+	"rift/harness/history"
+	"rift/internal/history/padding"
+)
+
+// largestValue is the option that sets the size of the largest values.
+var largestValue = history.Option{
+	Name: "largest-value", Usual: "random", Allowed: []string{"random", "100B", "64kB", "1MB", "8MB"},
+	Doc: "the size of the largest values; random picks up to 1MB by the seed",
+}
+
+var valueSizes = map[string]int{"100B": smallValue, "64kB": 64_000, "1MB": 1_000_000, "8MB": 8_000_000}
+
+const (
+	smallValue = 100 // bytes; most values are no larger
+	// bytesPerPut bounds the mean size of a value, so the larger values are, the rarer.
+	bytesPerPut = 4000
+	emptyValues = 30 // one value in 30 is empty
+)
+
+// sizes picks the sizes of values.
+type sizes struct{ largest int }
+
+func sizesOf(p Params, r *rand.Rand) sizes {
+	random := oneOf(r, smallValue, smallValue, 64_000, 1_000_000)
+	if given, ok := valueSizes[p.Options[largestValue.Name]]; ok {
+		return sizes{given}
+	}
+	return sizes{random}
+}
+
+// value returns the placeholder for a value with a unique number. Its size is usually small, and
+// sometimes zero, the largest, or of any magnitude in between.
+func (s sizes) value(r *rand.Rand, number int) string {
+	size := 1 + r.IntN(smallValue)
+	switch rarity := max(10, 2*s.largest/bytesPerPut); {
+	case r.IntN(emptyValues) == 0:
+		size = 0
+	case r.IntN(rarity) == 0:
+		size = s.largest
+	case r.IntN(rarity) < 5:
+		size = smallValue * (1 + zipf(r, s.largest/smallValue))
+	}
+	return padding.Value(number, size)
+}
+
+// zipf returns a number below n. The probability of k is roughly proportional to 1/(k+1).
+func zipf(r *rand.Rand, n int) int { return min(n, int(math.Pow(float64(n+1), r.Float64()))) - 1 }
+
+func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
+
+// randomAt returns the random numbers for the i-th operation of a stream.
+func randomAt(seed int64, i int) *rand.Rand {
+	return rand.New(rand.NewPCG(gen.Draw(seed, i), uint64(i)))
+}
+
+// opOf returns an operation whose argument is plain data.
+func opOf(f string, argument any) gen.Op {
+	value, _ := json.Marshal(argument) // cannot fail for plain data
+	return gen.Op{F: f, Value: value}
+}
