@@ -44,12 +44,16 @@ func (c *Cluster) Snapshot(ctx context.Context, node string) error {
 }
 
 // Unfinished returns the directory and pattern of a node's unfinished snapshots. The path leads
-// through /proc/PID/root, so it is valid on the node's machine whatever the node has mounted.
+// through /proc/PID/root, so it is valid on the node's machine whatever the node has mounted. Both
+// are empty if the system writes snapshots on request, but does not name their files.
 func (c *Cluster) Unfinished(node string) (folder, pattern string, ok bool) {
 	s, ok := c.system.(Snapshotter)
 	n, known := c.Node(node)
-	if !ok || !known || s.Unfinished() == "" {
+	if !ok || !known {
 		return "", "", false
+	}
+	if s.Unfinished() == "" {
+		return "", "", slices.Contains(Abilities(c.system), nemesis.AbilitySnapshot)
 	}
 	h, _ := c.Host(node)
 	folder, pattern = path.Split(s.Unfinished())

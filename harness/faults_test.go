@@ -100,6 +100,8 @@ var everyFault = []history.PlannedFault{
 	{Kind: "corrupt", Target: nemesis.Pair, Args: map[string]string{"share": "0.3", "checksum": "stale"}},
 	{Kind: "corrupt", Target: nemesis.Pair, Args: map[string]string{"share": "0.3", "checksum": "mended"}},
 	{Kind: "bandwidth", Target: nemesis.All, Args: map[string]string{"mbit": "10"}},
+	{Kind: "hold-traffic", Target: nemesis.Leader},
+	{Kind: "hold-traffic", Target: nemesis.Clients, Args: map[string]string{"cut": "answers"}},
 	{Kind: "clock", Target: nemesis.Leader, Args: map[string]string{"skew": "bump", "offset": "1h"}},
 	{Kind: "clock", Target: nemesis.All, Args: map[string]string{"skew": "drift", "rate": "0.8", "clock": "both"}},
 	{Kind: "partition", Target: nemesis.LeaderMinority},

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"rift/harness/history"
@@ -89,7 +90,7 @@ func TraitsOf(s System) Traits {
 // [Snapshotter] that names its unfinished files.
 func Abilities(s System) (abilities []string) {
 	abilities = append(abilities, TraitsOf(s).Abilities...)
-	if s, ok := s.(Snapshotter); ok && s.Unfinished() != "" {
+	if s, ok := s.(Snapshotter); ok && s.Unfinished() != "" && !slices.Contains(abilities, nemesis.AbilitySnapshot) {
 		abilities = append(abilities, nemesis.AbilitySnapshot)
 	}
 	return abilities

@@ -6,6 +6,7 @@ import (
 
 	"rift/harness/history"
 	"rift/nemesis/internal/commands"
+	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/members"
 )
@@ -25,6 +26,15 @@ const (
 	AbilityReplace = members.AbilityReplace
 	// AbilityLearners means that a new member has no vote until it is promoted.
 	AbilityLearners = members.AbilityLearners
+)
+
+// Abilities that are guarantees. A swarm uses the faults that test them only if a system has them.
+const (
+	// AbilityRefuseRemoval means that the system refuses to remove a voter if the live ones that
+	// remain would be no majority. The error then wraps [ErrRejected].
+	AbilityRefuseRemoval = members.AbilityRefuseRemoval
+	// AbilityChecksums means that a node detects damage to its files, and never serves damaged data.
+	AbilityChecksums = disks.AbilityChecksums
 )
 
 // Admin reports whether a kind is an admin operation.

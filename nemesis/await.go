@@ -17,6 +17,7 @@ import (
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
+	"rift/nemesis/internal/network"
 	"rift/nemesis/lossyfs"
 )
 
@@ -30,14 +31,15 @@ const (
 // occasion is an event that has occurred.
 type occasion struct {
 	history.Event
-	leads bool        // see fault.Occasion
-	trap  *disks.Trap // blocks the call, if the event is one
+	leads   bool          // see fault.Occasion
+	trap    *disks.Trap   // blocks the call, if the event is one
+	message *network.Trap // holds the message, if the event is one
 }
 
-func (o *occasion) unblock() {
-	if o.trap != nil {
-		o.trap.Release()
-	}
+// unblock lets the call or message go, unless the fault has taken it over. It reports whether the
+// node has got past the event by that.
+func (o *occasion) unblock() bool {
+	return o.trap != nil && o.trap.Release() || o.message != nil && o.message.Release()
 }
 
 // await waits for the fault's event. It returns nil if the context ends first, or if the wait must
@@ -58,9 +60,12 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 		for sched.Sleep(ctx, targetInterval) && slices.Equal(nodes, t.watched(ctx)) {
 		}
 	})()
-	if trigger.On == history.OnLog {
+	switch {
+	case trigger.On == history.OnLog:
 		o, err = t.awaitLine(ctx, nodes)
-	} else {
+	case trigger.AtMessage():
+		o, err = t.awaitMessage(ctx, nodes)
+	default:
 		o, err = t.awaitCall(ctx, nodes)
 	}
 	if o != nil {
@@ -74,7 +79,7 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 func (t *triggered) watched(ctx context.Context) []string {
 	nodes := []string{t.planned.Trigger.Node}
 	if nodes[0] == "" {
-		nodes = slices.Clone(fault.Candidates(ctx, t.Cluster, t.planned.Target))
+		nodes = slices.Clone(fault.Candidates(ctx, t.Cluster, network.NodeTarget(t.planned.Target)))
 	}
 	t.held = slices.DeleteFunc(t.held, func(node string) bool { return t.Cluster.Board().FreeFor(node, t.planned.ID) })
 	return slices.DeleteFunc(nodes, func(node string) bool { return slices.Contains(t.held, node) })
@@ -106,6 +111,25 @@ func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, e
 		return nil, err
 	}
 	return &occasion{Event: e, trap: trap}, nil
+}
+
+func (t *triggered) awaitMessage(ctx context.Context, nodes []string) (*occasion, error) {
+	t.closeTraps()
+	t.traps = network.NewTraps(t.Cluster, t.planned)
+	trap, e, err := t.traps.Await(ctx, nodes)
+	if trap == nil {
+		return nil, err
+	}
+	e.Time = t.Record.Now()
+	return &occasion{Event: e, message: trap}, nil
+}
+
+// closeTraps removes the traps for messages. It must wait for the heal, since it drops the packets
+// that a fault delays on the same nodes.
+func (t *triggered) closeTraps() {
+	if t.traps != nil {
+		t.traps.Close()
+	}
 }
 
 // awaitLeader waits until another node than the last known leader leads.

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,6 +26,9 @@ func Fit(plan []history.PlannedFault, s Setting) error {
 		}
 		if p.Trigger.AtCall() && s.OwnDisk {
 			return fmt.Errorf("cannot inject %s %s: that needs a lossy disk, but --disk selects the machine's own", p.Kind, p.Trigger)
+		}
+		if p.Trigger.AtMessage() && p.Trigger.Peer == "" && s.Test.Nodes+s.Test.Spares == 1 {
+			return fmt.Errorf(`cannot inject %s %s: there is only one node; use "to clients" or "from clients"`, p.Kind, p.Trigger)
 		}
 		kind, err := findChoice(p.Kind)
 		if err != nil {
@@ -68,6 +72,11 @@ func Able(plan []history.PlannedFault, c Cluster) error {
 	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtCall() }) {
 		if err := disks.Able(c); err != nil {
 			problems = append(problems, fmt.Errorf("faults cannot wait for file calls here: %w", err))
+		}
+	}
+	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtMessage() }) {
+		if err := network.AbleToTrap(c); err != nil {
+			problems = append(problems, fmt.Errorf("faults cannot wait for messages here: %w", err))
 		}
 	}
 	problems = append(problems, checkKinds(plan, func(k Kind) error {
@@ -116,8 +125,11 @@ func CheckNodes(plan []history.PlannedFault, nodes []string) error {
 		if err := fault.KnownNames(f.Kind, fault.NamedNodes(f.Target), nodes); err != nil {
 			return err
 		}
-		if t := f.Trigger; t != nil && t.Node != "" && !slices.Contains(nodes, t.Node) {
-			return UnknownError{Field: "node in the trigger of " + f.Kind, Given: t.Node, Allowed: nodes}
+		t := cmp.Or(f.Trigger, new(history.Trigger))
+		for _, node := range []string{t.Node, t.Peer} {
+			if node != "" && node != fault.Clients && !slices.Contains(nodes, node) {
+				return UnknownError{Field: "node in the trigger of " + f.Kind, Given: node, Allowed: nodes}
+			}
 		}
 		if err := network.CheckLinks(f, nodes); err != nil {
 			return err

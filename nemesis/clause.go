@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -8,10 +9,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"rift/harness/history"
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
+	"rift/nemesis/internal/network"
 	"rift/nemesis/internal/processes"
 	"rift/nemesis/lossyfs"
 )
@@ -21,8 +24,11 @@ import (
 // The words that begin the fields of a trigger. One of eventFields names the event.
 var (
 	eventFields   = []string{history.OnBefore, history.OnAfter, "on"}
-	triggerFields = slices.Concat(eventFields, []string{"nth", "by", "during", "plus", "within", "latest"})
+	triggerFields = slices.Concat(eventFields, []string{"nth", "by", "to", "from", "during", "plus", "within", "latest"})
 )
+
+// namedEvents are the events that follow "on".
+var namedEvents = []string{history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive}
 
 // anyCall stands for every kind of file call.
 const anyCall = "any"
@@ -51,6 +57,10 @@ func (l *line) setTrigger(field, value string) (err error) {
 	case "by":
 		if t.Node = value; len(fault.NamedNodes(value)) != 1 {
 			return fmt.Errorf("invalid by %q: must be one node, such as n2", value)
+		}
+	case "to", "from":
+		if t.Peer = value; value != fault.Clients && len(fault.NamedNodes(value)) != 1 {
+			return fmt.Errorf("invalid %s %q: must be one node, such as n2, or clients", field, value)
 		}
 	case "during":
 		if t.Stage = value; !slices.Contains(stages, value) {
@@ -94,12 +104,17 @@ func parseEvent(t *history.Trigger, field, value string) (err error) {
 		}
 	case history.OnFault:
 		_, err = Find(t.Match)
+	case history.OnSend, history.OnReceive:
+		if !utf8.ValidString(t.Match) { // which JSON cannot hold
+			t.Match = fmt.Sprintf("%#x", t.Match)
+		}
+		_, err = network.Content(t.Match)
 	case history.OnLeader, history.OnPoint:
 		if t.Match != "" {
 			return fmt.Errorf("invalid event %q: %s takes no pattern", value, name)
 		}
 	default:
-		err = fault.UnknownError{Field: "event", Given: name, Allowed: []string{history.OnLog, history.OnLeader, history.OnFault, history.OnPoint}}
+		err = fault.UnknownError{Field: "event", Given: name, Allowed: namedEvents}
 	}
 	return err
 }
@@ -114,8 +129,14 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`%q needs an event, as in "after sync:*.log" or "on leader-change"`, field)
 	case t.Stage != "" && !t.AtCall():
 		return fmt.Errorf(`"during" needs a file call or a crash point, not %s`, t.On)
-	case t.Node != "" && !t.AtCall() && t.On != history.OnLog:
-		return fmt.Errorf(`"by" needs a file call, a crash point or a log line, not %s`, t.On)
+	case t.Node != "" && !t.AtNode():
+		return fmt.Errorf(`"by" needs a file call, a crash point, a message or a log line, not %s`, t.On)
+	case slices.Contains(l.given, "to") && t.On != history.OnSend:
+		return fmt.Errorf(`"to" needs "on send", not %s`, t.On)
+	case slices.Contains(l.given, "from") && t.On != history.OnReceive:
+		return fmt.Errorf(`"from" needs "on receive", not %s`, t.On)
+	case t.Peer != "" && t.Peer != fault.Clients && t.Peer == cmp.Or(t.Node, l.target):
+		return fmt.Errorf(`%s would be at both ends of the message: name the node that it is sent or received "by"`, t.Peer)
 	case t.On == history.OnPoint && t.Nth > 0:
 		return errors.New(`"nth" cannot be used with crash-point, which picks the occurrence itself`)
 	case t.AtStart() && (l.at.Max > 0 || l.every > 0):
@@ -142,6 +163,13 @@ func triggerText(t history.Trigger) string {
 	}
 	if t.Node != "" {
 		text += " by " + t.Node
+	}
+	switch {
+	case t.Peer == "":
+	case t.On == history.OnSend:
+		text += " to " + t.Peer
+	default:
+		text += " from " + t.Peer
 	}
 	if t.Stage != "" {
 		text += " during " + t.Stage

@@ -103,7 +103,10 @@ func (l *line) take(words []string) ([]string, error) {
 	case l.target == "":
 		l.target = word
 	default:
-		return nil, fault.UnknownError{Field: "field", Given: word, Allowed: lineFields, Or: "name=value"}
+		allowed := slices.DeleteFunc(slices.Clone(lineFields), func(field string) bool {
+			return (field == "to" || field == "from") && !l.trigger.AtMessage()
+		})
+		return nil, fault.UnknownError{Field: "field", Given: word, Allowed: allowed, Or: "name=value"}
 	}
 	return words[1:], nil
 }

@@ -20,6 +20,8 @@ at 1s on log:"saved \\d+" latest 1s power one for 1s
 at 2s on fault:power pause one for 1s
 at 3s on crash-point disk-error one op=call for 1s
 at 4s after any disk-error one nth=2 for 1s
+at 5s on send:"a vote" nth 2 by n1 to n2 hold-traffic one mode=message for 1s
+at 6s on receive:0x00ff from clients kill leader for 1s
 `
 	plan, err := Expand(text, 1, time.Minute)
 	if err != nil || Text(plan) != text || !NeedsDisk(plan[:1]) {
@@ -27,8 +29,30 @@ at 4s after any disk-error one nth=2 for 1s
 	}
 }
 
+func TestAMessageTriggerNeedsItsPeer(t *testing.T) {
+	plan, err := Expand("on send:\"\\xff\" to n4 kill one for 1s\nat 1s on receive kill one for 1s", 1, time.Minute)
+	if err != nil || plan[0].Trigger.Match != "0xff" {
+		t.Fatalf("got %v and\n%s", err, Text(plan))
+	}
+	if err := CheckNodes(plan, []string{"n1", "n2", "n3"}); err == nil || !strings.Contains(err.Error(), `"n4"`) {
+		t.Errorf("a peer that does not exist: %v", err)
+	}
+	if err := Fit(plan[1:], Setting{Test: history.Test{Nodes: 1}}); err == nil || !strings.Contains(err.Error(), "from clients") {
+		t.Errorf("a single node: %v", err)
+	}
+}
+
 func TestAWrongTriggerNamesItsLine(t *testing.T) {
 	for line, want := range map[string]string{
+		"on send:0xf kill":                          "pairs of hexadecimal digits",
+		"on send to leader kill":                    `invalid to "leader"`,
+		"on send from n2 kill":                      `"from" needs "on receive"`,
+		"after sync to n2 kill":                     `"to" needs "on send"`,
+		"on send to n2 kill n2":                     "both ends",
+		"hold-traffic one mode=message":             "needs a message to wait for",
+		"hold-traffic pair direction=outgoing":      `argument "direction"`,
+		"hold-traffic leader late=0s":               "late",
+		"close-connections mode=fin":                "reset, half",
 		"after fsync kill":                          `invalid file call "fsync"`,
 		"after write:[ kill":                        `invalid path "["`,
 		"after write:/data/db kill":                 "within the data directory",

@@ -118,7 +118,10 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 			lead, t.Nth = event.Lead, min(event.Nth, short+(event.Nth-short)/2)
 		}
 	}
-	if t.AtCall() || t.On == history.OnLog {
+	if t.AtMessage() {
+		t.Peer, lead = event.Peer, event.Lead
+	}
+	if t.AtNode() {
 		t.Node = event.Node
 	}
 	t.Within, t.Anyway = history.Duration((lead + replayWait).Truncate(time.Millisecond)), event.Nearest

@@ -48,7 +48,9 @@ func hitAtRandom(plan []history.PlannedFault, start time.Duration, r *rand.Rand)
 		in := start + time.Duration(p.At) + time.Duration(r.Int64N(int64(20*time.Millisecond)))
 		e := history.Evidence{Fault: p.ID, Step: history.StepInject, Time: in, Proven: true, Summary: `saw "it" # with a mark`}
 		e.Nodes = nodes[:1+r.IntN(3)]
-		if kind, _ := Find(p.Kind); slices.Contains(kind.Targets, Links) {
+		if p.Trigger.AtMessage() {
+			e.Event = &history.Event{Node: nodes[0], Peer: nodes[4], Time: in}
+		} else if kind, _ := Find(p.Kind); slices.Contains(kind.Targets, Links) {
 			for _, other := range nodes[len(e.Nodes):] {
 				e.Links = append(e.Links, [2]string{nodes[0], other}, [2]string{other, nodes[0]})
 			}

@@ -13,6 +13,7 @@ import (
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
+	"rift/nemesis/internal/network"
 )
 
 // Times of a fault with a trigger.
@@ -32,10 +33,11 @@ type triggered struct {
 	*Runner
 	*activeFault
 	random *rand.Rand
-	armed  func()   // called when the fault has begun to wait, perhaps more than once
-	missed string   // why the last event could not be used
-	held   []string // nodes that it does not watch while other faults hold them
-	opened bool     // the history has the invocation of the injection
+	armed  func()         // called when the fault has begun to wait, perhaps more than once
+	missed string         // why the last event could not be used
+	held   []string       // nodes that it does not watch while other faults hold them
+	opened bool           // the history has the invocation of the injection
+	traps  *network.Traps // of the last wait for a message
 }
 
 // runTriggered waits for a fault's event, injects the fault, and heals it when its time is up or
@@ -43,6 +45,7 @@ type triggered struct {
 func (r *Runner) runTriggered(ctx, waiting context.Context, a *activeFault, armed func()) error {
 	p := a.planned
 	t := &triggered{Runner: r, activeFault: a, random: history.Rand(p.Seed, "nemesis/trigger"), armed: armed}
+	defer t.closeTraps()
 	if within := time.Duration(p.Trigger.Within); within > 0 {
 		var cancel context.CancelFunc
 		waiting, cancel = sched.WithTimeout(waiting, within)
@@ -116,7 +119,10 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	if delay := t.planned.Trigger.Delay; delay > 0 {
 		when += ", plus " + delay.String()
 	}
-	if o.Passed {
+	switch {
+	case o.Passed && o.message != nil:
+		when += " (the message had to pass before the fault took effect)"
+	case o.Passed:
 		when += " (the call had to continue before the fault took effect)"
 	}
 	if e.Summary != "" {
@@ -151,9 +157,10 @@ func (t *triggered) canHit(node string) bool {
 	return up && t.Cluster.Board().FreeFor(node, t.planned.ID)
 }
 
-// injectOn makes one attempt to inject the fault, and limits how long that blocks a call.
+// injectOn makes one attempt to inject the fault, and limits how long that blocks a call or
+// message.
 func (t *triggered) injectOn(ctx context.Context, o *occasion) (history.Evidence, error) {
-	if o.trap == nil {
+	if o.trap == nil && o.message == nil {
 		return t.inject(t.occasionContext(ctx, o, nil), t.activeFault, t.Record.Now()+time.Duration(t.planned.For/2))
 	}
 	limit := blockTime
@@ -163,10 +170,10 @@ func (t *triggered) injectOn(ctx context.Context, o *occasion) (history.Evidence
 	var inForce atomic.Bool
 	defer sched.Start(ctx, func(ctx context.Context) {
 		if sched.Sleep(ctx, limit) && !inForce.Load() {
-			o.Passed = o.trap.Release()
+			o.Passed = o.unblock()
 		}
 	})()
-	ctx = t.occasionContext(disks.WithTrap(ctx, o.trap), o, func() {
+	ctx = t.occasionContext(network.WithTrap(disks.WithTrap(ctx, o.trap), o.message), o, func() {
 		inForce.Store(true)
 		o.unblock()
 	})

@@ -33,10 +33,18 @@ func servingCluster(t *testing.T, n int) *faulttest.DiskCluster {
 // runText runs a plan, and returns the evidence of its injections and heals by fault.
 func runText(t *testing.T, c Cluster, text string) (r *Runner, injected, healed map[int]history.Evidence) {
 	t.Helper()
+	r = &Runner{Cluster: c}
+	injected, healed = runTextOn(t, r, text)
+	return r, injected, healed
+}
+
+// runTextOn is runText with a given runner.
+func runTextOn(t *testing.T, r *Runner, text string) (injected, healed map[int]history.Evidence) {
+	t.Helper()
 	plan, err := Expand(text, 1, time.Minute)
 	faulttest.Check(t, err)
 	n := &notes{start: time.Now()}
-	r = &Runner{Cluster: c, Record: n, Log: slog.New(slog.DiscardHandler)}
+	r.Record, r.Log = n, slog.New(slog.DiscardHandler)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	faulttest.Check(t, r.Run(ctx, plan))
@@ -51,7 +59,7 @@ func runText(t *testing.T, c Cluster, text string) (r *Runner, injected, healed 
 	if len(n.events) != 2*len(n.evidence) {
 		t.Errorf("%d steps have %d events in the history", len(n.evidence), len(n.events))
 	}
-	return r, injected, healed
+	return injected, healed
 }
 
 func TestPowerFailsBetweenAWriteAndItsSync(t *testing.T) {
@@ -167,7 +175,16 @@ func TestLogLinesLeadersAndFaultsAreEvents(t *testing.T) {
 	c := chatty{faulttest.NewProcessCluster(t, 3), t.TempDir(), make(chan string, 3)}
 	c.leader <- "n1"
 	c.leader <- "n1"
-	c.leader <- "n3"
+	r := &Runner{Cluster: c}
+	defer sched.Start(t.Context(), func(ctx context.Context) {
+		// The new leader is paused at once, so the fault that waits for that must be ready.
+		for listening := false; !listening && sched.Sleep(ctx, time.Millisecond); {
+			r.listeners.mu.Lock()
+			listening = len(r.listeners.all) > 0
+			r.listeners.mu.Unlock()
+		}
+		c.leader <- "n3"
+	})()
 	faulttest.Check(t, os.WriteFile(c.LogPath("n1"), []byte("compacting 0\n"), 0o644)) // too early
 	log, err := os.Create(c.LogPath("n2"))
 	faulttest.Check(t, err)
@@ -177,8 +194,8 @@ func TestLogLinesLeadersAndFaultsAreEvents(t *testing.T) {
 			_, _ = log.WriteString("idle\ncompacting 7\n")
 		}
 	})()
-	_, injected, _ := runText(t, c, "lane a on fault:pause kill n1 for 1ms\n"+
-		`on log:"compacting \\d" nth 2 kill one for 1ms`+"\nat 100ms on leader-change pause leader for 1ms")
+	injected, _ := runTextOn(t, r, "lane a on fault:pause kill n1 for 1ms\n"+
+		`on log:"compacting \\d" nth 2 kill one for 1ms`+"\non leader-change pause leader for 1ms")
 	for id, want := range map[int]string{
 		1: "n1 at the start of pause (fault 3) on n3", 2: `n2 when n2 logged "compacting 7"`, 3: "n3 when the leader changed from n1 to n3",
 	} {

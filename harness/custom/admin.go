@@ -136,20 +136,24 @@ func (s *System) adminKinds() (names []string) {
 
 var _ harness.Snapshotter = (*System)(nil)
 
-// snapshot returns the admin operation that kill-snapshot requests, or the zero Operation.
-func (s *System) snapshot() systemfile.Operation {
+// snapshot returns the admin operation that kill-snapshot requests: the one that has unfinished
+// files, or else the one called snapshot. It returns the zero Operation if there is neither.
+func (s *System) snapshot() (named systemfile.Operation) {
 	for _, o := range s.file.Admin {
 		if o.Unfinished != "" {
 			return o
 		}
+		if o.Name == "snapshot" && o.Refused == "" {
+			named = o
+		}
 	}
-	return systemfile.Operation{}
+	return named
 }
 
-// Snapshot runs the admin operation that has unfinished files.
+// Snapshot runs the admin operation that writes a snapshot.
 func (s *System) Snapshot(ctx context.Context, n harness.Node) error {
 	return s.Administer(ctx, s.snapshot().Name, n)
 }
 
-// Unfinished returns the pattern of those files, or "" if no operation has any.
+// Unfinished returns the pattern of its unfinished files, or "" if no operation has any.
 func (s *System) Unfinished() string { return s.snapshot().Unfinished }

@@ -15,10 +15,17 @@ import (
 // Abilities returns what the file's members field makes possible, and [nemesis.AbilityOperator] if
 // an operator manages the system.
 func (s *System) Abilities() []string {
+	all := s.memberAbilities()
 	if k := s.file.Kubernetes; k != nil && len(k.Operator) > 0 {
-		return append(s.memberAbilities(), nemesis.AbilityOperator)
+		all = append(all, nemesis.AbilityOperator)
 	}
-	return s.memberAbilities()
+	if s.snapshot().Name != "" {
+		all = append(all, nemesis.AbilitySnapshot)
+	}
+	if s.file.Checksums {
+		all = append(all, nemesis.AbilityChecksums)
+	}
+	return all
 }
 
 // checkKubernetes requires --cluster kubernetes if, and only if, the system file has manifests.

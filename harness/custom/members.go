@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,6 +39,9 @@ func (s *System) memberAbilities() (all []string) {
 	m := s.file.Members
 	if m != nil && m.Remove != nil {
 		all = append(all, nemesis.AbilityReplace)
+	}
+	if m != nil && m.Refused != "" {
+		all = append(all, nemesis.AbilityRefuseRemoval)
 	}
 	if m != nil && m.Promote != nil {
 		all = append(all, nemesis.AbilityLearners)
@@ -208,7 +212,13 @@ func (s *System) Remove(ctx context.Context, via harness.Node, identity string) 
 	if err != nil {
 		return err
 	}
-	return s.change(ctx, via, "remove", s.members().Remove, m)
+	err = s.change(ctx, via, "remove", s.members().Remove, m)
+	if pattern := s.members().Refused; err != nil && pattern != "" {
+		if refused, _ := regexp.MatchString(pattern, withoutOutcome(err)); refused { // the file's patterns are valid
+			return marked{"refused: " + withoutOutcome(err), errors.Join(nemesis.ErrRejected, harness.ErrDidNotHappen)}
+		}
+	}
+	return err
 }
 
 // Transfer makes a member the leader. If to is empty, that is the next node.

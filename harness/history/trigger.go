@@ -11,12 +11,14 @@ import (
 
 // The events that a [Trigger] can wait for.
 const (
-	OnBefore = "before"        // a file call, before it has changed anything
-	OnAfter  = "after"         // a file call, after its change and before it returns
-	OnPoint  = "crash-point"   // any crash point; those that are rare or untried come first
-	OnLog    = "log"           // a line in a node's log
-	OnLeader = "leader-change" // another node becomes the leader
-	OnFault  = "fault"         // another fault or an admin operation begins
+	OnBefore  = "before"        // a file call, before it has changed anything
+	OnAfter   = "after"         // a file call, after its change and before it returns
+	OnPoint   = "crash-point"   // any crash point; those that are rare or untried come first
+	OnLog     = "log"           // a line in a node's log
+	OnLeader  = "leader-change" // another node becomes the leader
+	OnFault   = "fault"         // another fault or an admin operation begins
+	OnSend    = "send"          // a node sends a message, before it leaves the node's host
+	OnReceive = "receive"       // a message arrives at a node's host, before the node can read it
 )
 
 // The stages in the life of a node.
@@ -29,17 +31,20 @@ const (
 // A Trigger makes a planned fault wait for an event. The wait begins at the fault's time, or when
 // the previous fault of its lane has been healed. The fault's duration counts from the event.
 type Trigger struct {
-	On string `json:"on"` // before, after, crash-point, log, leader-change or fault
+	On string `json:"on"` // before, after, crash-point, log, leader-change, fault, send or receive
 	// before and after: the kind of file call, such as sync, or any
 	Call string `json:"call,omitempty"`
-	// before and after: a pattern for the path; log: a regular expression; fault: its kind
+	// before and after: a pattern for the path; log: a regular expression; fault: its kind; send
+	// and receive: text that the message contains, or bytes such as 0x0a1f
 	Match string `json:"match,omitempty"`
+	// send and receive: the node at the other end, or clients; empty: any other node
+	Peer string `json:"peer,omitempty"`
 	// where the event must occur; empty: on any node that the fault may hit
 	Node string `json:"node,omitempty"`
 	// the stage that the node must be in; empty: recovery or serving
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
-	// the time from the event to the injection, during which a file call stays blocked
+	// the time from the event to the injection, during which a file call or message stays blocked
 	Delay Duration `json:"delay,omitempty"`
 	// the longest wait; 0 means until the phase ends
 	Within Duration `json:"within,omitempty"`
@@ -51,6 +56,12 @@ type Trigger struct {
 func (t *Trigger) AtCall() bool {
 	return t != nil && (t.On == OnBefore || t.On == OnAfter || t.On == OnPoint)
 }
+
+// AtMessage reports whether the trigger waits for a message. It is false for nil.
+func (t *Trigger) AtMessage() bool { return t != nil && (t.On == OnSend || t.On == OnReceive) }
+
+// AtNode reports whether the event occurs on one node, which Node may name. It is false for nil.
+func (t *Trigger) AtNode() bool { return t.AtCall() || t.AtMessage() || t != nil && t.On == OnLog }
 
 // AtStart reports whether the trigger waits in the first start, and so before the main phase. It is
 // false for nil.
@@ -76,6 +87,13 @@ func (t Trigger) String() string {
 		text = "at a change of leader"
 	case OnFault:
 		text = "at the start of " + t.Match
+	case OnSend:
+		text = "at a message to " + cmp.Or(t.Peer, "another node")
+	case OnReceive:
+		text = "at a message from " + cmp.Or(t.Peer, "another node")
+	}
+	if t.AtMessage() && t.Match != "" {
+		text += fmt.Sprintf(" that contains %q", t.Match)
 	}
 	if t.Nth > 1 {
 		text += fmt.Sprintf(" (occurrence %d)", t.Nth)
@@ -102,6 +120,8 @@ func during(stage string) string {
 type Event struct {
 	Text string `json:"text"` // in words: "after rename of snap/7.tmp to snap/7 on n2"
 	Node string `json:"node,omitempty"`
+	// the other end, if the event is a message: a node, or clients
+	Peer string `json:"peer,omitempty"`
 	// when it occurred, in nanoseconds since the start of the run
 	Time time.Duration `json:"time"`
 	// the fault did not wait for this event, but came shortly after it
@@ -116,7 +136,7 @@ type Event struct {
 	// Nth occurrence, with time to spare
 	Lead time.Duration `json:"lead,omitempty"`
 	Nth  int           `json:"nth,omitempty"`
-	// the call was allowed to continue before the fault had taken effect, which took too long
+	// the call or message was let go before the fault had taken effect, which took too long
 	Passed bool `json:"passed,omitempty"`
 }
 

@@ -54,8 +54,8 @@ func checkPlan(plan []history.PlannedFault) error {
 		if p.Target == nemesis.Clients {
 			return fmt.Errorf("fault %s: the clients' links cannot be simulated", p)
 		}
-		if t := p.Trigger; t.AtCall() || t != nil && t.On == history.OnLog {
-			return fmt.Errorf("fault %s: simulated faults cannot wait for file calls or log lines; use `rift run`", p)
+		if p.Trigger.AtNode() {
+			return fmt.Errorf("fault %s: simulated faults cannot wait for file calls, messages or log lines; use `rift run`", p)
 		}
 		if _, err := realFault(p); err != nil {
 			return fmt.Errorf("fault %d: %w", p.ID, err)

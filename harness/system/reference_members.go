@@ -19,7 +19,7 @@ import (
 
 // Abilities returns what the nodes can be asked to do.
 func (Reference) Abilities() []string {
-	return []string{nemesis.AbilityMembership, nemesis.AbilityTransfer}
+	return []string{nemesis.AbilityMembership, nemesis.AbilityTransfer, nemesis.AbilityRefuseRemoval, nemesis.AbilityChecksums}
 }
 
 // Members asks all nodes at once, and returns the first response. Each node forwards the request to
@@ -95,9 +95,13 @@ func (s Reference) Promote(ctx context.Context, via harness.Node, identity strin
 	return s.ask(ctx, via, attempt.Request{Method: http.MethodPost, Path: "/v1/members/" + url.PathEscape(identity) + "/promote"})
 }
 
-// Remove removes a member.
+// Remove removes a member, unless that would leave no live majority.
 func (s Reference) Remove(ctx context.Context, via harness.Node, identity string) error {
-	return s.ask(ctx, via, attempt.Request{Method: http.MethodDelete, Path: "/v1/members/" + url.PathEscape(identity)})
+	err := s.ask(ctx, via, attempt.Request{Method: http.MethodDelete, Path: "/v1/members/" + url.PathEscape(identity)})
+	if refused := new(refusal); errors.As(err, &refused) && refused.Code == "no_quorum" {
+		return fmt.Errorf("%w: %w", nemesis.ErrRejected, err)
+	}
+	return err
 }
 
 // Transfer asks the leader to hand its role over.

@@ -208,6 +208,15 @@ func (c *Content) Flip(off int64, bit int) {
 	c.damage(off/PageSize, func(before *page) { before[off%PageSize] ^= 1 << bit })
 }
 
+// Overwrite replaces bytes of the durable content. The caller replaces those of the live content.
+func (c *Content) Overwrite(off int64, data []byte) {
+	for len(data) > 0 {
+		n := min(int64(len(data)), PageSize-off%PageSize)
+		c.damage(off/PageSize, func(before *page) { copy(before[off%PageSize:], data[:n]) })
+		off, data = off+n, data[n:]
+	}
+}
+
 // Cut truncates the durable content. The caller truncates the live content.
 func (c *Content) Cut(size int64) {
 	c.forget(func(i int64, _ dirty) bool { return i*PageSize >= size })

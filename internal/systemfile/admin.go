@@ -38,6 +38,8 @@ type Members struct {
 	Add, Promote, Remove, Transfer []Step
 	Run                            Command           // how an added node is started; zero: as usual
 	Env                            map[string]string // extends the environment of an added node
+	// a regular expression of the error with which Remove refuses to leave no live majority
+	Refused string `json:",omitempty"`
 }
 
 // A MemberList describes how to list the members. Each is a path in the last step's response, and
@@ -111,7 +113,7 @@ var ownOperationFields = []yamlconf.Field[Operation]{
 	yamlconf.NewField("refused", yamlconf.Regexp, func(o *Operation, v string) { o.Refused = v },
 		"the error with which the last step must always fail; a run in which it succeeds is invalid"),
 	yamlconf.NewField("unfinished", yamlconf.String, func(o *Operation, v string) { o.Unfinished = v },
-		"the files in $DATA that exist only while this operation writes a snapshot, such as snap/*.tmp; enables kill-snapshot"),
+		"the files in $DATA that exist only while this operation writes a snapshot, such as snap/*.tmp; kill-snapshot waits for one"),
 	yamlconf.NewField("except", yamlconf.List("a list of workloads", yamlconf.OneOf(workloadNames()...)),
 		func(o *Operation, v []string) { o.Except = v },
 		"the workloads with which swarms leave it out"),
@@ -148,6 +150,8 @@ var memberFields = []yamlconf.Field[Members]{
 		"gives a new member its vote; default: it gets one by itself"),
 	yamlconf.NewField("remove", change, func(m *Members, v procedure) { m.Remove = v.all() },
 		"removes a member; enables the membership fault"),
+	yamlconf.NewField("refused", yamlconf.Regexp, func(m *Members, v string) { m.Refused = v },
+		"the error with which remove must fail if the live voters that remain would be no majority; enables the unsafe-remove fault"),
 	yamlconf.NewField("transfer", change, func(m *Members, v procedure) { m.Transfer = v.all() },
 		"makes a member the leader; enables the transfer fault"),
 	yamlconf.NewField("run", command, func(m *Members, v Command) { m.Run = v },
@@ -276,7 +280,7 @@ func (r *reader) members(f *File, known []string) {
 		r.Errorf("members.remove", "not supported with kubernetes, where Rift does not start the nodes")
 	case m.Remove != nil:
 		missing("members.list", "Rift must list the members to see that a change was made")
-	case m.Transfer == nil || m.Add != nil || m.Promote != nil:
+	case m.Transfer == nil || m.Add != nil || m.Promote != nil || m.Refused != "":
 		missing("members.remove", "members needs remove to replace members, or only transfer")
 	}
 	if m.Promote != nil && r.Has("members.list") {

@@ -78,6 +78,8 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("durable", durability, func(d *document, v string) { d.Durable = v },
 		"whether the system also survives power failures (except with --disk strict), or the option with which it does; "+
 			"default: nodes must restart, but with no time limit"),
+	yamlconf.NewField("checksums", yamlconf.Bool, func(d *document, v bool) { d.Checksums = v },
+		"whether a node detects any damage to its files, and never serves damaged data; swarms then lose and misdirect writes"),
 	yamlconf.NewField("fatal", patterns, func(d *document, v []string) { d.Fatal = v },
 		"lines that no node may log; default: the usual ones, such as panic:, and PANIC: for PostgreSQL"),
 	yamlconf.NewField("stops", patterns, func(d *document, v []string) { d.Stops = v },

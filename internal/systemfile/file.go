@@ -57,7 +57,9 @@ type File struct {
 	Survives []string // fault kinds
 	// whether it also survives power failures: "true", or the OPTION=VALUE with which it does
 	Durable string
-	Fatal   []string // regular expressions of lines that no node may log; nil: the defaults
+	// whether a node detects damage to its files, and never serves damaged data
+	Checksums bool     `json:",omitempty"`
+	Fatal     []string // regular expressions of lines that no node may log; nil: the defaults
 	// whether every run must hit each of the system's sometimes and reachable assertions
 	MustHit bool
 	// regular expressions of additional lines with which a node deliberately stops

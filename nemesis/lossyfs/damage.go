@@ -54,9 +54,11 @@ func (f *FS) TruncateTail(pattern string, limit int64, r *rand.Rand) (Damage, er
 	return d, nil
 }
 
-// damage chooses a file, and calls do while no program can write to it. size is the file's live
-// length.
-func (f *FS) damage(pattern string, r *rand.Rand, do func(d *Damage, file *os.File, c *diskmodel.Content, size int64) error) (Damage, error) {
+// A harm damages a file, and describes that in d. size is the file's live length.
+type harm func(d *Damage, file *os.File, c *diskmodel.Content, size int64) error
+
+// damage chooses a file, and damages it.
+func (f *FS) damage(pattern string, r *rand.Rand, do harm) (Damage, error) {
 	f.life.Lock()
 	defer f.life.Unlock()
 	paths, err := f.files(pattern)
@@ -66,7 +68,12 @@ func (f *FS) damage(pattern string, r *rand.Rand, do func(d *Damage, file *os.Fi
 	if len(paths) == 0 {
 		return Damage{}, ErrNoFile
 	}
-	d := Damage{Path: paths[r.IntN(len(paths))]}
+	return f.damageFile(paths[r.IntN(len(paths))], do)
+}
+
+// damageFile calls do while no program can write to the file. The caller holds f.life.
+func (f *FS) damageFile(path string, do harm) (Damage, error) {
+	d := Damage{Path: path}
 	file, err := os.OpenFile(filepath.Join(f.options.Backing, d.Path), os.O_RDWR|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return d, err

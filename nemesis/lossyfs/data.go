@@ -152,8 +152,13 @@ func (v *volume) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 	if status := v.admit(kind, n, &in.InHeader, cancel); status != fuse.OK {
 		return 0, status
 	}
+	r := v.faults.recording.Load()
+	recorded := r != nil && r.wanted.concern(func() string { return v.path(n) })
 	n.Lock()
 	defer n.Unlock()
+	if recorded {
+		r.add(n, off, data)
+	}
 	if err := v.disk.Write(n.inode(), backingFile{n.file}, off, length); err != nil {
 		return 0, fuse.ToStatus(err)
 	}

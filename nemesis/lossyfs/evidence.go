@@ -1,6 +1,10 @@
 package lossyfs
 
-import "errors"
+import (
+	"bytes"
+	"errors"
+	"os"
+)
 
 // Loss says which changes a power failure loses, of those that are not durable.
 type Loss string
@@ -41,11 +45,29 @@ func (l Lost) Bytes() (n int64) {
 // Damage is the evidence of damage to a file at rest.
 type Damage struct {
 	Path   string // relative to the mount point
-	Offset int64  // of the byte with the flipped bit, or the new end of the file
+	Offset int64  // of the byte with the flipped bit, of the undone write, or the new end of the file
 	Bit    int    // which bit was flipped, 0 to 7
 	Byte   byte   // the byte after its bit was flipped
-	Bytes  int64  // how many bytes were cut off
+	Bytes  int64  // how many bytes were cut off, or the length of the undone write
+
+	Written, Stale []byte // the data of the undone write, and what is in its place
+	Landed         int64  // where a misdirected write is; Offset if it was lost
 }
+
+// Holds reports whether a file has the data at an offset.
+func Holds(path string, offset int64, data []byte) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	found := make([]byte, len(data))
+	_, err = file.ReadAt(found, offset)
+	return err == nil && bytes.Equal(found, data)
+}
+
+// ErrNoWrite is returned by a Recording if all of its writes have been overwritten or deleted.
+var ErrNoWrite = errors.New("no recent write is still in place")
 
 // ErrNoFile is returned by FlipAtRest and TruncateTail if no file matches.
 var ErrNoFile = errors.New("no non-empty file matches")

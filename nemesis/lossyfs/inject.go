@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
@@ -36,8 +37,9 @@ const (
 
 // injector decides which calls go wrong, and how.
 type injector struct {
-	reserved reserved // what a full disk has space for
-	usage    usage
+	reserved  reserved // what a full disk has space for
+	usage     usage
+	recording atomic.Pointer[Recording] // nil: writes are not recorded
 
 	mu     sync.Mutex // guards the fields below, and those of all armed faults
 	armed  []*Armed   // in the order of Arm

@@ -47,6 +47,24 @@ func (f *FS) FlipAtRest(string, *rand.Rand) (Damage, error) { return Damage{}, e
 // TruncateTail fails on this platform.
 func (f *FS) TruncateTail(string, int64, *rand.Rand) (Damage, error) { return Damage{}, errLinux }
 
+// A Recording keeps writes, which this platform does not support.
+type Recording struct{}
+
+// Record returns a recording that stays empty.
+func (f *FS) Record(string) *Recording { return new(Recording) }
+
+// Stop does nothing.
+func (r *Recording) Stop() {}
+
+// Await returns 0.
+func (r *Recording) Await(context.Context) int { return 0 }
+
+// Lose fails on this platform.
+func (r *Recording) Lose(*rand.Rand) (Damage, error) { return Damage{}, errLinux }
+
+// Misdirect fails on this platform.
+func (r *Recording) Misdirect(*rand.Rand) (Damage, error) { return Damage{}, errLinux }
+
 // Arm fails on this platform.
 func (f *FS) Arm(Faults) (*Armed, error) { return nil, errLinux }
 

@@ -62,7 +62,7 @@ func (s Stream) Listen(sender netip.Addr) (*Receiver, error) {
 	}
 	r := &Receiver{Port: portOf(in), Began: time.Now(), socket: in, done: make(chan struct{})}
 	if s.Greet {
-		if _, err := in.WriteToUDPAddrPort([]byte("hello"), netip.AddrPortFrom(sender, r.Port)); err != nil {
+		if _, err := in.WriteToUDPAddrPort([]byte(greeting), netip.AddrPortFrom(sender, r.Port)); err != nil {
 			return nil, errors.Join(err, in.Close())
 		}
 	}
@@ -102,7 +102,7 @@ func (s Stream) sockets() (in, out *net.UDPConn, err error) {
 		return nil, nil, errors.Join(err, in.Close())
 	}
 	if s.Greet {
-		if _, err := in.WriteTo([]byte("hello"), out.LocalAddr()); err != nil {
+		if _, err := in.WriteTo([]byte(greeting), out.LocalAddr()); err != nil {
 			return nil, nil, errors.Join(err, in.Close(), out.Close())
 		}
 	}
@@ -161,15 +161,6 @@ type flight struct {
 
 	mu   sync.Mutex
 	sent []time.Duration // when each packet was sent; 0: not sent yet
-}
-
-// fill writes the n-th packet: its number, and a pattern that shows changed bytes.
-func fill(b []byte, n int) []byte {
-	binary.BigEndian.PutUint64(b, uint64(n))
-	for i := 8; i < len(b); i++ {
-		b[i] = byte(n*31 + i)
-	}
-	return b
 }
 
 func (f *flight) send(out *net.UDPConn, size int) error {

@@ -1,7 +1,9 @@
 package netspace
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"net"
 	"net/netip"
 	"slices"
@@ -35,6 +37,27 @@ type Stream struct {
 	Twice bool // whether to wait for duplicates after all packets have arrived
 	// the receiver first sends a packet of its own, for a firewall that lets only answers in
 	Greet bool
+}
+
+// greeting is the packet that the receiver of a stream sends first; see Stream.Greet.
+const greeting = "rift probe"
+
+// fill writes the n-th packet: its number, and a pattern that shows changed bytes.
+func fill(b []byte, n int) []byte {
+	binary.BigEndian.PutUint64(b, uint64(n))
+	for i := 8; i < len(b); i++ {
+		b[i] = byte(n*31 + i)
+	}
+	return b
+}
+
+// IsProbe reports whether a UDP payload, or its beginning, belongs to a stream.
+func IsProbe(payload []byte) bool {
+	var want [16]byte
+	if len(payload) < len(want) {
+		return string(payload) == greeting
+	}
+	return bytes.HasPrefix(payload, fill(want[:], int(binary.BigEndian.Uint32(payload[4:]))))
 }
 
 // Trace is the result of a stream.

@@ -31,6 +31,12 @@ func Corrupt(share float64, mend bool, r *rand.Rand) Effect {
 // carried returns the positions of a TCP or UDP packet's payload and checksum. ok is false for
 // other packets, for fragments, and for packets without a payload.
 func carried(packet []byte) (start, checksum int, ok bool) {
+	start, checksum, ok = transport(packet)
+	return start, checksum, ok && start < len(packet)
+}
+
+// transport is like carried, but also accepts packets without a payload.
+func transport(packet []byte) (start, checksum int, ok bool) {
 	if len(packet) < 20 || packet[0]>>4 != 4 {
 		return 0, 0, false
 	}
@@ -52,7 +58,7 @@ func carried(packet []byte) (start, checksum int, ok bool) {
 			return 0, 0, false
 		}
 	}
-	return start, checksum, start > 0 && start < len(packet)
+	return start, checksum, start > 0 && start <= len(packet)
 }
 
 // mendChecksum updates the checksum of a changed packet, from the differences alone (RFC 1624,

@@ -11,7 +11,10 @@ import (
 type Effect struct {
 	// Whole means that Decide needs whole packets, with their checksums. Otherwise it only gets the
 	// IPv4 header.
-	Whole  bool
+	Whole bool
+	// Peek is how many bytes of each packet Decide gets in place of the IPv4 header, if Whole is
+	// false. Such packets may be larger than the link allows, and have no checksums yet.
+	Peek   int
 	Decide func(at time.Time, packet []byte) Fate
 }
 
@@ -23,6 +26,11 @@ type Fate struct {
 	Payload []byte // replaces the packet; nil: the packet itself
 	Copies  int    // number of additional deliveries; needs Effect.Whole
 }
+
+const (
+	wholePacket = 0xffff               // the length of the largest packet
+	forever     = 365 * 24 * time.Hour // a delay that ends only with its filter
+)
 
 // sender returns a packet's source address, or zeros if the packet is too short.
 func sender(packet []byte) (from [4]byte) {
@@ -64,6 +72,11 @@ func Delay(delay, jitter time.Duration, r *rand.Rand) Effect {
 		last[from] = due
 		return Fate{Due: due}
 	}}
+}
+
+// Hold holds all packets until its filter is drained or closed.
+func Hold() Effect {
+	return Effect{Decide: func(at time.Time, _ []byte) Fate { return Fate{Due: at.Add(forever)} }}
 }
 
 // Reorder delays a share of the packets, so that later ones overtake them.

@@ -64,12 +64,13 @@ func Disturb(s Site, e Effect) (*Filter, error) {
 // open creates the table in two transactions, with one rule for packets of the senders:
 //
 //	set senders { type ipv4_addr; }
-//	chain receive {
+//	chain disturb {
 //		type filter hook prerouting priority -310
 //		iif != lo ip saddr @senders [ip daddr TO] ACTION
 //	}
 //
-// Packets on the loopback device are the host's own, or duplicates that the queue has sent.
+// Packets on the loopback device are the host's own, or duplicates that the queue has sent. For
+// outgoing packets, the hook is postrouting, and the rule tests oif and daddr.
 func open(s Site, action ...expr.Any) (*Filter, error) {
 	const (
 		register = unix.NFT_REG32_00
@@ -78,6 +79,10 @@ func open(s Site, action ...expr.Any) (*Filter, error) {
 		loopback = 1    // index of lo in every network namespace
 		early    = -310 // before connection tracking and the raw tables
 	)
+	hook, device, peer := nftables.ChainHookPrerouting, expr.MetaKeyIIF, uint32(saddr)
+	if s.Outgoing {
+		hook, device, peer = nftables.ChainHookPostrouting, expr.MetaKeyOIF, daddr
+	}
 	var elements []nftables.SetElement
 	for _, from := range s.Senders {
 		if !from.Is4() {
@@ -101,8 +106,8 @@ func open(s Site, action ...expr.Any) (*Filter, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	f.chain = f.conn.AddChain(&nftables.Chain{
-		Table: f.table, Name: "receive",
-		Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPrerouting, Priority: nftables.ChainPriorityRef(early),
+		Table: f.table, Name: "disturb",
+		Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: nftables.ChainPriorityRef(early),
 	})
 	if s.To.Is4() {
 		action = append([]expr.Any{
@@ -111,9 +116,9 @@ func open(s Site, action ...expr.Any) (*Filter, error) {
 		}, action...)
 	}
 	f.conn.AddRule(&nftables.Rule{Table: f.table, Chain: f.chain, Exprs: append([]expr.Any{
-		&expr.Meta{Key: expr.MetaKeyIIF, Register: register},
+		&expr.Meta{Key: device, Register: register},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: register, Data: binary.NativeEndian.AppendUint32(nil, loopback)},
-		&expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: saddr, Len: 4},
+		&expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: peer, Len: 4},
 		&expr.Lookup{SourceRegister: register, SetName: set.Name, SetID: set.ID},
 	}, action...)})
 	if err := f.conn.Flush(); err != nil {
@@ -138,17 +143,24 @@ func (f *Filter) Hits() (uint64, error) {
 	return 0, fmt.Errorf("count packets of table %s: it has no counter", f.table.Name)
 }
 
-// Close ends the filter. Delayed packets are delivered at once, in the order of their times. Close
-// removes the rule before the chain, since the kernel drops all delayed packets in the namespace
-// when a chain's hook is removed.
-func (f *Filter) Close() error {
-	var errs []error
-	if f.queue != nil {
-		f.conn.FlushChain(f.chain)
-		errs = append(errs, f.conn.Flush(), f.queue.close())
+// Drain ends the filter's effect. Delayed packets are delivered at once, in the order of their
+// times. Unlike Close, it does not touch the packets that other filters delay.
+func (f *Filter) Drain() error {
+	q := f.queue
+	if q == nil {
+		return nil
 	}
+	f.queue = nil
+	f.conn.FlushChain(f.chain)
+	return errors.Join(f.conn.Flush(), q.close())
+}
+
+// Close ends the filter. It drains it first, since the kernel drops all delayed packets in the
+// namespace when a chain's hook is removed.
+func (f *Filter) Close() error {
+	drained := f.Drain()
 	f.conn.DelTable(f.table)
-	if err := errors.Join(append(errs, f.conn.Flush(), f.conn.CloseLasting())...); err != nil {
+	if err := errors.Join(drained, f.conn.Flush(), f.conn.CloseLasting()); err != nil {
 		return fmt.Errorf("remove table %s: %w", f.table.Name, err)
 	}
 	return nil

@@ -1,5 +1,6 @@
-// Package packets disturbs the packets that a host receives. It drops, delays, reorders, duplicates
-// or corrupts them, or limits their rate. The programs on the host need no changes.
+// Package packets disturbs the packets that a host receives. It drops, delays, holds, reorders,
+// duplicates or corrupts them, or limits their rate. A [Trap] catches a single message. The
+// programs on the host need no changes.
 //
 // The kernel passes each packet to this program (NFQUEUE), which returns its verdict later, or with
 // a changed packet. So each fault is just a function from a packet to its fate. The rule for that
@@ -31,4 +32,6 @@ type Site struct {
 	Queue   uint16       // for effects: number of the new queue there; it must be unused
 	Senders []netip.Addr // whose packets are disturbed; IPv4, without duplicates
 	To      netip.Addr   // only packets to this address are; the zero value: all
+	// Outgoing disturbs the packets that the host sends to Senders instead, before they leave it.
+	Outgoing bool
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/mdlayher/netlink"
@@ -33,7 +34,6 @@ type queue struct {
 const (
 	maxHeld       = 65536
 	socketBuffer  = 8 << 20
-	wholePacket   = 0xffff
 	drainDeadline = time.Second
 )
 
@@ -69,7 +69,7 @@ func (q *queue) configure() error {
 		failOpen, gso    = 1, 4
 		header           = 20 // of IPv4, without options
 	)
-	flags, length := uint32(failOpen|gso), uint32(header)
+	flags, length := uint32(failOpen|gso), uint32(max(header, q.effect.Peek))
 	if q.effect.Whole {
 		flags, length = failOpen, wholePacket
 	}
@@ -191,6 +191,24 @@ func (q *queue) close() error {
 		return fmt.Errorf("remove packet queue %d: %w", q.number, err)
 	}
 	return nil
+}
+
+// Waiting asks the kernel how many packets wait in the queue of a site.
+func Waiting(s Site) (n int, err error) {
+	var queues []byte
+	if err := netspace.Inside(s.NetNS, func() (err error) {
+		queues, err = os.ReadFile("/proc/thread-self/net/netfilter/nfnetlink_queue")
+		return err
+	}); err != nil {
+		return 0, fmt.Errorf("count the packets in queue %d: %w", s.Queue, err)
+	}
+	for line := range strings.Lines(string(queues)) {
+		var number, listener uint32
+		if _, err := fmt.Sscan(line, &number, &listener, &n); err == nil && number == uint32(s.Queue) {
+			return n, nil
+		}
+	}
+	return 0, nil
 }
 
 // held is a packet with its fate.

@@ -22,6 +22,12 @@ func Able() error { return errLinux }
 // Hits fails on this platform.
 func (f *Filter) Hits() (uint64, error) { return 0, errLinux }
 
+// Waiting fails on this platform.
+func Waiting(Site) (int, error) { return 0, errLinux }
+
+// Drain does nothing.
+func (f *Filter) Drain() error { return nil }
+
 // Close does nothing.
 func (f *Filter) Close() error { return nil }
 

@@ -10,8 +10,8 @@ import (
 	"rift/harness/history"
 )
 
-// Refusals checks that no node accepted an admin operation that the system must refuse. It takes
-// O(f) time for f faults.
+// Refusals checks that no node accepted an admin operation or a change of members that the system
+// must refuse. It takes O(f) time for f faults.
 type Refusals struct {
 	Evidence []history.Evidence
 }
@@ -21,7 +21,7 @@ const wronglyAccepted = "wrongly-accepted"
 // Check implements Checker. It ignores the history.
 func (c Refusals) Check(context.Context, history.History) verdict.Result {
 	r := verdict.Result{Checker: "refusals", Method: "the responses to requests that must be refused"}
-	b := breach.New(breach.Guarantee{Kind: wronglyAccepted, Rule: "An admin operation that has `refused:` in the system file never succeeds."})
+	b := breach.New(breach.Guarantee{Kind: wronglyAccepted, Rule: "A request that the system guarantees to refuse never succeeds."})
 	answered := 0
 	for _, e := range c.Evidence {
 		accepted, asked := e.Measures[history.MeasureAccepted]

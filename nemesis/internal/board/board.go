@@ -20,12 +20,14 @@ type Board struct {
 	urgent   map[int]bool           // see Urge
 	impaired map[int][]string       // nodes, by fault
 	severed  map[int][]link         // by fault
+	withheld map[int][]link         // see Withhold
 	spared   map[int][]string       // nodes denied to a fault to preserve the quorum
 	quorum   *quorum                // nil: none is kept
 	damaged  map[string]int         // the fault that first damaged a node's data
 	kept     map[string]string      // why a node stays down for the rest of the run
 	starts   map[string]*sync.Mutex // see HoldStart
 	roles    func(node string) string
+	marks    int // counts the claims, impairments and cuts, for Undisturbed
 }
 
 // link is one direction between two nodes: from, to.
@@ -88,6 +90,7 @@ func (b *Board) Claim(node string, fault int, state string) error {
 	}
 	before, taken := b.claims[node]
 	if taken && b.yields(before, fault) {
+		b.marks++
 		b.lend(node, claim{fault: fault, state: state})
 		return nil
 	}
@@ -97,6 +100,7 @@ func (b *Board) Claim(node string, fault int, state string) error {
 	if b.claims == nil {
 		b.claims = make(map[string]claim)
 	}
+	b.marks++
 	counted := b.quorum != nil && b.quorum.up(node) && b.sound(node)
 	b.claims[node] = claim{fault: fault, state: state}
 	if !counted || b.holds() {
@@ -135,6 +139,7 @@ func (b *Board) Impair(node string, fault int) error {
 	if b.impaired == nil {
 		b.impaired = make(map[int][]string)
 	}
+	b.marks++
 	b.impaired[fault] = append(b.impaired[fault], node)
 	if b.holds() {
 		return nil
@@ -153,6 +158,7 @@ func (b *Board) Sever(links [][2]string, fault int) error {
 	if b.severed == nil {
 		b.severed = make(map[int][]link)
 	}
+	b.marks++
 	b.severed[fault] = slices.Clone(links)
 	if b.holds() {
 		return nil
@@ -161,12 +167,50 @@ func (b *Board) Sever(links [][2]string, fault int) error {
 	return fmt.Errorf("cut %d links: %w", len(links), ErrQuorum)
 }
 
-// Relieve undoes a fault's calls to Impair and Sever.
+// Withhold records the links on which a fault holds back all packets.
+func (b *Board) Withhold(links [][2]string, fault int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.withheld == nil {
+		b.withheld = make(map[int][]link)
+	}
+	b.withheld[fault] = slices.Clone(links)
+}
+
+// Withheld returns the links on which faults hold back all packets, in no particular order.
+func (b *Board) Withheld() (links [][2]string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, some := range b.withheld {
+		links = append(links, some...)
+	}
+	return links
+}
+
+// Relieve undoes a fault's calls to Impair, Sever and Withhold.
 func (b *Board) Relieve(fault int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.impaired, fault)
+	delete(b.withheld, fault)
 	delete(b.severed, fault)
+}
+
+// Undisturbed returns a function that reports whether, ever since this call, no other fault has
+// held or impaired a node or severed a link, and no node's data has been damaged. The fault itself
+// must make no further claims meanwhile.
+func (b *Board) Undisturbed(fault int) func() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	calm, marks := len(b.impaired)+len(b.severed)+len(b.damaged) == 0, b.marks
+	for _, c := range b.claims {
+		calm = calm && c.fault == fault
+	}
+	return func() bool {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		return calm && b.marks == marks
+	}
 }
 
 // Spared returns the sorted nodes that were denied to a fault to preserve the quorum, since the

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 
 	"rift/harness/history"
@@ -53,7 +52,7 @@ func newBitFlip(p history.PlannedFault) (fault.Fault, error) {
 		}
 		return &decay{
 			planned:  p,
-			harm:     flipBit,
+			harm:     atRest(flipBit, p, 0),
 			describe: func(d lossyfs.Damage) string { return fmt.Sprintf("has bit %d of byte %d flipped", d.Bit, d.Offset) },
 		}, nil
 	case flipRead:
@@ -87,17 +86,5 @@ func checkDecay(p history.PlannedFault, args ...string) error {
 
 var flipBit = remote.NewMethod("disk.flip", func(disk *lossyfs.FS, _ context.Context, s damageSpec) (provenDamage, error) {
 	d, err := disk.FlipAtRest(s.Pattern, s.Seed.Rand())
-	return provenDamage{d, err == nil && holdsByte(disk, d)}, err
+	return provenDamage{d, err == nil && lossyfs.Holds(filepath.Join(disk.Mountpoint(), d.Path), d.Offset, []byte{d.Byte})}, err
 })
-
-// holdsByte reports whether reading the file through the mount returns the damaged byte.
-func holdsByte(disk *lossyfs.FS, d lossyfs.Damage) bool {
-	file, err := os.Open(filepath.Join(disk.Mountpoint(), d.Path))
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	var b [1]byte
-	_, err = file.ReadAt(b[:], d.Offset)
-	return err == nil && b[0] == d.Byte
-}

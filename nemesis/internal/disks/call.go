@@ -60,8 +60,8 @@ func newCallFault(p history.PlannedFault, arg string) (fault.Fault, error) {
 
 // Inject takes over the blocked call.
 func (f *callFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
-	caught, ok := ctx.Value(trapKey{}).(*Trap)
-	if !ok {
+	caught, _ := ctx.Value(trapKey{}).(*Trap)
+	if caught == nil {
 		return history.Evidence{}, errors.New("no call is blocked")
 	}
 	nodes, err := fault.Pick(ctx, c, f.planned.Target, r)

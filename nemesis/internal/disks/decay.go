@@ -22,12 +22,23 @@ var decayTargets = []string{fault.One, fault.Leader, fault.Minority}
 // startup. The damage is permanent: Heal only starts the nodes, and those that refuse to start stay
 // down. At most a minority is hit over the whole run.
 type decay struct {
-	planned  history.PlannedFault
-	harm     remote.Method[*lossyfs.FS, damageSpec, provenDamage]
-	maxBytes int64 // that may be cut off
+	planned history.PlannedFault
+	// prepare, if not nil, is called before a node is killed. After an error the node is spared.
+	prepare  func(ctx context.Context, c fault.Cluster, node string) error
+	harm     harm
 	describe func(d lossyfs.Damage) string
 	// nodes claimed and not yet released
 	down []string
+}
+
+// A harm damages the disk of a node that is down.
+type harm func(ctx context.Context, disk remote.Ref[*lossyfs.FS], node string, seed fault.Seed) (provenDamage, error)
+
+// atRest returns the harm that calls a method of the disk for the files that a fault may damage.
+func atRest(method remote.Method[*lossyfs.FS, damageSpec, provenDamage], p history.PlannedFault, maxBytes int64) harm {
+	return func(ctx context.Context, disk remote.Ref[*lossyfs.FS], _ string, seed fault.Seed) (provenDamage, error) {
+		return method.Call(ctx, disk, damageSpec{p.Args[argPath], maxBytes, seed})
+	}
 }
 
 // damageSpec says which file may be damaged, and how much.
@@ -64,12 +75,12 @@ func (f *decay) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	}
 	var why error
 	hosts = slices.DeleteFunc(hosts, func(h fault.Host) bool {
-		allowed, refused := damageable(c, []string{h.Node}, f.planned.ID)
-		if len(allowed) == 0 {
+		refused := f.admit(ctx, c, h.Node)
+		if refused != nil {
 			why = refused
 			c.Board().Release(h.Node, f.planned.ID)
 		}
-		return len(allowed) == 0
+		return refused != nil
 	})
 	switch {
 	case len(hosts) == 0 && why != nil:
@@ -96,6 +107,17 @@ func (f *decay) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	return e, nil
 }
 
+// admit prepares a node and marks it as damaged, or returns why it must be spared.
+func (f *decay) admit(ctx context.Context, c fault.Cluster, node string) error {
+	if f.prepare != nil {
+		if err := f.prepare(ctx, c, node); err != nil {
+			return err
+		}
+	}
+	_, why := damageable(c, []string{node}, f.planned.ID)
+	return why
+}
+
 // damage damages a file of one node, and reports whether it was seen.
 func (f *decay) damage(ctx context.Context, c fault.Cluster, h fault.Host, r *rand.Rand) (d lossyfs.Damage, proven bool, err error) {
 	disk, err := diskOf(c, h.Node)
@@ -105,7 +127,7 @@ func (f *decay) damage(ctx context.Context, c fault.Cluster, h fault.Host, r *ra
 	if _, err := lifecycle.Kill(ctx, c, h); err != nil {
 		return d, false, err
 	}
-	done, err := f.harm.Call(ctx, disk, damageSpec{f.planned.Args[argPath], f.maxBytes, fault.DrawSeed(r)})
+	done, err := f.harm(ctx, disk, h.Node, fault.DrawSeed(r))
 	if err != nil {
 		return d, false, fmt.Errorf("%s: %w", h.Node, err)
 	}

@@ -16,7 +16,7 @@ import (
 	"rift/nemesis/lossyfs"
 )
 
-var diskKinds = []fault.Kind{Power, Error, Full, Slow, BitFlip, Truncate}
+var diskKinds = []fault.Kind{Power, Error, Full, Slow, BitFlip, Truncate, BadWrite}
 
 func TestPowerTakesWhatWasNotSynced(t *testing.T) {
 	for _, loss := range losses {
@@ -140,8 +140,10 @@ func TestDamageIsMetAtTheStart(t *testing.T) {
 		kind fault.Kind
 		args map[string]string
 	}{
-		"flipped":   {BitFlip, map[string]string{argPath: faulttest.SyncedFile}},
-		"truncated": {Truncate, map[string]string{argBytes: "99", argPath: faulttest.SyncedFile}},
+		"flipped":     {BitFlip, map[string]string{argPath: faulttest.SyncedFile}},
+		"truncated":   {Truncate, map[string]string{argBytes: "99", argPath: faulttest.SyncedFile}},
+		"lost":        {BadWrite, map[string]string{argPath: faulttest.SyncedFile}},
+		"misdirected": {BadWrite, map[string]string{argMode: writeMisdirected, argPath: faulttest.SyncedFile}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := faulttest.NewDiskCluster(t, 3)
@@ -185,6 +187,23 @@ func TestDamageWithoutAFileHeals(t *testing.T) {
 	}
 }
 
+func TestBadWriteSparesANodeThatWritesNothing(t *testing.T) {
+	c := faulttest.NewDiskCluster(t, 3)
+	f := faulttest.MakeFault(t, BadWrite, history.PlannedFault{Target: fault.Leader, Args: map[string]string{argPath: "no-such-file"}})
+	if e := faulttest.Inject(t, f, c); !e.Skipped || !fault.Available(c, "n2") || c.Board().Damaged("n2") {
+		t.Errorf("inject: %+v, board %v", e, c.Board().Taken())
+	}
+}
+
+func TestSwarmsLoseWritesOnlyOnSystemsWithChecksums(t *testing.T) {
+	swarm := fault.Setting{Test: history.Test{Nodes: 3}}
+	named, claimed := swarm, swarm
+	named.Planned.Kind, claimed.Abilities = BadWrite.Name, []string{AbilityChecksums}
+	if BadWrite.Fits(swarm) == nil || BadWrite.Fits(named) != nil || BadWrite.Fits(claimed) != nil {
+		t.Errorf("unclaimed: %v; named: %v; claimed: %v", BadWrite.Fits(swarm), BadWrite.Fits(named), BadWrite.Fits(claimed))
+	}
+}
+
 func TestDiskFaultsNeedALossyDisk(t *testing.T) {
 	c := faulttest.NewProcessCluster(t, 1)
 	for _, k := range diskKinds {
@@ -205,6 +224,7 @@ func TestDiskFaultsRefuseBadPlans(t *testing.T) {
 		args    string // name=value ...
 		mention string
 	}{
+		{BadWrite, fault.One, "mode=torn", "invalid bad-write argument mode"},
 		{Power, "everything", "", "invalid power target"},
 		{Power, fault.One, "loss=some", "invalid power argument loss"},
 		{Error, fault.One, "", "disk-error needs exactly one of nth"},

@@ -48,9 +48,8 @@ func newTruncate(p history.PlannedFault) (fault.Fault, error) {
 		return nil, fmt.Errorf("invalid truncate argument %s %q: must be an integer of at least 1", argBytes, p.Args[argBytes])
 	}
 	return &decay{
-		planned:  p,
-		harm:     cutTail,
-		maxBytes: limit,
+		planned: p,
+		harm:    atRest(cutTail, p, limit),
 		describe: func(d lossyfs.Damage) string {
 			return fmt.Sprintf("lost its last %d bytes, leaving %d", d.Bytes, d.Offset)
 		},

@@ -107,8 +107,8 @@ type Kind struct {
 	// what it requires of the machine, cluster or system besides root, in a few words
 	Needs string
 	Proof string // how its effect is measured, in a few words
-	// Draw generates a random fault. It sets Target (one of allowed), Args and For; the schedule
-	// sets the rest. It must depend only on its arguments.
+	// Draw generates a random fault. It sets Target (one of allowed), Args, For and perhaps
+	// Trigger; the schedule sets the rest. It must depend only on its arguments.
 	Draw func(r *rand.Rand, allowed []string) history.PlannedFault
 	// New validates a planned fault's target and arguments, and returns it ready to inject.
 	New func(p history.PlannedFault) (Fault, error)

@@ -12,7 +12,7 @@ type Occasion struct {
 	Node  string // where the event occurred; may be empty
 	// Leads means that Node is known to be the leader, which saves asking a node that is blocked.
 	Leads bool
-	// Unblock lets the node continue, if the event is a call. It may be nil.
+	// Unblock lets the node continue, if the event is a call or a message. It may be nil.
 	Unblock func()
 }
 
@@ -73,8 +73,8 @@ func Candidates(ctx context.Context, c Cluster, target string) []string {
 	return ofRole(c, role)
 }
 
-// occasionFirst moves the index of the occasion's node to the front.
-func occasionFirst(ctx context.Context, nodes []string, places []int) {
+// OccasionFirst moves the index of the occasion's node to the front.
+func OccasionFirst(ctx context.Context, nodes []string, places []int) {
 	node := occasionOf(ctx).Node
 	if at := slices.IndexFunc(places, func(i int) bool { return nodes[i] == node }); at > 0 {
 		places[0], places[at] = places[at], places[0]

@@ -109,7 +109,7 @@ func pickAmong(ctx context.Context, c Cluster, target string, r *rand.Rand, canH
 	if target == One {
 		upFirst(c, nodes, picked)
 	}
-	occasionFirst(ctx, nodes, picked)
+	OccasionFirst(ctx, nodes, picked)
 	switch target {
 	case One:
 		picked = picked[:1]

@@ -16,7 +16,9 @@ type aim struct {
 	named   []link // given by the plan; nil if the target determines them
 	// shape returns the target's links among two or more nodes. The order assigns the nodes their
 	// positions.
-	shape    func(order []string, r *rand.Rand) linkSet
+	shape func(order []string, r *rand.Rand) linkSet
+	// narrow, if not nil, returns those of the target's links that the fault hits.
+	narrow   func(s linkSet) linkSet
 	harmless bool // elections still succeed over the links, so that the board need not know of them
 }
 
@@ -35,6 +37,9 @@ func newAim(p history.PlannedFault, shape func(order []string, r *rand.Rand) lin
 // choose finds the links, and marks them on the board unless the fault is harmless.
 func (a aim) choose(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet, error) {
 	found, order, err := a.find(ctx, c, r)
+	if a.narrow != nil {
+		found = a.narrow(found)
+	}
 	if err != nil || a.harmless || a.planned.Target == fault.Clients {
 		return found, err
 	}
@@ -61,20 +66,31 @@ func (a aim) find(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet, 
 		}
 		return isolated(c, a.planned.Kind, nodes)
 	}
-	leaderFirst := slices.Contains([]string{IsolateLeader, LeaderMinority, fault.Leader}, a.planned.Target)
-	order, err := drawOrder(ctx, c, leaderFirst, r)
+	order, err := drawOrder(ctx, c, NodeTarget(a.planned.Target) == fault.Leader, r)
 	if err != nil || len(order) < 2 {
 		return linkSet{}, nil, err
 	}
 	return a.shape(order, r), order, nil
 }
 
+// NodeTarget returns fault.Leader for the shapes that are built around the leader, and any other
+// target unchanged.
+func NodeTarget(target string) string {
+	if target == IsolateLeader || target == LeaderMinority {
+		return fault.Leader
+	}
+	return target
+}
+
 // drawOrder returns the nodes in random order. Running nodes come first, so that they get the
-// positions that matter. With leaderFirst, the leader precedes them.
+// positions that matter, beginning with that of the fault's event. With leaderFirst, the leader
+// precedes them.
 func drawOrder(ctx context.Context, c fault.Cluster, leaderFirst bool, r *rand.Rand) ([]string, error) {
 	nodes := c.Nodes()
 	var up, down []string
-	for _, i := range r.Perm(len(nodes)) {
+	places := r.Perm(len(nodes))
+	fault.OccasionFirst(ctx, nodes, places)
+	for _, i := range places {
 		if _, runs := c.Host(nodes[i]); runs {
 			up = append(up, nodes[i])
 		} else {

@@ -28,6 +28,7 @@ const (
 	reordering
 	corrupting
 	throttling
+	holding
 )
 
 func (s filterSpec) open(at packets.Site, r *rand.Rand) (*packets.Filter, error) {
@@ -42,6 +43,8 @@ func (s filterSpec) open(at packets.Site, r *rand.Rand) (*packets.Filter, error)
 		return packets.Disturb(at, packets.Corrupt(s.Share, s.Mend, r))
 	case throttling:
 		return packets.Disturb(at, packets.Bandwidth(s.Rate, maxWait))
+	case holding:
+		return packets.Disturb(at, packets.Hold())
 	}
 	return packets.Lose(at, s.Share)
 }
@@ -60,7 +63,8 @@ var (
 		}
 		return remote.Keep(ctx, f, f.Close), nil
 	})
-	filterHits = remote.NewGetter("filter.hits", (*packets.Filter).Hits)
+	filterHits   = remote.NewGetter("filter.hits", (*packets.Filter).Hits)
+	countWaiting = remote.NewFunc("filter.waiting", func(_ context.Context, s packets.Site) (int, error) { return packets.Waiting(s) })
 	// listFilters lists the tables at a site whose names begin with the site's Table.
 	listFilters = remote.NewFunc("filter.list", func(_ context.Context, s packets.Site) ([]string, error) {
 		return packets.Tables(s.NetNS, s.Table)

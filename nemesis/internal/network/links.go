@@ -79,12 +79,12 @@ func OnLinks(p history.PlannedFault, links [][2]string) history.PlannedFault {
 
 // needsLinks is the Fits of all kinds of this package.
 func needsLinks(s fault.Setting) error {
-	if s.Planned.Target == fault.Clients {
+	if s.Planned.Target == fault.Clients || s.Planned.Args[argMode] == oneMessage {
 		return nil
 	}
 	why := "the fault acts on links between nodes"
 	switch s.Planned.Kind {
-	case "partition", "delay", "loss":
+	case "partition", "delay", "loss", holdTraffic, closeConnections:
 		why += "; to target client links instead, use " + s.Planned.Kind + ":clients"
 	}
 	return fault.NeedsNodes(2, why)(s)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"runtime"
 	"testing"
+	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -136,6 +137,28 @@ func (c *netCluster) udp(node string) *net.UDPConn {
 	})
 	c.t.Cleanup(func() { socket.Close() })
 	return socket
+}
+
+// tcp returns both ends of a new connection. Their reads time out after a minute.
+func (c *netCluster) tcp(from, to string) (dialed, accepted net.Conn) {
+	c.t.Helper()
+	var l net.Listener
+	c.inside(to, func() (err error) {
+		l, err = net.Listen("tcp", ":0") // on both IPv4 and IPv6, like many stores
+		return err
+	})
+	defer l.Close()
+	c.inside(from, func() (err error) {
+		dialed, err = net.Dial("tcp4", netip.AddrPortFrom(c.Peer(to).Addr(), uint16(l.Addr().(*net.TCPAddr).Port)).String())
+		return err
+	})
+	accepted, err := l.Accept()
+	faulttest.Check(c.t, err)
+	for _, conn := range []net.Conn{dialed, accepted} {
+		c.t.Cleanup(func() { conn.Close() })
+		faulttest.Check(c.t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
+	}
+	return dialed, accepted
 }
 
 func (c *netCluster) Nodes() []string { return c.nodes }

@@ -63,6 +63,15 @@ type placedFilter struct {
 // newPacketFault checks a planned fault on packets, whose kind has the given arguments besides
 // links.
 func newPacketFault(p history.PlannedFault, effect packetEffect, args ...string) (fault.Fault, error) {
+	f, err := parsePacketFault(p, effect, args...)
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// parsePacketFault is newPacketFault for faults that extend packetFault.
+func parsePacketFault(p history.PlannedFault, effect packetEffect, args ...string) (*packetFault, error) {
 	if p.Target == Links {
 		args = append(args, argLinks)
 	}
@@ -134,6 +143,7 @@ func (f *packetFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 		return e, err
 	}
 	e.Applied = time.Since(began)
+	fault.InForce(ctx)
 	if err := f.prove(ctx, c, &e); err != nil {
 		return e, err
 	}

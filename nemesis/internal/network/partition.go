@@ -1,6 +1,7 @@
-// Package network implements the network faults: partitions of many shapes, and packet delay, loss,
-// duplication, reordering, corruption and rate limits. They affect the links between nodes, and
-// client links only if targeted. Start with Partition, then read Delay and packetFault.
+// Package network implements the network faults: partitions of many shapes, packet delay, loss,
+// duplication, reordering, corruption and rate limits, held traffic and closed connections. They
+// affect the links between nodes, and client links only if targeted. Traps let any fault wait for a
+// message. Start with Partition, then read Delay and packetFault.
 package network
 
 import (
@@ -104,6 +105,7 @@ func (p *partition) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (
 		return e, err
 	}
 	e.Applied = time.Since(began)
+	fault.InForce(ctx)
 	tried, silent, err := p.tryCut(ctx, c, p.hit.links)
 	if err != nil {
 		return e, err

@@ -24,7 +24,8 @@ type Snapshotter interface {
 	Snapshot(ctx context.Context, node string) error
 	// Unfinished describes the files that exist only while a node writes a snapshot: a directory,
 	// as seen from the node's machine while the node runs, and a path.Match pattern for names in
-	// it. It returns false if the system does not specify them.
+	// it. Both are empty if the system does not specify them, and ok is false if it writes no
+	// snapshots on request.
 	Unfinished(node string) (dir, pattern string, ok bool)
 }
 
@@ -36,10 +37,11 @@ var KillSnapshot = fault.Kind{
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill},
-	How:       "the node is asked for a snapshot, and killed as soon as inotify(7) reports the unfinished file",
-	Needs:     "a system that specifies how to request a snapshot, and what an unfinished one is called",
-	Proof:     "the unfinished file existed at the kill, and still exists after the process has exited",
-	Draw:      fault.DrawAimed,
+	How: "the node is asked for a snapshot, and killed as soon as inotify(7) reports the unfinished file; " +
+		"if the system names none, it is killed part of the way through the request",
+	Needs: "a system that specifies how to request a snapshot, such as a system file with an admin operation called snapshot",
+	Proof: "the unfinished file existed at the kill, and still exists after the process has exited; or else the kill cut off the request",
+	Draw:  fault.DrawAimed,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
 		if err := fault.Check(p, []string{fault.Leader, fault.One}, nil); err != nil {
 			return nil, err
@@ -56,6 +58,9 @@ func ableToKillSnapshot(c fault.Cluster) error {
 	s, err := snapshotterOf(c)
 	if err != nil {
 		return err
+	}
+	if !namesFiles(c, s) {
+		return nil
 	}
 	var missing error
 	watched := false
@@ -93,6 +98,12 @@ func snapshotterOf(c fault.Cluster) (Snapshotter, error) {
 	return s, nil
 }
 
+// namesFiles reports whether the system specifies the files of an unfinished snapshot.
+func namesFiles(c fault.Cluster, s Snapshotter) bool {
+	_, pattern, _ := s.Unfinished(c.Nodes()[0])
+	return pattern != ""
+}
+
 const (
 	// snapshotTries is how often a node is killed before the fault gives up: a small snapshot may
 	// be done before the kill is.
@@ -121,6 +132,9 @@ func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 	}
 	node := hosts[0].Node
 	k.down = []string{node}
+	if !namesFiles(c, s) {
+		return k.interrupt(ctx, c, s, r)
+	}
 	e := history.Evidence{Nodes: []string{node}, Measures: make(map[string]float64)}
 	for try := 1; ; try++ {
 		got, why, err := k.try(ctx, c, s, node)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 )
@@ -137,5 +138,40 @@ func TestKillSnapshotNeedsOneNodeWithSnapshots(t *testing.T) {
 	}
 	if err := KillSnapshot.Able(gatewayCluster{c, c.Nodes()}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("with gateways only: %v", err)
+	}
+}
+
+// streamingCluster names no unfinished files. Every other snapshot succeeds at once, and the rest
+// end when the node does.
+type streamingCluster struct {
+	*faulttest.ProcessCluster
+	asked int
+	ended error
+}
+
+func (*streamingCluster) Unfinished(string) (folder, pattern string, ok bool) { return "", "", true }
+
+func (c *streamingCluster) Snapshot(ctx context.Context, node string) error {
+	if c.asked++; c.asked%2 == 1 {
+		return nil
+	}
+	fault.Seen(ctx, func() bool { _, up := c.Host(node); return !up })
+	return c.ended
+}
+
+func TestKillSnapshotCutsOffARequest(t *testing.T) {
+	for _, tt := range []struct {
+		ended  error
+		proven bool
+	}{{errors.New("connection reset"), true}, {commands.ErrNotSent, false}, {nil, false}} {
+		c := &streamingCluster{ProcessCluster: faulttest.NewProcessCluster(t, 2), ended: tt.ended}
+		faulttest.Check(t, KillSnapshot.Able(c))
+		f := faulttest.MakeFault(t, KillSnapshot, history.PlannedFault{Target: fault.Leader})
+		if e := faulttest.Inject(t, f, c); e.Proven != tt.proven || e.Skipped || tt.proven != (e.Measures["kills"] == 1) {
+			t.Errorf("a request that ends with %v: %+v", tt.ended, e)
+		}
+		if e := faulttest.Heal(t, f, c); !e.Proven || c.Board().Taken() != nil {
+			t.Errorf("heal: %+v, board %v", e, c.Board().Taken())
+		}
 	}
 }

@@ -40,9 +40,13 @@ func Address(c fault.Cluster, l [2]string) netfilter.Link {
 	return netfilter.Link{From: c.Peer(l[0]).Addr(), To: c.Peer(l[1]).Addr()}
 }
 
-// Blocked asks the kernel which links this run's partitions currently cut.
+// Blocked asks the kernel which links this run's partitions currently cut, and adds those on which
+// a fault holds back all packets.
 func Blocked(c fault.Cluster) (map[netfilter.Link]bool, error) {
 	all := make(map[netfilter.Link]bool)
+	for _, l := range c.Board().Withheld() {
+		all[Address(c, l)] = true
+	}
 	for _, p := range Places(c) {
 		links, err := p.Links(c.Tag() + "-")
 		if err != nil && !errors.Is(err, os.ErrNotExist) { // that node has just exited

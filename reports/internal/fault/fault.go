@@ -271,8 +271,9 @@ func Cuts(run *history.Run) []Cut {
 		}
 		end := run.Length()
 		for _, out := range run.Evidence {
-			if out.Fault == in.Fault && out.Step == history.StepHeal {
-				end = out.Time + out.Took
+			if out.Fault == in.Fault && (out.Step == history.StepHeal || out.Step == history.StepChange) {
+				end = out.Time + out.Took // held traffic may be released before the heal
+				break
 			}
 		}
 		for _, node := range Nodes(history.Evidence{Links: in.Links}) {

@@ -50,6 +50,7 @@ members:
   add: {post: /v3/cluster/member/add, body: '{"peerURLs": ["http://$MEMBER_IP:2380"], "isLearner": true}'}
   promote: {post: /v3/cluster/member/promote, body: '{"ID": "$MEMBER_ID"}', fail: [in sync with leader]}
   remove: {post: /v3/cluster/member/remove, body: '{"ID": "$MEMBER_ID"}', fail: [unhealthy cluster, not enough started members]}
+  refused: unhealthy cluster
   transfer: {post: /v3/maintenance/transfer-leadership, body: '{"targetID": "$MEMBER_ID"}', fail: [not leader, bad leader transferee]}
   env: {ETCD_INITIAL_CLUSTER_STATE: existing}
 stops: ["^panic: failed to (save|write|sync|create|rename|release|purge|remove) "] # when its disk fails

@@ -1,0 +1,76 @@
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/nemesis/internal/fault"
+)
+
+// messageHold holds back the message for which it has waited, while the node runs on.
+type messageHold struct {
+	planned history.PlannedFault
+	trap    *Trap // nil before the injection, and after the heal
+	since   time.Time
+}
+
+func newMessageHold(p history.PlannedFault) (fault.Fault, error) {
+	if err := fault.Check(p, []string{fault.One, fault.Leader}, []string{argMode}); err != nil {
+		return nil, err
+	}
+	if !p.Trigger.AtMessage() || p.Trigger.Anyway {
+		return nil, fmt.Errorf(`%s %s=%s needs a message to wait for, as in "on send to n2", without "latest"`, p.Kind, argMode, oneMessage)
+	}
+	return &messageHold{planned: p}, nil
+}
+
+// Inject takes over the message.
+func (f *messageHold) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
+	t, _ := ctx.Value(trapKey{}).(*Trap)
+	if t == nil {
+		return history.Evidence{}, errors.New("no message is held")
+	}
+	nodes, err := fault.Pick(ctx, c, f.planned.Target, r)
+	if err != nil {
+		return history.Evidence{}, err
+	}
+	if !slices.Contains(nodes, t.node) {
+		return fault.Skip(fmt.Sprintf("%s, which has the message, is not available for target %s", t.node, f.planned.Target)), nil
+	}
+	if err := c.Board().Impair(t.node, f.planned.ID); err != nil {
+		return history.Evidence{}, err
+	}
+	t.taken.Store(true)
+	f.trap, f.since = t, time.Now()
+	e := history.Evidence{Nodes: []string{t.node}, Proven: f.waiting() > 0}
+	e.Summary = fmt.Sprintf("held that message, and what follows from %s to %s", t.message.From, t.message.To)
+	if !e.Proven {
+		e.Summary = "the message was no longer waiting"
+	}
+	return e, nil
+}
+
+// waiting asks the kernel how many packets the trap holds. A node that has gone has none.
+func (f *messageHold) waiting() int {
+	n, _ := countWaiting.Call(context.Background(), f.trap.ref.Machine(), f.trap.site)
+	return n
+}
+
+// Heal lets the message pass.
+func (f *messageHold) Heal(context.Context, fault.Cluster) (history.Evidence, error) {
+	if f.trap == nil {
+		return fault.Skip("no message was held"), nil
+	}
+	waited, held := f.waiting(), fault.Milliseconds(time.Since(f.since))
+	f.trap.end()
+	return history.Evidence{
+		Nodes: []string{f.trap.node}, Proven: f.waiting() == 0,
+		Measures: map[string]float64{"held_ms": held, "released_packets": float64(waited)},
+		Summary:  fmt.Sprintf("released the connection after %.1f ms; packets that were still waiting: %d", held, waited),
+	}, nil
+}
