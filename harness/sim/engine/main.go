@@ -1,8 +1,10 @@
 // Command engine writes a faster copy of wazero, which runs the simulated nodes. The copy does not
 // check whether an address is in a guest's memory. The hardware does that instead, since package
 // sim reserves all addresses that a guest can name, and opens only those that the guest may use.
-// `make build` builds rift with the copy. A plain `go build` uses the original wazero. Both give
-// the same results for a seed. With -schedule, it builds the simulated nodes' program instead.
+// The copy also compiles most jumps as direct ones. `make build` builds rift with the copy. A plain
+// `go build` uses the original wazero. Both give the same results for a seed.
+//
+// With -schedule, the command builds the simulated nodes' program instead.
 package main
 
 import (

@@ -11,16 +11,16 @@ import (
 	"strings"
 )
 
-// change replaces a text in a file.
+// change replaces a string in a file.
 type change struct{ file, old, new string }
 
 // changes removes the address checks from wazero's compiled code, and makes guests start and run
 // faster.
-var changes = []change{
+var changes = append([]change{
 	// The address of each access is the memory's beginning plus 32 bits. The instruction adds its
 	// own offset of up to 32 bits.
 	{
-		file: "internal/engine/wazevo/frontend/lower.go",
+		file: lowering,
 		old: `func (c *Compiler) memOpSetup(baseAddr ssa.Value, constOffset, operationSizeInBytes uint64) (address ssa.Value) {
 `,
 		new: `func (c *Compiler) memOpSetup(baseAddr ssa.Value, _, _ uint64) (address ssa.Value) {
@@ -43,7 +43,7 @@ func (c *Compiler) checkedMemOpSetup(baseAddr ssa.Value, constOffset, operationS
 		Buffer:            buffer,
 `,
 	},
-	// A node's code has 40 MB, and five nodes take turns in it. Huge pages make that faster.
+	// A node's code takes 40 MB, and five nodes take turns in it. Huge pages make that faster.
 	{
 		file: "internal/platform/mmap_linux.go",
 		old: `	return unix.Mmap(-1, 0, size, prot, flag)
@@ -77,9 +77,9 @@ func (c *Compiler) checkedMemOpSetup(baseAddr ssa.Value, constOffset, operationS
 	{ // The two engines must not share compiled code.
 		file: "internal/engine/wazevo/engine_cache.go",
 		old:  `'W', 'A', 'Z', 'E', 'V', 'O'`,
-		new:  `'U', 'N', 'C', 'H', 'E', 'C', 'K', 'E', 'D'`,
+		new:  `'U', 'N', 'C', 'H', 'E', 'C', 'K', 'E', 'D', '2'`,
 	},
-}
+}, directJumps...)
 
 // errOther is the error for a version of wazero that the changes do not fit.
 var errOther = errors.New("this version of " + module + " is not the one that the patch was written for")
@@ -121,7 +121,7 @@ func patch(from, to string) error {
 		return fmt.Errorf("copy %s: %w", module, err)
 	}
 	if len(left) > 0 {
-		return fmt.Errorf("%s does not have the text to be changed: %w", left[0].file, errOther)
+		return fmt.Errorf("%s lacks the code to patch: %w", left[0].file, errOther)
 	}
 	return nil
 }

@@ -1,10 +1,12 @@
 package state
 
 import (
+	"context"
 	"fmt"
 	"hash/crc32"
 	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -18,9 +20,15 @@ type Tracer struct{ Logger *slog.Logger }
 
 // Write logs an event, with alternating keys and values.
 func (t *Tracer) Write(event string, args ...any) {
-	if t != nil {
-		t.Logger.Info("trace", append([]any{"event", event}, args...)...)
+	ctx := context.Background()
+	if t == nil || !t.Logger.Enabled(ctx, slog.LevelInfo) {
+		return
 	}
+	// Logger.Info would walk the stack to find its caller, which is slow in the simulation.
+	r := slog.NewRecord(time.Now(), slog.LevelInfo, "trace", 0)
+	r.AddAttrs(slog.String("event", event))
+	r.Add(args...)
+	_ = t.Logger.Handler().Handle(ctx, r) // like Logger.Info, which ignores the error
 }
 
 // applied logs applied entries, each as index:term:checksum, and the resulting state.

@@ -116,7 +116,7 @@ func (a app) simulate(ctx context.Context, s runspec.Spec, store string) error {
 	printed := make(chan struct{})
 	late := time.AfterFunc(2*time.Second, func() {
 		defer close(printed)
-		fmt.Fprintln(a.Err, "rift: compiling the node program for the simulation (once per build, about 15 s of CPU time)")
+		fmt.Fprintln(a.Err, "rift: compiling the node program for the simulation (once per build, about 10 s of CPU time)")
 	})
 	program, err := runner.LoadProgram(ctx, s.Program)
 	if !late.Stop() {

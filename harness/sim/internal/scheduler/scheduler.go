@@ -1,6 +1,6 @@
-// Package scheduler changes the scheduler of Go's runtime, so that the seed determines in which
-// order a simulated node's goroutines run. It needs only the standard library, since it is run to
-// build all else.
+// Package scheduler patches Go's runtime, so that the seed determines in which order a simulated
+// node's goroutines run, and so that the node runs faster. It imports only the standard library,
+// since it is the first step of the build.
 package scheduler
 
 import (
@@ -10,11 +10,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // The order in which the ready goroutines of a node run.
 const (
-	Seeded = "seeded" // drawn from the seed
+	Seeded = "seeded" // picked by the seed
 	FIFO   = "fifo"   // first in, first out, as in ordinary programs for WebAssembly
 )
 
@@ -23,7 +24,7 @@ const (
 const Variable = "RIFT_SCHEDULE"
 
 // takesHead is the code in Go's runtime that takes the next goroutine from a processor's queue.
-// takesAny replaces it. It first swaps the head of the queue with a randomly drawn element.
+// takesAny replaces it. It first swaps the head of the queue with a random element.
 const (
 	takesHead = `		gp := pp.runq[h%uint32(len(pp.runq))].ptr()
 		if atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume
@@ -40,8 +41,8 @@ const (
 			}
 		}
 		if seededSchedule == 2 && t-h > 1 {
-			head, drawn := &pp.runq[h%uint32(len(pp.runq))], &pp.runq[(h+cheaprandn(t-h))%uint32(len(pp.runq))]
-			*head, *drawn = *drawn, *head
+			head, other := &pp.runq[h%uint32(len(pp.runq))], &pp.runq[(h+cheaprandn(t-h))%uint32(len(pp.runq))]
+			*head, *other = *other, *head
 		}
 		gp := pp.runq[h%uint32(len(pp.runq))].ptr()
 		if atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume
@@ -50,41 +51,73 @@ const (
 	}
 }
 
-// seededSchedule is 0 before anybody has looked, 1 for the default order, and 2 for a drawn one.
+// seededSchedule is 0 until the variable is read, 1 for the default order, and 2 for a random one.
 var seededSchedule int8
 
 // runqdrain `
 )
 
-// ErrOtherRuntime is the error for a version of Go whose scheduler WriteOverlay does not know.
+// A patch edits a file of the standard library.
+type patch struct {
+	file  string
+	edits []edit
+}
+
+// An edit replaces every occurrence of a string.
+type edit struct{ old, new string }
+
+var patches = []patch{
+	{"runtime/proc.go", []edit{{takesHead, takesAny}}},
+	// Calls are slow in WebAssembly. It has one thread, so atomic operations can be inlined, except
+	// for the one that would bring a write barrier into functions that must not have any.
+	{"internal/runtime/atomic/atomic_wasm.go", []edit{{"//go:noinline\n", ""}, {"func Casp1(", "//go:noinline\nfunc Casp1("}}},
+	// Growing a stack is slow too, so goroutines start with a large one.
+	{"runtime/stack.go", []edit{
+		{"startingStackSize uint32 = fixedStack", "startingStackSize uint32 = 16 << 10"},
+		{"if debug.adaptivestackstart == 0 {", "if true {"},
+		{"if debug.gcshrinkstackoff > 0 {", "if true {"},
+	}},
+}
+
+// ErrOtherRuntime is returned for a version of Go to which the patches do not apply.
 var ErrOtherRuntime = errors.New("the scheduler of this version of Go is not supported")
 
 // WriteOverlay writes the files for `go build -overlay` into a directory, and returns the path for
-// that flag. They change the runtime of the Go installation at goroot. A node's program that is
+// that flag. They patch the runtime of the Go installation at goroot. A node's program that is
 // built with them runs its goroutines in an order that the seed determines.
 func WriteOverlay(goroot, dir string) (string, error) {
-	original := filepath.Join(goroot, "src", "runtime", "proc.go")
-	source, err := os.ReadFile(original)
-	if err != nil {
-		return "", fmt.Errorf("read Go's scheduler: %w", err)
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		err = os.MkdirAll(dir, 0o755)
 	}
-	if n := bytes.Count(source, []byte(takesHead)); n != 1 {
-		return "", fmt.Errorf("%s has the known code of the queue %d times, not once: %w", original, n, ErrOtherRuntime)
-	}
-	// not .go, so that the directory is not a package
-	patched, path := filepath.Join(dir, "proc.txt"), filepath.Join(dir, "overlay.json")
-	if patched, err = filepath.Abs(patched); err != nil {
-		return "", fmt.Errorf("write the overlay: %w", err)
-	}
-	b, err := json.Marshal(map[string]any{"Replace": map[string]string{original: patched}})
 	if err != nil {
 		return "", fmt.Errorf("write the overlay: %w", err)
 	}
-	if err := errors.Join(
-		os.MkdirAll(dir, 0o755),
-		os.WriteFile(patched, bytes.Replace(source, []byte(takesHead), []byte(takesAny), 1), 0o644),
-		os.WriteFile(path, b, 0o644),
-	); err != nil {
+	replace := make(map[string]string)
+	for _, p := range patches {
+		original := filepath.Join(goroot, "src", p.file)
+		source, err := os.ReadFile(original)
+		if err != nil {
+			return "", fmt.Errorf("read Go's runtime: %w", err)
+		}
+		for _, e := range p.edits {
+			if !bytes.Contains(source, []byte(e.old)) {
+				return "", fmt.Errorf("%s lacks the code to patch: %w", original, ErrOtherRuntime)
+			}
+			source = bytes.ReplaceAll(source, []byte(e.old), []byte(e.new))
+		}
+		// not .go, so that the directory is not a package
+		replace[original] = filepath.Join(dir, strings.TrimSuffix(filepath.Base(p.file), ".go")+".txt")
+		if err := os.WriteFile(replace[original], source, 0o644); err != nil {
+			return "", fmt.Errorf("write the overlay: %w", err)
+		}
+	}
+	path := filepath.Join(dir, "overlay.json")
+	b, err := json.Marshal(map[string]any{"Replace": replace})
+	if err == nil {
+		err = os.WriteFile(path, b, 0o644)
+	}
+	if err != nil {
 		return "", fmt.Errorf("write the overlay: %w", err)
 	}
 	return path, nil
