@@ -58,7 +58,7 @@ programs: PROGRAMS ?= ./cmd/rift ./cmd/node ./cmd/clusterctl
 programs: OUT ?= $(BIN)
 programs:
 	@modfile=$$(CGO_ENABLED=0 $(GO) run -trimpath ./harness/sim/engine $(BIN)/engine) && flag=-modfile=$$modfile || { \
-	  $(call without_patch,engine,rift is built with the original wazero; its simulation is half as fast); }; \
+	  $(call without_patch,engine,rift is built with the original wazero; its simulation is less than half as fast); }; \
 	  [ ! -f $(BIN)/overlay/rift.json ] || flag="$$flag -overlay=$(BIN)/overlay/rift.json"; \
 	  set -x; GOOS=$(word 1,$(subst /, ,$(PLATFORM))) GOARCH=$(word 2,$(subst /, ,$(PLATFORM))) CGO_ENABLED=0 \
 	  $(GO) build -trimpath $$flag -ldflags "$(LDFLAGS)" -o $(OUT)/ $(PROGRAMS)
@@ -130,11 +130,14 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi
 	$(GO) run ./cmd/internal/dev/style
 
-# For a quick first verdict, a fresh clone builds only rift. Where real nodes probably cannot run, rift needs the simulation too.
+# For a quick first verdict, a fresh clone builds only rift, without inlining or debug information, and compiles the standard library
+# while it downloads the modules. Where real nodes probably cannot run, rift needs the simulation too.
+chaos: QUICK_BUILD = CGO_ENABLED=0 $(GO) build -trimpath -gcflags='all=-l -dwarf=false'
 chaos: ## test the reference node for a minute under kills, partitions, pauses and skewed clocks
 	@if [ ! -e $(BIN)/node.wasm ] && { unshare --user --map-root-user --net true || docker version; } >/dev/null 2>&1; then \
 	  echo "make: building rift without the simulation; 'make build' adds it"; \
-	  $(MAKE) --no-print-directory programs PROGRAMS=./cmd/rift STRIP="-s -w"; \
+	  $(QUICK_BUILD) net/http html/template database/sql & CGO_ENABLED=0 $(GO) list -deps ./cmd/rift >/dev/null; wait; \
+	  set -x; $(QUICK_BUILD) -ldflags "-s -w $(LDFLAGS)" -o $(RIFT) ./cmd/rift; \
 	else $(MAKE) --no-print-directory build; fi
 	$(RIFT) run --name chaos --workload register --nemesis $(CHAOS_NEMESIS) --time $(CHAOS_TIME) $(if $(CHAOS_SEED),--seed $(CHAOS_SEED))
 
