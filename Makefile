@@ -5,6 +5,7 @@ GO           ?= go
 BIN          := bin
 RIFT         := $(BIN)/rift
 SYSTEMS      := etcd-server redis-server
+TOOLS_etcd   := etcd-client
 SYSTEMS_TIME ?= 60s
 CHAOS_TIME   ?= 60s
 CHAOS_SEED   ?=
@@ -86,8 +87,8 @@ $(BIN)/systems/%:
 	@command -v apt-get dpkg-deb >/dev/null || { \
 	  echo "make: $* is taken from Debian's package $*-server, and this machine has no apt-get; install $* in another way, or name its program with --bin" >&2; exit 1; }
 	@rm -rf $@.part && mkdir -p $@.part/deb
-	@get() { packages=$$(apt-get -s -qq --no-install-recommends install $*-server | awk '/^Inst/ { print $$2 }') && \
-	  apt-get -qq -o APT::Sandbox::User=root download $*-server $$packages; }; \
+	@get() { packages=$$(apt-get -s -qq --no-install-recommends install $*-server $(TOOLS_$*) | awk '/^Inst/ { print $$2 }') && \
+	  apt-get -qq -o APT::Sandbox::User=root download $*-server $(TOOLS_$*) $$packages; }; \
 	  cd $@.part/deb && { get 2>/dev/null || { apt-get -qq update && get; }; } || { \
 	  echo "make: Debian's package $*-server is not available; install $* in another way, or name its program with --bin" >&2; exit 1; }
 	@for deb in $@.part/deb/*.deb; do dpkg-deb -x $$deb $@.part || exit 1; done

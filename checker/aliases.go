@@ -230,6 +230,12 @@ type StaleBound = registers.StaleBound
 //	EachNode bool // all nodes had caught up, so check each node's last read on its own
 type Durability = registers.Durability
 
+// Backup checks that each restored backup is the state at one moment while it was taken. The
+// functions are "write", with values unique per key, "backup" and "restore". Its field is:
+//
+//	Damaged []string // nodes with damaged files, whose backups the system may reject
+type Backup = registers.Backup
+
 // Set checks a grow-only set, like Jepsen's set checker. "add" inserts its value, and "list"
 // returns all elements. Every element that was acknowledged or read must be in each node's last
 // read, and no read may have a duplicate or an element that was never added. Its field is:

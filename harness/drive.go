@@ -44,6 +44,8 @@ type driver struct {
 	final     *finalProgress         // nil before the final phase
 	counts    Counts
 	keys      keySet
+	// performs a history.BackupFunction in place of the client; may be nil
+	backUp func(ctx context.Context, op history.Op) (json.RawMessage, error)
 
 	nextProcess atomic.Int64
 	succeeded   atomic.Int64 // see lastSuccess
@@ -235,6 +237,11 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 
 // call makes one attempt, on the worker's connection.
 func (d *driver) call(ctx context.Context, w *worker, op history.Op) (json.RawMessage, error) {
+	if op.F == history.BackupFunction && d.backUp != nil {
+		ctx, cancel := sched.WithTimeout(ctx, max(d.opTimeout, backupTime))
+		defer cancel()
+		return d.backUp(ctx, op)
+	}
 	ctx, cancel := sched.WithTimeout(ctx, d.opTimeout)
 	defer cancel()
 	if w.client == nil {

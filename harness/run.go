@@ -64,6 +64,7 @@ type run struct {
 	sim     simulator     // nil if the nodes are real
 	loaded  time.Duration // when the main phase's load began
 	left    gen.Generator // the operations left after the main phase
+	backups backups
 
 	oomKills  uint64            // on this machine, before the run
 	restarted []history.Restart // nodes that had exited by themselves, and were started again
@@ -131,6 +132,9 @@ func newRun(s Spec, record *Recorder) *run {
 		phase:   phaseClock{record: record},
 	}
 	c.firstStart = r.startUnderFaults
+	if b, ok := s.System.(Restorable); ok && b.CanRestore() {
+		r.driver.backUp = r.backUp
+	}
 	if paced(s.Test) {
 		r.faults.Rest, r.faults.Serial = r.rest, s.Test.Nodes <= nemesis.SmallCluster
 	}
@@ -273,6 +277,7 @@ func (r *run) phases(ctx context.Context) error {
 	r.finalPhase(ctx)
 	stopWatching()
 	r.lastViews(ctx)
+	r.restorePhase(ctx)
 	if r.sim != nil && ctx.Err() == nil {
 		r.shutDownPhase(ctx, r.sim)
 	}

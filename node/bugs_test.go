@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -60,6 +61,28 @@ var scenarios = map[string]func(c *testCluster) bool{
 
 	"unbounded-stale": func(c *testCluster) bool {
 		return overtaken(c, func(uint64) string { return "?max-stale=10us" })
+	},
+
+	// One client writes a and then z, so no state has a newer z than a.
+	"fuzzy-backup": func(c *testCluster) bool {
+		leader, saved := c.leader(), make(chan string, 1)
+		for i := 0; ; i++ {
+			c.must(leader, "PUT", "/v1/kv/a", fmt.Sprintf("<a%d>", i))
+			c.must(leader, "PUT", "/v1/kv/z", fmt.Sprintf("<z%d>", i))
+			if i == 0 {
+				go func() { saved <- string(c.call(leader, "GET", "/v1/backup", "").body) }()
+			}
+			select {
+			case backup := <-saved:
+				for ; i >= 0; i-- {
+					if strings.Contains(backup, fmt.Sprintf("<z%d>", i)) {
+						return !strings.Contains(backup, fmt.Sprintf("<a%d>", i))
+					}
+				}
+				return false
+			default:
+			}
+		}
 	},
 
 	"watch-gap": func(c *testCluster) bool {

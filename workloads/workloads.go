@@ -55,7 +55,7 @@ type Workload struct {
 
 // All holds the built-in workloads, in the order in which they are listed.
 var All = []Workload{
-	register, set, setFull, counter, queue, lock, uniqueIDs, durability,
+	register, set, setFull, counter, queue, lock, uniqueIDs, durability, backup,
 	listAppend, rwRegister, bank, longFork, writeSkew,
 	sequential, causal, sessions, prefix, staleBound, ttl, revisions, watch, permission, gitSync, election, keyRevisions,
 	changes, leases,

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -26,6 +27,7 @@ type world struct {
 	past     []event     // what the store has told of each change of a key
 	heard    map[int]int // process -> up to which revision it has watched
 	log      changeLog
+	backups  []map[string]json.RawMessage // by number
 	h        history.History
 	next     int // process
 }
@@ -130,6 +132,7 @@ func run(t *testing.T, load Workload, bug string, operations int) []checker.Resu
 		}
 		w.drive(load.Final(params, keys, params.Concurrency), params.Concurrency, 1<<30)
 	}
+	w.restoreAll()
 	return checker.Run(t.Context(), w.h, load.Checkers())
 }
 
@@ -144,6 +147,7 @@ var bugsOf = map[string][]string{
 	"election":      {"stale", "lost"},
 	"unique-ids":    {"lost"},
 	"durability":    {"lost"},
+	"backup":        {"stale", "lost", "fractured"},
 	"list-append":   {"stale", "lost", "fractured", "write-skew"},
 	"rw-register":   {"stale", "fractured", "write-skew"},
 	"bank":          {"lost", "fractured"},

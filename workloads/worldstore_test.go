@@ -75,6 +75,8 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return w.bank(o), ""
 	case "git-write", "store-write", "secret-write", "forbidden-write", "read-both":
 		return w.synced(o)
+	case history.BackupFunction:
+		w.backUp(o)
 	case "txn":
 		return w.txn(o), ""
 	case "change", "scan", "open-watch", "read-watches", "compact", "flood", "grant", "renew", "revoke":

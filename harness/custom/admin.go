@@ -35,6 +35,9 @@ func checkPaths(f systemfile.File) (err error) {
 			check(field, slices.Concat(slices.Sorted(maps.Values(step.Save)), step.HTTP.Error)...)
 		}
 	}
+	if b := f.Backup; b != nil {
+		check("backup.chunks", b.Chunks)
+	}
 	if m := f.Members; m != nil {
 		learner, _ := learnerTest(m.List)
 		check("members.list", m.List.Each, m.List.ID, m.List.Node, learner)

@@ -90,6 +90,9 @@ func (s *System) needsShell(r systemfile.Role) bool {
 		commands = append(commands, f.Inject, f.Heal, f.Prove)
 	}
 	commands = append(commands, s.members().Run)
+	if b := s.file.Backup; b != nil && !b.Save[len(b.Save)-1].Run.IsZero() {
+		return true // see onlyOutput
+	}
 	for _, steps := range s.file.Procedures() {
 		for _, step := range steps {
 			commands = append(commands, step.Run)

@@ -21,7 +21,7 @@ const ShutDownPhase = "shut-down"
 
 // A Phase is one phase of a run. It is one line of phases.jsonl.
 type Phase struct {
-	Name  string        `json:"name"`  // set-up, main, heal, liveness, quiesce, final, shut-down
+	Name  string        `json:"name"`  // set-up, main, heal, liveness, quiesce, final, restore, shut-down
 	Start time.Duration `json:"start"` // nanoseconds since the run's start
 	End   time.Duration `json:"end"`
 	// how it ended, if not as planned: deadline, interrupted, ...

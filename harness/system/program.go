@@ -44,6 +44,25 @@ func unpacked(system, name string) (string, error) {
 	return program, err
 }
 
+// restoreTools lists the programs that can restore a system's backups, the best first.
+var restoreTools = map[string][]string{"etcd": {"etcdutl", "etcdctl"}}
+
+// restoreTool finds one of them, next to the system's program if possible. It returns "" if there
+// is none.
+func restoreTool(system, program string) string {
+	for _, name := range restoreTools[system] {
+		if beside := filepath.Join(filepath.Dir(program), name); program != "" && isFile(beside) {
+			return beside
+		}
+	}
+	for _, name := range restoreTools[system] {
+		if tool, err := unpacked(system, name); err == nil {
+			return tool
+		}
+	}
+	return ""
+}
+
 // NodeWord is the first argument that makes this program run as a reference node. A program that
 // supports this, as rift does, sets it at startup.
 var NodeWord string

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -83,6 +84,7 @@ func (Reference) Options() []history.Option {
 			Name: "storage", Usual: "mixed", Allowed: []string{"mixed", "disk", "lsm"},
 			Doc: "where a running node keeps values: disk (all on disk), mixed (large ones on disk) or lsm (keys on disk too); a simulation keeps all in memory",
 		},
+		{Name: "restore", Usual: "direct", Allowed: []string{"direct", "via-etcd"}, Doc: "via-etcd: convert each backup to an etcd snapshot and back before restoring it"},
 		{Name: "trace", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "log state transitions, and check the invariants against them"},
 		{Name: "trailing-logs", Usual: "4000", Doc: "number of log entries to keep after a snapshot"},
 	}
@@ -104,6 +106,9 @@ func (s Reference) Launch(n harness.Node, all []harness.Node, t history.Test) (h
 // command returns how to start the node's program, without the node's own arguments.
 func (s Reference) command(t history.Test) (l harness.Launch, err error) {
 	l = harness.Launch{Program: s.Bin, Env: []string{"RIFT_JOIN_TOKEN=" + joinToken}}
+	if dir := os.Getenv("GOCOVERDIR"); dir != "" && t.Cluster == "local" { // for a node built with -cover
+		l.Env = append(l.Env, "GOCOVERDIR="+dir)
+	}
 	switch {
 	case t.Cluster == history.Simulated: // nodes run the program for WebAssembly
 	case t.Cluster != history.Kubernetes:

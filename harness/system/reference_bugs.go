@@ -145,6 +145,10 @@ at 1s every 6s clock leader skew=bump offset=1m for 3s
 			Workload: "durability", Nemesis: []string{"partition"}, Checker: "durability",
 		},
 		{
+			Name: "fuzzy-backup", Doc: "a backup reads the keys while they change",
+			Workload: "backup", Nemesis: []string{"kill", "partition"}, Checker: "backup",
+		},
+		{
 			Name: "no-restart", Doc: "a killed node fails to restart",
 			Workload: "set", Nemesis: []string{"kill"}, Checker: "recovery",
 		},

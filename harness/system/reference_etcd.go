@@ -18,6 +18,7 @@ type referenceCluster interface {
 	harness.Membership
 	harness.Metered
 	harness.Resilient
+	harness.Restorable
 	harness.Snapshotter
 	harness.Versioned
 	Traits() harness.Traits

@@ -9,10 +9,14 @@
 package system
 
 import (
+	"maps"
+	"path/filepath"
+
 	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/harness/internal/syncnet"
+	"rift/internal/cli/shell"
 	"rift/internal/systemfile"
 )
 
@@ -44,7 +48,8 @@ func optionOf(s interface{ Options() []history.Option }, t history.Test, name st
 // machine in place of the file's image, so it also works without Docker.
 type fileSystem struct {
 	*custom.System
-	missing error // why the program was not found; nil if it was
+	missing error  // why the program was not found; nil if it was
+	tool    string // the path of the program that restores backups; empty if there is none
 }
 
 // fromFile returns the system of docs/examples/systems/NAME.yaml. bin is the path of its program;
@@ -61,7 +66,7 @@ func fromFile(name, bin string) fileSystem {
 	if err != nil {
 		panic(err)
 	}
-	return fileSystem{s.(*custom.System), missing}
+	return fileSystem{s.(*custom.System), missing, restoreTool(name, program)}
 }
 
 // Launch returns how to start a node. Only this needs the program.
@@ -73,4 +78,18 @@ func (s fileSystem) Launch(n harness.Node, all []harness.Node, t history.Test) (
 		all = []harness.Node{n}
 	}
 	return s.System.Launch(n, all, t)
+}
+
+// CanRestore reports whether the file describes backups, and this machine has the tool for them.
+func (s fileSystem) CanRestore() bool { return s.System.CanRestore() && s.tool != "" }
+
+// LaunchRestored adds the tool to what the file says.
+func (s fileSystem) LaunchRestored(n harness.Node, all []harness.Node, t history.Test) (script string, l harness.Launch, err error) {
+	script, l, err = s.System.LaunchRestored(n, all, t)
+	l.Files = maps.Clone(l.Files)
+	if l.Files == nil {
+		l.Files = make(map[string]string)
+	}
+	l.Files[s.tool] = s.tool
+	return "PATH=" + shell.Quote(filepath.Dir(s.tool)) + "; " + script, l, err
 }

@@ -193,11 +193,14 @@ func setAdmin(d *document, all []yamlconf.Named[writtenOperation]) {
 	}
 }
 
-// Procedures returns the steps of all admin operations and changes of members, by their fields.
+// Procedures returns the steps of all admin operations, backups and changes of members, by their fields.
 func (f File) Procedures() map[string][]Step {
 	all := make(map[string][]Step)
 	for _, o := range f.Admin {
 		all["admin."+o.Name] = o.Steps
+	}
+	if f.Backup != nil {
+		all["backup.save"] = f.Backup.Save
 	}
 	if m := f.Members; m != nil {
 		for name, steps := range map[string][]Step{"list": m.List.Steps, "add": m.Add, "promote": m.Promote, "remove": m.Remove, "transfer": m.Transfer} {
@@ -227,6 +230,9 @@ func (r *reader) admin(f *File) {
 	}
 	if f.Members != nil && !r.Failed("members") {
 		r.members(f, known)
+	}
+	if f.Backup != nil && !r.Failed("backup") {
+		r.backup(f, known)
 	}
 	all := f.Procedures()
 	for _, at := range slices.Sorted(maps.Keys(all)) {

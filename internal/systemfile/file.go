@@ -38,6 +38,7 @@ type File struct {
 
 	Admin   []Operation `json:",omitempty"`
 	Members *Members    `json:",omitempty"` // nil: the members and the leader cannot be changed
+	Backup  *Backup     `json:",omitempty"` // nil: there are no backups
 	Vary    Vary        `json:",omitzero"`
 
 	// the version that the upgrade fault installs; it replaces the Program, Image, Dockerfile or

@@ -65,6 +65,7 @@ func Fields() map[string][]Documented {
 		"admin":   documented(ownOperationFields),
 		"members": documented(memberFields),
 		"list":    documented(ownListFields),
+		"backup":  documented(backupFields),
 		"vary":    documented(varyFields),
 
 		"kubernetes": documented(kubernetesFields),

@@ -99,6 +99,9 @@ func (f File) findAdminSecrets(all *secret.Set) {
 	if m := f.Members; m != nil {
 		Role{Run: m.Run, Env: m.Env}.findSecrets(all)
 	}
+	if f.Backup != nil {
+		Role{Run: f.Backup.Restore}.findSecrets(all)
+	}
 }
 
 func (c Client) findSecrets(all *secret.Set) {

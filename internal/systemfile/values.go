@@ -88,7 +88,7 @@ func functions() []string {
 		all = slices.Concat(all, w.Needs, w.Optional)
 	}
 	slices.Sort(all)
-	return slices.Compact(all)
+	return slices.DeleteFunc(slices.Compact(all), func(f string) bool { return f == history.BackupFunction })
 }
 
 // signal is the name of a signal, in any case and with or without "SIG".

@@ -58,6 +58,7 @@ var docs = map[string]string{
 	history.LivenessPhase: "a healthy majority must make progress",
 	history.QuiescePhase:  "waiting for the cluster to recover",
 	history.FinalPhase:    "performing the final reads",
+	history.RestorePhase:  "restoring backups",
 	"checking":            "checking the history",
 }
 

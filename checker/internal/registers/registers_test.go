@@ -16,6 +16,7 @@ import (
 // TestScenarios holds each checker against a history for each of its anomalies, and near misses.
 func TestScenarios(t *testing.T) {
 	checkertest.Scenarios(t, map[string]func(name string) verdict.Checker{
+		"backup":      func(string) verdict.Checker { return Backup{Damaged: []string{"n3"}} },
 		"causal":      func(string) verdict.Checker { return Causal{Convergent: true} },
 		"durability":  func(name string) verdict.Checker { return Durability{EachNode: strings.Contains(name, "member")} },
 		"sequential":  func(string) verdict.Checker { return Sequential{} },

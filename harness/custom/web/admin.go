@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -96,4 +97,21 @@ func Text(body []byte, path string) (string, error) {
 		return string(found), nil
 	}
 	return text, nil
+}
+
+// JoinChunks returns the bytes in a stream of JSON values, each of which has a piece in base64 at a
+// path.
+func JoinChunks(stream []byte, path string) (joined []byte, err error) {
+	for values := json.NewDecoder(bytes.NewReader(stream)); values.More(); {
+		var value json.RawMessage
+		if err := values.Decode(&value); err != nil {
+			return nil, fmt.Errorf("invalid JSON in the response: %w", err)
+		}
+		var piece []byte
+		if found, _ := Find(value, path); json.Unmarshal(found, &piece) != nil {
+			return nil, fmt.Errorf("no base64 string at %s in %s", path, quote(value))
+		}
+		joined = append(joined, piece...)
+	}
+	return joined, nil
 }

@@ -53,7 +53,9 @@ func readdressed(l host.Launch) host.Launch {
 	l.Args, l.Env, l.Container.ExtraHosts = m.ReplaceAll(l.Args), m.ReplaceAll(l.Env), m.ReplaceAll(l.Container.ExtraHosts)
 	l.Texts = maps.Clone(l.Texts)
 	for path, text := range l.Texts {
-		l.Texts[path] = m.Replace(text)
+		if containerspec.Content(text).IsText() { // and not a backup
+			l.Texts[path] = m.Replace(text)
+		}
 	}
 	l.Container.Mounts = slices.Clone(l.Container.Mounts)
 	for i := range l.Container.Mounts {

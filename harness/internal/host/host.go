@@ -157,6 +157,9 @@ type Network struct {
 // absolute path.
 func CopyPath(n Node, path string) string { return filepath.Join(filepath.Dir(n.Data), "files", path) }
 
+// Aside returns a directory for a node's [Launch.Texts] that disk faults do not affect.
+func Aside(n Node) string { return n.Data + ".files" }
+
 // LogPath returns the path of a node's log in the run directory.
 func LogPath(dir, node string) string {
 	return filepath.Join(dir, history.NodesDir, node+".log")

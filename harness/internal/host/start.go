@@ -46,13 +46,17 @@ func Below(folder, path string) (rel string, ok bool) {
 }
 
 // WriteTexts writes those of l.Texts that are inside the node's data directory, whose host path is
-// data.
+// data, or in [Aside].
 func (l Launch) WriteTexts(n Node, data string, owner Owner) error {
 	for path, text := range l.Texts {
+		var err error
 		if below, ok := Below(n.Data, path); ok {
-			if err := owner.WriteText(data, below, text); err != nil {
-				return fmt.Errorf("write %s for %s: %w", path, n.Name, err)
-			}
+			err = owner.WriteText(data, below, text)
+		} else if below, ok := Below(Aside(n), path); ok {
+			err = owner.WriteText(filepath.Dir(data), filepath.Join(filepath.Base(Aside(n)), below), text)
+		}
+		if err != nil {
+			return fmt.Errorf("write %s for %s: %w", path, n.Name, err)
 		}
 	}
 	return nil

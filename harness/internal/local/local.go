@@ -142,7 +142,8 @@ func (n *node) take(launch host.Launch) (err error) {
 		n.launch.First = &first
 	}
 	for path := range launch.Texts {
-		if _, below := host.Below(n.Data, path); !below {
+		_, aside := host.Below(host.Aside(n.Node), path)
+		if _, below := host.Below(n.Data, path); !below && !aside {
 			return fmt.Errorf("it needs %s, but local nodes share this machine's file system: use a path under $DATA, or --cluster docker", path)
 		}
 	}

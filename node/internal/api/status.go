@@ -80,6 +80,7 @@ func (srv *Server) backup(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	s = srv.Node.ForBackup(s)
 	about, err := srv.BeginBackup(r.Context(), s)
 	if err != nil {
 		return err

@@ -25,6 +25,7 @@ var bugs = map[string]func(*Node){
 	"forget-vote":          forgetVote,
 	"fractured-read":       fracturedRead,
 	"fsync-eio-continue":   fsyncEIOContinue,
+	"fuzzy-backup":         fuzzyBackup,
 	"ignore-enospc":        ignoreENOSPC,
 	"join-without-catchup": joinWithoutCatchup,
 	"late-revoke":          lateRevoke,
@@ -78,6 +79,8 @@ type hooks struct {
 	writeTransaction func(context.Context, *command.Transaction) (state.Result, error)
 	// rules may substitute the state whose permissions are checked.
 	rules func(*state.State) *state.State
+	// backedUp may substitute the state that a backup has.
+	backedUp func(*state.State) *state.State
 	// exported may change a batch that the source of a move sends.
 	exported func(*state.State, shard.Move, *shard.Batch)
 	// background runs as long as the node does.

@@ -169,3 +169,11 @@ func (z *zombie) silence(now time.Time) time.Duration {
 	}
 	return now.Sub(sent)
 }
+
+// fuzzyBackup scans the live keys, slowly, instead of one version of them.
+func fuzzyBackup(n *Node) {
+	n.hooks.backedUp = func(s *state.State) *state.State {
+		time.Sleep(n.config.HeartbeatTimeout / 2)
+		return s.WithSecondHalfOf(n.Machine.State())
+	}
+}

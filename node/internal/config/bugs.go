@@ -19,6 +19,7 @@ func Bugs() []Bug {
 		{"forget-vote", "a restarted node forgets its persisted term and vote"},
 		{"fractured-read", "a read-only transaction reads each key at a different moment"},
 		{"fsync-eio-continue", "a failed fsync counts as a success"},
+		{"fuzzy-backup", "a backup reads the second half of the keys later than the first"},
 		{"ignore-enospc", "a log write that fails on a full disk counts as a success"},
 		{"join-without-catchup", "a joining node votes at once with an empty log, even after losing its data"},
 		{"late-revoke", "permissions are checked against a cache, not when the operation takes effect"},

@@ -234,3 +234,16 @@ func (s *State) Resurrect(b *shard.Batch, span shard.Span) {
 		b.Entries = append(b.Entries, s.entry(c.key, c.now))
 	}
 }
+
+// WithSecondHalfOf returns s with the values of a later state for the second half of its keys. Only
+// the bug fuzzy-backup does that.
+func (s *State) WithSecondHalfOf(later *State) *State {
+	t, skip := s.transition(), later.Len()/2
+	later.keys.Scan(func(key string, it *item) bool {
+		if skip--; skip < 0 && it.revision > s.Revision {
+			t.change(&command.Command{Op: command.OpPut, Key: key, Value: it.value.String()})
+		}
+		return true
+	})
+	return t.commit()
+}

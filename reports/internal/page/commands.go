@@ -77,7 +77,7 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 	}
 	if t.Command != "" && broken {
 		add("shrink it", "Shrink", "finds the fewest faults and operations that reproduce the violation", t.OnHosts("shrink")...)
-		if t.System == referenceSystem && t.SystemFile == "" && !simulated {
+		if t.System == referenceSystem && t.SystemFile == "" && !simulated && t.Workload != history.BackupFunction {
 			add("simulate it", "Simulate", "injects the same faults in the deterministic simulation", "sim", "--from")
 		}
 	}

@@ -24,6 +24,11 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
 	own := len(checkers)
+	for i, named := range checkers {
+		if _, ok := named.Checker.(checker.Backup); ok {
+			checkers[i].Checker = checker.Backup{Damaged: checker.DamagedNodes(r.Plan, r.Evidence)}
+		}
+	}
 	if c, ok := finalReads(r, w); ok {
 		for i, named := range checkers {
 			if _, ok := named.Checker.(checker.Set); ok {

@@ -145,7 +145,9 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		}
 	}
 	if len(o.workloads) == 0 {
-		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool { return o.test.Fits(w, s) != nil })
+		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool {
+			return o.test.Fits(w, s) != nil || runspec.RunsOn(w, o.cluster) != nil
+		})
 	}
 	for _, w := range o.workloads {
 		if _, err := usage.Find("--workloads", w, workloads.All, func(w workloads.Workload) string { return w.Name }); err != nil {

@@ -226,6 +226,13 @@ var checkerRows = []checkerRow{
 		accepts:   "checker/internal/registers/testdata/durability/valid-near-lost-write",
 	},
 	{
+		code: "registers.Backup", name: "backup",
+		guarantee: "a restored [backup](../guides/admin.md#backups) is one point in time, with all earlier writes",
+		cost:      "O(n) per restore",
+		rejects:   "checker/internal/registers/testdata/backup/invalid-inconsistent",
+		accepts:   "checker/internal/registers/testdata/backup/valid-near-inconsistent",
+	},
+	{
 		code: "replicas.Convergence", name: "convergence",
 		guarantee: "all replicas agree after healing",
 		cost:      "O(n)",

@@ -122,7 +122,7 @@ func systemFileParts() map[string]func() (string, error) {
 	parts := map[string]func() (string, error){"variables": variables}
 	for _, name := range []string{
 		"system", "node", "ports", "client", "request", "sql", "redis", "tls", "option", "fault", "kubernetes",
-		"step", "admin", "members", "list", "vary",
+		"step", "admin", "members", "list", "backup", "vary",
 	} {
 		parts[name] = func() (string, error) { return fields(name), nil }
 	}

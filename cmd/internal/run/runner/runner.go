@@ -162,7 +162,10 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 	}
 	s.Test.Cluster, s.Test.Hosts, s.Test.Namespace = hosts.Kind(), r.Hosts, r.Namespace
 	plan := s.Plan()
-	if err := r.provide(ctx, s.System, hosts); err != nil {
+	if err = runspec.RunsOn(s.Test.Workload, s.Test.Cluster); err == nil {
+		err = r.provide(ctx, s.System, hosts)
+	}
+	if err != nil {
 		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), os.RemoveAll(dir))
 	}
 	if err := r.writeDir(dir, &s, plan); err != nil {

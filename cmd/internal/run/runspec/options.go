@@ -141,7 +141,11 @@ func (o Options) Fits(workload string, s harness.System) error {
 // checkNames checks that the system supports the workload, the bugs and the options.
 func (o Options) checkNames(w workloads.Workload, s harness.System) error {
 	for _, f := range w.Needs {
-		if !slices.Contains(s.Functions(), f) {
+		switch {
+		case slices.Contains(harness.FunctionsOf(s), f):
+		case f == history.BackupFunction:
+			return usage.Errorf("workload %s needs a way to back up and restore %s; see docs/guides/admin.md#backups", w.Name, s.Name())
+		default:
 			return usage.Errorf("workload %s needs the function %q, but the client of %s only has %s",
 				w.Name, f, s.Name(), strings.Join(s.Functions(), ", "))
 		}
@@ -186,7 +190,7 @@ func checkOps(ops []history.TimedOp, clients int, s harness.System) error {
 		if op.Client >= clients {
 			return usage.Errorf("invalid --ops: operation %d uses client %d, but the clients are 0 to %d; raise --concurrency", i+1, op.Client, clients-1)
 		}
-		if !slices.Contains(s.Functions(), op.F) {
+		if !slices.Contains(harness.FunctionsOf(s), op.F) {
 			return usage.Errorf("invalid --ops: operation %d uses the function %q, but the client of %s only has %s", i+1, op.F, s.Name(), strings.Join(s.Functions(), ", "))
 		}
 	}

@@ -240,8 +240,19 @@ func FindSystem(name, program string) (harness.System, error) {
 // WorkloadsOf returns the names of the workloads that the system's client supports.
 func WorkloadsOf(s harness.System) []string {
 	var names []string
-	for _, w := range workloads.Fitting(s.Functions()) {
+	for _, w := range workloads.Fitting(harness.FunctionsOf(s)) {
 		names = append(names, w.Name)
 	}
 	return names
+}
+
+// RunsOn returns an error if the named workload cannot run on a kind of cluster.
+func RunsOn(workload, cluster string) error {
+	if w, err := FindWorkload(workload); err != nil || !slices.Contains(w.Needs, history.BackupFunction) {
+		return nil
+	}
+	if err := harness.RestoresOn(cluster); err != nil {
+		return usage.Errorf("workload %s: %w", workload, err)
+	}
+	return nil
 }

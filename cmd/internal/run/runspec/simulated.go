@@ -33,6 +33,9 @@ func (o *Options) FillForSimulation() error {
 	if _, able := s.(harness.Simulated); !able && IsSystemFile(o.System) {
 		return usage.Errorf("%s cannot be simulated: the simulation only runs programs built for it, not system files; use `rift run %s`", o.System, o.System)
 	}
+	if err := RunsOn(o.Workload, history.Simulated); err != nil {
+		return err
+	}
 	set := make(map[string]string)
 	if slices.ContainsFunc(OptionsOf(workloads.Workload{}, s), func(o history.Option) bool { return o.Name == "trace" }) {
 		set["trace"] = "yes"
@@ -107,8 +110,8 @@ func SimulablePlan(text string) (simulable string, missing []string) {
 	return strings.Join(lines, ""), missing
 }
 
-// NotSimulated lists the kinds of fault that a bug needs but the simulation lacks. It is empty if
-// there are none.
+// NotSimulated lists the kinds of fault, and the workload, that a bug needs but the simulation
+// lacks. It is empty if there are none.
 func NotSimulated(b harness.Bug) string {
 	var kinds []string
 	choices, err := nemesis.ParseChoices(b.Nemesis)
@@ -123,6 +126,9 @@ func NotSimulated(b harness.Bug) string {
 		return err.Error()
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return slices.Contains(sim.Kinds(), kind) })
+	if RunsOn(b.Workload, history.Simulated) != nil {
+		kinds = append(kinds, b.Workload)
+	}
 	slices.Sort(kinds)
 	return strings.Join(slices.Compact(kinds), ", ")
 }

@@ -29,6 +29,7 @@ var referenceVary = systemfile.File{
 	Vary: systemfile.Vary{Nodes: systemfile.Values{"1", "3", "3"}, Disk: systemfile.Values{"ext4", "xfs", "btrfs"}},
 	Options: []systemfile.Option{
 		{Name: "transactions", Vary: systemfile.Values{"optimistic"}},
+		{Name: "restore", Vary: systemfile.Values{"via-etcd"}},
 		{Name: "locks", Vary: systemfile.Values{"lease"}},
 		{Name: "sessions", Vary: systemfile.Values{"yes"}},
 		{Name: "snapshot-threshold", Vary: systemfile.Values{"20..400"}},
@@ -39,7 +40,7 @@ var referenceVary = systemfile.File{
 }
 
 // notSimulated lists the reference node's options that a simulation does not vary.
-var notSimulated = []string{"storage", "commit-timeout"}
+var notSimulated = []string{"restore", "storage", "commit-timeout"}
 
 // variationsOf returns the file that says what may vary in a system.
 func variationsOf(s harness.System) systemfile.File {

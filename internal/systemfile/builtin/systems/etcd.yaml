@@ -1,6 +1,6 @@
 # etcd. `rift run --system etcd` runs this file.
 doc: etcd, unmodified, through the v3 API
-debian: [etcd-server]
+debian: [etcd-server, etcd-client]
 ports: {client: 2379, peer: 2380}
 address: $NAME=http://$IP:2380
 run: [
@@ -38,6 +38,15 @@ admin:
     post: /v3/kv/compaction
     body: '{"revision": "1000000000000"}'
     refused: future revision
+backup:
+  save:
+    steps:
+      - {post: /v3/kv/range, body: '{"key": "AA=="}'} # a linearizable read, so that the member is current
+      - {post: /v3/maintenance/snapshot, body: "{}"}
+  chunks: .result.blob
+  restore: >-
+    $(command -v etcdutl || echo etcdctl) snapshot restore $BACKUP --name $NAME --data-dir $DATA/etcd
+    --initial-cluster $PEERS --initial-cluster-token restored --initial-advertise-peer-urls http://$IP:2380
 members:
   list:
     steps:
