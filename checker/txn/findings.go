@@ -77,7 +77,7 @@ func (a *analysis) invalidSummary(expect Model, first verdict.Anomaly, out map[M
 	for _, m := range strongest(possible) {
 		names = append(names, string(m))
 	}
-	return text + " Strongest models not ruled out: " + strings.Join(names, ", ") + "."
+	return text + " The history may still satisfy " + strings.Join(names, " or ") + "."
 }
 
 // counts returns the figures of the result.

@@ -205,7 +205,7 @@ func (n narrator) sentence(e arc) string {
 	case e.kind == ww:
 		why = fmt.Sprintf("%s wrote %s to %s, and %s wrote %s later", from, n.value(f.first), n.keyName(f.first), to, n.value(f.second))
 	case n.writes[f.first].txn == nobody:
-		why = fmt.Sprintf("%s read %s while it was empty, so it missed %s's write of %s", from, n.keyName(f.first), to, n.value(f.second))
+		why = fmt.Sprintf("%s found %s empty, and so missed %s's write of %s", from, n.keyName(f.first), to, n.value(f.second))
 	default:
 		why = fmt.Sprintf("%s read %s from %s, so it missed %s's later write of %s", from, n.value(f.first), n.keyName(f.first), to, n.value(f.second))
 	}

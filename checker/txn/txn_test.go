@@ -213,12 +213,12 @@ func ExampleChecker() {
 	}
 	// Output:
 	// invalid
-	// Transactions missed each other's writes, so no serial order is possible. Seen on keys "x" and "y". This is write skew (G2-item), which the serializable model forbids. Strongest models not ruled out: strong-snapshot-isolation.
+	// Transactions missed each other's writes, so no serial order is possible. Seen on keys "x" and "y". This is write skew (G2-item), which the serializable model forbids. The history may still satisfy strong-snapshot-isolation.
 	// T1 is process 0's transaction at history index 0, from 0.000 s to 0.000 s: r x [], append y 1.
 	// T2 is process 1's transaction at history index 1, from 0.000 s to 0.000 s: r y [], append x 1.
-	// T1 read "x" while it was empty, so it missed 1, which T2 appended; no read ever saw that element (rw).
-	// T2 read "y" while it was empty, so it missed 1, which T1 appended; no read ever saw that element (rw).
-	// So T1 would precede itself: a contradiction. These transactions form no shorter cycle of this kind.
+	// T1 precedes T2: it found "x" empty, and missed the value 1 that T2 appended; no read ever saw that element (rw).
+	// T2 precedes T1: it found "y" empty, and missed the value 1 that T1 appended; no read ever saw that element (rw).
+	// So T1 would precede itself: a contradiction.
 }
 
 // TestOneVersion holds that keys which were written once need no version order.

@@ -52,7 +52,7 @@ func (a *analysis) prove(s explained) (steps []string) {
 	}
 	if len(s.edges) > 0 {
 		end := "So T1 would precede itself: a contradiction."
-		if s.short {
+		if s.short && n > 2 {
 			end += " These transactions form no shorter cycle of this kind."
 		}
 		steps = append(steps, end)
@@ -165,9 +165,9 @@ func (c contact) sentence(a *analysis, from, to string) string {
 	case c.kind == ww:
 		return fmt.Sprintf("%s wrote %s to %s, and %s wrote %s after it%s", from, old, key, to, next, grounds)
 	case a.value[l.from] == noValue:
-		return fmt.Sprintf("%s read %s while it was empty, so it missed %s, which %s %s%s", from, key, next, to, did, grounds)
+		return fmt.Sprintf("%s precedes %s: it found %s empty, and missed the value %s that %[2]s %[5]s%[6]s", from, to, key, next, did, grounds)
 	}
-	return fmt.Sprintf("%s read %s with %s as its latest value, so it missed %s, which %s %s later%s", from, key, old, next, to, did, grounds)
+	return fmt.Sprintf("%s precedes %s: the latest value that it saw in %s was %s, so it missed the value %s that %[2]s %[6]s later%[7]s", from, to, key, old, next, did, grounds)
 }
 
 // grounds explains how the order of two versions is known. writer names the transaction that wrote

@@ -67,18 +67,26 @@ func (t *Trigger) AtNode() bool { return t.AtCall() || t.AtMessage() || t != nil
 // false for nil.
 func (t *Trigger) AtStart() bool { return t != nil && t.Stage == StageStart }
 
-// String describes the event: "after rename of *.tmp on n2 during recovery".
+// callVerbs names the file calls in sentences.
+var callVerbs = map[string]string{
+	"any": "changing", "write": "writing to", "sync": "syncing", "create": "creating", "rename": "renaming",
+	"unlink": "deleting", "truncate": "truncating", "allocate": "allocating space for", "link": "linking",
+	"mkdir": "creating", "rmdir": "deleting",
+}
+
+// String describes the event: `after renaming "*.tmp" on n2 during recovery`.
 func (t Trigger) String() string {
 	var text string
 	switch t.On {
 	case OnBefore, OnAfter:
-		text = t.On + " " + t.Call
-		if t.Call == "any" {
-			text += " file call"
+		what := "a file"
+		switch {
+		case t.Match != "":
+			what = `"` + t.Match + `"`
+		case t.Call == "mkdir" || t.Call == "rmdir":
+			what = "a directory"
 		}
-		if t.Match != "" {
-			text += " of " + t.Match
-		}
+		text = t.On + " " + cmp.Or(callVerbs[t.Call], t.Call) + " " + what
 	case OnPoint:
 		text = "at a crash point"
 	case OnLog:
@@ -149,7 +157,7 @@ type CrashPoint struct {
 	Stage string `json:"stage"` // start, recovery or serving
 }
 
-// String describes the point: "after rename of snap/#.tmp during recovery".
+// String describes the point: `after renaming "snap/#.tmp" during recovery`.
 func (p CrashPoint) String() string {
 	return Trigger{On: p.When, Call: p.Call, Match: p.Path, Stage: p.Stage}.String()
 }

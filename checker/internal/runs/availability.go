@@ -82,7 +82,7 @@ func (c Availability) Check(_ context.Context, h history.History) verdict.Result
 		slowest := slices.MaxFunc(faults, func(a, b injectedFault) int { return cmp.Compare(a.recovery, b.recovery) })
 		if slowest.recovery != history.Never {
 			r.Counts["slowest_recovery_ms"] = int(slowest.recovery.Milliseconds())
-			r.Summary += fmt.Sprintf(" The longest wait for a success after a heal was %s, after %s.", words.Lasting(slowest.recovery), slowest.what)
+			r.Summary += fmt.Sprintf(" Operations succeeded again within %s of each fault's end; recovery from %s was the slowest.", words.Lasting(slowest.recovery), slowest.what)
 		}
 	}
 	r.Verdict = verdict.Valid

@@ -28,7 +28,7 @@ func TestEvidenceOfTriggers(t *testing.T) {
 		says   string
 	}{
 		{"fired", false, []fault{{"kill", rename, true}}, verdict.Valid, "took effect"},
-		{"never fired", false, []fault{{"kill", rename, false}}, verdict.Unknown, "inconclusive: the trigger of fault 1 never fired (kill after rename); only"},
+		{"never fired", false, []fault{{"kill", rename, false}}, verdict.Unknown, "inconclusive: the trigger of fault 1 never fired (kill after renaming a file); only"},
 		{"only another fired", false, []fault{{"kill", sync, true}, {"kill", rename, false}}, verdict.Unknown, "fault 2 never fired"},
 		{"a repetition did not fire", false, []fault{{"kill", rename, true}, {"kill", rename, false}}, verdict.Valid, "1 of 2 faults"},
 		{"in a swarm", true, []fault{{"kill", sync, true}, {"power", rename, false}, {"pause", rename, false}}, verdict.Valid, "1 of 3 fault kinds"},

@@ -56,7 +56,7 @@ func (c FinalReads) Check(_ context.Context, h history.History) verdict.Result {
 	}
 	r.Counts = map[string]int{"wanted": len(c.Wanted), "missing": len(missing)}
 	if len(missing) == 0 {
-		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("Every final read succeeded (%s required).", words.Thousands(len(c.Wanted)))
+		r.Verdict, r.Summary = verdict.Valid, "The data could be read at the end of the run."
 		return r
 	}
 	first := missing[0]

@@ -82,7 +82,7 @@ func (d *Disks) Describe(about map[string]string) {
 	if disk.Model == "" {
 		return
 	}
-	about["disk"] = "lossy file system, model " + disk.Model
+	about["disk"] = "loses unsynced writes in a power failure (--disk " + disk.Model + ")"
 	if disk.DurableAfter > 0 {
 		about["disk"] += fmt.Sprintf(", durable after %s", disk.DurableAfter)
 	}

@@ -163,7 +163,7 @@ func TestWhoIsToBlame(t *testing.T) {
 		}},
 		// Any node would have shown it.
 		{"duplicate-elements", "n3", []string{"n3 txn k 1 6500 6510 ok"}, Suspect{
-			Story: "n3 exposed the violation, but may not have caused it. It was following n2 and was not under any fault, apart from being cut off from n1. " +
+			Story: "n3 exposed the violation, but may not have caused it. It was following n2 and could reach every node except n1. " +
 				"The leader, n2, had just been elected (first seen at 6.100 s).", state: "Duplicate elements",
 		}},
 		{"nonlinearizable", "n3", []string{"n3 read k 1 1000 1010 ok"}, Suspect{

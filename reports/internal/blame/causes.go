@@ -46,10 +46,9 @@ func (c Cause) State() string {
 	return fmt.Sprintf("%s (%s)", strings.ToLower(c.Name), c.Count())
 }
 
-// Line describes the group in one line: "Healthy follower: 68 keys (stale-read), as in violation
-// 1".
+// Line describes the group in one line: "Healthy follower: 68 keys, such as in violation 1".
 func (c Cause) Line() string {
-	return fmt.Sprintf("%s: %s (%s), as in violation %d", c.Name, c.Count(), strings.Join(c.Kinds, ", "), c.Numbers[0])
+	return fmt.Sprintf("%s: %s, such as in violation %d", c.Name, c.Count(), c.Numbers[0])
 }
 
 // Parts returns the groups that were merged into c, or c itself if there are none.

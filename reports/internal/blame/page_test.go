@@ -30,13 +30,13 @@ func TestASecondCauseIsNotHidden(t *testing.T) {
 	for _, c := range p.Causes {
 		groups = append(groups, c.Line())
 	}
-	want := []string{"Healthy follower: 30 keys (stale-read), as in violation 1", "Partitioned node: 1 key (lost-write), as in violation 2"}
+	want := []string{"Healthy follower: 30 keys, such as in violation 1", "Partitioned node: 1 key, such as in violation 2"}
 	if !slices.Equal(groups, want) {
 		t.Fatalf("got groups %q, want %q", groups, want)
 	}
 	second := p.Anomalies[1]
 	if second.Suspect.Node != "n1" || second.Key != "lost" || second.Rule != "the rule" ||
-		second.Time != "acknowledged at 5.510 s, missing at 9.001 s" || !strings.Contains(second.Summary, "the acknowledged write was lost") {
+		second.Time != "acknowledged at 5.510 s, found missing by 9.001 s" || !strings.Contains(second.Summary, "the acknowledged write was lost") {
 		t.Errorf("the second cause has the example %+v", second)
 	}
 	if p.Scale() != "(31 of 31 keys)" {

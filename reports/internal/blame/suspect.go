@@ -200,7 +200,7 @@ func (c *cluster) accuse(o *history.Operation, did, kind string) Suspect {
 	}
 	healthy := "was not under any fault"
 	if peers, _ := c.peersCut(o.Node, o.Invoked, o.Completed); len(peers) > 0 {
-		healthy += ", apart from being cut off from " + prose.List(peers)
+		healthy = "could reach every node except " + prose.List(peers)
 	}
 	s.Story += " " + describe("It", r, append(all, condition{predicate: healthy})) + "."
 	return s

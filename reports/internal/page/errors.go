@@ -52,7 +52,7 @@ const maxProofs = 3
 // Wrong reports whether an operation was reported as failed, but took effect.
 func (k errorKind) Wrong() bool { return k.Type == history.Fail.String() && k.Seen > 0 }
 
-// Meaning says what became of the operations: "at least 6 took effect, 5 had no effect, 3 unknown".
+// Meaning says what became of the operations: "5 reads; 9 updates, of which 9 took effect".
 func (k errorKind) Meaning() string {
 	var parts []string
 	add := func(n int, format string) {
@@ -66,20 +66,16 @@ func (k errorKind) Meaning() string {
 	case k.Wrong():
 		add(k.Seen, "%s took effect anyway")
 	case k.Type == history.Fail.String():
-		parts = append(parts, "none seen to take effect")
+		parts = append(parts, "none was seen to take effect")
 	default:
-		format := "%s took effect"
-		if k.Open > 0 {
-			format = "at least " + format
-		}
-		add(k.Seen, format)
-		add(k.Missing, "later reads show that %s had no effect")
-		add(k.Open, "%s still unknown")
+		add(k.Seen, "%s took effect")
+		add(k.Missing, "%s had no effect")
+		add(k.Open, "%s may have taken effect")
 	}
-	if k.Reads > 0 {
-		parts = append(parts, "plus "+plural.Count(k.Reads, "read"))
+	if k.Reads == 0 {
+		return strings.Join(parts, ", ")
 	}
-	return strings.Join(parts, ", ")
+	return fmt.Sprintf("%s; %s, of which %s", plural.Count(k.Reads, "read"), plural.Count(k.Count-k.Reads, "update"), strings.Join(parts, ", "))
 }
 
 // newErrorOutcomes compares the errors of a history with what its operations saw.

@@ -69,8 +69,8 @@ func TestWhatErrorsMeant(t *testing.T) {
 	o := newErrorOutcomes(badAnswers(t))
 	want := []string{
 		"1 × fail: HTTP 500: request … (1 took effect anyway)",
-		"3 × info: timeout after … (at least 1 took effect, later reads show that 1 had no effect, 1 still unknown)",
-		"1 × fail: no leader (none seen to take effect)",
+		"3 × info: timeout after … (1 took effect, 1 had no effect, 1 may have taken effect)",
+		"1 × fail: no leader (none was seen to take effect)",
 		"1 × info: never returned (all reads)",
 	}
 	if got := o.Lines(); !slices.Equal(got, want) {

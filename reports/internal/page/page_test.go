@@ -105,8 +105,8 @@ func TestFaultsOfAStory(t *testing.T) {
 		want     string
 	}{
 		{2e9, 21e8, "kill n1 (1.000 s to 3.000 s)"},
-		{35e8, 36e8, "none; just healed: kill n1 (1.000 s to 3.000 s)"},
-		{45e8, 46e8, "pause n2 (4.000 s to 5.000 s); just healed: kill n1 (1.000 s to 3.000 s)"},
+		{35e8, 36e8, "none; healed shortly before: kill n1 (1.000 s to 3.000 s)"},
+		{45e8, 46e8, "pause n2 (4.000 s to 5.000 s); healed shortly before: kill n1 (1.000 s to 3.000 s)"},
 		{9e9, 91e8, "none"},
 	} {
 		if got := (focus{Began: tc.from, When: tc.to}).faults(list); got != tc.want {

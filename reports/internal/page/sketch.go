@@ -27,8 +27,8 @@ type textline struct {
 // levels has bars of increasing height.
 var levels = []rune(" ▁▂▃▄▅▆▇█")
 
-// timeline returns the run over time in a few lines: how many operations succeeded, who led, and
-// which faults were on. Each has a name and a bar. They fit the given width; 0: any.
+// timeline sketches the run in a few labeled bars: successful operations, the leader, and active
+// faults. They fit the given width, unless it is 0.
 func (p Page) timeline(columns int) [][]string {
 	names := len("ok ops, peak 1000/s")
 	for _, b := range p.Data.Bands {
@@ -50,7 +50,7 @@ func (p textline) rows() [][]string {
 	ok, most := p.successes()
 	rows := [][]string{{fmt.Sprintf("ok ops, peak %.0f/s", most), "│" + ok + "│"}}
 	if led := p.led(); strings.TrimSpace(led) != "" {
-		rows = append(rows, []string{"leader", "│" + led + "│"})
+		rows = append(rows, []string{"leader (1 = n1)", "│" + led + "│"})
 	}
 	rows = append(rows, p.faultLines()...)
 	end := prose.Seconds(length.Round(100 * time.Millisecond))

@@ -80,7 +80,7 @@ const longLoss = 10 * time.Second
 // noticed it.
 func (v *Violation) loss(f *focus, list []fault.Band) {
 	lost := v.Suspect.Acknowledged
-	v.Time = fmt.Sprintf("acknowledged at %s, missing at %s", prose.Moment(lost), prose.Moment(time.Duration(f.When)))
+	v.Time = fmt.Sprintf("acknowledged at %s, found missing by %s", prose.Moment(lost), prose.Moment(time.Duration(f.When)))
 	v.Faults = focus{Began: int64(lost), When: int64(lost + blame.LossWindow)}.faults(list)
 	if v.Kind != blame.LostOnNode && time.Duration(f.To-f.From) > longLoss {
 		f.From, f.To = max(0, int64(lost-time.Second)), int64(lost+2*time.Second)
@@ -144,7 +144,7 @@ func (f focus) faults(list []fault.Band) string {
 	for _, part := range []struct {
 		name string
 		list []string
-	}{{"", on}, {"just healed: ", over}} {
+	}{{"", on}, {"healed shortly before: ", over}} {
 		if len(part.list) == 0 {
 			continue
 		}

@@ -64,7 +64,7 @@ func (p printer) report(r Page) {
 		p.Table(rows[0], rows[1:])
 	}
 	p.List("Faults at events", r.Events)
-	p.List("Crash points (file operations at which Rift can crash a node; --swarm tries them)", r.Points.Lines())
+	p.List("Crash points (file calls at which a run with --nemesis crash-point can crash a node)", r.Points.Lines())
 	p.cluster(r.Cluster)
 	p.List("Errors", r.Errors.Lines())
 	p.Heading("Checkers")
@@ -135,7 +135,7 @@ func (p printer) violations(r Page) {
 	p.Heading(fmt.Sprintf("Violations (%s explained)", plural.Thousands(r.Found)))
 	causes := causeLines(r)
 	if len(causes) > 0 {
-		p.Line("  Likely causes (a key can have more than one):")
+		p.Line("  Grouped by the state of the suspect node (a key can be in several groups):")
 	}
 	for _, line := range causes {
 		p.Line("  - %s", line)
@@ -161,7 +161,11 @@ func (p printer) violation(v Violation) {
 	if v.Suspect.Node == "" {
 		who.Name = "Diagnosis"
 	}
-	for _, f := range []render.Fact{who, {Name: "Time", Value: v.Time}, {Name: "Nearest faults", Value: v.Faults}} {
+	facts := []render.Fact{who, {Name: "Time", Value: v.Time}}
+	if len(v.Meanwhile) == 0 { // or it would list the faults again
+		facts = append(facts, render.Fact{Name: "Active faults", Value: v.Faults})
+	}
+	for _, f := range facts {
 		if f.Value != "" {
 			p.Line("     %s: %s", f.Name, f.Value)
 		}

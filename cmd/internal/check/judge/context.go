@@ -60,7 +60,7 @@ func describe(run *history.Run, from, to time.Duration) []string {
 		if more := len(faults) - maxFaults; more > 0 {
 			faults = append(faults[:maxFaults], fmt.Sprintf("%d more", more))
 		}
-		sentences = append(sentences, "All faults around these operations: "+strings.Join(faults, "; ")+".")
+		sentences = append(sentences, "Faults around these operations: "+strings.Join(faults, "; ")+".")
 	}
 	if leaders := leadersIn(run, from, to); len(leaders) > 0 {
 		sentences = append(sentences, "Nodes that claimed to be leader: "+strings.Join(leaders, ", ")+".")

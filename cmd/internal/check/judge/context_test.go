@@ -34,7 +34,7 @@ func TestAnAnomalyTellsWhatWasGoingOn(t *testing.T) {
 	results := []checker.Result{{Anomalies: []checker.Anomaly{{Ops: []int{0}}}}}
 	addContext(run, results)
 	got := strings.Join(results[0].Anomalies[0].Meanwhile, "\n")
-	want := "All faults around these operations: partition fault on n2 from 9.000 s.\nNodes that claimed to be leader: n2 in term 2, n4 in term 3."
+	want := "Faults around these operations: partition fault on n2 from 9.000 s.\nNodes that claimed to be leader: n2 in term 2, n4 in term 3."
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

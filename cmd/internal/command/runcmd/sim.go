@@ -111,12 +111,12 @@ func (o *simFlags) fill() error {
 	return o.test.FillForSimulation()
 }
 
-// simulate runs one simulated test. It prints a notice if compiling the node program takes long.
+// simulate runs one simulated test. It prints a notice if loading the node program takes long.
 func (a app) simulate(ctx context.Context, s runspec.Spec, store string) error {
 	printed := make(chan struct{})
 	late := time.AfterFunc(2*time.Second, func() {
 		defer close(printed)
-		fmt.Fprintln(a.Err, "rift: compiling the node program for the simulation (once per build, about 10 s of CPU time)")
+		fmt.Fprintln(a.Err, "rift: loading the simulated node; after a new build, this takes about 10 s of CPU time")
 	})
 	program, err := runner.LoadProgram(ctx, s.Program)
 	if !late.Stop() {

@@ -43,7 +43,7 @@ func (a app) clientCommand() *cobra.Command {
 	var o clientFlags
 	c := &cobra.Command{
 		Use:   "client FILE",
-		Short: "Send operations through a system file's client, or check it",
+		Short: "Send operations to your store, or check that Rift can talk to it",
 		Long: `Starts the nodes in a system file, or connects to running ones with --at, and
 executes operations from standard input. Each line has a function, a key and a
 JSON value.

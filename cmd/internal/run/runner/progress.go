@@ -52,15 +52,19 @@ func (p *progress) show(s harness.Status) {
 func (p *progress) line(s harness.Status) string {
 	left := ""
 	if s.Left > 0 {
-		left = fmt.Sprintf(" %s left", s.Left.Round(time.Second))
+		left = fmt.Sprintf(", %s left", s.Left.Round(time.Second))
 	}
 	var faults []string
 	for _, f := range s.Faults {
 		faults = append(faults, strings.TrimSpace(f.Kind+" "+f.Target))
 	}
 	sort.Strings(faults)
-	return fmt.Sprintf("%-7s%s  %d ok %d fail %d info (%.0f/s)  leader %s  faults: %s",
-		s.Phase, left, s.OK, s.Fail, s.Info, p.rate, cmp.Or(s.Leader, "none"), cmp.Or(strings.Join(faults, ", "), "none"))
+	leader := ""
+	if s.Leader != "" {
+		leader = "  leader " + s.Leader
+	}
+	return fmt.Sprintf("%s phase%s  %d ok, %d fail, %d info (%.0f ops/s)%s  faults: %s",
+		s.Phase, left, s.OK, s.Fail, s.Info, p.rate, leader, cmp.Or(strings.Join(faults, ", "), "none"))
 }
 
 // end moves past the status line, leaving it visible.

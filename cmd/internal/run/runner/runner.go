@@ -171,10 +171,10 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 	if err := r.writeDir(dir, &s, plan); err != nil {
 		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)))
 	}
-	fmt.Fprintf(r.Out, "workload %s, system %s: %s (%s, resources labeled with tag %s), %s, %s, %s planned (%s)\n", s.Test.Workload, s.Test.System, plural.Count(s.Test.Nodes, "node"),
-		s.Test.Cluster, tag, plural.Count(s.Test.Concurrency, "client"), time.Duration(s.Test.Time),
+	fmt.Fprintf(r.Out, "workload %q on system %q for %s: %s (%s), %s, %s planned (%s)\n", s.Test.Workload, s.Test.System, time.Duration(s.Test.Time),
+		plural.Count(s.Test.Nodes, "node"), s.Test.Cluster, plural.Count(s.Test.Concurrency, "client"),
 		plural.Count(len(plan.Faults), "fault"), cmp.Or(strings.Join(runspec.FaultKinds(plan.Faults), ", "), "none"))
-	fmt.Fprintf(r.Out, "directory %s\n", dir)
+	fmt.Fprintf(r.Out, "cleanup tag %s\ndirectory %s\n", tag, dir)
 	progress := newProgress(r.Progress)
 	defer progress.end()
 	observe := func(status harness.Status) {

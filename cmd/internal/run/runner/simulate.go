@@ -30,9 +30,9 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	if err := history.PointLatest(r.Store, made.Dir); err != nil {
 		return judge.Outcome{}, err
 	}
-	fmt.Fprintf(r.Out, "directory %s\nworkload %s, system %s: %s (simulated), %s, %s, %s planned; took %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,
-		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), time.Duration(s.Test.Time),
-		plural.Count(made.Faults, "fault"), time.Since(began).Seconds())
+	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,
+		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.Faults, "fault"),
+		time.Duration(s.Test.Time), time.Since(began).Seconds())
 	return r.judge(context.WithoutCancel(ctx), made.Dir, err != nil)
 }
 
