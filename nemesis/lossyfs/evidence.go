@@ -66,8 +66,8 @@ func Holds(path string, offset int64, data []byte) bool {
 	return err == nil && bytes.Equal(found, data)
 }
 
-// ErrNoWrite is returned by a Recording if all of its writes have been overwritten or deleted.
-var ErrNoWrite = errors.New("no recent write is still in place")
+// ErrNoWrite is returned by a Recording that has no write to undo.
+var ErrNoWrite = errors.New("too few of the recent writes are still in place")
 
 // ErrNoFile is returned by FlipAtRest and TruncateTail if no file matches.
 var ErrNoFile = errors.New("no non-empty file matches")

@@ -81,9 +81,9 @@ func (r *Recording) add(n *node, offset int64, data []byte) {
 	}
 }
 
-// Lose durably undoes one of the recorded writes, which it chooses with random among those whose
-// data is still in place. Later writes stay, and so does the file's length. No program may be
-// writing to the disk.
+// Lose durably undoes one of the recorded writes, which it chooses with random among the older
+// ones whose data is still in place. Later writes stay, and so does the file's length. No program
+// may be writing to the disk.
 func (r *Recording) Lose(random *rand.Rand) (Damage, error) { return r.undo(random, false) }
 
 // Misdirect is like Lose, and also writes the data to another place in the same file, a whole
@@ -119,8 +119,7 @@ func (r *Recording) undo(random *rand.Rand, misdirect bool) (d Damage, err error
 	return d, nil
 }
 
-// choose returns a write whose data is still in place, and the path of its file. The last write
-// comes last, since losing it looks like a power failure.
+// choose returns a write whose data is still in place, and the path of its file.
 func (r *Recording) choose(random *rand.Rand) (string, recordedWrite, error) {
 	paths, err := r.fs.files("")
 	if err != nil {
@@ -133,16 +132,31 @@ func (r *Recording) choose(random *rand.Rand) (string, recordedWrite, error) {
 			byInode[st.Ino] = path
 		}
 	}
-	r.mu.Lock()
-	writes := slices.Clone(r.writes)
-	r.mu.Unlock()
-	random.Shuffle(max(0, len(writes)-1), func(i, j int) { writes[i], writes[j] = writes[j], writes[i] })
+	writes := r.older()
+	random.Shuffle(len(writes), func(i, j int) { writes[i], writes[j] = writes[j], writes[i] })
 	for _, w := range writes {
 		if path, ok := byInode[w.ino]; ok && Holds(filepath.Join(r.fs.options.Backing, path), w.offset, w.after) {
 			return path, w, nil
 		}
 	}
 	return "", recordedWrite{}, ErrNoWrite
+}
+
+// older returns the older half of the writes to each file. No checksum can tell the loss of the
+// last ones from a crash before they were synced.
+func (r *Recording) older() (writes []recordedWrite) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all, taken := make(map[uint64]int), make(map[uint64]int)
+	for _, w := range r.writes {
+		all[w.ino]++
+	}
+	for _, w := range r.writes {
+		if taken[w.ino]++; taken[w.ino] <= all[w.ino]/2 {
+			writes = append(writes, w)
+		}
+	}
+	return writes
 }
 
 // elsewhere returns a random offset in a file at which the write fits without touching its own

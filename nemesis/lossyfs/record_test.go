@@ -36,11 +36,11 @@ func TestARecordedWriteIsUndoneDurably(t *testing.T) {
 		}
 		file, err := os.OpenFile(path, os.O_WRONLY, 0)
 		must(err)
-		// Only b can be chosen: c overwrites a, and is the last write.
+		// Only b can be chosen: c overwrites a, and is not in the older half.
 		for _, w := range []struct {
 			data byte
 			at   int64
-		}{{'a', 0}, {'b', 1024}, {'c', 0}} {
+		}{{'a', 0}, {'b', 1024}, {'d', 0}, {'c', 0}} {
 			_, err := file.WriteAt(block(w.data), w.at)
 			must(err)
 		}

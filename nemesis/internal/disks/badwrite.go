@@ -92,7 +92,7 @@ func (f *badWrite) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (h
 	return f.decay.Inject(ctx, c, r)
 }
 
-// record starts to record a node's writes. It returns an error if the node makes none.
+// record starts to record a node's writes. It returns an error if the node makes too few.
 func (f *badWrite) record(ctx context.Context, c fault.Cluster, node string) error {
 	const recordTime = time.Second
 	disk, err := diskOf(c, node)
@@ -108,8 +108,8 @@ func (f *badWrite) record(ctx context.Context, c fault.Cluster, node string) err
 	ctx, cancel := context.WithTimeout(ctx, recordTime)
 	defer cancel()
 	writes, err := awaitWrites.Call(ctx, recording, remote.None{})
-	if err == nil && writes == 0 {
-		err = fmt.Errorf("%s wrote nothing for %s", node, recordTime)
+	if err == nil && writes < 2 {
+		err = fmt.Errorf("%s made fewer than 2 writes in %s", node, recordTime)
 	}
 	return err
 }

@@ -167,7 +167,17 @@ func (f *membership) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) 
 	if f.planned.Target == Wipe {
 		return f.loseData(ctx, o)
 	}
-	return f.take(ctx, o, procedures[f.planned.Target].inject, f.inForce)
+	e, err := f.take(ctx, o, procedures[f.planned.Target].inject, f.inForce)
+	return e, final(err)
+}
+
+// final returns the error of an injection that has changed something. It hides errors such as
+// fault.ErrNoLeader, for which the runner would record the fault as skipped and inject it again.
+func final(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(err.Error())
 }
 
 // Heal restores the number of voters.

@@ -72,10 +72,8 @@ func (f *unsafeRemove) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 	}
 	o := operator{m, c, f.planned.ID}
 	before, err := f.choose(ctx, o, r)
+	defer f.releaseOthers(c)
 	if err != nil {
-		for _, node := range append(f.killed, f.healthy.Node) {
-			c.Board().Release(node, f.planned.ID)
-		}
 		f.killed, f.healthy = nil, Member{}
 		return fault.Skip(err.Error()), nil
 	}
@@ -91,6 +89,7 @@ func (f *unsafeRemove) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 	}
 	e.Applied = elapsed()
 	fault.InForce(ctx)
+	ctx = context.WithoutCancel(ctx) // the kills must not be in vain if the phase ends now
 	fault.Wait(ctx, f.notice)
 	e.Summary = fmt.Sprintf("killed %s, and asked to remove %s from [%s]", fault.Joined(e.Nodes), f.healthy.Identity, formatMembers(before))
 	err = f.request(ctx, o, before)
@@ -99,7 +98,7 @@ func (f *unsafeRemove) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 		e.Proven, e.Measures = true, map[string]float64{history.MeasureAccepted: 0}
 		e.Summary += ": it was " + strings.TrimPrefix(err.Error(), ErrRefused.Error()+": ")
 	case err != nil:
-		return e, fmt.Errorf("remove %s: %w", f.healthy.Identity, err)
+		return e, final(fmt.Errorf("remove %s: %w", f.healthy.Identity, err))
 	case undisturbed():
 		e.Proven, e.Measures = true, map[string]float64{history.MeasureAccepted: 1}
 		e.Summary += ": it succeeded, but must be refused, since the live voters that remain are no majority"
@@ -110,7 +109,17 @@ func (f *unsafeRemove) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 	return e, nil
 }
 
-// choose claims the followers to kill and the one to remove, and returns the members.
+// releaseOthers releases the nodes that the heal does not need.
+func (f *unsafeRemove) releaseOthers(c fault.Cluster) {
+	for _, node := range c.Nodes() {
+		if node != f.healthy.Node && !slices.Contains(f.killed, node) {
+			c.Board().Release(node, f.planned.ID)
+		}
+	}
+}
+
+// choose picks the followers to kill and the one to remove, and returns the members. It claims all
+// voters, since the leader can respond only while the rest are up.
 func (f *unsafeRemove) choose(ctx context.Context, o operator, r *rand.Rand) ([]Member, error) {
 	members, err := o.askMembers(ctx)
 	if err != nil {
@@ -132,7 +141,7 @@ func (f *unsafeRemove) choose(ctx context.Context, o operator, r *rand.Rand) ([]
 		return nil, fmt.Errorf("%s is down, cut off or held by another fault", voters[i].Node)
 	}
 	minority := len(voters) / 2
-	followers := slices.DeleteFunc(voters, func(m Member) bool { return m.Node == leader })
+	followers := slices.DeleteFunc(slices.Clone(voters), func(m Member) bool { return m.Node == leader })
 	slices.SortFunc(followers, func(a, b Member) int { return strings.Compare(a.Node, b.Node) })
 	r.Shuffle(len(followers), func(i, j int) { followers[i], followers[j] = followers[j], followers[i] })
 	f.healthy = followers[minority]
@@ -140,20 +149,19 @@ func (f *unsafeRemove) choose(ctx context.Context, o operator, r *rand.Rand) ([]
 		return nil, err
 	}
 	for _, m := range followers[:minority] {
-		if err := o.cluster.Board().Claim(m.Node, f.planned.ID, "down"); err != nil {
-			return nil, err
-		}
 		f.killed = append(f.killed, m.Node)
 	}
-	return members, o.cluster.Board().Claim(f.healthy.Node, f.planned.ID, "changing membership")
+	for _, m := range voters {
+		if err := o.cluster.Board().Claim(m.Node, f.planned.ID, "changing membership"); err != nil {
+			return nil, err
+		}
+	}
+	return members, nil
 }
 
 // request asks for the removal once. Unless that definitely failed, it prepares the repair.
 func (f *unsafeRemove) request(ctx context.Context, o operator, before []Member) error {
-	if ctx.Err() != nil {
-		return errors.New("the phase ended before the request")
-	}
-	ctx, cancel := fault.Bound(context.WithoutCancel(ctx), fault.LeaderWait+answerTime)
+	ctx, cancel := fault.Bound(ctx, fault.LeaderWait+answerTime)
 	defer cancel()
 	now, err := o.askMembers(ctx)
 	if err != nil {

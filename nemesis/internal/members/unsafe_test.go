@@ -2,8 +2,10 @@ package members
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"rift/harness/history"
 	"rift/nemesis/internal/commands"
@@ -58,6 +60,49 @@ func TestUnsafeRemoval(t *testing.T) {
 			e.checkHealed(t)
 		})
 	}
+}
+
+// leaderless is an electorate whose leader is gone whenever a member is to be removed.
+type leaderless struct{ *electorate }
+
+func (c leaderless) Membership() (Membership, error) { return c, nil }
+
+func (leaderless) Remove(context.Context, string) error {
+	return fmt.Errorf("%w: %w", ErrRefused, fault.ErrNoLeader)
+}
+
+// The runner records a fault that fails with ErrNoLeader as skipped. Its kills would then look like
+// exits without a fault.
+func TestAFaultThatHasKilledIsNeverSkipped(t *testing.T) {
+	for _, f := range []fault.Fault{&unsafeRemove{}, &membership{planned: history.PlannedFault{Target: Replace}, wanted: "n3"}} {
+		ctx := fault.On(t.Context(), new(instant))
+		if e, err := f.Inject(ctx, leaderless{newElectorate(t, 3)}, faulttest.Random()); err == nil || errors.Is(err, fault.ErrNoLeader) || e.Skipped || len(e.Nodes) != 1 {
+			t.Errorf("%T: %+v, error %v", f, e, err)
+		}
+	}
+}
+
+// instant is a clock on which waits take no time.
+type instant struct{ now time.Duration }
+
+func (c *instant) Now() time.Duration    { return c.now }
+func (c *instant) Sleep(d time.Duration) { c.now += d }
+
+func (c *instant) Bound(ctx context.Context, limit time.Duration) context.Context {
+	return bounded{ctx, c, c.now + limit}
+}
+
+type bounded struct {
+	context.Context
+	clock *instant
+	end   time.Duration
+}
+
+func (b bounded) Err() error {
+	if b.clock.now >= b.end {
+		return context.DeadlineExceeded
+	}
+	return b.Context.Err()
 }
 
 func TestNoRemovalIsUnsafeAmongFourVoters(t *testing.T) {

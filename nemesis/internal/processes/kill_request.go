@@ -7,11 +7,14 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"rift/harness/history"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
+	"rift/nemesis/internal/proc"
 )
 
 // interrupt is Inject for a system that does not name its unfinished snapshots. It times one
@@ -36,7 +39,7 @@ func (k *killSnapshot) interrupt(ctx context.Context, c fault.Cluster, s Snapsho
 		if !up {
 			return e, fmt.Errorf("kill %s: it had already exited", node)
 		}
-		after := time.Duration((0.2 + 0.6*r.Float64()) * float64(usual))
+		after := time.Duration((0.1 + 0.6*r.Float64()) * float64(usual))
 		killed, cut, err := killDuring(ctx, c, s, h, after)
 		if err != nil {
 			return e, err
@@ -55,7 +58,7 @@ func (k *killSnapshot) interrupt(ctx context.Context, c fault.Cluster, s Snapsho
 			return e, err
 		}
 	}
-	e.Summary = fmt.Sprintf("killed %s %.0f times, but never while it had a request for a snapshot", node, e.Measures["kills"])
+	e.Summary = fmt.Sprintf("no kill of %s cut off a request for a snapshot (%.0f tried)", node, e.Measures["kills"])
 	return e, nil
 }
 
@@ -76,6 +79,12 @@ func timeSnapshot(ctx context.Context, s Snapshotter, node string) (time.Duratio
 // killDuring requests a snapshot, and kills the node after a time unless it has responded by then.
 // cut reports whether the node had got the request, and never completed its response.
 func killDuring(ctx context.Context, c fault.Cluster, s Snapshotter, h fault.Host, after time.Duration) (killed, cut bool, err error) {
+	// A small snapshot takes less time than the cluster needs for a kill.
+	processes, err := proc.HoldFamily(ctx, h.Machine, h.PID)
+	if err != nil {
+		return false, false, fmt.Errorf("kill %s: %w", h.Node, err)
+	}
+	defer processes.Close()
 	asking, cancel := context.WithTimeout(ctx, snapshotTime+fault.ProofTime)
 	defer cancel()
 	responded := make(chan error, 1)
@@ -87,7 +96,8 @@ func killDuring(ctx context.Context, c fault.Cluster, s Snapshotter, h fault.Hos
 		return false, false, nil
 	case <-timer.C:
 	}
-	if _, err = lifecycle.Kill(ctx, c, h); err != nil {
+	if err = errors.Join(processes.Signal(unix.SIGKILL), c.Kill(context.WithoutCancel(ctx), h.Node)); err != nil {
+		err = fmt.Errorf("kill %s: %w", h.Node, err)
 		cancel()
 	}
 	failed := <-responded
