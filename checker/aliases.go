@@ -11,6 +11,7 @@ import (
 	"rift/checker/internal/replicas"
 	"rift/checker/internal/runs"
 	"rift/checker/internal/sets"
+	"rift/checker/internal/values"
 	"rift/checker/linear"
 	"rift/checker/verdict"
 	"rift/harness/history"
@@ -329,6 +330,16 @@ type Revisions = objects.Revisions
 //	LeaseBound time.Duration // how long a lease may outlive its TTL while no fault is active
 type Changes = changes.Changes
 
+// Values checks that "read" and "scan" return no damaged, foreign or stale value of a "write", and
+// no key after its "delete". Values must be unique across all keys, or empty.
+type Values = values.Values
+
+// Permissions checks that permissions are linearizable, as in [Right], and that no "guarded-read"
+// returns the value of a "guarded-write" that was denied. Its fields are:
+//
+//	Steps, Workers int // as in [Linearizable]
+type Permissions = values.Permissions
+
 // Sync checks a Git repository and a store that are kept in sync: both match at the end, no
 // acknowledged value is lost, no forbidden write takes effect, and no secret is committed.
 type Sync = objects.Sync
@@ -531,7 +542,7 @@ type Stats = runs.Stats
 // checker that needs the final reads to detect lost data cannot.
 func PrefixClosed(c Checker) bool {
 	switch c.(type) {
-	case Linearizable, Bank, CounterBounds, MutualExclusion, Prefix, Sequential, Sessions, StaleBound, UniqueIDs:
+	case Linearizable, Bank, CounterBounds, MutualExclusion, Permissions, Prefix, Sequential, Sessions, StaleBound, UniqueIDs:
 		return true
 	}
 	return false

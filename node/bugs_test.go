@@ -88,11 +88,53 @@ var scenarios = map[string]func(c *testCluster) bool{
 	"watch-gap": func(c *testCluster) bool {
 		c.must(c.leader(), "PUT", "/v1/kv/x", "1")
 		c.must(c.leader(), "PUT", "/v1/kv/x", "2")
-		var heard watch.Events
-		if err := json.Unmarshal([]byte(c.must(c.leader(), "GET", "/v1/watch?key=x&revision=1", "").body), &heard); err != nil {
-			c.t.Error(err)
+		return eventsFrom(c, 1) < 2
+	},
+
+	"watch-replay": func(c *testCluster) bool {
+		c.must(c.leader(), "PUT", "/v1/kv/x", "1")
+		c.must(c.leader(), "PUT", "/v1/kv/x", "2")
+		return eventsFrom(c, 2) > 1
+	},
+
+	"watch-hides-delete": func(c *testCluster) bool {
+		for _, method := range []string{"PUT", "DELETE", "PUT"} {
+			c.must(c.leader(), method, "/v1/kv/x", "")
 		}
-		return len(heard.Events) < 2
+		return eventsFrom(c, 1) < 3
+	},
+
+	"torn-value": func(c *testCluster) bool {
+		value := strings.Repeat("v", 5000)
+		c.must(c.leader(), "PUT", "/v1/kv/x", value)
+		return c.must(c.leader(), "GET", "/v1/kv/x", "").value() != value
+	},
+
+	"sticky-lease": func(c *testCluster) bool {
+		return afterRevoking(c, "x?lease=", "x") == string(kv.CodeKeyNotFound)
+	},
+
+	"lease-leak": func(c *testCluster) bool {
+		return afterRevoking(c, "a?lease=", "x?lease=") != string(kv.CodeKeyNotFound)
+	},
+
+	"lost-renewal": func(c *testCluster) bool {
+		leader := c.leader()
+		lease := c.lease(leader, "50s")
+		left := func() time.Duration {
+			d, _ := time.ParseDuration(c.leaseNow(leader, lease).Left)
+			return d
+		}
+		nodetest.Await(c.t, "a second has passed", func() bool { return left() < 49*time.Second })
+		before := left()
+		c.must(leader, "POST", "/v1/leases/"+lease+"/keepalive", "")
+		return left() <= before
+	},
+
+	"denied-write": func(c *testCluster) bool {
+		c.guard()
+		root, ann := c.login("n1", "root"), c.login("n1", "ann")
+		return c.as(ann, "n1", "PUT", "/v1/kv/x", "1") != "ok" && c.as(root, "n1", "GET", "/v1/kv/x", "") == "ok"
 	},
 
 	"dirty-read": func(c *testCluster) bool {
@@ -349,6 +391,26 @@ var scenarios = map[string]func(c *testCluster) bool{
 		c.awaitReady(follower)
 		return c.must(follower, "GET", "/v1/kv?prefix=x", "").body != c.must(c.leader(), "GET", "/v1/kv?prefix=x", "").body
 	},
+}
+
+// eventsFrom returns the number of events that a watch of x from a revision delivers at once.
+func eventsFrom(c *testCluster, revision int) int {
+	var heard watch.Events
+	if err := json.Unmarshal([]byte(c.must(c.leader(), "GET", fmt.Sprint("/v1/watch?key=x&revision=", revision), "").body), &heard); err != nil {
+		c.t.Error(err)
+	}
+	return len(heard.Events)
+}
+
+// afterRevoking puts keys, some with a lease, revokes that lease, and reads x.
+func afterRevoking(c *testCluster, keys ...string) string {
+	leader := c.leader()
+	lease := c.lease(leader, "50s")
+	for _, key := range keys {
+		c.must(leader, "PUT", "/v1/kv/"+strings.Replace(key, "=", "="+lease, 1), "1")
+	}
+	c.must(leader, "DELETE", "/v1/leases/"+lease, "")
+	return c.call(leader, "GET", "/v1/kv/x", "").value()
 }
 
 // overtaken reports whether a follower that is cut off answers a read with what was overwritten at

@@ -205,3 +205,17 @@ func (w *world) deliver(x *worldWatch) (messages []keyspace.Message) {
 	x.next = max(x.next, l.revision+1)
 	return append(messages, m, keyspace.Message{Watch: n, Progress: l.revision})
 }
+
+// scanRegisters scans the keys of the values workload.
+func (w *world) scanRegisters(o history.Op) json.RawMessage {
+	want, got := argument[keyspace.Scan](o), keyspace.Scanned{Items: []keyspace.Item{}}
+	for _, key := range slices.Sorted(maps.Keys(w.now)) {
+		if want.Has(key) && len(w.now[key]) > 0 && !w.has("torn", 0.01) {
+			got.Items = append(got.Items, keyspace.Item{Key: key, Value: last(w.now[key])})
+		}
+	}
+	if got.More = len(got.Items) > want.Limit; got.More {
+		got.Items = got.Items[:want.Limit]
+	}
+	return encode(got)
+}

@@ -76,7 +76,7 @@ type mix struct {
 func mixOf(p Params) *mix {
 	r := history.Rand(p.Seed, "workload/changes")
 	m := &mix{
-		sizes: sizesOf(p, r), seed: p.Seed, fresh: oneOf(r, 10, 30, 60), deletes: oneOf(r, 15, 30, 45), scans: oneOf(r, 5, 15, 30),
+		sizes: sizesOf(p, r, smallValue, smallValue, 64_000, 1_000_000), seed: p.Seed, fresh: oneOf(r, 10, 30, 60), deletes: oneOf(r, 15, 30, 45), scans: oneOf(r, 5, 15, 30),
 		compacting: time.Duration(2+r.IntN(3)) * time.Second, retaining: oneOf(r, 4*time.Second, 20*time.Second, 20*time.Second, time.Minute),
 		compacts: p.has("compact"), flood: oneOf(r, 0, 200, 200, 400, 400),
 		watches: oneOf(r, 3, 6, 12), progress: r.IntN(2) == 0, stall: oneOf(r, 0, 300*time.Millisecond, 2*time.Second),

@@ -28,8 +28,9 @@ const (
 // sizes picks the sizes of values.
 type sizes struct{ largest int }
 
-func sizesOf(p Params, r *rand.Rand) sizes {
-	random := oneOf(r, smallValue, smallValue, 64_000, 1_000_000)
+// sizesOf returns sizes up to the option's value, or else up to one of the choices.
+func sizesOf(p Params, r *rand.Rand, choices ...int) sizes {
+	random := oneOf(r, choices...)
 	if given, ok := valueSizes[p.Options[largestValue.Name]]; ok {
 		return sizes{given}
 	}

@@ -58,7 +58,7 @@ var All = []Workload{
 	register, set, setFull, counter, queue, lock, uniqueIDs, durability, backup,
 	listAppend, rwRegister, bank, longFork, writeSkew,
 	sequential, causal, sessions, prefix, staleBound, ttl, revisions, watch, permission, gitSync, election, keyRevisions,
-	changes, leases,
+	changes, leases, values,
 }
 
 // Fitting returns the workloads that a client with the given functions can run, possibly none. The

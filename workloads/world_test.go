@@ -18,6 +18,7 @@ import (
 // between its invocation and its completion, unless the store has a bug.
 type world struct {
 	r        *rand.Rand
+	load     string // the workload's name
 	bug      string
 	lists    bool                     // transactions read lists
 	now, old map[string][]string      // the values of each key; old is as they were some time ago
@@ -118,7 +119,7 @@ func (w *world) effect(c *call) {
 // run makes a whole run of a workload on a store with a bug, or none, and judges it.
 func run(t *testing.T, load Workload, bug string, operations int) []checker.Result {
 	t.Helper()
-	w := &world{r: rand.New(rand.NewPCG(3, 5)), bug: bug, lists: load.Name == "list-append", now: make(map[string][]string), ends: make(map[string]time.Duration)}
+	w := &world{r: rand.New(rand.NewPCG(3, 5)), load: load.Name, bug: bug, lists: load.Name == "list-append", now: make(map[string][]string), ends: make(map[string]time.Duration)}
 	w.drive(load.Main(params), params.Concurrency, operations)
 	if load.Final != nil {
 		var keys []string
@@ -158,13 +159,14 @@ var bugsOf = map[string][]string{
 	"sessions":      {"stale", "fractured"},
 	"prefix":        {"torn", "lost"},
 	"stale-bound":   {"stale"},
-	"permission":    {"stale", "lost"},
+	"permission":    {"stale", "lost", "lenient"},
 	"ttl":           {"lost", "hasty", "immortal", "stale"},
 	"revisions":     {"stale", "lost", "torn"},
 	"sync":          {"lost"},
 	"key-revisions": {"gap", "lost", "stale"},
 	"changes":       {"gap", "repeated", "lost", "stale"},
 	"leases":        {"hasty", "immortal", "sticky"},
+	"values":        {"stale", "lost", "torn"},
 	"watch":         {"gap", "lost"},
 }
 

@@ -57,7 +57,20 @@ func (w *world) expire() {
 // carryOut is the store's functions, as the reference node's client has them.
 func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 	w.expire()
+	if o.F == "scan" && w.load == values.Name {
+		return w.scanRegisters(o), ""
+	}
 	switch o.F {
+	case "delete":
+		w.put(o.Key)
+	case "guarded-write":
+		allowed := string(last(w.get(o, o.Key))) == "true"
+		if allowed || w.bug == "lenient" {
+			w.now["guarded "+o.Key] = []string{string(o.Value)}
+		}
+		return encode(allowed), ""
+	case "guarded-read":
+		return last(w.now["guarded "+o.Key]), ""
 	case "read", "write", "cas", "put-ttl", "set-right", "use-right":
 		return w.register(o)
 	case "add", "list", "enqueue", "dequeue", "drain":

@@ -56,7 +56,7 @@ func Right() Model {
 	return Model{
 		Name: "right",
 		Doc:  "An action is allowed exactly while the permission is granted.",
-		Init: "false", Decode: decodeRight, Step: stepRegister,
+		Init: "false", Decode: decodeRight, Step: stepRight,
 		Describe: func(state any) string {
 			if state == "true" {
 				return "the permission is granted"
@@ -66,12 +66,21 @@ func Right() Model {
 	}
 }
 
+func stepRight(state any, c Call) (any, bool) {
+	if c.F == "guarded-read" {
+		return state, true
+	}
+	return stepRegister(state, c)
+}
+
 func decodeRight(o history.Operation) (Call, error) {
 	switch o.F {
-	case "use-right":
+	case "guarded-read": // by an administrator, so it is always allowed
+		return Call{F: o.F, Pure: true}, nil
+	case "use-right", "guarded-write":
 		return Call{F: "read", Out: decode.Text(o.Output), Pure: true}, nil
 	case "set-right":
 		return Call{F: "write", In: decode.Text(o.Input), Out: true}, nil
 	}
-	return Call{}, decode.UnknownFunction(o.F, "use-right", "set-right")
+	return Call{}, decode.UnknownFunction(o.F, "use-right", "set-right", "guarded-write", "guarded-read")
 }

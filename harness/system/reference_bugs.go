@@ -73,6 +73,34 @@ at 2s every 10s partition isolate-leader for 5s
 			Workload: "watch", Nemesis: []string{"kill", "partition"}, Checker: "revisions",
 		},
 		{
+			Name: "watch-replay", Doc: "a resumed watch starts before the requested revision",
+			Workload: "changes", Nemesis: []string{"kill", "partition"}, Checker: "changes",
+		},
+		{
+			Name: "watch-hides-delete", Doc: "a watch omits a deletion if the key exists again when the event is sent",
+			Workload: "changes", Nemesis: []string{"kill", "partition"}, Checker: "changes",
+		},
+		{
+			Name: "sticky-lease", Doc: "a put without a lease leaves the key attached to its old one",
+			Workload: "leases", Nemesis: []string{"kill", "partition"}, Checker: "changes",
+		},
+		{
+			Name: "lease-leak", Doc: "a lease that ends keeps one of its keys, if it has several",
+			Workload: "leases", Nemesis: []string{"kill", "partition"}, Checker: "changes",
+		},
+		{
+			Name: "lost-renewal", Doc: "renewing a lease is acknowledged, but does not extend it",
+			Workload: "leases", Nemesis: []string{"kill", "partition"}, Checker: "changes",
+		},
+		{
+			Name: "torn-value", Doc: "a value of more than 4 KiB loses its last partial block",
+			Workload: "values", Nemesis: []string{"kill", "partition"}, Checker: "values",
+		},
+		{
+			Name: "denied-write", Doc: "a write that is denied for lack of permission is applied anyway",
+			Workload: "permission", Nemesis: []string{"kill", "partition"}, Checker: "linearizable",
+		},
+		{
 			// A node that is cut off still serves reads when its data is too old.
 			Name: "unbounded-stale", Doc: "reads limited to one second of staleness return data of any age",
 			Workload: "stale-bound", Checker: "stale-bound", Plan: `

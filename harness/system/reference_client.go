@@ -81,6 +81,9 @@ func (c *referenceClient) Invoke(ctx context.Context, op history.Op) (json.RawMe
 	case "write":
 		_, err := c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + url.PathEscape(op.Key), Body: op.Value})
 		return op.Value, err
+	case "delete":
+		_, err := c.do(ctx, attempt.Request{Method: http.MethodDelete, Path: "/v1/kv/" + url.PathEscape(op.Key)})
+		return nil, err
 	case "put-ttl":
 		return c.putTTL(ctx, op)
 	case "cas":
@@ -115,7 +118,11 @@ type item struct {
 }
 
 func (c *referenceClient) read(ctx context.Context, key string) (json.RawMessage, error) {
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv/" + url.PathEscape(key), Query: c.consistency()})
+	return valueIn(c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv/" + url.PathEscape(key), Query: c.consistency()}))
+}
+
+// valueIn returns the value in the response to a read, or null if the key does not exist.
+func valueIn(body []byte, err error) (json.RawMessage, error) {
 	var refused *refusal
 	if errors.As(err, &refused) && refused.Code == "key_not_found" {
 		return json.RawMessage("null"), nil
@@ -125,7 +132,7 @@ func (c *referenceClient) read(ctx context.Context, key string) (json.RawMessage
 	}
 	var got item
 	if err := json.Unmarshal(body, &got); err != nil {
-		return nil, fmt.Errorf("read %s: invalid JSON in the response: %w", key, err)
+		return nil, fmt.Errorf("read: invalid JSON in the response: %w", err)
 	}
 	return ops.AsJSON(got.Value), nil
 }

@@ -54,7 +54,7 @@ func (s referenceEtcd) Traits() harness.Traits {
 }
 
 // etcdBugs are the planted bugs that are known to show through etcd's API.
-var etcdBugs = []string{"stale-read", "lost-ack", "watch-gap", "early-expiry", "no-fsync"}
+var etcdBugs = []string{"stale-read", "lost-ack", "watch-gap", "watch-hides-delete", "sticky-lease", "early-expiry", "no-fsync"}
 
 // Bugs returns the planted bugs that etcd's client finds.
 func (s referenceEtcd) Bugs() (bugs []harness.Bug) {

@@ -13,17 +13,20 @@ import (
 )
 
 // In the permission workload, each operation's key is a user name. A user with rightRole may use
-// the key rightPrefix + its name. The password is the name too.
+// the keys rightPrefix and guardedPrefix + its name. The password is the name too.
 const (
-	rightPrefix = "right/"
-	rightRole   = "right"
-	admin       = "root"
+	rightPrefix   = "right/"
+	guardedPrefix = "guarded/"
+	rightRole     = "right"
+	admin         = "root"
 )
 
 // rights holds the functions of the permission workload.
 var rights = map[string]func(c *referenceClient, ctx context.Context, op history.Op) (json.RawMessage, error){
-	"set-right": (*referenceClient).setRight,
-	"use-right": (*referenceClient).useRight,
+	"set-right":     (*referenceClient).setRight,
+	"use-right":     (*referenceClient).useRight,
+	"guarded-write": (*referenceClient).guardedWrite,
+	"guarded-read":  (*referenceClient).guardedRead,
 }
 
 // setRight grants or revokes a user's permission for its key.
@@ -41,14 +44,33 @@ func (c *referenceClient) setRight(ctx context.Context, op history.Op) (json.Raw
 
 // useRight reads or writes a user's key as that user, and returns whether that was allowed.
 func (c *referenceClient) useRight(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	if err := c.signIn(ctx, op.Key, op.Key); err != nil {
-		return nil, err
-	}
 	method := http.MethodGet
 	if string(op.Value) == `"write"` {
 		method = http.MethodPut
 	}
-	_, err := c.as(ctx, op.Key, attempt.Request{Method: method, Path: "/v1/kv/" + rightPrefix + op.Key, Body: []byte("1")})
+	return c.try(ctx, op.Key, attempt.Request{Method: method, Path: "/v1/kv/" + rightPrefix + op.Key, Body: []byte("1")})
+}
+
+// guardedWrite writes a value as a user, and returns whether that was allowed.
+func (c *referenceClient) guardedWrite(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	return c.try(ctx, op.Key, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + guardedPrefix + op.Key, Body: op.Value})
+}
+
+// guardedRead reads what guardedWrite has written, as the admin.
+func (c *referenceClient) guardedRead(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	if err := c.signIn(ctx, admin, op.Key); err != nil {
+		return nil, err
+	}
+	body, err := c.as(ctx, admin, attempt.Request{Method: http.MethodGet, Path: "/v1/kv/" + guardedPrefix + op.Key})
+	return valueIn(body, err)
+}
+
+// try sends a request as a user, and returns whether it was allowed.
+func (c *referenceClient) try(ctx context.Context, user string, r attempt.Request) (json.RawMessage, error) {
+	if err := c.signIn(ctx, user, user); err != nil {
+		return nil, err
+	}
+	_, err := c.as(ctx, user, r)
 	var refused *refusal
 	switch {
 	case err == nil, errors.As(err, &refused) && refused.Code == "key_not_found":
@@ -91,7 +113,8 @@ func (c *referenceClient) signIn(ctx context.Context, who, user string) error {
 func (c *referenceClient) createUsers(ctx context.Context, user string) error {
 	if err := c.login(ctx, admin); err != nil {
 		_, _ = c.do(ctx, putAuth("users/"+admin, `{"password":"`+admin+`","roles":["`+admin+`"]}`))
-		_, _ = c.do(ctx, putAuth("roles/"+rightRole, `{"permissions":[{"key":"`+rightPrefix+`{user}","access":"read-write"}]}`))
+		_, _ = c.do(ctx, putAuth("roles/"+rightRole, `{"permissions":[{"key":"`+rightPrefix+`{user}","access":"read-write"},
+			{"key":"`+guardedPrefix+`{user}","access":"write"}]}`))
 		// other clients may have done any of these before
 		_, _ = c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/auth/enable"})
 		if err := c.login(ctx, admin); err != nil {

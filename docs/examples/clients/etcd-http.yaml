@@ -13,6 +13,9 @@ http:
   write:
     post: /v3/kv/put
     body: '{"key": "$KEY_BASE64", "value": "$VALUE_BASE64"}'
+  delete:
+    post: /v3/kv/deleterange
+    body: '{"key": "$KEY_BASE64"}'
   cas:
     post: /v3/kv/txn
     body: |

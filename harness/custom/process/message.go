@@ -49,7 +49,7 @@ type answer struct {
 
 // telling lists the functions whose response carries a result. A client that forgets the value must
 // not appear to have read null.
-var telling = []string{"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", "change", "scan", "read-watches", "campaign", "leader", view}
+var telling = []string{"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", "change", "scan", "read-watches", "guarded-write", "guarded-read", "campaign", "leader", view}
 
 // parse parses the response to an operation. The error describes what is wrong with it.
 func parse(line []byte, f string) (a answer, err error) {

@@ -93,7 +93,7 @@ func (r *request) tellsVersion() bool { return r.Version != "" }
 
 // tells reports whether the function returns a value, rather than only success or failure.
 func (r *request) tells() bool {
-	return !slices.Contains([]string{"write", "cas", create, setup, admin, "add", "enqueue", "transfer", "acquire", "release", "resign", "increment"}, r.function)
+	return !slices.Contains([]string{"write", "delete", "cas", create, setup, admin, "add", "enqueue", "transfer", "acquire", "release", "resign", "increment"}, r.function)
 }
 
 // fill returns the method, the headers and the body for an operation.

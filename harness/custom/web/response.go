@@ -62,6 +62,8 @@ func (r *request) classify(a *response, values map[string]string) error {
 	}
 	texts := append([]string{a.String(), string(a.body)}, inBody...)
 	switch {
+	case r.function == "delete" && (slices.Contains(r.Missing, a.status) || r.missing.match(texts...)):
+		return nil // the key is absent, as requested
 	case r.tells() && (slices.Contains(r.Missing, a.status) || r.missing.match(texts...)),
 		r.tells() && r.ok(*a) && r.MissingText == nil && keyNotFound.match(inBody...),
 		r.compares() && (slices.Contains(r.Mismatch, a.status) || r.mismatch.match(texts...)):

@@ -117,6 +117,8 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		return c.compact(ctx, op)
 	case "watch":
 		return c.watch(ctx)
+	case "delete":
+		return nil, c.call(ctx, "kv/deleterange", deleteRequest{Key: []byte(op.Key)}, nil)
 	case "change":
 		return c.change(ctx, op)
 	case "scan":

@@ -24,7 +24,7 @@ func (Driver) Functions() []string {
 	return []string{
 		"read", "write", "cas", "add", "list", "txn", "put-ttl", "revise", "read-at", "compact", "watch",
 		"acquire", "release", "campaign", "resign", "leader",
-		"change", "scan", "flood", "open-watch", "read-watches", "grant", "renew", "revoke",
+		"delete", "change", "scan", "flood", "open-watch", "read-watches", "grant", "renew", "revoke",
 	}
 }
 

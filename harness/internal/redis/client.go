@@ -53,6 +53,9 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	case "write":
 		_, err := c.do(ctx, "SET", op.Key, value)
 		return op.Value, err
+	case "delete":
+		_, err := c.do(ctx, "DEL", op.Key)
+		return nil, err
 	case "cas":
 		return c.cas(ctx, op)
 	case "add":

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/history/keyspace"
 )
 
 // life says how long a written value stays visible.
@@ -46,6 +47,15 @@ func written(o history.Operation, yield func(key string, value []byte, l life)) 
 				put(string(canonical(element(op, 1))), element(op, 2), replaced)
 			}
 		}
+	case "change":
+		var c keyspace.Change
+		if json.Unmarshal(o.Input, &c) == nil {
+			for key, value := range c.Put {
+				if quoted, _ := json.Marshal(value); value != "" {
+					put(key, quoted, passing)
+				}
+			}
+		}
 	case "revise":
 		var r struct {
 			Keys  []string
@@ -72,6 +82,17 @@ func shown(o history.Operation, yield func(key string, value []byte)) {
 				yield(string(canonical(element(op, 1))), element(op, 2))
 			}
 		}
+	case "scan", "read-watches":
+		var messages []keyspace.Message
+		var got keyspace.Scanned
+		if json.Unmarshal(o.Output, &got) != nil && json.Unmarshal(o.Output, &messages) == nil {
+			for _, m := range messages {
+				got.Items = append(got.Items, m.Events...)
+			}
+		}
+		for _, it := range got.Items {
+			yield(it.Key, it.Value)
+		}
 	case "read-at", "watch":
 		var r struct {
 			Told []struct {
@@ -90,7 +111,7 @@ func shown(o history.Operation, yield func(key string, value []byte)) {
 // onlyReads reports whether an operation changes nothing.
 func onlyReads(o history.Operation) bool {
 	if o.F != "txn" {
-		return slices.Contains([]string{"read", "list", "balances", "read-at", "watch", "leader", "scan", "open-watch", "read-watches"}, o.F)
+		return slices.Contains([]string{"read", "list", "balances", "read-at", "watch", "leader", "scan", "open-watch", "read-watches", "guarded-read"}, o.F)
 	}
 	for op := range elements(o.Input) {
 		if string(element(op, 0)) != `"r"` {

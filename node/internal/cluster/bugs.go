@@ -18,6 +18,7 @@ import (
 var bugs = map[string]func(*Node){
 	"cas-race":             casRace,
 	"clock-ttl":            clockTTL,
+	"denied-write":         deniedWrite,
 	"dirty-abort":          dirtyAbort,
 	"dirty-read":           dirtyRead,
 	"double-retry":         doubleRetry,
@@ -29,7 +30,9 @@ var bugs = map[string]func(*Node){
 	"ignore-enospc":        ignoreENOSPC,
 	"join-without-catchup": joinWithoutCatchup,
 	"late-revoke":          lateRevoke,
+	"lease-leak":           leaseLeak,
 	"lost-ack":             lostAck,
+	"lost-renewal":         lostRenewal,
 	"lost-update":          lostUpdate,
 	"merge-resurrect":      mergeResurrect,
 	"missed-write":         missedWrite,
@@ -42,9 +45,13 @@ var bugs = map[string]func(*Node){
 	"stale-map":            staleMap,
 	"stale-read":           staleRead,
 	"stale-revision-read":  staleRevisionRead,
+	"sticky-lease":         stickyLease,
 	"torn-snapshot":        tornSnapshot,
+	"torn-value":           tornValue,
 	"unbounded-stale":      unboundedStale,
 	"watch-gap":            watchGap,
+	"watch-hides-delete":   watchHidesDelete,
+	"watch-replay":         watchReplay,
 	"write-skew":           writeSkew,
 	"zombie-leader":        zombieLeader,
 }
@@ -81,6 +88,8 @@ type hooks struct {
 	rules func(*state.State) *state.State
 	// backedUp may substitute the state that a backup has.
 	backedUp func(*state.State) *state.State
+	// unjudged sends commands to the log without checking their permissions first.
+	unjudged bool
 	// exported may change a batch that the source of a move sends.
 	exported func(*state.State, shard.Move, *shard.Batch)
 	// background runs as long as the node does.

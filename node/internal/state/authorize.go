@@ -98,6 +98,9 @@ func (t *transition) applyOnBehalf(c *command.Command) Result {
 		if refused == nil && t.format() >= command.Format2 {
 			refused = t.view().permitLeases(&who, &commands[i])
 		}
+		if refused != nil && t.defects.DeniedWrite {
+			t.apply(&commands[i])
+		}
 		if refused != nil && !t.defects.LateRevoke {
 			return Result{Cluster: t.next.Revision, denied: refused}
 		}

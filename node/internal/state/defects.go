@@ -20,6 +20,34 @@ type defects struct {
 	StaleMap     bool   // a group serves keys that it does not own
 	// a snapshot is restored despite its checksum, as far as it can be read
 	TornSnapshot bool
+
+	DeniedWrite      bool // a command is applied although it is denied
+	LeaseLeak        bool // a lease that ends keeps the last of several keys
+	LostRenewal      bool // a renewal does not extend its lease
+	StickyLease      bool // a put without a lease keeps the key's old one
+	TornValue        bool // a value is cut to whole blocks
+	WatchHidesDelete bool // watches omit the deletions of keys that exist again
+}
+
+// spoil applies the bugs that change an item before it is stored.
+func (t *transition) spoil(key string, it *item) {
+	const block = 4096
+	if t.defects.StickyLease && it.lease == 0 {
+		old, _ := t.keys.Get(key).copy()
+		it.lease = old.lease
+	}
+	if t.defects.TornValue {
+		if v := it.value.String(); len(v) > block {
+			it.value = values.Of(v[:len(v)/block*block])
+		}
+	}
+}
+
+// Recreated reports whether a change deleted a key that exists again. Only the bug
+// watch-hides-delete asks.
+func (s *State) Recreated(c *Change) bool {
+	_, exists := s.get(c.key)
+	return exists && c.now.version == 0
 }
 
 // leaveHalf keeps the earlier half of the writes of a transaction that has failed: because a

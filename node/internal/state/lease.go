@@ -84,6 +84,8 @@ func (t *transition) changeLease(c *command.Command) Result {
 		return t.extendLease(c.Key, ttl)
 	case !ok:
 		return Result{Cluster: t.next.Revision, refused: noLease(c.Key)}
+	case change == command.LeaseKeep && t.defects.LostRenewal:
+		return Result{Applied: true, Cluster: t.next.Revision, TTL: readLease(kept).Ttl}
 	case change == command.LeaseKeep:
 		return t.extendLease(c.Key, readLease(kept).Ttl)
 	}
@@ -103,6 +105,9 @@ func (t *transition) endLease(id string) {
 	t.dropRecord(leaseRecord, id)
 	var keys []string
 	eachBound(t.bound.Tree, command.ParseID(id), func(key string) { keys = append(keys, key) })
+	if t.defects.LeaseLeak && len(keys) > 1 {
+		keys = keys[:len(keys)-1]
+	}
 	if len(keys) > 0 {
 		t.next.Revision++
 	}

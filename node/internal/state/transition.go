@@ -116,6 +116,7 @@ func successor(c *command.Command, old item, revision uint64) item {
 
 // set stores an item under a key, and returns the stored item.
 func (t *transition) set(key string, it item) *item {
+	t.spoil(key, &it)
 	t.reserve(it.size(key))
 	it.hash = hashItem(key, &it)
 	t.next.hash += it.hash

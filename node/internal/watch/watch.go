@@ -178,7 +178,7 @@ func (w *Watcher) scan(ctx context.Context, last uint64) (*Events, error) {
 		w.heard, w.caughtUp = part.Revision, false // there may be more by now
 		return part, nil
 	}
-	part, bytes := w.collect(s, last, func(*state.Change) bool { return true })
+	part, bytes := w.collect(s, last, func(c *state.Change) bool { return !w.hub.machine.Defects.WatchHidesDelete || !s.Recreated(c) })
 	if w.caughtUp && len(part.Events) > 0 && bytes <= maxShared {
 		w.cohort.newest(w.request.Previous).Store(part)
 	}

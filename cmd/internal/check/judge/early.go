@@ -34,6 +34,9 @@ func Early(w workloads.Workload) func(context.Context, history.History) checker.
 			l.Steps, l.Workers = earlySteps, 1
 			named.Checker = l
 		}
+		if _, ok := named.Checker.(checker.Permissions); ok {
+			named.Checker = checker.Permissions{Steps: earlySteps, Workers: 1}
+		}
 		if _, ofTxns := named.Checker.(txn.Checker); ofTxns || checker.PrefixClosed(named.Checker) {
 			checkers = append(checkers, named)
 		}

@@ -149,6 +149,20 @@ var checkerRows = []checkerRow{
 		accepts: "checker/internal/changes/testdata/changes/valid-near-missed-event",
 	},
 	{
+		code: "values.Values", name: "values",
+		guarantee: "reads and scans return no damaged, foreign or stale value, and no deleted key",
+		cost:      "O(n log n)",
+		rejects:   "checker/internal/values/testdata/values/invalid-resurrected",
+		accepts:   "checker/internal/values/testdata/values/valid-near-resurrected",
+	},
+	{
+		code: "values.Permissions", name: "permissions",
+		guarantee: "permissions are linearizable, and denied writes have no effect",
+		cost:      "O(n), plus the model `right`",
+		rejects:   "checker/internal/values/testdata/permissions/invalid-forbidden-write",
+		accepts:   "checker/internal/values/testdata/permissions/valid-near-forbidden-write",
+	},
+	{
 		code: "objects.Bank", name: "bank",
 		guarantee: "the total balance never changes",
 		cost:      "O(n)", source: "Jepsen",

@@ -84,6 +84,13 @@ var checks = []check{
 	{what: "a watch reports a change since the last watch", functions: []string{"revise", "watch"}, try: func(t *trial) error {
 		return tryChange(t, "watch")
 	}},
+	{what: "a deleted key reads as null, and can be deleted again", functions: []string{"read", "write", "delete"}, try: func(t *trial) error {
+		k := t.key()
+		return t.play(step{"write", k, `""`, ""}, step{"read", k, "", `""`}, step{"delete", k, "", ""}, step{"read", k, "", "null"}, step{"delete", k, "", ""})
+	}},
+	{what: "a scan returns what changes have put and not deleted", functions: []string{"change", "scan"}, try: tryScan},
+	{what: "an open watch delivers a put and a deletion", functions: []string{"change", "open-watch", "read-watches"}, try: tryStream},
+	{what: "revoking a lease deletes its key", functions: []string{"change", "scan", "grant", "revoke"}, try: tryLease},
 	{what: "generated identifiers are unique", functions: []string{"generate"}, try: func(t *trial) error {
 		first, err := t.call(step{f: "generate"})
 		if err != nil {
