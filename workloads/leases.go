@@ -29,7 +29,8 @@ var leases = Workload{
 	Options: []history.Option{largestValue},
 	Main: func(p Params) gen.Generator {
 		m := mixOf(p)
-		m.flood, m.fresh = 0, max(m.fresh, 30) // a hot key is overwritten before its lease ends
+		// Enough keys must be left alone until their leases end.
+		m.flood, m.fresh, m.deletes = 0, max(m.fresh, 30), m.deletes/3
 		return withWatchers(p, m, lessor{writer: writer{mix: m}, renews: p.has("renew"), revokes: p.has("revoke")})
 	},
 	Final: func(Params, []string, int) gen.Generator {

@@ -98,7 +98,7 @@ at 2s every 10s partition isolate-leader for 5s
 		},
 		{
 			Name: "denied-write", Doc: "a write that is denied for lack of permission is applied anyway",
-			Workload: "permission", Nemesis: []string{"kill", "partition"}, Checker: "linearizable",
+			Workload: "permission", Nemesis: []string{"kill", "partition"}, Checker: "permissions",
 		},
 		{
 			// A node that is cut off still serves reads when its data is too old.

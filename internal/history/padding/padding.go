@@ -85,6 +85,9 @@ func checksum(name, filler []byte) uint32 {
 // value, and any other long string, with a short description.
 func Contract(value []byte) []byte {
 	return mapStrings(value, func(out, s []byte) []byte {
+		if len(s) > maxPlain { // a client quotes a stored JSON string that has lost its end
+			s = bytes.TrimPrefix(s, []byte(`\"`))
+		}
 		m := header.FindSubmatch(s[:min(len(s), maxPlain)])
 		switch {
 		case m == nil && len(s) <= maxPlain:
