@@ -84,6 +84,22 @@ func TestOutcomesAreRecordedAsTheyWere(t *testing.T) {
 	}
 }
 
+func TestLargeValuesReachTheStoreButNotTheHistory(t *testing.T) {
+	var stored json.RawMessage
+	d := newTestDriver(func(_ context.Context, op history.Op) (json.RawMessage, error) {
+		if op.F == "write" {
+			stored = op.Value
+		}
+		return stored, nil
+	})
+	const placeholder = `"pad:1:100000"`
+	ops := []gen.Op{{F: "write", Value: json.RawMessage(placeholder)}, {F: "read"}}
+	h := driveInto(t, t.Context(), d, gen.UntilOK(1, ops...), 1)
+	if len(stored) != 100_002 || len(h) != 4 || string(h[0].Value) != placeholder || string(h[3].Value) != placeholder {
+		t.Errorf("stored %d bytes, and recorded %.100v", len(stored), h)
+	}
+}
+
 func TestACallThatHangsEndsWithItsTimeOut(t *testing.T) {
 	d := newTestDriver(func(ctx context.Context, _ history.Op) (json.RawMessage, error) {
 		<-ctx.Done()

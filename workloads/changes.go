@@ -31,10 +31,10 @@ var changes = Workload{
 // The keys of the changes workload. A few hot keys are written constantly. Every few operations
 // a new key comes into use, and it is touched again only shortly afterwards.
 const (
-	hotKeys      = 16
-	newKeys      = 50_000 // then their names are reused, which bounds the final scans
-	recentKeys   = 12
-	opsPerNewKey = 3
+	hotKeys    = 16
+	newKeys    = 50_000 // then their names are reused, which bounds the final scans
+	recentKeys = 12
+	newKeyTurn = 3
 )
 
 var (
@@ -128,7 +128,7 @@ func (w writer) someKeys(r *rand.Rand) keyspace.Range {
 	if r.IntN(100) >= w.fresh {
 		return someHotKeys(r)
 	}
-	first := w.i/opsPerNewKey - r.IntN(recentKeys)
+	first := w.i/newKeyTurn - r.IntN(recentKeys)
 	if last := newKey(first + r.IntN(recentKeys/2)); last > newKey(first) {
 		return keyspace.Range{From: newKey(first), To: last}
 	}
@@ -158,7 +158,7 @@ func (w writer) change(r *rand.Rand) keyspace.Change {
 		// Only a single put of a hot key is large, which bounds both requests and the store.
 		key, s := hotKey(zipf(r, hotKeys)), w.sizes
 		if r.IntN(100) < w.fresh {
-			key, s = newKey(w.i/opsPerNewKey-r.IntN(2)*r.IntN(recentKeys)), sizes{smallValue}
+			key, s = newKey(w.i/newKeyTurn-r.IntN(2)*r.IntN(recentKeys)), sizes{smallValue}
 		} else if puts > 1 {
 			s = sizes{smallValue}
 		}
