@@ -282,6 +282,10 @@ type Echo = objects.Echo
 // "send", "poll" and "txn" take a list of ["send", key, value] and ["poll"], and return them as
 // ["send", key, [offset, value]] and ["poll", {key: [[offset, value], ...]}]. "assign" and
 // "subscribe" move a consumer. "commit" takes {key: offset}, and "committed" returns the same.
+//
+// Operations with a key are about that log alone. "send" takes a value and returns its offset.
+// "poll" takes an offset and returns [[offset, value], ...] from there on, and "read-log" returns
+// all records. "commit" takes an offset, and "committed" returns it, or null.
 type Kafka = logs.Kafka
 
 // TotalQueue checks that no value in a queue is lost, duplicated or unexpected. "enqueue" takes a
@@ -440,13 +444,15 @@ type KeyService = runs.KeyService
 //	Within time.Duration // how soon the majority must serve
 type Liveness = runs.Liveness
 
-// Recovery checks that all nodes run and serve again once every fault is healed. Its fields Phases,
-// Evidence and Logs come from the [history.Run]; the others are:
+// Recovery checks that all nodes run and serve again once every fault is healed, and that requests
+// do not hang while no fault is active. Its fields Phases, Evidence and Logs come from the
+// [history.Run]; the others are:
 //
 //	Within   time.Duration // the declared recovery time; 0: none
 //	Survives []string      // the fault kinds that the system claims to survive
 //	Restarts []string      // further kinds after which nodes must restart, however slowly
 //	Nodes    int           // the number of nodes that serve clients
+//	Remote   bool          // the nodes run on other machines
 type Recovery = runs.Recovery
 
 // Refusals checks that no node accepted an admin operation that the system must refuse. Its field

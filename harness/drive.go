@@ -48,12 +48,24 @@ type driver struct {
 	backUp func(ctx context.Context, op history.Op) (json.RawMessage, error)
 
 	nextProcess atomic.Int64
-	succeeded   atomic.Int64 // see lastSuccess
-	padded      atomic.Bool  // whether the store may hold values of package padding
+	succeeded   atomic.Int64           // see lastSuccess
+	padded      atomic.Bool            // whether the store may hold values of package padding
+	source      atomic.Pointer[source] // of the latest phase
 }
 
 // lastSuccess returns when the latest operation that succeeded was invoked.
 func (d *driver) lastSuccess() time.Duration { return time.Duration(d.succeeded.Load()) }
+
+// pendingSince reports whether an operation that was invoked before a time is still pending.
+func (d *driver) pendingSince(t time.Duration) bool {
+	s := d.source.Load()
+	for i := 0; s != nil && i < len(s.invoked); i++ {
+		if at := s.invoked[i].Load(); at != 0 && time.Duration(at) < t {
+			return true
+		}
+	}
+	return false
+}
 
 // Counts holds the number of operations so far, by outcome. It may be read during the run.
 type Counts struct {
@@ -88,6 +100,8 @@ type source struct {
 	workers int
 	busy    int
 	start   time.Duration // of the phase, on the run's clock
+	// worker -> when its pending operation was invoked, or 0; needs no lock
+	invoked []atomic.Int64
 }
 
 // notify wakes the workers that wait for the generator. The source is locked.
@@ -118,7 +132,8 @@ func (d *driver) drive(ctx context.Context, g gen.Generator, workers int) {
 // driveSince is drive for a phase whose times are counted from another moment than its beginning.
 // It returns what is left of the generator, for a later phase that continues with it.
 func (d *driver) driveSince(ctx context.Context, start time.Duration, g gen.Generator, workers int) gen.Generator {
-	s := &source{g: g, workers: workers, start: start}
+	s := &source{g: g, workers: workers, start: start, invoked: make([]atomic.Int64, workers)}
+	d.source.Store(s)
 	_ = sched.Each(ctx, workers, func(id int) error { // outcomes are in the history
 		d.work(ctx, s, id)
 		return nil
@@ -150,8 +165,11 @@ func (d *driver) work(ctx context.Context, s *source, id int) {
 		if d.final != nil && !sched.Sleep(ctx, d.final.delay(step.Op)) {
 			return
 		}
+		invoked := d.now()
+		s.invoked[id].Store(int64(invoked))
 		ended := d.invoke(ctx, w, step.Op)
-		refuses := d.final != nil && d.final.ended(step.Op, w.node.Name, ended, d.now())
+		s.invoked[id].Store(0)
+		refuses := d.final != nil && d.final.ended(step.Op, w.node.Name, ended, period{invoked, d.now()})
 		s.mu.Lock()
 		s.busy--
 		s.g = gen.Observe(s.g, id, ended)

@@ -22,6 +22,9 @@ const (
 	refusalTime = 3 * time.Second
 	// lapseTime is the same for a node that has served, and may have exited since.
 	lapseTime = 15 * time.Second
+	// A read that fails after hangTime was not refused. Its node gets finalOpTime, to show whether it
+	// hangs for longer than the system may take to recover.
+	hangTime = 2 * time.Second
 	// A read that failed is repeated after a delay that doubles each time, so that a few attempts
 	// outlast an election.
 	minRetryDelay = 25 * time.Millisecond
@@ -45,6 +48,9 @@ func (r *run) finalPhase(ctx context.Context) {
 	final, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer sched.Start(final, func(ctx context.Context) { cancelIdle(ctx, cancel, &r.driver.counts) })()
+	if r.Test.Recovery > 0 {
+		defer sched.Start(final, func(ctx context.Context) { r.watchOutages(ctx) })()
+	}
 	r.driver.drive(final, r.Final(r.driver.keys.list), FinalWorkers(r.Test))
 	if final.Err() != nil && ctx.Err() == nil {
 		end(fmt.Sprintf("no final read succeeded for %s", finalIdle))
@@ -95,17 +101,23 @@ func (f *finalProgress) delay(op gen.Op) time.Duration {
 	return f.delays[finalRead{op.F, op.Key}]
 }
 
+// period is when an operation was invoked, and when it ended.
+type period struct{ from, to time.Duration }
+
 // ended records the outcome of an operation, and reports whether the node's workers should stop.
-func (f *finalProgress) ended(op gen.Op, node string, outcome history.Type, now time.Duration) (stop bool) {
+func (f *finalProgress) ended(op gen.Op, node string, outcome history.Type, when period) (stop bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	read := finalRead{op.F, op.Key}
+	read, now := finalRead{op.F, op.Key}, when.to
 	if outcome == history.OK {
 		f.served[node], f.latest = now, now
 		delete(f.delays, read)
 		return false
 	}
 	f.delays[read] = min(max(2*f.delays[read], minRetryDelay), maxRetryDelay)
+	if now-when.from >= hangTime && now-max(f.start, f.served[node]) < finalOpTime {
+		return false
+	}
 	if last, served := f.served[node]; served {
 		return f.latest > last && now-last >= lapseTime
 	}

@@ -91,13 +91,19 @@ func (u untilEnd) Observe(worker int, ended history.Type) gen.Generator {
 }
 
 // watchOutages returns the times at which nothing succeeded although no fault was in force, all
-// nodes ran, and the machine had time to spare. It returns when the context ends.
+// nodes ran, and the machine had time to spare. It records such times in the phase too if a request
+// has been waiting for long. It returns when the context ends.
 func (r *run) watchOutages(ctx context.Context) (spare []time.Duration) {
 	for due := sched.Now(ctx).Add(sparetime.Interval); sched.Sleep(ctx, due.Sub(sched.Now(ctx))) && ctx.Err() == nil; {
 		now, began := r.record.Now(), sched.Now(ctx)
-		idle := now-r.driver.lastSuccess() > sparetime.Interval && len(r.faults.Active()) == 0 && len(r.cluster.down()) == 0
-		if idle && sparetime.Probe(ctx, r.Dir, due) {
-			spare = append(spare, now)
+		idle, waiting := now-r.driver.lastSuccess() > sparetime.Interval, r.driver.pendingSince(now-sparetime.Interval)
+		if (idle || waiting) && len(r.faults.Active()) == 0 && len(r.cluster.down()) == 0 && sparetime.Probe(ctx, r.Dir, due) {
+			if idle {
+				spare = append(spare, now)
+			}
+			if waiting {
+				r.phase.noteSpare(now)
+			}
 		}
 		due = began.Add(sparetime.Interval)
 	}

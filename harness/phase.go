@@ -17,6 +17,7 @@ type phaseClock struct {
 	name   string
 	start  time.Duration
 	length time.Duration
+	spare  []time.Duration // see history.Phase
 }
 
 // begin starts a phase; length is 0 if it is not known. The phase lasts until end is called, with a
@@ -24,11 +25,21 @@ type phaseClock struct {
 func (p *phaseClock) begin(name string, length time.Duration) (end func(note string)) {
 	start := p.record.Now()
 	p.mu.Lock()
-	p.name, p.start, p.length = name, start, length
+	p.name, p.start, p.length, p.spare = name, start, length, nil
 	p.mu.Unlock()
 	return func(note string) {
-		p.save(history.Phase{Name: name, Start: start, End: p.record.Now(), Note: note})
+		p.mu.Lock()
+		spare := p.spare
+		p.mu.Unlock()
+		p.save(history.Phase{Name: name, Start: start, End: p.record.Now(), Note: note, Spare: spare})
 	}
+}
+
+// noteSpare records that a request was waiting although the machine had time to spare.
+func (p *phaseClock) noteSpare(at time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.spare = append(p.spare, at)
 }
 
 // save records a phase that has ended.

@@ -194,6 +194,24 @@ var scenarios = map[string]func(c *testCluster) bool{
 			`{"compare":[{"key":"b","value":"0"}],"then":[{"op":"put","key":"a","value":"1"}]}`, "1", "1")
 	},
 
+	// Each of two transactions creates a key if the other's range is empty.
+	"phantom": func(c *testCluster) bool {
+		return inPairs(c, `{"then":[{"op":"delete","key":"a"},{"op":"delete","key":"b"}]}`,
+			`{"compare":[{"key":"a","prefix":true,"revision":0}],"then":[{"op":"put","key":"b","value":"1"}]}`,
+			`{"compare":[{"key":"b","prefix":true,"revision":0}],"then":[{"op":"put","key":"a","value":"1"}]}`, "1", "1")
+	},
+
+	"hung-read": func(c *testCluster) bool {
+		lost := c.others(c.leader())[0]
+		c.isolate(lost)
+		nodetest.Await(c.t, "the follower has no leader", func() bool { return c.statusOf(lost).Leader.ID == "" })
+		read := func() answer {
+			return c.call(lost, "POST", "/v1/txn?timeout=100ms", `{"then":[{"op":"get","key":"x"}]}`)
+		}
+		read()
+		return strings.Contains(read().body, "did not get its turn")
+	},
+
 	"lost-update": func(c *testCluster) bool {
 		return inPairs(c, `{"then":[{"op":"put","key":"a","value":"0"},{"op":"put","key":"b","value":"[]"}]}`,
 			`{"then":[{"op":"add","key":"a","value":"1"},{"op":"append","key":"b","value":"0"}]}`,

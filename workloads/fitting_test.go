@@ -43,6 +43,11 @@ func TestOptionalFunctionsCanBeLeftOut(t *testing.T) {
 		for _, op := range draw(w.Main(p), 3000, p.Concurrency) {
 			used[op.F] = true
 		}
+		if w.Final != nil {
+			for _, op := range draw(w.Final(p, []string{"k0"}, p.Concurrency), 100, p.Concurrency) {
+				used[op.F] = true
+			}
+		}
 		for f := range used {
 			if !slices.Contains(w.Needs, f) {
 				t.Errorf("%s: %s is drawn, and the client has only %v", w.Name, f, w.Needs)

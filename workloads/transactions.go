@@ -50,19 +50,22 @@ func transactions(c txn.Checker) []checker.Named {
 func groupsOfTxns(seed int64, write string) gen.Generator {
 	return gen.PerKey(1, func(i int) gen.Generator {
 		group, seed := fmt.Sprintf("g%d", i), int64(gen.Draw(seed, i))
-		return gen.Limit(txnsPerGroup, gen.Func(func(j int) gen.Op {
-			ops := make([]string, 1+gen.Below(gen.Draw(seed, 2*j), maxOpsPerTxn))
-			for k := range ops {
-				draw := gen.Draw(seed, 2*(j*maxOpsPerTxn+k)+1)
-				object := fmt.Sprintf("%s.%d", group, gen.Below(draw>>1, objectsPerGroup))
-				ops[k] = read(object)
-				if draw&1 == 1 {
-					ops[k] = fmt.Sprintf(`["%s","%s",%d]`, write, object, j*maxOpsPerTxn+k+1)
-				}
-			}
-			return micro(group, ops...)
-		}))
+		return gen.Limit(txnsPerGroup, gen.Func(func(j int) gen.Op { return randomTxn(group, seed, j, write) }))
 	})
+}
+
+// randomTxn returns a group's j-th transaction.
+func randomTxn(group string, seed int64, j int, write string) gen.Op {
+	ops := make([]string, 1+gen.Below(gen.Draw(seed, 2*j), maxOpsPerTxn))
+	for k := range ops {
+		draw := gen.Draw(seed, 2*(j*maxOpsPerTxn+k)+1)
+		object := fmt.Sprintf("%s.%d", group, gen.Below(draw>>1, objectsPerGroup))
+		ops[k] = read(object)
+		if draw&1 == 1 {
+			ops[k] = fmt.Sprintf(`["%s","%s",%d]`, write, object, j*maxOpsPerTxn+k+1)
+		}
+	}
+	return micro(group, ops...)
 }
 
 // readGroups reads all objects of each group in one transaction, on every node.

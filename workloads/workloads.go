@@ -59,6 +59,7 @@ var All = []Workload{
 	listAppend, rwRegister, bank, longFork, writeSkew,
 	sequential, causal, sessions, prefix, staleBound, ttl, revisions, watch, permission, gitSync, election, keyRevisions,
 	changes, leases, values,
+	kafka, predicate, replicaReads,
 }
 
 // Fitting returns the workloads that a client with the given functions can run, possibly none. The

@@ -54,8 +54,8 @@ func TestEveryWorkloadIsAsItSays(t *testing.T) {
 				return
 			}
 			for _, op := range draw(w.Final(params, keys, params.Concurrency), 5000, params.Concurrency) {
-				if !slices.Contains(w.Needs, op.F) {
-					t.Fatalf("in the end, %s is not among the functions that it says it needs, %v", op.F, w.Needs)
+				if !slices.Contains(functions, op.F) {
+					t.Fatalf("in the end, %s is not among the functions that it says it uses, %v", op.F, functions)
 				}
 			}
 		})

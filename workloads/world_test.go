@@ -119,7 +119,7 @@ func (w *world) effect(c *call) {
 // run makes a whole run of a workload on a store with a bug, or none, and judges it.
 func run(t *testing.T, load Workload, bug string, operations int) []checker.Result {
 	t.Helper()
-	w := &world{r: rand.New(rand.NewPCG(3, 5)), load: load.Name, bug: bug, lists: load.Name == "list-append", now: make(map[string][]string), ends: make(map[string]time.Duration)}
+	w := &world{r: rand.New(rand.NewPCG(3, 5)), load: load.Name, bug: bug, lists: load.Name == "list-append" || load.Name == "replica-reads", now: make(map[string][]string), ends: make(map[string]time.Duration)}
 	w.drive(load.Main(params), params.Concurrency, operations)
 	if load.Final != nil {
 		var keys []string
@@ -144,6 +144,7 @@ var bugsOf = map[string][]string{
 	"set-full":      {"stale", "lost", "torn"},
 	"counter":       {"stale", "lost"},
 	"queue":         {"lost", "unordered"},
+	"kafka":         {"lost", "twice", "gap", "unordered", "forgetful"},
 	"lock":          {"lost"},
 	"election":      {"stale", "lost"},
 	"unique-ids":    {"lost"},
@@ -152,6 +153,8 @@ var bugsOf = map[string][]string{
 	"list-append":   {"stale", "lost", "fractured", "write-skew"},
 	"rw-register":   {"stale", "fractured", "write-skew"},
 	"bank":          {"lost", "fractured"},
+	"predicate":     {"stale", "lost", "phantom"},
+	"replica-reads": {"fractured"},
 	"long-fork":     {"fractured"},
 	"write-skew":    {"write-skew"},
 	"sequential":    {"stale", "fractured"},

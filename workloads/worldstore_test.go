@@ -75,6 +75,8 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return w.register(o)
 	case "add", "list", "enqueue", "dequeue", "drain":
 		return w.collection(o), ""
+	case "send", "poll", "read-log", "commit", "committed":
+		return w.records(o), ""
 	case "increment", "generate":
 		return w.increment(o), ""
 	case "acquire", "release", "campaign", "resign":
@@ -90,7 +92,7 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return w.synced(o)
 	case history.BackupFunction:
 		w.backUp(o)
-	case "txn":
+	case "txn", "predicate-txn", "replica-txn":
 		return w.txn(o), ""
 	case "change", "scan", "open-watch", "read-watches", "compact", "flood", "grant", "renew", "revoke":
 		return w.changed(o)
@@ -224,9 +226,11 @@ func (w *world) txn(o history.Op) json.RawMessage {
 		case `"append"`:
 			w.put(key, append(slices.Clone(w.now[key]), string(op[2]))...)
 			written[key] = true
+		case `"select"`:
+			ops[i][2] = w.between(op[1], written)
 		default:
 			values := w.get(o, key)
-			if skewed && !written[key] {
+			if skewed && !written[key] || o.F == "replica-txn" && !w.has("fractured", 0.5) {
 				values = w.old[key]
 			}
 			ops[i][2] = last(values)
@@ -237,6 +241,21 @@ func (w *world) txn(o history.Op) json.RawMessage {
 	}
 	b, _ := json.Marshal(ops)
 	return b
+}
+
+// between returns the rows whose values lie in a range. A store with phantoms misses the rows that
+// others have inserted lately.
+func (w *world) between(bounds json.RawMessage, own map[string]bool) json.RawMessage {
+	var b [2]int
+	_ = json.Unmarshal(bounds, &b)
+	var rows []string
+	for key, values := range w.now {
+		if n := whole(values); b[0] <= n && n <= b[1] && (w.bug != "phantom" || own[key] || w.old[key] != nil) {
+			rows = append(rows, "["+key+","+values[0]+"]")
+		}
+	}
+	slices.Sort(rows)
+	return array(rows)
 }
 
 // last is the value of a key that has one; null if it has none.

@@ -23,6 +23,9 @@ type analysis struct {
 	known   versionOrder // the version order as far as it is known
 	depends *graph       // the dependencies between transactions
 	writeOf []int32      // version -> its write in the polygraph that is being built, or nobody
+
+	phantoms bool      // it includes reads of the rows that selects missed
+	twin     *analysis // of the same history, but with the opposite phantoms; may be nil
 }
 
 // finding is an anomaly before it is explained.
@@ -68,6 +71,7 @@ func analyze(ctx context.Context, r *record, c Checker) (*analysis, error) {
 	}
 	a.order(links)
 	a.checkReads()
+	a.checkStray()
 	a.checkWithin()
 	a.checkFractured()
 	a.checkLostUpdates()

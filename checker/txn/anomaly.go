@@ -16,6 +16,7 @@ const (
 	incompatibleOrder = "incompatible-order"
 	dirtyUpdate       = "dirty-update"
 	thinAirRead       = "thin-air-read"
+	strayRow          = "stray-row"
 	abortedRead       = "G1a"
 	intermediateRead  = "G1b"
 	futureRead        = "future-read"
@@ -86,7 +87,7 @@ func listKinds() []anomalyKind {
 		for c := from; c <= to; c++ {
 			k := anomalyKind{cycleName(c, v), classRule[c] + variantRule[v], []Model{classModels[c][v]}}
 			if v == plain && (c == gSingle || c == gNonadjacent) {
-				// Versions here are of items, never of predicates.
+				// An analysis with phantoms does not decide this model.
 				k.rules = append(k.rules, RepeatableRead)
 			}
 			out = append(out, k)
@@ -103,6 +104,7 @@ func listKinds() []anomalyKind {
 			},
 			{dirtyUpdate, "A committed write does not build on an aborted write.", []Model{ReadCommitted}},
 			{thinAirRead, "A read returns only values that were written.", []Model{ReadCommitted}},
+			{strayRow, "A select returns only rows that match it, each once.", []Model{ReadCommitted}},
 			{abortedRead, "No transaction reads a failed transaction's writes.", []Model{ReadCommitted}},
 			{intermediateRead, "A transaction sees only another transaction's final write to a key.", []Model{ReadCommitted}},
 		},

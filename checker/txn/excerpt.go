@@ -81,7 +81,11 @@ func (a *analysis) opsText(txn int32, c core, limit int) string {
 // opText formats a micro-operation; about lists the versions that matter.
 func (a *analysis) opText(op microOp, about []int32) string {
 	key := bareKey(a.names.keys[op.key()])
-	switch {
+	switch s, selected := a.predicateOf(op); {
+	case selected && op.arg == noValue:
+		return fmt.Sprintf("select %d..%d lacks %s", s.from, s.to, key)
+	case selected:
+		return fmt.Sprintf("select %d..%d has %s %s", s.from, s.to, key, a.readText(op, about))
 	case !op.isWrite():
 		return "r " + key + " " + a.readText(op, about)
 	case a.kind == Register:

@@ -19,11 +19,20 @@ func (a *analysis) broken() (models []Model) {
 	return models
 }
 
+// ruledOut returns the models that the history violates.
+func (a *analysis) ruledOut() map[Model]bool {
+	out := make(map[Model]bool)
+	for _, m := range Models() {
+		out[m] = ruledOut(a.deciding(m).broken())[m]
+	}
+	return out
+}
+
 // kindsSeen returns the kinds of anomaly that were found, most severe first.
 func (a *analysis) kindsSeen() (names []string) {
 	for _, k := range kinds {
 		if a.count[k.name] > 0 {
-			names = append(names, k.name)
+			names = append(names, a.label(k.name))
 		}
 	}
 	return names
@@ -39,13 +48,13 @@ const notRuledOut = "possible"
 func (a *analysis) table(out map[Model]bool) *verdict.Table {
 	t := &verdict.Table{Columns: modelColumns}
 	for _, m := range Models() {
-		row := []string{string(m), notRuledOut, ""}
+		a, row := a.deciding(m), []string{string(m), notRuledOut, ""}
 		if out[m] {
 			row[1] = "ruled out"
 			var because []string
 			for _, k := range kinds {
 				if a.count[k.name] > 0 && ruledOut(k.rules)[m] {
-					because = append(because, k.name)
+					because = append(because, a.label(k.name))
 				}
 			}
 			row[2] = strings.Join(because, ", ")
@@ -109,7 +118,10 @@ func (a *analysis) counts() map[string]int {
 		}
 	}
 	for kind, n := range a.count {
-		counts["anomalies "+kind] = n
+		counts["anomalies "+a.label(kind)] = n
+	}
+	if a.predicates != nil {
+		counts["selects"] = a.predicates.count
 	}
 	return counts
 }
@@ -134,7 +146,7 @@ func (a *analysis) explain(expect Model) (out []verdict.Anomaly) {
 
 // anomaly turns a finding into text, names and a drawing.
 func (a *analysis) anomaly(s explained) verdict.Anomaly {
-	out := verdict.Anomaly{Kind: s.kind, Rule: kinds[severity(s.kind)].rule, Summary: a.summary(s), Steps: a.prove(s)}
+	out := verdict.Anomaly{Kind: a.label(s.kind), Rule: kinds[severity(s.kind)].rule, Summary: a.summary(s), Steps: a.prove(s)}
 	if s.key >= 0 {
 		out.Key = a.names.keys[s.key]
 	}

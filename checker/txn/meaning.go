@@ -19,6 +19,7 @@ var meanings = map[string]meaning{
 	incompatibleOrder:        {words: "Reads of the same list contradict each other"},
 	dirtyUpdate:              {words: "A committed transaction built on a failed transaction's write"},
 	thinAirRead:              {words: "A transaction read a value that was never written"},
+	strayRow:                 {words: "A select returned a row that it should not have"},
 	abortedRead:              {"A transaction read a failed transaction's write", "an aborted read"},
 	intermediateRead:         {"A transaction read a value that its writer overwrote before committing", "an intermediate read"},
 	classNames[g1c]:          {"Transactions read or overwrote each other's writes in a cycle, so no serial order is possible", "circular information flow"},
@@ -30,6 +31,7 @@ var meanings = map[string]meaning{
 	classNames[gSingle]:      {"A transaction missed a write of an earlier transaction", "read skew"},
 	classNames[gNonadjacent]: {words: "Transactions missed each other's writes in a way that snapshot reads cannot explain"},
 	classNames[g2Item]:       {"Transactions missed each other's writes, so no serial order is possible", "write skew"},
+	g2:                       {"Transactions missed each other's writes, so no serial order is possible", "write skew"},
 	cyclicProcess:            {words: "Processes saw the values of a key in contradictory orders"},
 	cyclicRealTime:           {words: "The order of a key's values contradicts real time"},
 }
@@ -54,6 +56,17 @@ func meaningOf(kind string) meaning {
 	return meaning{}
 }
 
+// g2 is Adya's name for a cycle of the class g2Item in which predicates may take part.
+const g2 = "G2"
+
+// label returns the name under which a kind is reported.
+func (a *analysis) label(kind string) string {
+	if a.phantoms {
+		return strings.Replace(kind, classNames[g2Item], g2, 1)
+	}
+	return kind
+}
+
 // named returns the kind's name, preceded by its common name if it has one.
 func named(kind string) string {
 	if term := meaningOf(kind).term; term != "" {
@@ -70,6 +83,9 @@ func (a *analysis) summary(s explained) string {
 	words := meaningOf(s.kind).words
 	if len(s.edges) == 0 {
 		return words + ": " + s.text
+	}
+	if slices.ContainsFunc(s.contacts, a.isPhantom) {
+		words += "; a select missed a new row (a phantom)"
 	}
 	var keys []string
 	for _, c := range s.contacts {

@@ -78,16 +78,19 @@ var otherNames = map[string]Model{
 	"pl-si": SnapshotIsolation, "pl-2.99": RepeatableRead, "pl-3": Serializable, "pl-ss": StrictSerial,
 	"conflict-serializable": Serializable, "strong-serializable": StrictSerial,
 	"strong-session-pl-1": SessionPL1, "strong-session-pl-2": SessionPL2, "strong-pl-1": StrongPL1, "strong-pl-2": StrongPL2,
+	"1sr": Serializable, "view-serializable": Serializable, "session-serializable": SessionSerial,
+	"pl-2l": "monotonic-view", "pl-msr": "monotonic-snapshot-read", "pl-fcv": "forward-consistent-view", "pl-3u": "update-serializable",
 }
 
 // ParseModel returns the model with the given name. It also accepts SQL spellings such as "READ
-// COMMITTED", and Adya's names such as "PL-2".
+// COMMITTED", and Adya's names such as "PL-2". Some of Elle's models, such as "update-atomic", are
+// not among [Models]. A [Checker] decides those only where a weaker or a stronger model does.
 func ParseModel(name string) (Model, error) {
 	plain := strings.NewReplacer(" ", "-", "_", "-").Replace(strings.ToLower(name))
 	if m, ok := otherNames[plain]; ok {
 		return m, nil
 	}
-	if all := Models(); !slices.Contains(all, Model(plain)) {
+	if all := Models(); !slices.Contains(all, Model(plain)) && bounded[Model(plain)] == (bounds{}) {
 		return "", fmt.Errorf("invalid consistency model %q: must be one of %v", name, all)
 	}
 	return Model(plain), nil

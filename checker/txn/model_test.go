@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"rift/checker/verdict"
+	"rift/harness/history"
 )
 
 func TestModelsHaveTheNamesOfOthers(t *testing.T) {
@@ -27,5 +28,31 @@ func TestFoundNamesTheStrongest(t *testing.T) {
 	}
 	if got := Found(verdict.Result{Table: &verdict.Table{Columns: []string{"f", "ok", "fail"}}}); got != nil {
 		t.Errorf("another checker's result gives %v", got)
+	}
+}
+
+func TestModelsBetweenOthers(t *testing.T) {
+	fractured := concurrent(`[["w","x",1],["w","y",1]]`, `[["r","x",1],["r","y",null]]`)
+	skewed := concurrent(`[["r","x",null],["w","y",1]]`, `[["r","y",null],["w","x",1]]`)
+	for _, c := range []struct {
+		name string
+		h    history.History
+		want verdict.Verdict
+	}{
+		{"update-atomic", fractured, verdict.Invalid},
+		{"update-atomic", skewed, verdict.Valid},
+		{"PL-3U", skewed, verdict.Unknown},
+		{"monotonic-view", fractured, verdict.Unknown},
+		{"1SR", skewed, verdict.Invalid},
+	} {
+		m, err := ParseModel(c.name)
+		if r := (Checker{Kind: Register, Expect: m}).Check(t.Context(), c.h); err != nil || r.Verdict != c.want {
+			t.Errorf("%s: %s, want %s: %s %v", c.name, r.Verdict, c.want, r.Summary, err)
+		}
+	}
+	for m, b := range bounded {
+		if b.weaker == b.stronger || !implies([]Model{b.stronger}, b.weaker) {
+			t.Errorf("%s cannot lie between %s and %s", m, b.weaker, b.stronger)
+		}
 	}
 }

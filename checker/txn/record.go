@@ -16,7 +16,8 @@ type record struct {
 	first []uint32 // transaction -> its first micro-operation; one more at the end
 	// transaction -> the first one invoked after its commit; len(calls) if there is none or no
 	// commit
-	after []int32
+	after      []int32
+	predicates *predicates // nil if no transaction selects
 }
 
 // operation is the function name of transactions. Other operations are ignored.

@@ -30,6 +30,16 @@
 // key. A failed transaction did not happen. An indeterminate one counts as committed if a read saw
 // one of its writes, and is ignored otherwise.
 //
+// # Predicates
+//
+// Transactions on registers may also select the rows whose values lie in a range of integers:
+//
+//	[["select",[10,19],[["x",12],["y",17]]], ["w","z",13]]
+//
+// Their function may be "predicate-txn". A row that a select misses is a phantom. It counts against
+// consistent-view and all models that imply it, and so not against repeatable-read. A miss is
+// detected only if all values that were written to the row lie in the range.
+//
 // # Implementation
 //
 // parser and lists parse the micro-operations; versions, listOrder and registerOrder find each
@@ -107,6 +117,9 @@ type Checker struct {
 	Expect Model         // the model that the database guarantees; empty: StrictSerial
 	Keys   KeyAssumption // for registers only
 	Steps  int64         // how many edges each search may visit; 0: DefaultSteps
+	// Replicas includes the read-only transactions with the function "replica-txn". Replicas may
+	// lag, so it expects no more than ParallelSnapshot.
+	Replicas bool
 }
 
 // Check checks the history. The verdict is unknown if the history is malformed, if too few
@@ -119,14 +132,19 @@ func (c Checker) Check(ctx context.Context, h history.History) verdict.Result {
 	if c.Steps == 0 {
 		c.Steps = DefaultSteps
 	}
+	if b, ok := bounded[c.Expect]; ok {
+		return c.checkBounded(ctx, h, b)
+	}
+	if c.Replicas {
+		return c.checkReplicas(ctx, h)
+	}
 	result := verdict.Result{Checker: c.Kind.String(), Method: c.method()}
 	a, err := c.check(ctx, h)
 	if err != nil {
 		result.Summary = fmt.Sprintf("Cannot check the transactions: %v.", err)
 		return result
 	}
-	broken := a.broken()
-	out := ruledOut(broken)
+	out := a.ruledOut()
 	result.Counts = a.counts()
 	result.Table = a.table(out)
 	unsure := a.unsure(c)
@@ -145,8 +163,8 @@ func (c Checker) Check(ctx context.Context, h history.History) verdict.Result {
 		result.Verdict = verdict.Valid
 		result.Summary = fmt.Sprintf("The history satisfies %s: no violation in %s.",
 			c.Expect, words.Count(result.Counts["committed"], "committed transaction"))
-		if len(a.found) > 0 {
-			result.Summary += fmt.Sprintf(" It has anomalies that only stronger models forbid: %s.", strings.Join(a.kindsSeen(), ", "))
+		if seen := a.deciding(StrictSerial).kindsSeen(); len(seen) > 0 {
+			result.Summary += fmt.Sprintf(" It has anomalies that only stronger models forbid: %s.", strings.Join(seen, ", "))
 		}
 	}
 	return result
@@ -156,6 +174,14 @@ func (c Checker) check(ctx context.Context, h history.History) (*analysis, error
 	if !slices.Contains(Models(), c.Expect) {
 		return nil, fmt.Errorf("invalid consistency model %q: must be one of %v", c.Expect, Models())
 	}
+	if c.Kind == Register && hasSelects(h) {
+		return c.checkPredicates(ctx, h)
+	}
+	return c.checkItems(ctx, h, nil)
+}
+
+// checkItems analyzes a history of reads and writes. If some reads stand for selects, p has those.
+func (c Checker) checkItems(ctx context.Context, h history.History, p *predicates) (*analysis, error) {
 	r, err := read(ctx, h, c.Kind)
 	if err != nil {
 		return nil, err
@@ -163,6 +189,7 @@ func (c Checker) check(ctx context.Context, h history.History) (*analysis, error
 	if len(r.calls) == 0 {
 		return nil, errors.New("the history has no operation with the function \"txn\"")
 	}
+	r.predicates = p
 	return analyze(ctx, r, c)
 }
 

@@ -147,6 +147,15 @@ func (a *analysis) contact(e edge) contact {
 	return contact{kind: e.kind, before: nobody, after: nobody}
 }
 
+// isPhantom reports whether a contact is a row that a select missed.
+func (a *analysis) isPhantom(c contact) bool {
+	if !a.phantoms || !c.kind.isRW() || c.before == nobody || a.ops[c.before].arg != noValue {
+		return false
+	}
+	_, selected := a.predicateOf(a.ops[c.before])
+	return selected
+}
+
 // sentence says how the transactions named from and to depend on each other.
 func (c contact) sentence(a *analysis, from, to string) string {
 	l := c.link
@@ -164,6 +173,10 @@ func (c contact) sentence(a *analysis, from, to string) string {
 		return fmt.Sprintf("%s appended %s to %s, and %s appended %s after it%s", from, old, key, to, next, grounds)
 	case c.kind == ww:
 		return fmt.Sprintf("%s wrote %s to %s, and %s wrote %s after it%s", from, old, key, to, next, grounds)
+	case a.isPhantom(c):
+		s, _ := a.predicateOf(a.ops[c.before])
+		return fmt.Sprintf("%s selected the values from %d to %d and did not find %s, so it missed %s, which %s wrote%s",
+			from, s.from, s.to, key, next, to, grounds)
 	case a.value[l.from] == noValue:
 		return fmt.Sprintf("%s precedes %s: it found %s empty, and missed the value %s that %[2]s %[5]s%[6]s", from, to, key, next, did, grounds)
 	}

@@ -50,7 +50,7 @@ func (Reference) Doc() string {
 
 // Functions returns the operations that the client supports.
 func (Reference) Functions() []string {
-	plain := []string{"read", "write", "delete", "cas", "add", "list", "put-ttl", "read-at", "compact", "watch"}
+	plain := []string{"read", "write", "delete", "cas", "add", "list", "put-ttl", "replica-txn", "read-at", "compact", "watch"}
 	return slices.Concat(plain, slices.Sorted(maps.Keys(transactions)), slices.Sorted(maps.Keys(rights)), slices.Sorted(maps.Keys(ranged)))
 }
 

@@ -127,6 +127,17 @@ at 1s every 6s partition leader-minority for 4s
 			Workload: "write-skew", Nemesis: []string{"kill", "partition"}, Checker: "rw-register",
 		},
 		{
+			Name: "phantom", Doc: "a transaction misses keys that another one inserts into a range that it read",
+			Workload: "predicate", Nemesis: []string{"kill", "partition"}, Checker: "rw-register",
+		},
+		{
+			// A single fault, so that the hang has time to outlast the declared recovery time.
+			Name: "hung-read", Doc: "after a node has been without a leader, its read-only transactions hang",
+			Workload: "bank", Checker: "recovery", Plan: `
+at 1s partition n2 for 5s
+`,
+		},
+		{
 			// The leader is silent for a shorter time than an election takes, or is killed, while
 			// forwarded requests are on their way.
 			Name: "double-apply", Doc: "a follower resends a forwarded request when the response is lost",

@@ -93,6 +93,8 @@ func (c *referenceClient) Invoke(ctx context.Context, op history.Op) (json.RawMe
 		return op.Value, err
 	case "list":
 		return c.list(ctx, op.Key)
+	case "replica-txn":
+		return c.replicaTxn(ctx, op)
 	case "read-at":
 		return c.readAt(ctx, op)
 	case "compact":

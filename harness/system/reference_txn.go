@@ -17,20 +17,26 @@ import (
 
 // transactions has the functions that use POST /v1/txn.
 var transactions = map[string]func(c *referenceClient, ctx context.Context, op history.Op) (json.RawMessage, error){
-	"txn":       (*referenceClient).txn,
-	"transfer":  (*referenceClient).transfer,
-	"balances":  (*referenceClient).balances,
-	"increment": (*referenceClient).increment,
-	"generate":  (*referenceClient).generate,
-	"enqueue":   (*referenceClient).enqueue,
-	"dequeue":   (*referenceClient).dequeue,
-	"drain":     (*referenceClient).drain,
-	"acquire":   (*referenceClient).acquire,
-	"release":   (*referenceClient).release,
-	"campaign":  (*referenceClient).campaign,
-	"resign":    (*referenceClient).resign,
-	"leader":    (*referenceClient).leader,
-	"revise":    (*referenceClient).revise,
+	"txn":           (*referenceClient).txn,
+	"predicate-txn": (*referenceClient).predicateTxn,
+	"transfer":      (*referenceClient).transfer,
+	"balances":      (*referenceClient).balances,
+	"increment":     (*referenceClient).increment,
+	"generate":      (*referenceClient).generate,
+	"enqueue":       (*referenceClient).enqueue,
+	"dequeue":       (*referenceClient).dequeue,
+	"drain":         (*referenceClient).drain,
+	"send":          (*referenceClient).send,
+	"poll":          (*referenceClient).poll,
+	"read-log":      (*referenceClient).readLog,
+	"commit":        (*referenceClient).commitOffset,
+	"committed":     (*referenceClient).committedOffset,
+	"acquire":       (*referenceClient).acquire,
+	"release":       (*referenceClient).release,
+	"campaign":      (*referenceClient).campaign,
+	"resign":        (*referenceClient).resign,
+	"leader":        (*referenceClient).leader,
+	"revise":        (*referenceClient).revise,
 }
 
 // transaction is the body of POST /v1/txn.
@@ -55,6 +61,7 @@ type step struct {
 
 	To       *string `json:"to,omitempty"` // the end of a range
 	KeysOnly bool    `json:"keys_only,omitempty"`
+	Prefix   bool    `json:"prefix,omitempty"` // all keys that begin with Key
 }
 
 func get(key string) step            { return step{Op: "get", Key: key} }
@@ -65,6 +72,8 @@ type stepResult struct {
 	Value    string `json:"value"`
 	Found    bool   `json:"found"`
 	Revision uint64 `json:"revision"`
+	// for a get of a prefix
+	Range struct{ Items []keyAt } `json:"range"`
 }
 
 // json returns the value as the workload wrote it, or null if there is none.

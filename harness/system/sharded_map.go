@@ -32,6 +32,10 @@ func (Sharded) KeyOf(op history.Op, t history.Test) string {
 		return ops.IDPrefix + op.Key
 	case "enqueue", "dequeue", "drain":
 		return ops.QueuePrefix + op.Key
+	case "send", "poll", "read-log":
+		return ops.LogPrefix + op.Key
+	case "commit", "committed":
+		return ops.CommitPrefix + op.Key
 	case "acquire", "release":
 		return min(ops.FencePrefix, ops.LockPrefix)
 	case "campaign", "resign", "leader":

@@ -201,6 +201,11 @@ func (r *reader) client(f *File) {
 			Name: "isolation", Default: c.SQL.Isolation, Allowed: isolations, Doc: "the isolation level of transactions",
 		})
 	}
+	if c.SQL != nil && !slices.ContainsFunc(f.Options, func(o Option) bool { return o.Name == "access" }) {
+		f.Options = append(f.Options, Option{
+			Name: "access", Allowed: accesses, Doc: "how transactions find their rows; by default the seed picks",
+		})
+	}
 }
 
 // encryption checks that the clients can use TLS as the file says.

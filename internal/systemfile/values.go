@@ -51,6 +51,8 @@ var (
 	protocols = []string{"postgres", "mysql"}
 	// isolations are the levels that SQL clients can request.
 	isolations = []string{"read-committed", "repeatable-read", "serializable"}
+	// accesses are the ways in which SQL clients can find rows.
+	accesses = []string{"primary-key", "secondary-key", "scan", "mixed"}
 )
 
 // levels returns the isolation levels that transactions can be checked against.

@@ -13,12 +13,12 @@ import (
 	"rift/harness/history"
 )
 
-// Kafka checks logs in the style of Kafka, with the operations and anomalies of Jepsen's and
-// Maelstrom's kafka workloads. It takes O(n log n) time for n records.
+// Kafka checks logs in the style of Kafka, with the operations and anomalies of Jepsen's,
+// Maelstrom's and Rift's kafka workloads. It takes O(n log n) time for n records.
 //
 // Offsets may have gaps, and the sends of transactions may interleave. A record may take any time
-// to become visible, so one that was never polled is lost only if a later one was polled. Otherwise
-// the verdict is unknown.
+// to become visible, so one that was never polled is lost only if a later one was polled, or if the
+// whole log was read. Otherwise the verdict is unknown.
 type Kafka struct{}
 
 // The anomalies.
@@ -33,11 +33,12 @@ const (
 	nonmonotonicSend    = "nonmonotonic-send"
 	pollCycle           = "G1c"
 	phantomCommit       = "phantom-commit"
+	lostCommit          = "lost-commit"
 )
 
 var guarantees = []breach.Guarantee{
 	{Kind: inconsistentOffsets, Rule: "All sends and polls agree on the value at an offset."},
-	{Kind: lostWrite, Rule: "If a record is polled, so is every acknowledged record before it."},
+	{Kind: lostWrite, Rule: "A record that was acknowledged or polled stays in its log."},
 	{Kind: duplicate, Rule: "A send appends its value once."},
 	{Kind: abortedRead, Rule: "A failed send has no effect, so no poll returns its value."},
 	{Kind: breach.PhantomValue, Rule: "A poll returns only values that were sent."},
@@ -48,6 +49,7 @@ var guarantees = []breach.Guarantee{
 	{Kind: nonmonotonicPoll, Rule: "A consumer's offsets increase while its assignment stays the same."},
 	{Kind: nonmonotonicSend, Rule: "A producer's records are appended in the order in which it sent them."},
 	{Kind: phantomCommit, Rule: "A committed offset is never beyond all offsets that consumers committed."},
+	{Kind: lostCommit, Rule: "An acknowledged commit holds until another one replaces it."},
 }
 
 // analysis holds what a history shows about its logs.
@@ -70,13 +72,16 @@ func (Kafka) Check(_ context.Context, h history.History) verdict.Result {
 		List: breach.New(guarantees...), ops: ops,
 		sends: make(map[message][]record), logs: make(map[string]map[int64]record), offsets: make(map[string][]int64),
 	}
+	a.findSends()
 	a.rebuild()
 	polled := a.checkSources()
 	acknowledged, unseen := a.checkLosses()
 	a.checkConsumers()
+	a.checkRanges()
 	a.checkProducers()
 	a.checkCycles()
 	a.checkCommits()
+	a.checkLostCommits()
 	r.Counts = map[string]int{
 		verdict.CountOperations: len(ops), verdict.CountKeys: len(a.logs), "acknowledged": acknowledged, "polled": polled, "unseen": len(unseen),
 	}
@@ -112,14 +117,25 @@ func proof(records ...record) (ops []history.Operation) {
 	return ops
 }
 
-// rebuild puts the records of successful operations at their offsets. It finds offsets with two
-// values, and values with more offsets than sends.
-func (a *analysis) rebuild() {
+// findSends finds the sends of each message, and the indeterminate ones that a poll proves.
+func (a *analysis) findSends() {
 	for _, o := range a.ops {
 		for _, r := range o.sent {
 			a.sends[r.message] = append(a.sends[r.message], r)
 		}
 	}
+	for _, o := range a.ops {
+		for _, r := range o.polled {
+			if sends := a.sends[r.message]; o.Type == history.OK && len(sends) == 1 && sends[0].op.Type == history.Info {
+				sends[0].op.happened = true
+			}
+		}
+	}
+}
+
+// rebuild puts the records of the operations that happened at their offsets. It finds offsets with
+// two values, and values with more offsets than sends.
+func (a *analysis) rebuild() {
 	type place struct {
 		message
 		offset int64
@@ -127,7 +143,7 @@ func (a *analysis) rebuild() {
 	seen, copies := make(map[place]bool), make(map[message][]record)
 	for _, o := range a.ops {
 		for _, r := range slices.Concat(o.sent, o.polled) {
-			if o.Type != history.OK || r.offset == noOffset || seen[place{r.message, r.offset}] {
+			if !o.happened || r.offset == noOffset || seen[place{r.message, r.offset}] {
 				continue
 			}
 			seen[place{r.message, r.offset}] = true
@@ -184,25 +200,25 @@ func (a *analysis) checkSources() (polled int) {
 }
 
 // checkLosses finds acknowledged records that no poll returned. It reports those before a polled
-// one as lost, and returns the others.
+// one as lost, and returns the others. Polls that choose their offset prove no such loss.
 func (a *analysis) checkLosses() (acknowledged int, unseen []record) {
-	polled, last := make(map[message]bool), make(map[string]record)
+	lost, polled, last := a.checkSurvivors(), make(map[message]bool), make(map[string]record)
 	for _, o := range a.ops {
 		for _, r := range o.polled {
 			polled[r.message] = true // even a poll in a failed transaction shows that it exists
-			if before, ok := last[r.key]; o.Type == history.OK && (!ok || r.offset > before.offset) {
+			if before, ok := last[r.key]; o.Type == history.OK && o.Key == "" && (!ok || r.offset > before.offset) {
 				last[r.key] = r
 			}
 		}
 	}
 	for _, o := range a.ops {
-		if o.Type != history.OK {
-			continue
-		}
-		acknowledged += len(o.sent)
 		for _, r := range o.sent {
+			if o.Type != history.OK && (!o.happened || r.offset == noOffset) {
+				continue
+			}
+			acknowledged++
 			switch later, ok := last[r.key]; {
-			case polled[r.message]:
+			case polled[r.message] || lost[r.message]:
 			case ok && r.offset != noOffset && later.offset > r.offset:
 				a.Add(lostWrite, proof(r, later), "%s was acknowledged %s but never polled, although offset %d was.", r, words.At(o.Completed), later.offset)
 			default:

@@ -69,3 +69,18 @@ func TestRandomHistories(t *testing.T) {
 		}
 	}
 }
+
+// TestAPollProvesAnIndeterminateTransaction has one that got offsets for 7 and 8 before it timed
+// out. If 7 is polled then it committed, and 8 is lost.
+func TestAPollProvesAnIndeterminateTransaction(t *testing.T) {
+	for polled, want := range map[string]verdict.Verdict{"[[0,7]]": verdict.Invalid, "[]": verdict.Valid} {
+		h := checkertest.ParseScenario(t, `
+0 10 - - send [["send","a",7],["send","b",8]] info
+20 30 - - send [["send","b",9]] ok [["send","b",[1,9]]]
+40 50 - - poll [["poll"]] ok [["poll",{"a":`+polled+`,"b":[[1,9]]}]]`)
+		h[1].Value = json.RawMessage(`[["send","a",[0,7]],["send","b",[0,8]]]`)
+		if got := (Kafka{}).Check(t.Context(), h); got.Verdict != want {
+			t.Errorf("with %s: want %s, got %s", polled, want, checkertest.Render(got))
+		}
+	}
+}

@@ -17,6 +17,8 @@ func (a *analysis) checkConsumers() {
 	positions := make(map[int]map[string]record) // process and key -> the last record polled
 	for _, o := range a.ops {
 		switch {
+		case o.Key != "": // see checkRanges
+			continue
 		case o.F == "assign" || o.F == "subscribe":
 			assigned[o.Process] = o.F == "assign" && o.Type == history.OK
 			delete(positions, o.Process)

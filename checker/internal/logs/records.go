@@ -29,6 +29,9 @@ type operation struct {
 	history.Operation
 	sent, polled []record
 	offsets      map[string]int64 // of a commit, or of a list of committed offsets
+	from         int64            // where a poll with a key starts
+	// it succeeded, or it is indeterminate and a poll returned one of its records
+	happened bool
 }
 
 // parse parses the operations that concern logs, in invocation order.
@@ -39,26 +42,33 @@ func parse(h history.History) ([]*operation, error) {
 	}
 	ops := make([]*operation, len(all))
 	for i := range all {
-		o := &operation{Operation: all[i]}
-		switch o.F {
-		case "send", "poll", "txn":
-			err = o.parseSteps()
-		case "commit":
-			err = o.parseOffsets(o.Input)
-		case "committed":
-			if o.Type == history.OK {
-				err = o.parseOffsets(o.Output)
-			}
-		case "assign", "subscribe", "crash", "debug-topic-partitions":
-		default:
-			err = decode.UnknownFunction(o.F, "send", "poll", "txn", "assign", "subscribe", "commit", "committed", "crash")
-		}
-		if err != nil {
+		o := &operation{Operation: all[i], happened: all[i].Type == history.OK}
+		if err := o.parse(); err != nil {
 			return nil, decode.BadValue(o.Operation, err)
 		}
 		ops[i] = o
 	}
 	return ops, nil
+}
+
+func (o *operation) parse() error {
+	if o.Key != "" {
+		return o.parseKeyed()
+	}
+	switch o.F {
+	case "send", "poll", "txn":
+		return o.parseSteps()
+	case "commit":
+		return o.parseOffsets(o.Input)
+	case "committed":
+		if o.Type == history.OK {
+			return o.parseOffsets(o.Output)
+		}
+	case "assign", "subscribe", "crash", "debug-topic-partitions":
+	default:
+		return decode.UnknownFunction(o.F, "send", "poll", "txn", "assign", "subscribe", "commit", "committed", "crash")
+	}
+	return nil
 }
 
 func (o *operation) parseOffsets(v json.RawMessage) error {

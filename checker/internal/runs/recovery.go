@@ -18,6 +18,7 @@ import (
 
 // Recovery checks that the system recovers once every fault is healed: all nodes run, and serve
 // again within the declared time. Only faults that the system claims to survive count against it.
+// While no fault is active, requests to a node must not hang for longer than that time either.
 //
 // A slow machine is not the system's fault, so time counts only while the machine has spare
 // capacity. A node that exits with the same error at every start is a violation however busy the
@@ -30,6 +31,7 @@ type Recovery struct {
 	Restarts []string      // further kinds after which nodes must restart, however slowly
 	Nodes    int           // the number of nodes that serve clients
 	Logs     []string      // log paths; a node is named after its file
+	Remote   bool          // the nodes run on other machines
 }
 
 // The anomalies of recovery.
@@ -56,7 +58,9 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 	back := c.Phases[at].Recovery
 	r.Counts = map[string]int{"took_ms": int(back.Took.Milliseconds())}
 	if back.Served {
-		c.checkTimes(&r, h, c.Phases[at])
+		if c.checkTimes(&r, h, c.Phases[at]); r.Verdict == verdict.Valid {
+			c.checkHangs(&r, h, back)
+		}
 		return r
 	}
 	a := verdict.Anomaly{Kind: noRecovery, Steps: c.quote(back.Down), Rule: c.rule()}
@@ -111,9 +115,7 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 		return
 	}
 	late := slices.DeleteFunc(c.times(h, end), func(t recoveryTime) bool {
-		before := c
-		before.Evidence = slices.DeleteFunc(slices.Clone(c.Evidence), func(e history.Evidence) bool { return e.Time > t.from })
-		return t.took <= c.Within || before.excuseFaults(c.Survives).why != ""
+		return t.took <= c.Within || c.before(t.from).excuseFaults(c.Survives).why != ""
 	})
 	if len(late) == 0 {
 		return
@@ -125,6 +127,12 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 			words.Lasting(worst.took), words.At(worst.from), words.Lasting(c.Within)),
 	}
 	conclude(r, a, c.excuseTime(end.Recovery.Short, worst.able, c.Within+history.SpareInterval))
+}
+
+// before returns the checker with only the evidence up to a time.
+func (c Recovery) before(t time.Duration) Recovery {
+	c.Evidence = slices.DeleteFunc(slices.Clone(c.Evidence), func(e history.Evidence) bool { return e.Time > t })
+	return c
 }
 
 // excuseFaults returns an excuse if a fault is not of a promised kind, or was not healed.

@@ -49,7 +49,11 @@ type answer struct {
 
 // telling lists the functions whose response carries a result. A client that forgets the value must
 // not appear to have read null.
-var telling = []string{"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", "change", "scan", "read-watches", "guarded-write", "guarded-read", "campaign", "leader", view}
+var telling = []string{
+	"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", "campaign", "leader", view,
+	"change", "scan", "read-watches", "guarded-write", "guarded-read",
+	"send", "poll", "read-log", "committed", "predicate-txn", "replica-txn",
+}
 
 // parse parses the response to an operation. The error describes what is wrong with it.
 func parse(line []byte, f string) (a answer, err error) {

@@ -23,7 +23,13 @@ var functions = map[string]func(c *client, ctx context.Context, op history.Op) (
 	"txn":       (*client).txn,
 	"transfer":  (*client).transfer,
 	"balances":  (*client).balances,
+
+	"predicate-txn": (*client).predicateTxn,
+	replicaTxn:      (*client).readTxn,
 }
+
+// replicaTxn is the function of read-only transactions on the client's own node.
+const replicaTxn = "replica-txn"
 
 // client is a client with one connection, or none yet.
 type client struct {
@@ -31,6 +37,9 @@ type client struct {
 	node    harness.Node
 	session []string // statements with which a connection begins
 	serving string   // the node at the other end of the connection, if it is not node
+	layout  layout
+	replica *client // for replicaTxn, if this client goes to the leader
+	stays   bool    // it does not go to the leader, whatever the route
 	connection
 }
 
@@ -39,6 +48,9 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	f, ok := functions[op.F]
 	if !ok {
 		return nil, fmt.Errorf("unsupported function %q (%w)", op.F, harness.ErrDidNotHappen)
+	}
+	if op.F == replicaTxn && c.replica != nil {
+		return c.replica.Invoke(ctx, op)
 	}
 	if c.connection == nil || !c.usable() {
 		if err := c.connect(ctx); err != nil {
@@ -53,24 +65,31 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	return answer, err
 }
 
-// Close closes the connection.
+// Close closes the connections.
 func (c *client) Close() error {
-	if c.connection != nil {
-		c.close()
-		c.connection = nil
+	c.disconnect()
+	if c.replica != nil {
+		c.replica.disconnect()
 	}
 	return nil
 }
 
+func (c *client) disconnect() {
+	if c.connection != nil {
+		c.close()
+		c.connection = nil
+	}
+}
+
 // connect opens the connection and prepares it.
 func (c *client) connect(ctx context.Context) error {
-	c.Close()
+	c.disconnect()
 	c.serving = ""
 	conn, err := c.driver.dial(ctx, c.driver.account(), c.node)
 	if err != nil {
 		return err
 	}
-	if c.driver.Route == routeLeader {
+	if c.driver.Route == routeLeader && !c.stays {
 		if conn, err = c.toLeader(ctx, conn); err != nil {
 			return err
 		}
@@ -133,18 +152,21 @@ func (c *client) do(ctx context.Context, name string, parameters ...string) (res
 }
 
 func (c *client) read(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	value, err := c.value(ctx, op.Key)
+	got, err := c.do(ctx, selectValue, op.Key)
+	if err != nil {
+		return nil, ops.ChangedNothing(err)
+	}
+	value, err := valueIn(got, op.Key)
 	return value, ops.ChangedNothing(err)
 }
 
-// value reads a value; null if there is none.
-func (c *client) value(ctx context.Context, key string) (json.RawMessage, error) {
-	got, err := c.do(ctx, selectValue, key)
+// valueIn returns the value that a read of a key has found; null if there is none.
+func valueIn(got result, key string) (json.RawMessage, error) {
 	switch {
-	case err != nil:
-		return nil, err
 	case len(got.rows) == 0:
 		return json.RawMessage("null"), nil
+	case len(got.rows) > 1: // a failure would hide it, so let the checker see a value that nobody wrote
+		return json.Marshal(fmt.Sprintf("%d rows with the key %s", len(got.rows), key))
 	case !json.Valid([]byte(got.rows[0][0])):
 		return nil, fmt.Errorf("the value of %s is %.60q, which no client wrote", key, got.rows[0][0])
 	}

@@ -71,7 +71,7 @@ func (*failing) usable() bool { return true }
 func (*failing) close()       {}
 
 func TestOnlyACommitLeavesTheOutcomeOpen(t *testing.T) {
-	read, write := postgresStatements[selectValue], postgresStatements[upsert]
+	read, write := fmt.Sprintf(postgresStatements[getByPrimaryKey], rowTables[0]), fmt.Sprintf(postgresStatements[putRow], rowTables[0])
 	for _, c := range []struct {
 		value, statement string
 		err              error

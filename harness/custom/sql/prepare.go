@@ -3,6 +3,7 @@ package sql
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"rift/harness"
@@ -59,7 +60,12 @@ func (d *Driver) makeTables(ctx context.Context, n harness.Node) error {
 			return err
 		}
 	}
-	return d.run(ctx, d.account(), n, d.statements[makeValues], d.statements[makeElements])
+	var statements []string
+	for _, table := range rowTables {
+		statements = append(statements, strings.Split(fmt.Sprintf(d.statements[makeRows], table), ";")...)
+	}
+	// These come last, so that a replica which has them has all.
+	return d.run(ctx, d.account(), n, append(statements, d.statements[makeValues], d.statements[makeElements])...)
 }
 
 func (d *Driver) hasTables(ctx context.Context, n harness.Node) error {

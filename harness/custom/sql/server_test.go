@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -103,6 +104,7 @@ func TestPostgres(t *testing.T) {
 		}
 	}
 	testFunctions(t, d, n)
+	testLayouts(t, d, n)
 	testSkew(t, d, n)
 }
 
@@ -148,22 +150,60 @@ func testFunctions(t *testing.T, d *Driver, n harness.Node) {
 	}
 }
 
+// testLayouts inserts, updates and finds rows in every way, in all tables.
+func testLayouts(t *testing.T, d *Driver, n harness.Node) {
+	t.Helper()
+	for i, by := range []access{byPrimaryKey, bySecondaryKey, byScan, mixed} {
+		c := open(t, d, n).(*client)
+		c.layout = layout{moreTables: len(rowTables) - 1, access: by}
+		own := strings.NewReplacer("#", strconv.Itoa(i+1)).Replace
+		for _, step := range []struct{ f, value, want string }{
+			{"txn", `[["append","l#",1],["append","l#",2],["w","r#",1],["w","r#",2]]`, ""},
+			{replicaTxn, `[["r","l#",null],["r","r#",null],["r","none",null]]`, `[["r","l#",[1,2]],["r","r#",2],["r","none",null]]`},
+			{"predicate-txn", `[["w","a#",#10],["w","b#",#20],["w","a#",#30],["w","c#",#40]]`, ""},
+			{
+				"predicate-txn", `[["select",[#10,#19],null],["select",[#20,#20],null],["select",[#21,#39],null],["select",[#31,#99],null]]`,
+				`[["select",[#10,#19],[]],["select",[#20,#20],[["b#",#20]]],["select",[#21,#39],[["a#",#30]]],["select",[#31,#99],[["c#",#40]]]]`,
+			},
+		} {
+			got, err := c.Invoke(t.Context(), history.Op{F: step.f, Value: json.RawMessage(own(step.value))})
+			if want := own(cmp.Or(step.want, step.value)); err != nil || string(got) != want {
+				t.Errorf("by %s: got %s, %v; want %s", by, got, err, want)
+			}
+		}
+	}
+}
+
+func TestSeedsVaryTheLayout(t *testing.T) {
+	seen := make(map[layout]bool)
+	for seed := range int64(200) {
+		l := layoutOf(history.Test{Seed: seed})
+		seen[layout{moreTables: l.moreTables, access: l.access}] = true
+		if l = layoutOf(history.Test{Seed: seed, Options: map[string]string{optionAccess: "scan"}}); l.access != byScan {
+			t.Fatalf("seed %d overrides the option with %s", seed, l.access)
+		}
+	}
+	if want := 4 * len(rowTables); len(seen) != want {
+		t.Errorf("got %d layouts, want %d: %v", len(seen), want, seen)
+	}
+}
+
 // testSkew has two transactions read what the other one writes: under serializable isolation, one
 // must fail, and certainly so.
 func testSkew(t *testing.T, d *Driver, n harness.Node) {
 	t.Helper()
 	a, b := open(t, d, n).(*client), open(t, d, n).(*client)
-	if _, err := a.Invoke(t.Context(), history.Op{F: "write", Key: "p", Value: []byte("0")}); err != nil {
+	if _, err := a.Invoke(t.Context(), history.Op{F: "txn", Value: []byte(`[["w","p",0]]`)}); err != nil {
 		t.Fatal(err)
 	}
 	var inner error
+	rows := a.rows(history.Op{})
 	outer := a.transact(t.Context(), true, func() error {
-		if _, err := a.value(t.Context(), "p"); err != nil {
+		if _, err := rows.get(t.Context(), "p"); err != nil {
 			return err
 		}
 		_, inner = b.Invoke(t.Context(), history.Op{F: "txn", Value: []byte(`[["r","q",null],["w","p",1]]`)})
-		_, err := a.do(t.Context(), upsert, "q", "1")
-		return err
+		return rows.put(t.Context(), "q", "1")
 	})
 	if err := errors.Join(inner, outer); err == nil || !errors.Is(err, harness.ErrDidNotHappen) && !certain(err) {
 		t.Errorf("two transactions of which neither can be the first ended with %v", err)

@@ -96,8 +96,11 @@ func New(f systemfile.File) (*Driver, error) {
 // Locate gives the driver the nodes that replicas may follow.
 func (d *Driver) Locate(nodes directory.Directory) { d.nodes = nodes }
 
-// Functions returns the operations that the client supports.
-func (*Driver) Functions() []string { return slices.Sorted(maps.Keys(functions)) }
+// Functions returns the operations that the client supports. Reads on replicas differ from others
+// only if those go to the leader.
+func (d *Driver) Functions() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(functions)), func(f string) bool { return f == replicaTxn && d.Route != routeLeader })
+}
 
 // Open returns a client. Its first call opens the connection.
 func (d *Driver) Open(_ context.Context, n harness.Node, t history.Test) (harness.Client, error) {
@@ -105,7 +108,13 @@ func (d *Driver) Open(_ context.Context, n harness.Node, t history.Test) (harnes
 	if err != nil {
 		return nil, err
 	}
-	return &client{driver: d, node: n, session: session}, nil
+	c := &client{driver: d, node: n, session: session, layout: layoutOf(t)}
+	if d.Route == routeLeader {
+		// A PostgreSQL replica refuses serializable transactions. Its strongest level is a snapshot.
+		snapshots := append(slices.Clone(session), d.statements[setIsolation]+"REPEATABLE READ")
+		c.replica = &client{driver: d, node: n, session: snapshots, layout: c.layout, stays: true}
+	}
+	return c, nil
 }
 
 // session returns the statements with which a connection begins.

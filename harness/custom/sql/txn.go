@@ -3,6 +3,7 @@ package sql
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 
 	"rift/harness/history"
@@ -29,8 +30,7 @@ func (c *client) transact(ctx context.Context, writes bool, f func() error) erro
 	}
 	if err != nil && c.usable() {
 		if _, rolledBack := c.exec(ctx, rollback); rolledBack != nil {
-			c.close()
-			c.connection = nil
+			c.disconnect()
 		}
 	}
 	return err
@@ -39,30 +39,48 @@ func (c *client) transact(ctx context.Context, writes bool, f func() error) erro
 // txn executes micro-operations: ["r", key, null], ["w", key, value] and ["append", key, value]. In
 // the result, reads carry their value.
 func (c *client) txn(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	var micro [][3]json.RawMessage
-	if err := json.Unmarshal(op.Value, &micro); err != nil || len(micro) == 0 {
-		return nil, unusable(op, "an array of [function, key, value]")
+	micro, err := ops.ParseTxn(op)
+	if err != nil {
+		return nil, err
 	}
-	writes := false
-	for _, m := range micro {
-		switch string(m[0]) {
-		case `"r"`:
-		case `"w"`, `"append"`:
-			writes = true
-		default:
-			return nil, unusable(op, `"r", "w" or "append" as the function`)
-		}
+	return c.rows(op).execute(ctx, micro, rows.put)
+}
+
+// readTxn is txn without writes.
+func (c *client) readTxn(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	micro, err := ops.ParseReplicaTxn(op)
+	if err != nil {
+		return nil, err
 	}
-	err := c.transact(ctx, writes, func() (err error) {
+	return c.rows(op).execute(ctx, micro, rows.put)
+}
+
+// predicateTxn is txn with selects, and with writes that those can find.
+func (c *client) predicateTxn(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	micro, err := ops.ParsePredicateTxn(op)
+	if err != nil {
+		return nil, err
+	}
+	return c.rows(op).execute(ctx, micro, func(r rows, ctx context.Context, key, value string) error {
+		return r.write(ctx, putNumber, numberBySecondaryKey, key, value, value)
+	})
+}
+
+// execute runs micro-operations in a transaction, and returns them with their results.
+func (r rows) execute(ctx context.Context, micro []ops.Micro, put func(rows, context.Context, string, string) error) (json.RawMessage, error) {
+	writes := slices.ContainsFunc(micro, func(m ops.Micro) bool { return string(m[0]) == ops.MicroWrite || string(m[0]) == ops.MicroAppend })
+	err := r.transact(ctx, writes, func() (err error) {
 		for i, m := range micro {
-			key := keyOf(m[1])
-			switch string(m[0]) {
-			case `"r"`:
-				micro[i][2], err = c.value(ctx, key)
-			case `"w"`:
-				_, err = c.do(ctx, upsert, key, string(m[2]))
-			case `"append"`:
-				_, err = c.do(ctx, appendTo, key, string(m[2]))
+			switch key := ops.AsKey(m[1]); string(m[0]) {
+			case ops.MicroRead:
+				micro[i][2], err = r.get(ctx, key)
+			case ops.MicroSelect:
+				from, to := m.Range()
+				micro[i][2], err = r.between(ctx, from, to)
+			case ops.MicroWrite:
+				err = put(r, ctx, key, string(m[2]))
+			case ops.MicroAppend:
+				err = r.write(ctx, appendToRow, appendBySecondaryKey, key, string(m[2]))
 			}
 			if err != nil {
 				return err
@@ -76,15 +94,6 @@ func (c *client) txn(ctx context.Context, op history.Op) (json.RawMessage, error
 	return json.Marshal(micro)
 }
 
-// keyOf returns the key of a micro-operation, which is a JSON string or number.
-func keyOf(key json.RawMessage) string {
-	var s string
-	if json.Unmarshal(key, &s) == nil {
-		return s
-	}
-	return string(key)
-}
-
 // transfer moves money as an application would: it reads both balances and writes the new ones.
 // Accounts start at zero.
 func (c *client) transfer(ctx context.Context, op history.Op) (json.RawMessage, error) {
@@ -95,25 +104,25 @@ func (c *client) transfer(ctx context.Context, op history.Op) (json.RawMessage, 
 	if err := json.Unmarshal(op.Value, &t); err != nil || t.From == "" || t.To == "" || t.From == t.To {
 		return nil, unusable(op, `{"from", "to", "amount"} with two accounts`)
 	}
+	r := c.rows(op)
 	return op.Value, c.transact(ctx, true, func() error {
-		from, err := c.balance(ctx, t.From)
+		from, err := r.balance(ctx, t.From)
 		if err != nil {
 			return err
 		}
-		to, err := c.balance(ctx, t.To)
+		to, err := r.balance(ctx, t.To)
 		if err != nil {
 			return err
 		}
-		if _, err := c.do(ctx, upsert, t.From, strconv.FormatInt(from-t.Amount, 10)); err != nil {
+		if err := r.put(ctx, t.From, strconv.FormatInt(from-t.Amount, 10)); err != nil {
 			return err
 		}
-		_, err = c.do(ctx, upsert, t.To, strconv.FormatInt(to+t.Amount, 10))
-		return err
+		return r.put(ctx, t.To, strconv.FormatInt(to+t.Amount, 10))
 	})
 }
 
-func (c *client) balance(ctx context.Context, account string) (int64, error) {
-	value, err := c.value(ctx, account)
+func (r rows) balance(ctx context.Context, account string) (int64, error) {
+	value, err := r.get(ctx, account)
 	if err != nil || string(value) == "null" {
 		return 0, err
 	}
@@ -126,10 +135,10 @@ func (c *client) balances(ctx context.Context, op history.Op) (json.RawMessage, 
 	if err := json.Unmarshal(op.Value, &accounts); err != nil || len(accounts) == 0 {
 		return nil, unusable(op, "an array of accounts")
 	}
-	held := make(map[string]json.RawMessage)
+	r, held := c.rows(op), make(map[string]json.RawMessage)
 	err := c.transact(ctx, false, func() error {
 		for _, a := range accounts {
-			value, err := c.value(ctx, a)
+			value, err := r.get(ctx, a)
 			if err != nil {
 				return err
 			}

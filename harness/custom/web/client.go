@@ -125,7 +125,7 @@ func equal(a, b json.RawMessage) bool {
 // harmless marks the errors of functions that change nothing.
 func (r *request) harmless(err error) error {
 	switch r.function {
-	case "read", "list", "balances", "read-at", "watch", "leader":
+	case "read", "list", "balances", "read-at", "watch", "leader", "poll", "read-log", "committed", "replica-txn":
 		return ops.ChangedNothing(err)
 	}
 	return err

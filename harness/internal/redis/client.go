@@ -75,6 +75,16 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		return op.Value, err
 	case "dequeue":
 		return valueOf(c.do(ctx, "LPOP", ops.QueuePrefix+op.Key))
+	case "send":
+		return c.send(ctx, op)
+	case "poll":
+		return c.poll(ctx, op)
+	case "read-log":
+		return c.readLog(ctx, op)
+	case "commit":
+		return c.commit(ctx, op)
+	case "committed":
+		return c.committed(ctx, op)
 	case "drain":
 		return valuesOf(c.eval(ctx, drainScript, []string{ops.QueuePrefix + op.Key}))
 	}

@@ -37,7 +37,10 @@ func (d *Driver) Locate(nodes directory.Directory) { d.Nodes = nodes }
 
 // Functions returns the operations that the client supports.
 func (Driver) Functions() []string {
-	return []string{"read", "write", "delete", "cas", "add", "list", "txn", "increment", "generate", "enqueue", "dequeue", "drain"}
+	return []string{
+		"read", "write", "delete", "cas", "add", "list", "txn", "increment", "generate", "enqueue", "dequeue", "drain",
+		"send", "poll", "read-log", "commit", "committed",
+	}
 }
 
 // Open returns a client. Its first call opens the connection.

@@ -92,11 +92,12 @@ func (r *router) resolve(ref string) (netip.AddrPort, error) {
 }
 
 // read is call for a command that changes nothing.
-func (r *router) read(ctx context.Context, command, key string) (any, error) {
+func (r *router) read(ctx context.Context, command, key string, args ...string) (any, error) {
+	args = append([]string{command, key}, args...)
 	if !r.driver.Stale || r.mode != standalone {
-		return r.call(ctx, key, command, key)
+		return r.call(ctx, key, args...)
 	}
-	return r.connection(r.homeAddress()).call(ctx, command, key)
+	return r.connection(r.homeAddress()).call(ctx, args...)
 }
 
 // call sends a command about a key. locate must have succeeded.

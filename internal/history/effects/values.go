@@ -38,7 +38,7 @@ func written(o history.Operation, yield func(key string, value []byte, l life)) 
 		put(o.Key, element(o.Input, 0), passing)
 	case "cas":
 		put(o.Key, element(o.Input, 1), replaced)
-	case "txn":
+	case "txn", "predicate-txn":
 		for op := range elements(o.Input) {
 			switch string(element(op, 0)) {
 			case `"append"`:
@@ -76,10 +76,15 @@ func shown(o history.Operation, yield func(key string, value []byte)) {
 		yield(o.Key, o.Output)
 	case "cas":
 		yield(o.Key, element(o.Input, 0))
-	case "txn":
+	case "txn", "predicate-txn", "replica-txn":
 		for op := range elements(o.Output) {
-			if string(element(op, 0)) == `"r"` {
+			switch string(element(op, 0)) {
+			case `"r"`:
 				yield(string(canonical(element(op, 1))), element(op, 2))
+			case `"select"`:
+				for row := range elements(element(op, 2)) {
+					yield(string(canonical(element(row, 0))), element(row, 1))
+				}
 			}
 		}
 	case "scan", "read-watches":
@@ -110,11 +115,14 @@ func shown(o history.Operation, yield func(key string, value []byte)) {
 
 // onlyReads reports whether an operation changes nothing.
 func onlyReads(o history.Operation) bool {
-	if o.F != "txn" {
-		return slices.Contains([]string{"read", "list", "balances", "read-at", "watch", "leader", "scan", "open-watch", "read-watches", "guarded-read"}, o.F)
+	if o.F != "txn" && o.F != "predicate-txn" {
+		return slices.Contains([]string{
+			"read", "list", "balances", "read-at", "watch", "leader", "scan", "open-watch", "read-watches", "guarded-read",
+			"poll", "read-log", "committed", "replica-txn",
+		}, o.F)
 	}
 	for op := range elements(o.Input) {
-		if string(element(op, 0)) != `"r"` {
+		if f := string(element(op, 0)); f != `"r"` && f != `"select"` {
 			return false
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"rift/node/internal/command"
+	"rift/node/internal/kv"
 	"rift/node/internal/state"
 )
 
@@ -102,6 +103,24 @@ func (n *Node) heardByQuorum() (time.Time, bool) {
 // cut off does not know that it was deposed: both answer with values that were overwritten long
 // ago.
 func staleRead(n *Node) { n.hooks.trust = func() bool { return true } }
+
+// hungRead leaks a lock on an error path: once a read-only transaction has failed for want of a
+// leader, all later ones wait until they time out. Other requests are served as usual.
+func hungRead(n *Node) {
+	var leaked atomic.Bool
+	n.hooks.readTransaction = func(ctx context.Context, x *command.Transaction) (*state.Outcome, uint64, error) {
+		if leaked.Load() {
+			<-ctx.Done()
+			return nil, 0, kv.Definite(kv.CodeTimeout, "the transaction did not get its turn in time")
+		}
+		s, err := n.viewFor(ctx, x)
+		if err != nil {
+			leaked.CompareAndSwap(false, n.Leader().ID == "")
+			return nil, 0, err
+		}
+		return s.Evaluate(x), s.Revision, nil
+	}
+}
 
 // staleRevisionRead takes what the node has for what there was at the revision that a read names,
 // although the node has not seen that revision yet: a follower that lags answers with what was

@@ -100,9 +100,16 @@ func missedWrite(n *Node) {
 // there are any, it starts again. Two transactions that read what the other writes, and write
 // different keys, both succeed (Berenson et al., A Critique of ANSI SQL Isolation Levels, 1995,
 // A5B).
-func writeSkew(n *Node) {
+func writeSkew(n *Node) { n.validateOnly(state.WrittenKeys) }
+
+// phantom is writeSkew, but also checks the keys that a transaction has read. It still misses a key
+// that another one inserts into a range (Berenson et al., A3).
+func phantom(n *Node) { n.validateOnly(state.TouchedKeys) }
+
+// validateOnly makes transactions optimistic, and checks only some keys for conflicts.
+func (n *Node) validateOnly(keys state.Validation) {
 	n.hooks.writeTransaction = func(ctx context.Context, x *command.Transaction) (state.Result, error) {
-		return state.WriteUnderSnapshot(x,
+		return state.WriteUnderSnapshot(x, keys,
 			func() (*state.State, error) { return n.viewFor(ctx, x) },
 			func(blind *command.Transaction) (state.Result, error) { return n.commitTransaction(ctx, blind) })
 	}

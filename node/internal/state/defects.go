@@ -147,9 +147,18 @@ func ReadOneByOne(x *command.Transaction, view func() (*State, error)) (*Outcome
 	return &d.Outcome, s.Revision, err
 }
 
+// Validation says which keys WriteUnderSnapshot checks for changes.
+type Validation uint8
+
+// The validations.
+const (
+	WrittenKeys Validation = iota
+	TouchedKeys            // also the keys that were compared or read, alone or in a range
+)
+
 // WriteUnderSnapshot runs a transaction under snapshot isolation. It evaluates it on the state that
-// view returns, and commits its writes if their keys have not changed since. Otherwise it retries.
-func WriteUnderSnapshot(x *command.Transaction, view func() (*State, error), commit func(*command.Transaction) (Result, error)) (Result, error) {
+// view returns, and commits its writes if the keys have not changed since. Otherwise it retries.
+func WriteUnderSnapshot(x *command.Transaction, keys Validation, view func() (*State, error), commit func(*command.Transaction) (Result, error)) (Result, error) {
 	for {
 		s, err := view()
 		if err != nil {
@@ -159,7 +168,13 @@ func WriteUnderSnapshot(x *command.Transaction, view func() (*State, error), com
 		if d.Refused != nil || len(d.writes) == 0 {
 			return Result{Cluster: s.Revision, Txn: &d.Outcome}, nil
 		}
-		done, err := commit(d.blind())
+		blind := d.blind()
+		if keys == TouchedKeys {
+			for _, key := range d.touched(x) {
+				blind.Compare = append(blind.Compare, d.unchanged(key))
+			}
+		}
+		done, err := commit(blind)
 		if err != nil || done.Refusal() != nil {
 			return done, err
 		}
@@ -178,8 +193,7 @@ func WriteUnderSnapshot(x *command.Transaction, view func() (*State, error), com
 func (d *draft) blind() *command.Transaction {
 	x := &command.Transaction{}
 	for _, w := range d.writes {
-		old, _ := d.before(w.key)
-		x.Compare = append(x.Compare, command.Command{Op: command.OpGet, Key: w.key, Condition: command.IfRevision, PrevRevision: old.modified()})
+		x.Compare = append(x.Compare, d.unchanged(w.key))
 		c := command.Command{Op: command.OpPut, Key: w.key, Value: w.value.String()}
 		if !w.exists {
 			c = command.Command{Op: command.OpDelete, Key: w.key}
@@ -187,6 +201,32 @@ func (d *draft) blind() *command.Transaction {
 		x.Then = append(x.Then, c)
 	}
 	return x
+}
+
+// unchanged returns the condition that a key is as the transaction found it.
+func (d *draft) unchanged(key string) command.Command {
+	old, _ := d.before(key)
+	return command.Command{Op: command.OpGet, Key: key, Condition: command.IfRevision, PrevRevision: old.modified()}
+}
+
+// touched returns the keys that x compares or uses by name, and those that its ranges returned.
+func (d *draft) touched(x *command.Transaction) (keys []string) {
+	for i := range x.Compare {
+		if x.Compare[i].Range == nil {
+			keys = append(keys, x.Compare[i].Key)
+		}
+	}
+	for _, s := range d.Steps {
+		switch {
+		case s.Range != nil:
+			for _, it := range s.Range.Items {
+				keys = append(keys, it.Key)
+			}
+		case s.Txn == nil:
+			keys = append(keys, s.Key)
+		}
+	}
+	return keys
 }
 
 // An overlay exposes uncommitted writes to readers, for the bug dirty-read.

@@ -83,6 +83,7 @@ func checkersOf(r *history.Run) []checker.Named {
 		all = append(all, checker.Named{Name: "recovery", Checker: checker.Recovery{
 			Phases: r.Phases, Evidence: r.Evidence, Within: time.Duration(r.Test.Recovery), Survives: r.Test.Survives,
 			Restarts: r.Test.Restarts, Nodes: servingNodes(r), Logs: r.Logs,
+			Remote: len(r.Test.Hosts) > 0 || r.Test.Cluster == history.Kubernetes,
 		}})
 	}
 	if slices.ContainsFunc(r.Evidence, func(e history.Evidence) bool {

@@ -100,8 +100,10 @@ var All = []Promise{
 		Settings: []Setting{{"sessions", "false", "true: only the order of each process's own adds must be kept"}},
 		checkers: single("prefix", func(a *arguments) checker.Checker { return checker.Prefix{Sessions: a.boolean("sessions")} }),
 	},
-	transactions(txn.ListAppend, "`txn` `[[\"append\", key, value], [\"r\", key, null]]` → the same, with the lists read"),
-	transactions(txn.Register, "`txn` `[[\"w\", key, value], [\"r\", key, null]]` → the same, with the values read",
+	transactions(txn.ListAppend, "`txn` `[[\"append\", key, value], [\"r\", key, null]]` → the same, with the lists read; "+
+		"`replica-txn` only reads, and is checked by `replica-reads`"),
+	transactions(txn.Register, "`txn` `[[\"w\", key, value], [\"r\", key, null]]` → the same, with the values read; "+
+		"`predicate-txn` may also have `[\"select\", [from, to], null]` → `[[key, value], ...]` in place of `null`: the rows with values in that range, inclusive",
 		Setting{"keys", "none", "what to assume about each key: none, sequential or linearizable"}),
 	{
 		Name: "bank", Doc: "Transfers conserve money: the balances have the same total in every read.", synonyms: bankSynonyms,
@@ -156,7 +158,9 @@ var All = []Promise{
 	},
 	{
 		Name: "kafka", needsEnd: always, Doc: "Logs lose, duplicate and reorder no record, and consumers skip none.",
-		Calls: "`send`, `poll` or `txn` `[[\"send\", key, value], [\"poll\"]]` → `[[\"send\", key, [offset, value]], [\"poll\", {key: [[offset, value]]}]]`; " +
+		Calls: "with a key: `send` value → offset; `poll` offset → `[[offset, value], ...]`, any number of records from there on; " +
+			"`read-log` → all records, up to date; `commit` offset; `committed` → the latest offset, or `null`. " +
+			"Without a key, as in Jepsen: `send`, `poll` or `txn` `[[\"send\", key, value], [\"poll\"]]` → `[[\"send\", key, [offset, value]], [\"poll\", {key: [[offset, value]]}]]`; " +
 			"`assign` or `subscribe` keys; `commit` `{key: offset}`; `committed` → the same",
 		synonyms: map[string]string{
 			"commit-offsets": "commit", "commit_offsets": "commit", "list-committed-offsets": "committed", "list_committed_offsets": "committed",

@@ -13,6 +13,9 @@ import (
 // transaction is the function name that the transaction checkers expect.
 const transaction = "txn"
 
+// onReplica is the function name of transactions on replicas, which have weaker guarantees.
+const onReplica = "replica-txn"
+
 // translate renames functions to those that the promise's checkers know. It modifies h and returns
 // it.
 func (p Promise) translate(h history.History) history.History {
@@ -37,7 +40,7 @@ func markTransactions(h history.History) {
 			continue
 		}
 		if o.Type == history.Invoke {
-			open[o.Process] = bytes.HasPrefix(o.Value, []byte(`[["`))
+			open[o.Process] = bytes.HasPrefix(o.Value, []byte(`[["`)) && o.F != onReplica
 		}
 		if open[o.Process] {
 			o.F = transaction

@@ -72,7 +72,7 @@ var checkerRows = []checkerRow{
 	},
 	{
 		code: "txn.Checker", name: "rw-register",
-		guarantee: "the same for registers",
+		guarantee: "the same for registers, and for predicate reads",
 		cost:      "the same, plus a bounded search of the write orders",
 		source:    "Cerone & Gotsman, Analysing Snapshot Isolation, 2016; Biswas & Enea, On the Complexity of Checking Transactional Consistency, 2019",
 		rejects:   "checker/txn/testdata/rw-register/lost-update.rejected.jsonl",
@@ -283,7 +283,7 @@ var checkerRows = []checkerRow{
 	},
 	{
 		code: "runs.Recovery", name: "recovery",
-		guarantee: "nodes [restart and serve in time](verdicts.md#recovery)",
+		guarantee: "nodes [restart and serve in time](verdicts.md#recovery), and requests do not hang",
 		cost:      "O(n·f)",
 		rejects:   "checker/internal/runs/testdata/recovery/invalid-down",
 		accepts:   "checker/internal/runs/testdata/recovery/valid-back",

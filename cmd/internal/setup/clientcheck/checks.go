@@ -3,6 +3,7 @@ package clientcheck
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"time"
 
@@ -62,6 +63,12 @@ var checks = []check{
 		return t.play(step{"enqueue", k, "1", ""}, step{"enqueue", k, "2", ""}, step{"enqueue", k, "3", ""},
 			step{"dequeue", k, "", "1"}, step{"drain", k, "", "[2,3]"})
 	}},
+	{what: "a log returns its records from an offset on", functions: []string{"send", "poll", "read-log"}, try: tryLog},
+	{what: "a log keeps its committed offset", functions: []string{"send", "commit", "committed"}, try: func(t *trial) error {
+		k := t.key()
+		return t.play(step{"committed", k, "", "null"}, step{"send", k, "1001", ""}, step{"commit", k, "0", ""},
+			step{"committed", k, "", "0"}, step{"commit", k, "1", ""}, step{"committed", k, "", "1"})
+	}},
 	{what: "a released lock can be acquired again", functions: []string{"acquire", "release"}, try: func(t *trial) error {
 		k := t.key()
 		return t.play(step{"acquire", k, "", ""}, step{"release", k, "", ""}, step{"acquire", k, "", ""}, step{"release", k, "", ""})
@@ -114,7 +121,47 @@ var checks = []check{
 		return t.play(step{"txn", g, `[["r",` + k + `,null],["w",` + k + `,1]]`, `[["r",` + k + `,null],["w",` + k + `,1]]`},
 			step{"txn", g, `[["r",` + k + `,null],["w",` + k + `,2],["r",` + k + `,null]]`, `[["r",` + k + `,1],["w",` + k + `,2],["r",` + k + `,2]]`})
 	}},
+	{what: "a select returns the rows whose values are in its range", functions: []string{"predicate-txn"}, try: trySelect},
+	{what: "a replica reads a list that was never written as null", functions: []string{"replica-txn"}, try: func(t *trial) error {
+		g := t.key()
+		read := fmt.Sprintf(`[["r",%q,null]]`, g+".0")
+		return t.play(step{"replica-txn", g, read, read})
+	}},
 	{what: "an operation on a node that is down fails definitely", harmless: true, dead: true, try: tryDead},
+}
+
+// trySelect writes three consecutive values, and selects the middle one. They are far above those
+// of workloads, and differ for each key.
+func trySelect(t *trial) error {
+	g := t.key()
+	n := 1<<40 + 4*int64(crc32.ChecksumIEEE([]byte(g)))
+	selects := fmt.Sprintf(`[["select",[%d,%[1]d],%%s]]`, n+1)
+	writes := fmt.Sprintf(`[["w",%q,%d],["w",%q,%d],["w",%q,%d]]`, g+".0", n, g+".1", n+1, g+".2", n+2)
+	return t.play(step{"predicate-txn", g, fmt.Sprintf(selects, "null"), fmt.Sprintf(selects, "[]")},
+		step{"predicate-txn", g, writes, writes},
+		step{"predicate-txn", g, fmt.Sprintf(selects, "null"), fmt.Sprintf(selects, fmt.Sprintf("[[%q,%d]]", g+".1", n+1))})
+}
+
+// tryLog sends two records, whose offsets are up to the store.
+func tryLog(t *trial) error {
+	k := t.key()
+	if err := t.play(step{"read-log", k, "", "[]"}, step{"poll", k, "0", "[]"}); err != nil {
+		return err
+	}
+	var offsets [2]uint64
+	var records [2]string
+	for i, value := range []string{"1001", "1002"} {
+		got, err := t.call(step{f: "send", key: k, value: value})
+		if err != nil {
+			return &outcomeError{"send", err, "ok"}
+		}
+		if json.Unmarshal(got, &offsets[i]) != nil || i > 0 && offsets[i] <= offsets[0] {
+			return fmt.Errorf("send returned %s; expected the record's offset, an integer that grows with each send", got)
+		}
+		records[i] = fmt.Sprintf("[%d,%s]", offsets[i], value)
+	}
+	return t.play(step{"read-log", k, "", "[" + records[0] + "," + records[1] + "]"},
+		step{"poll", k, fmt.Sprint(offsets[1]), "[" + records[1] + "]"}, step{"poll", k, fmt.Sprint(offsets[1] + 5), "[]"})
 }
 
 // trySet adds to the store's only set, which may not be empty.
