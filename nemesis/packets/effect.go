@@ -14,7 +14,10 @@ type Effect struct {
 	Whole bool
 	// Peek is how many bytes of each packet Decide gets in place of the IPv4 header, if Whole is
 	// false. Such packets may be larger than the link allows, and have no checksums yet.
-	Peek   int
+	Peek int
+	// Only, if not empty, means that Decide cares only about packets that contain these bytes. The
+	// kernel may let the others pass at once, which costs much less.
+	Only   []byte
 	Decide func(at time.Time, packet []byte) Fate
 }
 

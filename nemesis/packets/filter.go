@@ -53,7 +53,11 @@ func Disturb(s Site, e Effect) (*Filter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("disturb packets: %w", err)
 	}
-	f, err := open(s, &expr.Counter{}, ask(s.Queue))
+	action := []expr.Any{&expr.Counter{}, ask(s.Queue)}
+	f, err := open(s, append(search(e.Only), action...)...)
+	if err != nil && len(e.Only) > 0 { // the kernel may lack CONFIG_NETFILTER_XT_MATCH_STRING
+		f, err = open(s, action...)
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("disturb packets: %w", err), q.close())
 	}

@@ -37,6 +37,22 @@ func ask(queue uint16) expr.Any {
 	return &expr.Target{Name: "NFQUEUE", Rev: 3, Info: &info}
 }
 
+// search returns the part of a rule that matches packets with the first 128 of the bytes. It is
+// empty if there are none.
+func search(content []byte) []expr.Any {
+	if len(content) == 0 {
+		return nil
+	}
+	// struct xt_string_info: first and last offset, algorithm, pattern, its length, flags, and a
+	// pointer for the kernel
+	const algorithm, pattern, length, size = 4, 20, 148, 160
+	info := make(xt.Unknown, size)
+	binary.NativeEndian.PutUint16(info[2:], wholePacket)
+	copy(info[algorithm:], "kmp") // Boyer-Moore misses matches that span two buffers
+	info[length] = byte(copy(info[pattern:length], content))
+	return []expr.Any{&expr.Match{Name: "string", Rev: 1, Info: &info}}
+}
+
 // request returns a message about a queue.
 func request(kind netlink.HeaderType, queue uint16, attributes ...netlink.Attribute) (netlink.Message, error) {
 	data, err := netlink.MarshalAttributes(attributes)

@@ -1,6 +1,7 @@
 package packets
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -95,6 +96,20 @@ func TestDelayOnRealPackets(t *testing.T) {
 	trace, hits := measureUnder(t, s, Delay(20*time.Millisecond, 10*time.Millisecond, random()))
 	if trace.Fastest() < 10*time.Millisecond || trace.Missing() > 0 || trace.Overtaken() > 20 || hits != 200 {
 		t.Errorf("fastest %v, %d missing, %d overtaken, %d hits", trace.Fastest(), trace.Missing(), trace.Overtaken(), hits)
+	}
+}
+
+func TestTheKernelPassesOnlyPacketsWithTheContent(t *testing.T) {
+	s := newPair(t)
+	third := []byte{0, 0, 0, 0, 0, 0, 0, 3, 3*31 + 8} // how that probe begins
+	trace, hits := measureUnder(t, s, Effect{Only: third, Decide: func(at time.Time, _ []byte) Fate {
+		return Fate{Due: at, Drop: true}
+	}})
+	if hits == uint64(s.Packets) {
+		need.Machine(t, errors.New("the kernel lacks CONFIG_NETFILTER_XT_MATCH_STRING"))
+	}
+	if trace.Missing() != 1 || hits != 1 {
+		t.Errorf("%d packets are missing, and %d were queued; want 1", trace.Missing(), hits)
 	}
 }
 

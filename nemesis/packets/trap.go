@@ -21,8 +21,9 @@ type Message struct {
 	Quiet time.Duration
 }
 
-// A Trap catches the nth message that contains some bytes. It holds that message, and all later
-// packets of its connection, until the filter with its Effect is drained or closed.
+// A Trap catches the nth message that contains some bytes. It holds that message and its
+// retransmissions, so that TCP can deliver nothing that follows it, until the filter with its
+// Effect is drained or closed.
 type Trap struct {
 	contains []byte
 	left     int // matches to go
@@ -53,7 +54,7 @@ func NewTrap(contains []byte, n int) *Trap {
 func (t *Trap) Effect() Effect {
 	const headers = 160 // the longest IPv4 and TCP headers, and the beginning of a probe
 	if len(t.contains) > 0 {
-		return Effect{Peek: wholePacket, Decide: t.decide}
+		return Effect{Peek: wholePacket, Only: t.contains, Decide: t.decide}
 	}
 	return Effect{Peek: headers, Decide: t.decide}
 }

@@ -52,13 +52,14 @@ func measureOverhead(ctx context.Context, r runner.Runner, program string) (m Ov
 	return m, err
 }
 
-// idleFaults returns one fault of every kind that can target a link. The link is between two
+// idleFaults returns one fault of every kind that can disturb a link. The link is between two
 // followers, so it carries no traffic.
 func idleFaults(link string) []history.PlannedFault {
 	var idle []history.PlannedFault
 	// Partitions come last, because no other fault can be injected on a cut link.
 	for _, k := range slices.Backward(nemesis.Kinds) {
-		if !slices.Contains(k.Targets, nemesis.Links) {
+		// Held traffic would keep the others from the link too, and closed connections cost nothing.
+		if !slices.Contains(k.Targets, nemesis.Links) || k.Name == "hold-traffic" || k.Name == "close-connections" {
 			continue
 		}
 		p := k.Draw(history.Rand(1, "trial/"+k.Name), []string{nemesis.Links})
