@@ -24,8 +24,7 @@ type analysis struct {
 	depends *graph       // the dependencies between transactions
 	writeOf []int32      // version -> its write in the polygraph that is being built, or nobody
 
-	phantoms bool      // it includes reads of the rows that selects missed
-	twin     *analysis // of the same history, but with the opposite phantoms; may be nil
+	twin *analysis // of the same history, but with the opposite phantoms; may be nil
 }
 
 // finding is an anomaly before it is explained.

@@ -52,8 +52,11 @@ func (a *analysis) excerpt(txn int32, c core, limit int) (places []int32) {
 	}
 	for i := range ops {
 		at := int32(first) + int32(i)
-		switch {
-		case slices.Contains(c.ops, at) || len(ops) <= limit:
+		switch _, absent := a.missedBy(ops[i]); {
+		case slices.Contains(c.ops, at):
+			places = append(places, at)
+		case absent: // a select misses many rows that do not matter
+		case len(ops) <= limit:
 			places = append(places, at)
 		case spare > 0:
 			spare--

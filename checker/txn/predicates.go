@@ -239,6 +239,14 @@ func (a *analysis) predicateOf(op microOp) (s span, ok bool) {
 	return s, ok
 }
 
+// missedBy returns the predicate of a select, if a read stands for a row that it missed.
+func (a *analysis) missedBy(op microOp) (s span, ok bool) {
+	if !a.phantoms || op.arg != noValue {
+		return s, false
+	}
+	return a.predicateOf(op)
+}
+
 // checkStray reports the rows that selects should not have returned.
 func (a *analysis) checkStray() {
 	if a.predicates == nil {
@@ -270,14 +278,14 @@ func (c Checker) checkPredicates(ctx context.Context, h history.History) (*analy
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.checkItems(ctx, p.all, p)
+	all, err := c.checkItems(ctx, p.all, p, p.absent > 0)
 	if err != nil {
 		return nil, err
 	}
-	if all.phantoms = p.absent > 0; !all.phantoms || len(all.found)+len(all.undecided) == 0 {
+	if !all.phantoms || len(all.found)+len(all.undecided) == 0 {
 		return all, nil
 	}
-	items, err := c.checkItems(ctx, p.items, p)
+	items, err := c.checkItems(ctx, p.items, p, false)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ func TestPhantoms(t *testing.T) {
 		{
 			"a row appears between two selects",
 			[]string{`[["select",[0,9],[]],["select",[0,9],[["x",1]]]]`, `[["w","x",1]]`},
-			RepeatableRead, SnapshotIsolation, `select 0..9 lacks x`,
+			RepeatableRead, SnapshotIsolation, "without finding it (a phantom)",
 		},
 		{
 			"a select finds half of a transaction",
@@ -69,7 +69,7 @@ func TestPhantoms(t *testing.T) {
 		{
 			"a select misses the transaction's own row",
 			[]string{`[["w","x",1],["select",[0,9],[]]]`, sees},
-			RepeatableRead, Serializable, "internal",
+			RepeatableRead, Serializable, `did not find "x" among the values from 0 to 9`,
 		},
 		{
 			"write skew on rows that were found is no phantom",

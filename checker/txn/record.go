@@ -18,6 +18,7 @@ type record struct {
 	// commit
 	after      []int32
 	predicates *predicates // nil if no transaction selects
+	phantoms   bool        // it includes reads of the rows that selects missed
 }
 
 // operation is the function name of transactions. Other operations are ignored.

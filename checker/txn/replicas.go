@@ -35,6 +35,7 @@ func (c Checker) checkReplicas(ctx context.Context, h history.History) verdict.R
 	}
 	c.Replicas = false
 	r := c.Check(ctx, h)
+	r.Checker = "replica-reads"
 	switch {
 	case r.Verdict != verdict.Valid:
 	case reads == 0:

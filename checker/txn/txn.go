@@ -177,11 +177,11 @@ func (c Checker) check(ctx context.Context, h history.History) (*analysis, error
 	if c.Kind == Register && hasSelects(h) {
 		return c.checkPredicates(ctx, h)
 	}
-	return c.checkItems(ctx, h, nil)
+	return c.checkItems(ctx, h, nil, false)
 }
 
 // checkItems analyzes a history of reads and writes. If some reads stand for selects, p has those.
-func (c Checker) checkItems(ctx context.Context, h history.History, p *predicates) (*analysis, error) {
+func (c Checker) checkItems(ctx context.Context, h history.History, p *predicates, phantoms bool) (*analysis, error) {
 	r, err := read(ctx, h, c.Kind)
 	if err != nil {
 		return nil, err
@@ -189,7 +189,7 @@ func (c Checker) checkItems(ctx context.Context, h history.History, p *predicate
 	if len(r.calls) == 0 {
 		return nil, errors.New("the history has no operation with the function \"txn\"")
 	}
-	r.predicates = p
+	r.predicates, r.phantoms = p, phantoms
 	return analyze(ctx, r, c)
 }
 

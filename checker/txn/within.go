@@ -159,7 +159,9 @@ func (w *within) inconsistent(at, before int32, between int) {
 	w.seen(internal, func() finding {
 		about := []int32{w.versions.of[before], w.versions.of[at]}
 		did := "written " + w.names.text(old.arg) + " to it"
-		switch {
+		switch s, missed := w.missedBy(old); {
+		case missed:
+			did = fmt.Sprintf("selected the values from %d to %d without finding it (a phantom)", s.from, s.to)
 		case !old.isWrite():
 			did = "read it as " + w.readText(old, about)
 		case w.kind == ListAppend:
@@ -168,9 +170,10 @@ func (w *within) inconsistent(at, before int32, between int) {
 		if between > 0 {
 			did += fmt.Sprintf(", with %d appends of its own in between", between)
 		}
-		return finding{
-			txns: []int32{op.txn}, key: int(op.key()), about: about,
-			text: fmt.Sprintf("T1 read %s as %s, although it had already %s.", w.names.keys[op.key()], w.readText(op, about), did),
+		saw := fmt.Sprintf("read %s as %s", w.names.keys[op.key()], w.readText(op, about))
+		if s, missed := w.missedBy(op); missed {
+			saw = fmt.Sprintf("did not find %s among the values from %d to %d", w.names.keys[op.key()], s.from, s.to)
 		}
+		return finding{txns: []int32{op.txn}, key: int(op.key()), about: about, text: fmt.Sprintf("T1 %s, although it had already %s.", saw, did)}
 	})
 }

@@ -149,11 +149,11 @@ func (a *analysis) contact(e edge) contact {
 
 // isPhantom reports whether a contact is a row that a select missed.
 func (a *analysis) isPhantom(c contact) bool {
-	if !a.phantoms || !c.kind.isRW() || c.before == nobody || a.ops[c.before].arg != noValue {
+	if !c.kind.isRW() || c.before == nobody {
 		return false
 	}
-	_, selected := a.predicateOf(a.ops[c.before])
-	return selected
+	_, missed := a.missedBy(a.ops[c.before])
+	return missed
 }
 
 // sentence says how the transactions named from and to depend on each other.

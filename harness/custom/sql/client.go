@@ -16,6 +16,7 @@ import (
 var functions = map[string]func(c *client, ctx context.Context, op history.Op) (json.RawMessage, error){
 	"read":      (*client).read,
 	"write":     (*client).write,
+	"delete":    (*client).delete,
 	"cas":       (*client).cas,
 	"add":       (*client).add,
 	"list":      (*client).list,
@@ -175,6 +176,11 @@ func valueIn(got result, key string) (json.RawMessage, error) {
 
 func (c *client) write(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	_, err := c.do(ctx, upsert, op.Key, string(op.Value))
+	return op.Value, err
+}
+
+func (c *client) delete(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	_, err := c.do(ctx, remove, op.Key)
 	return op.Value, err
 }
 

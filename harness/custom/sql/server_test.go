@@ -124,6 +124,8 @@ func testFunctions(t *testing.T, d *Driver, n harness.Node) {
 		{"cas", "x", `[3,3]`, `[3,3]`},
 		{"increment", "x", `-5`, `-5`},
 		{"read", "x", `null`, `-2`},
+		{"delete", "x", `null`, `null`},
+		{"read", "x", `null`, `null`},
 		{"list", "", `null`, `[]`},
 		{"add", "", `7`, `7`},
 		{"list", "", `null`, `[7]`},

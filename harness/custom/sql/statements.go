@@ -6,6 +6,7 @@ const (
 	setIsolation = "isolation"
 	selectValue  = "read"
 	upsert       = "write"
+	remove       = "delete"
 	update       = "cas"
 	insertNew    = "cas from null"
 	addNumber    = "increment"
@@ -33,6 +34,7 @@ var postgresStatements = map[string]string{
 	setIsolation: "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ",
 	selectValue:  "SELECT v FROM rift_values WHERE k = $1",
 	upsert:       "INSERT INTO rift_values AS t (k, v) VALUES ($1, $2) ON CONFLICT (k) DO UPDATE SET v = excluded.v",
+	remove:       "DELETE FROM rift_values WHERE k = $1",
 	update:       "UPDATE rift_values SET v = $1 WHERE k = $2 AND v = $3",
 	insertNew:    "INSERT INTO rift_values (k, v) VALUES ($1, $2) ON CONFLICT (k) DO NOTHING",
 	addNumber: "INSERT INTO rift_values AS t (k, v) VALUES ($1, $2) " +
@@ -61,6 +63,7 @@ var mysqlStatements = map[string]string{
 	setIsolation: "SET SESSION TRANSACTION ISOLATION LEVEL ",
 	selectValue:  "SELECT v FROM rift_values WHERE k = ?",
 	upsert:       "INSERT INTO rift_values (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDATE v = VALUES(v)",
+	remove:       "DELETE FROM rift_values WHERE k = ?",
 	update:       "UPDATE rift_values SET v = ? WHERE k = ? AND v = ?",
 	insertNew:    "INSERT IGNORE INTO rift_values (k, v) VALUES (?, ?)",
 	addNumber: "INSERT INTO rift_values (k, v) VALUES (?, ?) " +
