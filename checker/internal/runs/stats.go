@@ -82,7 +82,7 @@ func (Stats) Check(_ context.Context, h history.History) verdict.Result {
 	}
 	var never []string
 	for row, c := range rows {
-		if row[1] == "all" && c.ok == 0 {
+		if row[1] == "all" && c.ok == 0 && row[0] != "flood" { // a flood only adds load
 			never = append(never, row[0])
 		}
 	}

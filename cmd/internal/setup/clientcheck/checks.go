@@ -255,6 +255,8 @@ func tryDead(t *trial) error {
 	s := step{f: t.Functions[0], key: t.key()}
 	if slices.Contains(t.Functions, "write") {
 		s.f, s.value = "write", "1"
+	} else if slices.Contains(t.Functions, "change") {
+		s = step{f: "change", value: fmt.Sprintf(`{"put":{%q:"x"}}`, s.key)}
 	}
 	got, err := t.ask(t.Dead, s)
 	switch outcome := outcomeOf(got, err); {
