@@ -83,6 +83,7 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 		a.Node, a.Rule = exit.Node, "A node can restart from the files that it left behind."
 		a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
 			exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
+		c.Evidence = withoutOvercome(c.Evidence, h, exit.Node)
 		if e = c.excuseFaults(slices.Concat(c.Survives, c.Restarts)); e.why == "" && exit.Line == "" {
 			e = c.excuseTime(back.Short, 0, 0) // the kernel may have killed it
 		}
@@ -157,6 +158,51 @@ func (c Recovery) excuseFaults(promised []string) excuse {
 		}
 	}
 	return excuse{}
+}
+
+// withoutOvercome returns the evidence without the faults that cannot explain why a node does not
+// start: it and the nodes that they hit have been restarted since, and have served. Corruption may
+// go unnoticed for any number of starts, so it is never overcome.
+func withoutOvercome(evidence []history.Evidence, h history.History, node string) []history.Evidence {
+	served := lastServed(h)
+	spans := faultSpans(evidence)
+	overcome := make(map[int]bool)
+	for _, f := range spans {
+		overcome[f.id] = f.strain != corrupted && !slices.ContainsFunc(append([]string{node}, f.nodes...), func(node string) bool {
+			return served[node] <= testedBy(f, spans, node)
+		})
+	}
+	return slices.DeleteFunc(slices.Clone(evidence), func(e history.Evidence) bool { return overcome[e.Fault] })
+}
+
+// testedBy returns when a node was started with the files that a fault left behind, or Never. What
+// a failed sync has lost stays in the page cache, so the first power failure tests them anew.
+func testedBy(f faultSpan, spans []faultSpan, node string) time.Duration {
+	tested := time.Duration(history.Never)
+	for _, later := range spans {
+		switch {
+		case later.from < f.to || !later.restarts || !slices.Contains(later.nodes, node):
+		case later.kind == "power":
+			return later.to
+		default:
+			tested = min(tested, later.to)
+		}
+	}
+	return tested
+}
+
+// lastServed returns when each node's last successful operation began.
+func lastServed(h history.History) map[string]time.Duration {
+	began, served := make(map[int]time.Duration), make(map[string]time.Duration)
+	for _, op := range h {
+		switch op.Type {
+		case history.Invoke:
+			began[op.Process] = op.Time
+		case history.OK:
+			served[op.Node] = max(served[op.Node], began[op.Process])
+		}
+	}
+	return served
 }
 
 // excuseTime returns an excuse if the machine ran low on a resource, or had too little spare

@@ -73,3 +73,41 @@ func TestRecoveryQuotesTheLogsOfThoseThatAreDown(t *testing.T) {
 		t.Errorf("it quotes %q, want %q", got, want)
 	}
 }
+
+// TestAFaultExcusesOnlyUntilTheNodeRestarts has one fault a second on a node that never starts
+// after the last. The system claims to survive kills and power failures.
+func TestAFaultExcusesOnlyUntilTheNodeRestarts(t *testing.T) {
+	effects := map[string][]history.Effect{
+		"kill":       {history.EffectExit, history.EffectKill, history.EffectDown},
+		"power":      {history.EffectExit, history.EffectKill, history.EffectDown},
+		"disk-error": {history.EffectDiskError},
+		"bit-flip":   {history.EffectDamage},
+	}
+	for steps, want := range map[string]verdict.Verdict{
+		"disk-error serves power":              verdict.Unknown,
+		"disk-error power power":               verdict.Unknown,
+		"disk-error power serves power":        verdict.Invalid,
+		"disk-error kill serves kill":          verdict.Invalid,
+		"disk-error kill serves power":         verdict.Unknown,
+		"power serves disk-error serves power": verdict.Unknown,
+		"bit-flip power serves power":          verdict.Unknown,
+	} {
+		back := &history.Recovery{Down: []string{"n1"}, Exits: []history.Exit{{Node: "n1", Count: 4, Line: "corrupted"}}}
+		c := Recovery{Restarts: []string{"kill", "power"}, Phases: []history.Phase{{Recovery: back}}}
+		var h history.History
+		for i, step := range strings.Fields(steps) {
+			at := time.Duration(i) * time.Second
+			if step == "serves" {
+				h = append(h, history.Op{Type: history.Invoke, Node: "n1", Time: at}, history.Op{Type: history.OK, Node: "n1", Time: at + 1})
+				continue
+			}
+			e := history.Evidence{Fault: i + 1, Kind: step, Effects: effects[step], Step: history.StepInject, Time: at, Nodes: []string{"n1"}, Proven: true}
+			c.Evidence = append(c.Evidence, e)
+			e.Step, e.Time = history.StepHeal, at+time.Second/2
+			c.Evidence = append(c.Evidence, e)
+		}
+		if r := c.Check(t.Context(), h); r.Verdict != want {
+			t.Errorf("%s: got %v, want %v: %s", steps, r.Verdict, want, r.Summary)
+		}
+	}
+}

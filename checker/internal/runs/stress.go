@@ -72,6 +72,8 @@ func stresses(evidence []history.Evidence) (all []stress) {
 // faultSpan is a fault from the beginning of its injection to the end of its heal.
 type faultSpan struct {
 	interval
+	id       int
+	kind     string
 	nodes    []string
 	strain   strain
 	restarts bool
@@ -89,7 +91,7 @@ func faultSpans(evidence []history.Evidence) (spans []faultSpan) {
 		switch {
 		case e.Step == history.StepInject && !e.Skipped && !begun:
 			at[e.Fault] = len(spans)
-			spans = append(spans, faultSpan{interval{e.Time, history.Never}, e.Nodes, strainOf(e), restarts(e)})
+			spans = append(spans, faultSpan{interval{e.Time, history.Never}, e.Fault, e.Kind, e.Nodes, strainOf(e), restarts(e)})
 		case e.Step == history.StepHeal && begun:
 			spans[i].to = e.Time + e.Took
 			if e.Unmet {
