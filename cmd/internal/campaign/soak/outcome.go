@@ -36,6 +36,10 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 		run.Took = history.Duration(max(0, last.Sub(run.Started)))
 	}
 	run.Reason = unmadeReason(stderr, failed)
+	stopped := failed != nil && ctx.Err() != nil
+	if stopped {
+		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the soak was stopped as the run was starting"
+	}
 	if dir == "" {
 		return
 	}
@@ -46,7 +50,9 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 		report, err = judgeKilled(context.WithoutCancel(ctx), dir)
 	}
 	if err != nil {
-		run.Reason = strings.TrimSpace(run.Reason + "; cannot check its history: " + err.Error())
+		if !stopped {
+			run.Reason = strings.TrimSpace(run.Reason + "; cannot check its history: " + err.Error())
+		}
 		return
 	}
 	if exit := new(exec.ExitError); errors.As(failed, &exit) && exit.ExitCode() == exitFailed && report.Verdict != checker.Invalid {

@@ -1,9 +1,11 @@
 package soak
 
 import (
+	"context"
 	"testing"
 
 	"rift/checker"
+	"rift/reports"
 )
 
 // TestFailedAssertionsAreToldApart has two runs, in each of which another assertion failed.
@@ -21,5 +23,15 @@ func TestFailedAssertionsAreToldApart(t *testing.T) {
 		if got := alike(failed(message)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+}
+
+func TestARunThatIsStoppedAsItStartsIsInterrupted(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	s, run := &Soak{Dir: t.TempDir(), Record: &reports.Soak{}}, reports.SoakRun{}
+	stderr, err := makeRun(ctx, nil, endTime)
+	if s.note(ctx, &run, stderr, err); run.Outcome != reports.OutcomeInterrupted {
+		t.Errorf("its outcome is %s: %s", run.Outcome, run.Reason)
 	}
 }
