@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"rift/harness/gen"
@@ -293,8 +294,8 @@ func (r *run) watch(ctx context.Context) {
 	r.watcher.run(ctx)
 }
 
-// mainPhase drives clients and faults side by side for the test's time. It returns when both have
-// ended and every fault is healed.
+// mainPhase drives clients and faults side by side for the test's time, or until the replicas have
+// diverged. It returns when both have ended and every fault is healed.
 func (r *run) mainPhase(ctx context.Context) error {
 	length := time.Duration(r.Test.Time)
 	end := r.phase.begin(history.MainPhase, length)
@@ -304,6 +305,13 @@ func (r *run) mainPhase(ctx context.Context) error {
 	defer cancel()
 	r.loaded = r.record.Now()
 	until := func() time.Duration { return length + r.faults.Delay() }
+	var diverged atomic.Bool
+	load := untilEnd{g: r.Main, end: func() time.Duration {
+		if diverged.Load() {
+			return 0
+		}
+		return until()
+	}}
 	defer sched.Start(driving, func(ctx context.Context) {
 		// Operations that are pending at the end have their own timeout. This deadline is for a
 		// generator that never ends.
@@ -315,6 +323,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 	if r.Test.Recovery > 0 {
 		defer sched.Start(driving, func(ctx context.Context) { r.spare = r.watchOutages(ctx) })()
 	}
+	defer sched.Start(driving, func(ctx context.Context) { diverged.Store(r.sim == nil && r.compareRestarted(ctx)) })()
 	var err error
 	healed := sched.Go(ctx, func() {
 		_, faults := splitAtStart(r.Plan.Faults)
@@ -322,7 +331,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 			cancel() // what the clients see now is no longer due to the plan
 		}
 	})
-	r.left = r.driver.driveSince(driving, r.loaded, untilEnd{until, r.Main}, r.Test.Concurrency).(untilEnd).g
+	r.left = r.driver.driveSince(driving, r.loaded, load, r.Test.Concurrency).(untilEnd).g
 	cancel()
 	end(interruption(ctx))
 	end = r.phase.begin("heal", 0)

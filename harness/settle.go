@@ -14,7 +14,9 @@ import (
 const (
 	// settleTime applies while no node makes progress. The convergence checker reports a node that
 	// lags for this long as permanently behind.
-	settleTime    = history.CatchUpTime
+	settleTime = history.CatchUpTime
+	// sameLogTime applies instead if all have applied the same log, and so have nothing to fetch.
+	sameLogTime   = 5 * time.Second
 	maxSettleTime = 2 * time.Minute
 	hashTime      = 10 * time.Second // for one node to hash its data
 )
@@ -36,7 +38,7 @@ func (r *run) lastViews(ctx context.Context) {
 	r.recordViews(views)
 }
 
-// settle waits until all nodes are at the same revision, or have made no progress for settleTime.
+// settle waits until all nodes are at the same revision, or have made no progress for too long.
 // It returns their last views, and the first ones that were like these.
 func (r *run) settle(ctx context.Context) (since, views []history.View) {
 	const between = 50 * time.Millisecond
@@ -54,12 +56,21 @@ func (r *run) settle(ctx context.Context) (since, views []history.View) {
 		down := r.cluster.down()
 		return Level(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return slices.Contains(down, v.Node) }))
 	}
-	for !level() && r.record.Now()-since[0].Time < settleTime && sched.Sleep(ctx, between) {
+	for !level() && r.record.Now()-since[0].Time < patienceWith(views) && sched.Sleep(ctx, between) {
 		if views = look(); !noProgress(since, views) {
 			since = views
 		}
 	}
 	return since, views
+}
+
+// patienceWith returns how long nodes with these views may make no progress.
+func patienceWith(views []history.View) time.Duration {
+	counted := slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return !v.Counts() })
+	if slices.ContainsFunc(counted, func(v history.View) bool { return v.Applied == 0 || v.Applied != counted[0].Applied }) {
+		return settleTime
+	}
+	return sameLogTime
 }
 
 func (r *run) recordViews(views []history.View) {

@@ -87,3 +87,15 @@ func TestTheLastViewsWaitForWhoIsBehind(t *testing.T) {
 type runningHosts struct{ Hosts }
 
 func (runningHosts) Host(string) (nemesis.Host, bool) { return nemesis.Host{}, true }
+
+func TestNodesWithTheSameLogGetLessTime(t *testing.T) {
+	spare := history.View{State: history.NoMember}
+	for _, c := range []struct {
+		first, second uint64
+		want          time.Duration
+	}{{12, 12, sameLogTime}, {12, 11, settleTime}, {0, 0, settleTime}} {
+		if got := patienceWith([]history.View{spare, {Applied: c.first}, {Applied: c.second}}); got != c.want {
+			t.Errorf("at indexes %d and %d they get %s, want %s", c.first, c.second, got, c.want)
+		}
+	}
+}

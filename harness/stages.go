@@ -48,6 +48,7 @@ func (c *Cluster) beginRecovery(ctx context.Context, node string) {
 	c.staging.Lock()
 	defer c.staging.Unlock()
 	if c.stages[node] != history.StageStart {
+		delete(c.stages, node) // a recovery that was cut short begins anew
 		c.setStageLocked(ctx, history.StageRecovery, node)
 	}
 }

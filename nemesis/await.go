@@ -89,7 +89,7 @@ func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, e
 	trigger := t.planned.Trigger
 	f := lossyfs.Filter{
 		Stages: []string{history.StageRecovery, history.StageServing}, Path: trigger.Match, Nth: trigger.Nth,
-		Before: trigger.On == history.OnBefore || disks.FailsCall(t.planned), After: trigger.On == history.OnAfter,
+		Before: trigger.On == history.OnBefore || onlyBefore(t.planned), After: trigger.On == history.OnAfter, Stall: trigger.Stall,
 	}
 	if trigger.Stage != "" {
 		f.Stages = []string{trigger.Stage}

@@ -24,7 +24,7 @@ import (
 // The words that begin the fields of a trigger. One of eventFields names the event.
 var (
 	eventFields   = []string{history.OnBefore, history.OnAfter, "on"}
-	triggerFields = slices.Concat(eventFields, []string{"nth", "by", "to", "from", "during", "plus", "within", "latest"})
+	triggerFields = slices.Concat(eventFields, []string{"nth", "by", "to", "from", "during", "plus", "stall", "within", "latest"})
 )
 
 // namedEvents are the events that follow "on".
@@ -66,9 +66,12 @@ func (l *line) setTrigger(field, value string) (err error) {
 		if t.Stage = value; !slices.Contains(stages, value) {
 			return fault.UnknownError{Field: "during", Given: value, Allowed: stages}
 		}
-	case "plus":
+	case "plus", "stall":
+		if t.Delay > 0 {
+			return errors.New(`use only one of "plus" and "stall"`)
+		}
 		d, err := parsePositive(field, value)
-		t.Delay = history.Duration(d)
+		t.Delay, t.Stall = history.Duration(d), field == "stall"
 		return err
 	case "within", "latest":
 		if t.Within > 0 {
@@ -129,6 +132,8 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`%q needs an event, as in "after sync:*.log" or "on leader-change"`, field)
 	case t.Stage != "" && !t.AtCall():
 		return fmt.Errorf(`"during" needs a file call or a crash point, not %s`, t.On)
+	case t.Stall && !t.AtCall():
+		return fmt.Errorf(`"stall" needs a file call or a crash point, not %s; use "plus"`, t.On)
 	case t.Node != "" && !t.AtNode():
 		return fmt.Errorf(`"by" needs a file call, a crash point, a message or a log line, not %s`, t.On)
 	case slices.Contains(l.given, "to") && t.On != history.OnSend:
@@ -174,7 +179,10 @@ func triggerText(t history.Trigger) string {
 	if t.Stage != "" {
 		text += " during " + t.Stage
 	}
-	if t.Delay > 0 {
+	switch {
+	case t.Stall:
+		text += " stall " + t.Delay.String()
+	case t.Delay > 0:
 		text += " plus " + t.Delay.String()
 	}
 	switch {

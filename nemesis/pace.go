@@ -67,7 +67,7 @@ func (r *Runner) awaitTurn(ctx context.Context, f history.PlannedFault, at time.
 // force. It is called with the lock held, and releases it meanwhile.
 func (r *Runner) beginTurn(ctx context.Context, f history.PlannedFault) bool {
 	p := &r.pacing
-	if f.Trigger != nil && f.Trigger.Stage == history.StageRecovery {
+	if t := f.Trigger; t != nil && (t.Stage == history.StageRecovery || t.Stage == "" && t.On == history.OnPoint) {
 		return true // a rest would wait until its events are over
 	}
 	if Admin(f.Kind) && f.Trigger == nil {

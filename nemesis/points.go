@@ -50,9 +50,10 @@ func action(kind string, several bool) string {
 
 // When a fault settles for a frequent point, as shares of its longest wait.
 const (
-	bestFrequent = 0.6 // for the one that has been tried least
-	anyFrequent  = 0.9
-	defaultWait  = 3 * time.Second // in place of a wait without a limit
+	bestFrequent  = 0.6 // for the one that has been tried least
+	anyFrequent   = 0.9
+	afterRecovery = 0.75            // if it is meant for a recovery
+	defaultWait   = 3 * time.Second // in place of a wait without a limit
 )
 
 // How many of the rare points that have been tried a fault takes again, on average. Rare points
@@ -61,6 +62,12 @@ const (
 	fewRetries  = 0.5 // while the run keeps passing untried points
 	manyRetries = 4
 )
+
+// onlyBefore reports whether a fault needs a call that has not made its change yet. At a crash
+// point, that is also true of a stall: it tests whether the node acknowledges that change anyway.
+func onlyBefore(f history.PlannedFault) bool {
+	return disks.FailsCall(f) || f.Trigger.Stall && f.Trigger.On == history.OnPoint
+}
 
 // A chooser picks the crash points for one wait of a fault.
 type chooser struct {
@@ -78,10 +85,17 @@ func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 		list = append(list, lossyfs.Skip{Point: disks.DiskPoint(p.CrashPoint), For: d})
 	}
 	rare, frequent := c.split()
+	wait, share := cmp.Or(time.Duration(c.planned.Trigger.Within), defaultWait), bestFrequent
+	if c.planned.Trigger.Stage != history.StageServing && c.recovers() && r.IntN(4) > 0 {
+		return c.deepInRecovery(r, slices.Concat(rare, frequent), time.Duration(afterRecovery*float64(wait)))
+	}
 	retries, sum := c.retries(rare), 0.0
 	rare = slices.DeleteFunc(rare, func(p history.PointCount) bool { return p.Tries() == 0 })
 	// Points that faults have just hit must not hide those after them, which are not known yet.
 	retries = min(retries, float64(len(rare))/4)
+	if c.planned.Trigger.Stall { // acknowledgements depend on the frequent points
+		retries = 0
+	}
 	for _, p := range rare {
 		sum += c.weight(p)
 	}
@@ -92,12 +106,48 @@ func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 	}
 	r.Shuffle(len(frequent), func(i, j int) { frequent[i], frequent[j] = frequent[j], frequent[i] })
 	slices.SortStableFunc(frequent, func(a, b history.PointCount) int { return cmp.Compare(c.weight(b), c.weight(a)) })
-	wait, share := cmp.Or(time.Duration(c.planned.Trigger.Within), defaultWait), bestFrequent
 	for _, p := range frequent {
 		skip(p, time.Duration(share*float64(wait)))
 		share = anyFrequent
 	}
 	return list
+}
+
+// recovers reports whether the fault can hit a recovery, and the points of one are known.
+func (c chooser) recovers() bool {
+	return !c.planned.Trigger.AtStart() && slices.ContainsFunc(c.all, func(p history.PointCount) bool { return p.Stage == history.StageRecovery })
+}
+
+// deepInRecovery returns skips that leave one call of a recovery. A node passes the same few points
+// again and again while it opens its files, replays its log and catches up, so their first
+// occurrences test only the beginning. This prefers the busiest points, and their later
+// occurrences. Other stages are skipped for a time.
+func (c chooser) deepInRecovery(r *rand.Rand, points history.CrashPoints, others time.Duration) (list []lossyfs.Skip) {
+	sum := 0
+	for _, p := range points {
+		sum += perRecovery(p) * perRecovery(p)
+	}
+	left := r.IntN(max(1, sum))
+	for _, p := range points {
+		s, calls := lossyfs.Skip{Point: disks.DiskPoint(p.CrashPoint), For: math.MaxInt64}, perRecovery(p)
+		switch {
+		case 0 <= left && left < calls*calls:
+			s.For, s.Calls = 0, max(r.IntN(calls), r.IntN(calls))
+		case p.Stage != history.StageRecovery:
+			s.For = others
+		}
+		list, left = append(list, s), left-calls*calls
+	}
+	return list
+}
+
+// perRecovery returns how often a node passes a point in one recovery. Until the run has seen one
+// to its end, that is an estimate.
+func perRecovery(p history.PointCount) int {
+	if p.Stage != history.StageRecovery {
+		return 0
+	}
+	return cmp.Or(p.Most, p.Count/max(1, p.Seconds))
 }
 
 // split returns the known points that the fault can hit. No point of a start or recovery is
@@ -110,7 +160,7 @@ func (c chooser) split() (rare, frequent history.CrashPoints) {
 	for _, p := range c.all {
 		switch stage := c.planned.Trigger.Stage; {
 		case p.Stage != stage && (stage != "" || p.Stage == history.StageStart):
-		case p.When == history.OnAfter && disks.FailsCall(c.planned):
+		case p.When == history.OnAfter && onlyBefore(c.planned):
 		case p.Stage != history.StageServing || lossyfs.Rare(p.Seconds, most):
 			rare = append(rare, p)
 		default:

@@ -20,6 +20,7 @@ at 1s on log:"saved \\d+" latest 1s power one for 1s
 at 2s on fault:power pause one for 1s
 at 3s on crash-point disk-error one op=call for 1s
 at 4s after any disk-error one nth=2 for 1s
+at 5s before sync stall 80ms kill one for 1s
 at 5s on send:"a vote" nth 2 by n1 to n2 hold-traffic one mode=message for 1s
 at 6s on receive:0x00ff from clients kill leader for 1s
 `
@@ -61,6 +62,8 @@ func TestAWrongTriggerNamesItsLine(t *testing.T) {
 		"on election kill":                          `invalid event "election"`,
 		"on leader-change:n1 kill":                  "takes no pattern",
 		"before sync after sync kill":               "one event",
+		"after sync plus 1s stall 1s kill":          "only one of",
+		"on leader-change stall 1s kill":            `"stall" needs a file call`,
 		"nth 2 kill":                                `"nth" needs an event`,
 		"after sync nth 0 kill":                     "invalid nth",
 		"after sync by leader kill":                 "must be one node",
@@ -132,6 +135,52 @@ func TestASeriesOfPointsIsSweptToItsEnd(t *testing.T) {
 	}
 }
 
+func TestACrashFallsDeepIntoARecovery(t *testing.T) {
+	point := func(path, stage string, most int) history.PointCount {
+		return history.PointCount{
+			CrashPoint: history.CrashPoint{When: history.OnBefore, Call: "write", Path: path, Stage: stage},
+			Seconds:    1, Most: most, Tried: map[string]int{"kill": 1},
+		}
+	}
+	known := history.CrashPoints{point("lock", history.StageRecovery, 1), point("db", history.StageRecovery, 100), point("db", history.StageServing, 0)}
+	p := history.PlannedFault{Kind: "kill", Target: One, Trigger: &history.Trigger{On: history.OnPoint, Within: history.Duration(time.Second)}}
+	r, late := history.Rand(1, "test"), 0
+	for range 400 {
+		for _, s := range (chooser{p, "kill", known, known}).skips(r) {
+			switch {
+			case s.Calls == 0:
+			case s.Path != "db" || s.Stage != history.StageRecovery || s.For != 0 || s.Calls >= 100:
+				t.Fatalf("it skips %+v", s)
+			case s.Calls >= 50:
+				late++
+			}
+		}
+	}
+	if late < 180 || late > 270 {
+		t.Errorf("%d of 400 crashes are in the second half of the recovery, want about 225", late)
+	}
+}
+
+func TestALagLastsAboutHalfOfTheRun(t *testing.T) {
+	choices, err := ParseChoices([]string{Lag})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range int64(20) {
+		for _, plan := range [][]history.PlannedFault{Swarm(seed, time.Minute, choices), Schedule(seed, time.Minute, choices)} {
+			if _, err := Expand(Text(plan), seed, time.Minute); err != nil || len(plan) != 2 {
+				t.Fatalf("seed %d: %v in\n%s", seed, err, Text(plan))
+			}
+			if last := plan[1]; time.Duration(last.For) < 15*time.Second || time.Duration(last.At+last.For) > 56*time.Second {
+				t.Errorf("seed %d: the last is %s", seed, last)
+			}
+		}
+	}
+	if Fit([]history.PlannedFault{{Kind: Lag, Target: One}}, Setting{Test: history.Test{Nodes: 2}}) == nil {
+		t.Error("it fits two nodes")
+	}
+}
+
 func TestSwarmsSweepCrashPoints(t *testing.T) {
 	choices, err := ParseChoices([]string{"kill", "partition", CrashPoints})
 	if err != nil {
@@ -150,7 +199,7 @@ func TestSwarmsSweepCrashPoints(t *testing.T) {
 			}
 		}
 	}
-	if len(seen) != 3 || seen["kill start"] == 0 || seen["kill recovery"] == 0 || seen["kill serving"] < 100 {
+	if len(seen) != 4 || seen["kill "] == 0 || seen["kill start"] == 0 || seen["kill recovery"] == 0 || seen["kill serving"] < 100 {
 		t.Errorf("the swarms have %v, want only kills, in every stage", seen)
 	}
 	fitting := func(own bool) bool {

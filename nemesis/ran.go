@@ -117,6 +117,9 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 			const short = 8 // a longer burst of calls may be shorter next time
 			lead, t.Nth = event.Lead, min(event.Nth, short+(event.Nth-short)/2)
 		}
+		if p.Stage == history.StageRecovery && !event.Nearest { // the wait must begin before the restart
+			lead, t.Nth = event.Lead+replayWait, event.Nth
+		}
 	}
 	if t.AtMessage() {
 		t.Peer, lead = event.Peer, event.Lead

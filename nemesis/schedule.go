@@ -58,8 +58,9 @@ func Schedule(seed int64, length time.Duration, choices []Choice) []history.Plan
 }
 
 // drawContinual fills the main phase with the faults of continual kinds, one right after the other.
-// It returns them, and the other choices.
+// It returns them and those of Lag, and the other choices.
 func drawContinual(seed int64, length time.Duration, choices []Choice) (plan []history.PlannedFault, others []Choice) {
+	plan, choices = drawLag(seed, length, choices)
 	for _, c := range choices {
 		if !c.Kind.Continual {
 			others = append(others, c)

@@ -26,14 +26,17 @@ var crashPoints = Kind{
 	},
 }
 
-// findChoice is like Find, and also knows CrashPoints.
+// findChoice is like Find, and also knows CrashPoints and Lag.
 func findChoice(name string) (Kind, error) {
-	if name == CrashPoints {
+	switch name {
+	case CrashPoints:
 		return crashPoints, nil
+	case Lag:
+		return lag, nil
 	}
 	kind, err := Find(name)
 	if unknown, ok := err.(UnknownError); ok {
-		unknown.Allowed = append(unknown.Allowed, CrashPoints)
+		unknown.Allowed = append(unknown.Allowed, CrashPoints, Lag)
 		err = unknown
 	}
 	return kind, err
@@ -43,6 +46,7 @@ func findChoice(name string) (Kind, error) {
 type sweep struct {
 	kinds   []string // picked at random, so they may repeat
 	targets []string
+	catchUp bool // every crash hits one node, and is followed by many relapses
 }
 
 // takeSweep separates CrashPoints from the other choices. The sweep is nil if it is not among them.
@@ -61,7 +65,7 @@ func takeSweep(choices []Choice) (s *sweep, others []Choice) {
 	if len(kinds) == 0 {
 		kinds = all
 	}
-	return &sweep{kinds, choices[at].Targets}, others
+	return &sweep{kinds: kinds, targets: choices[at].Targets}, others
 }
 
 // some returns the sweep with a few of its kinds. Most runs should have no disk error, after which
@@ -71,37 +75,82 @@ func (s sweep) some(r *rand.Rand) sweep {
 	for i := range kinds {
 		kinds[i] = s.kinds[r.IntN(len(s.kinds))]
 	}
-	return sweep{kinds, s.targets}
+	s.kinds = kinds
+	return s
 }
 
-// The waits of a sweep.
+// crashes returns the sweep with only those of its kinds that make a node restart.
+func (s sweep) crashes() sweep {
+	s.kinds = slices.DeleteFunc(slices.Clone(s.kinds), func(kind string) bool { return !exclusive(history.PlannedFault{Kind: kind}) })
+	return s
+}
+
+// focused returns the sweep for a run without other faults. Two in five concentrate on a node that
+// catches up while the others serve: it works at full speed then, unlike at any other time.
+func (s sweep) focused(r *rand.Rand) sweep {
+	crashes := s.crashes()
+	if r.IntN(5) >= 2 || len(crashes.kinds) == 0 || !slices.Contains(s.targets, One) {
+		return s.some(r)
+	}
+	return sweep{crashes.kinds, []string{One}, true}
+}
+
+// The times of a sweep.
 var (
-	servingWait  = fault.Span{Min: time.Second, Max: 3 * time.Second}
+	servingWait  = fault.Span{Min: 800 * time.Millisecond, Max: 2 * time.Second}
+	relapseWait  = fault.Span{Min: 2500 * time.Millisecond, Max: 3500 * time.Millisecond}
 	recoveryWait = fault.Span{Min: 4 * time.Second, Max: 8 * time.Second}
+	// how long a node is down before a relapse, so that it has much to catch up on
+	absence = fault.Span{Min: 700 * time.Millisecond, Max: 2 * time.Second}
 )
 
 // draw generates the faults of a sweep. A fault that fires early is followed by the next within
 // about gap, so that one is waiting nearly all the time.
 func (s sweep) draw(r *rand.Rand, length, gap time.Duration) (plan []history.PlannedFault) {
+	// Only a crash leads to a recovery, and only a crash is sure to test one.
+	crashes := s.crashes()
 	last := length - length/8
 	for at := min(time.Second, length/8); at < last; at += fault.Between(r, gap/2, 3*gap/2) {
-		plan = append(plan, s.fault(r, history.StageServing, at, servingWait.Draw(r)))
+		series := []history.PlannedFault{s.fault(r, history.StageServing, at, servingWait.Draw(r))}
+		switch {
+		case s.catchUp:
+			series = crashes.relapses(r, series[0], 3+r.IntN(4))
+		case exclusive(series[0]) && r.IntN(4) == 0:
+			series = crashes.relapses(r, series[0], 1+r.IntN(3))
+		}
+		for _, f := range series[:len(series)-1] {
+			at += time.Duration(f.For)
+		}
+		plan = append(plan, series...)
 	}
-	// Only a crash leads to a recovery, and only a crash is sure to test one.
-	s.kinds = slices.DeleteFunc(slices.Clone(s.kinds), func(kind string) bool { return !exclusive(history.PlannedFault{Kind: kind}) })
-	if len(s.kinds) == 0 {
+	if len(crashes.kinds) == 0 {
 		return plan
 	}
-	if r.IntN(2) == 0 {
+	if r.IntN(4) == 0 && !s.catchUp { // these are waiting before the node starts, and for longer
 		for at := fault.Between(r, 0, length/4); at < last; {
-			f := s.fault(r, history.StageRecovery, at, recoveryWait.Draw(r))
+			f := crashes.fault(r, history.StageRecovery, at, recoveryWait.Draw(r))
 			plan, at = append(plan, f), at+time.Duration(f.Trigger.Within)
 		}
 	}
 	if r.IntN(4) == 0 {
-		plan = append(plan, s.fault(r, history.StageStart, 0, 0))
+		plan = append(plan, crashes.fault(r, history.StageStart, 0, 0))
 	}
 	return plan
+}
+
+// relapses returns a crash, and n more that each wait for the recovery from the one before. If
+// that passes without their point, they take one of a serving node.
+func (s sweep) relapses(r *rand.Rand, crash history.PlannedFault, n int) []history.PlannedFault {
+	series := []history.PlannedFault{crash}
+	for i := range n {
+		if crash.Target != All { // otherwise there is nothing to miss
+			series[i].For = absence.Draw(r)
+		}
+		f := s.fault(r, "", time.Duration(crash.At), relapseWait.Draw(r))
+		f.Lane, f.Target = crash.Lane, crash.Target
+		series = append(series, f)
+	}
+	return series
 }
 
 // fault generates one fault that waits for a crash point.
@@ -111,33 +160,37 @@ func (s sweep) fault(r *rand.Rand, stage string, at time.Duration, within histor
 	f.Kind, f.Lane, f.At, f.Seed = kind.Name, "points-"+stage, history.Duration(at), int64(r.Uint64()>>12)
 	f.Trigger = &history.Trigger{On: history.OnPoint, Stage: stage, Within: within}
 	if !kind.Exclusive {
+		f.Lane = "points-calls" // crashes need not wait for it
 		f.Args, f.For = disks.OneCall(kind.Name), history.Duration(fault.LogUniform(r, 100*time.Millisecond, 3*time.Second))
 		return f
 	}
-	f.For = history.Duration(fault.LogUniform(r, 100*time.Millisecond, time.Second))
-	if r.IntN(3) == 0 { // the node's other threads get ahead of the blocked one
-		f.Trigger.Delay = history.Duration(fault.LogUniform(r, 5*time.Millisecond, 300*time.Millisecond))
+	f.For = history.Duration(fault.LogUniform(r, 50*time.Millisecond, 500*time.Millisecond))
+	switch n := r.IntN(4); { // the node's other threads get ahead of the blocked one
+	case n == 0:
+		f.Trigger.Delay = history.Duration(fault.LogUniform(r, 2*time.Millisecond, 200*time.Millisecond))
+	case n > 1 && stage == history.StageServing:
+		f.Trigger.Delay, f.Trigger.Stall = history.Duration(fault.LogUniform(r, 50*time.Millisecond, 250*time.Millisecond)), true
 	}
 	return f
 }
 
 // The usual time between the faults of a sweep, alone and beside other faults.
 const (
-	denseSweep  = 1800 * time.Millisecond
+	denseSweep  = 1200 * time.Millisecond
 	sparseSweep = 4 * time.Second
 )
 
 // swarm is Swarm with crash points. Half of all seeds concentrate on them: they have no other
-// faults, apart from what [WithAdmin] adds. A quarter mix them with other faults, and a quarter
-// have none.
+// faults, apart from what [WithAdmin] adds. If there are other choices, a quarter mix them with
+// those, and a quarter have none.
 func (s sweep) swarm(seed int64, length time.Duration, others []Choice) []history.PlannedFault {
 	r := history.Rand(seed, "nemesis/points")
 	switch n := r.IntN(4); {
 	case n == 0 && len(others) > 0:
 		return Swarm(seed, length, others)
-	case n == 1:
+	case n == 1 && len(others) > 0:
 		return numbered(append(Swarm(seed, length, others), s.some(r).draw(r, length, sparseSweep)...))
 	}
 	plan, _ := drawContinual(seed, length, others)
-	return numbered(append(plan, s.some(r).draw(r, length, denseSweep)...))
+	return numbered(append(plan, s.focused(r).draw(r, length, denseSweep)...))
 }

@@ -81,14 +81,26 @@ func Text(plan []history.PlannedFault) string {
 	return b.String()
 }
 
+// RepeatedText is like [Text] for faults of the main phase, each of which is repeated.
+func RepeatedText(plan []history.PlannedFault, every time.Duration, times int) string {
+	var b strings.Builder
+	for _, f := range plan {
+		fmt.Fprintln(&b, repeatedLine(f, fmt.Sprintf("every %s times %d ", every, times)))
+	}
+	return b.String()
+}
+
 // faultLine writes a fault as a line of a plan.
-func faultLine(f history.PlannedFault) string {
+func faultLine(f history.PlannedFault) string { return repeatedLine(f, "") }
+
+// repeatedLine is faultLine with fields that follow the time.
+func repeatedLine(f history.PlannedFault, repeat string) string {
 	var b strings.Builder
 	if f.Lane != f.Kind {
 		fmt.Fprintf(&b, "lane %s ", f.Lane)
 	}
 	if !f.Trigger.AtStart() {
-		fmt.Fprintf(&b, "at %s ", f.At)
+		fmt.Fprintf(&b, "at %s %s", f.At, repeat)
 	}
 	if f.Trigger != nil {
 		fmt.Fprintf(&b, "%s ", triggerText(*f.Trigger))

@@ -116,8 +116,11 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	}
 	o.unblock()
 	when := o.Text
-	if delay := t.planned.Trigger.Delay; delay > 0 {
-		when += ", plus " + delay.String()
+	switch trigger := t.planned.Trigger; {
+	case trigger.Stall:
+		when += ", with its disk stalled for " + trigger.Delay.String()
+	case trigger.Delay > 0:
+		when += ", plus " + trigger.Delay.String()
 	}
 	switch {
 	case o.Passed && o.message != nil:

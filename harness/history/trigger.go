@@ -46,6 +46,8 @@ type Trigger struct {
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
 	// the time from the event to the injection, during which a file call or message stays blocked
 	Delay Duration `json:"delay,omitempty"`
+	// during Delay, the node's other file calls are blocked too
+	Stall bool `json:"stall,omitempty"`
 	// the longest wait; 0 means until the phase ends
 	Within Duration `json:"within,omitempty"`
 	// after Within, the fault is injected without its event
@@ -66,6 +68,10 @@ func (t *Trigger) AtNode() bool { return t.AtCall() || t.AtMessage() || t != nil
 // AtStart reports whether the trigger waits in the first start, and so before the main phase. It is
 // false for nil.
 func (t *Trigger) AtStart() bool { return t != nil && t.Stage == StageStart }
+
+// Aimed reports whether a fault is meant for its event, rather than for a time at which that event
+// happened to occur. It is false for nil.
+func (t *Trigger) Aimed() bool { return t != nil && (!t.Anyway || t.Stage == StageRecovery) }
 
 // callVerbs names the file calls in sentences.
 var callVerbs = map[string]string{
@@ -141,7 +147,7 @@ type Event struct {
 	// the node passes the point much less often than its most frequent one
 	Rare bool `json:"rare,omitempty"`
 	// a wait that had begun this many nanoseconds before the event would have ended at the point's
-	// Nth occurrence, with time to spare
+	// Nth occurrence, with time to spare; in a recovery, both count from the restart
 	Lead time.Duration `json:"lead,omitempty"`
 	Nth  int           `json:"nth,omitempty"`
 	// the call or message was let go before the fault had taken effect, which took too long
@@ -168,6 +174,9 @@ type PointCount struct {
 	Count int `json:"count"` // over all nodes
 	// in how many different seconds it was passed, summed over all nodes
 	Seconds int `json:"seconds"`
+	// Most is the most calls of one node in one completed recovery or start. It describes only the
+	// run in progress, and is not stored.
+	Most int `json:"-"`
 	// how many faults waited for it and took effect, by kind: "kill", or "kill all" if the fault
 	// hit several nodes at once
 	Tried map[string]int `json:"tried,omitempty"`
@@ -204,6 +213,7 @@ func (c CrashPoints) Merge(other CrashPoints) CrashPoints {
 		}
 		sum[i].Count += p.Count
 		sum[i].Seconds += p.Seconds
+		sum[i].Most = max(sum[i].Most, p.Most)
 		for kind, tries := range p.Tried {
 			if sum[i].Tried == nil {
 				sum[i].Tried = make(map[string]int)

@@ -68,3 +68,30 @@ func TestATriggerWaitsBeforeItsCauseBegins(t *testing.T) {
 		t.Error("the search changed the original's trigger")
 	}
 }
+
+// TestShrinkKeepsRounds has a store that breaks only the fourth time that it is killed at one event
+// of a recovery, after it has been down for two seconds.
+func TestShrinkKeepsRounds(t *testing.T) {
+	const second = history.Duration(time.Second)
+	crash := func(at history.Duration, stage string, nth int) history.PlannedFault {
+		return history.PlannedFault{Kind: "kill", At: at, For: second, Trigger: &history.Trigger{On: history.OnBefore, Stage: stage, Nth: nth, Within: second}}
+	}
+	c := shrink.Case{Time: time.Minute, Nodes: 1, Clients: 40, Faults: []history.PlannedFault{
+		crash(second, history.StageServing, 1), crash(9*second, history.StageServing, 1),
+		crash(9*second, history.StageRecovery, 5), crash(9*second, history.StageRecovery, 70), crash(15*second, history.StageServing, 1),
+	}}
+	search := shrink.Search{Seeds: 1, Repeat: 30 * time.Second, Try: func(_ context.Context, c shrink.Case) (shrink.Found, error) {
+		hits, down := 0, history.Duration(0)
+		for _, f := range c.AllFaults() {
+			if f.Trigger != nil && f.Trigger.Nth == 70 && down >= 2*second && time.Duration(f.At) < c.Time {
+				hits++
+			}
+			down = f.For
+		}
+		return shrink.Found{Fails: hits >= 4}, nil
+	}}
+	got, err := search.Smallest(t.Context(), shrink.Found{Fails: true}, c)
+	if err != nil || len(got.Faults) != 2 || got.Rounds < 4 || got.Clients != 40 || got.Time > 30*time.Second {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

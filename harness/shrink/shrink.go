@@ -30,6 +30,10 @@ type Case struct {
 	Nodes   int
 	Clients int
 	Seed    int64
+	// If Rounds is above 1, the faults are injected that many times, Period apart. See
+	// [Case.Repeated] and [Search.Repeat].
+	Rounds int
+	Period time.Duration
 }
 
 // Found is the result of running a case.
@@ -54,6 +58,9 @@ type Search struct {
 	// this much of each pause, and of the main phase after the violation, so that the case also
 	// reproduces on a busy machine.
 	Late time.Duration
+	// Repeat, if not 0, makes the search repeat faults that wait for events, for about this long.
+	// Try must then run all of a case's rounds.
+	Repeat time.Duration
 	// Tell is called after each step with the smallest case so far and the number of runs that it
 	// took. It may be nil.
 	Tell func(step string, c Case, runs int)
@@ -95,7 +102,12 @@ func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Resu
 		return Result{Runs: h.runs}, cmp.Or(h.err, ErrNotReproduced)
 	}
 	h.tell("window around the violation")
-	h.shrink()
+	if h.best.Rounds > 0 {
+		h.shrinkRounds()
+	}
+	if h.best.Rounds == 0 {
+		h.shrink()
+	}
 	return Result{Case: h.best, Runs: h.runs, Minimal: h.err == nil}, h.serious()
 }
 
@@ -162,7 +174,7 @@ func (h *shrinker) under(c Case, seeds int) bool {
 			return false
 		}
 		// so close to the end, the next run might miss it
-		tooLate := c.Time < h.best.Time && a.found.Witness+h.Late > c.Time
+		tooLate := c.Rounds == 0 && c.Time < h.best.Time && a.found.Witness+h.Late > c.Time
 		if a.found.Fails && !tooLate {
 			c.Seed += int64(i)
 			h.best, h.found, h.accepted = c, a.found, true

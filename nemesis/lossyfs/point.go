@@ -35,6 +35,7 @@ type Point struct {
 type PointCount struct {
 	Point
 	Count, Seconds int
+	Most           int // the most calls in one stay in its stage, among the stays that led to another
 }
 
 // Rare reports whether a point that was passed in some seconds is rare, given the seconds of the
@@ -52,6 +53,9 @@ type Passage struct {
 	// set early enough to allow for different timing in another run.
 	Lead time.Duration
 	Nth  int
+	// It was call number InStage at its point since SetStage, which was Since before it.
+	InStage int
+	Since   time.Duration
 }
 
 var (
@@ -87,12 +91,15 @@ type Filter struct {
 	Skip []Skip
 	// Fail makes the call fail with EIO at once, instead of blocking. It needs Before.
 	Fail bool
+	// Stall blocks all further calls on the disk for as long as the one that was caught.
+	Stall bool
 }
 
 // A Skip makes a trap ignore a point for some time after it was set.
 type Skip struct {
 	Point
-	For time.Duration
+	For   time.Duration
+	Calls int // it also ignores this many calls there after each SetStage
 }
 
 // Outcome says what became of the call that a trap has caught.

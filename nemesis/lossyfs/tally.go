@@ -25,6 +25,7 @@ const (
 type points struct {
 	mu      sync.Mutex
 	stage   string          // "": calls are not watched
+	entered time.Time       // when the stage was set
 	own     map[uint32]bool // whether a calling thread belongs to this process
 	tallies map[Point]*tally
 	most    int // seconds of the most frequent point
@@ -39,6 +40,7 @@ type tally struct {
 	burst          time.Time     // when the current burst began
 	quiet          time.Duration // before it
 	inBurst        int
+	inStage, most  int // see Passage.InStage and PointCount.Most
 }
 
 // passed is a call at a point, with the point's tally as of then.
@@ -46,15 +48,22 @@ type passed struct {
 	point    Point
 	file, to string
 	tally    tally
+	since    time.Duration // the stage was set
 }
 
 // SetStage names what the programs on the disk are doing from now on, such as "recovery". The disk
 // counts points, and traps catch calls, only while the name is not empty. Calls of the process that
-// serves the mount never count.
+// serves the mount never count. Setting the same name again begins the stage anew.
 func (f *FS) SetStage(stage string) {
 	f.points.mu.Lock()
 	defer f.points.mu.Unlock()
-	f.points.stage = stage
+	for _, t := range f.points.tallies {
+		if stage != f.points.stage {
+			t.most = max(t.most, t.inStage)
+		}
+		t.inStage = 0
+	}
+	f.points.stage, f.points.entered = stage, time.Now()
 	clear(f.points.own)
 }
 
@@ -64,7 +73,7 @@ func (f *FS) Points() []PointCount {
 	defer f.points.mu.Unlock()
 	var all []PointCount
 	for point, t := range f.points.tallies {
-		all = append(all, PointCount{point, t.count, t.seconds})
+		all = append(all, PointCount{point, t.count, t.seconds, t.most})
 	}
 	return all
 }
@@ -83,6 +92,7 @@ func (f *FS) Last() Passage {
 func (p *points) describe(c passed) Passage {
 	t := c.tally
 	passage := Passage{Point: c.point, File: c.file, To: c.to, Ago: time.Since(t.last), Rare: Rare(t.seconds, p.most), Nth: 1}
+	passage.InStage, passage.Since = t.inStage, c.since
 	if age := t.last.Sub(t.burst); age < maxBurst {
 		passage.Rare = passage.Rare || t.count == t.inBurst
 		passage.Lead, passage.Nth = age+min(t.quiet/2, maxSpare), t.inBurst
@@ -113,7 +123,14 @@ func (p *points) watches(thread uint32) bool {
 func (p *points) pass(c *fileCall, after bool, unmounted <-chan struct{}) fuse.Status {
 	p.mu.Lock()
 	sprung := slices.ContainsFunc(p.traps, (*Trap).sprung)
+	var stalled <-chan struct{}
+	if at := slices.IndexFunc(p.traps, (*Trap).stalls); at >= 0 {
+		stalled = p.traps[at].over
+	}
 	p.mu.Unlock()
+	if stalled != nil && !after {
+		<-stalled // that ends with the mount, at the latest
+	}
 	// A thread that is killed during one request may still send the next, as from a write-back to
 	// the sync that follows it.
 	if sprung && !after && c.caller != 0 && killed(c.caller) {
@@ -142,7 +159,7 @@ func (p *points) count(c *fileCall, after bool) *Trap {
 	}
 	t.add(now)
 	p.most = max(p.most, t.seconds)
-	p.last = passed{point, c.file, c.to, *t}
+	p.last = passed{point, c.file, c.to, *t, now.Sub(p.entered)}
 	for _, trap := range p.traps {
 		if (counted || len(trap.skip) == 0) && trap.catches(c, p.last) {
 			return trap
@@ -159,5 +176,5 @@ func (t *tally) add(now time.Time) {
 	if quiet := now.Sub(t.last); quiet >= burstGap {
 		t.burst, t.quiet, t.inBurst = now, quiet, 0
 	}
-	t.count, t.inBurst, t.last = t.count+1, t.inBurst+1, now
+	t.count, t.inBurst, t.inStage, t.last = t.count+1, t.inBurst+1, t.inStage+1, now
 }

@@ -15,7 +15,7 @@ import (
 type Trap struct {
 	points   *points
 	filter   Filter
-	skip     map[Point]time.Duration
+	skip     map[Point]Skip
 	set      time.Time
 	caught   chan struct{} // closed when it catches a call
 	released chan struct{} // closed by Release
@@ -33,11 +33,11 @@ type Trap struct {
 // traps match a call, the earliest catches it.
 func (f *FS) SetTrap(filter Filter) *Trap {
 	t := &Trap{
-		points: &f.points, filter: filter, skip: make(map[Point]time.Duration), set: time.Now(), fail: filter.Fail,
+		points: &f.points, filter: filter, skip: make(map[Point]Skip), set: time.Now(), fail: filter.Fail,
 		caught: make(chan struct{}), released: make(chan struct{}), over: make(chan struct{}),
 	}
 	for _, s := range filter.Skip {
-		t.skip[s.Point] = s.For
+		t.skip[s.Point] = s
 	}
 	f.points.mu.Lock()
 	defer f.points.mu.Unlock()
@@ -98,6 +98,10 @@ func (p *points) clear() {
 // sprung reports whether the trap has caught a call. The points are locked.
 func (t *Trap) sprung() bool { return t.outcome.Caught }
 
+// stalls reports whether other calls must wait until the trap's own continues. The points are
+// locked.
+func (t *Trap) stalls() bool { return t.filter.Stall && t.sprung() }
+
 // catches reports whether the trap catches a call, which must then call hold. The points are
 // locked.
 func (t *Trap) catches(c *fileCall, at passed) bool {
@@ -105,7 +109,9 @@ func (t *Trap) catches(c *fileCall, at passed) bool {
 	switch {
 	case t.sprung(), f.Call != "" && f.Call != c.name, f.Before && at.point.After, f.After && !at.point.After:
 		return false
-	case !slices.Contains(f.Stages, at.point.Stage), at.tally.last.Sub(t.set) < t.skip[at.point]:
+	case !slices.Contains(f.Stages, at.point.Stage):
+		return false
+	case at.tally.last.Sub(t.set) < t.skip[at.point].For, at.tally.inStage <= t.skip[at.point].Calls:
 		return false
 	case f.Path != "" && !matchesFile(f.Path, c.file, c.general) && (c.to == "" || !matchesFile(f.Path, c.to, c.toGeneral)):
 		return false

@@ -104,8 +104,39 @@ func TestATrapFailsOrDelaysOneCall(t *testing.T) {
 	}
 }
 
+func TestAStallBlocksOtherCalls(t *testing.T) {
+	f, trap := trapped(t, Filter{Before: true, Call: CallSync, Path: "*.tmp", Stall: true})
+	first := start(t, "replace", f.at(""))
+	await(t, trap)
+	second := start(t, "appends", f.at("other"), "1")
+	time.Sleep(200 * time.Millisecond) // nothing must happen, so there is no event to wait for
+	if _, err := os.Stat(f.live("other")); err == nil {
+		t.Error("a file was created during the stall")
+	}
+	trap.Release(false)
+	first.expect(t, "done")
+	second.expect(t, "done")
+}
+
+func TestCallsAreCountedFromTheStartOfAStage(t *testing.T) {
+	sync := Point{false, CallSync, "log", testStage}
+	f, trap := trapped(t, Filter{Before: true, Call: CallSync, Skip: []Skip{{Point: sync, Calls: 4}}})
+	start(t, "appends", f.at("log"), "3").expect(t, "done")
+	f.SetStage(testStage)
+	c := start(t, "appends", f.at("log"), "6")
+	if p := await(t, trap); p.InStage != 5 {
+		t.Errorf("caught %+v, want the fifth call", p)
+	}
+	trap.Release(false)
+	c.expect(t, "done")
+	f.SetStage("next")
+	if all := f.Points(); !slices.ContainsFunc(all, func(p PointCount) bool { return p.Point == sync && p.Count == 9 && p.Most == 6 }) {
+		t.Errorf("the points are %+v", all)
+	}
+}
+
 func TestATrapCountsAndSkips(t *testing.T) {
-	skipped := Skip{Point{false, CallSync, "log", testStage}, time.Hour}
+	skipped := Skip{Point: Point{false, CallSync, "log", testStage}, For: time.Hour}
 	f, trap := trapped(t, Filter{Before: true, Nth: 4, Skip: []Skip{skipped}})
 	start(t, "appends", f.at("log"), "9")
 	if p := await(t, trap); p.Call != CallWrite || p.Nth != 3 || p.Lead < maxSpare { // the first call creates the file

@@ -59,3 +59,18 @@ func TestEvidenceOfTriggers(t *testing.T) {
 		}
 	}
 }
+
+func TestASweepNeedNotReachEveryKind(t *testing.T) {
+	point := &history.Trigger{On: history.OnPoint}
+	e := Evidence{Swarm: true, Plan: history.Plan{Faults: []history.PlannedFault{{ID: 1, Kind: "kill", Trigger: point}, {ID: 2, Kind: "power", Trigger: point}}}}
+	if r := e.Check(t.Context(), steady(500)); r.Verdict != verdict.Unknown {
+		t.Errorf("without any fault: got %s: %s", r.Verdict, r.Summary)
+	}
+	e.Evidence = []history.Evidence{
+		{Fault: 1, Kind: "kill", Step: history.StepInject, Time: 100 * time.Millisecond, Proven: true},
+		{Fault: 1, Kind: "kill", Step: history.StepHeal, Time: 200 * time.Millisecond, Proven: true},
+	}
+	if r := e.Check(t.Context(), steady(500)); r.Verdict != verdict.Valid {
+		t.Errorf("got %s: %s", r.Verdict, r.Summary)
+	}
+}

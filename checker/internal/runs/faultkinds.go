@@ -71,8 +71,9 @@ func (k faultKind) lostNothing() bool { return k.proven > 0 && k.harmless == k.p
 func (k faultKind) hitNothing() bool { return k.skipped+k.unmet == k.planned }
 
 // onlyWaited reports whether every fault of the kind that got its turn waited in vain for an event.
+// In a sweep, which has more faults than a slow system leaves time for, none may have got one.
 func (k faultKind) onlyWaited() bool {
-	return k.unfired > 0 && k.unfired == k.proven+k.skipped+k.failed
+	return (k.unfired > 0 || k.picked) && k.unfired == k.proven+k.skipped+k.failed
 }
 
 // neverInForce reports whether no fault of the kind was injected and then had no visible effect.

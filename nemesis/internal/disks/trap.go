@@ -61,7 +61,7 @@ func Points(c fault.Cluster, nodes []string) (all history.CrashPoints) {
 		counts, _ := readPoints.Get(disk)
 		var points history.CrashPoints
 		for _, p := range counts {
-			points = append(points, history.PointCount{CrashPoint: crashPoint(p.Point), Count: p.Count, Seconds: p.Seconds})
+			points = append(points, history.PointCount{CrashPoint: crashPoint(p.Point), Count: p.Count, Seconds: p.Seconds, Most: p.Most})
 		}
 		all = all.Merge(points)
 	}
@@ -102,6 +102,9 @@ func eventOf(node string, p lossyfs.Passage, now time.Duration) history.Event {
 		file += " to " + p.To
 	} else if file == "." {
 		file = "the data directory"
+	}
+	if p.Stage == history.StageRecovery { // calls are counted from the restart
+		p.Lead, p.Nth = p.Since, p.InStage
 	}
 	return history.Event{
 		Text: history.Trigger{On: point.When, Call: p.Call, Match: file, Node: node, Stage: p.Stage}.String(),

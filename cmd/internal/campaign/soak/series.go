@@ -13,8 +13,8 @@ import (
 )
 
 // Generation is the generation of new soaks. Generation 0 has no crash points, and varies only the
-// snapshot options.
-const Generation = 1
+// snapshot options. Generation 1 picks every run independently; see turn for what 2 adds.
+const Generation = 2
 
 // RecordFlag is the hidden flag of rift run that names the directory of the run's soak. The run
 // prefers the crash points that the soak has not tried yet.
@@ -36,13 +36,10 @@ type Series struct {
 	Given func(flag string) bool
 }
 
-// Run returns run number n, from 1, which depends only on the soak's seed and n. Each workload
-// occurs once per round.
+// Run returns run number n, from 1, which depends only on the soak's seed and n.
 func (s Series) Run(n int) (Run, error) {
-	o := s.Options
-	round, place := (n-1)/len(s.Workloads), (n-1)%len(s.Workloads)
-	order := history.Rand(s.Options.Seed, fmt.Sprintf("soak/round/%d", round)).Perm(len(s.Workloads))
-	o.Workload = s.Workloads[order[place]]
+	o, turn := s.Options, s.turn(n)
+	o.Workload = turn.workload()
 	o.Seed = int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
 	o.Swarm = true
 	o.Model = ModelOf(o.Workload, o.Model)
@@ -58,9 +55,12 @@ func (s Series) Run(n int) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	if s.Generation == 0 {
+	switch {
+	case s.Generation == 0:
 		o.Set = runspec.DrawSet(o.Seed, system, o.Set)
-	} else {
+	case s.explores():
+		o = turn.vary(o, system)
+	default:
 		o = o.Vary(s.Given, s.Cluster == history.Simulated)
 	}
 	spec, err := runspec.New(o)

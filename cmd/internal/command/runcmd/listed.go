@@ -69,7 +69,9 @@ func sections() []section {
 	}
 	sweep := entry{name: nemesis.CrashPoints, doc: "Sweeps the store's crash points with kills, power failures, and failed and blocked calls."}
 	sweep.add("targets", nemesis.One, nemesis.All)
-	all[1].entries = append(all[1].entries, sweep)
+	lag := entry{name: nemesis.Lag, doc: "Isolates or pauses one node for about half of the time, so that it falls far behind."}
+	lag.add("targets", nemesis.One)
+	all[1].entries = append(all[1].entries, sweep, lag)
 	for _, make := range system.All {
 		s := make("")
 		all[2].entries = append(all[2].entries, aboutSystem(s))

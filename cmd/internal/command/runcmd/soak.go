@@ -96,7 +96,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.DurationVarP(&o.time, "time", "t", 0, "stop starting new runs after this long")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
-	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase")
+	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, many runs on real nodes take only 20s")
 	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: docker, local, ssh, kubernetes, auto, or sim for the simulation")
 	command.HostsFlag(c, &o.hosts)
 	command.NamespaceFlags(c, &o.namespace)
@@ -165,7 +165,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 			return usage.Errorf("--model-arg %s applies to none of the workloads: %s", name, strings.Join(o.workloads, ", "))
 		}
 	}
-	for number := range len(o.workloads) {
+	for number := range o.series().Round() {
 		if _, err := o.series().Run(number + 1); err != nil {
 			return err
 		}

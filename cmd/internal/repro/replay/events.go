@@ -9,6 +9,7 @@ import (
 
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
+	"rift/harness/shrink"
 	"rift/nemesis"
 	"rift/reports/store"
 )
@@ -20,7 +21,8 @@ import (
 func ByEvents(run *history.Run) ([]history.PlannedFault, error) {
 	start, _ := store.MainPhase(run)
 	var faults []history.PlannedFault
-	earliest := make(map[string]history.Duration) // by lane
+	earliest := make(map[string]history.Duration)     // by lane
+	previous := make(map[string]history.PlannedFault) // by lane
 	for _, planned := range runspec.PlannedFaults(run) {
 		line := nemesis.Ran([]history.PlannedFault{planned}, run.Evidence, start)
 		ran, err := nemesis.Expand(line, run.Test.Seed, Length(run))
@@ -28,13 +30,20 @@ func ByEvents(run *history.Run) ([]history.PlannedFault, error) {
 			return nil, fmt.Errorf("%s: read the recorded faults: %w", run.Dir, err)
 		}
 		for _, f := range ran { // none, if it was not injected
-			f.Seed = planned.Seed
+			f.ID, f.Seed = planned.ID, planned.Seed
 			if !f.Trigger.AtStart() { // keep the lane in order
 				f.At = max(f.At, earliest[f.Lane])
 				if earliest[f.Lane] = f.At; f.Trigger == nil {
 					earliest[f.Lane] += f.For
 				}
 			}
+			// A fault in the recovery from the one before it waits as soon as that is healed. A crash
+			// comes even if this recovery is shorter, since the next fault may wait for another.
+			if since, ok := inRecoveryFrom(f.ID, previous[f.Lane].ID, run.Evidence); ok {
+				f.At, f.Trigger.Within = previous[f.Lane].At, history.Duration((2*since + time.Second).Truncate(time.Millisecond))
+				f.Trigger.Anyway = crashes(f)
+			}
+			previous[f.Lane] = f
 			if strings.Contains(planned.Target, nemesis.Leader) && !nearEvent(planned.ID, run.Evidence) {
 				f.Target, f.Args = planned.Target, planned.Args
 				if f.Trigger != nil {
@@ -52,6 +61,49 @@ func ByEvents(run *history.Run) ([]history.PlannedFault, error) {
 		faults[i].ID = i + 1
 	}
 	return faults, nil
+}
+
+// inRecoveryFrom returns how long after a restart a fault's event occurred, if that restart was the
+// heal of another fault.
+func inRecoveryFrom(id, other int, evidence []history.Evidence) (since time.Duration, ok bool) {
+	step := func(id int, step string) (e history.Evidence) {
+		if at := slices.IndexFunc(evidence, func(e history.Evidence) bool { return e.Fault == id && e.Step == step }); at >= 0 {
+			e = evidence[at]
+		}
+		return e
+	}
+	event, heal := step(id, history.StepInject).Event, step(other, history.StepHeal)
+	if event == nil || event.Nearest || event.Point.Stage != history.StageRecovery || !slices.Contains(heal.Nodes, event.Node) {
+		return 0, false
+	}
+	const slack = 100 * time.Millisecond
+	return event.Lead, event.Time-event.Lead <= heal.Time+heal.Took+slack
+}
+
+func crashes(f history.PlannedFault) bool {
+	kind, err := nemesis.Find(f.Kind)
+	return err == nil && slices.Contains(kind.Effects, history.EffectKill)
+}
+
+// How much longer than its run a replay may be. One that looks for diverged replicas can afford
+// more, since it ends as soon as it has found them.
+const (
+	maxEncore         = 40 * time.Second
+	maxDivergedEncore = 160 * time.Second
+)
+
+// inRounds repeats the faults of a run, if one of them was meant for an event. Hitting the event
+// again does not always do the same harm.
+func inRounds(faults []history.PlannedFault, run *history.Run) shrink.Case {
+	length := Length(run)
+	c := shrink.Case{Faults: faults, Time: length}
+	if !slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Trigger.Aimed() }) {
+		return c
+	}
+	if Diverged(run) > 0 {
+		return c.Repeated(length + min(8*length, maxDivergedEncore))
+	}
+	return c.Repeated(length + min(2*length, maxEncore))
 }
 
 // Length returns how long a main phase must be for a run's faults at their recorded times. That is
@@ -92,4 +144,21 @@ func unfired(run *history.Run) (n int) {
 		}
 	}
 	return n
+}
+
+// Diverged returns the time in the main phase at which two nodes first reported different
+// states for one revision, or 0 if they did not.
+func Diverged(run *history.Run) time.Duration {
+	start, end := store.MainPhase(run)
+	hashes := make(map[uint64]string)
+	for _, v := range run.Views {
+		if v.StateHash == "" || v.Group != "" || v.Time <= start || v.Time >= end {
+			continue
+		}
+		if other, seen := hashes[v.Revision]; seen && other != v.StateHash {
+			return v.Time - start
+		}
+		hashes[v.Revision] = v.StateHash
+	}
+	return 0
 }

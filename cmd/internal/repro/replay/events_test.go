@@ -7,6 +7,7 @@ import (
 
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
+	"rift/nemesis"
 )
 
 // TestByEvents has two pauses of the leader. The second is active when a trigger fires on its node.
@@ -55,5 +56,33 @@ func TestByEvents(t *testing.T) {
 		if f.Target != want || (f.Trigger != nil) != (f.Seed == 13) {
 			t.Errorf("the fault with seed %d is %v; want the target %s", f.Seed, f, want)
 		}
+	}
+}
+
+// TestARelapseFollowsItsCrash has a kill at the 40th write of the recovery from another.
+func TestARelapseFollowsItsCrash(t *testing.T) {
+	const second = history.Duration(time.Second)
+	run := &history.Run{Test: history.Test{Time: 10 * second}, Phases: []history.Phase{{Name: history.MainPhase, End: 10 * time.Second}}}
+	for i, event := range []history.Event{
+		{Time: 4 * time.Second, Point: history.CrashPoint{Stage: history.StageServing}},
+		{Time: 5500 * time.Millisecond, Point: history.CrashPoint{Stage: history.StageRecovery}, Lead: 500 * time.Millisecond, Nth: 40},
+	} {
+		event.Node, event.Point.When, event.Point.Call, event.Point.Path = "n2", history.OnBefore, "write", "db"
+		run.Plan.Faults = append(run.Plan.Faults,
+			history.PlannedFault{ID: i + 1, Lane: "kill", Kind: "kill", Target: "one", For: second, Trigger: &history.Trigger{On: history.OnPoint}})
+		run.Evidence = append(run.Evidence,
+			history.Evidence{Fault: i + 1, Kind: "kill", Step: history.StepInject, Time: event.Time, Nodes: []string{"n2"}, Proven: true, Event: &event},
+			history.Evidence{Fault: i + 1, Kind: "kill", Step: history.StepHeal, Time: event.Time + time.Second, Nodes: []string{"n2"}, Proven: true})
+	}
+	faults, err := ByEvents(run)
+	const want = `at 4s before write:db by n2 during serving within 3s kill n2 for 1s
+at 4s before write:db nth 40 by n2 during recovery latest 2s kill n2 for 1s
+`
+	if got := nemesis.Text(faults); err != nil || got != want {
+		t.Fatalf("got %v and\n%s", err, got)
+	}
+	c := inRounds(faults, run)
+	if all := c.AllFaults(); c.Rounds < 4 || len(all) != 2*c.Rounds || c.Time > 30*time.Second || time.Duration(all[len(all)-1].At) >= c.Time {
+		t.Errorf("the replay is %+v", c)
 	}
 }

@@ -128,17 +128,19 @@ func withFaults(s runspec.Spec, run *history.Run, as string) (runspec.Spec, erro
 			s.Recorded = runspec.PlannedFaults(run)
 			return s, err
 		}
-		s, err = withPlan(s, run, nemesis.Text(faults))
+		c := inRounds(faults, run)
+		faults = c.AllFaults()
+		s, err = withPlan(s, run, nemesis.Text(faults), c.Time)
 		s.Recorded = faults // the text lacks their seeds
 		return s, err
 	}
-	return withPlan(s, run, runspec.RanPlan(run))
+	return withPlan(s, run, runspec.RanPlan(run), Length(run))
 }
 
 // withPlan returns the spec of a run whose faults are replaced by a plan with their recorded times.
-func withPlan(s runspec.Spec, run *history.Run, plan string) (runspec.Spec, error) {
+func withPlan(s runspec.Spec, run *history.Run, plan string, length time.Duration) (runspec.Spec, error) {
 	t := run.Test
-	t.Nemesis, t.Swarm, t.Plan, t.Time = nil, false, plan, history.Duration(Length(run))
+	t.Nemesis, t.Swarm, t.Plan, t.Time = nil, false, plan, history.Duration(length)
 	return runspec.FromTest(t, s.Program)
 }
 

@@ -23,6 +23,16 @@ const NodesBudget = 10 * time.Minute
 // starting another cluster.
 const maxLate = time.Second
 
+// repeatTime returns for how long a candidate repeats faults that wait for events. A run ends as
+// soon as its replicas have diverged, so those candidates may be longer.
+func (s *Shrinker) repeatTime() time.Duration {
+	length := min(20*time.Second, replay.Length(s.run))
+	if replay.Diverged(s.run) > 0 {
+		return 2 * length
+	}
+	return length
+}
+
 // OnNodes shrinks a run by repeated trials on the same kind of cluster, and keeps the smallest run.
 // The operations remain those that the workload generates from the seed. The verdict is that of
 // replaying the smallest run. If the context is cancelled, the smallest run so far is kept, but not
@@ -41,7 +51,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	trials := s.Runner.Quiet()
 	trials.Store = t.dir
 	s.showed = func(c shrink.Case, made judge.Outcome) { t.showed = append(t.showed, trial{c, made}) }
-	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate}, func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
+	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
 		return s.tryOften(ctx, trials, candidate)
 	}, planned, ran)
 	if err != nil {

@@ -61,6 +61,10 @@ func describe(c shrink.Case) string {
 	if c.Ops != nil {
 		ops = plural.Count(len(c.Ops), "operation")
 	}
-	return fmt.Sprintf("%s, %s, %s, %s, %s", plural.Count(len(c.Faults), "fault"), ops, plural.Count(c.Clients, "client"), plural.Count(c.Nodes, "node"),
+	faults := plural.Count(len(c.Faults), "fault")
+	if c.Rounds > 1 {
+		faults += fmt.Sprintf(" in %d rounds", c.Rounds)
+	}
+	return fmt.Sprintf("%s, %s, %s, %s, %s", faults, ops, plural.Count(c.Clients, "client"), plural.Count(c.Nodes, "node"),
 		c.Time.Round(time.Millisecond))
 }

@@ -109,6 +109,9 @@ func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
 	t := s.run.Test
 	t.Name = "shrunk"
 	t.Nemesis, t.Swarm, t.Plan = nil, false, nemesis.Text(c.Faults)
+	if c.Rounds > 1 {
+		t.Plan = nemesis.RepeatedText(c.Faults, c.Period, c.Rounds)
+	}
 	t.Ops, t.Time, t.Nodes, t.Concurrency, t.Seed = c.Ops, history.Duration(c.Time), c.Nodes, c.Clients, c.Seed
 	return runspec.FromTest(t, s.spec.Program)
 }
@@ -161,6 +164,9 @@ func evidence(run *history.Run, r checker.Report, v history.Violation) (first sh
 				first = found
 			}
 		}
+	}
+	if run.Test.Cluster != history.Simulated { // a crash may lose a write long after it began
+		first.Witness = max(first.Witness, replay.Diverged(run))
 	}
 	first.Fails = true
 	return first

@@ -2,6 +2,7 @@ package runspec
 
 import (
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"time"
@@ -76,6 +77,40 @@ func VarySet(seed int64, s harness.System, set map[string]string, simulated bool
 	return varied
 }
 
+// Sizes returns the cluster sizes that may be picked for a system: those that it states, and that
+// of the options.
+func (o Options) Sizes(s harness.System) systemfile.Values {
+	sizes := slices.Clone(variationsOf(s).Vary.Nodes)
+	if own := strconv.Itoa(o.Nodes); !slices.Contains(sizes, own) {
+		sizes = append(sizes, own)
+	}
+	return sizes
+}
+
+// Resized returns the options with another number of nodes, unless the faults or the workload need
+// more.
+func (o Options) Resized(nodes string) Options {
+	resized := o
+	resized.Nodes, _ = strconv.Atoi(nodes) // New rejects 0
+	if _, err := New(resized); err != nil {
+		return o
+	}
+	return resized
+}
+
+// crowd is a number of clients that makes a store work in large batches, and is still below the
+// usual limits on connections.
+var crowd = systemfile.Values{"32..56"}
+
+// Crowded returns the options with many clients, unless the system states how many it takes, or
+// each is a process.
+func (o Options) Crowded(s harness.System, r *rand.Rand) Options {
+	if variationsOf(s).Vary.Clients == nil && fileOf(s).Client.Command == nil {
+		o.Concurrency = crowd.Pick(r)
+	}
+	return o
+}
+
 // Vary returns the options with random settings for their seed, of the system and of Rift itself.
 // It keeps those whose flags were given. The picks are ordinary options, so [Args] states them all.
 // [New] reports any error in the result.
@@ -95,11 +130,7 @@ func (o Options) Vary(given func(flag string) bool, simulated bool) Options {
 	// The values below are valid: the system file's reader has checked them.
 	o.Set = VarySet(o.Seed, s, o.Set, simulated)
 	if value, ok := picked("nodes", from.Nodes, nil); ok {
-		resized := o
-		resized.Nodes, _ = strconv.Atoi(value)
-		if _, err := New(resized); err == nil { // the faults or the workload may need more nodes
-			o = resized
-		}
+		o = o.Resized(value)
 	}
 	if _, ok := picked("spares", systemfile.Values{"1"}, nil); ok && o.Nodes > 1 && o.Nodes < harness.TraitsOf(s).MaxNodes && o.Nodes < MaxNodes &&
 		slices.Contains(harness.Abilities(s), nemesis.AbilityReplace) {
