@@ -25,12 +25,12 @@ const (
 var leases = Workload{
 	Name:  "leases",
 	Doc:   "grants, renews and revokes leases, mixed with plain writes to the same keys; a key ends exactly with its lease",
-	Needs: []string{"change", "scan", "grant"}, Optional: []string{"renew", "revoke", "open-watch", "read-watches", "compact"},
+	Needs: []string{"change", "scan", "grant"}, Optional: []string{"renew", "revoke", "open-watch", "read-watches", "compact", "flood"},
 	Options: []history.Option{largestValue},
 	Main: func(p Params) gen.Generator {
 		m := mixOf(p)
 		// Enough keys must be left alone until their leases end.
-		m.flood, m.fresh, m.deletes = 0, max(m.fresh, 30), m.deletes/3
+		m.fresh, m.deletes = max(m.fresh, 30), m.deletes/3
 		return withWatchers(p, m, lessor{writer: writer{mix: m}, renews: p.has("renew"), revokes: p.has("revoke")})
 	},
 	Final: func(Params, []string, int) gen.Generator {
