@@ -22,8 +22,8 @@ const (
 	refusalTime = 3 * time.Second
 	// lapseTime is the same for a node that has served, and may have exited since.
 	lapseTime = 15 * time.Second
-	// A read that fails after hangTime was not refused. Its node gets finalOpTime, to show whether it
-	// hangs for longer than the system may take to recover.
+	// A read that fails after hangTime was not refused. Its node gets finalOpTime, to show whether
+	// it hangs for longer than the system may take to recover.
 	hangTime = 2 * time.Second
 	// A read that failed is repeated after a delay that doubles each time, so that a few attempts
 	// outlast an election.

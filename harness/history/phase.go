@@ -30,8 +30,8 @@ type Phase struct {
 	EndedEarly bool `json:"ended_early,omitempty"`
 	// in the quiesce phase: how the cluster recovered
 	Recovery *Recovery `json:"recovery,omitempty"`
-	// times, at least SpareInterval apart, at which a request had been waiting for that long although
-	// no fault was active, all nodes were running, and the machine had spare CPU time
+	// times, at least SpareInterval apart, at which a request had been waiting for that long
+	// although no fault was active, all nodes were running, and the machine had spare CPU time
 	Spare []time.Duration `json:"spare,omitempty"`
 }
 

@@ -100,6 +100,7 @@ func TestReadRoles(t *testing.T) {
 		{Name: "mode", Default: "off", Allowed: []string{"off", "on"}},
 		{Name: "size", Default: "3"},
 		{Name: "isolation", Allowed: isolations, Doc: "the isolation level of transactions"},
+		{Name: "access", Allowed: accesses, Doc: "how transactions find their rows; by default the seed picks"},
 	}; !reflect.DeepEqual(f.Options, want) {
 		t.Errorf("got %+v", f.Options)
 	}

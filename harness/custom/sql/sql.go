@@ -110,7 +110,7 @@ func (d *Driver) Open(_ context.Context, n harness.Node, t history.Test) (harnes
 	}
 	c := &client{driver: d, node: n, session: session, layout: layoutOf(t)}
 	if d.Route == routeLeader {
-		// A PostgreSQL replica refuses serializable transactions. Its strongest level is a snapshot.
+		// A PostgreSQL replica refuses serializable transactions, but has snapshots.
 		snapshots := append(slices.Clone(session), d.statements[setIsolation]+"REPEATABLE READ")
 		c.replica = &client{driver: d, node: n, session: snapshots, layout: c.layout, stays: true}
 	}

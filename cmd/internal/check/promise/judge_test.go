@@ -45,7 +45,7 @@ func TestForeignHistories(t *testing.T) {
 		{"broadcast", "0 broadcast 1 ok 1; 1 read nil ok [1_1]; 1 read nil ok [1_1]", checker.Invalid, "1 element was duplicated: 1."},
 		{"g-set", "0 add 1 ok 1; 1 read nil ok [1_2]; 1 read nil ok [1_2]", checker.Invalid, "1 element was unexpected: 2."},
 		{"bank", "0 read nil ok [5_5];" + transfer + "0 read nil ok [4_5]", checker.Invalid, "9 instead of 10"},
-		{"bank", "0 read nil ok [[0_5]_[1_5]]; 0 transfer [0_1_1] ok [0_1_1]; 0 read nil ok [[1_6]_[0_4]]", checker.Valid, "always 10"},
+		{"bank", "0 read nil ok [[0_5]_[1_5]]; 0 transfer [0_1_1] ok [0_1_1]; 0 read nil ok [[1_6]_[0_4]]", checker.Valid, "initial total, 10"},
 	} {
 		path, dir := filepath.Join(t.TempDir(), "history.edn"), t.TempDir()
 		if err := os.WriteFile(path, []byte(edn(c.ops)), 0o600); err != nil {
