@@ -323,7 +323,9 @@ func (r *run) mainPhase(ctx context.Context) error {
 	if r.Test.Recovery > 0 {
 		defer sched.Start(driving, func(ctx context.Context) { r.spare = r.watchOutages(ctx) })()
 	}
-	defer sched.Start(driving, func(ctx context.Context) { diverged.Store(r.sim == nil && r.compareRestarted(ctx)) })()
+	if r.sim == nil {
+		defer sched.Start(driving, func(ctx context.Context) { diverged.Store(r.compareRestarted(ctx)) })()
+	}
 	var err error
 	healed := sched.Go(ctx, func() {
 		_, faults := splitAtStart(r.Plan.Faults)

@@ -115,7 +115,8 @@ func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 
 // recovers reports whether the fault can hit a recovery, and the points of one are known.
 func (c chooser) recovers() bool {
-	return !c.planned.Trigger.AtStart() && slices.ContainsFunc(c.all, func(p history.PointCount) bool { return p.Stage == history.StageRecovery })
+	inRecovery := func(p history.PointCount) bool { return p.Stage == history.StageRecovery }
+	return !c.planned.Trigger.AtStart() && slices.ContainsFunc(c.all, inRecovery)
 }
 
 // deepInRecovery returns skips that leave one call of a recovery. A node passes the same few points

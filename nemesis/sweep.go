@@ -138,8 +138,8 @@ func (s sweep) draw(r *rand.Rand, length, gap time.Duration) (plan []history.Pla
 	return plan
 }
 
-// relapses returns a crash, and n more that each wait for the recovery from the one before. If
-// that passes without their point, they take one of a serving node.
+// relapses returns a crash, and n more that each wait for the recovery from the one before. If that
+// passes without their point, they take one of a serving node.
 func (s sweep) relapses(r *rand.Rand, crash history.PlannedFault, n int) []history.PlannedFault {
 	series := []history.PlannedFault{crash}
 	for i := range n {

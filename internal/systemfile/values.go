@@ -73,7 +73,7 @@ func kinds() (all []string) {
 
 // reservedNames returns the names that an admin operation cannot have.
 func reservedNames() []string {
-	return append(kinds(), strings.Fields("crash-point none at lane every times for before after on nth by to from during plus within latest")...)
+	return append(kinds(), strings.Fields("crash-point lag none at lane every times for before after on nth by to from during plus stall within latest")...)
 }
 
 func workloadNames() (all []string) {
