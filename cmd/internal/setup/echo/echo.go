@@ -45,8 +45,8 @@ func serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// KeepWriting repeatedly creates, syncs and reads files in dir until ctx is done. It ignores
-// errors, since disk faults are meant to cause them.
+// KeepWriting repeatedly creates, syncs and reads files in dir, and extends a log there, until ctx
+// is done. It ignores errors, since disk faults are meant to cause them.
 func KeepWriting(ctx context.Context, dir string) {
 	const (
 		files = 10
@@ -58,12 +58,24 @@ func KeepWriting(ctx context.Context, dir string) {
 	for i := 0; ; i++ {
 		path := filepath.Join(dir, fmt.Sprint("file", i%files))
 		_ = writeAndRead(path, bytes.Repeat([]byte{byte(i)}, size)) // see above
+		_ = writeRecord(filepath.Join(dir, "log"), i)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// writeRecord writes the ith record of a circular log.
+func writeRecord(path string, i int) error {
+	const records, size = 1000, 64
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(fmt.Appendf(nil, "%*d\n", size-1, i), int64(i%records*size))
+	return errors.Join(err, f.Close())
 }
 
 // writeAndRead replaces a file, and reads it back.
