@@ -46,7 +46,8 @@ type cursor struct {
 	delivered map[place]timeline.Span
 	// the highest revisions that events, and progress notifications, have had so far
 	event, progress mark
-	marks           []mark // each message that went further than all before it
+	// each value that these two have had
+	eventMarks, progressMarks []mark
 }
 
 // A mark is a revision that a watch has reached, with the operation that showed it.
@@ -70,11 +71,12 @@ func (c *cursor) receive(m message) {
 	for _, it := range m.Events {
 		c.receiveEvent(entryOf(it, m.Span), earlier)
 	}
+	if c.event != earlier {
+		c.eventMarks = append(c.eventMarks, c.event)
+	}
 	if m.Progress > c.progress.revision {
 		c.progress = mark{m.Span, m.Progress}
-	}
-	if reached := max(c.event.revision, c.progress.revision); len(c.marks) == 0 || reached > c.marks[len(c.marks)-1].revision {
-		c.marks = append(c.marks, mark{m.Span, reached})
+		c.progressMarks = append(c.progressMarks, c.progress)
 	}
 	// A store need not remember the progress that it has announced.
 	if needed := max(c.watch.start, c.event.revision+1); m.Compacted > 0 && m.Compacted <= needed {
@@ -109,27 +111,27 @@ func (c *cursor) receiveEvent(e *entry, earlier mark) {
 
 // findMissed reports the entries that the watch went past without ever delivering them.
 func (c *cursor) findMissed() {
-	marks := c.marks
 	first := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].revision >= c.watch.start })
 	for _, e := range c.entries[first:] {
-		for len(marks) > 0 && marks[0].revision < e.revision {
-			marks = marks[1:]
-		}
-		if len(marks) == 0 {
+		if e.revision > max(c.event.revision, c.progress.revision) {
 			return
 		}
-		if !c.watch.Wants(e.key, e.value == deleted) {
+		if _, ok := c.delivered[e.place]; ok || !c.watch.Wants(e.key, e.value == deleted) {
 			continue
 		}
-		if _, ok := c.delivered[e.place]; ok {
-			continue
-		}
-		if m := marks[0]; e.revision <= c.event.revision {
+		if e.revision <= c.event.revision {
+			m := reaching(c.eventMarks, e.revision)
 			c.report(missedEvent, e.key, proof(c.watch.opened, e.shown, m.Span),
 				"%s never delivered %s, although it continued to revision %d.", c.name(m.Span), e, m.revision)
 		} else {
-			c.report(earlyProgress, e.key, proof(e.shown, c.watch.opened, m.Span),
+			m := reaching(c.progressMarks, e.revision)
+			c.report(earlyProgress, e.key, proof(c.watch.opened, e.shown, m.Span),
 				"%s announced progress up to revision %d, but had not delivered %s.", c.name(m.Span), m.revision, e)
 		}
 	}
+}
+
+// reaching returns the first mark at or after a revision. There must be one.
+func reaching(marks []mark, revision uint64) mark {
+	return marks[sort.Search(len(marks), func(i int) bool { return marks[i].revision >= revision })]
 }
