@@ -73,7 +73,7 @@ func (s *store) apply(step step) stepResult {
 		s.revisions[step.Key] = s.revision
 	}
 	value, found := s.values[step.Key]
-	return stepResult{value, found, s.revisions[step.Key]}
+	return stepResult{Value: value, Found: found, Revision: s.revisions[step.Key]}
 }
 
 // TestTransactions carries operations out one after the other, in one request and in two.
