@@ -12,7 +12,7 @@ import (
 
 // Membership is a system whose members can be changed while it runs. An error that wraps
 // [ErrDidNotHappen] means that the change definitely did not happen. A system with
-// [nemesis.AbilityRefuseRemoval] also wraps [nemesis.ErrRejected] when it refuses an unsafe removal.
+// [nemesis.AbilityRefuseRemoval] also wraps [nemesis.ErrRejected] if it refuses a removal.
 type Membership interface {
 	// Members returns the committed configuration. It leaves each member's Node empty; the harness
 	// fills it in.

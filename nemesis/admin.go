@@ -33,7 +33,7 @@ const (
 	// AbilityRefuseRemoval means that the system refuses to remove a voter if the live ones that
 	// remain would be no majority. The error then wraps [ErrRejected].
 	AbilityRefuseRemoval = members.AbilityRefuseRemoval
-	// AbilityChecksums means that a node detects damage to its files, and never serves damaged data.
+	// AbilityChecksums means that a node detects damage to its files, and never serves it.
 	AbilityChecksums = disks.AbilityChecksums
 )
 

@@ -243,7 +243,7 @@ func (f *hold) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, err
 	}
 	f.stop()
 	began := time.Now()
-	// If that fails, the tables have lost their owner; packetFault.Heal verifies that they are gone.
+	// If that fails, the tables have lost their owner. The heal verifies that they are gone.
 	_ = f.release(seeClients(c))
 	applied := time.Since(began)
 	e, err := f.packetFault.Heal(ctx, c)

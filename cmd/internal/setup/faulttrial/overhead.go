@@ -58,7 +58,7 @@ func idleFaults(link string) []history.PlannedFault {
 	var idle []history.PlannedFault
 	// Partitions come last, because no other fault can be injected on a cut link.
 	for _, k := range slices.Backward(nemesis.Kinds) {
-		// Held traffic would keep the others from the link too, and closed connections cost nothing.
+		// Held traffic would block the link too, and closed connections cost nothing.
 		if !slices.Contains(k.Targets, nemesis.Links) || k.Name == "hold-traffic" || k.Name == "close-connections" {
 			continue
 		}
