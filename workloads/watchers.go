@@ -45,8 +45,12 @@ type watcher struct {
 // Next implements gen.Generator.
 func (w watcher) Next(c gen.Context) (gen.Step, gen.Generator) {
 	r, spell := randomAt(w.stream, w.i), w.spell(c.Time)
+	rarity := 2 * w.watches
+	if spell%2 == 0 { // a watch is most fragile when it starts beside a compaction
+		rarity = w.watches / 2
+	}
 	for n := range w.watches {
-		if n%lifespans == oneSpell && spell != w.current || n%lifespans == briefly && r.IntN(2*w.watches) == 0 {
+		if n%lifespans == oneSpell && spell != w.current || n%lifespans == briefly && r.IntN(rarity+1) == 0 {
 			w.open &^= 1 << n
 		}
 	}

@@ -9,6 +9,7 @@ package changes
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"rift/checker/internal/breach"
@@ -49,9 +50,9 @@ const (
 	wrongVersion    = "wrong-version"
 )
 
-var guarantees = append(append([]breach.Guarantee{
+var guarantees = slices.Concat([]breach.Guarantee{
 	{Kind: damagedValue, Rule: "A value is returned exactly as it was written."},
-}, breach.SoundReads...), []breach.Guarantee{
+}, breach.SoundReads, []breach.Guarantee{
 	{Kind: movedChange, Rule: "A change has a single revision, the same for all of its keys and in every response."},
 	{Kind: sharedRevision, Rule: "Different changes have different revisions."},
 	{Kind: repeatedEvent, Rule: "A watch never delivers an event twice."},
@@ -68,7 +69,7 @@ var guarantees = append(append([]breach.Guarantee{
 	{Kind: strayKey, Rule: "A scan returns each key once and in order, within its range, limit and revision."},
 	{Kind: revisionBack, Rule: "Once a client has seen a revision, later changes get higher ones, and later scans see no lower one."},
 	{Kind: wrongVersion, Rule: "A key's version is the number of puts since it was last created."},
-}...)
+})
 
 // check is the state of one check.
 type check struct {
@@ -77,7 +78,6 @@ type check struct {
 	log
 	found      *breach.List
 	leaseEnded bool // a key was seen to vanish with its lease
-
 }
 
 // Check implements Checker.
