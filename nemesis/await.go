@@ -98,8 +98,15 @@ func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, e
 		f.Call = trigger.Call
 	}
 	if trigger.On == history.OnPoint {
-		run, several := t.Points(t.Cluster.Nodes()), t.planned.Target == All && len(nodes) > 1
-		f.Skip = chooser{t.planned, action(t.planned.Kind, several), run, t.Known.Merge(run)}.skips(t.random)
+		members, hit, known := t.Cluster.Nodes(), 1, t.Known
+		if t.planned.Target == All {
+			hit = len(nodes)
+		}
+		if len(members) > 1 {
+			known = withPeers(known)
+		}
+		run := t.Points(members)
+		chooser{t.planned, action(t.planned.Kind, hit, len(members)), run, known.Merge(run)}.choose(t.random, &f)
 	}
 	traps, err := disks.SetTraps(ctx, t.Cluster, nodes, f)
 	if err != nil {

@@ -3,9 +3,11 @@ package nemesis
 import (
 	"cmp"
 	"context"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -41,11 +43,27 @@ func (t *tries) try(p history.CrashPoint, action string) {
 }
 
 // action returns the key of a fault in [history.PointCount.Tried].
-func action(kind string, several bool) string {
-	if several {
+func action(kind string, hit, nodes int) string {
+	switch {
+	case nodes == 1:
+		return kind + alone
+	case hit > 1:
 		return kind + " all"
 	}
 	return kind
+}
+
+// alone marks the tries in a cluster of one node.
+const alone = " alone"
+
+// withPeers returns the points without their tries on a single node. Those could not show whether
+// a replica still agrees with its peers.
+func withPeers(points history.CrashPoints) history.CrashPoints {
+	points = points.Merge(nil) // a copy
+	for _, p := range points {
+		maps.DeleteFunc(p.Tried, func(action string, _ int) bool { return strings.HasSuffix(action, alone) })
+	}
+	return points
 }
 
 // When a fault settles for a frequent point, as shares of its longest wait.
@@ -77,6 +95,19 @@ type chooser struct {
 	all     history.CrashPoints // of this run and the earlier ones
 }
 
+// choose sets the points that a filter lets pass.
+func (c chooser) choose(r *rand.Rand, f *lossyfs.Filter) {
+	if t := c.planned.Trigger; t.Stage != history.StageServing && !t.AtStart() && r.IntN(4) > 0 {
+		f.Skip, f.OnlyListed = c.deepInRecovery(r), true
+		return
+	}
+	f.Skip = c.skips(r)
+}
+
+func (c chooser) wait() time.Duration {
+	return cmp.Or(time.Duration(c.planned.Trigger.Within), defaultWait)
+}
+
 // skips returns the known points that the fault lets pass. It always takes a point that is new,
 // whose first occurrence may be the only one, and a rare one that is untried. Frequent points would
 // leave rare ones no chance, so it takes them only toward the end of its wait.
@@ -85,10 +116,6 @@ func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 		list = append(list, lossyfs.Skip{Point: disks.DiskPoint(p.CrashPoint), For: d})
 	}
 	rare, frequent := c.split()
-	wait, share := cmp.Or(time.Duration(c.planned.Trigger.Within), defaultWait), bestFrequent
-	if c.planned.Trigger.Stage != history.StageServing && c.recovers() && r.IntN(4) > 0 {
-		return c.deepInRecovery(r, slices.Concat(rare, frequent), time.Duration(afterRecovery*float64(wait)))
-	}
 	retries, sum := c.retries(rare), 0.0
 	rare = slices.DeleteFunc(rare, func(p history.PointCount) bool { return p.Tries() == 0 })
 	// Points that faults have just hit must not hide those after them, which are not known yet.
@@ -105,7 +132,12 @@ func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 		}
 	}
 	r.Shuffle(len(frequent), func(i, j int) { frequent[i], frequent[j] = frequent[j], frequent[i] })
-	slices.SortStableFunc(frequent, func(a, b history.PointCount) int { return cmp.Compare(c.weight(b), c.weight(a)) })
+	tries := make(map[history.CrashPoint]int) // each run has other settings, and tries them all
+	for _, p := range c.run {
+		tries[p.CrashPoint] = p.Tries()
+	}
+	slices.SortStableFunc(frequent, func(a, b history.PointCount) int { return tries[a.CrashPoint] - tries[b.CrashPoint] })
+	wait, share := c.wait(), bestFrequent
 	for _, p := range frequent {
 		skip(p, time.Duration(share*float64(wait)))
 		share = anyFrequent
@@ -113,17 +145,13 @@ func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 	return list
 }
 
-// recovers reports whether the fault can hit a recovery, and the points of one are known.
-func (c chooser) recovers() bool {
-	inRecovery := func(p history.PointCount) bool { return p.Stage == history.StageRecovery }
-	return !c.planned.Trigger.AtStart() && slices.ContainsFunc(c.all, inRecovery)
-}
-
 // deepInRecovery returns skips that leave one call of a recovery. A node passes the same few points
 // again and again while it opens its files, replays its log and catches up, so their first
 // occurrences test only the beginning. This prefers the busiest points, and their later
 // occurrences. Other stages are skipped for a time.
-func (c chooser) deepInRecovery(r *rand.Rand, points history.CrashPoints, others time.Duration) (list []lossyfs.Skip) {
+func (c chooser) deepInRecovery(r *rand.Rand) (list []lossyfs.Skip) {
+	rare, frequent := c.split()
+	points := slices.Concat(rare, frequent)
 	sum := 0
 	for _, p := range points {
 		sum += perRecovery(p) * perRecovery(p)
@@ -135,7 +163,7 @@ func (c chooser) deepInRecovery(r *rand.Rand, points history.CrashPoints, others
 		case 0 <= left && left < calls*calls:
 			s.For, s.Calls = 0, max(r.IntN(calls), r.IntN(calls))
 		case p.Stage != history.StageRecovery:
-			s.For = others
+			s.For = time.Duration(afterRecovery * float64(c.wait()))
 		}
 		list, left = append(list, s), left-calls*calls
 	}
@@ -143,12 +171,15 @@ func (c chooser) deepInRecovery(r *rand.Rand, points history.CrashPoints, others
 }
 
 // perRecovery returns how often a node passes a point in one recovery. Until the run has seen one
-// to its end, that is an estimate.
+// to its end, that is an estimate, and 0 for a point that does not seem to repeat: a recovery that
+// is known only by its first steps must be allowed to finish.
 func perRecovery(p history.PointCount) int {
-	if p.Stage != history.StageRecovery {
+	const repeats = 5
+	estimate := p.Count / max(1, p.Seconds)
+	if p.Stage != history.StageRecovery || p.Most == 0 && estimate < repeats {
 		return 0
 	}
-	return cmp.Or(p.Most, p.Count/max(1, p.Seconds))
+	return cmp.Or(p.Most, estimate)
 }
 
 // split returns the known points that the fault can hit. No point of a start or recovery is

@@ -146,10 +146,12 @@ func TestACrashFallsDeepIntoARecovery(t *testing.T) {
 	p := history.PlannedFault{Kind: "kill", Target: One, Trigger: &history.Trigger{On: history.OnPoint, Within: history.Duration(time.Second)}}
 	r, late := history.Rand(1, "test"), 0
 	for range 400 {
-		for _, s := range (chooser{p, "kill", known, known}).skips(r) {
+		var f lossyfs.Filter
+		chooser{p, "kill", known, known}.choose(r, &f)
+		for _, s := range f.Skip {
 			switch {
 			case s.Calls == 0:
-			case s.Path != "db" || s.Stage != history.StageRecovery || s.For != 0 || s.Calls >= 100:
+			case s.Path != "db" || s.Stage != history.StageRecovery || s.For != 0 || s.Calls >= 100 || !f.OnlyListed:
 				t.Fatalf("it skips %+v", s)
 			case s.Calls >= 50:
 				late++
@@ -158,6 +160,13 @@ func TestACrashFallsDeepIntoARecovery(t *testing.T) {
 	}
 	if late < 180 || late > 270 {
 		t.Errorf("%d of 400 crashes are in the second half of the recovery, want about 225", late)
+	}
+}
+
+func TestATryOnASingleNodeDoesNotCountForACluster(t *testing.T) {
+	known := history.CrashPoints{{Tried: map[string]int{action("kill", 1, 1): 2, action("kill", 1, 3): 1}}}
+	if got := withPeers(known); got[0].Tries() != 1 || known[0].Tries() != 3 {
+		t.Errorf("got %v from %v", got, known)
 	}
 }
 

@@ -133,7 +133,7 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	}
 	e.Event, e.Summary = &o.Event, when
 	if e.Proven && err == nil && o.trap != nil {
-		t.points.try(o.Point, action(t.planned.Kind, len(e.Nodes) > 1))
+		t.points.try(o.Point, action(t.planned.Kind, len(e.Nodes), len(t.Cluster.Nodes())))
 	}
 	t.finish(time.Duration(t.tried.Load()), e, err)
 	return true

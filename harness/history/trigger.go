@@ -177,8 +177,8 @@ type PointCount struct {
 	// Most is the most calls of one node in one completed recovery or start. It describes only the
 	// run in progress, and is not stored.
 	Most int `json:"-"`
-	// how many faults waited for it and took effect, by kind: "kill", or "kill all" if the fault
-	// hit several nodes at once
+	// how many faults waited for it and took effect, by kind: "kill", "kill all" if the fault hit
+	// several nodes at once, or "kill alone" in a cluster of one node
 	Tried map[string]int `json:"tried,omitempty"`
 }
 

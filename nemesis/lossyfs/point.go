@@ -89,6 +89,8 @@ type Filter struct {
 	Nth  int // which of the matching calls; 0 means the first
 	// Skip lists points that do not match, or not yet.
 	Skip []Skip
+	// OnlyListed means that points which are not in Skip never match.
+	OnlyListed bool
 	// Fail makes the call fail with EIO at once, instead of blocking. It needs Before.
 	Fail bool
 	// Stall blocks all further calls on the disk for as long as the one that was caught.

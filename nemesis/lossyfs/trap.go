@@ -109,7 +109,7 @@ func (t *Trap) catches(c *fileCall, at passed) bool {
 	switch {
 	case t.sprung(), f.Call != "" && f.Call != c.name, f.Before && at.point.After, f.After && !at.point.After:
 		return false
-	case !slices.Contains(f.Stages, at.point.Stage):
+	case !slices.Contains(f.Stages, at.point.Stage), f.OnlyListed && t.skip[at.point].Point != at.point:
 		return false
 	case at.tally.last.Sub(t.set) < t.skip[at.point].For, at.tally.inStage <= t.skip[at.point].Calls:
 		return false

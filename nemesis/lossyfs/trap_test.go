@@ -120,7 +120,7 @@ func TestAStallBlocksOtherCalls(t *testing.T) {
 
 func TestCallsAreCountedFromTheStartOfAStage(t *testing.T) {
 	sync := Point{false, CallSync, "log", testStage}
-	f, trap := trapped(t, Filter{Before: true, Call: CallSync, Skip: []Skip{{Point: sync, Calls: 4}}})
+	f, trap := trapped(t, Filter{OnlyListed: true, Skip: []Skip{{Point: sync, Calls: 4}}})
 	start(t, "appends", f.at("log"), "3").expect(t, "done")
 	f.SetStage(testStage)
 	c := start(t, "appends", f.at("log"), "6")
