@@ -40,7 +40,7 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help build programs install package systems test race fuzz lint chaos soak bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
+.PHONY: help build programs install package systems test race fuzz lint chaos soak coverage bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
@@ -144,6 +144,11 @@ chaos: ## test the reference node for a minute under kills, partitions, pauses a
 
 soak: build ## run random tests for SOAK_TIME (8h), or resume a soak that was killed: docs/guides/soak.md
 	$(RIFT) soak --resume --name soak-$$(date -d '12 hours ago' +%F 2>/dev/null || date -v-12H +%F) --time $(SOAK_TIME)
+
+coverage: build ## measure the share of the node's statements that a night's soak reaches: docs/node/testing.md
+	CGO_ENABLED=0 $(GO) build -trimpath -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/node \
+	  -o $(BIN)/coverage/node ./cmd/internal/dev/coverage/node
+	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/coverage -rift $(RIFT) -dir $(BIN)/coverage $(COVERAGE_FLAGS)
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
 	$(RIFT) bugs --seeds $(BUG_SEEDS) --time $(BUG_TIME)

@@ -237,6 +237,10 @@ type Durability = registers.Durability
 //	Damaged []string // nodes with damaged files, whose backups the system may reject
 type Backup = registers.Backup
 
+// Scenarios checks that no "scenario" got a wrong response; see [history.ScenarioResult]. It has no
+// fields.
+type Scenarios = objects.Scenarios
+
 // Set checks a grow-only set, like Jepsen's set checker. "add" inserts its value, and "list"
 // returns all elements. Every element that was acknowledged or read must be in each node's last
 // read, and no read may have a duplicate or an element that was never added. Its field is:

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"reflect"
 	"time"
 
 	"rift/harness/history"
@@ -63,6 +64,20 @@ type Simulated interface {
 	Missing(ctx context.Context, all []Node) string
 	// ClientPort returns the TCP port on which nodes serve clients.
 	ClientPort() uint16
+}
+
+// systemFor returns the system to use in a test. A system with the method For returns a copy of
+// itself, whose other methods then know the test's options even if they are not given the test.
+func systemFor(s System, t history.Test) System {
+	c, ok := s.(interface{ For(history.Test) System })
+	if !ok {
+		return s
+	}
+	// A type that embeds a system inherits the method, which would drop all that the type adds.
+	if configured := c.For(t); reflect.TypeOf(configured) == reflect.TypeOf(s) {
+		return configured
+	}
+	return s
 }
 
 // Describer is a system whose running nodes can report their version and other facts for the run's

@@ -39,10 +39,11 @@ type Sharded interface {
 // StateGateway is the [history.View] state of a gateway that is ready.
 const StateGateway = "gateway"
 
-// GroupsOf returns the groups of a sharded system, and nil for any other.
+// GroupsOf returns the replica groups of a system that has the method Groups of [Sharded], and nil
+// for any other.
 func GroupsOf(s System, t history.Test) []string {
-	if sharded, ok := s.(Sharded); ok {
-		return sharded.Groups(t)
+	if grouped, ok := s.(interface{ Groups(history.Test) []string }); ok {
+		return grouped.Groups(t)
 	}
 	return nil
 }

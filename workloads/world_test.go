@@ -150,6 +150,7 @@ var bugsOf = map[string][]string{
 	"unique-ids":    {"lost"},
 	"durability":    {"lost"},
 	"backup":        {"stale", "lost", "fractured"},
+	"scenarios":     {"lost"},
 	"list-append":   {"stale", "lost", "fractured", "write-skew"},
 	"rw-register":   {"stale", "fractured", "write-skew"},
 	"bank":          {"lost", "fractured"},

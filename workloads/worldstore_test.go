@@ -92,6 +92,14 @@ func (w *world) carryOut(o history.Op) (value json.RawMessage, err string) {
 		return w.synced(o)
 	case history.BackupFunction:
 		w.backUp(o)
+	case history.ScenarioFunction: // a write, and a read of it
+		result := history.ScenarioResult{Name: "write", Responses: 1}
+		mark := strconv.Itoa(w.effects)
+		if w.put(o.Key, mark); string(last(w.get(o, o.Key))) != mark {
+			result.Wrong = &history.WrongResponse{Want: mark}
+		}
+		value, _ = json.Marshal(result)
+		return value, ""
 	case "txn", "predicate-txn", "replica-txn":
 		return w.txn(o), ""
 	case "change", "scan", "open-watch", "read-watches", "compact", "flood", "grant", "renew", "revoke":

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -94,6 +95,37 @@ func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {
 		"--time", "2s", "--op-timeout", "3s", "--concurrency", "10", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
 	if code != exitInvalid || !strings.Contains(out, "✗ revisions: ") {
 		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
+	}
+}
+
+// The verdict may be unknown, since a busy machine gets through few scenarios in the main phase.
+// But each has to succeed at the end.
+func TestScenariosHoldOnEveryDeployment(t *testing.T) {
+	needCluster(t)
+	need.Full(t)
+	for _, args := range [][]string{
+		{"node", "--nodes", "2", "--set", "tls=yes,encryption=yes,audit=yes"},
+		{"node-gateway", "--set", "replicas=1,gateways=1"},
+		{"sharded", "--set", "replicas=1,gateways=1"},
+	} {
+		_, out, errOut := process(t, slices.Concat([]string{"run"}, args, []string{
+			"-w", "scenarios", "--time", "1s", "--concurrency", "2", "--seed", "1", "--cluster", "local", "--store", t.TempDir(),
+		})...)
+		if !strings.Contains(out, "✓ scenarios: ") || !strings.Contains(out, "✓ final-reads: ") {
+			t.Errorf("%s:\n%s\n%s", args, out, errOut)
+		}
+	}
+}
+
+func TestAFuzzyBackupIsFound(t *testing.T) {
+	needCluster(t)
+	need.Full(t)
+	for bug, want := range map[string]string{"": "✓ backup: ", "fuzzy-backup": "✗ backup: "} {
+		_, out, errOut := process(t, "run", "-w", "backup", "--bug="+bug, "--set", "auth=yes,restore=via-etcd", "--nemesis", "none", "--nodes", "1",
+			"--time", "3s", "--op-timeout", "3s", "--concurrency", "4", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
+		if !strings.Contains(out, want) {
+			t.Errorf("with the bug %q, want %q:\n%s\n%s", bug, want, out, errOut)
+		}
 	}
 }
 

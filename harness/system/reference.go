@@ -3,6 +3,7 @@ package system
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -38,6 +39,8 @@ type Reference struct {
 	Bin string // path of the node program; default: "node" next to rift, or rift itself
 	// Transport returns the transport for requests to a node. If it is nil, requests use TCP.
 	Transport func(n harness.Node) http.RoundTripper
+
+	tls *tls.Config // of clients; see For
 }
 
 // Name returns "node".
@@ -50,7 +53,7 @@ func (Reference) Doc() string {
 
 // Functions returns the operations that the client supports.
 func (Reference) Functions() []string {
-	plain := []string{"read", "write", "delete", "cas", "add", "list", "put-ttl", "replica-txn", "read-at", "compact", "watch"}
+	plain := []string{"read", "write", "delete", "cas", "add", "list", "put-ttl", "replica-txn", "read-at", "compact", "watch", history.ScenarioFunction}
 	return slices.Concat(plain, slices.Sorted(maps.Keys(transactions)), slices.Sorted(maps.Keys(rights)), slices.Sorted(maps.Keys(ranged)))
 }
 
@@ -74,6 +77,11 @@ func (Reference) Options() []history.Option {
 			Name: "commit-timeout", Usual: "10ms",
 			Doc: "how long an idle leader waits before notifying followers of a commit; in a simulation, the default is " + simulatedCommit,
 		},
+		{Name: "auth", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "enable authentication; clients sign in as an ordinary user"},
+		{Name: "tls", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "use TLS between nodes and for clients, with certificates on both sides"},
+		{Name: "encryption", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "encrypt the log and snapshots"},
+		{Name: "audit", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "write an audit log, which Rift does not read"},
+		{Name: "log-store", Usual: "wal", Allowed: []string{"wal", "boltdb"}, Doc: "the store of the Raft log; boltdb may not survive disk errors"},
 		{Name: "locks", Usual: "key", Allowed: []string{"key", "lease"}, Doc: "lease: locks are bound to leases, and revisions serve as fencing tokens"},
 		{
 			Name: "sessions", Usual: "no", Allowed: []string{"no", "yes"},
@@ -151,8 +159,12 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 	if len(t.Bugs) > 0 {
 		l.Args = append(l.Args, "--bug", strings.Join(t.Bugs, ","))
 	}
+	if store := optionOf(s, t, "log-store"); store != "wal" {
+		l.Args = append(l.Args, "--log-store", store)
+	}
+	err = s.secure(&l, n, t)
 	l.Args = append(l.Args, n.Data)
-	return l, nil
+	return l, err
 }
 
 func address(n harness.Node, port int) string {
@@ -214,8 +226,10 @@ func (s Reference) Snapshot(ctx context.Context, n harness.Node) error {
 func (Reference) Unfinished() string { return "snapshots/*.tmp" }
 
 // Metrics asks a node for its metrics.
-func (Reference) Metrics(ctx context.Context, n harness.Node) ([]byte, error) {
-	return attempt.Metrics(ctx, n, referenceHTTP)
+func (s Reference) Metrics(ctx context.Context, n harness.Node) ([]byte, error) {
+	c := s.client(n, history.Test{})
+	defer c.Close()
+	return c.call(ctx, attempt.Request{Method: http.MethodGet, Path: "/metrics"})
 }
 
 // Metered returns the metrics that runs record.

@@ -15,6 +15,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
+	"rift/harness/internal/scenario"
 )
 
 // referenceBounded is the consistency of reads that may be up to a second old, for the workload
@@ -35,6 +36,10 @@ type referenceClient struct {
 	tokens map[string]string // of users who have signed in
 	known  map[string]bool   // users known to exist
 	token  string            // sent with requests; empty: none
+	user   string            // whose token is sent otherwise; empty: nobody's
+
+	scenarios func() []scenario.Scenario
+	scripted  *scenario.Client
 
 	watches []*polledWatch
 
@@ -57,6 +62,9 @@ func (s Reference) client(n harness.Node, t history.Test) *referenceClient {
 	c := newReferenceClient(n, t)
 	if s.Transport != nil {
 		c.HTTP.Transport = s.Transport(n)
+	} else if s.tls != nil {
+		c.scripted.TLS = s.tlsFor(n)
+		c.HTTP.Transport = attempt.Transport(attempt.Dialer(n), c.scripted.TLS)
 	}
 	return c
 }
@@ -65,12 +73,22 @@ func newReferenceClient(n harness.Node, t history.Test) *referenceClient {
 	c := &referenceClient{
 		Connection: attempt.Connect(n, referenceHTTP),
 		reads:      t.Options["consistency"], optimistic: t.Options["transactions"] == referenceOptimistic,
-		leased: t.Options["locks"] == "lease",
+		leased: t.Options["locks"] == "lease", tokens: make(map[string]string), known: make(map[string]bool),
+		scenarios: unshardedScenarios, scripted: &scenario.Client{Address: address(n, referenceHTTP), Dialer: attempt.Dialer(n)},
+	}
+	if t.Options["auth"] == "yes" {
+		c.user = worker
 	}
 	if t.Options["sessions"] == "yes" {
 		c.session = &clientSession{patience: time.Duration(t.OpTimeout) / 3}
 	}
 	return c
+}
+
+// Close closes the client's connections.
+func (c *referenceClient) Close() error {
+	c.scripted.Close()
+	return c.Connection.Close()
 }
 
 // Invoke executes one operation. It retries only writes in sessions.
@@ -95,6 +113,8 @@ func (c *referenceClient) Invoke(ctx context.Context, op history.Op) (json.RawMe
 		return c.list(ctx, op.Key)
 	case "replica-txn":
 		return c.replicaTxn(ctx, op)
+	case history.ScenarioFunction:
+		return c.runScenario(ctx, op)
 	case "read-at":
 		return c.readAt(ctx, op)
 	case "compact":
@@ -223,6 +243,9 @@ func (c *referenceClient) do(ctx context.Context, r attempt.Request) ([]byte, er
 
 // call sends one request, without retries, and returns the response body.
 func (c *referenceClient) call(ctx context.Context, r attempt.Request) ([]byte, error) {
+	if c.token == "" && c.user != "" && r.Path != loginPath {
+		return c.callAsUser(ctx, r)
+	}
 	if c.token != "" {
 		r.Header = r.Header.Clone()
 		if r.Header == nil {

@@ -46,7 +46,7 @@ func (s referenceEtcd) Options() []history.Option { return s.Traits().Options }
 func (s referenceEtcd) Traits() harness.Traits {
 	t := s.referenceCluster.Traits()
 	ofNode := slices.DeleteFunc(t.Options, func(o history.Option) bool {
-		return slices.Contains([]string{"consistency", "transactions", "locks", "sessions"}, o.Name)
+		return slices.Contains([]string{"consistency", "transactions", "locks", "sessions", "auth", "tls"}, o.Name)
 	})
 	ofClient := slices.DeleteFunc(Etcd{}.Options(), func(o history.Option) bool { return o.Name != "consistency" })
 	t.Options = append(ofClient, ofNode...)

@@ -137,7 +137,6 @@ func (s Reference) callAsAdmin(ctx context.Context, n harness.Node, r attempt.Re
 	if refused := new(refusal); !errors.As(err, &refused) || refused.Code != "unauthenticated" {
 		return body, err
 	}
-	c.tokens = make(map[string]string)
 	if err := c.login(ctx, admin); err != nil {
 		return nil, fmt.Errorf("sign %s in: %w (%w)", admin, err, harness.ErrDidNotHappen)
 	}

@@ -19,7 +19,12 @@ const (
 	guardedPrefix = "guarded/"
 	rightRole     = "right"
 	admin         = "root"
+
+	rightPermissions = `{"permissions":[{"key":"` + rightPrefix + `{user}","access":"read-write"},
+		{"key":"` + guardedPrefix + `{user}","access":"write"}]}`
 )
+
+const loginPath = "/v1/auth/token"
 
 // rights holds the functions of the permission workload.
 var rights = map[string]func(c *referenceClient, ctx context.Context, op history.Op) (json.RawMessage, error){
@@ -99,9 +104,6 @@ func (c *referenceClient) signIn(ctx context.Context, who, user string) error {
 	if c.tokens[who] != "" && c.known[user] {
 		return nil
 	}
-	if c.tokens == nil {
-		c.tokens, c.known = make(map[string]string), make(map[string]bool)
-	}
 	if err := c.createUsers(ctx, user); err != nil {
 		return fmt.Errorf("sign in as %s: %w (%w)", who, err, harness.ErrDidNotHappen)
 	}
@@ -113,8 +115,7 @@ func (c *referenceClient) signIn(ctx context.Context, who, user string) error {
 func (c *referenceClient) createUsers(ctx context.Context, user string) error {
 	if err := c.login(ctx, admin); err != nil {
 		_, _ = c.do(ctx, putAuth("users/"+admin, `{"password":"`+admin+`","roles":["`+admin+`"]}`))
-		_, _ = c.do(ctx, putAuth("roles/"+rightRole, `{"permissions":[{"key":"`+rightPrefix+`{user}","access":"read-write"},
-			{"key":"`+guardedPrefix+`{user}","access":"write"}]}`))
+		_, _ = c.do(ctx, putAuth("roles/"+rightRole, rightPermissions))
 		// other clients may have done any of these before
 		_, _ = c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/auth/enable"})
 		if err := c.login(ctx, admin); err != nil {
@@ -140,7 +141,7 @@ func (c *referenceClient) login(ctx context.Context, user string) error {
 	if c.tokens[user] != "" {
 		return nil
 	}
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/auth/token", Body: []byte(`{"user":"` + user + `","password":"` + user + `"}`)})
+	body, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: loginPath, Body: []byte(`{"user":"` + user + `","password":"` + user + `"}`)})
 	if err != nil {
 		return err
 	}

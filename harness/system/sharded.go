@@ -61,7 +61,7 @@ func (s Sharded) Options() []history.Option {
 }
 
 // oneShardWorkloads are the workloads that need several keys in the same shard.
-var oneShardWorkloads = []string{"list-append", "rw-register", "bank", "long-fork", "write-skew", "lock", "revisions", "watch", "prefix"}
+var oneShardWorkloads = []string{"list-append", "rw-register", "bank", "long-fork", "write-skew", "lock", "revisions", "watch", "prefix", scenariosWorkload}
 
 // Fits returns an error if the options may separate keys that a workload needs in one shard.
 func (Sharded) Fits(workload string, options map[string]string) error {
@@ -133,25 +133,39 @@ func (s Sharded) Launch(n harness.Node, all []harness.Node, t history.Test) (har
 
 // launchGateway returns how to start a gateway. The first to reach all groups creates the map.
 func (s Sharded) launchGateway(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
-	l, err := s.Node.command(t)
+	args := []string{"-meta", addresses(withRole(all, metadataRole)), "-move-pause", optionOf(s, t, "move-pause")}
+	for _, group := range s.Groups(t)[1:] {
+		args = append(args, "-group", group+"="+addresses(withRole(all, group)))
+	}
+	if optionOf(s, t, "placement") == "ring" {
+		args = append(args, "-hash")
+	}
+	if optionOf(s, t, "balance") == "yes" {
+		args = append(args, "-balance", "1s", "-shard-rate", "10")
+	}
+	return s.Node.launchGateway(n, t, args...)
+}
+
+// launchGateway returns how to start a gateway, with the arguments that name its nodes.
+func (s Reference) launchGateway(n harness.Node, t history.Test, args ...string) (harness.Launch, error) {
+	l, err := s.command(t)
 	if err != nil {
 		return l, err
 	}
-	l.Args = append(l.Args, "gateway", "-id", n.Name, "-haddr", address(n, referenceHTTP),
-		"-meta", addresses(withRole(all, metadataRole)), "-move-pause", optionOf(s, t, "move-pause"))
-	for _, group := range s.Groups(t)[1:] {
-		l.Args = append(l.Args, "-group", group+"="+addresses(withRole(all, group)))
-	}
-	if optionOf(s, t, "placement") == "ring" {
-		l.Args = append(l.Args, "-hash")
-	}
-	if optionOf(s, t, "balance") == "yes" {
-		l.Args = append(l.Args, "-balance", "1s", "-shard-rate", "10")
-	}
+	l.Args = slices.Concat(l.Args, []string{"gateway", "-id", n.Name, "-haddr", address(n, referenceHTTP)}, args)
 	if len(t.Bugs) > 0 {
 		l.Args = append(l.Args, "-bug", strings.Join(t.Bugs, ","))
 	}
-	return l, nil
+	err = s.secure(&l, n, t)
+	return l, err
+}
+
+// For returns the system for one test.
+func (s Sharded) For(t history.Test) harness.System { return Sharded{s.Node.For(t).(Reference)} }
+
+// Prepare enables authentication, if the test needs that.
+func (s Sharded) Prepare(ctx context.Context, all []harness.Node, hosts harness.Executor, t history.Test) error {
+	return s.Node.Prepare(ctx, all, hosts, t) // the last node is a gateway
 }
 
 // withRole returns those of the nodes that have a role.
@@ -183,8 +197,10 @@ func (Sharded) PeerPortOf(n harness.Node) uint16 {
 func (Sharded) ClientPort() uint16 { return referenceHTTP }
 
 // Open returns a client of a gateway. Its first call opens the connection.
-func (s Sharded) Open(ctx context.Context, n harness.Node, t history.Test) (harness.Client, error) {
-	return s.Node.Open(ctx, n, t)
+func (s Sharded) Open(_ context.Context, n harness.Node, t history.Test) (harness.Client, error) {
+	c := s.Node.client(n, t)
+	c.scenarios = shardedScenarios
+	return c, nil
 }
 
 // Over returns the same system, but it sends its requests through the given transports.

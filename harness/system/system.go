@@ -28,6 +28,7 @@ var All = []func(bin string) harness.System{
 	func(bin string) harness.System { return fromFile("redis", bin) },
 	func(bin string) harness.System { return syncnet.New(Reference{}, bin) },
 	func(bin string) harness.System { return referenceEtcd{Reference{Bin: bin}} },
+	func(bin string) harness.System { return newGateways(Reference{Bin: bin}) },
 	func(bin string) harness.System { return Sharded{Reference{Bin: bin}} },
 }
 

@@ -31,6 +31,7 @@ func TestScenarios(t *testing.T) {
 			return TotalQueue{FIFO: true, AtLeastOnce: strings.Contains(name, "at-least-once")}
 		},
 		"ttl":        func(string) verdict.Checker { return TTL{Bound: 5 * time.Second} },
+		"scenarios":  func(string) verdict.Checker { return Scenarios{} },
 		"unique-ids": func(string) verdict.Checker { return UniqueIDs{} },
 	})
 }

@@ -84,7 +84,8 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 	t.FillForBug(c.Flags().Changed("workload"))
 	// The command that a run records names its faults, so it picks nothing anew.
 	if t.Swarm && len(t.Nemesis) == 0 {
-		return runspec.New(t.Vary(c.Flags().Changed, false))
+		cluster, _ := c.Flags().GetString("cluster") // empty for a command without the flag
+		return runspec.New(t.Vary(c.Flags().Changed, false).WithoutUnfit(t.Set, cluster))
 	}
 	return runspec.New(t.Options)
 }

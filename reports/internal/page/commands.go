@@ -2,6 +2,7 @@ package page
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"rift/checker"
@@ -77,7 +78,7 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 	}
 	if t.Command != "" && broken {
 		add("shrink it", "Shrink", "finds the fewest faults and operations that reproduce the violation", t.OnHosts("shrink")...)
-		if t.System == referenceSystem && t.SystemFile == "" && !simulated && t.Workload != history.BackupFunction {
+		if t.System == referenceSystem && t.SystemFile == "" && !simulated && !slices.Contains(notSimulated, t.Workload) {
 			add("simulate it", "Simulate", "injects the same faults in the deterministic simulation", "sim", "--from")
 		}
 	}
@@ -97,3 +98,6 @@ func standsAlone(t history.Test) bool {
 	return strings.HasPrefix(t.Command, "rift ") && !strings.Contains(t.Command, " --bin ") &&
 		t.Plan == "" && len(t.Ops) == 0 && t.SystemFile == "" && t.Upgrade == ""
 }
+
+// notSimulated lists the workloads that need real nodes.
+var notSimulated = []string{"backup", "scenarios"}

@@ -38,6 +38,15 @@ type Series struct {
 
 // Run returns run number n, from 1, which depends only on the soak's seed and n.
 func (s Series) Run(n int) (Run, error) {
+	s, n, err := s.deployment(n)
+	if err != nil {
+		return Run{}, err
+	}
+	return s.run(n)
+}
+
+// run returns run number n of a series with one system.
+func (s Series) run(n int) (Run, error) {
 	o, turn := s.Options, s.turn(n)
 	o.Workload = turn.workload()
 	o.Seed = int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
@@ -63,6 +72,7 @@ func (s Series) Run(n int) (Run, error) {
 	default:
 		o = o.Vary(s.Given, s.Cluster == history.Simulated)
 	}
+	o = o.WithoutUnfit(s.Options.Set, s.Cluster)
 	spec, err := runspec.New(o)
 	if err != nil {
 		return Run{}, err

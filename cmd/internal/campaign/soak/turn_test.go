@@ -14,7 +14,7 @@ func newSeries(seed int64, given ...string) Series {
 	return Series{
 		Options:   runspec.Options{Name: "new", System: "node", Nodes: 5, Concurrency: "2n", Time: time.Minute, OpTimeout: time.Second, Seed: seed},
 		Workloads: []string{"durability", "set", "register", "bank", "revisions"}, Cluster: "local", Generation: Generation,
-		Given: func(flag string) bool { return slices.Contains(given, flag) },
+		Given: func(flag string) bool { return flag == "system" || slices.Contains(given, flag) },
 	}
 }
 

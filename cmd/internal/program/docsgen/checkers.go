@@ -247,6 +247,13 @@ var checkerRows = []checkerRow{
 		accepts:   "checker/internal/registers/testdata/backup/valid-near-inconsistent",
 	},
 	{
+		code: "objects.Scenarios", name: "scenarios",
+		guarantee: "the reference node's [scenarios](../node/testing.md#scenarios) get the expected responses",
+		cost:      "O(n)",
+		rejects:   "checker/internal/objects/testdata/scenarios/invalid-wrong-response",
+		accepts:   "checker/internal/objects/testdata/scenarios/valid-near-wrong-response",
+	},
+	{
 		code: "replicas.Convergence", name: "convergence",
 		guarantee: "all replicas agree after healing",
 		cost:      "O(n)",

@@ -252,11 +252,12 @@ func WorkloadsOf(s harness.System) []string {
 
 // RunsOn returns an error if the named workload cannot run on a kind of cluster.
 func RunsOn(workload, cluster string) error {
-	if w, err := FindWorkload(workload); err != nil || !slices.Contains(w.Needs, history.BackupFunction) {
-		return nil
-	}
-	if err := harness.RestoresOn(cluster); err != nil {
+	w, _ := FindWorkload(workload) // an unknown one needs nothing
+	if err := harness.RestoresOn(cluster); err != nil && slices.Contains(w.Needs, history.BackupFunction) {
 		return usage.Errorf("workload %s: %w", workload, err)
+	}
+	if cluster == history.Simulated && slices.Contains(w.Needs, history.ScenarioFunction) {
+		return usage.Errorf("workload %s needs gRPC and streams, which the simulation lacks; use `rift run -w %[1]s`", workload)
 	}
 	return nil
 }

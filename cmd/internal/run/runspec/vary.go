@@ -9,7 +9,6 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/harness/system"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 )
@@ -23,33 +22,6 @@ var (
 
 // minVariedClients keeps operations concurrent in a small cluster.
 const minVariedClients = 4
-
-// referenceVary is what a system file would state for the reference node. The options that weaken
-// its reads are left out.
-var referenceVary = systemfile.File{
-	Vary: systemfile.Vary{Nodes: systemfile.Values{"1", "3", "3"}, Disk: systemfile.Values{"ext4", "xfs", "btrfs"}},
-	Options: []systemfile.Option{
-		{Name: "transactions", Vary: systemfile.Values{"optimistic"}},
-		{Name: "restore", Vary: systemfile.Values{"via-etcd"}},
-		{Name: "locks", Vary: systemfile.Values{"lease"}},
-		{Name: "sessions", Vary: systemfile.Values{"yes"}},
-		{Name: "snapshot-threshold", Vary: systemfile.Values{"20..400"}},
-		{Name: "trailing-logs", Vary: systemfile.Values{"10..200"}},
-		{Name: "storage", Vary: systemfile.Values{"disk", "lsm"}},
-		{Name: "commit-timeout", Vary: systemfile.Values{"2ms..50ms"}},
-	},
-}
-
-// notSimulated lists the reference node's options that a simulation does not vary.
-var notSimulated = []string{"restore", "storage", "commit-timeout"}
-
-// variationsOf returns the file that says what may vary in a system.
-func variationsOf(s harness.System) systemfile.File {
-	if _, ok := s.(system.Reference); ok {
-		return referenceVary
-	}
-	return fileOf(s)
-}
 
 // pick returns a value of a setting for a seed. Half of all seeds keep each setting's default. Each
 // setting has its own random stream, so fixing one does not change the others.

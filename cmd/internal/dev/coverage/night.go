@@ -1,0 +1,118 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rift/cmd/internal/campaign/soak"
+	"rift/cmd/internal/command"
+	"rift/cmd/internal/run/runspec"
+	"rift/harness"
+)
+
+// nightRuns is about how many runs `rift soak --time 8h` has.
+const nightRuns = 600
+
+// night returns the runs of a night's soak with default settings, except for their length.
+func night(seed int64, length time.Duration, node, store string) ([]soak.Run, error) {
+	var flags command.TestFlags
+	flags.Add(&cobra.Command{})
+	flags.Seed, flags.Time, flags.Program = seed, length, node
+	given := func(flag string) bool { return flag == "run-time" }
+	if err := flags.FillForSystem(given); err != nil {
+		return nil, err
+	}
+	system, err := runspec.FindSystem(flags.System, node)
+	if err != nil {
+		return nil, err
+	}
+	series := soak.Series{
+		Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local",
+		Store: store, Dir: store, Generation: soak.Generation, Given: given,
+	}
+	runs := make([]soak.Run, nightRuns)
+	for i := range runs {
+		if runs[i], err = series.Run(i + 1); err != nil {
+			return nil, fmt.Errorf("run %d: %w", i+1, err)
+		}
+		// There is no soak whose crash points the run could read.
+		at := slices.Index(runs[i].Args, "--"+soak.RecordFlag)
+		runs[i].Args = slices.Delete(runs[i].Args, at, at+2)
+	}
+	return runs, nil
+}
+
+// flagOf returns the values of a flag of a run, separated by commas.
+func flagOf(r soak.Run, flag string) string {
+	var values []string
+	for i, arg := range r.Args {
+		if arg == "--"+flag {
+			values = append(values, r.Args[i+1])
+		}
+	}
+	return strings.Join(values, ",")
+}
+
+func systemOf(r soak.Run) string { return cmp.Or(flagOf(r, "system"), runspec.ReferenceSystems[0]) }
+
+// broad lists the workloads that use much of an API, or reach code of their own in a gateway.
+var broad = map[string][]string{
+	"node":         {"scenarios", "changes", "values", "backup"},
+	"node-gateway": {"scenarios", "watch"},
+	"sharded":      {"scenarios", "set-full", "key-revisions", "revisions", "watch", "ttl", "lock"},
+	"node-etcd":    {"changes", "leases", "revisions"},
+}
+
+// features returns what a run tries: each kind of fault, each function of the clients, and each
+// value of an option that has only a few. A broad workload also counts on each deployment, and on
+// the plain one with each such value.
+func features(r soak.Run) []string {
+	w, _ := runspec.FindWorkload(r.Workload)
+	all := slices.Concat(r.Faults, w.Needs, w.Optional)
+	if slices.Contains(broad[systemOf(r)], r.Workload) {
+		all = append(all, systemOf(r)+" "+r.Workload)
+	}
+	system, _ := runspec.FindSystem(systemOf(r), "")
+	for _, o := range harness.TraitsOf(system).Options {
+		for _, value := range o.Allowed {
+			set := o.Name + "=" + value
+			if !slices.Contains(strings.Split(flagOf(r, "set"), ","), set) {
+				continue
+			}
+			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Workload) {
+				all = append(all, r.Workload+" "+set)
+			}
+		}
+	}
+	return all
+}
+
+// fewest returns few of the runs that together have all their features. It takes the one with the
+// most new features until none is left.
+func fewest(runs []soak.Run) (picked []soak.Run) {
+	left := make([][]string, len(runs))
+	for i, r := range runs {
+		left[i] = features(r)
+	}
+	for {
+		best := 0
+		for i := range left {
+			if len(left[i]) > len(left[best]) {
+				best = i
+			}
+		}
+		had := slices.Clone(left[best])
+		if len(had) == 0 {
+			return picked
+		}
+		picked = append(picked, runs[best])
+		for i := range left {
+			left[i] = slices.DeleteFunc(left[i], func(f string) bool { return slices.Contains(had, f) })
+		}
+	}
+}

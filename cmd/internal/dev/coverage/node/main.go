@@ -1,0 +1,48 @@
+// Command node is the reference node for `make coverage`, which builds it with -cover. Go writes
+// the counters only when a process exits, and most nodes are killed, so this one also saves them
+// regularly. A killed process loses only what it first reached since then.
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/coverage"
+	"strings"
+	"time"
+
+	"rift/cmd/nodecmd"
+)
+
+const saveInterval = 500 * time.Millisecond
+
+func main() {
+	// The runtime has written this file, whose name ends in the program's hash.
+	dir := os.Getenv("GOCOVERDIR")
+	meta, _ := filepath.Glob(filepath.Join(dir, "covmeta.*"))
+	if dir == "" || len(meta) != 1 {
+		fmt.Fprintln(os.Stderr, "node: GOCOVERDIR must name a directory for this build's counters alone; use `make coverage`")
+		os.Exit(1)
+	}
+	name := fmt.Sprintf("%s.%d.%d", strings.Replace(filepath.Base(meta[0]), "covmeta", "covcounters", 1), os.Getpid(), time.Now().UnixNano())
+	go func() {
+		for range time.Tick(saveInterval) {
+			_ = save(dir, name) // under a fault, it may fail; the next one makes up for it
+		}
+	}()
+	nodecmd.Main(os.Args[1:])
+}
+
+// save replaces a file with the current counters, atomically.
+func save(dir, name string) error {
+	var counters bytes.Buffer
+	if err := coverage.WriteCounters(&counters); err != nil {
+		return err
+	}
+	partial := filepath.Join(dir, "partial"+strings.TrimPrefix(name, "covcounters"))
+	if err := os.WriteFile(partial, counters.Bytes(), 0o644); err != nil {
+		return err
+	}
+	return os.Rename(partial, filepath.Join(dir, name))
+}
