@@ -37,8 +37,8 @@ func ByEvents(run *history.Run) ([]history.PlannedFault, error) {
 					earliest[f.Lane] += f.For
 				}
 			}
-			// A fault in the recovery from the one before it waits as soon as that is healed. A crash
-			// comes even if this recovery is shorter, since the next fault may wait for another.
+			// A fault in the recovery from the one before it waits as soon as that is healed. A
+			// crash comes even if this recovery is shorter, since the next may wait for another.
 			if since, ok := inRecoveryFrom(f.ID, previous[f.Lane].ID, run.Evidence); ok {
 				f.At, f.Trigger.Within = previous[f.Lane].At, history.Duration((2*since + time.Second).Truncate(time.Millisecond))
 				f.Trigger.Anyway = crashes(f)
