@@ -95,7 +95,7 @@ func (s SeedRuns) spec(seed int64) (runspec.Spec, error) {
 		return runspec.Spec{}, err
 	}
 	o.Set = runspec.DrawSet(seed, system, o.Set)
-	spec, err := runspec.New(o)
+	spec, err := runspec.New(o.VaryClient(system))
 	spec.Test.Schedule = s.Schedule
 	return spec, err
 }

@@ -93,3 +93,19 @@ func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	}
 	return o
 }
+
+// clientOptions lists the options that change how the reference node's clients use it.
+var clientOptions = []string{"sessions", "locks", "transactions"}
+
+// VaryClient returns the options with random settings of the reference node's client, for one seed
+// of a search. A planted bug needs particular settings, so they do not vary with one.
+func (o Options) VaryClient(s harness.System) Options {
+	if !isReference(s) || len(o.Bugs) > 0 {
+		return o
+	}
+	set := VarySet(o.Seed, s, nil, true)
+	maps.DeleteFunc(set, func(name, _ string) bool { return !slices.Contains(clientOptions, name) })
+	maps.Copy(set, o.Set)
+	o.Set = set
+	return o
+}

@@ -1,0 +1,55 @@
+package runspec
+
+import (
+	"maps"
+	"testing"
+	"time"
+
+	"rift/harness/history"
+)
+
+func TestASearchVariesTheClientUnlessABugIsPlanted(t *testing.T) {
+	s, err := FindSystem("node", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const seeds = 20
+	sessions := 0
+	for seed := range int64(seeds) {
+		o := Options{Seed: seed, Set: map[string]string{"locks": "key"}}
+		set := o.VaryClient(s).Set
+		if set["sessions"] == "yes" {
+			sessions++
+		}
+		if set["locks"] != "key" || set["snapshot-threshold"] != "" {
+			t.Errorf("seed %d: %v", seed, set)
+		}
+		if o.Bugs = []string{"double-apply"}; len(o.VaryClient(s).Set) != 1 {
+			t.Errorf("seed %d, with a bug: %v", seed, o.VaryClient(s).Set)
+		}
+	}
+	if sessions == 0 || sessions == seeds {
+		t.Errorf("%d of %d seeds use sessions", sessions, seeds)
+	}
+}
+
+func TestPicksThatDoNotFitAreDropped(t *testing.T) {
+	picked := map[string]string{"tls": "yes", "auth": "no", "restore": "via-etcd", "log-store": "boltdb"}
+	for _, test := range []struct {
+		fault, cluster string
+		given, want    map[string]string
+	}{
+		{"kill", "local", nil, map[string]string{"tls": "yes", "log-store": "boltdb"}},
+		{"disk-error", "local", nil, map[string]string{"tls": "yes"}},
+		{"kill", history.Kubernetes, nil, map[string]string{"log-store": "boltdb"}},
+		{"disk-error", history.Kubernetes, picked, picked},
+	} {
+		o := Options{
+			System: "node", Workload: "set", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second, Disk: AutoDisk,
+			Nemesis: []string{test.fault}, Set: picked,
+		}
+		if got := o.WithoutUnfit(test.given, test.cluster).Set; !maps.Equal(got, test.want) {
+			t.Errorf("%s on %s, given %v: %v, want %v", test.fault, test.cluster, test.given, got, test.want)
+		}
+	}
+}
