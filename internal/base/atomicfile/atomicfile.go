@@ -125,7 +125,7 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 	if err := MkdirAll(parent, mode); err != nil {
 		return err
 	}
-	if err := os.Mkdir(dir, mode); err != nil {
+	if err := os.MkdirAll(dir, mode); err != nil { // unlike Mkdir, it lets another process be first
 		return err
 	}
 	return SyncDir(parent)

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 )
 
@@ -82,5 +83,21 @@ func TestWriteFile(t *testing.T) {
 				t.Errorf("temporary files are left: %q", left)
 			}
 		})
+	}
+}
+
+// Nodes that start together may share the missing parents of their data directories.
+func TestMkdirAllWithSharedParents(t *testing.T) {
+	for range 10 {
+		parent := filepath.Join(t.TempDir(), "a", "b", "c")
+		var making sync.WaitGroup
+		for i := range 4 {
+			making.Go(func() {
+				if err := MkdirAll(filepath.Join(parent, fmt.Sprint(i)), 0o700); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		making.Wait()
 	}
 }
