@@ -112,12 +112,12 @@ func (w writer) Next(c gen.Context) (gen.Step, gen.Generator) {
 	switch x := r.IntN(100); {
 	case x < w.scans:
 		op = opOf("scan", w.scan(r))
-	case x >= 94 && compacting && w.compacts:
+	case x >= 92 && compacting && w.compacts:
 		op = opOf("compact", zipf(r, 50))
 	case x >= 88 && !compacting && w.flood > 0:
 		op = opOf("flood", w.flood)
 	default:
-		op = opOf("change", w.change(r))
+		op = opOf("change", w.change(r, compacting && w.compacts))
 	}
 	w.i++
 	return gen.Step{Status: gen.Ready, Op: op}, w
@@ -149,9 +149,14 @@ func (w writer) scan(r *rand.Rand) keyspace.Scan {
 // maxPuts is the most keys that one change puts.
 const maxPuts = 4
 
-func (w writer) change(r *rand.Rand) keyspace.Change {
-	c, puts := keyspace.Change{Put: make(map[string]string)}, oneOf(r, 1, 1, 1, 2, maxPuts)
-	if r.IntN(100) < w.deletes {
+// change returns a put, a deletion or both. Compactions must treat tombstones differently from
+// values, so half of the changes beside them delete.
+func (w writer) change(r *rand.Rand, compacting bool) keyspace.Change {
+	c, puts, deletes := keyspace.Change{Put: make(map[string]string)}, oneOf(r, 1, 1, 1, 2, maxPuts), w.deletes
+	if compacting {
+		deletes = 50
+	}
+	if r.IntN(100) < deletes {
 		c.Delete, puts = new(w.someKeys(r)), oneOf(r, 0, 0, 0, 1)
 	}
 	for n := range puts {
