@@ -21,8 +21,8 @@ const (
 	backupSpacing = 10
 )
 
-// backup takes backups while clients write, and one with the number 0 at the end. The harness then restores
-// some of them, each into a new cluster, and reads all keys there.
+// backup takes backups while clients write, and one with the number 0 at the end. The harness then
+// restores some of them, each into a new cluster, and reads all keys there.
 var backup = Workload{
 	Name:  "backup",
 	Doc:   "takes backups during writes and restores them into new clusters; each is one point in time, with all earlier writes",

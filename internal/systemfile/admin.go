@@ -193,7 +193,7 @@ func setAdmin(d *document, all []yamlconf.Named[writtenOperation]) {
 	}
 }
 
-// Procedures returns the steps of all admin operations, backups and changes of members, by their fields.
+// Procedures returns the steps of admin operations, backups and changes of members, by field.
 func (f File) Procedures() map[string][]Step {
 	all := make(map[string][]Step)
 	for _, o := range f.Admin {

@@ -146,7 +146,7 @@ func nameOf(backup history.Operation) string {
 // check checks one restored backup, and reports whether it has any write.
 //
 // The backup's moment must be after the start of every write that it has, and before the end of
-// every write that it lacks. So only the latest of the former and the earliest of the latter matter.
+// every write that it lacks. So only the latest start and the earliest end matter.
 func (b *backupHistory) check(taken, restore history.Operation) (tested bool, err error) {
 	var state map[string]json.RawMessage
 	if err := json.Unmarshal(restore.Output, &state); err != nil {

@@ -62,7 +62,7 @@ func variationsOf(s harness.System) systemfile.File {
 }
 
 // WithoutUnfit returns the options without those picked for the reference node that have no effect,
-// or do not fit the workload, the faults or the kind of cluster. given holds the user's, which stay.
+// or do not fit the workload, the faults or the kind of cluster. Those in given stay.
 func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	s, err := FindSystem(o.System, o.Program)
 	if err != nil || !isReference(s) || cluster == history.Simulated {
