@@ -18,7 +18,7 @@
 //	open NAME SERVICE/METHOD JSON    opens a gRPC stream, with its first message
 //	send NAME JSON                   sends another message
 //	recv NAME [FIELD]                receives the next message, or the next that has the field
-//	answers NAME N                   receives N answers of KV.Many, as an array in the order of IDs
+//	answers NAME N                   receives N answers of KV.Many, as an array sorted by ID
 //	header NAME VALUE                sets a header of the next request
 //	as [TOKEN]                       sets the token of later requests
 //
