@@ -186,7 +186,7 @@ func during(faults []injectedFault, o outage) string {
 		return ""
 	}
 	if len(names) > maxNames {
-		names = append(names[:maxNames-1], fmt.Sprintf("%d more faults", len(names)-maxNames+1))
+		return fmt.Sprintf(", during %d faults, including %s", len(names), strings.Join(names[:maxNames-1], " and "))
 	}
 	return ", during " + strings.Join(names, " and ")
 }

@@ -73,7 +73,7 @@ func TestOutageNamesOnlyTheFirstOfManyFaults(t *testing.T) {
 	}
 	for n, want := range map[int]string{
 		3: ", during kill and pause and power",
-		4: ", during kill and pause and 2 more faults",
+		4: ", during 4 faults, including kill and pause",
 	} {
 		if got := during(faults[:n], outage{interval: interval{1, 2}}); got != want {
 			t.Errorf("got %q, want %q", got, want)

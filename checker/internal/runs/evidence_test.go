@@ -47,7 +47,7 @@ func TestEvidence(t *testing.T) {
 		}, 500, verdict.Valid, "No power failure lost any data: everything had been synced."},
 		{"nothing after it", []history.PlannedFault{kill}, []history.Evidence{bit, healed}, 120, verdict.Unknown, "no operation succeeded after any kill fault"},
 		{"nothing to be lost", []history.PlannedFault{kill}, []history.Evidence{early, healed}, 500, verdict.Unknown, "only 11 operations succeeded before the last kill"},
-		{"little meanwhile, and enough around it", []history.PlannedFault{kill}, []history.Evidence{bit, soon}, 500, verdict.Valid, "500 operations succeeded before and after the faults"},
+		{"little meanwhile, and enough around it", []history.PlannedFault{kill}, []history.Evidence{bit, soon}, 500, verdict.Valid, "500 operations succeeded in the whole run"},
 		{"a change disturbs while it is made", []history.PlannedFault{{ID: 1, Kind: "membership"}}, []history.Evidence{
 			{Fault: 1, Kind: "membership", Step: history.StepInject, Time: 100 * ms, Took: 100 * ms, Proven: true}, healed,
 		}, 500, verdict.Valid, "101 operations succeeded while faults were active"},

@@ -42,7 +42,7 @@ func (e Evidence) underFaults(h history.History, kinds []faultKind, minimum int)
 	case n >= minimum || len(all) == 0 || e.majorityHealthy(lasted) >= DefaultLongUnderKind:
 		return n, when
 	case len(lasted) == 0:
-		return events(h, history.OK, []interval{{0, history.Never}}), "before and after the faults"
+		return events(h, history.OK, []interval{{0, history.Never}}), "in the whole run"
 	}
 	return events(h, history.OK, []interval{{merge(all)[0].from, history.Never}}), "after the first fault"
 }

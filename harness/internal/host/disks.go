@@ -82,7 +82,7 @@ func (d *Disks) Describe(about map[string]string) {
 	if disk.Model == "" {
 		return
 	}
-	about["disk"] = "loses unsynced writes in a power failure (--disk " + disk.Model + ")"
+	about["disk"] = "emulated, and loses unsynced writes in a power failure (--disk " + disk.Model + ")"
 	if disk.DurableAfter > 0 {
 		about["disk"] += fmt.Sprintf(", durable after %s", disk.DurableAfter)
 	}

@@ -123,7 +123,7 @@ func faultsText(run *history.Run) string {
 	}
 	text := strings.Join(kinds, ", ")
 	if run.Test.Swarm {
-		text = fmt.Sprintf("%s (--swarm picked these at random from %d kinds of fault)", text, len(run.Test.Nemesis))
+		text = fmt.Sprintf("%s (picked at random from %d kinds of fault, because the run used --swarm)", text, len(run.Test.Nemesis))
 	}
 	return text
 }

@@ -64,7 +64,7 @@ func (p printer) report(r Page) {
 		p.Table(rows[0], rows[1:])
 	}
 	p.List("Faults at events", r.Events)
-	p.List("Crash points (file calls at which a run with --nemesis crash-point can crash a node)", r.Points.Lines())
+	p.List("Crash points (file system calls at which --nemesis crash-point crashes a node)", r.Points.Lines())
 	p.cluster(r.Cluster)
 	p.List("Errors", r.Errors.Lines())
 	p.Heading("Checkers")
@@ -135,7 +135,7 @@ func (p printer) violations(r Page) {
 	p.Heading(fmt.Sprintf("Violations (%s explained)", plural.Thousands(r.Found)))
 	causes := causeLines(r)
 	if len(causes) > 0 {
-		p.Line("  Grouped by the state of the suspect node (a key can be in several groups):")
+		p.Line("  What was happening to the nodes at fault (a key can appear more than once):")
 	}
 	for _, line := range causes {
 		p.Line("  - %s", line)

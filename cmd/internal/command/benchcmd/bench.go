@@ -33,7 +33,7 @@ func (a app) benchCommand() *cobra.Command {
 	o := benchFlags{test: runspec.Options{Workload: "register", Concurrency: "1", Time: time.Second, OpTimeout: 5 * time.Second}}
 	c := &cobra.Command{
 		Use:   "bench [SYSTEM]",
-		Short: "Measure a system's throughput and latency, or the speed of faults",
+		Short: "Measure a system's throughput and latency, or the time to inject faults",
 		Long: `Starts a cluster and measures writes and linearizable reads without faults, with
 1, 10 and 100 clients. It uses the same client as 'rift run'. Clients and nodes
 share this machine's CPUs.
