@@ -235,7 +235,8 @@ const ThinnedFile = "thinned.txt"
 
 // bulky lists the large files of a run directory. The test, the plan, the faults that ran and the
 // verdicts are small.
-var bulky = []string{BackupsDir,
+var bulky = []string{
+	BackupsDir,
 	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile,
 	ReportFile, NodesDir, AssertionsDir, ProgramFile, ProgramsDir,
 }
