@@ -200,6 +200,9 @@ func otherProgram(dir string, s harness.System) (path string, err error) {
 func draw(k nemesis.Kind, id int) history.PlannedFault {
 	p := k.Draw(history.Rand(1, "trial/"+k.Name), k.Targets[:1])
 	p.ID, p.Kind, p.Lane, p.At, p.Seed, p.For = id, k.Name, k.Name, 0, int64(id), history.Duration(length)
+	if k.Disk && slices.Contains(k.Effects, history.EffectDamage) {
+		p.Target = "n1" // only a minority may be damaged, so all trials hit the same node
+	}
 	return p
 }
 
