@@ -307,6 +307,12 @@ func (s *State) Resurrect(b *shard.Batch, span shard.Span) {
 // the bug fuzzy-backup does that.
 func (s *State) WithSecondHalfOf(later *State) *State {
 	t, skip := s.transition(), later.Len()/2
+	// The machine is still appending to the last chunk of the changelog, so take a copy.
+	if l, used := &t.next.log, int(t.next.log.next%chunkSize); l.disk == nil && used > 0 {
+		last, own := len(l.chunks)-1, &chunk{used: used}
+		copy(own.changes[:used], l.chunks[last].changes[:used])
+		l.chunks = append(l.chunks[:last:last], own)
+	}
 	later.keys.Scan(func(key string, it *item) bool {
 		if skip--; skip < 0 && it.revision > s.Revision {
 			t.change(&command.Command{Op: command.OpPut, Key: key, Value: it.value.String()})
