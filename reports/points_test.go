@@ -19,7 +19,7 @@ var somePoints = history.CrashPoints{
 
 func showsPoints(t *testing.T, format, got string, more ...string) {
 	t.Helper()
-	for _, want := range append(more, "2 seen, 1 tried, 1 not yet tried", ".tmp during recovery") {
+	for _, want := range append(more, "2 seen, 1 tried, 1 not yet tried", "after renaming ", ".tmp", " during recovery") {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s lacks %q", format, want)
 		}
@@ -33,12 +33,12 @@ func TestReportShowsEventsAndCrashPoints(t *testing.T) {
 	run, rep := small["invalid"].run()
 	run.Points = somePoints
 	in := &run.Evidence[0]
-	in.Event = &history.Event{Text: "before sync of log on n2"}
+	in.Event = &history.Event{Text: "before syncing log on n2"}
 	in.Summary = in.Event.Text + ": " + in.Summary
 	run.Plan.Faults = append(run.Plan.Faults, history.PlannedFault{ID: 99, Kind: "power", Trigger: &history.Trigger{On: history.OnLeader}})
 	run.Evidence = append(run.Evidence, history.Evidence{Fault: 99, Kind: "power", Step: history.StepInject, Skipped: true, Unfired: true})
 	for name, f := range map[string]Format{"text": Text, "html": HTML, "markdown": Markdown} {
-		showsPoints(t, name, string(written(t, f, run, rep)), "before sync of log on n2", "never fired", "at a change of leader")
+		showsPoints(t, name, string(written(t, f, run, rep)), "before syncing log on n2", "never fired", "at a change of leader")
 	}
 }
 
