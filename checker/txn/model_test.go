@@ -21,7 +21,7 @@ func TestModelsHaveTheNamesOfOthers(t *testing.T) {
 
 // TestFoundNamesTheStrongest has a result that rules out what forbids write skew.
 func TestFoundNamesTheStrongest(t *testing.T) {
-	a := &analysis{count: map[string]int{"G2-item": 1}}
+	a := &analysis{record: &record{}, count: map[string]int{"G2-item": 1}}
 	r := verdict.Result{Table: a.table(ruledOut(a.broken()))}
 	if got := Found(r); !slices.Equal(got, []Model{StrongSnapshot}) {
 		t.Errorf("found %v", got)

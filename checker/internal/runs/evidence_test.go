@@ -287,7 +287,7 @@ func TestAnyKindThatExitsTestsTheRestart(t *testing.T) {
 		{"evict", exit, steady(2000), verdict.Unknown, "no operation succeeded after any evict fault"},
 		{"oom-kill", kill, steady(2000), verdict.Unknown, "no operation succeeded after any oom-kill fault"},
 		{"evict", nil, steady(2000), verdict.Valid, "while faults were active"}, // an old run
-		{"oom-kill", kill, outage, verdict.Valid, "before and after the faults"},
+		{"oom-kill", kill, outage, verdict.Valid, "in the whole run"},
 		{"upgrade", exit, outage, verdict.Unknown, "no operation succeeded while upgrade was active"},
 	} {
 		e := Evidence{
