@@ -7,7 +7,7 @@ RIFT         := $(BIN)/rift
 SYSTEMS      := etcd-server redis-server
 TOOLS_etcd   := etcd-client
 SYSTEMS_TIME ?= 60s
-CHAOS_TIME   ?= 60s
+CHAOS_TIME   ?= 30s
 CHAOS_SEED   ?=
 CHAOS_NEMESIS?= kill,partition,pause,clock
 SOAK_TIME    ?= 8h
@@ -134,7 +134,7 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 # For a quick first verdict, a fresh clone builds only rift, without inlining or debug information, and compiles the standard library
 # while it downloads the modules. Where real nodes probably cannot run, rift needs the simulation too.
 chaos: QUICK_BUILD = CGO_ENABLED=0 $(GO) build -trimpath -gcflags='all=-l -dwarf=false'
-chaos: ## test the reference node for a minute under kills, partitions, pauses and skewed clocks
+chaos: ## test the reference node for CHAOS_TIME (30s) under kills, partitions, pauses and skewed clocks
 	@if [ ! -e $(BIN)/node.wasm ] && { unshare --user --map-root-user --net true || docker version; } >/dev/null 2>&1; then \
 	  echo "make: building rift without the simulation; 'make build' adds it"; \
 	  $(QUICK_BUILD) net/http html/template database/sql & CGO_ENABLED=0 $(GO) list -deps ./cmd/rift >/dev/null; wait; \

@@ -22,7 +22,7 @@ jobs:
       - name: Chaos
         run: |
           faults=$(sudo env "PATH=$PATH" "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY" .github/faults kill partition pause clock)
-          sudo env "PATH=$PATH" make chaos CHAOS_NEMESIS="$faults"
+          sudo env "PATH=$PATH" make chaos CHAOS_TIME=60s CHAOS_NEMESIS="$faults"
       - name: Summary
         if: always()
         run: bin/rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
