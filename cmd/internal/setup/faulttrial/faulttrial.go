@@ -214,7 +214,8 @@ func tryUntilMet(ctx context.Context, c *harness.Cluster, p history.PlannedFault
 	for ; p.For <= history.Duration(maxFault); p.For *= 4 {
 		t = c.Try(ctx, p)
 		late := t.Err == nil && t.Inject.Measures["kills"] > 0 && !t.Inject.Proven
-		if !t.Inject.Unmet && !late || t.Proven() {
+		early := p.Kind == "bad-write" // the node may not have written enough since its last start
+		if !t.Inject.Unmet && !late && !early || t.Proven() {
 			break
 		}
 	}
