@@ -72,10 +72,13 @@ func (brokenStore) DeleteRange(_, _ uint64) error { return errPowerCut }
 
 func TestAStoreThatCannotUndoIsUseless(t *testing.T) {
 	stalling := &stallingStore{raft.NewInmemStore(), make(chan struct{}, 10)}
-	s := NewLogStore(brokenStore{stalling}, time.Millisecond, func() bool { return true })
+	var leader atomic.Bool
+	leader.Store(true)
+	s := NewLogStore(brokenStore{stalling}, time.Millisecond, leader.Load)
 	if err := s.StoreLog(logsOf(1)[0]); !errors.Is(err, ErrStalled) {
 		t.Fatalf("a stalled write ended with %v", err)
 	}
+	leader.Store(false) // so that the next calls wait for the store
 	stalling.release <- struct{}{}
 	if err := s.DeleteRange(1, 1); !errors.Is(err, errPowerCut) {
 		t.Errorf("got %v", err)
