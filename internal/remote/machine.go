@@ -25,6 +25,8 @@ type Machine struct {
 	conn    *watchedConn
 	session *yamux.Session
 	pinging sync.WaitGroup
+
+	exchange Exchange // replaces the fields above; see Direct
 }
 
 // functions returns a hash of the names of all functions, which tells builds apart.
@@ -94,6 +96,9 @@ func (m *Machine) Close() error {
 }
 
 func (m *Machine) call(ctx context.Context, r request, arg, result any) error {
+	if m.exchange != nil {
+		return m.callDirectly(ctx, r, arg, result)
+	}
 	stream, err := m.open(r, arg)
 	if err != nil {
 		return err
@@ -120,6 +125,11 @@ func (m *Machine) await(stream net.Conn, result any) error {
 	if readMessage(stream, &r) != nil {
 		return m.drop()
 	}
+	return m.decode(r, result)
+}
+
+// decode stores the result of a response, and returns its error.
+func (m *Machine) decode(r response, result any) error {
 	if len(r.Result) > 0 {
 		if err := json.Unmarshal(r.Result, result); err != nil {
 			return fmt.Errorf("%s: read a result: %w", m.name, err)

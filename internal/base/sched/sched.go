@@ -9,6 +9,7 @@ package sched
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 )
@@ -112,14 +113,14 @@ func Start(ctx context.Context, f func(ctx context.Context)) (stop func()) {
 // Wait waits until the channel is closed or the context ends, and reports whether it is closed.
 func Wait(ctx context.Context, done <-chan struct{}) bool {
 	if s := from(ctx); s != nil {
-		s.Await(func() bool { return closed(done) || ctx.Err() != nil })
-		return closed(done)
+		s.Await(func() bool { return Closed(done) || ctx.Err() != nil })
+		return Closed(done)
 	}
 	select {
 	case <-done:
 		return true
 	case <-ctx.Done():
-		return closed(done)
+		return Closed(done)
 	}
 }
 
@@ -133,7 +134,28 @@ func WaitFor(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
 // Join waits until the channel is closed, even if the context has ended.
 func Join(ctx context.Context, done <-chan struct{}) { Wait(context.WithoutCancel(ctx), done) }
 
-func closed(c <-chan struct{}) bool {
+// WaitAny waits until one of the channels is closed or the context ends, for at most d.
+func WaitAny(ctx context.Context, d time.Duration, channels ...<-chan struct{}) {
+	ctx, cancel := WithTimeout(ctx, min(d, longestWait))
+	defer cancel()
+	if s := from(ctx); s != nil {
+		s.Await(func() bool { return ctx.Err() != nil || slices.ContainsFunc(channels, Closed) })
+		return
+	}
+	for _, c := range channels {
+		go func() {
+			Wait(ctx, c)
+			cancel()
+		}()
+	}
+	<-ctx.Done()
+}
+
+// longestWait stands for any longer time, so that adding it to the current one cannot overflow.
+const longestWait = 100 * 365 * 24 * time.Hour
+
+// Closed reports whether a channel is closed.
+func Closed(c <-chan struct{}) bool {
 	select {
 	case <-c:
 		return true
