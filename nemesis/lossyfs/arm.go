@@ -21,7 +21,7 @@ func (f *FS) Arm(faults Faults) (*Armed, error) {
 	}
 	f.life.Lock()
 	defer f.life.Unlock()
-	if f.volume != nil {
+	if f.volume != nil && !f.Intercepted() {
 		f.volume.dropCaches()
 	}
 	return a, nil

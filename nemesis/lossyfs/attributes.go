@@ -71,7 +71,7 @@ func (n *node) setAttributes(in *fuse.SetAttrIn) error {
 		}
 	}
 	if size, ok := in.GetSize(); ok {
-		if err := n.truncate(int64(size)); err != nil {
+		if err := n.changeMapped(int64(size), math.MaxInt64, func() error { return n.truncate(int64(size)) }); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ package lossyfs
 import (
 	"fmt"
 	"io/fs"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -84,19 +85,28 @@ func (f *FS) damageFile(path string, do harm) (Damage, error) {
 		if n, err = f.volume.nodeOf(file); err != nil {
 			return d, err
 		}
+		if f.Intercepted() {
+			err = n.changeMapped(0, math.MaxInt64, func() error { return damageNode(&d, n, file, do) })
+			return d, err
+		}
 		// fails only if the kernel does not know the file
 		defer f.volume.server.InodeNotify(n.id, 0, 0)
 	}
+	err = damageNode(&d, n, file, do)
+	return d, err
+}
+
+func damageNode(d *Damage, n *node, file *os.File, do harm) error {
 	n.Lock()
 	defer n.Unlock()
 	st, err := file.Stat()
 	if err != nil {
-		return d, err
+		return err
 	}
 	if st.Size() == 0 {
-		return d, ErrNoFile
+		return ErrNoFile
 	}
-	return d, do(&d, file, &n.Content, st.Size())
+	return do(d, file, &n.Content, st.Size())
 }
 
 // nodeOf returns the node of a file in the backing directory.

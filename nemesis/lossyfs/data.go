@@ -152,6 +152,16 @@ func (v *volume) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 	if status := v.admit(kind, n, &in.InHeader, cancel); status != fuse.OK {
 		return 0, status
 	}
+	var count int
+	err := n.changeMapped(off, off+length, func() (err error) {
+		count, err = v.write(n, data, off)
+		return err
+	})
+	return uint32(count), fuse.ToStatus(err)
+}
+
+// write executes a Write.
+func (v *volume) write(n *node, data []byte, off int64) (int, error) {
 	r := v.faults.recording.Load()
 	recorded := r != nil && r.wanted.concern(func() string { return v.path(n) })
 	n.Lock()
@@ -159,11 +169,10 @@ func (v *volume) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (u
 	if recorded {
 		r.add(n, off, data)
 	}
-	if err := v.disk.Write(n.inode(), backingFile{n.file}, off, length); err != nil {
-		return 0, fuse.ToStatus(err)
+	if err := v.disk.Write(n.inode(), backingFile{n.file}, off, int64(len(data))); err != nil {
+		return 0, err
 	}
-	count, err := n.file.WriteAt(data, off)
-	return uint32(count), fuse.ToStatus(err)
+	return n.file.WriteAt(data, off)
 }
 
 // Fallocate reserves space, or makes a hole, which changes a file like writing zeros.
@@ -183,7 +192,7 @@ func (v *volume) Fallocate(cancel <-chan struct{}, in *fuse.FallocateIn) fuse.St
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.disk.Resized(n.inode())
-	err := n.allocate(in)
+	err := n.changeMapped(int64(in.Offset), int64(in.Offset+in.Length), func() error { return n.allocate(in) })
 	if part := (span{int64(in.Offset), int64(in.Offset + in.Length)}); in.Mode&unix.FALLOC_FL_PUNCH_HOLE != 0 {
 		v.faults.reserved.remove(n.ino, part)
 	} else if err == nil {

@@ -4,6 +4,7 @@ package lossyfs
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"strconv"
 	"strings"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/sched"
 )
 
 // admit waits until a call may reach the disk. If the call must fail, it returns the status.
@@ -21,26 +24,21 @@ func (v *volume) admit(c call, n *node, h *fuse.InHeader, cancel <-chan struct{}
 	where := func() string { return v.path(n) }
 	e := v.faults.decide(c, where, false)
 	for e.stall {
-		if !v.hold(h, cancel, nil, e.by) {
+		if !v.hold(h, cancel, math.MaxInt64, e.by) {
 			return fuse.EINTR
 		}
 		e = v.faults.decide(c, where, true)
 	}
-	if e.delay > 0 {
-		timer := time.NewTimer(e.delay)
-		defer timer.Stop()
-		if !v.hold(h, cancel, timer.C, e.by) {
-			return fuse.EINTR
-		}
+	if e.delay > 0 && !v.hold(h, cancel, e.delay, e.by) {
+		return fuse.EINTR
 	}
 	return e.status
 }
 
 // held counts how long a call was delayed.
-func (a *Armed) held(since time.Time) {
+func (a *Armed) held(took time.Duration) {
 	a.in.mu.Lock()
 	defer a.in.mu.Unlock()
-	took := time.Since(since)
 	a.counts.Held += took
 	a.in.counts.Held += took
 }
@@ -48,12 +46,19 @@ func (a *Armed) held(since time.Time) {
 // hold delays a call until its time is up or its fault is disarmed, and reports whether it may then
 // continue. It returns false at once if the caller is killed, since the dead process could not
 // disappear otherwise. Other signals do not end the delay, just as with a real disk.
-func (v *volume) hold(h *fuse.InHeader, cancel <-chan struct{}, over <-chan time.Time, by *Armed) bool {
-	defer by.held(time.Now())
+func (v *volume) hold(h *fuse.InHeader, cancel <-chan struct{}, limit time.Duration, by *Armed) bool {
+	elapsed := sched.Stopwatch(v.options.context())
+	defer func() { by.held(elapsed()) }()
+	if ctx := v.options.virtual; ctx != nil {
+		sched.WaitAny(ctx, limit, by.gone, v.gone, cancel)
+		return !sched.Closed(v.gone) && !sched.Closed(cancel)
+	}
+	over := time.NewTimer(limit)
+	defer over.Stop()
 	var again <-chan time.Time
 	for {
 		select {
-		case <-over:
+		case <-over.C:
 			return true
 		case <-by.gone:
 			return true

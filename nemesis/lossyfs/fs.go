@@ -37,18 +37,25 @@ func Mount(o Options) (*FS, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mount a lossy file system: %w", err)
 	}
-	f := &FS{options: o}
+	f := newFS(o)
 	if f.aside, err = lockAside(o.Backing); err != nil {
 		return nil, fmt.Errorf("mount a lossy file system: %w", err)
 	}
-	if f.stopWatchdog, err = startWatchdog(o.Mountpoint); err != nil {
+	if stop, err := startWatchdog(o.Mountpoint); err != nil {
 		o.Log.Warn("start the watchdog of a lossy file system", "mountpoint", o.Mountpoint, "error", err)
-		f.stopWatchdog = func() {}
+	} else {
+		f.stopWatchdog = stop
 	}
 	if err := f.Remount(); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
+}
+
+func newFS(o Options) *FS {
+	f := &FS{options: o, stopWatchdog: func() {}}
+	f.points.options = &f.options
+	return f
 }
 
 // Remount mounts the file system again after PowerFail. Its faults stay armed.
@@ -65,7 +72,9 @@ func (f *FS) Remount() error {
 	if err != nil {
 		return fmt.Errorf("mount %s: %w", f.options.Mountpoint, err)
 	}
-	if err := v.mount(&f.points); err != nil {
+	if f.Intercepted() {
+		v.intercept(&f.points)
+	} else if err := v.mount(&f.points); err != nil {
 		return errors.Join(fmt.Errorf("mount %s: %w", f.options.Mountpoint, err), v.close())
 	}
 	f.volume = v
@@ -110,6 +119,9 @@ func (f *FS) Close() error {
 // writeBackMapped writes changed pages of mapped files to the backing directory. The kernel also
 // reports earlier write-backs that failed, which is no error if a fault made them fail.
 func (f *FS) writeBackMapped() error {
+	if f.Intercepted() {
+		return nil
+	}
 	err := syncfs(f.options.Mountpoint)
 	counts := f.Counts()
 	if counts.WriteErrors+counts.NoSpace > 0 && (errors.Is(err, unix.EIO) || errors.Is(err, unix.ENOSPC)) {
@@ -136,7 +148,7 @@ func (o Options) resolved() (Options, error) {
 	if o.Mountpoint, err = resolveDir("Mountpoint", o.Mountpoint); err != nil {
 		return o, err
 	}
-	if within(o.Backing, o.Mountpoint) || within(o.Mountpoint, o.Backing) {
+	if o.virtual == nil && (within(o.Backing, o.Mountpoint) || within(o.Mountpoint, o.Backing)) {
 		return o, invalid("Mountpoint", o.Mountpoint, "separate from Backing, "+o.Backing)
 	}
 	var in, around unix.Stat_t

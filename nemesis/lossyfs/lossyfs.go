@@ -31,7 +31,8 @@
 // fsync, the pages count as clean though they were not written, as on Linux. A later fsync
 // succeeds, but the pages are still lost unless they were written again.
 //
-// The simulation uses the same models for its disks.
+// The simulation uses the same models for its disks. For unmodified programs it uses this file
+// system itself, without FUSE: see [Intercept].
 //
 // Each call that changes the disk passes two points, before and after its change. After SetStage
 // the disk counts them, and a [Trap] can block a call at one while the caller is killed.
@@ -48,9 +49,13 @@
 package lossyfs
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 	"time"
+
+	"rift/internal/base/sched"
 )
 
 // A Model is the file system whose rules decide when a change is durable.
@@ -83,7 +88,15 @@ type Options struct {
 	DurableAfter time.Duration
 	// Log gets errors that occur while serving; nil discards them.
 	Log *slog.Logger
+
+	// virtual carries the scheduler of a file system from Intercept. It is nil for a mounted one.
+	virtual context.Context
 }
+
+// context returns the context in whose time the file system works.
+func (o *Options) context() context.Context { return cmp.Or(o.virtual, context.Background()) }
+
+func (o *Options) now() time.Time { return sched.Now(o.context()) }
 
 // invalid returns the error for a field that is out of range.
 func invalid(field string, given any, allowed string) error {

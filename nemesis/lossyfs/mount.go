@@ -90,6 +90,9 @@ func refusePolls(mountpoint string) error {
 // reaches the volume any more.
 func (v *volume) abort() error {
 	v.end.Do(func() { close(v.gone) })
+	if v.direct != nil {
+		return nil
+	}
 	if err := unmount(v.options.Mountpoint); err != nil {
 		return fmt.Errorf("abort the mount: %w", err)
 	}

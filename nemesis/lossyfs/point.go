@@ -1,6 +1,7 @@
 package lossyfs
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"time"
@@ -29,6 +30,17 @@ type Point struct {
 	Call  string // one of Calls
 	Path  string // relative to the mount point, as Generalize returns it
 	Stage string // as given to SetStage
+}
+
+func (p Point) compare(q Point) int {
+	order := cmp.Or(strings.Compare(p.Stage, q.Stage), strings.Compare(p.Path, q.Path), strings.Compare(p.Call, q.Call))
+	switch {
+	case order != 0 || p.After == q.After:
+		return order
+	case p.After:
+		return 1
+	}
+	return -1
 }
 
 // A PointCount says how often a point was passed, and in how many different seconds.

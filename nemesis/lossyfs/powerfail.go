@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -34,9 +33,10 @@ func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
 		return Lost{}, fmt.Errorf("cut the power of %s: %w", f.options.Mountpoint, err)
 	}
 	f.volume = nil
-	v.expire(time.Now())
+	unseen := v.noteMapped()
+	v.expire(f.options.now())
 	lost, err := v.lose(how, r)
-	if err = errors.Join(err, v.close()); err != nil {
+	if err = errors.Join(unseen, err, v.close()); err != nil {
 		return lost, fmt.Errorf("cut the power of %s: %w", f.options.Mountpoint, err)
 	}
 	return lost, nil

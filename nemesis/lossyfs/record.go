@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/base/sched"
 	"rift/internal/diskmodel"
 )
 
@@ -57,10 +58,7 @@ func (r *Recording) Stop() { r.fs.faults.recording.CompareAndSwap(r, nil) }
 
 // Await waits until the recording is full or the context ends, and returns how many writes it has.
 func (r *Recording) Await(ctx context.Context) int {
-	select {
-	case <-r.full:
-	case <-ctx.Done():
-	}
+	sched.Wait(ctx, r.full)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.writes)

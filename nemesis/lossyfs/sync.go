@@ -14,6 +14,9 @@ import (
 // file and directory through the mount, so that changes of mapped files are included. Programs may
 // use the file system meanwhile.
 func (f *FS) Sync() error {
+	if f.Intercepted() {
+		return f.syncIntercepted()
+	}
 	var files, dirs []string
 	err := filepath.WalkDir(f.options.Mountpoint, func(path string, e fs.DirEntry, err error) error {
 		switch {

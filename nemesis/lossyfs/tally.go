@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"rift/internal/base/sched"
 )
 
 const (
@@ -23,6 +25,8 @@ const (
 
 // points counts the points of a disk, and holds its traps. It outlasts power failures.
 type points struct {
+	options *Options
+
 	mu      sync.Mutex
 	stage   string          // "": calls are not watched
 	entered time.Time       // when the stage was set
@@ -63,11 +67,11 @@ func (f *FS) SetStage(stage string) {
 		}
 		t.inStage = 0
 	}
-	f.points.stage, f.points.entered = stage, time.Now()
+	f.points.stage, f.points.entered = stage, f.options.now()
 	clear(f.points.own)
 }
 
-// Points returns the points that have been passed since Mount, in no particular order.
+// Points returns the points that have been passed since Mount, sorted.
 func (f *FS) Points() []PointCount {
 	f.points.mu.Lock()
 	defer f.points.mu.Unlock()
@@ -75,6 +79,7 @@ func (f *FS) Points() []PointCount {
 	for point, t := range f.points.tallies {
 		all = append(all, PointCount{point, t.count, t.seconds, t.most})
 	}
+	slices.SortFunc(all, func(a, b PointCount) int { return a.compare(b.Point) })
 	return all
 }
 
@@ -91,7 +96,7 @@ func (f *FS) Last() Passage {
 // describe returns a call as a Passage. The points are locked.
 func (p *points) describe(c passed) Passage {
 	t := c.tally
-	passage := Passage{Point: c.point, File: c.file, To: c.to, Ago: time.Since(t.last), Rare: Rare(t.seconds, p.most), Nth: 1}
+	passage := Passage{Point: c.point, File: c.file, To: c.to, Ago: p.options.now().Sub(t.last), Rare: Rare(t.seconds, p.most), Nth: 1}
 	passage.InStage, passage.Since = t.inStage, c.since
 	if age := t.last.Sub(t.burst); age < maxBurst {
 		passage.Rare = passage.Rare || t.count == t.inBurst
@@ -106,6 +111,9 @@ func (p *points) watches(thread uint32) bool {
 	defer p.mu.Unlock()
 	if p.stage == "" {
 		return false
+	}
+	if thread == interceptedThread {
+		return true
 	}
 	own, known := p.own[thread]
 	if !known {
@@ -129,11 +137,11 @@ func (p *points) pass(c *fileCall, after bool, unmounted <-chan struct{}) fuse.S
 	}
 	p.mu.Unlock()
 	if stalled != nil && !after {
-		<-stalled // that ends with the mount, at the latest
+		sched.Join(p.options.context(), stalled) // that ends with the mount, at the latest
 	}
 	// A thread that is killed during one request may still send the next, as from a write-back to
 	// the sync that follows it.
-	if sprung && !after && c.caller != 0 && killed(c.caller) {
+	if sprung && !after && c.caller != 0 && c.killed() {
 		return fuse.EINTR
 	}
 	if t := p.count(c, after); t != nil {
@@ -146,7 +154,7 @@ func (p *points) pass(c *fileCall, after bool, unmounted <-chan struct{}) fuse.S
 func (p *points) count(c *fileCall, after bool) *Trap {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	point, now := Point{after, c.name, c.general, p.stage}, time.Now()
+	point, now := Point{after, c.name, c.general, p.stage}, p.options.now()
 	t := p.tallies[point]
 	counted := t != nil || len(p.tallies) < maxPoints
 	if t == nil {

@@ -4,10 +4,13 @@ package lossyfs
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"rift/internal/base/sched"
 )
 
 // A Trap catches one call at a point, and blocks it until Release or until the caller is killed.
@@ -33,7 +36,7 @@ type Trap struct {
 // traps match a call, the earliest catches it.
 func (f *FS) SetTrap(filter Filter) *Trap {
 	t := &Trap{
-		points: &f.points, filter: filter, skip: make(map[Point]Skip), set: time.Now(), fail: filter.Fail,
+		points: &f.points, filter: filter, skip: make(map[Point]Skip), set: f.options.now(), fail: filter.Fail,
 		caught: make(chan struct{}), released: make(chan struct{}), over: make(chan struct{}),
 	}
 	for _, s := range filter.Skip {
@@ -47,9 +50,7 @@ func (f *FS) SetTrap(filter Filter) *Trap {
 
 // Await waits until the trap has caught a call.
 func (t *Trap) Await(ctx context.Context) (Passage, error) {
-	select {
-	case <-t.caught:
-	case <-ctx.Done():
+	if !sched.Wait(ctx, t.caught) {
 		return Passage{}, ctx.Err()
 	}
 	t.points.mu.Lock()
@@ -78,7 +79,7 @@ func (t *Trap) Release(fail bool) Outcome {
 	caught := t.sprung()
 	p.mu.Unlock()
 	if caught {
-		<-t.over
+		sched.Join(p.options.context(), t.over)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -133,11 +134,11 @@ func matchesFile(pattern, file, general string) bool {
 // any.
 func (t *Trap) hold(c *fileCall, unmounted <-chan struct{}) fuse.Status {
 	defer close(t.over)
-	began := time.Now()
+	elapsed := sched.Stopwatch(t.points.options.context())
 	dead := !t.filter.Fail && t.awaitRelease(c, unmounted)
 	t.points.mu.Lock()
 	defer t.points.mu.Unlock()
-	t.outcome.Held, t.outcome.Killed = time.Since(began), dead
+	t.outcome.Held, t.outcome.Killed = elapsed(), dead
 	switch {
 	case dead && c.caller != 0:
 		return fuse.EINTR
@@ -150,6 +151,10 @@ func (t *Trap) hold(c *fileCall, unmounted <-chan struct{}) fuse.Status {
 
 // awaitRelease waits for Release, and reports whether the call's process was killed.
 func (t *Trap) awaitRelease(c *fileCall, unmounted <-chan struct{}) (dead bool) {
+	if ctx := t.points.options.virtual; ctx != nil {
+		sched.WaitAny(ctx, math.MaxInt64, t.released, unmounted, c.cancel)
+		return sched.Closed(unmounted) || c.killed()
+	}
 	poll := time.NewTicker(5 * time.Millisecond)
 	defer poll.Stop()
 	for cancel := c.cancel; ; {
@@ -170,7 +175,7 @@ func (t *Trap) awaitRelease(c *fileCall, unmounted <-chan struct{}) (dead bool) 
 
 func (t *Trap) callerKilled(c *fileCall) bool {
 	if c.caller != 0 {
-		return killed(c.caller)
+		return c.killed()
 	}
 	t.points.mu.Lock()
 	process := t.process

@@ -29,6 +29,9 @@ func (f *FS) Mountpoint() string { return "" }
 // Mounted returns false.
 func (f *FS) Mounted() bool { return false }
 
+// Intercepted returns false.
+func (f *FS) Intercepted() bool { return false }
+
 // Writes returns 0.
 func (f *FS) Writes() int { return 0 }
 

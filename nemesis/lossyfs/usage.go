@@ -16,7 +16,7 @@ type usage struct{ writes atomic.Int64 }
 // own, so it is looked for only as long as the count is small.
 func (u *usage) note(thread uint32) {
 	const small = 1000
-	if u.writes.Load() >= small || !isOwnThread(thread) {
+	if u.writes.Load() >= small || thread == interceptedThread || !isOwnThread(thread) {
 		u.writes.Add(1)
 	}
 }

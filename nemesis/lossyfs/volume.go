@@ -25,8 +25,9 @@ type volume struct {
 	faults             *injector
 	aside              *os.File
 	root               *node
-	device             uint64 // of the backing directory
-	server             *fuse.Server
+	device             uint64         // of the backing directory
+	server             *fuse.Server   // nil if the calls are intercepted
+	direct             *watched       // takes the intercepted calls; nil if the volume is mounted
 	running            sync.WaitGroup // the server and the write-back
 	// closed when the mount ends, so that waiting requests end, too
 	gone chan struct{}
@@ -61,6 +62,8 @@ type node struct {
 
 	opens int
 	file  *os.File // open for reading and writing while opens is above 0
+
+	mapped shadow // nil unless an intercepted program may change the file in memory
 }
 
 // ownerOf returns the node of an inode, or nil for nil.
@@ -108,7 +111,7 @@ func newVolume(o *Options, faults *injector, aside *os.File) (*volume, error) {
 		tick:          coarseTime,
 		listings:      make(map[uint64][]fuse.DirEntry),
 	}
-	v.disk = diskmodel.New(diskmodel.Model(o.Model), diskmodel.Clock{Now: time.Now, Tick: func() int64 { return v.tick() }})
+	v.disk = diskmodel.New(diskmodel.Model(o.Model), diskmodel.Clock{Now: o.now, Tick: func() int64 { return v.tick() }})
 	fd, err := unix.Open(o.Backing, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open the backing directory: %w", err)

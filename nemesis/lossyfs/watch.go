@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"rift/internal/base/sched"
 )
 
 // watched is a volume whose calls pass their points, where traps may catch them.
@@ -34,6 +36,14 @@ type fileCall struct {
 
 	cancel                       <-chan struct{}
 	file, general, to, toGeneral string // set by pass
+}
+
+// killed reports whether the thread that makes the call has been killed.
+func (c *fileCall) killed() bool {
+	if c.caller == interceptedThread {
+		return sched.Closed(c.cancel)
+	}
+	return killed(c.caller)
 }
 
 // pass makes a call, between its two points.

@@ -1,0 +1,129 @@
+//go:build linux
+
+package lossyfs
+
+import (
+	"errors"
+	"io"
+	"maps"
+	"math"
+	"slices"
+
+	"rift/internal/diskmodel"
+)
+
+// No call reports a write to a mapped file of an intercepted file system. So the file has a shadow,
+// with which it is compared whenever its changes matter.
+
+// A shadow is the content of a file as far as the disk model knows it, by page. It has no entry for
+// a page of zeros.
+type shadow map[int64]*page
+
+type page [diskmodel.PageSize]byte
+
+// Map reports that the file is about to be mapped into memory for writing.
+func (f File) Map() error {
+	if n := f.node; n.mapped == nil && !n.Dir {
+		n.mapped = make(shadow)
+		return n.compare(0, math.MaxInt64, func(backingFile, int64) error { return nil })
+	}
+	return nil
+}
+
+// noteMapped reports the changes of all mapped files to the disk model.
+func (v *volume) noteMapped() (err error) {
+	if v.direct == nil {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(v.byID)) {
+		err = errors.Join(err, v.byID[id].noteMapped(0, math.MaxInt64))
+	}
+	return err
+}
+
+// noteMapped reports the changes in a part of a mapped file to the disk model.
+func (n *node) noteMapped(from, to int64) error {
+	return n.compare(from, to, func(file backingFile, off int64) error {
+		n.volume.faults.usage.writes.Add(1)
+		n.Lock()
+		defer n.Unlock()
+		return n.volume.disk.Write(n.inode(), shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
+	})
+}
+
+// changeMapped calls change, which modifies a part of the file and reports that to the disk model
+// itself.
+func (n *node) changeMapped(from, to int64, change func() error) error {
+	if n.mapped == nil {
+		return change()
+	}
+	if err := n.noteMapped(from, to); err != nil {
+		return err
+	}
+	err := change()
+	maps.DeleteFunc(n.mapped, func(i int64, _ *page) bool { // they may have become holes
+		return (i+1)*diskmodel.PageSize > from && i*diskmodel.PageSize < to
+	})
+	return errors.Join(err, n.compare(from, to, func(backingFile, int64) error { return nil }))
+}
+
+// compare updates a part of the shadow. It first calls differs for each page that has changed.
+func (n *node) compare(from, to int64, differs func(file backingFile, off int64) error) error {
+	if n.mapped == nil {
+		return nil
+	}
+	opened, err := n.acquire()
+	if err != nil {
+		return err
+	}
+	defer n.release()
+	file, live := backingFile{opened}, new(page)
+	for off := from - from%diskmodel.PageSize; off < to; {
+		start, end, err := file.NextData(off)
+		if err != nil {
+			return ignoreEOF(err)
+		}
+		for off = start - start%diskmodel.PageSize; off < min(end, to); off += diskmodel.PageSize {
+			clear(live[:])
+			if _, err := file.ReadAt(live[:], off); ignoreEOF(err) != nil {
+				return err
+			}
+			if *live == *n.mapped.page(off) {
+				continue
+			}
+			if err := differs(file, off); err != nil {
+				return err
+			}
+			n.mapped[off/diskmodel.PageSize], live = live, new(page)
+		}
+	}
+	return nil
+}
+
+func ignoreEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+var zeros page
+
+func (s shadow) page(off int64) *page {
+	if p := s[off/diskmodel.PageSize]; p != nil {
+		return p
+	}
+	return &zeros
+}
+
+// shadowFile is a mapped file before its latest changes. The disk model reads it by whole pages.
+type shadowFile struct {
+	backingFile
+	shadow shadow
+}
+
+func (f shadowFile) ReadAt(b []byte, off int64) (int, error) {
+	return copy(b, f.shadow.page(off)[:]), nil
+}
+
+func (f shadowFile) HasHole(off, _ int64) bool { return f.shadow.page(off) == &zeros }
