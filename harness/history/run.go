@@ -16,30 +16,33 @@ import (
 
 // The files in a run directory. See docs/reference/results.md for their fields.
 const (
-	TestFile      = "test.json"
-	PlanFile      = "plan.json"
-	PlanTextFile  = "plan.txt"
-	OpsFile       = "ops.jsonl"
-	ReplaysFile   = "replays.json"
-	RanFile       = "ran.txt"
-	PointsFile    = "points.json"
-	HistoryFile   = "history.jsonl"
-	EvidenceFile  = "evidence.jsonl"
-	ViewsFile     = "views.jsonl"
-	PhasesFile    = "phases.jsonl"
-	ClocksFile    = "clocks.jsonl"
-	MetricsFile   = "metrics.jsonl"
-	ClusterFile   = "cluster.jsonl"
-	ExchangesFile = "exchanges.jsonl"
-	ResultsFile   = "results.json"
-	SummaryFile   = "summary.json"
-	PinFile       = "pinned"
-	ReportFile    = "report.html"
-	JUnitFile     = "junit.xml"
-	NodesDir      = "nodes"
-	ProgramFile   = "program"     // the program under test, if it is not the system's default
-	SystemFile    = "system.json" // the system file, if there is one
-	ProgramsDir   = "programs"    // the programs that the system file names
+	TestFile       = "test.json"
+	PlanFile       = "plan.json"
+	PlanTextFile   = "plan.txt"
+	OpsFile        = "ops.jsonl"
+	ReplaysFile    = "replays.json"
+	RanFile        = "ran.txt"
+	PointsFile     = "points.json"
+	HistoryFile    = "history.jsonl"
+	EvidenceFile   = "evidence.jsonl"
+	ViewsFile      = "views.jsonl"
+	PhasesFile     = "phases.jsonl"
+	ClocksFile     = "clocks.jsonl"
+	MetricsFile    = "metrics.jsonl"
+	ClusterFile    = "cluster.jsonl"
+	ExchangesFile  = "exchanges.jsonl"
+	ResultsFile    = "results.json"
+	SummaryFile    = "summary.json"
+	PinFile        = "pinned"
+	ReportFile     = "report.html"
+	JUnitFile      = "junit.xml"
+	CallsFile      = "calls.gz"
+	MessagesFile   = "messages.jsonl"
+	SimulationFile = "simulation.json"
+	NodesDir       = "nodes"
+	ProgramFile    = "program"     // the program under test, if it is not the system's default
+	SystemFile     = "system.json" // the system file, if there is one
+	ProgramsDir    = "programs"    // the programs that the system file names
 	// the system's own assertions, one file per node
 	AssertionsDir = "assertions"
 )
@@ -107,8 +110,10 @@ type Run struct {
 	Logs     []string       // paths of the nodes' logs, sorted
 	// paths of the files with the nodes' own assertions, sorted; most systems have none
 	Assertions []string
-	Replays    *Replays // nil: the run was never replayed
-	Problems   []string // missing or damaged files, one sentence each
+	Simulation Simulation // zero unless the engine was Native
+	Messages   []Message  // empty unless such a run has a violation
+	Replays    *Replays   // nil: the run was never replayed
+	Problems   []string   // missing or damaged files, one sentence each
 }
 
 // Load reads a run directory. It returns an error only if there is no history to check.
@@ -130,6 +135,7 @@ func Load(dir string) (*Run, error) {
 	r.Clocks = readNewer[ClockSample](r, ClocksFile)
 	r.Metrics = readNewer[MetricSample](r, MetricsFile)
 	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
+	r.Simulation, r.Messages = LoadSimulation(dir), readNewer[Message](r, MessagesFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))
 	sort.Strings(r.Logs)
 	r.Assertions, _ = filepath.Glob(filepath.Join(dir, AssertionsDir, "*.jsonl"))
@@ -237,7 +243,7 @@ const ThinnedFile = "thinned.txt"
 // verdicts are small.
 var bulky = []string{
 	BackupsDir,
-	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile,
+	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile,
 	ReportFile, NodesDir, AssertionsDir, ProgramFile, ProgramsDir,
 }
 

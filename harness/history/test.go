@@ -11,6 +11,15 @@ import (
 // Simulated is the [Test.Cluster] of a simulated run.
 const Simulated = "sim"
 
+// The engines of the simulation, for [Test.Engine].
+const (
+	Wasm   = "wasm"   // runs the reference node, compiled to WebAssembly, on any machine
+	Native = "native" // runs unmodified programs, on Linux for x86-64
+)
+
+// SimulatedDate is the time at which a run of the engine [Native] begins.
+var SimulatedDate = time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC)
+
 // A Test describes the run that the user asked for. It alone determines the plan, so the same test
 // can be run again. It is stored in test.json, where the run adds Started and the versions.
 type Test struct {
@@ -76,6 +85,8 @@ type Test struct {
 	MustHit bool `json:"must_hit,omitempty"`
 	// workload functions that were not tested, because the system's client lacks them
 	Without []string `json:"without,omitempty"`
+	// of a simulation: Native, or empty for Wasm
+	Engine string `json:"engine,omitempty"`
 	// in a simulation, the order in which ready goroutines run: seeded or fifo
 	Schedule string `json:"schedule,omitempty"`
 	Seed     int64  `json:"seed"`
@@ -96,6 +107,9 @@ type Test struct {
 	// further kinds after which its nodes must be able to restart, however long that takes
 	Restarts []string `json:"restarts,omitempty"`
 }
+
+// OnWasm reports whether the test's nodes are simulated as WebAssembly.
+func (t Test) OnWasm() bool { return t.Cluster == Simulated && t.Engine != Native }
 
 // Role returns a node's role, or "" if it has none.
 func (t Test) Role(node string) string {

@@ -1,0 +1,42 @@
+package history
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// Simulation describes a run of the engine [Native]. It is stored in [SimulationFile].
+type Simulation struct {
+	// Depends holds what the run depends on besides its test: the processor, the kernel, and each
+	// program and library by its path, with a version or a hash.
+	Depends map[string]string `json:"depends"`
+	// Env holds the few environment variables that the harness got, such as PATH.
+	Env []string `json:"env"`
+	// Repeated means that the run was repeated at once. Difference says how the repetition
+	// differed, and is empty if it did not.
+	Repeated   bool   `json:"repeated,omitempty"`
+	Difference string `json:"difference,omitempty"`
+}
+
+// LoadSimulation reads the [SimulationFile] of a run directory. It returns the zero value if that
+// is missing or damaged.
+func LoadSimulation(dir string) (s Simulation) {
+	if b, err := os.ReadFile(filepath.Join(dir, SimulationFile)); err != nil || json.Unmarshal(b, &s) != nil {
+		return Simulation{}
+	}
+	return s
+}
+
+// A Message is data that one simulated machine has sent to another. Those around a violation are
+// stored in [MessagesFile].
+type Message struct {
+	Sent    time.Duration `json:"sent"`
+	Arrived time.Duration `json:"arrived"`
+	From    string        `json:"from"` // a node, or "clients"
+	To      string        `json:"to"`
+	Ports   [2]uint16     `json:"ports"`
+	Bytes   int           `json:"bytes"`
+	Start   []byte        `json:"start"` // its first bytes
+}
