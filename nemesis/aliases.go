@@ -158,6 +158,27 @@ var (
 // is all of them. It rejects names that are already targets.
 func LearnRoles(roles []string) error { return fault.LearnRoles(roles) }
 
+// InForce reports that a fault has been applied, and only has to be measured. If it has waited for
+// a call or a message, that continues.
+func InForce(ctx context.Context) { fault.InForce(ctx) }
+
+// Types for clusters whose machines are simulated.
+type (
+	// MessageTrapper is a cluster that catches messages itself: its method TrapMessage takes a
+	// node, a MessageFilter, and returns a MessageTrap.
+	MessageTrapper = network.Trapper
+	// A MessageFilter says which message to catch: the Nth with some Content, Outgoing or not, to
+	// or from one of Peers.
+	MessageFilter = network.MessageFilter
+	// A MessageTrap waits for a message (Await), and holds it (Waiting) until Release or Close.
+	MessageTrap = network.Catcher
+	// ThreadHolder is a cluster that can hold a single thread: its method HoldThread takes a node
+	// and the number of a call, and returns a HeldThread.
+	ThreadHolder = processes.ThreadHolder
+	// A HeldThread describes the thread once there is one (Thread), and lets it continue (Release).
+	HeldThread = processes.HeldThread
+)
+
 // Skip returns the evidence of a fault that had nothing to hit.
 func Skip(why string) history.Evidence { return fault.Skip(why) }
 

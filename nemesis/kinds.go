@@ -127,8 +127,12 @@ func AimLinks(ctx context.Context, c Cluster, p history.PlannedFault, r *rand.Ra
 // swarm uses them only if they are named.
 var KubernetesKinds = []Kind{pods.Evict, pods.Delete, pods.Drain, pods.Lose, pods.StopOperator}
 
-// AllKinds returns [Kinds], the faults that [Learn] has added, and [KubernetesKinds].
-func AllKinds() []Kind { return slices.Concat(Kinds, learnedKinds(), KubernetesKinds) }
+// SimulatedKinds lists the kinds of fault that only the simulation of unmodified programs has.
+var SimulatedKinds = []Kind{processes.HoldThread}
+
+// AllKinds returns [Kinds], the faults that [Learn] has added, [SimulatedKinds] and
+// [KubernetesKinds].
+func AllKinds() []Kind { return slices.Concat(Kinds, learnedKinds(), SimulatedKinds, KubernetesKinds) }
 
 // Types for [KubernetesKinds].
 type (

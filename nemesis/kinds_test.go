@@ -60,8 +60,8 @@ func TestStoredRunsHaveTheEffectsOfTheirKinds(t *testing.T) {
 		history.EffectExit, history.EffectKill, history.EffectPause, history.EffectDown, history.EffectCut,
 		history.EffectSlow, history.EffectStarve, history.EffectDiskError, history.EffectDamage, history.EffectChange,
 	}
-	newer := []string{"hold-traffic", "close-connections", "bad-write", "unsafe-remove"}
-	for _, k := range slices.Concat(builtInKinds, KubernetesKinds) {
+	newer := []string{"hold-traffic", "close-connections", "bad-write", "unsafe-remove", "hold-thread"}
+	for _, k := range slices.Concat(builtInKinds, SimulatedKinds, KubernetesKinds) {
 		has := func(e history.Effect) bool { return slices.Contains(k.Effects, e) }
 		for _, effect := range effects {
 			if stored := (history.Evidence{Kind: k.Name}).Has(effect); stored != has(effect) && !slices.Contains(newer, k.Name) {

@@ -148,7 +148,7 @@ const missingRecovery = "missing: must be the time that the system may take to s
 // survives checks the fault kinds that the system survives.
 func (r *reader) survives(f *File) {
 	allowed := kinds()
-	for _, k := range nemesis.KubernetesKinds {
+	for _, k := range slices.Concat(nemesis.SimulatedKinds, nemesis.KubernetesKinds) {
 		allowed = append(allowed, k.Name)
 	}
 	for _, own := range f.Faults {

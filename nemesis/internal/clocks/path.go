@@ -1,6 +1,7 @@
 package clocks
 
 import (
+	"encoding/json"
 	"math/rand/v2"
 	"time"
 
@@ -11,6 +12,12 @@ import (
 // that provide the clocks of their nodes themselves, as the simulation does. Its methods take the
 // time since the fault was injected, and return offsets from the true clock.
 type ClockPath struct{ course course }
+
+// MarshalJSON encodes the path, so that another process can follow it.
+func (p ClockPath) MarshalJSON() ([]byte, error) { return json.Marshal(p.course) }
+
+// UnmarshalJSON decodes what MarshalJSON has returned.
+func (p *ClockPath) UnmarshalJSON(b []byte) error { return json.Unmarshal(b, &p.course) }
 
 // AimClocks gives each of the nodes that a planned clock fault has picked its share of the skew.
 func AimClocks(p history.PlannedFault, nodes []string, r *rand.Rand) (map[string]ClockPath, error) {

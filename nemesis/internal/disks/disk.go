@@ -48,9 +48,17 @@ func diskOf(c fault.Cluster, node string) (disk remote.Ref[*lossyfs.FS], err err
 	return disk, fmt.Errorf("the data of %s is not on a lossy disk", node)
 }
 
-// checkMounted asks the kernel whether a disk is mounted.
+// serves reports whether programs can use a disk. Unless it is simulated, it asks the kernel.
+func serves(disk *lossyfs.FS) bool {
+	if disk.Intercepted() {
+		return disk.Mounted()
+	}
+	return isMounted(disk.Mountpoint())
+}
+
+// checkMounted returns an error unless programs can use a disk.
 var checkMounted = remote.NewAction("disk.check", func(disk *lossyfs.FS) error {
-	if !isMounted(disk.Mountpoint()) {
+	if !serves(disk) {
 		return fmt.Errorf("nothing is mounted on %s", disk.Mountpoint())
 	}
 	return nil

@@ -257,12 +257,10 @@ var (
 		return nil
 	})
 	awaitHit = remote.NewMethod("disk.awaitHit", func(a *lossyfs.Armed, ctx context.Context, _ remote.None) (remote.None, error) {
-		select {
-		case <-a.Bitten():
+		if sched.Wait(ctx, a.Bitten()) {
 			return remote.None{}, nil
-		case <-ctx.Done():
-			return remote.None{}, ctx.Err()
 		}
+		return remote.None{}, ctx.Err()
 	})
 	readCounts = remote.NewGetter("disk.counts", func(a *lossyfs.Armed) (lossyfs.Counts, error) {
 		return a.Counts(), nil

@@ -174,7 +174,7 @@ func (f *power) fail(ctx context.Context, c fault.Cluster, outages []outage) err
 		}
 	}
 	start := time.Now()
-	if err := killAll(outages); err != nil {
+	if err := killAll(ctx, c, outages); err != nil {
 		return err
 	}
 	return sched.Each(ctx, len(outages), func(i int) error { return outages[i].strike(ctx, f.loss, start) })
@@ -182,12 +182,12 @@ func (f *power) fail(ctx context.Context, c fault.Cluster, outages []outage) err
 
 // killAll kills the processes of all nodes at the same moment. On this machine a loop is faster
 // than goroutines; other machines must not wait for each other's round trips.
-func killAll(outages []outage) error {
+func killAll(ctx context.Context, c fault.Cluster, outages []outage) error {
 	var others sync.WaitGroup
 	errs := make([]error, len(outages))
 	for i, o := range outages {
 		kill := func() {
-			if err := o.held.Signal(unix.SIGKILL); err != nil {
+			if err := o.kill(ctx, c); err != nil {
 				errs[i] = fmt.Errorf("cut the power of %s: %w", o.host.Node, err)
 			}
 		}
@@ -201,9 +201,17 @@ func killAll(outages []outage) error {
 	return errors.Join(errs...)
 }
 
+// kill kills the node's processes. A simulated cluster does so itself, in no time.
+func (o *outage) kill(ctx context.Context, c fault.Cluster) error {
+	if o.host.PID == 0 {
+		return c.Kill(ctx, o.host.Node)
+	}
+	return o.held.Signal(unix.SIGKILL)
+}
+
 // hold opens handles on a node's processes and its disk.
 func (o *outage) hold(ctx context.Context, c fault.Cluster) (err error) {
-	if o.disk, err = diskOf(c, o.host.Node); err != nil {
+	if o.disk, err = diskOf(c, o.host.Node); err != nil || o.host.PID == 0 {
 		return err
 	}
 	o.elsewhere, _ = writtenElsewhere.Call(ctx, o.host.Machine, o.host.PID) // it is only a hint
@@ -243,7 +251,7 @@ var (
 		return disk.PowerFail(s.Loss, s.Seed.Rand())
 	})
 	isUnmounted = remote.NewGetter("disk.unmounted", func(disk *lossyfs.FS) (bool, error) {
-		return !isMounted(disk.Mountpoint()), nil
+		return !serves(disk), nil
 	})
 	countWrites = remote.NewGetter("disk.writes", func(disk *lossyfs.FS) (int, error) { return disk.Writes(), nil })
 	remount     = remote.NewAction("disk.remount", func(disk *lossyfs.FS) error {

@@ -47,7 +47,7 @@ func (f *messageHold) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 	}
 	t.taken.Store(true)
 	f.trap, f.since = t, time.Now()
-	e := history.Evidence{Nodes: []string{t.node}, Proven: f.waiting() > 0}
+	e := history.Evidence{Nodes: []string{t.node}, Proven: f.trap.catcher.Waiting() > 0}
 	e.Summary = fmt.Sprintf("held that message, and what follows from %s to %s", t.message.From, t.message.To)
 	if !e.Proven {
 		e.Summary = "the message was no longer waiting"
@@ -55,21 +55,15 @@ func (f *messageHold) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 	return e, nil
 }
 
-// waiting asks the kernel how many packets the trap holds. A node that has gone has none.
-func (f *messageHold) waiting() int {
-	n, _ := countWaiting.Call(context.Background(), f.trap.ref.Machine(), f.trap.site)
-	return n
-}
-
 // Heal lets the message pass.
 func (f *messageHold) Heal(context.Context, fault.Cluster) (history.Evidence, error) {
 	if f.trap == nil {
 		return fault.Skip("no message was held"), nil
 	}
-	waited, held := f.waiting(), fault.Milliseconds(time.Since(f.since))
+	waited, held := f.trap.catcher.Waiting(), fault.Milliseconds(time.Since(f.since))
 	f.trap.end()
 	return history.Evidence{
-		Nodes: []string{f.trap.node}, Proven: f.waiting() == 0,
+		Nodes: []string{f.trap.node}, Proven: f.trap.catcher.Waiting() == 0,
 		Measures: map[string]float64{"held_ms": held, "released_packets": float64(waited)},
 		Summary:  fmt.Sprintf("released the connection after %.1f ms; packets that were still waiting: %d", held, waited),
 	}, nil

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,7 +14,6 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/packets"
 )
@@ -50,12 +50,37 @@ type Traps struct {
 // A Trap waits for a message on one node, and holds it.
 type Trap struct {
 	node      string
-	ref       remote.Ref[messageTrap]
-	site      packets.Site
+	catcher   Catcher
+	filter    MessageFilter
 	namespace namespace
 	message   packets.Message // that it has caught
 	taken     atomic.Bool     // a fault decides when the message passes
 	once      sync.Once
+}
+
+// A MessageFilter says which message of a node to catch.
+type MessageFilter struct {
+	Outgoing bool
+	Peers    []netip.Addr // at its other end
+	Content  []byte
+	Nth      int // 0 means the first
+}
+
+// A Catcher catches one message, and holds it and what follows on its connection.
+type Catcher interface {
+	// Await returns the message once it has been caught.
+	Await(ctx context.Context) (packets.Message, error)
+	// Waiting returns how many packets are being held.
+	Waiting() int
+	// Release lets all packets pass.
+	Release()
+	// Close removes the catcher.
+	Close()
+}
+
+// A Trapper is a cluster that catches messages itself, since its network is simulated.
+type Trapper interface {
+	TrapMessage(node string, f MessageFilter) Catcher
 }
 
 // NewTraps returns the traps for a fault that waits for a message. The caller must close them.
@@ -80,7 +105,7 @@ func (ts *Traps) Await(ctx context.Context, nodes []string) (first *Trap, e hist
 				continue
 			}
 			wg.Go(func() {
-				if m, err := awaitMessage.Call(ctx, t.ref, remote.None{}); err == nil {
+				if m, err := t.catcher.Await(ctx); err == nil {
 					once.Do(func() { first, t.message = t, m })
 					stop()
 				}
@@ -89,8 +114,8 @@ func (ts *Traps) Await(ctx context.Context, nodes []string) (first *Trap, e hist
 	}
 	stop()
 	wg.Wait()
-	for _, t := range ts.all {
-		if t != first {
+	for _, node := range slices.Sorted(maps.Keys(ts.all)) {
+		if t := ts.all[node]; t != first {
 			wg.Go(t.end)
 		}
 	}
@@ -103,44 +128,41 @@ func (ts *Traps) Await(ctx context.Context, nodes []string) (first *Trap, e hist
 
 // set sets a trap on a node, and returns it. It returns nil if the node is down, or if its trap is
 // still in the right place.
-func (ts *Traps) set(node string) (*Trap, error) {
+func (ts *Traps) set(node string) (t *Trap, err error) {
 	c, trigger := ts.cluster, ts.planned.Trigger
 	h, up := c.Host(node)
+	own, simulated := c.(Trapper)
 	in, exists := findNamespace(h)
-	if !up || !exists {
+	if !up || !exists && !simulated {
 		return nil, nil
 	}
-	const firstQueue = 1 << 15 // the filters of faults have lower numbers
-	// The table's name lacks the dash of those that disturb packets.
-	site := packets.Site{
-		NetNS: h.NetNS, Table: fmt.Sprintf("%strap%d", c.Tag(), ts.planned.ID), Queue: uint16(firstQueue + ts.planned.ID),
-		Outgoing: trigger.On == history.OnSend,
-	}
+	f := MessageFilter{Outgoing: trigger.On == history.OnSend, Nth: trigger.Nth}
 	for _, peer := range ts.peers(node) {
 		if address := seeClients(c).Peer(peer).Addr(); address.IsValid() {
-			site.Senders = append(site.Senders, address)
+			f.Peers = append(f.Peers, address)
 		}
 	}
 	if old := ts.all[node]; old != nil {
-		if old.namespace == in && slices.Equal(old.site.Senders, site.Senders) {
+		if old.namespace == in && slices.Equal(old.filter.Peers, f.Peers) {
 			return nil, nil
 		}
-		old.close()
+		old.catcher.Close()
 		delete(ts.all, node)
 	}
-	content, err := Content(trigger.Match)
-	if err != nil {
+	if f.Content, err = Content(trigger.Match); err != nil {
 		return nil, err
 	}
-	ref, err := setTrap.Call(context.Background(), h.Machine, trapRequest{site, content, trigger.Nth})
-	if err != nil {
+	t = &Trap{node: node, filter: f, namespace: in}
+	if simulated {
+		t.catcher = own.TrapMessage(node, f)
+	} else if t.catcher, err = queueTrap(h, c.Tag(), ts.planned.ID, f); err != nil {
 		if _, exists := findNamespace(h); !exists {
 			return nil, nil // the node has just exited
 		}
 		return nil, fmt.Errorf("on %s: %w", node, err)
 	}
-	ts.all[node] = &Trap{node: node, ref: ref, site: site, namespace: in}
-	return ts.all[node], nil
+	ts.all[node] = t
+	return t, nil
 }
 
 // peers returns who may be at the other end of a node's message.
@@ -155,7 +177,7 @@ func (ts *Traps) peers(node string) []string {
 func (ts *Traps) event(t *Trap) history.Event {
 	const maxLead = 2 * time.Second
 	m, other, format := t.message, t.message.From, "when %s was about to receive %s from %s"
-	if t.site.Outgoing {
+	if t.filter.Outgoing {
 		other, format = m.To, "when %s sent %s to %s"
 	}
 	e := history.Event{Node: t.node, Peer: ts.name(t.node, other.Addr()), Lead: min(m.Quiet/2, maxLead), Nth: 1}
@@ -181,7 +203,7 @@ func (ts *Traps) name(node string, address netip.Addr) string {
 func (ts *Traps) Close() {
 	var wg sync.WaitGroup
 	for _, t := range ts.all {
-		wg.Go(t.close)
+		wg.Go(t.catcher.Close)
 	}
 	wg.Wait()
 	clear(ts.all)
@@ -197,12 +219,8 @@ func (t *Trap) Release() bool {
 	return true
 }
 
-// end lets all packets pass. Even if that fails, the queue is closed, and the rule bypasses it.
-func (t *Trap) end() { t.once.Do(func() { _ = drainTrap.Do(t.ref) }) }
-
-// close removes the trap. Even if that fails, the kernel removes the table, which has lost its
-// owner.
-func (t *Trap) close() { _ = t.ref.Close() }
+// end lets all packets pass.
+func (t *Trap) end() { t.once.Do(t.catcher.Release) }
 
 type trapKey struct{}
 
@@ -210,29 +228,3 @@ type trapKey struct{}
 func WithTrap(ctx context.Context, t *Trap) context.Context {
 	return context.WithValue(ctx, trapKey{}, t)
 }
-
-// messageTrap is a trap and its filter, on the node's machine.
-type messageTrap struct {
-	*packets.Trap
-	*packets.Filter
-}
-
-type trapRequest struct {
-	Site    packets.Site
-	Content []byte
-	Nth     int
-}
-
-var (
-	setTrap = remote.NewFunc("message.trap", func(ctx context.Context, r trapRequest) (ref remote.Ref[messageTrap], err error) {
-		t := messageTrap{Trap: packets.NewTrap(r.Content, r.Nth)}
-		if t.Filter, err = packets.Disturb(r.Site, t.Effect()); err != nil {
-			return ref, err
-		}
-		return remote.Keep(ctx, t, t.Close), nil
-	})
-	awaitMessage = remote.NewMethod("message.await", func(t messageTrap, ctx context.Context, _ remote.None) (packets.Message, error) {
-		return t.Await(ctx)
-	})
-	drainTrap = remote.NewAction("message.drain", messageTrap.Drain)
-)
