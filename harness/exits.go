@@ -86,7 +86,7 @@ var (
 	variable = regexp.MustCompile(`[0-9a-fA-Fx]*[0-9][0-9a-fA-F]*`)
 	// crash matches the line that a stack trace follows, and failure any other error.
 	crash   = regexp.MustCompile(`^(?:panic: |fatal error: |thread .* panicked|Exception in thread )`)
-	failure = regexp.MustCompile(`(?i)^\S.*(?:error|exception|fatal|panic|fail|cannot|can't|corrupt|invalid)|^(?:error|fatal|fail|cannot|can't)`)
+	failure = regexp.MustCompile(`(?i)^\S.*(?:error|exception|fatal|panic|fail|cannot|can't|corrupt|invalid|\bbad\b)|^(?:error|fatal|fail|cannot|can't)`)
 )
 
 // alike reports whether two messages differ only in their numbers.

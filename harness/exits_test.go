@@ -8,8 +8,9 @@ import (
 
 func TestErrorLine(t *testing.T) {
 	for output, want := range map[string]string{
-		"":                  "",
-		"starting\nbye\n\n": "bye",
+		"": "",
+		"# Cannot raise a limit\n# Bad file format\n": "# Bad file format",
+		"starting\nbye\n\n":                           "bye",
 		"Traceback (most recent call last):\n  File \"kv.py\"\n    raise_error()\nValueError: bad record\n": "ValueError: bad record",
 		"panic: short read\n\ngoroutine 1 [running]:\nmain.failOver()\n\tmain.go:12\n":                      "panic: short read",
 		"12:00 ERROR cannot open the log\n12:00 INFO shutting down\n":                                       "12:00 ERROR cannot open the log",
