@@ -202,6 +202,7 @@ func (h *shrinker) shrink() {
 		{"fewer keys", h.fewerKeys},
 		{"fewer clients", h.fewerClients},
 		{"fewer faults", h.fewerFaults},
+		{"only the operations next to the faults", h.nextToFaults},
 		{"earlier and shorter", h.earlier},
 		{"fewer operations", h.fewerOps},
 	}
@@ -280,8 +281,31 @@ func (h *shrinker) named() {
 		}
 		keep[last] = true
 	}
-	if delete(keep, -1); len(keep) == 0 || len(keep) == len(h.best.Ops) {
-		return
+	delete(keep, -1)
+	h.only(keep)
+}
+
+// nextToFaults keeps only the few operations just before and after each fault. A violation such as
+// a failed restart names none, but a fault on a file call needs one to fall on.
+func (h *shrinker) nextToFaults() {
+	for _, around := range [][2]int{{0, 1}, {1, 1}, {2, 3}, {6, 8}} {
+		keep := make(map[int]bool)
+		for _, f := range h.best.Faults {
+			next, _ := slices.BinarySearchFunc(h.best.Ops, f.At, func(o history.TimedOp, at history.Duration) int { return cmp.Compare(o.At, at) })
+			for i := max(0, next-around[0]); i < min(len(h.best.Ops), next+around[1]); i++ {
+				keep[i] = true
+			}
+		}
+		if 2*len(keep) > len(h.best.Ops) || h.only(keep) {
+			return
+		}
+	}
+}
+
+// only tries the case with only some operations, given by their indexes.
+func (h *shrinker) only(keep map[int]bool) bool {
+	if len(keep) == 0 || len(keep) == len(h.best.Ops) {
+		return false
 	}
 	c := h.best
 	c.Ops = nil
@@ -290,7 +314,7 @@ func (h *shrinker) named() {
 			c.Ops = append(c.Ops, o)
 		}
 	}
-	h.accept(c)
+	return h.accept(c)
 }
 
 // fewerOps removes operations.

@@ -234,3 +234,18 @@ func TestSmallestWithoutOperations(t *testing.T) {
 		t.Errorf("%v: %d faults, %d clients, %d nodes, %s; want 1, 2, 3 and at most 1 s", err, len(got.Faults), got.Clients, got.Nodes, got.Time)
 	}
 }
+
+func TestAViolationWithoutOperationsKeepsThoseNextToItsFaults(t *testing.T) {
+	start := drawn(1)
+	start.Faults = start.Faults[:1]
+	var steps []string
+	s := shrink.Search{Seeds: 1, Tell: func(step string, _ shrink.Case, _ int) { steps = append(steps, step) }}
+	s.Try = func(_ context.Context, c shrink.Case) (shrink.Found, error) { // the fault must fall on an operation
+		during := func(o history.TimedOp) bool { return c.Faults[0].At <= o.At && o.At < c.Faults[0].At+c.Faults[0].For }
+		return shrink.Found{Fails: len(c.Faults) > 0 && slices.ContainsFunc(c.Ops, during)}, nil
+	}
+	result, err := s.Smallest(t.Context(), shrink.Found{Fails: true}, start)
+	if err != nil || len(result.Ops) != 1 || !slices.Contains(steps, "only the operations next to the faults") {
+		t.Errorf("%d operations are left after the steps %q: %v", len(result.Ops), steps, err)
+	}
+}
