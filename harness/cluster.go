@@ -62,7 +62,7 @@ func (c *Cluster) Up(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !c.simulated() {
+	if !c.virtual() {
 		from := secondAddress(c.hosts.Bridge(), c.hosts.Gateway())
 		for i := range all {
 			all[i].From = from

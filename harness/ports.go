@@ -65,7 +65,7 @@ func (c *Cluster) wrongPort(nodes []Node) string {
 		}
 		h.IP = c.Peer(n.Name).Addr()
 		want := netip.AddrPortFrom(h.IP, s.ClientPortOf(n))
-		open, _ := listListeners.Call(context.Background(), h.Machine, h) // best effort: only a hint
+		open := c.listening(h)
 		if slices.Contains(open, want) || len(open) == 0 || len(open) == 1 && open[0] == c.Peer(n.Name) {
 			continue
 		}
@@ -76,6 +76,17 @@ func (c *Cluster) wrongPort(nodes []Node) string {
 		return fmt.Sprintf("%s listens on %s, but not on %s", n.Name, strings.Join(names, ", "), want)
 	}
 	return ""
+}
+
+// listening returns the addresses on which a node listens, as far as that can be found out.
+func (c *Cluster) listening(h nemesis.Host) []netip.AddrPort {
+	if own, ok := c.hosts.(interface {
+		Listening(node string) []netip.AddrPort
+	}); ok {
+		return own.Listening(h.Node)
+	}
+	open, _ := listListeners.Call(context.Background(), h.Machine, h)
+	return open
 }
 
 var listListeners = remote.NewFunc("harness.listeners", func(_ context.Context, h nemesis.Host) ([]netip.AddrPort, error) {

@@ -92,6 +92,9 @@ func Run(ctx context.Context, s Spec) (err error) {
 	}
 	defer func() { err = errors.Join(err, record.Close()) }()
 	r := newRun(s, record)
+	if r.cluster.virtual() {
+		ctx = sparetime.Virtual(ctx)
+	}
 	r.followSupervisor()
 	defer func() {
 		down, cancel := sched.WithTimeout(context.WithoutCancel(ctx), tearDownTime)
@@ -143,7 +146,9 @@ func newRun(s Spec, record *Recorder) *run {
 	if sim, ok := s.Hosts.(simulator); ok {
 		r.sim, r.phase.endedEarly = sim, sim.EndedEarly
 		c.original, c.system = s.System, sim.Connect()
-		sim.Attach(c, r.faults, record)
+	}
+	if v, ok := s.Hosts.(virtualHosts); ok {
+		v.Attach(c, r.faults, record)
 	}
 	return r
 }
@@ -158,7 +163,7 @@ func (r *run) interrupted(ctx context.Context, err error) error {
 }
 
 func (r *run) setUp(ctx context.Context) error {
-	if _, elsewhere := r.Hosts.(remoteHosts); !elsewhere && r.sim == nil {
+	if _, elsewhere := r.Hosts.(remoteHosts); !elsewhere && !r.cluster.virtual() {
 		if err := r.require(nemesis.Here); err != nil {
 			return r.suggestKinds(err)
 		}
@@ -185,7 +190,7 @@ func (r *run) setUp(ctx context.Context) error {
 	r.driver.nodes = r.cluster.serving(r.cluster.nodes)
 	if r.sim != nil {
 		r.sim.SyncDisks()
-	} else if err := r.require(func(faults []history.PlannedFault) error { return nemesis.Able(faults, r.cluster) }); err != nil {
+	} else if err := r.require(r.able); err != nil {
 		end("failed: " + err.Error())
 		return r.suggestKinds(err)
 	}
@@ -217,6 +222,15 @@ func (r *run) describe() {
 
 func (r *run) saveTest() error {
 	return history.WriteJSON(filepath.Join(r.Dir, history.TestFile), r.Test)
+}
+
+// able returns an error if the running cluster does not support some faults. Those of a simulation
+// have been checked before the run.
+func (r *run) able(faults []history.PlannedFault) error {
+	if r.cluster.virtual() {
+		return nil
+	}
+	return nemesis.Able(faults, r.cluster)
 }
 
 // require returns an error if the planned faults cannot be injected. A swarm does without the kinds
@@ -288,7 +302,7 @@ func (r *run) phases(ctx context.Context) error {
 
 // watch records the nodes' views until the context ends, and the clocks and metrics of real ones.
 func (r *run) watch(ctx context.Context) {
-	if r.sim == nil {
+	if !r.cluster.virtual() {
 		defer sched.Start(ctx, func(ctx context.Context) { samples.WatchClocks(ctx, r.cluster, r.record) })()
 		defer sched.Start(ctx, func(ctx context.Context) { samples.WatchMetrics(ctx, r.cluster, r.cluster.metrics(), r.record) })()
 	}
@@ -350,7 +364,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 
 // healFailed returns ErrNotHealed with its cause, and with what real faults left on the machine.
 func (r *run) healFailed(ctx context.Context, err error) error {
-	if r.sim != nil {
+	if r.cluster.virtual() {
 		return fmt.Errorf("%w: %w", ErrNotHealed, err)
 	}
 	return r.notHealed(ctx, err)

@@ -12,13 +12,25 @@ import (
 	"rift/nemesis"
 )
 
-// A simulator is a Hosts whose nodes are not processes of this machine. Its runs go through the
-// same phases as all others, in the virtual time of the scheduler that their context carries.
-type simulator interface {
-	// Connect returns the system with clients that use the simulated network.
-	Connect() Simulated
+// virtualHosts are Hosts whose machines are simulated, by either engine. Their runs go through the
+// same phases as all others, in virtual time.
+type virtualHosts interface {
 	// Attach is called before the set-up. It adapts the fault runner to the simulated nodes.
 	Attach(c *Cluster, faults *nemesis.Runner, record *Recorder)
+}
+
+// virtual reports whether the cluster's machines are simulated.
+func (c *Cluster) virtual() bool {
+	_, ok := c.hosts.(virtualHosts)
+	return ok
+}
+
+// A simulator is a Hosts whose nodes run inside this process. Time is that of the scheduler that
+// the run's context carries.
+type simulator interface {
+	virtualHosts
+	// Connect returns the system with clients that use the simulated network.
+	Connect() Simulated
 	// SyncDisks makes everything durable that the nodes have written.
 	SyncDisks()
 	// Terminate asks a node to shut down, as SIGTERM does.
@@ -27,7 +39,7 @@ type simulator interface {
 	EndedEarly() bool
 }
 
-// simulated reports whether the cluster's nodes are simulated.
+// simulated reports whether the cluster's nodes run inside this process.
 func (c *Cluster) simulated() bool {
 	_, ok := c.hosts.(simulator)
 	return ok

@@ -121,7 +121,7 @@ func (e neverFormed) Error() string { return e.recovery.Note }
 // startUnderFaults starts the nodes for the first time, while faults wait for them.
 func (r *run) startUnderFaults(ctx context.Context) error {
 	faults, _ := splitAtStart(r.Plan.Faults)
-	if len(faults) == 0 || nemesis.Able(faults, r.cluster) != nil {
+	if len(faults) == 0 || r.able(faults) != nil {
 		return r.cluster.startRoles(ctx) // the set-up reports faults that it cannot have
 	}
 	if r.cluster.hasRecipe() && r.Test.Plan == "" {

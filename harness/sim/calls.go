@@ -159,9 +159,9 @@ func (c call) texts(list []string) errno {
 
 func (c call) clock() errno {
 	const wall = 0
-	t := c.machine.clock.monotonic()
+	t := c.machine.monotonic()
 	if c.number(0) == wall {
-		t = c.machine.clock.wallTime()
+		t = c.machine.wallTime()
 	}
 	c.memory.WriteUint64Le(c.number(2), uint64(t))
 	return success
@@ -186,7 +186,7 @@ const (
 // poll waits for the first of several events: a timer of the monotonic clock, or data to read.
 func (c call) poll() errno {
 	n := c.number(2)
-	began := c.machine.clock.monotonic()
+	began := c.machine.monotonic()
 	defer func() { c.reads = false }()
 	for {
 		// read it again each time, since waiting may move the memory
@@ -215,7 +215,7 @@ func (c call) poll() errno {
 			return success
 		}
 		if next > 0 {
-			c.waitFor(c.machine.clock.span(next))
+			c.waitFor(c.machine.clock.Span(c.machine.world.now, next))
 		} else {
 			c.wait()
 		}
@@ -232,7 +232,7 @@ func (c call) due(s []byte, began time.Duration) time.Duration {
 		if absolute := s[40]&1 != 0; absolute {
 			deadline -= began
 		}
-		return max(0, deadline-c.machine.clock.monotonic())
+		return max(0, deadline-c.machine.monotonic())
 	case pollRead:
 		d := c.files[int32(binary.LittleEndian.Uint32(s[16:]))]
 		if d == nil || !d.device || len(c.inbox) > 0 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/harness/sim/internal/fault"
 	"rift/internal/base/sched"
 	"rift/internal/diskmodel"
 	"rift/nemesis"
@@ -26,21 +27,21 @@ func newPower(b base) nemesis.Fault { return &power{base: b} }
 func (f *power) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Rand) (history.Evidence, error) {
 	running := func(node string) bool { return f.machine(node).process != nil }
 	down := func(node string) bool { return !running(node) && c.Board().FreeDisk(node) }
-	picked, err := nemesis.PickAmong(ctx, c, f.planned.Target, r, func(node string) bool {
+	picked, err := nemesis.PickAmong(ctx, c, f.Planned.Target, r, func(node string) bool {
 		return running(node) && c.Board().Free(node) || down(node)
 	})
 	if err != nil {
 		return history.Evidence{}, err
 	}
-	f.killed = f.claim(slices.DeleteFunc(slices.Clone(picked), down), "down")
+	f.killed = f.Claim(slices.DeleteFunc(slices.Clone(picked), down), "down")
 	if err := sched.Each(ctx, len(f.killed), func(i int) error { return c.Kill(ctx, f.killed[i]) }); err != nil {
 		return history.Evidence{}, err
 	}
 	f.hit = slices.DeleteFunc(picked, func(node string) bool { return !slices.Contains(f.killed, node) && !down(node) })
 	if len(f.hit) == 0 {
-		return f.noTarget(), nil
+		return f.NoTarget(), nil
 	}
-	how := cmp.Or(diskmodel.Loss(f.planned.Args["loss"]), diskmodel.All)
+	how := cmp.Or(diskmodel.Loss(f.Planned.Args["loss"]), diskmodel.All)
 	var lost loss
 	for _, node := range f.hit {
 		l := f.machine(node).disk.powerFail(how, r)
@@ -49,13 +50,13 @@ func (f *power) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Rand) (hi
 	return history.Evidence{
 		Nodes: f.hit, Proven: true,
 		Measures: map[string]float64{"lost_bytes": float64(lost.bytes), "lost_files": float64(lost.files), "lost_names": float64(lost.names)},
-		Summary:  fmt.Sprintf("cut the power of %s (%s); lost %d unsynced bytes and %d directory changes", join(f.hit), how, lost.bytes, lost.names),
+		Summary:  fmt.Sprintf("cut the power of %s (%s); lost %d unsynced bytes and %d directory changes", fault.Join(f.hit), how, lost.bytes, lost.names),
 	}, nil
 }
 
 func (f *power) Heal(ctx context.Context, _ nemesis.Cluster) (history.Evidence, error) {
 	if len(f.killed) == 0 && len(f.hit) > 0 {
-		return history.Evidence{Nodes: f.hit, Proven: true, Summary: "restored the power of " + join(f.hit)}, nil
+		return history.Evidence{Nodes: f.hit, Proven: true, Summary: "restored the power of " + fault.Join(f.hit)}, nil
 	}
 	return f.restart(ctx, f.killed)
 }
@@ -70,7 +71,7 @@ type decay struct {
 
 func newTruncate(b base) nemesis.Fault {
 	return &decay{base: b, damage: func(f *file, r *rand.Rand) string {
-		n := 1 + r.IntN(min(int(number(b.planned.Args["bytes"])), len(f.data)))
+		n := 1 + r.IntN(min(int(fault.Number(b.Planned.Args["bytes"])), len(f.data)))
 		f.cut(len(f.data) - n)
 		return fmt.Sprintf("lost its last %d bytes, and has %d left", n, len(f.data))
 	}}
@@ -78,7 +79,7 @@ func newTruncate(b base) nemesis.Fault {
 
 // newBitFlip flips bits of files at rest, or of the data that reads return.
 func newBitFlip(b base) nemesis.Fault {
-	if b.planned.Args["mode"] == "read" {
+	if b.Planned.Args["mode"] == "read" {
 		return &diskFault{base: b, symptom: symptom{call: callRead, flip: true}}
 	}
 	return &decay{base: b, damage: func(f *file, r *rand.Rand) string {
@@ -89,21 +90,21 @@ func newBitFlip(b base) nemesis.Fault {
 }
 
 func (f *decay) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Rand) (history.Evidence, error) {
-	picked, err := f.pick(ctx, r)
-	claimed := f.claim(picked, "down")
+	picked, err := f.Pick(ctx, r)
+	claimed := f.Claim(picked, "down")
 	if len(claimed) == 0 {
-		return f.noTarget(), err
+		return f.NoTarget(), err
 	}
 	var damaged, refused []string
 	for _, node := range claimed {
-		m, pattern := f.machine(node), f.planned.Args["path"]
+		m, pattern := f.machine(node), f.Planned.Args["path"]
 		found := m.disk.matching(pattern)
 		if err = f.markDamaged(node); err == nil && len(found) == 0 {
 			err = fmt.Errorf("%s has no file that matches %q yet", node, pattern)
 		}
 		if err != nil {
 			refused = append(refused, err.Error())
-			c.Board().Release(node, f.planned.ID)
+			c.Board().Release(node, f.Planned.ID)
 			continue
 		}
 		m.kill()
@@ -115,7 +116,7 @@ func (f *decay) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Rand) (hi
 	if len(damaged) == 0 {
 		return nemesis.Skip(strings.Join(refused, "; ")), nil
 	}
-	return history.Evidence{Nodes: f.down, Proven: true, Summary: fmt.Sprintf("killed %s; %s", join(f.down), strings.Join(damaged, "; "))}, nil
+	return history.Evidence{Nodes: f.down, Proven: true, Summary: fmt.Sprintf("killed %s; %s", fault.Join(f.down), strings.Join(damaged, "; "))}, nil
 }
 
 func (f *decay) Heal(ctx context.Context, _ nemesis.Cluster) (history.Evidence, error) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/sim/internal/fault"
 	"rift/internal/base/sched"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -36,7 +37,7 @@ func newDiskFull(b base) nemesis.Fault {
 
 func newDiskError(b base) nemesis.Fault {
 	call := callSync
-	switch b.planned.Args["op"] {
+	switch b.Planned.Args["op"] {
 	case "read":
 		call = callRead
 	case "write":
@@ -46,9 +47,9 @@ func newDiskError(b base) nemesis.Fault {
 }
 
 func newDiskSlow(b base) nemesis.Fault {
-	delay := duration(b.planned.Args["delay"])
-	if b.planned.Args["mode"] == "stall" {
-		delay = time.Duration(b.planned.For)
+	delay := fault.Duration(b.Planned.Args["delay"])
+	if b.Planned.Args["mode"] == "stall" {
+		delay = time.Duration(b.Planned.For)
 	}
 	return &diskFault{base: b, symptom: symptom{call: callSync, delay: delay}}
 }
@@ -76,40 +77,40 @@ func (m *malfunction) hit(c diskCall, path string) bool {
 }
 
 func (f *diskFault) chance() lossyfs.Chance {
-	if nth, ok := f.planned.Args["nth"]; ok {
-		return lossyfs.Chance{Nth: int(number(nth))}
+	if nth, ok := f.Planned.Args["nth"]; ok {
+		return lossyfs.Chance{Nth: int(fault.Number(nth))}
 	}
-	if share, ok := f.planned.Args["share"]; ok {
-		return lossyfs.Chance{Share: number(share)}
+	if share, ok := f.Planned.Args["share"]; ok {
+		return lossyfs.Chance{Share: fault.Number(share)}
 	}
 	return lossyfs.Chance{Share: 1}
 }
 
 func (f *diskFault) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Rand) (history.Evidence, error) {
-	picked, err := f.pick(ctx, r)
+	picked, err := f.Pick(ctx, r)
 	if len(picked) == 0 {
-		return f.noTarget(), err
+		return f.NoTarget(), err
 	}
 	for _, node := range picked {
-		err = c.Board().Impair(node, f.planned.ID)
+		err = c.Board().Impair(node, f.Planned.ID)
 		if err == nil && f.flip { // the node may write the wrong data back
 			err = f.markDamaged(node)
 		}
 		if err != nil {
 			continue
 		}
-		m := &malfunction{symptom: f.symptom, pattern: f.planned.Args["path"], chance: f.chance(), random: r}
+		m := &malfunction{symptom: f.symptom, pattern: f.Planned.Args["path"], chance: f.chance(), random: r}
 		disk := f.machine(node).disk
 		f.nodes, f.armed, disk.faults = append(f.nodes, node), append(f.armed, m), append(disk.faults, m)
 	}
 	if len(f.nodes) == 0 {
 		return nemesis.Skip(err.Error()), nil
 	}
-	hit := f.observe(ctx, func() bool { _, hits := f.counts(); return hits > 0 })
+	hit := f.Observe(ctx, func() bool { _, hits := f.counts(); return hits > 0 })
 	calls, hits := f.counts()
 	return history.Evidence{
 		Nodes: f.nodes, Proven: hit, Unmet: !hit, // the heal reports later hits
-		Summary: fmt.Sprintf("%s on %s affected %d of %d calls so far", f.planned.Kind, join(f.nodes), hits, calls),
+		Summary: fmt.Sprintf("%s on %s affected %d of %d calls so far", f.Planned.Kind, fault.Join(f.nodes), hits, calls),
 	}, nil
 }
 
@@ -136,16 +137,16 @@ func (f *diskFault) Heal(ctx context.Context, c nemesis.Cluster) (history.Eviden
 		if p := m.process; p != nil {
 			p.wake() // its sync may be delayed
 			if armed.errno != success && armed.hits > 0 {
-				pollFor(ctx, exitTime, func() bool { return p.ended })
+				fault.Poll(ctx, exitTime, func() bool { return p.ended })
 			}
 		}
 		if m.process != nil {
 			return nil
 		}
-		if err := c.Board().Claim(node, f.planned.ID, "exited"); err != nil && !errors.Is(err, nemesis.ErrQuorum) {
+		if err := c.Board().Claim(node, f.Planned.ID, "exited"); err != nil && !errors.Is(err, nemesis.ErrQuorum) {
 			return nil // another fault has it
 		}
-		defer c.Board().Release(node, f.planned.ID)
+		defer c.Board().Release(node, f.Planned.ID)
 		restarted[i] = node
 		return nemesis.StartAgain(ctx, c, node)
 	})
@@ -155,7 +156,7 @@ func (f *diskFault) Heal(ctx context.Context, c nemesis.Cluster) (history.Eviden
 		Summary: fmt.Sprintf("%d of %d calls were affected", hits, calls),
 	}
 	if restarted = slices.DeleteFunc(restarted, func(node string) bool { return node == "" }); len(restarted) > 0 {
-		e.Summary += "; restarted " + join(restarted) + ", which had exited" + nemesis.StayDown(c.Board(), restarted)
+		e.Summary += "; restarted " + fault.Join(restarted) + ", which had exited" + nemesis.StayDown(c.Board(), restarted)
 	}
 	return e, err
 }

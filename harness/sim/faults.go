@@ -4,36 +4,25 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/sim/internal/clock"
+	"rift/harness/sim/internal/fault"
+	"rift/harness/sim/internal/link"
 	"rift/internal/base/sched"
 	"rift/nemesis"
 )
 
-// kinds holds the kinds of fault that can be simulated. Those without a function need nothing but
-// the cluster's interfaces, and run the same code as on real nodes. The others act on simulated
-// links, clocks, disks or processes.
+// kinds holds the kinds of fault that work on WebAssembly nodes, besides those of package fault.
+// Those without a function need nothing but the cluster's interfaces, and run the same code as on
+// real nodes. The others act on simulated disks.
 var kinds = map[string]func(base) nemesis.Fault{
 	"kill": nil, "restart": nil, "crash-loop": nil, "leader-kill": nil,
 	"transfer": nil, "membership": nil, "reshard": nil,
 
-	"pause":         newPause,
-	"freeze":        newPause,
 	"kill-snapshot": newKillSnapshot,
-	"clock":         newClockFault,
-	"partition":     onLinks(cutOff),
-	"delay":         onLinks(delayed),
-	"loss":          onLinks(lossy),
-	"corrupt":       onLinks(corrupted),
-	"duplicate":     onLinks(doubled),
-	"reorder":       onLinks(reordered),
-	"bandwidth":     onLinks(limited),
 	"power":         newPower,
 	"disk-full":     newDiskFull,
 	"disk-error":    newDiskError,
@@ -42,13 +31,17 @@ var kinds = map[string]func(base) nemesis.Fault{
 	"truncate":      newTruncate,
 }
 
-// Kinds returns the kinds of fault that can be simulated, sorted.
-func Kinds() []string { return slices.Sorted(maps.Keys(kinds)) }
+// Kinds returns the kinds of fault that work on WebAssembly nodes, sorted.
+func Kinds() []string {
+	all := slices.AppendSeq(slices.Collect(maps.Keys(kinds)), maps.Keys(fault.Kinds))
+	slices.Sort(all)
+	return all
+}
 
 // checkPlan returns an error if a plan has a fault that is invalid or cannot be simulated.
 func checkPlan(plan []history.PlannedFault) error {
 	for _, p := range plan {
-		if _, ok := kinds[p.Kind]; !ok {
+		if !slices.Contains(Kinds(), p.Kind) {
 			return nemesis.UnknownError{Field: "simulated fault", Given: p.Kind, Allowed: Kinds()}
 		}
 		if p.Target == nemesis.Clients {
@@ -79,8 +72,12 @@ type cluster struct {
 }
 
 func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
-	if simulated := kinds[p.Kind]; simulated != nil {
-		return simulated(base{c, p}), nil
+	b := fault.Base{Cluster: c, Planned: p}
+	if shared := fault.Kinds[p.Kind]; shared != nil {
+		return shared(b), nil
+	}
+	if own := kinds[p.Kind]; own != nil {
+		return own(base{b, c}), nil
 	}
 	return realFault(p)
 }
@@ -98,7 +95,7 @@ func (c *cluster) CutLinks() (cut [][2]string) {
 	for _, from := range c.All() {
 		for _, to := range c.All() {
 			l := c.hosts.world.net.links[[2]string{from.IP.String(), to.IP.String()}]
-			if l != nil && slices.ContainsFunc(l.disturbances, func(d *disturbance) bool { return d.loss >= 1 }) {
+			if l != nil && l.Cut() {
 				cut = append(cut, [2]string{from.Name, to.Name})
 			}
 		}
@@ -106,52 +103,47 @@ func (c *cluster) CutLinks() (cut [][2]string) {
 	return cut
 }
 
-// base is what the simulated faults have in common.
+// Pause stops or resumes a node's process.
+func (c *cluster) Pause(node string, paused bool) {
+	if m := c.hosts.machines[node]; paused {
+		m.pause()
+	} else {
+		m.proceed()
+	}
+}
+
+// Clock returns the state of a node's clock.
+func (c *cluster) Clock(node string) clock.State {
+	return c.hosts.machines[node].clock.At(c.hosts.world.now)
+}
+
+// Skew makes a node's clock follow a path.
+func (c *cluster) Skew(node string, path *nemesis.ClockPath) {
+	c.hosts.machines[node].clock.Follow(c.hosts.world.now, path)
+}
+
+// Disturb adds a disturbance to links between nodes.
+func (c *cluster) Disturb(links [][2]string, d link.Disturbance) fault.Disturbed {
+	set, machines := new(link.Set), c.hosts.machines
+	for _, pair := range links {
+		set.Add(c.hosts.world.net.link(machines[pair[0]].ip.String(), machines[pair[1]].ip.String()), d)
+	}
+	return set
+}
+
+// base is what the faults on simulated disks have in common.
 type base struct {
+	fault.Base
 	cluster *cluster
-	planned history.PlannedFault
 }
 
 func (b base) machine(node string) *machine { return b.cluster.hosts.machines[node] }
-
-// pick returns the nodes that the fault targets.
-func (b base) pick(ctx context.Context, r *rand.Rand) ([]string, error) {
-	return nemesis.Pick(ctx, b.cluster, b.planned.Target, r)
-}
-
-// claim claims nodes on the board, and returns those that it got.
-func (b base) claim(nodes []string, state string) []string {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
-		return b.cluster.Board().Claim(node, b.planned.ID, state) != nil
-	})
-}
 
 // markDamaged records on the board that the fault damages a node's data, if the board allows it.
 func (b base) markDamaged(node string) error {
 	c := b.cluster
 	peers := slices.DeleteFunc(c.Nodes(), func(other string) bool { return c.Role(other) != c.Role(node) })
-	return c.Board().Damage(node, b.planned.ID, len(peers))
-}
-
-// noTarget returns the evidence of a fault that found no node.
-func (b base) noTarget() history.Evidence {
-	return nemesis.Skip("no node is available for target " + b.planned.Target)
-}
-
-// observe waits until the fault has an effect, for at most half of its duration, and reports
-// whether it has.
-func (b base) observe(ctx context.Context, effect func() bool) bool {
-	return pollFor(ctx, time.Duration(b.planned.For/2), effect)
-}
-
-// pollFor waits until a condition holds, for at most limit, and reports whether it does.
-func pollFor(ctx context.Context, limit time.Duration, holds func() bool) bool {
-	const interval = 5 * time.Millisecond
-	ctx, cancel := sched.WithTimeout(ctx, limit)
-	defer cancel()
-	for !holds() && sched.Sleep(ctx, interval) {
-	}
-	return holds()
+	return c.Board().Damage(node, b.Planned.ID, len(peers))
 }
 
 // restart starts nodes that the fault has claimed, and releases them.
@@ -161,21 +153,8 @@ func (b base) restart(ctx context.Context, nodes []string) (history.Evidence, er
 	}
 	c := b.cluster
 	err := sched.Each(ctx, len(nodes), func(i int) error {
-		defer c.Board().Release(nodes[i], b.planned.ID)
+		defer c.Board().Release(nodes[i], b.Planned.ID)
 		return nemesis.StartAgain(ctx, c, nodes[i])
 	})
-	return history.Evidence{Nodes: nodes, Proven: err == nil, Summary: "started " + join(nodes) + nemesis.StayDown(c.Board(), nodes)}, err
-}
-
-func join(nodes []string) string { return strings.Join(nodes, ", ") }
-
-// number and duration parse arguments that the fault's kind has validated.
-func number(s string) float64 {
-	v, _ := strconv.ParseFloat(s, 64)
-	return v
-}
-
-func duration(s string) time.Duration {
-	d, _ := time.ParseDuration(s)
-	return d
+	return history.Evidence{Nodes: nodes, Proven: err == nil, Summary: "started " + fault.Join(nodes) + nemesis.StayDown(c.Board(), nodes)}, err
 }

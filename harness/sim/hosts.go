@@ -66,8 +66,8 @@ func (h *hosts) Create(_ context.Context, names []string) (nodes []harness.Node,
 		ip := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
 		h.machines[name] = &machine{
 			world: w, program: h.spec.Program, name: name, ip: ip, output: h.spec.Early.watch(w, log),
-			disk:  newDisk(w, diskmodel.Model(model), time.Duration(t.DurableAfter), w.net.syncs[i]),
-			clock: newClock(w), host: w.net.join(ip.String()),
+			disk: newDisk(w, diskmodel.Model(model), time.Duration(t.DurableAfter), w.net.Syncs[i]),
+			host: w.net.join(ip.String()),
 		}
 		nodes = append(nodes, harness.Node{Name: name, IP: ip, Data: dataDir})
 	}

@@ -3,13 +3,12 @@ package sim
 import (
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
 	"rift/harness/history"
 	"rift/harness/sim/guest"
+	"rift/harness/sim/internal/link"
 )
 
 // network simulates TCP connections between hosts. Segments of a connection arrive in order. A lost
@@ -17,12 +16,12 @@ import (
 type network struct {
 	world *world
 	hosts map[string]*host // by IP
-	links map[[2]string]*link
-	conditions
+	links map[[2]string]*link.Link
+	link.Conditions
 }
 
-func newNetwork(w *world, c conditions) *network {
-	return &network{world: w, conditions: c, hosts: make(map[string]*host), links: make(map[[2]string]*link)}
+func newNetwork(w *world, c link.Conditions) *network {
+	return &network{world: w, Conditions: c, hosts: make(map[string]*host), links: make(map[[2]string]*link.Link)}
 }
 
 // host is a machine or client with an address.
@@ -65,7 +64,7 @@ type end struct {
 	host     *host
 	id       uint32 // the connection's number at this host
 	peer     *end   // nil until the other host has accepted the connection
-	link     *link
+	link     *link.Link
 	underway []*segment // segments on their way, in the order of sending
 }
 
@@ -100,7 +99,7 @@ func (e *end) send(kind byte, payload []byte) {
 	}
 	s := &segment{kind: kind, payload: payload}
 	e.underway = append(e.underway, s)
-	e.link.carry(payload, func() {
+	e.link.Carry(payload, func() {
 		s.arrived = true
 		for len(e.underway) > 0 && e.underway[0].arrived {
 			first := e.underway[0]
@@ -129,7 +128,7 @@ func (h *host) dial(id uint32, to string) {
 	h.ends[id] = near
 	back := h.net.link(ip, h.ip)
 	here := fmt.Sprintf("%s:%d", h.ip, 32768+id%28232)
-	near.link.carry(nil, func() {
+	near.link.Carry(nil, func() {
 		peer := h.net.hosts[ip]
 		reply, says := byte(guest.FrameRefused), ""
 		if peer != nil && peer.listens[to] && h.ends[id] == near {
@@ -139,7 +138,7 @@ func (h *host) dial(id uint32, to string) {
 			peer.deliver(guest.AppendFrame(nil, guest.FrameAccept, far.id, []byte(to+" "+here)))
 			reply, says = guest.FrameOpen, here
 		}
-		back.carry(nil, func() {
+		back.Carry(nil, func() {
 			if h.ends[id] != near || h.deliver == nil {
 				return
 			}
@@ -151,48 +150,11 @@ func (h *host) dial(id uint32, to string) {
 	})
 }
 
-// link is one direction between two hosts.
-type link struct {
-	world        *world
-	random       *rand.Rand
-	latency      time.Duration  // min
-	spread       time.Duration  // max addition to latency
-	disturbances []*disturbance // in the order in which faults added them
-}
-
-// The time after which a lost segment is sent again. It doubles with each loss, up to maxResend.
-const (
-	minResend = 200 * time.Millisecond
-	maxResend = 2 * time.Second
-)
-
 // link returns the link between two hosts, which are given by their addresses.
-func (n *network) link(from, to string) *link {
+func (n *network) link(from, to string) *link.Link {
 	key := [2]string{from, to}
-	if l := n.links[key]; l != nil {
-		return l
+	if n.links[key] == nil {
+		n.links[key] = link.New(n.world, n.Conditions, history.Rand(n.world.seed, "sim/link/"+from+">"+to))
 	}
-	r := history.Rand(n.world.seed, "sim/link/"+from+">"+to)
-	l := &link{world: n.world, random: r, latency: n.latency, spread: n.spread}
-	if n.loss > 0 {
-		l.disturbances = append(l.disturbances, &disturbance{loss: n.loss})
-	}
-	n.links[key] = l
-	return l
-}
-
-// carry sends a segment over a link, and again if it is lost.
-func (l *link) carry(payload []byte, arrive func()) { l.try(payload, minResend, arrive) }
-
-func (l *link) try(payload []byte, again time.Duration, arrive func()) {
-	takes, lost := l.latency+time.Duration(l.random.Int64N(int64(l.spread))), false
-	for _, t := range l.disturbances {
-		later, gone := t.apply(l.random, l.world.now, payload)
-		takes, lost = takes+later, lost || gone
-	}
-	if lost {
-		l.world.after(again, func() { l.try(payload, min(2*again, maxResend), arrive) })
-		return
-	}
-	l.world.after(takes, arrive)
+	return n.links[key]
 }

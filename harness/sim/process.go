@@ -16,6 +16,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/guest"
+	"rift/harness/sim/internal/clock"
 )
 
 // process is one process of a node's program. It is a coroutine, which runs until it waits.
@@ -51,9 +52,10 @@ type machine struct {
 	env     []string
 	output  io.Writer
 	disk    *disk
-	clock   *clock
-	host    *host    // on the network
-	process *process // nil if the node is down
+	clock   clock.Clock
+	shown   time.Duration // the latest value of its monotonic clock
+	host    *host         // on the network
+	process *process      // nil if the node is down
 	lives   int
 	paused  bool
 }

@@ -14,36 +14,6 @@ import (
 	"rift/nemesis"
 )
 
-// pause stops processes until it is healed.
-type pause struct {
-	base
-	paused []string
-}
-
-func newPause(b base) nemesis.Fault { return &pause{base: b} }
-
-func (f *pause) Inject(ctx context.Context, _ nemesis.Cluster, r *rand.Rand) (history.Evidence, error) {
-	picked, err := f.pick(ctx, r)
-	if f.paused = f.claim(picked, "paused"); len(f.paused) == 0 {
-		return f.noTarget(), err
-	}
-	for _, node := range f.paused {
-		f.machine(node).pause()
-	}
-	return history.Evidence{Nodes: f.paused, Proven: true, Summary: "paused " + join(f.paused)}, nil
-}
-
-func (f *pause) Heal(_ context.Context, c nemesis.Cluster) (history.Evidence, error) {
-	if len(f.paused) == 0 {
-		return nemesis.Skip("nothing was paused"), nil
-	}
-	for _, node := range f.paused {
-		f.machine(node).proceed()
-		c.Board().Release(node, f.planned.ID)
-	}
-	return history.Evidence{Nodes: f.paused, Proven: true, Summary: "resumed " + join(f.paused)}, nil
-}
-
 // killSnapshot kills a node while it writes a snapshot.
 type killSnapshot struct {
 	base
@@ -62,9 +32,9 @@ func (f *killSnapshot) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Ra
 	if !ok {
 		return history.Evidence{}, errors.New("the system cannot request a snapshot from a node")
 	}
-	picked, err := f.pick(ctx, r)
-	if f.down = f.claim(picked[:min(1, len(picked))], "down"); len(f.down) == 0 {
-		return f.noTarget(), err
+	picked, err := f.Pick(ctx, r)
+	if f.down = f.Claim(picked[:min(1, len(picked))], "down"); len(f.down) == 0 {
+		return f.NoTarget(), err
 	}
 	node := f.down[0]
 	m, calls, caught := f.machine(node), r.IntN(snapshotCalls), ""
@@ -85,7 +55,7 @@ func (f *killSnapshot) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Ra
 		sched.Sleep(ctx, 20*time.Millisecond)
 	}
 	if caught == "" && m.process != nil {
-		c.Board().Release(node, f.planned.ID)
+		c.Board().Release(node, f.Planned.ID)
 		f.down = nil
 		return nemesis.Skip(fmt.Sprintf("%s wrote no snapshot: %v", node, last)), nil
 	}

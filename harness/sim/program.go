@@ -54,6 +54,9 @@ func Unchecked() bool {
 
 // Close releases the program.
 func (p *Program) Close(ctx context.Context) error {
+	if p == nil {
+		return nil
+	}
 	err := p.runtime.Close(ctx)
 	p.memories.close()
 	return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/sim/internal/link"
 )
 
 // A world holds the virtual time and the future events. Only one goroutine at a time runs in it.
@@ -29,7 +30,7 @@ type world struct {
 }
 
 // newWorld returns a world at its beginning. It checks the context between events.
-func newWorld(ctx context.Context, seed int64, c conditions) *world {
+func newWorld(ctx context.Context, seed int64, c link.Conditions) *world {
 	w := &world{ctx: ctx, seed: seed, cancel: func() {}, ties: history.Rand(seed, "sim/ties")}
 	w.net = newNetwork(w, c)
 	return w
@@ -53,6 +54,9 @@ func (w *world) at(t time.Duration, do func()) *event {
 
 // after plans an event after a delay.
 func (w *world) after(d time.Duration, do func()) *event { return w.at(w.now+d, do) }
+
+// Schedule plans an event that is never canceled.
+func (w *world) Schedule(d time.Duration, do func()) { w.after(d, do) }
 
 // cancel cancels an event. It does nothing if the event is nil or has happened.
 func (e *event) cancel() {

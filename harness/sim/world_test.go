@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"rift/harness/history"
 	"rift/harness/sim/guest"
+	"rift/harness/sim/internal/link"
 	"rift/internal/base/sched"
 )
 
 // calm are conditions under which nothing is lost and everything takes the same time.
-var calm = conditions{latency: time.Millisecond, spread: 1}
+var calm = link.Conditions{Latency: time.Millisecond, Spread: 1}
 
 func TestEventsComeInTheOrderOfTimeAndTiesInADrawnOne(t *testing.T) {
 	order := func(seed int64) string {
@@ -116,10 +116,9 @@ func pipe(t *testing.T, w *world) (near *host, far *[]string) {
 }
 
 func TestAStreamKeepsItsOrderWhateverIsLost(t *testing.T) {
-	w := newWorld(t.Context(), 1, conditions{latency: time.Millisecond, spread: 50 * time.Millisecond})
+	w := newWorld(t.Context(), 1, link.Conditions{Latency: time.Millisecond, Spread: 50 * time.Millisecond})
 	near, far := pipe(t, w)
-	link := w.net.link("10.0.0.1", "10.0.0.2")
-	link.disturbances = append(link.disturbances, &disturbance{loss: 0.5, share: 0.5, hold: time.Second})
+	w.net.link("10.0.0.1", "10.0.0.2").Disturb(link.Disturbance{Loss: 0.5, Share: 0.5, Hold: time.Second})
 	var want []string
 	for i := range 50 {
 		payload := string(rune('A' + i))
@@ -141,14 +140,14 @@ func TestAStreamKeepsItsOrderWhateverIsLost(t *testing.T) {
 func TestACutLinkCarriesNothingUntilItIsHealed(t *testing.T) {
 	w := newWorld(t.Context(), 1, calm)
 	near, far := pipe(t, w)
-	link := w.net.link("10.0.0.1", "10.0.0.2")
-	link.disturbances = append(link.disturbances, &disturbance{loss: 1})
+	var cut link.Set
+	cut.Add(w.net.link("10.0.0.1", "10.0.0.2"), link.Disturbance{Loss: 1})
 	near.take(guest.FrameData, 1, []byte("x"))
-	w.after(10*time.Second, func() { link.disturbances = nil })
+	w.after(10*time.Second, cut.Restore)
 	if err := w.until(func() bool { return len(*far) > 0 }); err != nil {
 		t.Fatal(err)
 	}
-	if w.now < 10*time.Second || w.now > 10*time.Second+maxResend+time.Second {
+	if w.now < 10*time.Second || w.now > 10*time.Second+link.MaxResend+time.Second {
 		t.Errorf("the segment came at %s", w.now)
 	}
 }
@@ -171,35 +170,5 @@ func TestThePeersOfAProcessThatEndsAreTold(t *testing.T) {
 	}
 	if kind, id, _ := guest.ParseFrame(refused); kind != guest.FrameRefused || id != 2 {
 		t.Errorf("frame %c for connection %d, a refusal wanted", kind, id)
-	}
-}
-
-func TestWorldsHaveTheirOwnConditions(t *testing.T) {
-	lossy, slow := 0, 0
-	for seed := range int64(100) {
-		c := randomConditions(seed, 5)
-		if c.latency < minLatency || c.latency > maxLatency || len(c.syncs) != 5 || c.loss > maxLoss {
-			t.Errorf("seed %d: %+v", seed, c)
-		}
-		if c.loss > 0 {
-			lossy++
-		}
-		if slices.Max(c.syncs) > maxSync {
-			slow++
-		}
-	}
-	if lossy < 15 || lossy > 60 || slow < 15 || slow > 60 {
-		t.Errorf("of 100 worlds %d lose segments and %d have a bad disk, about a third wanted", lossy, slow)
-	}
-}
-
-// TestProbesShowTroubleThatNobodyMeets sends segments of its own over links on which nodes say
-// nothing.
-func TestProbesShowTroubleThatNobodyMeets(t *testing.T) {
-	r := history.Rand(1, "test")
-	for d, shows := range map[disturbance]bool{{loss: 0.05}: true, {delay: time.Millisecond}: true, {corrupt: 0.05}: true, {rate: 1e6}: true, {}: false} {
-		if got := d.probe(r); got != shows {
-			t.Errorf("%+v: the probes show it: %v", d, got)
-		}
 	}
 }

@@ -118,7 +118,7 @@ func (s Reference) command(t history.Test) (l harness.Launch, err error) {
 		l.Env = append(l.Env, "GOCOVERDIR="+dir)
 	}
 	switch {
-	case t.Cluster == history.Simulated: // nodes run the program for WebAssembly
+	case t.OnWasm(): // nodes run the program for WebAssembly
 	case t.Cluster != history.Kubernetes:
 		l.Program, l.Args, err = s.program()
 	case s.Bin != "":
@@ -136,7 +136,7 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 		return harness.Launch{}, err
 	}
 	commit := optionOf(s, t, "commit-timeout")
-	if _, given := t.Options["commit-timeout"]; !given && t.Cluster == history.Simulated {
+	if _, given := t.Options["commit-timeout"]; !given && t.OnWasm() {
 		commit = simulatedCommit
 	}
 	l.Args = append(l.Args,
@@ -146,7 +146,7 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 	)
 	l.Args = append(l.Args, join...)
 	switch storage := optionOf(s, t, "storage"); {
-	case storage != "mixed" && t.Cluster == history.Simulated:
+	case storage != "mixed" && t.OnWasm():
 		return harness.Launch{}, fmt.Errorf("invalid storage=%s: simulated nodes keep all values in memory", storage)
 	case storage == "disk":
 		l.Args = append(l.Args, "--spill-bytes", "1")

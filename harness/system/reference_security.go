@@ -54,7 +54,7 @@ func (s Reference) secure(l *harness.Launch, n harness.Node, t history.Test) err
 	if t.Options["audit"] == "yes" && n.Role != gatewayRole {
 		give("audit-log", "")
 	}
-	if l.Texts != nil && (t.Cluster == history.Simulated || t.Cluster == history.Kubernetes) {
+	if l.Texts != nil && (t.OnWasm() || t.Cluster == history.Kubernetes) {
 		return fmt.Errorf("the options tls, encryption and audit need files, which nodes lack with --cluster %s", t.Cluster)
 	}
 	return nil

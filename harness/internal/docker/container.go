@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 
@@ -37,7 +36,7 @@ func (d *Hosts) containerName(node string) string { return d.tag + "-" + node }
 // take sets how a node is started from now on, and creates its container.
 func (d *Hosts) take(ctx context.Context, n *node, launch host.Launch) error {
 	now, first := launch.For(launch.First != nil && n.unused(), n.wiped)
-	made, err := d.makeContainer(ctx, n, readdressed(now))
+	made, err := d.makeContainer(ctx, n, now.Readdressed())
 	if err != nil {
 		return fmt.Errorf("create the container of %s: %w", n.Name, err)
 	}
@@ -45,29 +44,6 @@ func (d *Hosts) take(ctx context.Context, n *node, launch host.Launch) error {
 	defer d.mu.Unlock()
 	n.container, n.launch, n.first = made, launch, first
 	return nil
-}
-
-// readdressed returns a launch in which fixed addresses are replaced by those of the run.
-func readdressed(l host.Launch) host.Launch {
-	m := l.Addresses
-	l.Args, l.Env, l.Container.ExtraHosts = m.ReplaceAll(l.Args), m.ReplaceAll(l.Env), m.ReplaceAll(l.Container.ExtraHosts)
-	l.Texts = maps.Clone(l.Texts)
-	for path, text := range l.Texts {
-		if containerspec.Content(text).IsText() { // and not a backup
-			l.Texts[path] = m.Replace(text)
-		}
-	}
-	l.Container.Mounts = slices.Clone(l.Container.Mounts)
-	for i := range l.Container.Mounts {
-		files := slices.Clone(l.Container.Mounts[i].Files)
-		for j, f := range files {
-			if len(m) > 0 && f.Content.IsText() {
-				files[j].Content = containerspec.Content(m.Replace(string(f.Content)))
-			}
-		}
-		l.Container.Mounts[i].Files = files
-	}
-	return l
 }
 
 // makeContainer creates a container with its user, mounts and files, building its image if

@@ -181,19 +181,3 @@ func TestAFileInATmpfsIsMounted(t *testing.T) {
 		t.Errorf("mounted: %q; copied: %v", s.binds(), s.copied)
 	}
 }
-
-func TestUsersWithGroups(t *testing.T) {
-	const users, groups = "app:x:101:104::/:/bin/sh\n", "app:x:104:\nstaff:x:50:\n"
-	for spec, want := range map[string]string{
-		"999:999":   "{999 999}",
-		"app:staff": "{101 50}",
-		"101:0":     "{101 0}",
-		"app:new":   "{101 1000}new:x:1000:\n",
-		"new:staff": "{1000 50}new:x:1000:50::/data:/bin/sh\n",
-		"999":       "{999 999}999:x:999:999::/data:/bin/sh\n999:x:999:\n",
-	} {
-		if got := fmt.Sprint(resolveUser(spec, users, groups)); got != want {
-			t.Errorf("%s: got %q, want %q", spec, got, want)
-		}
-	}
-}

@@ -3,9 +3,13 @@ package host
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"rift/internal/container/containerspec"
 )
 
 // Now returns the launch to use for the node's current data, and whether that is First. data is the
@@ -20,6 +24,29 @@ func (l Launch) For(empty, wiped bool) (now Launch, first bool) {
 		return l, false
 	}
 	return *l.First, true
+}
+
+// Readdressed returns the launch with fixed addresses replaced by those of the run.
+func (l Launch) Readdressed() Launch {
+	m := l.Addresses
+	l.Args, l.Env, l.Container.ExtraHosts = m.ReplaceAll(l.Args), m.ReplaceAll(l.Env), m.ReplaceAll(l.Container.ExtraHosts)
+	l.Texts = maps.Clone(l.Texts)
+	for path, text := range l.Texts {
+		if containerspec.Content(text).IsText() { // and not a backup
+			l.Texts[path] = m.Replace(text)
+		}
+	}
+	l.Container.Mounts = slices.Clone(l.Container.Mounts)
+	for i := range l.Container.Mounts {
+		files := slices.Clone(l.Container.Mounts[i].Files)
+		for j, f := range files {
+			if len(m) > 0 && f.Content.IsText() {
+				files[j].Content = containerspec.Content(m.Replace(string(f.Content)))
+			}
+		}
+		l.Container.Mounts[i].Files = files
+	}
+	return l
 }
 
 // empty reports whether a data directory holds no files other than l.Texts.

@@ -17,6 +17,14 @@ const Interval = history.SpareInterval
 // maxBusy is how much longer a machine is waited for that has no time to spare.
 const maxBusy = 3 * time.Minute
 
+type virtualKey struct{}
+
+// Virtual returns a context for a run whose time is virtual although it has no scheduler, since the
+// whole process runs in a simulation.
+func Virtual(ctx context.Context) context.Context { return context.WithValue(ctx, virtualKey{}, true) }
+
+func isVirtual(ctx context.Context) bool { return sched.Virtual(ctx) || ctx.Value(virtualKey{}) != nil }
+
 // Watch probes a machine: it does a little work on a processor, and syncs a small file.
 type Watch struct {
 	stop   context.CancelFunc
@@ -30,7 +38,7 @@ type Watch struct {
 // Start returns a context that ends when the machine has had enough time to spare, and after three
 // minutes more at the latest. The file is written in dir.
 func Start(ctx context.Context, dir string, enough time.Duration) (context.Context, *Watch) {
-	if sched.Virtual(ctx) {
+	if isVirtual(ctx) {
 		began := sched.Now(ctx)
 		ctx, stop := sched.WithTimeout(ctx, enough)
 		return ctx, &Watch{stop: stop, virtual: func() time.Duration { return sched.Since(ctx, began) }}
@@ -63,7 +71,7 @@ func start(ctx context.Context, probe func() bool, enough time.Duration) (contex
 // Probe reports whether the machine has time to spare now, for a caller that was due to run at the
 // given time. It writes a file in the directory.
 func Probe(ctx context.Context, dir string, due time.Time) bool {
-	return sched.Virtual(ctx) || onTime(due) && quick(dir)
+	return isVirtual(ctx) || onTime(due) && quick(dir)
 }
 
 // onTime reports whether this goroutine runs when it is due, or hardly later.
