@@ -1,0 +1,120 @@
+//go:build linux
+
+package rootfs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Resolve returns the real path of an existing file of the machine. No symbolic link leads out of
+// its root.
+func (r *Root) Resolve(path string) (string, error) {
+	root, err := unix.Open(r.Path, unix.O_PATH|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return "", err
+	}
+	defer unix.Close(root)
+	for {
+		fd, err := unix.Openat2(root, path, &unix.OpenHow{Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT})
+		if err == unix.EAGAIN { // something on this machine was renamed meanwhile
+			continue
+		}
+		if err != nil {
+			return "", &fs.PathError{Op: "find", Path: path, Err: err}
+		}
+		defer unix.Close(fd)
+		return os.Readlink(fmt.Sprint("/proc/self/fd/", fd))
+	}
+}
+
+// Make returns the real path of a file or directory of the machine. It creates an empty one if
+// there is none, with its parents.
+func (r *Root) Make(path string, dir bool) (string, error) {
+	if real, err := r.Resolve(path); !errors.Is(err, fs.ErrNotExist) {
+		return real, err
+	}
+	parent, err := r.Make(filepath.Dir(path), true)
+	if err != nil {
+		return "", err
+	}
+	real := filepath.Join(parent, filepath.Base(path))
+	_ = unix.Unlink(real) // a dangling link, if anything
+	if dir {
+		return real, os.Mkdir(real, 0o755)
+	}
+	return real, unix.Mknod(real, unix.S_IFREG|0o644, 0)
+}
+
+// Bind shows a real file or directory at a path of the machine.
+func (r *Root) Bind(from, to string, readOnly bool) error {
+	info, err := os.Stat(from)
+	if err != nil {
+		return err
+	}
+	real, err := r.Make(to, info.IsDir())
+	if err == nil {
+		err = unix.Mount(from, real, "", unix.MS_BIND|unix.MS_REC, "")
+	}
+	if err == nil && readOnly {
+		err = unix.MountSetattr(unix.AT_FDCWD, real, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
+	}
+	if err != nil {
+		return fmt.Errorf("mount %s: %w", to, err)
+	}
+	r.bound[to] = real
+	return nil
+}
+
+// Unbind undoes the last Bind of a path, if there was one.
+func (r *Root) Unbind(path string) {
+	if real, ok := r.bound[path]; ok { // Resolve fails if the source has been removed
+		_ = unix.Unmount(real, unix.MNT_DETACH)
+		delete(r.bound, path)
+	}
+}
+
+// Read returns the content of one of the machine's files, or "" if it cannot be read.
+func (r *Root) Read(path string) string {
+	real, _ := r.Resolve(path)
+	content, _ := os.ReadFile(real)
+	return string(content)
+}
+
+// Write writes one of the machine's files. If that is one of this machine's, it gets a copy.
+func (r *Root) Write(path, content string, mode fs.FileMode) error {
+	write := func(real string) error {
+		return errors.Join(os.WriteFile(real, []byte(content), mode), os.Chmod(real, mode))
+	}
+	real, err := r.Make(path, false)
+	if err != nil {
+		return fmt.Errorf("create %s: %w", path, err)
+	}
+	if unix.Access(real, unix.W_OK) == nil {
+		return write(real)
+	}
+	r.own++
+	own := filepath.Join(r.dir, fmt.Sprint("file", r.own))
+	return cmp.Or(write(own), r.Bind(own, path, false))
+}
+
+// LookPath returns the path of a program on the machine, given its $PATH.
+func (r *Root) LookPath(name, search string) (string, error) {
+	if strings.Contains(name, "/") {
+		return name, nil
+	}
+	for _, dir := range filepath.SplitList(search) {
+		path := filepath.Join(dir, name)
+		if real, err := r.Resolve(path); err == nil && unix.Access(real, unix.X_OK) == nil {
+			return path, nil
+		}
+	}
+	return "", fmt.Errorf("%s is not in $PATH (%s)", name, search)
+}

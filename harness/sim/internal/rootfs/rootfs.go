@@ -1,0 +1,169 @@
+//go:build linux
+
+// Package rootfs builds the root directories of simulated machines, in a mount namespace of its
+// own. A machine sees either this machine's files or those of an image. It can change neither:
+// all that it writes goes to memory.
+package rootfs
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Base holds the directories of all machines. It is mounted over a directory that always exists,
+// and that neither the simulation nor its machines need.
+const Base = "/sys"
+
+// Capacity is how much each machine may write, including its data.
+const Capacity = 4 << 30
+
+// Enter makes the current mount namespace ready. The process must be the first of a PID namespace.
+func Enter() error {
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		return fmt.Errorf("make mounts private: %w", err)
+	}
+	if err := unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""); err != nil {
+		return fmt.Errorf("mount /proc: %w", err)
+	}
+	return MountMemory(Base)
+}
+
+// MountMemory mounts an empty file system on a directory, which it creates if necessary.
+func MountMemory(dir string) error {
+	err := os.MkdirAll(dir, 0o755)
+	if err == nil {
+		err = unix.Mount("rift", dir, "tmpfs", unix.MS_NOSUID, fmt.Sprintf("size=%d,nr_inodes=1m,mode=755", Capacity))
+	}
+	if err != nil {
+		return fmt.Errorf("mount a tmpfs on %s: %w", dir, err)
+	}
+	return nil
+}
+
+// A Bind shows a file or directory of this machine to a simulated one, which cannot change it.
+type Bind struct{ From, To string }
+
+// Spec describes a root directory.
+type Spec struct {
+	Name  string // of the machine
+	Dir   string // in memory, and the machine's own
+	Image string // an unpacked image; empty for this machine's files
+	Binds []Bind // parents first; only without an image
+	// Needs lists further paths that will be created.
+	Needs []string
+	Hosts string // the lines of /etc/hosts
+	Pages string // the file that machines see as PagesFile
+}
+
+// PagesFile is where each machine has the pages that it shares with the simulation.
+const PagesFile = private + "/pages"
+
+// private has what the simulation needs inside a machine.
+const private = "/.rift"
+
+// A Root is the root directory of a machine.
+type Root struct {
+	Path  string
+	dir   string
+	bound map[string]string // the real paths of its mounts
+	own   int               // files that have been bound over this machine's
+}
+
+// Build builds a root directory.
+func Build(s Spec) (r *Root, err error) {
+	r = &Root{Path: filepath.Join(s.Dir, "root"), dir: s.Dir, bound: make(map[string]string)}
+	if s.Image != "" {
+		err = r.mountImage(s.Image)
+	} else {
+		err = r.mountHost(s)
+	}
+	if err == nil {
+		err = r.furnish(s)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("build the root directory of %s: %w", s.Name, err)
+	}
+	return r, nil
+}
+
+func (r *Root) mountImage(image string) error {
+	lower, upper, work := filepath.Join(r.dir, "lower"), filepath.Join(r.dir, "upper"), filepath.Join(r.dir, "work")
+	for _, dir := range []string{r.Path, lower, upper, work} {
+		if err := os.Mkdir(dir, 0o755); err != nil {
+			return err
+		}
+	}
+	err := unix.Mount(image, lower, "", unix.MS_BIND, "") // its own path may have commas
+	if err == nil {
+		err = unix.Mount("rift", r.Path, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,userxattr", lower, upper, work))
+	}
+	if err != nil {
+		return fmt.Errorf("mount its image with overlayfs: %w", err)
+	}
+	return nil
+}
+
+// hidden lists the directories of this machine that simulated ones have their own of.
+var hidden = []string{"/proc", "/sys", "/dev", "/tmp", "/var/tmp", "/run", "/rift", private}
+
+func within(dir, path string) bool {
+	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
+}
+
+func (r *Root) mountHost(s Spec) error {
+	missing := slices.Concat(s.Needs, hidden)
+	for _, b := range s.Binds {
+		if _, err := os.Stat(b.To); err != nil {
+			missing = append(missing, b.To)
+		}
+	}
+	if err := r.mirror("/", missing); err != nil {
+		return err
+	}
+	for _, b := range s.Binds {
+		if b.To == "/" || slices.Contains(hidden, b.To) {
+			continue
+		}
+		if err := r.Bind(b.From, b.To, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mirror shows the entries of one of this machine's directories. It copies the directories above
+// the missing paths, so that those can be created.
+func (r *Root) mirror(dir string, missing []string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if err := os.Mkdir(r.Path+dir, 0o755); err != nil {
+		return err
+	}
+	for _, e := range entries {
+		switch path := filepath.Join(dir, e.Name()); {
+		case slices.Contains(hidden, path):
+			continue
+		case e.Type() == fs.ModeSymlink:
+			target, _ := os.Readlink(path) // if it has just been removed, so is the copy
+			_ = os.Symlink(target, r.Path+path)
+		case e.IsDir() && slices.ContainsFunc(missing, func(m string) bool { return within(path, m) }):
+			if err := r.mirror(path, missing); err != nil {
+				return err
+			}
+		case e.IsDir() || e.Type().IsRegular():
+			if err := r.Bind(path, path, true); err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+	}
+	return nil
+}

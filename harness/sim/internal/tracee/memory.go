@@ -1,0 +1,114 @@
+//go:build linux && amd64
+
+package tracee
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Span is a range of a thread's memory, with the layout of an iovec.
+type Span struct{ Addr, Len uint64 }
+
+func (t *Thread) transfer(nr uintptr, b []byte, spans []Span) int {
+	if len(b) == 0 || len(spans) == 0 {
+		return 0
+	}
+	local := unix.Iovec{Base: &b[0], Len: uint64(len(b))}
+	n, _, errno := unix.RawSyscall6(nr, uintptr(t.ID), uintptr(unsafe.Pointer(&local)), 1, uintptr(unsafe.Pointer(&spans[0])), uintptr(len(spans)), 0)
+	if errno != 0 {
+		return 0
+	}
+	return int(n)
+}
+
+// Gather fills b from the thread's memory, and returns how many bytes it could read.
+func (t *Thread) Gather(b []byte, from ...Span) int {
+	return t.transfer(unix.SYS_PROCESS_VM_READV, b, from)
+}
+
+// Scatter copies b into the thread's memory, and returns how many bytes it could write.
+func (t *Thread) Scatter(b []byte, into ...Span) int {
+	return t.transfer(unix.SYS_PROCESS_VM_WRITEV, b, into)
+}
+
+// Store copies b to an address, unless that is 0.
+func (t *Thread) Store(addr uint64, b []byte) {
+	if addr != 0 {
+		t.Scatter(b, Span{addr, uint64(len(b))})
+	}
+}
+
+// LoadString reads a path or another string that ends with a zero.
+func (t *Thread) LoadString(addr uint64) string {
+	for size := 256; ; size = unix.PathMax {
+		b := make([]byte, size)
+		s, _, whole := bytes.Cut(b[:t.Gather(b, Span{addr, uint64(size)})], []byte{0})
+		if whole || size == unix.PathMax {
+			return string(s)
+		}
+	}
+}
+
+// Bytes returns the memory of values without pointers.
+func Bytes[T any](values []T) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*int(unsafe.Sizeof(*new(T))))
+}
+
+// ReadAll reads n values. What cannot be read is zero.
+func ReadAll[T any](t *Thread, addr uint64, n int) []T {
+	values := make([]T, n)
+	b := Bytes(values)
+	t.Gather(b, Span{addr, uint64(len(b))})
+	return values
+}
+
+// Read reads a value. What cannot be read is zero.
+func Read[T any](t *Thread, addr uint64) T { return ReadAll[T](t, addr, 1)[0] }
+
+// Write writes a value, unless the address is 0.
+func Write[T any](t *Thread, addr uint64, v T) { t.Store(addr, Bytes([]T{v})) }
+
+// Patch writes into memory that the thread itself may not write, such as code.
+func (t *Thread) Patch(addr uint64, b []byte) {
+	if _, err := unix.PtracePokeText(t.ID, uintptr(addr), b); err != nil {
+		Failf("patch thread %d at %#x: %w", t.ID, addr, err)
+	}
+}
+
+// A Mapping is a line of /proc/PID/maps.
+type Mapping struct {
+	Start, End, Offset uint64
+	Mode               string // such as "r-xp"
+	Device             string
+	Inode              uint64
+	Path               string // as the tracer sees it; empty or in brackets without a file
+}
+
+// Mappings lists the memory of the thread's process.
+func (t *Thread) Mappings() (all []Mapping) {
+	text, err := os.ReadFile(t.Proc("maps"))
+	if err != nil {
+		Failf("list the memory of thread %d: %w", t.ID, err)
+	}
+	hex := func(s string) uint64 {
+		n, _ := strconv.ParseUint(s, 16, 64) // the kernel has written it
+		return n
+	}
+	for line := range strings.Lines(string(text)) {
+		f := append(strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 6), "")
+		start, end, _ := strings.Cut(f[0], "-")
+		inode, _ := strconv.ParseUint(f[4], 10, 64)
+		all = append(all, Mapping{hex(start), hex(end), hex(f[2]), f[1], f[3], inode, strings.TrimLeft(f[5], " ")})
+	}
+	return all
+}
+
+// Proc returns the path of one of the thread's files in /proc.
+func (t *Thread) Proc(name string) string { return fmt.Sprintf("/proc/%d/%s", t.ID, name) }
