@@ -1,0 +1,276 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/nemesis/lossyfs"
+)
+
+// The calls in this file change a machine's disk. If it is a lossy one, they go through package
+// lossyfs, which executes them on the real files.
+
+// A diskFile is an open file or directory on a lossy disk.
+type diskFile struct {
+	alwaysReady
+	lossyfs.File
+	id    fileID
+	flags uint64
+	fd    int // shares the position and the flags of the program's descriptor
+}
+
+func (f *diskFile) close() {
+	f.Close()
+	unix.Close(f.fd)
+}
+
+func (f *diskFile) writable() bool { return f.flags&unix.O_ACCMODE != unix.O_RDONLY }
+
+// disk returns the lossy disk for a call that may block there.
+func (t *thread) disk() lossyfs.Caller {
+	t.world.changed = true // a trap may catch the call
+	return lossyfs.Caller{FS: t.machine.disk, Killed: t.process.done}
+}
+
+// diskResult returns the result of a call that went through the lossy disk.
+func (t *thread) diskResult(n int64, err error) int64 {
+	t.world.changed = true
+	if errno, ok := errors.AsType[unix.Errno](err); ok {
+		return failure(errno)
+	}
+	if err != nil {
+		t.world.Fail(fmt.Errorf("%s by %s: %w", callName(t.nr), t, err))
+	}
+	return n
+}
+
+func (t *thread) openOnDisk(o opening, p diskPath) int64 {
+	var st unix.Stat_t
+	real, handled := filepath.Join(t.machine.disk.Mountpoint(), p.name), uint64(unix.O_TRUNC)
+	if o.flags&unix.O_CREAT != 0 && unix.Lstat(real, &st) == unix.ENOENT {
+		// Its owner must be able to open it, whatever its mode, as the call that creates it may.
+		err := t.disk().Create(p.name, uint32(o.mode)&0o7777&^t.process.umask|0o600)
+		if t.dead || err != nil && (err != unix.EEXIST || o.flags&unix.O_EXCL != 0) {
+			return t.diskResult(0, err)
+		}
+		handled |= unix.O_EXCL
+	}
+	fd := o.execute(t, handled)
+	if fd < 0 {
+		return fd
+	}
+	opened, err := t.disk().Open(p.name)
+	if err != nil { // it is neither a file nor a directory
+		return fd
+	}
+	f := &diskFile{File: opened, flags: o.flags}
+	if f.fd, err = t.share(int(fd)); err == nil {
+		err = unix.Fstat(f.fd, &st)
+	}
+	if err != nil {
+		t.world.Fail(fmt.Errorf("open %s for %s: %w", p.name, t, err))
+		return fd
+	}
+	f.id = fileID{st.Dev, st.Ino}
+	t.attach(fd, f, o.flags)
+	if handled&unix.O_EXCL != 0 {
+		t.touch(f.id)
+	}
+	if o.flags&unix.O_TRUNC != 0 && st.Size > 0 {
+		if result := t.resize(f, 0); result != 0 && !t.dead {
+			t.process.forget(int(fd))
+			t.Inject(unix.SYS_CLOSE, uint64(fd))
+			return result
+		}
+	}
+	return fd
+}
+
+// share returns a descriptor of this process for one of the thread's.
+func (t *thread) share(fd int) (int, error) {
+	process, err := unix.PidfdOpen(t.process.id, 0)
+	if err != nil {
+		return -1, err
+	}
+	defer unix.Close(process)
+	return unix.PidfdGetfd(process, fd, 0)
+}
+
+// keepOpen keeps the file in the first argument open until release is called, even if its
+// descriptor is closed while the call is blocked.
+func (t *thread) keepOpen() (release func()) {
+	f := t.file(0)
+	f.refs++
+	return f.release
+}
+
+func (t *thread) readDisk(f *diskFile) int64 {
+	if f.flags&unix.O_ACCMODE == unix.O_WRONLY || !f.FailsReads() {
+		return pass
+	}
+	defer t.keepOpen()()
+	x := t.transfer()
+	offset := x.offset
+	if offset < 0 {
+		offset, _ = unix.Seek(f.fd, 0, io.SeekCurrent) // it is a regular file
+	}
+	data, err := t.disk().Read(f.File, make([]byte, max(0, min(int64(x.size), f.Size()-offset))), offset)
+	if err != nil || t.dead {
+		return t.diskResult(0, err)
+	}
+	if x.offset < 0 {
+		_, _ = unix.Seek(f.fd, offset+int64(len(data)), io.SeekStart)
+	}
+	if errno := t.scatter(&x, data); errno != 0 {
+		return failure(errno)
+	}
+	return t.diskResult(int64(len(data)), nil)
+}
+
+func (t *thread) writeDisk(f *diskFile) int64 {
+	x := t.transfer()
+	if !f.writable() || x.size == 0 {
+		return pass
+	}
+	defer t.keepOpen()()
+	data, errno := t.gather(&x, x.size)
+	if errno != 0 {
+		return failure(errno)
+	}
+	unlock, ok := t.lockFile(f.id)
+	if !ok {
+		return failure(unix.EINTR)
+	}
+	offset := x.offset
+	if flags, _ := unix.FcntlInt(uintptr(f.fd), unix.F_GETFL, 0); flags&unix.O_APPEND != 0 {
+		offset = f.Size()
+	} else if offset < 0 {
+		offset, _ = unix.Seek(f.fd, 0, io.SeekCurrent) // it is a regular file
+	}
+	t.touch(f.id)
+	err := t.disk().Write(f.File, data, offset)
+	if err == nil && x.offset < 0 {
+		_, _ = unix.Seek(f.fd, offset+int64(len(data)), io.SeekStart)
+	}
+	unlock()
+	if err == nil && (f.flags&unix.O_DSYNC != 0 || x.flags&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0) {
+		err = t.sync(f.File, f.flags&unix.O_SYNC != unix.O_SYNC && x.flags&unix.RWF_SYNC == 0)
+	}
+	return t.diskResult(int64(len(data)), err)
+}
+
+// lockFile waits until no other thread is changing a file, as the kernel does. A fault may block a
+// write after its offset has been chosen. It returns false if the thread is dead.
+func (t *thread) lockFile(id fileID) (unlock func(), ok bool) {
+	locked := t.world.files.locked
+	if t.world.Await(func() bool { return !locked[id] || t.dead }); t.dead {
+		return nil, false
+	}
+	locked[id] = true
+	return func() { delete(locked, id) }, true
+}
+
+// resize sets the length of a file.
+func (t *thread) resize(f *diskFile, size int64) int64 {
+	unlock, ok := t.lockFile(f.id)
+	if !ok {
+		return failure(unix.EINTR)
+	}
+	defer unlock()
+	t.touch(f.id)
+	return t.diskResult(0, t.disk().Truncate(f.File, size))
+}
+
+func (t *thread) ftruncate() int64 {
+	switch f := t.object(0).(type) {
+	case *diskFile:
+		if f.writable() && int64(t.args[1]) >= 0 {
+			return t.resize(f, int64(t.args[1]))
+		}
+	case *plainFile:
+		t.touch(f.id)
+	}
+	return pass
+}
+
+func (t *thread) truncate() int64 {
+	name := t.locate(unix.AT_FDCWD, t.LoadString(t.args[0]), true)
+	id, exists := t.machine.identify(name)
+	p, onDisk := t.machine.onDisk(name)
+	if !exists || !onDisk || int64(t.args[1]) < 0 {
+		return pass
+	}
+	f, err := t.disk().Open(p.name)
+	if err != nil {
+		return pass
+	}
+	defer f.Close()
+	return t.resize(&diskFile{File: f, id: id}, int64(t.args[1]))
+}
+
+func (t *thread) fallocate() int64 {
+	f, ok := t.object(0).(*diskFile)
+	if !ok || !f.writable() || int64(t.args[2]) < 0 || int64(t.args[3]) <= 0 {
+		return pass
+	}
+	return t.diskResult(0, t.disk().Allocate(f.File, uint32(t.args[1]), int64(t.args[2]), int64(t.args[3])))
+}
+
+// awaitDisk lets the time pass that a sync takes.
+func (t *thread) awaitDisk() unix.Errno {
+	usual := t.machine.SyncTime
+	if usual == 0 {
+		return 0
+	}
+	return t.sleep(usual/2 + time.Duration(t.machine.random.Int64N(int64(usual))))
+}
+
+func (t *thread) sync(f lossyfs.File, onlyData bool) error {
+	if errno := t.awaitDisk(); errno != 0 {
+		return errno
+	}
+	return t.disk().Sync(f, onlyData)
+}
+
+func (t *thread) fsync() int64 {
+	f, ok := t.object(0).(*diskFile)
+	if !ok {
+		return failure(t.awaitDisk())
+	}
+	defer t.keepOpen()()
+	return t.diskResult(0, t.sync(f.File, t.nr == unix.SYS_FDATASYNC))
+}
+
+// msync syncs the whole file that is mapped at an address.
+func (t *thread) msync() int64 {
+	if t.args[2]&unix.MS_SYNC == 0 {
+		return pass
+	}
+	for _, m := range t.Mappings() {
+		if t.args[0] < m.Start || t.args[0] >= m.End || len(m.Path) <= len(t.machine.root) {
+			continue
+		}
+		if p, ok := t.machine.onDisk(m.Path[len(t.machine.root):]); ok {
+			if f, err := t.disk().Open(p.name); err == nil { // unless it has been removed
+				defer f.Close()
+				return t.diskResult(0, t.sync(f, true))
+			}
+		}
+	}
+	return failure(t.awaitDisk())
+}
+
+// syncAll serves sync and syncfs.
+func (t *thread) syncAll() int64 {
+	if errno := t.awaitDisk(); errno != 0 || t.machine.disk == nil {
+		return failure(errno)
+	}
+	return t.diskResult(0, t.machine.disk.Sync())
+}

@@ -1,0 +1,51 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"rift/harness/sim/internal/tracee"
+)
+
+// A Core is the core file of a process.
+type Core struct {
+	File    string // its name in the directory
+	Program string // the path of its program on its machine
+}
+
+// Dump writes a core file of each of the machine's processes into a directory, and the last calls
+// of their threads into the file threads.txt. Times are given since origin. No thread may be
+// running.
+func (m *Machine) Dump(dir string, origin time.Duration) (cores []Core, err error) {
+	var text strings.Builder
+	for _, p := range m.processes {
+		var threads []*tracee.Thread
+		for _, t := range p.threads {
+			threads = append(threads, t.Thread)
+			t.describeCalls(&text, origin)
+		}
+		c := Core{File: fmt.Sprintf("%s.%d.core", p.program, p.id)}
+		c.Program, _ = m.readLink(threads[0].Proc("exe")) // only a hint
+		cores, err = append(cores, c), errors.Join(err, tracee.WriteCore(filepath.Join(dir, c.File), m.root, threads))
+	}
+	return cores, errors.Join(err, os.WriteFile(filepath.Join(dir, "threads.txt"), []byte(text.String()), 0o644))
+}
+
+func (t *thread) describeCalls(text *strings.Builder, origin time.Duration) {
+	name, _ := os.ReadFile(t.Proc("comm")) // only a hint
+	state := "ready to run"
+	if !t.runnable || t.awaiting {
+		state = "waiting in " + callName(t.nr)
+	}
+	fmt.Fprintf(text, "thread %d (%s) of process %d: %s\n", t.ID, strings.TrimSpace(string(name)), t.process.id, state)
+	for i := max(0, t.counted-len(t.recent)); i < t.counted; i++ {
+		c := t.recent[i%len(t.recent)]
+		fmt.Fprintf(text, "  %12.6f s  %s\n", (c.Time - origin).Seconds(), c)
+	}
+}

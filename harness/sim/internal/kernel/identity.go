@@ -1,0 +1,123 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/rootfs"
+	"rift/harness/sim/internal/tracee"
+)
+
+// This file has the calls with which a program asks about its machine and its user.
+
+func (t *thread) getrandom() int64 {
+	const most = 1 << 20
+	return int64(t.Scatter(t.machine.randomBytes(min(t.args[1], most)), tracee.Span{Addr: t.args[0], Len: t.args[1]}))
+}
+
+func (m *Machine) randomBytes(n uint64) []byte {
+	b := make([]byte, n)
+	_, _ = m.entropy.Read(b) // it never fails
+	return b
+}
+
+func (t *thread) uname() int64 {
+	var u unix.Utsname
+	copy(u.Sysname[:], "Linux")
+	copy(u.Nodename[:], t.machine.Name)
+	copy(u.Release[:], rootfs.Release)
+	copy(u.Version[:], "#1 SMP")
+	copy(u.Machine[:], "x86_64")
+	store(t, t.args[0], u)
+	return 0
+}
+
+func (t *thread) sysinfo() int64 {
+	up := t.read(unix.CLOCK_BOOTTIME) / time.Second
+	store(t, t.args[0], unix.Sysinfo_t{Uptime: int64(up), Totalram: rootfs.Memory, Freeram: rootfs.Memory / 2, Procs: 1, Unit: 1})
+	return 0
+}
+
+func (t *thread) getrusage() int64 {
+	store(t, t.args[1], unix.Rusage{Utime: timevalOf(t.process.used)})
+	return 0
+}
+
+func (t *thread) times() int64 {
+	const clockTick = 10 * time.Millisecond
+	store(t, t.args[0], unix.Tms{Utime: int64(t.process.used / clockTick)})
+	return int64(t.read(unix.CLOCK_MONOTONIC) / clockTick)
+}
+
+// getaffinity reports a single processor. With more, runtimes wait for each other's threads in
+// loops without a system call.
+func (t *thread) getaffinity() int64 {
+	store(t, t.args[2], uint64(1))
+	return 8
+}
+
+func (t *thread) getcpu() int64 {
+	store(t, t.args[0], uint32(0))
+	store(t, t.args[1], uint32(0))
+	return 0
+}
+
+// id returns the ID that a call is about: the user's or the group's.
+func (t *thread) id() *uint32 {
+	switch t.nr {
+	case unix.SYS_GETGID, unix.SYS_GETEGID, unix.SYS_GETRESGID, unix.SYS_SETGID, unix.SYS_SETREGID, unix.SYS_SETRESGID:
+		return &t.process.gid
+	}
+	return &t.process.uid
+}
+
+func (t *thread) getID() int64 { return int64(*t.id()) }
+
+func (t *thread) getIDs() int64 {
+	for _, addr := range t.args[:3] {
+		store(t, addr, *t.id())
+	}
+	return 0
+}
+
+// setID sets the effective ID, which stands for the real and the saved one too.
+func (t *thread) setID() int64 {
+	id := t.int(1)
+	if t.nr == unix.SYS_SETUID || t.nr == unix.SYS_SETGID || id < 0 {
+		id = t.int(0)
+	}
+	switch {
+	case id < 0 || uint32(id) == *t.id():
+	case t.process.uid == 0:
+		*t.id() = uint32(id)
+	default:
+		return failure(unix.EPERM)
+	}
+	return 0
+}
+
+func (t *thread) setUmask() int64 {
+	t.process.umask = uint32(t.args[0]) & 0o777
+	return pass
+}
+
+func (t *thread) prctl() int64 {
+	switch t.int(0) {
+	case unix.PR_SET_PDEATHSIG: // the kernel would kill the process behind the simulation's back
+		t.process.deathSignal = unix.Signal(t.int(1))
+		return 0
+	case unix.PR_SET_DUMPABLE, unix.PR_SET_TSC, unix.PR_CAPBSET_DROP, unix.PR_SET_SECUREBITS:
+		return 0
+	case unix.PR_SET_VMA, unix.PR_SET_SECCOMP:
+		return failure(unix.EINVAL)
+	}
+	return pass
+}
+
+func (t *thread) setTIDAddress() int64 {
+	t.clearID = t.args[0]
+	return pass
+}

@@ -1,0 +1,148 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+	"rift/harness/sim/internal/clock"
+	"rift/nemesis/lossyfs"
+)
+
+// A Machine has addresses, a root directory, clocks and processes.
+type Machine struct {
+	MachineConfig
+	Clock clock.Clock
+
+	world     *World
+	number    int
+	root      string
+	rootFD    int
+	processes []*Process
+	paused    bool
+	hold      *Hold         // waits for a thread; may be nil
+	undelayed int           // calls that do work before the next one that is delayed
+	shown     time.Duration // the latest reading of its monotonic clock
+	entropy   *rand.ChaCha8
+	random    *rand.Rand // for the times of its calls
+	lastID    int        // of its threads, from the start of its range
+
+	bound    map[binding]*socket
+	streams  []*socket // its open TCP connections
+	lastPort uint16
+
+	inodes  map[fileID]uint64 // the numbers that its programs see
+	devices map[uint64]uint64
+
+	disk    *lossyfs.FS // may be nil
+	volumes []Volume
+}
+
+// MachineConfig describes a machine.
+type MachineConfig struct {
+	Name      string
+	Addresses []netip.Addr  // the first is the default
+	SyncTime  time.Duration // how long an fsync usually takes
+	// Harness marks the machine of the harness and its clients. Its calls take no time, and only it
+	// may call Exchange.
+	Harness bool
+}
+
+// A Volume is a directory of a machine's disk.
+type Volume struct {
+	Target string // where its programs see it
+	Dir    string // relative to the disk's root
+}
+
+// AddMachine adds a machine, which needs a root before it can start programs.
+func (w *World) AddMachine(c MachineConfig) *Machine {
+	m := &Machine{
+		MachineConfig: c, world: w, number: len(w.machines), rootFD: -1,
+		entropy: rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, w.Seed, "/", c.Name))), random: history.Rand(w.Seed, "sim/"+c.Name),
+		bound: make(map[binding]*socket), inodes: make(map[fileID]uint64), devices: make(map[uint64]uint64),
+	}
+	for _, address := range c.Addresses {
+		w.hosts[address] = m
+	}
+	m.planDelay()
+	w.machines = append(w.machines, m)
+	return m
+}
+
+// SetRoot sets the machine's root directory.
+func (m *Machine) SetRoot(dir string) (err error) {
+	if m.rootFD, err = unix.Open(dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0); err != nil {
+		return fmt.Errorf("open the root directory of %s: %w", m.Name, err)
+	}
+	m.root = dir
+	return nil
+}
+
+// SetDisk makes the calls on some directories go to a lossy disk.
+func (m *Machine) SetDisk(disk *lossyfs.FS, volumes []Volume) {
+	m.disk, m.volumes = disk, slices.Clone(volumes)
+	slices.SortFunc(m.volumes, func(a, b Volume) int { return len(b.Target) - len(a.Target) })
+}
+
+// Kill kills all processes of the machine.
+func (m *Machine) Kill() {
+	for len(m.processes) > 0 {
+		m.processes[0].Kill()
+	}
+	m.paused = false
+}
+
+// Pause stops or resumes all threads of the machine.
+func (m *Machine) Pause(paused bool) {
+	m.paused = paused
+	for _, p := range m.processes {
+		p.requeue()
+	}
+}
+
+// A Hold stops one thread of a machine at a system call, while the others run on.
+type Hold struct {
+	Thread  string // describes the thread and its call; empty until one has been caught
+	machine *Machine
+	left    int // calls to let pass
+	thread  *thread
+}
+
+// HoldThread holds the thread that makes the nth next call of the machine. It counts only calls
+// that do work, and not those with which idle threads wait.
+func (m *Machine) HoldThread(n int) *Hold {
+	m.hold = &Hold{machine: m, left: n}
+	return m.hold
+}
+
+// Release lets the thread continue, or ends the wait for one.
+func (h *Hold) Release() {
+	if h.machine.hold == h {
+		h.machine.hold = nil
+	}
+	if t := h.thread; t != nil {
+		h.thread = nil
+		t.wake()
+	}
+}
+
+// catch blocks a thread until the release, if it is the one that the hold waits for.
+func (h *Hold) catch(t *thread) {
+	if h.left--; h.left > 0 {
+		return
+	}
+	h.machine.hold, h.thread = nil, t
+	h.Thread = fmt.Sprintf("thread %d of %s before %s", t.ID, t.process.program, callName(t.nr))
+	t.process.blocked(t)
+	for h.thread != nil && !t.dead {
+		t.block()
+	}
+}

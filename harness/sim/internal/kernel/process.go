@@ -1,0 +1,330 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/tracee"
+)
+
+// A Process is a process on a machine.
+type Process struct {
+	Status unix.WaitStatus // valid when Done is closed
+	OnExit func()          // may be nil
+
+	machine *Machine
+	id      int
+	program string // the name of its file
+	parent  *Process
+	threads []*thread
+	done    chan struct{}
+	stopped bool    // by SIGSTOP
+	lender  *thread // waits in vfork until this process exits or replaces its program
+	exits   queue   // of its children
+
+	inherited
+	monitor     monitor
+	offering    offering
+	shared      []tracee.Mapping // its shared memory; nil if that must be read again
+	used        time.Duration    // processor time
+	alarm       *timer
+	interval    time.Duration // of the alarm
+	deathSignal unix.Signal   // it gets that when its parent exits
+}
+
+// inherited is what a child gets from its parent.
+type inherited struct {
+	fds      map[int]descriptor
+	uid, gid uint32 // what it is told; to the kernel, all programs have the same
+	umask    uint32
+}
+
+// Command describes a program to start.
+type Command struct {
+	Path, Dir string
+	Args, Env []string
+	UID, GID  uint32
+	Output    io.Writer // its standard output and standard error
+}
+
+// Start starts a program. It runs once the caller blocks.
+func (m *Machine) Start(c Command) (*Process, error) {
+	var traced *tracee.Thread
+	var err error
+	m.withNextID(func() int {
+		if traced, err = tracee.Start(tracee.Command{Root: m.root, Path: c.Path, Dir: c.Dir, Args: c.Args, Env: c.Env}); err != nil {
+			return 0
+		}
+		return traced.ID
+	})
+	if err != nil {
+		return nil, fmt.Errorf("run %s: %w", c.Path, err)
+	}
+	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), uid: c.UID, gid: c.GID, umask: umask})
+	out := &file{object: &output{world: m.world, to: c.Output}}
+	p.install(1, out, 0)
+	p.install(2, out, 0)
+	p.newThread(traced).prepare(filter)
+	return p, nil
+}
+
+func (m *Machine) newProcess(id int, from inherited) *Process {
+	p := &Process{machine: m, id: id, done: make(chan struct{}), inherited: from}
+	m.processes = append(m.processes, p)
+	return p
+}
+
+func (p *Process) newThread(traced *tracee.Thread) *thread {
+	t := &thread{Thread: traced, world: p.machine.world, machine: p.machine, process: p, signaled: true}
+	t.task = newTask(t.run)
+	p.threads = append(p.threads, t)
+	t.introduce()
+	t.wake()
+	return t
+}
+
+// introduce tells the journal whose thread this is.
+func (t *thread) introduce() {
+	if !t.machine.Harness {
+		t.world.journal.Thread(t.ID, t.process.program+" on "+t.machine.Name)
+	}
+}
+
+// Done returns a channel that is closed when the process has exited.
+func (p *Process) Done() <-chan struct{} { return p.done }
+
+func (p *Process) requeue() {
+	for _, t := range p.threads {
+		t.requeue()
+	}
+}
+
+// prepare prepares a program that is about to execute its first instruction.
+func (t *thread) prepare(filter []unix.SockFilter) {
+	p := t.process
+	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Filter: filter}
+	_, _ = t.machine.entropy.Read(s.Random[:]) // it never fails
+	t.Prepare(s)
+	program, _ := os.Readlink(t.Proc("exe")) // only for messages
+	p.program, p.shared, p.monitor, p.offering, t.clearID = path.Base(program), nil, monitor{}, offering{}, 0
+	for _, m := range t.Mappings() {
+		if m.Mode == "r-xp" && m.Inode != 0 && m.Path != t.machine.root+t.world.Pages {
+			p.monitor.exists = t.setTraps(m.Path, m).Go || p.monitor.exists
+		}
+	}
+	t.introduce()
+}
+
+// clone serves clone, fork and vfork.
+func (t *thread) clone() int64 {
+	flags, p := t.args[0], t.process
+	switch t.nr {
+	case unix.SYS_FORK:
+		flags = 0
+	case unix.SYS_VFORK:
+		flags = unix.CLONE_VFORK
+	}
+	const namespaces = unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS
+	if flags&(namespaces|unix.CLONE_UNTRACED|unix.CLONE_PIDFD|unix.CLONE_PARENT) != 0 {
+		return failure(unix.EPERM)
+	}
+	var traced *tracee.Thread
+	t.machine.withNextID(func() int {
+		if traced = t.Clone(); traced == nil {
+			return 0
+		}
+		return traced.ID
+	})
+	if traced == nil {
+		return finished
+	}
+	if flags&unix.CLONE_THREAD == 0 {
+		p = p.fork(traced.ID)
+	}
+	child := p.newThread(traced)
+	if flags&unix.CLONE_CHILD_CLEARTID != 0 {
+		child.clearID = t.args[3]
+	}
+	if flags&unix.CLONE_VFORK != 0 {
+		for p.lender = t; p.lender != nil && !t.dead; {
+			t.block()
+		}
+	}
+	return finished
+}
+
+func (p *Process) fork(id int) *Process {
+	child := p.machine.newProcess(id, p.inherited)
+	child.parent, child.program, child.fds = p, p.program, maps.Clone(p.fds)
+	for _, d := range child.fds {
+		d.refs++
+	}
+	return child
+}
+
+// repay wakes the thread that has lent its memory with vfork.
+func (p *Process) repay() {
+	if t := p.lender; t != nil {
+		p.lender = nil
+		t.wake()
+	}
+}
+
+// exec serves execve.
+func (t *thread) exec() int64 {
+	if !t.Exec() {
+		return finished
+	}
+	p := t.process
+	for _, other := range slices.Clone(p.threads) {
+		if other != t {
+			other.die()
+		}
+	}
+	for _, fd := range p.descriptors() {
+		if p.fds[fd].closeOnExec {
+			p.forget(fd)
+		}
+	}
+	p.repay()
+	t.prepare(nil)
+	return finished
+}
+
+// die notes that a thread is gone, and makes its coroutine return.
+func (t *thread) die() {
+	t.dead, t.process.threads = true, remove(t.process.threads, t)
+	t.requeue()
+	t.leaveFutex()
+	if t.world.current != t.task {
+		t.world.resumeSoon(t.task)
+	}
+}
+
+// exitThread serves exit.
+func (t *thread) exitThread() int64 {
+	p := t.process
+	switch {
+	case len(p.threads) == 1:
+		return t.exit()
+	case t.ID == p.id: // the kernel would not report it before the others, so it just never runs again
+		store(t, t.clearID, uint32(0))
+	default:
+		t.Exit(unix.SYS_EXIT)
+		tracee.Wait(t.ID)
+	}
+	t.die()
+	if t.clearID != 0 {
+		t.world.wakeFutex(futexKey{process: p, offset: t.clearID}, 1, anyWaiter)
+	}
+	return finished
+}
+
+// exit serves exit_group.
+func (t *thread) exit() int64 {
+	t.Exit(unix.SYS_EXIT_GROUP)
+	t.process.reap(tracee.Stop{})
+	return finished
+}
+
+// Kill kills the process, unless it has exited.
+func (p *Process) Kill() {
+	if len(p.threads) > 0 {
+		_ = unix.Kill(p.id, unix.SIGKILL) // it exists until it is reaped
+		p.reap(tracee.Stop{})
+	}
+}
+
+// KillSession kills the process and its descendants, except for those that have left its session.
+func (p *Process) KillSession() {
+	for _, other := range slices.Clone(p.machine.processes) {
+		if session, _ := unix.Getsid(other.id); session == p.id {
+			other.Kill()
+		}
+	}
+}
+
+// reap waits until the kernel has removed a dying process. One of its threads may have been
+// reported already.
+func (p *Process) reap(seen tracee.Stop) {
+	await := func(id int) tracee.Stop {
+		for s := seen; ; s = tracee.Wait(id) {
+			if s.ID == id && s.Event == tracee.Exited {
+				return s
+			}
+		}
+	}
+	for _, t := range slices.Clone(p.threads) {
+		if t.ID != p.id {
+			await(t.ID)
+		}
+		t.die()
+	}
+	p.Status = await(p.id).Status
+	tracee.ReapOrphans()
+	m := p.machine
+	m.processes, m.world.changed = remove(m.processes, p), true
+	close(p.done)
+	m.world.cancel(p.alarm)
+	for _, fd := range p.descriptors() {
+		p.forget(fd)
+	}
+	p.repay()
+	if p.parent != nil {
+		p.parent.noteSignal()
+		p.parent.exits.notify(0)
+	}
+	for _, child := range slices.Clone(m.processes) {
+		if child.parent == p && child.deathSignal != 0 {
+			child.Signal(child.deathSignal)
+		}
+	}
+	if p.OnExit != nil {
+		p.OnExit()
+	}
+}
+
+// awaitChild repeats a call that does not wait for a child, until it finds one or fails.
+func (t *thread) awaitChild(options uint64, try func() (result int64, found bool)) (result int64) {
+	deadline := never
+	if options&unix.WNOHANG != 0 {
+		deadline = t.world.now
+	}
+	done := func() (found bool) {
+		result, found = try()
+		return found || result < 0
+	}
+	if t.await(deadline, done, &t.process.exits) == unix.EINTR {
+		return t.restart(tracee.RestartIfAllowed)
+	}
+	return result
+}
+
+func (t *thread) wait4() int64 {
+	a := t.args
+	store(t, a[3], unix.Rusage{})
+	return t.awaitChild(a[2], func() (int64, bool) {
+		result := t.Inject(t.nr, a[0], a[1], a[2]|unix.WNOHANG, 0)
+		return result, result > 0
+	})
+}
+
+func (t *thread) waitid() int64 {
+	a := t.args
+	store(t, a[4], unix.Rusage{})
+	return t.awaitChild(a[3], func() (int64, bool) {
+		result := t.Inject(t.nr, a[0], a[1], tracee.Scratch, a[3]|unix.WNOHANG, 0)
+		info := load[tracee.SignalInfo](t, tracee.Scratch)
+		store(t, a[2], info)
+		return result, info.PID != 0
+	})
+}

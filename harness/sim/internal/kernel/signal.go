@@ -1,0 +1,225 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/tracee"
+)
+
+// Signals are real. Their target is stopped when they are sent, so it takes them at the start of
+// its next turn. This file only ends the waits that they interrupt.
+
+func bit(sig unix.Signal) uint64 { return 1 << (sig - 1) }
+
+// signals are the sets of signals of a thread.
+type signals struct{ pending, blocked, ignored uint64 }
+
+// signals asks the kernel for the thread's signals, if any may be pending.
+func (t *thread) signals() (s signals) {
+	if !t.signaled {
+		return s
+	}
+	status, err := os.ReadFile(t.Proc("status"))
+	if err != nil {
+		tracee.Failf("read the signals of %s: %w", t, err)
+	}
+	set := func(name string) uint64 {
+		_, rest, _ := strings.Cut(string(status), "\n"+name+":\t")
+		value, _, _ := strings.Cut(rest, "\n")
+		n, _ := strconv.ParseUint(value, 16, 64) // the kernel has written it
+		return n
+	}
+	harmless := bit(unix.SIGCHLD) | bit(unix.SIGURG) | bit(unix.SIGWINCH) | bit(unix.SIGCONT)
+	s = signals{set("SigPnd") | set("ShdPnd"), set("SigBlk"), set("SigIgn") | harmless&^set("SigCgt")}
+	t.signaled = s.pending != 0
+	return s
+}
+
+// interrupted reports whether a signal ends the thread's wait.
+func (t *thread) interrupted() bool {
+	s := t.signals()
+	if t.mask != nil {
+		s.blocked = *t.mask
+	}
+	return s.pending&^s.blocked&^s.ignored != 0
+}
+
+// restart returns the result of a call that was interrupted. The kernel then decides by the code
+// whether it fails with EINTR, or is made again.
+func (t *thread) restart(code int64) int64 {
+	t.urgent = true
+	if t.mask == nil || t.dead {
+		return code
+	}
+	store(t, tracee.Scratch, *t.mask)
+	t.Inject(unix.SYS_RT_SIGSUSPEND, tracee.Scratch, 8) // it keeps the mask until the handler runs
+	return failure(unix.EINTR)
+}
+
+// useMask replaces the thread's signal mask for the current call, unless the address is 0.
+func (t *thread) useMask(addr uint64) {
+	if addr != 0 {
+		t.mask = new(load[uint64](t, addr))
+	}
+}
+
+// take decides on a signal that the thread is about to take. It returns the signal, or 0 to drop
+// it.
+func (t *thread) take(sig unix.Signal) unix.Signal {
+	const fromKernel = 0x80
+	switch sig {
+	case unix.SIGTRAP, unix.SIGSEGV:
+		if t.SignalInfo().Code == fromKernel && t.emulate(sig) {
+			return 0
+		}
+	case unix.SIGCHLD:
+		info := t.SignalInfo()
+		info.UserTime, info.SystemTime = 0, 0
+		t.SetSignalInfo(info)
+	case unix.SIGSTOP, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU:
+		return 0
+	}
+	return sig
+}
+
+// noteSignal wakes the threads of a process to which a signal has been sent.
+func (p *Process) noteSignal() {
+	for _, t := range p.threads {
+		t.noteSignal()
+	}
+	for _, fd := range p.descriptors() {
+		if s, ok := p.fds[fd].object.(*signalFile); ok {
+			s.notify(unix.POLLIN)
+		}
+	}
+}
+
+func (t *thread) noteSignal() {
+	t.signaled = true
+	t.wake()
+}
+
+// Signal sends a signal to the process, unless it has exited.
+func (p *Process) Signal(sig unix.Signal) {
+	if len(p.threads) > 0 && p.control(sig) {
+		_ = unix.Kill(p.id, sig) // it exists
+		p.noteSignal()
+	}
+}
+
+// control acts on a signal that kills, stops or continues the process. It reports whether the
+// signal must still be sent.
+func (p *Process) control(sig unix.Signal) (send bool) {
+	switch sig {
+	case unix.SIGKILL:
+		p.Kill()
+	case unix.SIGSTOP, unix.SIGCONT:
+		p.stopped = sig == unix.SIGSTOP
+		p.requeue()
+	}
+	return sig != unix.SIGKILL && sig != unix.SIGSTOP
+}
+
+// kill serves kill and rt_sigqueueinfo. They reach only the processes of the same machine.
+func (t *thread) kill() int64 {
+	id, sig := t.int(0), unix.Signal(t.int(1))
+	if id == 0 {
+		group, _ := unix.Getpgid(t.process.id) // it exists
+		id = -group
+	}
+	targets := slices.DeleteFunc(slices.Clone(t.machine.processes), func(p *Process) bool {
+		if id > 0 {
+			return p.id != id
+		}
+		group, _ := unix.Getpgid(p.id)
+		return group != -id
+	})
+	return t.send(sig, targets, (*Process).noteSignal)
+}
+
+// killThread serves tkill, tgkill and rt_tgsigqueueinfo.
+func (t *thread) killThread() int64 {
+	id, sig := t.int(1), unix.Signal(t.int(2))
+	if t.nr == unix.SYS_TKILL {
+		id, sig = t.int(0), unix.Signal(t.int(1))
+	}
+	for _, p := range t.machine.processes {
+		if at := slices.IndexFunc(p.threads, func(t *thread) bool { return t.ID == id }); at >= 0 {
+			return t.send(sig, []*Process{p}, func(p *Process) { p.threads[at].noteSignal() })
+		}
+	}
+	return failure(unix.ESRCH)
+}
+
+// send executes a call that sends a signal.
+func (t *thread) send(sig unix.Signal, targets []*Process, note func(*Process)) int64 {
+	if len(targets) == 0 {
+		return failure(unix.ESRCH)
+	}
+	if targets = slices.DeleteFunc(targets, func(p *Process) bool { return !p.control(sig) }); len(targets) == 0 || sig == 0 {
+		return 0
+	}
+	result := t.execute()
+	for _, p := range targets {
+		note(p)
+	}
+	return result
+}
+
+// raise sends a signal to the thread itself.
+func (t *thread) raise(sig unix.Signal) {
+	_ = unix.Tgkill(t.process.id, t.ID, sig) // it exists
+	t.signaled = true
+}
+
+// suspend serves pause and rt_sigsuspend.
+func (t *thread) suspend() int64 {
+	if t.nr == unix.SYS_RT_SIGSUSPEND {
+		t.useMask(t.args[0])
+	}
+	t.await(never, func() bool { return false })
+	return t.restart(tracee.RestartIfUnhandled)
+}
+
+// awaitSignal serves rt_sigtimedwait.
+func (t *thread) awaitSignal() int64 {
+	a := t.args
+	wanted := load[uint64](t, a[0])
+	switch t.await(t.deadline(t.timespec(a[2])), func() bool { return t.signals().pending&wanted != 0 }) {
+	case unix.EINTR:
+		return t.restart(failure(unix.EINTR))
+	case unix.ETIMEDOUT:
+		return failure(unix.EAGAIN)
+	}
+	return t.Inject(t.nr, a[0], a[1], tracee.Zeros, a[3])
+}
+
+// A signalFile is a signalfd. The kernel serves its reads.
+type signalFile struct {
+	queue
+	world *World
+	mask  uint64
+}
+
+func (s *signalFile) events() uint32 {
+	if s.world.thread.signals().pending&s.mask != 0 {
+		return unix.POLLIN
+	}
+	return 0
+}
+
+func (t *thread) signalfd() int64 {
+	mask := load[uint64](t, t.args[1])
+	if s, ok := t.object(0).(*signalFile); ok {
+		s.mask = mask
+		return pass
+	}
+	return t.attach(t.execute(), &signalFile{world: t.world, mask: mask}, t.args[3])
+}

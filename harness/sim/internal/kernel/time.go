@@ -1,0 +1,231 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+)
+
+// uptime is the monotonic clock at the beginning of a world.
+const uptime = 1000 * time.Second
+
+// epoch is the wall clock at the beginning of a world, since 1970.
+var epoch = time.Duration(history.SimulatedDate.UnixNano())
+
+// maxReadings is how often a thread may read a clock between two system calls.
+const maxReadings = 1000
+
+// clocks returns the times of the machine's monotonic clock and of its wall clock.
+func (m *Machine) clocks() (monotonic, wall time.Duration) {
+	now := m.world.now
+	ahead := m.Clock.At(now)
+	m.shown = max(m.shown, uptime+now+ahead.Monotonic)
+	return m.shown, epoch + now + ahead.Wall
+}
+
+// showClocks sets the time that the thread reads by itself, and returns how often it may do so.
+func (t *thread) showClocks() (budget int64) {
+	const none = -1
+	c := &t.world.Shared.Clocks
+	monotonic, wall := t.machine.clocks()
+	c.Budget, c.Now, c.Step = maxReadings, monotonic, readingTime
+	c.Offsets = [...]time.Duration{wall - monotonic, 0, none, none, 0, wall - monotonic, 0, 0}
+	if t.machine.Harness {
+		c.Budget, c.Step = 100*maxReadings, 0
+	}
+	return c.Budget
+}
+
+// chargeReadings lets the time pass that the thread's readings have taken.
+func (t *thread) chargeReadings(budget int64) {
+	if !t.machine.Harness {
+		took := time.Duration(budget-min(max(t.world.Shared.Clocks.Budget, 0), budget)) * readingTime
+		t.world.now, t.machine.shown = t.world.now+took, t.machine.shown+took
+	}
+}
+
+// read returns the time of a clock.
+func (t *thread) read(id int) time.Duration {
+	if !t.machine.Harness {
+		t.world.now += readingTime
+	}
+	monotonic, wall := t.machine.clocks()
+	switch {
+	case id == unix.CLOCK_REALTIME, id == unix.CLOCK_REALTIME_COARSE, id == unix.CLOCK_TAI:
+		return wall
+	case id == unix.CLOCK_PROCESS_CPUTIME_ID, id == unix.CLOCK_THREAD_CPUTIME_ID, id < 0:
+		t.process.used += callTime // so that a loop on it ends
+		return t.process.used
+	}
+	return monotonic
+}
+
+// until returns how long it is until a clock shows a time. A negative time stays so.
+func (t *thread) until(id int, when time.Duration) time.Duration {
+	if when < 0 {
+		return when
+	}
+	return max(0, when-t.read(id))
+}
+
+// timespec reads a time, or returns -1 if the address is 0.
+func (t *thread) timespec(addr uint64) time.Duration {
+	if addr == 0 {
+		return -1
+	}
+	return durationOf(load[unix.Timespec](t, addr))
+}
+
+func durationOf(ts unix.Timespec) time.Duration {
+	return max(0, time.Duration(min(ts.Sec, int64(never/time.Second)))*time.Second+time.Duration(ts.Nsec))
+}
+
+func timespecOf(d time.Duration) unix.Timespec { return unix.NsecToTimespec(int64(d)) }
+
+func timevalOf(d time.Duration) unix.Timeval {
+	return unix.NsecToTimeval(int64(d.Truncate(time.Microsecond)))
+}
+
+// readingsInARow is how many calls in a row may read a clock before the thread counts as polling.
+const readingsInARow = 10
+
+func (t *thread) clockGettime() int64 {
+	t.poll(readingsInARow)
+	store(t, t.args[1], timespecOf(t.read(t.int(0))))
+	return 0
+}
+
+func (t *thread) clockGetres() int64 {
+	store(t, t.args[1], timespecOf(1))
+	return 0
+}
+
+func (t *thread) gettimeofday() int64 {
+	t.poll(readingsInARow)
+	store(t, t.args[0], timevalOf(t.read(unix.CLOCK_REALTIME)))
+	store(t, t.args[1], uint64(0))
+	return 0
+}
+
+func (t *thread) time() int64 {
+	t.poll(readingsInARow)
+	seconds := int64(t.read(unix.CLOCK_REALTIME) / time.Second)
+	store(t, t.args[0], seconds)
+	return seconds
+}
+
+func (t *thread) schedYield() int64 {
+	t.poll(0)
+	return 0
+}
+
+func (t *thread) nanosleep() int64 {
+	d := t.timespec(t.args[0])
+	if m := &t.process.monitor; m.exists && d <= longestNap {
+		return m.nap(t, d)
+	}
+	return t.sleepFor(d, t.args[1])
+}
+
+func (t *thread) clockNanosleep() int64 {
+	d := t.timespec(t.args[2])
+	if t.args[1]&unix.TIMER_ABSTIME != 0 {
+		return t.sleepFor(t.until(t.int(0), d), 0)
+	}
+	return t.sleepFor(d, t.args[3])
+}
+
+// sleepFor sleeps until a signal comes, and then stores the time that was left.
+func (t *thread) sleepFor(d time.Duration, left uint64) int64 {
+	if d < timerSlack {
+		t.poll(readingsInARow)
+		return failure(t.sleep(max(d, callTime)))
+	}
+	deadline := t.deadline(d)
+	if t.await(deadline, func() bool { return false }) != unix.EINTR {
+		return 0
+	}
+	store(t, left, timespecOf(min(d, deadline-t.world.now)))
+	return t.restart(failure(unix.EINTR))
+}
+
+// monitor is the thread of the Go runtime that naps for 20 µs to 10 ms at a time, to look for
+// goroutines that are blocked in a system call. Its naps would be a third of all calls. So they are
+// long, except right after another thread has blocked in a way that the runtime does not know of.
+type monitor struct {
+	exists  bool
+	thread  *thread // while it naps
+	place   uint64  // of its call, next to the runtime's other ones
+	wakeups int     // short naps that are due
+}
+
+const (
+	shortestNap = 20 * time.Microsecond
+	longestNap  = 10 * time.Millisecond
+	idleNap     = 50 * time.Millisecond
+)
+
+func (m *monitor) nap(t *thread, d time.Duration) int64 {
+	m.thread, m.place = t, t.Regs.Rip
+	if m.wakeups == 0 {
+		t.await(t.world.now+idleNap, func() bool { return m.wakeups > 0 })
+	}
+	m.thread, m.wakeups = nil, max(0, m.wakeups-1)
+	return failure(t.sleep(min(d, shortestNap)))
+}
+
+// blocked notes that a thread of the process has begun to wait.
+func (p *Process) blocked(t *thread) {
+	const runtimeSize = 16 << 10 // of the code around the runtime's own calls
+	m := &p.monitor
+	if !m.exists || callFor(t.nr).waits && (t.nr != unix.SYS_FUTEX || t.Regs.Rip-m.place+runtimeSize < 2*runtimeSize) {
+		return
+	}
+	if m.wakeups = 2; m.thread != nil { // it acts when it sees the same call twice
+		m.thread.wake()
+	}
+}
+
+// setAlarm serves alarm and setitimer, and returns what was left of the previous alarm.
+func (p *Process) setAlarm(d, interval time.Duration) (left time.Duration) {
+	w := p.machine.world
+	if p.alarm != nil {
+		left = max(p.alarm.at-w.now, time.Microsecond)
+	}
+	w.cancel(p.alarm)
+	if p.alarm, p.interval = nil, interval; d > 0 {
+		p.alarm = w.at(w.now+p.machine.Clock.Span(w.now, d), func() {
+			p.setAlarm(interval, interval)
+			p.Signal(unix.SIGALRM)
+		})
+	}
+	return left
+}
+
+func (t *thread) alarm() int64 {
+	left := t.process.setAlarm(time.Duration(uint32(t.args[0]))*time.Second, 0)
+	return int64((left + time.Second - 1) / time.Second)
+}
+
+func (t *thread) setitimer() int64 {
+	if t.int(0) != int(unix.ItimerReal) {
+		return t.refuse("a timer of processor time", unix.EINVAL)
+	}
+	v, interval := load[unix.Itimerval](t, t.args[1]), t.process.interval
+	left := t.process.setAlarm(time.Duration(v.Value.Nano()), time.Duration(v.Interval.Nano()))
+	store(t, t.args[2], unix.MakeItimerval(interval, left))
+	return 0
+}
+
+func (t *thread) getitimer() int64 {
+	var left time.Duration
+	if p := t.process; p.alarm != nil {
+		left = p.alarm.at - t.world.now
+	}
+	store(t, t.args[1], unix.MakeItimerval(t.process.interval, left))
+	return 0
+}

@@ -1,0 +1,117 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+	"strconv"
+	"sync"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// What programs inherit.
+const (
+	umask     = 0o022
+	stackSize = 8 << 20
+)
+
+// prepareTracer gives this process the state that all programs inherit, so that it does not depend
+// on how Rift was started.
+func prepareTracer() error {
+	const noRandomAddresses = 0x40000
+	unix.Umask(umask)
+	signal.Notify(make(chan os.Signal, 1), unix.SIGHUP, unix.SIGINT, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU, unix.SIGCONT) // an ignored one stays so
+	setAction(unix.SIGCHLD, func(a *action) { *a = action{} })                                                               // or Go handles it at every stop
+	if _, _, errno := unix.RawSyscall(unix.SYS_PERSONALITY, noRandomAddresses, 0, 0); errno != 0 {
+		return fmt.Errorf("turn off address space randomization: %w", errno)
+	}
+	stayOnCore()
+	var core unix.Rlimit
+	err := unix.Getrlimit(unix.RLIMIT_CORE, &core)
+	core.Max = min(core.Max, 1) // unlike 0, this also keeps a core from being piped to a program
+	core.Cur = core.Max
+	return errors.Join(err,
+		unix.Setrlimit(unix.RLIMIT_CORE, &core),
+		unix.Setrlimit(unix.RLIMIT_STACK, &unix.Rlimit{Cur: stackSize, Max: stackSize}),
+		unix.CloseRange(3, 1<<31, unix.CLOSE_RANGE_CLOEXEC),
+		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0))
+}
+
+// stayOnCore binds this thread, and so all programs, to the core on which it runs now. Only one of
+// them runs at a time, and waking another core costs more than the turn that it is woken for. A
+// failure only costs time.
+func stayOnCore() {
+	var core uint32
+	var only unix.CPUSet
+	if _, _, errno := unix.RawSyscall(unix.SYS_GETCPU, uintptr(unsafe.Pointer(&core)), 0, 0); errno == 0 {
+		only.Set(int(core))
+		_ = unix.SchedSetaffinity(0, &only)
+	}
+}
+
+// action is the kernel's struct sigaction.
+type action struct{ handler, flags, restorer, mask uint64 }
+
+// setAction changes how this process takes a signal, in ways that package signal cannot.
+func setAction(sig unix.Signal, change func(*action)) {
+	var a action
+	_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), 0, uintptr(unsafe.Pointer(&a)), unsafe.Sizeof(a.mask), 0, 0)
+	change(&a)
+	_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(&a)), 0, unsafe.Sizeof(a.mask), 0, 0)
+}
+
+// ids controls which ID the kernel gives to the next thread. Each machine has a range of its own,
+// and the threads of this process get those below the first.
+type ids struct{ last *os.File }
+
+const idsPerMachine = 1000
+
+func (i *ids) open() (err error) {
+	if i.last, err = os.OpenFile("/proc/sys/kernel/ns_last_pid", os.O_WRONLY, 0); err != nil {
+		return fmt.Errorf("choose process IDs: %w", err)
+	}
+	// With idle threads, Go will not start one at the very moment when it would get a program's ID.
+	const spare = 4
+	var locked, done sync.WaitGroup
+	locked.Add(spare)
+	for range spare {
+		done.Go(func() {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			locked.Done()
+			locked.Wait()
+		})
+	}
+	done.Wait()
+	return i.continueAfter(1)
+}
+
+func (i *ids) continueAfter(id int) error {
+	if _, err := i.last.WriteAt([]byte(strconv.Itoa(id)), 0); err != nil {
+		return fmt.Errorf("choose process IDs: %w", err)
+	}
+	return nil
+}
+
+// withNextID calls create, which returns the ID of the thread that it has created, or 0.
+func (m *Machine) withNextID(create func() int) {
+	const reserve = idsPerMachine / 2 // for skipping the IDs that are in use
+	w, first := m.world, (m.number+1)*idsPerMachine
+	err := w.ids.continueAfter(first + m.lastID)
+	id := create()
+	if id >= first+idsPerMachine {
+		err = fmt.Errorf("%s has more than %d threads and processes, which is the simulation's limit", m.Name, reserve)
+	}
+	if id != 0 {
+		m.lastID = (id - first) % reserve
+	}
+	if err = errors.Join(err, w.ids.continueAfter(1)); err != nil {
+		w.Fail(err)
+	}
+}

@@ -1,0 +1,182 @@
+//go:build linux && amd64
+
+// Package kernel runs unmodified Linux programs on simulated machines, so that a seed determines
+// all that they do.
+//
+// One thread of all the machines runs at a time, until its next system call. The seed then picks
+// the next one. When all are waiting, virtual time jumps to the next timer. This package implements
+// everything that a thread can wait for: futexes, sleeps, sockets, pipes and polls. For a socket or
+// a pipe, the real kernel has only a placeholder, which reserves the descriptor's number. The real
+// kernel keeps memory, files, processes and pending signals. It cannot act on them at a time of its
+// own choice, since all threads but one are stopped.
+//
+// Each thread has a coroutine here, which serves its calls and may block. Start with thread.run,
+// and the table in calls.go.
+//
+// A world must live in the first process of a PID namespace, on a goroutine that is locked to its
+// thread.
+package kernel
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/harness/sim/internal/journal"
+	"rift/harness/sim/internal/link"
+	"rift/harness/sim/internal/tracee"
+	"rift/harness/sim/internal/x86"
+	"rift/internal/base/sched"
+)
+
+// Config describes a world.
+type Config struct {
+	Seed       int64
+	Conditions link.Conditions
+	Shared     *tracee.Shared
+	Pages      string    // the file with Shared, as every machine sees it
+	Since      time.Time // real; the files that are not older have been written by this run
+	Scans      *x86.Cache
+	Journal    io.Writer // gets the calls of all machines but the harness's
+	// Serve handles a request that the harness has made with [Exchange]. It may block through
+	// package sched.
+	Serve func(ctx context.Context, request []byte) (response []byte)
+	// Tick, if not nil, is called a few times in each real second. It must not affect the world,
+	// except to end the run.
+	Tick func()
+}
+
+// A World is a set of machines, their network and their time.
+type World struct {
+	Config
+	scheduler
+	network
+
+	machines []*Machine
+	ready    [2][]*thread // the threads that can run: of the harness, and of the nodes
+	last     *thread      // the nodes' thread that ran last
+	thread   *thread      // the one whose coroutine is running
+	random   *rand.Rand   // picks threads and delays
+	temper   temper
+	offered  []tracee.Offer // to the running thread, as they were before it ran
+
+	futexes   map[futexKey][]*thread
+	files     files
+	processor x86.Processor
+	programs  map[string]string // see Programs
+	ids       ids
+	journal   *journal.Writer
+	requests  map[uint64]*request
+	refused   []string // see Refused
+	watchdog  watchdog
+	failure   error
+}
+
+// temper is how erratically a seed schedules the nodes' threads.
+type temper struct {
+	switches float64 // the share of calls after which the next thread is picked anew
+	delays   float64 // the share of calls before which a thread is delayed
+}
+
+// New returns a world without machines. There can be only one in a process.
+func New(c Config) (*World, error) {
+	w := &World{
+		Config: c, random: history.Rand(c.Seed, "sim/threads"), journal: journal.NewWriter(c.Journal),
+		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
+		files:   files{modified: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
+		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
+	}
+	w.temper = temper{[]float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
+	return w, errors.Join(w.ids.open(), prepareTracer(), w.startWatchdog())
+}
+
+// Context returns a context in which package sched uses the world's time.
+func (w *World) Context() context.Context { return sched.With(context.Background(), w) }
+
+// Await blocks the current task, or the current thread's call, until ready returns true.
+func (w *World) Await(ready func() bool) {
+	if ready() {
+		return
+	}
+	t := w.thread
+	if t == nil || t.task != w.current {
+		w.scheduler.Await(ready)
+		return
+	}
+	t.awaiting = true
+	t.requeue()
+	t.process.blocked(t)
+	w.scheduler.Await(ready)
+	w.thread, t.awaiting = t, false
+	t.requeue()
+}
+
+// Fail makes Run return an error, unless it has one already.
+func (w *World) Fail(err error) {
+	if w.failure == nil {
+		w.failure = err
+	}
+}
+
+// Run runs the world until done returns true, or until it fails.
+func (w *World) Run(done func() bool) (err error) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case tracee.Error:
+			err = p
+		default:
+			panic(p)
+		}
+		err = errors.Join(err, w.journal.Flush())
+	}()
+	for w.failure == nil && !done() {
+		w.watchdog.look(w)
+		if w.runDue() {
+			continue
+		}
+		if t := w.pick(); t != nil {
+			w.resume(t.task)
+		} else if !w.advance() {
+			return errors.New("all programs are waiting for each other, and no timer is set")
+		}
+	}
+	return w.failure
+}
+
+// pick returns the thread that runs next, or nil if none can. The harness goes first, and takes no
+// time, so that its inner workings do not affect the nodes.
+func (w *World) pick() *thread {
+	harness, nodes := w.ready[0], w.ready[1]
+	switch {
+	case len(harness) > 0:
+		return harness[0]
+	case len(nodes) == 0:
+		return nil
+	case len(nodes) == 1:
+		w.last = nodes[0]
+	case w.last == nil || !w.last.queued || w.random.Float64() < w.temper.switches:
+		w.last = nodes[w.random.IntN(len(nodes))]
+	}
+	return w.last
+}
+
+// Refused lists the optional system calls that the nodes' programs have tried, such as "io_setup
+// (mysqld)".
+func (w *World) Refused() []string { return slices.Clone(w.refused) }
+
+// Processor returns a short hash of the features of the simulated processor.
+func (w *World) Processor() string { return w.processor.Fingerprint() }
+
+// remove returns a list without the first occurrence of a value.
+func remove[T comparable](list []T, v T) []T {
+	if at := slices.Index(list, v); at >= 0 {
+		return slices.Delete(list, at, at+1)
+	}
+	return list
+}
