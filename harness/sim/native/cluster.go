@@ -1,0 +1,129 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"context"
+	"slices"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/sim/internal/clock"
+	"rift/harness/sim/internal/fault"
+	"rift/harness/sim/internal/kernel"
+	"rift/harness/sim/internal/link"
+	"rift/internal/remote"
+	"rift/nemesis"
+	"rift/nemesis/packets"
+)
+
+// cluster is the cluster that faults see. It adds what real faults ask the kernel for. Its requests
+// cannot fail, since the supervisor outlives the harness.
+type cluster struct{ *harness.Cluster }
+
+var _ interface {
+	fault.ConnectionCluster
+	nemesis.MessageTrapper
+	nemesis.ThreadHolder
+} = (*cluster)(nil)
+
+func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
+	kind, err := nemesis.Find(p.Kind)
+	if err != nil {
+		return nil, err
+	}
+	real, err := kind.New(p) // it validates the arguments
+	switch b := (fault.Base{Cluster: c, Planned: p}); {
+	case err != nil:
+		return nil, err
+	case fault.Kinds[p.Kind] != nil:
+		return fault.Kinds[p.Kind](b), nil
+	case fault.ConnectionKinds[p.Kind] != nil && p.Args["mode"] != "message":
+		return fault.ConnectionKinds[p.Kind](b, c), nil
+	}
+	return real, nil
+}
+
+// Terminate asks a node to shut down.
+func (c *cluster) Terminate(node string) { terminateNode.get(node, none{}) }
+
+// Listens reports whether a node accepts connections on its peer port.
+func (c *cluster) Listens(node string) bool {
+	return slices.Contains(listListeners.get(node, none{}), c.Peer(node))
+}
+
+// CutLinks returns the links that are cut, each in one direction.
+func (c *cluster) CutLinks() [][2]string {
+	cut, _ := listCuts.Call(context.Background(), world, none{})
+	return cut
+}
+
+// Pause stops or resumes a node's processes.
+func (c *cluster) Pause(node string, paused bool) { pauseNode.get(node, paused) }
+
+// Clock returns the state of a node's clock.
+func (c *cluster) Clock(node string) clock.State { return readClock.get(node, none{}) }
+
+// Skew makes a node's clock follow a path.
+func (c *cluster) Skew(node string, path *nemesis.ClockPath) { skewClock.get(node, path) }
+
+// Disturb adds a disturbance to links.
+func (c *cluster) Disturb(links [][2]string, d link.Disturbance) fault.Disturbed {
+	set, _ := disturbLinks.Call(context.Background(), world, disturbRequest{links, d})
+	return counted[*link.Set]{set, countSegments}
+}
+
+// CloseConnections closes the connections of a node with a peer.
+func (c *cluster) CloseConnections(node, peer string, half bool) fault.Disturbed {
+	return counted[kernel.Connections]{closeConnections.get(node, closeRequest{peer, half}), countConnections}
+}
+
+// counted is something that a fault has disturbed.
+type counted[T any] struct {
+	ref    remote.Ref[T]
+	counts remote.Getter[T, [2]int]
+}
+
+func (d counted[T]) Counts() (seen, affected int) {
+	counts, _ := d.counts.Get(d.ref)
+	return counts[0], counts[1]
+}
+
+func (d counted[T]) Restore() { _ = d.ref.Close() }
+
+// HoldThread holds the thread that makes the nth next call of a node.
+func (c *cluster) HoldThread(node string, nth int) nemesis.HeldThread {
+	return heldThread{holdThread.get(node, nth)}
+}
+
+type heldThread struct{ ref remote.Ref[*kernel.Hold] }
+
+func (h heldThread) Thread() string {
+	name, _ := nameThread.Get(h.ref)
+	return name
+}
+
+func (h heldThread) Release() { _ = h.ref.Close() }
+
+// TrapMessage sets a trap for a message of a node.
+func (c *cluster) TrapMessage(node string, f nemesis.MessageFilter) nemesis.MessageTrap {
+	return messageTrap{trapMessage.get(node, f)}
+}
+
+type messageTrap struct {
+	ref remote.Ref[*kernel.MessageTrap]
+}
+
+func (t messageTrap) Await(ctx context.Context) (packets.Message, error) {
+	return awaitMessage.Call(ctx, t.ref, none{})
+}
+
+func (t messageTrap) Waiting() int {
+	if holds, _ := holdsMessage.Get(t.ref); holds {
+		return 1
+	}
+	return 0
+}
+
+func (t messageTrap) Release() { _ = t.ref.Close() }
+func (t messageTrap) Close()   { t.Release() }

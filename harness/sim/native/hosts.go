@@ -1,0 +1,135 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/internal/host"
+	"rift/harness/sim/internal/kernel"
+	"rift/internal/remote"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// world is the supervisor, as the harness reaches it.
+var world = remote.Direct("the simulation", kernel.Exchange)
+
+// Hosts returns the hosts of the job whose harness this process is.
+func Hosts() harness.Hosts {
+	return &hosts{addresses: make(map[string]netip.Addr), disks: make(map[string]remote.Ref[*lossyfs.FS])}
+}
+
+// Fail makes [Run] return an error. The harness calls it before it exits.
+func Fail(err error) { _, _ = reportFailure.Call(context.Background(), world, err.Error()) }
+
+// hosts implements [harness.Hosts] with requests to the supervisor.
+type hosts struct {
+	addresses map[string]netip.Addr
+	disks     map[string]remote.Ref[*lossyfs.FS]
+}
+
+// Kind returns the name that --cluster takes.
+func (h *hosts) Kind() string { return history.Simulated }
+
+// Bridge returns "", since there is no bridge.
+func (h *hosts) Bridge() string { return "" }
+
+// Gateway returns the address of the clients.
+func (h *hosts) Gateway() netip.Addr { return clientAddress }
+
+// Describe returns the model of the disks, if the test names one.
+func (h *hosts) Describe() map[string]string {
+	about := make(map[string]string)
+	disk, _ := describeDisks.Call(context.Background(), world, none{}) // it cannot fail
+	host.NewDisks(host.Options{Disk: disk}).Describe(about)
+	return about
+}
+
+// Create creates machines with addresses and empty disks.
+func (h *hosts) Create(ctx context.Context, names []string) (nodes []harness.Node, err error) {
+	for _, name := range names {
+		n, err := createNode.Call(ctx, world, name)
+		if err != nil {
+			return nil, err
+		}
+		if disk, err := nodeDisk.call(ctx, name, none{}); err == nil {
+			h.disks[name] = disk
+		}
+		nodes, h.addresses[name] = append(nodes, n), n.IP
+	}
+	return nodes, nil
+}
+
+// Prepare sets how each node is started.
+func (h *hosts) Prepare(ctx context.Context, launches map[string]harness.Launch) error {
+	for _, node := range slices.Sorted(maps.Keys(launches)) {
+		if err := h.Relaunch(ctx, node, launches[node]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Relaunch sets how a node that is down is started from now on.
+func (h *hosts) Relaunch(ctx context.Context, node string, l harness.Launch) error {
+	return relaunchNode.do(ctx, node, l)
+}
+
+// Start starts a node that is down.
+func (h *hosts) Start(ctx context.Context, node string) error {
+	if err := startNode.do(ctx, node, none{}); err != nil {
+		return fmt.Errorf("start %s: %w", node, err)
+	}
+	return nil
+}
+
+// Kill kills a node's processes.
+func (h *hosts) Kill(ctx context.Context, node string) error { return killNode.do(ctx, node, none{}) }
+
+// Wipe removes all data of a node that is down.
+func (h *hosts) Wipe(ctx context.Context, node string) error { return wipeNode.do(ctx, node, none{}) }
+
+// Host reports whether a node is running. Its PID is 0, since the node is simulated.
+func (h *hosts) Host(node string) (nemesis.Host, bool) {
+	if !nodeRuns.get(node, none{}) {
+		return nemesis.Host{}, false
+	}
+	return nemesis.Host{Node: node, IP: h.addresses[node]}, true
+}
+
+// Exec runs a command on a running node.
+func (h *hosts) Exec(ctx context.Context, node string, command, env []string) ([]byte, error) {
+	return execOnNode.call(ctx, node, execRequest{command, env})
+}
+
+// Listening returns the addresses on which a node accepts connections.
+func (h *hosts) Listening(node string) []netip.AddrPort { return listListeners.get(node, none{}) }
+
+// RemoteDisk returns a node's lossy disk, if it has one.
+func (h *hosts) RemoteDisk(node string) (remote.Ref[*lossyfs.FS], bool) {
+	disk, ok := h.disks[node]
+	return disk, ok
+}
+
+// Attach makes the runner's faults act on the simulated machines.
+func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
+	simulated := &cluster{c}
+	faults.Cluster, faults.New = simulated, simulated.newFault
+	_, _ = setOrigin.Call(context.Background(), world, record.Now()) // it cannot fail
+}
+
+// Close kills all nodes.
+func (h *hosts) Close(ctx context.Context) (err error) {
+	for _, node := range slices.Sorted(maps.Keys(h.addresses)) {
+		err = errors.Join(err, h.Kill(ctx, node))
+	}
+	return err
+}

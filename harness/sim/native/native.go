@@ -1,0 +1,122 @@
+// Package native runs a test on unmodified Linux programs, so that its seed determines every byte.
+//
+// Three processes take part. [Run] starts a supervisor in new namespaces, which simulates the
+// machines, their network and their time. The supervisor starts the harness on one of those
+// machines, like any other program. So clients of every kind work unchanged, in virtual time. The
+// harness calls [harness.Run] with [Hosts], which ask the supervisor to start nodes and to inject
+// faults.
+//
+// The supervisor is the program's own binary, started once more under another name. That process
+// never reaches main.
+package native
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/harness/history"
+	"rift/harness/sim/internal/fault"
+	"rift/nemesis"
+)
+
+// Where the harness finds things on its machine.
+const (
+	RunDir    = "/rift/run"        // the run directory
+	InputFile = "/rift/input.json" // has Job.Input
+)
+
+// A Job describes a run.
+type Job struct {
+	Test history.Test
+	// Dir is the run directory. The harness starts with an empty one, whose files are copied there.
+	Dir string
+
+	// Harness is the command line of the harness. It gets Env, of which the nodes get PATH.
+	Harness []string
+	Env     []string
+	WorkDir string
+	Input   []byte
+
+	// Binds lists files and directories that programs need at other paths than this machine has
+	// them, or in its temporary directories, which they do not see otherwise.
+	Binds []Bind
+	// Images holds the nodes' images by their digests.
+	Images map[string]Image
+	// Cache is a directory for what is learned about programs. It may be empty.
+	Cache string
+
+	// Messages, unless it is zero, is the span of the run's time whose messages are recorded.
+	Messages [2]time.Duration
+	Secret   bool // messages may have secrets, so their bytes are not recorded
+	// Stop, if not nil, ends the run early, and saves the state of the nodes.
+	Stop *Stop
+}
+
+// A Bind shows a file or directory of this machine at a path of the simulated ones.
+type Bind struct{ From, To string }
+
+// An Image is an unpacked container image.
+type Image struct {
+	Dir                 string
+	Entrypoint, Command []string
+	Env, Volumes        []string
+	WorkDir, User       string
+}
+
+// Stop says when to stop a run, and where to save the state of its nodes.
+type Stop struct {
+	At  time.Duration // of the run's time
+	Dir string
+}
+
+// Outcome describes a run that has ended.
+type Outcome struct {
+	Depends map[string]string // see history.Simulation
+	Stopped bool              // as Job.Stop has asked
+	Cores   []Core            // of a run that was stopped
+}
+
+// A Core is the core file of a process.
+type Core struct {
+	Node    string
+	File    string
+	Program string // a copy of the process's program
+	Root    string // where a debugger finds the libraries; empty if they are this machine's
+}
+
+// ErrUnavailable reports that this machine cannot run the engine.
+var ErrUnavailable = errors.New("cannot simulate unmodified programs here")
+
+// Relocate returns an error of [Run] that names the real run directory instead of [RunDir].
+func Relocate(err error, dir string) error {
+	if err == nil || !strings.Contains(err.Error(), RunDir) {
+		return err
+	}
+	return errors.New(strings.ReplaceAll(err.Error(), RunDir, dir))
+}
+
+// ownKinds lists the kinds of fault that need nothing but the cluster's interfaces and its lossy
+// disks. They run the same code as on real nodes.
+var ownKinds = []string{
+	"kill", "restart", "crash-loop", "leader-kill", "transfer", "membership", "unsafe-remove", "reshard", "hold-thread",
+	"power", "disk-error", "disk-full", "disk-slow", "bit-flip", "truncate", "bad-write",
+}
+
+// Kinds returns the built-in kinds of fault that can be simulated, sorted.
+func Kinds() []string {
+	all := slices.Concat(ownKinds, slices.Collect(maps.Keys(fault.Kinds)), slices.Collect(maps.Keys(fault.ConnectionKinds)))
+	slices.Sort(all)
+	return all
+}
+
+// Check returns an error if a kind of fault, or a choice of --nemesis, cannot be simulated.
+func Check(kind string) error {
+	if slices.Contains(Kinds(), kind) || kind == nemesis.CrashPoints || kind == nemesis.Lag || nemesis.Learned(kind) {
+		return nil
+	}
+	return fmt.Errorf("fault %s cannot be simulated; use `rift run` for it", kind)
+}

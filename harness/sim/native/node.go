@@ -1,0 +1,248 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/harness/internal/host"
+	"rift/harness/internal/libraries"
+	"rift/harness/sim/internal/kernel"
+	"rift/harness/sim/internal/rootfs"
+	"rift/internal/base/sched"
+	"rift/nemesis/lossyfs"
+)
+
+// Where nodes have their data: in an image as in a container, and otherwise where it hides nothing.
+const (
+	imageData     = "/data"
+	programData   = "/rift/data"
+	assertionsDir = "/rift-assertions"
+)
+
+var assertions = host.Assertions{Options: host.Options{Data: rootfs.Base, Dir: runDir}}
+
+// A node is a machine of the system under test, as the supervisor sees it.
+type node struct {
+	host.Node
+	supervisor *supervisor
+	machine    *kernel.Machine
+	disk       *lossyfs.FS // nil if the run has no lossy disks
+	log        *os.File
+	launch     host.Launch
+	wiped      bool
+	process    *kernel.Process // its first one; nil while it is down
+
+	// These are set at its first start.
+	root    *rootfs.Root
+	image   Image // zero if it runs a program of this machine
+	owner   host.Owner
+	volumes []volume
+}
+
+// addNode creates the machine of the next node, with an empty disk.
+func (s *supervisor) addNode(name string) (n *node, err error) {
+	const firstAddress = 11
+	i := len(s.nodes)
+	n = &node{supervisor: s, Node: host.Node{Name: name, IP: netip.AddrFrom4([4]byte{10, 0, 0, byte(firstAddress + i)}), From: probeAddress, Data: programData}}
+	if len(s.Images) > 0 {
+		n.Data = imageData
+	}
+	n.machine = s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{n.IP}, SyncTime: s.world.Conditions.Syncs[i]})
+	if err := errors.Join(rootfs.MountMemory(n.dir()), os.Mkdir(n.backing(), 0o755), assertions.Make(name)); err != nil {
+		return nil, err
+	}
+	if n.log, err = os.OpenFile(host.LogPath(runDir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644); err != nil {
+		return nil, err
+	}
+	if t := s.Test; t.Disk != "" {
+		n.disk, err = lossyfs.Intercept(s.world.Context(), lossyfs.Options{Backing: n.backing(), Model: lossyfs.Model(t.Disk), DurableAfter: time.Duration(t.DurableAfter)})
+	}
+	s.nodes = append(s.nodes, n)
+	return n, err
+}
+
+func (n *node) dir() string { return filepath.Join(rootfs.Base, n.Name) }
+
+// backing is the directory with all files of the node's disk.
+func (n *node) backing() string { return filepath.Join(n.dir(), "disk") }
+
+// names returns the node's host names.
+func (n *node) names() []string {
+	return slices.Concat([]string{n.Name}, n.launch.Names, strings.Fields(n.launch.Container.Hostname))
+}
+
+// relaunch sets how the node is started from now on.
+func (n *node) relaunch(l host.Launch) error {
+	switch jobs := slices.Concat(l.Before, l.After); {
+	case n.process != nil:
+		return fmt.Errorf("%s is still running", n.Name)
+	case len(jobs) > 0:
+		return fmt.Errorf("the simulation cannot run the one-time service %s; move its commands to the system file's init, or use `rift run`", jobs[0].Name)
+	}
+	n.launch = l
+	return nil
+}
+
+// buildRoot builds the node's root directory.
+func (n *node) buildRoot() (err error) {
+	l, spec := n.launch.Readdressed(), n.supervisor.rootSpec(n.Name, n.dir())
+	if l.Image != "" {
+		if n.image = n.supervisor.Images[l.Image]; n.image.Dir == "" {
+			return fmt.Errorf("image %s has not been unpacked", l.Image)
+		}
+	}
+	for _, extra := range l.Container.ExtraHosts {
+		name, address, _ := strings.Cut(extra, ":")
+		spec.Hosts += address + " " + name + "\n"
+	}
+	n.volumes = n.volumesOf(l)
+	spec.Image, spec.Needs = n.image.Dir, append(spec.Needs, slices.Collect(maps.Keys(l.Texts))...)
+	for _, v := range n.volumes {
+		spec.Needs = append(spec.Needs, v.Target)
+	}
+	if n.root, err = rootfs.Build(spec); err != nil {
+		return err
+	}
+	return errors.Join(n.machine.SetRoot(n.root.Path), n.root.Bind(assertions.Folder(n.Name), assertionsDir, false), n.addUser(l), n.addMounts(l))
+}
+
+// addUser finds the node's user, and adds it to the machine if necessary.
+func (n *node) addUser(l host.Launch) error {
+	const usersFile, groupsFile = "/etc/passwd", "/etc/group"
+	user := cmp.Or(l.User, n.image.User)
+	if user == "" || user == "root" {
+		return nil
+	}
+	var users, groups string
+	n.owner, users, groups = host.ResolveUser(user, n.root.Read(usersFile), n.root.Read(groupsFile), n.Data)
+	return errors.Join(n.root.Write(usersFile, users, 0o644), n.root.Write(groupsFile, groups, 0o644))
+}
+
+// start starts the node's program.
+func (n *node) start() (err error) {
+	if n.process != nil {
+		return errors.New("it is already running")
+	}
+	if n.root == nil {
+		if err := n.buildRoot(); err != nil {
+			return err
+		}
+	}
+	if err := cmp.Or(n.mountVolumes(), assertions.Keep(n.Name)); err != nil {
+		return err
+	}
+	l, _ := n.launch.Now(n.Node, n.backing(), n.wiped)
+	l = l.Readdressed()
+	for _, path := range slices.Sorted(maps.Keys(l.Texts)) {
+		if err := n.root.Write(path, l.Texts[path], host.TextMode(l.Texts[path])); err != nil {
+			return err
+		}
+	}
+	args, err := n.commandLine(l)
+	if err != nil {
+		return err
+	}
+	if n.process, err = n.run(l, args, nil, n.log); err == nil {
+		n.process.OnExit = func() { // as in a container, the other processes end with the first
+			n.process = nil
+			n.machine.Kill()
+		}
+	}
+	return err
+}
+
+// commandLine returns the program of a launch with its arguments.
+func (n *node) commandLine(l host.Launch) ([]string, error) {
+	switch program, inImage := strings.CutPrefix(l.Program, "image:"); {
+	case inImage:
+		return append([]string{program}, l.Args...), nil
+	case program != "" && !filepath.IsAbs(program):
+		return append([]string{filepath.Join(n.supervisor.WorkDir, program)}, l.Args...), nil
+	case program != "":
+		return append([]string{program}, l.Args...), nil
+	case len(l.Args) > 0:
+		return slices.Concat(n.image.Entrypoint, l.Args), nil
+	case len(n.image.Entrypoint)+len(n.image.Command) == 0:
+		return nil, errors.New("it has no program")
+	}
+	return slices.Concat(n.image.Entrypoint, n.image.Command), nil
+}
+
+// run starts a process in the environment of a launch.
+func (n *node) run(l host.Launch, args, extraEnv []string, output io.Writer) (*kernel.Process, error) {
+	const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+	env := []string{usualPath, "HOME=/tmp", "HOSTNAME=" + n.Name, "TZ=UTC", assertions.Env(assertionsDir)}
+	if l.Image == "" {
+		env = append(env, "PATH="+variable(n.supervisor.Env, "PATH"))
+	}
+	if l.Root != "" && l.Image == "" && filepath.IsAbs(l.Program) { // an unpacked package has libraries of its own
+		needed, _ := libraries.Find(l.Program, l.Root) // the loader reports what is missing
+		env = append(env, needed.MachineEnv()...)
+	}
+	env = lastOfEach(slices.Concat(env, n.image.Env, l.Env, extraEnv))
+	path, err := n.root.LookPath(args[0], variable(env, "PATH"))
+	if err != nil {
+		return nil, err
+	}
+	dir := cmp.Or(l.Container.WorkDir, n.image.WorkDir, "/")
+	if _, err := n.root.Make(dir, true); err != nil {
+		return nil, err
+	}
+	return n.machine.Start(kernel.Command{Path: path, Args: args, Env: env, Dir: dir, UID: uint32(n.owner.UID), GID: uint32(n.owner.GID), Output: output})
+}
+
+// variable returns the first value of a variable.
+func variable(env []string, name string) string {
+	for _, v := range env {
+		if value, ok := strings.CutPrefix(v, name+"="); ok {
+			return value
+		}
+	}
+	return ""
+}
+
+// lastOfEach returns an environment with only the last value of each variable, sorted.
+func lastOfEach(env []string) []string {
+	last := make(map[string]string)
+	for _, v := range env {
+		name, _, _ := strings.Cut(v, "=")
+		last[name] = v
+	}
+	return slices.Sorted(maps.Values(last))
+}
+
+// exec runs a command beside the node's program, and returns its output.
+func (n *node) exec(ctx context.Context, command, env []string) ([]byte, error) {
+	if n.process == nil {
+		return nil, fmt.Errorf("%s is not running", n.Name)
+	}
+	var printed bytes.Buffer
+	addresses := n.launch.Addresses
+	p, err := n.run(n.launch.Readdressed(), addresses.ReplaceAll(command), addresses.ReplaceAll(env), &printed)
+	if err != nil {
+		return nil, err
+	}
+	if !sched.Wait(ctx, p.Done()) {
+		p.KillSession()
+		err = ctx.Err()
+	} else if p.Status != 0 {
+		err = exitError(p.Status)
+	}
+	if err != nil {
+		err = host.Output(err, printed.Bytes())
+	}
+	return printed.Bytes(), err
+}

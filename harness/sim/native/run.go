@@ -1,0 +1,129 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness"
+	"rift/harness/history"
+)
+
+// supervisorName is the os.Args[0] of the supervisor.
+const supervisorName = "rift-simulation"
+
+// A report is a line of the supervisor's output. The last one has an outcome.
+type report struct {
+	Time        time.Duration `json:",omitempty"` // that has been simulated
+	Outcome     *Outcome      `json:",omitempty"`
+	Error       string        `json:",omitempty"`
+	Unavailable bool          `json:",omitempty"` // the error is this machine's
+	Interrupted bool          `json:",omitempty"`
+}
+
+// Run runs a job. It calls progress, unless that is nil, a few times a second with the virtual
+// time, and copies the harness's warnings to warnings. If the context ends early, the error is
+// [harness.ErrInterrupted], and the recorded part can be checked.
+func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
+	job, err := json.Marshal(j)
+	if err != nil {
+		return Outcome{}, err
+	}
+	const grace = 30 * time.Second
+	cmd := exec.CommandContext(ctx, "/proc/self/exe")
+	cmd.Args, cmd.Env = []string{supervisorName}, []string{"GOMAXPROCS=2", "GOGC=400"}
+	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = bytes.NewReader(job), warnings, namespaces()
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, grace
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return Outcome{}, err
+	}
+	runtime.LockOSThread() // the supervisor is killed when the thread that has started it exits
+	defer runtime.UnlockOSThread()
+	if err := cmd.Start(); ctx.Err() != nil && err != nil {
+		return Outcome{}, harness.ErrInterrupted
+	} else if err != nil {
+		return Outcome{}, unavailable("create a user namespace: " + err.Error())
+	}
+	var last report
+	for lines := json.NewDecoder(out); lines.Decode(&last) == nil && last.Outcome == nil; {
+		if progress != nil {
+			progress(last.Time)
+		}
+	}
+	err = cmd.Wait()
+	switch {
+	case last.Interrupted || last.Outcome == nil && ctx.Err() != nil:
+		return *cmp.Or(last.Outcome, new(Outcome)), harness.ErrInterrupted
+	case last.Outcome == nil:
+		return Outcome{}, fmt.Errorf("the simulation crashed: %w", err)
+	case last.Unavailable:
+		return Outcome{}, unavailable(last.Error)
+	case last.Error != "":
+		return *last.Outcome, errors.New(last.Error)
+	}
+	return *last.Outcome, nil
+}
+
+// namespaces returns the attributes of the supervisor. It is not root in its namespace, so the
+// programs that it starts have no capabilities.
+func namespaces() *syscall.SysProcAttr {
+	const user = 1000
+	return &syscall.SysProcAttr{
+		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS,
+		UidMappings: []syscall.SysProcIDMap{{ContainerID: user, HostID: os.Geteuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{ContainerID: user, HostID: os.Getegid(), Size: 1}},
+		AmbientCaps: []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SYS_CHROOT, unix.CAP_SYS_PTRACE, unix.CAP_DAC_OVERRIDE},
+		Setpgid:     true, // so that Ctrl-C reaches it only once
+		Pdeathsig:   unix.SIGKILL,
+	}
+}
+
+// unavailable returns ErrUnavailable with its cause, and with what would probably remove that.
+func unavailable(cause string) error {
+	is := func(path, value string) bool {
+		content, err := os.ReadFile(path)
+		return err == nil && strings.TrimSpace(string(content)) == value
+	}
+	advice := "it needs Linux 5.12, user namespaces and ptrace"
+	switch {
+	case is("/.dockerenv", "") || is("/run/.containerenv", "") || os.Getenv("container") != "":
+		advice = "start the container with --security-opt seccomp=unconfined --security-opt systempaths=unconfined --security-opt apparmor=unconfined"
+	case is("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1") && os.Geteuid() != 0:
+		advice = "allow user namespaces with `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or run rift as root"
+	case is("/proc/sys/kernel/unprivileged_userns_clone", "0"):
+		advice = "allow user namespaces with `sudo sysctl kernel.unprivileged_userns_clone=1`"
+	case is("/proc/sys/user/max_user_namespaces", "0"):
+		advice = "allow user namespaces with `sudo sysctl user.max_user_namespaces=10000`"
+	}
+	return fmt.Errorf("%w: %s; %s", ErrUnavailable, cause, advice)
+}
+
+// Able returns an error that wraps [ErrUnavailable] unless this machine can simulate a small
+// program.
+func Able(ctx context.Context) error {
+	dir, err := os.MkdirTemp("", "rift-trial-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	_, err = Run(ctx, Job{Test: history.Test{Nodes: 1}, Dir: dir, Harness: []string{"/bin/sh", "-c", ":"}, WorkDir: "/"}, nil, io.Discard)
+	if err != nil && !errors.Is(err, ErrUnavailable) && ctx.Err() == nil {
+		return unavailable(err.Error())
+	}
+	return err
+}

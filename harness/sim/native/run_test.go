@@ -1,0 +1,146 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/need"
+)
+
+const python = "/usr/bin/python3"
+
+// script returns a job that runs Python in place of the harness.
+func script(t *testing.T, seed int64, text string) Job {
+	t.Helper()
+	need.Program(t, python)
+	need.Machine(t, Able(t.Context()))
+	return Job{
+		Test: history.Test{Nodes: 1, Seed: seed}, Dir: t.TempDir(), Cache: t.TempDir(),
+		Harness: []string{python, "-S", "-c", text}, Env: []string{"PATH=/usr/bin:/bin"}, WorkDir: "/",
+	}
+}
+
+func output(t *testing.T, j Job) string {
+	t.Helper()
+	var printed strings.Builder
+	if _, err := Run(t.Context(), j, nil, &printed); err != nil {
+		t.Fatalf("%v\n%s", err, &printed)
+	}
+	return printed.String()
+}
+
+func TestCallsBehaveAsOnARealKernel(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile("testdata/calls.py")
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := script(t, 1, string(text))
+	want, err := exec.Command(python, j.Harness[1:]...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("on the real kernel: %v\n%s", err, want)
+	}
+	if got := output(t, j); got != string(want) {
+		t.Errorf("simulated:\n%s\nreal:\n%s", got, want)
+	}
+}
+
+// machineCode defines call, which executes some instructions and returns RAX.
+const machineCode = `
+import ctypes, mmap
+def call(code):
+    page = mmap.mmap(-1, 4096, prot=7)
+    page.write(code + b"\xc3")
+    return ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char.from_buffer(page)))()
+`
+
+func TestTheSeedDecidesEverything(t *testing.T) {
+	t.Parallel()
+	const text = `
+import os, time
+print(os.urandom(8).hex(), open("/dev/urandom", "rb").read(8).hex(), hash("text"))
+time.sleep(3600)
+open("/tmp/file", "w").close()
+print(id(os), os.getpid(), time.time(), time.monotonic(), os.stat("/tmp/file"), os.times(), os.cpu_count(), os.uname())
+`
+	first, again, other := output(t, script(t, 1, text)), output(t, script(t, 1, text)), output(t, script(t, 2, text))
+	if first != again {
+		t.Errorf("one seed printed\n%s\nand then\n%s", first, again)
+	}
+	for i, random := range strings.Fields(first)[:3] {
+		if strings.Fields(other)[i] == random {
+			t.Errorf("two seeds both have %s", random)
+		}
+	}
+}
+
+func TestProgramsCannotReachThisMachine(t *testing.T) {
+	t.Parallel()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	dir := t.TempDir()
+	j := script(t, 1, fmt.Sprintf(`
+import socket
+for attempt in lambda: socket.create_connection(("127.0.0.1", %d)), lambda: open(%q + "/file", "w"):
+    try: attempt()
+    except OSError as e: print(e.strerror)
+`, listener.Addr().(*net.TCPAddr).Port, dir))
+	j.Binds = []Bind{{dir, dir}}
+	if got := output(t, j); got != "Connection refused\nRead-only file system\n" {
+		t.Errorf("got %q", got)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "file")); err == nil {
+		t.Error("the program has created a file on this machine")
+	}
+}
+
+func TestWhatCannotBeSimulatedIsAnError(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		text, want string
+		slow       bool
+	}{
+		"an unknown call": {text: "import ctypes; ctypes.CDLL(None).msgget(0, 0)", want: "on rift uses the system call msgget, which is not simulated"},
+		"a deadlock":      {text: "import signal; signal.pause()", want: "all programs are waiting for each other"},
+		"a spin loop":     {text: machineCode + `call(b"\xeb\xfe")`, want: "without a system call, at ", slow: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if c.slow {
+				need.Full(t)
+			}
+			if _, err := Run(t.Context(), script(t, 1, c.text), nil, os.Stderr); err == nil || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got %v, want %q", err, c.want)
+			}
+		})
+	}
+}
+
+func TestInterruption(t *testing.T) {
+	t.Parallel()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	_, err := Run(ctx, script(t, 1, "import time\nwhile True: time.sleep(1)"), func(now time.Duration) {
+		if now > time.Second {
+			interrupt()
+		}
+	}, os.Stderr)
+	if !errors.Is(err, harness.ErrInterrupted) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,152 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+	"rift/harness/sim/internal/kernel"
+	"rift/nemesis"
+)
+
+// This file saves what is left of a run. The machines' files vanish with the supervisor.
+
+// saveRun copies the harness's run directory to the real one.
+func (s *supervisor) saveRun() (err error) {
+	for _, n := range s.nodes {
+		err = errors.Join(err, assertions.Keep(n.Name))
+	}
+	if len(s.messages) > 0 {
+		var lines bytes.Buffer
+		for _, m := range s.messages {
+			err = errors.Join(err, json.NewEncoder(&lines).Encode(m))
+		}
+		err = errors.Join(err, os.WriteFile(filepath.Join(s.Dir, history.MessagesFile), lines.Bytes(), 0o644))
+	}
+	if _, missing := os.Stat(runDir); missing == nil {
+		err = errors.Join(err, copyTree(runDir, s.Dir))
+	}
+	if err != nil {
+		return fmt.Errorf("save the run: %w", err)
+	}
+	return nil
+}
+
+// copyTree copies the directories, files and symbolic links below from, or from itself if it is a
+// file. Their owner may read and write the copies.
+func copyTree(from, to string) error {
+	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		info, err := e.Info()
+		if err != nil {
+			return err
+		}
+		switch target := to + path[len(from):]; e.Type() {
+		case fs.ModeDir:
+			return os.MkdirAll(target, info.Mode().Perm()|0o700)
+		case fs.ModeSymlink:
+			link, err := os.Readlink(path)
+			return errors.Join(err, os.Symlink(link, target))
+		case 0:
+			return copyFile(path, target, info.Mode().Perm()|0o600)
+		}
+		return nil
+	})
+}
+
+// copyFile copies a file. Its holes stay holes.
+func copyFile(from, to string, mode fs.FileMode) (err error) {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|unix.O_NOFOLLOW, mode)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, out.Close()) }()
+	for start, end := int64(0), int64(0); err == nil; {
+		if start, err = in.Seek(end, unix.SEEK_DATA); errors.Is(err, unix.ENXIO) {
+			size, err := in.Seek(0, io.SeekEnd)
+			return errors.Join(err, out.Truncate(size))
+		}
+		if end, err = in.Seek(start, unix.SEEK_HOLE); err == nil {
+			_, err = io.Copy(io.NewOffsetWriter(out, start), io.NewSectionReader(in, start, end-start))
+		}
+	}
+	return err
+}
+
+// dump saves each node's data, its core files and the last calls of its threads.
+func (s *supervisor) dump() error {
+	for _, n := range s.nodes {
+		if err := s.dumpNode(n, filepath.Join(s.Stop.Dir, n.Name)); err != nil {
+			return fmt.Errorf("save the state of %s: %w", n.Name, err)
+		}
+	}
+	return nil
+}
+
+func (s *supervisor) dumpNode(n *node, dir string) error {
+	if err := copyTree(n.backing(), filepath.Join(dir, "data")); err != nil {
+		return err
+	}
+	cores, err := n.machine.Dump(dir, s.origin)
+	for _, c := range cores {
+		core := Core{Node: n.Name, File: filepath.Join(dir, c.File), Program: filepath.Join(s.Stop.Dir, filepath.Base(c.Program)), Root: n.image.Dir}
+		if !slices.ContainsFunc(s.outcome.Cores, func(other Core) bool { return other.Program == core.Program }) {
+			err = errors.Join(err, copyFile(n.root.Path+c.Program, core.Program, 0o755))
+		}
+		s.outcome.Cores = append(s.outcome.Cores, core)
+	}
+	return err
+}
+
+// observe records a message between two nodes, or a node and a client, if it is in the job's span.
+// Of more than the limit it keeps the last.
+func (s *supervisor) observe(m kernel.Message) {
+	const limit, shown = 5000, 96
+	arrived := m.Arrived - s.origin
+	if arrived < s.Messages[0] || arrived > s.Messages[1] || m.From.Addr() == probeAddress || m.To.Addr() == probeAddress {
+		return
+	}
+	start := slices.Clone(m.Data[:min(shown, len(m.Data))])
+	if s.Secret {
+		start = nil
+	}
+	s.messages = append(s.messages[max(0, len(s.messages)+1-limit):], history.Message{
+		Sent: m.Sent - s.origin, Arrived: arrived, From: s.nameOf(m.From.Addr()), To: s.nameOf(m.To.Addr()),
+		Ports: [2]uint16{m.From.Port(), m.To.Port()}, Bytes: len(m.Data), Start: start,
+	})
+}
+
+func (s *supervisor) nameOf(ip netip.Addr) string {
+	if at := slices.IndexFunc(s.nodes, func(n *node) bool { return n.IP == ip }); at >= 0 {
+		return s.nodes[at].Name
+	}
+	return nemesis.Clients
+}
+
+// depends lists what the run has depended on besides its test.
+func (s *supervisor) depends() map[string]string {
+	var u unix.Utsname
+	_ = unix.Uname(&u) // it cannot fail
+	all := s.world.Programs()
+	all["processor"], all["kernel"] = s.world.Processor(), unix.ByteSliceToString(u.Release[:])
+	return all
+}

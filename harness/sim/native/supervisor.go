@@ -1,0 +1,205 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+	"rift/harness/sim/internal/kernel"
+	"rift/harness/sim/internal/link"
+	"rift/harness/sim/internal/rootfs"
+	"rift/harness/sim/internal/tracee"
+	"rift/harness/sim/internal/x86"
+	"rift/internal/remote"
+)
+
+func init() {
+	if len(os.Args) == 1 && os.Args[0] == supervisorName {
+		runtime.LockOSThread() // to the first thread, which gets the watchdog's signals
+		supervise(os.Stdin, json.NewEncoder(os.Stdout))
+		os.Exit(0)
+	}
+}
+
+// The addresses of the harness's machine. Clients use the first, and the harness itself the second,
+// so that it still sees the nodes while a fault cuts the clients' links.
+var (
+	clientAddress = netip.AddrFrom4([4]byte{10, 0, 0, 1})
+	probeAddress  = clientAddress.Next()
+)
+
+// Paths in the supervisor.
+const (
+	pagesFile  = rootfs.Base + "/pages"
+	harnessDir = rootfs.Base + "/harness"
+	runDir     = harnessDir + "/root" + RunDir
+)
+
+// A supervisor runs one job. It serves the requests of the harness, which are in requests.go.
+type supervisor struct {
+	Job
+	world   *kernel.World
+	server  *remote.Server
+	reports *json.Encoder
+	signals chan os.Signal
+
+	harness     *kernel.Process
+	origin      time.Duration // of the run's time, in that of the world
+	failed      error         // as the harness has reported
+	interrupted time.Time     // zero unless it was
+	nodes       []*node
+	messages    []history.Message
+	outcome     Outcome
+}
+
+// supervise runs the job that it reads, and reports on it.
+func supervise(job io.Reader, reports *json.Encoder) {
+	s := &supervisor{server: remote.NewServer(), reports: reports, signals: make(chan os.Signal, 1)}
+	signal.Notify(s.signals, unix.SIGTERM)
+	err := json.NewDecoder(job).Decode(&s.Job)
+	if err == nil {
+		err = s.runWithJournal()
+	}
+	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.world == nil}
+	if err != nil {
+		last.Error = err.Error()
+	}
+	_ = reports.Encode(last) // nobody else could be told
+}
+
+func (s *supervisor) runWithJournal() error {
+	var calls bytes.Buffer
+	packed, _ := gzip.NewWriterLevel(&calls, gzip.BestSpeed) // the level is valid
+	if err := s.createWorld(packed); err != nil {
+		return err
+	}
+	err := s.run()
+	s.outcome.Depends = s.depends()
+	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
+}
+
+func (s *supervisor) createWorld(journal io.Writer) error {
+	if err := rootfs.Enter(); err != nil {
+		return err
+	}
+	shared, err := tracee.CreatePages(pagesFile)
+	if err != nil {
+		return err
+	}
+	first, err := os.Stat(pagesFile)
+	if err != nil {
+		return err
+	}
+	w, err := kernel.New(kernel.Config{
+		Seed: s.Test.Seed, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
+		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick,
+		Serve: func(ctx context.Context, request []byte) []byte {
+			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
+		},
+	})
+	if err != nil {
+		return err
+	}
+	if s.world = w; s.Messages != [2]time.Duration{} {
+		w.Observe = s.observe
+	}
+	for _, b := range s.Binds { // copies have other times
+		w.FixTime(b.From)
+	}
+	return nil
+}
+
+// run runs the world until the harness exits, or until the job's stop.
+func (s *supervisor) run() error {
+	if err := s.startHarness(); err != nil {
+		return err
+	}
+	exited := false
+	s.harness.OnExit = func() { exited = true }
+	err := s.world.Run(func() bool {
+		s.outcome.Stopped = s.Stop != nil && s.world.Now()-s.origin >= s.Stop.At
+		return exited || s.outcome.Stopped
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("the simulation stopped after %s: %w", (s.world.Now() - s.origin).Round(time.Millisecond), err)
+	case s.outcome.Stopped:
+		return s.dump()
+	case s.failed != nil && len(s.world.Refused()) > 0:
+		return fmt.Errorf("%w\nThe simulation refused these optional system calls: %s", s.failed, strings.Join(s.world.Refused(), ", "))
+	case s.failed == nil && s.harness.Status != 0:
+		return fmt.Errorf("the harness failed in the simulation: %w", exitError(s.harness.Status))
+	}
+	return s.failed
+}
+
+func (s *supervisor) startHarness() error {
+	const name = "rift"
+	if err := rootfs.MountMemory(harnessDir); err != nil {
+		return err
+	}
+	root, err := rootfs.Build(s.rootSpec(name, harnessDir))
+	if err != nil {
+		return err
+	}
+	m := s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{clientAddress, probeAddress}, Harness: true})
+	_, err = root.Make(filepath.Join(RunDir, history.NodesDir), true)
+	_, noWorkDir := root.Make(s.WorkDir, true)
+	if err = errors.Join(err, noWorkDir, root.Write(InputFile, string(s.Input), 0o600), m.SetRoot(root.Path)); err != nil {
+		return err
+	}
+	s.harness, err = m.Start(kernel.Command{Path: s.Harness[0], Args: s.Harness, Env: s.Env, Dir: s.WorkDir, Output: os.Stderr})
+	return err
+}
+
+// rootSpec describes the root directory of a machine that sees this machine's files.
+func (s *supervisor) rootSpec(name, dir string) rootfs.Spec {
+	spec := rootfs.Spec{Name: name, Dir: dir, Pages: pagesFile}
+	for _, b := range s.Binds {
+		spec.Binds = append(spec.Binds, rootfs.Bind(b))
+	}
+	for _, n := range s.nodes {
+		spec.Hosts += fmt.Sprintln(n.IP, strings.Join(n.names(), " "))
+	}
+	return spec
+}
+
+// tick reports the progress, and passes an interruption on to the harness.
+func (s *supervisor) tick() {
+	_ = s.reports.Encode(report{Time: s.world.Now() - s.origin}) // it is killed if the reader exits
+	select {
+	case <-s.signals:
+		s.interrupted = time.Now()
+		s.harness.Signal(unix.SIGTERM)
+	default:
+	}
+	if !s.interrupted.IsZero() && time.Since(s.interrupted) > healTime {
+		s.harness.Kill() // what it has recorded is still saved
+	}
+}
+
+// healTime is how long an interrupted harness has to end the run, in real time.
+const healTime = 10 * time.Second
+
+func exitError(status unix.WaitStatus) error {
+	if status.Signaled() {
+		return fmt.Errorf("killed by %s", unix.SignalName(status.Signal()))
+	}
+	return fmt.Errorf("exit code %d", status.ExitStatus())
+}

@@ -1,0 +1,28 @@
+//go:build !linux || !amd64
+
+package native
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"rift/harness"
+)
+
+var errPlatform = fmt.Errorf("%w: that needs Linux on x86-64", ErrUnavailable)
+
+// Run fails on this platform.
+func Run(context.Context, Job, func(time.Duration), io.Writer) (Outcome, error) {
+	return Outcome{}, errPlatform
+}
+
+// Able fails on this platform.
+func Able(context.Context) error { return errPlatform }
+
+// Hosts returns nil, since no harness runs in a simulation on this platform.
+func Hosts() harness.Hosts { return nil }
+
+// Fail does nothing on this platform.
+func Fail(error) {}
