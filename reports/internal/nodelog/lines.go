@@ -87,9 +87,12 @@ func Quoted(list []Line, a checker.Anomaly) (line *Line) {
 	return line
 }
 
-// Origin returns the wall-clock time of the run's start. Simulated nodes have a simulated date,
-// so there it is the time of the first log line.
+// Origin returns the wall-clock time of the run's start. Simulated nodes have a simulated date. For
+// those on WebAssembly, it is the time of the first log line.
 func Origin(run *history.Run, logs []Log) time.Time {
+	if run.Test.Engine == history.Native {
+		return history.SimulatedDate
+	}
 	if run.Test.Cluster != history.Simulated && !run.Test.Started.IsZero() {
 		return run.Test.Started
 	}

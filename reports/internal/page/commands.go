@@ -57,9 +57,6 @@ type place struct {
 	brief   bool   // whether to leave out long lines of flags where a short line does the same
 }
 
-// referenceSystem is the name of Rift's own system, the only one that the simulation can run.
-const referenceSystem = "node"
-
 // commands returns only the command lines that rift would accept for this run.
 func (p place) commands(run *history.Run, verdict checker.Verdict) (list []render.Command) {
 	t := run.Test
@@ -78,7 +75,10 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 	}
 	if t.Command != "" && broken {
 		add("shrink it", "Shrink", "finds the fewest faults and operations that reproduce the violation", t.OnHosts("shrink")...)
-		if t.System == referenceSystem && t.SystemFile == "" && !simulated && !slices.Contains(notSimulated, t.Workload) {
+		switch {
+		case t.Engine == history.Native:
+			add("stop it", "Examine", "stops a replay at the violation, and saves the nodes' files and core files", "replay", "--stop-at", "violation")
+		case !simulated && t.Cluster != history.Kubernetes && !slices.Contains(notSimulated, t.Workload):
 			add("simulate it", "Simulate", "injects the same faults in the deterministic simulation", "sim", "--from")
 		}
 	}

@@ -29,8 +29,13 @@ func TestCommandsFitTheRun(t *testing.T) {
 		{"valid", nodes, checker.Valid, "rift check ., rift run --seed 1"},
 		{"simulated", simulated, checker.Invalid, "rift replay ., rift shrink ., rift check ., rift sim --seed 1"},
 		{"simulated and valid", simulated, checker.Valid, "rift replay ., rift check ., rift sim --seed 1"},
-		{"of a system that cannot be simulated", etcd, checker.Invalid, "rift replay ., rift shrink ., rift check ., rift run --seed 1"},
-		{"of a system from a file", file, checker.Invalid, "rift replay ., rift shrink ., rift check ."},
+		{"of another system", etcd, checker.Invalid, "rift replay ., rift shrink ., rift sim --from ., rift check ., rift run --seed 1"},
+		{"of a system from a file", file, checker.Invalid, "rift replay ., rift shrink ., rift sim --from ., rift check ."},
+		{
+			"of simulated programs",
+			history.Test{Command: "rift sim kv.yaml", SystemFile: "kv.yaml", Cluster: history.Simulated, Engine: history.Native},
+			checker.Invalid, "rift replay ., rift shrink ., rift replay --stop-at violation ., rift check .",
+		},
 		{"with a plan, which its folder has", planned, checker.Unknown, "rift check ."},
 		{"of a program, which its folder has", program, checker.Valid, "rift check ."},
 		{"a history of another program", history.Test{}, checker.Invalid, "rift check ."},
@@ -57,7 +62,7 @@ func TestCommandsHereNameTheRunItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := history.Run{Dir: filepath.Join("my store", "latest"), Test: history.Test{System: "etcd", Cluster: "docker", Command: "rift run --seed 1"}}
-	const want = "rift replay 'my store/set/1', rift shrink 'my store/set/1', rift check 'my store/set/1'"
+	const want = "rift replay 'my store/set/1', rift shrink 'my store/set/1', rift sim --from 'my store/set/1', rift check 'my store/set/1'"
 	if got := values(commandsHere(&run, checker.Invalid)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -67,6 +67,7 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 	if !t.Started.IsZero() {
 		add("started", "Started", t.Started.UTC().Format("2006-01-02 15:04:05 UTC"))
 	}
+	add("repeated", "Repeated", repeatedText(run.Simulation))
 	if run.Replays != nil {
 		add("replays", "Replays", run.Replays.Summary())
 	}
@@ -78,6 +79,20 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 	add("subject", "Environment", strings.Join(environment, "; "))
 	return list
 }
+
+// repeatedText says how a second run of the seed compared, or nothing if there was none.
+func repeatedText(s history.Simulation) string {
+	switch {
+	case !s.Repeated:
+		return ""
+	case s.Difference == "":
+		return "a second run of the seed made the same system calls, and had the same history and logs"
+	}
+	return "a second run of the seed first differed at " + s.Difference
+}
+
+// referenceSystem is the name of Rift's own system.
+const referenceSystem = "node"
 
 func workloadText(t history.Test) string {
 	if len(t.Without) == 0 {

@@ -49,6 +49,7 @@ type Page struct {
 	Cluster  []clusterEvent
 	Coverage *fault.Coverage // nil if the nodes were not polled
 	Results  []result
+	Messages messages
 	Logs     []nodelog.Excerpt
 	Plan     history.Plan
 	Phases   []history.Phase
@@ -81,7 +82,7 @@ func New(run *history.Run, rep checker.Report) Page {
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
 		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep),
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops),
-		Events: fault.EventLines(list), Points: fault.Points(run.Points),
+		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases,
 	}
 	if run.Test.Subject["source"] == "" { // an imported history has no seed
