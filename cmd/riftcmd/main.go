@@ -27,6 +27,7 @@ import (
 	"rift/cmd/internal/command/resultcmd"
 	"rift/cmd/internal/command/root"
 	"rift/cmd/internal/program/reexec"
+	"rift/cmd/internal/run/runner"
 	"rift/cmd/nodecmd"
 	"rift/harness"
 	"rift/harness/system"
@@ -54,6 +55,12 @@ func Main(additions ...Addition) {
 	if err := add(additions); err != nil {
 		fmt.Fprintln(os.Stderr, "rift:", strings.ReplaceAll(err.Error(), "\n", "\nrift: "))
 		os.Exit(command.ExitFailed)
+	}
+	if len(os.Args) == 2 && os.Args[1] == runner.GuestWord {
+		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+		runner.Guest(ctx)
+		stop()
+		os.Exit(0)
 	}
 	signal.Ignore(syscall.SIGPIPE) // a closed pipe must not prevent healing
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)

@@ -32,6 +32,9 @@ type Result struct {
 	Situations  map[string]int // how often each was met
 	Faults      map[string]Effect
 	Interrupted bool
+	// Repeated means that the seed ran twice. Difference says where the runs differed, if they did.
+	Repeated   bool   `json:",omitempty"`
+	Difference string `json:",omitempty"`
 }
 
 // Effect counts the faults of one kind that were planned, and those that took effect.

@@ -14,11 +14,13 @@ import (
 	"io"
 	"iter"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"rift/checker"
 	"rift/cmd/internal/campaign/part"
 )
 
@@ -58,6 +60,10 @@ func (s Seeds) Left(p part.Part, results map[int64]Result) iter.Seq[int64] {
 
 // Workers configures the worker processes.
 type Workers struct {
+	// Unmodified means that the seeds run unmodified programs. One that cannot be simulated says
+	// nothing about them, so it is unknown. If it is a worker's first, the search ends with its error.
+	Unmodified bool
+
 	Args []string      // command line of a simulated run, without its seed
 	Jobs int           // number of processes
 	Wall time.Duration // max time of one run
@@ -112,7 +118,7 @@ func (q *queue) work(ctx context.Context, workers Workers) (err error) {
 			w.close()
 		}
 	}()
-	for ctx.Err() == nil {
+	for first := true; ctx.Err() == nil; first = false {
 		seed, ok := q.pull()
 		if !ok {
 			break
@@ -128,6 +134,12 @@ func (q *queue) work(ctx context.Context, workers Workers) (err error) {
 			if ctx.Err() != nil { // it exited because it was interrupted
 				break
 			}
+		}
+		if workers.Unmodified && r.Failed() && r.Verdict != checker.Invalid {
+			if first && slices.Contains(r.Broke, NotMade) {
+				return fmt.Errorf("seed %d: %s", seed, r.Reason)
+			}
+			r.Broke = nil
 		}
 		q.put(r)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -26,11 +27,13 @@ type SeedRuns struct {
 	Schedule string          // order in which goroutines run
 	KeepAll  bool            // keep all run directories, not only those of failures
 	Runner   runner.Runner
+	// Given reports whether the user set a flag, which then does not vary.
+	Given func(flag string) bool
 }
 
 // Work reads seeds from in, one per line, runs them, and writes the results to out.
 func (s SeedRuns) Work(ctx context.Context, in io.Reader, out io.Writer) error {
-	program, err := runner.LoadProgram(ctx, s.Options.Program)
+	program, err := runner.LoadProgram(ctx, s.Options.Engine, s.Options.Program)
 	if err != nil {
 		return err
 	}
@@ -60,6 +63,9 @@ func (s SeedRuns) run(ctx context.Context, program *sim.Program, seed int64) Res
 	return r
 }
 
+// repeatEvery says which valid seeds of unmodified programs run twice, to check that they repeat.
+const repeatEvery = 20
+
 // fill simulates r's seed and fills in r. It keeps the run directory, with a report, if the run
 // fails or is interrupted.
 func (s SeedRuns) fill(ctx context.Context, r *Result, program *sim.Program) error {
@@ -67,7 +73,7 @@ func (s SeedRuns) fill(ctx context.Context, r *Result, program *sim.Program) err
 	if err != nil {
 		return err
 	}
-	made, err := s.Runner.SimulateOnly(ctx, spec, program, runner.EarlyEnd(spec))
+	made, err := s.Runner.Quiet().SimulateOnly(ctx, spec, program, runner.EarlyEnd(spec))
 	r.Dir, r.Command = made.Dir, made.Command
 	if r.Interrupted = errors.Is(err, harness.ErrInterrupted); err != nil && !r.Interrupted {
 		return err
@@ -76,9 +82,16 @@ func (s SeedRuns) fill(ctx context.Context, r *Result, program *sim.Program) err
 	if err != nil {
 		return err
 	}
+	report := judge.Run(context.WithoutCancel(ctx), run, spec.Workload)
+	r.Take(run, report)
+	if spec.Test.Engine == history.Native && !r.Interrupted && (r.Failed() || r.Seed%repeatEvery == 1) {
+		if r.Difference, err = s.Runner.Quiet().Repeat(ctx, spec, run, report); err != nil {
+			return err
+		}
+		r.Repeated = ctx.Err() == nil
+	}
 	ctx = context.WithoutCancel(ctx)
-	r.Take(run, judge.Run(ctx, run, spec.Workload))
-	if !r.Failed() && !r.Interrupted && !s.KeepAll {
+	if !r.Failed() && !r.Interrupted && r.Difference == "" && !s.KeepAll {
 		r.Dir = ""
 		return os.RemoveAll(made.Dir)
 	}
@@ -93,6 +106,12 @@ func (s SeedRuns) spec(seed int64) (runspec.Spec, error) {
 	system, err := runspec.FindSystem(o.System, o.Program)
 	if err != nil {
 		return runspec.Spec{}, err
+	}
+	if o.Engine == history.Native { // the load has been drawn
+		o = o.Vary(func(flag string) bool {
+			return s.Given(flag) || slices.Contains([]string{"concurrency", "rate", "spares"}, flag)
+		}, true)
+		return runspec.New(o.WithoutUnfit(s.Options.Set, history.Simulated))
 	}
 	o.Set = runspec.DrawSet(seed, system, o.Set)
 	spec, err := runspec.New(o.VaryClient(system))

@@ -25,6 +25,8 @@ type Tally struct {
 	seeds          int
 	valid, unknown int
 	interrupted    int
+	repeated       int
+	differing      []Result // seeds that did not repeat exactly
 	operations     int
 	virtual        time.Duration
 	groups         map[string]*failures // by violation
@@ -65,6 +67,12 @@ func (t *Tally) Add(r Result) {
 	}
 	for name := range r.Situations {
 		t.situations[name]++
+	}
+	if r.Repeated {
+		t.repeated++
+	}
+	if r.Difference != "" {
+		t.differing = append(t.differing, r)
 	}
 	switch {
 	case r.Failed():
@@ -147,6 +155,9 @@ func (t *Tally) Write(out io.Writer) error {
 		counted("assertion", "checked", checker.Assertions(), t.assertions),
 		counted("situation", "seeds that hit it", checker.Situations(), t.situations),
 	} {
+		if table.Head[0] != "fault" && len(t.assertions) == 0 {
+			continue // only the reference node has them
+		}
 		if err := table.Write(out); err != nil {
 			return err
 		}
@@ -168,6 +179,7 @@ func (t *Tally) Write(out io.Writer) error {
 		}
 		fmt.Fprintln(out)
 	}
+	t.writeRepeats(out)
 	sign := "?"
 	switch t.Verdict() {
 	case checker.Invalid:
@@ -179,6 +191,17 @@ func (t *Tally) Write(out io.Writer) error {
 		sign, plural.Count(t.seeds, "seed"), t.wall.Round(100*time.Millisecond),
 		float64(t.seeds)/max(1, t.wall).Minutes(), plural.Thousands(int(t.virtual.Seconds())), plural.Count(t.operations, "operation"), t.outcomes())
 	return err
+}
+
+// writeRepeats says whether the seeds that ran twice repeated exactly.
+func (t *Tally) writeRepeats(out io.Writer) {
+	if t.repeated > 0 {
+		fmt.Fprintf(out, "%d of the %s that ran twice repeated exactly\n", t.repeated-len(t.differing), plural.Count(t.repeated, "seed"))
+	}
+	if len(t.differing) > 0 {
+		first := slices.MinFunc(t.differing, func(a, b Result) int { return cmp.Compare(a.Seed, b.Seed) })
+		fmt.Fprintf(out, "  seed %d first differs at %s\n  directory  %s\n", first.Seed, first.Difference, first.Dir)
+	}
 }
 
 // counted returns a table of counts by name, the most frequent first and those that never occurred

@@ -33,7 +33,9 @@ type turn struct {
 }
 
 // explores reports whether the soak's runs are arranged as turn describes.
-func (s Series) explores() bool { return s.Generation >= 2 && s.Cluster != history.Simulated }
+func (s Series) explores() bool {
+	return s.Generation >= 2 && (s.Cluster != history.Simulated || s.Options.Engine == history.Native)
+}
 
 // alternates reports whether every other run is a sweep. It is not if the user chose the faults or
 // the workloads.

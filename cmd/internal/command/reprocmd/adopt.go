@@ -15,9 +15,13 @@ func (a app) adoptCommand() *cobra.Command {
 		Use:   "adopt DIR",
 		Short: "Turn a simulated failure into a regression test",
 		Long: `Saves a simulated run's options, seed, plan, operations and violation as a test
-case for 'go test ./cmd/rift -run Regressions'. The run is repeated first, and
-is adopted only if it reproduces the violation. Run 'rift shrink' beforehand to
-keep the case short and fast.
+case for 'rift regress'. The run is repeated first, and is adopted only if it
+reproduces the violation. Run 'rift shrink' beforehand to keep the case short
+and fast.
+
+The case of a system file refers to that file, so it tests the store as it is
+then. It goes into ./regressions. In a checkout of Rift, cases go where
+'go test ./cmd/rift -run Regressions' finds them.
 
 A case with a planted bug must show its violation with the bug, and none without
 it. After fixing a real bug, adopt the run again with --mended. From then on,
@@ -31,34 +35,36 @@ the case must show no violation.`,
 	f := c.Flags()
 	f.StringVar(&o.Name, "as", "", "name of the test case (default: the bugs or the workload, plus the seed)")
 	f.StringVar(&o.Into, "into", regression.Dir, "directory of the test cases")
-	f.StringVar(&o.Program, "bin", "", "WebAssembly node program to use instead of node.wasm")
+	f.StringVar(&o.Program, "bin", "", programHelp)
 	f.BoolVar(&o.Mended, "mended", false, "the bug is fixed: require that the case shows no violation")
 	f.BoolVar(&o.Force, "force", false, "overwrite a test case with the same name")
 	return c
 }
 
-// regressCommand lets TestRegressions run cases in a separate process. The test binary may have the
-// race detector, which makes a simulation many times slower.
+const programHelp = "node program to use; for WebAssembly nodes, instead of node.wasm"
+
 func (a app) regressCommand() *cobra.Command {
 	var program string
 	c := &cobra.Command{
-		Use:     "regress CASE",
-		Short:   "Run an adopted test case, with and without its planted bug",
-		Hidden:  true,
-		Example: "  rift regress " + regression.Dir + "/lost-ack-of-an-isolated-leader.json",
+		Use:   "regress CASE",
+		Short: "Run a test case that 'rift adopt' has saved",
+		Long: `Simulates the case, and fails unless it has the result that was saved: the same
+violation, or none if it was adopted with --mended. A case with a planted bug
+also runs without the bug.`,
+		Example: "  rift regress regressions/set-7.json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			wanted, err := regression.Read(args[0])
 			if err != nil {
 				return err
 			}
-			shown, err := regression.Check(c.Context(), wanted, program)
+			shown, err := regression.Check(c.Context(), a.Runner("", ""), wanted, program)
 			if shown != "" {
 				fmt.Fprintln(a.Out, shown)
 			}
 			return err
 		},
 	}
-	c.Flags().StringVar(&program, "bin", "", "WebAssembly node program to use instead of node.wasm")
+	c.Flags().StringVar(&program, "bin", "", programHelp)
 	return c
 }

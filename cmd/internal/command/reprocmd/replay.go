@@ -15,8 +15,9 @@ import (
 // replayFlags are the flags of rift replay.
 type replayFlags struct {
 	repeatFlags
-	times int
-	as    string
+	times  int
+	as     string
+	stopAt string
 }
 
 func (a app) replayCommand() *cobra.Command {
@@ -36,19 +37,21 @@ would show that a fix works.
 
 A simulated run must repeat byte for byte. If it does not, the error shows where
 the two runs diverge. This only holds on the build that recorded the run, so
-rift warns if the run came from another one.
+rift warns if the run came from another one. A simulated run of unmodified
+programs can also be stopped at any time, to look at the nodes in a debugger.
 
 Exit codes:
   1  the violation was reproduced
   2  it was not reproduced
   3  a replay could not be run, or a simulated replay diverged`,
-		Example: "  rift replay store/latest\n  rift replay store/latest --times 10 --as ran",
+		Example: "  rift replay store/latest\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation",
 		Args:    command.OneRun,
 		RunE:    func(c *cobra.Command, args []string) error { return a.replay(c.Context(), args[0], o) },
 	}
 	f := c.Flags()
 	f.IntVar(&o.times, "times", 1, "number of replays")
 	f.StringVar(&o.as, "as", replay.AsPlanned, "how to inject the faults: plan (as planned) or ran (on the nodes and at the times recorded)")
+	f.StringVar(&o.stopAt, "stop-at", "", "stop a simulated replay at a time, such as 12.5s, or at the violation, and save each node's files and core files")
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)
 	command.NamespaceFlags(c, &a.Namespace)
@@ -73,6 +76,9 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 		return err
 	}
 	r := replay.Replay{Runner: a.Runner(run.Test.Cluster, o.store), Times: o.times, As: o.as}
+	if o.stopAt != "" {
+		return r.Stop(ctx, run, spec, o.stopAt)
+	}
 	again := r.OnNodes
 	if run.Test.Cluster == history.Simulated {
 		if o.as != replay.AsPlanned {

@@ -48,7 +48,7 @@ operations that are short enough for a bug report.`,
 		},
 	}
 	f := c.Flags()
-	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far; the default on real nodes is 10m")
+	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far; the default is 10m unless the nodes are WebAssembly")
 	f.IntVar(&o.Seeds, "seeds", 3, "seeds to try per candidate in the simulation")
 	f.IntVar(&o.Trials, "trials", 3, "runs per candidate on real nodes; more than half must show the violation")
 	o.repeatFlags.add(c)
@@ -78,7 +78,7 @@ func (a app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 		return err
 	}
 	simulated := run.Test.Cluster == history.Simulated
-	if !simulated && !o.budgetGiven {
+	if !run.Test.OnWasm() && !o.budgetGiven {
 		o.Budget = shrinker.NodesBudget
 	}
 	if err := a.CheckNamespaceFor(run.Test); err != nil {

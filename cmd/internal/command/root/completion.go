@@ -25,6 +25,7 @@ var completions = map[string]func(c *cobra.Command) []string{
 	"bug": bugNames, "only": bugNames, "set": optionNames,
 	"format":   formatNames,
 	"cluster":  func(*cobra.Command) []string { return runner.Clusters },
+	"engine":   func(*cobra.Command) []string { return runspec.Engines },
 	"schedule": func(*cobra.Command) []string { return sim.Schedules },
 }
 

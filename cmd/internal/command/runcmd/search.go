@@ -3,6 +3,7 @@ package runcmd
 import (
 	"crypto/sha256"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,8 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/program/build"
 	"rift/cmd/internal/run/runner"
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
 	"rift/internal/cli/usage"
 )
 
@@ -62,7 +65,7 @@ func (a app) searchSeeds(c *cobra.Command, o simFlags, name string) error {
 		return usage.Errorf("--seeds: %w", err)
 	}
 	s := search.Search{
-		Workers: search.Workers{Args: a.Args, Jobs: o.search.jobs, Wall: o.search.giveUp},
+		Workers: search.Workers{Args: a.Args, Jobs: o.search.jobs, Wall: o.search.giveUp, Unmodified: o.test.Engine == history.Native},
 		Seeds:   seeds, KeepGoing: o.search.keepGoing, Progress: a.Err,
 	}
 	if !o.search.part.Whole() {
@@ -86,7 +89,7 @@ func (o simFlags) openJournal(given *pflag.FlagSet, name string, seeds search.Se
 	if p.Count > seeds.Len() {
 		return nil, usage.Errorf("invalid --part %s: there can be at most %d parts with --seeds %s", p, seeds.Len(), o.search.seeds)
 	}
-	program, err := runner.ReadProgram(o.test.Program)
+	program, err := o.program()
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +104,18 @@ func (o simFlags) openJournal(given *pflag.FlagSet, name string, seeds search.Se
 		flags["ops"] = digest(fmt.Append(nil, o.test.Ops))
 	}
 	return search.OpenJournal(p.Store(o.store), search.Header{Name: name, Seeds: seeds, Part: p, Settings: part.NewSettings(build.Version(), flags)})
+}
+
+// program returns what defines the nodes: their WebAssembly, or else the program given with --bin,
+// or the system file.
+func (o simFlags) program() ([]byte, error) {
+	switch t := o.test; {
+	case t.Engine != history.Native || t.Program != "":
+		return runner.ReadProgram(t.Program)
+	case runspec.IsSystemFile(t.System):
+		return os.ReadFile(t.System)
+	}
+	return nil, nil
 }
 
 func (a app) mergeCommand() *cobra.Command {

@@ -15,9 +15,14 @@ import (
 	"rift/cmd/internal/repro/replay"
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/harness/sim/native"
 	"rift/internal/cli/usage"
 )
+
+// engineHelp describes --engine.
+const engineHelp = "how simulated nodes run: native (unmodified programs), wasm (the reference node as WebAssembly), or auto"
 
 // simFlags are the flags of rift sim.
 type simFlags struct {
@@ -34,13 +39,18 @@ func (a app) simCommand() *cobra.Command {
 		Use:   "sim [SYSTEM]",
 		Short: "Run a test in the deterministic simulation",
 		Long: `Runs a test like 'rift run', with the same workloads, faults and checkers, but
-in a simulation. The node program is compiled to WebAssembly and runs in virtual
-time, with a simulated network and disks. It needs neither root nor Docker. The
-same seed and build produce a byte-identical history on any machine and under
-any load.
+in a simulation: in virtual time, with a simulated network and disks. The same
+seed produces the same bytes under any load. It does not need root.
 
-Supported faults: ` + strings.Join(sim.Kinds(), ", ") + `.`,
-		Example: `  rift sim --seed 42 --nemesis kill,partition,pause
+A system file runs its unmodified programs, one thread at a time, on Linux for
+x86-64 (--engine native). The reference node runs as WebAssembly by default,
+which is faster and works on any machine (--engine wasm).
+
+Faults of native: ` + strings.Join(native.Kinds(), ", ") + `, and those of the system file.
+
+Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
+		Example: `  rift sim kv.yaml --seeds 1..100
+  rift sim --seed 42 --nemesis kill,partition,pause
   rift sim --bug stale-read --time 20s --seed 1
   rift sim --seeds 1..100000 --part 3/100`,
 		Args: command.OptionalSystem,
@@ -49,7 +59,8 @@ Supported faults: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 	o.test.Add(c)
 	o.search.add(c)
 	f := c.Flags()
-	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling: seeded (random, from the seed) or fifo")
+	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling of WebAssembly nodes: seeded (random, from the seed) or fifo")
+	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
 	f.StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
 	command.StoreFlag(c, &o.store)
 	for name, value := range simDefaults {
@@ -57,7 +68,7 @@ Supported faults: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 		_ = f.Set(name, value) // the value is valid
 		f.Lookup(name).Changed = false
 	}
-	f.Lookup("bin").Usage = "WebAssembly node program to use instead of node.wasm"
+	f.Lookup("bin").Usage = "node program to use; for WebAssembly nodes, instead of node.wasm"
 	c.AddCommand(a.simBugsCommand())
 	return c
 }
@@ -89,13 +100,15 @@ func (a app) sim(c *cobra.Command, o simFlags) error {
 		return err
 	case o.search.worker:
 		return search.SeedRuns{
-			Options: o.test.Options, Schedule: o.schedule, KeepAll: o.search.keep, Runner: r,
+			Options: o.test.Options, Schedule: o.schedule, KeepAll: o.search.keep, Runner: r, Given: given,
 			Drawn: runspec.Drawn{Concurrency: !given("concurrency"), Rate: !given("rate"), Spares: !given("spares")},
 		}.Work(ctx, os.Stdin, a.Out)
 	case o.search.seeds != "":
 		return a.searchSeeds(c, o, spec.Test.Name)
 	}
-	spec.Test.Schedule = o.schedule
+	if spec.Test.Engine != history.Native {
+		spec.Test.Schedule = o.schedule
+	}
 	return a.simulate(ctx, spec, o.store)
 }
 
@@ -118,7 +131,7 @@ func (a app) simulate(ctx context.Context, s runspec.Spec, store string) error {
 		defer close(printed)
 		fmt.Fprintln(a.Err, "rift: loading the simulated node; after a new build, this takes about 10 s of CPU time")
 	})
-	program, err := runner.LoadProgram(ctx, s.Program)
+	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
 	if !late.Stop() {
 		<-printed
 	}

@@ -25,6 +25,7 @@ import (
 
 // soakFlags are the flags of rift soak.
 type soakFlags struct {
+	engine     string
 	test       command.TestFlags // shared by all runs
 	workloads  []string
 	time       time.Duration // no run starts after this
@@ -98,6 +99,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, many runs on real nodes take only 20s")
 	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: docker, local, ssh, kubernetes, auto, or sim for the simulation")
+	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
 	command.HostsFlag(c, &o.hosts)
 	command.NamespaceFlags(c, &o.namespace)
 	f.IntVar(&o.keep, "keep", 20, "number of recent runs without a violation to keep in full")
@@ -105,6 +107,26 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "kill a run that takes this much longer than its main phase")
 	f.BoolVar(&o.resume, "resume", false, "continue a soak that was stopped or killed")
 	command.StoreFlag(c, &o.store)
+}
+
+// chooseEngine sets the engine of a simulated soak.
+func (o *soakFlags) chooseEngine() error {
+	if o.cluster != history.Simulated {
+		if o.engine != runspec.Engines[0] {
+			return usage.Errorf("--engine needs --cluster sim")
+		}
+		return nil
+	}
+	o.test.Engine = o.engine
+	return o.test.ChooseEngine()
+}
+
+// runsOn returns an error if a workload cannot run on the soak's kind of cluster.
+func (o *soakFlags) runsOn(workload string) error {
+	if o.cluster == history.Simulated {
+		return runspec.RunsOnEngine(workload, o.test.Engine)
+	}
+	return runspec.RunsOn(workload, o.cluster)
 }
 
 // check validates the flags before anything starts, including a trial spec for each workload.
@@ -135,6 +157,9 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	if err := o.test.FillForSystem(func(flag string) bool { return flag == "workload" || given.Changed(flag) }); err != nil {
 		return err
 	}
+	if err := o.chooseEngine(); err != nil {
+		return err
+	}
 	s, err := runspec.FindSystem(o.test.System, o.test.Program)
 	if err != nil {
 		return err
@@ -146,7 +171,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	}
 	if len(o.workloads) == 0 {
 		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool {
-			return o.test.Fits(w, s) != nil || runspec.RunsOn(w, o.cluster) != nil
+			return o.test.Fits(w, s) != nil || o.runsOn(w) != nil
 		})
 	}
 	for _, w := range o.workloads {

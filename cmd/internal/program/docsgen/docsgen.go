@@ -28,7 +28,7 @@ type Docs struct {
 func (d Docs) parts() map[string]map[string]func() (string, error) {
 	return map[string]map[string]func() (string, error){
 		"reference/histories.md":   {"example": d.example, "values": guarantees},
-		"reference/faults.md":      {"faults": faultSections(nemesis.Kinds)},
+		"reference/faults.md":      {"faults": faultSections(slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds))},
 		"reference/commands.md":    {"commands": d.commands},
 		"internals/benchmarks.md":  {"faults": d.faultTimes},
 		"guides/kubernetes.md":     {"faults": faultSections(nemesis.KubernetesKinds)},

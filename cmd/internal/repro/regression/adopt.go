@@ -28,6 +28,9 @@ type AdoptOptions struct {
 	Force   bool
 }
 
+// userDir is where cases of unmodified programs go by default, outside a checkout of Rift.
+const userDir = "regressions"
+
 // Adopt turns the simulated run in dir into a regression case, and writes it to a file. It first
 // reruns the case to confirm the result.
 func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) error {
@@ -38,6 +41,9 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 	if run.Test.Cluster != history.Simulated {
 		return usage.Errorf("%s: only simulated runs can be adopted, and this one ran on %s; first reproduce it with `rift sim --from %s`",
 			dir, run.Test.Cluster, shell.Quote(dir))
+	}
+	if o.Into == Dir && !InCheckout() && run.Test.Engine == history.Native {
+		o.Into = userDir
 	}
 	if o.Into == Dir && !InCheckout() {
 		return usage.Errorf("--into: %s does not exist; run this from the root of a Rift checkout, or choose another directory", Dir)
@@ -57,20 +63,32 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 	if !o.Mended {
 		c.Violation = found[0]
 	}
-	r.NoteOtherProgram(run, o.Program, "node.wasm, as in the tests")
-	program, err := runner.LoadProgram(ctx, o.Program)
+	if c.Test.SystemFile != "" { // the case tests the store as it will be, not as it was
+		if c.Test.SystemFile, err = runspec.OriginalFile(c.Test.SystemFile); err != nil {
+			return fmt.Errorf("cannot adopt %s: %w", dir, err)
+		}
+	}
+	r.NoteOtherProgram(run, o.Program, "the system's own program, as the case will")
+	program, err := runner.LoadProgram(ctx, c.Test.Engine, o.Program)
 	if err != nil {
 		return err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	if c.Doc, err = c.run(ctx, program, o.Program); err != nil {
+	if c.Doc, err = c.run(ctx, r, program, o.Program); err != nil {
 		return fmt.Errorf("cannot adopt %s: %w", dir, err)
+	}
+	if into, err := filepath.Abs(o.Into); err == nil && c.Test.SystemFile != "" {
+		c.Test.SystemFile, _ = filepath.Rel(into, c.Test.SystemFile) // both are absolute
 	}
 	if err := errors.Join(os.MkdirAll(o.Into, 0o755), history.WriteJSON(path, c)); err != nil {
 		return err
 	}
 	fmt.Fprintf(r.Out, "%s\n  %s\nTo run it:\n", path, c.Doc)
-	_ = terminal.PrintCommand(r.Out, "  ", fmt.Sprintf("go test ./cmd/rift -run 'Regressions/%s'", o.Name))
+	command := fmt.Sprintf("go test ./cmd/rift -run 'Regressions/%s'", o.Name)
+	if o.Into != Dir {
+		command = shell.Rift("regress", path)
+	}
+	_ = terminal.PrintCommand(r.Out, "  ", command)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"rift/cmd/internal/run/runner"
@@ -28,7 +29,8 @@ func InCheckout() bool {
 // Case is a regression test: a simulated run and the violation that it must reproduce.
 type Case struct {
 	Doc string `json:"doc"` // what the violation is, in a sentence
-	// Test includes the faults, as a plan, and the operations.
+	// Test includes the faults, as a plan, and the operations. Its system file, if any, is relative
+	// to the case.
 	Test history.Test `json:"test"`
 	// Violation is what the run must reproduce. If it is zero, the run must have no violation.
 	Violation history.Violation `json:"violation,omitzero"`
@@ -47,22 +49,25 @@ func Read(path string) (Case, error) {
 	if c.Test.System == "" || c.Test.Workload == "" {
 		return c, fmt.Errorf("case %s: invalid test (system %q, workload %q): must name both", path, c.Test.System, c.Test.Workload)
 	}
-	return c, nil
+	if file := c.Test.SystemFile; file != "" && !filepath.IsAbs(file) {
+		c.Test.SystemFile, err = filepath.Abs(filepath.Join(filepath.Dir(path), file))
+	}
+	return c, err
 }
 
 // Check reruns a case with the node binary at path, or with node.wasm if path is empty. The case
 // must reproduce its violation with its planted bugs, and have none without them. Check returns a
 // description of the violation.
-func Check(ctx context.Context, c Case, path string) (shown string, err error) {
-	program, err := runner.LoadProgram(ctx, path)
+func Check(ctx context.Context, r runner.Runner, c Case, path string) (shown string, err error) {
+	program, err := runner.LoadProgram(ctx, c.Test.Engine, path)
 	if err != nil {
 		return "", err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	if shown, err = c.run(ctx, program, path); err != nil || len(c.Test.Bugs) == 0 {
+	if shown, err = c.run(ctx, r, program, path); err != nil || len(c.Test.Bugs) == 0 {
 		return shown, err
 	}
-	if _, err := c.withoutBugs().run(ctx, program, path); err != nil {
+	if _, err := c.withoutBugs().run(ctx, r, program, path); err != nil {
 		return shown, fmt.Errorf("without %v: %w", c.Test.Bugs, err)
 	}
 	return shown, nil
@@ -80,7 +85,7 @@ const maxSeeds = 5
 
 // run simulates the case with a program that was loaded from path, and returns the verdict's
 // reason. It returns an error if the result is not the expected one.
-func (c Case) run(ctx context.Context, program *sim.Program, path string) (string, error) {
+func (c Case) run(ctx context.Context, r runner.Runner, program *sim.Program, path string) (string, error) {
 	var found []history.Violation
 	for i := range int64(maxSeeds) {
 		t := c.Test
@@ -89,7 +94,7 @@ func (c Case) run(ctx context.Context, program *sim.Program, path string) (strin
 		if err != nil {
 			return "", err
 		}
-		_, report, err := runner.TrySimulated(ctx, s, program)
+		_, report, err := r.TrySimulated(ctx, s, program)
 		if err != nil {
 			return "", err
 		}

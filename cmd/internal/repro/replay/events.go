@@ -110,7 +110,7 @@ func inRounds(faults []history.PlannedFault, run *history.Run) shrink.Case {
 // longer than planned if they had to wait for the system to recover.
 func Length(run *history.Run) time.Duration {
 	length := time.Duration(run.Test.Time)
-	if start, end := store.MainPhase(run); run.Test.Plan == "" && run.Test.Cluster != history.Simulated {
+	if start, end := store.MainPhase(run); run.Test.Plan == "" && !run.Test.OnWasm() {
 		return max(length, (end - start).Truncate(time.Second))
 	}
 	return length

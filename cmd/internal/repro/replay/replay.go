@@ -17,7 +17,9 @@ import (
 	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/harness/sim"
+	"rift/harness/sim/native"
 	"rift/internal/cli/plural"
+	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
 	"rift/nemesis"
 	"rift/reports/store"
@@ -81,7 +83,7 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 // Simulated repeats a simulated run, and compares the records byte for byte. A difference is an
 // error. The verdict is as for OnNodes.
 func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
-	program, err := runner.LoadProgram(ctx, s.Program)
+	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -90,6 +92,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 	began := time.Now()
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(judge.Run(ctx, run, s.Workload))}
 	s.Test.Name = "replay"
+	s.Env, s.Replayed = run.Simulation.Env, true
 	p := newProgress(r, run)
 	defer p.end()
 	for i := 1; i <= r.Times && ctx.Err() == nil; i++ {
@@ -109,12 +112,39 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 		if err := checkIdentical(run, one, build.Version()); err != nil {
 			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
 		}
+		if changed := native.Changed(run.Simulation.Depends, history.LoadSimulation(made.Dir).Depends); changed != "" && i == 1 {
+			fmt.Fprintf(r.Runner.Err, "rift: note: these have changed since the run: %s\n", changed)
+		}
 		all.Replays = append(all.Replays, one)
 		p.ended(one, fmt.Sprintf("replay %d of %d: byte-identical; %s", i, r.Times, describe(one)))
 	}
 	p.end()
 	fmt.Fprintf(r.Runner.Out, "%s in %.1f s\n", plural.Count(len(all.Replays), "replay"), time.Since(began).Seconds())
 	return r.write(context.WithoutCancel(ctx), run, all)
+}
+
+// AtViolation is the value of --stop-at that stands for the moment just before the first violation.
+const AtViolation = "violation"
+
+// Stop repeats a run of unmodified programs up to a time or [AtViolation], and saves the state of
+// its nodes.
+func (r Replay) Stop(ctx context.Context, run *history.Run, s runspec.Spec, when string) error {
+	if run.Test.Engine != history.Native {
+		return usage.Errorf("--stop-at needs a run of `rift sim` with a system file or with --engine native; for this one, try `%s`",
+			shell.Rift("sim", "--engine", history.Native, "--from", run.Dir))
+	}
+	at, err := time.ParseDuration(when)
+	if when == AtViolation {
+		var found bool
+		if at, _, found = runner.FirstViolation(run, judge.Run(ctx, run, s.Workload)); !found {
+			return usage.Errorf("--stop-at %s: the run has no violation that names an operation; give a time instead, such as 12.5s", when)
+		}
+	} else if err != nil || at <= 0 {
+		return usage.Errorf("invalid --stop-at %q: must be %s, or a time of the run such as 12.5s", when, AtViolation)
+	}
+	r.noteOtherBuild(run)
+	s.Env = run.Simulation.Env
+	return r.Runner.Stop(ctx, s, run, at)
 }
 
 // withFaults returns the spec with the faults of a run, as they were planned or as they ran.

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -33,11 +34,19 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 		return checker.Unknown, usage.Errorf("--from: %s is already a simulated run; repeat it with `rift replay %s`", dir, shell.Quote(dir))
 	}
 	wanted := store.Violations(judge.Run(ctx, run, s.Workload))
-	if s, err = runspec.FromTest(simulable(r, run, o.Rate), o.Program); err != nil {
+	o.System, o.Workload = cmp.Or(run.Test.SystemFile, run.Test.System), run.Test.Workload
+	if err := o.FillForSimulation(); err != nil {
+		return checker.Unknown, err
+	}
+	if o.Engine != history.Native {
+		r.NoteOtherProgram(run, o.Program, "node.wasm")
+	} else if _, s, err = runspec.LoadSame(dir, o.Program); err != nil {
+		return checker.Unknown, err
+	}
+	if s, err = runspec.FromTest(simulable(r, run, o), s.Program); err != nil {
 		return checker.Unknown, usage.Errorf("--from: %s: %w", dir, err)
 	}
-	r.NoteOtherProgram(run, o.Program, "node.wasm")
-	program, err := runner.LoadProgram(ctx, o.Program)
+	program, err := runner.LoadProgram(ctx, o.Engine, o.Program)
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -68,8 +77,8 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 	return checker.Merge(verdicts...), nil
 }
 
-// byTime returns a run whose faults did not wait for events, since the simulation has no file calls
-// or log lines to wait for. Faults that mean nothing without their call are left out.
+// byTime returns a run whose faults did not wait for events, since WebAssembly nodes have no file
+// calls or log lines to wait for. Faults that mean nothing without their call are left out.
 func byTime(run *history.Run) *history.Run {
 	timed := *run
 	timed.Evidence = slices.Clone(run.Evidence)
@@ -84,16 +93,20 @@ func byTime(run *history.Run) *history.Run {
 
 // simulable adapts the test of a run on real nodes to the simulation. It drops the kinds of fault
 // that the simulation lacks, and prints which.
-func simulable(r runner.Runner, run *history.Run, rate float64) history.Test {
-	plan, missing := runspec.SimulablePlan(runspec.RanPlan(byTime(run)))
+func simulable(r runner.Runner, run *history.Run, o runspec.Options) history.Test {
+	ran := runspec.RanPlan(run)
+	if o.Engine != history.Native {
+		ran = runspec.RanPlan(byTime(run))
+	}
+	plan, missing := runspec.SimulablePlan(ran, o.Engine)
 	if len(missing) > 0 {
 		fmt.Fprintf(r.Err, "rift: skipping faults that the simulation does not support: %s\n", strings.Join(missing, ", "))
 	}
 	t := run.Test
-	t.Nemesis, t.Swarm, t.Plan = nil, false, plan
+	t.Nemesis, t.Swarm, t.Plan, t.Engine = nil, false, plan, o.Engine
 	t.Liveness = 0 // the simulation has no liveness phase
 	if t.Rate == 0 {
-		t.Rate = rate
+		t.Rate = o.Rate
 	}
 	return t
 }

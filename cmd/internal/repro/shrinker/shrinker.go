@@ -127,7 +127,7 @@ func (s *Shrinker) starts() (planned, ran shrink.Case, err error) {
 	if err != nil {
 		return planned, ran, err
 	}
-	if byEvents != nil && t.Cluster != history.Simulated {
+	if byEvents != nil && !t.OnWasm() {
 		planned.Faults, planned.Time = byEvents, replay.Length(s.run)
 	}
 	ran = planned
@@ -165,7 +165,7 @@ func evidence(run *history.Run, r checker.Report, v history.Violation) (first sh
 			}
 		}
 	}
-	if run.Test.Cluster != history.Simulated { // a crash may lose a write long after it began
+	if !run.Test.OnWasm() { // a crash may lose a write long after it began
 		first.Witness = max(first.Witness, replay.Diverged(run))
 	}
 	first.Fails = true

@@ -18,7 +18,7 @@ import (
 // InSimulation shrinks a simulated run, down to individual operations, then saves the smallest run
 // and returns its verdict. If the context is cancelled, it uses the smallest run so far.
 func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
-	program, err := runner.LoadProgram(ctx, s.spec.Program)
+	program, err := runner.LoadProgram(ctx, s.spec.Test.Engine, s.spec.Program)
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -32,7 +32,7 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 	}
 	ran.Ops = planned.Ops
 	result, err := s.search(ctx, shrink.Search{Seeds: s.Seeds}, func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
-		run, report, err := runner.TrySimulated(ctx, candidate, program)
+		run, report, err := s.Runner.TrySimulated(ctx, candidate, program)
 		return judge.Outcome{Run: run, Report: report}, err
 	}, planned, ran)
 	if err != nil {

@@ -15,8 +15,12 @@ import (
 )
 
 // LoadProgram reads and compiles the node program for the simulation. If path is empty, it tries
-// node.wasm next to the rift binary, then the embedded copy, then bin/node.wasm.
-func LoadProgram(ctx context.Context, path string) (*sim.Program, error) {
+// node.wasm next to the rift binary, then the embedded copy, then bin/node.wasm. The engine for
+// unmodified programs needs none, and gets nil.
+func LoadProgram(ctx context.Context, engine, path string) (*sim.Program, error) {
+	if engine == history.Native {
+		return nil, nil
+	}
 	wasm, err := ReadProgram(path)
 	if err != nil {
 		return nil, err

@@ -113,6 +113,14 @@ type described interface {
 
 // provide obtains the images that a system's nodes need.
 func (r Runner) provide(ctx context.Context, s harness.System, hosts harness.Hosts) error {
+	if err := r.provideFor(ctx, s, hosts.Kind()); err != nil {
+		return err
+	}
+	return r.copyImages(ctx, s, hosts)
+}
+
+// provideFor obtains them on this machine, for a kind of cluster.
+func (r Runner) provideFor(ctx context.Context, s harness.System, cluster string) error {
 	d, ok := s.(described)
 	if !ok {
 		return nil
@@ -126,10 +134,7 @@ func (r Runner) provide(ctx context.Context, s harness.System, hosts harness.Hos
 	}
 	warn()
 	defer warn() // Provide may add warnings
-	if err := d.Provide(ctx, hosts.Kind(), r.Out); err != nil {
-		return err
-	}
-	return r.copyImages(ctx, s, hosts)
+	return d.Provide(ctx, cluster, r.Out)
 }
 
 // copyImages copies a system's images to hosts that have their own container engine.
@@ -149,6 +154,21 @@ func (r Runner) copyImages(ctx context.Context, s harness.System, hosts harness.
 type prepared struct {
 	runspec.Spec
 	options map[string]string // for printed commands, with placeholders for secrets
+}
+
+// shown returns the test as commands may show it.
+func (s prepared) shown() history.Test {
+	s.Test.Options = s.options
+	return s.Test
+}
+
+// keepInputs saves the system and the program in dir, and notes the command in the test.
+func keepInputs(dir string, s *prepared) error {
+	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {
+		return err
+	}
+	s.Test.Command = runspec.Command(s.shown(), s.Program, filepath.Join(dir, history.PlanTextFile))
+	return runspec.KeepProgram(dir, s.Program, &s.Test)
 }
 
 // execute runs the test under the given tag, and records it in dir.
@@ -191,17 +211,11 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 
 // writeDir saves the test and its plan in dir, and points the "latest" link at it.
 func (r Runner) writeDir(dir string, s *prepared, plan history.Plan) error {
-	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {
+	if err := keepInputs(dir, s); err != nil {
 		return err
 	}
-	shown := s.Test
-	shown.Options = s.options
-	s.Test.Command = runspec.Command(shown, s.Program, filepath.Join(dir, history.PlanTextFile))
 	if len(plan.Faults) > 0 {
-		s.Test.Replay = runspec.RanCommand(shown, s.Program, filepath.Join(dir, history.RanFile))
-	}
-	if err := runspec.KeepProgram(dir, s.Program, &s.Test); err != nil {
-		return err
+		s.Test.Replay = runspec.RanCommand(s.shown(), s.Program, filepath.Join(dir, history.RanFile))
 	}
 	if err := runspec.Write(dir, s.Test, plan); err != nil {
 		return err

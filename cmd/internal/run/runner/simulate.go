@@ -33,7 +33,30 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,
 		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.Faults, "fault"),
 		time.Duration(s.Test.Time), time.Since(began).Seconds())
+	if s.Test.Engine == history.Native && err == nil && !s.Replayed {
+		if err := r.confirm(ctx, s, made.Dir); err != nil {
+			return judge.Outcome{}, err
+		}
+	}
 	return r.judge(context.WithoutCancel(ctx), made.Dir, err != nil)
+}
+
+// confirm repeats a run of unmodified programs that has a violation, before its verdict is printed.
+func (r Runner) confirm(ctx context.Context, s runspec.Spec, dir string) error {
+	run, err := history.Load(dir)
+	if err != nil {
+		return err
+	}
+	report := judge.Run(ctx, run, s.Workload)
+	if report.Verdict != checker.Invalid {
+		return nil
+	}
+	fmt.Fprintln(r.Out, "running the seed again, to check that the violation repeats")
+	difference, err := r.Repeat(ctx, s, run, report)
+	if difference != "" {
+		fmt.Fprintf(r.Err, "rift: the violation is real, but this seed does not repeat exactly: the runs first differ at %s.\n", difference)
+	}
+	return err
 }
 
 // Simulated is a simulated run that has not been checked yet.
@@ -45,8 +68,8 @@ type Simulated struct {
 
 // SimulateOnly runs one simulated test without checking it.
 func (r Runner) SimulateOnly(ctx context.Context, s runspec.Spec, program *sim.Program, early sim.Early) (made Simulated, err error) {
-	if _, ok := s.System.(harness.Simulated); !ok {
-		return made, usage.Errorf("%s cannot be simulated: it has no WebAssembly build", s.System.Name())
+	if err := r.prepareSimulation(ctx, s); err != nil {
+		return made, err
 	}
 	if err := harness.CheckStore(r.Store); err != nil {
 		return made, err
@@ -60,30 +83,42 @@ func (r Runner) SimulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	defer release()
-	s.Test.Command = runspec.Command(s.Test, s.Program, filepath.Join(made.Dir, history.PlanTextFile))
-	if err := runspec.KeepProgram(made.Dir, s.Program, &s.Test); err != nil {
+	shown, _, err := takeSecrets(&s)
+	if err != nil {
 		return made, err
 	}
-	made.Command = s.Test.Command
-	made.Faults, err = simulateIn(ctx, s, sim.Spec{Program: program, Dir: made.Dir, Early: early})
-	return made, err
+	p := prepared{s, shown}
+	if err := keepInputs(made.Dir, &p); err != nil {
+		return made, err
+	}
+	made.Command, made.Faults = p.Test.Command, len(s.Plan().Faults)
+	return made, r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.Dir, Early: early})
+}
+
+// prepareSimulation returns an error if a test cannot be simulated, and obtains its images.
+func (r Runner) prepareSimulation(ctx context.Context, s runspec.Spec) error {
+	if s.Test.Engine == history.Native {
+		return r.provideImages(ctx, s.System)
+	}
+	if _, ok := s.System.(harness.Simulated); !ok {
+		return usage.Errorf("%s cannot be simulated: it has no WebAssembly build", s.System.Name())
+	}
+	return nil
 }
 
 // TrySimulated runs and checks a simulated test in a temporary directory.
-func TrySimulated(ctx context.Context, s runspec.Spec, program *sim.Program) (*history.Run, checker.Report, error) {
-	if _, ok := s.System.(harness.Simulated); !ok {
-		return nil, checker.Report{}, usage.Errorf("%s cannot be simulated: it has no WebAssembly build", s.System.Name())
-	}
-	dir, err := os.MkdirTemp("", "rift-trial-")
-	if err != nil {
-		return nil, checker.Report{}, fmt.Errorf("create a temporary run directory: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	if err := os.Mkdir(filepath.Join(dir, history.NodesDir), 0o755); err != nil {
+func (r Runner) TrySimulated(ctx context.Context, s runspec.Spec, program *sim.Program) (*history.Run, checker.Report, error) {
+	r = r.Quiet()
+	if err := r.prepareSimulation(ctx, s); err != nil {
 		return nil, checker.Report{}, err
 	}
+	dir, err := trialDir()
+	if err != nil {
+		return nil, checker.Report{}, err
+	}
+	defer os.RemoveAll(dir)
 	s.Test.Cluster = history.Simulated
-	if _, err := simulateIn(ctx, s, sim.Spec{Program: program, Dir: dir}); err != nil {
+	if err := r.simulateIn(ctx, s, sim.Spec{Program: program, Dir: dir}); err != nil {
 		return nil, checker.Report{}, err
 	}
 	run, err := history.Load(dir)
@@ -93,15 +128,27 @@ func TrySimulated(ctx context.Context, s runspec.Spec, program *sim.Program) (*h
 	return run, judge.Run(ctx, run, s.Workload), nil
 }
 
-// simulateIn runs a simulated test with the program and directory in world. It returns the number
-// of planned faults.
-func simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (faults int, err error) {
+// trialDir creates a temporary run directory, which the caller must remove.
+func trialDir() (string, error) {
+	dir, err := os.MkdirTemp("", "rift-trial-")
+	if err != nil {
+		return "", fmt.Errorf("create a temporary run directory: %w", err)
+	}
+	return dir, os.Mkdir(filepath.Join(dir, history.NodesDir), 0o755)
+}
+
+// simulateIn runs a simulated test with the program and directory in world.
+func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) error {
+	if s.Test.Engine == history.Native {
+		_, err := r.simulateNative(ctx, s, world.Dir, nil)
+		return err
+	}
 	plan := s.Plan()
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {
-		return len(plan.Faults), err
+		return err
 	}
 	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
-	return len(plan.Faults), sim.Run(ctx, world)
+	return sim.Run(ctx, world)
 }
 
 // EarlyEnd stops a run at its first violation: immediately if a node's log shows a broken

@@ -36,12 +36,7 @@ func keepInputs(dir string, f systemfile.File, secrets secret.Set) (*inputs, err
 	if len(files) == 0 && len(f.Client.Command) == 0 {
 		return nil, nil
 	}
-	in := &inputs{Root: filepath.Dir(f.Path), Files: make(map[string]string)}
-	for _, path := range slices.Concat(files, dirs) {
-		for _, ok := in.below(path); !ok; _, ok = in.below(path) {
-			in.Root = filepath.Dir(in.Root)
-		}
-	}
+	in := &inputs{Root: commonParent(filepath.Dir(f.Path), slices.Concat(files, dirs)), Files: make(map[string]string)}
 	for _, path := range append(dirs, filepath.Dir(f.Path)) {
 		below, _ := in.below(path)
 		if err := os.MkdirAll(filepath.Join(inputsDir(dir), below), 0o755); err != nil {
@@ -54,6 +49,17 @@ func keepInputs(dir string, f systemfile.File, secrets secret.Set) (*inputs, err
 		}
 	}
 	return in, nil
+}
+
+// commonParent returns dir, or its closest parent that has all the paths below it.
+func commonParent(dir string, paths []string) string {
+	in := inputs{Root: dir}
+	for _, path := range paths {
+		for _, ok := in.below(path); !ok; _, ok = in.below(path) {
+			in.Root = filepath.Dir(in.Root)
+		}
+	}
+	return in.Root
 }
 
 func (in *inputs) below(path string) (string, bool) {

@@ -52,6 +52,7 @@ type Options struct {
 	Rate         float64
 	Seed         int64
 	Set          map[string]string
+	Engine       string // history.Native, or else empty
 
 	// DefaultOpTimeout means that OpTimeout was not set explicitly, so a workload may raise it.
 	DefaultOpTimeout bool

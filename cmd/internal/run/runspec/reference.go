@@ -65,7 +65,7 @@ func variationsOf(s harness.System) systemfile.File {
 // or do not fit the workload, the faults or the kind of cluster. Those in given stay.
 func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	s, err := FindSystem(o.System, o.Program)
-	if err != nil || !isReference(s) || cluster == history.Simulated {
+	if err != nil || !isReference(s) || cluster == history.Simulated && o.Engine != history.Native {
 		return o
 	}
 	o.Set = maps.Clone(o.Set)

@@ -34,6 +34,9 @@ func Write(dir string, t history.Test, plan history.Plan) error {
 // Load reads a run directory in order to rerun its test. The nodes will run program, or the
 // system's default program if that is empty.
 func Load(dir, program string) (*history.Run, Spec, error) {
+	if real, err := filepath.EvalSymlinks(dir); err == nil { // "latest" will point to the repetition
+		dir = real
+	}
 	run, err := history.Load(dir)
 	if err != nil {
 		return nil, Spec{}, usage.Wrap(err)
@@ -42,11 +45,7 @@ func Load(dir, program string) (*history.Run, Spec, error) {
 		return nil, Spec{}, usage.Errorf("cannot rerun %s: its %s names no system%s", dir, history.TestFile, FirstProblem(run))
 	}
 	if run.Test.SystemFile != "" {
-		real, err := filepath.EvalSymlinks(dir) // "latest" will soon point to another run
-		if err != nil {
-			return nil, Spec{}, err
-		}
-		run.Test.SystemFile = filepath.Join(real, history.SystemFile)
+		run.Test.SystemFile = filepath.Join(dir, history.SystemFile)
 	}
 	s, err := FromTest(run.Test, program)
 	if err != nil {
@@ -79,7 +78,7 @@ func FromTest(t history.Test, program string) (Spec, error) {
 		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum, Upgrade: t.Upgrade,
 		Liveness: time.Duration(t.Liveness), Disk: t.Disk, DurableAfter: time.Duration(t.DurableAfter), Bugs: t.Bugs,
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),
-		Rate: t.Rate, Seed: t.Seed, Set: t.Options,
+		Rate: t.Rate, Seed: t.Seed, Set: t.Options, Engine: t.Engine,
 	})
 	s.Test.Schedule, s.Test.Promises, s.Test.Model, s.Test.Pace = t.Schedule, t.Promises, t.Model, t.Pace
 	return s, err

@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
+	"rift/harness/sim/native"
 	"rift/harness/system"
 	"rift/internal/cli/usage"
 	"rift/internal/systemfile"
@@ -31,6 +32,9 @@ type Spec struct {
 	Program  string // --bin; empty: the system's default
 	// Recorded, if not nil, holds the faults of an earlier run, which replace the generated ones.
 	Recorded []history.PlannedFault
+	// Env, if not nil, is the environment of an earlier simulated run; see history.Simulation.
+	Env      []string
+	Replayed bool // the run repeats an earlier one
 
 	faults   []nemesis.Choice // candidates for generated faults
 	hostDisk bool             // --disk host
@@ -107,7 +111,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 		Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
 		Swarm: o.Swarm, KeepQuorum: o.KeepQuorum, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
 		Liveness: history.Duration(o.Liveness),
-		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Version: build.Version(),
+		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
 	}
 	if IsSystemFile(o.System) {
 		t.SystemFile = o.System
@@ -154,7 +158,7 @@ func (s *Spec) fitFaults() error {
 	setting := nemesis.Setting{Test: s.Test, Abilities: harness.Abilities(s.System), OwnDisk: s.hostDisk}
 	if s.Test.Swarm && len(s.faults) == 0 {
 		s.faults = slices.DeleteFunc(nemesis.Fitting(setting), func(c nemesis.Choice) bool {
-			return nemesis.Admin(c.Kind.Name) && !s.runsAdmin(c.Kind.Name)
+			return nemesis.Admin(c.Kind.Name) && !s.runsAdmin(c.Kind.Name) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
 		})
 		for _, f := range s.faults {
 			s.Test.Nemesis = append(s.Test.Nemesis, f.Kind.Name)
@@ -179,10 +183,24 @@ func (s *Spec) fitFaults() error {
 			planned = append(planned, history.PlannedFault{Kind: f.Kind.Name, Target: target})
 		}
 	}
+	for _, p := range planned {
+		if err := s.checkEngine(p.Kind); err != nil {
+			return usage.Wrap(err)
+		}
+	}
 	if err := nemesis.Fit(planned, setting); err != nil {
 		return usage.Wrap(err)
 	}
 	return nil
+}
+
+// checkEngine returns an error if the test simulates unmodified programs, and that lacks a kind of
+// fault.
+func (s *Spec) checkEngine(kind string) error {
+	if s.Test.Engine != history.Native {
+		return nil
+	}
+	return native.Check(kind)
 }
 
 // runsAdmin reports whether a swarm runs an admin operation with the test's workload.
@@ -256,8 +274,13 @@ func RunsOn(workload, cluster string) error {
 	if err := harness.RestoresOn(cluster); err != nil && slices.Contains(w.Needs, history.BackupFunction) {
 		return usage.Errorf("workload %s: %w", workload, err)
 	}
-	if cluster == history.Simulated && slices.Contains(w.Needs, history.ScenarioFunction) {
-		return usage.Errorf("workload %s needs gRPC and streams, which the simulation lacks; use `rift run -w %[1]s`", workload)
-	}
 	return nil
+}
+
+// RunsOnEngine is like [RunsOn] for an engine of the simulation.
+func RunsOnEngine(workload, engine string) error {
+	if w, _ := FindWorkload(workload); engine != history.Native && slices.Contains(w.Needs, history.ScenarioFunction) {
+		return usage.Errorf("workload %s needs gRPC and streams, which WebAssembly nodes lack; add --engine native", workload)
+	}
+	return RunsOn(workload, history.Simulated)
 }

@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/harness/sim/native"
 	"rift/internal/cli/usage"
 	"rift/nemesis"
 	"rift/workloads"
@@ -30,10 +32,10 @@ func (o *Options) FillForSimulation() error {
 	if err != nil {
 		return err
 	}
-	if _, able := s.(harness.Simulated); !able && IsSystemFile(o.System) {
-		return usage.Errorf("%s cannot be simulated: the simulation only runs programs built for it, not system files; use `rift run %s`", o.System, o.System)
+	if err := o.ChooseEngine(); err != nil {
+		return err
 	}
-	if err := RunsOn(o.Workload, history.Simulated); err != nil {
+	if err := RunsOnEngine(o.Workload, o.Engine); err != nil {
 		return err
 	}
 	set := make(map[string]string)
@@ -42,8 +44,31 @@ func (o *Options) FillForSimulation() error {
 	}
 	maps.Copy(set, o.Set)
 	o.Set = set
-	if o.Swarm && len(o.Nemesis) == 0 {
+	if o.Swarm && len(o.Nemesis) == 0 && o.Engine != history.Native {
 		o.Nemesis = simulatedKinds(s)
+	}
+	return nil
+}
+
+// Engines lists the values of --engine. With auto, a system runs as WebAssembly if it can.
+var Engines = []string{"auto", history.Wasm, history.Native}
+
+// ChooseEngine replaces a value of --engine by that of history.Test.Engine.
+func (o *Options) ChooseEngine() error {
+	s, err := FindSystem(o.System, o.Program)
+	if err != nil {
+		return err
+	}
+	if err := usage.OneOf("--engine", cmp.Or(o.Engine, Engines[0]), Engines); err != nil {
+		return err
+	}
+	switch _, wasm := s.(harness.Simulated); {
+	case o.Engine == history.Wasm && !wasm:
+		return usage.Errorf("invalid --engine %s: %s has no WebAssembly build; use --engine %s", o.Engine, o.System, history.Native)
+	case o.Engine == history.Native || !wasm:
+		o.Engine = history.Native
+	default:
+		o.Engine = ""
 	}
 	return nil
 }
@@ -77,7 +102,7 @@ func (o Options) Simulable() (simulated Options, missing []string, err error) {
 		missing = append(missing, kind)
 		return true
 	})
-	plan, more := SimulablePlan(o.Plan)
+	plan, more := SimulablePlan(o.Plan, "")
 	o.Plan, missing = plan, append(missing, more...)
 	planned, err := nemesis.Expand(o.Plan, o.Seed, o.Time)
 	if err != nil {
@@ -93,13 +118,19 @@ func (o Options) Simulable() (simulated Options, missing []string, err error) {
 	return o, missing, o.FillForSimulation()
 }
 
-// SimulablePlan returns a plan without the lines that cannot be simulated, and the kinds of fault
-// on those lines.
-func SimulablePlan(text string) (simulable string, missing []string) {
+// SimulablePlan returns a plan without the lines that an engine cannot simulate, and the kinds of
+// fault on those lines.
+func SimulablePlan(text, engine string) (simulable string, missing []string) {
+	lacks := func(f history.PlannedFault) bool {
+		if engine == history.Native {
+			return native.Check(f.Kind) != nil
+		}
+		return f.Target == nemesis.Clients || !slices.Contains(sim.Kinds(), f.Kind)
+	}
 	var lines []string
 	for line := range strings.Lines(text) {
 		faults, err := nemesis.Expand(line, 0, time.Hour)
-		if err == nil && len(faults) > 0 && (faults[0].Target == nemesis.Clients || !slices.Contains(sim.Kinds(), faults[0].Kind)) {
+		if err == nil && len(faults) > 0 && lacks(faults[0]) {
 			if !slices.Contains(missing, faults[0].Kind) {
 				missing = append(missing, faults[0].Kind)
 			}
@@ -126,7 +157,7 @@ func NotSimulated(b harness.Bug) string {
 		return err.Error()
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return slices.Contains(sim.Kinds(), kind) })
-	if RunsOn(b.Workload, history.Simulated) != nil {
+	if RunsOnEngine(b.Workload, "") != nil {
 		kinds = append(kinds, b.Workload)
 	}
 	slices.Sort(kinds)

@@ -209,6 +209,24 @@ func readKept(path, program string) (k kept, err error) {
 	return k, nil
 }
 
+// OriginalFile returns the path of the system file of which a run directory has saved a copy.
+func OriginalFile(saved string) (string, error) {
+	var k kept
+	b, err := os.ReadFile(saved)
+	if err == nil {
+		err = json.Unmarshal(b, &k)
+	}
+	if err != nil {
+		return "", err
+	}
+	for _, home := range homes(filepath.Dir(saved), k.File.Path) {
+		if path := filepath.Join(home, filepath.Base(k.File.Path)); isFile(path) {
+			return path, nil
+		}
+	}
+	return "", fmt.Errorf("its system file %s no longer exists; run this in a directory that has it", k.File.Path)
+}
+
 // wordsOf returns pointers to the strings in f that may name programs.
 func wordsOf(f *systemfile.File) (words []*string) {
 	for i := range f.Roles {

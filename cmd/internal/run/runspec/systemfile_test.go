@@ -3,6 +3,7 @@ package runspec
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,6 +78,10 @@ func TestFaultsAreNotAimedAtAnUnknownLeader(t *testing.T) {
 				t.Errorf("%s may be aimed at %s", f.Kind.Name, target)
 			}
 		}
+	}
+	o.Nemesis, o.Swarm = nil, true
+	if s, err := New(o); err != nil || slices.Contains(s.Test.Nemesis, "leader-kill") {
+		t.Errorf("a swarm has the faults %q: %v", s.Test.Nemesis, err)
 	}
 	o.Nemesis = []string{"kill:leader"}
 	if _, err := New(o); err == nil || !strings.Contains(err.Error(), "cannot tell which node of kv is the leader") {

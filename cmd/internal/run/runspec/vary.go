@@ -100,7 +100,7 @@ func (o Options) Vary(given func(flag string) bool, simulated bool) Options {
 		return value, ok && !given(flag)
 	}
 	// The values below are valid: the system file's reader has checked them.
-	o.Set = VarySet(o.Seed, s, o.Set, simulated)
+	o.Set = VarySet(o.Seed, s, o.Set, simulated && o.Engine != history.Native)
 	if value, ok := picked("nodes", from.Nodes, nil); ok {
 		o = o.Resized(value)
 	}
@@ -114,7 +114,7 @@ func (o Options) Vary(given func(flag string) bool, simulated bool) Options {
 	if clients, err := o.checkNumbers(); err == nil && clients < minVariedClients && from.Clients == nil && !given("concurrency") {
 		o.Concurrency = strconv.Itoa(minVariedClients)
 	}
-	if value, ok := picked("rate", from.Rate, defaultRate); ok && !simulated {
+	if value, ok := picked("rate", from.Rate, defaultRate); ok && !simulated && o.Engine == "" {
 		o.Rate, _ = strconv.ParseFloat(value, 64)
 	}
 	spec, err := New(o)

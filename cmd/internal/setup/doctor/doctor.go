@@ -106,7 +106,7 @@ func (d *Doctor) examineMachine(ctx context.Context, cluster string) error {
 	if err != nil {
 		return err
 	}
-	findings = append(findings, tryUserNamespaces(ctx))
+	findings = append(findings, tryUserNamespaces(ctx), trySimulation(ctx))
 	if cluster != "local" {
 		findings = append(findings, tryDocker(ctx))
 	}

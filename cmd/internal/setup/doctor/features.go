@@ -10,6 +10,7 @@ import (
 	"rift/cmd/internal/run/runner"
 	"rift/harness"
 	"rift/harness/machine"
+	"rift/harness/sim/native"
 	"rift/internal/remote"
 )
 
@@ -60,6 +61,15 @@ func tryUserNamespaces(ctx context.Context) Finding {
 	if _, err := reexec.FindEnclosure(ctx); err != nil {
 		f.Available, f.Saw, f.Why = false, "", err.Error()
 		f.Get = "user.max_user_namespaces above 0 and, with AppArmor, kernel.apparmor_restrict_unprivileged_userns=0; not needed for root"
+	}
+	return f
+}
+
+// trySimulation checks what `rift sim` needs for a system file.
+func trySimulation(ctx context.Context) Finding {
+	f := Finding{Name: "simulation", Saw: "ran a program in virtual time", Available: true, Spare: true}
+	if err := native.Able(ctx); err != nil {
+		f.Available, f.Saw, f.Why = false, "", err.Error() // which says what would help
 	}
 	return f
 }

@@ -1,0 +1,155 @@
+package runspec
+
+import (
+	"cmp"
+	"debug/elf"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/harness"
+	"rift/harness/custom"
+	"rift/harness/history"
+	"rift/harness/sim/native"
+	"rift/internal/systemfile"
+)
+
+// A Guest is a Spec for the harness inside a simulation of unmodified programs. Every byte of it
+// may affect the run. So it has nothing that tells one run of a test from another, and its paths do
+// not depend on where the user's files are.
+type Guest struct {
+	Test    history.Test
+	Plan    history.Plan
+	Program string
+	File    *systemfile.File  // nil for a built-in system
+	Images  map[string]string // see custom.System.Images
+}
+
+// Where a simulation has the user's files.
+const (
+	guestHome     = "/rift/system"
+	guestPrograms = "/rift/programs"
+)
+
+// Guest returns the spec for a simulation, and where that must show files of this machine.
+func (s Spec) Guest() (g Guest, binds []native.Bind, err error) {
+	g = Guest{Test: WithIdentity(s.Test, history.Test{}), Plan: s.Plan()}
+	var p placer
+	c, ok := s.System.(*custom.System)
+	if !ok {
+		if s.Program != "" {
+			g.Program, err = p.program(s.Program, s.Test.System)
+		}
+		return g, p.binds, err
+	}
+	f := c.File()
+	if f.Path, err = filepath.Abs(f.Path); err != nil {
+		return g, nil, err
+	}
+	files, dirs := inputsOf(f)
+	p.showHome(filepath.Dir(f.Path), commonParent(filepath.Dir(f.Path), slices.Concat(files, dirs)), files)
+	for _, path := range programsOf(&f) {
+		name := keptPrefix.ReplaceAllString(filepath.Base(*path), "")
+		if *path == s.Program {
+			name = f.Name
+		}
+		if *path, err = p.program(*path, name); err != nil {
+			return g, nil, err
+		}
+	}
+	f.Path, f.Warnings = p.inHome(f.Path), nil
+	g.File, g.Images = &f, c.Images()
+	return g, p.binds, nil
+}
+
+// WithIdentity returns a test with the fields of another that describe one particular run.
+func WithIdentity(t, of history.Test) history.Test {
+	t.Name, t.SystemFile, t.Program, t.Command, t.Replay = of.Name, of.SystemFile, of.Program, of.Command, of.Replay
+	if t.Started, t.Version = of.Started, of.Version; of.Started == (time.Time{}) {
+		t.Subject = nil
+	}
+	return t
+}
+
+// keptPrefix matches what keptPath puts before a program's name.
+var keptPrefix = regexp.MustCompile(`^[0-9a-f]{12}-`)
+
+// A placer decides where a simulation has files of this machine.
+type placer struct {
+	root  string // is shown at guestHome; may be empty
+	binds []native.Bind
+}
+
+// showHome shows the directory of a system file, and its parent with all inputs.
+func (p *placer) showHome(home, root string, inputs []string) {
+	if p.binds = append(p.binds, native.Bind{From: home, To: home}); root != "/" {
+		p.root, p.binds = root, append(p.binds, native.Bind{From: root, To: guestHome})
+	}
+	for _, path := range inputs { // a copy of them must look the same
+		p.binds = append(p.binds, native.Bind{From: path, To: p.inHome(path)})
+	}
+}
+
+func (p *placer) inHome(path string) string {
+	if rest, ok := strings.CutPrefix(path, p.root+"/"); ok && p.root != "" {
+		return filepath.Join(guestHome, rest)
+	}
+	return path
+}
+
+// program returns the path of a program in the simulation. One that needs no other files gets the
+// given name.
+func (p *placer) program(path, name string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	to := p.inHome(path)
+	if isStatic(path) {
+		to = filepath.Join(guestPrograms, name)
+		if slices.ContainsFunc(p.binds, func(b native.Bind) bool { return b.To == to && b.From != path }) {
+			to = path
+		}
+	}
+	if to == path { // it may be in a temporary directory, with the rest of its package
+		dir := filepath.Dir(path)
+		dir = cmp.Or(strings.TrimSuffix(dir, "/usr/bin"), dir)
+		p.binds = append(p.binds, native.Bind{From: dir, To: dir})
+	}
+	if !isInstalled(path, p.root) {
+		p.binds = append(p.binds, native.Bind{From: path, To: to})
+	} else if to != path {
+		return path, nil
+	}
+	return to, nil
+}
+
+func isStatic(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	f, err := elf.NewFile(file)
+	return err == nil && !slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP })
+}
+
+// Spec returns the parts of a Spec that the harness needs.
+func (g Guest) Spec() (s Spec, err error) {
+	s = Spec{Test: g.Test, Program: g.Program}
+	if s.Workload, err = FindWorkload(g.Test.Workload); err != nil {
+		return s, err
+	}
+	if g.File == nil {
+		s.System, err = FindSystem(g.Test.System, g.Program)
+	} else if s.System, err = custom.New(*g.File); err == nil {
+		s.System.(*custom.System).UseImages(g.Images)
+	}
+	if err != nil {
+		return s, err
+	}
+	return s, harness.Learn(s.System, g.Test)
+}

@@ -1,0 +1,185 @@
+package riftcmd
+
+import (
+	"debug/elf"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rift/harness/built"
+	"rift/harness/history"
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+// These tests simulate unmodified programs.
+
+// tutorialStore copies the store of docs/start/your-store.md with some replacements, and returns
+// its system file.
+func tutorialStore(t *testing.T, replace ...string) (file string) {
+	t.Helper()
+	need.Program(t, "/usr/bin/python3")
+	need.Machine(t, native.Able(t.Context()))
+	dir := t.TempDir()
+	for _, name := range []string{"kv.py", "kv.yaml"} {
+		file = filepath.Join(dir, name)
+		text := strings.NewReplacer(replace...).Replace(read(t, filepath.Join(repository, "docs/examples/store", name)))
+		if err := os.WriteFile(file, []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return file
+}
+
+// simulatePlan simulates a plan, checks the exit code, and returns the run's directory.
+func simulatePlan(t *testing.T, want int, plan string, args ...string) (dir string) {
+	t.Helper()
+	store := t.TempDir()
+	path := filepath.Join(store, "plan")
+	if err := os.WriteFile(path, []byte(plan), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, want, "", slices.Concat([]string{"sim", "--seed", "1", "--plan", path, "--store", store}, args)...)
+	dir, err := filepath.EvalSymlinks(filepath.Join(store, "latest"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// expect runs rift, and checks its exit code and a part of its output.
+func expect(t *testing.T, want int, mention string, args ...string) {
+	t.Helper()
+	if code, out, errOut := process(t, args...); code != want || !strings.Contains(out+errOut, mention) {
+		t.Fatalf("rift %s: exit %d, want %d and %q\n%s\n%s", strings.Join(args, " "), code, want, mention, out, errOut)
+	}
+}
+
+const powerCut = "at 1s power one loss=all for 200ms\n"
+
+// briefly returns the arguments of a short test that notices every lost write.
+func briefly(file string) []string { return []string{file, "--workload", "durability", "--time", "2s"} }
+
+func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
+	t.Parallel()
+	dir := simulatePlan(t, exitInvalid, powerCut, briefly(tutorialStore(t))...)
+	for _, want := range []string{"a second run of the seed made the same system calls", `<section id="messages">`, "HTTP/1.1 404"} {
+		if !strings.Contains(read(t, filepath.Join(dir, history.ReportFile)), want) {
+			t.Errorf("the report lacks %q", want)
+		}
+	}
+	moved := filepath.Join(t.TempDir(), "moved")
+	if err := os.Rename(dir, moved); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitInvalid, "byte-identical", "replay", moved, "--store", t.TempDir())
+	expect(t, exitUsage, "the run ended after", "replay", moved, "--stop-at", "1h")
+	expect(t, exitValid, "gdb ", "replay", moved, "--stop-at", "900ms")
+	state := filepath.Join(moved, "stopped-0.900000s", "n1")
+	if log, threads := read(t, filepath.Join(state, "data/log")), read(t, filepath.Join(state, "threads.txt")); log == "" || !strings.Contains(threads, "recvfrom(") {
+		t.Errorf("the store's log is %q, and its threads are\n%s", log, threads)
+	}
+	cores, _ := filepath.Glob(filepath.Join(state, "*core*"))
+	if len(cores) != 1 {
+		t.Fatalf("core files: %q", cores)
+	}
+	core, err := elf.Open(cores[0])
+	if err != nil || core.Type != elf.ET_CORE || core.Close() != nil {
+		t.Errorf("the core file: %v", err)
+	}
+}
+
+func TestASimulatedFailureBecomesATest(t *testing.T) {
+	t.Parallel()
+	file, cases := tutorialStore(t), t.TempDir()
+	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)
+	expect(t, exitValid, "regress", "adopt", dir, "--as", "lost", "--into", cases)
+	expect(t, exitFailed, "expected no violation", "adopt", dir, "--as", "lost", "--into", cases, "--mended", "--force")
+	program := filepath.Join(filepath.Dir(file), "kv.py")
+	if err := os.WriteFile(program, []byte(strings.Replace(read(t, program), "log.flush()", synced, 1)), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitValid, "regress", "adopt", dir, "--as", "lost", "--into", cases, "--mended", "--force")
+	expect(t, exitValid, "", "regress", filepath.Join(cases, "lost.json"))
+}
+
+const synced = `log.flush(); __import__("os").fsync(log.fileno())`
+
+func TestSimulatedPowerFailuresLoseOnlyWhatIsNotSynced(t *testing.T) {
+	mapped := func(sync string) []string {
+		return []string{
+			"log.seek(0)\n", "import mmap, os\nlog.truncate(1 << 16)\nos.fsync(log.fileno())\nlog = mmap.mmap(log.fileno(), 0)\n",
+			"log.read()", "log.read().decode()", "log.truncate(complete)", "log.seek(complete)",
+			`{value}\n")`, `{value}\n".encode())`, "log.flush()", sync,
+		}
+	}
+	for name, c := range map[string]struct {
+		changes []string
+		want    int
+	}{
+		"fsync":            {[]string{"log.flush()", synced}, exitValid},
+		"mapped":           {mapped("pass"), exitInvalid},
+		"mapped and msync": {mapped("log.flush()"), exitValid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simulatePlan(t, c.want, powerCut, briefly(tutorialStore(t, c.changes...))...)
+		})
+	}
+}
+
+func TestAReplayThatDiffersNamesTheCall(t *testing.T) {
+	t.Parallel()
+	const printRDRAND = `import ctypes, mmap
+page = mmap.mmap(-1, 4096, prot=7)
+page.write(bytes.fromhex("480fc7f0c3"))
+print("%016x" % ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char.from_buffer(page)))(), flush=True)
+`
+	dir := simulatePlan(t, exitValid, "", tutorialStore(t, "import sys\n", "import sys\n"+printRDRAND), "--time", "2s")
+	store := filepath.Dir(filepath.Dir(dir)) // the replay becomes its latest run
+	expect(t, exitFailed, "write(1) = 17 by python3", "replay", filepath.Join(store, "latest"), "--store", store)
+}
+
+func TestASearchHasNoVerdictOnWhatItCannotSimulate(t *testing.T) {
+	t.Parallel()
+	file := tutorialStore(t, "import sys\n", "import ctypes, sys\nctypes.CDLL(None).msgget(0, 0)\n")
+	expect(t, exitFailed, "on n1 uses the system call msgget", "sim", file, "--seeds", "1..1000", "--store", t.TempDir())
+}
+
+// TestEveryFaultTakesEffectOnUnmodifiedPrograms also shows that the reference node survives them,
+// and that all of them repeat.
+func TestEveryFaultTakesEffectOnUnmodifiedPrograms(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	need.Full(t)
+	for _, faults := range [][]string{
+		{"kill one", "restart one", "pause one", "freeze one", "hold-thread leader", "clock one skew=bump offset=1m", "power one loss=all"},
+		{
+			"partition isolate-one", "delay all delay=20ms", "loss all share=0.2", "duplicate all share=0.2", "reorder all share=0.2 hold=10ms",
+			"corrupt all share=0.2 checksum=stale", "bandwidth all mbit=0.5", "hold-traffic one", "close-connections one",
+		},
+		{"disk-slow leader delay=20ms", "after sync:* power one loss=torn-sectors", "transfer any", "leader-kill leader every=2s down=300ms"},
+	} {
+		t.Run(strings.Fields(faults[0])[0], func(t *testing.T) {
+			t.Parallel()
+			var plan strings.Builder
+			for i, f := range faults {
+				fmt.Fprintf(&plan, "at %ds %s for 1s\n", 1+2*i, f)
+			}
+			dir := simulatePlan(t, exitValid, plan.String(), "--engine", "native", "--bin", built.Program(t, "node"), "--nodes", "3",
+				"--rate", "40", "--time", fmt.Sprint(2*len(faults)+2, "s"))
+			proven := 0
+			for _, e := range history.LoadRecords(dir).Evidence {
+				if e.Step == history.StepInject && e.Proven {
+					proven++
+				}
+			}
+			if proven != len(faults) {
+				t.Errorf("%d of %d faults took effect:\n%s", proven, len(faults), read(t, filepath.Join(dir, history.EvidenceFile)))
+			}
+			expect(t, exitUnknown, "byte-identical", "replay", dir, "--store", t.TempDir())
+		})
+	}
+}
