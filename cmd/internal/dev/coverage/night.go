@@ -87,9 +87,6 @@ func features(r soak.Run) []string {
 			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Workload) {
 				all = append(all, r.Workload+" "+set)
 			}
-			if r.Workload == "backup" && o.Name == "auth" && strings.Contains(flagOf(r, "set"), "restore=via-etcd") {
-				all = append(all, "converted with "+set) // users and roles have converters of their own
-			}
 		}
 	}
 	return all
