@@ -61,7 +61,7 @@ func (s Seeds) Left(p part.Part, results map[int64]Result) iter.Seq[int64] {
 // Workers configures the worker processes.
 type Workers struct {
 	// Unmodified means that the seeds run unmodified programs. One that cannot be simulated says
-	// nothing about them, so it is unknown. If it is a worker's first, the search ends with its error.
+	// nothing about them, so it is unknown. If it is a worker's first, the search fails.
 	Unmodified bool
 
 	Args []string      // command line of a simulated run, without its seed
