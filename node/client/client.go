@@ -51,6 +51,7 @@ type Client struct {
 	tokens  *tokenStore
 
 	mu       sync.Mutex
+	closed   bool
 	conns    map[string]*grpc.ClientConn // by address
 	batchers map[string]*batcher         // by address
 	known    []string                    // addresses of nodes, in the order in which to try them
@@ -101,7 +102,7 @@ func newCredentials(f *certs.Files) (credentials.TransportCredentials, error) {
 	}), nil
 }
 
-// Close closes all connections. Running operations fail.
+// Close closes all connections. Running and later operations fail.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,7 +110,7 @@ func (c *Client) Close() error {
 	for _, conn := range c.conns {
 		errs = append(errs, conn.Close())
 	}
-	c.conns = map[string]*grpc.ClientConn{}
+	c.closed, c.conns = true, nil
 	return errors.Join(errs...)
 }
 
@@ -138,6 +139,9 @@ func (c *Client) anyConn(try int) (*grpc.ClientConn, error) {
 
 // connect returns the connection to a node, and makes it if there is none. The caller holds c.mu.
 func (c *Client) connect(address string) (*grpc.ClientConn, error) {
+	if c.closed {
+		return nil, &Error{Code: "closed", Message: "the client is closed", Definite: true}
+	}
 	if conn := c.conns[address]; conn != nil {
 		return conn, nil
 	}

@@ -153,6 +153,23 @@ func TestOnlySafeRequestsAreRepeated(t *testing.T) {
 	}
 }
 
+func TestAClosedClientDoesNotReconnect(t *testing.T) {
+	c := newCluster(t, 1)
+	k := c.client(c.addresses...)
+	begun, ended := make(chan struct{}), make(chan error)
+	go func() {
+		ended <- k.Watch(t.Context(), &rpc.WatchRequest{Key: "k"}, func() { close(begun) }, func(*rpc.Event) error { return nil })
+	}()
+	<-begun
+	k.Close()
+	if code, definite := codeOf(second(k.Put(t.Context(), "k", nil))); code != "closed" || !definite {
+		t.Fatalf("a put after Close: %s (definite: %t)", code, definite)
+	}
+	if code, _ := codeOf(<-ended); code != "closed" {
+		t.Errorf("the running watch ended with %s", code)
+	}
+}
+
 func TestUnreachableNode(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

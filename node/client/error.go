@@ -11,8 +11,8 @@ import (
 
 // An Error describes a failed operation.
 type Error struct {
-	// Code is one of those in docs/node/errors.md, such as compare_failed, or "unreachable" if no
-	// node answered.
+	// Code is one of those in docs/node/errors.md, such as compare_failed; "unreachable" if no
+	// node responded; or "closed" after [Client.Close].
 	Code    string
 	Message string
 	// Definite is true if the operation certainly did not happen, and never will. Otherwise it may
@@ -31,6 +31,9 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // errorOf converts an error from gRPC. sent reports whether the request may have reached a node.
 func errorOf(err error, sent bool) *Error {
+	if e, ok := err.(*Error); ok {
+		return e
+	}
 	s := status.Convert(err)
 	e := &Error{Code: "unreachable", Message: s.Message(), Definite: !sent, cause: err}
 	if failure := rpc.FailureOf(err); failure != nil {

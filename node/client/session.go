@@ -3,14 +3,15 @@ package client
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"rift/node/rpc"
 )
 
 // A Session applies each write exactly once. Its methods retry until they get a response or ctx
-// ends, and the cluster recognizes the retries. The outcome of a write is unknown only if ctx has
-// ended. A session handles one write at a time; for concurrent writes, open several.
+// ends, and the cluster recognizes the retries. The outcome of a write stays unknown if ctx or the
+// session ends first. A session handles one write at a time; for concurrent writes, open several.
 type Session struct {
 	client   *Client
 	id       string
@@ -60,6 +61,9 @@ func (s *Session) Close(ctx context.Context) error {
 	return s.client.do(ctx, repeatable, s.client.call(rpc.Sessions_End_FullMethodName, &rpc.EndSessionRequest{Session: s.id}, new(rpc.Session)))
 }
 
+// outcomes lists the errors that are the result of a write, and so the same for all its attempts.
+var outcomes = []string{"compare_failed", "operation_refused", "too_large", "lease_not_found"}
+
 // write sends a write until its outcome is known or ctx ends.
 func (s *Session) write(ctx context.Context, method string, answer any, request func(*rpc.Once) any) error {
 	ctx, cancel := s.client.withTimeout(ctx)
@@ -72,10 +76,20 @@ func (s *Session) write(ctx context.Context, method string, answer any, request 
 	}
 	s.sequence++
 	r := request(&rpc.Once{Session: s.id, Sequence: s.sequence})
+	send, uncertain := s.client.call(method, r, answer), false
 	for pause := minPause; ; {
-		err := s.client.do(ctx, repeatable, s.client.call(method, r, answer))
-		if e := new(Error); !errors.As(err, &e) || e.Definite || !backOff(ctx, &pause) {
-			return err
+		err := s.client.do(ctx, repeatable, func(ctx context.Context, try int) (string, *Error) {
+			address, failed := send(ctx, try)
+			uncertain = uncertain || failed != nil && !failed.Definite
+			return address, failed
+		})
+		e, ok := errors.AsType[*Error](err)
+		if ok && !e.Definite && backOff(ctx, &pause) {
+			continue
 		}
+		if ok && uncertain && !slices.Contains(outcomes, e.Code) {
+			e.Definite = false // the last attempt did not happen, but an earlier one may have
+		}
+		return err
 	}
 }

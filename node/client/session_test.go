@@ -1,11 +1,19 @@
 package client_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"rift/node"
 	"rift/node/certs"
@@ -135,5 +143,61 @@ func TestTLS(t *testing.T) {
 	}
 	if _, err := client.New(client.Options{Endpoints: c.addresses, TLS: &certs.Files{CA: "none.pem"}}); err == nil || !strings.Contains(err.Error(), "none.pem") {
 		t.Error(err)
+	}
+}
+
+// A refuser is a server that loses the response to the first put, and refuses the later ones.
+type refuser struct {
+	rpc.UnimplementedKVServer
+	rpc.UnimplementedSessionsServer
+	code string
+	puts atomic.Int32
+}
+
+func (*refuser) Open(context.Context, *rpc.OpenSessionRequest) (*rpc.Session, error) {
+	return &rpc.Session{Session: "1"}, nil
+}
+
+func (r *refuser) Put(context.Context, *rpc.PutRequest) (*rpc.PutResponse, error) {
+	if r.puts.Add(1) == 1 {
+		return nil, status.Error(codes.Unavailable, "the connection is lost")
+	}
+	refusal, err := status.New(codes.FailedPrecondition, r.code).WithDetails(&rpc.Failure{Code: r.code, Definite: true})
+	return nil, errors.Join(err, refusal.Err())
+}
+
+func TestARefusedRetrySaysNothingAboutTheFirstAttempt(t *testing.T) {
+	for code, want := range map[string]bool{"no_leader": false, "session_expired": false, "lease_not_found": true} {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		server, r := grpc.NewServer(), &refuser{code: code}
+		rpc.RegisterKVServer(server, r)
+		rpc.RegisterSessionsServer(server, r)
+		go server.Serve(l) // ends with Stop
+		t.Cleanup(server.Stop)
+		ctx, cancel := context.WithCancel(t.Context())
+		// A node without a leader is retried until the context ends, here after the third put.
+		endRetries := func(ctx context.Context, method string, in, out any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption) error {
+			err := invoke(ctx, method, in, out, conn, o...)
+			if r.puts.Load() == 3 {
+				cancel()
+			}
+			return err
+		}
+		k, err := client.New(client.Options{Endpoints: []string{l.Addr().String()}, Dial: []grpc.DialOption{grpc.WithUnaryInterceptor(endRetries)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := k.OpenSession(ctx, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, definite := codeOf(second(s.Put(ctx, "k", nil))); got != code || definite != want {
+			t.Errorf("got %s (definite: %t), want %s (%t)", got, definite, code, want)
+		}
+		cancel()
+		k.Close()
 	}
 }
