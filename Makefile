@@ -145,10 +145,10 @@ chaos: ## test the reference node for CHAOS_TIME (30s) under kills, partitions, 
 soak: build ## run random tests for SOAK_TIME (8h), or resume a soak that was killed: docs/guides/soak.md
 	$(RIFT) soak --resume --name soak-$$(date -d '12 hours ago' +%F 2>/dev/null || date -v-12H +%F) --time $(SOAK_TIME)
 
-coverage: build ## measure the share of the node's statements that a night's soak reaches: docs/node/testing.md
-	CGO_ENABLED=0 $(GO) build -trimpath -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/node \
-	  -o $(BIN)/coverage/node ./cmd/internal/dev/coverage/node
-	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/coverage -rift $(RIFT) -dir $(BIN)/coverage $(COVERAGE_FLAGS)
+coverage: ## measure the share of the node's statements that a night's soak reaches: docs/node/testing.md
+	CGO_ENABLED=0 $(GO) build -trimpath -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/rift \
+	  -o $(BIN)/coverage/ ./cmd/internal/dev/coverage/rift
+	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/coverage -dir $(BIN)/coverage $(COVERAGE_FLAGS)
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
 	$(RIFT) bugs --seeds $(BUG_SEEDS) --time $(BUG_TIME)

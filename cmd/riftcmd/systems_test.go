@@ -98,6 +98,31 @@ func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {
 	}
 }
 
+func TestAPlantedBugIsFoundThroughTheGoClient(t *testing.T) {
+	needCluster(t)
+	code, out, errOut := process(t, "run", "node-go", "--bug", "watch-gap", "--nemesis", "none", "--nodes", "1",
+		"--time", "2s", "--op-timeout", "3s", "--concurrency", "10", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
+	if code != exitInvalid || !strings.Contains(out, "✗ revisions: ") {
+		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
+	}
+}
+
+func TestTheGoClientKeepsItsGuaranteesThroughAKill(t *testing.T) {
+	needCluster(t)
+	need.Full(t)
+	plan := filepath.Join(t.TempDir(), "kill.plan")
+	if err := os.WriteFile(plan, []byte("at 1s kill leader for 1s\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, workload := range []string{"register", "lock", "watch"} {
+		code, out, errOut := process(t, "run", "node-go", "-w", workload, "--plan", plan, "--set", "sessions=yes", "--set", "auth=yes", "--nodes", "3",
+			"--time", "5s", "--op-timeout", "3s", "--rate", "100", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
+		if code != exitValid {
+			t.Errorf("%s: exit %d\n%s\n%s", workload, code, out, errOut)
+		}
+	}
+}
+
 // The verdict may be unknown, since a busy machine gets through few scenarios in the main phase.
 // But each has to succeed at the end.
 func TestScenariosHoldOnEveryDeployment(t *testing.T) {

@@ -123,7 +123,7 @@ func (s Reference) command(t history.Test) (l harness.Launch, err error) {
 		l.Program, l.Args, err = s.program()
 	case s.Bin != "":
 		err = errors.New("--bin is not supported on Kubernetes, where the reference node runs from Rift's own image")
-	case t.System == "node" || t.System == "node-etcd": // the others need stable addresses
+	case slices.Contains([]string{"node", "node-etcd", "node-go"}, t.System): // the others need stable addresses
 		l.Args, l.Pods = []string{NodeWord}, &harness.Pods{Port: referenceHTTP}
 	}
 	return l, err

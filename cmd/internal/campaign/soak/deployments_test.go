@@ -10,15 +10,15 @@ import (
 
 func TestOtherDeploymentsTakeTurnsUnlessASystemIsNamed(t *testing.T) {
 	for given, want := range map[string][]string{
-		"seed":   {"node", "node-gateway", "node", "sharded", "node-etcd"},
-		"system": {"node", "node", "node", "node", "node"},
+		"seed":   {"node", "node-gateway", "node", "sharded", "node-etcd", "node-go"},
+		"system": {"node", "node", "node", "node", "node", "node"},
 	} {
 		s := Series{
 			Options:   runspec.Options{Name: "all", System: "node", Nodes: 5, Concurrency: "2n", Time: time.Second, OpTimeout: time.Second},
 			Workloads: []string{"register", "bank"}, Cluster: "local", Generation: Generation,
 			Given: func(flag string) bool { return flag == given },
 		}
-		for i, n := range []int{4, 5, 6, 10, 15} {
+		for i, n := range []int{4, 5, 6, 10, 15, 20} {
 			run, err := s.Run(n)
 			if err != nil {
 				t.Fatal(err)

@@ -84,7 +84,7 @@ var exclusions = []struct {
 }{
 	{"all of node/...", regexp.MustCompile(`^$`)},
 	{"without generated code and test support", regexp.MustCompile(`\.pb\.go$|^node/internal/nodetest/|^node/certs/authority\.go$`)},
-	{"also without planted bugs and Go clients", regexp.MustCompile(`/(bugs(_\w+)?|defects)\.go$|^node/(client|lock)/`)},
+	{"also without planted bugs", regexp.MustCompile(`/(bugs(_\w+)?|defects)\.go$`)},
 }
 
 // report prints the counts of each package, and the totals.

@@ -18,7 +18,7 @@ rift/cmd/node/main.go:1.1,2.2 9 1
 	}
 	var printed strings.Builder
 	report(&printed, files)
-	for _, want := range []string{"node/wal 66.6 % 2 of 3", "node/... 25.0 % 2 of 8", "support 50.0 % 2 of 4", "clients 66.6 % 2 of 3"} {
+	for _, want := range []string{"node/wal 66.6 % 2 of 3", "node/... 25.0 % 2 of 8", "support 50.0 % 2 of 4", "bugs 66.6 % 2 of 3"} {
 		if !strings.Contains(strings.Join(strings.Fields(printed.String()), " "), want) {
 			t.Errorf("%q is missing in:\n%s", want, &printed)
 		}

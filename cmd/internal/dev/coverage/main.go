@@ -3,7 +3,7 @@
 //
 // It generates the runs of a night, and performs only enough of them, shortened, to try each
 // feature once. So the result is a lower bound. Every package in node/... counts, also those that
-// the node's program does not link.
+// Rift does not link.
 package main
 
 import (
@@ -25,8 +25,7 @@ import (
 )
 
 var (
-	rift   = flag.String("rift", "bin/rift", "the rift program")
-	dir    = flag.String("dir", "bin/coverage", "the directory of the instrumented node; it gets the counters, the runs and the profile")
+	dir    = flag.String("dir", "bin/coverage", "the directory of the instrumented rift; it gets the counters, the runs and the profile")
 	seed   = flag.Int64("seed", 1, "the seed of the night")
 	length = flag.Duration("run-time", 10*time.Second, "the length of each run")
 	jobs   = flag.Int("jobs", 2, "how many runs to perform at once")
@@ -48,7 +47,7 @@ func measure(ctx context.Context) error {
 		return err
 	}
 	counters, store, profile := filepath.Join(base, "counters"), filepath.Join(base, "store"), filepath.Join(base, "profile.txt")
-	runs, err := night(*seed, *length, filepath.Join(base, "node"), store)
+	runs, err := night(*seed, *length, store)
 	if err != nil {
 		return err
 	}
@@ -87,7 +86,7 @@ func measure(ctx context.Context) error {
 // perform performs a run, and prints its verdict. It returns an error unless that is valid or
 // unknown.
 func perform(ctx context.Context, r soak.Run, counters string) error {
-	cmd := exec.CommandContext(ctx, *rift, r.Args...)
+	cmd := exec.CommandContext(ctx, filepath.Join(*dir, "rift"), r.Args...)
 	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it cleans up
 	began := time.Now()

@@ -19,15 +19,15 @@ import (
 const nightRuns = 600
 
 // night returns the runs of a night's soak with default settings, except for their length.
-func night(seed int64, length time.Duration, node, store string) ([]soak.Run, error) {
+func night(seed int64, length time.Duration, store string) ([]soak.Run, error) {
 	var flags command.TestFlags
 	flags.Add(&cobra.Command{})
-	flags.Seed, flags.Time, flags.Program = seed, length, node
+	flags.Seed, flags.Time = seed, length
 	given := func(flag string) bool { return flag == "run-time" }
 	if err := flags.FillForSystem(given); err != nil {
 		return nil, err
 	}
-	system, err := runspec.FindSystem(flags.System, node)
+	system, err := runspec.FindSystem(flags.System, "")
 	if err != nil {
 		return nil, err
 	}
@@ -66,6 +66,7 @@ var broad = map[string][]string{
 	"node-gateway": {"scenarios", "watch"},
 	"sharded":      {"scenarios", "set-full", "key-revisions", "revisions", "watch", "ttl", "lock"},
 	"node-etcd":    {"changes", "leases", "revisions"},
+	"node-go":      {"register", "watch", "lock", "ttl", "revisions", "values"},
 }
 
 // features returns what a run tries: each kind of fault, each function of the clients, and each
@@ -86,6 +87,9 @@ func features(r soak.Run) []string {
 			}
 			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Workload) {
 				all = append(all, r.Workload+" "+set)
+			}
+			if systemOf(r) == "node-go" && (o.Name == "auth" || o.Name == "sessions") { // these change the client
+				all = append(all, "node-go "+set)
 			}
 		}
 	}

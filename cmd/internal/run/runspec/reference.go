@@ -4,14 +4,18 @@ import (
 	"maps"
 	"slices"
 
+	"rift/cmd/internal/run/goclient"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/system"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 )
 
 // ReferenceSystems lists the deployments of the reference node, the plain one first.
-var ReferenceSystems = []string{"node", "node-gateway", "sharded", "node-etcd"}
+var ReferenceSystems = []string{"node", "node-gateway", "sharded", "node-etcd", "node-go"}
+
+func init() { system.All = append(system.All, goclient.New) }
 
 // referenceVary is what a system file would state for the reference node. The options that weaken
 // its reads are left out. An option that lists its default too is picked less often.

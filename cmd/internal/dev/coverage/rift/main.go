@@ -1,6 +1,7 @@
-// Command node is the reference node for `make coverage`, which builds it with -cover. Go writes
-// the counters only when a process exits, and most nodes are killed, so this one also saves them
-// regularly. A killed process loses only what it first reached since then.
+// Command rift is Rift for `make coverage`, which builds it with -cover. It contains the reference
+// node and its Go client. Go writes the counters only when a process exits, and most nodes are
+// killed, so this one also saves them regularly. A killed process loses only what it first reached
+// since then.
 package main
 
 import (
@@ -12,26 +13,29 @@ import (
 	"strings"
 	"time"
 
-	"rift/cmd/nodecmd"
+	"rift/cmd/riftcmd"
 )
 
 const saveInterval = 500 * time.Millisecond
 
 func main() {
+	if dir := os.Getenv("GOCOVERDIR"); dir != "" { // helper processes have none
+		go keepSaving(dir)
+	}
+	riftcmd.Main()
+}
+
+func keepSaving(dir string) {
 	// The runtime has written this file, whose name ends in the program's hash.
-	dir := os.Getenv("GOCOVERDIR")
 	meta, _ := filepath.Glob(filepath.Join(dir, "covmeta.*"))
-	if dir == "" || len(meta) != 1 {
-		fmt.Fprintln(os.Stderr, "node: GOCOVERDIR must name a directory for this build's counters alone; use `make coverage`")
+	if len(meta) != 1 {
+		fmt.Fprintln(os.Stderr, "rift: GOCOVERDIR must name a directory for this build's counters alone; use `make coverage`")
 		os.Exit(1)
 	}
 	name := fmt.Sprintf("%s.%d.%d", strings.Replace(filepath.Base(meta[0]), "covmeta", "covcounters", 1), os.Getpid(), time.Now().UnixNano())
-	go func() {
-		for range time.Tick(saveInterval) {
-			_ = save(dir, name) // under a fault, it may fail; the next one makes up for it
-		}
-	}()
-	nodecmd.Main(os.Args[1:])
+	for range time.Tick(saveInterval) {
+		_ = save(dir, name) // under a fault, it may fail; the next one makes up for it
+	}
 }
 
 // save replaces a file with the current counters, atomically.
