@@ -24,6 +24,8 @@ func (r *run) compareRestarted(ctx context.Context) (diverged bool) {
 	if !ok || r.Test.Nodes == 1 || len(r.Test.Groups) > 0 {
 		return false
 	}
+	hash := hasher.StateHash
+	weaker, _ := r.cluster.system.(Digester)
 	compared := make(map[string]int) // by node: after which of its starts
 	for sched.Sleep(ctx, watchInterval) {
 		due := r.cluster.recoveredSince(compared)
@@ -38,11 +40,15 @@ func (r *run) compareRestarted(ctx context.Context) (diverged bool) {
 			return false // the system has no revisions
 		}
 		lowest := slices.MinFunc(views, func(a, b history.View) int { return cmp.Compare(a.Revision, b.Revision) })
-		hashed, err := r.hashesAt(ctx, hasher, views, lowest.Revision)
+		hashed, err := r.hashesAt(ctx, hash, views, lowest.Revision)
+		if err != nil && weaker != nil {
+			hash, weaker = weaker.Digest, nil
+			continue
+		}
 		if err != nil {
 			return false
 		}
-		if differ(hashed) && r.confirm(ctx, hasher, hashed) {
+		if differ(hashed) && r.confirm(ctx, hash, hashed) {
 			return true
 		}
 		for _, v := range hashed {
@@ -68,16 +74,19 @@ func (c *Cluster) recoveredSince(known map[string]int) map[string]int {
 	return recovered
 }
 
+// A hashFunc returns the hash of a node's data at a revision.
+type hashFunc func(ctx context.Context, n Node, revision uint64) (string, error)
+
 // hashesAt returns views of the nodes' data at a revision that all have reached. It leaves out
 // nodes that fail to respond. Its only error is that the system cannot compute such hashes.
-func (r *run) hashesAt(ctx context.Context, hasher Hasher, views []history.View, revision uint64) ([]history.View, error) {
+func (r *run) hashesAt(ctx context.Context, hashOf hashFunc, views []history.View, revision uint64) ([]history.View, error) {
 	ctx, cancel := sched.WithTimeout(ctx, time.Second)
 	defer cancel()
 	hashed := slices.Clone(views)
 	err := sched.Each(ctx, len(hashed), func(i int) error {
 		v := &hashed[i]
 		n, _ := r.cluster.Node(v.Node)
-		hash, err := hasher.StateHash(ctx, n, revision)
+		hash, err := hashOf(ctx, n, revision)
 		if v.Time, v.Revision, v.Applied, v.StateHash = r.record.Now(), revision, 0, ""; err == nil {
 			v.StateHash = hash
 		}
@@ -96,11 +105,11 @@ func differ(views []history.View) bool {
 
 // confirm asks the nodes again, and records their views if those that repeat their hashes still
 // differ. The first hashes were taken under load and faults.
-func (r *run) confirm(ctx context.Context, hasher Hasher, first []history.View) bool {
+func (r *run) confirm(ctx context.Context, hash hashFunc, first []history.View) bool {
 	if !sched.Sleep(ctx, confirmTime) {
 		return false
 	}
-	again, err := r.hashesAt(ctx, hasher, first, first[0].Revision)
+	again, err := r.hashesAt(ctx, hash, first, first[0].Revision)
 	steady := slices.DeleteFunc(slices.Clone(first), func(v history.View) bool {
 		return !slices.ContainsFunc(again, func(w history.View) bool { return w.Node == v.Node && w.StateHash == v.StateHash })
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,6 +29,17 @@ func (s hashingSystem) StateHash(_ context.Context, n Node, revision uint64) (st
 	return fmt.Sprint(revision), nil
 }
 
+// digestingSystem has the same hashes, but only as digests.
+type digestingSystem struct{ hashingSystem }
+
+func (digestingSystem) StateHash(context.Context, Node, uint64) (string, error) {
+	return "", errors.ErrUnsupported
+}
+
+func (s digestingSystem) Digest(ctx context.Context, n Node, revision uint64) (string, error) {
+	return s.hashingSystem.StateHash(ctx, n, revision)
+}
+
 func TestARestartedNodeIsComparedWithItsPeers(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -38,6 +50,9 @@ func TestARestartedNodeIsComparedWithItsPeers(t *testing.T) {
 		{"the same", []string{"7"}, nil, false},
 		{"different", []string{"x"}, nil, true},
 		{"different only once", []string{"x", "7"}, nil, false},
+		{"the same digests", []string{"7"}, nil, false},
+		{"different digests", []string{"x"}, nil, true},
+		{"no digests", []string{"x"}, errors.ErrUnsupported, false},
 		{"no response", []string{"x"}, errors.New("refused"), false},
 		{"no hashes", []string{"x"}, errors.ErrUnsupported, false},
 	} {
@@ -56,6 +71,9 @@ func TestARestartedNodeIsComparedWithItsPeers(t *testing.T) {
 				}},
 				Roster: NewRoster([]Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}, nil),
 				stages: map[string]string{"n2": history.StageServing}, starts: map[string]int{"n2": 1},
+			}
+			if strings.HasSuffix(c.name, "digests") {
+				cluster.system = digestingSystem{cluster.system.(hashingSystem)}
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()

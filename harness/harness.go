@@ -102,6 +102,13 @@ type Hasher interface {
 	StateHash(ctx context.Context, n Node, revision uint64) (string, error)
 }
 
+// Digester is a system whose nodes can summarize their data more weakly than a [Hasher], but also
+// where that is unsupported.
+type Digester interface {
+	// Digest is like StateHash, but nodes with different data may return the same digest.
+	Digest(ctx context.Context, n Node, revision uint64) (string, error)
+}
+
 // Resilient is a system that declares which faults it survives.
 type Resilient interface {
 	// Survives returns the kinds of fault from which all nodes recover, and how soon after healing.

@@ -52,6 +52,14 @@ func (s *System) StateHash(ctx context.Context, n harness.Node, revision uint64)
 	return "", errors.ErrUnsupported
 }
 
+// Digest returns the digest of a node's data, or [errors.ErrUnsupported].
+func (s *System) Digest(ctx context.Context, n harness.Node, revision uint64) (string, error) {
+	if d, ok := s.driver.(harness.Digester); ok {
+		return d.Digest(ctx, n, revision)
+	}
+	return "", errors.ErrUnsupported
+}
+
 // Metered returns the metrics to record, if the driver knows any.
 func (s *System) Metered() []harness.Metric {
 	if d, ok := s.driver.(harness.Metered); ok {

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"net/http"
 
 	"rift/harness"
+	"rift/harness/history"
 	"rift/harness/internal/attempt"
 )
 
@@ -46,4 +48,32 @@ func hashAt(ctx context.Context, c attempt.Connection, revision uint64) (string,
 		return "", fmt.Errorf("revisions up to %d are compacted, and hashes differ until every member has removed them: %w", got.Compacted, errors.ErrUnsupported)
 	}
 	return fmt.Sprintf("%08x", *got.Hash), nil
+}
+
+// digestRevisions is how many of the newest revisions a digest covers.
+const digestRevisions = 100
+
+// Digest returns a hash of the number of a member's keys at a revision, and of the names, revisions
+// and versions of those that were written last. A write that a member has skipped or applied twice
+// shifts all later revisions, so it shows here. Unlike StateHash, this works after a compaction.
+func (d Driver) Digest(ctx context.Context, n harness.Node, revision uint64) (string, error) {
+	c := d.client(n, history.Test{})
+	defer c.Close()
+	return c.digest(ctx, revision)
+}
+
+func (c *client) digest(ctx context.Context, revision uint64) (string, error) {
+	request := struct {
+		rangeRequest
+		KeysOnly bool   `json:"keys_only"`
+		Oldest   uint64 `json:"min_mod_revision,string"`
+	}{rangeRequest{Key: []byte{0}, End: []byte{0}, Revision: revision, Serializable: true}, true, revision - min(revision, digestRevisions)}
+	var got struct {
+		Count int64 `json:"count,string"`
+		KVs   []keyValue
+	}
+	if err := c.call(ctx, "kv/range", request, &got); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(fmt.Append(nil, got))), nil
 }

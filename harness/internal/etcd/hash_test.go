@@ -30,3 +30,27 @@ func TestAMembersHash(t *testing.T) {
 		}
 	}
 }
+
+func TestADigestCoversTheKeysAndNotTheHeader(t *testing.T) {
+	digest := func(response string) string {
+		c := etcdAt(t, func(w http.ResponseWriter, r *http.Request) {
+			const want = `{"key":"AA==","range_end":"AA==","revision":"300","serializable":true,"keys_only":true,"min_mod_revision":"200"}`
+			if body, err := io.ReadAll(r.Body); err != nil || string(body) != want {
+				t.Errorf("requested %s: %v", body, err)
+			}
+			fmt.Fprint(w, response)
+		})
+		got, err := c.digest(t.Context(), 300)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return got
+	}
+	const response = `{"header":{"revision":"310"},"kvs":[{"key":"YQ==","mod_revision":"300","version":"2"}],"count":"7"}`
+	for old, same := range map[string]bool{"310": true, "300": false, `"2"`: false, `"7"`: false} {
+		changed := strings.Replace(response, old, strings.Replace(old, old[1:2], "9", 1), 1)
+		if (digest(changed) == digest(response)) != same {
+			t.Errorf("the digest of %s must be the same: %t", changed, same)
+		}
+	}
+}
