@@ -22,6 +22,9 @@ const SoakVersion = soak.Version
 // invalid if any run is invalid, and otherwise valid if at least half of the runs are valid.
 type Soak = soak.Soak
 
+// CauseSeparator separates the causes of a failure in a [SoakRun]'s Alike.
+const CauseSeparator = soak.CauseSeparator
+
 // A SoakRun is one run of a soak. It has the run's Number, Workload, Seed and Faults, the Command
 // that reproduces it, and its Dir within the soak's directory. Once the run has finished, it also
 // has an Outcome, a Reason and any Violations.

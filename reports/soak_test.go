@@ -20,6 +20,9 @@ func night() *Soak {
 	s := &Soak{
 		Version: SoakVersion, Name: "night", Seed: 7, System: "node", Time: history.Duration(8 * time.Hour), Flags: map[string]string{"time": "8h0m0s", "rate": "150"},
 		Rift: "v0.1.0", Started: began, Updated: began.Add(time.Hour), Worked: history.Duration(7 * time.Minute), Resumed: 1, State: SoakStopped,
+		Behaviours: map[string]int{"log: started": 1, "role: leader to follower": 1, "error: no leader": 3},
+		Workloads:  []string{"set", "register", "bank", "queue"}, Faults: map[string]bool{"kill": true, "clock": false, "power": false},
+		Previous: "last-night", Known: map[string]string{"set (lost)": "last-week"}, Listed: []string{"bank (wrong-total)"},
 		Runs: []SoakRun{
 			{Outcome: OutcomeValid, Workload: "set", Faults: []string{"kill", "pause"}, Reason: "Nothing was lost.", Succeeded: 12345, Thinned: true},
 			{Outcome: OutcomeInvalid, Workload: "register", Faults: []string{"partition"}, Reason: "n2 returned 3 for a read.", Violations: stale, Alike: "linearizable (stale-read)"},

@@ -10,6 +10,7 @@
       <property name="made in" value="7m0s, 60.0 runs/hour"></property>
       <property name="state" value="stopped early; can be resumed"></property>
       <property name="resumed" value="1 time"></property>
+      <property name="previous" value="last-night"></property>
       <property name="asked for" value="rate=150, time=8h0m0s"></property>
       <property name="started" value="2026-12-17 01:00:00 UTC"></property>
       <property name="rift" value="v0.1.0"></property>

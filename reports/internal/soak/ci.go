@@ -28,8 +28,11 @@ func WriteMarkdown(w io.Writer, s *Soak) error {
 		for _, g := range part.groups {
 			first := s.run(g.Runs[0])
 			fmt.Fprintf(&b, "**%s** in %s. %s\n\n%s\n",
-				render.MarkdownText(g.What), g.numbers(), render.MarkdownText(g.Reason), render.MarkdownCode("sh", s.commandLines(first)))
+				render.MarkdownText(g.title()), g.numbers(), render.MarkdownText(g.Reason), render.MarkdownCode("sh", s.commandLines(first)))
 		}
+	}
+	if lines := s.reach(); len(lines) > 0 {
+		fmt.Fprintf(&b, "### %s\n\n%s", reachHeading, render.MarkdownList(lines))
 	}
 	b.WriteString(fault.Points(s.Points).Markdown())
 	b.WriteString("<details><summary>All runs</summary>\n\n")
@@ -66,13 +69,16 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 			Time:  render.JUnitTime(time.Duration(r.Took)),
 		}
 		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(s.commandLines(r), "\n"))
-		switch r.Outcome {
-		case OutcomeValid:
+		switch {
+		case r.Outcome == OutcomeValid:
 			c.Out = r.Reason
-		case OutcomeInvalid:
+		case r.Outcome == OutcomeInvalid && s.listed(r.Alike):
+			suite.Skipped++
+			c.Skipped = &render.JUnitProblem{Message: "listed as known: " + r.Alike, Type: string(r.Outcome), Body: body}
+		case r.Outcome == OutcomeInvalid:
 			suite.Failures++
 			c.Failure = &render.JUnitProblem{Message: r.Alike, Type: string(r.Outcome), Body: body}
-		case OutcomeInterrupted:
+		case r.Outcome == OutcomeInterrupted:
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: r.Reason, Type: string(r.Outcome)}
 		default:

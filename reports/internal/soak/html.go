@@ -45,6 +45,7 @@ type page struct {
 	*Soak
 	Facts  []render.Fact
 	Groups []section
+	Reach  []string
 	Swept  fault.Points
 	Kinds  []string
 	Cells  []heatRow
@@ -66,7 +67,7 @@ type heatRow struct {
 // newPage returns the data for the page, with the runs counted by workload and kind of fault.
 func newPage(s *Soak) page {
 	p := page{Soak: s, Facts: s.facts(), Groups: []section{{failuresHeading, "broken", s.Failures}, {unprovenHeading, "unproven", s.Unproven}}}
-	p.Swept = fault.Points(s.Points)
+	p.Reach, p.Swept = s.reach(), fault.Points(s.Points)
 	var names []string
 	for _, r := range s.Runs {
 		names, p.Kinds = append(names, r.Workload), append(p.Kinds, r.Faults...)

@@ -69,8 +69,20 @@ type Soak struct {
 	Assertions map[string]bool `json:"assertions,omitempty"`
 	// Points sums up the crash points that the runs have seen and tried.
 	Points history.CrashPoints `json:"points,omitempty"`
-	Merged *Merged             `json:"merged,omitempty"` // nil unless `rift merge` wrote it
-	Runs   []Run               `json:"runs"`             // sorted by number
+	// Behaviours has the number of the first run that showed each behaviour of the store.
+	Behaviours map[string]int `json:"behaviours,omitempty"`
+	// Workloads lists those that the runs pick from.
+	Workloads []string `json:"workloads,omitempty"`
+	// Faults records whether each kind of fault that the runs pick from took effect in any.
+	Faults map[string]bool `json:"faults,omitempty"`
+	// Previous names the soak of the same system before this one, if there was one.
+	Previous string `json:"previous,omitempty"`
+	// Known has the causes of earlier soaks' failures, each with the first soak that had it.
+	Known map[string]string `json:"known,omitempty"`
+	// Listed has the causes that the user has listed as known.
+	Listed []string `json:"listed,omitempty"`
+	Merged *Merged  `json:"merged,omitempty"` // nil unless `rift merge` wrote it
+	Runs   []Run    `json:"runs"`             // sorted by number
 }
 
 // Counts counts runs by outcome. The sum is the number of runs that have ended.
@@ -110,7 +122,7 @@ type Run struct {
 	// Reason explains the verdict, or why the test could not run.
 	Reason     string              `json:"reason,omitempty"`
 	Violations []history.Violation `json:"violations,omitempty"` // the most severe first
-	// Alike is the same for runs with the same violations.
+	// Alike names the causes of the failure. It is the same for runs with the same violations.
 	Alike string `json:"alike,omitempty"`
 	// Thinned means that only the plan and the results were kept.
 	Thinned bool  `json:"thinned,omitempty"`

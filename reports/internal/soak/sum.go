@@ -16,6 +16,8 @@ type Group struct {
 	What   string `json:"what"`   // what happened in these runs
 	Reason string `json:"reason"` // the reason of the first run
 	Runs   []int  `json:"runs"`   // their numbers
+	// Status says whether a failure is new or known. It is empty if there was nothing to compare.
+	Status string `json:"status,omitempty"`
 }
 
 // Sum counts and groups the runs, and sets the overall verdict.
@@ -35,7 +37,13 @@ func (s *Soak) Sum() {
 	for _, groups := range [][]Group{s.Failures, s.Unproven} {
 		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
 	}
+	for i, g := range s.Failures {
+		s.Failures[i].Status = s.status(g)
+	}
 	s.Verdict, s.Reason = s.verdict()
+	if s.Gate() != s.Verdict {
+		s.Reason += " Every violation is listed as known."
+	}
 	if s.lacksParts() {
 		s.Reason += fmt.Sprintf(" The soak was %s.", s.Merged)
 		if s.Verdict == checker.Valid {

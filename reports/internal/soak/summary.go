@@ -66,6 +66,9 @@ func (s *Soak) facts() []render.Fact {
 	if s.Resumed > 0 {
 		add("resumed", "Resumed", plural.Count(s.Resumed, "time"))
 	}
+	if s.Previous != "" {
+		add("previous", "Compared with", s.Previous)
+	}
 	if never := s.neverHeld(); len(never) > 0 {
 		add("never held", "Never held", strings.Join(never, ", "))
 	}
@@ -122,6 +125,7 @@ func WriteText(w io.Writer, dir string, s *Soak) error {
 	p.Verdict(s.Verdict, s.Reason)
 	p.Heading("Soak")
 	p.Rows(render.FactRows(s.facts()))
+	p.List(reachHeading, s.reach())
 	p.List("Crash points", fault.Points(s.Points).Lines())
 	printGroups(p, unprovenHeading, dir, s, s.Unproven)
 	printGroups(p, failuresHeading, dir, s, s.Failures)
@@ -140,7 +144,7 @@ func printGroups(p *render.Printer, head, dir string, s *Soak, groups []Group) {
 	p.Heading(head)
 	for _, g := range groups {
 		first := s.run(g.Runs[0])
-		p.Line("  %s: %s", p.Style("1", g.What), g.numbers())
+		p.Line("  %s: %s", p.Style("1", g.title()), g.numbers())
 		p.Line("    %s", g.Reason)
 		if first.Dir != "" {
 			p.Line("    directory  %s", filepath.Join(dir, first.Dir))

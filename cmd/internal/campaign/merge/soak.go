@@ -70,7 +70,7 @@ func (m *merger) soak(ctx context.Context) (checker.Verdict, error) {
 	if err := reports.WriteSoak(m.dir, all); err != nil {
 		return checker.Unknown, err
 	}
-	return all.Verdict, reports.WriteSoakText(m.Out, m.dir, all)
+	return all.Gate(), reports.WriteSoakText(m.Out, m.dir, all)
 }
 
 // soakRecord returns the record of all parts, without runs.
@@ -78,6 +78,7 @@ func (m *merger) soakRecord() *reports.Soak {
 	all := *m.sources[0].soak
 	all.Runs, all.Wanted, all.Worked, all.Resumed, all.Points = nil, 0, 0, 0, nil
 	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
+	all.Behaviours, all.Faults = nil, nil
 	all.Flags = maps.Clone(all.Flags)
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
@@ -92,6 +93,12 @@ func (m *merger) soakRecord() *reports.Soak {
 		}
 		if s.soak.Updated.After(all.Updated) {
 			all.Updated = s.soak.Updated
+		}
+		for behaviour, run := range s.soak.Behaviours {
+			all.AddBehaviour(behaviour, run)
+		}
+		for kind, proven := range s.soak.Faults {
+			all.AddFault(kind, proven)
 		}
 		for assertion, held := range s.soak.Assertions {
 			all.Assertions[assertion] = all.Assertions[assertion] || held

@@ -44,7 +44,7 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 		return
 	}
 	run.Dir = filepath.Base(dir)
-	s.Record.Points = s.Record.Points.Merge(history.LoadRecords(dir).Points)
+	s.addReach(run.Number, dir)
 	report, err := reports.ReadResults(dir)
 	if errors.Is(err, fs.ErrNotExist) && failed != nil {
 		report, err = judgeKilled(context.WithoutCancel(ctx), dir)
@@ -69,18 +69,6 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 		s.Record.AddAssertions(checker.Held(r), checker.NeverHeld(r))
 	}
 	run.Outcome = outcome(report)
-}
-
-// alike returns a string that is equal for runs that violated the same guarantees and the same
-// assertions in the system's own code.
-func alike(report checker.Report) string {
-	text := store.Signature(store.Violations(report))
-	for _, r := range report.Results {
-		for _, message := range checker.Broken(r) {
-			text += fmt.Sprintf(", %q", message)
-		}
-	}
-	return text
 }
 
 // judgeKilled checks a run whose process died before doing so itself.

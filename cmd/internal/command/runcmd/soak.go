@@ -40,7 +40,9 @@ type soakFlags struct {
 	maxBytes   int64 // budget, parsed
 	giveUp     time.Duration
 	resume     bool
-	generation int // of the series
+	known      string   // the path of a file
+	listed     []string // its failures
+	generation int      // of the series
 	given      func(flag string) bool
 }
 
@@ -63,13 +65,15 @@ The soak learns the store's crash points, and tries the rare ones first.
 Runs are saved in store/<name>, together with soak.json and a summary that is
 updated after each run (soak.html, soak.md, soak.xml). Failing runs and the most
 recent other runs are kept in full. Older runs keep only their plan and results.
+The summary says which failures are new since the last soak, whether the store
+still shows new behaviour, and what was never reached.
 
 --resume continues a soak that was stopped or killed: the most recent one, or
 the one given by --name, which is started if it does not exist yet.
 
 Exit codes:
   0  no violation was found, and at least half of the runs are valid
-  1  a violation was found
+  1  a violation was found that --known does not list
   2  fewer than half of the runs are valid
   3  the tests could not be run`,
 		Example: `  rift soak --time 8h
@@ -105,6 +109,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.IntVar(&o.keep, "keep", 20, "number of recent runs without a violation to keep in full")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "kill a run that takes this much longer than its main phase")
+	f.StringVar(&o.known, "known", "", "file that lists known failures, one per line as in the summary; they do not affect the exit code")
 	f.BoolVar(&o.resume, "resume", false, "continue a soak that was stopped or killed")
 	command.StoreFlag(c, &o.store)
 }
@@ -153,6 +158,11 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	}
 	if o.maxBytes, err = units.FromHumanSize(o.budget); err != nil || o.maxBytes <= 0 {
 		return usage.Errorf("invalid --disk-budget %q: must be a size such as 500MB or 10GB", o.budget)
+	}
+	if o.known != "" {
+		if o.listed, err = soak.ReadKnown(o.known); err != nil {
+			return err
+		}
 	}
 	if err := o.test.FillForSystem(func(flag string) bool { return flag == "workload" || given.Changed(flag) }); err != nil {
 		return err
@@ -231,6 +241,6 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 		a.Exit = command.ExitFailed
 		return nil
 	}
-	a.Conclude(s.Record.Verdict)
+	a.Conclude(s.Record.Gate())
 	return nil
 }

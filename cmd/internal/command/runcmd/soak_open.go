@@ -67,6 +67,9 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		Time: history.Duration(o.time), Wanted: o.part.Share(o.runs), Flags: givenFlags(c.Flags()), Rift: build.Version(),
 		Started: now, State: reports.SoakRunning, Generation: o.generation,
 	})
+	if previous := soak.Previous(o.store, o.test.System); previous != nil {
+		s.Record.Follow(previous)
+	}
 	if err := s.Lock(); err != nil {
 		return nil, err
 	}
@@ -77,6 +80,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) *soak.Soak {
 	series := o.series()
 	series.Dir = dir
+	record.Workloads, record.Listed = o.workloads, o.listed
 	if record.Generation < soak.Generation {
 		series.Kinds = soak.KindsOf(dir, record)
 	}
@@ -96,7 +100,7 @@ func (o *soakFlags) setSimDefaults(flags *pflag.FlagSet) {
 }
 
 // changeableFlags are the flags that may change when a soak is resumed.
-var changeableFlags = []string{"time", "runs", "keep", "disk-budget", "give-up"}
+var changeableFlags = []string{"time", "runs", "keep", "disk-budget", "give-up", "known"}
 
 // resumeSoak opens a soak with the flags that it was started with. The command line may override
 // only changeableFlags.
