@@ -40,7 +40,7 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help build programs install package systems test race fuzz lint chaos soak coverage bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
+.PHONY: help build programs install package systems test race fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
 
 help: ## list the targets
 	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
@@ -149,6 +149,9 @@ coverage: ## measure the share of the node's statements that a night's soak reac
 	CGO_ENABLED=0 $(GO) build -trimpath -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/rift \
 	  -o $(BIN)/coverage/ ./cmd/internal/dev/coverage/rift
 	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/coverage -dir $(BIN)/coverage $(COVERAGE_FLAGS)
+
+mutants: build ## measure the share of small mistakes in the node that a blind search finds: docs/node/testing.md
+	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants -jobs $(CORES) $(MUTANTS_FLAGS)
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
 	$(RIFT) bugs --seeds $(BUG_SEEDS) --time $(BUG_TIME)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -12,7 +13,7 @@ import (
 )
 
 // buildSeeded runs go build for WebAssembly with a changed scheduler, whose overlay it writes into
-// dir. The command's output goes to out.
+// dir. The first argument may add an overlay of its own. The command's output goes to out.
 func buildSeeded(out io.Writer, dir string, args []string) error {
 	env, err := exec.Command("go", "env", "GOROOT", "GOMODCACHE").Output()
 	if err != nil {
@@ -31,6 +32,9 @@ func buildSeeded(out io.Writer, dir string, args []string) error {
 		build.Env = append(build.Env, "GOROOT="+root, "GOTOOLCHAIN=local")
 	}
 	overlay, err := scheduler.WriteOverlay(root, dir)
+	if own, ok := strings.CutPrefix(args[0], "-overlay="); ok && err == nil {
+		args, err = args[1:], addOverlay(overlay, own)
+	}
 	if err != nil {
 		return err
 	}
@@ -40,6 +44,22 @@ func buildSeeded(out io.Writer, dir string, args []string) error {
 		return fmt.Errorf("build with the seeded scheduler: %w", err)
 	}
 	return nil
+}
+
+// addOverlay adds the replacements in one overlay file to another.
+func addOverlay(to, from string) error {
+	var all struct{ Replace map[string]string }
+	for _, path := range []string{to, from} {
+		text, err := os.ReadFile(path)
+		if err == nil {
+			err = json.Unmarshal(text, &all)
+		}
+		if err != nil {
+			return fmt.Errorf("read the overlay %s: %w", path, err)
+		}
+	}
+	text, _ := json.Marshal(all) // of strings, which never fails
+	return os.WriteFile(to, text, 0o644)
 }
 
 // link makes a symbolic link to a toolchain in dir, and returns its absolute path.

@@ -1,0 +1,139 @@
+// Command mutants measures how many small mistakes in the reference node a blind search finds.
+// `make mutants` builds what it needs, and runs it.
+//
+// It builds the node with each mistake in mutants.txt, and soaks it with the same seed and default
+// settings. The node without a mistake goes first, and must pass. A third of the mutants are kept
+// aside: they count, but their results are not shown, so that nobody tunes the search to them.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+var (
+	rift     = flag.String("rift", "bin/rift", "the rift program")
+	dir      = flag.String("dir", "bin/mutants", "the directory for the soaks")
+	seed     = flag.Int64("seed", 1, "the seed of the soaks")
+	seeds    = flag.Int("seeds", 100, "how many simulated runs each mutant gets")
+	realRuns = flag.Int("real", 5, "how many runs on real nodes it gets if those miss it")
+	length   = flag.Duration("run-time", 20*time.Second, "the length of each run")
+	jobs     = flag.Int("jobs", 2, "how many mutants to search for at once")
+	only     = flag.String("only", "", "a regular expression for the names of the mutants to search for")
+	resume   = flag.Bool("resume", false, "continue the last measurement, possibly with more runs")
+	aside    = flag.Bool("aside", false, "also show the results of the mutants that are kept aside")
+)
+
+// healthy is the control.
+var healthy = mutant{name: "healthy"}
+
+func main() {
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := measure(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "mutants:", err)
+		os.Exit(1)
+	}
+}
+
+func measure(ctx context.Context) error {
+	all, err := parse(list)
+	if err != nil {
+		return err
+	}
+	wanted, err := regexp.Compile(*only)
+	if err != nil {
+		return fmt.Errorf("-only: %w", err)
+	}
+	if all = slices.DeleteFunc(all, func(m mutant) bool { return !wanted.MatchString(m.name) }); len(all) == 0 {
+		return fmt.Errorf("-only: no mutant matches %q", *only)
+	}
+	if *dir, err = filepath.Abs(*dir); err != nil {
+		return err
+	}
+	var mu sync.Mutex
+	found := make(map[string]bool)
+	hunts, ctx := errgroup.WithContext(ctx)
+	hunts.SetLimit(max(1, *jobs))
+	for _, m := range append([]mutant{healthy}, all...) {
+		hunts.Go(func() error {
+			if !*resume && ctx.Err() == nil {
+				if err := os.RemoveAll(filepath.Join(*dir, m.name)); err != nil {
+					return err
+				}
+			}
+			f, err := hunt(ctx, m)
+			if err != nil {
+				return err
+			}
+			if m.name == healthy.name && f != nil {
+				return fmt.Errorf("the healthy node fails too, so a failure proves nothing: %s: %s", f.run.Command, f.run.Reason)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			found[m.name] = f != nil
+			fmt.Printf("%2d/%d %-31s %s\n", len(found), len(all)+1, m.name, describe(m, f))
+			return nil
+		})
+	}
+	if err := hunts.Wait(); err != nil {
+		return err
+	}
+	report(os.Stdout, all, found)
+	return nil
+}
+
+// describe returns the result of one search.
+func describe(m mutant, f *finding) string {
+	switch {
+	case m.name == healthy.name:
+		return "no run is invalid"
+	case m.aside && !*aside:
+		return "kept aside"
+	case f == nil:
+		return "missed: " + m.doc
+	case f.real:
+		return fmt.Sprintf("found on real nodes in run %d, %s: %s", f.run.Number, f.run.Workload, f.run.Alike)
+	}
+	return fmt.Sprintf("found in run %d, %s: %s", f.run.Number, f.run.Workload, f.run.Alike)
+}
+
+// report prints the share of the mutants that was found, by class and in total.
+func report(w io.Writer, all []mutant, found map[string]bool) {
+	row := func(name string, counts func(mutant) bool) {
+		hits, total := 0, 0
+		for _, m := range all {
+			if counts(m) {
+				if total++; found[m.name] {
+					hits++
+				}
+			}
+		}
+		fmt.Fprintf(w, "%-12s %3d %%  %2d of %2d\n", name, 100*hits/max(total, 1), hits, total)
+	}
+	classes := make(map[string]bool)
+	for _, m := range all {
+		classes[m.class] = true
+	}
+	fmt.Fprintln(w)
+	for _, class := range slices.Sorted(maps.Keys(classes)) {
+		row(class, func(m mutant) bool { return m.class == class })
+	}
+	fmt.Fprintln(w)
+	row("kept aside", func(m mutant) bool { return m.aside })
+	row("all", func(mutant) bool { return true })
+}
