@@ -85,6 +85,9 @@ func features(r soak.Run) []string {
 			if !slices.Contains(strings.Split(flagOf(r, "set"), ","), set) {
 				continue
 			}
+			if o.Name == "balance" && slices.Contains(r.Faults, "reshard") { // the balancer waits for the map to rest
+				continue
+			}
 			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Workload) {
 				all = append(all, r.Workload+" "+set)
 			}

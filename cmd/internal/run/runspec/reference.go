@@ -84,6 +84,9 @@ func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	if o.Workload != "backup" {
 		drop("restore")
 	}
+	if o.Set["restore"] != "" && given["restore"] == "" && given["auth"] == "" {
+		o.Set["auth"] = "yes" // so that users and roles are converted too
+	}
 	if o.Fits(o.Workload, s) != nil {
 		drop("placement", "balance")
 	}

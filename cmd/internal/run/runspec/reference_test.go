@@ -53,3 +53,13 @@ func TestPicksThatDoNotFitAreDropped(t *testing.T) {
 		}
 	}
 }
+
+func TestAPickedConversionIncludesUsersAndRoles(t *testing.T) {
+	o := Options{
+		System: "node", Workload: "backup", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second, Disk: AutoDisk,
+		Set: map[string]string{"restore": "via-etcd", "auth": "no"},
+	}
+	if picked, given := o.WithoutUnfit(nil, "local").Set, o.WithoutUnfit(o.Set, "local").Set; picked["auth"] != "yes" || given["auth"] != "no" {
+		t.Errorf("picked: %v; given: %v", picked, given)
+	}
+}
