@@ -217,6 +217,10 @@ func (r *run) describe() {
 		r.Test.Subject = make(map[string]string)
 	}
 	maps.Copy(r.Test.Subject, r.Hosts.Describe())
+	r.Test.Launches = make(map[string]string)
+	for node, l := range r.cluster.launches {
+		r.Test.Launches[node] = commandLine(l, r.driver.secrets)
+	}
 	Promise(r.System, &r.Test)
 }
 

@@ -1,9 +1,9 @@
 // Package reports turns a checked run into reports, for people and for programs.
 //
 // A [Format] writes one kind of report to an io.Writer: [HTML], [Text], [Summary], [Markdown],
-// [JSON], [JUnit] or [OpenMetrics]. [Write] saves those that belong in a run directory, and
-// [ReadResults] reads the verdict back. [Export] writes a run's raw data as CSV or JSON Lines. A
-// [Soak] is the record of a long series of runs.
+// [Issue], [JSON], [JUnit] or [OpenMetrics]. [Write] saves those that belong in a run directory,
+// and [ReadResults] reads the verdict back. [Export] writes a run's raw data as CSV or JSON Lines.
+// A [Soak] is the record of a long series of runs.
 //
 // A report depends only on the run directory and the checkers' results, not on the time or the
 // machine, so the same run always produces the same bytes. Everything that comes from the system
@@ -41,7 +41,7 @@ type Format struct {
 }
 
 // Formats lists all formats, in the order that help texts use.
-var Formats = []Format{HTML, JSON, JUnit, Text, Summary, Markdown, OpenMetrics}
+var Formats = []Format{HTML, JSON, JUnit, Text, Summary, Markdown, Issue, OpenMetrics}
 
 // HTML is report.html, a self-contained page with the violations, a timeline, plots and logs. Its
 // content security policy allows only the page's own script, and no network requests.
@@ -94,6 +94,18 @@ var Markdown = Format{
 	Doc:   "a summary for a CI job's page",
 	Write: page.WriteMarkdown,
 }
+
+// Issue is a bug report for the maintainers of the store, in GitHub Flavored Markdown. It refers to
+// an archive of the run directory; see [IssueArchive].
+var Issue = Format{
+	Name:  "issue",
+	Doc:   "a bug report for the store's maintainers, with an archive that replays it",
+	Write: page.WriteIssue,
+}
+
+// IssueArchive returns the name by which an [Issue] refers to the archive of a run, and the name
+// that the run directory must have in it.
+func IssueArchive(run *history.Run) (file, dir string) { return page.Archive(run) }
 
 // Write saves a report in the run directory dir for each format that has a File. An error names
 // the format that failed.

@@ -1,7 +1,9 @@
 package riftcmd
 
 import (
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,10 +39,11 @@ func judgedRun(t *testing.T) string {
 
 func TestReportInEveryFormat(t *testing.T) {
 	dir := judgedRun(t)
+	t.Chdir(t.TempDir()) // for the archive of the issue
 	markup := map[string]bool{"html": true, "porcupine": true}
 	wants := map[string]string{
 		"text": "✗ INVALID", "summary": "✗ INVALID", "markdown": "## ✗ invalid", "junit": "<failure", "json": `"verdict": "invalid"`, "html": "<!DOCTYPE html>",
-		"openmetrics": `rift_run_verdict{verdict="invalid"} 1`, "porcupine": "<title>Porcupine</title>",
+		"issue": "**Expected:**", "openmetrics": `rift_run_verdict{verdict="invalid"} 1`, "porcupine": "<title>Porcupine</title>",
 	}
 	for _, f := range reports.Formats {
 		if wants[f.Name] == "" {
@@ -68,5 +71,32 @@ func TestExportOfRuns(t *testing.T) {
 	}
 	if code, _, errOut := rift(t, "export", t.TempDir()); code != exitUsage || !strings.Contains(errOut, history.HistoryFile) {
 		t.Errorf("exit %d, %s", code, errOut)
+	}
+}
+
+func TestAnIssueReplaysFromItsArchiveAlone(t *testing.T) {
+	store, here := t.TempDir(), t.TempDir()
+	if code, out, errOut := process(t, "sim", "--bug", "stale-read", "--seed", "2", "--time", "8s", "--store", store); code != exitInvalid {
+		t.Fatalf("exit %d\n%s\n%s", code, out, errOut)
+	}
+	run, issue := filepath.Join(store, "latest"), filepath.Join(here, "issue.md")
+	if err := errors.Join(os.Mkdir(filepath.Join(run, "stopped-1s"), 0o755), os.WriteFile(filepath.Join(run, "stopped-1s", "core"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, errOut := process(t, "report", run, "--format", "issue", "--out", issue); code != exitValid || !strings.Contains(errOut, "rift-2.tar.gz") {
+		t.Fatalf("exit %d, %s", code, errOut)
+	}
+	text, err := os.ReadFile(issue)
+	for _, want := range []string{"> GET /v1/kv/", "< 200 OK", "-raddr", "tar xzf rift-2.tar.gz\nrift replay rift-2 "} {
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%v: the issue lacks %q:\n%s", err, want, text)
+		}
+	}
+	unpacked, err := exec.Command("tar", "-C", here, "-xvzf", filepath.Join(here, "rift-2.tar.gz")).CombinedOutput()
+	if err = errors.Join(err, os.RemoveAll(store)); err != nil || strings.Contains(string(unpacked), "core") {
+		t.Fatalf("%v\n%s", err, unpacked)
+	}
+	if code, out, errOut := process(t, "replay", filepath.Join(here, "rift-2"), "--store", store); code != exitInvalid || !strings.Contains(out, "byte-identical") {
+		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
 	}
 }

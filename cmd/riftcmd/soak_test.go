@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -51,6 +52,34 @@ func TestASoakFindsAPlantedBug(t *testing.T) {
 		if r.Thinned == (r.Outcome == reports.OutcomeInvalid) {
 			t.Errorf("run %d, %s: thinned %t", r.Number, r.Outcome, r.Thinned)
 		}
+	}
+	if len(record.Behaviours) == 0 || !strings.Contains(out, "The store showed") {
+		t.Errorf("it has no behaviours:\n%s", out)
+	}
+}
+
+func TestAListedFailureKeepsItsVerdictButNotItsExitCode(t *testing.T) {
+	rift, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
+	args := []string{"soak", "--cluster", "sim", "--bin", wasm, "--store", store, "--bug", "watch-gap", "-w", "watch", "--nemesis", "clock", "--runs", "1", "--run-time", "3s", "--seed", "1"}
+	night := func(name string, more ...string) (string, int) {
+		cmd := exec.Command(rift, slices.Concat(args, []string{"--name", name}, more)...)
+		out, _ := cmd.CombinedOutput()
+		return string(out), cmd.ProcessState.ExitCode()
+	}
+	if out, exit := night("monday"); exit != exitInvalid || strings.Contains(out, "[new]") {
+		t.Fatalf("exit %d\n%s", exit, out)
+	}
+	out, exit := night("tuesday")
+	failure := regexp.MustCompile(`(\[known since monday\] .*): run 1`).FindStringSubmatch(out)
+	if exit != exitInvalid || failure == nil {
+		t.Fatalf("exit %d\n%s", exit, out)
+	}
+	known := filepath.Join(store, "known.txt")
+	if err := os.WriteFile(known, []byte(failure[1]), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, exit := night("wednesday", "--known", known); exit != exitValid || !strings.Contains(out, "INVALID") || !strings.Contains(out, "[listed as known]") {
+		t.Errorf("exit %d\n%s", exit, out)
 	}
 }
 

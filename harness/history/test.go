@@ -98,6 +98,8 @@ type Test struct {
 	Version string    `json:"version,omitempty"` // of Rift
 	// facts about the system: version, image digest, ...
 	Subject map[string]string `json:"subject,omitempty"`
+	// each node's command line, without secrets
+	Launches map[string]string `json:"launches,omitempty"`
 	// the program under test; nil for the system's default
 	Program *Program `json:"program,omitempty"`
 	// the system guarantees to serve again within this time after a heal; 0 means no guarantee

@@ -161,6 +161,16 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 	return d.view(ctx, c, n)
 }
 
+// Describe returns the server's version, if it reports one.
+func (d *Driver) Describe(ctx context.Context, n harness.Node) (map[string]string, error) {
+	var rows [][]string
+	if text, err := d.Query(ctx, n, "SELECT version()"); err != nil || json.Unmarshal(text, &rows) != nil || len(rows) == 0 || len(rows[0]) == 0 {
+		return nil, nil // the test does not depend on it
+	}
+	version, _, _ := strings.Cut(rows[0][0], " on ") // PostgreSQL adds its platform and compiler
+	return map[string]string{"database": version}, nil
+}
+
 // Query runs a statement on the node itself, and returns its rows as a JSON array of arrays.
 func (d *Driver) Query(ctx context.Context, n harness.Node, statement string) ([]byte, error) {
 	c, err := d.dial(ctx, d.account(), n)

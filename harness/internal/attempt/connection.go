@@ -8,6 +8,7 @@ import (
 	"net/url"
 
 	"rift/harness"
+	"rift/internal/history/exchange"
 )
 
 // Connection is one HTTP connection to one node. It never retries a request.
@@ -42,7 +43,7 @@ func (c Connection) Close() error {
 // Send sends one request, and returns the response whatever its status. An error wraps
 // harness.ErrDidNotHappen if the request was not sent.
 func (c Connection) Send(ctx context.Context, r Request) (status int, answer []byte, err error) {
-	got, err := c.Stream(ctx, r)
+	got, err := c.start(ctx, r)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -54,6 +55,14 @@ func (c Connection) Send(ctx context.Context, r Request) (status int, answer []b
 
 // Stream is like Send, but the caller reads and closes the response body.
 func (c Connection) Stream(ctx context.Context, r Request) (*http.Response, error) {
+	got, err := c.start(ctx, r)
+	if err == nil && exchange.From(ctx) != nil {
+		got.Body = &recordedBody{ReadCloser: got.Body, of: got}
+	}
+	return got, err
+}
+
+func (c Connection) start(ctx context.Context, r Request) (*http.Response, error) {
 	path := r.Path
 	if len(r.Query) > 0 {
 		path += "?" + r.Query.Encode()

@@ -2,11 +2,13 @@ package attempt
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"rift/internal/history/exchange"
 )
@@ -38,6 +40,33 @@ func recordResponse(req *http.Request, got *http.Response, body []byte) {
 	if log := exchange.From(req.Context()); log != nil {
 		log.Received(message(got.Status, got.Header, body))
 	}
+}
+
+// A recordedBody adds its response to the log when it is closed, with the start of what was read.
+type recordedBody struct {
+	io.ReadCloser
+	of *http.Response
+
+	mu   sync.Mutex // Close may interrupt a Read
+	head []byte
+}
+
+func (b *recordedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.head = append(b.head, p[:min(n, exchange.MaxHead-len(b.head))]...)
+	return n, err
+}
+
+func (b *recordedBody) Close() error {
+	err := b.ReadCloser.Close()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.of.Request != nil {
+		recordResponse(b.of.Request, b.of, b.head)
+	}
+	return err
 }
 
 // message returns a request or a response as text, without credentials. The body comes before the

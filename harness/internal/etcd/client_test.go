@@ -15,6 +15,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	record "rift/internal/history/exchange"
 )
 
 // etcdAt is a client of an etcd that is played by handle.
@@ -262,5 +263,16 @@ func TestFormatsOfRefusals(t *testing.T) {
 				t.Errorf("%s: %v: %v", text, outcomeOf(err), err)
 			}
 		}
+	}
+}
+
+func TestResponsesAreRecorded(t *testing.T) {
+	const response = `{"header":{"revision":"7"}}`
+	ctx, log := record.With(t.Context(), nil)
+	if _, err := etcdAt(t, answer(response)).Invoke(ctx, history.Op{F: "write", Key: "k", Value: []byte("1")}); err != nil {
+		t.Fatal(err)
+	}
+	if calls := log.Calls(); len(calls) != 1 || calls[0].Response != "200 OK\n"+response {
+		t.Errorf("recorded %q", calls)
 	}
 }

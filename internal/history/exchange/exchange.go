@@ -23,6 +23,9 @@ import (
 const (
 	MaxText  = 1000 // bytes of a request or a response
 	MaxCalls = 12   // the last one is always among them
+	// MaxHead is how much of a message a log needs. It has room for the rest of a secret that
+	// begins in the part that is kept.
+	MaxHead = 8 * MaxText
 )
 
 // A Log holds the requests and responses of one operation. It is safe for concurrent use.
@@ -101,8 +104,7 @@ func (l *Log) Node() string {
 }
 
 // Head returns as much of a long message as a log needs, so that callers need not copy all of it.
-// It has room for the rest of a secret that begins in the part that is kept.
-func Head(message []byte) string { return string(message[:min(len(message), 8*MaxText)]) }
+func Head(message []byte) string { return string(message[:min(len(message), MaxHead)]) }
 
 // clean redacts a message, and then cuts it.
 func (l *Log) clean(message string) string {

@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/history/behaviour"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/prose"
 )
@@ -66,6 +67,29 @@ func Limit(list []Line, violations []Window) []Line {
 	}
 	slices.SortStableFunc(list, func(a, b Line) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Node, b.Node)) })
 	return list
+}
+
+// Telling returns at most n lines of a node, from shortly before a violation to its end, each after
+// its time. It prefers warnings and errors, and the last line of each kind.
+func Telling(list []Line, node string, v Window, n int) (texts []string) {
+	var picked []Line
+	seen := make(map[string]bool)
+	for _, l := range slices.Backward(list) {
+		if at := time.Duration(l.At); l.Node != node || at < v.From-logSlack || at > v.To {
+			continue
+		}
+		if kind := behaviour.Template(l.Text); !seen[kind] {
+			seen[kind], picked = true, append(picked, l)
+		}
+	}
+	slices.SortStableFunc(picked, func(a, b Line) int { return cmp.Compare(rankOf(a.Text, a.At, nil), rankOf(b.Text, b.At, nil)) })
+	picked = picked[:min(len(picked), n)]
+	slices.Reverse(picked)
+	slices.SortStableFunc(picked, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
+	for _, l := range picked {
+		texts = append(texts, prose.Moment(time.Duration(l.At))+"  "+stamp.ReplaceAllString(l.Text, ""))
+	}
+	return texts
 }
 
 // Quoted returns the first log line that an anomaly quotes as proof, or nil. For a node that did

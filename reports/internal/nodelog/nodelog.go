@@ -120,7 +120,7 @@ func (l Log) Excerpt(v *Window, when func(time.Time) time.Duration) Excerpt {
 	total := 0
 	for _, line := range l.lines {
 		if v == nil || line.at.IsZero() {
-			break
+			continue
 		}
 		if at := when(line.at); v.near(at) {
 			total++

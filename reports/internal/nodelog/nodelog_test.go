@@ -63,6 +63,7 @@ func TestLogsAroundAViolation(t *testing.T) {
 	dir := t.TempDir()
 	started := time.Date(2026, 11, 21, 2, 0, 0, 0, time.UTC)
 	var log strings.Builder
+	log.WriteString("a banner without a time\n")
 	for i := range 500 {
 		log.WriteString("time=" + started.Add(time.Duration(i)*100*time.Millisecond).Format(time.RFC3339Nano) + " msg=line\n")
 		if i == 100 {
@@ -101,7 +102,7 @@ func TestLogsAroundAViolation(t *testing.T) {
 	if !strings.Contains(got[3].Note, "could not be read") {
 		t.Errorf("a log that is not there says %q", got[3].Note)
 	}
-	if end := logs[0].Excerpt(nil, when); len(end.Lines) != excerptLines || !strings.Contains(end.Note, "501") {
+	if end := logs[0].Excerpt(nil, when); len(end.Lines) != excerptLines || !strings.Contains(end.Note, "502") {
 		t.Errorf("without a violation the log's end has %d lines, %q", len(end.Lines), end.Note)
 	}
 }
@@ -117,5 +118,16 @@ func TestTimesInLogs(t *testing.T) {
 	}
 	if _, ok := timeOf("2026-13-41T02:27:00Z"); ok {
 		t.Error("a time that does not exist was read")
+	}
+}
+
+func TestTellingPrefersWarningsAndSkipsRepetitions(t *testing.T) {
+	var lines []Line
+	for i, text := range []string{"too early", "", "warning: slow disk", "started", "saved 1", "saved 2", "too late"} {
+		lines = append(lines, Line{Node: "n1", At: int64(i) * int64(time.Second), Text: text}, Line{Node: "n2", At: int64(i) * int64(time.Second), Text: "error"})
+	}
+	got := Telling(lines, "n1", Window{3 * time.Second, 5 * time.Second}, 2)
+	if want := []string{"2.000 s  warning: slow disk", "5.000 s  saved 2"}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

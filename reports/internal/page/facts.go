@@ -32,6 +32,26 @@ func rolesText(t history.Test) string {
 	return fmt.Sprintf("%s (%s)", strings.Join(roles, "; "), t.Cluster)
 }
 
+// versionKeys are the keys under which the built-in clients record a store's version.
+var versionKeys = []string{"etcd", "redis", "database"}
+
+// storeText names the system under test, with its version if that is known: "etcd 3.5.2".
+func storeText(t history.Test) string {
+	for _, key := range versionKeys {
+		switch version := t.Subject[key]; {
+		case version == "":
+		case key == t.System:
+			return key + " " + version
+		default:
+			return fmt.Sprintf("%s (%s)", t.System, strings.TrimPrefix(key+" "+version, "database "))
+		}
+	}
+	if t.System == referenceSystem {
+		return "Rift’s reference node"
+	}
+	return t.System
+}
+
 // facts returns what was tested, in the order in which reports print it. Unknown facts are left
 // out.
 func facts(run *history.Run, rep checker.Report) []render.Fact {

@@ -25,6 +25,7 @@ import (
 // plots; the templates render the rest.
 type Page struct {
 	Name      string // of the test
+	Store     string // the system under test, with its version
 	Verdict   checker.Verdict
 	Reason    string
 	Meaning   string // of the verdict
@@ -78,7 +79,7 @@ func New(run *history.Run, rep checker.Report) Page {
 	found := headlined(anomalies(rep.Results), rep.Reason)
 	list := fault.List(run)
 	p := Page{
-		Name:    run.Test.Name,
+		Name: run.Test.Name, Store: storeText(run.Test),
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
 		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep),
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops),

@@ -32,6 +32,7 @@ func (a app) reportCommand() *cobra.Command {
 		Long:  "Prints a run's stored results. To check the run again, use 'rift check'.\n\nFormats:\n" + formatList(),
 		Example: `  rift report store/latest
   rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
+  rift report store/latest --format issue --out issue.md
   rift report store/latest --format openmetrics --out run.prom
   rift report store/latest --format porcupine --out porcupine.html`,
 		Args: command.OneRun,
@@ -75,6 +76,11 @@ func (a app) report(ctx context.Context, dir, format, out string) error {
 		return err
 	}
 	f := reports.Formats[slices.IndexFunc(reports.Formats, func(f reports.Format) bool { return f.Name == format })]
+	if f.Name == reports.Issue.Name {
+		if err := a.attach(run, report, out); err != nil {
+			return err
+		}
+	}
 	return a.WriteReport(out, func(w io.Writer) error {
 		if f.Name != reports.Text.Name { // which has colours, and escapes the history's text itself
 			w = escaped(w, out)

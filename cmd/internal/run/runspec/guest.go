@@ -69,7 +69,7 @@ func (s Spec) Guest() (g Guest, binds []native.Bind, err error) {
 func WithIdentity(t, of history.Test) history.Test {
 	t.Name, t.SystemFile, t.Program, t.Command, t.Replay = of.Name, of.SystemFile, of.Program, of.Command, of.Replay
 	if t.Started, t.Version = of.Started, of.Version; of.Started == (time.Time{}) {
-		t.Subject = nil
+		t.Subject, t.Launches = nil, nil
 	}
 	return t
 }
