@@ -86,7 +86,7 @@ func crashes(f history.PlannedFault) bool {
 }
 
 // How much longer than its run a replay may be. One that looks for diverged replicas can afford
-// more, since it ends as soon as it has found them.
+// more, since it usually ends as soon as it has found them.
 const (
 	maxEncore         = 40 * time.Second
 	maxDivergedEncore = 160 * time.Second
@@ -100,7 +100,7 @@ func inRounds(faults []history.PlannedFault, run *history.Run) shrink.Case {
 	if !slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Trigger.Aimed() }) {
 		return c
 	}
-	if Diverged(run) > 0 {
+	if _, ever := divergedBefore(run, history.Never); ever {
 		return c.Repeated(length + min(8*length, maxDivergedEncore))
 	}
 	return c.Repeated(length + min(2*length, maxEncore))
@@ -150,15 +150,25 @@ func unfired(run *history.Run) (n int) {
 // states for one revision, or 0 if they did not.
 func Diverged(run *history.Run) time.Duration {
 	start, end := store.MainPhase(run)
-	hashes := make(map[uint64]string)
-	for _, v := range run.Views {
-		if v.StateHash == "" || v.Group != "" || v.Time <= start || v.Time >= end {
-			continue
-		}
-		if other, seen := hashes[v.Revision]; seen && other != v.StateHash {
-			return v.Time - start
-		}
-		hashes[v.Revision] = v.StateHash
+	if at, ok := divergedBefore(run, end); ok {
+		return max(0, at-start)
 	}
 	return 0
+}
+
+// divergedBefore returns when two nodes first reported different states for one revision.
+func divergedBefore(run *history.Run, end time.Duration) (at time.Duration, ok bool) {
+	hashes, revisions := make(map[uint64]string), make(map[uint64]uint64) // by revision, and by log index
+	for _, v := range run.Views {
+		if v.StateHash == "" || v.Group != "" || v.Time >= end {
+			continue
+		}
+		hash, sameRevision := hashes[v.Revision]
+		revision, sameIndex := revisions[v.Applied]
+		if sameRevision && hash != v.StateHash || sameIndex && v.Applied > 0 && revision != v.Revision {
+			return v.Time, true
+		}
+		hashes[v.Revision], revisions[v.Applied] = v.StateHash, v.Revision
+	}
+	return 0, false
 }

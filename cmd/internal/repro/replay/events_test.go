@@ -86,3 +86,17 @@ at 4s before write:db nth 40 by n2 during recovery latest 2s kill n2 for 1s
 		t.Errorf("the replay is %+v", c)
 	}
 }
+
+func TestReplicasThatDifferOnlyAtTheEndGetMoreRounds(t *testing.T) {
+	faults := []history.PlannedFault{{Kind: "kill", For: history.Duration(time.Second), Trigger: &history.Trigger{On: history.OnBefore, Call: "write"}}}
+	for revision, want := range map[uint64]time.Duration{7: 30 * time.Second, 6: 90 * time.Second} {
+		run := &history.Run{
+			Test:   history.Test{Time: history.Duration(10 * time.Second)},
+			Phases: []history.Phase{{Name: history.MainPhase, End: 10 * time.Second}},
+			Views:  []history.View{{Time: time.Minute, Applied: 9, Revision: 7, StateHash: "a"}, {Time: time.Minute, Applied: 9, Revision: revision, StateHash: "a"}},
+		}
+		if got := inRounds(faults, run).Time; got != want || Diverged(run) != 0 {
+			t.Errorf("at revision %d, the replay takes %s, want %s", revision, got, want)
+		}
+	}
+}
