@@ -28,10 +28,8 @@ jobs:
       - name: Soak
         env:
           SOAK_TIME: ${{ inputs.time || '5h' }}
-        # The runs use the faults that the runner supports.
-        run: |
-          faults=$(sudo env "PATH=$PATH" "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY" .github/faults)
-          sudo bin/rift soak --name night --time "$SOAK_TIME" --disk-budget 5GB --nemesis "$faults"
+        # Each run leaves out the faults that the runner does not support.
+        run: sudo bin/rift soak --name night --time "$SOAK_TIME" --disk-budget 5GB
       - name: Summary
         if: always()
         run: cat store/night/soak.md >> "$GITHUB_STEP_SUMMARY"
