@@ -55,7 +55,7 @@ func (s *socket) send(data []byte, effect func()) {
 
 // deliver lets the segments take effect that have arrived, as far as none before them is missing.
 func (s *socket) deliver() {
-	for len(s.underway) > 0 && s.underway[0].arrived && !s.underway[0].held {
+	for len(s.underway) > 0 && s.underway[0].arrived && !s.underway[0].held && !s.peer.machine.postpones(s) {
 		g := s.underway[0]
 		s.underway[0], s.underway = nil, s.underway[1:]
 		g.effect()

@@ -37,6 +37,7 @@ type Machine struct {
 
 	bound    map[binding]*socket
 	streams  []*socket // its open TCP connections
+	backlog  []*socket // of other machines, whose segments wait for the end of its pause
 	lastPort uint16
 
 	inodes  map[fileID]uint64 // the numbers that its programs see
@@ -97,12 +98,14 @@ func (m *Machine) Kill() {
 	for len(m.processes) > 0 {
 		m.processes[0].Kill()
 	}
-	m.paused = false
+	m.Pause(false)
 }
 
 // Pause stops or resumes all threads of the machine.
 func (m *Machine) Pause(paused bool) {
-	m.paused = paused
+	if m.paused = paused; !paused {
+		m.deliverBacklog()
+	}
 	for _, p := range m.processes {
 		p.requeue()
 	}
