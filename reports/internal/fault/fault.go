@@ -20,6 +20,7 @@ type Fault struct {
 	Kind      string
 	Label     string   // for plots: the kind and the affected nodes
 	Planned   string   // as written in the plan
+	Args      string   // its arguments: "delay=20ms"
 	Nodes     []string // the affected nodes
 	State     State
 	Start     time.Duration
@@ -119,7 +120,7 @@ func Shorten(list []Fault) (shown []Fault, omitted int) {
 
 // newFault sums up the steps of one fault. A fault that was never healed lasts until end.
 func newFault(p history.PlannedFault, planned string, steps []history.Evidence, end time.Duration) Fault {
-	f := Fault{ID: p.ID, Kind: p.Kind, Planned: planned, Label: p.Kind, State: NotRun, End: end}
+	f := Fault{ID: p.ID, Kind: p.Kind, Planned: planned, Args: prose.Pairs(p.Args), Label: p.Kind, State: NotRun, End: end}
 	for _, e := range steps {
 		f.Sentences = append(f.Sentences, sentence(e))
 		for _, n := range Nodes(e) {

@@ -41,7 +41,11 @@ func WriteIssue(w io.Writer, run *history.Run, rep checker.Report) error {
 	b.text("This was found by Rift, which runs a store under faults and checks what its clients see. Times count from the start of the test.")
 	b.violation(p)
 	b.heading(2, "Steps")
-	b.numbered(steps(run))
+	until := run.Length()
+	if len(p.Data.Violations) > 0 && p.Data.Violations[0].From >= 0 {
+		until = time.Duration(p.Data.Violations[0].When)
+	}
+	b.numbered(steps(run, until))
 	b.setup(run.Test)
 	b.logs(p, run.Test)
 	b.heading(2, "How often it happens")

@@ -13,21 +13,22 @@ import (
 	"rift/reports/internal/prose"
 )
 
-// steps says in words what a run did to the store. A fault that recurs is described once.
-func steps(run *history.Run) []string {
+// steps says in words what a run did to the store, up to the time of its violation. A fault that
+// recurs is described once.
+func steps(run *history.Run, until time.Duration) []string {
 	t := run.Test
 	all := []string{fmt.Sprintf("Start %s with empty data directories.", plural.Count(t.Nodes, "node")), loadStep(run)}
-	groups := recurring(fault.List(run))
+	groups := recurring(slices.DeleteFunc(fault.List(run), func(f fault.Fault) bool { return !f.Injected() || f.Start > until }))
 	for _, g := range groups[:min(len(groups), issueSteps)] {
 		all = append(all, faultStep(g))
 	}
 	if more := len(groups) - issueSteps; more > 0 {
 		all = append(all, fmt.Sprintf("Inject %s; ran.txt in the archive lists all.", plural.Count(more, "more fault")))
 	}
-	if len(groups) > 0 {
-		return append(all, "End all faults, wait until the store serves again, and read the data.")
+	if !inFinalPhase(run, until) {
+		return append(all, fmt.Sprintf("The violation shows at %s.", prose.Moment(until)))
 	}
-	return append(all, "Read the data. No fault is needed.")
+	return append(all, "End any faults, wait until the store serves again, and read the data.")
 }
 
 // loadStep says what the clients did.
@@ -52,7 +53,7 @@ func inFinalPhase(run *history.Run, at time.Duration) bool {
 	return slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase && at >= p.Start })
 }
 
-// recurring groups the injected faults that are of one kind and fell on the same crash point, in
+// recurring groups the faults that are of one kind and fell on the same crash point, in
 // the order in which they began.
 func recurring(list []fault.Fault) (groups [][]fault.Fault) {
 	point := func(f fault.Fault) history.CrashPoint {
@@ -61,7 +62,6 @@ func recurring(list []fault.Fault) (groups [][]fault.Fault) {
 		}
 		return f.Event.Point
 	}
-	list = slices.DeleteFunc(list, func(f fault.Fault) bool { return !f.Injected() })
 	slices.SortStableFunc(list, func(a, b fault.Fault) int { return cmp.Compare(a.Start, b.Start) })
 	for _, f := range list {
 		at := slices.IndexFunc(groups, func(g []fault.Fault) bool { return g[0].Kind == f.Kind && point(g[0]) == point(f) })
@@ -77,6 +77,9 @@ func recurring(list []fault.Fault) (groups [][]fault.Fault) {
 func faultStep(group []fault.Fault) string {
 	f := group[0]
 	step := fmt.Sprintf("At %s: %s.", prose.Moment(f.Start), strings.TrimSuffix(cmp.Or(f.Summary, f.Label), "."))
+	if f.Args != "" && f.Kind != "power" {
+		step += " Settings: " + f.Args + "."
+	}
 	switch {
 	case f.Kind == "power":
 		step += " That is SIGKILL, and the loss of some or all writes that were not synced."
