@@ -170,6 +170,21 @@ func TestAClosedClientDoesNotReconnect(t *testing.T) {
 	}
 }
 
+func TestAnEmptyRequestInABatchFailsAlone(t *testing.T) {
+	stream, err := rpc.NewKVClient(dial(t, newCluster(t, 1).addresses[0])).Many(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := &rpc.Request{Id: 2, What: &rpc.Request_Range{Range: &rpc.RangeRequest{Key: "k"}}}
+	if err := stream.Send(&rpc.Requests{Requests: []*rpc.Request{{Id: 1}, read}}); err != nil {
+		t.Fatal(err)
+	}
+	got, err := stream.Recv()
+	if err != nil || len(got.Answers) != 2 || got.Answers[0].GetFailure().GetCode() != "bad_request" || got.Answers[1].GetRange() == nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
 func TestUnreachableNode(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

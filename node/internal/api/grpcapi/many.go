@@ -118,6 +118,10 @@ func (c *manyStream) read(ctx context.Context, requests []*rpc.Request) []*rpc.A
 	var newest *state.State
 	var err error
 	for i, r := range requests {
+		if r.GetRange() == nil {
+			answers[i] = grpccodec.Failure(r, kv.Definite(kv.CodeBadRequest, "request %d: must be a range or a put", r.Id))
+			continue
+		}
 		q, bad := grpccodec.ParseQuery(r.GetRange())
 		var found *state.Answer
 		switch {
