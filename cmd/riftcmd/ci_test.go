@@ -77,7 +77,10 @@ func checkWorkflow(t *testing.T, file, makefile string) {
 }
 
 // node24 are the first versions of the actions that run on Node 24. Runners have no older one.
-var node24 = map[string]int{"actions/checkout": 5, "actions/setup-go": 6, "actions/upload-artifact": 6, "actions/download-artifact": 7}
+var node24 = map[string]int{
+	"actions/checkout": 5, "actions/setup-go": 6, "actions/upload-artifact": 6, "actions/download-artifact": 7,
+	"actions/cache/restore": 5, "actions/cache/save": 5,
+}
 
 func checkAction(t *testing.T, file, uses string) {
 	t.Helper()

@@ -30,7 +30,7 @@ client: python3 client.py
 	}
 	workflow := filepath.Join(dir, ".github", "workflows", "rift.yml")
 	checkWorkflow(t, workflow, "")
-	if n := checkCommands(t, workflow, strings.ReplaceAll(read(t, workflow), " rift r", " bin/rift r")); n != 2 {
+	if n := checkCommands(t, workflow, strings.ReplaceAll(read(t, workflow), " rift soak", " bin/rift soak")); n != 1 {
 		t.Errorf("the workflow has %d commands of rift", n)
 	}
 	if code, _, errOut := rift(t, args...); code != exitUsage || !strings.Contains(errOut, "will not overwrite "+filepath.Join(dir, "kv.yaml")) {

@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// workflowFile is where GitHub looks for a workflow.
-const workflowFile = ".github/workflows/rift.yml"
-
 // Files returns the files of a plan.
 func (p Plan) Files() ([]File, error) {
 	c := clientNamed(p.Client)
@@ -25,7 +22,9 @@ func (p Plan) Files() ([]File, error) {
 		files = append(files, File{c.to, "the client; change its requests to match your store", text})
 	}
 	if p.Workflow {
-		files = append(files, File{workflowFile, "tests each pull request; set the repository variable RIFT_PACKAGE", p.workflow(c)})
+		files = append(files,
+			File{workflowFile, "tests each pull request, and every night; set the repository variable RIFT_PACKAGE to the URL of Rift's .deb", p.workflow()},
+			File{knownFile, "the failures that do not fail that job", knownText})
 	}
 	return files, nil
 }
@@ -90,48 +89,4 @@ func list(texts []string) string {
 		quoted[i] = scalar(t)
 	}
 	return "[" + strings.Join(quoted, ", ") + "]"
-}
-
-// workflow returns the contents of the GitHub Actions workflow.
-func (p Plan) workflow(c client) string {
-	var build strings.Builder
-	for _, command := range p.Builds() {
-		if strings.HasPrefix(command, "go ") && !strings.Contains(build.String(), "setup-go") {
-			build.WriteString("      - uses: actions/setup-go@v7\n        with:\n          go-version: stable\n")
-		}
-		fmt.Fprintf(&build, "      - run: %s\n", command)
-	}
-	return fmt.Sprintf(`# Runs a minute of faults on each pull request. The job passes only if the run is valid.
-name: rift
-
-on:
-  pull_request:
-  workflow_dispatch:
-
-permissions:
-  contents: read
-
-jobs:
-  rift:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v7
-%s      # RIFT_PACKAGE is a repository variable with the URL of Rift's Debian package.
-      - name: Install Rift
-        run: |
-          curl -fsSL -o /tmp/rift.deb "${{ vars.RIFT_PACKAGE }}"
-          sudo apt-get install -y /tmp/rift.deb
-      - name: Run
-        run: sudo rift run %s.yaml --nemesis kill,partition,pause --time 60s
-      - name: Summary
-        if: always()
-        run: rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v7
-        if: always()
-        with:
-          name: rift
-          path: store
-          if-no-files-found: ignore
-`, build.String(), p.Name)
 }

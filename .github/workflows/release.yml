@@ -1,0 +1,28 @@
+# Publishes the packages of a tag such as v1.2.0. The URL of the .deb is what `rift init` needs as RIFT_PACKAGE.
+name: release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+
+permissions:
+  contents: write
+
+jobs:
+  release:
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version-file: go.mod
+      - run: make package VERSION="${GITHUB_REF_NAME#v}"
+      - name: Try the package
+        run: |
+          sudo apt-get install -y ./bin/packages/rift_*_amd64.deb
+          rift sim --seed 1 --time 5s
+      - name: Publish
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes bin/packages/*.deb bin/packages/*.tar.gz
