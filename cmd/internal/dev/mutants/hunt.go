@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,7 +106,7 @@ func soak(ctx context.Context, work, program, cluster string, runs int) (*report
 	if failed, done := firstFailure(filepath.Join(work, cluster)); failed != nil || done >= runs {
 		return failed, nil
 	}
-	return nil, errors.Join(ctx.Err(), fmt.Errorf("the soak ended early: %w: %s", err, last))
+	return nil, cmp.Or(ctx.Err(), fmt.Errorf("the soak ended early: %w: %s", err, last))
 }
 
 // firstFailure returns the first invalid run of the soak in dir, and how many runs have ended.
