@@ -33,7 +33,7 @@ func hunt(ctx context.Context, m mutant) (*finding, error) {
 		if real {
 			cluster, runs = "local", *realRuns
 		}
-		failed, done := firstFailure(filepath.Join(work, cluster))
+		failed, done := firstFailure(filepath.Join(work, cluster), runs)
 		if failed == nil && done < runs {
 			program, err := build(ctx, m, filepath.Join(work, "build"), real)
 			if err != nil {
@@ -98,24 +98,25 @@ func soak(ctx context.Context, work, program, cluster string, runs int) (*report
 	}
 	last := ""
 	for lines := bufio.NewScanner(out); lines.Scan(); last = lines.Text() {
-		if failed, _ := firstFailure(filepath.Join(work, cluster)); failed != nil {
+		if failed, _ := firstFailure(filepath.Join(work, cluster), runs); failed != nil {
 			stop()
 		}
 	}
 	err = cmd.Wait()
-	if failed, done := firstFailure(filepath.Join(work, cluster)); failed != nil || done >= runs {
+	if failed, done := firstFailure(filepath.Join(work, cluster), runs); failed != nil || done >= runs {
 		return failed, nil
 	}
 	return nil, cmp.Or(ctx.Err(), fmt.Errorf("the soak ended early: %w: %s", err, last))
 }
 
-// firstFailure returns the first invalid run of the soak in dir, and how many runs have ended.
-func firstFailure(dir string) (failed *reports.SoakRun, done int) {
+// firstFailure returns the first invalid run of the soak in dir, if it is within the budget, and
+// how many runs have ended.
+func firstFailure(dir string, budget int) (failed *reports.SoakRun, done int) {
 	record, err := reports.ReadSoak(dir)
 	if err != nil {
 		return nil, 0 // it has not begun
 	}
-	if at := slices.IndexFunc(record.Runs, func(r reports.SoakRun) bool { return r.Outcome == reports.OutcomeInvalid }); at >= 0 {
+	if at := slices.IndexFunc(record.Runs, func(r reports.SoakRun) bool { return r.Outcome == reports.OutcomeInvalid }); at >= 0 && at < budget {
 		failed = &record.Runs[at]
 	}
 	return failed, record.Counts.Ended()
