@@ -107,6 +107,22 @@ func TestAPlantedBugIsFoundThroughTheGoClient(t *testing.T) {
 	}
 }
 
+// These checks have no planted bug of their own, so they are shown on those of other workloads.
+func TestPlantedBugsAreFoundByFurtherChecks(t *testing.T) {
+	needCluster(t)
+	simulated := []string{"sim", "--nodes", "3", "--concurrency", "9", "--rate", "150", "--time", "6s"}
+	for check, args := range map[string][]string{
+		"replica-reads": slices.Concat(simulated, []string{"--bug", "fractured-read"}),
+		"kafka":         slices.Concat(simulated, []string{"--bug", "double-apply"}),
+		"scenarios":     {"run", "--bug", "dirty-abort", "--nemesis", "none", "--nodes", "1", "--time", "1s", "--op-timeout", "5s", "--cluster", "local"},
+	} {
+		code, out, errOut := process(t, append(args, "--workload", check, "--seed", "1", "--store", t.TempDir())...)
+		if code != exitInvalid || !strings.Contains(out, "✗ "+check+": ") {
+			t.Errorf("%s: exit %d\n%s\n%s", check, code, out, errOut)
+		}
+	}
+}
+
 func TestTheGoClientKeepsItsGuaranteesThroughAKill(t *testing.T) {
 	needCluster(t)
 	need.Full(t)
