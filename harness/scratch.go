@@ -40,7 +40,8 @@ func (t Trial) Proven() bool {
 	return t.Err == nil && t.Inject.Proven && (t.Heal.Proven || t.Heal.Skipped)
 }
 
-// Try injects one fault as a run would, heals it, and waits for the cluster to recover.
+// Try injects one fault as a run would, heals it as soon as its effect has been measured, and waits
+// for the cluster to recover. The fault's duration only limits the wait for that effect.
 func (c *Cluster) Try(ctx context.Context, p history.PlannedFault) Trial {
 	if err := nemesis.Able([]history.PlannedFault{p}, c); err != nil {
 		return Trial{Err: err}
@@ -49,7 +50,8 @@ func (c *Cluster) Try(ctx context.Context, p history.PlannedFault) Trial {
 	faults := &nemesis.Runner{Cluster: c, Record: seen, Log: c.log}
 	c.onRestart(faults.Restarted)
 	defer c.onRestart(nil)
-	err := faults.Run(ctx, []history.PlannedFault{p})
+	release := faults.Hold(ctx, []history.PlannedFault{p})
+	err := release()
 	again, cancel := context.WithTimeout(ctx, patienceFor(c.system, c.test))
 	defer cancel()
 	_, down := c.Recover(again)

@@ -32,9 +32,11 @@ type Recording struct {
 	fs     *FS
 	wanted Faults        // only its Path
 	full   chan struct{} // closed when it has maxRecorded writes
+	usable chan struct{} // closed when it has two writes to one file
 
 	mu     sync.Mutex
 	count  int
+	twice  bool            // usable is closed
 	writes []recordedWrite // the oldest first
 }
 
@@ -48,7 +50,7 @@ type recordedWrite struct {
 // Record starts to record the writes to the files that match a pattern (see Faults.Path). It ends
 // any earlier recording. The caller must call Stop.
 func (f *FS) Record(pattern string) *Recording {
-	r := &Recording{fs: f, wanted: Faults{Path: pattern}, full: make(chan struct{})}
+	r := &Recording{fs: f, wanted: Faults{Path: pattern}, full: make(chan struct{}), usable: make(chan struct{})}
 	f.faults.recording.Store(r)
 	return r
 }
@@ -64,6 +66,15 @@ func (r *Recording) Await(ctx context.Context) int {
 	return len(r.writes)
 }
 
+// AwaitUsable waits until the recording has a write that Lose may choose: one that was followed by
+// another to the same file. It returns false if the context ends first.
+func (r *Recording) AwaitUsable(ctx context.Context) bool {
+	sched.Wait(ctx, r.usable)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.twice
+}
+
 // add records a write that is about to be made. The node is locked.
 func (r *Recording) add(n *node, offset int64, data []byte) {
 	w := recordedWrite{ino: n.ino, offset: offset, after: slices.Clone(data[:min(len(data), maxRecordedBytes)])}
@@ -73,6 +84,10 @@ func (r *Recording) add(n *node, offset int64, data []byte) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if !r.twice && slices.ContainsFunc(r.writes, func(old recordedWrite) bool { return old.ino == w.ino }) {
+		r.twice = true
+		close(r.usable)
+	}
 	r.writes = append(r.writes[max(0, len(r.writes)+1-maxRecorded):], w)
 	if r.count++; r.count == maxRecorded {
 		close(r.full)

@@ -4,6 +4,7 @@ package lossyfs
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"math/rand/v2"
 	"os"
@@ -34,6 +35,10 @@ func TestARecordedWriteIsUndoneDurably(t *testing.T) {
 		if _, err := undo(r, random); !errors.Is(err, ErrNoWrite) {
 			t.Errorf("%s: without a write: %v", name, err)
 		}
+		ended, end := context.WithCancel(t.Context())
+		if end(); r.AwaitUsable(ended) {
+			t.Errorf("%s: a recording without writes is usable", name)
+		}
 		file, err := os.OpenFile(path, os.O_WRONLY, 0)
 		must(err)
 		// Only b can be chosen: c overwrites a, and is not in the older half.
@@ -46,6 +51,9 @@ func TestARecordedWriteIsUndoneDurably(t *testing.T) {
 		}
 		must(errors.Join(file.Close(), fs.Sync()))
 		r.Stop()
+		if !r.AwaitUsable(ended) {
+			t.Errorf("%s: a recording with four writes to a file is not usable", name)
+		}
 		d, err := undo(r, random)
 		must(err)
 		if copy(want, block('c')); d.Offset != 1024 || (d.Landed != d.Offset) != (name == "misdirected") {

@@ -62,6 +62,9 @@ func (r *Recording) Stop() {}
 // Await returns 0.
 func (r *Recording) Await(context.Context) int { return 0 }
 
+// AwaitUsable returns false.
+func (r *Recording) AwaitUsable(context.Context) bool { return false }
+
 // Lose fails on this platform.
 func (r *Recording) Lose(*rand.Rand) (Damage, error) { return Damage{}, errLinux }
 

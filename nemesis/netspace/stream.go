@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// How long a stream waits for packets: at most firstWait for the first one. Then it waits as long
-// as the slowest packet took, plus grace.
+// How long a stream waits for packets once all have been sent: at most firstWait for the first one,
+// and after each arrival as long as the slowest packet took, plus grace.
 const (
 	firstWait = 2500 * time.Millisecond
 	grace     = 150 * time.Millisecond
@@ -45,9 +45,12 @@ func (s Stream) measure(ctx context.Context) Trace {
 	defer in.Close()
 	defer out.Close()
 	defer context.AfterFunc(ctx, func() { in.Close() })()
-	flight := &flight{start: time.Now(), sent: make([]time.Duration, s.Packets), in: in}
+	flight := newFlight(s, in)
 	sending := make(chan error, 1)
-	go func() { sending <- flight.send(out, s.Size) }()
+	go func() {
+		defer flight.finish()
+		sending <- flight.send(out, s.Size)
+	}()
 	trace := flight.receive(s)
 	trace.Err = errors.Join(<-sending, ctx.Err())
 	return trace
@@ -60,7 +63,8 @@ func (s Stream) Listen(sender netip.Addr) (*Receiver, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Receiver{Port: portOf(in), Began: time.Now(), socket: in, done: make(chan struct{})}
+	f := newFlight(s, in)
+	r := &Receiver{Port: portOf(in), Began: f.start, socket: in, allSent: f.finish, done: make(chan struct{})}
 	if s.Greet {
 		if _, err := in.WriteToUDPAddrPort([]byte(greeting), netip.AddrPortFrom(sender, r.Port)); err != nil {
 			return nil, errors.Join(err, in.Close())
@@ -68,7 +72,6 @@ func (s Stream) Listen(sender netip.Addr) (*Receiver, error) {
 	}
 	go func() {
 		defer close(r.done)
-		f := &flight{start: r.Began, sent: make([]time.Duration, s.Packets), in: in}
 		r.trace = f.receive(s)
 	}()
 	return r, nil
@@ -85,7 +88,7 @@ func (s Stream) Send(port uint16) (sent []time.Time, err error) {
 		return nil, err
 	}
 	defer out.Close()
-	f := &flight{start: time.Now(), sent: make([]time.Duration, s.Packets)}
+	f := newFlight(s, nil)
 	err = f.send(out, s.Size)
 	for _, d := range f.sent {
 		sent = append(sent, f.start.Add(d))
@@ -159,8 +162,21 @@ type flight struct {
 	start time.Time
 	in    *net.UDPConn
 
+	finish   func()        // reports that the sender has finished; only the first call counts
+	finished chan struct{} // closed by finish
+	end      time.Time     // when finish was called
+
 	mu   sync.Mutex
 	sent []time.Duration // when each packet was sent; 0: not sent yet
+}
+
+func newFlight(s Stream, in *net.UDPConn) *flight {
+	f := &flight{start: time.Now(), in: in, finished: make(chan struct{}), sent: make([]time.Duration, s.Packets)}
+	f.finish = sync.OnceFunc(func() {
+		f.end = time.Now()
+		close(f.finished)
+	})
+	return f
 }
 
 func (f *flight) send(out *net.UDPConn, size int) error {
@@ -180,7 +196,6 @@ func (f *flight) send(out *net.UDPConn, size int) error {
 // program was late.
 func (f *flight) readNow(b []byte) (n int, err error) {
 	_ = f.in.SetReadDeadline(time.Time{})
-	defer func() { _ = f.in.SetReadDeadline(time.Now()) }()
 	raw, err := f.in.SyscallConn()
 	if err != nil {
 		return 0, err
@@ -193,18 +208,34 @@ func (f *flight) readNow(b []byte) (n int, err error) {
 	return n, errors.Join(err, failed)
 }
 
+// next reads the next packet. It gives up only if the sender has finished, nothing has arrived for
+// the given time since, and the queue is not late with a packet. So a busy machine loses none.
+func (f *flight) next(b []byte, wait time.Duration, queue Queue) (int, error) {
+	_ = f.in.SetReadDeadline(time.Now().Add(wait))
+	n, err := f.in.Read(b)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		<-f.finished
+		_ = f.in.SetReadDeadline(f.end.Add(wait))
+		n, err = f.in.Read(b)
+	}
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, err
+	}
+	if queue != nil {
+		queue.Flush(firstWait)
+	}
+	return f.readNow(b)
+}
+
 // receive reads packets until all have arrived, or until it has waited long enough.
 func (f *flight) receive(s Stream) Trace {
 	trace := Trace{Sent: s.Packets}
 	b, want := make([]byte, s.Size+1), make([]byte, s.Size)
 	arrived := make(map[uint64]bool)
 	var slowest time.Duration
-	_ = f.in.SetReadDeadline(time.Now().Add(firstWait))
+	wait := firstWait
 	for s.Twice || len(arrived) < s.Packets {
-		n, err := f.in.Read(b)
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			n, err = f.readNow(b)
-		}
+		n, err := f.next(b, wait, s.Queue)
 		at := time.Since(f.start)
 		if err != nil {
 			break
@@ -220,7 +251,7 @@ func (f *flight) receive(s Stream) Trace {
 		f.mu.Unlock()
 		trace.Arrivals = append(trace.Arrivals, arrival)
 		slowest = max(slowest, arrival.Took())
-		_ = f.in.SetReadDeadline(time.Now().Add(grace + slowest))
+		wait = grace + slowest
 	}
 	return trace
 }

@@ -37,6 +37,14 @@ type Stream struct {
 	Twice bool // whether to wait for duplicates after all packets have arrived
 	// the receiver first sends a packet of its own, for a firewall that lets only answers in
 	Greet bool
+	Queue Queue `json:"-"` // if not nil, the packets pass through it on the receiver's machine
+}
+
+// A Queue passes packets on from a process, which may be late on a busy machine.
+type Queue interface {
+	// Flush waits until the queue has passed on the UDP packets that have reached it, except those
+	// that it delays by more than limit.
+	Flush(limit time.Duration)
 }
 
 // greeting is the packet that the receiver of a stream sends first; see Stream.Greet.
@@ -132,14 +140,16 @@ type Receiver struct {
 	Port  uint16
 	Began time.Time // arrival times are relative to this
 
-	socket *net.UDPConn
-	done   chan struct{}
-	trace  Trace
+	socket  *net.UDPConn
+	allSent func() // reports that the sender has finished
+	done    chan struct{}
+	trace   Trace
 }
 
-// Wait returns the trace once no more packets are expected. Its arrivals lack Sent, which only the
-// sender knows.
+// Wait returns the trace once no more packets are expected. Call it when the sender has finished.
+// The trace's arrivals lack Sent, which only the sender knows.
 func (r *Receiver) Wait(ctx context.Context) (Trace, error) {
+	r.allSent()
 	select {
 	case <-r.done:
 		return r.trace, nil
@@ -151,6 +161,7 @@ func (r *Receiver) Wait(ctx context.Context) (Trace, error) {
 // Close stops receiving.
 func (r *Receiver) Close() error {
 	err := r.socket.Close()
+	r.allSent()
 	<-r.done
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -23,6 +24,8 @@ type Filter struct {
 	chain *nftables.Chain
 	conn  *nftables.Conn // the table's owner
 	queue *queue         // nil if the kernel alone is enough
+
+	drained bool
 }
 
 // chance is the precision of shares: they are rounded to multiples of 1/chance.
@@ -147,16 +150,23 @@ func (f *Filter) Hits() (uint64, error) {
 	return 0, fmt.Errorf("count packets of table %s: it has no counter", f.table.Name)
 }
 
+// Flush waits until the filter has passed on the UDP packets that have reached it, except those
+// that it delays by more than limit. It may be called concurrently with the other methods.
+func (f *Filter) Flush(limit time.Duration) {
+	if f.queue != nil {
+		f.queue.flush(limit)
+	}
+}
+
 // Drain ends the filter's effect. Delayed packets are delivered at once, in the order of their
 // times. Unlike Close, it does not touch the packets that other filters delay.
 func (f *Filter) Drain() error {
-	q := f.queue
-	if q == nil {
+	if f.queue == nil || f.drained {
 		return nil
 	}
-	f.queue = nil
+	f.drained = true
 	f.conn.FlushChain(f.chain)
-	return errors.Join(f.conn.Flush(), q.close())
+	return errors.Join(f.conn.Flush(), f.queue.close())
 }
 
 // Close ends the filter. It drains it first, since the kernel drops all delayed packets in the

@@ -82,6 +82,7 @@ func measureUnder(t *testing.T, s netspace.Stream, e Effect) (trace netspace.Tra
 	t.Helper()
 	f, err := Disturb(siteOf(s), e)
 	check(t, err)
+	s.Queue = f
 	trace = netspace.Measure(t.Context(), []netspace.Stream{s})[0]
 	check(t, trace.Err)
 	hits, err = f.Hits()
@@ -136,6 +137,25 @@ func TestEffectsOnRealPackets(t *testing.T) {
 	limited, _ := measureUnder(t, s, Bandwidth(rate, time.Second))
 	if at, shortest := limited.Arrivals[len(limited.Arrivals)-1].At, time.Duration(1000*(64+28)/rate*float64(time.Second)); at < shortest || limited.Missing() > 0 {
 		t.Errorf("bandwidth: done after %v, want at least %v; %d missing", at, shortest, limited.Missing())
+	}
+}
+
+// The queue stalls after its first packet, for longer than a stream waits for the next one. Then it
+// delays the others.
+func TestAStalledQueueLosesNoProbes(t *testing.T) {
+	s := newPair(t)
+	seen := 0
+	trace, _ := measureUnder(t, s, Effect{Decide: func(at time.Time, _ []byte) Fate {
+		if seen++; seen == 1 {
+			return Fate{Due: at}
+		}
+		if seen == 2 {
+			time.Sleep(500 * time.Millisecond)
+		}
+		return Fate{Due: time.Now().Add(50 * time.Millisecond)}
+	}})
+	if trace.Missing() > 0 {
+		t.Errorf("%d of %d packets are missing", trace.Missing(), trace.Sent)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/mdlayher/netlink"
@@ -28,13 +29,25 @@ type queue struct {
 	// from read to answer, which ends when this is closed and no packet is delayed
 	decided chan held
 	done    chan struct{} // closed when both goroutines have ended
+
+	// Each message of mark has an entry here, which read takes when the kernel acknowledges it.
+	marking sync.Mutex
+	marks   chan *flush // nil is the mark of close
+}
+
+// A flush waits for the packets that had reached the queue before it.
+type flush struct {
+	limit time.Duration // it does not wait for packets that are delayed by more
+	done  chan struct{}
 }
 
 // Limits of the queue. If it is full, packets pass unchanged.
 const (
 	maxHeld       = 65536
+	maxMarks      = 64 // that wait for their acknowledgement
 	socketBuffer  = 8 << 20
 	drainDeadline = time.Second
+	flushDeadline = 10 * time.Second
 )
 
 // listen creates a queue in a network namespace, and answers its questions until it is closed.
@@ -45,6 +58,7 @@ func listen(netns string, number uint16, e Effect) (*queue, error) {
 	}
 	defer there.Close()
 	q := &queue{number: number, effect: e, copies: -1, decided: make(chan held, 256), done: make(chan struct{})}
+	q.marks = make(chan *flush, maxMarks)
 	if q.conn, err = netlink.Dial(unix.NETLINK_NETFILTER, &netlink.Config{NetNS: int(there.Fd())}); err != nil {
 		return nil, fmt.Errorf("connect to the packet queue: %w", err)
 	}
@@ -116,14 +130,21 @@ func (q *queue) read() {
 		}
 		for _, m := range messages {
 			if m.Header.Type == netlink.Error {
-				return // the acknowledgement that close asked for
+				f := <-q.marks
+				if f == nil {
+					return
+				}
+				arrived++
+				q.decided <- held{place: arrived, flush: f}
+				continue
 			}
 			id, payload, err := parse(m.Data)
 			if err != nil {
 				continue // not a packet
 			}
 			arrived++
-			q.decided <- held{Fate: q.effect.Decide(time.Now(), payload), id: id, place: arrived, packet: payload}
+			now := time.Now()
+			q.decided <- held{Fate: q.effect.Decide(now, payload), id: id, place: arrived, since: now, packet: payload}
 		}
 	}
 }
@@ -158,6 +179,10 @@ func (q *queue) answer() {
 // release delivers a packet. It ignores errors, since they only mean that the packet has gone, with
 // its namespace or with another filter's chain.
 func (q *queue) release(h held) {
+	if h.flush != nil {
+		close(h.flush.done)
+		return
+	}
 	what := uint32(accept)
 	if h.Drop {
 		what = drop
@@ -173,16 +198,43 @@ func (q *queue) release(h held) {
 	}
 }
 
-// close answers all pending questions, and removes the queue. No rule may put packets into the
-// queue any more. close sends a message of its own: when the kernel acknowledges it, all earlier
-// questions have arrived.
-func (q *queue) close() error {
+// mark sends a message of the queue's own. When the kernel acknowledges it, all earlier questions
+// have arrived.
+func (q *queue) mark(f *flush) error {
 	m, err := request(messageConfig, q.number, netlink.Attribute{Type: configLength, Data: binary.BigEndian.AppendUint32(nil, maxHeld)})
-	if err == nil {
-		m.Header.Flags |= netlink.Acknowledge
-		_, err = q.conn.Send(m)
+	if err != nil {
+		return err
 	}
-	err = errors.Join(err, q.conn.SetReadDeadline(time.Now().Add(drainDeadline)))
+	m.Header.Flags |= netlink.Acknowledge
+	q.marking.Lock()
+	defer q.marking.Unlock()
+	select {
+	case q.marks <- f:
+	default:
+		return errors.New("the kernel has not acknowledged earlier messages")
+	}
+	_, err = q.conn.Send(m)
+	return err
+}
+
+// flush implements Filter.Flush. The kernel drops the acknowledgement if the socket's buffer is
+// full, so the wait is bounded.
+func (q *queue) flush(limit time.Duration) {
+	f := &flush{limit: limit, done: make(chan struct{})}
+	if q.mark(f) != nil {
+		return
+	}
+	select {
+	case <-f.done:
+	case <-q.done:
+	case <-time.After(limit + flushDeadline):
+	}
+}
+
+// close answers all pending questions, and removes the queue. No rule may put packets into the
+// queue any more.
+func (q *queue) close() error {
+	err := errors.Join(q.mark(nil), q.conn.SetReadDeadline(time.Now().Add(drainDeadline)))
 	<-q.done
 	if q.copies >= 0 {
 		err = errors.Join(err, unix.Close(q.copies))
@@ -211,18 +263,36 @@ func Waiting(s Site) (n int, err error) {
 	return 0, nil
 }
 
-// held is a packet with its fate.
+// held is a packet with its fate, or a flush.
 type held struct {
 	Fate
 	id     uint32
-	place  uint64 // its position in the order of arrival
+	place  uint64    // its position in the order of arrival
+	since  time.Time // when its fate was decided
 	packet []byte
+	flush  *flush
 }
 
 // schedule is a heap of packets, ordered by the time when they are due, then by arrival.
 type schedule []held
 
-func (s *schedule) add(h held)   { heap.Push(s, h) }
+// add schedules a packet. It puts a flush behind the last packet that it waits for.
+func (s *schedule) add(h held) {
+	if h.flush != nil {
+		for _, p := range *s {
+			if isUDP(p.packet) && p.Due.Sub(p.since) <= h.flush.limit && p.Due.After(h.Due) {
+				h.Due = p.Due
+			}
+		}
+	}
+	heap.Push(s, h)
+}
+
+func isUDP(packet []byte) bool {
+	const protocol = 9 // position in an IPv4 header
+	return len(packet) > protocol && packet[protocol] == unix.IPPROTO_UDP
+}
+
 func (s schedule) Len() int      { return len(s) }
 func (s schedule) Swap(i, j int) { s[i], s[j] = s[j], s[i] }
 func (s *schedule) Push(h any)   { *s = append(*s, h.(held)) }

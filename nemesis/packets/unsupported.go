@@ -2,7 +2,10 @@
 
 package packets
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // errLinux is the error of all functions on this platform.
 var errLinux = errors.New("disturbing packets needs Linux with nftables")
@@ -24,6 +27,9 @@ func (f *Filter) Hits() (uint64, error) { return 0, errLinux }
 
 // Waiting fails on this platform.
 func Waiting(Site) (int, error) { return 0, errLinux }
+
+// Flush does nothing.
+func (f *Filter) Flush(time.Duration) {}
 
 // Drain does nothing.
 func (f *Filter) Drain() error { return nil }

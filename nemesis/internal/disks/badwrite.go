@@ -32,7 +32,7 @@ var BadWrite = fault.Kind{
 		"It hits at most a minority over the whole run. A node that detects the damage and refuses to start stays down.",
 	Targets:   decayTargets,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown, history.EffectDamage},
-	How:       "the lossy disk records the node's writes for up to a second, and changes the file after the kill",
+	How:       "the lossy disk records the node's writes for a second, or until a file has changed twice, and changes the file after the kill",
 	Needs:     "a lossy disk; unless you name it, it is used only on systems that claim checksums",
 	Proof:     "the written data is missing from its place, or is in the wrong one, when it is read back through the mount",
 	Disk:      true,
@@ -92,7 +92,8 @@ func (f *badWrite) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (h
 	return f.decay.Inject(ctx, c, r)
 }
 
-// record starts to record a node's writes. It returns an error if the node makes too few.
+// record starts to record a node's writes, and collects them for a second. If none of them can be
+// undone, it waits for one, up to half of the fault's duration.
 func (f *badWrite) record(ctx context.Context, c fault.Cluster, node string) error {
 	const recordTime = time.Second
 	disk, err := diskOf(c, node)
@@ -105,11 +106,17 @@ func (f *badWrite) record(ctx context.Context, c fault.Cluster, node string) err
 	}
 	f.recordings[node] = recording
 	fault.InForce(ctx) // a blocked node would write nothing
-	ctx, cancel := context.WithTimeout(ctx, recordTime)
+	limit := max(recordTime, time.Duration(f.planned.For)/2)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	writes, err := awaitWrites.Call(ctx, recording, remote.None{})
-	if err == nil && writes < 2 {
-		err = fmt.Errorf("%s made fewer than 2 writes in %s", node, recordTime)
+	collect, stop := context.WithTimeout(ctx, recordTime)
+	defer stop()
+	if _, err := awaitWrites.Call(collect, recording, remote.None{}); err != nil {
+		return err
+	}
+	usable, err := awaitUsable.Call(ctx, recording, remote.None{})
+	if err == nil && !usable {
+		err = fmt.Errorf("%s changed no file twice in %s", node, limit)
 	}
 	return err
 }
@@ -138,6 +145,9 @@ var (
 	})
 	awaitWrites = remote.NewMethod("recording.await", func(r *lossyfs.Recording, ctx context.Context, _ remote.None) (int, error) {
 		return r.Await(ctx), nil
+	})
+	awaitUsable = remote.NewMethod("recording.awaitUsable", func(r *lossyfs.Recording, ctx context.Context, _ remote.None) (bool, error) {
+		return r.AwaitUsable(ctx), nil
 	})
 	undoWrite = remote.NewMethod("recording.undo", func(r *lossyfs.Recording, _ context.Context, s undoSpec) (lossyfs.Damage, error) {
 		if s.Misdirect {

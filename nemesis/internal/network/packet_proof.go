@@ -76,7 +76,11 @@ func (f *packetFault) traces(ctx context.Context, c fault.Cluster, links []link)
 		to, _ := c.Host(l[1])
 		s := f.probe
 		s.From, s.To, s.Address, s.Greet = from.NetNS, to.NetNS, c.Peer(l[1]).Addr(), l[1] == fault.Clients
-		streams = append(streams, stream{s, c.Peer(l[0]).Addr(), from.Machine, to.Machine})
+		probe := stream{Stream: s, Sender: c.Peer(l[0]).Addr(), from: from.Machine, to: to.Machine}
+		if filter, ok := f.filters[l[1]]; ok && filter.Machine() == to.Machine {
+			probe.filter = &filter.Ref
+		}
+		streams = append(streams, probe)
 	}
 	measured := make(map[link]netspace.Trace)
 	for i, t := range measureStreams(ctx, streams) {

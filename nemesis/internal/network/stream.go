@@ -8,6 +8,7 @@ import (
 
 	"rift/internal/remote"
 	"rift/nemesis/netspace"
+	"rift/nemesis/packets"
 )
 
 // stream is a series of packets whose ends may be on any machines.
@@ -15,6 +16,7 @@ type stream struct {
 	netspace.Stream
 	Sender   netip.Addr
 	from, to *remote.Machine
+	filter   *remote.Ref[*packets.Filter] // on the receiver's machine; nil if there is none
 }
 
 // measureStreams sends all streams at the same time, and returns a trace for each. Between two
@@ -40,9 +42,12 @@ func measureStreams(ctx context.Context, streams []stream) []netspace.Trace {
 // measure sends the stream. The receiver's remote.Uptime is ahead of the sender's by the offset.
 func (s stream) measure(ctx context.Context, offset time.Duration) netspace.Trace {
 	if s.from == nil && s.to == nil {
+		if s.filter != nil {
+			s.Queue = s.filter.Value()
+		}
 		return netspace.Measure(ctx, []netspace.Stream{s.Stream})[0]
 	}
-	receiver, err := listen.Call(ctx, s.to, s)
+	receiver, err := s.listen(ctx)
 	if err != nil {
 		return netspace.Trace{Err: err}
 	}
@@ -63,6 +68,23 @@ func (s stream) measure(ctx context.Context, offset time.Duration) netspace.Trac
 	return trace
 }
 
+// listen starts to receive the stream.
+func (s stream) listen(ctx context.Context) (remote.Ref[*netspace.Receiver], error) {
+	if s.filter != nil {
+		return listenBehind.Call(ctx, *s.filter, s)
+	}
+	return listen.Call(ctx, s.to, s)
+}
+
+// listenHere is listen on the receiver's machine.
+func listenHere(ctx context.Context, s stream) (remote.Ref[*netspace.Receiver], error) {
+	r, err := s.Listen(s.Sender)
+	if err != nil {
+		return remote.Ref[*netspace.Receiver]{}, err
+	}
+	return remote.Keep(ctx, r, r.Close), nil
+}
+
 type receiverInfo struct {
 	Port  uint16
 	Began time.Duration // as remote.Uptime
@@ -74,12 +96,10 @@ type sendRequest struct {
 }
 
 var (
-	listen = remote.NewFunc("stream.listen", func(ctx context.Context, s stream) (remote.Ref[*netspace.Receiver], error) {
-		r, err := s.Listen(s.Sender)
-		if err != nil {
-			return remote.Ref[*netspace.Receiver]{}, err
-		}
-		return remote.Keep(ctx, r, r.Close), nil
+	listen       = remote.NewFunc("stream.listen", listenHere)
+	listenBehind = remote.NewMethod("filter.listen", func(f *packets.Filter, ctx context.Context, s stream) (remote.Ref[*netspace.Receiver], error) {
+		s.Queue = f
+		return listenHere(ctx, s)
 	})
 	describeReceiver = remote.NewGetter("stream.describe", func(r *netspace.Receiver) (receiverInfo, error) {
 		return receiverInfo{r.Port, remote.Uptime(r.Began)}, nil

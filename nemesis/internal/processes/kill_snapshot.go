@@ -105,8 +105,8 @@ func namesFiles(c fault.Cluster, s Snapshotter) bool {
 }
 
 const (
-	// snapshotTries is how often a node is killed before the fault gives up: a small snapshot may
-	// be done before the kill is.
+	// snapshotTries is how often a node is killed before the fault may give up: a small snapshot
+	// may be done before the kill is. A long fault continues for half of its duration.
 	snapshotTries = 5
 	// snapshotTime bounds how long a node may take to write a snapshot, and to be ready for the
 	// next after a start.
@@ -136,6 +136,7 @@ func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 		return k.interrupt(ctx, c, s, r)
 	}
 	e := history.Evidence{Nodes: []string{node}, Measures: make(map[string]float64)}
+	began := time.Now()
 	for try := 1; ; try++ {
 		got, why, err := k.try(ctx, c, s, node)
 		if err != nil {
@@ -157,7 +158,7 @@ func (k *killSnapshot) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand
 				fault.Named(k.planned.Target, e.Nodes), try, got.File, fault.Milliseconds(got.Took))
 			return e, nil
 		}
-		if try == snapshotTries {
+		if try >= snapshotTries && time.Since(began) >= time.Duration(k.planned.For)/2 {
 			e.Summary = fmt.Sprintf("killed %s %d times, but each time the snapshot was already complete", node, try)
 			return e, nil
 		}

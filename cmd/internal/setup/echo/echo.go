@@ -55,10 +55,11 @@ func KeepWriting(ctx context.Context, dir string) {
 	)
 	tick := time.NewTicker(every)
 	defer tick.Stop()
+	started := time.Now()
 	for i := 0; ; i++ {
 		path := filepath.Join(dir, fmt.Sprint("file", i%files))
 		_ = writeAndRead(path, bytes.Repeat([]byte{byte(i)}, size)) // see above
-		_ = writeRecord(filepath.Join(dir, "log"), i)
+		_ = writeRecord(filepath.Join(dir, "log"), started, i)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -67,14 +68,15 @@ func KeepWriting(ctx context.Context, dir string) {
 	}
 }
 
-// writeRecord writes the ith record of a circular log.
-func writeRecord(path string, i int) error {
+// writeRecord writes the ith record of a circular log. It includes when the node started, so that
+// it differs from the record that was there before a restart.
+func writeRecord(path string, started time.Time, i int) error {
 	const records, size = 1000, 64
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteAt(fmt.Appendf(nil, "%*d\n", size-1, i), int64(i%records*size))
+	_, err = f.WriteAt(fmt.Appendf(nil, "%31d %31d\n", started.UnixNano(), i), int64(i%records*size))
 	return errors.Join(err, f.Close())
 }
 

@@ -36,6 +36,24 @@ func TestServe(t *testing.T) {
 	}
 }
 
+// A write that changes nothing cannot be lost, so bad-write would find nothing to undo.
+func TestARestartedNodeChangesItsLog(t *testing.T) {
+	dir := t.TempDir()
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	var logs [2][]byte
+	for i := range logs {
+		KeepWriting(stopped, dir)
+		var err error
+		if logs[i], err = os.ReadFile(filepath.Join(dir, "log")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if bytes.Equal(logs[0][:64], logs[1][:64]) {
+		t.Errorf("both starts wrote the record %q", logs[0][:64])
+	}
+}
+
 func TestWriteAndRead(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	for _, content := range [][]byte{[]byte("a longer text"), []byte("short")} {

@@ -25,10 +25,10 @@ import (
 const Nodes = 3
 
 const (
-	spares   = 1                      // for membership faults
-	length   = 400 * time.Millisecond // of a fault, between its injection and its healing
-	maxTime  = time.Minute            // limit for one trial
-	maxFault = 10 * time.Second       // longest that a fault waits to take effect
+	spares = 1 // for membership faults
+	// A fault may wait for half of its length to take effect. A trial heals it as soon as it has.
+	length  = 20 * time.Second
+	maxTime = time.Minute // limit for one trial
 )
 
 // Trial is one trial of a kind of fault.
@@ -168,7 +168,7 @@ func (t trials) tryOn(ctx context.Context, s harness.System, kinds []nemesis.Kin
 		for _, k := range kinds {
 			for i := range t.n {
 				id++
-				one := tryUntilMet(ctx, c, draw(k, id))
+				one := tryOne(ctx, c, draw(k, id))
 				if ctx.Err() != nil {
 					return harness.ErrInterrupted
 				}
@@ -196,7 +196,7 @@ func otherProgram(dir string, s harness.System) (path string, err error) {
 	return path, os.WriteFile(path, append(b, 0), 0o755)
 }
 
-// draw returns a short, fixed fault of the given kind.
+// draw returns a fixed fault of the given kind.
 func draw(k nemesis.Kind, id int) history.PlannedFault {
 	p := k.Draw(history.Rand(1, "trial/"+k.Name), k.Targets[:1])
 	p.ID, p.Kind, p.Lane, p.At, p.Seed, p.For = id, k.Name, k.Name, 0, int64(id), history.Duration(length)
@@ -206,18 +206,9 @@ func draw(k nemesis.Kind, id int) history.PlannedFault {
 	return p
 }
 
-// tryUntilMet injects and heals one fault. If nothing ran into it or it came too late, as can
-// happen on a busy machine, it tries again with a longer duration.
-func tryUntilMet(ctx context.Context, c *harness.Cluster, p history.PlannedFault) (t harness.Trial) {
+// tryOne injects and heals one fault.
+func tryOne(ctx context.Context, c *harness.Cluster, p history.PlannedFault) harness.Trial {
 	ctx, cancel := context.WithTimeout(ctx, maxTime)
 	defer cancel()
-	for ; p.For <= history.Duration(maxFault); p.For *= 4 {
-		t = c.Try(ctx, p)
-		late := t.Err == nil && t.Inject.Measures["kills"] > 0 && !t.Inject.Proven
-		early := p.Kind == "bad-write" // the node may not have written enough since its last start
-		if !t.Inject.Unmet && !late && !early || t.Proven() {
-			break
-		}
-	}
-	return t
+	return c.Try(ctx, p)
 }
