@@ -20,6 +20,7 @@ var list []byte
 type bug struct {
 	Name, System, What, Report string
 	Make, Flags, Fixed         string
+	Defect                     bool
 	Symptom                    *regexp.Regexp
 }
 

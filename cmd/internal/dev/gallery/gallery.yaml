@@ -1,5 +1,6 @@
-# The documented bugs and anomalies of the gallery. Add a bug before you try it, and never remove a miss.
+# The known defects and anomalies of the gallery. Add a bug before you try it, and never remove a miss.
 #
+#   defect   true for an error in the store's code; absent for behaviour that follows from a setting or the design
 #   make     the targets that build its programs
 #   flags    the system and the flags of its soak. They select a version or a setting, never a workload or a fault.
 #   fixed    the same for the fixed version or the safe setting, if there is one
@@ -9,6 +10,7 @@
   system: etcd 3.5.2
   what: members diverge after a crash
   report: https://github.com/etcd-io/etcd/issues/13766
+  defect: true
   make: bin/etcd-3.5.2 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.2
   fixed: etcd --bin bin/etcd-3.7.5
@@ -18,6 +20,7 @@
   system: etcd 3.5.4
   what: a single node loses an acknowledged write
   report: https://github.com/etcd-io/etcd/issues/14370
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -27,6 +30,7 @@
   system: etcd 3.5.4
   what: members diverge after a crash in a defragmentation
   report: https://github.com/etcd-io/etcd/issues/14685
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -36,6 +40,7 @@
   system: etcd 3.5.4
   what: a progress notification overtakes events
   report: https://github.com/etcd-io/etcd/issues/15220
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -45,6 +50,7 @@
   system: etcd 3.5.4
   what: a watch goes back in time after a snapshot
   report: https://github.com/etcd-io/etcd/issues/15271
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -54,6 +60,7 @@
   system: etcd 3.5.4
   what: the revision decreases after a crash in a compaction
   report: https://github.com/etcd-io/etcd/issues/17780
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -63,6 +70,7 @@
   system: etcd 3.5.4
   what: a watch drops the deletion at a compaction
   report: https://github.com/etcd-io/etcd/issues/18089
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -72,6 +80,7 @@
   system: etcd 3.5.4
   what: a paused leader serves a stale read
   report: https://github.com/etcd-io/etcd/issues/20418
+  defect: true
   make: bin/etcd-3.5.4 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
   fixed: etcd --bin bin/etcd-3.7.5
@@ -81,6 +90,7 @@
   system: goleveldb 1.0.0
   what: no restart after a power failure
   report: https://github.com/syndtr/goleveldb/issues/335
+  defect: true
   make: stores STORES=goleveldb
   flags: goleveldb
   symptom: no-restart

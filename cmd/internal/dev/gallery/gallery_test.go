@@ -12,20 +12,20 @@ import (
 	"rift/reports"
 )
 
-// The search must be blind, and no system may dominate the result.
+// No flag may guide the search, and no system may dominate the result.
 func TestTheListIsFair(t *testing.T) {
 	all, err := parse(list)
 	if err != nil || len(all) < 20 {
 		t.Fatalf("%d bugs: %v", len(all), err)
 	}
-	blind := regexp.MustCompile(`^\S+( --(bin|set|consistency-model) \S+)*$`)
+	neutral := regexp.MustCompile(`^\S+( --(bin|set|consistency-model) \S+)*$`)
 	bySystem, names := make(map[string]int), make(map[string]bool)
 	for _, b := range all {
 		system := strings.Fields(b.Flags)[0]
 		if bySystem[system]++; bySystem[system] > 8 || names[b.Name] || !systemfile.IsReady(system) {
 			t.Errorf("%s: a repeated name, an unknown system, or the ninth bug of %s", b.Name, system)
 		}
-		if names[b.Name] = true; !blind.MatchString(b.Flags) {
+		if names[b.Name] = true; !neutral.MatchString(b.Flags) {
 			t.Errorf("%s: the flags %q guide the search", b.Name, b.Flags)
 		}
 	}
@@ -44,21 +44,59 @@ func TestASymptomNeedsItsFaults(t *testing.T) {
 	}
 }
 
-func TestAPageKeepsItsOtherRowsAndItsMisses(t *testing.T) {
-	all := []bug{{Name: "a", Fixed: "x"}, {Name: "b"}, {Name: "c"}}
+// updated returns a page after each of the changes has been written to it.
+func updated(t *testing.T, text string, all []bug, changes ...rows) string {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "page.md")
-	if err := os.WriteFile(path, []byte("before\n"+begin+end+"after\n"), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for i, r := range []result{{found: true, took: 90 * time.Second, hits: 4, replayed: 5}, {took: 30 * time.Minute}} {
-		if err := updatePage(path, all, all[i], row(all[i], r)); err != nil {
+	for _, changed := range changes {
+		if err := updatePage(path, all, changed); err != nil {
 			t.Fatal(err)
 		}
 	}
-	text, _ := os.ReadFile(path)
-	for _, want := range []string{"before\n", "found 1 of the 2 bugs that were tried, out of 3", "| 1.5 | 4 of 5 | 0 valid", "missed in 30.0", "not run", end + "after\n"} {
-		if !strings.Contains(string(text), want) {
-			t.Errorf("%q is not in:\n%s", want, text)
-		}
+	written, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(written)
+}
+
+func TestAPageCountsDefectsApartAndListsEachSoakOnce(t *testing.T) {
+	all := []bug{{Name: "a", Defect: true, Fixed: "x"}, {Name: "b", Fixed: "y"}, {Name: "c", Defect: true, Fixed: "x"}, {Name: "d"}}
+	got := updated(t, "before\n"+begin+end+"after\n", all,
+		rowsOf(all[0], result{found: true, took: 90 * time.Second, hits: 4, replayed: 5, control: &outcomes{7, 2, 1}}),
+		rowsOf(all[1], result{found: true, took: time.Minute, replayed: 3}),
+		rowsOf(all[2], result{took: 30 * time.Minute}), // skips the soak of x, whose line must stay
+	)
+	want := "before\n" + begin +
+		"\n### Defects\n\nRift found 1 of 2 defects.\n\n" + bugHead +
+		"| `a` |  | []() | 1.5 | 4 of 5 |\n" +
+		"| `c` |  | []() | missed in 30.0 | |\n" +
+		"\n### Documented behaviour\n\n" +
+		"Rift found 1 of 2 anomalies that follow from a store's settings or design (1 not run).\n\n" + bugHead +
+		"| `b` |  | []() | 1.0 | 0 of 3 |\n" +
+		"| `d` |  | []() | not run | |\n" +
+		"\n### Fixed versions and safe settings\n\n" + fixedHead +
+		"| `x` | 7 valid, 2 unknown, 1 invalid |\n" +
+		"| `y` | not run |\n" +
+		"\n" + end + "after\n"
+	if got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestThePageMatchesTheList(t *testing.T) {
+	all, err := parse(list)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile("../../../../docs/internals/gallery.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := updated(t, string(text), all, nil); string(text) != want {
+		t.Errorf("the page is stale; want:\n%s", want)
 	}
 }

@@ -1,8 +1,8 @@
-// Command gallery measures how soon a blind soak finds documented bugs of other stores, and writes
-// the results as a table. `make gallery` builds what it needs, and runs it.
+// Command gallery measures how soon a soak finds known defects and anomalies of other stores, and
+// writes the results as tables. `make gallery` builds what it needs, and runs it.
 //
 // Each bug in gallery.yaml gets a soak with default settings. Its first finding is replayed. The
-// fixed version then gets a soak of its own, which is also a hunt for unreported bugs.
+// fixed version then gets a soak of its own, which may find unreported bugs.
 package main
 
 import (
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"regexp"
@@ -30,7 +31,7 @@ var (
 	cluster = flag.String("cluster", "auto", "where the nodes run, as for rift soak")
 	replays = flag.Int("replays", 5, "how often to replay each finding")
 	jobs    = flag.Int("jobs", 1, "how many bugs to search for at once")
-	page    = flag.String("write", "", "a Markdown file in which to update the table's rows, such as docs/internals/gallery.md")
+	page    = flag.String("write", "", "a Markdown file in which to update the tables' rows, such as docs/internals/gallery.md")
 	require = flag.Bool("require", false, "fail if a bug is missed, or a fixed version has a finding or no valid run")
 )
 
@@ -56,7 +57,7 @@ func measureAll(ctx context.Context) error {
 	var (
 		mu       sync.Mutex
 		problems []error
-		rows     = make(map[string]string)
+		measured = make(rows)
 		searches errgroup.Group
 		picked   []bug
 	)
@@ -79,16 +80,16 @@ func measureAll(ctx context.Context) error {
 				problems = append(problems, fmt.Errorf("%s: %w", b.Name, err))
 				return nil
 			}
-			hunted := b.Fixed != "" && *hunt > 0
-			if *require && (!r.found || r.control.invalid > 0 || hunted && r.control.valid == 0) {
+			if c := r.control; *require && (!r.found || c != nil && (c.invalid > 0 || c.valid == 0)) {
 				problems = append(problems, fmt.Errorf("%s was missed, or its fixed version did not pass", b.Name))
 			}
-			rows[b.Name] = row(b, r)
-			fmt.Fprint(os.Stderr, rows[b.Name])
-			return updatePage(*page, all, b, rows[b.Name])
+			lines := rowsOf(b, r)
+			maps.Copy(measured, lines)
+			fmt.Fprint(os.Stderr, lines[b.Name], lines[b.Fixed])
+			return updatePage(*page, all, lines)
 		})
 	}
 	problems = append(problems, searches.Wait())
-	fmt.Print(table(picked, rows))
+	fmt.Print(measured.tables(picked))
 	return errors.Join(problems...)
 }

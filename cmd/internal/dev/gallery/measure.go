@@ -23,8 +23,11 @@ type result struct {
 	found          bool
 	took           time.Duration // until the end of the run that found it, or of the soak
 	hits, replayed int
-	control        struct{ valid, unknown, invalid int } // runs of the fixed version
+	control        *outcomes // of the fixed version; nil if that was not soaked
 }
+
+// outcomes counts the runs of a soak.
+type outcomes struct{ valid, unknown, invalid int }
 
 // measure searches for a bug, replays the finding, and runs the fixed version.
 func measure(ctx context.Context, b bug) (r result, err error) {
@@ -45,6 +48,7 @@ func measure(ctx context.Context, b bug) (r result, err error) {
 		return r, err
 	}
 	_, runs, _, err = soak(ctx, b.Fixed, func(reports.SoakRun) bool { return false }, *hunt)
+	r.control = new(outcomes)
 	for _, run := range runs {
 		switch run.Outcome {
 		case reports.OutcomeValid:

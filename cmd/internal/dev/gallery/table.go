@@ -3,60 +3,106 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"rift/harness/history"
 )
 
 const (
-	head = "| Bug | System | Public report | Minutes to find | Replays | Fixed version or safe setting |\n|---|---|---|--:|--:|---|\n"
-	// the lines around the table in a page
+	bugHead   = "| Name | System | Public report | Minutes to find | Replays |\n|---|---|---|--:|--:|\n"
+	fixedHead = "| System and flags | Runs |\n|---|---|\n"
+	// the lines around the tables in a page
 	begin, end = "<!-- begin gallery: make gallery -->\n", "<!-- end gallery -->\n"
 
-	missed = "missed in "
+	missed, notRun = "| missed in ", "| not run |"
 )
+
+// rows holds the measured lines of the tables. The key is a line's first cell: the name of a bug,
+// or the flags of a fixed version, which several bugs may share.
+type rows map[string]string
 
 // about returns the cells that describe a bug.
 func about(b bug) string {
-	return fmt.Sprintf("| `%s` | %s | [%s](%s) |", b.Name, b.System, b.What, b.Report)
+	return fmt.Sprintf("| `%s` | %s | [%s](%s)", b.Name, b.System, b.What, b.Report)
 }
 
-// row returns a bug's line of the table.
-func row(b bug, r result) string {
-	minutes, control := fmt.Sprintf("%.1f", r.took.Minutes()), "none exists"
+// rowsOf returns the line of a bug, and that of its fixed version if that was soaked.
+func rowsOf(b bug, r result) rows {
+	note := ""
 	if *cluster == history.Simulated {
-		minutes += ", simulated"
+		note = ", simulated"
 	}
-	if c := r.control; b.Fixed != "" && *hunt == 0 {
-		control = "skipped"
-	} else if b.Fixed != "" {
-		control = fmt.Sprintf("%d valid, %d unknown, %d invalid", c.valid, c.unknown, c.invalid)
+	minutes := fmt.Sprintf("%.1f%s", r.took.Minutes(), note)
+	lines := rows{b.Name: fmt.Sprintf("%s %s%s | |\n", about(b), missed, minutes)}
+	if r.found {
+		lines[b.Name] = fmt.Sprintf("%s | %s | %d of %d |\n", about(b), minutes, r.hits, r.replayed)
 	}
-	if !r.found {
-		return fmt.Sprintf("%s %s%s | | %s |\n", about(b), missed, minutes, control)
+	if c := r.control; c != nil {
+		lines[b.Fixed] = fmt.Sprintf("| `%s` | %d valid, %d unknown, %d invalid%s |\n", b.Fixed, c.valid, c.unknown, c.invalid, note)
 	}
-	return fmt.Sprintf("%s %s | %d of %d | %s |\n", about(b), minutes, r.hits, r.replayed, control)
+	return lines
 }
 
-// table returns the table with its headline. Bugs without a row are listed as not run.
-func table(all []bug, rows map[string]string) string {
-	lines, found, tried := head, 0, 0
+// tables returns a section each for the defects, the documented behaviours and the fixed versions.
+// It leaves out empty sections, and lists whatever has no line as not run.
+func (r rows) tables(all []bug) string {
+	var defects, documented []bug
 	for _, b := range all {
-		if row := rows[b.Name]; row != "" {
-			if tried++; !strings.Contains(row, "| "+missed) {
-				found++
-			}
+		if b.Defect {
+			defects = append(defects, b)
+		} else {
+			documented = append(documented, b)
 		}
-		lines += cmp.Or(rows[b.Name], about(b)+notRun)
 	}
-	return fmt.Sprintf("A blind soak found %d of the %d bugs that were tried, out of %d.\n\n%s", found, tried, len(all), lines)
+	sections := []string{
+		r.bugTable("Defects", "defects", defects),
+		r.bugTable("Documented behaviour", "anomalies that follow from a store's settings or design", documented),
+		r.fixedTable(all),
+	}
+	return strings.Join(slices.DeleteFunc(sections, func(s string) bool { return s == "" }), "\n")
 }
 
-const notRun = " not run | | |\n"
+// bugTable returns a section that counts and lists some bugs. The noun says what they are.
+func (r rows) bugTable(title, noun string, bugs []bug) string {
+	if len(bugs) == 0 {
+		return ""
+	}
+	lines, found, untried := bugHead, 0, 0
+	for _, b := range bugs {
+		if line := r[b.Name]; line == "" {
+			untried++
+		} else if !strings.Contains(line, missed) {
+			found++
+		}
+		lines += cmp.Or(r[b.Name], about(b)+" "+notRun+" |\n")
+	}
+	summary := fmt.Sprintf("Rift found %d of %d %s", found, len(bugs), noun)
+	if untried > 0 {
+		summary += fmt.Sprintf(" (%d not run)", untried)
+	}
+	return fmt.Sprintf("### %s\n\n%s.\n\n%s", title, summary, lines)
+}
 
-// updatePage replaces one row of the table in a file, unless the path is empty.
-func updatePage(path string, all []bug, b bug, row string) error {
+// fixedTable returns a section that lists each of the bugs' fixed versions once.
+func (r rows) fixedTable(bugs []bug) string {
+	lines, listed := "", make(map[string]bool)
+	for _, b := range bugs {
+		if b.Fixed != "" && !listed[b.Fixed] {
+			listed[b.Fixed] = true
+			lines += cmp.Or(r[b.Fixed], fmt.Sprintf("| `%s` %s\n", b.Fixed, notRun))
+		}
+	}
+	if lines == "" {
+		return ""
+	}
+	return "### Fixed versions and safe settings\n\n" + fixedHead + lines
+}
+
+// updatePage replaces some lines of the tables in a file, unless the path is empty.
+func updatePage(path string, all []bug, changed rows) error {
 	if path == "" {
 		return nil
 	}
@@ -69,12 +115,12 @@ func updatePage(path string, all []bug, b bug, row string) error {
 	if !ok {
 		return fmt.Errorf("invalid page %s: must have the lines %q and %q", path, begin, end)
 	}
-	rows := make(map[string]string)
+	lines := make(rows)
 	for line := range strings.Lines(old) {
-		if cells := strings.Split(line, "`"); len(cells) > 2 && !strings.HasSuffix(line, notRun) {
-			rows[cells[1]] = line
+		if cells := strings.Split(line, "`"); len(cells) > 2 && !strings.Contains(line, notRun) {
+			lines[cells[1]] = line
 		}
 	}
-	rows[b.Name] = row
-	return os.WriteFile(path, []byte(before+begin+"\n"+table(all, rows)+"\n"+end+after), 0o644)
+	maps.Copy(lines, changed)
+	return os.WriteFile(path, []byte(before+begin+"\n"+lines.tables(all)+"\n"+end+after), 0o644)
 }
