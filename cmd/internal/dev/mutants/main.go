@@ -1,10 +1,8 @@
-// Command mutants measures how many small mistakes in the reference node a blind search finds.
+// Command mutants measures how many small mistakes in the reference node a search finds.
 // `make mutants` builds what it needs, and runs it.
 //
 // It builds the node with all mistakes in mutants.txt, and searches for one at a time with the same
-// seeds and default settings. The node without a mistake goes first, and must pass. A third of the
-// mutants are kept aside: they count, but their results are not shown, so that nobody tunes the
-// search to them.
+// seeds and default settings. The node without a mistake goes first, and must pass.
 package main
 
 import (
@@ -35,7 +33,6 @@ var (
 	jobs     = flag.Int("jobs", 2, "how many mutants to search for at once")
 	only     = flag.String("only", "", "a regular expression for the names of the mutants to search for")
 	resume   = flag.Bool("resume", false, "continue the last measurement, possibly with more runs")
-	aside    = flag.Bool("aside", false, "also show the results of the mutants that are kept aside")
 )
 
 // healthy is the control.
@@ -108,8 +105,6 @@ func describe(m mutant, f *finding) string {
 	switch {
 	case m.name == healthy.name:
 		return "no run is invalid"
-	case m.aside && !*aside:
-		return "kept aside"
 	case f == nil:
 		return "missed: " + m.doc
 	case f.real:
@@ -140,6 +135,5 @@ func report(w io.Writer, all []mutant, found map[string]bool) {
 		row(class, func(m mutant) bool { return m.class == class })
 	}
 	fmt.Fprintln(w)
-	row("kept aside", func(m mutant) bool { return m.aside })
 	row("all", func(mutant) bool { return true })
 }

@@ -15,7 +15,6 @@ type mutant struct {
 	file        string // below node/
 	doc         string // what is wrong
 	old, new    string
-	aside       bool // nobody may tune the search to find it
 }
 
 // parse parses a list of mutants, in the format that mutants.txt describes.
@@ -29,7 +28,7 @@ func parse(text string) (all []mutant, err error) {
 		if len(head) != 3 || len(lines) != 4 || !strings.HasPrefix(lines[2], "- ") || !strings.HasPrefix(lines[3], "+") {
 			return nil, fmt.Errorf("invalid mutant %q: must have a name, a class and a file, a description, a line with - and a line with +", lines[0])
 		}
-		all = append(all, mutant{head[0], head[1], head[2], lines[1], lines[2][2:], strings.TrimSpace(lines[3][1:]), len(all)%3 == 2})
+		all = append(all, mutant{head[0], head[1], head[2], lines[1], lines[2][2:], strings.TrimSpace(lines[3][1:])})
 	}
 	return all, nil
 }

@@ -36,17 +36,17 @@ func TestEveryMutantStillApplies(t *testing.T) {
 	}
 }
 
-func TestMutantsThatAreKeptAsideOnlyCount(t *testing.T) {
+func TestTheReportShowsEachResultAndCountsByClass(t *testing.T) {
 	all, err := parse(strings.Repeat("a sync f.go\nIt is wrong.\n- x\n+\n\n", 2) + "b index f.go\nSo is this.\n- x\n+ y")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := describe(all[2], &finding{}) + "; " + describe(all[0], nil); got != "kept aside; missed: It is wrong." {
+	if got := describe(all[2], &finding{number: 3, cause: "set (lost)"}) + "; " + describe(all[0], nil); got != "found in run 3: set (lost); missed: It is wrong." {
 		t.Errorf("got %q", got)
 	}
 	var printed strings.Builder
 	report(&printed, all, map[string]bool{"b": true})
-	const want = "index 100 % 1 of 1 sync 0 % 0 of 2 kept aside 100 % 1 of 1 all 33 % 1 of 3"
+	const want = "index 100 % 1 of 1 sync 0 % 0 of 2 all 33 % 1 of 3"
 	if got := strings.Join(strings.Fields(printed.String()), " "); got != want {
 		t.Errorf("got %q", got)
 	}
