@@ -77,17 +77,14 @@ func (d Docs) faultTimes() (string, error) {
 		return "", err
 	}
 	rows := [][]string{{"Fault", "Inject (with evidence)", "Heal (with evidence)"}}
-	var notes string
+	var unproven []string
 	for _, k := range nemesis.Kinds {
 		f, ok := m.Of(k.Name)
 		if !ok {
 			continue
 		}
-		if f.Date != "" {
-			notes += fmt.Sprintf(" `%s` was measured on %s.", k.Name, f.Date)
-		}
 		if trials := cmp.Or(f.Repetitions, m.Repetitions); f.Proven < trials {
-			notes += fmt.Sprintf(" `%s` was proven in only %d of %d trials.", k.Name, f.Proven, trials)
+			unproven = append(unproven, fmt.Sprintf("`%s` (%d of %d)", k.Name, f.Proven, trials))
 		}
 		rows = append(rows, []string{
 			f.Kind,
@@ -95,11 +92,14 @@ func (d Docs) faultTimes() (string, error) {
 			fmt.Sprintf("%.1f (%.1f)", f.Healed.P50, f.HealedProof.P50),
 		})
 	}
-	return fmt.Sprintf(`Median milliseconds over %d trials, on %d nodes (%s), measured on %s: %s.
-%s
+	note := ""
+	if len(unproven) > 0 {
+		note = "\nThese faults were proven in only some trials: " + strings.Join(unproven, ", ") + "."
+	}
+	return fmt.Sprintf(`Median milliseconds over %d trials, on %d nodes (%s): %s.%s
 
 %s
 At %.0f writes a second, Rift and its clients used %.1f%% of one core, and %.1f%% with %d network faults on an idle link.`,
-		m.Repetitions, m.Nodes, m.Cluster, m.Date, m.Machine, strings.TrimSpace(notes), table(rows),
+		m.Repetitions, m.Nodes, m.Cluster, m.Machine, note, table(rows),
 		m.Overhead.Rate, m.Overhead.Plain, m.Overhead.Armed, len(m.Overhead.Kinds)), nil
 }
