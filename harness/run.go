@@ -251,7 +251,7 @@ func (r *run) require(able func([]history.PlannedFault) error) error {
 	if unable == nil {
 		unable = make(map[string]string)
 	}
-	if err := r.withoutUnableSweep(able); err != nil {
+	if err := r.withoutUnablePoints(able); err != nil {
 		unable[nemesis.CrashPoints] = err.Error()
 	}
 	checked := make(map[string]bool)

@@ -208,13 +208,13 @@ func (r *run) awaitHeals(ctx context.Context) bool {
 	return false
 }
 
-// withoutUnableSweep removes the faults at crash points from a swarm that cannot inject them, if it
-// has others.
-func (r *run) withoutUnableSweep(able func([]history.PlannedFault) error) (removed error) {
+// withoutUnablePoints removes the faults at crash points from a swarm that cannot inject them, if
+// it has others.
+func (r *run) withoutUnablePoints(able func([]history.PlannedFault) error) (removed error) {
 	waits := func(f history.PlannedFault) bool { return f.Trigger != nil }
 	timed := slices.DeleteFunc(slices.Clone(r.Plan.Faults), waits)
-	sweep := slices.DeleteFunc(slices.Clone(r.Plan.Faults), func(f history.PlannedFault) bool { return !waits(f) })
-	if removed = able(sweep); removed == nil || len(inPhase(timed, "")) == 0 {
+	atPoints := slices.DeleteFunc(slices.Clone(r.Plan.Faults), func(f history.PlannedFault) bool { return !waits(f) })
+	if removed = able(atPoints); removed == nil || len(inPhase(timed, "")) == 0 {
 		return nil
 	}
 	r.Plan.Faults = timed

@@ -66,16 +66,18 @@ func withPeers(points history.CrashPoints) history.CrashPoints {
 	return points
 }
 
-// When a fault settles for a frequent point, as shares of its longest wait.
+// A fault accepts a frequent point only after it has waited for a rare one. These are the shares of
+// its longest wait that must pass first.
 const (
-	bestFrequent  = 0.6 // for the one that has been tried least
+	bestFrequent  = 0.6 // for the point that has been tried least
 	anyFrequent   = 0.9
-	afterRecovery = 0.75            // if it is meant for a recovery
+	afterRecovery = 0.75            // for any point outside a recovery, if the fault waits for one
 	defaultWait   = 3 * time.Second // in place of a wait without a limit
 )
 
-// How many of the rare points that have been tried a fault takes again, on average. Rare points
-// come in series, so each of them may keep it from an untried one that follows.
+// A fault may hit a rare point that has been tried before. These constants are the average number
+// of such points that it accepts. Rare points come in series, and a fault hits the first one that
+// it accepts, so each retry may keep it from an untried point later in the series.
 const (
 	fewRetries  = 0.5 // while the run keeps passing untried points
 	manyRetries = 4
@@ -108,9 +110,9 @@ func (c chooser) wait() time.Duration {
 	return cmp.Or(time.Duration(c.planned.Trigger.Within), defaultWait)
 }
 
-// skips returns the known points that the fault lets pass. It always takes a point that is new,
-// whose first occurrence may be the only one, and a rare one that is untried. Frequent points would
-// leave rare ones no chance, so it takes them only toward the end of its wait.
+// skips returns the known points that the fault lets pass. It never skips a new point, whose first
+// occurrence may be the only one, or a rare point that is untried. It skips frequent points until
+// late in its wait, since it would otherwise never reach a rare one.
 func (c chooser) skips(r *rand.Rand) (list []lossyfs.Skip) {
 	skip := func(p history.PointCount, d time.Duration) {
 		list = append(list, lossyfs.Skip{Point: disks.DiskPoint(p.CrashPoint), For: d})
@@ -202,7 +204,7 @@ func (c chooser) split() (rare, frequent history.CrashPoints) {
 	return rare, frequent
 }
 
-// retries returns how many of the rare points that have been tried to take again.
+// retries returns how many rare points the fault should accept although they have been tried.
 func (c chooser) retries(rare history.CrashPoints) float64 {
 	recurs := make(map[history.CrashPoint]bool)
 	for _, p := range c.run {
@@ -214,7 +216,8 @@ func (c chooser) retries(rare history.CrashPoints) float64 {
 	return manyRetries
 }
 
-// weight falls with every try of a point, and twice as fast with those of the same fault.
+// weight returns the relative chance that a point is tried again. It falls with every try, and
+// tries by the same kind of fault count twice.
 func (c chooser) weight(p history.PointCount) float64 {
 	return math.Pow(float64(1+p.Tries()+p.Tried[c.action]), -2)
 }

@@ -12,8 +12,8 @@ import (
 	"rift/nemesis/internal/processes"
 )
 
-// CrashPoints is the name of the [Choice] that sweeps a system's crash points. It is no kind of
-// fault: it stands for kills, power failures, disk errors and stalls that wait for a crash point.
+// CrashPoints is the name of the [Choice] that injects faults at a system's crash points. It is not
+// a kind of fault: it stands for kills, power failures, disk errors and stalls that wait for one.
 const CrashPoints = "crash-point"
 
 var crashPoints = Kind{
@@ -49,11 +49,11 @@ func findChoice(name string) (Kind, error) {
 type sweep struct {
 	kinds   []string // picked at random, so they may repeat
 	targets []string
-	catchUp bool // every crash hits one node, and is followed by many relapses
+	catchUp bool // every crash hits one node, which crashes again and again while it recovers
 }
 
-// takeSweep separates CrashPoints from the other choices. The sweep is nil if it is not among them.
-// If the others have some of the kinds that a sweep uses, it uses only those.
+// takeSweep separates CrashPoints from the other choices. It returns a nil s if CrashPoints is not
+// among them. If the others include kinds that can wait for a crash point, s has only those kinds.
 func takeSweep(choices []Choice) (s *sweep, others []Choice) {
 	at := slices.IndexFunc(choices, func(c Choice) bool { return c.Kind.Name == CrashPoints })
 	if at < 0 {
@@ -71,8 +71,8 @@ func takeSweep(choices []Choice) (s *sweep, others []Choice) {
 	return &sweep{kinds: kinds, targets: choices[at].Targets}, others
 }
 
-// some returns the sweep with a few of its kinds. Most runs should have no disk error, after which
-// a node may refuse to start without that being a violation.
+// some returns s with a few of its kinds. Most runs should have no disk error, because a node may
+// refuse to start after one, and that would hide a failed recovery.
 func (s sweep) some(r *rand.Rand) sweep {
 	kinds := make([]string, 3)
 	for i := range kinds {
@@ -82,14 +82,15 @@ func (s sweep) some(r *rand.Rand) sweep {
 	return s
 }
 
-// crashes returns the sweep with only those of its kinds that make a node restart.
+// crashes returns s with only those of its kinds that make a node restart.
 func (s sweep) crashes() sweep {
 	s.kinds = slices.DeleteFunc(slices.Clone(s.kinds), func(kind string) bool { return !exclusive(history.PlannedFault{Kind: kind}) })
 	return s
 }
 
-// focused returns the sweep for a run without other faults. Two in five concentrate on a node that
-// catches up while the others serve: it works at full speed then, unlike at any other time.
+// focused returns the parameters for a run without other faults. Two in five such runs keep
+// crashing a node while it catches up with the others, which is the only time that it works at full
+// speed.
 func (s sweep) focused(r *rand.Rand) sweep {
 	crashes := s.crashes()
 	if r.IntN(5) >= 2 || len(crashes.kinds) == 0 || !slices.Contains(s.targets, One) {
@@ -98,17 +99,17 @@ func (s sweep) focused(r *rand.Rand) sweep {
 	return sweep{crashes.kinds, []string{One}, true}
 }
 
-// The times of a sweep.
+// How long a fault waits for a crash point.
 var (
 	servingWait  = fault.Span{Min: 800 * time.Millisecond, Max: 2 * time.Second}
 	relapseWait  = fault.Span{Min: 2500 * time.Millisecond, Max: 3500 * time.Millisecond}
 	recoveryWait = fault.Span{Min: 4 * time.Second, Max: 8 * time.Second}
-	// how long a node is down before a relapse, so that it has much to catch up on
+	// how long a node is down before it is crashed again, so that it has much to catch up on
 	absence = fault.Span{Min: 700 * time.Millisecond, Max: 2 * time.Second}
 )
 
-// draw generates the faults of a sweep. A fault that fires early is followed by the next within
-// about gap, so that one is waiting nearly all the time.
+// draw generates a run's faults at crash points. A fault that fires early is followed by the next
+// within about gap, so that one is waiting nearly all the time.
 func (s sweep) draw(r *rand.Rand, length, gap time.Duration) (plan []history.PlannedFault) {
 	// Only a crash leads to a recovery, and only a crash is sure to test one.
 	crashes := s.crashes()
@@ -141,8 +142,8 @@ func (s sweep) draw(r *rand.Rand, length, gap time.Duration) (plan []history.Pla
 	return plan
 }
 
-// relapses returns a crash, and n more that each wait for the recovery from the one before. If that
-// passes without their point, they take one of a serving node.
+// relapses returns a crash, and n more that each wait for the recovery from the one before. If the
+// recovery ends before it reaches the chosen point, the crash hits a point of the serving node.
 func (s sweep) relapses(r *rand.Rand, crash history.PlannedFault, n int) []history.PlannedFault {
 	series := []history.PlannedFault{crash}
 	for i := range n {
@@ -177,7 +178,7 @@ func (s sweep) fault(r *rand.Rand, stage string, at time.Duration, within histor
 	return f
 }
 
-// The usual time between the faults of a sweep, alone and beside other faults.
+// The usual time between faults at crash points, alone and beside other faults.
 const (
 	denseSweep  = 1200 * time.Millisecond
 	sparseSweep = 4 * time.Second

@@ -42,8 +42,8 @@ const (
 // never been attempted. Kinds that only waited for events that did not occur are not counted,
 // and neither are admin operations.
 //
-// The same holds for the kinds in a sweep of crash points. Outside a swarm, each trigger must fire
-// at least once.
+// The same holds for faults at crash points, whose kinds are random too. Outside a swarm, each
+// trigger must fire at least once.
 //
 // Faults of the liveness phase have their own rows. Operations that succeed during them count only
 // for the liveness checker.

@@ -35,8 +35,8 @@ func TestEvidenceOfTriggers(t *testing.T) {
 		{"admin operations in a swarm", true, []fault{{"kill", sync, true}, {"backup", nil, false}}, verdict.Valid, "1 of 2 fault kinds"},
 		{"they do not replace faults", true, []fault{{"kill", nil, false}, {"backup", nil, true}}, verdict.Unknown, "no kill fault took effect"},
 		{"an admin operation in a plan", false, []fault{{"kill", sync, true}, {"backup", nil, false}}, verdict.Unknown, "no backup fault took effect"},
-		{"in a sweep", false, []fault{{"kill", point, true}, {"power", point, false}}, verdict.Valid, "1 of 2 fault kinds"},
-		{"none in a sweep", false, []fault{{"kill", point, false}, {"power", point, false}}, verdict.Unknown, "fault 1 never fired"},
+		{"at crash points", false, []fault{{"kill", point, true}, {"power", point, false}}, verdict.Valid, "1 of 2 fault kinds"},
+		{"none at crash points", false, []fault{{"kill", point, false}, {"power", point, false}}, verdict.Unknown, "fault 1 never fired"},
 		{"none in a swarm", true, []fault{{"kill", rename, false}}, verdict.Unknown, "no kill fault took effect"},
 		{"no load precedes the first start", false, []fault{{"kill", start, true}}, verdict.Valid, "took effect"},
 	} {
@@ -60,7 +60,7 @@ func TestEvidenceOfTriggers(t *testing.T) {
 	}
 }
 
-func TestASweepNeedNotReachEveryKind(t *testing.T) {
+func TestACrashPointRunNeedNotReachEveryKind(t *testing.T) {
 	point := &history.Trigger{On: history.OnPoint}
 	e := Evidence{Swarm: true, Plan: history.Plan{Faults: []history.PlannedFault{{ID: 1, Kind: "kill", Trigger: point}, {ID: 2, Kind: "power", Trigger: point}}}}
 	if r := e.Check(t.Context(), steady(500)); r.Verdict != verdict.Unknown {

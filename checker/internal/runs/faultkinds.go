@@ -33,7 +33,7 @@ type faultKind struct {
 	why        string // the last reason why one had no effect
 	otherPhase bool   // its faults are not in the main phase
 	optional   bool   // it is an admin operation in a swarm, which accompanies the faults
-	picked     bool   // all its faults belong to a sweep of crash points, which picks kinds at random
+	picked     bool   // all its faults wait for crash points; such faults get their kind at random
 	restarts   bool   // it makes processes exit
 	// mayStall is set for crashes and rolling restarts, after which a store may take any time to
 	// fail over. It is not set for an upgrade, where mixed versions must serve.
@@ -70,13 +70,15 @@ func (k faultKind) lostNothing() bool { return k.proven > 0 && k.harmless == k.p
 // hitNothing reports whether every fault of the kind lacked a target or affected no operation.
 func (k faultKind) hitNothing() bool { return k.skipped+k.unmet == k.planned }
 
-// onlyWaited reports whether every fault of the kind that got its turn waited in vain for an event.
-// In a sweep, which has more faults than a slow system leaves time for, none may have got one.
+// onlyWaited reports whether every attempted fault of the kind waited for an event that never
+// occurred. For faults at crash points, it is also true if none was attempted, since plans have
+// more of those than a slow system leaves time for.
 func (k faultKind) onlyWaited() bool {
 	return (k.unfired > 0 || k.picked) && k.unfired == k.proven+k.skipped+k.failed
 }
 
-// neverInForce reports whether no fault of the kind was injected and then had no visible effect.
+// neverInForce reports whether each failed fault of the kind either affected no operation, or could
+// not be injected or confirmed. It is false if a fault was injected and its probe saw no effect.
 func (k faultKind) neverInForce() bool { return k.failed == k.unmet+k.refused }
 
 // advice returns the change most likely to make the kind take effect.

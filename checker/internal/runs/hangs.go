@@ -13,8 +13,8 @@ import (
 
 const hungRequest = "hung-request"
 
-// prompt lists the functions that never wait for another client by design, as a lock or a watch
-// does.
+// prompt lists the functions that should respond promptly. It leaves out those that are meant to
+// wait for another client, such as acquiring a lock or watching a key.
 var prompt = []string{
 	"read", "write", "cas", "add", "list", "increment", "generate", "put-ttl", "enqueue", "leader",
 	"txn", "predicate-txn", "replica-txn", "transfer", "balances", "revise", "send", "read-log", "commit", "committed",

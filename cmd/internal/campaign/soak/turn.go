@@ -23,12 +23,12 @@ const (
 )
 
 // A turn is the place of a run in its soak. A soak on real nodes has two kinds of run, which
-// alternate: sweeps of crash points, and swarms of all faults. Each kind goes through its workloads
-// and the cluster sizes in shuffled rounds, since independent picks would leave some out for long.
+// alternate: crash-point runs, and swarms of all faults. Each kind goes through its workloads and
+// the cluster sizes in shuffled rounds, since independent picks would leave some out for long.
 type turn struct {
 	Series
 	number int  // of the run, from 1
-	sweep  bool // it sweeps crash points
+	points bool // it is a crash-point run
 	index  int  // among the runs of its kind, from 0
 }
 
@@ -40,8 +40,8 @@ func (s Series) explores() bool {
 // searches reports whether the soak's runs are picked as in a search on WebAssembly nodes.
 func (s Series) searches() bool { return s.Generation >= 3 && !s.explores() }
 
-// alternates reports whether every other run is a sweep. It is not if the user chose the faults or
-// the workloads.
+// alternates reports whether every other run is a crash-point run. It is not if the user chose the
+// faults or the workloads.
 func (s Series) alternates() bool {
 	return s.explores() && len(s.Options.Nemesis) == 0 && !s.Given("workloads") && s.Options.Disk != runspec.HostDisk
 }
@@ -66,8 +66,8 @@ func (s Series) turn(n int) turn {
 
 // round returns the values in the order of the turn's round, and the turn's place in it.
 func (t turn) round(stream string, values []string) (order []string, place int) {
-	if t.sweep {
-		stream += "/sweep"
+	if t.points {
+		stream += "/sweep" // stored soaks depend on this name
 	}
 	for _, i := range history.Rand(t.Options.Seed, fmt.Sprintf("soak/%s/%d", stream, t.index/len(values))).Perm(len(values)) {
 		order = append(order, values[i])
@@ -75,20 +75,20 @@ func (t turn) round(stream string, values []string) (order []string, place int) 
 	return order, t.index % len(values)
 }
 
-// workload returns the turn's workload. A crash often loses a single write, so a sweep takes one
-// of audits if it can.
+// workload returns the turn's workload. A crash often loses a single write, so a crash-point run
+// uses one of lossDetectors if it can.
 func (t turn) workload() string {
 	if t.searches() && !t.Given("workloads") {
 		return runspec.WorkloadOf(t.Options.Seed, int64(t.number), t.Workloads)
 	}
-	if t.alternates() && !t.sweep {
+	if t.alternates() && !t.points {
 		order, place := t.round("round", withRepeats(t.Workloads))
 		return broadestFirst(order)[place]
 	}
 	from := t.Workloads
-	for _, names := range audits {
+	for _, names := range lossDetectors {
 		able := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(t.Workloads, name) })
-		if t.sweep && len(able) > 0 {
+		if t.points && len(able) > 0 {
 			from = able
 			break
 		}
@@ -97,9 +97,9 @@ func (t turn) workload() string {
 	return order[place]
 }
 
-// audits lists the workloads that notice the loss of any one write, in order of preference. The
-// set writes fastest, and the final reads of durability take as long as a short run.
-var audits = [][]string{{"set", "set", "list-append"}, {"durability"}}
+// lossDetectors lists the workloads that notice the loss of any one write, in order of preference.
+// The set writes fastest, and the final reads of durability take as long as a short run.
+var lossDetectors = [][]string{{"set", "set", "list-append"}, {"durability"}}
 
 // withRepeats lists each workload once for every two client functions that no other one uses, and
 // at least once.
@@ -157,7 +157,7 @@ func (t turn) vary(o runspec.Options, s harness.System) runspec.Options {
 	// Which faults fit depends on the settings, and whether there is a disk to vary on the faults.
 	o.Nemesis = t.faults(o.Vary(given, false), r)
 	lags := t.alternates() && slices.Contains(o.Nemesis, nemesis.Lag)
-	if !t.sweep && !lags {
+	if !t.points && !lags {
 		return o.Vary(given, false)
 	}
 	// Both need the full load: writes in progress at every crash, and many for a node to miss.
@@ -176,20 +176,20 @@ func (t turn) vary(o runspec.Options, s harness.System) runspec.Options {
 }
 
 // sizes returns those of the cluster sizes that the turn picks from. More than three nodes pass no
-// further crash points and only slow a sweep down, so the first sweeps leave them out.
+// further crash points and only slow a run down, so the first crash-point runs leave them out.
 func (t turn) sizes(all systemfile.Values) systemfile.Values {
 	small := slices.DeleteFunc(slices.Clone(all), func(size string) bool {
 		n, _ := strconv.Atoi(size) // a range stays
 		return n > 3
 	})
-	if t.sweep && t.number <= shortRuns && len(small) > 0 {
+	if t.points && t.number <= shortRuns && len(small) > 0 {
 		return small
 	}
 	return all
 }
 
-// faults returns the turn's choice of faults. Of the runs between the sweeps, nearly half let one
-// node lag, and most others do without crash points.
+// faults returns the turn's choice of faults. Of the runs between the crash-point runs, nearly half
+// let one node lag, and most others do without crash points.
 func (t turn) faults(o runspec.Options, r *rand.Rand) []string {
 	spec, err := runspec.New(o)
 	if err != nil || !t.alternates() || !slices.Contains(spec.Test.Nemesis, nemesis.CrashPoints) {
@@ -197,7 +197,7 @@ func (t turn) faults(o runspec.Options, r *rand.Rand) []string {
 	}
 	all := spec.Test.Nemesis
 	switch {
-	case t.sweep:
+	case t.points:
 		return slices.DeleteFunc(all, func(kind string) bool { return kind != nemesis.CrashPoints && !nemesis.Admin(kind) })
 	case o.Nodes > nemesis.SmallCluster && slices.Contains(all, "partition") && r.IntN(2) == 0:
 		return []string{nemesis.Lag}

@@ -32,7 +32,7 @@ func flagOf(t *testing.T, s Series, n int, flag string) string {
 	return run.Args[at+1]
 }
 
-func TestTheFirstRunsAreShortSweepsOfEverySmallSize(t *testing.T) {
+func TestTheFirstRunsAreShortAndTryCrashPointsOnEverySmallSize(t *testing.T) {
 	for seed := range int64(5) {
 		s := newSeries(seed)
 		var sizes []string

@@ -68,12 +68,12 @@ func sections() []section {
 		e.add("evidence", k.Proof)
 		all[1].entries = append(all[1].entries, e)
 	}
-	sweep := entry{name: nemesis.CrashPoints, doc: "Sweeps the store's crash points with kills, power failures, and failed and blocked calls."}
-	sweep.add("targets", nemesis.One, nemesis.All)
+	points := entry{name: nemesis.CrashPoints, doc: "Injects kills, power failures, and failed and blocked calls at the store's crash points."}
+	points.add("targets", nemesis.One, nemesis.All)
 	lag := entry{name: nemesis.Lag, doc: "Isolates or pauses one node for about half of the time, so that it falls far behind."}
 	lag.add("targets", nemesis.One)
 	burst := entry{name: nemesis.Burst, doc: "Injects the other faults in bursts: one, and a few more at its start, at its end or at the events that it causes."}
-	all[1].entries = append(all[1].entries, sweep, lag, burst)
+	all[1].entries = append(all[1].entries, points, lag, burst)
 	for _, make := range system.All {
 		s := make("")
 		all[2].entries = append(all[2].entries, aboutSystem(s))

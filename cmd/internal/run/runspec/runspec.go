@@ -219,8 +219,8 @@ func fileOf(s harness.System) systemfile.File {
 }
 
 // fitTargets removes the targets of the membership fault that the test does not support, unless
-// the user named them or none would remain. A sweep of a single node always hits all there are, so
-// it does not wait for that node to fall behind.
+// the user named them or none would remain. On a single node, faults at crash points get the target
+// "all", so that they do not wait for that node to fall behind.
 func (s *Spec) fitTargets(setting nemesis.Setting) {
 	for i, c := range s.faults {
 		if c.Kind.Name == nemesis.CrashPoints && s.Test.Nodes == 1 {
