@@ -3,8 +3,6 @@ package ordered
 import (
 	"sync"
 
-	"github.com/tidwall/btree"
-
 	"rift/node/internal/kv"
 	"rift/node/internal/lsm"
 )
@@ -14,7 +12,7 @@ import (
 type Table[V any] struct {
 	schema  *Schema[V]
 	base    *lsm.Snapshot
-	buffer  *btree.Map[string, slot[V]]
+	buffer  memory[slot[V]]
 	copying *sync.Mutex // as in a tree
 	count   int         // of keys; kept by set and remove only
 	maxKey  string      // base has no greater key, so loading keys in order reads nothing
@@ -33,7 +31,7 @@ const maxCachedReads = 512
 
 // NewTable returns an empty table.
 func NewTable[V any](s *Schema[V], base *lsm.Snapshot) *Table[V] {
-	return &Table[V]{schema: s, base: base, buffer: new(btree.Map[string, slot[V]]), copying: new(sync.Mutex)}
+	return &Table[V]{schema: s, base: base, buffer: newMemory[slot[V]](0), copying: new(sync.Mutex)}
 }
 
 // Base returns the snapshot that the table reads from.
@@ -51,7 +49,7 @@ func (t *Table[V]) Clone() *Table[V] {
 	t.copying.Lock()
 	defer t.copying.Unlock()
 	c := *t
-	c.buffer, c.reads = t.buffer.Copy(), nil
+	c.buffer, c.reads = t.buffer.clone(), nil
 	return &c
 }
 
@@ -110,7 +108,7 @@ func (t *Table[V]) remove(key string) (V, bool) {
 
 // Drain moves the buffer into a batch. The table must be rebased before its next use.
 func (t *Table[V]) Drain(b *lsm.Batch) {
-	rest := new(btree.Map[string, slot[V]])
+	rest := t.buffer.empty()
 	var encoded []byte
 	t.buffer.Scan(func(key string, s slot[V]) bool {
 		switch {
@@ -141,14 +139,14 @@ type Cursor[V any] struct {
 
 	table            *Table[V]
 	keys             kv.Range
-	buffer           btree.MapIter[string, slot[V]]
+	buffer           Iter[slot[V]]
 	base             *lsm.Cursor
 	inBuffer, inBase bool // whether each of the two is at a key
 }
 
 // Cursor returns a cursor before the first key of a range.
 func (t *Table[V]) Cursor(r kv.Range) *Cursor[V] {
-	c := &Cursor[V]{table: t, keys: r, buffer: t.buffer.Iter(), base: t.base.Scan(t.schema.ID, r.From, r.To)}
+	c := &Cursor[V]{table: t, keys: r, buffer: t.buffer.iter(), base: t.base.Scan(t.schema.ID, r.From, r.To)}
 	c.inBuffer = c.buffer.Seek(r.From) && r.Has(c.buffer.Key())
 	c.inBase = r.From <= t.maxKey && c.base.Next()
 	return c

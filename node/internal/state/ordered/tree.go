@@ -7,16 +7,14 @@ package ordered
 import (
 	"sync"
 
-	"github.com/tidwall/btree"
-
 	"rift/node/internal/kv"
 	"rift/node/internal/lsm"
 )
 
 // A Tree is an immutable ordered map with string keys. Its versions share structure.
 type Tree[V any] struct {
-	data    *btree.Map[string, V]
-	copying *sync.Mutex // guards data.Copy, which modifies data but is safe alongside readers
+	data    memory[V]
+	copying *sync.Mutex // guards data.clone
 	disk    *Table[V]   // replaces both if the state is in the LSM store
 }
 
@@ -25,7 +23,7 @@ const treeDegree = 8
 
 // NewTree returns an empty tree in memory.
 func NewTree[V any]() Tree[V] {
-	return Tree[V]{data: btree.NewMap[string, V](treeDegree), copying: new(sync.Mutex)}
+	return Tree[V]{data: newMemory[V](treeDegree), copying: new(sync.Mutex)}
 }
 
 // OnDisk returns an empty tree in the LSM store.
@@ -35,7 +33,7 @@ func OnDisk[V any](s *Schema[V], base *lsm.Snapshot) Tree[V] { return Tree[V]{di
 func (t Tree[V]) Table() *Table[V] { return t.disk }
 
 // Iter returns an iterator over a tree in memory.
-func (t Tree[V]) Iter() btree.MapIter[string, V] { return t.data.Iter() }
+func (t Tree[V]) Iter() Iter[V] { return t.data.iter() }
 
 // Lookup returns the value of a key, and whether it exists.
 func (t Tree[V]) Lookup(key string) (V, bool) {
@@ -95,10 +93,10 @@ func (t Tree[V]) Edit() Edit[V] {
 	return Edit[V]{Tree: t}
 }
 
-func (e *Edit[V]) writable() *btree.Map[string, V] {
+func (e *Edit[V]) writable() memory[V] {
 	if !e.own {
 		e.copying.Lock()
-		e.data = e.data.Copy()
+		e.data = e.data.clone()
 		e.copying.Unlock()
 		e.own = true
 	}
