@@ -15,7 +15,7 @@ import (
 // This version can use the data and the backups of released versions. All keys must have the same
 // values and revisions as in the old version.
 func TestReleasedData(t *testing.T) {
-	for _, archive := range need.Released(t, "cluster-*.tar.gz") {
+	for _, archive := range append(need.Released(t, "cluster-*.tar.gz"), need.Released(t, "sharded.tar.gz")...) {
 		name := filepath.Join(filepath.Base(filepath.Dir(archive)), filepath.Base(archive))
 		t.Run(name, func(t *testing.T) {
 			dir := need.Unpack(t, archive)

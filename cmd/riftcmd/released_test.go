@@ -3,6 +3,7 @@ package riftcmd
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -64,6 +65,41 @@ func TestReleasedRuns(t *testing.T) {
 			if code, out, errOut := process(t, "check", run); code != exitInvalid {
 				t.Errorf("rift check of %s: exit code %d, want %d\n%s%s", archive, code, exitInvalid, out, errOut)
 			}
+		}
+	}
+}
+
+// TestReleasedSoaks resumes the soaks of released versions, which are complete, so that their
+// records are read and summarized again. It also checks each of their runs.
+func TestReleasedSoaks(t *testing.T) {
+	for _, archive := range need.Released(t, "soak.tar.gz") {
+		store := need.Unpack(t, archive)
+		runs, err := filepath.Glob(filepath.Join(store, "soak", "2*"))
+		if err != nil || len(runs) == 0 {
+			t.Fatalf("%s: %v, %v", archive, runs, err)
+		}
+		for _, run := range runs {
+			if code, out, errOut := process(t, "check", run); code != exitValid {
+				t.Errorf("rift check of %s: exit code %d, want %d\n%s%s", run, code, exitValid, out, errOut)
+			}
+		}
+		want := fmt.Sprintf("%d of %[1]d runs", len(runs))
+		if code, out, errOut := process(t, "soak", "--resume", "--name", "soak", "--store", store); code != exitValid || !strings.Contains(out, want) {
+			t.Errorf("resume %s: exit code %d, want %q in\n%s%s", archive, code, want, out, errOut)
+		}
+	}
+}
+
+// TestReleasedAPI compiles programs that use every Go name that a released version exported.
+func TestReleasedAPI(t *testing.T) {
+	for _, api := range need.Released(t, "api.go.txt") {
+		program := filepath.Join(t.TempDir(), "main.go")
+		if err := os.WriteFile(program, []byte(read(t, api)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		compile := exec.CommandContext(t.Context(), "go", "list", "-export", program) // it does not link
+		if out, err := compile.CombinedOutput(); err != nil {
+			t.Errorf("%s: %v\n%s", api, err, out)
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"rift/harness/need"
 )
 
 // folder is the environment variable in which `make test` passes the programs' directory.
@@ -32,15 +34,11 @@ func Dir(t testing.TB) string {
 	if here.dir != "" {
 		return here.dir
 	}
-	root, err := exec.CommandContext(t.Context(), "go", "env", "GOMOD").Output()
-	if err != nil {
-		t.Fatalf("find the module: %v", err)
-	}
 	dir, err := os.MkdirTemp("", "rift-test-bin-")
 	if err != nil {
 		t.Fatal(err)
 	}
-	make := exec.CommandContext(t.Context(), "make", "-C", filepath.Dir(string(root)), "build", "BIN="+dir)
+	make := exec.CommandContext(t.Context(), "make", "-C", need.Module(t), "build", "BIN="+dir)
 	if out, err := make.CombinedOutput(); err != nil {
 		os.RemoveAll(dir)
 		t.Fatalf("%v: %v\n%s", make, err, out)

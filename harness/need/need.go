@@ -145,7 +145,7 @@ func list(path, line string) error {
 	return errors.Join(err, f.Close())
 }
 
-// fullVariable, set to 1, asks for the full length of all tests. CI sets it.
+// fullVariable, set to 1, asks for all tests at full length, as `make test-all` does.
 const fullVariable = "RIFT_FULL"
 
 // Rounds returns how many of its n rounds a randomized or stress test should run: all with
@@ -163,21 +163,31 @@ func Full(t testing.TB) {
 	Asked(t, os.Getenv(fullVariable) == "1", fullVariable+"=1")
 }
 
-// releasedFolder names a directory with one subdirectory per released version, holding its flags
-// and data.
-const releasedFolder = "RIFT_RELEASED"
+// releasedVariable names a directory to use instead of testdata/released in this package.
+const releasedVariable = "RIFT_RELEASED"
 
-// Released returns the files that match pattern in every released version. It skips the test if
-// RIFT_RELEASED is unset.
+// Released returns the samples of all released versions that match pattern.
 func Released(t testing.TB, pattern string) []string {
 	t.Helper()
-	dir := os.Getenv(releasedFolder)
-	Asked(t, dir != "", releasedFolder+" names the directory with the released versions' files")
+	dir := os.Getenv(releasedVariable)
+	if dir == "" {
+		dir = filepath.Join(Module(t), "harness", "need", "testdata", "released")
+	}
 	files, err := filepath.Glob(filepath.Join(dir, "*", pattern))
 	if err != nil || len(files) == 0 {
-		t.Fatalf("%s=%s: no version has a file %s: %v", releasedFolder, dir, pattern, err)
+		t.Fatalf("no version in %s has a file %s: %v", dir, pattern, err)
 	}
 	return files
+}
+
+// Module returns the root of the module that contains the working directory.
+func Module(t testing.TB) string {
+	t.Helper()
+	file, err := exec.CommandContext(t.Context(), "go", "env", "GOMOD").Output()
+	if err != nil {
+		t.Fatalf("find the module: %v", err)
+	}
+	return filepath.Dir(string(file))
 }
 
 // Unpack unpacks an archive into a temporary directory, and returns its path.
