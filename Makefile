@@ -23,9 +23,15 @@ BUG_TIME     ?= 45s
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 CORES        ?= $(shell getconf _NPROCESSORS_ONLN)
+TEST_FLAGS   ?=
 TEST_JOBS    ?= $(shell expr $(CORES) + 4)
 PREFIX       ?= /usr/local
 PLATFORMS    ?= linux/amd64 linux/arm64 darwin/arm64
+
+# Every target compiles with the same flags, so each package is compiled once. The compiler and the linker are faster without debug
+# information and with fewer garbage collections. For a debugger, use a plain `go build`.
+export CGO_ENABLED := 0
+export GOFLAGS := $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
 
 # The simulation patches the Go runtime and wazero. If a patch no longer applies, the build falls back to the originals with a warning,
 # unless PATCHES is "required". CI and `make package` require them.
@@ -40,29 +46,38 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help build programs install package systems stores gallery test race fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
+.PHONY: help rift build wasm programs install package systems stores gallery test test-all race fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
 
 help: ## list the targets
-	@grep -hE '^[a-z]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
 
-build: ## build rift, node (also for the simulation) and clusterctl into bin/
-	@mkdir -p $(BIN)/overlay; args="-trimpath -o $(BIN)/node.wasm ./cmd/node"; \
-	  (set -x; CGO_ENABLED=0 $(GO) run -trimpath ./harness/sim/engine -schedule $(BIN)/overlay $$args) || { \
-	  GOOS=wasip1 GOARCH=wasm $(GO) build $$args || exit 1; \
-	  $(call without_patch,internal/scheduler,node.wasm is built without seeded scheduling; its goroutines run in FIFO order); }
-	@gzip -nc $(BIN)/node.wasm >$(BIN)/overlay/node.wasm.gz
-	@echo '{"Replace": {"$(CURDIR)/cmd/internal/run/wasmnode/node.wasm.gz": "$(abspath $(BIN))/overlay/node.wasm.gz"}}' >$(BIN)/overlay/rift.json
+rift: ## build only bin/rift, which tests your own store on real nodes and in the simulation
+	@$(MAKE) --no-print-directory programs PROGRAMS=./cmd/rift
+
+build: wasm ## build rift, node (also for the simulation) and clusterctl into bin/
 	@$(MAKE) --no-print-directory programs PATCHES=$(PATCHES)
 
-# Builds PROGRAMS for a PLATFORM such as linux/arm64, with the simulated node if `build` has prepared it.
+# The reference node for the simulation, and an overlay that embeds it in rift. It has no commit stamp, so that the histories of its
+# seeds change only with its code.
+wasm:
+	@mkdir -p $(BIN)/overlay; args="-buildvcs=false -o $(BIN)/node.wasm ./cmd/node"; \
+	  (set -x; $(GO) run ./harness/sim/engine -schedule $(BIN)/overlay $$args) || { \
+	  GOOS=wasip1 GOARCH=wasm $(GO) build $$args || exit 1; \
+	  $(call without_patch,internal/scheduler,node.wasm is built without seeded scheduling; its goroutines run in FIFO order); }
+	@gzip -dc $(BIN)/overlay/node.wasm.gz 2>/dev/null | cmp -s - $(BIN)/node.wasm || gzip -nc $(BIN)/node.wasm >$(BIN)/overlay/node.wasm.gz
+	@echo '{"Replace": {"$(CURDIR)/cmd/internal/run/wasmnode/node.wasm.gz": "$(abspath $(BIN))/overlay/node.wasm.gz"}}' >$(BIN)/overlay/rift.json
+
+# Builds PROGRAMS for a PLATFORM such as linux/arm64, with the simulated node if `wasm` has prepared it. In a fresh clone, the standard
+# library compiles while the modules download.
 programs: PROGRAMS ?= ./cmd/rift ./cmd/node ./cmd/clusterctl
 programs: OUT ?= $(BIN)
 programs:
-	@modfile=$$(CGO_ENABLED=0 $(GO) run -trimpath ./harness/sim/engine $(BIN)/engine) && flag=-modfile=$$modfile || { \
+	@[ -e $(RIFT) ] || { $(GO) build net/http html/template database/sql & $(GO) list -deps ./cmd/rift >/dev/null; wait; }
+	@modfile=$$($(GO) run ./harness/sim/engine $(BIN)/engine) && flag=-modfile=$$modfile || { rm -f $(BIN)/engine/go.mod; \
 	  $(call without_patch,engine,rift is built with the original wazero; its simulation is less than half as fast); }; \
 	  [ ! -f $(BIN)/overlay/rift.json ] || flag="$$flag -overlay=$(BIN)/overlay/rift.json"; \
-	  set -x; GOOS=$(word 1,$(subst /, ,$(PLATFORM))) GOARCH=$(word 2,$(subst /, ,$(PLATFORM))) CGO_ENABLED=0 \
-	  $(GO) build -trimpath $$flag -ldflags "$(LDFLAGS)" -o $(OUT)/ $(PROGRAMS)
+	  set -x; GOOS=$(word 1,$(subst /, ,$(PLATFORM))) GOARCH=$(word 2,$(subst /, ,$(PLATFORM))) \
+	  $(GO) build $$flag -ldflags "-w $(LDFLAGS)" -o $(OUT)/ $(PROGRAMS)
 
 # If Go is not in the PATH, as under sudo, this installs the existing build.
 install: ## install rift and clusterctl with man pages and completion under PREFIX (/usr/local)
@@ -74,7 +89,7 @@ package: build ## build packages for PLATFORMS in bin/packages: a .tar.gz, and a
 	@for platform in $(PLATFORMS); do \
 	  os=$${platform%/*} arch=$${platform#*/} programs=$(BIN)/packages/$$platform; \
 	  $(MAKE) --no-print-directory programs PLATFORM=$$platform OUT=$$programs PROGRAMS="./cmd/rift ./cmd/clusterctl" \
-	    PATCHES=required VERSION=$(PACKAGE_VERSION) STRIP="-s -w" && \
+	    PATCHES=required VERSION=$(PACKAGE_VERSION) STRIP=-s && \
 	  { [ $$os != linux ] || $(MAKE) --no-print-directory stores PLATFORM=$$platform OUT=$$programs/systems; } && \
 	  cmd/internal/dev/install/tarball $(BIN) $$programs $(BIN)/packages/rift-$(PACKAGE_VERSION)-$$os-$$arch.tar.gz $(COMMIT_TIME) && \
 	  { [ $$os != linux ] || cmd/internal/dev/install/deb $(BIN) $$programs $(BIN)/packages/rift_$(PACKAGE_VERSION)_$$arch.deb \
@@ -98,29 +113,41 @@ $(BIN)/systems/%:
 # These have a module of their own, so that rift does not depend on their libraries.
 stores: OUT ?= $(BIN)/systems
 stores: ## build the servers of the ready systems that are Go libraries, such as bbolt, into bin/systems/
-	GOOS=$(word 1,$(subst /, ,$(PLATFORM))) GOARCH=$(word 2,$(subst /, ,$(PLATFORM))) CGO_ENABLED=0 \
-	  $(GO) build -C internal/stores -trimpath -ldflags '-s -w' -o $(abspath $(OUT))/ $(or $(STORES:%=./rift-%),./...)
+	GOOS=$(word 1,$(subst /, ,$(PLATFORM))) GOARCH=$(word 2,$(subst /, ,$(PLATFORM))) \
+	  $(GO) build -C internal/stores -ldflags '-s -w' -o $(abspath $(OUT))/ $(or $(STORES:%=./rift-%),./...)
 
 # A release of etcd from 3.5 on, such as bin/etcd-3.5.2, from its Go modules.
 $(BIN)/etcd-%: harness/system/testdata/etcd.go.txt
 	@rm -rf $@.part && mkdir -p $@.part && cp $< $@.part/main.go
-	cd $@.part && $(GO) mod init etcd && $(GO) get go.etcd.io/etcd/server/v3@v$* && $(GO) mod tidy && CGO_ENABLED=0 $(GO) build -trimpath -o ../etcd-$* .
+	cd $@.part && $(GO) mod init etcd && $(GO) get go.etcd.io/etcd/server/v3@v$* && $(GO) mod tidy && $(GO) build -o ../etcd-$* .
 	@rm -r $@.part
 
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
-SLOW_TESTS := ./cmd/riftcmd ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./harness/internal/docker ./internal/gitsync
+SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 
-# Many tests mostly wait, so `test` runs more of them at once than there are cores. Its other flags are those of `build`, whose compiled
-# packages it reuses. By default, the race detector sleeps for a second at the end of each process.
-test: GO_TEST = CGO_ENABLED=0 $(GO) test -trimpath -p $(TEST_JOBS) -parallel $$(($(CORES) + 2)) ## run all but the longest tests, on real containers if Docker is running
-race: GO_TEST = RIFT_FULL=1 GORACE=atexit_sleep_ms=0 $(GO) test -race ## like test, with the race detector, the longest tests and all rounds of randomized ones; CI runs this
+# Packages that `test` does not even link: all their tests are long, or they are tools for measuring Rift itself.
+LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|gallery|kubelab|machines|mutants))$$
+
+# Without the race detector, the tests use the simulation engine of `build`, and so its compiled packages. With it, they use the
+# original engine, and each process would sleep for a second at its end unless told otherwise.
+test test-all: ENGINE = $$([ ! -f $(BIN)/engine/go.mod ] || echo -modfile=$(BIN)/engine/go.mod)
+test test-all: GO_TEST = $(GO) test -p $(TEST_JOBS) -parallel $$(($(CORES) + 2))
+test test-all: export RIFT_SIM_QUICK := yes
+test-all race: export RIFT_FULL := 1
+test: LEAVE_OUT = | grep -Ev '$(LONG_ONLY)'
+race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p $(CORES)
+
+test: ## run the quick tests of every area, after each change
+test-all: ## run all tests at full length, including the slow kernel and Docker suites and the whole manual
+race: ## like test-all, with the race detector
 
 # `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.
-test race: build
+test test-all race: build
 	@$(MAKE) --no-print-directory -k systems || true
-	@skipped=$$(mktemp) && trap "rm -f $$skipped" EXIT && export RIFT_SKIPPED=$$skipped; \
-	  (set -x; RIFT_TEST_BIN=$(abspath $(BIN)) $(GO_TEST) -vet=off -ldflags=-s -timeout 30m $(SLOW_TESTS) ./...); exit=$$?; \
-	  (cd internal/stores && $(GO_TEST) ./server) || exit=1; \
+	@skipped=$$(mktemp) && trap "rm -f $$skipped" EXIT && export RIFT_SKIPPED=$$skipped RIFT_TEST_BIN=$(abspath $(BIN)); \
+	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(SLOW_TESTS) ./... $(LEAVE_OUT)) || exit 1; \
+	  $(GO_TEST) $(ENGINE) -vet=off -ldflags=-s -timeout 30m $(TEST_FLAGS) $$packages; exit=$$?; \
+	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) || exit=1; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
 
 fuzz: ## fuzz every parser for FUZZ_TIME (20s)
@@ -128,9 +155,6 @@ fuzz: ## fuzz every parser for FUZZ_TIME (20s)
 	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
 	    echo "$$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZ_TIME) $$pkg; done; done
 
-# The flags are those of `build`, so that what both need is compiled once.
-lint: export CGO_ENABLED := 0
-lint: export GOFLAGS := $(GOFLAGS) -trimpath
 lint: ## run vet, staticcheck, gofumpt and the comment width check, and build for macOS
 	$(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) build ./cmd/rift ./cmd/clusterctl ./cmd/node
@@ -141,30 +165,25 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi
 	$(GO) run ./cmd/internal/dev/style
 
-# For a quick first verdict, a fresh clone builds only rift, without inlining or debug information, and compiles the standard library
-# while it downloads the modules. Where real nodes probably cannot run, rift needs the simulation too.
-chaos: QUICK_BUILD = CGO_ENABLED=0 $(GO) build -trimpath -gcflags='all=-l -dwarf=false'
+# For a quick first verdict, a fresh clone builds only rift. Where real nodes probably cannot run, it needs the simulated node too.
 chaos: ## test the reference node for CHAOS_TIME (30s) under kills, partitions, pauses and skewed clocks
 	@if [ ! -e $(BIN)/node.wasm ] && { unshare --user --map-root-user --net true || docker version; } >/dev/null 2>&1; then \
-	  echo "make: building rift without the simulation; 'make build' adds it"; \
-	  $(QUICK_BUILD) net/http html/template database/sql & CGO_ENABLED=0 $(GO) list -deps ./cmd/rift >/dev/null; wait; \
-	  set -x; $(QUICK_BUILD) -ldflags "-s -w $(LDFLAGS)" -o $(RIFT) ./cmd/rift; \
-	else $(MAKE) --no-print-directory build; fi
+	  $(MAKE) --no-print-directory rift; else $(MAKE) --no-print-directory build; fi
 	$(RIFT) run --name chaos --workload register --nemesis $(CHAOS_NEMESIS) --time $(CHAOS_TIME) $(if $(CHAOS_SEED),--seed $(CHAOS_SEED))
 
 soak: build ## run random tests for SOAK_TIME (8h), or resume a soak that was killed: docs/guides/soak.md
 	$(RIFT) soak --resume --name soak-$$(date -d '12 hours ago' +%F 2>/dev/null || date -v-12H +%F) --time $(SOAK_TIME)
 
 coverage: ## measure the share of the node's statements that a night's soak reaches: docs/node/testing.md
-	CGO_ENABLED=0 $(GO) build -trimpath -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/rift \
+	$(GO) build -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/rift \
 	  -o $(BIN)/coverage/ ./cmd/internal/dev/coverage/rift
-	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/coverage -dir $(BIN)/coverage $(COVERAGE_FLAGS)
+	$(GO) run ./cmd/internal/dev/coverage -dir $(BIN)/coverage $(COVERAGE_FLAGS)
 
-mutants: build ## measure the share of small mistakes in the node that a blind search finds: docs/node/testing.md
-	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants -jobs $(CORES) $(MUTANTS_FLAGS)
+mutants: build ## measure the share of small mistakes in the node that a search finds: docs/node/testing.md
+	$(GO) run ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants -jobs $(CORES) $(MUTANTS_FLAGS)
 
-gallery: build ## measure how soon a blind soak finds documented bugs of other stores: docs/internals/gallery.md
-	CGO_ENABLED=0 $(GO) run -trimpath ./cmd/internal/dev/gallery -rift $(RIFT) -dir $(BIN)/gallery $(GALLERY_FLAGS)
+gallery: build ## measure how soon a soak finds documented bugs of other stores: docs/internals/gallery.md
+	$(GO) run ./cmd/internal/dev/gallery -rift $(RIFT) -dir $(BIN)/gallery $(GALLERY_FLAGS)
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
 	$(RIFT) bugs --seeds $(BUG_SEEDS) --time $(BUG_TIME)
@@ -191,7 +210,7 @@ etcdbench: build ## compare the reference node with etcd, side by side on this m
 	$(BIN)/etcdbench -node $(BIN)/node -write docs/node/versus-etcd.md
 
 manykeys: ## write 20 million keys to a node with -storage lsm and 1 GiB of memory; snapshot, back up and restart it
-	CGO_ENABLED=0 $(GO) test -trimpath ./cmd/nodecmd -run '^$$' -bench ManyKeys -benchtime 1x -timeout 0 $(KEYS_FLAGS)
+	$(GO) test ./cmd/nodecmd -run '^$$' -bench ManyKeys -benchtime 1x -timeout 0 $(KEYS_FLAGS)
 
 proto: ## regenerate the code of the node's gRPC API (needs protoc: apt install protobuf-compiler)
 	@mkdir -p $(BIN)/proto && for plugin in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2; do \
@@ -204,7 +223,7 @@ kills: ## kill rift KILLS times at random moments (100), and show that the sweep
 
 # The machines are namespaces of this one, each with its own container engine. They leave nothing behind.
 machines: build ## try Rift on typical machine setups (MACHINES, default all), and print a table
-	$(GO) build -trimpath -o $(BIN)/machines ./cmd/internal/dev/machines
+	$(GO) build -o $(BIN)/machines ./cmd/internal/dev/machines
 	$(BIN)/machines $(MACHINES)
 
 engines: $(ENGINES:%=$(BIN)/engines/%) ## unpack the container engines of later Debian releases, for `make machines`
@@ -222,7 +241,7 @@ kubernetes-test: build kubernetes ## start a cluster of three machines, test --c
 	@set -e; dir=$$(mktemp -d -p /var/tmp); export RIFT_KUBE_BIN=$(RIFT_KUBE_BIN) RIFT_KUBE_DIR=$$dir/cluster; \
 	  trap "cmd/internal/dev/kubelab/cluster down; rm -r $$dir" EXIT; set -x; \
 	  cmd/internal/dev/kubelab/cluster up; $(RIFT) image $$dir/rift.tar; cmd/internal/dev/kubelab/cluster import $$dir/rift.tar; \
-	  RIFT_KUBE_TEST=1 RIFT_TEST_BIN=$(abspath $(BIN)) CGO_ENABLED=0 $(GO) test -trimpath -count=1 -timeout 60m -v -run '$(KUBE_TESTS)' ./cmd/internal/dev/kubelab
+	  RIFT_KUBE_TEST=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -count=1 -timeout 60m -v -run '$(KUBE_TESTS)' ./cmd/internal/dev/kubelab
 
 doctor: build ## try every fault on this machine, and report what is missing
 	$(RIFT) doctor

@@ -28,6 +28,7 @@ import (
 // TestFaultsBiteOnEveryCluster injects and heals faults on nodes that know nothing of tests, and
 // believes only the evidence.
 func TestFaultsBiteOnEveryCluster(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	tag := newLocalTag(t)
 	program := hosttest.Disk(t)

@@ -37,6 +37,7 @@ import (
 // TestAStrangersProcessIsLeftAlone has an engine that numbers processes otherwise than this machine
 // does, so that a container's PID is that of a bystander here, and tries every kind of fault.
 func TestAStrangersProcessIsLeftAlone(t *testing.T) {
+	need.Full(t)
 	need.Root(t, "faults on any process")
 	tag, dir := newDockerTag(t), t.TempDir()
 	b := startBystander(t)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/processes"
 )
@@ -66,7 +67,7 @@ func distinct(names []string) []string {
 
 func TestEverySwarmIsAPlan(t *testing.T) {
 	for _, length := range []time.Duration{200 * time.Millisecond, 2 * time.Second, 30 * time.Second, 5 * time.Minute} {
-		for seed := range int64(100) {
+		for seed := range int64(need.Rounds(100)) {
 			plan := Swarm(seed, length, everyKind())
 			again, err := json.Marshal(Swarm(seed, length, everyKind()))
 			if b, _ := json.Marshal(plan); err != nil || string(b) != string(again) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // TestFaultsTakeTurnsOnOneNode: no fault begins while another holds the node, and every kind stays.
@@ -14,7 +15,7 @@ func TestFaultsTakeTurnsOnOneNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for seed := range int64(300) {
+	for seed := range int64(need.Rounds(300)) {
 		length := []time.Duration{3 * time.Second, 10 * time.Second, time.Minute}[seed%3]
 		for _, generated := range [][]history.PlannedFault{Schedule(seed, length, choices), Swarm(seed, length, choices)} {
 			plan := TakeTurns(generated, length)

@@ -4,6 +4,8 @@ package main
 
 import (
 	"rift/cmd/internal/program/build"
+	"rift/cmd/internal/run/runner"
+	"rift/cmd/internal/run/wasmnode"
 	"rift/cmd/riftcmd"
 )
 
@@ -12,5 +14,6 @@ var version = "dev"
 
 func main() {
 	build.Release = version
+	runner.Embedded = wasmnode.Program
 	riftcmd.Main()
 }

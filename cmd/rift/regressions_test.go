@@ -10,6 +10,7 @@ import (
 
 	"rift/cmd/internal/repro/regression"
 	"rift/harness/built"
+	"rift/harness/need"
 )
 
 func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
@@ -43,6 +44,7 @@ func TestRegressions(t *testing.T) {
 
 // TestARegressionIsSeen wants a case's violation of a node without the planted bug.
 func TestARegressionIsSeen(t *testing.T) {
+	need.Full(t)
 	r, err := regression.Read(filepath.Join("testdata", "regressions", "lost-ack-of-an-isolated-leader.json"))
 	if err != nil {
 		t.Fatal(err)

@@ -93,6 +93,7 @@ func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
 }
 
 func TestASimulatedFailureBecomesATest(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file, cases := tutorialStore(t), t.TempDir()
 	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)

@@ -21,6 +21,7 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/machine"
+	"rift/harness/need"
 	"rift/nemesis"
 	"rift/nemesis/netfilter"
 	"rift/nemesis/netspace"
@@ -68,6 +69,7 @@ func killDraws(t *testing.T) *rand.Rand {
 // compares the machine before the run and after the sweep. It runs in its own namespaces, where
 // nothing else changes, so any difference is rift's.
 func TestAKilledRunIsSweptAway(t *testing.T) {
+	need.Full(t)
 	if os.Getenv(sandboxed) != "" {
 		killInSandbox(t)
 		return

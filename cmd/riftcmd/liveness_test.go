@@ -13,12 +13,14 @@ import (
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // TestACoreThatCannotServeIsCaught runs a liveness phase whose core is not a majority, as if no
 // leader could be elected. The checker must find that the healthy node's clients made no progress,
 // and the run must still heal everything.
 func TestACoreThatCannotServeIsCaught(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	o := runspec.Options{
 		System: "node", Program: built.Program(t, "node"), Workload: "register", Time: time.Second, OpTimeout: 500 * time.Millisecond,

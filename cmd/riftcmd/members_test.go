@@ -8,6 +8,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // TestMembersAndLeadersChangeUnderLoad takes the reference node through every membership and
@@ -15,6 +16,7 @@ import (
 // busy machine a membership change can take its whole window, so that no operation succeeds during
 // it. Leadership changes are instant, so they get long windows.
 func TestMembersAndLeadersChangeUnderLoad(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	plan := filepath.Join(t.TempDir(), "members.plan")
 	text := `

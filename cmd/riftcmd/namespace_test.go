@@ -92,6 +92,7 @@ func nothingOf(t *testing.T, home string) {
 }
 
 func TestAnOrdinaryUserMakesARun(t *testing.T) {
+	need.Full(t)
 	cmd, home := asNobody(t, "run", "--time", "6500ms")
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {

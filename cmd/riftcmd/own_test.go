@@ -16,6 +16,7 @@ const tickets = "docs/examples/tickets"
 // TestAModuleOfOnesOwn loads the example as a separate module, with the go.mod from
 // docs/internals/adding.md. That fails if the example imports an internal package.
 func TestAModuleOfOnesOwn(t *testing.T) {
+	need.Full(t)
 	root, err := filepath.Abs(repository)
 	if err != nil {
 		t.Fatal(err)

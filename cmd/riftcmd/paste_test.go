@@ -220,6 +220,7 @@ func (d desk) serve(flags ...string) func(path string) string {
 // TestCommandsOfRunsOnNodesCanBePasted tests a store defined by a system file. The file is deleted
 // before the commands are pasted elsewhere.
 func TestCommandsOfRunsOnNodesCanBePasted(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	for _, args := range []string{", -stale", ""} {
 		d := newDesk(t)

@@ -17,6 +17,7 @@ func simulateSharded(t *testing.T, args ...string) (code int, out string) {
 }
 
 func TestShardsSurviveAPowerFailureDuringAMove(t *testing.T) {
+	need.Full(t)
 	code, out := simulateSharded(t, "--seed", "1", "--time", "8s", "--nemesis", "reshard:move,power:source/leader@freeze")
 	hit := regexp.MustCompile(`[1-9]\d* other faults? began during a move`)
 	if code != exitValid || !hit.MatchString(strings.Join(strings.Fields(out), " ")) {

@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // builtRift runs the rift that make has built, whose simulation is faster than this program's.
@@ -24,6 +25,7 @@ func builtRift(t *testing.T, args ...string) (code int, out string) {
 }
 
 func TestRandomRequestsPassTheNodeAndCatchItsBugs(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	for bug, want := range map[string]int{"": exitValid, "dirty-abort": exitInvalid, "sticky-lease": exitInvalid, "watch-gap": exitInvalid} {
 		args := []string{"sim", "-w", "random-requests", "-n", "3", "--nemesis", "kill:leader", "--time", "5s", "--rate", "200", "--seed", "1", "--store", t.TempDir()}
@@ -38,6 +40,7 @@ func TestRandomRequestsPassTheNodeAndCatchItsBugs(t *testing.T) {
 
 // The nodes acknowledge writes that are not durable, so the power failure decides the run.
 func TestBranchesFindTheDecisiveFault(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	store := t.TempDir()
 	plan, dir := filepath.Join(store, "power.plan"), filepath.Join(store, "latest")

@@ -13,6 +13,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // searchArgs returns the command line of a small search.
@@ -45,6 +46,7 @@ func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
 }
 
 func TestSearchOfAHealthyNodeLeavesNothing(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()

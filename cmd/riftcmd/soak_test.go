@@ -16,6 +16,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/reports"
 )
 
@@ -59,6 +60,7 @@ func TestASoakFindsAPlantedBug(t *testing.T) {
 }
 
 func TestAListedFailureKeepsItsVerdictButNotItsExitCode(t *testing.T) {
+	need.Full(t)
 	rift, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
 	args := []string{"soak", "--cluster", "sim", "--bin", wasm, "--store", store, "--bug", "watch-gap", "-w", "watch", "--nemesis", "clock", "--runs", "1", "--run-time", "3s", "--seed", "1"}
 	night := func(name string, more ...string) (string, int) {
@@ -175,6 +177,7 @@ func bytesIn(path string) int64 {
 }
 
 func TestASoakGivesUpIfNodesDoNotStart(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	store := t.TempDir()
 	args := []string{

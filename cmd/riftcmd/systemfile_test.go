@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rift/harness/need"
 )
 
 // kvFile builds the store in harness/custom/testdata, and returns the path of its system file. The
@@ -35,6 +37,7 @@ func TestASystemOfAFileIsTested(t *testing.T) {
 }
 
 func TestAViolationOfASystemOfAFileIsReplayed(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	file, store := kvFile(t, ", -stale"), t.TempDir()
 	code, out, errOut := rift(t, "run", "--system", file, "--time", "2s", "--cluster", "local", "--store", store)

@@ -54,6 +54,7 @@ func powerOnce(t *testing.T, args ...string) (code int, out string) {
 // TestAnUnmodifiedEtcdKeepsWhatItAcknowledged runs in containers that hold only etcd and its
 // libraries.
 func TestAnUnmodifiedEtcdKeepsWhatItAcknowledged(t *testing.T) {
+	need.Full(t)
 	bin := unpacked(t, "etcd", "etcd")
 	code, out := powerOnce(t, "--system", "etcd", "--bin", bin, "--nodes", "3", "--cluster", "docker", "--time", "5s")
 	if code == exitInvalid || !strings.Contains(out, "✓ set: All ") || !strings.Contains(out, "etcd: 3.") {
@@ -90,6 +91,7 @@ run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]`)
 }
 
 func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	code, out, errOut := process(t, "run", "--system", "node-etcd", "--bug", "watch-gap", "--nemesis", "none", "--nodes", "1",
 		"--time", "2s", "--op-timeout", "3s", "--concurrency", "10", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
@@ -99,6 +101,7 @@ func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {
 }
 
 func TestAPlantedBugIsFoundThroughTheGoClient(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	code, out, errOut := process(t, "run", "node-go", "--bug", "watch-gap", "--nemesis", "none", "--nodes", "1",
 		"--time", "2s", "--op-timeout", "3s", "--concurrency", "10", "--rate", "200", "--seed", "1", "--cluster", "local", "--store", t.TempDir())
@@ -109,6 +112,7 @@ func TestAPlantedBugIsFoundThroughTheGoClient(t *testing.T) {
 
 // These checks have no planted bug of their own, so they are shown on those of other workloads.
 func TestPlantedBugsAreFoundByFurtherChecks(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	simulated := []string{"sim", "--nodes", "3", "--concurrency", "9", "--rate", "150", "--time", "6s"}
 	for check, args := range map[string][]string{

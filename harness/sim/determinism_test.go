@@ -42,7 +42,7 @@ func twice(seed int64) trial {
 }
 
 // TestSameSeedSameBytes runs each seed in this process, the first beside a core that is kept busy,
-// and again in another one that has the other engine.
+// and again in another one. Under `make race`, the two have different engines.
 func TestSameSeedSameBytes(t *testing.T) {
 	p := node(t)
 	here, seen := make(map[int64]string), make(map[string]int64)
@@ -129,6 +129,7 @@ func TestInAnotherProcess(t *testing.T) {
 // seed: a node is built that lets a number from outside the world decide how long it waits before
 // it dials.
 func TestALeakIsCaught(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"rift/checker"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/harness/sim"
 	"rift/harness/system"
 )
@@ -26,6 +27,7 @@ func (yours) Launch(n harness.Node, all []harness.Node, _ history.Test) (harness
 
 // TestAProgramOfSomebodyElse runs docs/examples/simulated, and judges it.
 func TestAProgramOfSomebodyElse(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"rift/harness"
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/harness/sim"
 	"rift/nemesis"
 	"rift/workloads"
@@ -121,6 +122,7 @@ func TestAFaultThatNoCallMeetsSaysSo(t *testing.T) {
 // TestANodeThatRefusesDamagedDataStaysDown flips a bit of the first file of a log, which is full by
 // then: a healthy node finds it when it starts. The others serve without it.
 func TestANodeThatRefusesDamagedDataStaysDown(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}
@@ -154,6 +156,7 @@ func TestANodeThatRefusesDamagedDataStaysDown(t *testing.T) {
 // TestMembersChangeAsInRealRuns changes members in every way, also while links are cut, and wants
 // the cluster whole in the end, with a spare that is none of it.
 func TestMembersChangeAsInRealRuns(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}
@@ -190,6 +193,7 @@ at 16s membership wipe for 2s
 // TestFaultsAreTheAdminsWhereClientsHaveMadeUsers has nodes join and leave, and the leader hand
 // over, in a cluster that asks everybody who they are.
 func TestFaultsAreTheAdminsWhereClientsHaveMadeUsers(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}

@@ -10,12 +10,12 @@ import (
 	"rift/harness/built"
 )
 
-// quickly is set in the environment of the faster test program.
+// quickly is set in the environment of a test program that has the engine of `make build`.
 const quickly = "RIFT_SIM_QUICK"
 
 // quick is a second test program with the same tests. It uses the engine of `make build`, and no
 // race detector, so simulations take a fraction of the time. The runs of TestSameSeedSameBytes use
-// the same code with the race detector.
+// the same code with the race detector. Under `make test`, this program is already the quick one.
 var quick struct {
 	sync.Mutex
 	path string
@@ -47,6 +47,13 @@ func runQuick(t *testing.T, name string, env ...string) string {
 // buildQuick builds the twin, once for all tests, beside the programs that it runs.
 func buildQuick(t *testing.T) (path string) {
 	t.Helper()
+	if os.Getenv(quickly) != "" {
+		self, err := os.Executable()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return self
+	}
 	quick.Lock()
 	defer quick.Unlock()
 	if quick.path != "" {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/built"
+	"rift/harness/need"
 	"rift/internal/cli/plural"
 )
 
@@ -58,6 +59,7 @@ func (n *network) awaitFile(path string) {
 }
 
 func TestNetworkExample(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	n := newNetwork(t)
 	contains(t, n.run("up"), "applied 12 changes")

@@ -58,6 +58,7 @@ var scenes = []string{
 // TestAgainstRealDisks plays the scenes on real file systems and on their models, and compares the
 // files after a power failure.
 func TestAgainstRealDisks(t *testing.T) {
+	need.Full(t)
 	for _, model := range []Model{Ext4, XFS, Btrfs} {
 		t.Run(string(model), func(t *testing.T) {
 			need.FUSE(t)

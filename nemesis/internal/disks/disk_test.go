@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/lossyfs"
@@ -83,6 +84,7 @@ func TestPowerThatFailsHalfwayHeals(t *testing.T) {
 }
 
 func TestDisksMalfunction(t *testing.T) {
+	need.Full(t)
 	for name, tt := range map[string]struct {
 		kind fault.Kind
 		args map[string]string

@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"context"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -24,6 +25,14 @@ func MakeFault(t *testing.T, k fault.Kind, p history.PlannedFault) fault.Fault {
 		t.Fatal(err)
 	}
 	return f
+}
+
+// Brief returns a context for a step whose effect can never be seen. It spares the test from waiting
+// for the whole of fault.ProofTime.
+func Brief(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+	t.Cleanup(cancel)
+	return ctx
 }
 
 // Inject injects a fault, and fails the test on an error.

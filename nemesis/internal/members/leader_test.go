@@ -38,7 +38,7 @@ func TestTransferWithoutEffect(t *testing.T) {
 		t.Errorf("refused: %+v", e)
 	}
 	c.transferErr = errors.New("the connection broke")
-	if e, err := f.Inject(t.Context(), c, faulttest.Random()); e.Proven || e.Skipped || !errors.Is(err, c.transferErr) {
+	if e, err := f.Inject(faulttest.Brief(t), c, faulttest.Random()); e.Proven || e.Skipped || !errors.Is(err, c.transferErr) {
 		t.Errorf("the leader has not changed: %+v, %v", e, err)
 	}
 	for _, to := range []string{leader, "n9"} {

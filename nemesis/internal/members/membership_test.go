@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 )
 
 func TestMembershipIsChangedAndHealed(t *testing.T) {
+	need.Full(t)
 	for _, answers := range []struct {
 		name         string
 		lose, refuse int

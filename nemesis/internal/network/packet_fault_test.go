@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/netspace"
@@ -39,6 +40,7 @@ func checkNoTables(t *testing.T, c *netCluster) {
 }
 
 func TestPacketFaultsBiteAndHeal(t *testing.T) {
+	need.Full(t)
 	c := newNetCluster(t, 3)
 	for id, d := range packetFaults {
 		t.Log(d.kind.Name)
@@ -118,6 +120,7 @@ func TestPacketFaultIsAppliedAgainInANewNamespace(t *testing.T) {
 }
 
 func TestPacketFaultIsNotProvenWhereItDoesNotBite(t *testing.T) {
+	need.Full(t)
 	c := newNetCluster(t, 2)
 	d := packetFaults[0]
 	f := faulttest.MakeFault(t, d.kind, history.PlannedFault{Kind: d.kind.Name, ID: 1, Target: Pair, Args: d.args})

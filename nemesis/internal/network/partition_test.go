@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
@@ -30,6 +31,7 @@ func arguments(target string) map[string]string {
 }
 
 func TestPartitionShapesBite(t *testing.T) {
+	need.Full(t)
 	c := newNetCluster(t, 5)
 	for id, shape := range Shapes {
 		f := faulttest.MakeFault(t, Partition, history.PlannedFault{ID: id + 1, Target: shape, Args: arguments(shape)})

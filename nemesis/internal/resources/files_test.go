@@ -51,10 +51,10 @@ func TestFilesDoNotNeedANodeThatListens(t *testing.T) {
 		k.Close()
 	}
 	l := &filesLimit{spare: 0}
-	if _, err := l.lower(t.Context(), h); err == nil {
+	if _, err := l.lower(faulttest.Brief(t), h); err == nil {
 		t.Error("a node that does not listen was seen to accept nothing")
 	}
-	if p, err := l.raise(t.Context(), &h); err != nil || !p.Proven {
+	if p, err := l.raise(faulttest.Brief(t), &h); err != nil || !p.Proven {
 		t.Errorf("raise: %+v, error %v", p, err)
 	}
 }

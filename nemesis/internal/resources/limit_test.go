@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
@@ -49,6 +50,7 @@ func limitsOf(t *testing.T, c *faulttest.ProcessCluster, node string) (l limits)
 }
 
 func TestLimitsAreFeltAndLifted(t *testing.T) {
+	need.Full(t)
 	c := faulttest.NewGroupCluster(t, 3)
 	before := limitsOf(t, c, "n2")
 	for name, f := range limitFaults(t, fault.Leader) {

@@ -9,10 +9,13 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"rift/cmd/internal/run/wasmnode"
 	"rift/harness/history"
 	"rift/harness/sim"
 )
+
+// Embedded returns the node program that is built into this binary, or nil. Package main sets it, so
+// that no other package has to be compiled again when the program changes.
+var Embedded = func() ([]byte, error) { return nil, nil }
 
 // LoadProgram reads and compiles the node program for the simulation. If path is empty, it tries
 // node.wasm next to the rift binary, then the embedded copy, then bin/node.wasm. The engine for
@@ -48,12 +51,12 @@ func ReadProgram(path string) ([]byte, error) {
 	const name = "node.wasm"
 	beside := func() ([]byte, error) { return os.ReadFile(filepath.Join(filepath.Dir(self), name)) }
 	built := func() ([]byte, error) { return os.ReadFile(filepath.Join("bin", name)) }
-	for _, read := range []func() ([]byte, error){beside, wasmnode.Program, built} {
+	for _, read := range []func() ([]byte, error){beside, Embedded, built} {
 		if wasm, err := read(); len(wasm) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return wasm, err
 		}
 	}
-	return nil, errors.New("this rift was built without the node program for the simulation: rebuild it with `make build`, " +
+	return nil, errors.New("this rift was built without the reference node for the simulation: add it with `make build`, " +
 		"or run `GOOS=wasip1 GOARCH=wasm go build -o node.wasm rift/cmd/node` and put the result next to rift")
 }
 

@@ -116,6 +116,7 @@ const examples = "../../../../docs/examples/clients/"
 
 // TestExamples checks the examples in docs/, each in its language.
 func TestExamples(t *testing.T) {
+	need.Full(t)
 	for language, command := range map[string]func(t *testing.T) []string{
 		"python": func(t *testing.T) []string { return []string{need.Program(t, "python3"), examples + "client.py"} },
 		"shell": func(t *testing.T) []string {
