@@ -1,0 +1,21 @@
+// Package manual holds the tests that run the manual's commands as a reader would: pasted into a
+// shell, in order, in a scratch directory for each page. `make test` runs the README and
+// docs/start. With RIFT_FULL=1 the other pages run too, and so do commands that compile.
+//
+// A page is read as follows.
+//
+//   - An indented block, or a fenced one in the language sh, has commands. If they begin with "$ ",
+//     the other lines are their output, and "..." stands for any lines or for the rest of a line.
+//   - A command must exit with the code of the verdict that is shown, or with the one that its
+//     comment names ("# exits with 1"), or else with 0.
+//   - A YAML block that begins with a comment such as "# kv.yaml" is saved under that name. A diff
+//     block is applied to the file that its "--- NAME" line names.
+//   - A block after the comment "<!-- not run: REASON -->" is left out. That is for a synopsis, or
+//     for commands that need a special machine.
+//   - A rift command within a sentence is not run, but its subcommand and flags must exist.
+//
+// What a page assumes, such as a running cluster, is listed in given_test.go.
+//
+// `make docs` regenerates the output that the README and docs/start show (-update), and the
+// pictures in docs/images (-pictures).
+package manual

@@ -1,0 +1,98 @@
+package manual
+
+import (
+	"testing"
+
+	"rift/harness/need"
+)
+
+// A setting is what a page assumes that its reader has.
+type setting struct {
+	isolated bool     // the page uses fixed ports, so it gets a network of its own
+	programs []string // must be installed
+	before   string   // a script that creates the rest
+	after    string   // a script that stops what outlives the page's commands
+}
+
+// Parts of scripts.
+const (
+	// yourStore is the store of docs/start/your-store.md.
+	yourStore = "cp docs/examples/store/kv.* .\n"
+	// failedRun is a short simulated run with a violation, in store/latest and in DIR.
+	failedRun = "rift sim --bug stale-read --nodes 3 --time 3s --seed 2 || cp -rL store/latest DIR\n"
+	// threeNodes configures clusterctl for the addresses in docs/node/README.md.
+	threeNodes = `cat >config.yaml <<END
+leader: n1
+cluster:
+  - {alias: n1, http_address: "127.0.0.1:8001", rpc_address: "127.0.0.1:9001"}
+  - {alias: n2, http_address: "127.0.0.1:8002", rpc_address: "127.0.0.1:9002"}
+  - {alias: n3, http_address: "127.0.0.1:8003", rpc_address: "127.0.0.1:9003"}
+END
+`
+	runningCluster = threeNodes + "clusterctl start\n"
+	stopCluster    = "clusterctl stop"
+	// etcdTools finds the etcd and etcdctl that `make systems` has unpacked.
+	etcdTools = "PATH=$PWD/bin/systems/etcd/usr/bin:$PATH\n"
+)
+
+// given has the settings by page. Variables of the Makefile shorten what it builds and runs.
+var given = map[string]setting{
+	"docs/start/install.md": {before: "PLATFORMS=linux/amd64 STORES=bbolt"},
+
+	"docs/guides/admin.md": {before: yourStore + `cat >>kv.yaml <<'END'
+admin: {compact: sync $DATA/log}
+backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
+END`},
+	"docs/guides/ci.md":        {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
+	"docs/guides/databases.md": {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
+	"docs/guides/reproduce.md": {before: failedRun},
+	"docs/guides/search.md":    {before: yourStore},
+	"docs/guides/soak.md":      {before: yourStore},
+	"docs/guides/ssh.md":       {programs: []string{"openssl"}},
+
+	"docs/reference/export.md": {programs: []string{"jq"}, before: failedRun},
+	"docs/reference/faults.md": {before: "cp bin/node kv-v2"},
+	"docs/reference/simulation.md": {
+		before: yourStore + "rift sim kv.yaml --plan docs/examples/power.plan --time 13s --rate 20 --seed 1 || cp -rL store/latest DIR",
+	},
+
+	"docs/node/README.md":     {isolated: true},
+	"docs/node/clusterctl.md": {isolated: true, after: stopCluster},
+	"docs/node/data.md":       {isolated: true, programs: []string{"curl"}, before: runningCluster, after: stopCluster},
+	"docs/node/etcd-api.md":   {isolated: true, before: etcdTools},
+	"docs/node/etcd-migration.md": {isolated: true, after: "kill $ETCD; " + stopCluster, before: threeNodes + etcdTools + `
+		etcd --data-dir old >etcd.log 2>&1 & ETCD=$!
+		etcdctl --dial-timeout 5m --command-timeout 5m put city Paris`},
+	"docs/node/gateway.md": {isolated: true, before: runningCluster, after: stopCluster},
+	"docs/node/http.md": {isolated: true, programs: []string{"curl"}, after: stopCluster, before: runningCluster + `
+		for key in net/dns host/{1..15}; do clusterctl put $key 10.0.0.2; done
+		clusterctl put net/dns 10.0.0.1`},
+	"docs/node/leases.md": {isolated: true, programs: []string{"curl", "jq"}, before: runningCluster, after: stopCluster},
+	"docs/node/security.md": {isolated: true, programs: []string{"openssl"}, after: stopCluster, before: threeNodes + `
+		sed -i 's/00\([123]\)"/01\1"/g' config.yaml # the page starts another node at port 8001
+		openssl rand -hex 16 >token && echo 'flags: [-join-token-file, token]' >>config.yaml
+		clusterctl start`},
+	"docs/node/shards.md": {isolated: true, before: "echo the-join-token-of-this-test >token", after: stopCluster},
+	"docs/node/sync-network.md": {
+		isolated: true, programs: []string{"git"},
+		after: "for dir in net new; do [ ! -d $dir ] || docs/examples/network/network.sh $dir down; done",
+	},
+
+	"docs/internals/benchmarks.md": {programs: []string{"jq"}},
+	"docs/internals/gallery.md":    {before: "make stores STORES='badger bbolt pebble'"},
+}
+
+func (s setting) prepare(t *testing.T, sh *shell) {
+	needNodes(t)
+	for _, name := range s.programs {
+		need.Program(t, name)
+	}
+	if s.isolated {
+		sh.isolate(t)
+	}
+	if compiles.MatchString(s.before) {
+		sh.clone(t)
+	}
+	t.Cleanup(func() { sh.run(t, s.after) })
+	sh.run(t, s.before)
+}

@@ -1,0 +1,179 @@
+package manual
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/harness"
+	"rift/harness/built"
+	"rift/harness/need"
+	"rift/harness/sim/native"
+	"rift/internal/browsertest"
+)
+
+var (
+	update       = flag.Bool("update", false, "regenerate the output that the first pages show")
+	takePictures = flag.Bool("pictures", false, "regenerate docs/images")
+)
+
+// ranByCI are commands that take minutes, or would run this test again. .ci/run runs them itself.
+var ranByCI = []string{"make build", "make chaos", "make test", "rift doctor"}
+
+// Kinds of commands.
+var (
+	compiles = regexp.MustCompile(`(^|\s)(make|go test) `)
+	// server runs until it is stopped, so the reader continues in another terminal.
+	server = regexp.MustCompile(`^node (gateway )?-`)
+	// experiment may take hours, and its exit code is a verdict.
+	experiment = regexp.MustCompile(`^(bin/)?rift (run|sim|soak|replay|shrink)\b`)
+	// realNodes has output that depends on timing.
+	realNodes = regexp.MustCompile(`^(rift run|curl) `)
+	// harmlessSudo changes nothing outside the scratch directories.
+	harmlessSudo = regexp.MustCompile(`^sudo (rift|make install)\b`)
+)
+
+func TestMain(m *testing.M) {
+	if flag.Parse(); *takePictures {
+		os.Exit(browsertest.Main(m)) // in a network namespace, where the manual's ports are free
+	}
+	os.Exit(built.Main(m))
+}
+
+func firstPage(name string) bool {
+	return name == "README.md" || strings.HasPrefix(name, "docs/start/")
+}
+
+// TestFirstPages runs every command of the README and of docs/start to its end.
+func TestFirstPages(t *testing.T) { runPages(t, true) }
+
+// TestOtherPages runs the rest of the manual. It stops each experiment soon after its start, unless
+// the page says how it ends.
+func TestOtherPages(t *testing.T) {
+	need.Full(t)
+	runPages(t, false)
+}
+
+func runPages(t *testing.T, first bool) {
+	for _, name := range pages(t) {
+		p := readPage(t, name)
+		if firstPage(name) != first || !slices.ContainsFunc(p.steps, func(s step) bool { return s.command != "" }) {
+			continue
+		}
+		t.Run(strings.ReplaceAll(strings.TrimPrefix(name, "docs/"), "/", "-"), func(t *testing.T) {
+			t.Parallel()
+			p.run(t)
+			if *update && first && !t.Failed() {
+				must(t, os.WriteFile(filepath.Join(repository, name), []byte(strings.Join(p.lines, "\n")), 0o644))
+			}
+		})
+	}
+}
+
+// run follows the page's steps, up to the first that fails.
+func (p *page) run(t *testing.T) {
+	sh := newShell(t)
+	given[p.name].prepare(t, sh)
+	for _, s := range p.steps {
+		line, _, _ := strings.Cut(s.command, " #")
+		line = strings.TrimSpace(line)
+		switch {
+		case s.file != "":
+			s.write(t, sh.dir)
+		case slices.Contains(ranByCI, line):
+			if !strings.Contains(read(t, filepath.Join(repository, ".ci/run")), line) {
+				t.Errorf("%s:%d: neither this test nor .ci/run runs %s", p.name, s.line+1, line)
+			}
+		case server.MatchString(line):
+			sh.serve(t, strings.TrimSuffix(line, "&"))
+		default:
+			if !t.Run(fmt.Sprint("line-", s.line+1), func(t *testing.T) { p.paste(t, sh, s) }) {
+				return
+			}
+		}
+	}
+}
+
+// paste runs one command, and checks its exit code and output.
+func (p *page) paste(t *testing.T, sh *shell, s step) {
+	command, sudo := strings.CutPrefix(s.command, "sudo ")
+	if sudo && !harmlessSudo.MatchString(s.command) {
+		t.Fatalf("%s:%d: %s may change this machine, so its block must be marked as not run", p.name, s.line+1, s.command)
+	}
+	if compiles.MatchString(command) {
+		need.Full(t)
+		sh.clone(t)
+	}
+	want, stated := s.exit()
+	allowed := []int{want}
+	start, process := time.Now(), sh.start(t, command)
+	if experiment.MatchString(command) && !stated && !firstPage(p.name) {
+		allowed = []int{0, 1, 2}
+		if process.await(t, func() bool { return sh.recordedSince(start) }) {
+			process.stop(t)
+		}
+	}
+	exit, out := sh.wait(t, process), process.output(t)
+	if !slices.Contains(allowed, exit) {
+		t.Fatalf("%s:%d: %s\nexits with %d, want %v:\n%s", p.name, s.line+1, command, exit, allowed, out)
+	}
+	if *update && firstPage(p.name) {
+		s.shown = refreshed(s.shown, out)
+		for i, line := range s.shown {
+			p.lines[s.shownAt+i] = "    " + line
+		}
+	}
+	if !matches(s.shown, out, !realNodes.MatchString(command)) {
+		t.Errorf("%s:%d: %s\nprints:\n%s\nThe page shows the following; `make docs` updates it.\n%s",
+			p.name, s.line+1, command, out, strings.Join(s.shown, "\n"))
+	}
+}
+
+// serve starts a node or a gateway. It must run until the end of the test, and then exit with 0.
+func (sh *shell) serve(t *testing.T, command string) {
+	p := sh.start(t, command)
+	if !p.await(t, func() bool { return strings.Contains(p.output(t), "started") }) {
+		t.Fatalf("%s\ndoes not start:\n%s", command, p.output(t))
+	}
+	t.Cleanup(func() {
+		if p.stop(t); !p.cmd.ProcessState.Success() {
+			t.Errorf("%s\n%s:\n%s", command, p.cmd.ProcessState, p.output(t))
+		}
+	})
+}
+
+// needNodes skips the test unless real nodes and simulated programs can run, with disk faults.
+func needNodes(t *testing.T) {
+	need.Program(t, "/usr/bin/python3")
+	need.FUSE(t)
+	need.Machine(t, harness.LocalAble())
+	need.Machine(t, native.Able(t.Context()))
+}
+
+// TestCommandsInSentences asks for the help of each command that a sentence mentions, which fails
+// if a subcommand or flag does not exist.
+func TestCommandsInSentences(t *testing.T) {
+	span, seen := regexp.MustCompile("`(?:sudo )?(?:bin/)?rift ([^`]+)`"), make(map[string]bool)
+	for _, name := range pages(t) {
+		for _, m := range span.FindAllStringSubmatch(read(t, filepath.Join(repository, name)), -1) {
+			if seen[m[1]] {
+				continue
+			}
+			seen[m[1]] = true
+			args := append(strings.Fields(m[1]), "--help")
+			if out, err := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...).CombinedOutput(); err != nil {
+				t.Errorf("%s: %s: %v\n%s", name, m[0], err, out)
+			}
+		}
+	}
+	if len(seen) == 0 {
+		t.Error("the manual mentions no commands")
+	}
+}
