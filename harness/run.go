@@ -18,6 +18,7 @@ import (
 	"rift/harness/internal/samples"
 	"rift/harness/internal/sparetime"
 	"rift/internal/base/sched"
+	"rift/internal/cli/interrupt"
 	"rift/internal/history/exchange"
 	"rift/nemesis"
 )
@@ -86,6 +87,7 @@ var ErrInterrupted = errors.New("the run was interrupted")
 // [ErrInterrupted]. Any other error explains why the test could not be run; a system that
 // misbehaves is not an error.
 func Run(ctx context.Context, s Spec) (err error) {
+	defer interrupt.Allow(ctx, interrupt.CleanupTime)()
 	record, err := NewRecorder(s.Dir, sched.Stopwatch(ctx))
 	if err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"syscall"
 	"time"
@@ -16,14 +15,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/program/manual"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/nearest"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// A second signal exits immediately. The nodes keep running in their own sessions.
-	context.AfterFunc(ctx, stop)
-	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+	// The nodes keep running after a signal, since they have their own sessions.
+	interrupt.Program{Name: "clusterctl", Signals: []os.Signal{os.Interrupt, syscall.SIGTERM}, Forced: exitUnknown}.
+		Run(func(ctx context.Context) int { return run(ctx, os.Args[1:], os.Stdout, os.Stderr) })
 }
 
 // The exit codes of every command.

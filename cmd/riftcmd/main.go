@@ -22,6 +22,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/resultcmd"
@@ -31,6 +32,7 @@ import (
 	"rift/cmd/nodecmd"
 	"rift/harness"
 	"rift/harness/system"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 	"rift/internal/gitsync/corenode"
 	"rift/internal/remote/sidecar"
@@ -63,14 +65,21 @@ func Main(additions ...Addition) {
 		os.Exit(0)
 	}
 	signal.Ignore(syscall.SIGPIPE) // a closed pipe must not prevent healing
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	context.AfterFunc(ctx, func() {
-		stop() // a second signal exits at once; the next run cleans up
-		if hasRun(os.Args[1:]) {
-			fmt.Fprintln(os.Stderr, "rift: stopping: healing faults and checking the history so far; press Ctrl-C again to exit now")
-		}
-	})
-	os.Exit(root.Run(ctx, os.Args[1:], command.Stdout(), command.Stderr()))
+	interrupt.Program{
+		Name: "rift", Signals: []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, Forced: command.ExitFailed, Stopping: announceStop,
+	}.Run(func(ctx context.Context) int { return root.Run(ctx, os.Args[1:], command.Stdout(), command.Stderr()) })
+}
+
+// announceStop explains why rift does not exit immediately after a signal.
+func announceStop(limit time.Duration) {
+	if limit <= interrupt.Grace || !hasRun(os.Args[1:]) {
+		return
+	}
+	doing := "saving the results so far"
+	if limit >= interrupt.CleanupTime {
+		doing = "healing faults and checking the history so far"
+	}
+	fmt.Fprintf(os.Stderr, "rift: stopping: %s; press Ctrl-C again to exit now\n", doing)
 }
 
 // hasRun reports whether this process should announce that a run is stopping. Servers have no run,

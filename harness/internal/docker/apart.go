@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/internal/tags"
+	"rift/internal/cli/interrupt"
 	"rift/internal/remote/sidecar"
 	"rift/nemesis/netspace"
 )
@@ -109,6 +110,7 @@ func socketPeer(path string) (pid int, err error) {
 // processes, networks and devices of the engine's machine, while the files it writes appear here.
 // The container stops with the command, even if this process is killed.
 func Beside(ctx context.Context, engine *dockerclient.Client, args []string, here sidecar.Side) (exit int, err error) {
+	defer interrupt.Allow(ctx, interrupt.CleanupTime)() // the command limits its own time
 	c, err := startAgent(ctx, engine)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w; run rift as root on the engine's machine, or use --cluster local", ErrNoAgent, err)

@@ -43,7 +43,7 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 	if err != nil {
 		return Outcome{}, err
 	}
-	const grace = 30 * time.Second
+	const grace = 2 * healTime // a program that spins keeps the supervisor from seeing the signal
 	cmd := exec.CommandContext(ctx, "/proc/self/exe")
 	cmd.Args, cmd.Env = []string{supervisorName}, []string{"GOMAXPROCS=2", "GOGC=400"}
 	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = bytes.NewReader(job), warnings, namespaces()

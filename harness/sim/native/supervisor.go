@@ -197,7 +197,7 @@ func (s *supervisor) tick() {
 }
 
 // healTime is how long an interrupted harness has to end the run, in real time.
-const healTime = 10 * time.Second
+const healTime = 3 * time.Second
 
 func exitError(status unix.WaitStatus) error {
 	if status.Signaled() {

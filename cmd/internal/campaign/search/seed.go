@@ -18,6 +18,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/internal/cli/interrupt"
 )
 
 // SeedRuns is the worker's side of a search: it simulates each seed that it receives.
@@ -79,6 +80,7 @@ func (s SeedRuns) fill(ctx context.Context, r *Result, program *sim.Program) err
 	if r.Interrupted = errors.Is(err, harness.ErrInterrupted); err != nil && !r.Interrupted {
 		return err
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	run, err := history.Load(made.Dir)
 	if err != nil {
 		return err

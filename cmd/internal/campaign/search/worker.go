@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/internal/cli/interrupt"
 )
 
 // worker is a child process that runs simulations one at a time. Unlike a goroutine, it can be
@@ -36,7 +37,7 @@ func startWorker(ctx context.Context, program string, args []string) (*worker, e
 	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Ctrl-C reaches it only once
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = time.Minute
+	cmd.WaitDelay = interrupt.SaveTime
 	seeds, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("start a worker: %w", err)
@@ -49,7 +50,11 @@ func startWorker(ctx context.Context, program string, args []string) (*worker, e
 		return nil, fmt.Errorf("start a worker: %w", err)
 	}
 	w := &worker{cmd: cmd, seeds: seeds, results: make(chan Result), ended: make(chan error, 1)}
-	go w.read(json.NewDecoder(out))
+	done := interrupt.Allow(ctx, cmd.WaitDelay+interrupt.Grace)
+	go func() {
+		defer done()
+		w.read(json.NewDecoder(out))
+	}()
 	return w, nil
 }
 

@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"rift/internal/cli/interrupt"
 )
 
 const (
@@ -26,6 +28,7 @@ var errTimeout = errors.New("the run timed out and was stopped")
 // returns the end of its standard error. When the context is cancelled or the run takes too long,
 // the child is interrupted as if by Ctrl-C. It is killed if this process dies.
 func makeRun(ctx context.Context, args []string, maxTime time.Duration) (stderr string, err error) {
+	defer interrupt.Allow(ctx, interrupt.CleanupTime)() // the child limits its own time
 	self, err := os.Executable()
 	if err != nil {
 		return "", fmt.Errorf("find the rift executable: %w", err)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/cli/interrupt"
 	"rift/reports"
 )
 
@@ -30,6 +31,9 @@ func (s *Soak) Work(ctx context.Context, w Watcher) error {
 		}
 		w.Began(run)
 		stderr, err := makeRun(ctx, args, s.Limits.Time)
+		if ctx.Err() != nil {
+			defer interrupt.Allow(ctx, interrupt.SaveTime)() // this is the last run
+		}
 		s.note(ctx, run, stderr, err)
 		r.Worked = history.Duration(before + time.Since(began))
 		if err := s.ended(); err != nil {

@@ -21,6 +21,7 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
 	"rift/reports/store"
@@ -101,6 +102,7 @@ func (a app) serve(ctx context.Context, o serveFlags) error {
 		return fmt.Errorf("serve: %w", err)
 	case <-ctx.Done():
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)() // for the requests in progress
 	down, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	err = server.Shutdown(down)

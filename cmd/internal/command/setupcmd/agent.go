@@ -14,6 +14,7 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness"
 	"rift/internal/base/atomicfile"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 	"rift/internal/container/selfimage"
@@ -44,6 +45,7 @@ removes everything that it created, within %v.`,
 			remote.Silence, remote.HealTime),
 		Example: "  rift agent --listen 10.0.0.1:7070 --tls /etc/rift",
 		RunE: func(c *cobra.Command, args []string) error {
+			defer interrupt.Allow(c.Context(), interrupt.CleanupTime)() // to heal its faults
 			switch {
 			case slices.Equal(args, []string{sidecar.ServeArgument}):
 				return serveWholeCommand()

@@ -6,6 +6,7 @@ import (
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/internal/setup/echo"
 	"rift/harness"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/usage"
 )
 
@@ -61,6 +62,9 @@ func (a app) podCommand() *cobra.Command {
 		Short:   "Run as the first process of one of Rift's pods",
 		Hidden:  true,
 		Example: "  rift " + harness.PodCommand + " launch",
-		RunE:    func(c *cobra.Command, args []string) error { return harness.RunPod(c.Context(), args) },
+		RunE: func(c *cobra.Command, args []string) error {
+			defer interrupt.Allow(c.Context(), interrupt.CleanupTime)()
+			return harness.RunPod(c.Context(), args)
+		},
 	}
 }

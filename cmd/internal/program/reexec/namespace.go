@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"rift/harness"
+	"rift/internal/cli/interrupt"
 	"rift/internal/remote/sshconn"
 )
 
@@ -32,7 +33,7 @@ func (c Command) inUserNamespace(ctx context.Context, cluster string) (exit int,
 	fmt.Fprintln(c.Out, "not root, so running the nodes in a user namespace")
 	cmd, err := enclosed(ctx, enclosure, c.on("local").Args)
 	if err == nil {
-		exit, err = rerun(cmd)
+		exit, err = rerun(ctx, cmd)
 	}
 	return exit, true, err
 }
@@ -56,7 +57,7 @@ func (c Command) withRelay(ctx context.Context) (exit int, done bool, err error)
 		return 0, false, err
 	}
 	defer stop()
-	exit, err = rerun(cmd)
+	exit, err = rerun(ctx, cmd)
 	return exit, true, err
 }
 
@@ -104,7 +105,8 @@ func enclosed(ctx context.Context, e harness.Enclosure, args []string) (*exec.Cm
 
 // rerun runs cmd and returns its exit code. The first stop signal is forwarded to it, and the
 // second kills both processes.
-func rerun(cmd *exec.Cmd) (exit int, err error) {
+func rerun(ctx context.Context, cmd *exec.Cmd) (exit int, err error) {
+	defer interrupt.Allow(ctx, interrupt.CleanupTime)() // the child limits its own time
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr.Setpgid = true // so that it does not get terminal signals twice
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

@@ -18,6 +18,7 @@ import (
 	"rift/harness/shrink"
 	"rift/harness/sim"
 	"rift/harness/sim/native"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
@@ -221,6 +222,7 @@ func describe(r history.Replay) string {
 
 // write computes the reproduction rate, and saves it in the original run's directory and report.
 func (r Replay) write(ctx context.Context, run *history.Run, all history.Replays) (checker.Verdict, error) {
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	for _, one := range all.Replays {
 		if one.Reproduced {
 			all.Hits++

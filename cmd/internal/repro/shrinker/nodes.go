@@ -13,6 +13,7 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/shrink"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 )
 
@@ -57,6 +58,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	if err != nil {
 		return checker.Unknown, err
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	made, err := t.keep(context.WithoutCancel(ctx), result.Case)
 	if err != nil {
 		return checker.Unknown, err

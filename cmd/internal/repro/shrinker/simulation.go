@@ -10,6 +10,7 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/shrink"
 	"rift/harness/sim"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
 	"rift/reports/store"
@@ -38,6 +39,7 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 	if err != nil {
 		return checker.Unknown, err
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	smallest, err := s.specOf(result.Case)
 	if err != nil {
 		return checker.Unknown, err

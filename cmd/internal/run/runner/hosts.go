@@ -11,6 +11,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/usage"
 )
 
@@ -23,6 +24,7 @@ const StartDocker = "start Docker (`systemctl start docker`) and join the docker
 
 // chooseHosts creates the hosts for the runner's kind of cluster.
 func (r Runner) chooseHosts(ctx context.Context, o harness.HostsOptions) (harness.Hosts, error) {
+	defer interrupt.Allow(ctx, interrupt.CleanupTime)() // to remove what it has created
 	switch r.Cluster {
 	case history.Kubernetes:
 		if r.Namespace.Name == "" {
@@ -55,6 +57,12 @@ func (r Runner) chooseHosts(ctx context.Context, o harness.HostsOptions) (harnes
 	return nil, usage.OneOf("--cluster", r.Cluster, Clusters)
 }
 
+// closeHosts removes hosts that no run has used, even after a signal.
+func closeHosts(ctx context.Context, hosts harness.Hosts) error {
+	defer interrupt.Allow(ctx, interrupt.CleanupTime)()
+	return hosts.Close(context.WithoutCancel(ctx))
+}
+
 // Scratch prepares a temporary cluster that is not part of a recorded run. The caller must call
 // done to remove its data.
 func (r Runner) Scratch(ctx context.Context, s harness.System, t history.Test) (spec harness.Spec, done func() error, err error) {
@@ -75,7 +83,7 @@ func (r Runner) Scratch(ctx context.Context, s harness.System, t history.Test) (
 		return harness.Spec{}, nil, errors.Join(err, done())
 	}
 	if err := r.provide(ctx, s, hosts); err != nil {
-		return harness.Spec{}, nil, errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), done())
+		return harness.Spec{}, nil, errors.Join(err, closeHosts(ctx, hosts), done())
 	}
 	t.Cluster = hosts.Kind()
 	return harness.Spec{Test: t, System: s, Hosts: hosts, Tag: owner.Tag, Dir: dir, Log: r.Log}, done, nil

@@ -16,6 +16,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/terminal"
 )
 
@@ -144,6 +145,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	live := terminal.NewLive(r.Progress, terminal.PlainEvery, func() string {
 		return fmt.Sprintf("simulated %s; the main phase takes %s", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
+	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
 	j.Secret = secrets != nil
 	out, failed := native.Run(ctx, j, func(now time.Duration) { live.Change(func() { simulated = now }) }, r.Err)
 	live.End()

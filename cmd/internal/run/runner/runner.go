@@ -20,6 +20,7 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/reports/store"
@@ -73,6 +74,7 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 		return judge.Outcome{}, errors.Join(err, owner.Release())
 	}
 	failed := r.execute(ctx, prepared{s, shown}, owner.Tag, dir)
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	if secrets != nil {
 		failed = secrets.Error(failed)
 		if err := redact(dir, secrets); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -186,10 +188,10 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 		err = r.provide(ctx, s.System, hosts)
 	}
 	if err != nil {
-		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), os.RemoveAll(dir))
+		return errors.Join(err, closeHosts(ctx, hosts), os.RemoveAll(dir))
 	}
 	if err := r.writeDir(dir, &s, plan); err != nil {
-		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)))
+		return errors.Join(err, closeHosts(ctx, hosts))
 	}
 	fmt.Fprintf(r.Out, "workload %q on system %q for %s: %s (%s), %s, %s planned (%s)\n", s.Test.Workload, s.Test.System, time.Duration(s.Test.Time),
 		plural.Count(s.Test.Nodes, "node"), s.Test.Cluster, plural.Count(s.Test.Concurrency, "client"),

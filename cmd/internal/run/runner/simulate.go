@@ -14,6 +14,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
 	"rift/reports/store"
@@ -38,6 +39,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 			return judge.Outcome{}, err
 		}
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	return r.judge(context.WithoutCancel(ctx), made.Dir, err != nil)
 }
 
@@ -152,6 +154,7 @@ func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) 
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {
 		return err
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
 	return sim.Run(ctx, world)
 }
