@@ -70,7 +70,7 @@ func (h *shrinker) shrinkRounds() {
 		h.tell("fewer faults")
 	}
 	before = h.best.size()
-	if h.smaller(); h.best.size() != before {
+	if h.fewerNodes(); h.best.size() != before {
 		h.tell("a smaller cluster")
 	}
 	if !slices.ContainsFunc(h.best.Faults, func(f history.PlannedFault) bool { return f.Trigger.Aimed() }) {

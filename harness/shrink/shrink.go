@@ -81,15 +81,7 @@ var ErrNotReproduced = errors.New("the violation did not occur again")
 func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Result, error) {
 	h := &shrinker{Search: s, ctx: ctx}
 	for _, c := range starts {
-		h.best, h.found = c, found
-		h.events()
-		if !h.accepted {
-			h.window()
-		}
-		if !h.accepted {
-			h.cut()
-		}
-		if h.accepted {
+		if h.start(c, found) {
 			break
 		}
 	}
@@ -101,7 +93,6 @@ func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Resu
 	if !h.accepted {
 		return Result{Runs: h.runs}, cmp.Or(h.err, ErrNotReproduced)
 	}
-	h.tell("window around the violation")
 	if h.best.Rounds > 0 {
 		h.shrinkRounds()
 	}
@@ -120,6 +111,24 @@ type shrinker struct {
 	runs     int
 	err      error // why the search has ended
 	accepted bool  // whether any case was accepted
+}
+
+// A step is one way to make the best case smaller.
+type step struct {
+	name string // for Tell; empty if the step only tidies up
+	do   func()
+}
+
+// start tries the first steps on one form of the initial case, and reports whether one worked.
+func (h *shrinker) start(c Case, found Found) bool {
+	h.best, h.found = c, found
+	for _, s := range []step{{"fewer faults", h.events}, {"window around the violation", h.window}, {"cut after the violation", h.cut}} {
+		if s.do(); h.accepted {
+			h.tell(s.name)
+			break
+		}
+	}
+	return h.accepted
 }
 
 // serious returns the search's error, unless only its budget was spent.
@@ -192,13 +201,11 @@ func (h *shrinker) tell(step string) {
 
 // shrink removes as much as it can, beginning with large pieces, until nothing gets smaller.
 func (h *shrinker) shrink() {
-	steps := []struct {
-		name string
-		do   func()
-	}{
+	steps := []step{
 		{"cut after the violation", h.cut},
 		{"only the violating operations", h.named},
-		{"a smaller cluster", h.smaller}, // early, since every run after it costs less
+		{"a smaller cluster", h.fewerNodes}, // early, since every run after it costs less
+		{"", h.dropIdleClients},
 		{"fewer keys", h.fewerKeys},
 		{"fewer clients", h.fewerClients},
 		{"fewer faults", h.fewerFaults},
@@ -211,7 +218,7 @@ func (h *shrinker) shrink() {
 		for _, step := range steps {
 			was := h.best
 			step.do()
-			if h.best.size() != was.size() {
+			if h.best.size() != was.size() && step.name != "" {
 				h.tell(step.name)
 			}
 		}

@@ -249,3 +249,20 @@ func TestAViolationWithoutOperationsKeepsThoseNextToItsFaults(t *testing.T) {
 		t.Errorf("%d operations are left after the steps %q: %v", len(result.Ops), steps, err)
 	}
 }
+
+// TestStepsAreNamedForWhatTheyRemove compares each reported case with the one before it.
+func TestStepsAreNamedForWhatTheyRemove(t *testing.T) {
+	for seed := range uint64(10) {
+		w, before := world{silent: true}, drawn(seed)
+		before.Nodes = 1 // only idle clients are left to remove from the cluster
+		tell := func(step string, c shrink.Case, _ int) {
+			if step == "a smaller cluster" && c.Nodes == before.Nodes || step == "fewer faults" && len(c.Faults) == len(before.Faults) {
+				t.Errorf("seed %d: %q left %d nodes and %d faults", seed, step, c.Nodes, len(c.Faults))
+			}
+			before = c
+		}
+		if _, err := (shrink.Search{Try: w.try, Seeds: 1, Tell: tell}).Smallest(t.Context(), w.found(t, before), before); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -9,8 +9,8 @@ import (
 // clustersTried has the sizes of smaller clusters to try.
 var clustersTried = []int{1, 3, 5, 7}
 
-// smaller tries clusters with fewer nodes, and then removes clients without operations.
-func (h *shrinker) smaller() {
+// fewerNodes tries smaller clusters.
+func (h *shrinker) fewerNodes() {
 	for _, nodes := range clustersTried {
 		if nodes >= h.best.Nodes {
 			break
@@ -19,6 +19,10 @@ func (h *shrinker) smaller() {
 			break
 		}
 	}
+}
+
+// dropIdleClients removes the clients that have no operations.
+func (h *shrinker) dropIdleClients() {
 	if c := h.best.on(h.best.Nodes); c.Clients < h.best.Clients {
 		h.accept(c)
 	}

@@ -26,7 +26,7 @@ func (t *TestFlags) Add(c *cobra.Command) {
 	f.StringVar(&t.Name, "name", "", "name of the test and of its directory under --store (default: the workload)")
 	f.StringVar(&t.System, "system", "node", "system under test: a name from 'rift list', or a system file such as kv.yaml")
 	f.StringVar(&t.Program, "bin", "", "node program to use instead of the system's own")
-	f.StringVarP(&t.Workload, "workload", "w", "register", "workload for the clients to run; see 'rift list'")
+	f.StringVarP(&t.Workload, "workload", "w", "register", "workload for the clients to run; see 'rift list' (default: register, or else the first that the system supports)")
 	f.StringSliceVar(&t.Nemesis, "nemesis", nil, "faults to inject, each FAULT or FAULT:TARGET; join targets with + to pick among them, as in kill:leader+minority (default: none)")
 	f.StringVar(&t.PlanFile, "plan", "", "file with a fault plan to use instead of --nemesis; see 'rift help plan'")
 	f.StringVar(&t.OpsFile, "ops", "", "file of operations to run instead of generated ones, as written by 'rift shrink'")
@@ -45,13 +45,25 @@ func (t *TestFlags) Add(c *cobra.Command) {
 	f.StringSliceVar(&t.Bugs, "bug", nil, "planted bugs to enable (see 'rift list'); a single bug also sets the default workload and faults")
 	f.DurationVarP(&t.Time, "time", "t", 60*time.Second, "duration of the main phase")
 	f.DurationVar(&t.OpTimeout, "op-timeout", time.Second, "time after which an operation is indeterminate; a workload or system file may change the default")
-	f.IntVarP(&t.Nodes, "nodes", "n", 5, "number of nodes, 1 to 9")
+	f.IntVarP(&t.Nodes, "nodes", "n", 5, "number of nodes, 1 to 9 (default: 5 for the reference node; for a system file, its nodes field, or 3)")
 	f.IntVar(&t.Spares, "spares", 0, "number of extra nodes that membership faults can add to the cluster")
 	f.StringVarP(&t.Concurrency, "concurrency", "c", "2n", "number of clients, or clients per node such as 3n")
 	f.Float64Var(&t.Rate, "rate", 0, "total operations per second (0: unlimited)")
 	f.DurationVar(&t.Clump, "clump", 0, "with --rate, issue the operations of each such period together, so that they overlap")
 	f.Int64Var(&t.Seed, "seed", 0, "seed for faults and operations (default: random, printed at the start)")
 	f.StringToStringVar(&t.Set, "set", nil, "workload and system options, as `name=value`: consistency=stale")
+	HideDefault(c, "nodes", "workload")
+}
+
+// HideDefault keeps help from printing the initial values of flags whose defaults depend on other
+// arguments. Their descriptions must state the defaults instead.
+func HideDefault(c *cobra.Command, names ...string) {
+	for _, name := range names {
+		f := c.Flags().Lookup(name)
+		if f.DefValue = "0"; f.Value.Type() == "string" { // pflag omits a zero value
+			f.DefValue = ""
+		}
+	}
 }
 
 // Spec validates the flags and returns the test that they describe. It reads the files that they

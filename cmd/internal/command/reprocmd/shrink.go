@@ -39,7 +39,7 @@ individual operations are not removed. The result's failure rate is reported
 with a confidence interval.
 
 The result is an ordinary run in its own directory, with a plan and a list of
-operations that are short enough for a bug report.`,
+operations that are short enough for a bug report. It becomes store/latest.`,
 		Example: "  rift shrink store/latest\n  rift shrink store/latest --budget 10m --trials 3",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -48,7 +48,8 @@ operations that are short enough for a bug report.`,
 		},
 	}
 	f := c.Flags()
-	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far; the default is 10m unless the nodes are WebAssembly")
+	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far (default: 10m, or 1m for WebAssembly nodes)")
+	command.HideDefault(c, "budget")
 	f.IntVar(&o.Seeds, "seeds", 3, "seeds to try per candidate in the simulation")
 	f.IntVar(&o.Trials, "trials", 3, "runs per candidate on real nodes; more than half must show the violation")
 	o.repeatFlags.add(c)

@@ -65,6 +65,19 @@ func describe(c shrink.Case) string {
 	if c.Rounds > 1 {
 		faults += fmt.Sprintf(" in %d rounds", c.Rounds)
 	}
-	return fmt.Sprintf("%s, %s, %s, %s, %s", faults, ops, plural.Count(c.Clients, "client"), plural.Count(c.Nodes, "node"),
+	return fmt.Sprintf("%s, %s, %s, %s, %s", faults, ops, plural.Count(activeClients(c), "client"), plural.Count(c.Nodes, "node"),
 		c.Time.Round(time.Millisecond))
+}
+
+// activeClients returns how many clients of a case have operations. A case may have more, since a
+// client's number decides which node it uses.
+func activeClients(c shrink.Case) int {
+	if c.Ops == nil {
+		return c.Clients
+	}
+	clients := make(map[int]bool)
+	for _, o := range c.Ops {
+		clients[o.Client] = true
+	}
+	return len(clients)
 }

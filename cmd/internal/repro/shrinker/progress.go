@@ -55,7 +55,7 @@ func (p *progress) row(step string, c shrink.Case) {
 		ops = plural.Thousands(len(c.Ops))
 	}
 	fmt.Fprintf(p.out, stepRow, fmt.Sprintf("%.1f s", time.Since(p.began).Seconds()), plural.Thousands(len(c.Faults)), ops,
-		fmt.Sprint(c.Clients), fmt.Sprint(c.Nodes),
+		fmt.Sprint(activeClients(c)), fmt.Sprint(c.Nodes),
 		c.Time.Round(time.Millisecond), step)
 }
 

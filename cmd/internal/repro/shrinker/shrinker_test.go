@@ -213,3 +213,10 @@ func TestANodeThatStaysDownBrokeAfterItsLastSuccess(t *testing.T) {
 		t.Errorf("got %s, want 4.2s", got)
 	}
 }
+
+func TestIdleClientsAreNotCounted(t *testing.T) {
+	c := shrink.Case{Clients: 5, Nodes: 5, Ops: []history.TimedOp{{Client: 1}, {Client: 4}, {Client: 1}}}
+	if got := describe(c); !strings.Contains(got, "2 clients") {
+		t.Error(got)
+	}
+}
