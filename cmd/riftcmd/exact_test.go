@@ -139,7 +139,7 @@ page.write(bytes.fromhex("480fc7f0c3"))
 print("%016x" % ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char.from_buffer(page)))(), flush=True)
 `
 	dir := simulatePlan(t, exitValid, "", tutorialStore(t, "import sys\n", "import sys\n"+printRDRAND), "--time", "2s")
-	store := filepath.Dir(filepath.Dir(dir)) // the replay becomes its latest run
+	store := filepath.Dir(filepath.Dir(dir))
 	expect(t, exitFailed, "write(1) = 17 by python3", "replay", filepath.Join(store, "latest"), "--store", store)
 }
 

@@ -50,7 +50,11 @@ func replayAsRan(t *testing.T, dir, store string) {
 		t.Errorf("exit %d, %s\n%s", code, errOut, out)
 	}
 	hit := regexp.MustCompile(`pause n[123] for`).FindString(read(t, filepath.Join(dir, history.RanFile)))
-	if plan := read(t, filepath.Join(store, "latest", history.PlanTextFile)); hit == "" || !strings.Contains(plan, hit) {
+	made, _ := filepath.Glob(filepath.Join(store, "replay", "*", history.PlanTextFile))
+	if _, err := os.Lstat(filepath.Join(store, "latest")); len(made) != 1 || err == nil {
+		t.Fatalf("want one replay and no link to it, but found %q", made)
+	}
+	if plan := read(t, made[0]); hit == "" || !strings.Contains(plan, hit) {
 		t.Errorf("%q had run, and was planned for the replay as\n%s", hit, plan)
 	}
 }

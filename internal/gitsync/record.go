@@ -163,7 +163,7 @@ func (t tree) add(name string) bool {
 	if isFile, exists := t[name]; exists {
 		return isFile
 	}
-	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+	for dir := path.Dir(name); dir != path.Dir(dir); dir = path.Dir(dir) {
 		if t[dir] {
 			return false
 		}

@@ -45,15 +45,22 @@ the two runs diverge. This only holds on the build that recorded the run, so
 rift warns if the run came from another one. A simulated run of unmodified
 programs can also be stopped at any time, to look at the nodes in a debugger.
 
+--bin tests a fix: it runs another program, and reports whether the violation is
+gone. In the simulation, that holds for the run's seed only.
+
+A replay executes the programs that are saved in DIR, so use only directories
+that you trust. It does not move the link store/latest.
+
 --branches finds when the violation of a simulated run became likely. It repeats
 the run up to various times, and continues from there with other seeds. The
 report then plots how often the violation recurs, and shows what happened there.
 
 Exit codes:
-  1  the violation was reproduced
-  2  it was not reproduced
+  0  with --bin: the violation is gone
+  1  the violation was reproduced; with --bin, any violation was found
+  2  it was not reproduced, which may be chance
   3  a replay could not be run, or a simulated replay diverged`,
-		Example: "  rift replay store/latest\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
+		Example: "  rift replay store/latest\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
 		Args:    command.OneRun,
 		RunE:    func(c *cobra.Command, args []string) error { return a.replay(c.Context(), args[0], o) },
 	}
@@ -91,7 +98,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err := a.CheckHostsFor(run.Test); err != nil {
 		return err
 	}
-	r := replay.Replay{Runner: a.Runner(run.Test.Cluster, o.store), Times: o.times, As: o.as}
+	r := replay.Replay{Runner: a.Runner(run.Test.Cluster, o.store), Times: o.times, As: o.as, Program: o.program}
 	if o.stopAt != "" {
 		return r.Stop(ctx, run, spec, o.stopAt)
 	}

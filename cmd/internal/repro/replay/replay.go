@@ -37,6 +37,9 @@ type Replay struct {
 	Runner runner.Runner // on the run's kind of cluster; the replays themselves are quiet
 	Times  int
 	As     string // AsPlanned or AsRan
+	// Program is the node program that the user chose, if any. Unless the run tested the same one,
+	// the replays test a fix, and their verdict is valid if the violation is gone.
+	Program string
 }
 
 // OnNodes repeats a run on real nodes, on the same kind of cluster. The verdict is invalid if a
@@ -52,6 +55,7 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 	}
 	r.noteOtherBuild(run)
 	r.warnOfOtherOperations(run, s)
+	fix := r.announceProgram(run)
 	fmt.Fprintf(r.Runner.Out, "replaying %s %s on %s (--as %s), looking for %s\n",
 		run.Dir, plural.Count(r.Times, "time"), run.Test.Cluster, r.As, wanted[0])
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: wanted}
@@ -60,7 +64,7 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 	defer p.end()
 	for i := 1; i <= r.Times && ctx.Err() == nil; i++ {
 		p.begin(i)
-		quiet := r.Runner.Quiet()
+		quiet := r.quiet()
 		quiet.OnStatus = p.observe
 		made, err := quiet.Make(ctx, s)
 		if err != nil {
@@ -71,18 +75,17 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 		}
 		one := compare(made, wanted)
 		all.Replays = append(all.Replays, one)
-		line := fmt.Sprintf("replay %d of %d: %s", i, r.Times, describe(one))
-		if n := unfired(made.Run); n > 0 && !one.Reproduced {
-			line += fmt.Sprintf(" (%s never fired)", plural.Count(n, "trigger"))
-		}
-		p.ended(one, line)
+		p.ended(one, r.line(i, one, made.Run))
 	}
 	p.end()
+	if fix {
+		return r.concludeFix(run, all), nil
+	}
 	return r.write(context.WithoutCancel(ctx), run, all)
 }
 
 // Simulated repeats a simulated run, and compares the records byte for byte. A difference is an
-// error. The verdict is as for OnNodes.
+// error, unless the replay tests a fix. The verdict is as for OnNodes.
 func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
 	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
 	if err != nil {
@@ -90,6 +93,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 	}
 	defer program.Close(context.WithoutCancel(ctx))
 	r.noteOtherBuild(run)
+	fix := r.announceProgram(run)
 	began := time.Now()
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(judge.Run(ctx, run, s.Workload))}
 	s.Test.Name = "replay"
@@ -102,7 +106,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 		if sim.EndedEarly(run.Phases) { // the run was part of a search
 			early = runner.EarlyEnd(s)
 		}
-		made, err := r.Runner.Quiet().Simulate(ctx, s, program, early)
+		made, err := r.quiet().Simulate(ctx, s, program, early)
 		if err != nil {
 			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
 		}
@@ -110,18 +114,41 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 			break // an interrupted replay cannot be compared
 		}
 		one := compare(made, all.Wanted)
+		all.Replays = append(all.Replays, one)
+		if fix {
+			p.ended(one, r.line(i, one, made.Run))
+			continue
+		}
 		if err := checkIdentical(run, one, build.Version()); err != nil {
 			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
 		}
 		if changed := native.Changed(run.Simulation.Depends, history.LoadSimulation(made.Dir).Depends); changed != "" && i == 1 {
 			fmt.Fprintf(r.Runner.Err, "rift: note: these have changed since the run: %s\n", changed)
 		}
-		all.Replays = append(all.Replays, one)
 		p.ended(one, fmt.Sprintf("replay %d of %d: byte-identical; %s", i, r.Times, describe(one)))
 	}
 	p.end()
+	if fix {
+		return r.concludeFix(run, all), nil
+	}
 	fmt.Fprintf(r.Runner.Out, "%s in %.1f s\n", plural.Count(len(all.Replays), "replay"), time.Since(began).Seconds())
 	return r.write(context.WithoutCancel(ctx), run, all)
+}
+
+// quiet returns the runner for the replays. The "latest" link stays on the run that they repeat.
+func (r Replay) quiet() runner.Runner {
+	quiet := r.Runner.Quiet()
+	quiet.KeepLatest = true
+	return quiet
+}
+
+// line describes the replay with the given number, which was recorded as made.
+func (r Replay) line(number int, one history.Replay, made *history.Run) string {
+	line := fmt.Sprintf("replay %d of %d: %s", number, r.Times, describe(one))
+	if n := unfired(made); n > 0 && !one.Reproduced {
+		line += fmt.Sprintf(" (%s never fired)", plural.Count(n, "trigger"))
+	}
+	return line
 }
 
 // AtViolation is the value of --stop-at that stands for the moment just before the first violation.

@@ -40,6 +40,8 @@ type Runner struct {
 	OnStatus func(harness.Status)
 	// Known holds the crash points that earlier runs of the same system have seen and tried.
 	Known history.CrashPoints
+	// KeepLatest leaves the results directory's "latest" link where it is.
+	KeepLatest bool
 }
 
 // Quiet returns a copy of r that prints only warnings.
@@ -221,6 +223,13 @@ func (r Runner) writeDir(dir string, s *prepared, plan history.Plan) error {
 	}
 	if err := runspec.Write(dir, s.Test, plan); err != nil {
 		return err
+	}
+	return r.pointLatest(dir)
+}
+
+func (r Runner) pointLatest(dir string) error {
+	if r.KeepLatest {
+		return nil
 	}
 	return history.PointLatest(r.Store, dir)
 }

@@ -28,7 +28,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
 		return judge.Outcome{}, err
 	}
-	if err := history.PointLatest(r.Store, made.Dir); err != nil {
+	if err := r.pointLatest(made.Dir); err != nil {
 		return judge.Outcome{}, err
 	}
 	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,

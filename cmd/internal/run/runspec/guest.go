@@ -53,7 +53,7 @@ func (s Spec) Guest() (g Guest, binds []native.Bind, err error) {
 	p.showHome(filepath.Dir(f.Path), commonParent(filepath.Dir(f.Path), slices.Concat(files, dirs)), files)
 	for _, path := range programsOf(&f) {
 		name := keptPrefix.ReplaceAllString(filepath.Base(*path), "")
-		if *path == s.Program {
+		if *path == absolute(s.Program) {
 			name = f.Name
 		}
 		if *path, err = p.program(*path, name); err != nil {

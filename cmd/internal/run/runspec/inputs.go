@@ -51,11 +51,12 @@ func keepInputs(dir string, f systemfile.File, secrets secret.Set) (*inputs, err
 	return in, nil
 }
 
-// commonParent returns dir, or its closest parent that has all the paths below it.
+// commonParent returns dir, or its closest parent that has all the paths below it. If none has, as
+// with a relative path, it returns the topmost one.
 func commonParent(dir string, paths []string) string {
 	in := inputs{Root: dir}
 	for _, path := range paths {
-		for _, ok := in.below(path); !ok; _, ok = in.below(path) {
+		for _, ok := in.below(path); !ok && in.Root != filepath.Dir(in.Root); _, ok = in.below(path) {
 			in.Root = filepath.Dir(in.Root)
 		}
 	}

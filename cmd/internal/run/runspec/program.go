@@ -43,6 +43,14 @@ func KeepProgram(dir, program string, t *history.Test) error {
 	return nil
 }
 
+// absolute returns the absolute form of a path. An empty path stays empty.
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil && path != "" {
+		return abs
+	}
+	return path
+}
+
 // keepFile saves a program as a hard link, which takes no space, or as a copy if it is small.
 // Scripts are always copied, because they are often edited in place.
 func keepFile(path, to string) error {

@@ -34,7 +34,7 @@ func Write(dir string, t history.Test, plan history.Plan) error {
 // Load reads a run directory in order to rerun its test. The nodes will run program, or the
 // system's default program if that is empty.
 func Load(dir, program string) (*history.Run, Spec, error) {
-	if real, err := filepath.EvalSymlinks(dir); err == nil { // "latest" will point to the repetition
+	if real, err := filepath.EvalSymlinks(dir); err == nil { // "latest" may move meanwhile
 		dir = real
 	}
 	run, err := history.Load(dir)

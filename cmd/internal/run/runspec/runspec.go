@@ -249,6 +249,7 @@ func FindSystem(name, program string) (harness.System, error) {
 	if err := checkProgram(program); err != nil {
 		return nil, err
 	}
+	program = absolute(program) // nodes have another working directory
 	var names []string
 	for _, make := range system.All {
 		s := make(program)
