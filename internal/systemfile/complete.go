@@ -258,6 +258,10 @@ func (r *reader) findProgram(field, given string) string {
 		r.Errorf(field, "%q is a directory: must be an executable file", given)
 	case info.Mode()&0o111 == 0:
 		r.Errorf(field, "%q is not executable; run chmod +x %s", given, beside)
+	default:
+		if err := CheckScript(beside); err != nil {
+			r.Errorf(field, "cannot run %q: %v", given, err)
+		}
 	}
 	return beside
 }

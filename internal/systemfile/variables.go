@@ -69,6 +69,14 @@ func RequestVariables(function string) (all []string) {
 	return all
 }
 
+// UsesKey reports whether the request, or the place of its value, depends on the operation's key.
+func (q Request) UsesKey() bool {
+	texts := append(slices.Collect(maps.Values(q.Headers)), q.Path, q.Body, q.Value)
+	return slices.ContainsFunc(reference.FindAllString(strings.Join(texts, "\n"), -1), func(found string) bool {
+		return strings.TrimSuffix(strings.Trim(found, "${}"), "_BASE64") == "KEY"
+	})
+}
+
 // OptionVariables returns the variable of each option, with its value from given or its default.
 func (f File) OptionVariables(given map[string]string) map[string]string {
 	variables := make(map[string]string)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -114,10 +115,40 @@ func explain(err error, text []byte) SyntaxError {
 			return SyntaxError{at, nbspProblem}
 		}
 	}
+	if strings.HasPrefix(problem, "did not find expected ','") {
+		if e, ok := unquotedVariable(text, line); ok {
+			return e
+		}
+	}
 	if plain, ok := plainProblems[problem]; ok {
 		problem = plain
 	}
 	return SyntaxError{line, problem}
+}
+
+// quotedOrVariable matches a quoted string, a comment, or as its first group a word with a variable
+// in braces.
+var quotedOrVariable = regexp.MustCompile(`"[^"]*"|'[^']*'|\s#.*|([^\s,\[{"']*\$\{\w+\}[^\s,\]}]*)`)
+
+// unquotedVariable looks for a word such as ${DATA} within the brackets that open on a line. The
+// parser takes its braces for a mapping.
+func unquotedVariable(text []byte, from int) (SyntaxError, bool) {
+	depth := 0
+	for i, line := range strings.Split(string(text), "\n") {
+		if i+1 < from {
+			continue
+		}
+		for _, m := range quotedOrVariable.FindAllStringSubmatch(line, -1) {
+			if m[1] != "" {
+				return SyntaxError{i + 1, fmt.Sprintf("inside [ ] or { }, a string with braces needs quotes: write %q", m[1])}, true
+			}
+		}
+		depth += strings.Count(line, "[") + strings.Count(line, "{") - strings.Count(line, "]") - strings.Count(line, "}")
+		if depth <= 0 {
+			break
+		}
+	}
+	return SyntaxError{}, false
 }
 
 // tabIndent returns the first line, not before from, that has a tab in its indentation; 0 if none.

@@ -15,6 +15,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
+	"rift/internal/systemfile"
 	"rift/workloads"
 )
 
@@ -207,6 +208,9 @@ func checkProgram(path string) error {
 	}
 	if _, err := os.Stat(path); err != nil {
 		return usage.Errorf("--bin: %w", err)
+	}
+	if err := systemfile.CheckScript(path); err != nil {
+		return usage.Errorf("--bin: cannot run %s: %w", path, err)
 	}
 	return nil
 }

@@ -98,6 +98,11 @@ func New(o Options) (Spec, error) {
 		return s, err
 	}
 	s.Test.Roles, s.Test.Groups = harness.RolesOf(s.System, s.Test), harness.GroupsOf(s.System, s.Test)
+	if filepath.Base(o.System) != history.SystemFile { // a recorded run is repeated as it was
+		if err := s.checkKeys(); err != nil {
+			return s, err
+		}
+	}
 	if err := s.fitFaults(); err != nil {
 		return s, err
 	}
