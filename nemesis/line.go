@@ -29,6 +29,9 @@ type line struct {
 func splitWords(source string) ([]string, error) {
 	var words []string
 	for rest := strings.TrimSpace(source); rest != "" && rest[0] != '#'; rest = strings.TrimLeft(rest, " \t\r") {
+		if strings.HasPrefix(rest, "//") && (len(words) == 0 || !slices.Contains(lineFields, words[len(words)-1])) {
+			return nil, errors.New("invalid comment: must start with #, not //")
+		}
 		end, quoted := 0, false
 		for end < len(rest) && (quoted || rest[end] != ' ' && rest[end] != '\t') {
 			switch {

@@ -156,3 +156,18 @@ func FuzzExpand(f *testing.F) {
 		}
 	})
 }
+
+func TestTyposInAPlan(t *testing.T) {
+	for text, mention := range map[string]string{
+		"at 1s delay n1 jiter=10ms for 2s":  `did you mean "jitter"?`,
+		"at 1s delay n1 dealy=100ms for 2s": `did you mean "delay"?`,
+		"at 1s delay n1 jitter=10ms for 2s": "missing delay argument delay",
+		"at 1s reorder n1 hld=10ms for 2s":  `did you mean "hold"?`,
+		"// kill the leader":                "must start with #",
+		"at 1s kill for 1s // once":         "must start with #",
+	} {
+		if _, err := Expand(text, 1, time.Minute); err == nil || !strings.Contains(err.Error(), mention) {
+			t.Errorf("%s: %v, want %q", text, err, mention)
+		}
+	}
+}

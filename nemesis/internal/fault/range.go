@@ -1,9 +1,12 @@
 package fault
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 
@@ -17,17 +20,24 @@ const (
 	ArgDelay = "delay" // of each packet, or each call to a disk
 )
 
-// misspelt returns an error if a fault lacks an argument but has one with a similar name.
-func misspelt(p history.PlannedFault, name string) error {
-	if _, given := p.Args[name]; given {
-		return nil
-	}
-	for other := range p.Args {
-		if nearest.Name(other, []string{name}) != "" {
-			return UnknownError{Field: p.Kind + " argument", Given: other, Allowed: []string{name}}
+// CheckSpelling returns an error if a fault lacks one of the named arguments but has one with a
+// similar name. A fault that parses several arguments before it calls [Check] calls this first.
+func CheckSpelling(p history.PlannedFault, names ...string) error {
+	for _, given := range slices.Sorted(maps.Keys(p.Args)) {
+		meant := nearest.Name(given, names)
+		if _, has := p.Args[meant]; meant != "" && !has && !slices.Contains(names, given) {
+			return UnknownError{Field: p.Kind + " argument", Given: given, Allowed: names}
 		}
 	}
 	return nil
+}
+
+// invalidArg returns the error for an argument that is missing or is not what it must be.
+func invalidArg(p history.PlannedFault, name, must string) error {
+	if value, given := p.Args[name]; given {
+		return fmt.Errorf("invalid %s argument %s %q: must be %s", p.Kind, name, value, must)
+	}
+	return cmp.Or(CheckSpelling(p, name), fmt.Errorf("missing %s argument %s: must be %s", p.Kind, name, must))
 }
 
 // Shares is an inclusive range of fractions.
@@ -35,12 +45,9 @@ type Shares struct{ Min, Max float64 }
 
 // Parse parses an argument that must be a number within the range.
 func (s Shares) Parse(p history.PlannedFault, name string) (float64, error) {
-	if err := misspelt(p, name); err != nil {
-		return 0, err
-	}
 	share, err := strconv.ParseFloat(p.Args[name], 64)
 	if err != nil || !(share >= s.Min && share <= s.Max) {
-		return 0, fmt.Errorf("invalid %s argument %s %q: must be a number from %v to %v", p.Kind, name, p.Args[name], s.Min, s.Max)
+		return 0, invalidArg(p, name, fmt.Sprintf("a number from %v to %v", s.Min, s.Max))
 	}
 	return share, nil
 }
@@ -53,12 +60,9 @@ func (s Shares) Draw(r *rand.Rand) string {
 
 // Parse parses an argument that must be a duration within the range.
 func (s Span) Parse(p history.PlannedFault, name string) (time.Duration, error) {
-	if err := misspelt(p, name); err != nil {
-		return 0, err
-	}
 	d, err := time.ParseDuration(p.Args[name])
 	if err != nil || d < s.Min || d > s.Max {
-		return 0, fmt.Errorf("invalid %s argument %s %q: must be a duration from %v to %v", p.Kind, name, p.Args[name], s.Min, s.Max)
+		return 0, invalidArg(p, name, fmt.Sprintf("a duration from %v to %v", s.Min, s.Max))
 	}
 	return d, nil
 }

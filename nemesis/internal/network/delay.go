@@ -64,6 +64,9 @@ func drawDelay(r *rand.Rand, allowed []string) history.PlannedFault {
 }
 
 func newDelay(p history.PlannedFault) (fault.Fault, error) {
+	if err := fault.CheckSpelling(p, fault.ArgDelay, argJitter); err != nil {
+		return nil, err
+	}
 	delay, err := delays.Parse(p, fault.ArgDelay)
 	if err != nil {
 		return nil, err

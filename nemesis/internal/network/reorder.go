@@ -38,6 +38,9 @@ var Reorder = fault.Kind{
 }
 
 func newReorder(p history.PlannedFault) (fault.Fault, error) {
+	if err := fault.CheckSpelling(p, fault.ArgShare, argHold); err != nil {
+		return nil, err
+	}
 	share, err := fault.Shares{Min: 0.02, Max: 0.9}.Parse(p, fault.ArgShare)
 	if err != nil {
 		return nil, err
