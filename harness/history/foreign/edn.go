@@ -15,7 +15,8 @@ import (
 func readEDN(in *bufio.Reader, s *sequence) (history.Damage, error) {
 	p := &parser{in: in, line: 1}
 	var unnamed anonymous
-	return p.each(s, func(o operation) error {
+	var completions []Event // of a history that has no invocations
+	damage, err := p.each(s, func(o operation) error {
 		e, err := o.event()
 		if err != nil {
 			return err
@@ -23,14 +24,26 @@ func readEDN(in *bufio.Reader, s *sequence) (history.Damage, error) {
 		if e.F == "" {
 			e.F = "txn" // Elle's histories leave it out
 		}
-		if !o.given[fieldProcess] || o.fields[fieldProcess].kind == null {
+		e.Line = p.start
+		nameless := !o.given[fieldProcess] || o.fields[fieldProcess].kind == null
+		if bare := nameless && e.Type != history.Invoke && e.F == "txn"; bare && s.n == len(completions) {
+			// Nothing says when these transactions ran, so they all overlap.
+			e.Process, e.Time, e.Timed = len(completions), 0, false
+			completions = append(completions, e)
+			e.Type, e.Error = history.Invoke, ""
+		} else if len(completions) > 0 {
+			return errors.New("invalid operation: must be a completed transaction without a process, like those before it")
+		} else if nameless {
 			if err := unnamed.process(&e.Op, s.n == 0); err != nil {
 				return err
 			}
 		}
-		e.Line = p.start
 		return s.add(e)
 	})
+	for i := 0; i < len(completions) && err == nil; i++ {
+		err = s.add(completions[i])
+	}
+	return damage, err
 }
 
 // each calls take for every operation in the text, and returns where the text was damaged.

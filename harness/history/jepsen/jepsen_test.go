@@ -224,3 +224,14 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestTransactionsWithoutInvocationsAllOverlap(t *testing.T) {
+	h, damage, err := collect(EachEDN, "[{:type :ok :value [[:append :a 1]]} {:type :fail :value [[:append :a 2]]} {:type :ok :value [[:r :a []]]}]", Options{})
+	if err != nil || damage.Dropped > 0 {
+		t.Fatal(damage, err)
+	}
+	ops, err := h.Operations()
+	if err != nil || len(ops) != 3 || ops[2].Invoked >= ops[0].Completed {
+		t.Errorf("%+v, %v", ops, err)
+	}
+}
