@@ -103,13 +103,23 @@ func (w network) connect(name string, ip netip.Addr) error {
 	})
 }
 
-// disableIPv6 turns IPv6 off in the calling thread's namespace, where the kernel has it at all.
+// disableIPv6 turns IPv6 off in the calling thread's namespace, where the kernel has it at all, so
+// that nodes cannot bypass faults with it. In a container, /proc/sys is often read-only. The node's
+// device then gets no IPv6 address instead, for which it must still be down.
 func disableIPv6() error {
 	err := os.WriteFile("/proc/sys/net/ipv6/conf/all/disable_ipv6", []byte("1"), 0)
-	if errors.Is(err, os.ErrNotExist) {
+	if err == nil || errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	return err
+	const noAddress = 1 // IN6_ADDR_GEN_MODE_NONE
+	link, failed := netlink.LinkByName(nodeDevice)
+	if failed == nil {
+		failed = netlink.LinkSetIP6AddrGenMode(link, noAddress)
+	}
+	if failed != nil {
+		return fmt.Errorf("disable IPv6: %w, and netlink failed too: %w; make /proc/sys writable, as docker run --privileged does", err, failed)
+	}
+	return nil
 }
 
 // BringLoopbackUp brings up the loopback device of the calling thread's namespace, which is down in
