@@ -25,7 +25,18 @@ import (
 // lane must not overlap. A # starts a comment. Errors name the line and the field. See
 // docs/guides/plans.md for the full syntax.
 func Expand(text string, seed int64, length time.Duration) ([]history.PlannedFault, error) {
-	var plan []history.PlannedFault
+	plan, _, err := expandLines(text, seed, length)
+	return plan, err
+}
+
+// CutOff returns the numbers of the lines of a valid plan, from 1, for which [Expand] returns no
+// fault because they start after the main phase.
+func CutOff(text string, seed int64, length time.Duration) []int {
+	_, cut, _ := expandLines(text, seed, length)
+	return cut
+}
+
+func expandLines(text string, seed int64, length time.Duration) (plan []history.PlannedFault, cut []int, err error) {
 	var problems []error
 	text = strings.ReplaceAll(text, "\u00a0", " ") // a no-break space, as pasted from web pages
 	for i, source := range strings.Split(text, "\n") {
@@ -41,13 +52,16 @@ func Expand(text string, seed int64, length time.Duration) ([]history.PlannedFau
 			problems = append(problems, fmt.Errorf("plan line %d: %w", i+1, err))
 			continue
 		}
-		plan = append(plan, l.expand(history.Rand(seed, fmt.Sprintf("nemesis/line/%d", i)), length)...)
+		faults := l.expand(history.Rand(seed, fmt.Sprintf("nemesis/line/%d", i)), length)
+		if plan = append(plan, faults...); len(faults) == 0 {
+			cut = append(cut, i+1)
+		}
 	}
 	if err := errors.Join(problems...); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	plan = numbered(plan)
-	return plan, checkLanes(plan)
+	return plan, cut, checkLanes(plan)
 }
 
 // checkLanes returns an error if two faults in one lane overlap. Faults with a trigger are exempt,

@@ -55,6 +55,7 @@ type Evidence struct {
 	Nodes           int      // the cluster size; 0: unknown
 	Roles, Groups   []string // of a sharded system, as in history.Test
 	Swarm           bool     // the fault kinds were picked at random
+	CutOff          int      // the lines of the user's plan that start after the main phase
 	LeastOperations int      // 0: DefaultLeastOperations
 	LeastUnderFault int      // 0: DefaultLeastUnderFault
 }
@@ -67,6 +68,9 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	minimum, minUnder := cmp.Or(e.LeastOperations, DefaultLeastOperations), cmp.Or(e.LeastUnderFault, DefaultLeastUnderFault)
 	kinds, problems := e.kinds()
 	problems = slices.Concat(problems, e.neverFired(), e.unfinished())
+	if e.CutOff > 0 && !slices.ContainsFunc(e.Plan.Faults, func(f history.PlannedFault) bool { return f.Phase == "" }) {
+		problems = append(problems, problem{"every fault of the plan starts after the main phase ends", "Raise --time, or move the faults earlier."})
+	}
 	for _, p := range e.Problems {
 		problems = append(problems, problem{p, repeatRun})
 	}

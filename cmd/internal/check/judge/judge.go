@@ -15,6 +15,7 @@ import (
 	"rift/checker/txn"
 	"rift/harness/history"
 	"rift/internal/systemfile/modelarg"
+	"rift/nemesis"
 	"rift/workloads"
 )
 
@@ -52,6 +53,9 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r.Test.Unable)) {
 		notes = append(notes, fmt.Sprintf("Not tested: %s.", r.Test.Unable[kind]))
+	}
+	for _, line := range cutOff(r.Test) {
+		notes = append(notes, fmt.Sprintf("Not tested: line %d of the plan, which starts after the main phase ends at %s.", line, r.Test.Time))
 	}
 	if without := r.Test.Without; len(without) > 0 {
 		notes = append(notes, fmt.Sprintf("Not tested: %s, which the %s client does not support.", strings.Join(without, ", "), r.Test.System))
@@ -106,6 +110,7 @@ func checkersOf(r *history.Run) []checker.Named {
 		all = append(all, checker.Named{Name: "assertions", Checker: checker.CodeAssertions{Files: r.Assertions, MustHit: r.Test.MustHit, Damaged: damaged}})
 	}
 	evidence := checker.Evidence{Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Problems: r.Problems, Nodes: r.Test.Nodes, Swarm: r.Test.Swarm}
+	evidence.CutOff = len(cutOff(r.Test))
 	if len(r.Test.Groups) > 0 {
 		evidence.Roles, evidence.Groups = r.Test.Roles, r.Test.Groups
 		all = append(all, checker.Named{Name: "key-service", Checker: keyService(r)})
@@ -120,6 +125,9 @@ func checkersOf(r *history.Run) []checker.Named {
 		}},
 	)
 }
+
+// cutOff returns the lines of a test's plan that start too late to run.
+func cutOff(t history.Test) []int { return nemesis.CutOff(t.Plan, t.Seed, time.Duration(t.Time)) }
 
 // servingNodes returns the number of nodes that clients talk to.
 func servingNodes(r *history.Run) int {

@@ -1,0 +1,28 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/workloads"
+)
+
+func TestAPlanWhoseFaultsNeverRanIsUnknown(t *testing.T) {
+	var h history.History
+	for i := range 200 {
+		h = append(h, history.Op{Index: i, Time: time.Duration(i), Type: []history.Type{history.Invoke, history.OK}[i%2], F: "read"})
+	}
+	none := workloads.Workload{Checkers: func() []checker.Named { return nil }}
+	for plan, want := range map[string]checker.Verdict{"# no faults\n": checker.Valid, "# late\nat 5m kill one for 2s\n": checker.Unknown} {
+		report := Run(t.Context(), &history.Run{History: h, Test: history.Test{Plan: plan, Time: history.Duration(time.Second)}}, none)
+		evidence := report.Results[slices.IndexFunc(report.Results, func(r checker.Result) bool { return r.Checker == "evidence" })]
+		warned := strings.Contains(strings.Join(report.Notes, "\n"), "line 2 of the plan")
+		if evidence.Verdict != want || warned != (want == checker.Unknown) {
+			t.Errorf("%q: %s: %s; notes: %q", plan, evidence.Verdict, evidence.Summary, report.Notes)
+		}
+	}
+}
