@@ -14,6 +14,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
 	"rift/reports/store"
@@ -27,7 +28,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
 		return judge.Outcome{}, err
 	}
-	if err := history.PointLatest(r.Store, made.Dir); err != nil {
+	if err := r.pointLatest(made.Dir); err != nil {
 		return judge.Outcome{}, err
 	}
 	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,
@@ -38,6 +39,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 			return judge.Outcome{}, err
 		}
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	return r.judge(context.WithoutCancel(ctx), made.Dir, err != nil)
 }
 
@@ -152,6 +154,7 @@ func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) 
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {
 		return err
 	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
 	return sim.Run(ctx, world)
 }

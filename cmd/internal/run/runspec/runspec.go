@@ -98,6 +98,11 @@ func New(o Options) (Spec, error) {
 		return s, err
 	}
 	s.Test.Roles, s.Test.Groups = harness.RolesOf(s.System, s.Test), harness.GroupsOf(s.System, s.Test)
+	if filepath.Base(o.System) != history.SystemFile { // a recorded run is repeated as it was
+		if err := s.checkKeys(); err != nil {
+			return s, err
+		}
+	}
 	if err := s.fitFaults(); err != nil {
 		return s, err
 	}
@@ -249,6 +254,7 @@ func FindSystem(name, program string) (harness.System, error) {
 	if err := checkProgram(program); err != nil {
 		return nil, err
 	}
+	program = absolute(program) // nodes have another working directory
 	var names []string
 	for _, make := range system.All {
 		s := make(program)
