@@ -3,9 +3,11 @@ package riftcmd
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
 )
 
@@ -48,5 +50,31 @@ func TestDocsWritesTheParts(t *testing.T) {
 	}
 	if code, _, errOut := rift(t, "docs", docs); code != exitFailed || !strings.Contains(errOut, "has no place for its part") {
 		t.Errorf("exit %d, %s", code, errOut)
+	}
+}
+
+// TestCommandsInSentencesExist checks the subcommands and flags that the manual mentions in passing.
+// The commands in its blocks are run by cmd/internal/dev/manual.
+func TestCommandsInSentencesExist(t *testing.T) {
+	pages, err := filepath.Glob(filepath.Join(repository, "docs/*/*.md"))
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("no pages: %v", err)
+	}
+	span := regexp.MustCompile("`(?:sudo )?(?:bin/)?rift ([^`]+)`")
+	rift := root.New(&command.App{})
+	rift.InitDefaultHelpCmd()
+	for _, page := range append(pages, filepath.Join(repository, "README.md")) {
+		for _, m := range span.FindAllStringSubmatch(read(t, page), -1) {
+			c, args, err := rift.Find(strings.Fields(m[1]))
+			if err != nil || !c.HasParent() {
+				t.Errorf("%s: %s: no such command: %v", page, m[0], err)
+				continue
+			}
+			for _, arg := range args {
+				if name, ok := strings.CutPrefix(arg, "--"); ok && c.Flag(strings.Split(name, "=")[0]) == nil {
+					t.Errorf("%s: %s: no flag %s", page, m[0], arg)
+				}
+			}
+		}
 	}
 }

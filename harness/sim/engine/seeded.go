@@ -38,7 +38,8 @@ func buildSeeded(out io.Writer, dir string, args []string) error {
 	if err != nil {
 		return err
 	}
-	build.Args = append([]string{build.Path, "build", "-overlay=" + overlay}, args...)
+	// With a commit stamp in the program, each commit would give a seed another history.
+	build.Args = append([]string{build.Path, "build", "-buildvcs=false", "-overlay=" + overlay}, args...)
 	build.Stdout, build.Stderr = out, out
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("build with the seeded scheduler: %w", err)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rift/harness/need"
 )
 
 // With GOTOOLCHAIN=auto, an older Go downloads the toolchain that go.mod asks for.
@@ -32,5 +34,22 @@ func TestToolchainInModuleCacheGetsTheScheduler(t *testing.T) {
 	}
 	if !strings.Contains(commands.String(), "proc.txt") {
 		t.Error("the runtime is compiled without the changed scheduler")
+	}
+}
+
+func TestTheProgramHasNoCommitStamp(t *testing.T) {
+	need.Program(t, "git")
+	t.Chdir(t.TempDir())
+	t.Setenv("GOFLAGS", "-buildvcs=true")
+	const module = `git init -q && go mod init m && echo 'package main; func main() {}' >main.go`
+	if out, err := exec.Command("sh", "-c", module).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	var commands strings.Builder
+	if err := buildSeeded(&commands, t.TempDir(), []string{"-n", "."}); err != nil {
+		t.Fatalf("%v: %s", err, &commands)
+	}
+	if out := commands.String(); !strings.Contains(out, "modinfo") || strings.Contains(out, "vcs=git") {
+		t.Error("the program's build information is missing, or describes the repository")
 	}
 }

@@ -12,7 +12,7 @@
 //     block is applied to the file that its "--- NAME" line names.
 //   - A block after the comment "<!-- not run: REASON -->" is left out. That is for a synopsis, or
 //     for commands that need a special machine.
-//   - A rift command within a sentence is not run, but its subcommand and flags must exist.
+//   - A command within a sentence is not run. A test in cmd/riftcmd checks that its flags exist.
 //
 // What a page assumes, such as a running cluster, is listed in given_test.go.
 //

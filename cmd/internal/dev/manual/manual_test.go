@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -52,7 +53,12 @@ func firstPage(name string) bool {
 }
 
 // TestFirstPages runs every command of the README and of docs/start to its end.
-func TestFirstPages(t *testing.T) { runPages(t, true) }
+func TestFirstPages(t *testing.T) {
+	if *update {
+		must(t, os.WriteFile(versionsFile, []byte(versions(t)), 0o644))
+	}
+	runPages(t, true)
+}
 
 // TestOtherPages runs the rest of the manual. It stops each experiment soon after its start, unless
 // the page says how it ends.
@@ -130,7 +136,11 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 			p.lines[s.shownAt+i] = "    " + line
 		}
 	}
-	if !matches(s.shown, out, !realNodes.MatchString(command)) {
+	exact := !realNodes.MatchString(command)
+	if exact && s.shown != nil && experiment.MatchString(command) {
+		needSameVersions(t)
+	}
+	if !matches(s.shown, out, exact) {
 		t.Errorf("%s:%d: %s\nprints:\n%s\nThe page shows the following; `make docs` updates it.\n%s",
 			p.name, s.line+1, command, out, strings.Join(s.shown, "\n"))
 	}
@@ -157,23 +167,18 @@ func needNodes(t *testing.T) {
 	need.Machine(t, native.Able(t.Context()))
 }
 
-// TestCommandsInSentences asks for the help of each command that a sentence mentions, which fails
-// if a subcommand or flag does not exist.
-func TestCommandsInSentences(t *testing.T) {
-	span, seen := regexp.MustCompile("`(?:sudo )?(?:bin/)?rift ([^`]+)`"), make(map[string]bool)
-	for _, name := range pages(t) {
-		for _, m := range span.FindAllStringSubmatch(read(t, filepath.Join(repository, name)), -1) {
-			if seen[m[1]] {
-				continue
-			}
-			seen[m[1]] = true
-			args := append(strings.Fields(m[1]), "--help")
-			if out, err := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...).CombinedOutput(); err != nil {
-				t.Errorf("%s: %s: %v\n%s", name, m[0], err, out)
-			}
-		}
-	}
-	if len(seen) == 0 {
-		t.Error("the manual mentions no commands")
+// versionsFile records the compiler and the interpreter that the shown simulations ran with.
+const versionsFile = "testdata/versions.txt"
+
+func versions(t *testing.T) string {
+	python, err := exec.CommandContext(t.Context(), need.Program(t, "/usr/bin/python3"), "-V").Output()
+	must(t, err)
+	return fmt.Sprintf("%s on %s, %s", runtime.Version(), runtime.GOARCH, python)
+}
+
+// needSameVersions skips the test if a seed may give another history here than the pages show.
+func needSameVersions(t *testing.T) {
+	if want := read(t, versionsFile); versions(t) != want {
+		need.Kernel(t, fmt.Errorf("the exit code is right, but the output is known only for %s", strings.TrimSpace(want)))
 	}
 }

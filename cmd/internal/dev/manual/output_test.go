@@ -74,7 +74,7 @@ func refreshed(shown []string, out string) []string {
 
 // likeness returns the length of the common prefix of two lines, timing aside.
 func likeness(a, b string) (n int) {
-	a, b = withoutTiming(a), withoutTiming(b)
+	a, b = withoutTiming(a)+"\n", withoutTiming(b)+"\n"
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++
 	}
