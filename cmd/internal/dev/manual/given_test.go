@@ -18,8 +18,8 @@ type setting struct {
 const (
 	// yourStore is the store of docs/start/your-store.md.
 	yourStore = "cp docs/examples/store/kv.* .\n"
-	// failedRun is a short simulated run with a violation, in store/latest and in DIR.
-	failedRun = "rift sim --bug stale-read --nodes 3 --time 3s --seed 2 || cp -rL store/latest DIR\n"
+	// failedRun is a simulated run in which that store loses writes, in store/latest and in DIR.
+	failedRun = yourStore + "rift sim kv.yaml --nemesis power --time 15s --rate 20 --seed 2 || cp -rL store/latest DIR\n"
 	// threeNodes configures clusterctl for the addresses in docs/node/README.md.
 	threeNodes = `cat >config.yaml <<END
 leader: n1
@@ -45,16 +45,17 @@ backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
 END`},
 	"docs/guides/ci.md":        {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
 	"docs/guides/databases.md": {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
-	"docs/guides/reproduce.md": {before: failedRun},
-	"docs/guides/search.md":    {before: yourStore},
-	"docs/guides/soak.md":      {before: yourStore},
-	"docs/guides/ssh.md":       {programs: []string{"openssl"}},
-
-	"docs/reference/export.md": {programs: []string{"jq"}, before: failedRun},
-	"docs/reference/faults.md": {before: "cp bin/node kv-v2"},
-	"docs/reference/simulation.md": {
-		before: yourStore + "rift sim kv.yaml --plan docs/examples/power.plan --time 13s --rate 20 --seed 1 || cp -rL store/latest DIR",
+	"docs/guides/reproduce.md": {
+		before: failedRun + `rift run kv.yaml --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR
+			sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`,
 	},
+	"docs/guides/search.md": {before: yourStore},
+	"docs/guides/soak.md":   {before: yourStore},
+	"docs/guides/ssh.md":    {programs: []string{"openssl"}},
+
+	"docs/reference/export.md":     {programs: []string{"jq"}, before: failedRun},
+	"docs/reference/faults.md":     {before: "cp bin/node kv-v2"},
+	"docs/reference/simulation.md": {before: failedRun},
 
 	"docs/node/README.md":     {isolated: true},
 	"docs/node/clusterctl.md": {isolated: true, after: stopCluster},
@@ -70,12 +71,12 @@ END`},
 	"docs/node/leases.md": {isolated: true, programs: []string{"curl", "jq"}, before: runningCluster, after: stopCluster},
 	"docs/node/security.md": {isolated: true, programs: []string{"openssl"}, after: stopCluster, before: threeNodes + `
 		sed -i 's/00\([123]\)"/01\1"/g' config.yaml # the page starts another node at port 8001
-		openssl rand -hex 16 >token && echo 'flags: [-join-token-file, token]' >>config.yaml
+		openssl rand -hex 16 >token && echo "flags: [-join-token-file, $PWD/token]" >>config.yaml
 		clusterctl start`},
-	"docs/node/shards.md": {isolated: true, before: "echo the-join-token-of-this-test >token", after: stopCluster},
+	"docs/node/shards.md": {isolated: true, before: "ln -s var/join-token token", after: stopCluster},
 	"docs/node/sync-network.md": {
-		isolated: true, programs: []string{"git"},
-		after: "for dir in net new; do [ ! -d $dir ] || docs/examples/network/network.sh $dir down; done",
+		isolated: true, programs: []string{"git"}, before: "TMPDIR=$PWD",
+		after: `for file in "$TMPDIR"/tmp.*/*/config.yaml; do docs/examples/network/network.sh "${file%/*}" down; done`,
 	},
 
 	"docs/internals/benchmarks.md": {programs: []string{"jq"}},

@@ -101,7 +101,7 @@ func commands(block []string, start int) (steps []step) {
 		prompts = prompts || prompt
 		switch last := len(steps) - 1; {
 		case line == "" || strings.HasPrefix(line, "#") && !prompts:
-		case continued:
+		case continued || !prompts && last >= 0 && strings.HasPrefix(line, " "):
 			steps[last].command += "\n" + line
 			steps[last].shownAt++
 		case prompts && !prompt:
