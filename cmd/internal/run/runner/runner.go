@@ -20,6 +20,7 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/reports/store"
@@ -39,6 +40,8 @@ type Runner struct {
 	OnStatus func(harness.Status)
 	// Known holds the crash points that earlier runs of the same system have seen and tried.
 	Known history.CrashPoints
+	// KeepLatest leaves the results directory's "latest" link where it is.
+	KeepLatest bool
 }
 
 // Quiet returns a copy of r that prints only warnings.
@@ -73,6 +76,7 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 		return judge.Outcome{}, errors.Join(err, owner.Release())
 	}
 	failed := r.execute(ctx, prepared{s, shown}, owner.Tag, dir)
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	if secrets != nil {
 		failed = secrets.Error(failed)
 		if err := redact(dir, secrets); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -186,10 +190,10 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 		err = r.provide(ctx, s.System, hosts)
 	}
 	if err != nil {
-		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)), os.RemoveAll(dir))
+		return errors.Join(err, closeHosts(ctx, hosts), os.RemoveAll(dir))
 	}
 	if err := r.writeDir(dir, &s, plan); err != nil {
-		return errors.Join(err, hosts.Close(context.WithoutCancel(ctx)))
+		return errors.Join(err, closeHosts(ctx, hosts))
 	}
 	fmt.Fprintf(r.Out, "workload %q on system %q for %s: %s (%s), %s, %s planned (%s)\n", s.Test.Workload, s.Test.System, time.Duration(s.Test.Time),
 		plural.Count(s.Test.Nodes, "node"), s.Test.Cluster, plural.Count(s.Test.Concurrency, "client"),
@@ -219,6 +223,13 @@ func (r Runner) writeDir(dir string, s *prepared, plan history.Plan) error {
 	}
 	if err := runspec.Write(dir, s.Test, plan); err != nil {
 		return err
+	}
+	return r.pointLatest(dir)
+}
+
+func (r Runner) pointLatest(dir string) error {
+	if r.KeepLatest {
+		return nil
 	}
 	return history.PointLatest(r.Store, dir)
 }
