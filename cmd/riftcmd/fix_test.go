@@ -31,3 +31,14 @@ func TestAReplayTestsAFix(t *testing.T) {
 		t.Error("the replay of the fix counts as one of the run")
 	}
 }
+
+func TestAStoreThatDoesNotStartLeavesReports(t *testing.T) {
+	t.Parallel()
+	file, store := tutorialStore(t, "import sys\n", `import sys; sys.exit("::error::\x1b[31m no config")`+"\n"), t.TempDir()
+	expect(t, exitFailed, `:\x3aerror::\x1b[31m no config`, "sim", file, "--store", store)
+	latest := filepath.Join(store, "latest")
+	expect(t, exitValid, "no config", "report", latest, "--format", "markdown")
+	if junit := read(t, filepath.Join(latest, "junit.xml")); !strings.Contains(junit, "set-up") {
+		t.Errorf("junit.xml does not mention the set-up:\n%s", junit)
+	}
+}

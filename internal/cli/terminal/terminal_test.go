@@ -50,3 +50,16 @@ func TestALineIsWrittenNowAndThen(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestEscape(t *testing.T) {
+	for text, want := range map[string]string{
+		"a\tb\n  std::map é [::1]":    "a\tb\n  std::map é [::1]",
+		"\x1b[31m\u009b\u202e\r\xff":  `\x1b[31m\u009b\u202e\r` + "\ufffd",
+		"log:\n    ::error::x":        "log:\n    :" + `\x3aerror::x`,
+		"a ##[error]b ##vso[task.x]c": `a ##\x5berror]b ##vso\x5btask.x]c`,
+	} {
+		if got := Escape(text); got != want {
+			t.Errorf("Escape(%q) = %q, want %q", text, got, want)
+		}
+	}
+}

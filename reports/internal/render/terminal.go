@@ -37,7 +37,7 @@ func (p *Printer) Line(format string, args ...any) {
 			args[i] = prose.Visible(s)
 		}
 	}
-	_, p.Err = fmt.Fprintf(p.w, format+"\n", args...)
+	_, p.Err = fmt.Fprintln(p.w, terminal.EscapeCommands(fmt.Sprintf(format, args...)))
 }
 
 // Style wraps text in an SGR sequence, if colours are on.
@@ -73,7 +73,7 @@ func (p *Printer) Table(head []string, rows [][]string) {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cells[i] = prose.Visible(cell)
+			cells[i] = terminal.EscapeCommands(prose.Visible(cell))
 		}
 		t.Rows = append(t.Rows, cells)
 	}

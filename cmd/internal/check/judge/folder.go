@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"rift/checker"
 	"rift/cmd/internal/run/runspec"
@@ -33,6 +34,28 @@ func (o Outcome) Print(out io.Writer) error {
 // Folder checks a run directory with the run's own workload, and writes the results and reports to
 // it.
 func Folder(ctx context.Context, dir string, interrupted bool) (Outcome, error) {
+	return folder(ctx, dir, notesFor(interrupted))
+}
+
+// Unstarted writes the reports of a run that failed before its main phase, with the cause as a
+// note, so that a CI job has a summary to show. It reports whether dir holds such a run.
+func Unstarted(ctx context.Context, dir string, cause error) (bool, error) {
+	run, err := history.Load(dir)
+	if err != nil || len(run.Phases) == 0 || slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.MainPhase }) {
+		return false, nil
+	}
+	_, err = folder(ctx, dir, []string{"The test could not run: " + cause.Error()})
+	return true, err
+}
+
+func notesFor(interrupted bool) []string {
+	if interrupted {
+		return []string{reports.InterruptedNote}
+	}
+	return nil
+}
+
+func folder(ctx context.Context, dir string, notes []string) (Outcome, error) {
 	release, err := store.Hold(dir)
 	if err != nil {
 		return Outcome{}, err
@@ -46,15 +69,15 @@ func Folder(ctx context.Context, dir string, interrupted bool) (Outcome, error) 
 	if err != nil {
 		return Outcome{}, err
 	}
-	return Write(ctx, run, w, interrupted)
+	return write(ctx, run, w, notes)
 }
 
 // Write checks a loaded run, and writes the results and reports to its directory.
 func Write(ctx context.Context, run *history.Run, w workloads.Workload, interrupted bool) (Outcome, error) {
-	var notes []string
-	if interrupted {
-		notes = append(notes, reports.InterruptedNote)
-	}
+	return write(ctx, run, w, notesFor(interrupted))
+}
+
+func write(ctx context.Context, run *history.Run, w workloads.Workload, notes []string) (Outcome, error) {
 	report := Run(ctx, run, w, notes...)
 	if err := ctx.Err(); err != nil {
 		return Outcome{}, fmt.Errorf("check interrupted; %s is unchanged: %w", run.Dir, err)

@@ -15,6 +15,7 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/internal/cli/nearest"
 	"rift/internal/cli/shell"
+	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 )
 
@@ -35,7 +36,7 @@ func fail(c *cobra.Command, err error) int {
 // Explain formats an error for the user. A full disk makes many things fail at once, so in that
 // case it keeps only the first such failure, and adds advice.
 func Explain(err error) string {
-	text := shell.Advice(err.Error())
+	text := terminal.Escape(shell.Advice(err.Error())) // it may quote a node's log
 	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT} {
 		if !errors.Is(err, full) {
 			continue

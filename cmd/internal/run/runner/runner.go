@@ -92,10 +92,22 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 		fmt.Fprintln(r.Err, "rift:", failed)
 		fmt.Fprintln(r.Err, shell.Advice("rift: run `rift sweep` to remove the remaining faults"))
 	case failed != nil && !errors.Is(failed, harness.ErrInterrupted):
-		return judge.Outcome{}, failed
+		return judge.Outcome{}, r.reportFailure(ctx, dir, failed)
 	}
 	// Check the history even after Ctrl-C.
 	return r.judge(context.WithoutCancel(ctx), dir, errors.Is(failed, harness.ErrInterrupted))
+}
+
+// reportFailure returns the error of a run, after writing its reports if its nodes did not start.
+func (r Runner) reportFailure(ctx context.Context, dir string, failed error) error {
+	unstarted, err := judge.Unstarted(ctx, dir, failed)
+	if unstarted {
+		err = errors.Join(err, r.pointLatest(dir))
+	}
+	if err != nil {
+		r.Log.Warn("could not write the run's reports", "error", err)
+	}
+	return failed
 }
 
 // judge checks the run in dir and prints its summary.

@@ -26,6 +26,9 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	began := time.Now()
 	made, err := r.SimulateOnly(ctx, s, program, early)
 	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
+		if made.Dir != "" {
+			err = r.reportFailure(ctx, made.Dir, err)
+		}
 		return judge.Outcome{}, err
 	}
 	if err := r.pointLatest(made.Dir); err != nil {
