@@ -11,6 +11,7 @@ import (
 	"runtime/metrics"
 	"syscall"
 
+	_ "rift/cmd/internal/program/fdcheck" // an error instead of a crash before main
 	"rift/node"
 )
 

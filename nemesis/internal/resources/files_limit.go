@@ -6,6 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -34,6 +37,9 @@ type limitedProcess struct {
 // ones. After a restart, all get the limit that the first process had before: a new process has
 // almost nothing open, and could not even start up.
 func (l *filesLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, error) {
+	if l.limit == 0 {
+		awaitSocket(ctx, h.PID)
+	}
 	start := time.Now()
 	l.host = h
 	pids, err := proc.Family(h.PID)
@@ -67,6 +73,29 @@ func (l *filesLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, erro
 		return p, err
 	}
 	return l.tighten(ctx, applied)
+}
+
+// startTime limits the wait for a process that has just started.
+const startTime = time.Second
+
+// awaitSocket waits until a node has opened a socket. Before that, it may still be loading its
+// libraries and runtime, and a limit based on what it has open would keep it from ever starting.
+func awaitSocket(ctx context.Context, pid int) {
+	began := time.Now()
+	fault.Seen(ctx, func() bool {
+		pids, _ := proc.Family(pid) // lower reports an error
+		return len(pids) == 0 || slices.ContainsFunc(pids, hasSocket) || time.Since(began) > startTime
+	})
+}
+
+func hasSocket(pid int) bool {
+	open, _ := openFiles(pid)
+	for fd := range open {
+		if target, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, fd)); strings.HasPrefix(target, "socket:") {
+			return true
+		}
+	}
+	return false
 }
 
 // tighten takes the spare descriptors from a first process that never uses them up, as a server

@@ -3,8 +3,11 @@
 package resources
 
 import (
+	"context"
+	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/internal/reach"
@@ -68,5 +71,21 @@ func TestFilesRunOutInAServerThatForks(t *testing.T) {
 	}
 	if p, err := l.raise(t.Context(), &h); err != nil || !p.Proven {
 		t.Errorf("raise: %+v, error %v", p, err)
+	}
+}
+
+func TestFilesWaitForANodeThatIsStarting(t *testing.T) {
+	h, _ := faulttest.NewProcessCluster(t, 1).Host("n1")
+	if !hasSocket(h.PID) {
+		t.Error("a node that listens has no socket")
+	}
+	starting := exec.CommandContext(t.Context(), "sleep", "60")
+	faulttest.Check(t, starting.Start())
+	t.Cleanup(func() { _ = starting.Wait() })
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if awaitSocket(ctx, starting.Process.Pid); time.Since(began) < 50*time.Millisecond {
+		t.Error("a process without a socket counts as started")
 	}
 }

@@ -1,0 +1,46 @@
+package riftcmd
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"rift/harness/built"
+	"rift/harness/need"
+)
+
+func TestANodeWithoutDescriptorsExitsWithAnError(t *testing.T) {
+	need.Program(t, "prlimit")
+	for limit := 3; limit <= 8; limit++ {
+		out, err := exec.CommandContext(t.Context(), "prlimit", fmt.Sprint("--nofile=", limit), built.Program(t, "rift"), "node",
+			"-id", "n1", "-haddr", "127.0.0.1:24711", "-raddr", "127.0.0.1:24712", t.TempDir()).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), "too many open files") || strings.Contains(string(out), "goroutine") {
+			t.Errorf("with %d descriptors: %v\n%s", limit, err, out)
+		}
+	}
+}
+
+// TestABlockedCommandExitsAfterASignal has rift read a pipe to which nothing is written.
+func TestABlockedCommandExitsAfterASignal(t *testing.T) {
+	t.Parallel()
+	pipe := filepath.Join(t.TempDir(), "plan")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := start(t, built.Program(t, "rift"), "plan", "--plan", pipe)
+	fd, err := syscall.Open(pipe, syscall.O_WRONLY|syscall.O_CLOEXEC, 0) // returns once rift has opened it
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Close(fd)
+	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	if p.killAfter(time.Minute); p.cmd.ProcessState.ExitCode() != exitFailed {
+		t.Errorf("%s\n%s", p.cmd.ProcessState, p.output())
+	}
+}
