@@ -194,7 +194,7 @@ func (h *shrinker) under(c Case, seeds int) bool {
 }
 
 func (h *shrinker) tell(step string) {
-	if h.Tell != nil && h.err == nil {
+	if h.Tell != nil {
 		h.Tell(step, h.best, h.runs)
 	}
 }

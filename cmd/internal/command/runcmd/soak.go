@@ -95,6 +95,9 @@ func (o *soakFlags) add(c *cobra.Command) {
 		f.AddFlag(run.Flags().Lookup(name))
 	}
 	f.Lookup("name").Usage = "name of the soak and of its directory under --store (default: soak-<time>, or soak-<seed> with --part)"
+	f.Lookup("concurrency").Usage = "number of clients, or clients per node such as 3n (default: picked for each run)"
+	f.Lookup("nodes").Usage = "number of nodes, 1 to 9 (default: picked for each run, from the sizes that the system allows)"
+	command.HideDefault(c, "concurrency")
 	f.Lookup("nemesis").Usage = "faults to choose from for each run (default: all applicable faults)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")

@@ -97,7 +97,11 @@ func (r Runner) SimulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	made.Command, made.Faults = p.Test.Command, len(s.Plan().Faults)
-	return made, r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.Dir, Early: early})
+	err = r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.Dir, Early: early})
+	if _, missing := os.Stat(filepath.Join(made.Dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
+		err = errors.New("interrupted before the simulation could save its history")
+	}
+	return made, err
 }
 
 // prepareSimulation returns an error if a test cannot be simulated, and obtains its images.
@@ -158,6 +162,7 @@ func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) 
 		return err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
+	defer interrupt.AbortIfFrozen()()
 	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
 	return sim.Run(ctx, world)
 }

@@ -17,7 +17,7 @@ func TestTyposInASystemFile(t *testing.T) {
 		{script, strings.Replace(http, "put: /$KEY", "put: /$$KEY", 1), "register", "http.write: must contain $KEY"},
 		{script, strings.Replace(http, "GET /$KEY", `{get: /, value: ".[$KEY]"}`, 1), "register", ""},
 		{script, strings.Replace(http, "GET /$KEY", `{get: /, headers: {Key: "${KEY_BASE64}"}}`, 1), "register", ""},
-		{script, "http: {read: GET /count, increment: POST /count}\n", "counter", ""},
+		{script, "http: {add: POST /set, list: GET /set, read: GET /size}\n", "set", ""},
 		{script, http + "run: [80, --dir=${DATA}/db]\n", "register", `write "--dir=${DATA}/db"`},
 		{script, http + "run: [80,\n  ${DATA}]\n", "register", `kv.yaml:5: invalid YAML: inside [ ]`},
 		{script, http + `run: [80, "${DATA}"` + "\n", "register", "missing its closing ]"},
