@@ -12,7 +12,7 @@ import (
 func TestAReplayTestsAFix(t *testing.T) {
 	t.Parallel()
 	file := tutorialStore(t)
-	dir := simulatePlan(t, exitInvalid, "at 200ms power one loss=all for 100ms\n", file, "--workload", "durability", "--time", "500ms")
+	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)
 	store, fixed := filepath.Dir(filepath.Dir(dir)), filepath.Join(filepath.Dir(file), "fixed.py")
 	text := strings.Replace(read(t, filepath.Join(filepath.Dir(file), "kv.py")), "log.flush()", synced, 1)
 	if err := os.WriteFile(fixed, []byte(text), 0o755); err != nil {

@@ -78,7 +78,8 @@ func TestExamplesSurviveANarrowTerminal(t *testing.T) {
 
 func TestHelpShowsOneDefaultForEachFlag(t *testing.T) {
 	eachCommand(root.New(&command.App{}), func(c *cobra.Command) {
-		for line := range strings.Lines(c.Flags().FlagUsages()) {
+		_, help, _ := rift(t, append([]string{"help"}, strings.Fields(c.CommandPath())[1:]...)...)
+		for line := range strings.Lines(help) {
 			if strings.Count(line, "(default") > 1 || strings.Contains(line, "--nodes") && strings.Contains(line, "1 to 9 (default 5)") {
 				t.Errorf("%s: %s", c.CommandPath(), line)
 			}
