@@ -128,8 +128,10 @@ SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./nod
 # Packages that `test` does not even link: all their tests are long, or they are tools for measuring Rift itself.
 LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|gallery|kubelab|machines|mutants))$$
 
-# Without the race detector, the tests use the simulation engine of `build`, and so its compiled packages. With it, they use the
-# original engine, and each process would sleep for a second at its end unless told otherwise.
+# Without the race detector, the tests use the simulation engine of `build`. They share its compiled packages and, once they know its
+# version, its compiled node. With the race detector, each process would sleep for a second at its end unless told otherwise.
+WAZERO := github.com/tetratelabs/wazero
+test test-all: LINK = -X $(WAZERO)/internal/version.version=$$($(GO) list -m -f '{{.Version}}' $(WAZERO))
 test test-all: ENGINE = $$([ ! -f $(BIN)/engine/go.mod ] || echo -modfile=$(BIN)/engine/go.mod)
 test test-all: GO_TEST = $(GO) test -p $(TEST_JOBS) -parallel $$(($(CORES) + 2))
 test test-all: export RIFT_SIM_QUICK := yes
@@ -144,9 +146,10 @@ race: ## like test-all, with the race detector
 # `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.
 test test-all race: build
 	@$(MAKE) --no-print-directory -k systems || true
+	@$(RIFT) sim --nodes 1 --time 1ms --store $(BIN)/warm >/dev/null; rm -rf $(BIN)/warm # compiles the simulated node once for all tests
 	@skipped=$$(mktemp) && trap "rm -f $$skipped" EXIT && export RIFT_SKIPPED=$$skipped RIFT_TEST_BIN=$(abspath $(BIN)); \
 	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(SLOW_TESTS) ./... $(LEAVE_OUT)) || exit 1; \
-	  $(GO_TEST) $(ENGINE) -vet=off -ldflags=-s -timeout 30m $(TEST_FLAGS) $$packages; exit=$$?; \
+	  $(GO_TEST) $(ENGINE) -vet=off -ldflags "-s $(LINK)" -timeout 30m $(TEST_FLAGS) $$packages; exit=$$?; \
 	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) || exit=1; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
 

@@ -7,11 +7,13 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/internal/hosttest"
+	"rift/harness/need"
 )
 
 // TestAssertionsOutliveTheirProgram starts a node twice. Each time, its program begins its file
 // again.
 func TestAssertionsOutliveTheirProgram(t *testing.T) {
+	need.Full(t)
 	for _, kind := range []string{"local", "docker"} {
 		t.Run(kind, func(t *testing.T) {
 			hosts, o := newHosts(t, kind)

@@ -88,6 +88,11 @@ func named(name string) func(Kind) bool {
 
 // Find returns the kind with the given name, or an [UnknownError].
 func Find(name string) (Kind, error) {
+	for i := range Kinds { // most calls end here, without the copy that AllKinds makes
+		if Kinds[i].Name == name {
+			return Kinds[i], nil
+		}
+	}
 	var names []string
 	for _, k := range AllKinds() {
 		if k.Name == name {

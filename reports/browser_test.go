@@ -121,6 +121,7 @@ func photograph(t *testing.T, b *browsertest.Browser, prefix, address string) {
 }
 
 func TestReadersFindTheirWay(t *testing.T) {
+	need.Full(t)
 	run, rep := small["invalid"].run()
 	proof := rep.Results[0].Anomalies[0].Ops
 	b := newBrowser(t)
@@ -188,6 +189,7 @@ func TestReadersFindTheirWay(t *testing.T) {
 // TestPaperIsDrawnFor prints a page: plots are drawn again for the width of paper, in light
 // colours, and afterwards the screen is as it was.
 func TestPaperIsDrawnFor(t *testing.T) {
+	need.Full(t)
 	run, rep := small["invalid"].run()
 	b := newBrowser(t)
 	b.Do(t, chromedp.EmulateViewport(1280, 860), browsertest.Medium("screen", "dark"), chromedp.Navigate(draw(t, run, rep)), settled)
@@ -218,6 +220,7 @@ func TestMain(m *testing.M) { os.Exit(browsertest.Main(m)) }
 
 // TestAPageOnADiskNamesItsFolder opens a report that was copied to another place.
 func TestAPageOnADiskNamesItsFolder(t *testing.T) {
+	need.Full(t)
 	t.Setenv("RIFT_TYPED", "bin/rift")
 	b := newBrowser(t)
 	run, rep := small["invalid"].run()
@@ -230,6 +233,7 @@ func TestAPageOnADiskNamesItsFolder(t *testing.T) {
 }
 
 func TestReadersSeeTheClocks(t *testing.T) {
+	need.Full(t)
 	run, rep := small["invalid"].run()
 	b := newBrowser(t)
 	b.Do(t, chromedp.EmulateViewport(1280, 860), chromedp.Navigate(draw(t, run, rep)), settled)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"rift/harness/need"
 	"rift/internal/browsertest"
 	"rift/reports/internal/soak"
 )
@@ -42,6 +43,7 @@ func TestColoursHaveContrast(t *testing.T) {
 // TestEverybodyCanReadThePages looks at what a browser makes of the style sheet, in reports of each
 // verdict and in the summary of a soak.
 func TestEverybodyCanReadThePages(t *testing.T) {
+	need.Full(t)
 	problems, err := os.ReadFile("testdata/readable.js")
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/internal/browsertest"
 	"rift/reports/internal/page"
 	"rift/reports/internal/prose"
@@ -47,6 +48,7 @@ func logged(t *testing.T) (string, page.Page) {
 }
 
 func TestTheFirstScreenTellsOneStory(t *testing.T) {
+	need.Full(t)
 	dir, p := logged(t)
 	if len(p.Anomalies) < 3 {
 		t.Fatalf("the run has %d violations, at least 3 are needed", len(p.Anomalies))
@@ -120,6 +122,7 @@ func TestTheFirstScreenTellsOneStory(t *testing.T) {
 }
 
 func TestDetailsOpenInSight(t *testing.T) {
+	need.Full(t)
 	dir, _ := logged(t)
 	b := newBrowser(t)
 	address := (&url.URL{Scheme: "file", Path: filepath.Join(dir, history.ReportFile)}).String()
@@ -151,6 +154,7 @@ func waitFor(t *testing.T, b *browsertest.Browser, condition string) {
 
 // TestReportsLinkBack opens a report as `rift serve` shows it, and as a server of files does.
 func TestReportsLinkBack(t *testing.T) {
+	need.Full(t)
 	run, rep := small["invalid"].run()
 	html := written(t, HTML, run, rep)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(html) }))

@@ -320,6 +320,7 @@ func TestASnapshotThatCannotBeSynced(t *testing.T) {
 // TestADiskThatIsFullNowAndThen has every few writes find no space, again and again, and fails the
 // power between: what was acknowledged stays, and the log is never destroyed.
 func TestADiskThatIsFullNowAndThen(t *testing.T) {
+	need.Full(t)
 	l := newLab(t, "")
 	l.node.must("PUT", "/v1/kv/first", "there")
 	acknowledged := []string{"first"}

@@ -133,6 +133,7 @@ func TestSimulatedPowerFailuresLoseOnlyWhatIsNotSynced(t *testing.T) {
 }
 
 func TestAReplayThatDiffersNamesTheCall(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const printRDRAND = `import ctypes, mmap
 page = mmap.mmap(-1, 4096, prot=7)
@@ -145,6 +146,7 @@ print("%016x" % ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char
 }
 
 func TestASearchHasNoVerdictOnWhatItCannotSimulate(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file := tutorialStore(t, "import sys\n", "import ctypes, sys\nctypes.CDLL(None).msgget(0, 0)\n")
 	expect(t, exitFailed, "on n1 uses the system call msgget", "sim", file, "--seeds", "1..1000", "--store", t.TempDir())

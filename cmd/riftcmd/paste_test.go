@@ -280,6 +280,7 @@ func TestCommandsOfASoakCanBePasted(t *testing.T) {
 // TestCommandsOfInitAndDoctorCanBePasted follows the advice that a new user gets, from a missing
 // file to the first run.
 func TestCommandsOfInitAndDoctorCanBePasted(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	d := newDesk(t)
 	if err := os.Rename(filepath.Join(filepath.Dir(kvFile(t, "")), "kv"), filepath.Join(d.dir, "kv")); err != nil {

@@ -2,6 +2,7 @@ package riftcmd
 
 import (
 	"bufio"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/need"
+	"rift/reports"
 )
 
 // TestReleasedFlags checks that help still lists every flag of the released versions.
@@ -74,16 +76,17 @@ func TestReleasedRuns(t *testing.T) {
 func TestReleasedSoaks(t *testing.T) {
 	for _, archive := range need.Released(t, "soak.tar.gz") {
 		store := need.Unpack(t, archive)
-		runs, err := filepath.Glob(filepath.Join(store, "soak", "2*"))
-		if err != nil || len(runs) == 0 {
-			t.Fatalf("%s: %v, %v", archive, runs, err)
+		var record reports.Soak
+		if err := json.Unmarshal([]byte(read(t, filepath.Join(store, "soak", "soak.json"))), &record); err != nil || len(record.Runs) == 0 {
+			t.Fatalf("%s: %d runs, %v", archive, len(record.Runs), err)
 		}
-		for _, run := range runs {
-			if code, out, errOut := process(t, "check", run); code != exitValid {
-				t.Errorf("rift check of %s: exit code %d, want %d\n%s%s", run, code, exitValid, out, errOut)
+		for _, run := range record.Runs {
+			want := map[bool]int{true: exitValid, false: exitUnknown}[run.Outcome == reports.OutcomeValid]
+			if code, out, errOut := process(t, "check", filepath.Join(store, "soak", run.Dir)); code != want {
+				t.Errorf("rift check of run %d in %s: exit code %d, want %d\n%s%s", run.Number, archive, code, want, out, errOut)
 			}
 		}
-		want := fmt.Sprintf("%d of %[1]d runs", len(runs))
+		want := fmt.Sprintf("%d of %d runs", record.Counts.Valid, len(record.Runs))
 		if code, out, errOut := process(t, "soak", "--resume", "--name", "soak", "--store", store); code != exitValid || !strings.Contains(out, want) {
 			t.Errorf("resume %s: exit code %d, want %q in\n%s%s", archive, code, want, out, errOut)
 		}
@@ -97,7 +100,9 @@ func TestReleasedAPI(t *testing.T) {
 		if err := os.WriteFile(program, []byte(read(t, api)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		compile := exec.CommandContext(t.Context(), "go", "list", "-export", program) // it does not link
+		// This compiles without linking, and with the packages that `make build` has compiled.
+		engine := "-modfile=" + built.Program(t, "engine/go.mod")
+		compile := exec.CommandContext(t.Context(), "go", "list", "-export", engine, program)
 		if out, err := compile.CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", api, err, out)
 		}

@@ -83,6 +83,7 @@ func TestFromARunToATest(t *testing.T) {
 
 // TestReplaySaysWhereASimulationParts changes one byte of the recorded history.
 func TestReplaySaysWhereASimulationParts(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	dir := simRun(t, wasm, store)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/reports"
 )
 
@@ -75,6 +76,7 @@ func TestExportOfRuns(t *testing.T) {
 }
 
 func TestAnIssueReplaysFromItsArchiveAlone(t *testing.T) {
+	need.Full(t)
 	store, here := t.TempDir(), t.TempDir()
 	if code, out, errOut := process(t, "sim", "--bug", "stale-read", "--seed", "2", "--time", "8s", "--store", store); code != exitInvalid {
 		t.Fatalf("exit %d\n%s\n%s", code, out, errOut)

@@ -43,6 +43,7 @@ func runNowhere(t *testing.T, args ...string) (said string, exit int, runs []str
 }
 
 func TestWhereNodesCanRunNowhereTheTestIsSimulated(t *testing.T) {
+	need.Full(t)
 	said, exit, runs := runNowhere(t, "--nodes", "3", "--time", "5s", "--nemesis", "kill,cpu,partition", "--seed", "1", "--workload", "set", "--name", "laptop", "--rate", "50")
 	if exit != exitValid || len(runs) != 1 {
 		t.Fatalf("exit code %d, runs %q:\n%s", exit, runs, said)

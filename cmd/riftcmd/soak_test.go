@@ -103,6 +103,7 @@ func TestASoakIsRefusedBeforeItBegins(t *testing.T) {
 
 // TestAKilledSoakGoesOn kills a soak with SIGKILL in the middle of a run.
 func TestAKilledSoakGoesOn(t *testing.T) {
+	need.Full(t)
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()
 	args := soakArgs(wasm, store, "--runs", "2", "--run-time", "30m")

@@ -234,6 +234,7 @@ func TestWhatCannotBeSimulatedIsRefused(t *testing.T) {
 }
 
 func TestAProgramThatSpinsIsFound(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}

@@ -136,6 +136,7 @@ func (s stuck) View(ctx context.Context, n harness.Node) (history.View, error) {
 }
 
 func TestAReplicaThatIsLeftBehindIsFound(t *testing.T) {
+	need.Full(t)
 	if doneQuickly(t) {
 		return
 	}

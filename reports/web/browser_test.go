@@ -89,6 +89,7 @@ func (r *reader) noProblems() {
 }
 
 func TestReaders(t *testing.T) {
+	need.Full(t)
 	r := newReader(t)
 	for name, test := range map[string]func(*testing.T, *reader){
 		"find what failed, and keep order": findAndKeepOrder,

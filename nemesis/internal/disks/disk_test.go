@@ -237,7 +237,7 @@ func TestDiskFaultsRefuseBadPlans(t *testing.T) {
 		{Error, fault.One, "nth=1 path=[", "invalid disk-error argument path"},
 		{Error, fault.One, "nth=1 delay=1s", "invalid disk-error argument"},
 		{Full, fault.One, "share=0", "invalid disk-full argument share"},
-		{Slow, fault.One, "", "invalid disk-slow argument delay"},
+		{Slow, fault.One, "", "missing disk-slow argument delay"},
 		{Slow, fault.One, "mode=stall delay=1s", "invalid disk-slow argument"},
 		{Slow, fault.One, "mode=crawl", "invalid disk-slow argument mode"},
 		{BitFlip, fault.All, "", "invalid bit-flip target"},

@@ -39,6 +39,11 @@ func NewGroupCluster(t *testing.T, n int) *ProcessCluster {
 		need.Machine(t, c.Group(node).Make())
 		Check(t, c.Start(t.Context(), node))
 	}
+	// The nodes share the weight of this group. With that of one process, they could not reach a
+	// CPU limit on a busy machine.
+	g, err := cgroup.Open(above)
+	Check(t, err)
+	Check(t, g.SetCPUWeight(100))
 	return c
 }
 

@@ -112,7 +112,7 @@ func TestLeaderKillSkipsWithoutAMajority(t *testing.T) {
 func TestLeaderKillRefusesBadPlans(t *testing.T) {
 	for want, p := range map[string]history.PlannedFault{
 		`invalid leader-kill target "one": must be leader`:                                      {Target: fault.One},
-		`invalid leader-kill argument every "": must be a duration from 100ms to 1h0m0s`:        {Target: fault.Leader, Args: map[string]string{"down": "1s"}},
+		`missing leader-kill argument every: must be a duration from 100ms to 1h0m0s`:           {Target: fault.Leader, Args: map[string]string{"down": "1s"}},
 		`invalid leader-kill argument down "never": must be a duration from 100ms to 1h0m0s`:    leaderKillPlan("1s", "never"),
 		`invalid leader-kill argument "how" (did you mean "down"?): must be one of every, down`: {Target: fault.Leader, Args: map[string]string{"how": "hard"}},
 		`invalid leader-kill argument every "1ms": must be a duration from 100ms to 1h0m0s`:     leaderKillPlan("1ms", "1s"),

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 )
@@ -81,9 +82,10 @@ type unkillable struct{ *faulttest.ProcessCluster }
 func (unkillable) Kill(context.Context, string) error { return nil }
 
 func TestKillDoesNotTrustTheCluster(t *testing.T) {
+	need.Full(t)
 	c := unkillable{faulttest.NewProcessCluster(t, 1)}
 	f := faulttest.MakeFault(t, Kill, history.PlannedFault{Target: fault.All})
-	if e, err := f.Inject(faulttest.Brief(t), c, faulttest.Random()); err == nil {
+	if e, err := f.Inject(t.Context(), c, faulttest.Random()); err == nil {
 		t.Errorf("a kill that did nothing was believed: %+v", e)
 	}
 }

@@ -16,12 +16,14 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"rift/harness/need"
 	"rift/internal/browsertest"
 	"rift/node"
 	"rift/node/internal/nodetest"
 )
 
 func TestConsole(t *testing.T) {
+	need.Full(t)
 	b := browsertest.Start(t, nil) // slow, so the subtests share it
 	for _, test := range []struct {
 		name string
