@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/built"
+	"rift/harness/history"
 	"rift/harness/need"
 )
 
@@ -42,5 +43,17 @@ func TestABlockedCommandExitsAfterASignal(t *testing.T) {
 	}
 	if p.killAfter(time.Minute); p.cmd.ProcessState.ExitCode() != exitFailed {
 		t.Errorf("%s\n%s", p.cmd.ProcessState, p.output())
+	}
+}
+
+// TestLocalNodesWithAReadOnlyProcSys mounts /proc/sys as a container does.
+func TestLocalNodesWithAReadOnlyProcSys(t *testing.T) {
+	need.Root(t, "mounting")
+	needCluster(t)
+	const script = `mount --bind /proc/sys /proc/sys && mount -o remount,bind,ro /proc/sys && exec "$@"`
+	out, err := exec.CommandContext(t.Context(), need.Program(t, "unshare"), "--mount", "sh", "-c", script, "sh", built.Program(t, "rift"),
+		"run", "--cluster", "local", "--nodes", "1", "--time", "500ms", "--rate", "100", "--store", t.TempDir()).CombinedOutput()
+	if !strings.Contains(string(out), history.ReportFile) { // the run is too short for a verdict
+		t.Errorf("%v\n%s", err, out)
 	}
 }
