@@ -86,6 +86,10 @@ func storeToken(path, token string) error {
 // reads the first line.
 func (a *app) password(prompt string) (string, error) {
 	if f, ok := a.in.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		// After a signal, the process exits during the read, which must not leave the echo off.
+		if state, err := term.GetState(int(f.Fd())); err == nil {
+			defer a.onSignal(func() { _ = term.Restore(int(f.Fd()), state) })()
+		}
 		fmt.Fprint(a.err, prompt, ": ")
 		b, err := term.ReadPassword(int(f.Fd()))
 		fmt.Fprintln(a.err)

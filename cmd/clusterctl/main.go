@@ -39,6 +39,8 @@ type app struct {
 	out, err io.Writer
 	config   string // path of the configuration
 	cluster  string // name of the cluster, in a configuration with several
+	// onSignal calls f if the command is interrupted before stop is called.
+	onSignal func(f func()) (stop func() bool)
 }
 
 // codedError is an error with an exit code.
@@ -61,6 +63,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 }
 
 func (a *app) run(ctx context.Context, args []string) int {
+	a.onSignal = func(f func()) func() bool { return context.AfterFunc(ctx, f) }
 	root := a.root()
 	root.SetArgs(args)
 	root.SetOut(a.out)
