@@ -33,3 +33,19 @@ func TestOtherDeploymentsTakeTurnsUnlessASystemIsNamed(t *testing.T) {
 		}
 	}
 }
+
+// The deployments differ in their options, and a run may set only those that its own has.
+func TestEachDeploymentAcceptsThePickedOptions(t *testing.T) {
+	for seed := range int64(4) {
+		s := Series{
+			Options:   runspec.Options{Name: "all", System: "node", Seed: seed, Nodes: 5, Concurrency: "2n", Time: time.Second, OpTimeout: time.Second},
+			Workloads: []string{"register", "backup"}, Cluster: "local", Generation: Generation,
+			Given: func(flag string) bool { return flag == "seed" },
+		}
+		for _, n := range []int{25, 30, 35, 40} {
+			if _, err := s.Run(n); err != nil {
+				t.Errorf("seed %d, run %d: %v", seed, n, err)
+			}
+		}
+	}
+}

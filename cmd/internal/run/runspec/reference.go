@@ -76,7 +76,8 @@ func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	drop := func(names ...string) {
 		maps.DeleteFunc(o.Set, func(name, _ string) bool { return slices.Contains(names, name) && given[name] == "" })
 	}
-	for _, option := range harness.TraitsOf(s).Options {
+	options := harness.TraitsOf(s).Options
+	for _, option := range options {
 		if option.Allowed != nil && o.Set[option.Name] == option.Usual {
 			drop(option.Name)
 		}
@@ -84,7 +85,8 @@ func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	if o.Workload != "backup" {
 		drop("restore")
 	}
-	if o.Set["restore"] != "" && given["restore"] == "" && given["auth"] == "" {
+	hasAuth := slices.ContainsFunc(options, func(option history.Option) bool { return option.Name == "auth" })
+	if hasAuth && o.Set["restore"] != "" && given["restore"] == "" && given["auth"] == "" {
 		o.Set["auth"] = "yes" // so that users and roles are converted too
 	}
 	if o.Fits(o.Workload, s) != nil {
