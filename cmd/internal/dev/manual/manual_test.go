@@ -41,6 +41,9 @@ var (
 	harmlessSudo = regexp.MustCompile(`^sudo (rift|make install)\b`)
 )
 
+// progress is the first result of the experiments that keep few histories: shrinking and branching.
+var progress = regexp.MustCompile(`(?m) original run$|^branched at `)
+
 func TestMain(m *testing.M) {
 	if flag.Parse(); *takePictures {
 		os.Exit(browsertest.Main(m)) // in a network namespace, where the manual's ports are free
@@ -122,7 +125,8 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 	start, process := time.Now(), sh.start(t, command)
 	if experiment.MatchString(command) && !stated && !firstPage(p.name) {
 		allowed = []int{0, 1, 2}
-		if process.await(t, func() bool { return sh.recordedSince(start) }) {
+		working := func() bool { return sh.recordedSince(start) || progress.MatchString(process.output(t)) }
+		if process.await(t, working) {
 			process.stop(t)
 		}
 	}
