@@ -16,6 +16,6 @@
 //
 // What a page assumes, such as a running cluster, is listed in given_test.go.
 //
-// `make docs` regenerates the output that the README and docs/start show (-update), and the
+// `make manual` regenerates the output that the README and docs/start show (-update), and the
 // pictures in docs/images (-pictures).
 package manual

@@ -70,6 +70,15 @@ func TestOtherPages(t *testing.T) {
 	runPages(t, false)
 }
 
+func TestCIRunsTheRemainingCommands(t *testing.T) {
+	script := read(t, filepath.Join(repository, ".ci/run"))
+	for _, command := range ranByCI {
+		if !regexp.MustCompile(`(?m)^[^#\n]*` + command + `( |$)`).MatchString(script) {
+			t.Errorf("the manual has the command %q, which neither these tests nor .ci/run runs", command)
+		}
+	}
+}
+
 func runPages(t *testing.T, first bool) {
 	for _, name := range pages(t) {
 		p := readPage(t, name)
@@ -97,9 +106,7 @@ func (p *page) run(t *testing.T) {
 		case s.file != "":
 			s.write(t, sh.dir)
 		case slices.Contains(ranByCI, line):
-			if !strings.Contains(read(t, filepath.Join(repository, ".ci/run")), line) {
-				t.Errorf("%s:%d: neither this test nor .ci/run runs %s", p.name, s.line+1, line)
-			}
+			t.Logf("%s:%d: .ci/run runs %s", p.name, s.line+1, line)
 		case server.MatchString(line):
 			sh.serve(t, strings.TrimSuffix(line, "&"))
 		default:
@@ -145,7 +152,7 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 		needSameVersions(t)
 	}
 	if !matches(s.shown, out, exact) {
-		t.Errorf("%s:%d: %s\nprints:\n%s\nThe page shows the following; `make docs` updates it.\n%s",
+		t.Errorf("%s:%d: %s\nprints:\n%s\nThe page shows the following; `make manual` updates it.\n%s",
 			p.name, s.line+1, command, out, strings.Join(s.shown, "\n"))
 	}
 }

@@ -24,12 +24,13 @@ type picture struct {
 }
 
 const (
-	serve     = "rift serve"
+	// serve hides the name of the scratch directory, which the pages would show.
+	serve     = `exec unshare --mount sh -c 'mount --bind . /srv && cd /srv && exec rift serve'`
 	served    = "http://127.0.0.1:7070/"
 	hasCanvas = `document.querySelector("canvas") !== null`
 
-	// load writes keys below several prefixes to the HTTP address $ADDRESS.
-	load = `curl -s --rate 100/s -X PUT -d "$(seq 60)" "$ADDRESS/v1/kv/{carts,orders,sessions,users}/[1-99999]"`
+	// load writes keys to the HTTP address $ADDRESS.
+	load = `curl -s --rate 100/s -X PUT -d "$(seq 60)" "$ADDRESS/v1/kv/users/[1-99999]"`
 )
 
 // pictures returns the pictures by file name. In a URL, $RUN is the latest run.
@@ -42,7 +43,7 @@ func pictures(t *testing.T) map[string]picture {
 	return map[string]picture{
 		"report.png": report(example, 860),
 		"etcd.png": report(`rift run --name etcd --system etcd --cluster local --nodes 3 --workload durability \
-			--nemesis kill,power --rate 300 --time 30s --seed 1`, 860),
+			--nemesis kill,power --rate 100 --time 30s --seed 1`, 960),
 		"redis.png": report(`rift run --name redis --system redis --cluster local --nodes 1 --workload set \
 			--plan docs/examples/power.plan --rate 1000 --time 20s --seed 1 || [ $? = 1 ]`, 860),
 		"serve.png": {
@@ -54,10 +55,11 @@ func pictures(t *testing.T) map[string]picture {
 			load, "http://127.0.0.1:8001/", `/in the last 1\d s/.test(document.body.innerText)`, 720,
 		},
 		"gateway.png": {
-			setting{before: `sed 's|splits: .*|splits: [orders/, sessions/, users/]\n  flags: [-move-rate, 4KiB]|' docs/examples/sharded.yaml >config.yaml
+			setting{before: `sed 's|splits: .*|splits: [orders/, sessions/, users/]\n  flags: [-move-rate, 1MiB]|' docs/examples/sharded.yaml >config.yaml
 				clusterctl start
 				ADDRESS=127.0.0.1:8080
-				curl -sS -X PUT -d "$(seq 60)" "$ADDRESS/v1/kv/{carts,orders,sessions,users}/[1-500]"
+				seq 40000 >value # the sessions take half a minute to move
+				curl -sS -X PUT --data-binary @value "$ADDRESS/v1/kv/{carts/a,orders/a,sessions/a,sessions/b,sessions/c,users/a}[1-50]"
 				curl -fsS "$ADDRESS/v1/shards/move" -d '{"key": "sessions/", "to": "g2"}'`, after: stopCluster},
 			load, "http://127.0.0.1:8080/", `/Operations\/s\n\d/.test(document.body.innerText) && document.body.innerText.includes("copying")`, 760,
 		},
@@ -87,7 +89,7 @@ func TestPictures(t *testing.T) {
 			background.await(t, func() bool { return background.output(t) != "" })
 
 			b := browsertest.Start(t, nil)
-			b.Do(t, chromedp.EmulateViewport(1100, p.height), browsertest.Medium("screen", "light"),
+			b.Do(t, chromedp.EmulateViewport(1280, p.height), browsertest.Medium("screen", "light"),
 				chromedp.Navigate(strings.ReplaceAll(p.url, "$RUN", run)),
 				chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`new Promise(function check(done) {
 					requestAnimationFrame(() => (%s) ? requestAnimationFrame(() => done(true)) : check(done));
