@@ -41,6 +41,9 @@ var (
 	harmlessSudo = regexp.MustCompile(`^sudo (rift|make install)\b`)
 )
 
+// progress is the first result of the experiments that keep few histories: shrinking and branching.
+var progress = regexp.MustCompile(`(?m) original run$|^branched at `)
+
 func TestMain(m *testing.M) {
 	if flag.Parse(); *takePictures {
 		os.Exit(browsertest.Main(m)) // in a network namespace, where the manual's ports are free
@@ -65,6 +68,15 @@ func TestFirstPages(t *testing.T) {
 func TestOtherPages(t *testing.T) {
 	need.Full(t)
 	runPages(t, false)
+}
+
+func TestCIRunsTheRemainingCommands(t *testing.T) {
+	script := read(t, filepath.Join(repository, ".ci/run"))
+	for _, command := range ranByCI {
+		if !regexp.MustCompile(`(?m)^[^#\n]*` + command + `( |$)`).MatchString(script) {
+			t.Errorf("the manual has the command %q, which neither these tests nor .ci/run runs", command)
+		}
+	}
 }
 
 func runPages(t *testing.T, first bool) {
@@ -94,9 +106,7 @@ func (p *page) run(t *testing.T) {
 		case s.file != "":
 			s.write(t, sh.dir)
 		case slices.Contains(ranByCI, line):
-			if !strings.Contains(read(t, filepath.Join(repository, ".ci/run")), line) {
-				t.Errorf("%s:%d: neither this test nor .ci/run runs %s", p.name, s.line+1, line)
-			}
+			t.Logf("%s:%d: .ci/run runs %s", p.name, s.line+1, line)
 		case server.MatchString(line):
 			sh.serve(t, strings.TrimSuffix(line, "&"))
 		default:
@@ -122,7 +132,8 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 	start, process := time.Now(), sh.start(t, command)
 	if experiment.MatchString(command) && !stated && !firstPage(p.name) {
 		allowed = []int{0, 1, 2}
-		if process.await(t, func() bool { return sh.recordedSince(start) }) {
+		working := func() bool { return sh.recordedSince(start) || progress.MatchString(process.output(t)) }
+		if process.await(t, working) {
 			process.stop(t)
 		}
 	}
@@ -141,7 +152,7 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 		needSameVersions(t)
 	}
 	if !matches(s.shown, out, exact) {
-		t.Errorf("%s:%d: %s\nprints:\n%s\nThe page shows the following; `make docs` updates it.\n%s",
+		t.Errorf("%s:%d: %s\nprints:\n%s\nThe page shows the following; `make manual` updates it.\n%s",
 			p.name, s.line+1, command, out, strings.Join(s.shown, "\n"))
 	}
 }
