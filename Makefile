@@ -46,7 +46,7 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help rift build wasm programs install package systems stores gallery test test-all race fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs clean
+.PHONY: help rift build wasm programs install package systems stores gallery test test-all race fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
@@ -273,6 +273,10 @@ export BENCH_TABLE
 
 docs: build ## regenerate the generated parts of docs/
 	$(RIFT) docs docs
+
+manual: docs systems ## also regenerate the output that the README and docs/start show, and the screenshots
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 ./cmd/internal/dev/manual -run FirstPages -update
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 ./cmd/internal/dev/manual -run Pictures -pictures
 
 clean: ## remove the build and the stored runs
 	rm -rf $(BIN) store

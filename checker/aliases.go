@@ -523,6 +523,7 @@ func NeverHeld(r Result) []string { return runs.NeverHeld(r) }
 // never invalid. Its fields Plan, Evidence, Phases and Problems come from the [history.Run], and
 // Nodes, Roles, Groups and Swarm from its Test. The others are:
 //
+//	CutOff          int // the lines of the user's plan that start after the main phase
 //	LeastOperations int // 0: DefaultLeastOperations
 //	LeastUnderFault int // 0: DefaultLeastUnderFault
 type Evidence = runs.Evidence

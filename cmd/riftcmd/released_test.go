@@ -95,14 +95,16 @@ func TestReleasedSoaks(t *testing.T) {
 
 // TestReleasedAPI compiles programs that use every Go name that a released version exported.
 func TestReleasedAPI(t *testing.T) {
+	args := []string{"list", "-export"} // compiles without linking
+	if _, err := os.Stat(built.Program(t, "engine/go.mod")); err == nil {
+		args = append(args, "-modfile="+built.Program(t, "engine/go.mod")) // reuses the build's packages
+	}
 	for _, api := range need.Released(t, "api.go.txt") {
 		program := filepath.Join(t.TempDir(), "main.go")
 		if err := os.WriteFile(program, []byte(read(t, api)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		// This compiles without linking, and with the packages that `make build` has compiled.
-		engine := "-modfile=" + built.Program(t, "engine/go.mod")
-		compile := exec.CommandContext(t.Context(), "go", "list", "-export", engine, program)
+		compile := exec.CommandContext(t.Context(), "go", append(args, program)...)
 		if out, err := compile.CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", api, err, out)
 		}
