@@ -2,6 +2,7 @@ package setupcmd
 
 import (
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/internal/setup/echo"
@@ -47,10 +48,12 @@ func (a app) echoCommand() *cobra.Command {
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
+			g, ctx := errgroup.WithContext(c.Context())
 			if len(args) == 2 {
-				go echo.KeepWriting(c.Context(), args[1])
+				g.Go(func() error { return echo.KeepWriting(ctx, args[1]) })
 			}
-			return echo.Serve(c.Context(), args[0])
+			g.Go(func() error { return echo.Serve(ctx, args[0]) })
+			return g.Wait()
 		},
 	}
 }

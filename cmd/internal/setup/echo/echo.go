@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 )
 
@@ -46,8 +47,9 @@ func serve(ctx context.Context, l net.Listener) error {
 }
 
 // KeepWriting repeatedly creates, syncs and reads files in dir, and extends a log there, until ctx
-// is done. It ignores errors, since disk faults are meant to cause them.
-func KeepWriting(ctx context.Context, dir string) {
+// is done. It returns the error of a failing or full disk, on which a store would exit, and ignores
+// others.
+func KeepWriting(ctx context.Context, dir string) error {
 	const (
 		files = 10
 		size  = 8 << 10
@@ -58,12 +60,14 @@ func KeepWriting(ctx context.Context, dir string) {
 	started := time.Now()
 	for i := 0; ; i++ {
 		path := filepath.Join(dir, fmt.Sprint("file", i%files))
-		_ = writeAndRead(path, bytes.Repeat([]byte{byte(i)}, size)) // see above
-		_ = writeRecord(filepath.Join(dir, "log"), started, i)
+		err := errors.Join(writeAndRead(path, bytes.Repeat([]byte{byte(i)}, size)), writeRecord(filepath.Join(dir, "log"), started, i))
+		if errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {
+			return err
+		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return
+			return nil
 		}
 	}
 }

@@ -43,8 +43,10 @@ func TestARestartedNodeChangesItsLog(t *testing.T) {
 	stop()
 	var logs [2][]byte
 	for i := range logs {
-		KeepWriting(stopped, dir)
-		var err error
+		err := KeepWriting(stopped, dir)
+		if err != nil {
+			t.Fatal(err)
+		}
 		if logs[i], err = os.ReadFile(filepath.Join(dir, "log")); err != nil {
 			t.Fatal(err)
 		}
