@@ -36,6 +36,10 @@ func serve(ctx context.Context, l net.Listener) error {
 		if errors.Is(err, net.ErrClosed) {
 			return nil
 		}
+		if errors.Is(err, syscall.EMFILE) { // the files fault
+			time.Sleep(5 * time.Millisecond)
+			continue
+		}
 		if err != nil {
 			return err
 		}

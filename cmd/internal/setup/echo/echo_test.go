@@ -7,8 +7,23 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 )
+
+// exhausted is a listener whose process has no free descriptor at the first Accept.
+type exhausted struct {
+	net.Listener
+	failed bool
+}
+
+func (l *exhausted) Accept() (net.Conn, error) {
+	if !l.failed {
+		l.failed = true
+		return nil, &net.OpError{Op: "accept", Err: syscall.EMFILE}
+	}
+	return l.Listener.Accept()
+}
 
 func TestServe(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -16,13 +31,18 @@ func TestServe(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- serve(ctx, l) }()
+	served, ended := make(chan error, 1), make(chan error, 1)
+	go func() { served <- serve(ctx, &exhausted{Listener: l}) }()
 	c, err := net.Dial("tcp4", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
+	go func() { // otherwise a server that has exited would leave the read below waiting
+		err := <-served
+		c.Close()
+		ended <- err
+	}()
 	if _, err := io.WriteString(c, "hello"); err != nil {
 		t.Fatal(err)
 	}

@@ -92,8 +92,15 @@ func (t trials) try(ctx context.Context, kinds []nemesis.Kind) error {
 	if err != nil {
 		return fmt.Errorf("find the rift executable: %w", err)
 	}
-	var rest []nemesis.Kind
-	err = t.tryOn(ctx, system.Echo{Program: self, Args: []string{echo.Command}}, kinds, func(one Trial, first bool) (more bool) {
+	var onEcho, rest []nemesis.Kind
+	for _, k := range kinds {
+		if k.Name == "close-connections" { // it would wait in vain for a connection between echo nodes
+			rest = append(rest, k)
+		} else {
+			onEcho = append(onEcho, k)
+		}
+	}
+	err = t.tryOn(ctx, system.Echo{Program: self, Args: []string{echo.Command}}, onEcho, func(one Trial, first bool) (more bool) {
 		if first && !one.Proven() {
 			rest = append(rest, one.Kind)
 			return false
