@@ -221,8 +221,8 @@ proto: ## regenerate the code of the node's gRPC API (needs protoc: apt install 
 	cd node/rpc && PATH=$(abspath $(BIN))/proto:$$PATH protoc --go_out=. --go-grpc_out=. --go_opt=paths=source_relative --go-grpc_opt=paths=source_relative rift.proto
 	$(GO) tool gofumpt -w node/rpc/*.go
 
-kills: ## kill rift KILLS times at random moments (100), and show that the sweep leaves the machine as it was
-	RIFT_KILLS=$(KILLS) RIFT_KILLS_SEED=$(KILLS_SEED) $(GO) test -count=1 -timeout 60m -v -run 'TestAKilledRun' ./cmd/riftcmd
+kills: build ## kill rift KILLS times at random moments (100), and show that the sweep leaves the machine as it was
+	RIFT_FULL=1 RIFT_KILLS=$(KILLS) RIFT_KILLS_SEED=$(KILLS_SEED) RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 60m -v -run 'TestAKilledRun' ./cmd/riftcmd
 
 # The machines are namespaces of this one, each with its own container engine. They leave nothing behind.
 machines: build ## try Rift on typical machine setups (MACHINES, default all), and print a table
@@ -244,7 +244,7 @@ kubernetes-test: build kubernetes ## start a cluster of three machines, test --c
 	@set -e; dir=$$(mktemp -d -p /var/tmp); export RIFT_KUBE_BIN=$(RIFT_KUBE_BIN) RIFT_KUBE_DIR=$$dir/cluster; \
 	  trap "cmd/internal/dev/kubelab/cluster down; rm -r $$dir" EXIT; set -x; \
 	  cmd/internal/dev/kubelab/cluster up; $(RIFT) image $$dir/rift.tar; cmd/internal/dev/kubelab/cluster import $$dir/rift.tar; \
-	  RIFT_KUBE_TEST=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -count=1 -timeout 60m -v -run '$(KUBE_TESTS)' ./cmd/internal/dev/kubelab
+	  RIFT_KUBE_TEST=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 60m -v -run '$(KUBE_TESTS)' ./cmd/internal/dev/kubelab
 
 doctor: build ## try every fault on this machine, and report what is missing
 	$(RIFT) doctor
