@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"time"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -53,11 +54,11 @@ func (f *drain) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	}
 	e.Summary = fmt.Sprintf("drained %s: %s", fault.Joined(machines), e.Summary)
 	for _, node := range e.Nodes {
-		var pod Pod
-		fault.Seen(ctx, func() bool {
+		// A busy control plane may need longer than fault.ProofTime to create and place a pod.
+		pod := k.Pod(node)
+		for pod.Machine == "" && !pod.Unschedulable && fault.Wait(ctx, 10*time.Millisecond) {
 			pod = k.Pod(node)
-			return pod.Machine != "" || pod.Unschedulable
-		})
+		}
 		switch {
 		case slices.Contains(machines, pod.Machine):
 			e.Proven = false

@@ -34,28 +34,27 @@ func (o Outcome) Print(out io.Writer) error {
 // Folder checks a run directory with the run's own workload, and writes the results and reports to
 // it.
 func Folder(ctx context.Context, dir string, interrupted bool) (Outcome, error) {
-	return folder(ctx, dir, notesFor(interrupted))
+	return folder(ctx, dir, ending{interrupted: interrupted})
 }
 
-// Unstarted writes the reports of a run that failed before its main phase, with the cause as a
-// note, so that a CI job has a summary to show. It reports whether dir holds such a run.
+// Unstarted writes the reports of a run that failed before its main phase, with the cause as the
+// reason, so that a CI job has a summary to show. It reports whether dir holds such a run.
 func Unstarted(ctx context.Context, dir string, cause error) (bool, error) {
 	run, err := history.Load(dir)
 	if err != nil || len(run.Phases) == 0 || slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.MainPhase }) {
 		return false, nil
 	}
-	_, err = folder(ctx, dir, []string{"The test could not run: " + cause.Error()})
+	_, err = folder(ctx, dir, ending{failure: cause})
 	return true, err
 }
 
-func notesFor(interrupted bool) []string {
-	if interrupted {
-		return []string{reports.InterruptedNote}
-	}
-	return nil
+// An ending says why a run stopped early, if it did.
+type ending struct {
+	interrupted bool
+	failure     error // kept it from starting
 }
 
-func folder(ctx context.Context, dir string, notes []string) (Outcome, error) {
+func folder(ctx context.Context, dir string, end ending) (Outcome, error) {
 	release, err := store.Hold(dir)
 	if err != nil {
 		return Outcome{}, err
@@ -69,16 +68,23 @@ func folder(ctx context.Context, dir string, notes []string) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	return write(ctx, run, w, notes)
+	return write(ctx, run, w, end)
 }
 
 // Write checks a loaded run, and writes the results and reports to its directory.
 func Write(ctx context.Context, run *history.Run, w workloads.Workload, interrupted bool) (Outcome, error) {
-	return write(ctx, run, w, notesFor(interrupted))
+	return write(ctx, run, w, ending{interrupted: interrupted})
 }
 
-func write(ctx context.Context, run *history.Run, w workloads.Workload, notes []string) (Outcome, error) {
+func write(ctx context.Context, run *history.Run, w workloads.Workload, end ending) (Outcome, error) {
+	var notes []string
+	if end.interrupted {
+		notes = append(notes, reports.InterruptedNote)
+	}
 	report := Run(ctx, run, w, notes...)
+	if end.failure != nil && report.Verdict != checker.Invalid {
+		report.Reason = "The test could not run: " + end.failure.Error()
+	}
 	if err := ctx.Err(); err != nil {
 		return Outcome{}, fmt.Errorf("check interrupted; %s is unchanged: %w", run.Dir, err)
 	}

@@ -132,6 +132,9 @@ func (m *machine) began(otherwise time.Time) time.Time {
 	return st.ModTime()
 }
 
+// exitNotRun is the exit code of rift if a test could not run. It may still have written reports.
+const exitNotRun = 3
+
 // outcome returns the result of a run from its files.
 func (m *machine) outcome(exit int, said string) row {
 	r := row{cluster: "-", verdict: refused, said: strings.TrimSpace(said)}
@@ -146,7 +149,7 @@ func (m *machine) outcome(exit int, said string) row {
 	}
 	dir := filepath.Join(m.data(), "store", "latest")
 	b, err := os.ReadFile(filepath.Join(dir, history.ResultsFile))
-	if err != nil {
+	if err != nil || exit == exitNotRun {
 		return r
 	}
 	report, err := checker.ParseReport(b)
