@@ -53,7 +53,7 @@ func TestDocsWritesTheParts(t *testing.T) {
 	}
 }
 
-// TestCommandsInSentencesExist checks the subcommands and flags that the manual mentions in passing.
+// TestCommandsInSentencesExist checks the subcommands and flags that the manual's prose mentions.
 // The commands in its blocks are run by cmd/internal/dev/manual.
 func TestCommandsInSentencesExist(t *testing.T) {
 	pages, err := filepath.Glob(filepath.Join(repository, "docs/*/*.md"))

@@ -80,6 +80,7 @@ func TestCIRunsTheRemainingCommands(t *testing.T) {
 }
 
 func runPages(t *testing.T, first bool) {
+	t.Parallel()
 	for _, name := range pages(t) {
 		p := readPage(t, name)
 		if firstPage(name) != first || !slices.ContainsFunc(p.steps, func(s step) bool { return s.command != "" }) {
