@@ -136,6 +136,7 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 		working := func() bool { return sh.recordedSince(start) || progress.MatchString(process.output(t)) }
 		if process.await(t, working) {
 			process.stop(t)
+			allowed = append(allowed, 3) // it may be interrupted before it has a verdict
 		}
 	}
 	exit, out := sh.wait(t, process), process.output(t)
