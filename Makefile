@@ -57,12 +57,11 @@ rift: ## build only bin/rift, which tests your own store on real nodes and in th
 build: wasm ## build rift, node (also for the simulation) and clusterctl into bin/
 	@$(MAKE) --no-print-directory programs PATCHES=$(PATCHES)
 
-# The reference node for the simulation, and an overlay that embeds it in rift. It has no commit stamp, so that the histories of its
-# seeds change only with its code.
+# The reference node for the simulation, and an overlay that embeds it in rift.
 wasm:
-	@mkdir -p $(BIN)/overlay; args="-buildvcs=false -o $(BIN)/node.wasm ./cmd/node"; \
+	@mkdir -p $(BIN)/overlay; args="-o $(BIN)/node.wasm ./cmd/node"; \
 	  (set -x; $(GO) run ./harness/sim/engine -schedule $(BIN)/overlay $$args) || { \
-	  GOOS=wasip1 GOARCH=wasm $(GO) build $$args || exit 1; \
+	  GOOS=wasip1 GOARCH=wasm $(GO) build -buildvcs=false $$args || exit 1; \
 	  $(call without_patch,internal/scheduler,node.wasm is built without seeded scheduling; its goroutines run in FIFO order); }
 	@gzip -dc $(BIN)/overlay/node.wasm.gz 2>/dev/null | cmp -s - $(BIN)/node.wasm || gzip -nc $(BIN)/node.wasm >$(BIN)/overlay/node.wasm.gz
 	@echo '{"Replace": {"$(CURDIR)/cmd/internal/run/wasmnode/node.wasm.gz": "$(abspath $(BIN))/overlay/node.wasm.gz"}}' >$(BIN)/overlay/rift.json
@@ -276,7 +275,7 @@ docs: build ## regenerate the generated parts of docs/
 
 manual: docs systems ## also regenerate the output that the README and docs/start show, and the screenshots
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 ./cmd/internal/dev/manual -run FirstPages -update
-	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 ./cmd/internal/dev/manual -run Pictures -pictures
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 20m ./cmd/internal/dev/manual -run TestPictures -pictures
 
 clean: ## remove the build and the stored runs
 	rm -rf $(BIN) store
