@@ -41,7 +41,8 @@ func diskOf(c fault.Cluster, node string) (disk remote.Ref[*lossyfs.FS], err err
 		return remote.Here(d.Disk(node)), nil
 	}
 	if d, ok := c.(RemoteDisks); ok {
-		if disk, ok := d.RemoteDisk(node); ok {
+		// The reference is zero if the run failed before the disk was mounted.
+		if disk, ok := d.RemoteDisk(node); ok && (disk.Machine() != nil || disk.Value() != nil) {
 			return disk, nil
 		}
 	}

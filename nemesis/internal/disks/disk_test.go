@@ -12,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/lossyfs"
@@ -216,6 +217,19 @@ func TestDiskFaultsNeedALossyDisk(t *testing.T) {
 	on := faulttest.NewDiskCluster(t, 1)
 	if err := ableDisk(on); err != nil {
 		t.Error(err)
+	}
+}
+
+// unmounted is a cluster on other machines whose disks were never mounted.
+type unmounted struct{ fault.Cluster }
+
+func (unmounted) RemoteDisk(string) (remote.Ref[*lossyfs.FS], bool) {
+	return remote.Ref[*lossyfs.FS]{}, true
+}
+
+func TestADiskThatWasNeverMountedHasNoCrashPoints(t *testing.T) {
+	if points := Points(unmounted{}, []string{"n1"}); len(points) > 0 {
+		t.Errorf("got %v", points)
 	}
 }
 

@@ -58,6 +58,10 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 			return checker.Unknown, err
 		}
 		one := compare(made, wanted)
+		if ctx.Err() != nil && !one.Reproduced {
+			fmt.Fprintf(r.Out, "seed %d: interrupted\n", s.Test.Seed)
+			return checker.Unknown, nil
+		}
 		fmt.Fprintf(r.Out, "seed %d: %s\n", s.Test.Seed, describe(one))
 		verdicts = append(verdicts, made.Report.Verdict)
 		if one.Reproduced {
