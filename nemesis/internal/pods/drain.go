@@ -1,11 +1,11 @@
 package pods
 
 import (
-	"time"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"rift/harness/history"
 	"rift/nemesis/internal/fault"
