@@ -27,8 +27,8 @@ func MakeFault(t *testing.T, k fault.Kind, p history.PlannedFault) fault.Fault {
 	return f
 }
 
-// Brief returns a context for a step whose effect can never be seen. It spares the test from waiting
-// for the whole of fault.ProofTime.
+// Brief returns a context for a step whose effect can never be seen. It spares the test from
+// waiting for the whole of fault.ProofTime.
 func Brief(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	t.Cleanup(cancel)

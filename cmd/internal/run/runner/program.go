@@ -13,8 +13,8 @@ import (
 	"rift/harness/sim"
 )
 
-// Embedded returns the node program that is built into this binary, or nil. Package main sets it, so
-// that no other package has to be compiled again when the program changes.
+// Embedded returns the node program that is built into this binary, or nil. Package main sets it,
+// so that no other package has to be compiled again when the program changes.
 var Embedded = func() ([]byte, error) { return nil, nil }
 
 // LoadProgram reads and compiles the node program for the simulation. If path is empty, it tries
