@@ -18,6 +18,7 @@ MACHINES     ?=
 ENGINES      ?= trixie forky podman
 RIFT_KUBE_BIN?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/rift/kubernetes
 KUBE_TESTS   ?=
+SUITES       ?=
 FAULT_TRIALS ?= 20
 BUG_TIME     ?= 45s
 FUZZ_TIME    ?= 20s
@@ -46,7 +47,7 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help rift build wasm programs install package systems stores gallery test test-all race fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
+.PHONY: help rift build wasm programs install package systems stores gallery test test-all race suites fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
@@ -151,6 +152,9 @@ test test-all race: build
 	  $(GO_TEST) $(ENGINE) -vet=off -ldflags "-s $(LINK)" -timeout 30m $(TEST_FLAGS) $$packages; exit=$$?; \
 	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) || exit=1; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
+
+suites: ## run Go's and CPython's own tests on Linux and in the simulation, and compare: docs/reference/system-calls.md
+	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
 
 fuzz: ## fuzz every parser for FUZZ_TIME (20s)
 	@set -e; for pkg in $$($(GO) list ./...); do \
@@ -272,6 +276,7 @@ export BENCH_TABLE
 
 docs: build ## regenerate the generated parts of docs/
 	$(RIFT) docs docs
+	[ $$($(GO) env GOOS)/$$($(GO) env GOARCH) != linux/amd64 ] || $(GO) test -vet=off -count=1 ./harness/sim/internal/kernel -run Manual -update
 
 manual: docs systems ## also regenerate the output that the README and docs/start show, and the screenshots
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 ./cmd/internal/dev/manual -run FirstPages -update

@@ -463,8 +463,8 @@ type Recovery = runs.Recovery
 // Evidence comes from the [history.Run].
 type Refusals = runs.Refusals
 
-// NodeLogs searches the nodes' logs for panics, data races and fatal errors. A node may stop
-// deliberately under a disk or resource fault; the fields Evidence and Views, from the
+// NodeLogs searches the nodes' logs and exits for crashes, data races and fatal errors. A node may
+// stop deliberately under a disk or resource fault; the fields Evidence and Views, from the
 // [history.Run], show when. The others are:
 //
 //	Files    []string     // log paths; a node is named after its file
@@ -472,8 +472,13 @@ type Refusals = runs.Refusals
 //	Expected []string     // regular expressions to ignore; nil: DefaultExpectedLines
 //	Stops    []string     // regular expressions for deliberate panics under a fault
 //	Damaged  []string     // nodes whose files were damaged at an unknown time
-//	Phases   []history.Phase // to find nodes that exited before any fault
+//	Phases   []history.Phase // to find nodes that exited by themselves
+//	Exits    []history.NodeExit // when and how they did; may be empty
 type NodeLogs = runs.NodeLogs
+
+// CountCaughtPanics names the count of panics that the nodes caught, in a [NodeLogs] result. They
+// are not violations; if the result is valid, its summary quotes the first.
+const CountCaughtPanics = runs.CountCaughtPanics
 
 // LogPattern describes a kind of line that must not appear in a log. Its fields are:
 //
@@ -524,6 +529,7 @@ func NeverHeld(r Result) []string { return runs.NeverHeld(r) }
 // Nodes, Roles, Groups and Swarm from its Test. The others are:
 //
 //	CutOff          int // the lines of the user's plan that start after the main phase
+//	Written         bool // the user gave a plan, so the run must have a fault
 //	LeastOperations int // 0: DefaultLeastOperations
 //	LeastUnderFault int // 0: DefaultLeastUnderFault
 type Evidence = runs.Evidence

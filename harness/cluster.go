@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"rift/harness/history"
@@ -38,6 +39,7 @@ type Cluster struct {
 	end      func() error // stops what Assisted started; may be nil
 	// replaces startRoles; may be nil
 	firstStart func(ctx context.Context) error
+	exitsEnd   atomic.Pointer[time.Duration] // see endExits
 
 	staging sync.Mutex
 	stages  map[string]string // by node; see history.StageStart
@@ -45,6 +47,7 @@ type Cluster struct {
 	mu        sync.Mutex
 	restarted func(ctx context.Context, node string) // nil until faults run
 	starts    map[string]int                         // how often each node has been started again
+	startedAt map[string]time.Duration               // when that was last done
 }
 
 // NodeNames returns the names of the nodes of a cluster: n1, n2, ...
@@ -106,9 +109,12 @@ func (c *Cluster) Up(ctx context.Context) error {
 func (c *Cluster) startRoles(ctx context.Context) error {
 	var started []Node
 	for _, group := range byRole(c.nodes) {
-		for _, n := range group {
+		for i, n := range group {
 			if err := c.hosts.Start(ctx, n.Name); err != nil {
 				return err
+			}
+			if i == 0 && len(group) > 1 {
+				c.awaitFirst(ctx, n)
 			}
 		}
 		started = append(started, group...)
@@ -121,6 +127,7 @@ func (c *Cluster) startRoles(ctx context.Context) error {
 
 // tearDown removes everything that Up created.
 func (c *Cluster) tearDown(ctx context.Context) error {
+	c.endExits()
 	if c.end != nil {
 		if err := c.end(); err != nil {
 			c.log.Warn(err.Error())
@@ -259,7 +266,7 @@ func (c *Cluster) Kill(ctx context.Context, node string) error { return c.hosts.
 func (c *Cluster) Start(ctx context.Context, node string) error {
 	c.mu.Lock()
 	if c.starts == nil {
-		c.starts = make(map[string]int)
+		c.starts, c.startedAt = make(map[string]int), make(map[string]time.Duration)
 	}
 	c.starts[node]++
 	c.mu.Unlock()
@@ -267,6 +274,11 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 	// tidies up.
 	if err := c.hosts.Kill(ctx, node); err != nil {
 		return err
+	}
+	if c.record != nil {
+		c.mu.Lock()
+		c.startedAt[node] = c.record.Now()
+		c.mu.Unlock()
 	}
 	c.beginRecovery(ctx, node)
 	release := c.board.HoldStart(node)
@@ -289,6 +301,13 @@ func (c *Cluster) startsOf(node string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.starts[node]
+}
+
+// lastStart returns when a node was last started again, which is after its previous exit.
+func (c *Cluster) lastStart(node string) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.startedAt[node]
 }
 
 // onRestart registers f to be called after each restart of a node.

@@ -11,6 +11,27 @@ import (
 	"rift/harness/internal/host"
 )
 
+// recordExits records the exits of the nodes, if the hosts report them, until endExits is called.
+func (c *Cluster) recordExits() {
+	hosts, ok := c.hosts.(host.ExitReporter)
+	if !ok {
+		return
+	}
+	hosts.OnExit(func(e host.Exit) {
+		e.Time = c.record.Now() - e.Age
+		if end := c.exitsEnd.Load(); end == nil || e.Time < *end {
+			c.record.exits.record(e.NodeExit)
+		}
+	})
+}
+
+// endExits ignores the exits from now on, which are no longer those of the cluster under test.
+func (c *Cluster) endExits() {
+	if c.record != nil {
+		c.exitsEnd.CompareAndSwap(nil, new(c.record.Now()))
+	}
+}
+
 // The harness gives up on a node that has exited with the same error minExits times in a row, and
 // for long enough. A node of a cluster gets longer: it may be waiting for its peers, or for a
 // lease.

@@ -30,17 +30,32 @@ func (c *Cluster) formAgain(ctx context.Context, nodes []Node) error {
 	return c.formWhileUp(ctx, nodes, func(time.Time) {})
 }
 
+// awaitFirst lets the system wait for the first node of a role before the others start. If that
+// node exits meanwhile, form reports it.
+func (c *Cluster) awaitFirst(ctx context.Context, first Node) {
+	if s, ok := c.system.(interface{ AwaitFirst(context.Context, Node) }); ok {
+		_ = c.whileUp(ctx, []Node{first}, func(time.Time) {}, func(ctx context.Context) error {
+			s.AwaitFirst(ctx, first)
+			return nil
+		})
+	}
+}
+
 // formWhileUp waits for the cluster to form, unless a node exits. It calls tick once a second.
-func (c *Cluster) formWhileUp(ctx context.Context, nodes []Node, tick func(now time.Time)) (err error) {
+func (c *Cluster) formWhileUp(ctx context.Context, nodes []Node, tick func(now time.Time)) error {
+	return c.whileUp(ctx, nodes, tick, func(ctx context.Context) error {
+		if s, ok := c.system.(Simulated); ok && c.simulated() {
+			return pollUntilFormed(ctx, s, nodes)
+		}
+		return c.system.Form(ctx, nodes)
+	})
+}
+
+// whileUp calls wait, and cancels it if a node exits. It calls tick once a second.
+func (c *Cluster) whileUp(ctx context.Context, nodes []Node, tick func(now time.Time), wait func(context.Context) error) (err error) {
 	forming, stop := context.WithCancel(ctx)
 	defer stop()
-	formed := sched.Go(ctx, func() {
-		if s, ok := c.system.(Simulated); ok && c.simulated() {
-			err = pollUntilFormed(forming, s, nodes)
-		} else {
-			err = c.system.Form(forming, nodes)
-		}
-	})
+	formed := sched.Go(ctx, func() { err = wait(forming) })
 	for poll := 1; !sched.WaitFor(context.WithoutCancel(ctx), formed, exitInterval); poll++ {
 		if poll%int(time.Second/exitInterval) == 0 {
 			tick(sched.Now(ctx))

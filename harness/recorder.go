@@ -29,6 +29,7 @@ type Recorder struct {
 	metrics   *appender
 	cluster   *appender
 	exchanges *appender
+	exits     *appender
 
 	exchanged atomic.Int64 // bytes of requests and responses
 
@@ -54,6 +55,7 @@ func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
 		history.ViewsFile: &r.views, history.PhasesFile: &r.phases,
 		history.ClocksFile: &r.clocks, history.MetricsFile: &r.metrics,
 		history.ClusterFile: &r.cluster, history.ExchangesFile: &r.exchanges,
+		history.ExitsFile: &r.exits,
 	} {
 		f, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND|os.O_EXCL, 0o644)
 		if err != nil {
@@ -145,7 +147,7 @@ func (r *Recorder) Err() error {
 }
 
 func (r *Recorder) files() []*appender {
-	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster, r.exchanges}
+	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster, r.exchanges, r.exits}
 }
 
 func (r *Recorder) flush() {

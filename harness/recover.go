@@ -107,7 +107,7 @@ func (r *run) noteRestarts(nodes []string) {
 	local := len(r.Test.Hosts) == 0 && r.Test.Cluster != history.Kubernetes
 	for _, node := range nodes {
 		noOOMKill := r.sim != nil || local && sparetime.OOMKills() == r.oomKills
-		r.restarted = append(r.restarted, history.Restart{Node: node, Time: r.record.Now(), NoOOMKill: noOOMKill})
+		r.restarted = append(r.restarted, history.Restart{Node: node, Time: r.cluster.lastStart(node), NoOOMKill: noOOMKill})
 	}
 }
 

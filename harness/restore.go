@@ -66,6 +66,7 @@ func (r *run) restore(ctx context.Context, b backup) (state json.RawMessage, err
 	ctx, cancel := sched.WithTimeout(ctx, setupTimeOf(r.System))
 	defer cancel()
 	c, base := r.cluster, filepath.Join(r.Dir, history.BackupsDir, strconv.Itoa(b.number))
+	c.endExits()
 	if err := cmp.Or(os.MkdirAll(filepath.Dir(base), 0o755), os.WriteFile(base+".backup", b.data, 0o644), c.killAll(ctx)); err != nil {
 		return nil, err
 	}
@@ -142,7 +143,7 @@ func (c *Cluster) startRestored(ctx context.Context, backup []byte) error {
 	return nil
 }
 
-// Hosts do not report how a process exited, so a restore script logs that itself.
+// Not all hosts report how a process exited, so a restore script logs that itself.
 const logExit = `code=$?; echo; echo "rift: the restore command exited with $code"`
 
 var loggedExit = regexp.MustCompile(`rift: the restore command exited with (\d+)\n`)

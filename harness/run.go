@@ -98,6 +98,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 		ctx = sparetime.Virtual(ctx)
 	}
 	r.followSupervisor()
+	r.cluster.recordExits()
 	defer func() {
 		down, cancel := sched.WithTimeout(context.WithoutCancel(ctx), tearDownTime)
 		defer cancel()

@@ -180,6 +180,7 @@ func (c *Cluster) formFromScratch(ctx context.Context) error {
 	ctx, cancel := sched.WithTimeout(ctx, setupTimeOf(c.system))
 	defer cancel()
 	c.setStage(ctx, "", namesOf(c.nodes)...)
+	c.endExits()
 	logged := make(map[string]int64)
 	for _, node := range namesOf(c.nodes) {
 		if err := cmp.Or(c.hosts.Kill(ctx, node), c.Wipe(ctx, node)); err != nil {

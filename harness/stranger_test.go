@@ -48,6 +48,11 @@ func TestAStrangersProcessIsLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := docker.On(misnumberingEngine(t, engine, b.pid), hosttest.Options(t, tag, dir))
+	t.Cleanup(func() { // before the engine's proxy, which waits for the request that watches the node
+		if err := d.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
 	nodes, err := d.Create(t.Context(), []string{"n1"})
 	if err != nil {
 		t.Fatal(err)

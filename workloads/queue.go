@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"fmt"
+	"math"
 
 	"rift/checker"
 	"rift/harness/gen"
@@ -10,17 +11,24 @@ import (
 const (
 	opsPerQueue     = 120
 	workersPerQueue = 5
+	lastingQueues   = 4 // max, if they are unordered
 )
 
-// queue enqueues and dequeues values on FIFO queues, and drains every queue at the end.
+// queue enqueues and dequeues values on FIFO queues, and drains every queue at the end. It keeps
+// moving to new queues, since checking the order of a long history is expensive. Unordered queues
+// are used for the whole run, so that a client can create them beforehand.
 var queue = Workload{
 	Name:  "queue",
 	Doc:   "enqueues and dequeues unique values, and drains the queues at the end; first in, first out",
 	Needs: []string{"enqueue", "dequeue", "drain"},
 	Main: func(p Params) gen.Generator {
-		return gen.PerKey(max(1, p.Concurrency/workersPerQueue), func(i int) gen.Generator {
+		queues, limit := max(1, p.Concurrency/workersPerQueue), opsPerQueue
+		if p.Unordered {
+			queues, limit = min(queues, lastingQueues), math.MaxInt
+		}
+		return gen.PerKey(queues, func(i int) gen.Generator {
 			key, seed := fmt.Sprintf("q%d", i), int64(gen.Draw(p.Seed, i))
-			return gen.Limit(opsPerQueue, gen.Func(func(j int) gen.Op {
+			return gen.Limit(limit, gen.Func(func(j int) gen.Op {
 				if gen.Draw(seed, j)&1 == 1 {
 					return gen.Op{F: "enqueue", Key: key, Value: number(j)}
 				}

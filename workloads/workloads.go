@@ -27,6 +27,8 @@ type Params struct {
 	Options     map[string]string
 	// Without lists the workload's Optional functions that the system's client lacks.
 	Without []string
+	// Unordered is set if the system's queues do not keep their values in order.
+	Unordered bool
 }
 
 // has reports whether the client has one of the workload's optional functions.

@@ -22,6 +22,10 @@ var bounded = map[Model]bounds{
 	"prefix":                  {ReadAtomic, SnapshotIsolation},
 }
 
+// alsoImplies has a second model of the lattice that a bounded model implies, and that its weaker
+// bound does not. Update atomicity forbids lost updates.
+var alsoImplies = map[Model]Model{"update-atomic": CursorStability}
+
 // checkBounded checks a model by its bounds. The verdict is unknown if the history lies between
 // them.
 func (c Checker) checkBounded(ctx context.Context, h history.History, b bounds) verdict.Result {
@@ -33,9 +37,15 @@ func (c Checker) checkBounded(ctx context.Context, h history.History, b bounds) 
 	}
 	c.Expect = b.weaker
 	r := c.Check(ctx, h)
+	if also := alsoImplies[model]; also != "" && r.Verdict == verdict.Valid {
+		c.Expect = also
+		if second := c.Check(ctx, h); second.Verdict == verdict.Invalid {
+			r = second
+		}
+	}
 	switch r.Verdict {
 	case verdict.Invalid:
-		r.Summary += fmt.Sprintf(" This also violates %s, which implies %s.", model, b.weaker)
+		r.Summary += fmt.Sprintf(" This also violates %s, which implies %s.", model, c.Expect)
 	case verdict.Valid:
 		r.Verdict = verdict.Unknown
 		r.Summary = fmt.Sprintf("Cannot decide %s: the history satisfies the weaker %s, but is not known to satisfy the stronger %s.",

@@ -33,6 +33,7 @@ func TestFoundNamesTheStrongest(t *testing.T) {
 
 func TestModelsBetweenOthers(t *testing.T) {
 	fractured := concurrent(`[["w","x",1],["w","y",1]]`, `[["r","x",1],["r","y",null]]`)
+	lost := concurrent(`[["r","x",null],["w","x",1]]`, `[["r","x",null],["w","x",2]]`)
 	skewed := concurrent(`[["r","x",null],["w","y",1]]`, `[["r","y",null],["w","x",1]]`)
 	for _, c := range []struct {
 		name string
@@ -41,6 +42,8 @@ func TestModelsBetweenOthers(t *testing.T) {
 	}{
 		{"update-atomic", fractured, verdict.Invalid},
 		{"update-atomic", skewed, verdict.Valid},
+		{"update-atomic", lost, verdict.Invalid},
+		{"causal-cerone", lost, verdict.Unknown},
 		{"PL-3U", skewed, verdict.Unknown},
 		{"monotonic-view", fractured, verdict.Unknown},
 		{"1SR", skewed, verdict.Invalid},

@@ -109,6 +109,33 @@ func TestASimulatedFailureBecomesATest(t *testing.T) {
 
 const synced = `log.flush(); __import__("os").fsync(log.fileno())`
 
+// A store that retries a failed msync must first store to the page again, even the same bytes.
+func TestOnlyAStoreToAMappedPageUndoesAFailedSync(t *testing.T) {
+	need.Full(t)
+	const plan = "at 1s disk-error one op=fsync share=0.5 for 600ms\nat 1700ms power one loss=all for 100ms\n"
+	const mapped = `import mmap, os
+log.truncate(1 << 22)
+os.fsync(log.fileno())
+log = mmap.mmap(log.fileno(), 0)
+def commit(line, again):  # each line has a page of its own
+    at = log.tell()
+    log.write(page := line.encode().rjust(4096, b"\0"))
+    while True:
+        try: return log.flush()
+        except OSError:
+            if again: log[at:at + 4096] = page
+`
+	for again, want := range map[string]int{"True": exitValid, "False": exitInvalid} {
+		t.Run(again, func(t *testing.T) {
+			t.Parallel()
+			file := tutorialStore(t, "log.seek(0)\n", mapped, "log.read()", `log.read().replace(b"\0", b"").decode()`,
+				"log.truncate(complete)", `log.seek(log.rfind(b"\n", 0) + 1)`, `log.write(f"`, `commit(f"`,
+				`{value}\n")`, `{value}\n", `+again+")", "        log.flush()", "        pass")
+			simulatePlan(t, want, plan, briefly(file)...)
+		})
+	}
+}
+
 func TestSimulatedPowerFailuresLoseOnlyWhatIsNotSynced(t *testing.T) {
 	mapped := func(sync string) []string {
 		return []string{
@@ -140,7 +167,7 @@ page = mmap.mmap(-1, 4096, prot=7)
 page.write(bytes.fromhex("480fc7f0c3"))
 print("%016x" % ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char.from_buffer(page)))(), flush=True)
 `
-	dir := simulatePlan(t, exitValid, "", tutorialStore(t, "import sys\n", "import sys\n"+printRDRAND), "--time", "2s")
+	dir := simulatePlan(t, exitValid, "at 1s pause one for 200ms\n", tutorialStore(t, "import sys\n", "import sys\n"+printRDRAND), "--time", "2s")
 	store := filepath.Dir(filepath.Dir(dir))
 	expect(t, exitFailed, "write(1) = 17 by python3", "replay", filepath.Join(store, "latest"), "--store", store)
 }
@@ -184,5 +211,76 @@ func TestEveryFaultTakesEffectOnUnmodifiedPrograms(t *testing.T) {
 			}
 			expect(t, exitUnknown, "byte-identical", "replay", dir, "--store", t.TempDir())
 		})
+	}
+}
+
+// TestASilentSegfaultIsAViolation has the store die once, while a fault would excuse a plain exit.
+func TestASilentSegfaultIsAViolation(t *testing.T) {
+	t.Parallel()
+	file := tutorialStore(t, "import threading\n", `import os, threading
+if not os.path.exists(sys.argv[2] + "/once"):
+    open(sys.argv[2] + "/once", "w").close()
+    threading.Timer(1, lambda: os.kill(os.getpid(), 11)).start()
+`)
+	dir := simulatePlan(t, exitInvalid, "at 100ms disk-slow n1 delay=5ms for 500ms\n", file, "--time", "2s", "--rate", "20")
+	expect(t, exitInvalid, "n1 crashed with SIGSEGV (segmentation fault) at 1.0", "check", dir)
+}
+
+// TestNodesJoinAfterTheFirstOneLeads has nodes that ask only once to join. The first one admits
+// them after a second, or never.
+func TestNodesJoinAfterTheFirstOneLeads(t *testing.T) {
+	t.Parallel()
+	need.Program(t, "/usr/bin/python3")
+	need.Machine(t, native.Able(t.Context()))
+	const store = `#!/usr/bin/python3
+import socket, sys, time
+ip, first, admits, born = sys.argv[1], sys.argv[2], sys.argv[3] == "yes", time.time()
+def ask(request):
+    with socket.create_connection((first, 80)) as c:
+        c.sendall(request)
+        return c.recv(999)
+try: joined = ip != first and b" 200 " in ask(b"GET /join ")
+except OSError: joined = False
+data, server = {}, socket.create_server((ip, 80))
+while True:
+    with server.accept()[0] as c:
+        request = c.recv(999)
+        if not request: continue
+        if joined:
+            c.sendall(ask(request))
+            continue
+        leads, (_, f, *args) = ip == first and time.time() > born + 1, request.split()[1].split(b"/")
+        status, body = 200, b""
+        if f == b"status": body = b'{"leader":"%s"}' % (b"n1" if leads else b"")
+        elif f == b"read": status, body = (200, data[args[0]]) if args[0] in data else (404, b"")
+        elif not leads or f == b"join" and not admits: status = 503
+        elif f == b"write": data[args[0]] = args[1]
+        c.sendall(b"HTTP/1.0 %d x\r\n\r\n%s" % (status, body))
+`
+	const system = `program: ./kv.py
+run: [$IP, $FIRST, "%s"]
+port: 80
+setup-time: 3s
+http: {read: GET /read/$KEY, write: {get: /write/$KEY/$VALUE, fail: [503]}, %s}
+`
+	const view = "view: {get: /status, value: .leader}"
+	for _, c := range []struct {
+		admits, view string
+		code         int
+		says         string
+	}{
+		{"yes", view, exitValid, "linearizable"},
+		{"yes", "", exitValid, "linearizable"},
+		{"no", view, exitFailed, "n2 and n3 never joined"},
+		{"no", "", exitFailed, "n2 and n3 never joined"},
+	} {
+		dir := t.TempDir()
+		for name, text := range map[string]string{"kv.py": store, "kv.yaml": fmt.Sprintf(system, c.admits, c.view)} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		expect(t, c.code, c.says, "sim", filepath.Join(dir, "kv.yaml"), "--seed", "1", "--time", "1s", "--rate", "150", "--store", dir)
+		read(t, filepath.Join(dir, "latest", history.JUnitFile))
 	}
 }

@@ -40,7 +40,7 @@ func (s *System) Prepare(ctx context.Context, all []harness.Node, hosts harness.
 		return err
 	}
 	s.findRefusals(ctx, clients)
-	return nil
+	return s.awaitMembers(ctx, clients)
 }
 
 // runUntilSuccess runs a command of the file on the first node that clients talk to.

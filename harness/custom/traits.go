@@ -82,14 +82,8 @@ func (s *System) SetupTime() time.Duration {
 	return s.file.SetupTime
 }
 
-// FatalLines returns the patterns of lines that no node may log. For PostgreSQL the default is
-// PANIC, since its FATAL only closes one connection.
-func (s *System) FatalLines() []string {
-	if sql := s.file.Client.SQL; s.file.Fatal == nil && sql != nil && sql.Protocol == "postgres" {
-		return []string{"PANIC:"}
-	}
-	return s.file.Fatal
-}
+// FatalLines returns the patterns of lines that no node may log, or nil for the default ones.
+func (s *System) FatalLines() []string { return s.file.Fatal }
 
 // PeerPort returns the port for traffic between nodes.
 func (s *System) PeerPort() uint16 { return s.roleNamed(s.file.Clients).Ports.Peer }

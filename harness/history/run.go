@@ -31,6 +31,7 @@ const (
 	ClocksFile     = "clocks.jsonl"
 	MetricsFile    = "metrics.jsonl"
 	ClusterFile    = "cluster.jsonl"
+	ExitsFile      = "exits.jsonl"
 	ExchangesFile  = "exchanges.jsonl"
 	ResultsFile    = "results.json"
 	SummaryFile    = "summary.json"
@@ -107,6 +108,7 @@ type Run struct {
 	Clocks   []ClockSample // empty for runs from older versions
 	Metrics  []MetricSample
 	Cluster  []ClusterEvent // empty unless the nodes were pods
+	Exits    []NodeExit     // empty for runs from older versions
 	Points   CrashPoints    // empty unless the nodes had lossy disks
 	Logs     []string       // paths of the nodes' logs, sorted
 	// paths of the files with the nodes' own assertions, sorted; most systems have none
@@ -137,6 +139,7 @@ func Load(dir string) (*Run, error) {
 	r.Clocks = readNewer[ClockSample](r, ClocksFile)
 	r.Metrics = readNewer[MetricSample](r, MetricsFile)
 	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
+	r.Exits = readNewer[NodeExit](r, ExitsFile)
 	r.Simulation, r.Messages = LoadSimulation(dir), readNewer[Message](r, MessagesFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))
 	sort.Strings(r.Logs)

@@ -14,6 +14,9 @@ type Simulation struct {
 	Depends map[string]string `json:"depends"`
 	// Env holds the few environment variables that the harness got, such as PATH.
 	Env []string `json:"env"`
+	// Refused lists the optional system calls and features that the nodes' programs tried, and that
+	// the simulation does not have, such as "io_setup (mariadbd)".
+	Refused []string `json:"refused,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`

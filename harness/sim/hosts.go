@@ -20,6 +20,8 @@ import (
 
 // hosts implements [harness.Hosts] with simulated machines.
 type hosts struct {
+	hostkit.Exits
+
 	world    *world
 	spec     Spec
 	machines map[string]*machine
@@ -65,8 +67,9 @@ func (h *hosts) Create(_ context.Context, names []string) (nodes []harness.Node,
 		ip := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
 		h.machines[name] = &machine{
 			world: w, program: h.spec.Program, name: name, ip: ip, output: h.spec.Early.watch(w, log),
-			disk: newDisk(w, diskmodel.Model(model), time.Duration(t.DurableAfter), w.net.Syncs[i]),
-			host: w.net.join(ip.String()),
+			disk:   newDisk(w, diskmodel.Model(model), time.Duration(t.DurableAfter), w.net.Syncs[i]),
+			host:   w.net.join(ip.String()),
+			exited: func(code int) { h.Exited(hostkit.NewExit(h.spec.Dir, name, code)) },
 		}
 		nodes = append(nodes, harness.Node{Name: name, IP: ip, Data: dataDir})
 	}

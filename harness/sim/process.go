@@ -14,6 +14,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 	"github.com/tetratelabs/wazero/sys"
 
+	"rift/harness/history"
 	"rift/harness/sim/guest"
 	"rift/harness/sim/internal/clock"
 )
@@ -36,7 +37,7 @@ type process struct {
 	reads  bool       // whether it waits for frames
 	doomed int        // in how many calls to its disk it will be killed; 0: never
 	fate   *rand.Rand // decides how far that call gets
-	killed bool       // whether it was killed in such a call
+	killed bool       // whether it was killed, in such a call or while it waited
 	ended  bool
 	code   uint32 // exit code, if it exited
 	failed error  // why it ended, if the simulation caused it
@@ -51,6 +52,7 @@ type machine struct {
 	args    []string // arguments of the program, without its name
 	env     []string
 	output  io.Writer
+	exited  func(code int) // called when a process has ended; may be nil
 	disk    *disk
 	clock   clock.Clock
 	shown   time.Duration // the latest value of its monotonic clock
@@ -114,6 +116,7 @@ func (p *process) wake() {
 		if _, alive := p.resume(); !alive {
 			p.end()
 			p.logExit()
+			p.reportExit()
 			if p.failed != nil {
 				p.machine.world.stop(fmt.Errorf("%s: %w", p.machine.name, p.failed))
 			}
@@ -127,6 +130,17 @@ func (p *process) logExit() {
 		how = "was killed during a disk call"
 	}
 	fmt.Fprintf(p.machine.output, "sim: at %s the process %s\n", p.machine.world.now, how)
+}
+
+func (p *process) reportExit() {
+	const sigkill = 9
+	code := int(p.code)
+	if p.killed {
+		code = history.SignalBase + sigkill
+	}
+	if p.machine.exited != nil {
+		p.machine.exited(code)
+	}
 }
 
 // wait ends the process's turn until it is woken.
@@ -148,6 +162,8 @@ func (m *machine) kill() {
 	if p := m.process; p != nil {
 		p.stop()
 		p.end()
+		p.killed = true
+		p.reportExit()
 	}
 	m.paused = false
 }

@@ -22,15 +22,19 @@ func (Reference) Bugs() []harness.Bug {
 			Workload: "register", Nemesis: []string{"kill", "partition"}, Checker: "linearizable",
 		},
 		{
-			// All nodes except a paused one restart, and count terms from the beginning. When the
-			// paused node wakes, the last term in its log is higher than theirs. While two others
-			// are down, only this node can be elected, and it overwrites writes that were
-			// acknowledged meanwhile.
+			// Transfers raise the term. Then all nodes except a paused one restart, and count terms
+			// from the beginning. When the paused node wakes, the last term in its log is higher
+			// than theirs. While two others are down, only this node can be elected, and it
+			// overwrites writes that were acknowledged meanwhile.
 			Name: "forget-vote", Doc: "a node forgets its persisted term and vote when it restarts",
 			Workload: "set", Checker: "set", Plan: `
-at 1s every 10s pause one for 5s
-at 1500ms every 10s kill all for 300ms
-at 6s every 10s kill minority for 1500ms
+at 500ms every 12s transfer for 100ms
+at 1s every 12s transfer for 100ms
+at 1500ms every 12s transfer for 100ms
+at 2s every 12s transfer for 100ms
+at 3s every 12s pause one for 5s
+at 3500ms every 12s kill all for 300ms
+at 7500ms every 12s kill minority for 3s
 `,
 		},
 		{

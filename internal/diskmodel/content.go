@@ -58,13 +58,14 @@ type dirty struct {
 	since  time.Time // of the first change
 	// an fsync of the page failed, so the kernel will not write it unless it changes again
 	doomed bool
+	direct bool // its last write bypassed the cache, so a failed fsync does not drop it
 }
 
 // preserve saves the durable content of pages before the n bytes at off change.
 func (c *Content) preserve(file io.ReaderAt, off, n int64, now time.Time) error {
 	for i := off / PageSize; i*PageSize < off+n; i++ {
 		d, known := c.pages[i]
-		if known && !d.doomed {
+		if known && !d.doomed && !d.direct {
 			continue
 		}
 		if !known {
@@ -170,16 +171,6 @@ func (c *Content) commit(live int64) {
 func (c *Content) forget(del func(i int64, d dirty) bool) {
 	if maps.DeleteFunc(c.pages, del); len(c.pages) == 0 {
 		c.pages, c.doomed = nil, false
-	}
-}
-
-// doom marks the pages of a failed fsync. The kernel marks them as clean, though they were not
-// written.
-func (c *Content) doom() {
-	c.doomed = true
-	for i, d := range c.pages {
-		d.doomed = true
-		c.pages[i] = d
 	}
 }
 

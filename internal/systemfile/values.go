@@ -93,6 +93,23 @@ func functions() []string {
 	return slices.DeleteFunc(slices.Compact(all), func(f string) bool { return f == history.BackupFunction })
 }
 
+// functionName returns the type of a function's name, which may also be one of the extra names.
+func functionName(extra ...string) yamlconf.Type[string] {
+	allowed := append(functions(), extra...)
+	known := yamlconf.OneOf(allowed...)
+	name := known
+	name.Read = func(r *yamlconf.Reader, field string, n *yamlconf.Node) string {
+		n = yamlconf.Resolve(n)
+		if n.Value == "" || slices.Contains(allowed, n.Value) {
+			return known.Read(r, field, n)
+		}
+		r.ErrorAt(n.Line, field, "invalid value %.70q%s; to test an operation of your own, map it to add and list: see docs/guides/clients.md#your-own-operations",
+			n.Value, yamlconf.Hint(n.Value, allowed))
+		return ""
+	}
+	return name
+}
+
 // signal is the name of a signal, in any case and with or without "SIG".
 var signal = yamlconf.Type[string]{
 	What: "a signal, such as SIGINT", Schema: map[string]any{"enum": signals},

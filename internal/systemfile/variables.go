@@ -72,8 +72,19 @@ func RequestVariables(function string) (all []string) {
 // UsesKey reports whether the request, or the place of its value, depends on the operation's key.
 func (q Request) UsesKey() bool {
 	texts := append(slices.Collect(maps.Values(q.Headers)), q.Path, q.Body, q.Value)
+	return mentions(texts, "KEY") || mentions(texts, "KEY_BASE64")
+}
+
+// JoinsFirst reports whether the role's other nodes depend on its first one when they start.
+func (r Role) JoinsFirst() bool {
+	texts := slices.Concat(r.Run.Args, []string{r.Run.Script}, slices.Collect(maps.Values(r.Env)), slices.Collect(maps.Values(r.Files)))
+	return !r.First.IsZero() || mentions(texts, "FIRST")
+}
+
+// mentions reports whether any of the texts uses a variable.
+func mentions(texts []string, variable string) bool {
 	return slices.ContainsFunc(reference.FindAllString(strings.Join(texts, "\n"), -1), func(found string) bool {
-		return strings.TrimSuffix(strings.Trim(found, "${}"), "_BASE64") == "KEY"
+		return strings.Trim(found, "${}") == variable
 	})
 }
 

@@ -7,6 +7,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"rift/internal/diskmodel"
 )
 
 // GetAttr returns a node's attributes.
@@ -18,10 +20,21 @@ func (v *volume) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOu
 	return fuse.OK
 }
 
-// attributes returns the node's attributes as programs should see them: without the extra link of a
-// removed file. The volume is locked.
+// correct removes the extra link of a removed file from a status, and adds the reserved space. The
+// volume is locked.
+func (v *volume) correct(st *unix.Stat_t) {
+	if n := v.byIno[st.Ino]; n != nil && n.aside {
+		st.Nlink--
+	}
+	const block = 512 // the unit of st_blocks
+	pages := (v.faults.reserved.size(st.Ino) + diskmodel.PageSize - 1) / diskmodel.PageSize
+	st.Blocks = max(st.Blocks, pages*(diskmodel.PageSize/block))
+}
+
+// attributes returns the node's attributes as programs should see them. The volume is locked.
 func (n *node) attributes(out *fuse.Attr) {
 	st := n.stat()
+	n.volume.correct(&st)
 	*out = fuse.Attr{
 		Ino: st.Ino, Mode: st.Mode, Nlink: uint32(st.Nlink), Rdev: uint32(st.Rdev),
 		Size: uint64(st.Size), Blocks: uint64(st.Blocks), Blksize: uint32(st.Blksize),
@@ -29,9 +42,6 @@ func (n *node) attributes(out *fuse.Attr) {
 		Atime: uint64(st.Atim.Sec), Atimensec: uint32(st.Atim.Nsec),
 		Mtime: uint64(st.Mtim.Sec), Mtimensec: uint32(st.Mtim.Nsec),
 		Ctime: uint64(st.Ctim.Sec), Ctimensec: uint32(st.Ctim.Nsec),
-	}
-	if n.aside {
-		out.Nlink--
 	}
 }
 

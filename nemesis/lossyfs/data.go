@@ -9,6 +9,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"rift/internal/diskmodel"
 )
 
 // backingFile is a file of the backing directory, as the disk model sees it.
@@ -103,16 +105,23 @@ func (v *volume) Create(cancel <-chan struct{}, in *fuse.CreateIn, name string, 
 	if status != fuse.OK {
 		return status
 	}
-	_, err := v.byID[out.NodeId].acquire()
-	out.OpenFlags = fuse.FOPEN_KEEP_CACHE
-	return fuse.ToStatus(err)
+	return v.byID[out.NodeId].openFor(&out.OpenOut)
 }
 
 // Open opens a file.
 func (v *volume) Open(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
-	_, err := v.node(in.NodeId).acquire()
-	out.OpenFlags = fuse.FOPEN_KEEP_CACHE
-	return fuse.ToStatus(err)
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.byID[in.NodeId].openFor(out)
+}
+
+// openFor opens the node for a program. The volume is locked.
+func (n *node) openFor(out *fuse.OpenOut) fuse.Status {
+	if _, err := n.acquire(); err != nil {
+		return fuse.ToStatus(err)
+	}
+	out.Fh, out.OpenFlags = n.newHandle(), fuse.FOPEN_KEEP_CACHE
+	return fuse.OK
 }
 
 // Release closes a file.
@@ -120,6 +129,7 @@ func (v *volume) Release(_ <-chan struct{}, in *fuse.ReleaseIn) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	n := v.byID[in.NodeId]
+	delete(n.unreported, in.Fh)
 	n.release()
 	v.settle(n)
 }
@@ -133,6 +143,12 @@ func (v *volume) Read(cancel <-chan struct{}, in *fuse.ReadIn, buf []byte) (fuse
 	if status := v.admit(callRead, n, &in.InHeader, cancel); status != fuse.OK {
 		return nil, status
 	}
+	// Other reads do not prove an eviction: FUSE also asks for pages that were written in part.
+	if in.Flags&unix.O_DIRECT != 0 {
+		if err := n.evict(span{int64(in.Offset), int64(in.Offset) + int64(len(buf))}); err != nil {
+			return nil, fuse.ToStatus(err)
+		}
+	}
 	count, err := n.opened().ReadAt(buf, int64(in.Offset))
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fuse.ToStatus(err)
@@ -141,27 +157,36 @@ func (v *volume) Read(cancel <-chan struct{}, in *fuse.ReadIn, buf []byte) (fuse
 	return fuse.ReadResultData(buf[:count]), fuse.OK
 }
 
-// Write writes to an open file.
+// Write writes to an open file. On a full disk, it may write only the first part of the data.
 func (v *volume) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (uint32, fuse.Status) {
 	n := v.node(in.NodeId)
 	off, length := int64(in.Offset), int64(len(data))
-	kind := callWrite
-	if v.faults.reserved.has(n.ino, span{off, off + length}) {
+	mapped := in.WriteFlags&fuse.WRITE_CACHE != 0
+	direct := in.Flags&unix.O_DIRECT != 0 && !mapped
+	if direct && (off|length)%diskmodel.SectorSize != 0 {
+		return 0, fuse.EINVAL
+	}
+	kind, room := callWrite, min(v.faults.reserved.reach(n.ino, off)-off, length)
+	if room == length {
 		kind = callWriteReserved
 	}
-	if status := v.admit(kind, n, &in.InHeader, cancel); status != fuse.OK {
+	switch status := v.admit(kind, n, &in.InHeader, cancel); {
+	case status == fuse.Status(unix.ENOSPC) && room > 0 && !mapped && !direct:
+		data = data[:room]
+	case status != fuse.OK:
 		return 0, status
 	}
 	var count int
 	err := n.changeMapped(off, off+length, func() (err error) {
-		count, err = v.write(n, data, off)
+		count, err = n.write(data, off, direct)
 		return err
 	})
 	return uint32(count), fuse.ToStatus(err)
 }
 
 // write executes a Write.
-func (v *volume) write(n *node, data []byte, off int64) (int, error) {
+func (n *node) write(data []byte, off int64, direct bool) (int, error) {
+	v := n.volume
 	r := v.faults.recording.Load()
 	recorded := r != nil && r.wanted.concern(func() string { return v.path(n) })
 	n.Lock()
@@ -171,6 +196,9 @@ func (v *volume) write(n *node, data []byte, off int64) (int, error) {
 	}
 	if err := v.disk.Write(n.inode(), backingFile{n.file}, off, int64(len(data))); err != nil {
 		return 0, err
+	}
+	if direct {
+		n.Content.Bypassed(off, int64(len(data)))
 	}
 	return n.file.WriteAt(data, off)
 }
@@ -260,9 +288,12 @@ func (v *volume) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	defer v.mu.Unlock()
 	switch status {
 	case fuse.EIO:
-		v.disk.SyncFailed(n.inode())
+		n.syncFailed(in.Fh)
 	case fuse.OK:
 		v.disk.Sync(n.inode(), in.FsyncFlags&dataOnly != 0)
+		if n.takeFailure(in.Fh) {
+			return fuse.EIO
+		}
 	}
 	return status
 }

@@ -18,7 +18,7 @@ type Faults struct {
 	ReadError  Chance // a read fails with EIO
 	WriteError Chance // a write fails with EIO
 	// NoSpace makes a write, or the creation of a file or directory, fail with ENOSPC. A write into
-	// space that fallocate has reserved succeeds.
+	// space that fallocate has reserved succeeds, and is short if it needs more.
 	NoSpace  Chance
 	FlipRead Chance // a read returns data with one flipped bit; the data on the disk are right
 

@@ -63,7 +63,8 @@ func TestErrors(t *testing.T) {
 	checkError(t, "third fsync", wal.Sync(), nil)
 
 	armOnly(t, f, Faults{NoSpace: Chance{Share: 1}})
-	checkError(t, "write to a full disk", write(wal), unix.ENOSPC)
+	_, err := wal.WriteAt([]byte("new"), 3)
+	checkError(t, "append on a full disk", err, unix.ENOSPC)
 	checkError(t, "mkdir on a full disk", os.Mkdir(f.at("dir"), 0o755), unix.ENOSPC)
 
 	armOnly(t, f, Faults{WriteError: Chance{Share: 1}, Path: "w*"})
@@ -78,6 +79,30 @@ func TestErrors(t *testing.T) {
 	got := f.Counts()
 	if got.FsyncErrors != 1 || got.NoSpace != 2 || got.WriteErrors != 1 || got.ReadErrors == 0 {
 		t.Errorf("counted %+v", got)
+	}
+}
+
+func TestAWriteBeyondReservedSpaceIsShort(t *testing.T) {
+	f := mount(t, Options{})
+	fd := int(file(t, f, "file", nil).Fd())
+	checkError(t, "reserve", unix.Fallocate(fd, 0, 0, pageSize), nil)
+	armOnly(t, f, Faults{NoSpace: Chance{Share: 1}})
+	if n, err := unix.Pwrite(fd, make([]byte, 2*pageSize), 0); n != pageSize {
+		t.Errorf("wrote %d bytes, want %d; error %v", n, pageSize, err)
+	}
+}
+
+func TestADirectReadShowsWhatAFailedFsyncHasDropped(t *testing.T) {
+	f := mount(t, Options{})
+	file, got := file(t, f, "file", []byte("old")), make([]byte, 3)
+	_, err := file.WriteAt([]byte("new"), 0)
+	checkError(t, "write", err, nil)
+	armOnly(t, f, Faults{FsyncError: Chance{Nth: 1}})
+	checkError(t, "fsync", file.Sync(), unix.EIO)
+	_, err = unix.FcntlInt(file.Fd(), unix.F_SETFL, unix.O_DIRECT)
+	checkError(t, "set O_DIRECT", err, nil)
+	if _, err := file.ReadAt(got, 0); err != nil || string(got) != "old" {
+		t.Errorf("read %q, error %v", got, err)
 	}
 }
 
@@ -206,6 +231,26 @@ func TestFailedFsyncLosesItsPages(t *testing.T) {
 	if string(got[:3]) != "ooo" || string(got[pageSize:pageSize+3]) != "new" {
 		t.Errorf("first page %q, second %q; want old and new", got[:3], got[pageSize:pageSize+3])
 	}
+}
+
+func TestEachOpenFileLearnsOfAFailedFsyncOnce(t *testing.T) {
+	f := mount(t, Options{})
+	first := file(t, f, "file", []byte("old"))
+	open := func() *os.File {
+		file, err := os.Open(f.at("file"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { file.Close() })
+		return file
+	}
+	second := open()
+	armOnly(t, f, Faults{FsyncError: Chance{Nth: 1}})
+	checkError(t, "fsync", first.Sync(), unix.EIO)
+	checkError(t, "fsync of a file that was opened later", open().Sync(), nil)
+	checkError(t, "fsync of the other open file", second.Sync(), unix.EIO)
+	checkError(t, "fsync of the other open file again", second.Sync(), nil)
+	checkError(t, "fsync again", first.Sync(), nil)
 }
 
 func TestFlips(t *testing.T) {

@@ -29,6 +29,9 @@ type FS struct {
 	// nil after Close
 	aside  *os.File
 	volume *volume // nil while not mounted
+
+	listeners []*os.File // see WatchSyncs
+	listening sync.WaitGroup
 }
 
 // Mount mounts a lossy file system. The files that Backing already has are durable.
@@ -97,6 +100,7 @@ func (f *FS) Mounted() bool {
 func (f *FS) Close() error {
 	f.faults.clear()
 	f.points.clear()
+	defer f.stopWatching()
 	f.life.Lock()
 	defer f.life.Unlock()
 	if f.aside == nil {

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path"
@@ -65,20 +64,13 @@ func (v *volume) intercept(p *points) {
 	})
 }
 
-// syncIntercepted is Sync for a file system from Intercept.
-func (f *FS) syncIntercepted() error {
-	v := f.volume
+// SyncAll does what sync(2) does.
+func (c Caller) SyncAll() error {
+	v := c.FS.volume
 	if v == nil {
 		return nil
 	}
-	err := v.noteMapped()
-	for _, id := range slices.Sorted(maps.Keys(v.byID)) {
-		if n := v.byID[id]; n != nil { // a sync may release others
-			v.disk.Sync(n.inode(), false)
-		}
-	}
-	f.faults.usage.writes.Store(0)
-	return err
+	return v.syncAll()
 }
 
 // Replace calls change, which may modify the backing directory of an intercepted file system while
@@ -90,6 +82,14 @@ func (f *FS) Replace(change func() error) error {
 	}
 	f.volume = nil
 	return errors.Join(v.abort(), v.close(), change(), f.Remount())
+}
+
+// Correct changes the status of a file in the backing directory of an intercepted file system to
+// what programs should see.
+func (f *FS) Correct(st *unix.Stat_t) {
+	if v := f.volume; v != nil && st.Dev == v.device {
+		v.correct(st)
+	}
 }
 
 // A Caller makes the calls of one process on an intercepted file system. Paths are relative to the
@@ -106,12 +106,42 @@ func (c Caller) at(name string, do func(w *watched, h fuse.InHeader) fuse.Status
 	if v == nil {
 		return unix.ENOTCONN
 	}
+	v.trim()
 	n, err := v.child(v.root, name)
 	if err != nil {
 		return errno(fuse.ToStatus(err))
 	}
 	n.lookups = max(n.lookups, 1) // as a kernel does, it keeps what it knows of the file
+	n.uses++
+	defer n.endUse()
 	return errno(do(v.direct, requestFor(n)))
+}
+
+// endUse releases a node that is no longer used, if it has been forgotten meanwhile.
+func (n *node) endUse() {
+	if n.uses--; n.lookups == 0 && !sched.Closed(n.volume.gone) {
+		n.volume.settle(n)
+	}
+}
+
+// maxNodes is how many more nodes an intercepted volume takes before it trims them.
+const maxNodes = 2048
+
+// trim limits the number of nodes, since each holds a descriptor. Like a kernel that is short of
+// memory, it forgets the files that are not in use, and writes changes back if that is not enough.
+func (v *volume) trim() {
+	if len(v.byID) < v.kept+maxNodes {
+		return
+	}
+	for id, n := range v.byID {
+		if n.mapped == nil {
+			v.Forget(id, n.lookups)
+		}
+	}
+	if len(v.byID) > v.kept+maxNodes/2 {
+		v.persist(v.options.now().Add(time.Nanosecond))
+		v.kept = len(v.byID)
+	}
 }
 
 func requestFor(n *node) (h fuse.InHeader) {
@@ -187,25 +217,31 @@ func (c Caller) Rename(from, to string, flags uint32) error {
 	})
 }
 
-// forgetRemoved releases a file that has lost its last name. A call that is blocked may still refer
-// to a removed directory, so those stay.
+// forgetRemoved releases a file or directory that has lost its last name.
 func (v *volume) forgetRemoved(id uint64) {
-	if n := v.byID[id]; n != nil && !n.Dir && (n.links() == 0 || n.links() == 1 && n.aside) {
+	if n := v.byID[id]; n != nil && (n.links() == 0 || n.links() == 1 && n.aside) {
 		v.Forget(id, n.lookups)
 	}
 }
 
 // A File is an open file or directory of an intercepted file system.
-type File struct{ node *node }
+type File struct {
+	node   *node
+	handle uint64
+}
 
 // Open opens a file or directory. The caller must close it.
 func (c Caller) Open(name string) (f File, err error) {
 	err = c.at(name, func(w *watched, h fuse.InHeader) fuse.Status {
 		switch f.node = w.byID[h.NodeId]; f.node.mode {
 		case unix.S_IFDIR:
+			f.node.uses++
 			return fuse.OK
 		case unix.S_IFREG:
-			return w.Open(c.Killed, &fuse.OpenIn{InHeader: h}, new(fuse.OpenOut))
+			var out fuse.OpenOut
+			status := w.Open(c.Killed, &fuse.OpenIn{InHeader: h}, &out)
+			f.handle = out.Fh
+			return status
 		}
 		return fuse.ENOTSUP
 	})
@@ -214,8 +250,10 @@ func (c Caller) Open(name string) (f File, err error) {
 
 // Close closes the file.
 func (f File) Close() {
-	if v := f.node.volume; !f.node.Dir && !sched.Closed(v.gone) {
-		v.Release(nil, &fuse.ReleaseIn{InHeader: requestFor(f.node)})
+	if v := f.node.volume; f.node.Dir {
+		f.node.endUse()
+	} else if !sched.Closed(v.gone) {
+		v.Release(nil, &fuse.ReleaseIn{InHeader: requestFor(f.node), Fh: f.handle})
 	}
 }
 
@@ -228,10 +266,12 @@ func (f File) on(do func(w *watched, h fuse.InHeader) fuse.Status) error {
 	if sched.Closed(n.volume.gone) {
 		return unix.ENOTCONN
 	}
-	if !n.Dir {
+	if n.Dir {
+		n.uses++
+	} else {
 		n.opens++
-		defer f.Close()
 	}
+	defer File{node: n}.Close() // the handle stays
 	return errno(do(n.volume.direct, requestFor(n)))
 }
 
@@ -256,10 +296,26 @@ func (c Caller) Read(f File, buf []byte, off int64) (data []byte, err error) {
 
 // Write writes all of data to a file.
 func (c Caller) Write(f File, data []byte, off int64) error {
-	return f.on(func(w *watched, h fuse.InHeader) fuse.Status {
-		_, status := w.Write(c.Killed, &fuse.WriteIn{InHeader: h, Offset: uint64(off)}, data)
+	count, err := c.WriteSome(f, data, off, false)
+	if err == nil && count < len(data) {
+		return unix.ENOSPC
+	}
+	return err
+}
+
+// WriteSome writes to a file, with O_DIRECT if direct is set. On a full disk, the count of bytes
+// may be short.
+func (c Caller) WriteSome(f File, data []byte, off int64, direct bool) (count int, err error) {
+	err = f.on(func(w *watched, h fuse.InHeader) fuse.Status {
+		in := &fuse.WriteIn{InHeader: h, Offset: uint64(off)}
+		if direct {
+			in.Flags = unix.O_DIRECT
+		}
+		written, status := w.Write(c.Killed, in, data)
+		count = int(written)
 		return status
 	})
+	return count, err
 }
 
 // Truncate sets the length of a file.
@@ -278,16 +334,22 @@ func (c Caller) Allocate(f File, mode uint32, off, length int64) error {
 }
 
 // Sync does what fsync(2) does, or fdatasync(2) if onlyData is set.
-func (c Caller) Sync(f File, onlyData bool) error {
+func (c Caller) Sync(f File, onlyData bool) error { return c.sync(f, onlyData, span{0, math.MaxInt64}) }
+
+// SyncMapped does what msync(2) does for a mapping of the file from one offset up to another.
+func (c Caller) SyncMapped(f File, from, to int64) error { return c.sync(f, true, span{from, to}) }
+
+// sync syncs a file. Of its changes in memory, it includes only those in one part.
+func (c Caller) sync(f File, onlyData bool, mapped span) error {
 	return f.on(func(w *watched, h fuse.InHeader) fuse.Status {
-		in := &fuse.FsyncIn{InHeader: h}
+		in := &fuse.FsyncIn{InHeader: h, Fh: f.handle}
 		if onlyData {
 			in.FsyncFlags = dataOnly
 		}
 		if f.node.Dir {
 			return w.FsyncDir(c.Killed, in)
 		}
-		if err := f.node.noteMapped(0, math.MaxInt64); err != nil {
+		if err := f.node.noteMapped(mapped.from, mapped.to); err != nil {
 			return fuse.ToStatus(err)
 		}
 		return w.Fsync(c.Killed, in)

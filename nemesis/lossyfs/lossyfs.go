@@ -26,10 +26,10 @@
 // An overwrite does not even change a file's times if the one before it was in the same tick of the
 // kernel's clock, 1 to 10 ms. An fsync then commits no more than an fdatasync.
 //
-// Modes, owners and times are durable at once. sync(2) and syncfs(2) make nothing durable, since
-// the kernel does not pass them on to a FUSE file system; O_SYNC and O_DSYNC work. After a failed
-// fsync, the pages count as clean though they were not written, as on Linux. A later fsync
-// succeeds, but the pages are still lost unless they were written again.
+// Modes, owners and times are durable at once. O_SYNC and O_DSYNC work, but sync(2) and syncfs(2)
+// need [FS.WatchSyncs]. After a failed fsync, the pages count as clean though they were not
+// written, as on Linux. A later fsync succeeds, but the pages are still lost unless they were
+// written again. A read with O_DIRECT returns their old content.
 //
 // The simulation uses the same models for its disks. For unmodified programs it uses this file
 // system itself, without FUSE: see [Intercept].

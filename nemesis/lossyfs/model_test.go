@@ -32,11 +32,12 @@ type modelNode struct {
 	target string // of a symbolic link
 
 	live, durable []byte
-	set           []int           // lengths set since the last commit
-	changed       map[change]bool // since the last commit
-	placed        map[int]bool    // pages that have space on the disk, since they were written
-	written       int64           // time of the last write
-	doomed        map[int]bool    // pages of a failed fsync
+	set           []int             // lengths set since the last commit
+	changed       map[change]bool   // since the last commit
+	placed        map[int]bool      // pages that have space on the disk, since they were written
+	written       int64             // time of the last write
+	doomed        map[int]bool      // pages of a failed fsync
+	unreported    map[*os.File]bool // open files that have yet to learn of one
 
 	names, durableNames map[string]*modelNode
 	tied                map[*modelNode]bool

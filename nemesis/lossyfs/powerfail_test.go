@@ -239,6 +239,10 @@ func (w *world) change(h handle) error {
 	case 6:
 		w.logf("fsync %s, which fails", h.Name())
 		w.failFsync(h.n)
+		h.n.unreported = make(map[*os.File]bool)
+		for _, other := range w.open {
+			h.n.unreported[other.File] = other.n == h.n && other.File != h.File
+		}
 		a, err := w.Arm(Faults{FsyncError: Chance{Nth: 1}})
 		if err != nil {
 			return err
@@ -253,10 +257,18 @@ func (w *world) change(h handle) error {
 		w.logf("sync %s, only its data: %v", h.Name(), dataOnly)
 		w.model.sync(h.n, dataOnly)
 		w.sweep()
+		sync, want := unix.Fsync, error(nil)
 		if dataOnly {
-			return unix.Fdatasync(int(h.Fd()))
+			sync = unix.Fdatasync
 		}
-		return h.Sync()
+		if h.n.unreported[h.File] {
+			delete(h.n.unreported, h.File)
+			want = unix.EIO
+		}
+		if err := sync(int(h.Fd())); err != want {
+			return fmt.Errorf("sync: got %v, want %v", err, want)
+		}
+		return nil
 	}
 }
 

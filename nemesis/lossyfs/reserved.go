@@ -54,9 +54,24 @@ func (r *reserved) remove(ino uint64, s span) {
 	r.files[ino] = left
 }
 
-// has reports whether all of a part of a file is reserved.
-func (r *reserved) has(ino uint64, s span) bool {
+// reach returns where the reserved part at an offset ends, or the offset if there is none.
+func (r *reserved) reach(ino uint64, off int64) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.files[ino], func(old span) bool { return old.from <= s.from && s.to <= old.to })
+	for _, s := range r.files[ino] {
+		if s.from <= off && off < s.to {
+			return s.to
+		}
+	}
+	return off
+}
+
+// size returns how many bytes of a file are reserved.
+func (r *reserved) size(ino uint64) (bytes int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.files[ino] {
+		bytes += s.to - s.from
+	}
+	return bytes
 }

@@ -42,13 +42,14 @@ func (v *volume) noteMapped() (err error) {
 }
 
 // noteMapped reports the changes in a part of a mapped file to the disk model.
-func (n *node) noteMapped(from, to int64) error {
-	return n.compare(from, to, func(file backingFile, off int64) error {
-		n.volume.faults.usage.writes.Add(1)
-		n.Lock()
-		defer n.Unlock()
-		return n.volume.disk.Write(n.inode(), shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
-	})
+func (n *node) noteMapped(from, to int64) error { return n.compare(from, to, n.notePage) }
+
+// notePage reports the change of one mapped page, before the shadow has it.
+func (n *node) notePage(file backingFile, off int64) error {
+	n.volume.faults.usage.writes.Add(1)
+	n.Lock()
+	defer n.Unlock()
+	return n.volume.disk.Write(n.inode(), shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
 }
 
 // changeMapped calls change, which modifies a part of the file and reports that to the disk model

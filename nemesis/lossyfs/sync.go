@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Sync makes the current content of the file system durable, as a clean unmount does. It syncs each
@@ -15,7 +17,8 @@ import (
 // use the file system meanwhile.
 func (f *FS) Sync() error {
 	if f.Intercepted() {
-		return f.syncIntercepted()
+		defer f.faults.usage.writes.Store(0)
+		return Caller{FS: f}.SyncAll()
 	}
 	var files, dirs []string
 	err := filepath.WalkDir(f.options.Mountpoint, func(path string, e fs.DirEntry, err error) error {
@@ -49,4 +52,17 @@ func syncPath(path string) error {
 		return err
 	}
 	return errors.Join(file.Sync(), file.Close())
+}
+
+// syncAll makes all changes that have reached the volume durable, except for dropped pages.
+func (v *volume) syncAll() error {
+	err := v.noteMapped()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(v.byID)) {
+		if n := v.byID[id]; n != nil { // a sync may release others
+			v.disk.Sync(n.inode(), false)
+		}
+	}
+	return err
 }

@@ -4,6 +4,8 @@ package lossyfs
 
 import (
 	"os"
+	"os/exec"
+	"runtime"
 	"testing"
 )
 
@@ -30,6 +32,25 @@ func TestSync(t *testing.T) {
 			if got, _ := os.ReadFile(f.at(path)); string(got) != want {
 				t.Errorf("%s: after a power failure, %s is %q, want %q", model, path, got, want)
 			}
+		}
+	}
+}
+
+func TestSyncfsPersistsOnlyItsFileSystem(t *testing.T) {
+	for target, want := range map[string]string{`"$0"`: "kept\n", "/proc": ""} {
+		f, done := mount(t, Options{}), make(chan error)
+		go func() {
+			runtime.LockOSThread()
+			err := f.WatchSyncs()
+			if err == nil {
+				err = exec.Command("sh", "-c", `echo kept >"$0" && sync -f `+target, f.at("file")).Run()
+			}
+			done <- err
+		}()
+		checkError(t, "sync", <-done, nil)
+		failPower(t, f)
+		if got, _ := os.ReadFile(f.at("file")); string(got) != want {
+			t.Errorf("after a sync of %s, the file has %q, want %q", target, got, want)
 		}
 	}
 }

@@ -38,6 +38,9 @@ func (f *FS) Writes() int { return 0 }
 // Close does nothing.
 func (f *FS) Close() error { return nil }
 
+// WatchSyncs fails on this platform.
+func (f *FS) WatchSyncs() error { return errLinux }
+
 // Sync fails.
 func (f *FS) Sync() error { return errLinux }
 

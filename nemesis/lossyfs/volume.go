@@ -41,6 +41,7 @@ type volume struct {
 	byID     map[uint64]*node
 	byIno    map[uint64]*node
 	listings map[uint64][]fuse.DirEntry
+	kept     int // how many nodes the last trim has left
 }
 
 // node is a file, directory or other entry of the backing directory. It exists as long as the
@@ -59,6 +60,11 @@ type node struct {
 	// Guarded by the volume's mutex.
 	lookups uint64 // how many references the kernel has to it
 	aside   bool   // whether it has a link in the directory of removed files
+	// its handles, and whether each has yet to learn of a failed sync
+	unreported map[uint64]bool
+	lastHandle uint64
+	failures   int // of its syncs
+	uses       int // by intercepted calls that have not returned, and by open directories
 
 	opens int
 	file  *os.File // open for reading and writing while opens is above 0
@@ -197,7 +203,7 @@ func (n *node) Unreferenced() {
 		}
 	}
 	n.Lock()
-	needed := n.lookups > 0 || n.opens > 0 || len(n.Saved()) > 0 || !n.Content.Clean() && n.links() > 0
+	needed := n.lookups > 0 || n.opens > 0 || n.uses > 0 || len(n.Saved()) > 0 || !n.Content.Clean() && n.links() > 0
 	n.Unlock()
 	if needed {
 		return
@@ -239,9 +245,14 @@ func (v *volume) expire(now time.Time) {
 	if v.options.DurableAfter == 0 {
 		return
 	}
+	v.persist(now.Add(-v.options.DurableAfter))
+}
+
+// persist makes the changes from before a time durable.
+func (v *volume) persist(before time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.disk.WriteBack(now.Add(-v.options.DurableAfter), func(yield func(*diskmodel.Inode) bool) {
+	v.disk.WriteBack(before, func(yield func(*diskmodel.Inode) bool) {
 		for _, n := range v.byID {
 			if !yield(&n.Inode) {
 				return

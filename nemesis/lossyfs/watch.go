@@ -163,7 +163,7 @@ func (w *watched) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	c.failed = func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.disk.SyncFailed(w.byID[in.NodeId].inode())
+		w.byID[in.NodeId].syncFailed(in.Fh)
 	}
 	return w.pass(c, func() fuse.Status { return w.volume.Fsync(cancel, in) })
 }

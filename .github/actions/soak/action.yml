@@ -34,6 +34,7 @@ runs:
       env:
         PACKAGE: ${{ inputs.package }}
       run: |
+        sudo apt-get update # systems with Debian packages need current lists, too
         if [ -n "$PACKAGE" ]; then
           curl -fsSL -o "$RUNNER_TEMP/rift.deb" "$PACKAGE"
           sudo apt-get install -y --no-install-recommends "$RUNNER_TEMP/rift.deb"

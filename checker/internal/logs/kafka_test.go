@@ -43,6 +43,7 @@ func play(r *rand.Rand, lossy bool) (h history.History) {
 				log = append(log, pair)
 			}
 		case 2:
+			do(process, "assign", history.OK, "[]", "[]")
 			do(process, "assign", history.OK, "[1]", "[1]")
 			positions[process] = r.IntN(positions[process] + 1)
 		case 3, 4:

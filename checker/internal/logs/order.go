@@ -8,9 +8,10 @@ import (
 	"rift/harness/history"
 )
 
-// checkConsumers checks that each process polls each log in order, and without skips. A consumer
-// may move when it is assigned keys, or when a poll does not succeed. If it has subscribed, a
-// rebalance may move it between any two polls.
+// checkConsumers checks that each process polls each log in order, and without skips. As in Jepsen,
+// a consumer keeps its position in the keys that stay assigned, and across a poll that failed
+// without returning records. Any other poll or transaction that does not succeed may move it. If it
+// has subscribed, a rebalance may move it between any two polls.
 func (a *analysis) checkConsumers() {
 	anySubscribes := slices.ContainsFunc(a.ops, func(o *operation) bool { return o.F == "subscribe" })
 	assigned := make(map[int]bool)
@@ -20,11 +21,14 @@ func (a *analysis) checkConsumers() {
 		case o.Key != "": // see checkRanges
 			continue
 		case o.F == "assign" || o.F == "subscribe":
+			before := assigned[o.Process]
 			assigned[o.Process] = o.F == "assign" && o.Type == history.OK
-			delete(positions, o.Process)
+			maps.DeleteFunc(positions[o.Process], func(key string, _ record) bool {
+				return !before || !assigned[o.Process] || !slices.Contains(o.keys, key)
+			})
 			continue
 		case o.Type != history.OK:
-			if o.F != "send" {
+			if refused := o.F == "poll" && o.Type == history.Fail && len(o.polled) == 0; o.F != "send" && !refused {
 				delete(positions, o.Process)
 			}
 			continue

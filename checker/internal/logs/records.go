@@ -29,6 +29,7 @@ type operation struct {
 	history.Operation
 	sent, polled []record
 	offsets      map[string]int64 // of a commit, or of a list of committed offsets
+	keys         []string         // of an assign
 	from         int64            // where a poll with a key starts
 	// it succeeded, or it is indeterminate and a poll returned one of its records
 	happened bool
@@ -64,7 +65,13 @@ func (o *operation) parse() error {
 		if o.Type == history.OK {
 			return o.parseOffsets(o.Output)
 		}
-	case "assign", "subscribe", "crash", "debug-topic-partitions":
+	case "assign":
+		var keys []json.RawMessage
+		_ = json.Unmarshal(o.Input, &keys) // without a list, no key is known to stay assigned
+		for _, key := range keys {
+			o.keys = append(o.keys, keyName(key))
+		}
+	case "subscribe", "crash", "debug-topic-partitions":
 	default:
 		return decode.UnknownFunction(o.F, "send", "poll", "txn", "assign", "subscribe", "commit", "committed", "crash")
 	}
@@ -108,11 +115,16 @@ func (o *operation) parseSteps() error {
 	return nil
 }
 
-func (o *operation) parseSend(step []json.RawMessage, result json.RawMessage) error {
-	r := record{message: message{decode.Text(step[1]), decode.Text(step[2])}, offset: noOffset, op: o}
-	if name := ""; json.Unmarshal(step[1], &name) == nil { // as in the object that a poll returns
-		r.key = name
+// keyName returns a key as it appears in the object that a poll returns.
+func keyName(key json.RawMessage) string {
+	if name := ""; json.Unmarshal(key, &name) == nil {
+		return name
 	}
+	return decode.Text(key)
+}
+
+func (o *operation) parseSend(step []json.RawMessage, result json.RawMessage) error {
+	r := record{message: message{keyName(step[1]), decode.Text(step[2])}, offset: noOffset, op: o}
 	if decode.Text(result) != r.value {
 		offset, value, err := parseRecord(result)
 		if err != nil || value != r.value {

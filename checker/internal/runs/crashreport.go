@@ -79,6 +79,12 @@ var (
 	rustPanic = regexp.MustCompile(`^thread '.*' (\(\d+\) )?panicked at `)
 	// outermostFrame matches the first frame of a Python exception that reached the top level.
 	outermostFrame = regexp.MustCompile(`^  File .*, in (<module>|_run_module_as_main)$`)
+	// secondPanic matches the Rust panics that an earlier one causes.
+	secondPanic = regexp.MustCompile(`PoisonError|on an .Err. value: Any \{|JoinError::Panic|panic in a (function that cannot unwind|destructor)`)
+	// signalReport matches the line of a Go or JVM crash report that names the signal.
+	signalReport = regexp.MustCompile(`^(\[signal |#  )SIG`)
+	// reportPart matches the other lines that look like a crash, but are part of the one before.
+	reportPart = regexp.MustCompile(`^(terminate called recursively|Fatal Python error: Aborted|fatal runtime error: (failed to initiate panic|thread local panicked))`)
 	// errorRecord matches a log record that may introduce a stack trace.
 	errorRecord = regexp.MustCompile(`(?i)\b(error|warn|warning|exception|critical)\b`)
 )
@@ -86,7 +92,7 @@ var (
 // cause returns the lines of the current crash report that give its reason, without stack frames.
 func (l *logReader) cause(kind string) []string {
 	lines := []string{l.current.text}
-	if next, ok := l.peek(0); ok && rustPanic.MatchString(lines[0]) {
+	if next, ok := l.peek(0); ok && rustPanic.MatchString(lines[0]) && strings.HasSuffix(lines[0], ":") {
 		return append(lines, next)
 	}
 	python := lines[0] == traceback
@@ -106,28 +112,61 @@ func (l *logReader) cause(kind string) []string {
 	return lines
 }
 
+// continues reports whether the current line, which looks like a crash, is part of the report that
+// came just before it.
+func (l *logReader) continues() bool {
+	line := l.current.text
+	return signalReport.MatchString(line) || reportPart.MatchString(line) ||
+		line == traceback && strings.HasPrefix(l.previous.text, "Exception in thread ")
+}
+
+// signalLine returns the line that names the signal in the current report, if it has one among its
+// first lines.
+func (l *logReader) signalLine(kind string, lines int) (string, bool) {
+	for i := 0; kind == fatalError && i < lines; i++ {
+		if line, _ := l.peek(i); signalReport.MatchString(line) {
+			return line, true
+		}
+	}
+	return "", false
+}
+
 // handled reports whether the current line begins the trace of a Python exception that did not
 // crash the node. A trace begins at the frame that caught the exception. If that is the top level,
 // the node's next views decide, or else whether a log record introduces the trace.
-func (l *logReader) handled(node string, views []history.View) bool {
+func (l *logReader) handled(views []history.View) bool {
 	if l.current.text != traceback {
 		return false
 	}
 	if frame, _ := l.peek(0); !outermostFrame.MatchString(frame) || slices.Contains(l.cause(uncaught), "KeyboardInterrupt") {
 		return true
 	}
-	responses := 0
+	switch n := responses(views, l.current.end); {
+	case n >= enoughResponses:
+		return true
+	case slices.ContainsFunc(views, func(v history.View) bool {
+		return v.Logged > l.current.end && v.State == history.Unreachable
+	}):
+		return false
+	default:
+		return n > 0 || errorRecord.MatchString(l.previous.text)
+	}
+}
+
+// enoughResponses is how many responses show that a node outlived a line of its log. The first may
+// be older than the size of the log that was recorded with it.
+const enoughResponses = 2
+
+// responses counts a node's responses in a row after it logged the byte at an offset.
+func responses(views []history.View, offset int64) (n int) {
 	for _, v := range views {
-		if v.Node != node || v.Logged <= l.current.end {
-			continue
-		}
-		if v.State == history.Unreachable {
-			return false
-		}
-		// The first response may be older than the size of the log that was recorded with it.
-		if responses++; responses == 2 {
-			return true
+		switch {
+		case v.Logged <= offset:
+		case v.State == history.Unreachable:
+			return n
+		default:
+			n++
 		}
 	}
-	return responses > 0 || errorRecord.MatchString(l.previous.text)
+	return n
 }

@@ -123,10 +123,10 @@ func TestAnExitWithoutAFault(t *testing.T) {
 	}{
 		{name: "no fault", polls: "++--", want: verdict.Invalid},
 		{name: "before the first fault", polls: "++--", evidence: faultOn(1, "partition", "n2", 9, 12), want: verdict.Invalid},
-		{name: "after a fault elsewhere", polls: "++--", evidence: faultOn(1, "partition", "n2", 1, 12), want: verdict.Valid},
-		{name: "slow before a fault, exited after it", polls: "+-+++-", evidence: faultOn(1, "pause", "n2", 3, 4), want: verdict.Valid},
-		{name: "never served", polls: "----", want: verdict.Valid},
-		{name: "on a full machine", polls: "++--", short: "memory", want: verdict.Valid},
+		{name: "after a fault elsewhere", polls: "++--", evidence: faultOn(1, "partition", "n2", 1, 12), want: verdict.Unknown},
+		{name: "slow before a fault, exited after it", polls: "+-+++-", evidence: faultOn(1, "pause", "n2", 3, 4), want: verdict.Unknown},
+		{name: "never served", polls: "----", want: verdict.Unknown},
+		{name: "on a full machine", polls: "++--", short: "memory", want: verdict.Unknown},
 	} {
 		back := &history.Recovery{Restarted: []history.Restart{{Node: "n1", Time: 30 * time.Second, NoOOMKill: c.short == ""}}}
 		n := NodeLogs{Evidence: c.evidence, Phases: []history.Phase{{Recovery: back}}}

@@ -37,10 +37,9 @@ const (
 // The table marks fault kinds during which every operation failed. The run falls short if such a
 // kind was active for long while a majority was healthy.
 //
-// In a swarm the kinds are picked at random, so no particular one is required. As long as more than
-// half take effect, the others may have had no target, affected no operation, failed to inject, or
-// never been attempted. Kinds that only waited for events that did not occur are not counted,
-// and neither are admin operations.
+// In a swarm the kinds are picked at random, so no particular one is required, as long as one took
+// effect. Admin operations do not count as that one. A power failure of a disk that the store does
+// not use still makes the run fall short, since it shows that the test is set up wrongly.
 //
 // The same holds for faults at crash points, whose kinds are random too. Outside a swarm, each
 // trigger must fire at least once.
@@ -56,6 +55,7 @@ type Evidence struct {
 	Roles, Groups   []string // of a sharded system, as in history.Test
 	Swarm           bool     // the fault kinds were picked at random
 	CutOff          int      // the lines of the user's plan that start after the main phase
+	Written         bool     // the user gave a plan, so the run must have a fault
 	LeastOperations int      // 0: DefaultLeastOperations
 	LeastUnderFault int      // 0: DefaultLeastUnderFault
 }
@@ -68,14 +68,18 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	minimum, minUnder := cmp.Or(e.LeastOperations, DefaultLeastOperations), cmp.Or(e.LeastUnderFault, DefaultLeastUnderFault)
 	kinds, problems := e.kinds()
 	problems = slices.Concat(problems, e.neverFired(), e.unfinished())
-	if e.CutOff > 0 && !slices.ContainsFunc(e.Plan.Faults, func(f history.PlannedFault) bool { return f.Phase == "" }) {
+	switch {
+	case slices.ContainsFunc(e.Plan.Faults, func(f history.PlannedFault) bool { return f.Phase == "" }):
+	case e.CutOff > 0:
 		problems = append(problems, problem{"every fault of the plan starts after the main phase ends", "Raise --time, or move the faults earlier."})
+	case e.Written:
+		problems = append(problems, problem{"the plan has no faults", "Add a fault to it, or leave out --plan to test without faults."})
 	}
 	for _, p := range e.Problems {
 		problems = append(problems, problem{p, repeatRun})
 	}
 	effective := 0       // kinds that took effect
-	lead := 0            // how many more of a swarm's kinds took effect than did not
+	tested := false      // whether one of them is a fault of the main phase
 	var missed []problem // problems that a swarm tolerates
 	for _, k := range kinds {
 		k.tried, k.ok = events(h, history.Invoke, k.on), events(h, history.OK, k.on)
@@ -85,24 +89,20 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 		if k.proven > 0 {
 			effective++
 		}
-		switch {
-		case k.optional:
+		if k.optional {
 			continue
-		case k.proven > 0:
-			lead++
-		case !k.onlyWaited():
-			lead--
 		}
+		tested = tested || k.proven > 0 && !k.otherPhase
 		switch p := e.shortfall(k, h, minUnder); {
 		case p.what == "":
 		case k.onlyWaited() && !e.Swarm && len(e.neverFired()) > 0: // already reported
-		case k.proven == 0 && (e.Swarm || k.picked) && k.neverInForce():
+		case k.proven == 0 && (e.Swarm || k.picked) && k.unused == 0:
 			missed = append(missed, p)
 		default:
 			problems = append(problems, p)
 		}
 	}
-	if lead <= 0 {
+	if !tested {
 		problems = append(problems, missed...)
 	}
 	ok := events(h, history.OK, []interval{{0, history.Never}})
@@ -205,14 +205,13 @@ func (e Evidence) neverFired() (problems []problem) {
 	return problems
 }
 
-// unfinished returns what did not go as planned: a phase that ended badly, a node that exited
-// unexpectedly, or a run that stopped before its final phase. A history without phases comes from
-// another program, and is accepted as it is.
+// unfinished returns what did not go as planned: a phase that ended badly, or a run that stopped
+// before its final phase. A history without phases comes from another program, and is accepted as
+// it is.
 func (e Evidence) unfinished() (problems []problem) {
 	for _, p := range e.Phases {
 		switch {
-		case p.Recovery != nil && p.Recovery.Served && len(p.Recovery.Restarted) > 0:
-			problems = append(problems, e.unexplainedExits(p.Recovery.Restarted)...)
+		case p.Recovery != nil && p.Recovery.Served && len(p.Recovery.Restarted) > 0: // see NodeLogs
 		case p.Note != "":
 			problems = append(problems, problem{fmt.Sprintf("the %s phase did not finish as planned (%s)", p.Name, p.Note), repeatRun})
 		}
@@ -222,18 +221,4 @@ func (e Evidence) unfinished() (problems []problem) {
 		problems = append(problems, problem{"the run ended before its final phase", repeatRun})
 	}
 	return problems
-}
-
-// unexplainedExits returns a problem for the first node that exited with no fault to explain it.
-func (e Evidence) unexplainedExits(restarts []history.Restart) []problem {
-	stressed := stresses(e.Evidence)
-	for _, r := range restarts {
-		if !slices.ContainsFunc(stressed, func(s stress) bool { return s.node == r.Node && s.from < r.Time }) {
-			return []problem{{
-				fmt.Sprintf("%s exited unexpectedly, with no disk or resource fault to explain it, and was restarted %s", r.Node, words.At(r.Time)),
-				"See its log for the cause. If the store is meant to exit and be restarted, make `run:` start it in a loop.",
-			}}
-		}
-	}
-	return nil
 }

@@ -85,6 +85,8 @@ func TestASwarmMayMissAKind(t *testing.T) {
 	}
 	failed := slices.Clone(evidence)
 	failed[0].Skipped = false
+	unused := slices.Clone(failed)
+	unused[0].Measures = map[string]float64{"data_writes": 0}
 	unmet := slices.Clone(failed)
 	unmet[0].Unmet, unmet[1].Unmet = true, true
 	met := slices.Clone(unmet)
@@ -97,12 +99,14 @@ func TestASwarmMayMissAKind(t *testing.T) {
 		summary  string
 	}{
 		"most bit":              {true, 3, evidence, verdict.Valid, "2 of 3 fault kinds took effect"},
-		"half bit":              {true, 2, evidence, verdict.Unknown, "no pause fault took effect"},
+		"half took effect":      {true, 2, evidence, verdict.Valid, "1 of 2 fault kinds took effect"},
+		"none took effect":      {true, 1, evidence, verdict.Unknown, "no pause fault took effect"},
+		"the disk is not used":  {true, 3, unused, verdict.Unknown, "no pause fault took effect"},
 		"one's turn never came": {true, 3, evidence[2:], verdict.Valid, "2 of 3 fault kinds took effect"},
 		"nothing met one":       {true, 3, unmet, verdict.Valid, "2 of 3 fault kinds took effect"},
 		"one was met later":     {true, 3, met, verdict.Valid, "Every fault kind took effect"},
 		"asked for, and unmet":  {false, 3, unmet, verdict.Unknown, "no pause fault took effect"},
-		"one did not bite":      {true, 3, failed, verdict.Unknown, "no pause fault took effect"},
+		"one had no effect":     {true, 3, failed, verdict.Valid, "2 of 3 fault kinds took effect"},
 		"kinds were asked for":  {false, 3, evidence, verdict.Unknown, "no pause fault took effect"},
 	} {
 		e := Evidence{

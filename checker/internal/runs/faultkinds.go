@@ -23,8 +23,8 @@ type faultKind struct {
 	unfired, atStart int
 	// failed faults that were active, but affected no operation
 	unmet int
-	// failed faults that could not be injected or confirmed; power failures of unused disks
-	refused, unused int
+	// failed power failures of disks that the nodes do not use
+	unused int
 	// power failures that took effect but lost nothing, since everything had been synced
 	harmless int
 	on       []interval
@@ -77,10 +77,6 @@ func (k faultKind) onlyWaited() bool {
 	return (k.unfired > 0 || k.picked) && k.unfired == k.proven+k.skipped+k.failed
 }
 
-// neverInForce reports whether each failed fault of the kind either affected no operation, or could
-// not be injected or confirmed. It is false if a fault was injected and its probe saw no effect.
-func (k faultKind) neverInForce() bool { return k.failed == k.unmet+k.refused }
-
 // advice returns the change most likely to make the kind take effect.
 func (k faultKind) advice() string {
 	switch {
@@ -109,8 +105,7 @@ func (k faultKind) nothingSucceeded() bool { return !k.otherPhase && k.tried > 0
 // was still active at the end.
 func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 	steps := make(map[int][]history.Evidence)
-	end, spans := time.Duration(0), faultSpans(e.Evidence)
-	cut := func(s history.Evidence) bool { return cutShort(s, spans) || e.overran(s) }
+	var end time.Duration
 	for _, s := range e.Evidence {
 		steps[s.Fault] = append(steps[s.Fault], s)
 		end = max(end, s.Time+s.Took)
@@ -135,7 +130,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 		for i := range steps[planned.ID] {
 			steps[planned.ID][i].Kind = planned.Kind // Has needs it for evidence without effects
 		}
-		on, healed := k.follow(steps[planned.ID], end, cut)
+		on, healed := k.follow(steps[planned.ID], end)
 		if on != (interval{}) {
 			k.on = append(k.on, on)
 			if planned.Trigger.AtStart() {
@@ -150,7 +145,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 }
 
 // follow records one fault's steps, and returns the interval in which it was active.
-func (k *faultKind) follow(steps []history.Evidence, end time.Duration, cut func(history.Evidence) bool) (on interval, healed bool) {
+func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on interval, healed bool) {
 	for _, s := range hitLater(metLater(steps)) {
 		if s.Step == history.StepInject && restarts(s) {
 			k.restarts = true
@@ -176,9 +171,7 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration, cut func
 			k.failed++
 			if s.Unmet {
 				k.unmet++
-			} else if s.Error != "" || !unusedDisk(s) && cut(s) {
-				k.refused++
-			} else if unusedDisk(s) {
+			} else if s.Error == "" && unusedDisk(s) {
 				k.unused++
 			}
 			k.why = s.Error
@@ -197,22 +190,6 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration, cut func
 func unusedDisk(s history.Evidence) bool {
 	writes, counted := s.Measures["data_writes"]
 	return counted && writes == 0
-}
-
-// overran reports whether the main phase ended while a fault's effect was being measured.
-func (e Evidence) overran(s history.Evidence) bool {
-	return slices.ContainsFunc(e.Phases, func(p history.Phase) bool {
-		return p.Name == history.MainPhase && s.Time < p.End && s.Time+s.Took >= p.End
-	})
-}
-
-// cutShort reports whether another fault made a node's process exit while this fault's effect on it
-// was being measured.
-func cutShort(s history.Evidence, all []faultSpan) bool {
-	return !restarts(s) && slices.ContainsFunc(all, func(f faultSpan) bool {
-		return f.restarts && f.from < s.Time+s.Took && s.Time < f.to &&
-			slices.ContainsFunc(f.nodes, func(node string) bool { return slices.Contains(s.Nodes, node) })
-	})
 }
 
 // lostNothing reports whether a power failure left the disks as they were.

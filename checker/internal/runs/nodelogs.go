@@ -2,11 +2,9 @@ package runs
 
 import (
 	"bufio"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,8 +15,8 @@ import (
 	"rift/harness/history"
 )
 
-// NodeLogs searches the nodes' logs for crashes, data races and fatal errors. These are defects
-// even if no client noticed them.
+// NodeLogs searches the nodes' logs and exits for crashes, data races and fatal errors. These are
+// defects even if no client noticed them.
 type NodeLogs struct {
 	Files    []string     // paths; a node is named after its file
 	Patterns []LogPattern // most severe first; nil: DefaultLogPatterns
@@ -27,16 +25,17 @@ type NodeLogs struct {
 	// Damaged lists the nodes whose files were damaged at an unknown time; see Evidence.
 	Damaged []string
 
-	// A node is right to stop when a fault fails its disk, damages its files or starves it of
-	// resources, so a fatal line is expected then. Evidence gives the times of those faults, and
-	// Views the part of the log written during them. A panic is still reported, unless it matches a
-	// regular expression in Stops.
+	// A node may be right to stop when a fault fails its disk, damages its files or starves it of
+	// resources. Evidence gives the times of those faults, and Views the part of the log written
+	// during them. Stops has regular expressions for the panics that are deliberate then.
 	Evidence []history.Evidence
 	Views    []history.View
 	Stops    []string
 
-	// Phases records which nodes exited by themselves. An exit before any fault is a crash too.
+	// Phases records which nodes exited by themselves, and Exits when and how. Without Exits, a
+	// crash that logs nothing looks like any other exit.
 	Phases []history.Phase
+	Exits  []history.NodeExit
 }
 
 // DamagedNodes returns the nodes whose files a fault has corrupted or whose disks it has failed.
@@ -66,15 +65,13 @@ type logRule struct {
 	match *regexp.Regexp
 }
 
-// lenient reports whether the rule is only a guess at what a system's fatal lines look like.
-func (r logRule) lenient() bool { return r.Verdict == verdict.Unknown }
+// guessed reports whether the rule is only a guess at what a system's fatal lines look like.
+func (r logRule) guessed() bool { return r.Kind == fatalLog && r.Verdict == verdict.Unknown }
 
 // logRules holds everything that lines are matched against.
 type logRules struct {
 	faults          []logRule // most severe first
 	expected, stops []*regexp.Regexp
-	stress          []logStress // of the log that is being read
-	views           []history.View
 }
 
 // Check implements Checker. It ignores the history.
@@ -89,48 +86,36 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		r.Summary = "There are no node logs, so crashes could not be detected."
 		return r
 	}
-	r.Verdict = verdict.Valid
-	rules.views = n.Views
-	stressed := stresses(n.Evidence)
+	stressed, found := stresses(n.Evidence, n.restarted()), &findings{counts: r.Counts}
 	for _, node := range n.Damaged {
 		stressed = append(stressed, stress{interval{0, history.Never}, node, corrupted})
 	}
 	for _, file := range n.Files {
-		rules.stress = inLog(nodeOf(file), stressed, n.Views)
-		if err := scanLog(ctx, file, rules, &r); err != nil {
-			r.Verdict, r.Anomalies = verdict.Unknown, nil
+		node := nodeOf(file)
+		s := logScan{logRules: rules, node: node, exits: n.exitsOf(node), stressed: stressed, found: found}
+		s.views = slices.DeleteFunc(slices.Clone(n.Views), func(v history.View) bool { return v.Node != node })
+		s.parts = inLog(node, stressed, logSamples(s.views, s.exits))
+		if err := s.scan(ctx, file); err != nil {
 			r.Summary = fmt.Sprintf("Cannot read the logs: %v.", err)
 			return r
 		}
 	}
-	severity := func(a verdict.Anomaly) int {
-		if r.Verdict == verdict.Invalid && (a.Rule == doubtfulPanic || a.Rule == doubtfulException) {
-			return len(rules.faults)
-		}
-		return slices.IndexFunc(rules.faults, func(rule logRule) bool { return rule.Kind == a.Kind })
-	}
-	slices.SortStableFunc(r.Anomalies, func(a, b verdict.Anomaly) int { return severity(a) - severity(b) })
-	if exits := n.unprovokedExits(); len(exits) > 0 {
-		r.Counts[unprovokedExit] = len(exits)
-		if r.Verdict == verdict.Invalid { // a crash report is more informative
-			r.Anomalies = append(r.Anomalies, exits...)
-		} else {
-			r.Verdict, r.Advice, r.Anomalies = verdict.Invalid, "", append(exits, r.Anomalies...)
-		}
-	}
-	if len(r.Anomalies) > 0 {
-		r.Summary = r.Anomalies[0].Summary
+	n.checkExits(stressed, found)
+	if found.conclude(&r, rules); len(r.Anomalies) > 0 {
 		return r
 	}
-	if r.Counts["lines"] == 0 {
+	r.Summary = fmt.Sprintf("No crashes, data races or fatal errors in %s of %s", words.Count(r.Counts["lines"], "line"), words.Count(len(n.Files), "log"))
+	switch {
+	case r.Counts[countStops] > 0:
+		r.Summary += ", except where a node stopped deliberately under a fault."
+	case r.Counts["lines"] == 0:
 		r.Summary = "The nodes logged nothing."
-		return r
+	default:
+		r.Summary += "."
 	}
-	r.Summary = fmt.Sprintf("No panics, data races or fatal errors in %s of %s", words.Count(r.Counts["lines"], "line"), words.Count(len(n.Files), "log"))
-	if stops := r.Counts[countStops]; stops > 0 {
-		r.Summary += fmt.Sprintf(", except %s from nodes that stopped deliberately under a fault", words.Count(stops, "line"))
+	if caught := r.Counts[CountCaughtPanics]; caught > 0 {
+		r.Summary = fmt.Sprintf("The nodes caught %s and continued. %s", words.Count(caught, "panic"), found.firstCaught)
 	}
-	r.Summary += "."
 	return r
 }
 
@@ -172,91 +157,83 @@ func compileAll(texts []string) (all []*regexp.Regexp, err error) {
 // nodeOf returns the node whose log a file is.
 func nodeOf(file string) string { return strings.TrimSuffix(filepath.Base(file), ".log") }
 
-// doubtfulPanic is the rule for a panic that may be a deliberate stop.
-const doubtfulPanic = "A node may panic during a disk or resource fault only if that is how it is meant to stop."
+// CountCaughtPanics names the count of panics that the nodes caught.
+const CountCaughtPanics = "caught_panics"
 
-// doubtfulException is the rule for an exception that may be a deliberate stop.
-const doubtfulException = "A node may leave an error of its environment uncaught only if that is how it is meant to stop."
-
-// countStops names the count of lines from nodes that stopped deliberately.
+// countStops names the count of deliberate stops.
 const countStops = "expected_stops"
 
-// scanLog adds the findings in one file to the result.
-func scanLog(ctx context.Context, file string, rules logRules, r *verdict.Result) error {
-	f, err := os.Open(file)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	in, node := newLogReader(f), nodeOf(file)
-	var told *verdict.Anomaly // being quoted
-	quote, faulted := 0, -1   // faulted is the number of the line in which Go last announced a fault
-	for ctx.Err() == nil && in.next() {
-		line, number := in.current.text, in.current.number
-		r.Counts["lines"]++
-		if quote > 0 { // the lines of a crash report are not separate crashes
-			quote--
-			if told != nil {
-				told.Steps = append(told.Steps, line)
-			}
-			continue
-		}
-		if strings.Contains(line, "unexpected fault address") {
-			faulted = number
-		}
-		rule := rules.find(line)
-		if rule == nil || rule.Kind == uncaught && in.handled(node, rules.views) {
-			continue
-		}
-		told, quote = nil, rule.Lines-1
-		s := strainAt(rules.stress, in.current.end)
-		// Go prints its message in pieces, between which other threads may log.
-		if s >= failing && rule.Kind == fatalError && faulted > 0 && number-faulted <= rule.Lines {
-			r.Counts[countStops]++
-			continue
-		}
-		cause := in.cause(rule.Kind)
-		if told = rules.count(r, cause, rule, s); told != nil {
-			told.Node, told.Summary = node, fmt.Sprintf("Line %d of %s's log: %s", number, node, shorten(strings.Join(cause, " ")))
-		}
-	}
-	if in.err != nil && !errors.Is(in.err, io.EOF) {
-		return fmt.Errorf("%s: %w", filepath.Base(file), in.err)
-	}
-	return ctx.Err()
+// A finding is an anomaly with its verdict, and with advice if that is unknown.
+type finding struct {
+	verdict.Anomaly
+	verdict verdict.Verdict
+	advice  string
 }
 
-// count adds a crash to the result; the first line of its cause matches the rule. It returns the
-// anomaly, or nil if the crash is expected or only counted.
-func (r logRules) count(result *verdict.Result, cause []string, rule *logRule, s strain) *verdict.Anomaly {
-	v, doc := rule.Verdict, rule.Doc
-	advice := "No disk or resource fault explains this line. Fix its cause, or list the lines that really are fatal in `fatal:`."
-	switch r.reactionTo(cause, rule, s) {
-	case expected:
-		result.Counts[countStops]++
+// findings collects the stops of all nodes.
+type findings struct {
+	all         []*finding
+	counts      map[string]int // of the result
+	firstCaught string         // describes the first panic that a node caught
+}
+
+// addStop adds a stop with its verdict. It returns nil if the stop is expected or only counted.
+func (f *findings) addStop(s stop, a verdict.Anomaly, v verdict.Verdict) *finding {
+	advice := "If the store stops this way on purpose, add the line that it logs to `stops:` in its system file."
+	switch {
+	case v == verdict.Valid:
+		f.counts[countStops]++
 		return nil
-	case doubtful:
-		v, doc = verdict.Unknown, doubtfulPanic
-		advice = "If the store stops this way on purpose, add the line to `stops:` in its system file."
-	case external:
-		v, doc = verdict.Unknown, doubtfulException
-		advice = "If the store stops this way on purpose, add the exception to `stops:` in its system file."
+	case s.guessed:
+		advice = "No disk or resource fault explains this line. Fix its cause, or list the lines that really are fatal in `fatal:`."
+	case s.external():
+		a.Rule = "A node may leave an error of its environment uncaught only if that is how it is meant to stop."
+	case v == verdict.Unknown:
+		a.Rule = "A node may crash during a disk or resource fault only if that is how it is meant to stop."
 	}
-	result.Counts[rule.Kind]++
-	a := verdict.Anomaly{Kind: rule.Kind, Rule: doc, Steps: []string{cause[0]}}
-	if v == verdict.Invalid && result.Verdict != verdict.Invalid { // it decides the verdict
-		result.Verdict, result.Advice = v, ""
-		result.Anomalies = slices.Insert(result.Anomalies, 0, a)
-		return &result.Anomalies[0]
-	}
-	if v == verdict.Unknown && result.Verdict == verdict.Valid {
-		result.Verdict, result.Advice = v, advice
-	}
-	if result.Counts[rule.Kind] > maxLogReports {
+	return f.add(a, v, advice)
+}
+
+// add counts an anomaly, and keeps the first few of each kind and verdict.
+func (f *findings) add(a verdict.Anomaly, v verdict.Verdict, advice string) *finding {
+	f.counts[a.Kind]++
+	alike := slices.DeleteFunc(slices.Clone(f.all), func(other *finding) bool { return other.Kind != a.Kind || other.verdict != v })
+	if len(alike) >= maxLogReports {
 		return nil
 	}
-	result.Anomalies = append(result.Anomalies, a)
-	return &result.Anomalies[len(result.Anomalies)-1]
+	f.all = append(f.all, &finding{a, v, advice})
+	return f.all[len(f.all)-1]
+}
+
+// caught counts a panic that a node caught.
+func (f *findings) caught(summary string) {
+	f.counts[CountCaughtPanics]++
+	f.firstCaught = cmp.Or(f.firstCaught, summary)
+}
+
+// conclude sets the verdict and the anomalies of a result, and its summary if it has any.
+// Violations come first, and a report in a log says more than an exit.
+func (f *findings) conclude(r *verdict.Result, rules logRules) {
+	rank := func(x *finding) int {
+		at := slices.IndexFunc(rules.faults, func(rule logRule) bool { return rule.Kind == x.Kind })
+		if at < 0 {
+			at = len(rules.faults)
+		}
+		if x.verdict != verdict.Invalid {
+			at += len(rules.faults) + 1
+		}
+		return at
+	}
+	slices.SortStableFunc(f.all, func(a, b *finding) int { return rank(a) - rank(b) })
+	for _, x := range f.all {
+		r.Anomalies = append(r.Anomalies, x.Anomaly)
+	}
+	if r.Verdict = verdict.Valid; len(f.all) > 0 {
+		r.Verdict, r.Summary = f.all[0].verdict, f.all[0].Summary
+	}
+	if r.Verdict == verdict.Unknown {
+		r.Advice = f.all[0].advice
+	}
 }
 
 // shorten cuts a long line for a summary.
@@ -270,8 +247,16 @@ func shorten(line string) string {
 
 // find returns the rule that a line matches, or nil.
 func (r logRules) find(line string) *logRule {
-	at := slices.IndexFunc(r.faults, func(rule logRule) bool { return rule.match.MatchString(line) })
-	if at < 0 || matchesAny(r.expected, line) {
+	at := slices.IndexFunc(r.faults, func(rule logRule) bool {
+		switch {
+		case !rule.match.MatchString(line):
+			return false
+		case rule.guessed():
+			return !routine.MatchString(line)
+		}
+		return rule.Kind != panicked || strings.HasPrefix(line, "panic:") || !recovered.MatchString(line)
+	})
+	if at < 0 || slices.ContainsFunc(r.expected, func(p *regexp.Regexp) bool { return p.MatchString(line) }) {
 		return nil
 	}
 	return &r.faults[at]

@@ -18,7 +18,7 @@ func TestNodeLogs(t *testing.T) {
 		kinds   string
 		summary string
 	}{
-		{"n1", verdict.Valid, "", "No panic"},
+		{"n1", verdict.Valid, "", "No crashes"},
 		{"n2", verdict.Invalid, "panic", "Line 2 of n2's log: panic: runtime error"},
 		{"n3", verdict.Invalid, "data-race", "Line 2 of n3's log: WARNING: DATA RACE"},
 		{"n4", verdict.Unknown, "fatal-log", "data directory is damaged"},
@@ -70,10 +70,9 @@ func TestNodeLogsPatterns(t *testing.T) {
 	}
 }
 
-// TestSystemsSayWhatIsFatal has a line that PostgreSQL logs when it refuses one connection.
 func TestSystemsSayWhatIsFatal(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "n1.log")
-	if err := os.WriteFile(file, []byte("FATAL:  the database system is starting up\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("FATAL: cannot finish starting up\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {

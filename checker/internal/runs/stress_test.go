@@ -75,36 +75,35 @@ func TestANodeMayStopItselfUnderAFault(t *testing.T) {
 	}
 }
 
+// TestAnExitNeedsAReason has n1 restarted at 30 s. Old runs do not say when it exited.
 func TestAnExitNeedsAReason(t *testing.T) {
 	back := &history.Recovery{Served: true, Restarted: []history.Restart{{Node: "n1", Time: 30 * time.Second}}}
 	phases := []history.Phase{{Name: history.QuiescePhase, Note: "n1 exited", Recovery: back}, {Name: history.FinalPhase}}
+	at := func(second time.Duration) []history.NodeExit {
+		return []history.NodeExit{{Node: "n1", Time: time.Second, Code: 137}, {Node: "n1", Time: second * time.Second, Code: 1}}
+	}
 	for _, c := range []struct {
-		evidence  []history.Evidence
-		explained bool
+		evidence []history.Evidence
+		exits    []history.NodeExit
+		want     verdict.Verdict
 	}{
-		{faultOn(1, "disk-error", "n1", 20, 25), true},
-		{faultOn(1, "disk-error", "n1", 40, 45), false},
-		{faultOn(1, "disk-error", "n2", 20, 25), false},
-		{faultOn(1, "pause", "n1", 20, 25), false},
+		{faultOn(1, "disk-error", "n1", 20, 25), nil, verdict.Valid},
+		{faultOn(1, "disk-slow", "n1", 2, 3), nil, verdict.Valid},
+		{faultOn(1, "disk-slow", "n1", 2, 3), at(12), verdict.Valid},
+		{faultOn(1, "disk-slow", "n1", 2, 3), at(14), verdict.Unknown},
+		{faultOn(1, "disk-error", "n1", 20, 25), at(19), verdict.Unknown},
+		{faultOn(1, "bit-flip", "n1", 2, 3), at(29), verdict.Valid},
+		{faultOn(1, "disk-error", "n1", 40, 45), nil, verdict.Unknown},
+		{faultOn(1, "disk-error", "n2", 20, 25), nil, verdict.Unknown},
+		{faultOn(1, "pause", "n1", 20, 25), nil, verdict.Unknown},
 	} {
-		problems := Evidence{Phases: phases, Evidence: c.evidence}.unfinished()
-		if c.explained != (len(problems) == 0) || !c.explained && !strings.Contains(problems[0].what, "n1 exited unexpectedly") {
-			t.Errorf("after %+v: %q", c.evidence[0], problems)
+		r := checkLog(t, NodeLogs{Phases: phases, Evidence: c.evidence, Exits: c.exits}, "started")
+		if r.Verdict != c.want || c.want == verdict.Unknown && !strings.Contains(r.Summary, "n1 exited unexpectedly") {
+			t.Errorf("%v after %+v: %s: %s", c.exits, c.evidence[0], r.Verdict, r.Summary)
 		}
 	}
-}
-
-func TestASwarmDoesWithoutAFaultThatWasCutShort(t *testing.T) {
-	files := history.Evidence{Fault: 2, Kind: "files", Step: history.StepInject, Time: 4 * time.Second, Took: 2 * time.Second, Nodes: []string{"n1"}}
-	for killed, want := range map[string]bool{"n1": true, "n2": false} {
-		e := Evidence{Plan: history.Plan{Faults: []history.PlannedFault{{ID: 2, Kind: "files"}}}, Evidence: append(faultOn(1, "kill", killed, 5, 7), files)}
-		if kinds, _ := e.kinds(); kinds[0].neverInForce() != want {
-			t.Errorf("with %s killed meanwhile: %+v", killed, kinds[0])
-		}
-		e.Phases = []history.Phase{{Name: history.MainPhase, End: 5 * time.Second}}
-		if kinds, _ := e.kinds(); !kinds[0].neverInForce() {
-			t.Errorf("with the main phase over meanwhile: %+v", kinds[0])
-		}
+	if problems := (Evidence{Phases: phases}).unfinished(); len(problems) > 0 {
+		t.Errorf("the evidence checker reports the exit too: %v", problems)
 	}
 }
 

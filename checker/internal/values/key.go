@@ -54,6 +54,11 @@ func (s *store) check(k *key) (present int) {
 			witnesses = append(witnesses, w)
 		}
 	}
+	lastRead := make(map[string]int32) // when the last read of each value began
+	for _, r := range reads {
+		lastRead[r.value] = max(lastRead[r.value], r.Start)
+	}
+	replaced := func(a *access) bool { return len(k.writes) > 0 && k.writes[len(k.writes)-1].value != a.value }
 	latest, sources := latestOf(witnesses), sourcesOf(k.writes)
 	for _, r := range reads {
 		if r.value != absent {
@@ -66,7 +71,14 @@ func (s *store) check(k *key) (present int) {
 		if w == nil {
 			s.report(breach.PhantomValue, []*access{r}, "%s, but no write can have left it empty.", s.returned(r))
 		} else if other := latest.before(r); other != nil && other.Start > w.done {
-			s.reportStale(w, other, r)
+			switch {
+			case r.value == absent:
+				s.misses = append(s.misses, miss{w, other, r, lastRead[other.value] > r.End, replaced(other)})
+			case other.value == absent && s.Outcome(w.Span) == history.OK && sources.of(other).done < w.Start:
+				// Nothing deleted the key: other is a read that missed w, and is reported as such.
+			default:
+				s.reportStale(w, other, r)
+			}
 		}
 	}
 	return present
@@ -94,15 +106,37 @@ func (s *store) sound(r *access) bool {
 	return false
 }
 
+// A miss is a read that did not find a key, although the key had the value of other by then.
+type miss struct {
+	deletion, other, read *access
+	// the value was read later; or else the key was written again, so it no longer could be
+	reappeared, replaced bool
+}
+
+// reportMisses reports each miss as a lost write or as a stale read. One whose value was replaced
+// could be either, so it counts as stale if the store has shown other values late.
+func (s *store) reportMisses() {
+	lags := slices.ContainsFunc(s.misses, func(m miss) bool { return m.reappeared })
+	for _, m := range s.misses {
+		kind := breach.LostWrite
+		if m.reappeared || m.replaced && lags {
+			kind = breach.StaleRead
+		}
+		s.reportConflict(kind, "had the value "+m.other.value+", and was not deleted afterwards", m.deletion, m.other, m.read)
+	}
+}
+
 // reportStale reports that r returned the value of w, although other came between them.
 func (s *store) reportStale(w, other, r *access) {
-	kind, state := breach.StaleRead, "had the newer value "+other.value
-	switch {
-	case r.value == absent:
-		kind, state = breach.LostWrite, "had the value "+other.value+", and was not deleted afterwards"
-	case other.value == absent:
-		kind, state = resurrected, "was already deleted"
+	if other.value == absent {
+		s.reportConflict(resurrected, "was already deleted", w, other, r)
+	} else {
+		s.reportConflict(breach.StaleRead, "had the newer value "+other.value, w, other, r)
 	}
+}
+
+// reportConflict reports that r returned what w left, although the key was in another state since.
+func (s *store) reportConflict(kind, state string, w, other, r *access) {
 	proof := slices.DeleteFunc([]*access{w, w.shown, other, r}, func(a *access) bool { return a == nil || a == initial })
 	s.report(kind, proof, "%s, although %s the key %s.", s.returned(r), words.At(s.Events[other.End].Time), state)
 }

@@ -52,6 +52,7 @@ type store struct {
 	found        *breach.List
 	keys         map[string]*key
 	unique       map[string]*access // the write of each unique value
+	misses       []miss
 	reads, acked int
 }
 
@@ -70,6 +71,7 @@ func (Values) Check(_ context.Context, h history.History) verdict.Result {
 	for _, name := range slices.Sorted(maps.Keys(s.keys)) {
 		present += s.check(s.keys[name])
 	}
+	s.reportMisses()
 	r.Counts = map[string]int{verdict.CountOperations: len(all), verdict.CountKeys: len(s.keys), "acknowledged": s.acked, "reads": s.reads}
 	switch {
 	case s.found.Settle(&r):

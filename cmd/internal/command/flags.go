@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"math/rand/v2"
 	"time"
 
@@ -77,7 +78,7 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 		if err != nil {
 			return runspec.Spec{}, usage.Errorf("--plan: %w", err)
 		}
-		t.Plan = string(text)
+		t.Plan = cmp.Or(string(text), "\n") // an empty file is a plan too
 	}
 	if t.OpsFile != "" {
 		text, err := textfile.ReadFile(t.OpsFile)
@@ -93,6 +94,9 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 	}
 	if err := t.FillForSystem(c.Flags().Changed); err != nil {
 		return runspec.Spec{}, err
+	}
+	if !c.Flags().Changed("time") {
+		t.Time = max(t.Time, t.FittingTime())
 	}
 	t.FillForBug(c.Flags().Changed("workload"))
 	// The command that a run records names its faults, so it picks nothing anew.

@@ -37,6 +37,8 @@ const (
 // Hosts runs nodes in containers. testcontainers creates the network and the containers. The
 // engine's own client does the rest: finding the PID, killing, and following the log.
 type Hosts struct {
+	host.Exits
+
 	tag    string
 	dir    string // the run directory, for the nodes' logs
 	data   string // base of the nodes' data directories
@@ -84,7 +86,7 @@ type node struct {
 	container  *testcontainers.DockerContainer
 	process    *host.Process // nil while it is down
 	group      string        // its cgroup while it runs, if it has one
-	logs       *logFollower
+	awaitExit  func()        // see watchExit; nil while it is down
 }
 
 // New connects to the engine selected by the environment. It fails if the engine does not respond.
@@ -194,7 +196,7 @@ func (d *Hosts) start(ctx context.Context, n *node) error {
 		return fmt.Errorf("start %s: %w", node, whyNotStarted(err))
 	}
 	d.mu.Lock()
-	n.logs = logs // even if the container exits at once
+	n.awaitExit = d.watchExit(n, id, logs) // even if the container exits at once
 	d.mu.Unlock()
 	p, err := d.firstProcess(ctx, n)
 	if err != nil {
@@ -246,14 +248,14 @@ func (d *Hosts) kill(ctx context.Context, n *node) error {
 // log.
 func (d *Hosts) release(n *node) {
 	d.mu.Lock()
-	p, logs := n.process, n.logs
-	n.process, n.logs = nil, nil
+	p, awaitExit := n.process, n.awaitExit
+	n.process, n.awaitExit = nil, nil
 	d.mu.Unlock()
 	if p != nil {
 		p.Close()
 	}
-	if logs != nil {
-		logs.wait()
+	if awaitExit != nil {
+		awaitExit()
 	}
 }
 

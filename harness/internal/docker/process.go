@@ -117,3 +117,29 @@ func proveProcess(p *host.Process, id, name string) error {
 	}
 	return nil
 }
+
+// watchExit reports the exit of a container that has just started, once its log is complete. Call
+// await when the container has exited or is gone: it returns after the report.
+func (d *Hosts) watchExit(n *node, id string, logs *logFollower) (await func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	done, init := make(chan struct{}), !n.launch.Container.Init
+	go func() {
+		defer close(done)
+		ended, failed := d.engine.ContainerWait(ctx, id, container.WaitConditionNotRunning)
+		select {
+		case <-failed:
+		case status := <-ended:
+			at := time.Now()
+			logs.wait()
+			e := host.NewExit(d.dir, n.Name, int(status.StatusCode))
+			e.Init, e.Age = init, time.Since(at)
+			d.Exited(e)
+		}
+	}()
+	return func() {
+		defer cancel()
+		defer time.AfterFunc(logTime, cancel).Stop()
+		<-done
+		logs.wait()
+	}
+}

@@ -30,6 +30,11 @@ type watch struct {
 	keyspace.Watch
 	next uint64 // the first revision that it still needs; 0: whichever comes next
 
+	// For a watch without a start revision, the latest one that the client had seen when it asked.
+	seen uint64
+	// Such a watch may begin with events up to this revision; see withoutEarly.
+	early uint64
+
 	id       int64 // on the current stream
 	created  bool
 	active   bool // it has had events
@@ -121,7 +126,7 @@ func (c *client) closeStream() {
 // create requests a watch under a new ID.
 func (s *stream) create(w *watch) error {
 	s.lastID++
-	*w = watch{Watch: w.Watch, next: w.next, id: s.lastID, requests: s.requests}
+	*w = watch{Watch: w.Watch, next: w.next, seen: w.seen, id: s.lastID, requests: s.requests}
 	r := &pb.WatchCreateRequest{
 		WatchId: w.id, Key: []byte(w.From), RangeEnd: []byte(w.To), StartRevision: int64(w.next), PrevKv: w.Previous, ProgressNotify: true,
 	}
@@ -152,7 +157,7 @@ func (c *client) openWatch(ctx context.Context, op history.Op) (json.RawMessage,
 		return nil, err
 	}
 	return op.Value, c.onStream(ctx, func() error {
-		w, old := &watch{Watch: want, next: keyspace.Revision(want.Back, c.revision)}, cmp.Or(c.watches[want.Watch], &watch{})
+		w, old := &watch{Watch: want, next: keyspace.Revision(want.Back, c.revision), seen: c.revision}, cmp.Or(c.watches[want.Watch], &watch{})
 		if err := c.stream.replace(old.id, w); err != nil {
 			return err
 		}
@@ -215,18 +220,37 @@ func (c *client) appendMessages(messages []keyspace.Message, r *pb.WatchResponse
 		case r.Canceled:
 			return messages, fmt.Errorf("the node canceled a watch: %s", r.CancelReason)
 		case r.Created:
-			w.created, w.next = true, cmp.Or(w.next, revision+1)
+			if w.created = true; w.next == 0 {
+				w.early, w.next = revision, revision+1
+			}
 			m.Start = w.next
 		case len(r.Events) == 0:
 			m.Progress, w.next = revision, max(w.next, revision+1)
 		}
-		for _, e := range r.Events {
+		events := w.withoutEarly(r.Events)
+		if len(events) == 0 && len(r.Events) > 0 {
+			continue
+		}
+		for _, e := range events {
 			m.Events = append(m.Events, eventOf(e))
 			w.active, w.next = true, max(w.next, uint64(e.GetKv().GetModRevision())+1)
 		}
 		messages = append(messages, m)
 	}
 	return messages, nil
+}
+
+// withoutEarly drops the first events of a watch without a start revision, if they precede the
+// start that was reported for it. etcd registers such a watch before it reads the revision for its
+// response, and delivers the writes in between as well.
+func (w *watch) withoutEarly(events []*mvccpb.Event) []*mvccpb.Event {
+	for len(events) > 0 && !w.active {
+		if revision := uint64(events[0].GetKv().GetModRevision()); revision <= w.seen || revision > w.early {
+			break
+		}
+		events = events[1:]
+	}
+	return events
 }
 
 // covers reports whether the latest progress notification for all watches is certain to include w.

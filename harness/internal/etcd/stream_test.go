@@ -180,3 +180,22 @@ func TestAWatchOnANodeThatIsDownFails(t *testing.T) {
 		t.Errorf("error %v, with %d watches", err, len(w.client.watches))
 	}
 }
+
+// TestAWatchWithoutAStartMayBeginEarly has a write between the registration of the watch and the
+// revision in its response. Any other event before the start is left for the checker to reject.
+func TestAWatchWithoutAStartMayBeginEarly(t *testing.T) {
+	w := newWatchTest(t)
+	w.must("open-watch", `{"watch":0,"from":"a"}`)
+	id := w.accept(0)
+	for _, revision := range []int64{10, 11, 9} {
+		w.send(11, &pb.WatchResponse{WatchId: id, Events: deletion(revision)})
+	}
+	event := func(revision string) string {
+		return `{"watch":0,"events":[{"key":"a","value":null,"revision":` + revision + `}]}`
+	}
+	w.expect(`[{"watch":0,"start":11},` + event("11") + "," + event("9") + "]")
+
+	w.must("open-watch", `{"watch":0,"from":"a"}`) // the client has seen revision 11 by now
+	w.send(11, &pb.WatchResponse{WatchId: w.accept(0), Events: deletion(10)})
+	w.expect(`[{"watch":0,"start":11},` + event("10") + "]")
+}

@@ -24,10 +24,17 @@ func CheckRestart(t testing.TB, hosts host.Hosts, n host.Node) {
 	if !up || before.IP != n.IP || before.PID <= 0 {
 		t.Fatalf("host of %s: %+v, up %t", n.Name, before, up)
 	}
+	exits := make(chan host.Exit, 16)
+	hosts.(host.ExitReporter).OnExit(func(e host.Exit) { exits <- e })
 	for range 2 { // killing what is down does no harm
 		if err := hosts.Kill(t.Context(), n.Name); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if len(exits) != 1 {
+		t.Errorf("%d exits were reported, want 1", len(exits))
+	} else if e := <-exits; e.Node != n.Name || e.Signal() != "SIGKILL" || e.Logged == 0 {
+		t.Errorf("the exit of %s was reported as %+v", n.Name, e)
 	}
 	if h, up := hosts.Host(n.Name); up {
 		t.Errorf("%s is up after its kill: %+v", n.Name, h)

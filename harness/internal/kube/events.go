@@ -5,8 +5,10 @@ package kube
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/internal/container/kubectl"
 )
 
@@ -52,6 +54,22 @@ func (n *node) changes(pod kubectl.Pod, container string) (events []history.Clus
 		events = append(events, n.event(history.EventNewAddress, "%s on %s, previously %s", ip, pod.Spec.NodeName, n.host.IP))
 	}
 	return events
+}
+
+// reportExit reports the exit of a node's container, once its status has the exit code. The kubelet
+// never shows that of a pod which is deleted at once. The caller holds the lock.
+func (h *Hosts) reportExit(n *node, c kubectl.Container) {
+	for _, end := range []kubectl.State{c.LastState.Terminated, c.State.Terminated} {
+		if _, id, _ := strings.Cut(end.ContainerID, "://"); id == "" || id != n.container || id == n.reported {
+			continue
+		}
+		n.reported = n.container
+		e := host.NewExit(h.options.Dir, n.name, end.ExitCode)
+		if e.Init = true; !n.ended.IsZero() {
+			e.Age = time.Since(n.ended)
+		}
+		h.Exited(e)
+	}
 }
 
 // setEvents records the new events of the namespace that the state of pods does not show.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/internal/container/kubectl"
 )
 
@@ -84,5 +85,21 @@ func TestNodesKeepTheirPods(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", names, got, want)
 		}
+	}
+}
+
+func TestAnExitIsReportedOnce(t *testing.T) {
+	h, n := &Hosts{}, &node{name: "n1", container: "first"}
+	var signals []string
+	h.OnExit(func(e host.Exit) { signals = append(signals, e.Signal()) })
+	var running, exited, restarted kubectl.Container
+	running.LastState.Terminated = kubectl.State{ContainerID: "containerd://older", ExitCode: 134}
+	exited.State.Terminated = kubectl.State{ContainerID: "containerd://first", ExitCode: 139}
+	restarted.LastState = exited.State
+	for _, c := range []kubectl.Container{running, exited, restarted} {
+		h.reportExit(n, c)
+	}
+	if !slices.Equal(signals, []string{"SIGSEGV"}) {
+		t.Errorf("reported %q, want one SIGSEGV", signals)
 	}
 }

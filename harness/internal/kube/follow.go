@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"time"
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/podagent"
@@ -50,9 +51,10 @@ func (h *Hosts) update() {
 		for _, e := range n.changes(pod, h.spec.Container) {
 			h.record(e)
 		}
+		h.reportExit(n, pod.Container(h.spec.Container))
 		n.pod = pod
 		if id := startedIn(pod, h.spec.Container); id != "" && id != n.container {
-			n.container, n.killer, n.host.IP = id, "", pod.Status.PodIP
+			n.container, n.killer, n.ended, n.host.IP = id, "", time.Time{}, pod.Status.PodIP
 			h.followNext(n, pod)
 		}
 	}
@@ -129,7 +131,11 @@ func (h *Hosts) follow(ctx context.Context, n *node, pod kubectl.Pod) {
 	forwarding.Go(func() { h.forward(ctx, n, found) })
 	// If this fails, the agent is lost or the node has another container.
 	_, _ = podagent.Wait.Call(ctx, found.Machine, podagent.Process{PID: found.PID, Cgroup: found.Cgroup})
-	h.change(func() { n.host = nemesis.Host{Machine: found.Machine, IP: n.host.IP} })
+	h.change(func() {
+		if n.host = (nemesis.Host{Machine: found.Machine, IP: n.host.IP}); n.container == startedIn(pod, h.spec.Container) {
+			n.ended = time.Now()
+		}
+	})
 }
 
 // find returns the first process of a pod's container.

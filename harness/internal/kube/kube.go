@@ -27,6 +27,8 @@ const requestTime = 15 * time.Second
 
 // Hosts runs nodes as pods. It is safe for concurrent use once Prepare has returned.
 type Hosts struct {
+	host.Exits
+
 	options host.Options
 	image   string // of this program
 	api     *kubectl.Client

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/podagent"
@@ -28,6 +29,8 @@ type node struct {
 	present   bool        // whether that pod still exists
 	container string      // the ID of the last container that was started
 	killer    string      // what has killed that container, if known: "a fault"
+	ended     time.Time   // when that container was seen to exit; zero if it was not
+	reported  string      // the ID of the last container whose exit was reported
 	unfollow  func()      // stops following that container, and waits; may be nil
 
 	host     nemesis.Host // its PID is 0 while the node is down

@@ -32,6 +32,8 @@ const shutdownTime = 2 * time.Second
 // Hosts runs nodes as processes in network namespaces, connected by a bridge in the harness's
 // namespace. It needs root, or an Enclosure. Nodes see the host's file system unchanged.
 type Hosts struct {
+	host.Exits
+
 	tag  string
 	dir  string // the run directory, for the nodes' logs
 	data string // base of the nodes' data directories
@@ -240,7 +242,7 @@ func (l *Hosts) Start(_ context.Context, node string) error {
 	}
 	launch.Env = append([]string{l.assertions.Env(l.assertions.Folder(node))}, launch.Env...)
 	namespace := bridge.Namespace(l.tag, node)
-	n.process, err = start(namespace, n, launch, host.LogPath(l.dir, node), l.log)
+	n.process, err = l.start(namespace, n, launch)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", node, err)
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,8 +26,8 @@ type process struct {
 }
 
 // start starts a node's program in its namespace. The kernel kills it if this process dies.
-func start(namespace string, n *node, launch host.Launch, logPath string, log *slog.Logger) (*process, error) {
-	output, err := os.OpenFile(logPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+func (l *Hosts) start(namespace string, n *node, launch host.Launch) (*process, error) {
+	output, err := os.OpenFile(host.LogPath(l.dir, n.Name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, err
 	}
@@ -48,16 +47,23 @@ func start(namespace string, n *node, launch host.Launch, logPath string, log *s
 	go func() {
 		defer close(p.ended)
 		// The kernel sends the parent-death signal when the forking thread exits, so keep this
-		// thread until the child has exited.
+		// thread until the child has exited. It stays locked, so that its filter ends with it.
 		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
+		if disk := l.disks.Of(n.Name); disk != nil {
+			if err := disk.WatchSyncs(); err != nil {
+				l.log.Warn("sync and syncfs will persist nothing", "node", n.Name, "error", err)
+			}
+		}
 		err := netspace.Inside(netspace.Path(namespace), cmd.Start)
 		started <- err
 		if err == nil {
 			// While a clock fault traces the node, Wait would mistake a stop for an exit.
 			_ = vdso.AwaitEnd(cmd.Process.Pid)
 			_ = cmd.Wait() // the status is in ProcessState
-			log.Info("process exited", "node", n.Name, "pid", cmd.Process.Pid, "state", cmd.ProcessState.String())
+			l.log.Info("process exited", "node", n.Name, "pid", cmd.Process.Pid, "state", cmd.ProcessState.String())
+			if state := cmd.ProcessState; state != nil {
+				l.Exited(host.NewExit(l.dir, n.Name, host.ExitCode(state.Sys().(syscall.WaitStatus))))
+			}
 		}
 	}()
 	if err := <-started; err != nil {

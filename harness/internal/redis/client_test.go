@@ -10,7 +10,6 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -170,9 +169,16 @@ func TestACallToRedisEndsWithItsContext(t *testing.T) {
 	defer listener.Close()
 	c := &connection{dialer: &net.Dialer{}, address: listener.Addr().String()}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	if _, err := c.call(ctx, "PING"); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, harness.ErrDidNotHappen) {
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { // the context ends once the request has arrived
+		if conn, err := listener.Accept(); err == nil {
+			defer conn.Close()
+			_, _ = conn.Read(make([]byte, 1))
+		}
+		cancel()
+		<-t.Context().Done()
+	}()
+	if _, err := c.call(ctx, "PING"); !errors.Is(err, context.Canceled) || errors.Is(err, harness.ErrDidNotHappen) {
 		t.Errorf("got %v", err)
 	}
 	listener.Close()

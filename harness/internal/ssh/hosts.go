@@ -17,6 +17,8 @@ import (
 
 // hosts runs nodes on the machines of agents, in turn: n1 on the first, n2 on the second.
 type hosts struct {
+	host.Exits
+
 	options    host.Options
 	machines   []*machine
 	containers bool
@@ -98,7 +100,7 @@ func (h *hosts) Create(ctx context.Context, names []string) (nodes []host.Node, 
 	}
 	for i, name := range names {
 		m := h.machines[i%len(h.machines)]
-		n := &node{Node: m.info.Nodes[i/len(h.machines)], machine: m}
+		n := &node{Node: m.info.Nodes[i/len(h.machines)], machine: m, exited: h.Exited}
 		if n.disk, err = findDisk.Call(ctx, m.site, name); err != nil {
 			return nil, err
 		}

@@ -22,7 +22,9 @@ type node struct {
 	machine  *machine
 	disk     remote.Ref[*lossyfs.FS]
 	process  atomic.Pointer[nemesis.Host] // nil while it is down
+	exited   func(host.Exit)
 	fetching sync.Mutex
+	reported int // exits; guarded by fetching
 }
 
 func (h *hosts) node(name string) (*node, error) {

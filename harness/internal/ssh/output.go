@@ -27,7 +27,7 @@ func (n *node) followOutput(ctx context.Context, dir string) {
 	}
 }
 
-// fetchOutput updates the node's log and assertions in the run directory.
+// fetchOutput updates the node's log and assertions in the run directory, and reports its exits.
 func (n *node) fetchOutput(ctx context.Context, dir string) error {
 	n.fetching.Lock()
 	defer n.fetching.Unlock()
@@ -36,8 +36,39 @@ func (n *node) fetchOutput(ctx context.Context, dir string) error {
 			return fmt.Errorf("fetch %s: %w", name, err)
 		}
 	}
+	exits, err := listExits.Call(ctx, n.machine.site, n.Name)
+	if err != nil {
+		return fmt.Errorf("fetch the exits of %s: %w", n.Name, err)
+	}
+	for ; n.reported < len(exits); n.reported++ {
+		n.exited(exits[n.reported])
+	}
 	return nil
 }
+
+// siteExit is an exit, with the time at which the site learned of it.
+type siteExit struct {
+	host.Exit
+	at time.Time
+}
+
+func (s *site) noteExit(e host.Exit) {
+	s.exiting.Lock()
+	defer s.exiting.Unlock()
+	s.exits = append(s.exits, siteExit{e, time.Now()})
+}
+
+// listExits returns all exits of a node so far, so that none is lost with a canceled call.
+var listExits = remote.NewMethod("site.exits", func(s *site, _ context.Context, node string) (all []host.Exit, _ error) {
+	s.exiting.Lock()
+	defer s.exiting.Unlock()
+	for _, e := range s.exits {
+		if e.Age += time.Since(e.at); e.Node == node {
+			all = append(all, e.Exit)
+		}
+	}
+	return all, nil
+})
 
 // chunkSize is how much of a file one call returns.
 const chunkSize = 1 << 20

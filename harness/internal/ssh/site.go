@@ -33,6 +33,9 @@ type site struct {
 	mu      sync.RWMutex
 	stopped bool
 	images  []string // that were copied here for the run
+
+	exiting sync.Mutex
+	exits   []siteExit
 }
 
 var (
@@ -94,6 +97,7 @@ func (s *site) create(ctx context.Context, r createRequest) (info siteInfo, err 
 		return info, err
 	}
 	s.hosts = hosts
+	hosts.(host.ExitReporter).OnExit(s.noteExit)
 	nodes, err := hosts.Create(ctx, r.Names)
 	if err != nil {
 		return info, err

@@ -5,6 +5,7 @@ package native
 import (
 	"context"
 	"slices"
+	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -47,6 +48,14 @@ func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
 
 // Terminate asks a node to shut down.
 func (c *cluster) Terminate(node string) { terminateNode.get(node, none{}) }
+
+// PowerOff kills a node's processes, and silences its machine until its next start.
+func (c *cluster) PowerOff(node string) { cutPower.get(node, none{}) }
+
+// WrittenElsewhere lists the files outside its lossy disk that a node has written within some time.
+func (c *cluster) WrittenElsewhere(node string, within time.Duration) []string {
+	return listWritten.get(node, within)
+}
 
 // Listens reports whether a node accepts connections on its peer port.
 func (c *cluster) Listens(node string) bool {

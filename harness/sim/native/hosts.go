@@ -32,6 +32,8 @@ func Fail(err error) { _, _ = reportFailure.Call(context.Background(), world, er
 
 // hosts implements [harness.Hosts] with requests to the supervisor.
 type hosts struct {
+	host.Exits
+
 	addresses map[string]netip.Addr
 	disks     map[string]remote.Ref[*lossyfs.FS]
 }
@@ -91,8 +93,14 @@ func (h *hosts) Start(ctx context.Context, node string) error {
 	return nil
 }
 
-// Kill kills a node's processes.
-func (h *hosts) Kill(ctx context.Context, node string) error { return killNode.do(ctx, node, none{}) }
+// Kill kills a node's processes, and reports its exits since the last call.
+func (h *hosts) Kill(ctx context.Context, node string) error {
+	exits, err := killNode.call(ctx, node, none{})
+	for _, e := range exits {
+		h.Exited(e)
+	}
+	return err
+}
 
 // Wipe removes all data of a node that is down.
 func (h *hosts) Wipe(ctx context.Context, node string) error { return wipeNode.do(ctx, node, none{}) }

@@ -76,6 +76,7 @@ type Stop struct {
 // Outcome describes a run that has ended.
 type Outcome struct {
 	Depends map[string]string // see history.Simulation
+	Refused []string          // likewise
 	Stopped bool              // as Job.Stop has asked
 	Cores   []Core            // of a run that was stopped
 }

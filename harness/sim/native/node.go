@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"rift/harness/internal/host"
@@ -43,6 +44,7 @@ type node struct {
 	launch     host.Launch
 	wiped      bool
 	process    *kernel.Process // its first one; nil while it is down
+	exits      []exit          // that the harness has not been told of
 
 	// These are set at its first start.
 	root    *rootfs.Root
@@ -156,11 +158,29 @@ func (n *node) start() (err error) {
 	}
 	if n.process, err = n.run(l, args, nil, n.log); err == nil {
 		n.process.OnExit = func() { // as in a container, the other processes end with the first
+			code := host.ExitCode(syscall.WaitStatus(n.process.Status))
+			n.exits = append(n.exits, exit{host.NewExit(runDir, n.Name, code), n.supervisor.world.Now()})
 			n.process = nil
 			n.machine.Kill()
 		}
 	}
 	return err
+}
+
+// exit is an exit of a node, with its time on the world's clock.
+type exit struct {
+	host.Exit
+	at time.Duration
+}
+
+// takeExits returns the node's exits since the last call.
+func (n *node) takeExits() (all []host.Exit) {
+	for _, e := range n.exits {
+		e.Age = n.supervisor.world.Now() - e.at
+		all = append(all, e.Exit)
+	}
+	n.exits = nil
+	return all
 }
 
 // commandLine returns the program of a launch with its arguments.

@@ -116,9 +116,16 @@ var (
 	startNode    = onNode("start", func(_ context.Context, n *node, _ none) (none, error) { return none{}, n.start() })
 	wipeNode     = onNode("wipe", func(_ context.Context, n *node, _ none) (none, error) { return none{}, n.wipe() })
 	nodeRuns     = onNode("runs", func(_ context.Context, n *node, _ none) (bool, error) { return n.process != nil, nil })
-	killNode     = onNode("kill", func(_ context.Context, n *node, _ none) (none, error) {
+	killNode     = onNode("kill", func(_ context.Context, n *node, _ none) ([]host.Exit, error) {
 		n.machine.Kill()
+		return n.takeExits(), nil
+	})
+	cutPower = onNode("power", func(_ context.Context, n *node, _ none) (none, error) {
+		n.machine.PowerOff()
 		return none{}, nil
+	})
+	listWritten = onNode("written", func(_ context.Context, n *node, within time.Duration) ([]string, error) {
+		return n.machine.WrittenElsewhere(within), nil
 	})
 	terminateNode = onNode("terminate", func(_ context.Context, n *node, _ none) (none, error) {
 		if n.process != nil {
@@ -150,7 +157,7 @@ var (
 		return n.machine.Clock.At(n.supervisor.world.Now()), nil
 	})
 	skewClock = onNode("skew", func(_ context.Context, n *node, path *nemesis.ClockPath) (none, error) {
-		n.machine.Clock.Follow(n.supervisor.world.Now(), path)
+		n.machine.Skew(path)
 		return none{}, nil
 	})
 	holdThread = onNode("hold", func(ctx context.Context, n *node, nth int) (remote.Ref[*kernel.Hold], error) {

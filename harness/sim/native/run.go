@@ -79,18 +79,34 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 	return *last.Outcome, nil
 }
 
-// namespaces returns the attributes of the supervisor. It is not root in its namespace, so the
-// programs that it starts have no capabilities.
+// namespaces returns the attributes of the supervisor, which is root in its user namespace.
 func namespaces() *syscall.SysProcAttr {
-	const user = 1000
 	return &syscall.SysProcAttr{
 		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS,
-		UidMappings: []syscall.SysProcIDMap{{ContainerID: user, HostID: os.Geteuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{ContainerID: user, HostID: os.Getegid(), Size: 1}},
-		AmbientCaps: []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SYS_CHROOT, unix.CAP_SYS_PTRACE, unix.CAP_DAC_OVERRIDE},
+		UidMappings: mapIDs(os.Geteuid(), unix.CAP_SETUID, "/proc/self/uid_map"),
+		GidMappings: mapIDs(os.Getegid(), unix.CAP_SETGID, "/proc/self/gid_map"),
 		Setpgid:     true, // so that Ctrl-C reaches it only once
 		Pdeathsig:   unix.SIGKILL,
 	}
+}
+
+// mapIDs returns the user or group IDs of the supervisor's namespace. Its capabilities apply only
+// to the files of those, so root maps all that it has, as listed in a file. It could not enter
+// another user's home directory otherwise.
+func mapIDs(own, capability int, file string) (all []syscall.SysProcIDMap) {
+	var sets [2]unix.CapUserData
+	_ = unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0]) // or it has none
+	ranges, err := os.ReadFile(file)
+	if own != 0 || sets[0].Effective&(1<<capability) == 0 || err != nil {
+		return []syscall.SysProcIDMap{{HostID: own, Size: 1}}
+	}
+	for line := range strings.Lines(string(ranges)) {
+		var first, outside, size int
+		if _, err := fmt.Sscan(line, &first, &outside, &size); err == nil {
+			all = append(all, syscall.SysProcIDMap{ContainerID: first, HostID: first, Size: size})
+		}
+	}
+	return all
 }
 
 // unavailable returns ErrUnavailable with its cause, and with what would probably remove that.

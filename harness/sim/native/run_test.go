@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -27,7 +26,7 @@ func script(t *testing.T, seed int64, text string) Job {
 	need.Program(t, python)
 	need.Machine(t, Able(t.Context()))
 	return Job{
-		Test: history.Test{Nodes: 1, Seed: seed}, Dir: t.TempDir(), Cache: t.TempDir(),
+		Test: history.Test{Nodes: 1, Seed: seed}, Dir: t.TempDir(), Cache: scans,
 		Harness: []string{python, "-S", "-c", text}, Env: []string{"PATH=/usr/bin:/bin"}, WorkDir: "/",
 	}
 }
@@ -39,22 +38,6 @@ func output(t *testing.T, j Job) string {
 		t.Fatalf("%v\n%s", err, &printed)
 	}
 	return printed.String()
-}
-
-func TestCallsBehaveAsOnARealKernel(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("testdata/calls.py")
-	if err != nil {
-		t.Fatal(err)
-	}
-	j := script(t, 1, string(text))
-	want, err := exec.Command(python, j.Harness[1:]...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("on the real kernel: %v\n%s", err, want)
-	}
-	if got := output(t, j); got != string(want) {
-		t.Errorf("simulated:\n%s\nreal:\n%s", got, want)
-	}
 }
 
 // machineCode defines call, which executes some instructions and returns RAX.

@@ -16,6 +16,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,7 +93,7 @@ func (s *supervisor) runWithJournal() error {
 		return err
 	}
 	err := s.run()
-	s.outcome.Depends = s.depends()
+	s.outcome.Depends, s.outcome.Refused = s.depends(), s.world.Refused()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 
@@ -110,7 +111,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	}
 	w, err := kernel.New(kernel.Config{
 		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
-		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick,
+		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
 		},
@@ -180,6 +181,16 @@ func (s *supervisor) rootSpec(name, dir string) rootfs.Spec {
 		spec.Hosts += fmt.Sprintln(n.IP, strings.Join(n.names(), " "))
 	}
 	return spec
+}
+
+// resolve returns the address of the node that has a host name.
+func (s *supervisor) resolve(name string) (netip.Addr, bool) {
+	for _, n := range s.nodes {
+		if slices.ContainsFunc(n.names(), func(own string) bool { return strings.EqualFold(own, name) }) {
+			return n.IP, true
+		}
+	}
+	return netip.Addr{}, false
 }
 
 // tick reports the progress, and passes an interruption on to the harness.

@@ -14,10 +14,11 @@ var Full = fault.Kind{
 	Doc:     "Fills nodes' disks: every write, or a share of them, fails with ENOSPC. A node may exit in response; it is then restarted.",
 	Targets: fault.NodeTargets,
 	Effects: []history.Effect{history.EffectDiskError},
-	How:     "the lossy disk returns ENOSPC for writes and for new files and directories; writes to space reserved with fallocate succeed",
-	Needs:   needsDisk,
-	Proof:   "the disk counts the node's calls that it rejected",
-	Disk:    true,
+	How: "the lossy disk returns ENOSPC for writes and for new files and directories; " +
+		"writes to space reserved with fallocate succeed, and are short if they need more",
+	Needs: needsDisk,
+	Proof: "the disk counts the node's calls that it rejected",
+	Disk:  true,
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		if r.IntN(2) == 0 {

@@ -35,8 +35,9 @@ var Power = fault.Kind{
 		"then restarts them with the remaining data. It also hits nodes that are already down.",
 	Targets: fault.NodeTargets,
 	Effects: []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
-	How:     "SIGKILL, then the lossy disk aborts its mount and reverts unsynced changes; the heal remounts it and starts the node",
-	Needs:   needsDisk,
+	How: "SIGKILL, without closing the connections to other nodes; then the lossy disk aborts its mount and reverts unsynced changes; " +
+		"the heal remounts it and starts the node",
+	Needs: needsDisk,
 	Proof: "the node has written to the disk, its exit is observed through pidfds, the mount is gone, " +
 		"and the reverted data is counted; mount and process are back after the heal",
 	Disk:      true,
@@ -57,6 +58,7 @@ type power struct {
 	down    []string // nodes claimed and not yet released
 	struck  []string // nodes that were down already
 	atCall  bool     // it has waited for a file call
+	silence silence
 }
 
 func newPower(p history.PlannedFault) (fault.Fault, error) {
@@ -173,6 +175,9 @@ func (f *power) fail(ctx context.Context, c fault.Cluster, outages []outage) err
 			return fmt.Errorf("cut the power of %s: %w", outages[i].host.Node, err)
 		}
 	}
+	for _, o := range outages {
+		f.silence.add(ctx, c, o.host)
+	}
 	start := time.Now()
 	if err := killAll(ctx, c, outages); err != nil {
 		return err
@@ -201,16 +206,31 @@ func killAll(ctx context.Context, c fault.Cluster, outages []outage) error {
 	return errors.Join(errs...)
 }
 
+// simulated is an optional interface of a Cluster. It has what a power failure needs of nodes whose
+// processes it cannot see.
+type simulated interface {
+	// PowerOff stops a node without closing its connections.
+	PowerOff(node string)
+	// WrittenElsewhere lists the files outside its lossy disk that a node has written recently.
+	WrittenElsewhere(node string, within time.Duration) []string
+}
+
 // kill kills the node's processes. A simulated cluster does so itself, in no time.
 func (o *outage) kill(ctx context.Context, c fault.Cluster) error {
+	if s, ok := c.(simulated); ok {
+		s.PowerOff(o.host.Node)
+	}
 	if o.host.PID == 0 {
 		return c.Kill(ctx, o.host.Node)
 	}
 	return o.held.Signal(unix.SIGKILL)
 }
 
-// hold opens handles on a node's processes and its disk.
+// hold opens handles on a node's processes and its disk, and lists what it writes elsewhere.
 func (o *outage) hold(ctx context.Context, c fault.Cluster) (err error) {
+	if s, ok := c.(simulated); ok {
+		o.elsewhere = slices.DeleteFunc(s.WrittenElsewhere(o.host.Node, recently), noData.MatchString)
+	}
 	if o.disk, err = diskOf(c, o.host.Node); err != nil || o.host.PID == 0 {
 		return err
 	}
@@ -349,6 +369,7 @@ func firstFew[T any](all []T, limit int, name func(T) string) string {
 // Heal remounts the disks and starts the nodes. It keeps those that it could not start for the next
 // call.
 func (f *power) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {
+	f.silence.end()
 	if len(f.down) == 0 && len(f.struck) > 0 {
 		return history.Evidence{Nodes: f.struck, Proven: true, Summary: "restored the power of " + fault.Joined(f.struck)}, nil
 	}

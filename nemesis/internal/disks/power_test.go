@@ -2,11 +2,14 @@ package disks
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/harness/history"
 	"rift/nemesis/internal/board"
+	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/lossyfs"
 )
@@ -32,6 +35,27 @@ func TestPowerHitsANodeThatIsDown(t *testing.T) {
 	healed := faulttest.Heal(t, f, c)
 	if _, up := c.Host("n1"); up || !healed.Proven || !c.Disk("n1").Mounted() {
 		t.Errorf("the node must stay down, on a mounted disk; up: %t, heal: %+v", up, healed)
+	}
+}
+
+// simulatedCluster says that its nodes write outside their disks.
+type simulatedCluster struct {
+	*faulttest.DiskCluster
+	off []string
+}
+
+func (c *simulatedCluster) PowerOff(node string) { c.off = append(c.off, node) }
+
+func (*simulatedCluster) WrittenElsewhere(string, time.Duration) []string {
+	return []string{"/run/store.pid", "/tmp/journal"}
+}
+
+func TestPowerAsksASimulatedCluster(t *testing.T) {
+	c := &simulatedCluster{DiskCluster: faulttest.NewDiskCluster(t, 1)}
+	outages := []outage{{host: fault.Host{Node: "n1"}}}
+	faulttest.Check(t, (&power{loss: lossyfs.All}).fail(t.Context(), c, outages))
+	if !slices.Equal(c.off, []string{"n1"}) || !slices.Equal(outages[0].elsewhere, []string{"/tmp/journal"}) {
+		t.Errorf("powered off %q, which writes to %q", c.off, outages[0].elsewhere)
 	}
 }
 

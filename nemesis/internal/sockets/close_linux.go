@@ -160,24 +160,31 @@ func descriptors(first int) (map[uint32]descriptor, error) {
 	return all, nil
 }
 
-// shutDown shuts the socket with an inode down for writing, through a copy of the descriptor.
-func (d descriptor) shutDown(inode uint32) error {
+// duplicate returns a copy of the descriptor, if it still is that of the socket with an inode.
+func (d descriptor) duplicate(inode uint32) (int, error) {
 	p, err := proc.Open(d.pid)
 	if err != nil {
-		return err
+		return -1, err
 	}
 	defer p.Close()
 	fd, err := unix.PidfdGetfd(p.FD, d.fd, 0)
 	if err != nil {
+		return -1, err
+	}
+	var st unix.Stat_t
+	if unix.Fstat(fd, &st) != nil || st.Ino != uint64(inode) { // the process has reused the number
+		unix.Close(fd)
+		return -1, unix.EBADF
+	}
+	return fd, nil
+}
+
+// shutDown shuts the socket with an inode down for writing.
+func (d descriptor) shutDown(inode uint32) error {
+	fd, err := d.duplicate(inode)
+	if err != nil {
 		return err
 	}
 	defer unix.Close(fd)
-	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
-		return err
-	}
-	if st.Ino != uint64(inode) { // the process has reused the number
-		return unix.EBADF
-	}
 	return unix.Shutdown(fd, unix.SHUT_WR)
 }

@@ -1,5 +1,5 @@
-// Package sockets lists the TCP connections of a host, and resets or half-closes them from outside.
-// It supports only IPv4, also on sockets that listen on both IPv4 and IPv6.
+// Package sockets lists the TCP connections of a host, and resets, half-closes or silences them
+// from outside. It supports only IPv4, also on sockets that listen on both IPv4 and IPv6.
 package sockets
 
 import "net/netip"

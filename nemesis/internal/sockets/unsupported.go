@@ -19,3 +19,12 @@ func Close(string, int, netip.Addr, bool) ([]Connection, error) { return nil, pr
 
 // Reset fails on this platform.
 func Reset(string, []Connection) (int, error) { return 0, proc.ErrLinux }
+
+// Silenced holds connections, which this platform does not support.
+type Silenced struct{}
+
+// Silence fails on this platform.
+func Silence(string, int, []netip.Addr) (*Silenced, error) { return nil, proc.ErrLinux }
+
+// Close does nothing.
+func (*Silenced) Close() error { return nil }

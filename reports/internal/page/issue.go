@@ -215,6 +215,6 @@ func (b *issue) replay(run *history.Run) {
 	case run.Test.Cluster == "local":
 		needs = "A replay needs root, or permission to create user namespaces and mount FUSE file systems. "
 	}
-	b.WriteString(render.MarkdownText(needs+"Exit code 0 means that it found no violation, "+
-		"2 that it was inconclusive and should be repeated, and 3 that it could not run.") + "\n")
+	b.WriteString(render.MarkdownText(needs+"It runs the programs in the archive; Rift lists them, and asks first unless they are simulated. "+
+		"Exit code 2 means that the violation did not recur, 0 that it is gone with another build, and 3 that the replay could not run.") + "\n")
 }

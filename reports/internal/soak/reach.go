@@ -88,7 +88,8 @@ func (s *Soak) unreached() (lines []string) {
 			lines = append(lines, fmt.Sprintf("%s: %s. %s", what, prose.List(names), advice))
 		}
 	}
-	var unrun, undecided, unplanned, ineffective []string
+	var unrun, undecided, unplanned []string
+	ineffective := s.ineffective()
 	for _, w := range s.Workloads {
 		switch {
 		case !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Workload == w && r.Ended() }):
@@ -98,11 +99,7 @@ func (s *Soak) unreached() (lines []string) {
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(s.Faults)) {
-		switch {
-		case s.Faults[kind]:
-		case slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && slices.Contains(r.Faults, kind) }):
-			ineffective = append(ineffective, kind)
-		default:
+		if !s.Faults[kind] && !slices.Contains(ineffective, kind) {
 			unplanned = append(unplanned, kind)
 		}
 	}
@@ -111,6 +108,13 @@ func (s *Soak) unreached() (lines []string) {
 	add("Faults and admin operations that were never picked", unplanned, "Run longer, or name them in --nemesis.")
 	add("Faults and admin operations that never took effect", ineffective, "Their runs' reports say why, and `rift doctor` tries the faults.")
 	return lines
+}
+
+// ineffective returns the kinds of fault that some run planned, and that took effect in none.
+func (s *Soak) ineffective() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool {
+		return s.Faults[kind] || !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && slices.Contains(r.Faults, kind) })
+	})
 }
 
 // The size of the plot of behaviours, in the units of its viewBox.

@@ -26,3 +26,13 @@ func TestAdviceDependsOnTheLastQuarter(t *testing.T) {
 		}
 	}
 }
+
+func TestAValidSoakNamesAKindThatNeverTookEffect(t *testing.T) {
+	s := Soak{
+		Runs:   []Run{{Number: 1, Outcome: OutcomeValid, Faults: []string{"kill", "pause"}}},
+		Faults: map[string]bool{"kill": true, "pause": false, "clock": false},
+	}
+	if s.Sum(); !strings.HasSuffix(s.Reason, "passed. Planned, but never took effect: pause.") {
+		t.Error(s.Reason)
+	}
+}

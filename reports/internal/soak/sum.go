@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/cli/plural"
+	"rift/reports/internal/prose"
 )
 
 // Group is a group of runs that ended the same way.
@@ -75,8 +76,8 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 		made := c.Ended() - c.Unmade
 		return checker.Invalid, fmt.Sprintf("%d of %s violated a guarantee (%s).",
 			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "distinct violation"))
-	case c.Valid > 0 && 2*c.Valid >= c.Ended():
-		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed.", c.Valid, all, 100*c.Valid/c.Ended())
+	case c.Enough():
+		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed.", c.Valid, all, 100*c.Valid/c.Ended()) + s.untested()
 	case c.Valid > 0:
 		return checker.Unknown, fmt.Sprintf("No violations found, but only %d of %s (%d%%) passed; at least half must.",
 			c.Valid, all, 100*c.Valid/c.Ended()) + s.mainCause()
@@ -84,6 +85,15 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 		return checker.Unknown, "No test could be run." + s.mainCause()
 	}
 	return checker.Unknown, fmt.Sprintf("Inconclusive: 0 of %s passed.", all) + s.mainCause()
+}
+
+// untested returns a sentence with the kinds of fault that never took effect, or "". A single run
+// may pass without one of its kinds.
+func (s *Soak) untested() string {
+	if kinds := s.ineffective(); len(kinds) > 0 {
+		return fmt.Sprintf(" Planned, but never took effect: %s.", prose.List(kinds))
+	}
+	return ""
 }
 
 // mainCause returns a sentence with the most common reason for inconclusive runs, or "".
@@ -114,6 +124,9 @@ func withoutFigures(s string) string { return figures.ReplaceAllString(s, "…")
 
 // Ended returns the number of finished runs.
 func (c Counts) Ended() int { return c.Valid + c.Invalid + c.Unknown + c.Interrupted + c.Unmade }
+
+// Enough reports whether enough runs are valid for a soak or a search to pass: at least half.
+func (c Counts) Enough() bool { return c.Valid > 0 && 2*c.Valid >= c.Ended() }
 
 // String formats the counts: "12 runs: 10 valid, 1 invalid, 1 unknown".
 func (c Counts) String() string {

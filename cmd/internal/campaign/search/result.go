@@ -32,6 +32,8 @@ type Result struct {
 	Situations  map[string]int // how often each was met
 	Faults      map[string]Effect
 	Interrupted bool
+	// Aborted means that a simulation of unmodified programs hung, crashed or could not run.
+	Aborted bool `json:",omitempty"`
 	// Repeated means that the seed ran twice. Difference says where the runs differed, if they did.
 	Repeated   bool   `json:",omitempty"`
 	Difference string `json:",omitempty"`

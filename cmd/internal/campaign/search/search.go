@@ -60,8 +60,9 @@ func (s Seeds) Left(p part.Part, results map[int64]Result) iter.Seq[int64] {
 
 // Workers configures the worker processes.
 type Workers struct {
-	// Unmodified means that the seeds run unmodified programs. One that cannot be simulated says
-	// nothing about them, so it is unknown. If it is a worker's first, the search fails.
+	// Unmodified means that the seeds run unmodified programs. One that cannot be simulated does
+	// not prove them wrong, so it is unknown and Aborted. If it is a worker's first, the search
+	// fails.
 	Unmodified bool
 
 	Program string        // rift; empty means this program
@@ -140,7 +141,7 @@ func (q *queue) work(ctx context.Context, workers Workers) (err error) {
 			if first && slices.Contains(r.Broke, NotMade) {
 				return fmt.Errorf("seed %d: %s", seed, r.Reason)
 			}
-			r.Broke = nil
+			r.Broke, r.Aborted = nil, true
 		}
 		q.put(r)
 	}

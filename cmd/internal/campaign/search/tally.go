@@ -14,6 +14,7 @@ import (
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
+	"rift/reports"
 )
 
 // Tally is what a search has found so far.
@@ -24,6 +25,7 @@ type Tally struct {
 	wall           time.Duration
 	seeds          int
 	valid, unknown int
+	aborted        int // of the unknown seeds
 	interrupted    int
 	repeated       int
 	differing      []Result // seeds that did not repeat exactly
@@ -82,7 +84,9 @@ func (t *Tally) Add(r Result) {
 	case r.Verdict == checker.Valid:
 		t.valid++
 	default:
-		t.unknown++
+		if t.unknown++; r.Aborted {
+			t.aborted++
+		}
 		join(t.inconclusive, digits.ReplaceAllString(r.Reason, "0"), r)
 	}
 }
@@ -122,15 +126,29 @@ func (t *Tally) Line(total int64, took time.Duration) string {
 // Done adds the time since the tally began.
 func (t *Tally) Done() { t.wall += time.Since(t.began) }
 
-// Verdict is invalid if a seed failed, and otherwise valid if all were searched and one is valid.
+// Verdict is invalid if a seed failed. Otherwise it is valid, unless the search is inconclusive.
 func (t *Tally) Verdict() checker.Verdict {
 	switch {
 	case t.Failed() > 0:
 		return checker.Invalid
-	case t.valid > 0 && !t.Unfinished:
+	case t.shortfall() == "":
 		return checker.Valid
 	}
 	return checker.Unknown
+}
+
+// shortfall returns why a search without a failure does not pass, or "". It needs as many valid
+// seeds as a soak does. A seed that gave no result may hide a node that spins or crashes.
+func (t *Tally) shortfall() string {
+	switch counts := (reports.SoakCounts{Valid: t.valid, Unknown: t.unknown, Interrupted: t.interrupted}); {
+	case t.Unfinished:
+		return "some seeds were not searched"
+	case t.aborted > 0:
+		return plural.Count(t.aborted, "seed") + " hung or could not be simulated"
+	case !counts.Enough():
+		return fmt.Sprintf("%d of %s passed; at least half must", t.valid, plural.Count(t.seeds, "seed"))
+	}
+	return ""
 }
 
 func (t *Tally) outcomes() string {
@@ -180,8 +198,13 @@ func (t *Tally) Write(out io.Writer) error {
 		fmt.Fprintln(out)
 	}
 	t.writeRepeats(out)
+	if never := slices.DeleteFunc(slices.Sorted(maps.Keys(t.faults)), func(kind string) bool { return t.faults[kind].Proven > 0 }); len(never) > 0 {
+		fmt.Fprintf(out, "planned, but never took effect: %s\n", strings.Join(never, ", "))
+	}
 	sign := "?"
 	switch t.Verdict() {
+	case checker.Unknown:
+		fmt.Fprintf(out, "the search is inconclusive: %s\n", t.shortfall())
 	case checker.Invalid:
 		sign = "✗"
 	case checker.Valid:

@@ -147,7 +147,7 @@ func functionsOf(workload string) []string {
 func (t turn) vary(o runspec.Options, s harness.System) runspec.Options {
 	r := history.Rand(o.Seed, "soak/turn")
 	if short := r.IntN(2) == 0 || t.number <= shortRuns; short && !t.Given("run-time") {
-		o.Time = min(o.Time, shortTime)
+		o.Time = min(o.Time, max(shortTime, o.FittingTime()))
 	}
 	if !t.Given("nodes") {
 		sizes, place := t.round("nodes", t.sizes(o.Sizes(s)))
@@ -157,6 +157,9 @@ func (t turn) vary(o runspec.Options, s harness.System) runspec.Options {
 	// Which faults fit depends on the settings, and whether there is a disk to vary on the faults.
 	o.Nemesis = t.faults(o.Vary(given, false), r)
 	lags := t.alternates() && slices.Contains(o.Nemesis, nemesis.Lag)
+	if t.Cluster == history.Simulated && !t.Given("rate") {
+		o = o.WithSimulatedRate(s, t.points || lags)
+	}
 	if !t.points && !lags {
 		return o.Vary(given, false)
 	}

@@ -2,11 +2,13 @@ package soak
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
 	"rift/nemesis"
 )
 
@@ -49,6 +51,15 @@ func TestTheFirstRunsAreShortAndTryCrashPointsOnEverySmallSize(t *testing.T) {
 	}
 }
 
+func TestAStoreWithLongTimeoutsGetsLongerRuns(t *testing.T) {
+	for timeout, want := range map[time.Duration]string{time.Second: "20s", 3 * time.Second: "36s", 10 * time.Second: "1m0s"} {
+		s := newSeries(1)
+		if s.Options.OpTimeout = timeout; flagOf(t, s, 1, "time") != want {
+			t.Errorf("with a timeout of %s, the first run lasts %s", timeout, flagOf(t, s, 1, "time"))
+		}
+	}
+}
+
 func TestARoundHasEveryWorkloadAndBeginsWithTheBroadest(t *testing.T) {
 	s := newSeries(1)
 	var order []string
@@ -67,5 +78,21 @@ func TestGivenFlagsDoNotVary(t *testing.T) {
 		if got := []string{flagOf(t, s, n, "nodes"), flagOf(t, s, n, "time"), flagOf(t, s, n, "concurrency")}; !slices.Equal(got, []string{"5", "1m0s", "10"}) {
 			t.Errorf("run %d has %v", n, got)
 		}
+	}
+}
+
+func TestASimulatedSoakVariesItsLoadWithinBounds(t *testing.T) {
+	s := newSeries(1)
+	s.Cluster, s.Options.Engine = history.Simulated, history.Native
+	rates, clients := make(map[string]bool), make(map[string]bool)
+	for n := 1; n <= 12; n++ {
+		text := flagOf(t, s, n, "rate")
+		if rate, err := strconv.Atoi(text); err != nil || rate < 70 || rate > 400 {
+			t.Errorf("run %d has the rate %s", n, text)
+		}
+		rates[text], clients[flagOf(t, s, n, "concurrency")] = true, true
+	}
+	if len(rates) < 3 || len(clients) < 3 {
+		t.Errorf("the runs have only the rates %v and the clients %v", rates, clients)
 	}
 }

@@ -61,6 +61,9 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 		notes = append(notes, fmt.Sprintf("Not tested: %s, which the %s client does not support.", strings.Join(without, ", "), r.Test.System))
 	}
 	for _, result := range results {
+		if result.Verdict == checker.Valid && result.Counts[checker.CountCaughtPanics] > 0 {
+			notes = append(notes, result.Summary)
+		}
 		if never := checker.NeverHeld(result); len(never) > 0 && !r.Test.MustHit {
 			notes = append(notes, fmt.Sprintf("Assertions in the system's code that should hold at least once, but never did in this run: %s.",
 				strings.Join(never, "; ")))
@@ -110,7 +113,7 @@ func checkersOf(r *history.Run) []checker.Named {
 		all = append(all, checker.Named{Name: "assertions", Checker: checker.CodeAssertions{Files: r.Assertions, MustHit: r.Test.MustHit, Damaged: damaged}})
 	}
 	evidence := checker.Evidence{Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Problems: r.Problems, Nodes: r.Test.Nodes, Swarm: r.Test.Swarm}
-	evidence.CutOff = len(cutOff(r.Test))
+	evidence.CutOff, evidence.Written = len(cutOff(r.Test)), r.Test.Plan != ""
 	if len(r.Test.Groups) > 0 {
 		evidence.Roles, evidence.Groups = r.Test.Roles, r.Test.Groups
 		all = append(all, checker.Named{Name: "key-service", Checker: keyService(r)})
@@ -121,7 +124,7 @@ func checkersOf(r *history.Run) []checker.Named {
 		checker.Named{Name: "evidence", Checker: evidence},
 		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{
 			Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Evidence: r.Evidence, Views: r.Views, Stops: r.Test.Stops,
-			Phases: r.Phases,
+			Phases: r.Phases, Exits: r.Exits,
 		}},
 	)
 }

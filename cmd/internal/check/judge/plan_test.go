@@ -17,11 +17,11 @@ func TestAPlanWhoseFaultsNeverRanIsUnknown(t *testing.T) {
 		h = append(h, history.Op{Index: i, Time: time.Duration(i), Type: []history.Type{history.Invoke, history.OK}[i%2], F: "read"})
 	}
 	none := workloads.Workload{Checkers: func() []checker.Named { return nil }}
-	for plan, want := range map[string]checker.Verdict{"# no faults\n": checker.Valid, "# late\nat 5m kill one for 2s\n": checker.Unknown} {
+	for plan, want := range map[string]checker.Verdict{"": checker.Valid, "# no faults\n": checker.Unknown, "# late\nat 5m kill one for 2s\n": checker.Unknown} {
 		report := Run(t.Context(), &history.Run{History: h, Test: history.Test{Plan: plan, Time: history.Duration(time.Second)}}, none)
 		evidence := report.Results[slices.IndexFunc(report.Results, func(r checker.Result) bool { return r.Checker == "evidence" })]
 		warned := strings.Contains(strings.Join(report.Notes, "\n"), "line 2 of the plan")
-		if evidence.Verdict != want || warned != (want == checker.Unknown) {
+		if evidence.Verdict != want || warned != strings.Contains(plan, "kill") {
 			t.Errorf("%q: %s: %s; notes: %q", plan, evidence.Verdict, evidence.Summary, report.Notes)
 		}
 	}

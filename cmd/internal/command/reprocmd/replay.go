@@ -8,7 +8,6 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/replay"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 )
@@ -48,8 +47,9 @@ programs can also be stopped at any time, to look at the nodes in a debugger.
 --bin tests a fix: it runs another program, and reports whether the violation is
 gone. In the simulation, that holds for the run's seed only.
 
-A replay executes the programs that are saved in DIR, so use only directories
-that you trust. It does not move the link store/latest.
+A replay executes the programs that are saved in DIR. If DIR was copied or
+unpacked, Rift lists them, and asks first unless the simulation confines them.
+A replay does not move the link store/latest.
 
 --branches finds when the violation of a simulated run became likely. It repeats
 the run up to various times, and continues from there with other seeds. The
@@ -88,7 +88,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err := usage.OneOf("--as", o.as, []string{replay.AsPlanned, replay.AsRan}); err != nil {
 		return err
 	}
-	run, spec, err := runspec.LoadSame(dir, o.program)
+	run, spec, err := a.load(ctx, dir, o.repeatFlags)
 	if err != nil {
 		return err
 	}

@@ -16,9 +16,13 @@ func Commands(shared *command.App) []*cobra.Command {
 }
 
 // repeatFlags are the flags of the commands that rerun a recorded run.
-type repeatFlags struct{ program, store string }
+type repeatFlags struct {
+	program, store string
+	trust          bool
+}
 
 func (r *repeatFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&r.program, "bin", "", "node program to use instead of the one that the run tested")
+	c.Flags().BoolVar(&r.trust, "trust", false, "run the programs of a copied or unpacked run without asking")
 	command.StoreFlag(c, &r.store)
 }

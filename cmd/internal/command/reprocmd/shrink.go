@@ -8,7 +8,6 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/shrinker"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 )
@@ -74,7 +73,7 @@ func (a app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	run, spec, err := runspec.LoadSame(dir, o.program)
+	run, spec, err := a.load(ctx, dir, o.repeatFlags)
 	if err != nil {
 		return err
 	}

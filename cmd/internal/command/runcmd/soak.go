@@ -186,6 +186,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool {
 			return o.test.Fits(w, s) != nil || o.runsOn(w) != nil
 		})
+		o.workloads = o.test.WithoutKeyless(o.workloads)
 	}
 	for _, w := range o.workloads {
 		if _, err := usage.Find("--workloads", w, workloads.All, func(w workloads.Workload) string { return w.Name }); err != nil {

@@ -40,7 +40,6 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if err := command.TakeSystem(c, &o.test.System); err != nil {
 		return nil, err
 	}
-	o.setSimDefaults(c.Flags())
 	if !c.Flags().Changed("seed") {
 		if !o.part.Whole() {
 			return nil, usage.Errorf("--part %s needs --seed: all parts must use the same seed, such as --seed 1", o.part)
@@ -87,17 +86,6 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) *soak.Soak {
 	return &soak.Soak{
 		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run,
 		Limits: soak.Limits{Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
-	}
-}
-
-// setSimDefaults applies the simulation's defaults to flags that were not given. Runs on
-// WebAssembly nodes pick their own load instead.
-func (o *soakFlags) setSimDefaults(flags *pflag.FlagSet) {
-	probe := *o
-	for _, name := range []string{"rate", "concurrency"} {
-		if probe.chooseEngine() == nil && probe.test.Engine == history.Native && !flags.Changed(name) {
-			_ = flags.Set(name, simDefaults[name]) // the value is valid
-		}
 	}
 }
 

@@ -218,6 +218,10 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, limit time
 	wrong, unsure := 0, false
 	fit, err := clientcheck.Run(ctx, subject, func(r clientcheck.Result) {
 		sign := "✓"
+		if r.Wrong != nil && r.Optional {
+			fmt.Fprintf(a.Out, "- not supported: %s\n    %v\n", r.What, r.Wrong)
+			return
+		}
 		if r.Wrong != nil {
 			sign = "✗"
 			wrong++

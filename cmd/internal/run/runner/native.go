@@ -156,7 +156,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	if err = errors.Join(err, readJSON(filepath.Join(dir, history.TestFile), &recorded)); err == nil {
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(recorded, s.Test)),
-			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{Depends: out.Depends, Env: s.Env}))
+			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{Depends: out.Depends, Env: s.Env, Refused: out.Refused}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)
 }

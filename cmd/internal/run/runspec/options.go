@@ -90,6 +90,13 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 	return nil
 }
 
+// FittingTime returns the shortest main phase that suits the system. A store that may take seconds
+// for an operation takes as long to replace a leader, and one fault would use up a shorter run.
+func (o Options) FittingTime() time.Duration {
+	const timeouts, longest = 12, time.Minute
+	return min(timeouts*o.OpTimeout, longest)
+}
+
 // FillForBug selects the workload, options and faults that expose a single planted bug, unless the
 // user chose others.
 func (o *Options) FillForBug(workloadGiven bool) {

@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -79,6 +80,27 @@ var crowd = systemfile.Values{"32..56"}
 func (o Options) Crowded(s harness.System, r *rand.Rand) Options {
 	if variationsOf(s).Vary.Clients == nil && fileOf(s).Client.Command == nil {
 		o.Concurrency = crowd.Pick(r)
+	}
+	return o
+}
+
+// simulatedRate is the range of rates in a simulated soak, where each operation costs CPU time.
+var simulatedRate = systemfile.Values{fmt.Sprintf("%d..%d", SimRate, maxSimulatedRate)}
+
+const maxSimulatedRate = 400
+
+// WithSimulatedRate returns the options with a random rate for their seed, or with the highest one
+// if the run needs the full load. It keeps to the system's own range, as far as that is affordable.
+func (o Options) WithSimulatedRate(s harness.System, full bool) Options {
+	from := variationsOf(s).Vary.Rate
+	if o.Rate = maxSimulatedRate; from == nil && full {
+		return o
+	}
+	if from == nil {
+		from = simulatedRate
+	}
+	if rate, _ := strconv.ParseFloat(from.Pick(history.Rand(o.Seed, "vary/rate")), 64); rate > 0 { // 0 is unlimited
+		o.Rate = min(rate, o.Rate)
 	}
 	return o
 }

@@ -1,6 +1,7 @@
 package clientcheck
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
@@ -17,6 +18,7 @@ type check struct {
 	// the workloads that need it; empty: all that use these functions
 	workloads []string
 	harmless  bool // the client can be used without it
+	optional  bool // a correct client may lack it, and then does without those workloads
 	dead      bool // it needs a node that is down
 	try       func(t *trial) error
 }
@@ -54,6 +56,13 @@ var checks = []check{
 		return t.play(step{"cas", k, "[null,1]", ""}, step{"read", k, "", "1"})
 	}},
 	{what: "a set lists the elements added to it", functions: []string{"add", "list"}, try: trySet},
+	{
+		what: "sets with different keys are separate", functions: []string{"add", "list"}, workloads: []string{"set-full", "prefix"}, optional: true,
+		try: func(t *trial) error {
+			const element = "1099511627775" // neither trySet nor a workload adds it
+			return t.play(step{"add", t.key(), element, ""}, step{"list", t.key(), "", "[]"})
+		},
+	},
 	{what: "a counter returns the sum of its increments", functions: []string{"increment", "read"}, try: func(t *trial) error {
 		k := t.key()
 		return t.play(step{"increment", k, "5", ""}, step{"increment", k, "-2", ""}, step{"read", k, "", "3"})
@@ -93,7 +102,15 @@ var checks = []check{
 	}},
 	{what: "a deleted key reads as null, and can be deleted again", functions: []string{"read", "write", "delete"}, try: func(t *trial) error {
 		k := t.key()
-		return t.play(step{"write", k, `""`, ""}, step{"read", k, "", `""`}, step{"delete", k, "", ""}, step{"read", k, "", "null"}, step{"delete", k, "", ""})
+		return t.play(step{"write", k, "1", ""}, step{"delete", k, "", ""}, step{"read", k, "", "null"}, step{"delete", k, "", ""})
+	}},
+	{what: "an empty string is stored as it is, or refused", functions: []string{"read", "write", "delete"}, try: func(t *trial) error {
+		k := t.key()
+		err := t.play(step{"write", k, `""`, ""})
+		if Outcome(err) == fail {
+			return t.play(step{"read", k, "", "null"})
+		}
+		return cmp.Or(err, t.play(step{"read", k, "", `""`}))
 	}},
 	{what: "a scan returns what changes have put and not deleted", functions: []string{"change", "scan"}, try: tryScan},
 	{what: "an open watch delivers a put and a deletion", functions: []string{"change", "open-watch", "read-watches"}, try: tryStream},

@@ -35,6 +35,8 @@ type Result struct {
 	Wrong error  // why it does not; nil if it does
 	// Harmless means that the client is usable even if the check fails.
 	Harmless bool
+	// Optional means that a correct client may fail the check. It then supports fewer workloads.
+	Optional bool
 	Calls    []history.Call // what the client sent and received
 }
 
@@ -52,7 +54,7 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		each(Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Calls: t.calls})
+		each(Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Optional: c.optional, Calls: t.calls})
 		if wrong != nil && !c.harmless {
 			serves = slices.DeleteFunc(serves, c.concerns)
 		}

@@ -41,3 +41,45 @@ func TestATimeoutNamesItsFlag(t *testing.T) {
 		t.Errorf("got %v", wrong)
 	}
 }
+
+// modestClient keeps one set whatever the key, and refuses empty strings. If it is lossy, it
+// accepts them and stores nothing.
+type modestClient struct {
+	harness.Client
+	lossy  bool
+	set    []json.RawMessage
+	values map[string]json.RawMessage
+}
+
+func (c *modestClient) Invoke(_ context.Context, op history.Op) (json.RawMessage, error) {
+	switch empty := string(op.Value) == `""`; {
+	case empty && !c.lossy:
+		return nil, harness.ErrDidNotHappen
+	case empty:
+	case op.F == "add":
+		c.set = append(c.set, op.Value)
+	case op.F == "list":
+		return json.Marshal(append([]json.RawMessage{}, c.set...))
+	case op.F == "read":
+		return c.values[op.Key], nil
+	default:
+		c.values[op.Key] = op.Value
+	}
+	return op.Value, nil
+}
+
+func TestAClientMayHaveOneSetAndNoEmptyStrings(t *testing.T) {
+	for _, lossy := range []bool{false, true} {
+		c := &modestClient{lossy: lossy, values: make(map[string]json.RawMessage)}
+		s := Subject{Functions: []string{"read", "write", "delete", "add", "list"}, Clients: []harness.Client{c}, Timeout: time.Minute}
+		failed := false
+		fit, err := Run(t.Context(), s, func(r Result) { failed = failed || r.Wrong != nil && !r.Optional })
+		offers := make(map[string]bool)
+		for _, w := range fit {
+			offers[w.Name] = true
+		}
+		if err != nil || failed != lossy || offers["values"] == lossy || !offers["set"] || offers["set-full"] || offers["prefix"] {
+			t.Errorf("lossy %t: failed %t, error %v, workloads %v", lossy, failed, err, offers)
+		}
+	}
+}

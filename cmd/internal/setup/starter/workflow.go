@@ -60,6 +60,7 @@ jobs:
           RIFT_PACKAGE: ${{ vars.RIFT_PACKAGE }}
         run: |
           curl -fsSL -o /tmp/rift.deb "${RIFT_PACKAGE:?set this repository variable to the URL of a .deb of Rift}"
+          sudo apt-get update
           sudo apt-get install -y --no-install-recommends /tmp/rift.deb
       # The last night's record tells Rift which failures are new.
       - uses: actions/cache/restore@v5

@@ -34,7 +34,8 @@ func arrivals(t *testing.T, seed int64) (order string) {
 	to.Pause(true)
 	for _, segments := range []string{"abc", "xyz"} {
 		s := from.newSocket(unix.AF_INET, unix.SOCK_STREAM)
-		s.local, s.remote, s.peer = inet(from.Addresses[0], 1), inet(to.Addresses[0], 1), to.newSocket(unix.AF_INET, unix.SOCK_STREAM)
+		s.local, s.remote = s.inet(netip.AddrPortFrom(from.Addresses[0], 1)), s.inet(netip.AddrPortFrom(to.Addresses[0], 1))
+		s.peer = to.newSocket(unix.AF_INET, unix.SOCK_STREAM)
 		for _, segment := range segments {
 			s.send(nil, func() { order += string(segment) })
 		}

@@ -4,54 +4,35 @@ package kernel
 
 import "golang.org/x/sys/unix"
 
-const (
-	maxDatagram = 65507
-	maxQueued   = 1 << 20 // bytes in a socket that nobody reads; further datagrams are lost
-)
+const maxDatagram = 65507
 
-// aim serves connect for a datagram socket.
-func (s *socket) aim(to address, b binding) unix.Errno {
-	if s.family == unix.AF_INET {
-		s.local = s.source(to.Addr())
-	} else if s.receiver = s.machine.find(b); s.receiver == nil {
-		return unix.ECONNREFUSED
-	}
-	s.remote = to
-	return 0
-}
-
+// sendDatagram sends a UDP datagram.
 func (s *socket) sendDatagram(m message) unix.Errno {
-	to := m.address
-	if to.family == unix.AF_UNSPEC {
-		to = s.remote
+	if m.address.family == unix.AF_UNSPEC {
+		m.address = s.remote
 	}
+	to, target, errno := s.destination(m.address)
 	switch {
-	case to.family != s.family:
+	case m.address.family == unix.AF_UNSPEC:
 		return unix.EDESTADDRREQ
-	case s.family == unix.AF_UNIX:
-		return s.sendLocally(m)
+	case errno != 0:
+		return errno
+	case to.Port() == 0:
+		return unix.EINVAL
 	case len(m.data) > maxDatagram:
 		return unix.EMSGSIZE
 	}
-	target := s.machine.route(to.Addr())
-	if target == nil {
-		return unix.ENETUNREACH
+	from, errno := s.source(to.Addr())
+	if errno != 0 {
+		return errno
 	}
-	m.address = s.source(to.Addr())
-	g := segment{effect: func() {
-		if r := target.find(binding{kind: s.kind, at: to.AddrPort}); r != nil {
-			r.take(m)
-		} else if target == s.machine && s.remote == to { // so that a lookup fails at once without a name server
-			s.failed = unix.ECONNREFUSED
-			s.notify(unix.POLLERR)
-		}
-	}}
+	p := packet{machine: s.machine, from: from, to: to, data: m.data, once: true}
+	var g segment
 	deliver := func() {
 		if g.arrived && !g.held {
-			g.effect()
+			s.deliverDatagram(p, m.fields, target)
 		}
 	}
-	p := packet{machine: s.machine, from: m.address, to: to, data: m.data, once: true}
 	p.hold = func() (release func()) {
 		g.held = true
 		return func() {
@@ -66,26 +47,27 @@ func (s *socket) sendDatagram(m message) unix.Errno {
 	return 0
 }
 
-// sendLocally sends a datagram on a Unix socket.
-func (s *socket) sendLocally(m message) unix.Errno {
-	r := s.receiver
-	if m.address.family != unix.AF_UNSPEC {
-		b, errno := s.machine.world.thread.binding(s.kind, m.address)
-		if errno != 0 {
-			return errno
+// deliverDatagram hands a datagram of the socket to its receiver. If there is none, a connected
+// socket gets an error.
+func (s *socket) deliverDatagram(p packet, fields ipFields, target *Machine) {
+	switch r := target.receiver(s, p.from.AddrPort, p.to.AddrPort); {
+	case r != nil:
+		r.take(message{data: p.data, address: r.inet(p.from.AddrPort), destination: p.to.Addr(), fields: fields})
+	case p.to.AddrPort == nameServer:
+		if response := target.world.answerDNS(p.data); response != nil {
+			s.take(message{data: response, address: p.to, destination: p.from.Addr()})
 		}
-		r = s.machine.find(b)
+	case s.remote == p.to:
+		packet{machine: target, from: p.to, to: p.from, once: true}.carry(func() {
+			s.failed = unix.ECONNREFUSED
+			s.notify(unix.POLLERR)
+		})
 	}
-	if r == nil || r.closed {
-		return unix.ECONNREFUSED
-	}
-	m.address = s.local
-	r.take(m)
-	return 0
 }
 
+// take queues a datagram, unless the socket's buffer is full.
 func (s *socket) take(m message) {
-	if s.size < maxQueued {
+	if _, room := s.buffers(); s.size < room {
 		s.push(m)
 		s.notify(unix.POLLIN)
 	}

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -98,6 +99,11 @@ func (t *thread) object(arg int) object {
 	return nil
 }
 
+// isOpen reports whether the thread has a descriptor.
+func (t *thread) isOpen(fd int) bool {
+	return t.process.fds[fd].file != nil || unix.Lstat(t.Proc(fmt.Sprint("fd/", fd)), new(unix.Stat_t)) == nil
+}
+
 // attach makes a new descriptor refer to an object, unless fd is an error. It returns fd.
 func (t *thread) attach(fd int64, o object, flags uint64) int64 {
 	if fd >= 0 {
@@ -118,6 +124,9 @@ func (t *thread) close() int64 {
 
 func (t *thread) closeRange() int64 {
 	p, first, last := t.process, uint32(t.args[0]), uint32(t.args[1])
+	if t.args[2]&unix.CLOSE_RANGE_UNSHARE != 0 && len(p.threads) > 1 {
+		return t.refuse("CLOSE_RANGE_UNSHARE", unix.EINVAL)
+	}
 	for _, fd := range p.descriptors() {
 		switch {
 		case uint32(fd) < first || uint32(fd) > last:
@@ -151,12 +160,20 @@ func (t *thread) duplicate(flags uint64) int64 {
 
 func (t *thread) fcntl() int64 {
 	a := t.args
+	disk, onDisk := t.object(0).(*diskFile)
 	switch f, command := t.file(0), t.int(1); {
 	case command == unix.F_SETLKW:
 		return t.lock(a[0], unix.F_SETLK, a[2])
 	case command == unix.F_OFD_SETLKW:
 		return t.lock(a[0], unix.F_OFD_SETLK, a[2])
-	case command == unix.F_SETFL && a[2]&unix.O_DIRECT != 0: // the real files are in memory
+	case command == unix.F_SETLEASE || command == unix.F_NOTIFY: // the kernel would send signals by itself
+		return t.refuse("leases and F_NOTIFY", unix.EINVAL)
+	case command == unix.F_SETFL && a[2]&unix.O_ASYNC != 0:
+		return t.refuse("O_ASYNC", unix.EINVAL)
+	case command == unix.F_SETFL && (a[2]&unix.O_DIRECT != 0 || onDisk): // the real files are in memory
+		if onDisk {
+			disk.flags = disk.flags&^unix.O_DIRECT | a[2]&unix.O_DIRECT
+		}
 		return t.Inject(t.nr, a[0], a[1], a[2]&^unix.O_DIRECT)
 	case f == nil:
 	case command == unix.F_DUPFD:
@@ -167,6 +184,12 @@ func (t *thread) fcntl() int64 {
 		t.process.fds[t.int(0)] = descriptor{f, a[2]&unix.FD_CLOEXEC != 0}
 	case command == unix.F_SETFL:
 		f.nonblocking = a[2]&unix.O_NONBLOCK != 0
+	case command == unix.F_SETPIPE_SZ:
+		size := t.execute()
+		if p, ok := f.object.(interface{ resize(int) }); ok && size > 0 {
+			p.resize(int(size))
+		}
+		return size
 	}
 	return pass
 }
@@ -180,9 +203,14 @@ func (t *thread) flock() int64 {
 
 // lock repeats the current call with arguments with which it does not wait, until it has its lock.
 func (t *thread) lock(args ...uint64) int64 {
+	return t.repeat(never, t.nr, args...)
+}
+
+// repeat makes a call that does not wait until it no longer fails with EAGAIN, or until a deadline.
+func (t *thread) repeat(deadline time.Duration, nr int, args ...uint64) int64 {
 	const interval = time.Millisecond
 	for {
-		if result := t.Inject(t.nr, args...); result != failure(unix.EAGAIN) {
+		if result := t.Inject(nr, args...); result != failure(unix.EAGAIN) || t.world.now >= deadline {
 			return result
 		}
 		if t.await(t.world.now+interval, func() bool { return false }) == unix.EINTR {
@@ -204,6 +232,8 @@ func (t *thread) ioctl() int64 {
 			store(t, t.args[2], int32(o.unread()))
 			return 0
 		}
+	default:
+		return onSocket((*thread).socketIoctl)(t)
 	}
 	return pass
 }

@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"time"
+	"math"
 
 	"golang.org/x/sys/unix"
 )
@@ -78,61 +78,23 @@ func (t *thread) eventfd() int64 {
 	return t.attach(t.execute(), &eventFile{counter{count: uint64(uint32(t.args[0])), semaphore: flags&unix.EFD_SEMAPHORE != 0}}, flags)
 }
 
-func (e *eventFile) events() uint32 { return e.counter.events() | unix.POLLOUT }
+func (e *eventFile) events() uint32 {
+	if e.count >= math.MaxUint64-1 {
+		return unix.POLLIN
+	}
+	return e.counter.events() | unix.POLLOUT
+}
 
 func (*eventFile) room() (int, unix.Errno) { return unlimited, 0 }
 
 func (e *eventFile) write(m message) unix.Errno {
-	if len(m.data) < 8 {
+	if len(m.data) < 8 || binary.LittleEndian.Uint64(m.data) == math.MaxUint64 {
 		return unix.EINVAL
 	}
-	e.add(binary.LittleEndian.Uint64(m.data))
+	n := binary.LittleEndian.Uint64(m.data)
+	if n >= math.MaxUint64-e.count {
+		return unix.EAGAIN
+	}
+	e.add(n)
 	return 0
-}
-
-type timerFile struct {
-	counter
-	machine  *Machine
-	clock    int
-	next     *timer
-	interval time.Duration
-}
-
-func (t *thread) timerfdCreate() int64 {
-	return t.attach(t.placeholder(t.args[1]), &timerFile{machine: t.machine, clock: t.int(0)}, t.args[1])
-}
-
-func (t *thread) timerfdSettime() int64 {
-	f, ok := t.object(0).(*timerFile)
-	if !ok {
-		return failure(unix.EINVAL)
-	}
-	v, old := load[unix.ItimerSpec](t, t.args[2]), unix.ItimerSpec{Interval: timespecOf(f.interval)}
-	if f.next != nil {
-		old.Value = timespecOf(max(f.next.at-t.world.now, 1))
-	}
-	store(t, t.args[3], old)
-	f.close()
-	f.count, f.interval = 0, durationOf(v.Interval)
-	if d := durationOf(v.Value); d > 0 && t.args[1]&unix.TFD_TIMER_ABSTIME != 0 {
-		f.set(t.until(f.clock, d))
-	} else if d > 0 {
-		f.set(d)
-	}
-	return 0
-}
-
-func (f *timerFile) set(d time.Duration) {
-	w := f.machine.world
-	f.next = w.at(w.now+f.machine.Clock.Span(w.now, min(d, never/2)), func() {
-		if f.next = nil; f.interval > 0 {
-			f.set(max(f.interval, timerSlack))
-		}
-		f.add(1)
-	})
-}
-
-func (f *timerFile) close() {
-	f.machine.world.cancel(f.next)
-	f.next = nil
 }

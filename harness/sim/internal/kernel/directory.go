@@ -2,7 +2,15 @@
 
 package kernel
 
-import "golang.org/x/sys/unix"
+import (
+	"encoding/binary"
+	"fmt"
+	"path"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/tracee"
+)
 
 // The calls in this file change the names on a machine's disk. Unless it is a lossy one, or the
 // call must fail because it leaves a volume, the kernel executes them.
@@ -21,13 +29,40 @@ func (t *thread) asAt(isAt bool, paths ...int) (args [8]uint64) {
 	return args
 }
 
-func (t *thread) mkdir() int64 {
-	a := t.asAt(t.nr == unix.SYS_MKDIRAT, 0)
-	p, ok := t.entry(int(int32(a[0])), a[1])
-	if !ok || t.exists(p) {
-		return pass
+// renamed completes a call that creates or removes names, and updates the times of their
+// directories. Each name is a descriptor and an address.
+func (t *thread) renamed(result int64, names ...uint64) int64 {
+	if result == pass {
+		result = t.execute()
 	}
-	return t.diskResult(0, t.disk().Mkdir(p.name, uint32(a[2])&0o1777&^t.process.umask|0o700))
+	for ; result == 0 && !t.dead && len(names) > 0; names = names[2:] {
+		t.touchParent(int(int32(names[0])), names[1])
+	}
+	return result
+}
+
+func (t *thread) mkdir() int64 {
+	a, result := t.asAt(t.nr == unix.SYS_MKDIRAT, 0), int64(pass)
+	if p, ok := t.entry(int(int32(a[0])), a[1]); ok && !t.exists(p) {
+		result = t.diskResult(0, t.disk().Mkdir(p.name, uint32(a[2])&0o1777&^t.process.umask))
+	}
+	return t.renamed(result, a[:2]...)
+}
+
+// mayChange reports whether the thread has permission to create or remove a path on the disk. If it
+// does not, the kernel rejects the call. All files belong to the caller.
+func (t *thread) mayChange(p diskPath) bool {
+	needed := uint32(unix.S_IWUSR | unix.S_IXUSR)
+	for ; t.process.uid != 0 && !p.isTop(); needed = unix.S_IXUSR {
+		var st unix.Stat_t
+		if p.name = path.Dir(p.name); unix.Stat(t.machine.disk.Mountpoint()+"/"+p.name, &st) != nil {
+			break // the call fails anyway
+		}
+		if st.Mode&needed != needed {
+			return false
+		}
+	}
+	return true
 }
 
 // exists reports whether a path on the disk exists. The kernel finds that without the disk, so no
@@ -37,15 +72,14 @@ func (t *thread) exists(p diskPath) bool {
 }
 
 func (t *thread) unlink() int64 {
-	a := t.asAt(t.nr == unix.SYS_UNLINKAT, 0)
-	p, ok := t.entry(int(int32(a[0])), a[1])
-	if !ok {
-		return pass
+	a, result := t.asAt(t.nr == unix.SYS_UNLINKAT, 0), int64(pass)
+	if p, ok := t.entry(int(int32(a[0])), a[1]); ok {
+		result = t.diskResult(0, t.disk().Remove(p.name, t.nr == unix.SYS_RMDIR || t.nr == unix.SYS_UNLINKAT && a[2]&unix.AT_REMOVEDIR != 0))
 	}
-	return t.diskResult(0, t.disk().Remove(p.name, t.nr == unix.SYS_RMDIR || t.nr == unix.SYS_UNLINKAT && a[2]&unix.AT_REMOVEDIR != 0))
+	return t.renamed(result, a[:2]...)
 }
 
-// entries returns the two paths of a rename or a link, if they are in the same volume.
+// entries returns the two paths of a rename, if they are in the same volume.
 func (t *thread) entries(a [8]uint64) (from, to diskPath, ok bool) {
 	from, fromDisk := t.entry(int(int32(a[0])), a[1])
 	to, toDisk := t.entry(int(int32(a[2])), a[3])
@@ -53,31 +87,45 @@ func (t *thread) entries(a [8]uint64) (from, to diskPath, ok bool) {
 }
 
 func (t *thread) rename() int64 {
-	a := t.asAt(t.nr != unix.SYS_RENAME, 0, 1)
+	a, result := t.asAt(t.nr != unix.SYS_RENAME, 0, 1), int64(pass)
 	if t.nr != unix.SYS_RENAMEAT2 {
 		a[4] = 0
 	}
-	from, to, ok := t.entries(a)
-	if !ok || from == to || a[4]&unix.RENAME_NOREPLACE != 0 && t.exists(to) {
-		return pass
+	if from, to, ok := t.entries(a); ok && from != to && (a[4]&unix.RENAME_NOREPLACE == 0 || !t.exists(to)) {
+		result = t.diskResult(0, t.disk().Rename(from.name, to.name, uint32(a[4])))
 	}
-	return t.diskResult(0, t.disk().Rename(from.name, to.name, uint32(a[4])))
+	return t.renamed(result, a[:4]...)
 }
 
 func (t *thread) link() int64 {
-	a := t.asAt(t.nr == unix.SYS_LINKAT, 0, 1)
-	from, to, ok := t.entries(a)
-	if !ok || t.exists(to) {
-		return pass
+	a, result := t.asAt(t.nr == unix.SYS_LINKAT, 0, 1), int64(pass)
+	from, fromDisk := t.pathOnDisk(int(int32(a[0])), a[1])
+	if to, ok := t.entry(int(int32(a[2])), a[3]); ok && fromDisk && from.volume == to.volume && !t.exists(to) {
+		result = t.diskResult(0, t.disk().Link(from.name, to.name))
 	}
-	return t.diskResult(0, t.disk().Link(from.name, to.name))
+	return t.renamed(result, a[2:4]...)
 }
 
 func (t *thread) symlink() int64 {
-	a := t.asAt(t.nr == unix.SYS_SYMLINKAT, 1)
-	p, ok := t.entry(int(int32(a[1])), a[2])
-	if !ok || t.exists(p) {
-		return pass
+	a, result := t.asAt(t.nr == unix.SYS_SYMLINKAT, 1), int64(pass)
+	if p, ok := t.entry(int(int32(a[1])), a[2]); ok && !t.exists(p) {
+		result = t.diskResult(0, t.disk().Symlink(t.LoadString(a[0]), p.name))
 	}
-	return t.diskResult(0, t.disk().Symlink(t.LoadString(a[0]), p.name))
+	return t.renamed(result, a[1:3]...)
+}
+
+// getdents gives the entries of a directory the inode numbers that stat reports.
+func (t *thread) getdents() int64 {
+	const lengthAt = 16 // in a linux_dirent and in a linux_dirent64
+	var dir unix.Stat_t
+	size := t.execute()
+	if size <= 0 || unix.Stat(t.Proc(fmt.Sprint("fd/", t.int(0))), &dir) != nil {
+		return size
+	}
+	entries := tracee.ReadAll[byte](t.Thread, t.args[1], int(size))
+	for e, order := entries, binary.LittleEndian; len(e) > 0; e = e[order.Uint16(e[lengthAt:]):] {
+		order.PutUint64(e, number(t.machine.inodes, fileID{dir.Dev, order.Uint64(e)}))
+	}
+	t.Store(t.args[1], entries)
+	return size
 }

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path/filepath"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/diskmodel"
 	"rift/nemesis/lossyfs"
 )
 
@@ -33,6 +35,17 @@ func (f *diskFile) close() {
 
 func (f *diskFile) writable() bool { return f.flags&unix.O_ACCMODE != unix.O_RDONLY }
 
+func (f *diskFile) direct() bool { return f.flags&unix.O_DIRECT != 0 }
+
+// aligned reports whether a transfer at an offset consists of whole sectors, as O_DIRECT requires.
+func (x *transfer) aligned(offset int64) bool {
+	bits := uint64(offset)
+	for _, s := range x.spans {
+		bits |= s.Addr | s.Len
+	}
+	return bits%diskmodel.SectorSize == 0
+}
+
 // disk returns the lossy disk for a call that may block there.
 func (t *thread) disk() lossyfs.Caller {
 	t.world.changed = true // a trap may catch the call
@@ -52,11 +65,16 @@ func (t *thread) diskResult(n int64, err error) int64 {
 }
 
 func (t *thread) openOnDisk(o opening, p diskPath) int64 {
+	if o.flags&unix.O_TMPFILE == unix.O_TMPFILE {
+		return t.refuse("O_TMPFILE", unix.EOPNOTSUPP)
+	}
 	var st unix.Stat_t
 	real, handled := filepath.Join(t.machine.disk.Mountpoint(), p.name), uint64(unix.O_TRUNC)
 	if o.flags&unix.O_CREAT != 0 && unix.Lstat(real, &st) == unix.ENOENT {
-		// Its owner must be able to open it, whatever its mode, as the call that creates it may.
-		err := t.disk().Create(p.name, uint32(o.mode)&0o7777&^t.process.umask|0o600)
+		if !t.mayChange(p) {
+			return pass
+		}
+		err := t.disk().Create(p.name, 0o600) // the call that creates it may open it, whatever its mode
 		if t.dead || err != nil && (err != unix.EEXIST || o.flags&unix.O_EXCL != 0) {
 			return t.diskResult(0, err)
 		}
@@ -82,6 +100,8 @@ func (t *thread) openOnDisk(o opening, p diskPath) int64 {
 	t.attach(fd, f, o.flags)
 	if handled&unix.O_EXCL != 0 {
 		t.touch(f.id)
+		t.touchParent(o.dir, o.name)
+		_ = unix.Fchmod(f.fd, uint32(o.mode)&0o7777&^t.process.umask) // this process owns it
 	}
 	if o.flags&unix.O_TRUNC != 0 && st.Size > 0 {
 		if result := t.resize(f, 0); result != 0 && !t.dead {
@@ -112,7 +132,7 @@ func (t *thread) keepOpen() (release func()) {
 }
 
 func (t *thread) readDisk(f *diskFile) int64 {
-	if f.flags&unix.O_ACCMODE == unix.O_WRONLY || !f.FailsReads() {
+	if f.flags&unix.O_ACCMODE == unix.O_WRONLY || !f.FailsReads() && !f.direct() {
 		return pass
 	}
 	defer t.keepOpen()()
@@ -120,6 +140,17 @@ func (t *thread) readDisk(f *diskFile) int64 {
 	offset := x.offset
 	if offset < 0 {
 		offset, _ = unix.Seek(f.fd, 0, io.SeekCurrent) // it is a regular file
+	}
+	if f.direct() && x.size > 0 && offset < f.Size() {
+		if !x.aligned(offset) {
+			return failure(unix.EINVAL)
+		}
+		if err := f.Evict(offset, offset+int64(x.size)); err != nil {
+			return t.diskResult(0, err)
+		}
+	}
+	if !f.FailsReads() {
+		return pass
 	}
 	data, err := t.disk().Read(f.File, make([]byte, max(0, min(int64(x.size), f.Size()-offset))), offset)
 	if err != nil || t.dead {
@@ -149,21 +180,25 @@ func (t *thread) writeDisk(f *diskFile) int64 {
 		return failure(unix.EINTR)
 	}
 	offset := x.offset
-	if flags, _ := unix.FcntlInt(uintptr(f.fd), unix.F_GETFL, 0); flags&unix.O_APPEND != 0 {
+	if flags, _ := unix.FcntlInt(uintptr(f.fd), unix.F_GETFL, 0); flags&unix.O_APPEND != 0 || x.flags&unix.RWF_APPEND != 0 {
 		offset = f.Size()
 	} else if offset < 0 {
 		offset, _ = unix.Seek(f.fd, 0, io.SeekCurrent) // it is a regular file
 	}
+	if f.direct() && !x.aligned(offset) {
+		unlock()
+		return failure(unix.EINVAL)
+	}
 	t.touch(f.id)
-	err := t.disk().Write(f.File, data, offset)
+	written, err := t.disk().WriteSome(f.File, data, offset, f.direct())
 	if err == nil && x.offset < 0 {
-		_, _ = unix.Seek(f.fd, offset+int64(len(data)), io.SeekStart)
+		_, _ = unix.Seek(f.fd, offset+int64(written), io.SeekStart)
 	}
 	unlock()
 	if err == nil && (f.flags&unix.O_DSYNC != 0 || x.flags&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0) {
 		err = t.sync(f.File, f.flags&unix.O_SYNC != unix.O_SYNC && x.flags&unix.RWF_SYNC == 0)
 	}
-	return t.diskResult(int64(len(data)), err)
+	return t.diskResult(int64(written), err)
 }
 
 // lockFile waits until no other thread is changing a file, as the kernel does. A fault may block a
@@ -236,11 +271,14 @@ func (t *thread) sync(f lossyfs.File, onlyData bool) error {
 	if errno := t.awaitDisk(); errno != 0 {
 		return errno
 	}
-	return t.disk().Sync(f, onlyData)
+	return t.guardAfter(t.disk().Sync(f, onlyData))
 }
 
 func (t *thread) fsync() int64 {
 	f, ok := t.object(0).(*diskFile)
+	if !ok && !t.isOpen(t.int(0)) {
+		return failure(unix.EBADF)
+	}
 	if !ok {
 		return failure(t.awaitDisk())
 	}
@@ -248,29 +286,31 @@ func (t *thread) fsync() int64 {
 	return t.diskResult(0, t.sync(f.File, t.nr == unix.SYS_FDATASYNC))
 }
 
-// msync syncs the whole file that is mapped at an address.
-func (t *thread) msync() int64 {
-	if t.args[2]&unix.MS_SYNC == 0 {
-		return pass
-	}
-	for _, m := range t.Mappings() {
-		if t.args[0] < m.Start || t.args[0] >= m.End || len(m.Path) <= len(t.machine.root) {
-			continue
-		}
-		if p, ok := t.machine.onDisk(m.Path[len(t.machine.root):]); ok {
-			if f, err := t.disk().Open(p.name); err == nil { // unless it has been removed
-				defer f.Close()
-				return t.diskResult(0, t.sync(f, true))
-			}
-		}
-	}
-	return failure(t.awaitDisk())
-}
-
 // syncAll serves sync and syncfs.
 func (t *thread) syncAll() int64 {
-	if errno := t.awaitDisk(); errno != 0 || t.machine.disk == nil {
+	concerned := t.machine.disk != nil
+	if t.nr == unix.SYS_SYNCFS {
+		if !t.isOpen(t.int(0)) {
+			return failure(unix.EBADF)
+		}
+		_, concerned = t.object(0).(*diskFile)
+	}
+	if errno := t.awaitDisk(); errno != 0 || !concerned {
 		return failure(errno)
 	}
-	return t.diskResult(0, t.machine.disk.Sync())
+	return t.diskResult(0, t.disk().SyncAll())
+}
+
+// fadvise evicts the whole pages that the caller no longer needs.
+func (t *thread) fadvise() int64 {
+	f, ok := t.object(0).(*diskFile)
+	from, length := int64(t.args[1]), int64(t.args[2])
+	if !ok || t.int(3) != unix.FADV_DONTNEED || from < 0 || length < 0 {
+		return pass
+	}
+	to := int64(math.MaxInt64)
+	if length > 0 && length < f.Size()-from {
+		to = (from + length) &^ (pageSize - 1)
+	}
+	return t.diskResult(0, f.Evict((from+pageSize-1)&^(pageSize-1), to))
 }

@@ -41,15 +41,20 @@ func (t *thread) epollCreate() int64 {
 func (t *thread) epollControl() int64 {
 	e, ok := t.object(0).(*epoll)
 	key := interestKey{t.int(2), t.file(2)}
-	if !ok {
-		return pass
-	}
-	switch t.object(2).(type) {
-	case nil, *diskFile, *plainFile:
+	switch {
+	case !t.isOpen(t.int(0)) || !t.isOpen(key.fd):
+		return failure(unix.EBADF)
+	case key.file == nil || !key.file.pollable():
 		return failure(unix.EPERM)
+	case !ok || key.file.object == e:
+		return failure(unix.EINVAL)
 	}
 	i, op := e.all[key], t.int(1)
 	switch {
+	case op < unix.EPOLL_CTL_ADD || op > unix.EPOLL_CTL_MOD:
+		return failure(unix.EINVAL)
+	case op == unix.EPOLL_CTL_ADD && watches(key.file.object, e):
+		return failure(unix.ELOOP)
 	case op == unix.EPOLL_CTL_ADD && i != nil:
 		return failure(unix.EEXIST)
 	case op == unix.EPOLL_CTL_ADD:
@@ -68,6 +73,29 @@ func (t *thread) epollControl() int64 {
 	return 0
 }
 
+// pollable reports whether epoll accepts the file. It does not accept a file on a disk.
+func (f *file) pollable() bool {
+	switch f.object.(type) {
+	case reader, writer, *epoll, *signalFile:
+		return true
+	}
+	return false
+}
+
+// watches reports whether o is an epoll instance that has e, directly or through others.
+func watches(o object, e *epoll) bool {
+	outer, ok := o.(*epoll)
+	if !ok {
+		return false
+	}
+	for key := range outer.all {
+		if key.file.object == e || watches(key.file.object, e) {
+			return true
+		}
+	}
+	return false
+}
+
 func (i *interest) remove() {
 	e, q := i.epoll, i.file.waiters()
 	delete(e.all, i.interestKey)
@@ -76,7 +104,7 @@ func (i *interest) remove() {
 
 // trigger notes that the descriptor may have some events.
 func (i *interest) trigger(events uint32) {
-	if events&i.wanted.Events == 0 {
+	if withSynonyms(events)&i.wanted.Events == 0 {
 		return
 	}
 	if !i.listed {
@@ -85,7 +113,7 @@ func (i *interest) trigger(events uint32) {
 	i.epoll.notify(unix.POLLIN)
 }
 
-func (i *interest) events() uint32 { return i.file.events() & i.wanted.Events }
+func (i *interest) events() uint32 { return withSynonyms(i.file.events()) & i.wanted.Events }
 
 func (e *epoll) events() uint32 {
 	if slices.ContainsFunc(e.ready, func(i *interest) bool { return i.events() != 0 }) {
@@ -124,6 +152,9 @@ func (e *epoll) collect(limit int) (found []unix.EpollEvent) {
 
 func (t *thread) epollWait() int64 {
 	e, ok := t.object(0).(*epoll)
+	if !ok && !t.isOpen(t.int(0)) {
+		return failure(unix.EBADF)
+	}
 	if !ok || t.int(2) <= 0 {
 		return failure(unix.EINVAL)
 	}

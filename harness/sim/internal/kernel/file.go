@@ -4,20 +4,18 @@ package kernel
 
 import (
 	"fmt"
+	"maps"
 	"path"
-	"regexp"
-	"strconv"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"rift/harness/sim/internal/rootfs"
-	"rift/harness/sim/internal/tracee"
 )
 
 // files holds the virtual times of files.
 type files struct {
 	modified map[fileID]time.Duration // since 1970
+	accessed map[fileID]time.Duration // as a program has set it
 	locked   map[fileID]bool          // see lockFile
 }
 
@@ -31,6 +29,15 @@ func (w *World) FixTime(name string) {
 
 // touch notes that the thread changes a file.
 func (t *thread) touch(id fileID) { _, t.world.files.modified[id] = t.machine.clocks() }
+
+// touchParent notes that the thread has created or removed a name, which is at an address.
+func (t *thread) touchParent(dir int, addr uint64) {
+	if name := t.locate(dir, t.LoadString(addr), false); name != "" {
+		if id, ok := t.machine.identify(path.Dir(name)); ok {
+			t.touch(id)
+		}
+	}
+}
 
 // A plainFile is open for writing, and is not on a lossy disk.
 type plainFile struct {
@@ -53,18 +60,6 @@ func (o opening) execute(t *thread, without uint64) int64 {
 
 func (o opening) writes() bool { return o.flags&unix.O_ACCMODE != unix.O_RDONLY }
 
-var (
-	// ownDescriptor matches the names of a process's descriptors.
-	ownDescriptor = regexp.MustCompile(`^/(?:proc/(?:self|thread-self)|dev)/fd/(\d+)$`)
-	// memoryFile matches the file that says how much memory a process uses.
-	memoryFile = regexp.MustCompile(`^/proc/(?:self|\d+)/statm$`)
-	// ownFile matches all files that describe a process, and steadyFile those that a seed repeats.
-	ownFile    = regexp.MustCompile(`^/proc/(?:self|thread-self)/`)
-	steadyFile = regexp.MustCompile(`^/proc/[^/]+/(?:exe|maps|cmdline|environ|comm|fd|task|(?:cwd|root)(?:/.*)?)$`)
-)
-
-var standardStreams = map[string]int{"/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
-
 func (t *thread) open() int64 {
 	a := t.args
 	o := opening{t.int(0), a[1], a[2], a[3]}
@@ -78,7 +73,7 @@ func (t *thread) open() int64 {
 	if result, special := t.openSpecial(o, path.Clean(name)); special {
 		return result
 	}
-	if t.machine.disk != nil && name != "" && o.flags&unix.O_PATH == 0 && o.flags&unix.O_TMPFILE != unix.O_TMPFILE {
+	if t.machine.disk != nil && name != "" && o.flags&unix.O_PATH == 0 {
 		follow := o.flags&unix.O_NOFOLLOW == 0 && o.flags&(unix.O_CREAT|unix.O_EXCL) != unix.O_CREAT|unix.O_EXCL
 		if p, ok := t.machine.onDisk(t.locate(o.dir, name, follow)); ok {
 			return t.openOnDisk(o, p)
@@ -87,8 +82,9 @@ func (t *thread) open() int64 {
 	if !o.writes() && o.flags&(unix.O_CREAT|unix.O_DIRECT) == 0 {
 		return pass
 	}
-	fd := o.execute(t, 0)
 	var st unix.Stat_t
+	isNew := o.flags&unix.O_CREAT != 0 && t.machine.resolve(t.absolute(o.dir, name)) == ""
+	fd := o.execute(t, 0)
 	if fd < 0 || unix.Stat(t.Proc(fmt.Sprint("fd/", fd)), &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return fd
 	}
@@ -96,35 +92,28 @@ func (t *thread) open() int64 {
 	if st.Size == 0 {
 		t.touch(id)
 	}
+	if isNew {
+		t.touchParent(o.dir, o.name)
+	}
+	if name, ok := t.machine.readLink(t.Proc(fmt.Sprint("fd/", fd))); ok {
+		t.machine.written[name] = true
+	}
 	return t.attach(fd, &plainFile{id: id}, o.flags)
 }
 
-// openSpecial opens the files that must not be the real ones.
-func (t *thread) openSpecial(o opening, name string) (result int64, special bool) {
-	fd, isDescriptor := standardStreams[name]
-	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
-		fd, _ = strconv.Atoi(m[1]) // no descriptor has the number that an overflow gives
-		isDescriptor = true
-	}
-	switch {
-	case name == "/dev/urandom" || name == "/dev/random":
-		return t.attach(t.execute(), &randomDevice{machine: t.machine}, o.flags), true
-	case isDescriptor:
-		if f := t.process.fds[fd].file; f != nil {
-			if again, ok := f.object.(interface{ reopen() }); ok {
-				again.reopen()
-				return t.attach(t.placeholder(o.flags), f.object, o.flags), true
-			}
+// WrittenElsewhere lists the files outside the machine's lossy disk that its programs have written
+// within some time. It leaves out empty files.
+func (m *Machine) WrittenElsewhere(within time.Duration) (names []string) {
+	_, now := m.clocks()
+	for _, name := range slices.Sorted(maps.Keys(m.written)) {
+		var st unix.Stat_t
+		if unix.Lstat(m.root+name, &st) != nil {
+			delete(m.written, name)
+		} else if st.Size > 0 && m.world.files.modified[fileID{st.Dev, st.Ino}] >= now-within {
+			names = append(names, name)
 		}
-		return pass, true
-	case memoryFile.MatchString(name):
-		t.Store(tracee.Scratch, []byte(rootfs.MemoryFile+"\x00"))
-		o.name = tracee.Scratch
-		return o.execute(t, 0), true
-	case ownFile.MatchString(name) && !steadyFile.MatchString(name):
-		return failure(unix.ENOENT), true
 	}
-	return 0, false
+	return names
 }
 
 // number returns the number by which a machine knows a real one: 1 for the first that it sees.
@@ -154,11 +143,21 @@ func (t *thread) stat() int64 {
 	case kind != unix.S_IFREG || st.Mtim.Nano() >= t.world.Since.UnixNano():
 		st.Mtim = timespecOf(epoch)
 	}
+	// Only of the files that programs write is it known that their holes are the same everywhere.
+	if whole := (st.Size + block - 1) / block * (block / 512); !known || st.Blocks > whole {
+		st.Blocks = whole
+	}
+	if m.disk != nil {
+		m.disk.Correct(&st)
+	}
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
-		st.Size, st.Nlink = block, 2
+		st.Size, st.Nlink, st.Blocks = block, 2, block/512
 	}
 	st.Dev, st.Ino, st.Uid, st.Gid = number(m.devices, st.Dev), number(m.inodes, id), t.process.uid, t.process.gid
-	st.Atim, st.Ctim, st.Blksize, st.Blocks = st.Mtim, st.Mtim, block, (st.Size+block-1)/block*(block/512)
+	st.Atim, st.Ctim, st.Blksize = st.Mtim, st.Mtim, block
+	if accessed, ok := t.world.files.accessed[id]; ok {
+		st.Atim = timespecOf(accessed)
+	}
 	store(t, at, st)
 	return 0
 }
@@ -190,11 +189,17 @@ func (t *thread) setTimes() int64 {
 	if result != 0 || unix.Stat(real, &st) != nil {
 		return result
 	}
-	switch id, given := (fileID{st.Dev, st.Ino}), load[[2]unix.Timespec](t, times)[1]; {
-	case times == 0 || t.nr == unix.SYS_UTIMENSAT && given.Nsec == unix.UTIME_NOW:
-		t.touch(id)
-	case t.nr != unix.SYS_UTIMENSAT || given.Nsec != unix.UTIME_OMIT:
-		t.world.files.modified[id] = durationOf(st.Mtim)
+	id, given := fileID{st.Dev, st.Ino}, load[[2]unix.Timespec](t, times)
+	_, now := t.machine.clocks()
+	set := func(all map[fileID]time.Duration, given, real unix.Timespec) {
+		switch {
+		case times == 0 || t.nr == unix.SYS_UTIMENSAT && given.Nsec == unix.UTIME_NOW:
+			all[id] = now
+		case t.nr != unix.SYS_UTIMENSAT || given.Nsec != unix.UTIME_OMIT:
+			all[id] = durationOf(real)
+		}
 	}
+	set(t.world.files.accessed, given[0], st.Atim)
+	set(t.world.files.modified, given[1], st.Mtim)
 	return 0
 }

@@ -5,6 +5,7 @@ package kernel
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -23,9 +24,17 @@ type futexKey struct {
 const (
 	futexWait, futexWake, futexRequeue, futexCompareRequeue = 0, 1, 3, 4
 	futexWakeOp, futexWaitBitset, futexWakeBitset           = 5, 9, 10
+	futexLock, futexUnlock, futexTryLock, futexLock2        = 6, 7, 8, 13
 	futexPrivate, futexRealtime                             = 128, 256
 
 	anyWaiter = ^uint32(0)
+)
+
+// The parts of a robust or priority-inheriting futex.
+const (
+	futexWaiters   = 1 << 31
+	futexOwnerDied = 1 << 30
+	futexOwner     = futexOwnerDied - 1
 )
 
 func (t *thread) futexKey(addr uint64) futexKey {
@@ -61,6 +70,10 @@ func (t *thread) futexCall() int64 {
 	case futexWakeOp:
 		t.execute() // for the operation on the second word
 		return w.wakeFutex(key, t.int(2), anyWaiter) + w.wakeFutex(t.futexKey(a[4]), t.int(3), anyWaiter)
+	case futexLock, futexLock2, futexTryLock:
+		return t.lockFutex(key, op)
+	case futexUnlock:
+		return t.unlockFutex(key)
 	default:
 		return t.refuse(fmt.Sprint("futex operation ", op), unix.ENOSYS)
 	}
@@ -71,27 +84,94 @@ func (t *thread) awaitFutex(key futexKey, bitset bool) int64 {
 	if load[uint32](t, a[0]) != uint32(a[2]) {
 		return failure(unix.EAGAIN)
 	}
-	d := t.timespec(a[3])
-	if t.wakeMask = anyWaiter; bitset {
-		id := unix.CLOCK_MONOTONIC
-		if a[1]&futexRealtime != 0 {
-			id = unix.CLOCK_REALTIME
-		}
-		d, t.wakeMask = t.until(id, d), uint32(a[5])
+	if t.badTime(a[3]) || bitset && uint32(a[5]) == 0 {
+		return failure(unix.EINVAL)
 	}
-	t.futex, t.world.futexes[key] = &key, append(t.world.futexes[key], t)
-	defer t.leaveFutex()
-	switch errno := t.await(t.deadline(d), func() bool { return t.futex == nil }); {
+	d, clock := t.timespec(a[3]), relative
+	if t.wakeMask = anyWaiter; bitset {
+		clock, t.wakeMask = t.futexClock(), uint32(a[5])
+	}
+	switch began, errno := t.world.now, t.queueOnFutex(key, uint32(a[2]), clock, d); {
 	case errno == unix.EINTR && d < 0:
 		return t.restart(tracee.RestartIfAllowed)
 	case errno == unix.EINTR:
 		return t.restart(failure(errno))
-	case errno == unix.ETIMEDOUT && d == 0:
-		t.leaveFutex()
+	case errno == unix.ETIMEDOUT && t.world.now-began < callTime:
 		t.poll(0)
 		fallthrough
 	default:
 		return failure(errno)
+	}
+}
+
+// futexClock returns the clock of the current call's deadline.
+func (t *thread) futexClock() int {
+	if op := t.int(1) &^ futexPrivate; op&futexRealtime != 0 || op == futexLock {
+		return unix.CLOCK_REALTIME
+	}
+	return unix.CLOCK_MONOTONIC
+}
+
+// queueOnFutex waits until the thread is woken, or until a clock shows a time. value is what the
+// futex holds now.
+func (t *thread) queueOnFutex(key futexKey, value uint32, clock int, when time.Duration) unix.Errno {
+	t.futex, t.futexValue, t.world.futexes[key] = &key, value, append(t.world.futexes[key], t)
+	defer t.leaveFutex()
+	return t.awaitClock(clock, when, func() bool { return t.futex == nil })
+}
+
+// lockFutex locks a priority-inheriting futex. All threads have the same priority.
+func (t *thread) lockFutex(key futexKey, op int) int64 {
+	at, own := t.args[0], uint32(t.ID)
+	for t.wakeMask = anyWaiter; ; {
+		value := load[uint32](t, at)
+		switch owner := value & futexOwner; {
+		case owner == 0:
+			store(t, at, own|value&^futexOwner)
+			return 0
+		case owner == own:
+			return failure(unix.EDEADLK)
+		case op == futexTryLock:
+			return failure(unix.EAGAIN)
+		case t.machine.thread(int(owner)) == nil:
+			return failure(unix.ESRCH)
+		}
+		store(t, at, value|futexWaiters)
+		switch errno := t.queueOnFutex(key, value|futexWaiters, t.futexClock(), t.timespec(t.args[3])); {
+		case errno == unix.EINTR:
+			return t.restart(tracee.RestartAlways)
+		case errno != 0:
+			return failure(errno)
+		case load[uint32](t, at)&futexOwner == own:
+			return 0
+		}
+	}
+}
+
+// unlockFutex hands a priority-inheriting futex to the thread that has waited longest.
+func (t *thread) unlockFutex(key futexKey) int64 {
+	if load[uint32](t, t.args[0])&futexOwner != uint32(t.ID) {
+		return failure(unix.EPERM)
+	}
+	var value uint32
+	if waiters := t.world.futexes[key]; len(waiters) > 0 {
+		value = uint32(waiters[0].ID) | futexWaiters
+	}
+	store(t, t.args[0], value)
+	t.world.wakeFutex(key, 1, anyWaiter)
+	return 0
+}
+
+// abandonFutexes wakes the threads that wait for a futex which a dead thread has locked. If it is a
+// robust one, the real kernel has marked it. Otherwise they wait again.
+func (t *thread) abandonFutexes() {
+	for _, p := range t.machine.processes {
+		for _, waiter := range p.threads {
+			if waiter.futex != nil && waiter.futexValue&^futexOwnerDied == uint32(t.ID)|futexWaiters {
+				waiter.leaveFutex()
+				waiter.wake()
+			}
+		}
 	}
 }
 
@@ -115,4 +195,24 @@ func (t *thread) leaveFutex() {
 	if all[key], t.futex = remove(all[key], t), nil; len(all[key]) == 0 {
 		delete(all, key)
 	}
+}
+
+// semop serves the operations on System V semaphores.
+func (t *thread) semop() int64 {
+	type operation struct{ Number, Change, Flags int16 }
+	const mostOperations = 500
+	a, limit := t.args, time.Duration(-1)
+	if t.nr == unix.SYS_SEMTIMEDOP {
+		limit = t.timespec(a[3])
+	}
+	for _, op := range tracee.ReadAll[operation](t.Thread, a[1], int(min(uint32(a[2]), mostOperations))) {
+		if op.Flags&unix.IPC_NOWAIT != 0 {
+			limit = 0
+		}
+	}
+	result := t.repeat(t.deadline(limit), unix.SYS_SEMTIMEDOP, a[0], a[1], a[2], tracee.Zeros)
+	if result == tracee.RestartIfAllowed { // this call is never restarted
+		return failure(unix.EINTR)
+	}
+	return result
 }

@@ -11,7 +11,7 @@ import (
 	"rift/harness/sim/internal/tracee"
 )
 
-// This file has the calls with which a program asks about its machine and its user.
+// This file has the calls with which a program asks about its machine and its process.
 
 func (t *thread) getrandom() int64 {
 	const most = 1 << 20
@@ -47,7 +47,6 @@ func (t *thread) getrusage() int64 {
 }
 
 func (t *thread) times() int64 {
-	const clockTick = 10 * time.Millisecond
 	store(t, t.args[0], unix.Tms{Utime: int64(t.process.used / clockTick)})
 	return int64(t.read(unix.CLOCK_MONOTONIC) / clockTick)
 }
@@ -65,40 +64,6 @@ func (t *thread) getcpu() int64 {
 	return 0
 }
 
-// id returns the ID that a call is about: the user's or the group's.
-func (t *thread) id() *uint32 {
-	switch t.nr {
-	case unix.SYS_GETGID, unix.SYS_GETEGID, unix.SYS_GETRESGID, unix.SYS_SETGID, unix.SYS_SETREGID, unix.SYS_SETRESGID:
-		return &t.process.gid
-	}
-	return &t.process.uid
-}
-
-func (t *thread) getID() int64 { return int64(*t.id()) }
-
-func (t *thread) getIDs() int64 {
-	for _, addr := range t.args[:3] {
-		store(t, addr, *t.id())
-	}
-	return 0
-}
-
-// setID sets the effective ID, which stands for the real and the saved one too.
-func (t *thread) setID() int64 {
-	id := t.int(1)
-	if t.nr == unix.SYS_SETUID || t.nr == unix.SYS_SETGID || id < 0 {
-		id = t.int(0)
-	}
-	switch {
-	case id < 0 || uint32(id) == *t.id():
-	case t.process.uid == 0:
-		*t.id() = uint32(id)
-	default:
-		return failure(unix.EPERM)
-	}
-	return 0
-}
-
 func (t *thread) setUmask() int64 {
 	t.process.umask = uint32(t.args[0]) & 0o777
 	return pass
@@ -109,9 +74,18 @@ func (t *thread) prctl() int64 {
 	case unix.PR_SET_PDEATHSIG: // the kernel would kill the process behind the simulation's back
 		t.process.deathSignal = unix.Signal(t.int(1))
 		return 0
-	case unix.PR_SET_DUMPABLE, unix.PR_SET_TSC, unix.PR_CAPBSET_DROP, unix.PR_SET_SECUREBITS:
+	case unix.PR_GET_PDEATHSIG:
+		store(t, t.args[1], int32(t.process.deathSignal))
 		return 0
-	case unix.PR_SET_VMA, unix.PR_SET_SECCOMP:
+	case unix.PR_SET_CHILD_SUBREAPER:
+		t.process.adopts = t.args[1] != 0
+	case unix.PR_SET_KEEPCAPS:
+		t.process.keepsCapabilities = t.args[1] != 0 && (t.process.uid == 0 || t.process.keepsCapabilities)
+	case unix.PR_SET_DUMPABLE, unix.PR_SET_TSC, unix.PR_CAPBSET_DROP, unix.PR_SET_SECUREBITS, unix.PR_CAP_AMBIENT:
+		return 0
+	case unix.PR_SET_SECCOMP:
+		return t.refuse("seccomp", unix.EINVAL)
+	case unix.PR_SET_VMA: // many kernels lack it
 		return failure(unix.EINVAL)
 	}
 	return pass

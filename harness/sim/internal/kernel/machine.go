@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/clock"
+	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )
 
@@ -34,16 +35,24 @@ type Machine struct {
 	random    *rand.Rand // for the times of its calls
 	lastID    int        // of its threads, from the start of its range
 
-	bound    map[binding]*socket
-	streams  []*socket // its open TCP connections
-	backlog  []*socket // of other machines, whose segments wait for the end of its pause
-	lastPort uint16
+	clockSet queue // is notified when a fault changes its clocks
+	ipc      int   // a descriptor of its IPC namespace; 0 until its first Start
+
+	outage
+	ports
+	names         map[socketName]*socket
+	lastName      int       // the number in the last name that was picked for a Unix socket
+	backlog       []*socket // of other machines, whose segments wait for the end of its pause
+	tcpSendBuffer int
 
 	inodes  map[fileID]uint64 // the numbers that its programs see
 	devices map[uint64]uint64
+	written map[string]bool // the paths of its plainFiles
 
 	disk    *lossyfs.FS // may be nil
 	volumes []Volume
+	// a file of the disk has had a mapping that mprotect could make writable
+	protectedMaps bool
 }
 
 // MachineConfig describes a machine.
@@ -67,10 +76,14 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 	m := &Machine{
 		MachineConfig: c, world: w, number: len(w.machines), rootFD: -1,
 		entropy: rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, w.Seed, "/", c.Name))), random: w.Rand("sim/" + c.Name),
-		bound: make(map[binding]*socket), inodes: make(map[fileID]uint64), devices: make(map[uint64]uint64),
+		ports: ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
+		inodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
 	}
 	for _, address := range c.Addresses {
 		w.hosts[address] = m
+	}
+	if m.tcpSendBuffer = slices.Max(tcpSendBuffers); !c.Harness {
+		m.tcpSendBuffer = tcpSendBuffers[m.random.IntN(len(tcpSendBuffers))]
 	}
 	m.planDelay()
 	w.machines = append(w.machines, m)
@@ -107,6 +120,19 @@ func (m *Machine) Pause(paused bool) {
 	}
 	for _, p := range m.processes {
 		p.requeue()
+	}
+}
+
+// Skew makes the machine's clocks follow a fault's path from now on. A nil path ends the fault.
+func (m *Machine) Skew(path *nemesis.ClockPath) {
+	m.Clock.Follow(m.world.now, path)
+	m.clockSet.notify(0)
+	for _, p := range m.processes {
+		for _, fd := range p.descriptors() {
+			if f, ok := p.fds[fd].object.(*timerFile); ok && f.wallTime != 0 {
+				f.followWallClock()
+			}
+		}
 	}
 }
 

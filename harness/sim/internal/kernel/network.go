@@ -60,8 +60,12 @@ type packet struct {
 // carry calls arrive when the packet arrives. Within a machine that takes no time.
 func (p packet) carry(arrive func()) {
 	w := p.machine.world
-	if p.to.family != unix.AF_INET || p.machine.route(p.to.Addr()) == p.machine {
+	if !p.to.IsValid() || p.machine.route(p.to.Addr()) == p.machine {
 		arrive()
+		return
+	}
+	resend := func() { p.carry(arrive) }
+	if p.machine.misses(p, resend) {
 		return
 	}
 	l, sent := w.Link(p.from.Addr(), p.to.Addr()), w.now
@@ -71,6 +75,9 @@ func (p packet) carry(arrive func()) {
 	}
 	p.passTraps(true)
 	carry(p.data, func() {
+		if w.hosts[p.to.Addr()].misses(p, resend) {
+			return
+		}
 		if p.passTraps(false); w.Observe != nil && len(p.data) > 0 {
 			w.Observe(Message{p.from.AddrPort, p.to.AddrPort, sent, w.now, p.data})
 		}
@@ -125,17 +132,6 @@ func (p packet) passTraps(outgoing bool) {
 			return
 		}
 	}
-}
-
-// Listening returns the addresses at which the machine accepts TCP connections, sorted.
-func (m *Machine) Listening() (all []netip.AddrPort) {
-	for b, s := range m.bound {
-		if s.listening && b.at.IsValid() {
-			all = append(all, b.at)
-		}
-	}
-	slices.SortFunc(all, netip.AddrPort.Compare)
-	return all
 }
 
 // Connections are some of a machine's TCP connections.

@@ -61,7 +61,7 @@ func (t *thread) offer() {
 				add(unix.SYS_EPOLL_PWAIT, fd, 0)
 			}
 		case *socket:
-			if o.family != unix.AF_INET || o.peer == nil || o.failed != 0 || !f.nonblocking {
+			if !o.isIP() || o.peer == nil || o.failed != 0 || !f.nonblocking {
 				continue
 			}
 			if 0 < o.size && o.size <= tracee.OfferSize {

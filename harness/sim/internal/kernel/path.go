@@ -96,9 +96,14 @@ func (m *Machine) onDisk(name string) (diskPath, bool) {
 	return diskPath{}, false
 }
 
-// entry returns the path on the disk of a name in the thread's memory that is about to be created
-// or removed, if it has one.
+// entry is like pathOnDisk, for a name that the thread may create or remove.
 func (t *thread) entry(dir int, addr uint64) (diskPath, bool) {
+	p, ok := t.pathOnDisk(dir, addr)
+	return p, ok && t.mayChange(p)
+}
+
+// pathOnDisk returns the path on the disk of a name in the thread's memory, if it has one.
+func (t *thread) pathOnDisk(dir int, addr uint64) (diskPath, bool) {
 	if t.machine.disk == nil {
 		return diskPath{}, false
 	}

@@ -3,12 +3,14 @@
 package kernel
 
 import (
+	"cmp"
+
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
 )
 
-// pipeSize is how much a pipe holds.
+// pipeSize is how much a pipe holds by default.
 const pipeSize = 64 << 10
 
 // A pipe has the data between the two sorts of end.
@@ -16,6 +18,14 @@ type pipe struct {
 	queue
 	buffer
 	readers, writers int
+	resized          int // by F_SETPIPE_SZ; 0 if it is not
+}
+
+func (p *pipe) capacity() int { return cmp.Or(p.resized, pipeSize) }
+
+func (p *pipe) resize(capacity int) {
+	p.resized = capacity
+	p.notify(unix.POLLOUT)
 }
 
 type (
@@ -27,6 +37,9 @@ func (t *thread) pipe() int64 {
 	flags := t.args[1]
 	if t.nr == unix.SYS_PIPE {
 		flags = 0
+	}
+	if flags&unix.O_DIRECT != 0 {
+		return t.refuse("a pipe in packet mode", unix.EINVAL)
 	}
 	result := t.execute()
 	if result == 0 {
@@ -51,7 +64,7 @@ func (p readEnd) read(limit int, _ bool) (message, unix.Errno) {
 	if p.size == 0 && p.writers > 0 && limit > 0 {
 		return message{}, unix.EAGAIN
 	}
-	if p.size >= pipeSize {
+	if p.size >= p.capacity() {
 		defer p.notify(unix.POLLOUT)
 	}
 	return p.stream(limit, false), 0
@@ -69,7 +82,7 @@ func (p writeEnd) events() uint32 {
 	switch {
 	case p.readers == 0:
 		return unix.POLLOUT | unix.POLLERR
-	case p.size < pipeSize:
+	case p.size < p.capacity():
 		return unix.POLLOUT
 	}
 	return 0
@@ -80,10 +93,10 @@ func (p writeEnd) room() (int, unix.Errno) {
 	switch {
 	case p.readers == 0:
 		return 0, unix.EPIPE
-	case p.size >= pipeSize:
+	case p.size >= p.capacity():
 		return 0, unix.EAGAIN
 	}
-	return max(pipeSize-p.size, atomic), 0
+	return max(p.capacity()-p.size, atomic), 0
 }
 
 func (p writeEnd) write(m message) unix.Errno {

@@ -16,13 +16,20 @@ const pollPatience = 50
 // alwaysReported are the events that nobody has to ask for.
 const alwaysReported = unix.POLLERR | unix.POLLHUP
 
+// withSynonyms adds POLLRDNORM to POLLIN, and POLLWRNORM to POLLOUT.
+func withSynonyms(events uint32) uint32 {
+	return events | events&unix.POLLIN*unix.EPOLLRDNORM | events&unix.POLLOUT/unix.POLLOUT*unix.EPOLLWRNORM
+}
+
 // eventsOf returns the events of a descriptor. A real file is always ready.
-func (p *Process) eventsOf(fd int) uint32 {
-	f := p.fds[fd].file
-	if f == nil {
+func (t *thread) eventsOf(fd int) uint32 {
+	switch f := t.process.fds[fd].file; {
+	case f != nil:
+		return f.events()
+	case t.isOpen(fd):
 		return unix.POLLIN | unix.POLLOUT
 	}
-	return f.events()
+	return unix.POLLNVAL
 }
 
 // awaitEvents waits for at most d until count returns more than 0, and returns its last result, or
@@ -49,15 +56,12 @@ func (t *thread) queuesOf(fds []unix.PollFd) (queues []*queue) {
 
 // check fills in the events that descriptors have now, and counts the descriptors with any.
 func (t *thread) check(fds []unix.PollFd) (n int) {
-	const normalIn, normalOut = 0x40, 0x100 // POLLRDNORM and POLLWRNORM
 	for i := range fds {
 		p := &fds[i]
 		if p.Revents = 0; p.Fd < 0 {
 			continue
 		}
-		events := t.process.eventsOf(int(p.Fd))
-		events |= events&unix.POLLIN*normalIn | events&unix.POLLOUT/unix.POLLOUT*normalOut
-		if p.Revents = int16(events) & (p.Events | alwaysReported); p.Revents != 0 {
+		if p.Revents = int16(withSynonyms(t.eventsOf(int(p.Fd)))) & (p.Events | alwaysReported | unix.POLLNVAL); p.Revents != 0 {
 			n++
 		}
 	}
@@ -88,18 +92,24 @@ func (t *thread) selectCall() int64 {
 	if t.nr == unix.SYS_PSELECT6 {
 		t.useMask(load[uint64](t, a[5]))
 	} else if a[4] != 0 {
-		v := load[unix.Timeval](t, a[4])
-		d = durationOf(unix.Timespec{Sec: v.Sec, Nsec: v.Usec * 1000})
+		d = durationOfTimeval(load[unix.Timeval](t, a[4]))
+	}
+	if t.int(0) < 0 || a[4] != 0 && load[int64](t, a[4]) < 0 {
+		return failure(unix.EINVAL)
 	}
 	// Each descriptor in each of the sets for reading and writing gets an entry.
-	limit := min(max(t.int(0), 0), maxPolled)
+	limit := min(t.int(0), maxPolled)
 	var fds []unix.PollFd
 	var sets [3][]uint64
 	for i, events := range []int16{unix.POLLIN, unix.POLLOUT, 0} {
 		sets[i] = make([]uint64, (limit+63)/64)
 		wanted := tracee.ReadAll[uint64](t.Thread, a[1+i], len(sets[i]))
 		for fd := range limit {
-			if events != 0 && wanted[fd/64]>>(fd%64)&1 != 0 {
+			switch {
+			case wanted[fd/64]>>(fd%64)&1 == 0:
+			case !t.isOpen(fd):
+				return failure(unix.EBADF)
+			case events != 0:
 				fds = append(fds, unix.PollFd{Fd: int32(fd), Events: events})
 			}
 		}

@@ -32,6 +32,7 @@ type Process struct {
 	exits   queue   // of its children
 
 	inherited
+	mapped      mappedFiles
 	monitor     monitor
 	offering    offering
 	shared      []tracee.Mapping // its shared memory; nil if that must be read again
@@ -39,13 +40,15 @@ type Process struct {
 	alarm       *timer
 	interval    time.Duration // of the alarm
 	deathSignal unix.Signal   // it gets that when its parent exits
+	adopts      bool          // it is a subreaper; see prctl(2)
+	started     time.Duration // in the world's time
 }
 
 // inherited is what a child gets from its parent.
 type inherited struct {
-	fds      map[int]descriptor
-	uid, gid uint32 // what it is told; to the kernel, all programs have the same
-	umask    uint32
+	fds map[int]descriptor
+	credentials
+	umask uint32
 }
 
 // Command describes a program to start.
@@ -59,7 +62,11 @@ type Command struct {
 // Start starts a program. It runs once the caller blocks.
 func (m *Machine) Start(c Command) (*Process, error) {
 	var traced *tracee.Thread
-	var err error
+	err := m.enterIPC()
+	if err != nil {
+		return nil, err
+	}
+	m.powerOn()
 	m.withNextID(func() int {
 		if traced, err = tracee.Start(tracee.Command{Root: m.root, Path: c.Path, Dir: c.Dir, Args: c.Args, Env: c.Env}); err != nil {
 			return 0
@@ -69,7 +76,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("run %s: %w", c.Path, err)
 	}
-	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), uid: c.UID, gid: c.GID, umask: umask})
+	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), credentials: credentialsOf(c.UID, c.GID), umask: umask})
 	out := &file{object: &output{world: m.world, to: c.Output}}
 	p.install(1, out, 0)
 	p.install(2, out, 0)
@@ -78,8 +85,9 @@ func (m *Machine) Start(c Command) (*Process, error) {
 }
 
 func (m *Machine) newProcess(id int, from inherited) *Process {
-	p := &Process{machine: m, id: id, done: make(chan struct{}), inherited: from}
+	p := &Process{machine: m, id: id, done: make(chan struct{}), inherited: from, started: m.world.now}
 	m.processes = append(m.processes, p)
+	m.listProcess(id)
 	return p
 }
 
@@ -111,11 +119,13 @@ func (p *Process) requeue() {
 // prepare prepares a program that is about to execute its first instruction.
 func (t *thread) prepare(filter []unix.SockFilter) {
 	p := t.process
-	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Filter: filter}
+	p.savedUID, p.savedGID, p.keepsCapabilities = p.uid, p.gid, false
+	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Privilege: p.privilege(), Filter: filter}
 	_, _ = t.machine.entropy.Read(s.Random[:]) // it never fails
 	t.Prepare(s)
 	program, _ := os.Readlink(t.Proc("exe")) // only for messages
 	p.program, p.shared, p.monitor, p.offering, t.clearID = path.Base(program), nil, monitor{}, offering{}, 0
+	p.mapped = newMappedFiles()
 	for _, m := range t.Mappings() {
 		if m.Mode == "r-xp" && m.Inode != 0 && m.Path != t.machine.root+t.world.Pages {
 			p.monitor.exists = t.setTraps(m.Path, m).Go || p.monitor.exists
@@ -135,7 +145,13 @@ func (t *thread) clone() int64 {
 	}
 	const namespaces = unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS
 	if flags&(namespaces|unix.CLONE_UNTRACED|unix.CLONE_PIDFD|unix.CLONE_PARENT) != 0 {
-		return failure(unix.EPERM)
+		if flags&unix.CLONE_PIDFD != 0 { // every Go program tries it before it starts another
+			return failure(unix.EINVAL)
+		}
+		return t.refuse(fmt.Sprintf("clone with the flags %#x", flags), unix.EPERM)
+	}
+	if (flags&unix.CLONE_FILES != 0) != (flags&unix.CLONE_THREAD != 0) {
+		return t.refuse("clone with only one of CLONE_FILES and CLONE_THREAD", unix.EINVAL)
 	}
 	var traced *tracee.Thread
 	t.machine.withNextID(func() int {
@@ -164,7 +180,7 @@ func (t *thread) clone() int64 {
 
 func (p *Process) fork(id int) *Process {
 	child := p.machine.newProcess(id, p.inherited)
-	child.parent, child.program, child.fds = p, p.program, maps.Clone(p.fds)
+	child.parent, child.program, child.fds, child.mapped = p, p.program, maps.Clone(p.fds), p.mapped.clone()
 	for _, d := range child.fds {
 		d.refs++
 	}
@@ -205,6 +221,7 @@ func (t *thread) die() {
 	t.dead, t.process.threads = true, remove(t.process.threads, t)
 	t.requeue()
 	t.leaveFutex()
+	t.abandonFutexes()
 	if t.world.current != t.task {
 		t.world.resumeSoon(t.task)
 	}
@@ -273,6 +290,7 @@ func (p *Process) reap(seen tracee.Stop) {
 	tracee.ReapOrphans()
 	m := p.machine
 	m.processes, m.world.changed = remove(m.processes, p), true
+	m.unlistProcess(p.id)
 	close(p.done)
 	m.world.cancel(p.alarm)
 	for _, fd := range p.descriptors() {
@@ -283,13 +301,28 @@ func (p *Process) reap(seen tracee.Stop) {
 		p.parent.noteSignal()
 		p.parent.exits.notify(0)
 	}
-	for _, child := range slices.Clone(m.processes) {
-		if child.parent == p && child.deathSignal != 0 {
-			child.Signal(child.deathSignal)
-		}
-	}
+	p.leaveChildren()
 	if p.OnExit != nil {
 		p.OnExit()
+	}
+}
+
+// leaveChildren passes the children of a process that has exited to its nearest subreaper.
+func (p *Process) leaveChildren() {
+	heir := p.parent
+	for heir != nil && !heir.adopts {
+		heir = heir.parent
+	}
+	if heir != nil { // it may have got a zombie
+		heir.noteSignal()
+	}
+	for _, child := range slices.Clone(p.machine.processes) {
+		if child.parent != p {
+			continue
+		}
+		if child.parent = heir; child.deathSignal != 0 {
+			child.Signal(child.deathSignal)
+		}
 	}
 }
 

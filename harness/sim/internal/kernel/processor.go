@@ -68,13 +68,7 @@ func (t *thread) emulate(sig unix.Signal) bool {
 func (t *thread) mmap() int64 {
 	a := t.args
 	if a[3]&unix.MAP_SHARED != 0 {
-		t.process.shared = nil
-		if f, ok := t.object(4).(*diskFile); ok && a[2]&unix.PROT_WRITE != 0 && a[3]&unix.MAP_ANONYMOUS == 0 {
-			if err := f.Map(); err != nil {
-				return t.diskResult(0, err)
-			}
-		}
-		return pass
+		return t.mapShared()
 	}
 	start := t.execute()
 	if start >= 0 {

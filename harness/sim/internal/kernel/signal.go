@@ -76,7 +76,7 @@ func (t *thread) take(sig unix.Signal) unix.Signal {
 	const fromKernel = 0x80
 	switch sig {
 	case unix.SIGTRAP, unix.SIGSEGV:
-		if t.SignalInfo().Code == fromKernel && t.emulate(sig) {
+		if info := t.SignalInfo(); info.Code == fromKernel && t.emulate(sig) || sig == unix.SIGSEGV && t.hitGuard(info) {
 			return 0
 		}
 	case unix.SIGCHLD:
@@ -134,6 +134,9 @@ func (t *thread) kill() int64 {
 		group, _ := unix.Getpgid(t.process.id) // it exists
 		id = -group
 	}
+	if id == -1 {
+		return t.refuse("kill for all processes", unix.EPERM)
+	}
 	targets := slices.DeleteFunc(slices.Clone(t.machine.processes), func(p *Process) bool {
 		if id > 0 {
 			return p.id != id
@@ -141,7 +144,27 @@ func (t *thread) kill() int64 {
 		group, _ := unix.Getpgid(p.id)
 		return group != -id
 	})
+	if len(targets) == 0 && t.machine.hasZombie(id) {
+		return 0
+	}
 	return t.send(sig, targets, (*Process).noteSignal)
+}
+
+// hasZombie reports whether a process of the machine has exited, but its parent has not waited for
+// it. A negative ID stands for the leader of a group.
+func (m *Machine) hasZombie(id int) bool {
+	id = max(id, -id)
+	return id/idsPerMachine == m.number+1 && m.thread(id) == nil && unix.Kill(id, 0) == nil
+}
+
+// thread returns the machine's thread with an ID, or nil.
+func (m *Machine) thread(id int) *thread {
+	for _, p := range m.processes {
+		if at := slices.IndexFunc(p.threads, func(t *thread) bool { return t.ID == id }); at >= 0 {
+			return p.threads[at]
+		}
+	}
+	return nil
 }
 
 // killThread serves tkill, tgkill and rt_tgsigqueueinfo.
@@ -150,12 +173,11 @@ func (t *thread) killThread() int64 {
 	if t.nr == unix.SYS_TKILL {
 		id, sig = t.int(0), unix.Signal(t.int(1))
 	}
-	for _, p := range t.machine.processes {
-		if at := slices.IndexFunc(p.threads, func(t *thread) bool { return t.ID == id }); at >= 0 {
-			return t.send(sig, []*Process{p}, func(p *Process) { p.threads[at].noteSignal() })
-		}
+	target := t.machine.thread(id)
+	if target == nil {
+		return failure(unix.ESRCH)
 	}
-	return failure(unix.ESRCH)
+	return t.send(sig, []*Process{target.process}, func(*Process) { target.noteSignal() })
 }
 
 // send executes a call that sends a signal.
@@ -216,10 +238,13 @@ func (s *signalFile) events() uint32 {
 }
 
 func (t *thread) signalfd() int64 {
-	mask := load[uint64](t, t.args[1])
+	mask, flags := load[uint64](t, t.args[1]), t.args[3]
+	if t.nr == unix.SYS_SIGNALFD {
+		flags = 0
+	}
 	if s, ok := t.object(0).(*signalFile); ok {
 		s.mask = mask
 		return pass
 	}
-	return t.attach(t.execute(), &signalFile{world: t.world, mask: mask}, t.args[3])
+	return t.attach(t.execute(), &signalFile{world: t.world, mask: mask}, flags)
 }

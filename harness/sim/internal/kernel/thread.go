@@ -33,6 +33,8 @@ type thread struct {
 	futex    *futexKey // on which it waits
 	wakeMask uint32
 
+	futexValue uint32 // what its futex held when it began to wait
+
 	// Its current call.
 	nr      int
 	args    [6]uint64
@@ -40,6 +42,8 @@ type thread struct {
 	sum     uint32  // of the data that the call has moved
 	recent  [16]journal.Call
 	counted int // calls so far
+
+	replaced bool // another call has run in its place, so the kernel no longer executes it
 }
 
 // What a handler may return instead of a result.
@@ -106,7 +110,7 @@ func (t *thread) runToCall() bool {
 // serve handles the call at which the thread has stopped.
 func (t *thread) serve() {
 	t.nr, t.args = t.Args()
-	t.mask, t.sum = nil, 0
+	t.mask, t.sum, t.replaced = nil, 0, false
 	c := callFor(t.nr)
 	if t.disturb(c); t.dead {
 		return
@@ -114,7 +118,11 @@ func (t *thread) serve() {
 	t.enableOffers()
 	t.expect()
 	idle := t.idle
+	t.unguardForCall()
 	result := c.handle(t)
+	if result == pass && t.replaced {
+		result = t.execute()
+	}
 	if t.idle == idle && !c.waits {
 		t.idle = 0
 	}

@@ -3,11 +3,13 @@
 package kernel
 
 import (
+	"math"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/harness/sim/internal/tracee"
 )
 
 // uptime is the monotonic clock at the beginning of a world.
@@ -55,13 +57,61 @@ func (t *thread) read(id int) time.Duration {
 	}
 	monotonic, wall := t.machine.clocks()
 	switch {
-	case id == unix.CLOCK_REALTIME, id == unix.CLOCK_REALTIME_COARSE, id == unix.CLOCK_TAI:
+	case isWallClock(id):
 		return wall
 	case id == unix.CLOCK_PROCESS_CPUTIME_ID, id == unix.CLOCK_THREAD_CPUTIME_ID, id < 0:
 		t.process.used += callTime // so that a loop on it ends
 		return t.process.used
 	}
 	return monotonic
+}
+
+func isWallClock(id int) bool {
+	return id == unix.CLOCK_REALTIME || id == unix.CLOCK_REALTIME_COARSE || id == unix.CLOCK_REALTIME_ALARM || id == unix.CLOCK_TAI
+}
+
+// isClock reports whether a clock exists. Negative IDs are those of processor time.
+func isClock(id int) bool { return id <= unix.CLOCK_BOOTTIME_ALARM || id == unix.CLOCK_TAI }
+
+// relative stands for a clock that shows 0 at the beginning of a call.
+const relative = math.MinInt
+
+// skewedStep is how often a wait for a wall clock that a fault is moving looks at it.
+const skewedStep = 20 * time.Millisecond
+
+// wallStep returns how long a wait for a time of the wall clock may sleep before it must look at
+// the clock again, unless a fault begins or ends. It returns 0 if the time has come.
+func (m *Machine) wallStep(when time.Duration) time.Duration {
+	_, wall := m.clocks()
+	if m.Clock.At(m.world.now).Skewed {
+		return min(max(0, when-wall), skewedStep)
+	}
+	return max(0, when-wall)
+}
+
+// awaitClock is like await, but waits until a clock shows a time. A negative time never comes.
+// Setting the wall clock brings its times nearer, or moves them away.
+func (t *thread) awaitClock(id int, when time.Duration, done func() bool) unix.Errno {
+	switch m := t.machine; {
+	case id == relative || when < 0:
+		return t.await(t.deadline(when), done)
+	case !isWallClock(id):
+		return t.await(t.deadline(t.until(id, when)), done)
+	default:
+		for {
+			step, woken := m.wallStep(when), false
+			anything := func() bool { // true from the second call on
+				defer func() { woken = true }()
+				return woken || done()
+			}
+			switch errno := t.await(t.deadline(step), anything, &m.clockSet); {
+			case errno == unix.EINTR || errno == unix.ETIMEDOUT && step == 0:
+				return errno
+			case done():
+				return 0
+			}
+		}
+	}
 }
 
 // until returns how long it is until a clock shows a time. A negative time stays so.
@@ -80,6 +130,19 @@ func (t *thread) timespec(addr uint64) time.Duration {
 	return durationOf(load[unix.Timespec](t, addr))
 }
 
+// badTime reports whether an address has an invalid timespec.
+func (t *thread) badTime(addr uint64) bool {
+	if addr == 0 {
+		return false
+	}
+	ts := load[unix.Timespec](t, addr)
+	return ts.Sec < 0 || uint64(ts.Nsec) >= uint64(time.Second)
+}
+
+func durationOfTimeval(v unix.Timeval) time.Duration {
+	return durationOf(unix.Timespec{Sec: v.Sec, Nsec: v.Usec * 1000})
+}
+
 func durationOf(ts unix.Timespec) time.Duration {
 	return max(0, time.Duration(min(ts.Sec, int64(never/time.Second)))*time.Second+time.Duration(ts.Nsec))
 }
@@ -94,12 +157,18 @@ func timevalOf(d time.Duration) unix.Timeval {
 const readingsInARow = 10
 
 func (t *thread) clockGettime() int64 {
+	if !isClock(t.int(0)) {
+		return failure(unix.EINVAL)
+	}
 	t.poll(readingsInARow)
 	store(t, t.args[1], timespecOf(t.read(t.int(0))))
 	return 0
 }
 
 func (t *thread) clockGetres() int64 {
+	if !isClock(t.int(0)) {
+		return failure(unix.EINVAL)
+	}
 	store(t, t.args[1], timespecOf(1))
 	return 0
 }
@@ -128,15 +197,24 @@ func (t *thread) nanosleep() int64 {
 	if m := &t.process.monitor; m.exists && d <= longestNap {
 		return m.nap(t, d)
 	}
+	if t.badTime(t.args[0]) {
+		return failure(unix.EINVAL)
+	}
 	return t.sleepFor(d, t.args[1])
 }
 
 func (t *thread) clockNanosleep() int64 {
-	d := t.timespec(t.args[2])
-	if t.args[1]&unix.TIMER_ABSTIME != 0 {
-		return t.sleepFor(t.until(t.int(0), d), 0)
+	switch id, d := t.int(0), t.timespec(t.args[2]); {
+	case !isClock(id) || t.badTime(t.args[2]):
+		return failure(unix.EINVAL)
+	case t.args[1]&unix.TIMER_ABSTIME == 0:
+		return t.sleepFor(d, t.args[3])
+	case !isWallClock(id) || t.until(id, d) < timerSlack:
+		return t.sleepFor(t.until(id, d), 0)
+	case t.awaitClock(id, d, func() bool { return false }) == unix.EINTR:
+		return t.restart(tracee.RestartIfUnhandled)
 	}
-	return t.sleepFor(d, t.args[3])
+	return 0
 }
 
 // sleepFor sleeps until a signal comes, and then stores the time that was left.
@@ -222,10 +300,10 @@ func (t *thread) setitimer() int64 {
 }
 
 func (t *thread) getitimer() int64 {
-	var left time.Duration
-	if p := t.process; p.alarm != nil {
-		left = p.alarm.at - t.world.now
+	var left, interval time.Duration
+	if p := t.process; p.alarm != nil && t.int(0) == int(unix.ItimerReal) {
+		left, interval = p.alarm.at-t.world.now, p.interval
 	}
-	store(t, t.args[1], unix.MakeItimerval(t.process.interval, left))
+	store(t, t.args[1], unix.MakeItimerval(interval, left))
 	return 0
 }

@@ -40,7 +40,38 @@ func prepareTracer() error {
 		unix.Setrlimit(unix.RLIMIT_CORE, &core),
 		unix.Setrlimit(unix.RLIMIT_STACK, &unix.Rlimit{Cur: stackSize, Max: stackSize}),
 		unix.CloseRange(3, 1<<31, unix.CLOSE_RANGE_CLOEXEC),
-		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0))
+		limitCapabilities())
+}
+
+// limitCapabilities lets the programs that this thread starts have only the capability to ignore
+// file permissions, although they are root in their namespace. See [tracee.Privilege].
+func limitCapabilities() error {
+	const noRoot, noFixup = 1 << 0, 1 << 2 // SECBIT_NOROOT; SECBIT_NO_SETUID_FIXUP, for access(2)
+	var sets [2]unix.CapUserData
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	err := unix.Capget(&header, &sets[0])
+	sets[0].Inheritable, sets[1].Inheritable = 1<<unix.CAP_DAC_OVERRIDE, 0
+	err = errors.Join(err, unix.Capset(&header, &sets[0]),
+		unix.Prctl(unix.PR_SET_SECUREBITS, noRoot|noFixup, 0, 0, 0),
+		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_RAISE, unix.CAP_DAC_OVERRIDE, 0, 0))
+	if err != nil {
+		return fmt.Errorf("limit the capabilities of programs: %w", err)
+	}
+	return nil
+}
+
+// enterIPC moves this thread, and so the next program that it starts, to the machine's own
+// namespace for System V IPC.
+func (m *Machine) enterIPC() (err error) {
+	if m.ipc != 0 {
+		err = unix.Setns(m.ipc, unix.CLONE_NEWIPC)
+	} else if err = unix.Unshare(unix.CLONE_NEWIPC); err == nil {
+		m.ipc, err = unix.Open("/proc/thread-self/ns/ipc", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	}
+	if err != nil {
+		return fmt.Errorf("enter the IPC namespace of %s: %w", m.Name, err)
+	}
+	return nil
 }
 
 // stayOnCore binds this thread, and so all programs, to the core on which it runs now. Only one of

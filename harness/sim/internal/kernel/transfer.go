@@ -3,21 +3,12 @@
 package kernel
 
 import (
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
 )
-
-// A message is what one call reads or writes.
-type message struct {
-	data      []byte
-	address   address // of the other side of a datagram
-	files     []*file // passed with SCM_RIGHTS; each holds a reference
-	truncated int     // bytes of a datagram that did not fit
-}
 
 // A reader is an object that can be read. It returns EAGAIN if it has nothing.
 type reader interface {
@@ -28,7 +19,7 @@ type reader interface {
 type writer interface {
 	// room returns how much the next write may have, or EAGAIN.
 	room() (int, unix.Errno)
-	// write takes over the message.
+	// write takes over the message, unless it fails.
 	write(m message) unix.Errno
 }
 
@@ -118,8 +109,8 @@ func (t *thread) retry(f *file, flags uint64, option int, try func() unix.Errno)
 		return errno
 	}
 	limit := time.Duration(-1)
-	if s, ok := f.object.(*socket); ok && s.timeouts[option] > 0 {
-		limit = s.timeouts[option]
+	if s, ok := f.object.(*socket); ok {
+		limit = s.timeout(option)
 	}
 	f.refs++ // another thread may close it
 	defer f.release()
@@ -161,8 +152,39 @@ func (t *thread) receive() int64 {
 	return pass
 }
 
+// admit returns the error of a call that reads or writes an object in a way that it does not allow.
+func (t *thread) admit(o object, x transfer) int64 {
+	s, isSocket := o.(*socket)
+	_, isDevice := o.(*randomDevice)
+	switch t.nr {
+	case unix.SYS_SENDTO, unix.SYS_SENDMSG, unix.SYS_RECVFROM, unix.SYS_RECVMSG:
+	default:
+		if x.offset >= 0 && !isDevice {
+			return failure(unix.ESPIPE)
+		}
+		return 0
+	}
+	switch {
+	case !isSocket:
+		return failure(unix.ENOTSOCK)
+	case x.flags&unix.MSG_OOB != 0:
+		return t.refuse("MSG_OOB", unix.EOPNOTSUPP)
+	case x.flags&unix.MSG_FASTOPEN != 0:
+		return t.refuse("MSG_FASTOPEN", unix.EOPNOTSUPP)
+	case x.flags&unix.MSG_MORE != 0 && s.isIP() && s.datagrams():
+		return t.refuse("MSG_MORE for datagrams", unix.EOPNOTSUPP)
+	case x.flags&unix.MSG_ERRQUEUE != 0 && s.isIP():
+		return failure(unix.EAGAIN)
+	}
+	return 0
+}
+
 func (t *thread) readObject(f *file, o reader) int64 {
 	x, n := t.transfer(), 0
+	s, isSocket := o.(*socket)
+	if result := t.admit(f.object, x); result != 0 || isSocket && x.size == 0 && (t.nr == unix.SYS_READ || t.nr == unix.SYS_READV) {
+		return result
+	}
 	for {
 		var m message
 		errno := t.retry(f, x.flags, unix.SO_RCVTIMEO, func() (errno unix.Errno) {
@@ -173,56 +195,21 @@ func (t *thread) readObject(f *file, o reader) int64 {
 			errno = t.scatter(&x, m.data)
 		}
 		if errno != 0 {
+			m.release()
 			return t.outcome(n, errno)
 		}
 		x.advance(len(m.data))
-		n += len(m.data)
-		if x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && len(m.data) > 0 && x.size > 0 {
+		if n += len(m.data); !isSocket {
+			return int64(n)
+		}
+		if x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM && len(m.data) > 0 && x.size > 0 && m.files == nil {
 			continue
 		}
-		if t.describe(x, m); x.flags&unix.MSG_TRUNC != 0 {
+		t.describe(s, x, m)
+		if m.release(); x.flags&unix.MSG_TRUNC != 0 {
 			n += m.truncated
 		}
 		return int64(n)
-	}
-}
-
-// rights is the cmsghdr of SCM_RIGHTS.
-type rights struct {
-	Len         uint64
-	Level, Type int32
-}
-
-const rightsSize = 16
-
-// describe stores what recvfrom and recvmsg report besides the data.
-func (t *thread) describe(x transfer, m message) {
-	const nameLen, controlLen = 8, 40 // offsets in a header
-	h := x.header
-	var fds []int32
-	for _, f := range m.files {
-		flags := uint64(0)
-		if x.flags&unix.MSG_CMSG_CLOEXEC != 0 {
-			flags = unix.O_CLOEXEC
-		}
-		if h.ControlLen >= uint64(rightsSize+4*(len(fds)+1)) {
-			fd := t.placeholder(flags)
-			t.process.install(int(fd), f, flags)
-			fds = append(fds, int32(fd))
-		}
-		f.release()
-	}
-	switch t.nr {
-	case unix.SYS_RECVFROM:
-		t.storeAddress(m.address, h.Name, h.NameLen)
-	case unix.SYS_RECVMSG:
-		t.storeAddress(m.address, h.Name, t.args[1]+nameLen)
-		var control []byte
-		if len(fds) > 0 {
-			control = slices.Concat(tracee.Bytes([]rights{{uint64(rightsSize + 4*len(fds)), unix.SOL_SOCKET, unix.SCM_RIGHTS}}), tracee.Bytes(fds))
-		}
-		t.Store(h.Control, control)
-		store(t, t.args[1]+controlLen, [2]uint64{uint64(len(control)), uint64(min(m.truncated, 1) * unix.MSG_TRUNC)})
 	}
 }
 
@@ -241,7 +228,16 @@ func (t *thread) transmit() int64 {
 
 func (t *thread) writeObject(f *file, o writer) int64 {
 	x, n := t.transfer(), 0
-	m := message{address: t.loadAddress(x.header.Name, uint64(uint32(x.header.NameLen))), files: t.passedFiles(x.header)}
+	if result := t.admit(f.object, x); result != 0 {
+		return result
+	}
+	m := message{address: t.loadAddress(x.header.Name, x.header.NameLen)}
+	defer func() { m.release() }()
+	if s, ok := o.(*socket); ok {
+		if errno := t.annotate(&m, s, x.header); errno != 0 {
+			return failure(errno)
+		}
+	}
 	for {
 		room := 0
 		errno := t.retry(f, x.flags, unix.SO_SNDTIMEO, func() (errno unix.Errno) {
@@ -252,9 +248,6 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 			m.data, errno = t.gather(&x, room)
 		}
 		if errno == 0 {
-			for _, f := range m.files {
-				f.refs++
-			}
 			errno = o.write(m)
 		}
 		if errno == unix.EPIPE && x.flags&unix.MSG_NOSIGNAL == 0 {
@@ -263,92 +256,9 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 		if errno != 0 {
 			return t.outcome(n, errno)
 		}
-		if x.advance(room); x.size == 0 {
-			return int64(n + room)
-		}
 		n, m.files = n+room, nil
-	}
-}
-
-// isSimulated reports whether the real kernel has only a placeholder for the file.
-func (f *file) isSimulated() bool {
-	switch f.object.(type) {
-	case reader, writer:
-		return true
-	}
-	return false
-}
-
-// passedFiles returns the files that a sendmsg passes to another process.
-func (t *thread) passedFiles(h header) (files []*file) {
-	const most = 253
-	if h.ControlLen < rightsSize {
-		return nil
-	}
-	r := load[rights](t, h.Control)
-	if r.Level != unix.SOL_SOCKET || r.Type != unix.SCM_RIGHTS {
-		return nil
-	}
-	for _, fd := range tracee.ReadAll[int32](t.Thread, h.Control+rightsSize, int(min((r.Len-rightsSize)/4, most))) {
-		if f := t.process.fds[int(fd)].file; f != nil && f.isSimulated() {
-			files = append(files, f)
-		} else {
-			t.giveUp("SCM_RIGHTS to pass an open file")
-		}
-	}
-	return files
-}
-
-// A buffer holds messages that have not been read yet.
-type buffer struct {
-	messages []message
-	size     int
-}
-
-func (b *buffer) push(m message) { b.messages, b.size = append(b.messages, m), b.size+len(m.data) }
-
-func (b *buffer) unread() int { return b.size }
-
-// next returns the first message, cut to a limit.
-func (b *buffer) next(limit int, peek bool) message {
-	m := b.messages[0]
-	if peek {
-		m.files = nil
-	} else {
-		b.messages[0], b.messages, b.size = message{}, b.messages[1:], b.size-len(m.data)
-	}
-	m.data, m.truncated = m.data[:min(limit, len(m.data))], max(0, len(m.data)-limit)
-	return m
-}
-
-// stream returns up to limit bytes, of any number of messages. It stops after one with files.
-func (b *buffer) stream(limit int, peek bool) (all message) {
-	for i := 0; i < len(b.messages) && len(all.data) < limit && all.files == nil; {
-		m := &b.messages[i]
-		n := min(limit-len(all.data), len(m.data))
-		if all.data == nil {
-			all.data = m.data[:n:n]
-		} else {
-			all.data = append(all.data, m.data[:n]...)
-		}
-		if peek {
-			i++
-			continue
-		}
-		if all.files, m.files, m.data, b.size = m.files, nil, m.data[n:], b.size-n; len(m.data) == 0 {
-			b.messages[0], b.messages = message{}, b.messages[1:]
-		}
-	}
-	return all
-}
-
-// discard drops all messages.
-func (b *buffer) discard() {
-	messages := b.messages
-	*b = buffer{}
-	for _, m := range messages {
-		for _, f := range m.files {
-			f.release()
+		if x.advance(room); x.size == 0 {
+			return int64(n)
 		}
 	}
 }

@@ -11,7 +11,7 @@
 // own choice, since all threads but one are stopped.
 //
 // Each thread has a coroutine here, which serves its calls and may block. Start with thread.run,
-// and the table in calls.go.
+// and the table in table.go.
 //
 // A world must live in the first process of a PID namespace, on a goroutine that is locked to its
 // thread.
@@ -47,6 +47,8 @@ type Config struct {
 	// Serve handles a request that the harness has made with [Exchange]. It may block through
 	// package sched.
 	Serve func(ctx context.Context, request []byte) (response []byte)
+	// Resolve returns the address for a host name, in response to a DNS query.
+	Resolve func(name string) (netip.Addr, bool)
 	// Tick, if not nil, is called a few times in each real second. It must not affect the world,
 	// except to end the run.
 	Tick func()
@@ -89,7 +91,7 @@ func New(c Config) (*World, error) {
 	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		files:   files{modified: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
+		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
 		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
 	w.temper = temper{[]float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}

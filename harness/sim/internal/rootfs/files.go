@@ -53,8 +53,15 @@ func (r *Root) Make(path string, dir bool) (string, error) {
 	return real, unix.Mknod(real, unix.S_IFREG|0o644, 0)
 }
 
-// Bind shows a real file or directory at a path of the machine.
+// Bind shows a real file or directory at a path of the machine. Devices in it cannot be opened.
 func (r *Root) Bind(from, to string, readOnly bool) error {
+	if readOnly {
+		return r.bind(from, to, unix.MOUNT_ATTR_RDONLY|unix.MOUNT_ATTR_NODEV)
+	}
+	return r.bind(from, to, unix.MOUNT_ATTR_NODEV)
+}
+
+func (r *Root) bind(from, to string, attributes uint64) error {
 	info, err := os.Stat(from)
 	if err != nil {
 		return err
@@ -63,8 +70,8 @@ func (r *Root) Bind(from, to string, readOnly bool) error {
 	if err == nil {
 		err = unix.Mount(from, real, "", unix.MS_BIND|unix.MS_REC, "")
 	}
-	if err == nil && readOnly {
-		err = unix.MountSetattr(unix.AT_FDCWD, real, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
+	if err == nil {
+		err = unix.MountSetattr(unix.AT_FDCWD, real, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: attributes})
 	}
 	if err != nil {
 		return fmt.Errorf("mount %s: %w", to, err)

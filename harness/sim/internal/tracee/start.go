@@ -22,7 +22,7 @@ const maxFiles = 4096
 // Start starts a program in a new session, with /dev/null as its standard streams. It stops before
 // its first instruction, and must then be prepared.
 func Start(c Command) (*Thread, error) {
-	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+	null, err := os.OpenFile(c.Root+os.DevNull, os.O_RDWR, 0) // its own mount is read-only, unlike ours
 	if err != nil {
 		return nil, err
 	}
@@ -49,10 +49,11 @@ func Start(c Command) (*Thread, error) {
 
 // Setup says how to prepare a program.
 type Setup struct {
-	Pages  string            // the file of CreatePages, as the program sees it
-	Random [16]byte          // replaces the random bytes that the kernel gives every program
-	User   [2]uint64         // the IDs of its user and its group
-	Filter []unix.SockFilter // selects the calls at which it stops; nil if it has inherited one
+	Pages     string    // the file of CreatePages, as the program sees it
+	Random    [16]byte  // replaces the random bytes that the kernel gives every program
+	User      [2]uint64 // the IDs of its user and its group
+	Privilege Privilege
+	Filter    []unix.SockFilter // selects the calls at which it stops; nil if it has inherited one
 }
 
 // Prepare prepares a program that is about to execute its first instruction.
@@ -77,9 +78,40 @@ func (t *Thread) Prepare(s Setup) {
 		t.must("install a seccomp filter", unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW, free)
 		t.Inject(unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_SIGSEGV) // for generated code; not all machines do it
 	}
+	if s.Privilege != Privileged {
+		t.SetPrivilege(s.Privilege)
+	}
 	t.Patch(start.Rip, code[:])
 	t.Regs, t.dirty, t.place = start, true, elsewhere
 	t.rewriteVector(s)
+}
+
+// Privilege says whether a thread may ignore the permissions of files, as root may. To the real
+// kernel all programs have the same user, and differ only in this.
+type Privilege int
+
+// The levels of privilege. A program starts with the highest, unless its parent had the lowest.
+const (
+	Unprivileged Privilege = iota // for good
+	Suspended
+	Privileged
+)
+
+// SetPrivilege sets the privilege of a thread that has stopped at a system call.
+func (t *Thread) SetPrivilege(p Privilege) {
+	var capabilities struct {
+		header unix.CapUserHeader
+		sets   [2]unix.CapUserData
+	}
+	capabilities.header.Version = unix.LINUX_CAPABILITY_VERSION_3
+	if p >= Suspended {
+		capabilities.sets[0].Permitted, capabilities.sets[0].Inheritable = 1<<unix.CAP_DAC_OVERRIDE, 1<<unix.CAP_DAC_OVERRIDE
+	}
+	if p == Privileged {
+		capabilities.sets[0].Effective = 1 << unix.CAP_DAC_OVERRIDE
+	}
+	Write(t, Scratch, capabilities)
+	t.Inject(unix.SYS_CAPSET, Scratch, Scratch+8) // it fails only to restore what is gone for good
 }
 
 func (t *Thread) must(what string, nr int, args ...uint64) uint64 {

@@ -167,6 +167,7 @@ func (t *Thread) Args() (nr int, args [6]uint64) {
 // The results with which the kernel restarts a call after a signal; see errno.h of Linux.
 const (
 	RestartIfAllowed   = -512 // unless a handler without SA_RESTART has run
+	RestartAlways      = -513
 	RestartIfUnhandled = -514 // unless any handler has run
 	lastRestart        = -516
 )
@@ -262,6 +263,9 @@ type SignalInfo struct {
 	UserTime, SystemTime   int64
 	_                      [80]byte
 }
+
+// Address returns the address of a fault, which takes the place of the PID and the UID.
+func (i SignalInfo) Address() uint64 { return uint64(uint32(i.PID)) | uint64(i.UID)<<32 }
 
 // SignalInfo describes the signal that the thread is about to take.
 func (t *Thread) SignalInfo() (info SignalInfo) {

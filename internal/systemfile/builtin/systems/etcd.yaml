@@ -11,6 +11,7 @@ run: [
   --heartbeat-interval, $HEARTBEAT_INTERVAL, --election-timeout, $ELECTION_TIMEOUT]
 env: # etcd ignores those that are empty
   ETCD_SNAPSHOT_COUNT: $SNAPSHOT_COUNT
+  ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: $CATCHUP_ENTRIES # from 3.7 on, remove EXPERIMENTAL_
   ETCD_BACKEND_BATCH_INTERVAL: $BATCH_INTERVAL
   ETCD_BACKEND_BATCH_LIMIT: $BATCH_LIMIT
   ETCD_PRE_VOTE: $PRE_VOTE
@@ -20,6 +21,7 @@ options:
   heartbeat-interval: {default: "100", vary: 20..100, doc: "the leader's heartbeat interval, in milliseconds"}
   election-timeout: {default: "1000", vary: 500..1500, doc: "the election timeout, in milliseconds"}
   snapshot-count: {vary: 5..1000, doc: "the number of entries between snapshots; default: etcd's"}
+  catchup-entries: {vary: 1..500, doc: "how far a follower may lag before it needs a snapshot, in 3.5.14 to 3.6; default: etcd's"}
   batch-interval: {vary: 1ms..1000ms, doc: "the longest time before the backend commits; default: etcd's"}
   batch-limit: {vary: 1..1000, doc: "the most operations before the backend commits; default: etcd's"}
   pre-vote: {vary: ["true", "false"], doc: "whether a candidate polls the others before it raises its term; default: etcd's"}

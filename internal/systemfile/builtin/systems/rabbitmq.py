@@ -10,6 +10,8 @@ METHOD, HEADER, BODY = 1, 2, 3  # types of frame
 START_OK, TUNE_OK, OPEN, CLOSE = (10, 11), (10, 31), (10, 40), (10, 50)
 OPEN_CHANNEL, CLOSE_CHANNEL, DECLARE, CONFIRM = (20, 10), (20, 40), (50, 10), (85, 10)
 PUBLISH, GET, GET_OK, ACK = (60, 40), (60, 70), (60, 71), (60, 80)
+# The queues of the workload. They are declared before any fault, since one that hits a declaration leaves a queue without a leader.
+QUEUES = ["q0", "q1", "q2", "q3"]
 
 
 def short(text):
@@ -84,14 +86,15 @@ for line in sys.stdin:
     op = json.loads(line)
     certain = True  # nothing has been sent
     try:
-        rabbit, queue = rabbit or Connection(), op["key"]
-        rabbit.declare(queue)
+        rabbit, queue = rabbit or Connection(), op.get("key")
+        for name in QUEUES if op["f"] == "setup" else [] if queue in QUEUES else [queue]:
+            rabbit.declare(name)
         certain, answer = False, {"type": "ok"}
         if op["f"] == "enqueue":
             rabbit.enqueue(queue, op["value"])
         elif op["f"] == "dequeue":
             answer["value"] = rabbit.dequeue(queue)
-        else:
+        elif op["f"] == "drain":
             answer["value"] = list(iter(lambda: rabbit.dequeue(queue), None))
     except (OSError, ValueError, struct.error) as error:
         if rabbit:

@@ -24,10 +24,10 @@ run: |
 setup: |
   [ $QUEUES = quorum ] || /usr/lib/rabbitmq/bin/rabbitmqctl set_policy all . '{"ha-mode":"all","ha-sync-mode":"automatic"}'
 client: python3 rabbitmq.py
-functions: [enqueue, dequeue, drain]
+functions: [setup, enqueue, dequeue, drain]
 options:
   queues: {default: quorum, allowed: [quorum, mirrored], doc: "the type of queue; mirrored ones, which 4.0 has removed, may lose messages"}
-  partitions: {default: ignore, vary: [pause_minority], doc: what servers do in a partition}
+  partitions: {default: pause_minority, vary: [autoheal], doc: "what servers do in a partition; with ignore, it lasts until they are restarted"}
   wal-bytes: {default: "67108864", vary: 65536..4194304, doc: the size at which the write-ahead log of quorum queues is flushed}
 admin:
   rebalance: {run: /usr/lib/rabbitmq/bin/rabbitmq-queues rebalance all, doc: Spreads the queues' leaders over the servers.}

@@ -6,7 +6,7 @@ import struct
 import sys
 
 NO_NODE, BAD_VERSION, NODE_EXISTS = -101, -103, -110
-CREATE, GET, SET, SYNC = 1, 4, 5, 9  # requests
+CREATE, GET, SET = 1, 4, 5  # requests
 
 
 def text(data):
@@ -35,11 +35,14 @@ class Connection:
 
     def get(self, path):
         """Returns a znode's value, None if it does not exist, and its version."""
-        if os.environ.get("SYNC") == "on":  # otherwise the read may be stale
-            self.call(SYNC, path)
+        # ZooKeeper's own sync needs no quorum, so a deposed leader may still serve a stale read after it. A write does.
+        if os.environ.get("SYNC") == "on" and (code := self.put(b"/", None, -1)):
+            raise ConnectionError(f"ZooKeeper's error {code}")
         code, answer = self.call(GET, path, b"\0")
         if code == NO_NODE:
             return None, -1
+        if code:
+            raise ConnectionError(f"ZooKeeper's error {code}")
         size = struct.unpack(">i", answer[:4])[0]
         return json.loads(answer[4:4 + size]), struct.unpack(">i", answer[36 + size:40 + size])[0]
 

@@ -1,4 +1,4 @@
-# ZooKeeper: three servers. Each serves reads from its local state, unless a client syncs first.
+# ZooKeeper: three servers. Each serves reads from its local state, unless a client catches up first.
 doc: three ZooKeeper servers
 debian: [libzookeeper-java, libslf4j-java, default-jre-headless]
 ports: {client: 2181, peer: 3888}
@@ -24,7 +24,7 @@ files:
 client: python3 zookeeper.py
 functions: [read, write, cas]
 options:
-  sync: {default: "off", allowed: ["on", "off"], doc: whether clients sync before they read}
+  sync: {default: "off", allowed: ["on", "off"], doc: "whether clients catch up before they read, by writing to the root"}
   force-sync: {default: "yes", allowed: ["yes", "no"], doc: whether a write waits for the disks}
   snap-count: {default: "100000", vary: 20..2000, doc: the number of writes between snapshots}
 durable: force-sync=yes

@@ -1,0 +1,73 @@
+package reprocmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
+	"rift/internal/cli/shell"
+	"rift/internal/cli/terminal"
+	"rift/internal/cli/usage"
+)
+
+// load reads a run in order to repeat it. If the run comes from elsewhere, it says what will be
+// executed, and asks for permission unless the simulation confines all of that.
+func (a app) load(ctx context.Context, dir string, o repeatFlags) (*history.Run, runspec.Spec, error) {
+	run, spec, err := runspec.LoadSame(dir, o.program)
+	if err != nil || o.trust || runspec.MadeHere(run) {
+		return run, spec, err
+	}
+	var user io.Reader
+	if terminal.Is(os.Stdin) {
+		user = os.Stdin
+	}
+	if err := a.consent(ctx, run, spec, o.program, user); err != nil {
+		return nil, spec, err
+	}
+	a.Args = append(slices.Clip(a.Args), "--trust") // another process may take the command over
+	return run, spec, nil
+}
+
+// consent lists what a run from elsewhere executes besides the user's own program. It returns an
+// error unless that is confined, or the user agrees. user is nil if nobody can be asked.
+func (a app) consent(ctx context.Context, run *history.Run, spec runspec.Spec, own string, user io.Reader) error {
+	if spec.Program == own {
+		spec.Program = ""
+	}
+	executes := spec.Executes()
+	if len(executes) == 0 {
+		return nil
+	}
+	fmt.Fprintf(a.Err, "rift: %s was copied or unpacked here. Repeating it runs:\n", terminal.Escape(run.Dir))
+	for _, what := range executes {
+		fmt.Fprintf(a.Err, "  - %s\n", terminal.Escape(what))
+	}
+	if run.Test.Cluster == history.Simulated && !spec.BuildsImage() {
+		fmt.Fprintln(a.Err, "rift: the simulation confines them: they can read your files, but cannot change them or reach the network")
+		return nil
+	}
+	refused := usage.Errorf("these are not confined, and may do all that you can; if you trust them, run: %s", shell.Rift(append(slices.Clip(a.Args), "--trust")...))
+	if user == nil {
+		return refused
+	}
+	fmt.Fprintln(a.Err, "They are not confined, and may do all that you can. Run them? [y/N]")
+	reply := make(chan string, 1)
+	go func() { // if the command is interrupted, it ends with the process
+		line, _ := bufio.NewReader(user).ReadString('\n')
+		reply <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case line := <-reply:
+		if line == "y" || line == "yes" {
+			return nil
+		}
+	case <-ctx.Done():
+	}
+	return refused
+}

@@ -1,0 +1,249 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/rootfs"
+	"rift/harness/sim/internal/tracee"
+)
+
+// A machine's /proc has a link to the real directory of each of its processes. Programs may open
+// the files there that a seed repeats. This file generates some of the others, and the rest are
+// missing.
+
+var (
+	// processFile matches the files that describe a process or a thread.
+	processFile = regexp.MustCompile(`^/proc/(self|thread-self|\d+)(?:/task/\d+)?/(.+)$`)
+	// steadyFile matches the names of those that a seed repeats.
+	steadyFile = regexp.MustCompile(`^(?:exe|maps|cmdline|environ|comm|fd(?:/.*)?|task(?:/\d+)?|(?:cwd|root)(?:/.*)?)$`)
+	// ownDescriptor matches the names of a process's descriptors.
+	ownDescriptor = regexp.MustCompile(`^/(?:proc/(?:self|thread-self)|dev)/fd/(\d+)$`)
+	// signalSet matches the lines of a status file that have a set of signals.
+	signalSet = regexp.MustCompile(`(?m)^(?:SigPnd|ShdPnd|SigBlk|SigIgn|SigCgt):.*\n`)
+	// anonymousInode matches what the link of a descriptor without a path refers to.
+	anonymousInode = regexp.MustCompile(`^(socket|pipe):\[\d+\]$`)
+)
+
+var standardStreams = map[string]int{"/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
+
+// clockTick is the unit of processor time.
+const clockTick = 10 * time.Millisecond
+
+// listProcess adds a process to /proc. Without the link, it is only hidden.
+func (m *Machine) listProcess(id int) {
+	_ = os.Symlink(fmt.Sprint(rootfs.RealProc, "/", id), fmt.Sprint(m.root, "/proc/", id))
+}
+
+func (m *Machine) unlistProcess(id int) { _ = os.Remove(fmt.Sprint(m.root, "/proc/", id)) }
+
+// openSpecial opens the files that must not be the real ones.
+func (t *thread) openSpecial(o opening, name string) (result int64, special bool) {
+	if base := path.Base(name); !path.IsAbs(name) && (base == "stat" || base == "statm" || base == "status") {
+		name = path.Clean(t.absolute(o.dir, name))
+	}
+	if rest, ok := strings.CutPrefix(name, rootfs.RealProc); ok {
+		name = "/proc" + rest
+	}
+	fd, isDescriptor := standardStreams[name]
+	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
+		fd, _ = strconv.Atoi(m[1]) // no descriptor has the number that an overflow gives
+		isDescriptor = true
+	}
+	switch {
+	case name == "/dev/urandom" || name == "/dev/random":
+		return t.attach(t.execute(), &randomDevice{machine: t.machine}, o.flags), true
+	case name == "/dev/tty": // no process has a terminal
+		return failure(unix.ENXIO), true
+	case isDescriptor:
+		return t.reopen(o, fd)
+	case !strings.HasPrefix(name, "/proc/"):
+		return 0, false
+	}
+	content, special := t.machine.describe(name)
+	if m := processFile.FindStringSubmatch(name); m != nil && !steadyFile.MatchString(m[2]) {
+		content, special = t.describeProcess(m[1], m[2]), true
+	}
+	switch {
+	case !special:
+		return 0, false
+	case content == "":
+		return failure(unix.ENOENT), true
+	}
+	return t.openGenerated(o, content), true
+}
+
+// reopen opens one of the thread's descriptors by its name.
+func (t *thread) reopen(o opening, fd int) (result int64, special bool) {
+	if f := t.process.fds[fd].file; f != nil {
+		if again, ok := f.object.(interface{ reopen() }); ok {
+			again.reopen()
+			return t.attach(t.placeholder(o.flags), f.object, o.flags), true
+		}
+	}
+	if name, ok := t.machine.readLink(t.Proc(fmt.Sprint("fd/", fd))); ok && o.flags&unix.O_PATH == 0 {
+		if p, ok := t.machine.onDisk(name); ok && t.exists(p) {
+			return t.openOnDisk(o, p), true
+		}
+	}
+	return pass, true
+}
+
+// openGenerated opens a file that has some content.
+func (t *thread) openGenerated(o opening, content string) int64 {
+	real := t.machine.root + rootfs.GeneratedFile
+	fd, err := unix.Open(real, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC, 0o444)
+	if err == nil {
+		defer os.Remove(real)
+		_, err = unix.Write(fd, []byte(content))
+		err = errors.Join(err, unix.Close(fd))
+	}
+	if err != nil {
+		t.world.Fail(fmt.Errorf("generate a file of /proc for %s: %w", t, err))
+	}
+	t.Store(tracee.Scratch, []byte(rootfs.GeneratedFile+"\x00"))
+	o.name = tracee.Scratch
+	return o.execute(t, 0)
+}
+
+// describe returns the content of a generated file that is about the whole machine.
+func (m *Machine) describe(name string) (content string, generated bool) {
+	up, wall := m.clocks()
+	switch name {
+	case "/proc/uptime":
+		return fmt.Sprintf("%.2f %.2[1]f\n", up.Seconds()), true
+	case "/proc/stat":
+		times := fmt.Sprintf("0 0 0 %d 0 0 0 0 0 0\n", up/clockTick)
+		return fmt.Sprintf("cpu  %scpu0 %[1]sintr 0\nctxt 0\nbtime %d\nprocesses 1\nprocs_running 1\nprocs_blocked 0\n", times, (wall-up)/time.Second), true
+	case "/proc/net/tcp":
+		return m.describeSockets(unix.AF_INET, unix.SOCK_STREAM), true
+	case "/proc/net/tcp6":
+		return m.describeSockets(unix.AF_INET6, unix.SOCK_STREAM), true
+	case "/proc/net/udp":
+		return m.describeSockets(unix.AF_INET, unix.SOCK_DGRAM), true
+	case "/proc/net/udp6":
+		return m.describeSockets(unix.AF_INET6, unix.SOCK_DGRAM), true
+	}
+	return "", false
+}
+
+// describeSockets lists the open sockets of a kind that have a port; see proc_net(5).
+func (m *Machine) describeSockets(family, kind int) string {
+	var seen []*socket
+	text := "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
+	for _, p := range m.processes {
+		for _, fd := range p.descriptors() {
+			s, ok := p.fds[fd].object.(*socket)
+			if !ok || s.family != family || s.kind != kind || s.lite || s.local.Port() == 0 || slices.Contains(seen, s) {
+				continue
+			}
+			text += fmt.Sprintf("%4d: %s %s %02X %08X:%08X 00:00000000 00000000 %5d        0 %d 1 0000000000000000 100 0 0 10 0\n",
+				len(seen), hexAddress(family, s.local.AddrPort), hexAddress(family, s.remote.AddrPort), s.state(),
+				s.unacknowledged, s.size+len(s.backlog), s.owner.Uid, m.inodeAt(p.threads[0].Proc(fmt.Sprint("fd/", fd))))
+			seen = append(seen, s)
+		}
+	}
+	return text
+}
+
+func hexAddress(family int, at netip.AddrPort) (text string) {
+	all := at.Addr().As16()
+	ip := all[:]
+	if family == unix.AF_INET {
+		ip = ip[12:]
+	}
+	for word := range slices.Chunk(ip, 4) {
+		text += fmt.Sprintf("%08X", binary.LittleEndian.Uint32(word))
+	}
+	return fmt.Sprintf("%s:%04X", text, at.Port())
+}
+
+// inodeAt returns the inode number that programs see for a real path.
+func (m *Machine) inodeAt(real string) uint64 {
+	var st unix.Stat_t
+	_ = unix.Stat(real, &st) // the callers know that it exists
+	return number(m.inodes, fileID{st.Dev, st.Ino})
+}
+
+// describeProcess returns the content of a file in the directory of a process, or "" if there is no
+// such file. Every process has 256 MiB of memory, of which 64 MiB are resident.
+func (t *thread) describeProcess(dir, name string) string {
+	const size, resident, page = 256 << 20, 64 << 20, 4096
+	if id, err := strconv.Atoi(dir); err == nil {
+		at := slices.IndexFunc(t.machine.processes, func(p *Process) bool { return p.id == id })
+		if at < 0 {
+			return ""
+		}
+		t = t.machine.processes[at].threads[0]
+	}
+	p, state, parent := t.process, "S (sleeping)", 1
+	if p.stopped {
+		state = "T (stopped)"
+	} else if p == t.world.thread.process {
+		state = "R (running)"
+	}
+	if p.parent != nil {
+		parent = p.parent.id
+	}
+	command, _ := os.ReadFile(fmt.Sprint("/proc/", p.id, "/comm")) // the process exists
+	group, _ := unix.Getpgid(p.id)
+	session, _ := unix.Getsid(p.id)
+	switch name {
+	case "statm":
+		return fmt.Sprintf("%d %d 4096 1024 0 %[2]d 0\n", size/page, resident/page)
+	case "stat":
+		return fmt.Sprintf("%d (%s) %c %d %d %d 0 -1 0 0 0 0 0 %d 0 0 0 20 0 %d 0 %d %d %d%s\n",
+			p.id, strings.TrimSpace(string(command)), state[0], parent, group, session, p.used/clockTick, len(p.threads),
+			(uptime+p.started)/clockTick, size, resident/page, strings.Repeat(" 0", 28))
+	case "status":
+		return fmt.Sprintf("Name:\t%sUmask:\t%04o\nState:\t%s\nTgid:\t%d\nPid:\t%[4]d\nPPid:\t%d\nTracerPid:\t0\n", command, p.umask, state, p.id, parent) +
+			fmt.Sprintf("Uid:\t%d\t%d\t%d\t%[2]d\n", p.realUID, p.uid, p.savedUID) + fmt.Sprintf("Gid:\t%d\t%d\t%d\t%[2]d\n", p.realGID, p.gid, p.savedGID) +
+			fmt.Sprintf("Groups:\t%s \n", strings.Trim(fmt.Sprint(p.groups), "[]")) +
+			fmt.Sprintf("VmSize:\t%8d kB\nVmRSS:\t%8d kB\nThreads:\t%d\n", size>>10, resident>>10, len(p.threads)) + t.describeSignals()
+	}
+	return ""
+}
+
+// describeSignals returns the lines of the real status file that list signals.
+func (t *thread) describeSignals() string {
+	status, _ := os.ReadFile(t.Proc("status")) // the thread exists
+	return strings.Join(signalSet.FindAllString(string(status), -1), "")
+}
+
+// readlink hides the real inode numbers of sockets and pipes.
+func (t *thread) readlink() int64 {
+	a := t.asAt(t.nr == unix.SYS_READLINKAT, 0)
+	name, target := t.LoadString(a[1]), ""
+	if _, err := strconv.Atoi(path.Base(name)); err != nil && name != "/proc/self" || int32(a[3]) <= 0 {
+		return pass
+	}
+	name = strings.TrimPrefix(path.Clean(t.absolute(int(int32(a[0])), name)), path.Dir(rootfs.RealProc))
+	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
+		name = t.Proc("fd/" + m[1])
+	}
+	if name == "/proc/self" {
+		target = strconv.Itoa(t.process.id)
+	} else if processFile.MatchString(name) {
+		real, _ := os.Readlink(name) // the kernel reports any error
+		if m := anonymousInode.FindStringSubmatch(real); m != nil {
+			target = fmt.Sprintf("%s:[%d]", m[1], t.machine.inodeAt(name))
+		}
+	}
+	if target == "" {
+		return pass
+	}
+	return int64(t.Scatter([]byte(target), tracee.Span{Addr: a[2], Len: min(a[3], uint64(len(target)))}))
+}

@@ -1,0 +1,170 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"rift/harness/history"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// The tests in this file need several machines, or a fault, so there is no Linux to compare with.
+
+func expect(t *testing.T, j Job, want string) {
+	t.Helper()
+	if got := output(t, j); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+// powerScenario cuts the power of n1 from second 2 to second 30, while n2 has connections to it.
+func powerScenario(ctx context.Context, _ []string) {
+	nodes := boot(ctx, "root", "n1", "n2")
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() {
+		const server = `import socket; s = socket.create_server(("", 80)); all = [s.accept() for _ in range(99)]`
+		_ = execOnNode.do(ctx, "n1", execRequest{Command: []string{python, "-S", "-c", server}}) // it is killed
+	})
+	time.Sleep(time.Second)
+	running.Go(func() {
+		nodes[1].python(ctx, `
+import errno, socket, threading, time
+began, results = time.monotonic() - 1, {}
+def run(name, sends_at=None, **options):
+    s = socket.create_connection(("n1", 80))
+    for option, value in options.items():
+        s.setsockopt(socket.SOL_SOCKET if option.startswith("SO_") else socket.IPPROTO_TCP, getattr(socket, option), value)
+    if sends_at: time.sleep(sends_at - 1); s.send(b"x")
+    s.settimeout(100)
+    try: result = s.recv(1)
+    except OSError as e: result = errno.errorcode.get(e.errno, "still waiting")
+    results[name] = result, int(time.monotonic() - began) // 5 * 5
+all = [threading.Thread(target=run, args=[name], kwargs=options) for name, options in {
+    "idle": {},
+    "keepalive": dict(SO_KEEPALIVE=1, TCP_KEEPIDLE=5, TCP_KEEPINTVL=2, TCP_KEEPCNT=3),
+    "late keepalive": dict(SO_KEEPALIVE=1, TCP_KEEPIDLE=41),
+    "sender": dict(sends_at=3),
+    "user timeout": dict(sends_at=3, TCP_USER_TIMEOUT=14000),
+}.items()]
+[t.start() for t in all], [t.join() for t in all]
+for name in sorted(results): print(name + ":", *results[name])
+`)
+	})
+	time.Sleep(time.Second)
+	must(cutPower.call(ctx, "n1", none{}))
+	time.Sleep(28 * time.Second)
+	must(startNode.call(ctx, "n1", none{}))
+}
+
+func TestPeersMustNoticeAPowerFailureThemselves(t *testing.T) {
+	t.Parallel()
+	expect(t, scenario(t, "power"), "idle: still waiting 100\nkeepalive: ETIMEDOUT 10\nlate keepalive: ECONNRESET 40\n"+
+		"sender: ECONNRESET 30\nuser timeout: ETIMEDOUT 15\n")
+}
+
+// lossScenario changes files in unusual ways, and prints what a power failure leaves of them.
+func lossScenario(ctx context.Context, _ []string) {
+	n := boot(ctx, "root", "n1")[0]
+	n.python(ctx, `
+import ctypes, errno, mmap, os
+os.chdir("`+programData+`")
+fds = {name: os.open(name, os.O_CREAT | os.O_RDWR) for name in ("range", "protected", "reopened")}
+for fd in fds.values(): os.write(fd, b"-" * 8192)
+os.sync()
+open("/tmp/empty", "w").close(), print("x", file=open("/tmp/outside", "w"), flush=True)
+ranged = mmap.mmap(fds["range"], 8192)
+ranged[0] = ranged[4096] = ord("x")
+ranged.flush(4096, 1)
+libc = ctypes.CDLL(None)
+libc.mmap.restype = ctypes.c_void_p
+at = libc.mmap(None, 8192, mmap.PROT_READ, mmap.MAP_SHARED, fds["protected"], 0)
+libc.mprotect(ctypes.c_void_p(at), 8192, mmap.PROT_READ | mmap.PROT_WRITE)
+ctypes.memmove(at, b"x", 1)
+os.write(os.open(f"/proc/self/fd/{fds['reopened']}", os.O_WRONLY), b"x")
+try: os.open(".", os.O_TMPFILE | os.O_WRONLY)
+except OSError as e: print(e.errno == errno.EOPNOTSUPP)
+`)
+	fmt.Println(listWritten.get("n1", time.Minute), must(failDisk.call(ctx, "n1", none{})))
+	must(startNode.call(ctx, "n1", none{}))
+	n.python(ctx, `for name in "range", "protected", "reopened": print(name, open("`+programData+`/" + name).read()[::4096])`)
+}
+
+// failDisk cuts the power of a disk, and returns how many writes it had counted.
+var failDisk = onNode("test.loss", func(_ context.Context, n *node, _ none) (int, error) {
+	n.machine.Kill()
+	writes := n.disk.Writes()
+	must(n.disk.PowerFail(lossyfs.All, nil))
+	return writes, n.disk.Remount()
+})
+
+func TestNoWriteBypassesTheLossyDisk(t *testing.T) {
+	t.Parallel()
+	expect(t, scenario(t, "loss"), "True\n[/tmp/outside] 5\nrange -x\nprotected --\nreopened --\n")
+}
+
+func ipcScenario(ctx context.Context, _ []string) {
+	nodes := boot(ctx, "root", "n1", "n2")
+	for _, n := range []testNode{nodes[0], nodes[1], nodes[0]} {
+		n.python(ctx, `import ctypes; print("new" if ctypes.CDLL(None).shmget(7, 4096, 0o3600) >= 0 else "taken")`)
+	}
+}
+
+func TestEachMachineHasItsOwnSharedMemory(t *testing.T) {
+	t.Parallel()
+	expect(t, scenario(t, "ipc"), "new\nnew\ntaken\n")
+}
+
+func TestNames(t *testing.T) {
+	t.Parallel()
+	const text = `
+import socket
+print(socket.gethostbyname("n1"), socket.gethostbyname("n1.")) # only DNS knows the second
+try: socket.getaddrinfo("nobody.example", 80)
+except socket.gaierror as e: print(e.errno == socket.EAI_NONAME)
+`
+	expect(t, scenario(t, "command", "root", python, "-S", "-c", text), "10.0.0.11 10.0.0.11\nTrue\n")
+}
+
+// clockScenario sets the wall clock of n1 forward by a minute, after 10 s of waits for 100 s.
+func clockScenario(ctx context.Context, _ []string) {
+	n := boot(ctx, "root", "n1")[0]
+	time.AfterFunc(10*time.Second, func() {
+		p := history.PlannedFault{Kind: "clock", Args: map[string]string{"skew": "bump", "offset": "60s"}, For: history.Duration(time.Hour)}
+		path := must(nemesis.AimClocks(p, []string{"n1"}, history.Rand(1, "test")))["n1"]
+		must(skewClock.call(ctx, "n1", &path))
+	})
+	n.python(ctx, `
+import ctypes, os, threading, time
+libc, began, took = ctypes.CDLL(None), time.monotonic(), {}
+until, semaphore, timer = (ctypes.c_long * 2)(int(time.time()) + 100), ctypes.create_string_buffer(32), libc.timerfd_create(0, 0)
+libc.timerfd_settime(timer, 1, bytes(16) + bytes(until), None)
+waits = [lambda: libc.sem_timedwait(semaphore, until), lambda: libc.clock_nanosleep(0, 1, until, None), lambda: os.read(timer, 8), lambda: time.sleep(100)]
+def run(wait): wait(); took[wait] = round(time.monotonic() - began, -1)
+all = [threading.Thread(target=run, args=[wait]) for wait in waits]
+[t.start() for t in all], [t.join() for t in all]
+print(*[int(took[wait]) for wait in waits])
+`)
+}
+
+func TestSettingTheClockMovesItsDeadlines(t *testing.T) {
+	t.Parallel()
+	expect(t, scenario(t, "clock"), "40 40 40 100\n")
+}
+
+func TestRefusedCallsAreReported(t *testing.T) {
+	t.Parallel()
+	const text = "import ctypes; ctypes.CDLL(None).inotify_init()"
+	out, err := Run(t.Context(), scenario(t, "command", "root", python, "-S", "-c", text), nil, io.Discard)
+	if err != nil || len(out.Refused) != 1 || !strings.HasPrefix(out.Refused[0], "inotify_init (python") {
+		t.Errorf("got %q, %v", out.Refused, err)
+	}
+}
