@@ -46,7 +46,8 @@ END`},
 	"docs/guides/ci.md":        {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
 	"docs/guides/databases.md": {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
 	"docs/guides/reproduce.md": {
-		before: failedRun + `rift run kv.yaml --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR
+		// The durability workload sees any lost write, whereas a register may be overwritten first.
+		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR
 			sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`,
 	},
 	"docs/guides/search.md": {before: yourStore},
