@@ -111,11 +111,11 @@ var scenarios = map[string]func(c *testCluster) bool{
 	},
 
 	"sticky-lease": func(c *testCluster) bool {
-		return afterRevoking(c, "x?lease=", "x") == string(kv.CodeKeyNotFound)
+		return !outlivesLease(c, "x?lease=", "x")
 	},
 
 	"lease-leak": func(c *testCluster) bool {
-		return afterRevoking(c, "a?lease=", "x?lease=") != string(kv.CodeKeyNotFound)
+		return outlivesLease(c, "a?lease=", "x?lease=")
 	},
 
 	"lost-renewal": func(c *testCluster) bool {
@@ -145,7 +145,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 		for {
 			if c.call(leader, "GET", "/v1/kv/x?timeout=20ms", "").value() == "dirty" {
 				<-written
-				return c.call(c.leader(c.others(leader)...), "GET", "/v1/kv/x", "").value() != "dirty"
+				return c.item(c.leader(c.others(leader)...), "x").Value != "dirty"
 			}
 			select {
 			case <-written:
@@ -160,7 +160,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 		c.isolate(leader)
 		acknowledged := c.call(leader, "PUT", "/v1/kv/x?timeout=1s&forward=false", "lost").status == 200
 		next := c.leader(c.others(leader)...)
-		return acknowledged && c.call(next, "GET", "/v1/kv/x", "").value() != "lost"
+		return acknowledged && c.item(next, "x").Value != "lost"
 	},
 
 	"cas-race": func(c *testCluster) bool {
@@ -280,7 +280,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 		c.must(c.leader(a, b), "PUT", "/v1/kv/x", "new")
 		c.crash(a)
 		c.start(absent)
-		return c.call(c.leader(b, absent), "GET", "/v1/kv/x", "").value() != "new"
+		return c.item(c.leader(b, absent), "x").Value != "new"
 	},
 
 	// One of the two nodes that have a write loses its data and comes back, together with the node
@@ -382,7 +382,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 			short = c.lease(leader, "1ms")
 			nodetest.Await(c.t, "the short lease has ended", func() bool { return c.call(leader, "GET", "/v1/leases/"+short, "").status == 404 })
 		}
-		return c.call(leader, "GET", "/v1/kv/x", "").value() != "held"
+		return c.item(leader, "x").Value != "held"
 	},
 
 	// A client appends in a session, and once more what it has appended, when another node leads.
@@ -394,7 +394,7 @@ var scenarios = map[string]func(c *testCluster) bool{
 		c.within(leader, s, 1, "POST", "/v1/txn", write)
 		c.must(leader, "POST", "/v1/leader/transfer?to="+next, "")
 		c.within(c.leader(next), s, 1, "POST", "/v1/txn", write)
-		return c.call(next, "GET", "/v1/kv/l", "").value() != "[1]"
+		return c.item(next, "l").Value != "[1]"
 	},
 
 	"snapshot-drop": func(c *testCluster) bool {
@@ -420,15 +420,15 @@ func eventsFrom(c *testCluster, revision int) int {
 	return len(heard.Events)
 }
 
-// afterRevoking puts keys, some with a lease, revokes that lease, and reads x.
-func afterRevoking(c *testCluster, keys ...string) string {
+// outlivesLease puts keys, some with a lease, revokes that lease, and reports whether x exists.
+func outlivesLease(c *testCluster, keys ...string) bool {
 	leader := c.leader()
 	lease := c.lease(leader, "50s")
 	for _, key := range keys {
 		c.must(leader, "PUT", "/v1/kv/"+strings.Replace(key, "=", "="+lease, 1), "1")
 	}
 	c.must(leader, "DELETE", "/v1/leases/"+lease, "")
-	return c.call(leader, "GET", "/v1/kv/x", "").value()
+	return c.item(leader, "x").Value != ""
 }
 
 // overtaken reports whether a follower that is cut off answers a read with what was overwritten at
@@ -440,7 +440,7 @@ func overtaken(c *testCluster, read func(revision uint64) string) bool {
 	c.must(lost, "GET", "/v1/kv/x", "") // it has the old value, and knows it
 	c.isolate(lost)
 	c.must(leader, "PUT", "/v1/kv/x", "new")
-	return c.call(lost, "GET", "/v1/kv/x"+read(c.statusOf(leader).Revision)+"&timeout=300ms", "").value() == "old"
+	return c.call(lost, "GET", "/v1/kv/x"+read(c.item(leader, "x").Revision)+"&timeout=300ms", "").value() == "old"
 }
 
 // inPairs carries out two transactions at the same time, again and again, each time after a first

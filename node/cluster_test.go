@@ -418,6 +418,16 @@ func (c *testCluster) must(id, method, target, body string) (a answer) {
 	return a
 }
 
+// item reads a key, also if the leader changes meanwhile. A missing key gives the zero item.
+func (c *testCluster) item(id, key string) (it Item) {
+	c.t.Helper()
+	nodetest.Await(c.t, id+" reads "+key, func() bool {
+		a := c.call(id, "GET", "/v1/kv/"+key, "")
+		return a.status == 200 && json.Unmarshal([]byte(a.body), &it) == nil || a.failure().Code == kv.CodeKeyNotFound
+	})
+	return it
+}
+
 // transact is must for a transaction, and returns its results.
 func (c *testCluster) transact(id, body string) []state.StepAnswer {
 	c.t.Helper()

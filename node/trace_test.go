@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"rift/node/internal/nodetest"
 )
 
 // A sharedBuffer is a buffer that several goroutines write to.
@@ -35,12 +37,14 @@ func traced(t *testing.T, trace bool) string {
 	t.Helper()
 	config := DefaultConfig()
 	config.ID, config.HTTPAddr, config.RaftAddr, config.InMemory, config.Trace = "n1", "127.0.0.1:0", "127.0.0.1:0", true, trace
-	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaseTimeout = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond
+	// Its first election begins soon, and does not time out.
+	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaseTimeout = 100*time.Millisecond, nodetest.Patience, 100*time.Millisecond
 	var log sharedBuffer
 	n, err := Start(config, LocalHost(), slog.New(slog.NewTextHandler(&log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
+	nodetest.Await(t, "the node leads", func() bool { return n.node.Leading() && strings.Contains(log.String(), "msg=registered") })
 	for _, r := range []struct{ method, path string }{{"PUT", "/v1/kv/city"}, {"POST", "/v1/snapshot"}} {
 		request, err := http.NewRequestWithContext(t.Context(), r.method, "http://"+n.HTTPAddr()+r.path, strings.NewReader("Paris"))
 		if err != nil {
