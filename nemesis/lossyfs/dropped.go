@@ -2,7 +2,11 @@
 
 package lossyfs
 
-import "rift/internal/diskmodel"
+import (
+	"math"
+
+	"rift/internal/diskmodel"
+)
 
 // The methods in this file concern the pages that a failed sync has dropped.
 
@@ -29,6 +33,23 @@ func (n *node) evict(part span) error {
 	}
 	return nil
 }
+
+// dontNeed evicts the whole pages in a part of an open file. A length of 0 means up to its end.
+func (n *node) dontNeed(off, length int64) error {
+	const withinPage = diskmodel.PageSize - 1
+	size := n.Size()
+	if off < 0 || length < 0 || off >= size {
+		return nil
+	}
+	part := span{(off + withinPage) &^ withinPage, math.MaxInt64}
+	if length > 0 && length < size-off {
+		part.to = (off + length) &^ withinPage
+	}
+	return n.evict(part)
+}
+
+// DontNeed executes posix_fadvise(2) with POSIX_FADV_DONTNEED.
+func (f File) DontNeed(off, length int64) error { return f.node.dontNeed(off, length) }
 
 // Evict removes a part of the file from the cache, so that reads return what the disk has.
 func (f File) Evict(from, to int64) error { return f.node.evict(span{from, to}) }

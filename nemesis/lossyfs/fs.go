@@ -30,7 +30,7 @@ type FS struct {
 	aside  *os.File
 	volume *volume // nil while not mounted
 
-	listeners []*os.File // see WatchSyncs
+	listeners []*os.File // see FilterCalls
 	listening sync.WaitGroup
 }
 
@@ -100,7 +100,7 @@ func (f *FS) Mounted() bool {
 func (f *FS) Close() error {
 	f.faults.clear()
 	f.points.clear()
-	defer f.stopWatching()
+	defer f.stopFiltering()
 	f.life.Lock()
 	defer f.life.Unlock()
 	if f.aside == nil {

@@ -27,9 +27,9 @@
 // kernel's clock, 1 to 10 ms. An fsync then commits no more than an fdatasync.
 //
 // Modes, owners and times are durable at once. O_SYNC and O_DSYNC work, but sync(2) and syncfs(2)
-// need [FS.WatchSyncs]. After a failed fsync, the pages count as clean though they were not
+// need [FS.FilterCalls]. After a failed fsync, the pages count as clean though they were not
 // written, as on Linux. A later fsync succeeds, but the pages are still lost unless they were
-// written again. A read with O_DIRECT returns their old content.
+// written again. A read with O_DIRECT or after POSIX_FADV_DONTNEED returns their old content.
 //
 // The simulation uses the same models for its disks. For unmodified programs it uses this file
 // system itself, without FUSE: see [Intercept].

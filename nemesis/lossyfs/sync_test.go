@@ -3,10 +3,13 @@
 package lossyfs
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"runtime"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestSync(t *testing.T) {
@@ -36,21 +39,48 @@ func TestSync(t *testing.T) {
 	}
 }
 
+// runFiltered runs a script under the file system's seccomp filter, with $0 as the path of "file".
+func runFiltered(t *testing.T, f *FS, script string) string {
+	t.Helper()
+	var out []byte
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		err := f.FilterCalls()
+		if err == nil {
+			out, err = exec.Command("sh", "-c", script, f.at("file")).Output()
+		}
+		done <- err
+	}()
+	checkError(t, script, <-done, nil)
+	return string(out)
+}
+
 func TestSyncfsPersistsOnlyItsFileSystem(t *testing.T) {
 	for target, want := range map[string]string{`"$0"`: "kept\n", "/proc": ""} {
-		f, done := mount(t, Options{}), make(chan error)
-		go func() {
-			runtime.LockOSThread()
-			err := f.WatchSyncs()
-			if err == nil {
-				err = exec.Command("sh", "-c", `echo kept >"$0" && sync -f `+target, f.at("file")).Run()
-			}
-			done <- err
-		}()
-		checkError(t, "sync", <-done, nil)
+		f := mount(t, Options{})
+		runFiltered(t, f, `echo kept >"$0" && sync -f `+target)
 		failPower(t, f)
 		if got, _ := os.ReadFile(f.at("file")); string(got) != want {
 			t.Errorf("after a sync of %s, the file has %q, want %q", target, got, want)
+		}
+	}
+}
+
+func TestAnEvictionShowsWhatAFailedFsyncHasDropped(t *testing.T) {
+	f := mount(t, Options{})
+	file := file(t, f, "file", bytes.Repeat([]byte("o"), 2*pageSize))
+	_, err := file.WriteAt([]byte("nn"), pageSize-1)
+	checkError(t, "write", err, nil)
+	armOnly(t, f, Faults{FsyncError: Chance{Nth: 1}})
+	checkError(t, "fsync", file.Sync(), unix.EIO)
+	for _, step := range []struct{ evict, want string }{
+		{"true", "nn"},
+		{`dd if="$0" iflag=nocache bs=4096 skip=1 count=0`, "no"},
+		{`dd if="$0" iflag=nocache count=0`, "oo"},
+	} {
+		if got := runFiltered(t, f, step.evict+` && tail -c +4096 "$0" | head -c 2`); got != step.want {
+			t.Errorf("after %s, the file has %q, want %q", step.evict, got, step.want)
 		}
 	}
 }

@@ -38,8 +38,8 @@ func (f *FS) Writes() int { return 0 }
 // Close does nothing.
 func (f *FS) Close() error { return nil }
 
-// WatchSyncs fails on this platform.
-func (f *FS) WatchSyncs() error { return errLinux }
+// FilterCalls fails on this platform.
+func (f *FS) FilterCalls() error { return errLinux }
 
 // Sync fails.
 func (f *FS) Sync() error { return errLinux }

@@ -50,8 +50,8 @@ func (l *Hosts) start(namespace string, n *node, launch host.Launch) (*process, 
 		// thread until the child has exited. It stays locked, so that its filter ends with it.
 		runtime.LockOSThread()
 		if disk := l.disks.Of(n.Name); disk != nil {
-			if err := disk.WatchSyncs(); err != nil {
-				l.log.Warn("sync and syncfs will persist nothing", "node", n.Name, "error", err)
+			if err := disk.FilterCalls(); err != nil {
+				l.log.Warn("sync, syncfs and posix_fadvise will have no effect", "node", n.Name, "error", err)
 			}
 		}
 		err := netspace.Inside(netspace.Path(namespace), cmd.Start)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"path/filepath"
 	"time"
 
@@ -304,13 +303,9 @@ func (t *thread) syncAll() int64 {
 // fadvise evicts the whole pages that the caller no longer needs.
 func (t *thread) fadvise() int64 {
 	f, ok := t.object(0).(*diskFile)
-	from, length := int64(t.args[1]), int64(t.args[2])
-	if !ok || t.int(3) != unix.FADV_DONTNEED || from < 0 || length < 0 {
+	off, length := int64(t.args[1]), int64(t.args[2])
+	if !ok || t.int(3) != unix.FADV_DONTNEED || length < 0 {
 		return pass
 	}
-	to := int64(math.MaxInt64)
-	if length > 0 && length < f.Size()-from {
-		to = (from + length) &^ (pageSize - 1)
-	}
-	return t.diskResult(0, f.Evict((from+pageSize-1)&^(pageSize-1), to))
+	return t.diskResult(0, f.DontNeed(off, length))
 }
