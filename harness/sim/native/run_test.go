@@ -92,6 +92,39 @@ for attempt in lambda: socket.create_connection(("127.0.0.1", %d)), lambda: open
 	}
 }
 
+// The loop looks at a flag in 50 places, and returns the number of the place that saw it set.
+func TestASpinLoopIsLeftAtTheSamePlace(t *testing.T) {
+	t.Parallel()
+	const text = machineCode + `
+import struct, threading, time
+flag = ctypes.c_uint8()
+look = lambda i: b"\xb8" + struct.pack("i", i) + b"\x80\x3a\x00\x74\x01\xc3" # mov eax, i; cmp [rdx], 0; je +1; ret
+body = b"".join(map(look, range(50)))
+code = b"\x48\xba" + struct.pack("Q", ctypes.addressof(flag)) + body + b"\xe9" + struct.pack("i", -len(body) - 5)
+places = set()
+for _ in range(3):
+    flag.value = 0
+    threading.Timer(0.0002, setattr, (flag, "value", 1)).start()
+    places.add(call(code))
+print(len(places))
+`
+	expect(t, script(t, 1, text), "1\n")
+}
+
+// The loop counts down in memory, and has the same registers in each iteration.
+func TestALongComputationIsNotInterrupted(t *testing.T) {
+	t.Parallel()
+	const text = machineCode + `
+import struct, time
+counter = ctypes.c_uint64(200_000_000)
+began = time.monotonic()
+# lock dec [rdx]; jz +4; xor eax, eax; jmp back
+call(b"\x48\xba" + struct.pack("Q", ctypes.addressof(counter)) + b"\xf0\x48\xff\x0a\x74\x04\x31\xc0\xeb\xf6")
+print(counter.value, time.monotonic() - began < 20e-6)
+`
+	expect(t, script(t, 1, text), "0 True\n")
+}
+
 func TestWhatCannotBeSimulatedIsAnError(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -100,7 +133,9 @@ func TestWhatCannotBeSimulatedIsAnError(t *testing.T) {
 	}{
 		"an unknown call": {text: "import ctypes; ctypes.CDLL(None).msgget(0, 0)", want: "on rift uses the system call msgget, which is not simulated"},
 		"a deadlock":      {text: "import signal; signal.pause()", want: "all programs are waiting for each other"},
-		"a spin loop":     {text: machineCode + `call(b"\xeb\xfe")`, want: "without a system call, at ", slow: true},
+		"an endless loop": {text: machineCode + `call(b"\xeb\xfe")`, want: "has waited for 1m0s in a loop without a system call, at ", slow: true},
+		// It increments a word below the stack pointer, so only the memory changes.
+		"a loop that counts": {text: machineCode + `call(b"\x48\xff\x44\x24\xf0\x31\xc0\xeb\xf7")`, want: "has computed for 10s without a system call, at ", slow: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -85,6 +85,7 @@ func (t *thread) yield() {
 func (t *thread) runToCall() bool {
 	const maxTraps = 1000 // in one turn
 	t.world.thread = t
+	var spun time.Duration
 	for sig, traps := unix.Signal(0), 0; ; {
 		budget := t.showClocks()
 		t.offer()
@@ -97,6 +98,11 @@ func (t *thread) runToCall() bool {
 		case tracee.Exited:
 			t.process.reap(stop)
 			return false
+		case tracee.Spinning:
+			if sig = 0; !t.spin(&spun) {
+				return false
+			}
+			continue
 		}
 		if sig = t.take(stop.Status.StopSignal()); sig != 0 {
 			continue
@@ -105,6 +111,19 @@ func (t *thread) runToCall() bool {
 			return false
 		}
 	}
+}
+
+// spin lets the others run while the thread waits for them in a loop, and adds that time to spun.
+// It reports whether the thread still exists.
+func (t *thread) spin(spun *time.Duration) bool {
+	const maxPause = 250 * time.Millisecond
+	if *spun > maxSpinning {
+		tracee.Failf("%s has waited for %s in a loop without a system call, at %s; its last call was %s. "+
+			"It may be deadlocked; if not, configure it not to spin, or use `rift run`", t, maxSpinning, t.place(), callName(t.nr))
+	}
+	pause := min(max(*spun, timerSlack), maxPause)
+	*spun += pause
+	return t.sleep(pause) == 0
 }
 
 // serve handles the call at which the thread has stopped.

@@ -15,11 +15,13 @@ import (
 	"rift/harness/sim/internal/tracee"
 )
 
-// No other thread can run while one does not reach its next system call, so the run must end.
+// No other thread can run while one does not reach its next system call. Unless it is in a spin
+// loop, the run must end.
 // Real time decides only that, and never the course of a run.
 const (
 	tick         = 250 * time.Millisecond
 	maxComputing = 10 * time.Second // of processor time
+	maxSpinning  = time.Minute      // of virtual time
 	maxDying     = time.Minute
 	maxBlocked   = 3 * time.Second // asleep in the real kernel
 )
@@ -28,6 +30,7 @@ const (
 type watchdog struct {
 	turns, seen uint64        // of the main loop: now, and at the last tick
 	since       time.Duration // the thread's processor time when it was first seen
+	probed      time.Duration // how long it had computed at the last probe
 	asleep      time.Duration
 	ticked      time.Time
 }
@@ -51,7 +54,8 @@ func (d *watchdog) look(w *World) {
 	}
 }
 
-// interrupted ends the run if the running thread has not stopped for too long.
+// interrupted probes a thread that keeps running for a spin loop, and ends the run if it has not
+// stopped for too long.
 func (d *watchdog) interrupted(w *World) {
 	t := w.thread
 	if t == nil || t.dead {
@@ -68,31 +72,39 @@ func (d *watchdog) interrupted(w *World) {
 	times, _ := os.ReadFile(t.Proc("schedstat"))
 	_, _ = fmt.Sscan(string(times), &used)
 	if d.seen != d.turns {
-		d.seen, d.since, d.asleep = d.turns, used, 0
+		d.seen, d.since, d.probed, d.asleep = d.turns, used, 0, 0
 		return
 	}
 	if state := string(stat[strings.LastIndexByte(string(stat), ')')+1:]); !strings.HasPrefix(state, " R") && !strings.HasPrefix(state, " D") {
 		d.asleep += tick
 	}
-	switch {
-	case used-d.since > maxComputing:
+	switch computed := used - d.since; {
+	case computed > maxComputing:
+		t.interrupt()
 		tracee.Failf("%s has computed for %s without a system call, at %s; its last call was %s. "+
-			"If it waits for another thread in a loop, that cannot be simulated: configure it not to spin, or use `rift run`",
+			"If it waits for another thread in a loop that counts, that cannot be simulated: configure it not to spin, or use `rift run`",
 			t, maxComputing, t.place(), callName(t.nr))
 	case d.asleep > maxBlocked:
 		tracee.Failf("%s is blocked in %s, on something that is not simulated, such as a named pipe or a device; "+
 			"configure it to do without that, or use `rift run`", t, callName(t.nr))
+	case computed > 2*d.probed+tick/2:
+		d.probed = computed
+		t.Probe()
 	}
 }
 
 // String describes a thread in an error.
 func (t *thread) String() string { return t.process.program + " on " + t.machine.Name }
 
-// place stops a running thread, and returns the file and offset of its next instruction.
-func (t *thread) place() string {
+// interrupt stops a running thread, before the run ends.
+func (t *thread) interrupt() {
 	tracee.Interrupted = nil
 	_ = unix.Tgkill(t.process.id, t.ID, unix.SIGSTOP) // the wait reports a failure
 	tracee.Wait(t.ID)
+}
+
+// place returns the file and offset of a stopped thread's next instruction.
+func (t *thread) place() string {
 	t.LoadRegs()
 	for _, m := range t.Mappings() {
 		if at := t.Regs.Rip; m.Start <= at && at < m.End && m.Inode != 0 {

@@ -26,6 +26,10 @@ type Thread struct {
 	Regs  unix.PtraceRegs // as of its last system call or trap
 	dirty bool            // Regs must be written before the thread continues
 	place place
+
+	running bool // Run is waiting for it
+	probed  bool // the signal of a Probe is on its way
+	spun    bool // its last stop was Spinning
 }
 
 // place is where a thread stands, relative to its last system call.
@@ -47,6 +51,7 @@ const (
 	Cloned                // it has created a thread or a process
 	Executed              // it has replaced its program
 	Exited                // it, or another thread, is gone
+	Spinning              // it is in a loop that only another thread can end; see Probe
 	returned              // a system call has begun or ended
 )
 
@@ -139,12 +144,19 @@ func (t *Thread) RegsChanged() { t.dirty = true }
 // Run lets the thread continue, with a signal unless that is 0, until its next stop. If it stands
 // before a system call, the kernel executes that.
 func (t *Thread) Run(sig unix.Signal) Stop {
-	t.resume(unix.PTRACE_CONT, sig)
-	id := t.ID
-	if sig != 0 {
-		id = Any
+	s, stopped := Stop{}, false
+	if t.spun && sig == 0 { // it probably still is
+		s, stopped = t.findLoop()
 	}
-	s := Wait(id)
+	if !stopped {
+		t.resume(unix.PTRACE_CONT, sig)
+		id := t.ID
+		if sig != 0 {
+			id = Any
+		}
+		s = t.await(id)
+	}
+	t.spun = s.Event == Spinning
 	if s.Event == Call {
 		t.LoadRegs()
 		t.place = beforeCall
