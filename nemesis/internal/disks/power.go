@@ -311,7 +311,7 @@ func (f *power) describe(e *history.Evidence, outages []outage) {
 		"lost_bytes": bytes, "lost_files": files, "lost_names": names, "data_writes": writes,
 	}
 	e.Summary = fmt.Sprintf("cut the power of %s (%s) within %.1f ms: %s",
-		fault.Named(f.planned.Target, e.Nodes), f.loss, fault.Milliseconds(over), strings.Join(lost, "; "))
+		fault.Named(f.planned.Target, e.Nodes), f.loss, fault.Milliseconds(over), strings.Join(lost, "; ")) + f.silence.failure
 }
 
 // describe says what a node lost, or why the outage proves nothing.

@@ -2,6 +2,7 @@ package disks
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 
 	"rift/internal/remote"
@@ -13,6 +14,8 @@ import (
 // out by themselves. The clients' connections are closed, so that the load resumes at once.
 type silence struct {
 	held []remote.Ref[*sockets.Silenced]
+	// failure says why a node's connections were closed instead. It is empty if none were.
+	failure string
 }
 
 // add silences a node that is about to be killed. Where Rift has no permission to take over its
@@ -27,9 +30,12 @@ func (s *silence) add(ctx context.Context, c fault.Cluster, h fault.Host) {
 	if h.PID == 0 || len(r.Peers) == 0 {
 		return
 	}
-	if held, err := silenceSockets.Call(ctx, h.Machine, r); err == nil {
-		s.held = append(s.held, held)
+	held, err := silenceSockets.Call(ctx, h.Machine, r)
+	if err != nil {
+		s.failure = fmt.Sprintf("; the peers of %s saw its connections close (%v)", h.Node, err)
+		return
 	}
+	s.held = append(s.held, held)
 }
 
 // end removes the connections, before the nodes start again.

@@ -57,31 +57,44 @@ func address(ip net.IP, port uint16) netip.AddrPort {
 // them. With half, it only shuts them down for writing. pid is the host's first process; the
 // connections of other programs in the namespace are not touched.
 func Close(netNS string, pid int, peer netip.Addr, half bool) (closed []Connection, err error) {
-	all, err := List(netNS)
-	if err != nil {
-		return nil, err
-	}
-	owned, err := descriptors(pid)
+	all, err := established(netNS, pid, peer)
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range all {
-		d, ok := owned[c.Inode]
-		if !ok || !c.Established || c.Remote.Addr() != peer {
-			continue
-		}
 		if half {
-			err = d.shutDown(c.Inode)
+			err = c.descriptor.shutDown(c.Inode)
 		} else {
-			err = netspace.Inside(netNS, func() error { return abort(c) })
+			err = netspace.Inside(netNS, func() error { return abort(c.Connection) })
 		}
 		if err == nil {
-			closed = append(closed, c)
+			closed = append(closed, c.Connection)
 		} else if !gone(err) {
 			return closed, fmt.Errorf("close the connection from %s to %s: %w", c.Local, c.Remote, err)
 		}
 	}
 	return closed, nil
+}
+
+// An ownedConnection is a connection with a descriptor that a process has for it.
+type ownedConnection struct {
+	Connection
+	descriptor descriptor
+}
+
+// established returns the established connections that a host's processes have with some peers.
+func established(netNS string, pid int, peers ...netip.Addr) (found []ownedConnection, err error) {
+	all, err := List(netNS)
+	if err != nil {
+		return nil, err
+	}
+	owned, err := descriptors(pid)
+	for _, c := range all {
+		if d, ok := owned[c.Inode]; ok && c.Established && slices.Contains(peers, c.Remote.Addr()) {
+			found = append(found, ownedConnection{c, d})
+		}
+	}
+	return found, err
 }
 
 // Reset resets those of the connections that a process still has, and returns how many there were.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,21 +14,13 @@ type Silenced struct{ fds []int }
 // Silence takes over the established connections that a host's processes have with some peers, as
 // if the host had lost its power. pid is the host's first process.
 func Silence(netNS string, pid int, peers []netip.Addr) (*Silenced, error) {
-	all, err := List(netNS)
-	if err != nil {
-		return nil, err
-	}
-	owned, err := descriptors(pid)
+	all, err := established(netNS, pid, peers...)
 	if err != nil {
 		return nil, err
 	}
 	s, dropAll := new(Silenced), unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET}}
 	for _, c := range all {
-		d, ok := owned[c.Inode]
-		if !ok || !c.Established || !slices.Contains(peers, c.Remote.Addr()) {
-			continue
-		}
-		fd, err := d.duplicate(c.Inode)
+		fd, err := c.descriptor.duplicate(c.Inode)
 		if err == nil {
 			s.fds = append(s.fds, fd)
 			err = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll)
