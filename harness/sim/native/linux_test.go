@@ -76,6 +76,25 @@ os.execv("/bin/sh", ["sh", "-c", "cat /tmp/secret 2>/dev/null || id -u"])
 	}
 }
 
+// On Linux, these depend on the file system and the user of the test, so the answers are those of
+// open(2) for ext4.
+func TestTheDiskChecksPermissionsAndAlignment(t *testing.T) {
+	t.Parallel()
+	const text = `
+import errno, mmap, os, sys
+def attempt(f, *args):
+    try: f(*args); return "ok"
+    except OSError as e: return errno.errorcode[e.errno]
+os.chdir(sys.argv[1])
+os.mkdir("dir"), os.close(os.open("dir/file", os.O_CREAT, 0o400)), os.chmod("dir", 0o500)
+print(attempt(open, "dir/file"), attempt(open, "dir/file", "w"), attempt(open, "dir/new", "w"), attempt(os.unlink, "dir/file"))
+os.chmod("dir", 0o700)
+fd, aligned = os.open("direct", os.O_CREAT | os.O_RDWR | os.O_DIRECT), memoryview(mmap.mmap(-1, 4096))
+print(*(attempt(os.pwrite, fd, aligned[:length], offset) for length, offset in [(512, 512), (100, 0), (512, 100)]))
+`
+	expect(t, scenario(t, "command", "nobody", python, "-S", "-c", text, programData), "ok EACCES EACCES EACCES\nok EINVAL EINVAL\n")
+}
+
 func TestProgramsCannotChangeThisMachinesDevices(t *testing.T) {
 	t.Parallel()
 	mode := must(os.Stat(os.DevNull)).Mode().Perm() // so that nothing is harmed if the test fails
