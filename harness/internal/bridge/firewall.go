@@ -95,13 +95,11 @@ func TryFirewall(ctx context.Context, tag, device string, subnet netip.Prefix) (
 // TryForwarding checks that the firewall lets the nodes of a local cluster reach each other, using
 // a temporary two-node network named after tag.
 func TryForwarding(ctx context.Context, tag string) (err error) {
-	subnets, err := FreeSubnets(tag)
-	if err != nil {
-		return err
-	}
 	defer func() {
 		_, failed := Remove(context.WithoutCancel(ctx), tag)
 		err = errors.Join(err, failed)
 	}()
-	return Create(ctx, tag, subnets[0], []host.Node{{Name: "n1", IP: NodeAddr(subnets[0], 0)}, {Name: "n2", IP: NodeAddr(subnets[0], 1)}})
+	return WithSubnet(tag, nil, func(subnet netip.Prefix) error {
+		return Create(ctx, tag, subnet, []host.Node{{Name: "n1", IP: NodeAddr(subnet, 0)}, {Name: "n2", IP: NodeAddr(subnet, 1)}})
+	})
 }

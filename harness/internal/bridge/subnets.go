@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"net"
 	"net/netip"
+	"syscall"
 
 	"github.com/vishvananda/netlink"
 
@@ -32,12 +34,49 @@ func addr(subnet netip.Prefix, last int) netip.Addr {
 	return netip.AddrFrom4(a)
 }
 
-// Subnets lists the subnets that hosts may take: the shared one if there is one, or free ones.
-func Subnets(tag string, shared *host.Network) ([]netip.Prefix, error) {
+// ErrSubnetTaken is what the function of WithSubnet returns to get another subnet.
+var ErrSubnetTaken = errors.New("the subnet is taken")
+
+// WithSubnet calls create with the shared subnet if there is one, and otherwise with a free one.
+// No other run takes that before create returns, by when the machine must have a route to it.
+func WithSubnet(tag string, shared *host.Network, create func(netip.Prefix) error) error {
 	if shared != nil {
-		return []netip.Prefix{shared.Subnet}, nil
+		return create(shared.Subnet)
 	}
-	return FreeSubnets(tag)
+	subnets, err := FreeSubnets(tag)
+	for _, subnet := range subnets {
+		var release func()
+		if release, err = reserve(subnet); err == nil {
+			err = create(subnet)
+			release()
+		}
+		if !errors.Is(err, ErrSubnetTaken) {
+			break
+		}
+	}
+	return err
+}
+
+// reserve keeps other runs from taking a free subnet until release is called. Two runs in one
+// subnet would send their requests to the same nodes.
+func reserve(subnet netip.Prefix) (release func(), err error) {
+	// Like a route, an abstract socket belongs to the network namespace. It ends with its process.
+	lock, err := net.Listen("unix", "@rift/"+subnet.String())
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return nil, fmt.Errorf("reserve %s: %w", subnet, ErrSubnetTaken)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reserve %s: %w", subnet, err)
+	}
+	routes, err := netlink.RouteList(nil, netlink.FAMILY_V4)
+	if err == nil && used(subnet, routes) {
+		err = ErrSubnetTaken
+	}
+	if err != nil {
+		lock.Close()
+		return nil, fmt.Errorf("reserve %s: %w", subnet, err)
+	}
+	return func() { lock.Close() }, nil
 }
 
 // FreeSubnets lists some /24 networks that nothing on this machine uses. The tag decides which is

@@ -5,6 +5,7 @@ package docker
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"strconv"
 	"strings"
 
@@ -22,14 +23,10 @@ import (
 // bridgeOption is the option of a network that names its bridge.
 const bridgeOption = "com.docker.network.bridge.name"
 
-// createNetwork tries subnets until the engine accepts one, since other runs may be creating
-// networks concurrently.
+// createNetwork tries subnets until the engine accepts one, since it may have networks to which
+// this machine has no route.
 func (d *Hosts) createNetwork(ctx context.Context) error {
-	subnets, err := bridge.Subnets(d.tag, d.shared)
-	if err != nil {
-		return err
-	}
-	for _, subnet := range subnets {
+	return bridge.WithSubnet(d.tag, d.shared, func(subnet netip.Prefix) (err error) {
 		d.network, err = tcnetwork.New(ctx,
 			tcnetwork.WithDriver("bridge"), tcnetwork.WithInternal(),
 			tcnetwork.WithLabels(map[string]string{labelTag: d.tag, labelKeeper: tags.Keeper()}),
@@ -40,11 +37,11 @@ func (d *Hosts) createNetwork(ctx context.Context) error {
 			d.bridge, err = bridgeOf(ctx, d.engine, d.network.ID)
 			return err
 		}
-		if !strings.Contains(err.Error(), "overlap") {
-			break
+		if strings.Contains(err.Error(), "overlap") {
+			err = fmt.Errorf("%w: %w", bridge.ErrSubnetTaken, err)
 		}
-	}
-	return fmt.Errorf("create a Docker network: %w", err)
+		return fmt.Errorf("create a Docker network: %w", err)
+	})
 }
 
 // bridgeNamed gives the network's bridge a name that faults and sweeps can know. It turns IPv6 off,

@@ -86,13 +86,17 @@ func TryForwarding(ctx context.Context, tag string) error { return bridge.TryFor
 func (l *Hosts) Kind() string { return "local" }
 
 // Create creates the bridge, the nodes' namespaces and their data directories.
-func (l *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error) {
-	subnets, err := bridge.Subnets(l.tag, l.shared)
-	if err != nil {
-		return nil, err
-	}
-	l.subnet = subnets[0]
-	var nodes []host.Node
+func (l *Hosts) Create(ctx context.Context, names []string) (nodes []host.Node, err error) {
+	err = bridge.WithSubnet(l.tag, l.shared, func(subnet netip.Prefix) (err error) {
+		l.subnet = subnet
+		nodes, err = l.create(ctx, names)
+		return err
+	})
+	return nodes, err
+}
+
+// create is Create, once the subnet is chosen.
+func (l *Hosts) create(ctx context.Context, names []string) (nodes []host.Node, err error) {
 	for i, name := range names {
 		n := host.Node{Name: name, IP: bridge.NodeAddr(l.subnet, i), Data: filepath.Join(l.data, name)}
 		if l.shared != nil {
