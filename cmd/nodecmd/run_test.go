@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -128,28 +129,24 @@ func TestHelpShowsDefaultsAndFitsATerminal(t *testing.T) {
 // A node serves until it is told to stop, and then ends with exit code 0; a second start finds the
 // data.
 func TestANodeRunsUntilItIsStopped(t *testing.T) {
-	dir, free := t.TempDir(), func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		return l.Addr().String()
-	}
+	dir, started := t.TempDir(), regexp.MustCompile(`"msg":"started".*"http":"([^"]+)"`)
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, request := range []struct{ method, body, want string }{{"PUT", "kept", `"revision":1`}, {"GET", "", `"value":"kept"`}} {
-		address := free()
 		ctx, stop := context.WithCancel(context.Background())
 		var errs syncBuffer
 		ended := make(chan int, 1)
-		args := []string{"-id=n1", "-haddr=" + address, "-raddr=" + free(), "-heartbeat-timeout=100ms", "-election-timeout=100ms", "-lease-timeout=100ms", "-log-format=json", dir}
+		args := []string{"-id=n1", "-haddr=127.0.0.1:0", "-raddr=127.0.0.1:0", "-heartbeat-timeout=100ms", "-election-timeout=100ms", "-lease-timeout=100ms", "-log-format=json", dir}
 		go func() { ended <- Run(ctx, node.LocalHost(), args, io.Discard, &errs) }()
 		var answer string
 		for deadline := time.Now().Add(30 * time.Second); !strings.Contains(answer, request.want); time.Sleep(10 * time.Millisecond) {
 			if time.Now().After(deadline) {
 				t.Fatalf("%s answers %s\n%s", request.method, answer, errs.String())
 			}
-			r, err := http.NewRequest(request.method, fmt.Sprintf("http://%s/v1/kv/x", address), strings.NewReader(request.body))
+			logged := started.FindStringSubmatch(errs.String())
+			if logged == nil {
+				continue
+			}
+			r, err := http.NewRequest(request.method, fmt.Sprintf("http://%s/v1/kv/x", logged[1]), strings.NewReader(request.body))
 			if err != nil {
 				t.Fatal(err)
 			}
