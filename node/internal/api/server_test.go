@@ -32,6 +32,7 @@ import (
 func startServer(t *testing.T) (srv *Server, stop func()) {
 	t.Helper()
 	config, host := nodetest.Config("n1"), nodetest.Host()
+	config.ElectionTimeout = time.Minute // reads give up after it, and one node never needs it
 	listener, err := host.Listen(config.RaftAddr)
 	if err != nil {
 		t.Fatal(err)
@@ -193,10 +194,11 @@ func TestRequestsEndWithTheirNode(t *testing.T) {
 	if err := srv.Node.Machine.Restore(io.NopCloser(&behind)); err != nil { // and nothing more comes
 		t.Fatal(err)
 	}
+	others := srv.Node.Machine.Waiting() // the node may still be catching up after its start
 	if _, err := io.WriteString(client, "GET /v1/kv/x?timeout=1m HTTP/1.1\r\nHost: n1\r\n\r\n"); err != nil {
 		t.Fatal(err)
 	}
-	nodetest.Await(t, "the read waits", func() bool { return srv.Node.Machine.Waiting() == 1 })
+	nodetest.Await(t, "the read waits", func() bool { return srv.Node.Machine.Waiting() > others })
 	if _, err := io.WriteString(client, "G"); err != nil {
 		t.Fatal(err)
 	}
