@@ -80,6 +80,17 @@ func fetch(c *http.Client, method, url, body string) (string, error) {
 	return response.Status + " " + string(b), err
 }
 
+// fetchWithLeader is fetch for a cluster that may be between two leaders, which any pause of this
+// process for longer than the nodes' timeouts brings about.
+func fetchWithLeader(t *testing.T, c *http.Client, method, url string) (got string, err error) {
+	t.Helper()
+	nodetest.Await(t, "the cluster has a leader", func() bool {
+		got, err = fetch(c, method, url, "")
+		return !strings.Contains(got, `"code":"no_leader"`)
+	})
+	return got, err
+}
+
 // startSecured starts a node that keeps its data in memory, and stops it at the end of the test.
 func startSecured(t *testing.T, id string, files TLS, join ...string) *Node {
 	t.Helper()
@@ -114,7 +125,7 @@ func TestAnEncryptedCluster(t *testing.T) {
 			got, err := fetch(user, "PUT", url, n.config.ID)
 			return err == nil && strings.HasPrefix(got, "200")
 		})
-		if got, err := fetch(user, "GET", "https://"+nodes[(i+1)%3].HTTPAddr()+"/v1/kv/k?raw=true", ""); got != "200 OK "+n.config.ID {
+		if got, err := fetchWithLeader(t, user, "GET", "https://"+nodes[(i+1)%3].HTTPAddr()+"/v1/kv/k?raw=true"); got != "200 OK "+n.config.ID {
 			t.Errorf("%s, %v after a write by %s", got, err, n.config.ID)
 		}
 	}
