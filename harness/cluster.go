@@ -41,8 +41,9 @@ type Cluster struct {
 	firstStart func(ctx context.Context) error
 	exitsEnd   atomic.Pointer[time.Duration] // see endExits
 
-	staging sync.Mutex
-	stages  map[string]string // by node; see history.StageStart
+	staging    sync.Mutex
+	stages     map[string]string // by node; see history.StageStart
+	recovering time.Duration     // when the latest recovery began
 
 	mu        sync.Mutex
 	restarted func(ctx context.Context, node string) // nil until faults run

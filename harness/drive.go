@@ -46,6 +46,8 @@ type driver struct {
 	keys      keySet
 	// performs a history.BackupFunction in place of the client; may be nil
 	backUp func(ctx context.Context, op history.Op) (json.RawMessage, error)
+	// is called when an operation has succeeded, with the time of its invocation; may be nil
+	served func(ctx context.Context, invoked time.Duration)
 
 	nextProcess atomic.Int64
 	succeeded   atomic.Int64           // see lastSuccess
@@ -234,6 +236,9 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 		event.Type, event.Value = history.OK, output
 		d.counts.OK.Add(1)
 		d.succeeded.Store(int64(event.Time))
+		if d.served != nil {
+			d.served(ctx, event.Time)
+		}
 		w.backOff = 0
 	case errors.Is(err, ErrDidNotHappen):
 		event.Type, event.Error = history.Fail, err.Error()

@@ -2,6 +2,8 @@ package harness
 
 import (
 	"context"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"rift/harness/gen"
@@ -67,6 +69,30 @@ func (r *run) driveAfterFaults(ctx context.Context) {
 	ctx, cancel := sched.WithTimeout(ctx, serveTime+2*r.driver.opTimeout)
 	defer cancel()
 	r.driver.resume(ctx, r.loaded, gen.Until(r.record.Now()-r.loaded+serveTime, r.left), r.Test.Concurrency)
+}
+
+// optionalOver returns a function that reports whether a plan with optional faults needs no more
+// load. That is when they are used up, and enough operations have succeeded since then, and in all,
+// for a verdict. It is also when nothing succeeds, and none of them would start a node that is down.
+func (r *run) optionalOver() func() bool {
+	if !slices.ContainsFunc(r.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.MayMiss() }) {
+		return func() bool { return false }
+	}
+	const since, inAll = 30, 120
+	var enough atomic.Int64
+	return func() bool {
+		idle := r.record.Now() - max(r.loaded, r.driver.lastSuccess(), r.faults.LastHeal())
+		exhausted := r.faults.Exhausted()
+		if idle > serveTime && (exhausted || len(r.faults.Active()) == 0) && len(r.cluster.down()) > 0 {
+			return true
+		}
+		if !exhausted {
+			return false
+		}
+		ok := r.driver.counts.OK.Load()
+		enough.CompareAndSwap(0, max(ok+since, inAll))
+		return ok >= enough.Load()
+	}
 }
 
 // untilEnd is gen.Until for an end that may move.

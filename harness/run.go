@@ -191,6 +191,9 @@ func (r *run) setUp(ctx context.Context) error {
 		return fmt.Errorf("set up the cluster: %w; the nodes' logs are in %s%s", err, filepath.Join(r.Dir, history.NodesDir), r.cluster.lastWords(ctx, err))
 	}
 	r.driver.nodes = r.cluster.serving(r.cluster.nodes)
+	if len(r.cluster.All()) == 1 {
+		r.driver.served = r.cluster.endOnlyRecovery
+	}
 	if r.sim != nil {
 		r.sim.SyncDisks()
 	} else if err := r.require(r.able); err != nil {
@@ -319,8 +322,9 @@ func (r *run) watch(ctx context.Context) {
 	r.watcher.run(ctx)
 }
 
-// mainPhase drives clients and faults side by side for the test's time, or until the replicas have
-// diverged. It returns when both have ended and every fault is healed.
+// mainPhase drives clients and faults side by side for the test's time, until the replicas have
+// diverged, or until the optional faults are used up. It returns when both have ended and every
+// fault is healed.
 func (r *run) mainPhase(ctx context.Context) error {
 	length := time.Duration(r.Test.Time)
 	end := r.phase.begin(history.MainPhase, length)
@@ -331,8 +335,9 @@ func (r *run) mainPhase(ctx context.Context) error {
 	r.loaded = r.record.Now()
 	until := func() time.Duration { return length + r.faults.Delay() }
 	var diverged atomic.Bool
+	over := r.optionalOver()
 	load := untilEnd{g: r.Main, end: func() time.Duration {
-		if diverged.Load() {
+		if diverged.Load() || over() {
 			return 0
 		}
 		return until()

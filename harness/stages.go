@@ -50,6 +50,19 @@ func (c *Cluster) beginRecovery(ctx context.Context, node string) {
 	if c.stages[node] != history.StageStart {
 		delete(c.stages, node) // a recovery that was cut short begins anew
 		c.setStageLocked(ctx, history.StageRecovery, node)
+		if c.record != nil {
+			c.recovering = c.record.Now()
+		}
+	}
+}
+
+// endOnlyRecovery ends the recovery of a cluster's only node, once it has served an operation that
+// was invoked at some time. Among several nodes, a client may have turned to another.
+func (c *Cluster) endOnlyRecovery(ctx context.Context, invoked time.Duration) {
+	c.staging.Lock()
+	defer c.staging.Unlock()
+	if node := c.nodes[0].Name; c.stages[node] == history.StageRecovery && invoked > c.recovering {
+		c.setStageLocked(ctx, history.StageServing, node)
 	}
 }
 
@@ -124,7 +137,7 @@ func (r *run) startUnderFaults(ctx context.Context) error {
 	if len(faults) == 0 || r.able(faults) != nil {
 		return r.cluster.startRoles(ctx) // the set-up reports faults that it cannot have
 	}
-	if r.cluster.hasRecipe() && r.Test.Plan == "" {
+	if r.cluster.hasRecipe() && (r.Test.Plan == "" || faults[0].Trigger.Optional) {
 		r.Plan.Faults = slices.DeleteFunc(slices.Clone(r.Plan.Faults), func(f history.PlannedFault) bool { return f.Trigger.AtStart() })
 		if err := history.WriteJSON(filepath.Join(r.Dir, history.PlanFile), r.Plan); err != nil {
 			return err

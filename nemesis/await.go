@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,13 +49,18 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 	trigger := t.planned.Trigger
 	switch trigger.On {
 	case history.OnLeader:
+		t.armed()
 		return t.awaitLeader(ctx), nil
 	case history.OnFault:
+		t.armed()
 		return t.awaitFault(ctx), nil
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	nodes := t.watched(ctx)
+	if !trigger.AtCall() {
+		t.armed()
+	}
 	defer sched.Start(ctx, func(ctx context.Context) {
 		defer stop()
 		for sched.Sleep(ctx, targetInterval) && slices.Equal(nodes, t.watched(ctx)) {
@@ -77,7 +83,7 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 // watched returns the nodes on which the event may occur now. It leaves out a node on which the
 // fault has blocked a call in vain, until that node is free: its holder may be waiting for it.
 func (t *triggered) watched(ctx context.Context) []string {
-	nodes := []string{t.planned.Trigger.Node}
+	nodes := []string{cmp.Or(t.planned.Trigger.Node, t.series.node)}
 	if nodes[0] == "" {
 		nodes = slices.Clone(fault.Candidates(ctx, t.Cluster, network.NodeTarget(t.planned.Target)))
 	}
@@ -90,6 +96,7 @@ func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, e
 	f := lossyfs.Filter{
 		Stages: []string{history.StageRecovery, history.StageServing}, Path: trigger.Match, Nth: trigger.Nth,
 		Before: trigger.On == history.OnBefore || onlyBefore(t.planned), After: trigger.On == history.OnAfter, Stall: trigger.Stall,
+		Failure: disks.FailureOf(t.planned),
 	}
 	if trigger.Stage != "" {
 		f.Stages = []string{trigger.Stage}

@@ -27,6 +27,12 @@ var (
 	triggerFields = slices.Concat(eventFields, []string{"nth", "by", "to", "from", "during", "plus", "stall", "within", "latest"})
 )
 
+// The words of a trigger that take no value.
+const (
+	wordOptional = "optional"
+	wordThen     = "then"
+)
+
 // namedEvents are the events that follow "on".
 var namedEvents = []string{history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive}
 
@@ -38,13 +44,17 @@ var stages = []string{history.StageStart, history.StageRecovery, history.StageSe
 // startKinds lists the kinds that can hit a cluster that has not formed yet.
 var startKinds = []string{processes.Kill.Name, disks.Power.Name, disks.Error.Name, disks.Slow.Name}
 
-// setTrigger sets one of triggerFields.
+// setTrigger sets one of triggerFields, or a word without a value.
 func (l *line) setTrigger(field, value string) (err error) {
 	if l.trigger == nil {
 		l.trigger = new(history.Trigger)
 	}
 	t := l.trigger
 	switch field {
+	case wordOptional:
+		t.Optional = true
+	case wordThen:
+		t.Then = true
 	case history.OnBefore, history.OnAfter, "on":
 		if t.On != "" {
 			return errors.New(`a fault waits for one event: use only one of "before", "after" and "on"`)
@@ -144,6 +154,10 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`%s would be at both ends of the message: name the node that it is sent or received "by"`, t.Peer)
 	case t.On == history.OnPoint && t.Nth > 0:
 		return errors.New(`"nth" cannot be used with crash-point, which picks the occurrence itself`)
+	case t.Then && l.every > 0:
+		return errors.New(`"then" follows one fault, so it cannot have "every"`)
+	case t.Then && t.AtStart():
+		return errors.New(`"then" cannot be used "during start"`)
 	case t.AtStart() && (l.at.Max > 0 || l.every > 0):
 		return errors.New(`"during start" comes before the main phase, so it cannot have "at" or "every"`)
 	case t.AtStart() && (strings.Contains(l.target, Leader) || strings.Contains(l.target, fault.Followers)):
@@ -159,6 +173,12 @@ func triggerText(t history.Trigger) string {
 	text := "on " + t.On
 	if t.Call != "" {
 		text = t.On + " " + t.Call
+	}
+	if t.Then {
+		text = wordThen + " " + text
+	}
+	if t.Optional {
+		text = wordOptional + " " + text
 	}
 	if t.Match != "" {
 		text += ":" + quote(t.Match)

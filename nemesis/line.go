@@ -69,7 +69,7 @@ func parseLine(words []string) (line, error) {
 	case l.times > 0 && l.every == 0:
 		return l, errors.New("\"times\" needs \"every\", as in \"every 10s times 3\"")
 	}
-	if l.lane == "" {
+	if l.lane == "" && !l.trigger.Follows() {
 		l.lane = l.kind
 	}
 	kind, err := Find(l.kind)
@@ -94,6 +94,10 @@ func (l *line) take(words []string) ([]string, error) {
 	word := words[0]
 	name, value, isArg := strings.Cut(word, "=")
 	switch {
+	case (word == wordOptional || word == wordThen) && l.kind == "" && beginsTrigger(words[1:]):
+		return words[1:], cmp.Or(l.once(word), l.setTrigger(word, ""))
+	case (word == wordOptional || word == wordThen) && l.kind == "" && !isKind(word):
+		return nil, fmt.Errorf(`%q needs an event right after it, as in "%[1]s before sync:*.log"`, word)
 	case slices.Contains(lineFields, word):
 		if len(words) < 2 {
 			return nil, fmt.Errorf("missing value after %q", word)
@@ -112,6 +116,17 @@ func (l *line) take(words []string) ([]string, error) {
 		return nil, fault.UnknownError{Field: "field", Given: word, Allowed: allowed, Or: "name=value"}
 	}
 	return words[1:], nil
+}
+
+// beginsTrigger reports whether words begin with an event. Only there are "optional" and "then"
+// not the names of faults.
+func beginsTrigger(words []string) bool {
+	return len(words) > 0 && (slices.Contains(eventFields, words[0]) || words[0] == wordOptional || words[0] == wordThen)
+}
+
+func isKind(name string) bool {
+	_, err := Find(name)
+	return err == nil
 }
 
 // once returns an error if the line already has this field, or this argument if name ends with =.

@@ -27,7 +27,7 @@ func (r *Runner) Points(nodes []string) history.CrashPoints {
 	r.points.mu.Lock()
 	tried := r.points.tried
 	r.points.mu.Unlock()
-	return tried.Merge(disks.Points(r.Cluster, nodes))
+	return tried.Merge(disks.Points(r.Cluster, nodes, r.Record.Now))
 }
 
 // tries holds the crash points that a run's faults have hit.

@@ -61,7 +61,7 @@ type carriedOut struct {
 // previous fault in its lane.
 func (s carriedOut) describe(p history.PlannedFault, start time.Duration, earliest history.Duration) (history.PlannedFault, string) {
 	planned := p
-	planned.Lane = planned.Kind
+	planned.Lane = ""
 	what := faultLine(planned)
 	if p.Phase != "" {
 		what = fmt.Sprintf("in the %s phase, %s %s", p.Phase, p.Kind, strings.Join(s.inject.Nodes, ","))
@@ -109,10 +109,10 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 	if !event.Nearest && f.Trigger != nil {
 		t = *f.Trigger
 	}
-	lead := time.Second
-	t.Nth = 0
+	planned, lead := t, time.Second
+	t.Nth, t.Optional = 0, false
 	if p := event.Point; p.Call != "" {
-		t.On, t.Call, t.Match, t.Stage, lead = p.When, p.Call, literal(p.Path), p.Stage, 0
+		t.On, t.Call, t.Match, t.Stage, lead = p.When, p.Call, Literal(p.Path), p.Stage, 0
 		if event.Rare || p.Stage != history.StageServing {
 			const short = 8 // a longer burst of calls may be shorter next time
 			lead, t.Nth = event.Lead, min(event.Nth, short+(event.Nth-short)/2)
@@ -129,14 +129,19 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 	}
 	t.Within, t.Anyway = history.Duration((lead + replayWait).Truncate(time.Millisecond)), event.Nearest
 	f.Trigger, f.At = &t, max(earliest, history.Duration((event.Time-lead-start).Truncate(time.Millisecond)))
+	if t.Then { // its wait begins with the fault before it, and its count too
+		f.At, t.Nth, t.Within, t.Anyway = earliest, planned.Nth, planned.Within, planned.Anyway
+	}
 	if t.AtStart() {
 		f.At, t.Within = 0, 0
 	}
 	return f
 }
 
-// literal returns the pattern that matches only this path.
-var literal = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace
+// Literal returns a trigger's pattern for a path, in which only # is special.
+func Literal(path string) string {
+	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(path)
+}
 
 // aimedAtHit retargets a fault at the links or nodes that it hit. If its kind does not accept such
 // a target, it stays as planned.

@@ -55,6 +55,7 @@ type Runner struct {
 	pacing    pacing
 	listeners listeners
 	points    tries
+	optional  atomic.Int64 // one more than the optional faults that are left; 0 if the plan has none
 
 	mu     sync.Mutex
 	active map[int]*activeFault
@@ -85,19 +86,38 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 	start := r.Record.Now()
 	names, lanes := splitLanes(plan)
 	first := r.newLanes(len(names))
+	if n := countOptional(plan); n > 0 {
+		r.optional.Store(n + 1)
+	}
 	return sched.Each(ctx, len(names), func(i int) error {
 		waited := false // for an event, so that the lane may be late
-		for _, p := range lanes[names[i]] {
-			if waited = waited || p.Trigger != nil; waited {
+		for _, s := range splitSeries(lanes[names[i]], first-i) {
+			if p := &s.faults[0]; waited || p.Trigger != nil {
 				p.At = max(p.At, history.Duration(r.Record.Now()-start-r.Delay()))
 			}
-			if err := r.runFault(ctx, p, first-i, start); err != nil {
+			waited = waited || s.faults[len(s.faults)-1].Trigger != nil
+			err := r.runFault(ctx, s, start)
+			if err = errors.Join(err, s.wait(ctx)); err != nil {
 				stop()
 				return err
 			}
+			r.optional.Add(-countOptional(s.faults))
 		}
 		return nil
 	})
+}
+
+// Exhausted reports whether the plan given to Run has optional faults, and all of them have been
+// healed or have given up.
+func (r *Runner) Exhausted() bool { return r.optional.Load() == 1 }
+
+func countOptional(plan []history.PlannedFault) (n int64) {
+	for _, p := range plan {
+		if p.Trigger.MayMiss() {
+			n++
+		}
+	}
+	return n
 }
 
 // Hold injects all faults at once, ignoring their times, and returns when each has been attempted.
@@ -140,8 +160,10 @@ func splitLanes(plan []history.PlannedFault) (names []string, lanes map[string][
 	return names, lanes
 }
 
-// runFault injects one fault on schedule, and heals it on schedule or when the context ends.
-func (r *Runner) runFault(ctx context.Context, p history.PlannedFault, lane int, start time.Duration) error {
+// runFault injects the first fault of a series on schedule, and heals it on schedule or when the
+// context ends.
+func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) error {
+	p := s.faults[0]
 	if !r.awaitTurn(ctx, p, start+time.Duration(p.At)) {
 		return nil
 	}
@@ -154,15 +176,12 @@ func (r *Runner) runFault(ctx context.Context, p history.PlannedFault, lane int,
 		}
 	}
 	if p.Trigger != nil {
-		a, err := r.create(p, lane)
-		if err != nil {
-			return err
-		}
-		return r.runTriggered(ctx, ctx, a, func() {})
+		return r.runTriggered(ctx, ctx, s, func() {})
 	}
 	defer r.endTurn(p)
+	r.armNext(ctx, s, "")
 	at, length, extra := start+r.Delay()+time.Duration(p.At), time.Duration(p.For), r.extraWait(p)
-	a, err := r.begin(ctx, p, lane, at+length/2+extra)
+	a, err := r.begin(ctx, p, s.lane, at+length/2+extra)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -38,6 +39,7 @@ func CutOff(text string, seed int64, length time.Duration) []int {
 
 func expandLines(text string, seed int64, length time.Duration) (plan []history.PlannedFault, cut []int, err error) {
 	var problems []error
+	var previous line
 	text = strings.ReplaceAll(text, "\u00a0", " ") // a no-break space, as pasted from web pages
 	for i, source := range strings.Split(text, "\n") {
 		words, err := splitWords(source)
@@ -48,6 +50,10 @@ func expandLines(text string, seed int64, length time.Duration) (plan []history.
 		if err == nil {
 			l, err = parseLine(words)
 		}
+		if err == nil && l.trigger.Follows() {
+			l.follow(previous, plan)
+		}
+		previous = l
 		if err != nil {
 			problems = append(problems, fmt.Errorf("plan line %d: %w", i+1, err))
 			continue
@@ -62,6 +68,15 @@ func expandLines(text string, seed int64, length time.Duration) (plan []history.
 	}
 	plan = numbered(plan)
 	return plan, cut, checkLanes(plan)
+}
+
+// follow gives a line with "then" the lane and the time of the line before it, unless it has its
+// own. plan holds the faults so far.
+func (l *line) follow(previous line, plan []history.PlannedFault) {
+	l.lane = cmp.Or(l.lane, previous.lane, l.kind)
+	if last := len(plan) - 1; last >= 0 && plan[last].Lane == l.lane && !slices.Contains(l.given, "at") {
+		l.at.Min, l.at.Max = time.Duration(plan[last].At), time.Duration(plan[last].At)
+	}
 }
 
 // checkLanes returns an error if two faults in one lane overlap. Faults with a trigger are exempt,
@@ -110,10 +125,10 @@ func faultLine(f history.PlannedFault) string { return repeatedLine(f, "") }
 // repeatedLine is faultLine with fields that follow the time.
 func repeatedLine(f history.PlannedFault, repeat string) string {
 	var b strings.Builder
-	if f.Lane != f.Kind {
+	if f.Lane != "" && (f.Lane != f.Kind || f.Trigger.Follows()) {
 		fmt.Fprintf(&b, "lane %s ", f.Lane)
 	}
-	if !f.Trigger.AtStart() {
+	if !f.Trigger.AtStart() && (f.At > 0 || repeat != "" || !f.Trigger.MayMiss()) {
 		fmt.Fprintf(&b, "at %s %s", f.At, repeat)
 	}
 	if f.Trigger != nil {

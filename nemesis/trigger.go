@@ -32,6 +32,7 @@ const (
 type triggered struct {
 	*Runner
 	*activeFault
+	series *series // of which it is the first
 	random *rand.Rand
 	armed  func()         // called when the fault has begun to wait, perhaps more than once
 	missed string         // why the last event could not be used
@@ -40,11 +41,16 @@ type triggered struct {
 	traps  *network.Traps // of the last wait for a message
 }
 
-// runTriggered waits for a fault's event, injects the fault, and heals it when its time is up or
-// the context ends. The wait ends with waiting, which must be ctx or derived from it.
-func (r *Runner) runTriggered(ctx, waiting context.Context, a *activeFault, armed func()) error {
-	p := a.planned
-	t := &triggered{Runner: r, activeFault: a, random: history.Rand(p.Seed, "nemesis/trigger"), armed: armed}
+// runTriggered waits for the event of a series' first fault, injects the fault, and heals it when
+// its time is up or the context ends. The wait ends with waiting, which must be ctx or derived from
+// it.
+func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed func()) error {
+	p := s.faults[0]
+	a, err := r.create(p, s.lane)
+	if err != nil {
+		return err
+	}
+	t := &triggered{Runner: r, activeFault: a, series: s, random: history.Rand(p.Seed, "nemesis/trigger"), armed: armed}
 	defer t.closeTraps()
 	if within := time.Duration(p.Trigger.Within); within > 0 {
 		var cancel context.CancelFunc
@@ -67,10 +73,15 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, a *activeFault, arme
 		sched.Sleep(waiting, rearmTime)
 	}
 	if p.Trigger.Anyway && ctx.Err() == nil {
+		r.armNext(ctx, s, s.node)
 		t.open()
 		r.add(a)
 		r.countTurn(1)
-		e, err := r.inject(ctx, a, r.Record.Now()+time.Duration(p.For/2))
+		near := ctx
+		if s.node != "" {
+			near = fault.OnOccasion(ctx, fault.Occasion{Fault: p.ID, Node: s.node})
+		}
+		e, err := r.inject(near, a, r.Record.Now()+time.Duration(p.For/2))
 		e.Summary = fmt.Sprintf("without its event (%s): %s", p.Trigger, e.Summary)
 		t.finish(time.Duration(a.tried.Load()), e, err)
 		return t.last(ctx)
@@ -104,6 +115,7 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	if !sched.Sleep(ctx, time.Duration(t.planned.Trigger.Delay)) {
 		return false
 	}
+	t.armNext(ctx, t.series, o.Node)
 	t.open()
 	t.add(t.activeFault)
 	t.countTurn(1)
@@ -215,11 +227,8 @@ func (r *Runner) Arm(ctx context.Context, plan []history.PlannedFault) (stop fun
 		done[i] = sched.Go(ctx, func() {
 			defer armed()
 			for _, p := range lanes[name] {
-				a, err := r.create(p, first-i)
-				if err == nil {
-					err = r.runTriggered(ctx, waiting, a, armed)
-				}
-				if errs[i] = err; err != nil {
+				s := &series{faults: []history.PlannedFault{p}, lane: first - i}
+				if errs[i] = r.runTriggered(ctx, waiting, s, armed); errs[i] != nil {
 					return
 				}
 			}

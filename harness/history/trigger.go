@@ -52,6 +52,11 @@ type Trigger struct {
 	Within Duration `json:"within,omitempty"`
 	// after Within, the fault is injected without its event
 	Anyway bool `json:"anyway,omitempty"`
+	// the wait begins as the previous fault of the lane is injected, on the node of that fault's
+	// event; if that fault is never injected, neither is this one
+	Then bool `json:"then,omitempty"`
+	// the run counts even if the event never occurs
+	Optional bool `json:"optional,omitempty"`
 }
 
 // AtCall reports whether the trigger waits for a file call. It is false for nil.
@@ -68,6 +73,12 @@ func (t *Trigger) AtNode() bool { return t.AtCall() || t.AtMessage() || t != nil
 // AtStart reports whether the trigger waits in the first start, and so before the main phase. It is
 // false for nil.
 func (t *Trigger) AtStart() bool { return t != nil && t.Stage == StageStart }
+
+// Follows reports whether Then is set. It is false for nil.
+func (t *Trigger) Follows() bool { return t != nil && t.Then }
+
+// MayMiss reports whether Optional is set. It is false for nil.
+func (t *Trigger) MayMiss() bool { return t != nil && t.Optional }
 
 // Aimed reports whether a fault is meant for its event, rather than for a time at which that event
 // happened to occur. It is false for nil.
@@ -144,6 +155,8 @@ type Event struct {
 	// the crash point, if the event is a file call
 	Point CrashPoint `json:"point,omitzero"`
 	File  string     `json:"file,omitempty"` // the call's path in the data directory
+	// the latest calls that had changed the node's disk, in words, the oldest first
+	Calls string `json:"calls,omitempty"`
 	// the node passes the point much less often than its most frequent one
 	Rare bool `json:"rare,omitempty"`
 	// a wait that had begun this many nanoseconds before the event would have ended at the point's
@@ -177,6 +190,10 @@ type PointCount struct {
 	// Most is the most calls of one node in one completed recovery or start. It describes only the
 	// run in progress, and is not stored.
 	Most int `json:"-"`
+	// when it was first passed, in nanoseconds since the start of the run
+	First time.Duration `json:"first,omitempty"`
+	// the most calls of one node that were each less than 250 ms apart
+	Burst int `json:"burst,omitempty"`
 	// how many faults waited for it and took effect, by kind: "kill", "kill all" if the fault hit
 	// several nodes at once, or "kill alone" in a cluster of one node
 	Tried map[string]int `json:"tried,omitempty"`
@@ -213,7 +230,8 @@ func (c CrashPoints) Merge(other CrashPoints) CrashPoints {
 		}
 		sum[i].Count += p.Count
 		sum[i].Seconds += p.Seconds
-		sum[i].Most = max(sum[i].Most, p.Most)
+		sum[i].Most, sum[i].Burst = max(sum[i].Most, p.Most), max(sum[i].Burst, p.Burst)
+		sum[i].First = min(cmp.Or(sum[i].First, p.First), cmp.Or(p.First, sum[i].First))
 		for kind, tries := range p.Tried {
 			if sum[i].Tried == nil {
 				sum[i].Tried = make(map[string]int)

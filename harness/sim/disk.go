@@ -233,6 +233,7 @@ type loss struct {
 func (d *disk) powerFail(how diskmodel.Loss, r *rand.Rand) (lost loss) {
 	d.writtenBack = -d.durableAfter
 	d.writeBack()
+	d.pending.BeginLoss(how)
 	var undo []func()
 	for inode := range d.pending.Changed() {
 		dir := fileOf(inode)

@@ -61,20 +61,20 @@ func TestSamePlanSameOutcome(t *testing.T) {
 	need.FUSE(t)
 	need.Machine(t, harness.LocalAble())
 	// If the machine stalls, faults that are overdue come at once. So they are on one lane or wait
-	// for each other, and the phase has time to spare. A trigger that never fires gives the nodes
-	// time to write, counted from the previous fault.
+	// for each other, and the phase ends after the last, which is optional. A trigger that never
+	// fires gives the nodes time to write, counted from the previous fault.
 	const mixed = `
 lane a at 500ms kill n1 for 500ms
 lane a at 1500ms pause n2 for 300ms
 lane a at 2s partition links links=n1>n3 for 500ms
-lane a at 2500ms on log:"never logged" latest 1s power all loss=torn-sectors for 300ms
+lane a at 2500ms optional on log:"never logged" latest 1s power all loss=torn-sectors for 300ms
 `
 	// The nodes have been down for a second when the power fails. With no-fsync they sync once a
 	// second from their start, so they are restarted first, and then killed between two syncs.
 	const late = `
 lane a at 500ms kill all for 100ms
-lane a at 600ms on log:"never logged" latest 3600ms kill all for 1m
-at 3s on fault:kill plus 1s power all loss=all for 100ms
+lane a at 600ms on log:"never logged" latest 3600ms kill all for 2m
+optional on fault:kill nth 2 plus 1s power all loss=all for 100ms
 `
 	type test struct{ flags, plan, want string }
 	tests := []test{{"--disk strict --bug no-fsync --durable-after 100ms", late, "set is valid"}}
@@ -91,7 +91,7 @@ at 3s on fault:kill plus 1s power all loss=all for 100ms
 			if err := os.WriteFile(plan, []byte(tt.plan), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			args := append(strings.Fields(tt.flags+" --seed 1 --nodes 3 --workload set --rate 100 --time 10s"), "--plan", plan)
+			args := append(strings.Fields(tt.flags+" --seed 1 --nodes 3 --workload set --rate 100 --time 2m"), "--plan", plan)
 			real := outcome(t, append([]string{"run", "--cluster", "local"}, args...)...)
 			simulated := outcome(t, append([]string{"sim"}, args...)...)
 			if !slices.Equal(real, simulated) || real[len(real)-1] != tt.want {

@@ -2,11 +2,8 @@ package diskmodel
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
-	"slices"
 	"time"
 )
 
@@ -226,81 +223,4 @@ func (c *Content) Pages() (dirty, copied int) {
 		}
 	}
 	return len(c.pages), copied
-}
-
-// Restore changes a file of the given live length as a power failure may. It returns how many bytes
-// it changed, cut off or brought back. The Content must not be used afterwards.
-func (c *Content) Restore(file File, live int64, how Loss, r *rand.Rand) (lost int64, err error) {
-	size := c.survivingSize(live, how, r)
-	if size != live {
-		if err := file.Truncate(size); err != nil {
-			return 0, fmt.Errorf("truncate to %d bytes: %w", size, err)
-		}
-		lost = max(live-size, size-live)
-	}
-	for _, i := range slices.Sorted(maps.Keys(c.pages)) {
-		start := i * PageSize
-		if start >= size {
-			break
-		}
-		var now page
-		if _, err := file.ReadAt(now[:], start); err != nil && !errors.Is(err, io.EOF) {
-			return lost, err
-		}
-		after := now
-		c.pages[i].mix(&after, how, start >= live, r)
-		if after == now {
-			continue
-		}
-		if _, err := file.WriteAt(after[:min(PageSize, size-start)], start); err != nil {
-			return lost, err
-		}
-		// Bytes that had been cut off and came back are already counted.
-		lost += now.differences(&after, min(live-start, PageSize))
-	}
-	return lost, nil
-}
-
-// survivingSize picks the length after a power failure. A growing file may have any length between
-// the durable and the live one, even if more of its pages were written.
-func (c *Content) survivingSize(live int64, how Loss, r *rand.Rand) int64 {
-	if c.resized.IsZero() {
-		return live
-	}
-	if how == All {
-		return c.size
-	}
-	switch r.IntN(3) {
-	case 0:
-		return c.size
-	case 1:
-		if live > c.size {
-			return c.size + r.Int64N(live-c.size)
-		}
-	}
-	return live
-}
-
-// mix replaces the parts of a live page that the power failure loses by their durable content. If
-// the page had been cut off, all of it comes back.
-func (d dirty) mix(p *page, how Loss, cut bool, r *rand.Rand) {
-	unit := PageSize
-	if how == TornSectors {
-		unit = SectorSize
-	}
-	for at := 0; at < PageSize; at += unit {
-		if how == All || cut || d.doomed || r.IntN(2) == 0 {
-			copy(p[at:at+unit], d.before[at:])
-		}
-	}
-}
-
-// differences returns how many of the first n bytes differ between two pages.
-func (p *page) differences(q *page, n int64) (count int64) {
-	for i := int64(0); i < n; i++ {
-		if p[i] != q[i] {
-			count++
-		}
-	}
-	return count
 }

@@ -12,7 +12,6 @@ package diskmodel
 
 import (
 	"iter"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,20 +28,6 @@ const (
 	Strict Model = "strict"
 )
 
-// Loss says how much of what is not durable a power failure loses.
-type Loss string
-
-// The kinds of loss.
-const (
-	All         Loss = "all"          // everything
-	RandomPages Loss = "random-pages" // each page with probability 1/2
-	TornSectors Loss = "torn-sectors" // each sector with probability 1/2
-)
-
-// TakesNames decides whether a power failure undoes the changes of names that are not durable.
-// They survive either all together or not at all.
-func (l Loss) TakesNames(r *rand.Rand) bool { return l == All || r.IntN(2) == 0 }
-
 // A Disk holds the state of one file system that is not durable.
 type Disk struct {
 	model Model
@@ -55,6 +40,7 @@ type Disk struct {
 	resized   map[*Inode]struct{} // files whose length was set in the open transaction
 	committed uint64              // the last transaction that committed everything
 	relogged  []*Inode            // btrfs: files that were renamed after they had been logged
+	newest    []Entry             // those of the latest directory change, unless it was of a directory
 }
 
 // Clock is the time of a file system.

@@ -32,12 +32,14 @@ func (d *Disk) Save(e Entry, target *Inode) {
 func (d *Disk) Created(n *Inode, e Entry) {
 	d.touch(n, newExtents)
 	d.gained(n, e)
+	d.changedLast(n, e)
 }
 
 // Linked records that a file got another name.
 func (d *Disk) Linked(n *Inode, e Entry) {
 	d.touch(n, newAttributes)
 	d.gained(n, e)
+	d.changedLast(n, e)
 }
 
 // Unlinked records that a file or directory lost a name.
@@ -45,6 +47,7 @@ func (d *Disk) Unlinked(n *Inode, e Entry) {
 	d.touch(n, newAttributes)
 	n.removed = n.Dir
 	d.lost(n, e)
+	d.changedLast(n, e)
 }
 
 // A Rename moves an inode from one entry to another.
@@ -67,6 +70,9 @@ func (d *Disk) Renamed(r Rename) {
 		d.Linked(r.Other, r.From)
 	default:
 		d.Unlinked(r.Other, r.To)
+	}
+	if r.Other == nil || !r.Other.Dir {
+		d.changedLast(r.Moved, r.From, r.To)
 	}
 	if r.From.Dir != r.To.Dir && (r.Moved.Dir || r.Other != nil && r.Other.Dir) {
 		tie(r.From.Dir, r.To.Dir)

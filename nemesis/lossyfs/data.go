@@ -291,6 +291,7 @@ func (v *volume) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 		n.syncFailed(in.Fh)
 	case fuse.OK:
 		v.disk.Sync(n.inode(), in.FsyncFlags&dataOnly != 0)
+		n.renamed = ""
 		if n.takeFailure(in.Fh) {
 			return fuse.EIO
 		}

@@ -9,7 +9,7 @@ import (
 // Loss says which changes a power failure loses, of those that are not durable.
 type Loss string
 
-// The kinds of Loss. With all except the first, changes of names survive either all or not at all.
+// The common kinds of Loss. With the last two, changes of names survive either all or not at all.
 // A growing file keeps its durable length, its live length, or any length in between.
 const (
 	All Loss = "all" // all changes that are not durable
@@ -20,10 +20,25 @@ const (
 	TornSectors Loss = "torn-sectors"
 )
 
+// The kinds of Loss that leave one particular state. Whatever they do not name survives.
+const (
+	Data       Loss = "data"        // all changes of the files' contents and lengths
+	FirstHalf  Loss = "first-half"  // of each file's changed sectors
+	SecondHalf Loss = "second-half" // likewise
+	Length     Loss = "length"      // half of what each file has grown by
+	Names      Loss = "names"       // all directory changes
+	OlderNames Loss = "older-names" // like Names, but the Strict model keeps the latest
+)
+
 // Lost is the evidence of a power failure.
 type Lost struct {
 	Files []LostFile // files whose content changed, sorted by path
 	Names []string   // paths at which a file or directory appeared, disappeared or was replaced, sorted
+
+	// Renamed has the old name of each of Files that was renamed before its data was synced.
+	Renamed map[string]string
+	// Dropped lists those of Files that lost pages because a sync had failed.
+	Dropped []string
 }
 
 // LostFile is a file that lost changes. Path is relative to the mount point. It is the file's path

@@ -48,6 +48,10 @@ type PointCount struct {
 	Point
 	Count, Seconds int
 	Most           int // the most calls in one stay in its stage, among the stays that led to another
+
+	Age time.Duration // since it was first passed
+	// Burst is the most calls that were each less than 250 ms apart, within one stay in its stage.
+	Burst int
 }
 
 // Rare reports whether a point that was passed in some seconds is rare, given the seconds of the
@@ -68,6 +72,7 @@ type Passage struct {
 	// It was call number InStage at its point since SetStage, which was Since before it.
 	InStage int
 	Since   time.Duration
+	Recent  string // the latest calls that have changed the disk, in words
 }
 
 var (
@@ -103,11 +108,25 @@ type Filter struct {
 	Skip []Skip
 	// OnlyListed means that points which are not in Skip never match.
 	OnlyListed bool
-	// Fail makes the call fail with EIO at once, instead of blocking. It needs Before.
+	// Fail makes the call fail at once, instead of blocking. It needs Before.
 	Fail bool
+	// Failure is how the call fails, with Fail or when it is released.
+	Failure Failure
 	// Stall blocks all further calls on the disk for as long as the one that was caught.
 	Stall bool
 }
+
+// A Failure is a way in which a [Trap] fails its call.
+type Failure string
+
+// The failures. The zero value means IOError.
+const (
+	IOError Failure = "eio"
+	NoSpace Failure = "enospc"
+	// ShortWrite writes the first half of the data, and returns that count without an error. Other
+	// calls, and writes that cannot be short, fail as with NoSpace.
+	ShortWrite Failure = "short"
+)
 
 // A Skip makes a trap ignore a point for some time after it was set.
 type Skip struct {
@@ -119,7 +138,7 @@ type Skip struct {
 // Outcome says what became of the call that a trap has caught.
 type Outcome struct {
 	Caught bool
-	Failed bool          // with EIO
+	Failed bool          // see Filter.Failure
 	Killed bool          // the caller was killed while it was blocked
 	Held   time.Duration // how long it was blocked
 }

@@ -5,6 +5,7 @@ package lossyfs
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -17,11 +18,11 @@ import (
 // PowerFail simulates a power failure. It aborts the mount and undoes changes that were not
 // durable. The backing directory is then as a disk would be after the failure, and the file system
 // stays unmounted. Kill the programs that use it first, or their calls will fail. PowerFail takes
-// random numbers from r, except with All. After an error, the backing directory may still have some
-// of the changes that should have been lost.
+// random numbers from r only with RandomPages and TornSectors. After an error, the backing
+// directory may still have some of the changes that should have been lost.
 func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
-	if how != All && how != RandomPages && how != TornSectors {
-		return Lost{}, fmt.Errorf("cut the power of %s: invalid loss %q: must be %s, %s or %s", f.options.Mountpoint, how, All, RandomPages, TornSectors)
+	if !slices.Contains(diskmodel.Losses, diskmodel.Loss(how)) {
+		return Lost{}, fmt.Errorf("cut the power of %s: invalid loss %q: must be one of %q", f.options.Mountpoint, how, diskmodel.Losses)
 	}
 	f.life.Lock()
 	defer f.life.Unlock()
@@ -45,12 +46,12 @@ func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
 // lose undoes changes that were not durable. The volume no longer serves any calls.
 func (v *volume) lose(how Loss, r *rand.Rand) (Lost, error) {
 	var lost Lost
+	v.disk.BeginLoss(diskmodel.Loss(how))
 	names, where := v.lostNames()
 	if len(names) > 0 && diskmodel.Loss(how).TakesNames(r) {
 		lost.Names = names
 	}
-	var err error
-	if lost.Files, err = v.loseContent(how, r, where, lost.Names == nil); err != nil {
+	if err := v.loseContent(how, r, where, &lost); err != nil {
 		return lost, err
 	}
 	if lost.Names != nil {
@@ -59,9 +60,9 @@ func (v *volume) lose(how Loss, r *rand.Rand) (Lost, error) {
 	return lost, nil
 }
 
-// loseContent restores the content of files. It does so in the order of their paths, so that the
-// same r gives the same result.
-func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, namesStay bool) ([]LostFile, error) {
+// loseContent restores the content of files, and adds them to lost, which has the lost names. It
+// does so in the order of their paths, so that the same r gives the same result.
+func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, lost *Lost) error {
 	type file struct {
 		path string
 		*node
@@ -69,7 +70,7 @@ func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, nam
 	var files []file
 	for _, n := range v.byID {
 		links := n.links()
-		if n.aside && namesStay {
+		if n.aside && lost.Names == nil {
 			links-- // it is removed for good
 		}
 		if n.mode != unix.S_IFREG || links == 0 || n.Content.Clean() {
@@ -82,17 +83,27 @@ func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, nam
 		files = append(files, file{path, n})
 	}
 	slices.SortFunc(files, func(a, b file) int { return strings.Compare(a.path, b.path) })
-	var lost []LostFile
 	for _, f := range files {
+		dropped := len(f.Content.Dropped(0, math.MaxInt64)) > 0
 		bytes, err := f.restore(how, r)
 		if err != nil {
-			return lost, fmt.Errorf("restore %s: %w", f.path, err)
+			return fmt.Errorf("restore %s: %w", f.path, err)
 		}
-		if bytes > 0 {
-			lost = append(lost, LostFile{Path: f.path, Bytes: bytes})
+		if bytes == 0 {
+			continue
+		}
+		lost.Files = append(lost.Files, LostFile{Path: f.path, Bytes: bytes})
+		if dropped {
+			lost.Dropped = append(lost.Dropped, f.path)
+		}
+		if f.renamed != "" && lost.Names == nil {
+			if lost.Renamed == nil {
+				lost.Renamed = make(map[string]string)
+			}
+			lost.Renamed[f.path] = f.renamed
 		}
 	}
-	return lost, nil
+	return nil
 }
 
 // restore restores the node's content, and returns how many bytes that changed.

@@ -62,6 +62,7 @@ func (v *volume) syncAll() error {
 	for _, id := range slices.Sorted(maps.Keys(v.byID)) {
 		if n := v.byID[id]; n != nil { // a sync may release others
 			v.disk.Sync(n.inode(), false)
+			n.renamed = ""
 		}
 	}
 	return err

@@ -34,17 +34,19 @@ type points struct {
 	tallies map[Point]*tally
 	most    int // seconds of the most frequent point
 	last    passed
+	recent  recentCalls
 	traps   []*Trap
 }
 
 // tally is what is known about one point.
 type tally struct {
 	count, seconds int
-	last           time.Time
+	first, last    time.Time
 	burst          time.Time     // when the current burst began
 	quiet          time.Duration // before it
 	inBurst        int
 	inStage, most  int // see Passage.InStage and PointCount.Most
+	longest        int // see PointCount.Burst
 }
 
 // passed is a call at a point, with the point's tally as of then.
@@ -77,7 +79,9 @@ func (f *FS) Points() []PointCount {
 	defer f.points.mu.Unlock()
 	var all []PointCount
 	for point, t := range f.points.tallies {
-		all = append(all, PointCount{point, t.count, t.seconds, t.most})
+		all = append(all, PointCount{
+			Point: point, Count: t.count, Seconds: t.seconds, Most: t.most, Age: f.options.now().Sub(t.first), Burst: t.longest,
+		})
 	}
 	slices.SortFunc(all, func(a, b PointCount) int { return a.compare(b.Point) })
 	return all
@@ -97,7 +101,7 @@ func (f *FS) Last() Passage {
 func (p *points) describe(c passed) Passage {
 	t := c.tally
 	passage := Passage{Point: c.point, File: c.file, To: c.to, Ago: p.options.now().Sub(t.last), Rare: Rare(t.seconds, p.most), Nth: 1}
-	passage.InStage, passage.Since = t.inStage, c.since
+	passage.InStage, passage.Since, passage.Recent = t.inStage, c.since, p.recent.String()
 	if age := t.last.Sub(t.burst); age < maxBurst {
 		passage.Rare = passage.Rare || t.count == t.inBurst
 		passage.Lead, passage.Nth = age+min(t.quiet/2, maxSpare), t.inBurst
@@ -166,6 +170,9 @@ func (p *points) count(c *fileCall, after bool) *Trap {
 		}
 	}
 	t.add(now)
+	if after {
+		p.recent.add(c)
+	}
 	p.most = max(p.most, t.seconds)
 	p.last = passed{point, c.file, c.to, *t, now.Sub(p.entered)}
 	for _, trap := range p.traps {
@@ -178,6 +185,9 @@ func (p *points) count(c *fileCall, after bool) *Trap {
 
 // add counts a call.
 func (t *tally) add(now time.Time) {
+	if t.count == 0 {
+		t.first = now
+	}
 	if now.Unix() != t.last.Unix() {
 		t.seconds++
 	}
@@ -185,4 +195,5 @@ func (t *tally) add(now time.Time) {
 		t.burst, t.quiet, t.inBurst = now, quiet, 0
 	}
 	t.count, t.inBurst, t.inStage, t.last = t.count+1, t.inBurst+1, t.inStage+1, now
+	t.longest = max(t.longest, min(t.inBurst, t.inStage))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 
 	"rift/internal/base/sched"
 )
@@ -68,7 +69,7 @@ func (t *Trap) Follow(pid int) {
 }
 
 // Release removes the trap, and lets its call continue. With fail, a call that has not made its
-// change yet fails with EIO instead. A second Release only returns the same outcome.
+// change yet fails instead. A second Release only returns the same outcome.
 func (t *Trap) Release(fail bool) Outcome {
 	p := t.points
 	p.mu.Lock()
@@ -144,9 +145,21 @@ func (t *Trap) hold(c *fileCall, unmounted <-chan struct{}) fuse.Status {
 		return fuse.EINTR
 	case !dead && t.fail && !t.call.point.After:
 		t.outcome.Failed = true
-		return fuse.EIO
+		return t.filter.Failure.status(c)
 	}
 	return fuse.OK // a kill does not lose the pages of a write-back
+}
+
+// status returns the status with which a call fails. It is OK for a write that is cut short.
+func (f Failure) status(c *fileCall) fuse.Status {
+	switch {
+	case f == ShortWrite && c.shorten != nil:
+		c.shorten()
+		return fuse.OK
+	case f == ShortWrite || f == NoSpace:
+		return fuse.Status(unix.ENOSPC)
+	}
+	return fuse.EIO
 }
 
 // awaitRelease waits for Release, and reports whether the call's process was killed.

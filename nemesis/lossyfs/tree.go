@@ -189,6 +189,11 @@ func (v *volume) Rename(cancel <-chan struct{}, in *fuse.RenameIn, from, to stri
 		return fuse.ToStatus(err)
 	}
 	v.disk.Renamed(r)
+	moved.Lock()
+	defer moved.Unlock()
+	if !moved.Dir && !moved.Content.Clean() {
+		moved.renamed = from
+	}
 	return fuse.OK
 }
 

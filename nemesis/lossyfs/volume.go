@@ -63,8 +63,9 @@ type node struct {
 	// its handles, and whether each has yet to learn of a failed sync
 	unreported map[uint64]bool
 	lastHandle uint64
-	failures   int // of its syncs
-	uses       int // by intercepted calls that have not returned, and by open directories
+	failures   int    // of its syncs
+	renamed    string // its old name, if it was renamed with data that has not been synced since
+	uses       int    // by intercepted calls that have not returned, and by open directories
 
 	opens int
 	file  *os.File // open for reading and writing while opens is above 0

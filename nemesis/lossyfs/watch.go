@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 
 	"rift/internal/base/sched"
 )
@@ -33,6 +34,7 @@ type fileCall struct {
 	toNode  uint64 // of a rename, with toEntry
 	toEntry string
 	failed  func() // called if a trap makes the call fail; may be nil
+	shorten func() // halves the data of a write; nil if the call cannot be short
 
 	cancel                       <-chan struct{}
 	file, general, to, toGeneral string // set by pass
@@ -58,7 +60,7 @@ func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
 		c.to, c.toGeneral = w.locate(c.toNode, c.toEntry)
 	}
 	if status := w.points.pass(&c, false, w.gone); status != fuse.OK {
-		if status == fuse.EIO {
+		if status != fuse.EINTR {
 			w.faults.countError(c.name)
 			if c.failed != nil {
 				c.failed()
@@ -139,7 +141,11 @@ func (w *watched) Rename(cancel <-chan struct{}, in *fuse.RenameIn, from, to str
 }
 
 func (w *watched) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (count uint32, status fuse.Status) {
-	status = w.pass(newCall(CallWrite, cancel, &in.InHeader, ""), func() (status fuse.Status) {
+	c := newCall(CallWrite, cancel, &in.InHeader, "")
+	if len(data) > 1 && in.WriteFlags&fuse.WRITE_CACHE == 0 && in.Flags&unix.O_DIRECT == 0 {
+		c.shorten = func() { data = data[:len(data)/2] }
+	}
+	status = w.pass(c, func() (status fuse.Status) {
 		count, status = w.volume.Write(cancel, in, data)
 		return status
 	})

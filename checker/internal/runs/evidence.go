@@ -41,8 +41,8 @@ const (
 // effect. Admin operations do not count as that one. A power failure of a disk that the store does
 // not use still makes the run fall short, since it shows that the test is set up wrongly.
 //
-// The same holds for faults at crash points, whose kinds are random too. Outside a swarm, each
-// trigger must fire at least once.
+// The same holds for faults at crash points, whose kinds are random too, and for optional faults.
+// Outside a swarm, each other trigger must fire at least once.
 //
 // Faults of the liveness phase have their own rows. Operations that succeed during them count only
 // for the liveness checker.
@@ -95,6 +95,9 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 		tested = tested || k.proven > 0 && !k.otherPhase
 		switch p := e.shortfall(k, h, minUnder); {
 		case p.what == "":
+		case k.mayMiss && k.restarts && k.proven > 0 && slices.ContainsFunc(kinds, func(other faultKind) bool {
+			return other.restarts && other.proven > 0 && other.loadAround(h, minUnder) == ""
+		}): // an early crash is followed by one that has something to lose
 		case k.onlyWaited() && !e.Swarm && len(e.neverFired()) > 0: // already reported
 		case k.proven == 0 && (e.Swarm || k.picked) && k.unused == 0:
 			missed = append(missed, p)
@@ -197,7 +200,7 @@ func (e Evidence) neverFired() (problems []problem) {
 		}
 	}
 	for _, f := range e.Plan.Faults {
-		if f.Trigger != nil && injected[f.ID].Unfired && !settled[key(f.Trigger)] {
+		if f.Trigger != nil && !f.Trigger.Optional && injected[f.ID].Unfired && !settled[key(f.Trigger)] {
 			settled[key(f.Trigger)] = true
 			problems = append(problems, problem{fmt.Sprintf("the trigger of fault %d never fired (%s %s)", f.ID, f.Kind, f.Trigger), fixTrigger})
 		}

@@ -32,8 +32,9 @@ type faultKind struct {
 	tried, ok  int
 	why        string // the last reason why one had no effect
 	otherPhase bool   // its faults are not in the main phase
-	optional   bool   // it is an admin operation in a swarm, which accompanies the faults
-	picked     bool   // all its faults wait for crash points; such faults get their kind at random
+	optional   bool   // it is an admin operation that accompanies a swarm or optional faults
+	picked     bool   // all its faults are optional, or wait for crash points and so get their kind at random
+	mayMiss    bool   // all its faults are optional
 	restarts   bool   // it makes processes exit
 	// mayStall is set for crashes and rolling restarts, after which a store may take any time to
 	// fail over. It is not set for an upgrade, where mixed versions must serve.
@@ -113,6 +114,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 	for _, p := range e.Phases {
 		end = max(end, p.End)
 	}
+	generated := e.Swarm || slices.ContainsFunc(e.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.MayMiss() })
 	for _, planned := range e.Plan.Faults {
 		name := planned.Kind
 		if planned.Phase != "" {
@@ -123,10 +125,11 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 			at, kinds = len(kinds), append(kinds, faultKind{kind: planned.Kind, name: name, otherPhase: planned.Phase != ""})
 		}
 		k := &kinds[at]
-		k.picked = (k.picked || k.planned == 0) && planned.Trigger != nil && planned.Trigger.On == history.OnPoint
+		k.picked = (k.picked || k.planned == 0) && planned.Trigger != nil && (planned.Trigger.On == history.OnPoint || planned.Trigger.Optional)
+		k.mayMiss = (k.mayMiss || k.planned == 0) && planned.Trigger.MayMiss()
 		k.planned++
 		admin := slices.ContainsFunc(steps[planned.ID], func(s history.Evidence) bool { return s.Has(history.EffectAdmin) })
-		k.optional = k.optional || e.Swarm && (admin || planned.Lane == adminLane)
+		k.optional = k.optional || generated && (admin || planned.Lane == adminLane)
 		for i := range steps[planned.ID] {
 			steps[planned.ID][i].Kind = planned.Kind // Has needs it for evidence without effects
 		}

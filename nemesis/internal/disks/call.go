@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,19 @@ import (
 // oneCall is the op of disk-error, and the mode of disk-slow, that hits only the call for which the
 // fault has waited.
 const oneCall = "call"
+
+// argError says how a call fails: one of failures.
+const argError = "error"
+
+// failures describes the ways in which a call can fail.
+var failures = map[lossyfs.Failure]string{
+	lossyfs.IOError: "with EIO", lossyfs.NoSpace: "with ENOSPC", lossyfs.ShortWrite: "with a short write",
+}
+
+// FailureOf returns how a fault fails the call for which it waits.
+func FailureOf(p history.PlannedFault) lossyfs.Failure {
+	return cmp.Or(lossyfs.Failure(p.Args[argError]), lossyfs.IOError)
+}
 
 // OneCall returns the arguments that make Error or Slow hit only the call for which it waits.
 func OneCall(kind string) map[string]string {
@@ -45,15 +59,23 @@ type callFault struct {
 }
 
 func newCallFault(p history.PlannedFault, arg string) (fault.Fault, error) {
-	if err := fault.Check(p, fault.NodeTargets, []string{arg}); err != nil {
+	fail, args := arg == argOp, []string{arg}
+	if fail {
+		args = append(args, argError)
+	}
+	if err := fault.Check(p, fault.NodeTargets, args); err != nil {
 		return nil, err
 	}
-	fail := arg == argOp
 	switch t := p.Trigger; {
+	case failures[FailureOf(p)] == "":
+		allowed := []string{string(lossyfs.IOError), string(lossyfs.NoSpace), string(lossyfs.ShortWrite)}
+		return nil, fault.UnknownError{Field: "disk-error argument error", Given: p.Args[argError], Allowed: allowed}
 	case !t.AtCall() || t.Anyway:
 		return nil, fmt.Errorf(`%s %s=%s needs a call to wait for, as in "before sync:*.log", without "latest"`, p.Kind, arg, oneCall)
 	case fail && t.On == history.OnAfter:
 		return nil, fmt.Errorf(`%s %s=%s cannot fail a call that has succeeded: use "before"`, p.Kind, arg, oneCall)
+	case FailureOf(p) == lossyfs.ShortWrite && t.Call != lossyfs.CallWrite:
+		return nil, fmt.Errorf(`%s %s=%s needs a write to wait for, as in "before write:*.log"`, p.Kind, argError, lossyfs.ShortWrite)
 	}
 	return &callFault{planned: p, fail: fail}, nil
 }
@@ -78,14 +100,16 @@ func (f *callFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (
 	f.traps = Traps{caught}
 	others, _ := impair(c, slices.DeleteFunc(nodes, func(node string) bool { return node == caught.node }), f.planned.ID)
 	p := caught.point
-	more, err := SetTraps(ctx, c, others, lossyfs.Filter{Stages: []string{p.Stage}, Before: !p.After, After: p.After, Call: p.Call, Path: p.Path, Fail: f.fail})
+	more, err := SetTraps(ctx, c, others, lossyfs.Filter{
+		Stages: []string{p.Stage}, Before: !p.After, After: p.After, Call: p.Call, Path: p.Path, Fail: f.fail, Failure: FailureOf(f.planned),
+	})
 	for _, t := range more {
 		t.Follow(ctx, c)
 	}
 	f.traps = append(f.traps, more...)
 	e := history.Evidence{Nodes: f.nodes(), Proven: true, Summary: "blocked that call"}
 	if f.fail {
-		e.Proven, e.Summary = caught.end(true).Failed, "failed that call with EIO"
+		e.Proven, e.Summary = caught.end(true).Failed, "failed that call "+failures[FailureOf(f.planned)]
 	}
 	if !e.Proven {
 		e.Summary = "the call had ended before it could fail"
@@ -114,7 +138,7 @@ func (f *callFault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence
 	for i, t := range f.traps {
 		switch o := t.end(false); {
 		case o.Failed:
-			said[i] = "1 call failed with EIO on " + t.node
+			said[i] = "1 call failed " + failures[FailureOf(f.planned)] + " on " + t.node
 			e.Measures["failed"]++
 		case o.Caught && !f.fail:
 			said[i] = fmt.Sprintf("1 call was blocked for %.1f ms on %s", fault.Milliseconds(o.Held), t.node)

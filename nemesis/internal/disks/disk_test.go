@@ -228,7 +228,7 @@ func (unmounted) RemoteDisk(string) (remote.Ref[*lossyfs.FS], bool) {
 }
 
 func TestADiskThatWasNeverMountedHasNoCrashPoints(t *testing.T) {
-	if points := Points(unmounted{}, []string{"n1"}); len(points) > 0 {
+	if points := Points(unmounted{}, []string{"n1"}, nil); len(points) > 0 {
 		t.Errorf("got %v", points)
 	}
 }

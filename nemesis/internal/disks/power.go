@@ -16,6 +16,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/sched"
 	"rift/internal/cli/plural"
+	"rift/internal/diskmodel"
 	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -23,9 +24,10 @@ import (
 	"rift/nemesis/lossyfs"
 )
 
-// argLoss says how much unsynced data a power failure loses: one of losses.
+// argLoss says how much unsynced data a power failure loses: one of diskmodel.Losses.
 const argLoss = "loss"
 
+// losses are those that generated faults pick from.
 var losses = []string{string(lossyfs.All), string(lossyfs.RandomPages), string(lossyfs.TornSectors)}
 
 // Power simulates a power failure.
@@ -66,8 +68,12 @@ func newPower(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	loss := cmp.Or(p.Args[argLoss], string(lossyfs.All))
-	if !slices.Contains(losses, loss) {
-		return nil, fault.UnknownError{Field: "power argument loss", Given: loss, Allowed: losses}
+	var allowed []string
+	for _, l := range diskmodel.Losses {
+		allowed = append(allowed, string(l))
+	}
+	if !slices.Contains(allowed, loss) {
+		return nil, fault.UnknownError{Field: "power argument loss", Given: loss, Allowed: allowed}
 	}
 	return &power{planned: p, loss: lossyfs.Loss(loss)}, nil
 }
@@ -343,7 +349,16 @@ func whatIsLost(l lossyfs.Lost) string {
 	}
 	var said []string
 	if len(l.Files) > 0 {
-		files := firstFew(l.Files, limit, func(f lossyfs.LostFile) string { return cmp.Or(f.Path, "an unlinked file") })
+		files := firstFew(l.Files, limit, func(f lossyfs.LostFile) string {
+			name := cmp.Or(f.Path, "an unlinked file")
+			switch {
+			case l.Renamed[f.Path] != "":
+				return fmt.Sprintf("%s, which was renamed from %s before its data was synced", name, l.Renamed[f.Path])
+			case slices.Contains(l.Dropped, f.Path):
+				return name + ", whose pages a failed sync had dropped"
+			}
+			return name
+		})
 		said = append(said, fmt.Sprintf("%d bytes in %s (%s)", l.Bytes(), plural.Count(len(l.Files), "file"), files))
 	}
 	if len(l.Names) > 0 {

@@ -52,7 +52,8 @@ func SetStage(ctx context.Context, c fault.Cluster, node, stage string) (err err
 }
 
 // Points returns the crash points that nodes have passed. It leaves out disks that cannot be asked.
-func Points(c fault.Cluster, nodes []string) (all history.CrashPoints) {
+// now is the run's clock.
+func Points(c fault.Cluster, nodes []string, now func() time.Duration) (all history.CrashPoints) {
 	for _, node := range nodes {
 		disk, err := diskOf(c, node)
 		if err != nil {
@@ -61,7 +62,9 @@ func Points(c fault.Cluster, nodes []string) (all history.CrashPoints) {
 		counts, _ := readPoints.Get(disk)
 		var points history.CrashPoints
 		for _, p := range counts {
-			points = append(points, history.PointCount{CrashPoint: crashPoint(p.Point), Count: p.Count, Seconds: p.Seconds, Most: p.Most})
+			points = append(points, history.PointCount{
+				CrashPoint: crashPoint(p.Point), Count: p.Count, Seconds: p.Seconds, Most: p.Most, First: now() - p.Age, Burst: p.Burst,
+			})
 		}
 		all = all.Merge(points)
 	}
@@ -99,7 +102,7 @@ func LastCall(c fault.Cluster, node string, now func() time.Duration) *history.E
 func eventOf(node string, p lossyfs.Passage, now time.Duration) history.Event {
 	point, file := crashPoint(p.Point), p.File
 	if p.To != "" {
-		file += " to " + p.To
+		file += `" to "` + p.To // the trigger adds the outer quotes
 	} else if file == "." {
 		file = "the data directory"
 	}
@@ -108,7 +111,7 @@ func eventOf(node string, p lossyfs.Passage, now time.Duration) history.Event {
 	}
 	return history.Event{
 		Text: history.Trigger{On: point.When, Call: p.Call, Match: file, Node: node, Stage: p.Stage}.String(),
-		Node: node, Time: now - p.Ago, Point: point, File: p.File, Rare: p.Rare, Lead: p.Lead, Nth: p.Nth,
+		Node: node, Time: now - p.Ago, Point: point, File: p.File, Calls: p.Recent, Rare: p.Rare, Lead: p.Lead, Nth: p.Nth,
 	}
 }
 
