@@ -449,14 +449,15 @@ type KeyService = runs.KeyService
 type Liveness = runs.Liveness
 
 // Recovery checks that all nodes run and serve again once every fault is healed, and that requests
-// do not hang while no fault is active. Its fields Phases, Evidence and Logs come from the
-// [history.Run]; the others are:
+// do not hang while no fault is active. Its fields Phases, Evidence, Exits, Views and Logs come
+// from the [history.Run]; the others are:
 //
 //	Within   time.Duration // the declared recovery time; 0: none
 //	Survives []string      // the fault kinds that the system claims to survive
 //	Restarts []string      // further kinds after which nodes must restart, however slowly
 //	Nodes    int           // the number of nodes that serve clients
 //	Remote   bool          // the nodes run on other machines
+//	Alone    bool          // the test has one node, which must start at its first attempt
 type Recovery = runs.Recovery
 
 // Refusals checks that no node accepted an admin operation that the system must refuse. Its field

@@ -37,7 +37,7 @@ func (s *System) Traits() harness.Traits {
 }
 
 // Survives returns the guarantees in the system file. A durable store survives power failures,
-// except on the strict disk model, which guarantees less than real file systems do.
+// on the disk models that it supports.
 func (s *System) Survives(t history.Test) (within time.Duration, kinds []string) {
 	option, value, depends := strings.Cut(s.file.Durable, "=")
 	durable := s.file.Durable == "true" || depends && s.options(t)[option] == value
@@ -45,10 +45,16 @@ func (s *System) Survives(t history.Test) (within time.Duration, kinds []string)
 	if s.file.Recovery > 0 {
 		kinds = append(kinds, s.adminKinds()...)
 	}
-	if durable && t.Disk != "strict" {
+	if durable && s.supports(t.Disk) {
 		kinds = append(kinds, "power")
 	}
 	return s.file.Recovery, kinds
+}
+
+// supports reports whether the store must survive power failures on a disk model. The strict one
+// guarantees less than real file systems do, so it counts only if the file lists it.
+func (s *System) supports(disk string) bool {
+	return disk != "strict" || slices.Contains(s.file.Vary.Disk, disk)
 }
 
 // Restarts returns the kinds of fault after which the nodes must be able to restart. By default
@@ -59,7 +65,7 @@ func (s *System) Restarts(t history.Test) []string {
 		kinds = slices.Concat(nemesis.Harmless(), hindering, kinds)
 	}
 	kinds = append(kinds, s.adminKinds()...)
-	if s.file.Durable == "" && t.Disk != "strict" {
+	if s.file.Durable == "" && s.supports(t.Disk) {
 		kinds = append(slices.Clone(kinds), "power")
 	}
 	return slices.Compact(slices.Sorted(slices.Values(kinds)))

@@ -32,6 +32,12 @@ type Recovery struct {
 	Nodes    int           // the number of nodes that serve clients
 	Logs     []string      // log paths; a node is named after its file
 	Remote   bool          // the nodes run on other machines
+
+	// A node that is Alone in its test must also start at the first attempt after a crash. Exits
+	// and Views show whether it did.
+	Alone bool
+	Exits []history.NodeExit
+	Views []history.View
 }
 
 // The anomalies of recovery.
@@ -58,6 +64,11 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 	back := c.Phases[at].Recovery
 	r.Counts = map[string]int{"took_ms": int(back.Took.Milliseconds())}
 	if back.Served {
+		if a, failed := c.failedStart(h); failed {
+			conclude(&r, a, excuse{})
+			r.Advice = "If the store is meant to exit and be restarted, make `run:` start it in a loop."
+			return r
+		}
 		if c.checkTimes(&r, h, c.Phases[at]); r.Verdict == verdict.Valid {
 			c.checkHangs(&r, h, back)
 		}

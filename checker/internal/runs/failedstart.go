@@ -1,0 +1,78 @@
+package runs
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/checker/internal/words"
+	"rift/checker/verdict"
+	"rift/harness/history"
+)
+
+// failedStart returns the anomaly of a node that exited with an error while it recovered from a
+// crash, even if a later start succeeded. Only a node without peers counts: any other may have
+// exited because it could not reach them.
+func (c Recovery) failedStart(h history.History) (verdict.Anomaly, bool) {
+	const signalled = 128
+	stressed := stresses(c.Evidence, nil)
+	for _, exit := range c.Exits {
+		before := c.before(exit.Time)
+		heal, ok := before.lastCrash()
+		switch since := (interval{heal.Time, exit.Time}); {
+		case !c.Alone, !ok, exit.Code == 0, exit.Code >= signalled:
+		case before.excuseFaults(slices.Concat(c.Survives, c.Restarts)).why != "":
+		case strainDuring(stressed, exit.Node, since) != unstrained, c.responded(h, since):
+		default:
+			return verdict.Anomaly{
+				Kind: noRestart, Node: exit.Node, Rule: "A node can restart from the files that it left behind.",
+				Summary: fmt.Sprintf("%s failed to start after a %s fault, and exited with %s %s. A later start succeeded. %[1]s's log: %[5]s",
+					exit.Node, heal.Kind, exit.Status(), words.At(exit.Time), cmp.Or(c.lastLine(exit), "empty")),
+			}, true
+		}
+	}
+	return verdict.Anomaly{}, false
+}
+
+// lastCrash returns the heal of a crash, if no fault has been injected since that began.
+func (c Recovery) lastCrash() (heal history.Evidence, ok bool) {
+	crashes := make(map[int]bool)
+	for _, e := range slices.SortedStableFunc(slices.Values(c.Evidence), func(a, b history.Evidence) int { return cmp.Compare(a.Time, b.Time) }) {
+		switch {
+		case e.Skipped, e.Has(history.EffectAdmin):
+		case e.Step == history.StepInject:
+			crashes[e.Fault], ok = e.Proven && e.Has(history.EffectKill), false
+		case e.Step == history.StepHeal && crashes[e.Fault]:
+			heal, ok = e, true
+		}
+	}
+	return heal, ok
+}
+
+// responded reports whether an operation succeeded, or the node reported its state, in a period.
+func (c Recovery) responded(h history.History, in interval) bool {
+	within := func(t time.Duration) bool { return in.from <= t && t <= in.to }
+	return events(h, history.OK, []interval{in}) > 0 ||
+		slices.ContainsFunc(c.Views, func(v history.View) bool { return within(v.Time) && v.State != history.Unreachable })
+}
+
+// lastLine returns the last line that a node logged before an exit, or "" if that cannot be read.
+func (c Recovery) lastLine(exit history.NodeExit) string {
+	const limit = 400
+	at := slices.IndexFunc(c.Logs, func(path string) bool { return nodeOf(path) == exit.Node })
+	if at < 0 {
+		return ""
+	}
+	f, err := os.Open(c.Logs[at])
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	end, _ := io.ReadAll(io.NewSectionReader(f, max(0, exit.Logged-limit), min(exit.Logged, limit))) // a part will do
+	text := strings.TrimSpace(strings.ToValidUTF8(string(end), "?"))
+	return text[strings.LastIndexByte(text, '\n')+1:]
+}

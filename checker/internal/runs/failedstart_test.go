@@ -1,0 +1,49 @@
+package runs
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/checker/verdict"
+	"rift/harness/history"
+)
+
+func TestANodeWithoutPeersMustStartAtTheFirstAttempt(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "n1.log")
+	if err := os.WriteFile(log, []byte("starting\nthe log is empty\nstarting\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	fault := func(id int, kind string, at time.Duration) []history.Evidence {
+		return []history.Evidence{
+			{Fault: id, Kind: kind, Step: history.StepInject, Time: at, Nodes: []string{"n1"}, Proven: true},
+			{Fault: id, Kind: kind, Step: history.StepHeal, Time: at + time.Second/2, Nodes: []string{"n1"}, Proven: true},
+		}
+	}
+	for name, change := range map[string]func(*Recovery){
+		"invalid":          func(*Recovery) {},
+		"with peers":       func(c *Recovery) { c.Alone = false },
+		"without an error": func(c *Recovery) { c.Exits[0].Code = 0 },
+		"killed":           func(c *Recovery) { c.Exits[0].Code = 137 },
+		"before the crash": func(c *Recovery) { c.Exits[0].Time = time.Second },
+		"after it responded": func(c *Recovery) {
+			c.Views = []history.View{{Node: "n1", Time: 2600 * time.Millisecond, State: "leader"}}
+		},
+		"not durable":           func(c *Recovery) { c.Restarts = nil },
+		"after a disk error":    func(c *Recovery) { c.Evidence = append(c.Evidence, fault(2, "disk-error", time.Second)...) },
+		"after a lack of files": func(c *Recovery) { c.Evidence = append(c.Evidence, fault(2, "files", time.Second)...) },
+	} {
+		c := Recovery{
+			Phases:   []history.Phase{{Name: history.QuiescePhase, Recovery: &history.Recovery{Served: true}}},
+			Evidence: fault(1, "power", 2*time.Second), Restarts: []string{"power", "files"}, Logs: []string{log}, Alone: true,
+			Exits: []history.NodeExit{{Node: "n1", Time: 3 * time.Second, Code: 1, Logged: 26}},
+		}
+		change(&c)
+		r := c.Check(t.Context(), nil)
+		if (r.Verdict == verdict.Invalid) != (name == "invalid") || name == "invalid" && !strings.HasSuffix(r.Summary, "n1's log: the log is empty") {
+			t.Errorf("%s: %s: %s", name, r.Verdict, r.Summary)
+		}
+	}
+}
