@@ -24,8 +24,11 @@ var values = Workload{
 	Name:  "values",
 	Doc:   "writes, deletes and scans hot and new keys, with checksummed values up to megabytes; none is torn, foreign or stale",
 	Needs: []string{"read", "write"}, Optional: []string{"delete", "scan"},
-	Options: []history.Option{largestValue},
+	Options: []history.Option{largestValue, valueMix},
 	Main: func(p Params) gen.Generator {
+		if p.Options[valueMix.Name] == CrashMix {
+			return crashMix(p)
+		}
 		r := history.Rand(p.Seed, "workload/values")
 		m := &mix{sizes: sizesOf(p, r, 64_000, 1_000_000), fresh: oneOf(r, 10, 50, 90), deletes: oneOf(r, 5, 20, 45), scans: oneOf(r, 2, 10)}
 		reads := oneOf(r, 20, 50)

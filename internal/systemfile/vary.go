@@ -47,6 +47,18 @@ func (v Values) Pick(r *rand.Rand) string {
 	return strconv.FormatInt(min(max(n, low), high), 10) + unit
 }
 
+// Lowest returns the values with each range replaced by its lower bound, and reports whether the
+// first was a range.
+func (v Values) Lowest() (all []string, ranged bool) {
+	for i, s := range v {
+		if low, _, unit, ok := parseRange(s); ok {
+			s, ranged = strconv.FormatInt(low, 10)+unit, ranged || i == 0
+		}
+		all = append(all, s)
+	}
+	return all, ranged
+}
+
 // valuesOf returns the type of Values whose literals and bounds valid accepts.
 func valuesOf(what string, valid func(string) bool) yamlconf.Type[[]string] {
 	return yamlconf.List("a list of values and ranges", yamlconf.Scalar(what, yamlconf.AnyString.Schema, func(s string) (string, bool) {

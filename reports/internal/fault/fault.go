@@ -122,6 +122,9 @@ func Shorten(list []Fault) (shown []Fault, omitted int) {
 func newFault(p history.PlannedFault, planned string, steps []history.Evidence, end time.Duration) Fault {
 	f := Fault{ID: p.ID, Kind: p.Kind, Planned: planned, Args: prose.Pairs(p.Args), Label: p.Kind, State: NotRun, End: end}
 	for _, e := range steps {
+		if e.Event != nil && !e.Event.Nearest && e.Event.Calls != "" {
+			f.Sentences = append(f.Sentences, "The last file calls: "+e.Event.Calls+".")
+		}
 		f.Sentences = append(f.Sentences, sentence(e))
 		for _, n := range Nodes(e) {
 			if !slices.Contains(f.Nodes, n) {

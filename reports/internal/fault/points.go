@@ -105,6 +105,9 @@ func (p Points) HTML() (template.HTML, error) {
 // maxEvents is how many faults EventLines describes.
 const maxEvents = 10
 
+// maxDetailed is the most faults at events for which EventLines also says what they did to files.
+const maxDetailed = 4
+
 // EventLines says what the last few faults that waited for an event fell on, and which triggers
 // never fired.
 func EventLines(list []Fault) (lines []string) {
@@ -123,6 +126,9 @@ func EventLines(list []Fault) (lines []string) {
 	}
 	for _, f := range fired {
 		lines = append(lines, fmt.Sprintf("%s: %s, %s", prose.Moment(f.Start), f.Label, f.Awaited()))
+		if _, did, _ := strings.Cut(strings.TrimPrefix(f.Summary, f.Awaited()), ": "); len(fired) <= maxDetailed && f.Event.Calls != "" {
+			lines[len(lines)-1] += fmt.Sprintf(": %s. The last file calls: %s.", did, f.Event.Calls)
+		}
 	}
 	for _, f := range unfired[:min(len(unfired), maxNamed)] {
 		lines = append(lines, "never fired: "+f.Planned)

@@ -14,6 +14,7 @@ import (
 	"rift/internal/cli/plural"
 	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
+	"rift/reports/store"
 )
 
 // rolesText lists the nodes of each role: "etcd n1, n2, n3; postgres n4, n5 (docker)".
@@ -194,7 +195,11 @@ func durationText(run *history.Run) string {
 	if run.Test.Time == 0 {
 		return prose.Seconds(run.Length())
 	}
-	return fmt.Sprintf("%s under load, %s in total", prose.Seconds(time.Duration(run.Test.Time)), prose.Seconds(run.Length()))
+	load := time.Duration(run.Test.Time)
+	if start, end := store.MainPhase(run); end > start {
+		load = min(load, end-start)
+	}
+	return fmt.Sprintf("%s under load, %s in total", prose.Seconds(load), prose.Seconds(run.Length()))
 }
 
 // operationsText counts the clients' operations by outcome.

@@ -26,13 +26,16 @@ func WriteMarkdown(w io.Writer, s *Soak) error {
 		}
 		fmt.Fprintf(&b, "### %s\n\n", part.head)
 		for _, g := range part.groups {
-			first := s.run(g.Runs[0])
+			first := s.example(g)
 			fmt.Fprintf(&b, "**%s** in %s. %s\n\n%s\n",
-				render.MarkdownText(g.title()), g.numbers(), render.MarkdownText(g.Reason), render.MarkdownCode("sh", s.commandLines(first)))
+				render.MarkdownText(g.title()), g.numbers(), render.MarkdownText(first.Reason), render.MarkdownCode("sh", s.commandLines(first)))
 		}
 	}
 	if lines := s.reach(); len(lines) > 0 {
 		fmt.Fprintf(&b, "### %s\n\n%s", reachHeading, render.MarkdownList(lines))
+	}
+	if lines := s.states(); len(lines) > 0 {
+		fmt.Fprintf(&b, "### %s\n\n%s", statesHeading, render.MarkdownList(lines))
 	}
 	b.WriteString(fault.Points(s.Points).Markdown())
 	b.WriteString("<details><summary>All runs</summary>\n\n")

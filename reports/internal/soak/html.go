@@ -46,6 +46,7 @@ type page struct {
 	Facts  []render.Fact
 	Groups []section
 	Reach  []string
+	States []string
 	Swept  fault.Points
 	Kinds  []string
 	Cells  []heatRow
@@ -67,7 +68,7 @@ type heatRow struct {
 // newPage returns the data for the page, with the runs counted by workload and kind of fault.
 func newPage(s *Soak) page {
 	p := page{Soak: s, Facts: s.facts(), Groups: []section{{failuresHeading, "broken", s.Failures}, {unprovenHeading, "unproven", s.Unproven}}}
-	p.Reach, p.Swept = s.reach(), fault.Points(s.Points)
+	p.Reach, p.States, p.Swept = s.reach(), s.states(), fault.Points(s.Points)
 	var names []string
 	for _, r := range s.Runs {
 		names, p.Kinds = append(names, r.Workload), append(p.Kinds, r.Faults...)
@@ -92,8 +93,11 @@ func newPage(s *Soak) page {
 // Run returns a run of the soak by its number.
 func (p page) Run(number int) Run { return p.run(number) }
 
-// Again returns the shortest command that reproduces the first run of a group.
-func (p page) Again(g Group) render.Command { return p.commands(p.run(g.Runs[0]))[0] }
+// Example returns the run that shows a group best.
+func (p page) Example(g Group) Run { return p.example(g) }
+
+// Again returns the shortest command that reproduces that run.
+func (p page) Again(g Group) render.Command { return p.commands(p.example(g))[0] }
 
 // Workloads returns the workloads of a group's runs.
 func (p page) Workloads(g Group) (names []string) {

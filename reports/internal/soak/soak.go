@@ -16,6 +16,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/history/crashstate"
 	"rift/reports/internal/prose"
 )
 
@@ -69,6 +70,8 @@ type Soak struct {
 	Assertions map[string]bool `json:"assertions,omitempty"`
 	// Points sums up the crash points that the runs have seen and tried.
 	Points history.CrashPoints `json:"points,omitempty"`
+	// Enumeration records which crash states the store has, and which of them were tried.
+	Enumeration crashstate.Enumeration `json:"enumeration,omitzero"`
 	// Behaviours has the number of the first run that showed each behaviour of the store.
 	Behaviours map[string]int `json:"behaviours,omitempty"`
 	// Workloads lists those that the runs pick from.
@@ -115,6 +118,7 @@ type Run struct {
 	Workload  string           `json:"workload"`
 	Seed      int64            `json:"seed"`
 	Faults    []string         `json:"faults,omitempty"` // kinds that were planned
+	States    int              `json:"states,omitempty"` // crash states that were planned
 	Command   string           `json:"command"`          // reproduces the run
 	Started   time.Time        `json:"started"`
 	Took      history.Duration `json:"took,omitempty"` // including the check

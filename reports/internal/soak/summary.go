@@ -126,7 +126,11 @@ func WriteText(w io.Writer, dir string, s *Soak) error {
 	p.Heading("Soak")
 	p.Rows(render.FactRows(s.facts()))
 	p.List(reachHeading, s.reach())
-	p.List("Crash points", fault.Points(s.Points).Lines())
+	if lines := s.states(); len(lines) > 0 {
+		p.List(statesHeading, lines)
+	} else {
+		p.List("Crash points", fault.Points(s.Points).Lines())
+	}
 	printGroups(p, unprovenHeading, dir, s, s.Unproven)
 	printGroups(p, failuresHeading, dir, s, s.Failures)
 	p.Line("\nsummary %s", filepath.Join(dir, HTMLFile))
@@ -143,9 +147,9 @@ func printGroups(p *render.Printer, head, dir string, s *Soak, groups []Group) {
 	}
 	p.Heading(head)
 	for _, g := range groups {
-		first := s.run(g.Runs[0])
+		first := s.example(g)
 		p.Line("  %s: %s", p.Style("1", g.title()), g.numbers())
-		p.Line("    %s", g.Reason)
+		p.Line("    %s", first.Reason)
 		if first.Dir != "" {
 			p.Line("    directory  %s", filepath.Join(dir, first.Dir))
 		}
@@ -163,7 +167,9 @@ func (r Run) Line() string {
 // faults and its reason.
 func (r Run) Parts() (run, more string) {
 	run = fmt.Sprintf("run %-4d %-11s %-12s %5s  seed %-10d", r.Number, r.Outcome.text(), r.Workload, time.Duration(r.Took).Round(time.Second), r.Seed)
-	more = strings.Join(r.Faults, ", ")
+	if more = strings.Join(r.Faults, ", "); r.States > 0 {
+		more = fmt.Sprintf("%s (%s)", more, plural.Count(r.States, "crash state"))
+	}
 	if r.Outcome != OutcomeValid {
 		more = strings.TrimPrefix(more+": "+prose.Clip(r.Reason, 160), ": ")
 	}
@@ -195,7 +201,7 @@ func (s *Soak) commands(r Run) (list []render.Command) {
 		list = append(list, render.Command{Name: "Replay", Doc: "in the soak’s directory", Value: shell.Line([]string{"rift", "replay", r.Dir})})
 	}
 	switch {
-	case s.standsAlone():
+	case s.standsAlone() && !strings.Contains(r.Command, " --plan "):
 		list = append(list, render.Command{Name: "Rerun anywhere", Value: r.Command})
 	case len(list) == 0:
 		list = append(list, render.Command{Name: "Rerun, in the directory where the soak was started", Value: r.Command})

@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/campaign/part"
 	"rift/internal/cli/plural"
+	"rift/internal/history/crashstate"
 	"rift/reports"
 )
 
@@ -78,7 +79,7 @@ func (m *merger) soakRecord() *reports.Soak {
 	all := *m.sources[0].soak
 	all.Runs, all.Wanted, all.Worked, all.Resumed, all.Points = nil, 0, 0, 0, nil
 	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
-	all.Behaviours, all.Faults = nil, nil
+	all.Behaviours, all.Faults, all.Enumeration = nil, nil, crashstate.Enumeration{}
 	all.Flags = maps.Clone(all.Flags)
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
@@ -87,6 +88,7 @@ func (m *merger) soakRecord() *reports.Soak {
 			all.Worked += s.soak.Worked
 			all.Resumed += s.soak.Resumed
 			all.Points = all.Points.Merge(s.soak.Points)
+			all.Enumeration.Merge(s.soak.Enumeration)
 		}
 		if s.soak.Started.Before(all.Started) {
 			all.Started = s.soak.Started

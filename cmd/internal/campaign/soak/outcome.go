@@ -32,6 +32,8 @@ const exitFailed = 3
 func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, failed error) {
 	run.Outcome, run.Took = reports.OutcomeUnmade, history.Duration(time.Since(run.Started))
 	dir, last := s.find(run)
+	loaded := new(history.Run)
+	defer func() { s.Enumeration.learn(run, loaded) }()
 	if errors.Is(failed, errKilled) {
 		run.Outcome = reports.OutcomeInterrupted
 		run.Took = history.Duration(max(0, last.Sub(run.Started)))
@@ -45,7 +47,8 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, fa
 		return
 	}
 	run.Dir = filepath.Base(dir)
-	s.addReach(run.Number, dir)
+	loaded = load(dir)
+	s.addReach(run.Number, loaded)
 	report, err := reports.ReadResults(dir)
 	if errors.Is(err, fs.ErrNotExist) && failed != nil {
 		report, err = judgeKilled(context.WithoutCancel(ctx), dir)

@@ -8,13 +8,20 @@ import (
 	"rift/nemesis"
 )
 
-// addReach adds what a run has reached to the record: crash points, behaviours and faults.
-func (s *Soak) addReach(number int, dir string) {
-	run, err := history.Load(dir)
-	if err != nil {
-		run = history.LoadRecords(dir)
+// load reads as much of a run directory as it can.
+func load(dir string) *history.Run {
+	if run, err := history.Load(dir); err == nil {
+		return run
 	}
+	return history.LoadRecords(dir)
+}
+
+// addReach adds what a run has reached to the record: crash points, behaviours and faults.
+func (s *Soak) addReach(number int, run *history.Run) {
 	s.Record.Points = s.Record.Points.Merge(run.Points)
+	for i := range s.Record.Points {
+		s.Record.Points[i].First = 0 // it means nothing across runs
+	}
 	for _, b := range behaviour.Of(run) {
 		s.Record.AddBehaviour(b, number)
 	}

@@ -8,14 +8,14 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
-	"rift/internal/systemfile/modelarg"
 	"rift/reports"
 )
 
 // Generation is the generation of new soaks. Generation 0 has no crash points, and varies only the
 // snapshot options. Generation 1 picks every run independently; see turn for what 2 adds.
-// Generation 3 picks runs on WebAssembly nodes as a search does.
-const Generation = 3
+// Generation 3 picks runs on WebAssembly nodes as a search does. Generation 4 also enumerates crash
+// states.
+const Generation = 4
 
 // RecordFlag is the hidden flag of rift run that names the directory of the run's soak. The run
 // prefers the crash points that the soak has not tried yet.
@@ -48,14 +48,10 @@ func (s Series) Run(n int) (Run, error) {
 
 // run returns run number n of a series with one system.
 func (s Series) run(n int) (Run, error) {
-	o, turn := s.Options, s.turn(n)
-	o.Workload = turn.workload()
+	turn := s.turn(n)
+	o := s.Options.WithWorkload(turn.workload())
 	o.Seed = int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
 	o.Swarm = true
-	o.Model = ModelOf(o.Workload, o.Model)
-	if !HasTransactions(o.Workload) {
-		o.Promises = ""
-	}
 	if s.Cluster == history.Simulated {
 		if err := o.FillForSimulation(); err != nil {
 			return Run{}, err
@@ -86,8 +82,13 @@ func (s Series) run(n int) (Run, error) {
 			return Run{}, err
 		}
 	}
+	return s.describe(spec, ""), nil
+}
+
+// describe returns the run of a test. If the test has a plan, that must be in planFile.
+func (s Series) describe(spec runspec.Spec, planFile string) Run {
 	spec.Test.Cluster, spec.Test.Hosts, spec.Test.Namespace = s.Cluster, s.Hosts, s.Namespace
-	args := runspec.Args(spec.Test, o.Program, "") // there is no plan as text
+	args := runspec.Args(spec.Test, spec.Program, planFile)
 	own := []string{"--store", s.Store}
 	if s.Cluster != history.Simulated {
 		own = append(own, "--"+RecordFlag, s.Dir)
@@ -96,7 +97,7 @@ func (s Series) run(n int) (Run, error) {
 		Workload: spec.Test.Workload, Seed: spec.Test.Seed, Faults: runspec.FaultKinds(spec.Faults()),
 		Command: shell.Line(append([]string{"rift"}, args...)),
 		Args:    append(args, own...),
-	}, nil
+	}
 }
 
 // KindsOf returns the kinds of fault that the stored runs of the soak in dir picked from, or nil if
@@ -112,23 +113,4 @@ func KindsOf(dir string, record *reports.Soak) (kinds []string) {
 		}
 	}
 	return kinds
-}
-
-// ModelOf returns those of the model's arguments that a workload takes.
-func ModelOf(workload string, args map[string]string) map[string]string {
-	w, err := runspec.FindWorkload(workload)
-	if err != nil {
-		return nil
-	}
-	return modelarg.Select(w, args)
-}
-
-// HasTransactions reports whether a workload has transactions, and so an isolation level.
-func HasTransactions(workload string) bool {
-	w, err := runspec.FindWorkload(workload)
-	if err != nil {
-		return false
-	}
-	_, err = runspec.FindLevel(runspec.Levels()[0], w)
-	return err == nil
 }

@@ -34,6 +34,8 @@ type Soak struct {
 	Log    *slog.Logger
 	// Draw returns run number n, from 1. The same number gives the same run.
 	Draw func(n int) (Run, error)
+	// Enumeration adds runs between those of Draw. It may be nil.
+	Enumeration *Enumeration
 
 	lock *os.File
 }
@@ -52,6 +54,7 @@ type Run struct {
 	Faults   []string // kinds that are planned
 	Command  string   // reproduces the run, for users
 	Args     []string // the arguments for the child process
+	States   int      // how many crash states it is meant to try
 }
 
 // Watcher follows the runs of a soak.
@@ -88,7 +91,7 @@ func (s *Soak) Save() error {
 // Wanted reports whether the soak's limits allow a further run.
 func (s *Soak) Wanted() bool {
 	r := s.Record
-	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (r.Time == 0 || r.Worked < r.Time) && !s.hopeless()
+	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (r.Time == 0 || r.Worked < r.Time) && !s.hopeless() && !s.Enumeration.exhausted()
 }
 
 // folder is the directory of a run.

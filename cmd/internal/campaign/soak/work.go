@@ -63,15 +63,23 @@ func (s *Soak) hopeless() bool {
 // begin generates the next run, and records it before it starts.
 func (s *Soak) begin() (run *reports.SoakRun, args []string, err error) {
 	number := s.Part.Number(len(s.Record.Runs))
-	drawn, err := s.Draw(number)
+	drawn, err := s.next(number)
 	if err != nil {
 		return nil, nil, err
 	}
 	s.Record.Runs = append(s.Record.Runs, reports.SoakRun{
 		Number: number, Workload: drawn.Workload, Seed: drawn.Seed, Faults: drawn.Faults,
-		Command: drawn.Command, Started: time.Now(),
+		Command: drawn.Command, States: drawn.States, Started: time.Now(),
 	})
 	return &s.Record.Runs[len(s.Record.Runs)-1], drawn.Args, s.Save()
+}
+
+// next returns the next run, which gets a number.
+func (s *Soak) next(number int) (Run, error) {
+	if s.Enumeration.due(s.Record) {
+		return s.Enumeration.next(number)
+	}
+	return s.Draw(s.Part.Number(len(s.Record.Runs) - s.Record.Enumeration.Runs))
 }
 
 // ended makes room on the disk after a run, and saves the record.

@@ -40,6 +40,7 @@ type soakFlags struct {
 	maxBytes   int64 // budget, parsed
 	giveUp     time.Duration
 	resume     bool
+	onlyStates bool
 	known      string   // the path of a file
 	listed     []string // its failures
 	generation int      // of the series
@@ -60,7 +61,10 @@ func (a app) soakCommand() *cobra.Command {
 		Long: `Runs one test after another until --time or --runs is reached. A single seed
 determines each run's workload, seed, faults and fault rate. Every run is an
 ordinary 'rift run', and the summary shows its command line. No run is retried.
-The soak learns the store's crash points, and tries the rare ones first.
+
+The first runs enumerate the store's crash states. At each kind of file call,
+they kill the node, cut its power in each way that leaves different data, and
+fail the call. --crash-states runs only these.
 
 Runs are saved in store/<name>, together with soak.json and a summary that is
 updated after each run (soak.html, soak.md, soak.xml). Failing runs and the most
@@ -80,6 +84,7 @@ Exit codes:
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
   rift soak --time 8h --seed 7 --part 3/100
+  rift soak kv.yaml --cluster sim --crash-states
   rift soak --resume`,
 		Args: command.OptionalSystem,
 		RunE: func(c *cobra.Command, _ []string) error { return a.soak(c, &o) },
@@ -113,6 +118,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "kill a run that takes this much longer than its main phase")
 	f.StringVar(&o.known, "known", "", "file that lists known failures, one per line as in the summary; they do not affect the exit code")
+	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue a soak that was stopped or killed")
 	command.StoreFlag(c, &o.store)
 }
@@ -148,10 +154,12 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("invalid --time %s: must be positive", o.time)
 	case o.runs < 0:
 		return usage.Errorf("invalid --runs %d: must be at least 1", o.runs)
-	case o.time == 0 && o.runs == 0:
+	case o.time == 0 && o.runs == 0 && !o.onlyStates:
 		return usage.Errorf("--time or --runs is required, such as --time 8h")
 	case o.runs > 0 && o.part.Count > o.runs:
 		return usage.Errorf("invalid --part %s: there can be at most %d parts with --runs %[2]d", o.part, o.runs)
+	case o.onlyStates && given.Changed("run-time"):
+		return usage.Errorf("--crash-states and --run-time cannot be used together: each run lasts until it has tried its states")
 	case o.test.Time <= 0:
 		return usage.Errorf("invalid --run-time %s: must be positive", o.test.Time)
 	case o.keep < 0:
@@ -193,14 +201,14 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 			return err
 		}
 	}
-	if o.test.Promises != "" && !slices.ContainsFunc(o.workloads, soak.HasTransactions) {
+	if o.test.Promises != "" && !slices.ContainsFunc(o.workloads, runspec.HasTransactions) {
 		return usage.Errorf("--consistency-model %s needs a transactional workload, and none of these is one: %s", o.test.Promises, strings.Join(o.workloads, ", "))
 	}
 	for name, value := range o.test.Model {
 		if err := modelarg.CheckValue(name, value); err != nil {
 			return usage.Errorf("--model-arg: %w", err)
 		}
-		if !slices.ContainsFunc(o.workloads, func(w string) bool { return soak.ModelOf(w, o.test.Model)[name] != "" }) {
+		if !slices.ContainsFunc(o.workloads, func(w string) bool { return runspec.ModelOf(w, o.test.Model)[name] != "" }) {
 			return usage.Errorf("--model-arg %s applies to none of the workloads: %s", name, strings.Join(o.workloads, ", "))
 		}
 	}
@@ -209,7 +217,12 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 			return err
 		}
 	}
-	return nil
+	setups, err := o.series().Setups()
+	if err == nil && o.onlyStates && len(setups) == 0 {
+		return usage.Errorf("--crash-states needs kill or power faults on a lossy disk, which --nemesis, --disk host, " +
+			"--cluster kubernetes and WebAssembly nodes rule out; for the reference node in the simulation, add --engine native")
+	}
+	return err
 }
 
 // series returns the generator of the soak's runs.

@@ -61,11 +61,14 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the soak's directory: %w", err)
 	}
-	s := a.newSoak(*o, dir, &reports.Soak{
+	s, err := a.newSoak(*o, dir, &reports.Soak{
 		Version: reports.SoakVersion, Name: o.test.Name, Seed: o.test.Seed, System: o.test.System,
 		Time: history.Duration(o.time), Wanted: o.part.Share(o.runs), Flags: givenFlags(c.Flags()), Rift: build.Version(),
 		Started: now, State: reports.SoakRunning, Generation: o.generation,
 	})
+	if err != nil {
+		return nil, err
+	}
 	if previous := soak.Previous(o.store, o.test.System); previous != nil {
 		s.Record.Follow(previous)
 	}
@@ -76,17 +79,24 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 }
 
 // newSoak returns the soak in dir, configured by o.
-func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) *soak.Soak {
+func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak, error) {
 	series := o.series()
 	series.Dir = dir
 	record.Workloads, record.Listed = o.workloads, o.listed
 	if record.Generation < soak.Generation {
 		series.Kinds = soak.KindsOf(dir, record)
 	}
-	return &soak.Soak{
-		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run,
-		Limits: soak.Limits{Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
+	enumeration, err := series.Enumeration(&record.Enumeration, o.part)
+	if err != nil {
+		return nil, err
 	}
+	if enumeration.Only = o.onlyStates; o.onlyStates {
+		record.Workloads = nil // most are not meant to run
+	}
+	return &soak.Soak{
+		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run, Enumeration: enumeration,
+		Limits: soak.Limits{Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
+	}, nil
 }
 
 // changeableFlags are the flags that may change when a soak is resumed.
@@ -119,7 +129,10 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	if err := o.check(begun.Flags()); err != nil {
 		return nil, err
 	}
-	s := a.newSoak(o, dir, record)
+	s, err := a.newSoak(o, dir, record)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.Lock(); err != nil {
 		return nil, err
 	}

@@ -43,8 +43,9 @@ var given = map[string]setting{
 admin: {compact: sync $DATA/log}
 backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
 END`},
-	"docs/guides/ci.md":        {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
-	"docs/guides/databases.md": {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
+	"docs/guides/ci.md":           {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
+	"docs/guides/crash-states.md": {before: yourStore},
+	"docs/guides/databases.md":    {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
 	"docs/guides/reproduce.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.
 		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR

@@ -1,0 +1,176 @@
+package crashes
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/checker"
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+)
+
+// setupsOf returns the setups of a store with some more lines in its file.
+func setupsOf(t *testing.T, more string, nemesis ...string) []Setup {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "kv.yaml")
+	text := "program: /bin/true\nport: 8080\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n" + more
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	o := runspec.Options{System: file, Nodes: 1, Concurrency: "2n", Time: time.Minute, OpTimeout: time.Second, Nemesis: nemesis, Engine: history.Native}
+	setups, err := Setups(o, []string{"register", "values"}, history.Simulated, func(string) bool { return false })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return setups
+}
+
+func TestSetups(t *testing.T) {
+	setups := setupsOf(t, `run: [$LIMIT, $MODE]
+options: {limit: {default: "100", vary: 2..50}, mode: {default: a, vary: b}}
+vary: {nodes: [1, 3, 5], disk: [ext4, strict]}`)
+	var names []string
+	for _, s := range setups {
+		names = append(names, strings.TrimPrefix(s.Name, "values on "))
+	}
+	want := []string{
+		"1 node with ext4", "3 nodes with ext4", "1 node with strict", "1 node with ext4, the default limit",
+		"1 node with ext4, mode=b", "1 node with ext4, for 30s",
+	}
+	if !slices.Equal(names, want) || setups[0].options.Set["limit"] != "2" || !slices.Equal(setups[1].roles, []string{"all"}) {
+		t.Errorf("got %q, with %v and %v", names, setups[0].options.Set, setups[1].roles)
+	}
+	if setups := setupsOf(t, "", "pause"); len(setups) > 0 {
+		t.Errorf("without crashes, it has %d setups", len(setups))
+	}
+	if setups := setupsOf(t, "", "kill", "pause"); setups[0].crash().Kind != kill {
+		t.Errorf("with only kills, the first crash is %s", setups[0].crash())
+	}
+}
+
+// A fake stands in for a store and its runs. It passes a steady sync, a rare rename, and a create
+// in each recovery. Only the rename has a name and data to lose.
+type fake struct {
+	verdict func(faults []history.PlannedFault) checker.Verdict
+	never   string // the call that only the recording passes
+	fired   []string
+}
+
+var fakePoints = history.CrashPoints{
+	{CrashPoint: history.CrashPoint{When: "before", Call: "sync", Path: "log", Stage: "serving"}, Count: 500, Seconds: 5, First: time.Millisecond},
+	{CrashPoint: history.CrashPoint{When: "after", Call: "sync", Path: "log", Stage: "serving"}, Count: 500, Seconds: 5, First: time.Millisecond},
+	{CrashPoint: history.CrashPoint{When: "after", Call: "rename", Path: "new", Stage: "serving"}, Count: 1, Seconds: 1, First: 2 * time.Second},
+	{CrashPoint: history.CrashPoint{When: "before", Call: "create", Path: "new", Stage: "recovery"}, Count: 1, Seconds: 1, First: time.Minute},
+}
+
+// enumerate runs the first setup to its end. It saves and loads the record around every run.
+func (f *fake) enumerate(t *testing.T) (record *crashstate.Enumeration) {
+	t.Helper()
+	setups, record := setupsOf(t, "")[:1], new(crashstate.Enumeration)
+	for number := 1; number < 200; number++ {
+		next, ok := NewPlanner(setups, record).Next()
+		if !ok {
+			return record
+		}
+		saved, _ := json.Marshal(record)
+		if record = new(crashstate.Enumeration); json.Unmarshal(saved, record) != nil {
+			t.Fatalf("cannot load %s", saved)
+		}
+		spec, err := runspec.New(next.Options)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, next.Options.Plan)
+		}
+		NewPlanner(setups, record).Learn(f.run(number, spec.Plan()))
+	}
+	t.Fatal("the enumeration does not end")
+	return nil
+}
+
+func (f *fake) run(number int, plan history.Plan) Result {
+	run := &history.Run{Plan: plan, Points: fakePoints}
+	var fired []history.PlannedFault
+	for _, p := range plan.Faults {
+		on := p.Trigger
+		if on.Call == f.never {
+			continue
+		}
+		e := history.Evidence{Fault: p.ID, Kind: p.Kind, Step: history.StepInject, Time: time.Duration(p.At), Proven: true, Summary: p.Args["loss"]}
+		e.Event = &history.Event{Point: history.CrashPoint{When: on.On, Call: on.Call, Path: on.Match, Stage: on.Stage}}
+		if on.Call == "rename" {
+			e.Measures = map[string]float64{"lost_bytes": 1, "lost_names": 2}
+			f.fired = append(f.fired, p.Kind+p.Args["loss"])
+		}
+		run.Evidence, fired = append(run.Evidence, e), append(fired, p)
+	}
+	r := Result{Number: number, Run: run, Verdict: checker.Valid, Failure: "lost"}
+	if f.verdict != nil {
+		r.Verdict = f.verdict(fired)
+	}
+	return r
+}
+
+// ifLosing returns a verdict for the runs in which a power failure has a kind of loss.
+func ifLosing(loss string, v checker.Verdict) func([]history.PlannedFault) checker.Verdict {
+	return func(faults []history.PlannedFault) checker.Verdict {
+		if slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Args["loss"] == loss }) {
+			return v
+		}
+		return checker.Valid
+	}
+}
+
+func with(record *crashstate.Enumeration, o crashstate.Outcome) (faults []string) {
+	for _, p := range record.Points() {
+		for _, s := range p.States {
+			if s.Outcome == o {
+				faults = append(faults, p.Call+" "+s.Fault.String())
+			}
+		}
+	}
+	return faults
+}
+
+func TestEveryStateIsTriedOnce(t *testing.T) {
+	var f fake
+	record := f.enumerate(t)
+	want := []string{"powerall", "kill", "powerdata", "powernames", "powersecond-half", "powerfirst-half", "powerlength"}
+	// Three occurrences of the sync, each with a crash and two errors; and the create with two errors.
+	const others = 3*3 + 3
+	if counts := record.Counts(); !slices.Equal(f.fired, want) || counts[crashstate.Valid] != len(want)+others || !record.Finished() {
+		t.Errorf("the rename got %v; in all, %v", f.fired, counts)
+	}
+}
+
+func TestAViolationIsTracedToItsState(t *testing.T) {
+	f := fake{verdict: ifLosing("names", checker.Invalid)}
+	if got := with(f.enumerate(t), crashstate.Invalid); !slices.Equal(got, []string{"rename power one loss=names"}) {
+		t.Errorf("it blames %v", got)
+	}
+}
+
+func TestOneStateWithoutAVerdictDoesNotSpoilTheOthers(t *testing.T) {
+	f := fake{verdict: ifLosing("data", checker.Unknown)}
+	if got := with(f.enumerate(t), crashstate.Unknown); !slices.Equal(got, []string{"rename power one loss=data"}) {
+		t.Errorf("these have no verdict: %v", got)
+	}
+}
+
+func TestAPointThatNeverComesAgainIsGivenUp(t *testing.T) {
+	f := fake{never: "rename"}
+	if got := with(f.enumerate(t), crashstate.Unreached); !slices.Equal(got, []string{"rename power one loss=all"}) {
+		t.Errorf("these were not reached: %v", got)
+	}
+}
+
+func TestAStoreThatNeverHasAVerdictHasNoStates(t *testing.T) {
+	f := fake{verdict: ifLosing("all", checker.Unknown)}
+	if record := f.enumerate(t); record.Runs != 2 || record.Counts().Total() > 0 || record.Setups[0].Problem == "" {
+		t.Errorf("got %+v", record)
+	}
+}

@@ -1,0 +1,165 @@
+package crashes
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// The lanes of a plan.
+const (
+	crashLane = "crashes"
+	startLane = "start"
+	adminLane = "admin"
+)
+
+// Times in a plan.
+const (
+	adminEvery = time.Second
+	// While a call waits, the node's other threads can acknowledge what it has not written yet.
+	stallTime = 50 * time.Millisecond
+	// The last fault may be followed by this much load, if the store is slow to recover.
+	spareTime = 30 * time.Second
+)
+
+// downTime returns how long a crashed node stays down. In a cluster, it should miss some writes.
+func (s Setup) downTime() history.Duration {
+	if s.options.Nodes > 1 {
+		return history.Duration(200 * time.Millisecond)
+	}
+	return history.Duration(20 * time.Millisecond)
+}
+
+// recording returns the options of the run that looks for crash points. It leaves the store alone,
+// runs each admin operation, and then crashes a node.
+func (s Setup) recording() runspec.Options {
+	var plan []history.PlannedFault
+	at := s.quiet
+	for _, op := range s.admin {
+		plan, at = append(plan, operation(op, at)), at+adminEvery
+	}
+	crash := s.anyCrash(0)
+	crash.At = history.Duration(at)
+	return s.with(append(plan, crash), at+spareTime)
+}
+
+func operation(op history.PlannedFault, at time.Duration) history.PlannedFault {
+	op.Lane, op.At, op.For = adminLane, history.Duration(at), history.Duration(adminEvery/5)
+	return op
+}
+
+func (s Setup) with(plan []history.PlannedFault, length time.Duration) runspec.Options {
+	o := s.options
+	o.Plan, o.Time = nemesis.Text(plan), length.Round(time.Second)
+	return o
+}
+
+// trying returns the options of a run that tries some states, and notes the IDs of their faults.
+func (s Setup) trying(batch []task) runspec.Options {
+	var plan []history.PlannedFault
+	record := batch[0].record
+	outage, length, admin := time.Duration(record.Outage), time.Duration(record.WarmUp)+spareTime, ""
+	add := func(early bool, faults ...history.PlannedFault) {
+		for _, f := range faults {
+			if f.At = record.WarmUp; early {
+				f.At = 0
+			}
+			plan = append(plan, f)
+		}
+	}
+	crashed := false
+	early := func(t task) bool { return t.state.Early || t.point.Stage == history.StageStart }
+	for _, first := range []bool{true, false} { // IDs are in the order of the times
+		for _, t := range batch {
+			if early(t) != first {
+				continue
+			}
+			// Rare work often replaces what an earlier recovery has written.
+			if !first && !crashed && !t.point.Steady {
+				add(false, s.anyCrash(outage))
+			}
+			faults, own := s.faultsFor(t, outage)
+			t.state.Planned, admin, crashed = len(plan)+own+1, cmp.Or(t.point.Admin, admin), !first
+			add(first, faults...)
+		}
+	}
+	// What an earlier fault has left unsynced shows only if the power fails later.
+	if last := plan[len(plan)-1]; last.Kind != power || last.At == 0 {
+		add(false, s.anyCrash(outage))
+	}
+	for _, f := range plan {
+		length += time.Duration(f.Trigger.Within + f.Trigger.Delay + f.For)
+	}
+	o := s.with(plan, length)
+	if at := slices.IndexFunc(s.admin, func(op history.PlannedFault) bool { return op.Kind == admin }); at >= 0 {
+		o.Plan += nemesis.RepeatedText([]history.PlannedFault{operation(s.admin[at], time.Duration(record.WarmUp)+adminEvery/2)}, adminEvery, int(length/adminEvery))
+	}
+	return o
+}
+
+// faultsFor returns the faults that lead to a state, and which of them is at its point.
+func (s Setup) faultsFor(t task, outage time.Duration) (faults []history.PlannedFault, own int) {
+	p, state := t.point, t.state
+	trigger := history.Trigger{
+		On: p.When, Call: p.Call, Match: nemesis.Literal(p.Path), Stage: p.Stage, Nth: state.Nth, Optional: true,
+		Within: patience(costOf(p, state), outage),
+	}
+	f := s.planned(state.Fault, &trigger)
+	switch p.Stage {
+	case history.StageStart:
+		f.Lane, trigger.Within = startLane, 0
+		return []history.PlannedFault{f}, 0
+	case history.StageRecovery:
+		if faults = slices.Clone(p.Cause); len(faults) == 0 {
+			faults = append(faults, s.anyCrash(outage))
+		}
+		trigger.Then, trigger.Within = true, patience(time.Duration(s.downTime()), outage)
+	case history.StageServing:
+		if f.Kind != diskError && (p.Call == lossyfs.CallWrite || p.Call == lossyfs.CallSync) {
+			trigger.Stall, trigger.Delay = true, history.Duration(stallTime)
+		}
+		if !p.Steady && state.Later { // the calls may be spread over several rounds of the work
+			trigger.Within *= 2
+		}
+	}
+	faults, own = append(faults, f), len(faults)
+	if f.Kind == diskError { // the node carries on, or exits and recovers; then it crashes
+		faults = append(faults, s.planned(s.crash(), &history.Trigger{
+			On: history.OnBefore, Call: lossyfs.CallSync, Stage: history.StageServing, Nth: state.Syncs + 1,
+			Then: true, Optional: true, Within: patience(0, outage), Anyway: true,
+		}))
+	}
+	return faults, own
+}
+
+// patience returns how long to wait for something that usually takes some time, and may come after
+// an outage.
+func patience(usual, outage time.Duration) history.Duration {
+	return history.Duration((2*usual + 2*outage + time.Second).Round(100 * time.Millisecond))
+}
+
+// anyCrash returns a crash that comes once the node has done some work.
+func (s Setup) anyCrash(outage time.Duration) history.PlannedFault {
+	const calls = 30
+	return s.planned(s.crash(), &history.Trigger{
+		On: history.OnBefore, Call: "any", Stage: history.StageServing, Nth: calls, Optional: true,
+		Within: patience(0, outage), Anyway: true,
+	})
+}
+
+func (s Setup) planned(f crashstate.Fault, t *history.Trigger) history.PlannedFault {
+	p := history.PlannedFault{Lane: crashLane, Kind: f.Kind, Target: f.Target, For: s.downTime(), Trigger: t}
+	switch f.Kind {
+	case power:
+		p.Args = map[string]string{"loss": f.Loss}
+	case diskError:
+		p.Args, p.For = map[string]string{"op": "call", "error": f.Error}, history.Duration(time.Millisecond)
+	}
+	return p
+}

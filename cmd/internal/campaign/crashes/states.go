@@ -1,0 +1,136 @@
+package crashes
+
+import (
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// The kinds of fault, and a target.
+const (
+	kill      = "kill"
+	power     = "power"
+	diskError = "disk-error"
+	followers = "followers"
+)
+
+// crash returns the first fault at each point, or the zero Fault if the setup has no crash.
+func (s Setup) crash() crashstate.Fault {
+	switch {
+	case slices.Contains(s.kinds, power):
+		return powerLosing(lossyfs.All)
+	case slices.Contains(s.kinds, kill):
+		return crashstate.Fault{Kind: kill, Target: nemesis.One}
+	}
+	return crashstate.Fault{}
+}
+
+func powerLosing(l lossyfs.Loss) crashstate.Fault {
+	return crashstate.Fault{Kind: power, Target: nemesis.One, Loss: string(l)}
+}
+
+// distinct reports whether a point can have states that no other has. After a write or a sync, the
+// disk is as it is before the next call. After a new name or length, that next call is often a
+// frequent one, whose own states would seldom fall just there.
+func distinct(p history.CrashPoint) bool {
+	return p.When == history.OnBefore || p.Call != lossyfs.CallWrite && p.Call != lossyfs.CallSync
+}
+
+// occurrences returns the calls at a point that get states. A store often makes the same call
+// several times for one step, such as a sync of its data and then one of its header.
+func occurrences(p history.PointCount, steady bool) []int {
+	if steady { // a tenth of a second in, so that there is something to lose
+		first := max(1, min(p.Count/p.Seconds/10, 20))
+		return []int{first, first + 1, first + 2}
+	}
+	return slices.Compact([]int{1, min(2, max(1, p.Burst)), max(1, p.Burst)})
+}
+
+// following returns the faults that are worth trying where the first crash has lost some bytes and
+// some directory changes. It leaves out those that would leave the same state.
+func (s Setup) following(p *crashstate.Point, first crashstate.State, bytes, names float64) (faults []crashstate.Fault) {
+	own := !p.Repeated
+	add := func(differs bool, f ...crashstate.Fault) {
+		if differs && slices.Contains(s.kinds, f[0].Kind) {
+			faults = append(faults, f...)
+		}
+	}
+	add(bytes+names > 0 && (own || s.differs == inSize), crashstate.Fault{Kind: kill, Target: nemesis.One})
+	add(bytes > 0 && names > 0 && (own || s.differs == inDisk), powerLosing(lossyfs.Data), powerLosing(lossyfs.Names))
+	add(names > 1 && s.options.Disk == "strict", powerLosing(lossyfs.OlderNames))
+	add(bytes > 0 && own, powerLosing(lossyfs.SecondHalf), powerLosing(lossyfs.FirstHalf), powerLosing(lossyfs.Length))
+	for _, target := range s.roles {
+		f := first.Fault
+		f.Target = target
+		add(!first.Later && (p.Stage == history.StageServing || target == nemesis.All), f)
+	}
+	if own && p.When == history.OnBefore && (!first.Later || p.Call == lossyfs.CallSync) {
+		add(true, failures(p.CrashPoint)...)
+	}
+	return faults
+}
+
+// failures returns the ways in which the call at a point can fail.
+func failures(p history.CrashPoint) []crashstate.Fault {
+	failing := func(how lossyfs.Failure, syncs int) crashstate.Fault {
+		return crashstate.Fault{Kind: diskError, Target: nemesis.One, Error: string(how), Syncs: syncs}
+	}
+	all := []crashstate.Fault{failing(lossyfs.IOError, 0)}
+	switch p.Call {
+	case lossyfs.CallSync:
+		if p.Stage != history.StageStart { // the store may try again, and believe the second result
+			all = append(all, failing(lossyfs.IOError, 1))
+		}
+	case lossyfs.CallWrite:
+		all = append(all, failing(lossyfs.ShortWrite, 1), failing(lossyfs.NoSpace, 1))
+		all[0].Syncs = 1
+	case lossyfs.CallCreate, lossyfs.CallMkdir, lossyfs.CallAllocate:
+		all = append(all, failing(lossyfs.NoSpace, 0))
+	}
+	return all
+}
+
+// failsCall reports whether a state, or the way to its point, has a failed call.
+func failsCall(p *crashstate.Point, s *crashstate.State) bool {
+	return s.Kind == diskError || slices.ContainsFunc(p.Cause, func(f history.PlannedFault) bool { return f.Kind == diskError })
+}
+
+// lastRank is that of the states that are least likely to differ from the others.
+const lastRank = 3
+
+// rankOf orders the states of a setup: every point once, then the other crashes there and failed
+// syncs, then other failed calls and later occurrences. A first start takes a run for each state,
+// so its states come a rank later, apart from the one that each run can take along.
+func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) (rank int) {
+	switch {
+	case state.Kind == diskError && p.Call != lossyfs.CallSync:
+		rank = 2
+	case state.Fault != s.crash():
+		rank = 1
+	}
+	if state.Later {
+		rank++
+	}
+	if p.Stage == history.StageStart {
+		rank++
+	}
+	return min(rank, lastRank)
+}
+
+// costOf estimates how much load it takes to reach a state.
+func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
+	const restart, newRun = 100 * time.Millisecond, slow
+	switch {
+	case p.Stage == history.StageStart:
+		return newRun
+	case s.Early:
+		return time.Duration(p.Since) + restart
+	case p.Steady:
+		return time.Duration(s.Nth)*time.Duration(p.Wait) + restart
+	}
+	return time.Duration(p.Wait) + restart
+}

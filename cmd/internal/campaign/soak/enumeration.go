@@ -1,0 +1,120 @@
+package soak
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"rift/checker"
+	"rift/cmd/internal/campaign/crashes"
+	"rift/cmd/internal/campaign/part"
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+	"rift/reports"
+)
+
+// An Enumeration generates the runs of a soak that try each crash state once.
+type Enumeration struct {
+	// Only means that the soak has no other runs, and ends when all states are tried.
+	Only bool
+
+	series  Series
+	record  *crashstate.Enumeration
+	planner *crashes.Planner
+}
+
+// Setups returns the ways in which the soak runs its store to enumerate crash states. It returns
+// none if it does not do that, as when the length of its runs is fixed.
+func (s Series) Setups() ([]crashes.Setup, error) {
+	if s.Generation < 4 || !s.explores() || s.Cluster == history.Kubernetes || s.Given("run-time") {
+		return nil, nil
+	}
+	o := s.Options
+	if s.Cluster == history.Simulated {
+		if err := o.FillForSimulation(); err != nil {
+			return nil, err
+		}
+	}
+	return crashes.Setups(o, s.Workloads, s.Cluster, s.Given)
+}
+
+// Enumeration returns the enumeration that continues a record. The parts of a soak take turns at
+// its setups.
+func (s Series) Enumeration(record *crashstate.Enumeration, p part.Part) (*Enumeration, error) {
+	setups, err := s.Setups()
+	number := 0
+	setups = slices.DeleteFunc(setups, func(crashes.Setup) bool { number++; return !p.Has(number) })
+	return &Enumeration{series: s, record: record, planner: crashes.NewPlanner(setups, record)}, err
+}
+
+// The enumeration gets the start of a soak, and then a share of its time: about a third, since most
+// other runs take 20 s.
+const (
+	headStart = 2 * time.Minute
+	perRun    = 10 * time.Second
+)
+
+// due reports whether the next run of a soak belongs to the enumeration. A short soak keeps half
+// of its runs or its time for other faults.
+func (e *Enumeration) due(s *reports.Soak) bool {
+	switch {
+	case e == nil || e.planner.Finished():
+		return false
+	case e.Only || e.planner.Narrowing():
+		return true
+	case s.Wanted > 0 && e.record.Runs >= s.Wanted/2:
+		return false
+	}
+	start, others := headStart, len(s.Runs)-e.record.Runs
+	if s.Time > 0 && e.series.Cluster != history.Simulated {
+		start = min(start, time.Duration(s.Time)/2)
+	}
+	return time.Duration(e.record.Spent) < start+time.Duration(others)*perRun
+}
+
+// exhausted reports whether a soak that only enumerates has nothing left to do.
+func (e *Enumeration) exhausted() bool { return e != nil && e.Only && e.planner.Finished() }
+
+// planFile returns the file that holds the plan of a run until the run has its own copy.
+func (e *Enumeration) planFile(number int) string {
+	return filepath.Join(e.series.Dir, fmt.Sprintf("run-%d.plan", number))
+}
+
+// next returns the next run, which has a number in the soak.
+func (e *Enumeration) next(number int) (Run, error) {
+	next, _ := e.planner.Next()
+	o := next.Options
+	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", number)).Uint32())
+	spec, err := runspec.New(o)
+	if err != nil {
+		return Run{}, fmt.Errorf("plan a run for crash states: %w", err)
+	}
+	run := e.series.describe(spec, e.planFile(number))
+	run.States = next.States
+	return run, history.WriteFile(e.planFile(number), []byte(o.Plan))
+}
+
+// learn records the outcome of a run, if it belongs to the enumeration. loaded is its directory.
+func (e *Enumeration) learn(run *reports.SoakRun, loaded *history.Run) {
+	if e == nil || !e.planner.Running() {
+		return
+	}
+	if loaded.Test.Command != "" {
+		run.Command = loaded.Test.Command
+		_ = os.Remove(e.planFile(run.Number)) // it does no harm
+	}
+	result := crashes.Result{Number: run.Number, Run: loaded, Reason: run.Reason, Failure: run.Alike}
+	switch run.Outcome {
+	case reports.OutcomeInterrupted:
+		e.planner.Interrupt()
+		return
+	case reports.OutcomeValid:
+		result.Verdict = checker.Valid
+	case reports.OutcomeInvalid:
+		result.Verdict = checker.Invalid
+	}
+	e.planner.Learn(result)
+}

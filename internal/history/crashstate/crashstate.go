@@ -1,0 +1,185 @@
+// Package crashstate defines the record of a soak's enumeration: the crash states that a store can
+// reach, and which of them have been tried.
+//
+// A crash state is what one fault leaves on the disk at one crash point, such as a power failure
+// that keeps a rename but loses the file's data.
+package crashstate
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"rift/harness/history"
+)
+
+// An Enumeration is the progress of a soak through the crash states of its store.
+type Enumeration struct {
+	Setups []Setup `json:"setups,omitempty"`
+	// Runs counts the soak's runs that belong to the enumeration.
+	Runs int `json:"runs,omitempty"`
+	// Spent is the length of those runs, on the clocks of their nodes.
+	Spent history.Duration `json:"spent,omitempty"`
+	// Searches counts how often each kind of failure has been narrowed down to one state.
+	Searches map[string]int `json:"searches,omitempty"`
+}
+
+// A Setup is one way to run the store: a workload, a cluster size, a disk model and options.
+type Setup struct {
+	Name string `json:"name"`
+	// Recorded means that a run has looked for its crash points.
+	Recorded bool `json:"recorded,omitempty"`
+	// Failed means that this run had a violation, which every run for its states would show too.
+	Failed bool `json:"failed,omitempty"`
+	// Problem says why its crash points are missing or incomplete; it is empty if they are not.
+	Problem string `json:"problem,omitempty"`
+	// Outage is how long the recorded run went without a successful operation after a crash.
+	Outage history.Duration `json:"outage,omitempty"`
+	// WarmUp is how long it took until enough operations had succeeded for a crash to prove something.
+	WarmUp history.Duration `json:"warm_up,omitempty"`
+	Points []Point          `json:"points,omitempty"`
+	// Running means that the run in progress has this setup.
+	Running bool `json:"running,omitempty"`
+}
+
+// A Point is a crash point, with the way to reach it again.
+type Point struct {
+	history.CrashPoint
+	// Repeated means that another setup has the point too, so this one has only the states that
+	// differ.
+	Repeated bool `json:"repeated,omitempty"`
+	// Wait is how long the node took to get there, from the last restart. For a steady point, it is
+	// the time between two calls.
+	Wait history.Duration `json:"wait,omitempty"`
+	// Since is when it was first passed, from the start of the load.
+	Since history.Duration `json:"since,omitempty"`
+	// Steady means that the node passes it all the time.
+	Steady bool `json:"steady,omitempty"`
+	// Admin is the admin operation that led there, if any.
+	Admin string `json:"admin,omitempty"`
+	// Cause holds the faults that led to a point of a recovery. If it is empty, any crash does.
+	Cause  []history.PlannedFault `json:"cause,omitempty"`
+	States []State                `json:"states"`
+}
+
+// A Fault is what is injected at a point.
+type Fault struct {
+	Kind   string `json:"kind"`
+	Target string `json:"target"`
+	Loss   string `json:"loss,omitempty"`  // of a power failure
+	Error  string `json:"error,omitempty"` // of a failed call
+	// Syncs is how many more syncs succeed after a failed call, before the node crashes.
+	Syncs int `json:"syncs,omitempty"`
+}
+
+// A State is a fault at one occurrence of a point.
+type State struct {
+	Fault
+	Nth   int  `json:"nth"`             // the occurrence, from 1
+	Later bool `json:"later,omitempty"` // the point has states at an earlier one
+	// Early means that it is reached only if no other fault comes before it.
+	Early bool `json:"early,omitempty"`
+	// Misses counts the runs that did not reach it, and Doubts those that did but had no verdict.
+	Misses int `json:"misses,omitempty"`
+	Doubts int `json:"doubts,omitempty"`
+	// Planned is the ID of its fault in the run in progress, or 0.
+	Planned int     `json:"planned,omitempty"`
+	Outcome Outcome `json:"outcome,omitempty"`
+	Run     int     `json:"run,omitempty"` // the number of the run that gave it its outcome
+	// Narrowing means that it is Suspect, and may be the cause of the failure that is being traced.
+	Narrowing bool `json:"narrowing,omitempty"`
+	// Story says what each fault of its run did, if it is Invalid.
+	Story []string `json:"story,omitempty"`
+}
+
+// An Outcome says what became of a state.
+type Outcome string
+
+// The outcomes.
+const (
+	Untried   Outcome = ""
+	Valid     Outcome = "valid"
+	Invalid   Outcome = "invalid"   // a run with no other state had a violation
+	Suspect   Outcome = "suspect"   // a run with other states had one
+	Unknown   Outcome = "unknown"   // a run with no other state had no verdict
+	Unreached Outcome = "unreached" // the node did not get there again
+)
+
+// Counts holds numbers of states, by outcome.
+type Counts map[Outcome]int
+
+// Total returns the number of states.
+func (c Counts) Total() (n int) {
+	for count := range maps.Values(c) {
+		n += count
+	}
+	return n
+}
+
+// Tried returns the number of states that a run has reached.
+func (c Counts) Tried() int { return c[Valid] + c[Invalid] + c[Suspect] + c[Unknown] }
+
+// Counts counts the states of the point.
+func (p *Point) Counts() Counts {
+	c := make(Counts)
+	for _, s := range p.States {
+		c[s.Outcome]++
+	}
+	return c
+}
+
+// Points returns the points of all setups.
+func (e *Enumeration) Points() iter.Seq2[*Setup, *Point] {
+	return func(yield func(*Setup, *Point) bool) {
+		for i := range e.Setups {
+			for j := range e.Setups[i].Points {
+				if !yield(&e.Setups[i], &e.Setups[i].Points[j]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Counts counts all states.
+func (e *Enumeration) Counts() Counts {
+	c := make(Counts)
+	for _, p := range e.Points() {
+		for _, s := range p.States {
+			c[s.Outcome]++
+		}
+	}
+	return c
+}
+
+// Finished reports whether every setup has been recorded, and no state is left to try.
+func (e *Enumeration) Finished() bool {
+	return !slices.ContainsFunc(e.Setups, func(s Setup) bool { return !s.Recorded }) && e.Counts()[Untried] == 0
+}
+
+// Merge adds the enumeration of another part of the same soak. A setup that both list is taken from
+// the one that has recorded it.
+func (e *Enumeration) Merge(other Enumeration) {
+	e.Runs, e.Spent = e.Runs+other.Runs, e.Spent+other.Spent
+	for _, s := range other.Setups {
+		switch at := slices.IndexFunc(e.Setups, func(own Setup) bool { return own.Name == s.Name }); {
+		case at < 0:
+			e.Setups = append(e.Setups, s)
+		case !e.Setups[at].Recorded:
+			e.Setups[at] = s
+		}
+	}
+}
+
+// String describes the fault as a plan does: "power one loss=names".
+func (f Fault) String() string {
+	words := []string{f.Kind, f.Target}
+	if f.Loss != "" {
+		words = append(words, "loss="+f.Loss)
+	}
+	if f.Error != "" {
+		words = append(words, "error="+f.Error)
+	}
+	return strings.Join(words, " ")
+}

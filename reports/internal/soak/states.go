@@ -1,0 +1,193 @@
+package soak
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"rift/harness/history"
+	"rift/internal/cli/plural"
+	"rift/internal/history/crashstate"
+	"rift/reports/internal/prose"
+)
+
+// statesHeading is the heading above the result of the enumeration.
+const statesHeading = "Crash states"
+
+// statesNamed is how many states with the same outcome a summary names.
+const statesNamed = 3
+
+// states says how many crash states the soak has tried, and what it has left out.
+func (s *Soak) states() (lines []string) {
+	e := &s.Enumeration
+	counts, points := e.Counts(), make(map[history.CrashPoint]bool)
+	for _, p := range e.Points() {
+		if len(p.States) > 0 {
+			points[p.CrashPoint] = points[p.CrashPoint] || p.Counts().Tried() > 0
+		}
+	}
+	if counts.Total() > 0 {
+		lines = append(lines, s.progress(counts, points))
+	}
+	lines = slices.Concat(lines, s.failing(), s.named(crashstate.Unknown, "No verdict"), s.named(crashstate.Unreached, "Not reached again"))
+	for _, setup := range e.Setups {
+		if setup.Problem != "" {
+			lines = append(lines, fmt.Sprintf("Incomplete: %s, because %s", setup.Name, setup.Problem))
+		}
+	}
+	frees := false
+	for p := range points {
+		frees = frees || p.Stage == history.StageServing && slices.Contains([]string{"rename", "unlink", "truncate"}, p.Call)
+	}
+	if counts.Total() > 0 && !frees {
+		lines = append(lines, "The store never renamed, deleted or truncated a file while serving. If it compacts or rotates "+
+			"files, give its thresholds low `vary:` ranges, or add an `admin:` operation for that.")
+	}
+	return lines
+}
+
+// progress counts the states and their points. points says whether each has been tried.
+func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
+	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() {
+		return fmt.Sprintf("The store recovered from all %s, at %s.", plural.Count(counts.Total(), "crash state"), plural.Count(len(points), "crash point"))
+	}
+	tried := 0
+	for _, was := range points {
+		if was {
+			tried++
+		}
+	}
+	line := fmt.Sprintf("Tried %s of %s, at %s of %s.", plural.Thousands(counts.Tried()), plural.Count(counts.Total(), "crash state"),
+		plural.Thousands(tried), plural.Count(len(points), "crash point"))
+	if n := counts[crashstate.Invalid]; n > 0 {
+		line += fmt.Sprintf(" %s caused a violation.", plural.Count(n, "state"))
+	}
+	if n := counts[crashstate.Suspect]; n > 0 {
+		line += fmt.Sprintf(" %s shared a run that had a violation.", plural.Count(n, "state"))
+	}
+	if !s.Enumeration.Finished() {
+		line += " A longer soak would try the rest, and find more."
+	}
+	return line
+}
+
+// possibleOn says which file systems can leave the states of some kinds of loss. Any can leave those
+// of the other faults.
+var possibleOn = map[string]string{
+	"all":   "That disk model allows this state.",
+	"names": "That disk model allows this state.",
+	"data": "This needs a file system that commits directory changes before data, as XFS does. " +
+		"ext4 does too, unless a rename replaces a file.",
+	"first-half":  tornOn,
+	"second-half": tornOn,
+	"older-names": "POSIX allows this state, but ext4 and XFS keep directory changes in order.",
+}
+
+const tornOn = "Any file system allows this where a store overwrites data. " +
+	"At the end of a growing file, it needs one that may commit the length first, such as ext4 with data=writeback."
+
+// failing tells the story of the first few states that caused a violation, one for each point and
+// kind of failure.
+func (s *Soak) failing() (lines []string) {
+	told := make(map[string]bool)
+	for setup, p := range s.Enumeration.Points() {
+		for _, state := range p.States {
+			if state.Outcome != crashstate.Invalid || len(told) == statesNamed || told[s.run(state.Run).Alike+p.Call+p.Path] {
+				continue
+			}
+			told[s.run(state.Run).Alike+p.Call+p.Path] = true
+			lines = append(lines, fmt.Sprintf("Run %d tried one state, and failed: %s, %s (%s). %s", state.Run, state.Fault, p.CrashPoint,
+				setup.Name, cmp.Or(possibleOn[state.Loss], "Any file system allows this state.")))
+			for _, step := range state.Story {
+				lines = append(lines, fmt.Sprintf("Run %d, %s", state.Run, step))
+			}
+		}
+	}
+	return lines
+}
+
+// example returns the run that shows a group best: the one that tried the fewest crash states, or
+// else the first.
+func (s *Soak) example(g Group) Run {
+	states := func(number int) int { return cmp.Or(s.run(number).States, math.MaxInt) }
+	return s.run(slices.MinFunc(g.Runs, func(a, b int) int { return cmp.Compare(states(a), states(b)) }))
+}
+
+// named lists the first few points that have states with an outcome.
+func (s *Soak) named(outcome crashstate.Outcome, label string) (lines []string) {
+	more := 0
+	for _, p := range s.Enumeration.Points() {
+		switch at := slices.IndexFunc(p.States, func(s crashstate.State) bool { return s.Outcome == outcome }); {
+		case at < 0:
+		case len(lines) < statesNamed:
+			lines = append(lines, fmt.Sprintf("%s: %s, %s (run %d)", label, p.States[at].Fault, p.CrashPoint, p.States[at].Run))
+			more += p.Counts()[outcome] - 1
+		default:
+			more += p.Counts()[outcome]
+		}
+	}
+	if more > 0 {
+		lines = append(lines, fmt.Sprintf("%s: %s", label, plural.Count(more, "more state")))
+	}
+	return lines
+}
+
+// A stateTable lists the crash points of one setup.
+type stateTable struct {
+	Summary string
+	Rows    []stateRow
+}
+
+type stateRow struct {
+	Point        string
+	Tried, Total int
+	Note         string
+}
+
+// StateTables returns a table for each setup that has points.
+func (p page) StateTables() (tables []stateTable) {
+	for _, setup := range p.Enumeration.Setups {
+		var t stateTable
+		tried, total := 0, 0
+		for _, point := range setup.Points {
+			counts := point.Counts()
+			if len(counts) == 0 {
+				continue
+			}
+			t.Rows = append(t.Rows, stateRow{point.CrashPoint.String(), counts.Tried(), counts.Total(), noteOn(point)})
+			tried, total = tried+counts.Tried(), total+counts.Total()
+		}
+		if t.Summary = fmt.Sprintf("%s: %s of %s tried", setup.Name, plural.Thousands(tried), plural.Thousands(total)); total > 0 {
+			tables = append(tables, t)
+		}
+	}
+	return tables
+}
+
+// noteOn names the runs in which states of a point were not valid.
+func noteOn(p crashstate.Point) string {
+	var notes []string
+	for _, o := range []struct {
+		outcome crashstate.Outcome
+		text    string
+	}{
+		{crashstate.Invalid, "caused a violation in "},
+		{crashstate.Suspect, "may have caused a violation in "},
+		{crashstate.Unknown, "no verdict in "},
+		{crashstate.Unreached, "not reached again in "},
+	} {
+		var g Group
+		for _, s := range p.States {
+			if s.Outcome == o.outcome {
+				g.Runs = append(g.Runs, s.Run)
+			}
+		}
+		if slices.Sort(g.Runs); len(g.Runs) > 0 {
+			g.Runs = slices.Compact(g.Runs)
+			notes = append(notes, o.text+g.numbers())
+		}
+	}
+	return prose.Visible(strings.Join(notes, "; "))
+}
