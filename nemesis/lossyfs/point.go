@@ -81,13 +81,19 @@ var (
 	// id matches a word that is a hexadecimal number, or letters and digits in a random mix.
 	id     = regexp.MustCompile(`^(?:[0-9a-f]{6,}|[0-9A-F]{6,}|.*[0-9][a-zA-Z]+[0-9]+[a-zA-Z].*|.*[a-zA-Z][0-9]+[a-zA-Z]+[0-9].*)$`)
 	number = regexp.MustCompile(`[0-9]+`)
+	// mixedCase matches most of the endings that mkstemp generates.
+	mixedCase = regexp.MustCompile(`[a-z][0-9]*[A-Z]|[A-Z][0-9]*[A-Z][0-9]*[a-z]`)
+	// temporary matches the names that Python and Rust give to temporary files.
+	temporary = regexp.MustCompile(`\btmp(?:[a-z0-9_]{8}|[a-zA-Z0-9]{6})\b`)
 )
 
 // Generalize replaces each number and ID in a path by a #, so that files with the same purpose get
 // the same path: "wal/#-#.log".
 func Generalize(path string) string {
-	return word.ReplaceAllStringFunc(uuid.ReplaceAllString(strings.ToValidUTF8(path, "?"), "#"), func(w string) string {
-		if id.MatchString(w) {
+	const random = 6
+	path = temporary.ReplaceAllString(uuid.ReplaceAllString(strings.ToValidUTF8(path, "?"), "#"), "tmp#")
+	return word.ReplaceAllStringFunc(path, func(w string) string {
+		if id.MatchString(w) || len(w) >= random && mixedCase.MatchString(w[len(w)-random:]) {
 			return "#"
 		}
 		return number.ReplaceAllString(w, "#")

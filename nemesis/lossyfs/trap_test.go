@@ -190,6 +190,10 @@ func TestGeneralize(t *testing.T) {
 		"data1/seg42.log":                          "data#/seg#.log",
 		"01ARZ3NDEKTSV4RRFFQ69G5FAV/index":         "#/index",
 		"123e4567-e89b-abcd-a456-426614174000.sst": "#.sst",
+		"snapshot.aB3xQz":                          "snapshot.#",
+		"wal/tmpk_3fj9ab.new":                      "wal/tmp#.new",
+		".tmpAbcdef":                               ".tmp#",
+		"Backup/CURRENT":                           "Backup/CURRENT",
 		"dead/add.db":                              "dead/add.db",
 	} {
 		if got := Generalize(path); got != want {
