@@ -73,7 +73,8 @@ func (r *run) driveAfterFaults(ctx context.Context) {
 
 // optionalOver returns a function that reports whether a plan with optional faults needs no more
 // load. That is when they are used up, and enough operations have succeeded since then, and in all,
-// for a verdict. It is also when nothing succeeds, and none of them would start a node that is down.
+// for a verdict. It is also when nothing succeeds because a node is down, and no fault that is left
+// would restart it.
 func (r *run) optionalOver() func() bool {
 	if !slices.ContainsFunc(r.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.MayMiss() }) {
 		return func() bool { return false }

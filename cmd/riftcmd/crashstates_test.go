@@ -9,15 +9,15 @@ import (
 	"testing"
 
 	"rift/harness/built"
+	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
 	"rift/internal/history/crashstate"
 	"rift/reports"
 )
 
-// enumerateStore tries the crash states of testdata/crashes/store.c, one run after another, until
-// done reports true or none is left. It returns the last summary.
-func enumerateStore(t *testing.T, engine, mistake string, done func(*reports.Soak) bool) (string, *reports.Soak) {
+// crashStore builds testdata/crashes/store.c, and returns a system file for it.
+func crashStore(t testing.TB, engine, mistake string) string {
 	t.Helper()
 	need.Machine(t, native.Able(t.Context()))
 	dir := t.TempDir()
@@ -30,8 +30,16 @@ func enumerateStore(t *testing.T, engine, mistake string, done func(*reports.Soa
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
+	return file
+}
+
+// enumerateStore tries the crash states of that store, one run after another, until done reports
+// true or none is left. It returns the last summary.
+func enumerateStore(t *testing.T, engine, mistake string, done func(*reports.Soak) bool) (string, *reports.Soak) {
+	t.Helper()
+	file := crashStore(t, engine, mistake)
 	for runs := 1; ; runs++ {
-		args := []string{"soak", "--resume", "--store", dir, "--name", "night", "--runs", fmt.Sprint(runs)}
+		args := []string{"soak", "--resume", "--store", filepath.Dir(file), "--name", "night", "--runs", fmt.Sprint(runs)}
 		if runs == 1 {
 			args = append(args, file, "--cluster", "sim", "--seed", "1", "--crash-states")
 		}
@@ -64,7 +72,7 @@ func TestACorrectStoreRecoversFromAllCrashStates(t *testing.T) {
 
 func TestCrashMistakesAreFound(t *testing.T) {
 	for i, name := range []string{
-		"header one-sync", "log retry-fsync", "log short-write", "log keep-torn-tail", "log marker-first",
+		"header one-sync", "log retry-fsync", "log keep-torn-tail", "log short-write", "log marker-first",
 		"log late-table-sync", "log pointer-in-place", "log empty-log-fatal", "log exclusive-temporary", "log empty-log-first",
 		"log ignore-fsync-error", "log no-checksum", "log sync-first", "segments newest-first", "slots unsynced-journal",
 	} {
@@ -81,5 +89,37 @@ func TestCrashMistakesAreFound(t *testing.T) {
 				t.Error(out)
 			}
 		})
+	}
+}
+
+// BenchmarkCrashStates compares how many different faults an enumeration and random crash-point
+// runs inject per CPU second. A fault is a crash point with a kind and its arguments.
+func BenchmarkCrashStates(b *testing.B) {
+	file := crashStore(b, "log", "none")
+	rate := func(args ...string) float64 {
+		dir := b.TempDir()
+		args = append([]string{"soak", file, "--cluster", "sim", "--seed", "1", "--store", dir, "--name", "night", "--keep", "100"}, args...)
+		cmd := exec.CommandContext(b.Context(), built.Program(b, "rift"), args...)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			b.Fatalf("%v\n%s", err, out)
+		}
+		runs, _ := filepath.Glob(filepath.Join(dir, "night", "2*"))
+		faults := make(map[string]bool)
+		for _, path := range runs {
+			run := history.LoadRecords(path)
+			for _, e := range run.Evidence {
+				if e.Proven && e.Event != nil && !e.Event.Nearest {
+					faults[fmt.Sprint(e.Event.Point, e.Kind, run.Plan.Faults[e.Fault-1].Args)] = true
+				}
+			}
+		}
+		return float64(len(faults)) / (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+	}
+	for b.Loop() {
+		enumerated := rate("--crash-states", "--runs", "8")
+		random := rate("--nemesis", "crash-point", "--workloads", "durability", "--run-time", "20s", "--runs", "6")
+		b.ReportMetric(enumerated, "states/cpu-s")
+		b.ReportMetric(random, "random-states/cpu-s")
+		b.ReportMetric(enumerated/random, "ratio")
 	}
 }

@@ -36,9 +36,11 @@ type Setup struct {
 	Problem string `json:"problem,omitempty"`
 	// Outage is how long the recorded run went without a successful operation after a crash.
 	Outage history.Duration `json:"outage,omitempty"`
-	// WarmUp is how long it took until enough operations had succeeded for a crash to prove something.
+	// WarmUp is how long it took until the store had enough data for a crash to test.
 	WarmUp history.Duration `json:"warm_up,omitempty"`
-	Points []Point          `json:"points,omitempty"`
+	// Calls is how many file calls a node made for that much data.
+	Calls  int     `json:"calls,omitempty"`
+	Points []Point `json:"points,omitempty"`
 	// Running means that the run in progress has this setup.
 	Running bool `json:"running,omitempty"`
 }

@@ -50,7 +50,8 @@ func (s *Soak) states() (lines []string) {
 
 // progress counts the states and their points. points says whether each has been tried.
 func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
-	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() {
+	whole := !slices.ContainsFunc(s.Enumeration.Setups, func(setup crashstate.Setup) bool { return setup.Problem != "" })
+	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() && whole {
 		return fmt.Sprintf("The store recovered from all %s, at %s.", plural.Count(counts.Total(), "crash state"), plural.Count(len(points), "crash point"))
 	}
 	tried := 0
@@ -73,8 +74,8 @@ func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]
 	return line
 }
 
-// possibleOn says which file systems can leave the states of some kinds of loss. Any can leave those
-// of the other faults.
+// possibleOn says which file systems can leave the states of some kinds of loss. Any can leave
+// those of the other faults.
 var possibleOn = map[string]string{
 	"all":   "That disk model allows this state.",
 	"names": "That disk model allows this state.",

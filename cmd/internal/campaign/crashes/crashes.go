@@ -155,6 +155,7 @@ func (p *Planner) forget() {
 const (
 	maxCost   = 8 * time.Second
 	maxStates = 30
+	maxOutage = 15 * time.Second // after all of its crashes together
 )
 
 // batchOf returns the first task, and those that can share its run.
@@ -166,6 +167,9 @@ func batchOf(tasks []task) (batch []task) {
 	}
 	// States that had no verdict are tried in smaller groups, and then alone.
 	limit := []int{maxStates, 4, 1}[min(first.state.Doubts, 2)]
+	if outage := time.Duration(first.record.Outage); outage > 0 {
+		limit = min(limit, max(1, int(maxOutage/outage)))
+	}
 	var cost time.Duration
 	var start, early bool
 	for _, t := range tasks {

@@ -140,7 +140,7 @@ func TestEveryStateIsTriedOnce(t *testing.T) {
 	var f fake
 	record := f.enumerate(t)
 	want := []string{"powerall", "kill", "powerdata", "powernames", "powersecond-half", "powerfirst-half", "powerlength"}
-	// Three occurrences of the sync, each with a crash and two errors; and the create with two errors.
+	// The create and three occurrences of the sync each get a crash and two errors.
 	const others = 3*3 + 3
 	if counts := record.Counts(); !slices.Equal(f.fired, want) || counts[crashstate.Valid] != len(want)+others || !record.Finished() {
 		t.Errorf("the rename got %v; in all, %v", f.fired, counts)

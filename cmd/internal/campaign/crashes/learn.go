@@ -64,7 +64,7 @@ func (p *Planner) Learn(r Result) {
 func (p *Planner) noteRecording(setup Setup, record *crashstate.Setup, r Result) {
 	repeated := record.Problem != ""
 	record.Recorded, record.Problem = true, ""
-	record.WarmUp, record.Outage = pace(r.Run)
+	notePace(record, r.Run)
 	switch {
 	case len(r.Run.Points) == 0 && len(r.Run.History) > 0:
 		record.Problem = "the store changed no file in its data directory"
@@ -89,10 +89,11 @@ func (p *Planner) dropHopeless() {
 	}
 }
 
-// pace returns how long a run's first operations took, and the longest time in its main phase
-// without a successful one.
-func pace(run *history.Run) (warmUp, outage history.Duration) {
+// notePace records how much time and how many file calls a run's first operations took, and the
+// longest time in its main phase without a successful one.
+func notePace(record *crashstate.Setup, run *history.Run) {
 	const enough = 40
+	var warmUp, outage history.Duration
 	start, end := store.MainPhase(run)
 	last, count := start, 0
 	for _, op := range run.History {
@@ -104,7 +105,13 @@ func pace(run *history.Run) (warmUp, outage history.Duration) {
 		}
 		outage, last = max(outage, history.Duration(op.Time-last)), op.Time
 	}
-	return warmUp, outage
+	calls := 0
+	for _, p := range run.Points {
+		if p.Stage == history.StageServing && p.When == history.OnBefore {
+			calls += p.Count
+		}
+	}
+	record.WarmUp, record.Outage, record.Calls = warmUp, outage, calls*enough/max(1, count*run.Test.Nodes)
 }
 
 // An attempt is a state that a run was meant to try.

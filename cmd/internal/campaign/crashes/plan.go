@@ -89,9 +89,13 @@ func (s Setup) trying(batch []task) runspec.Options {
 			add(first, faults...)
 		}
 	}
-	// What an earlier fault has left unsynced shows only if the power fails later.
-	if last := plan[len(plan)-1]; last.Kind != power || last.At == 0 {
-		add(false, s.anyCrash(outage))
+	// What an earlier fault has left unsynced shows only if the power fails later. A short plan
+	// also needs that crash for a verdict. It counts calls, since some seeds have slower nodes.
+	const short, slowest = 8, 10
+	if plan[len(plan)-1].Kind != power || len(plan) < short {
+		last := s.anyCrash(outage)
+		last.Trigger.Nth, last.Trigger.Within = max(last.Trigger.Nth, record.Calls), patience(slowest*time.Duration(record.WarmUp)/2, outage)
+		add(false, last)
 	}
 	for _, f := range plan {
 		length += time.Duration(f.Trigger.Within + f.Trigger.Delay + f.For)

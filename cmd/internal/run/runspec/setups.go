@@ -21,7 +21,7 @@ const (
 
 // ForCrashes returns the options with the settings under which a store does its rare work most
 // often: each range of the system's options is at its lower bound. It keeps those whose flags were
-// given. Further cluster sizes and disk models are in [Options.CrashSizes] and [Options.CrashDisks].
+// given.
 func (o Options) ForCrashes(s harness.System, given func(flag string) bool) Options {
 	file, set := variationsOf(s), make(map[string]string)
 	for _, option := range file.Options {

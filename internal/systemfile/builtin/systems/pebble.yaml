@@ -23,6 +23,6 @@ admin:
   flush: {post: /admin/flush, doc: Writes the memtable to a table.}
   compact: {post: /admin/compact, doc: Compacts all tables.}
 durable: sync=true
-vary: {disk: [ext4, xfs, btrfs, strict]} # it relies only on what POSIX guarantees
+vary: {disk: [ext4, xfs, btrfs]}
 recovery: 20s
 version-line: 'serving \S+ (v\S+)'

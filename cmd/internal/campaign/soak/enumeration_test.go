@@ -1,0 +1,67 @@
+package soak
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"rift/cmd/internal/campaign/part"
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+	"rift/reports"
+)
+
+// enumerating returns a soak of the reference node on real nodes, for which some flags were given.
+func enumerating(t *testing.T, p part.Part, given ...string) (*reports.Soak, *Enumeration) {
+	t.Helper()
+	s := Series{
+		Options:   runspec.Options{System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second},
+		Workloads: []string{"set"}, Cluster: "local", Generation: Generation,
+		Given: func(flag string) bool { return slices.Contains(given, flag) },
+	}
+	record := new(reports.Soak)
+	e, err := s.Enumeration(&record.Enumeration, p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return record, e
+}
+
+func TestTheEnumerationSharesASoakWithOtherRuns(t *testing.T) {
+	for name, tt := range map[string]struct {
+		own, others, wanted int
+		spent, limit        time.Duration
+		due                 bool
+	}{
+		"at first":               {due: true},
+		"after its head start":   {own: 9, spent: 2 * time.Minute},
+		"after another run":      {own: 9, others: 1, spent: 2 * time.Minute, due: true},
+		"at half of the runs":    {own: 2, wanted: 4},
+		"at half of a short one": {own: 2, spent: 30 * time.Second, limit: time.Minute},
+	} {
+		record, e := enumerating(t, part.Part{})
+		record.Runs, record.Wanted, record.Time = make([]reports.SoakRun, tt.own+tt.others), tt.wanted, history.Duration(tt.limit)
+		record.Enumeration.Runs, record.Enumeration.Spent = tt.own, history.Duration(tt.spent)
+		if e.due(record) != tt.due {
+			t.Errorf("%s: due is %t", name, !tt.due)
+		}
+	}
+	if record, e := enumerating(t, part.Part{}, "run-time"); e.due(record) {
+		t.Error("it is due although the length of runs is fixed")
+	}
+}
+
+func TestPartsShareOutTheSetups(t *testing.T) {
+	whole, _ := enumerating(t, part.Part{})
+	var merged crashstate.Enumeration
+	sum := 0
+	for index := range 3 {
+		record, _ := enumerating(t, part.Part{Index: index + 1, Count: 3})
+		merged.Merge(record.Enumeration)
+		sum += len(record.Enumeration.Setups)
+	}
+	if want := len(whole.Enumeration.Setups); sum != want || len(merged.Setups) != want || want < 3 {
+		t.Errorf("the parts have %d setups, and %d when merged; want %d", sum, len(merged.Setups), want)
+	}
+}
