@@ -406,14 +406,18 @@ func (c *testCluster) call(id, method, target, body string, headers ...string) a
 	return answer{response.StatusCode, string(b), err}
 }
 
-// must is call for requests that have to succeed, sooner or later, and may be carried out twice.
+// must is call for requests that have to succeed, sooner or later, and may be carried out twice. A
+// deletion has also succeeded if its target is gone after a try with an unknown outcome.
 func (c *testCluster) must(id, method, target, body string) (a answer) {
 	c.t.Helper()
+	unknown := false
 	nodetest.Await(c.t, fmt.Sprintf("%s: %s %s", id, method, target), func() bool {
 		if a = c.call(id, method, target, body); a.status != 200 {
 			c.t.Logf("%s: %s %s: %d %s %v", id, method, target, a.status, a.body, a.err)
 		}
-		return a.status == 200
+		done := a.status == 200 || method == "DELETE" && a.status == 404 && unknown
+		unknown = unknown || !a.failure().Definite
+		return done
 	})
 	return a
 }

@@ -43,7 +43,8 @@ type Node struct {
 	logger *slog.Logger
 	node   *cluster.Node
 	server *api.Server
-	audit  *audit.Log // nil if auditing is off
+	audit  *audit.Log    // nil if auditing is off
+	drain  time.Duration // drainTimeout, except in tests
 }
 
 // Start starts a node. It listens, opens and checks its storage, and bootstraps a cluster if it has
@@ -58,7 +59,7 @@ func Start(config Config, host Host, logger *slog.Logger) (_ *Node, err error) {
 		return nil, err
 	}
 	host.Dial = secure.Dial(host.Dial)
-	n := &Node{config: &config, logger: logger.With("node", config.ID)}
+	n := &Node{config: &config, logger: logger.With("node", config.ID), drain: drainTimeout}
 	var undo []func() error
 	defer func() {
 		for i := len(undo) - 1; err != nil && i >= 0; i-- {
@@ -151,7 +152,7 @@ func (n *Node) Shutdown() error {
 	n.logger.Info("shutting down")
 	n.node.HandOver()
 	n.node.EndWatches()
-	ctx, cancel := context.WithTimeout(n.node.Context(), drainTimeout)
+	ctx, cancel := context.WithTimeout(n.node.Context(), n.drain)
 	var declining sync.WaitGroup
 	declining.Go(func() { n.node.DeclineLeadership(ctx) })
 	n.server.Drain(ctx)

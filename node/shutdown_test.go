@@ -22,6 +22,7 @@ func TestShutdownHandsOverBeforeItDrains(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	leader := c.leader()
 	n := c.nodes[leader]
+	n.drain = 2 * nodetest.Patience // without the handover, the wait for a leader fails first
 	conn, err := net.Dial("tcp", n.HTTPAddr())
 	if err != nil {
 		t.Fatal(err)
