@@ -94,12 +94,12 @@ func (t *triggered) watched(ctx context.Context) []string {
 func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, error) {
 	trigger := t.planned.Trigger
 	f := lossyfs.Filter{
-		Stages: []string{history.StageRecovery, history.StageServing}, Path: trigger.Match, Nth: trigger.Nth,
+		Stages: []string{history.StageRecovery, history.StageServing, history.StageShutdown}, Path: trigger.Match, Nth: trigger.Nth,
 		Before: trigger.On == history.OnBefore || onlyBefore(t.planned), After: trigger.On == history.OnAfter, Stall: trigger.Stall,
 		Failure: disks.FailureOf(t.planned),
 	}
 	if trigger.Stage != "" {
-		f.Stages = []string{trigger.Stage}
+		f.Stages, f.OneStay = []string{trigger.Stage}, trigger.Then && trigger.Stage != history.StageServing
 	}
 	if trigger.Call != anyCall {
 		f.Call = trigger.Call

@@ -39,7 +39,7 @@ var namedEvents = []string{history.OnLog, history.OnLeader, history.OnFault, his
 // anyCall stands for every kind of file call.
 const anyCall = "any"
 
-var stages = []string{history.StageStart, history.StageRecovery, history.StageServing}
+var stages = []string{history.StageStart, history.StageRecovery, history.StageServing, history.StageShutdown}
 
 // startKinds lists the kinds that can hit a cluster that has not formed yet.
 var startKinds = []string{processes.Kill.Name, disks.Power.Name, disks.Error.Name, disks.Slow.Name}

@@ -14,6 +14,7 @@ import (
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/network"
+	"rift/nemesis/lossyfs"
 )
 
 // Times of a fault with a trigger.
@@ -57,12 +58,17 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 		waiting, cancel = sched.WithTimeout(waiting, within)
 		defer cancel()
 	}
-	if slices.Contains(a.effects, history.EffectKill) && slices.Contains(a.effects, history.EffectDown) {
+	crashes := slices.Contains(a.effects, history.EffectKill) && slices.Contains(a.effects, history.EffectDown)
+	if crashes || p.Trigger.Then && disks.FailsCall(p) {
 		r.Cluster.Board().Urge(p.ID)
 	}
 	began := r.Record.Now()
 	for waiting.Err() == nil {
 		o, err := t.await(waiting)
+		if errors.Is(err, lossyfs.ErrStageOver) {
+			t.missed = "; the " + p.Trigger.Stage + " ended first"
+			break
+		}
 		if err != nil {
 			t.finish(began, history.Evidence{}, fmt.Errorf("wait %s: %w", p.Trigger, err))
 			return r.heal(ctx, a)

@@ -70,9 +70,43 @@ func TestACorrectStoreRecoversFromAllCrashStates(t *testing.T) {
 	}
 }
 
+func TestAShutdownAndTheRecoveryAfterItCanBeCrashed(t *testing.T) {
+	t.Parallel()
+	file := crashStore(t, "log", "none")
+	dir := filepath.Dir(file)
+	plan := filepath.Join(dir, "shutdown.plan")
+	text := `at 200ms restart one for 1ms
+		optional then after rename during shutdown power one for 20ms
+		at 400ms restart one for 1ms
+		optional then before any during recovery kill one for 20ms
+		at 600ms restart one for 1ms
+		optional then before mkdir during shutdown kill one for 20ms`
+	if err := os.WriteFile(plan, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"sim", file, "--plan", plan, "-w", "durability", "--time", "20s", "--rate", "200", "--seed", "1", "--store", dir}
+	if out, err := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	injected := make(map[int]history.Evidence)
+	for _, e := range history.LoadRecords(filepath.Join(dir, "latest")).Evidence {
+		if e.Step == history.StepInject {
+			injected[e.Fault] = e
+		}
+	}
+	for id, stage := range map[int]string{2: history.StageShutdown, 4: history.StageRecovery} {
+		if e := injected[id]; !injected[id-1].Proven || !e.Proven || e.Event.Point.Stage != stage {
+			t.Errorf("the crash during %s: %+v, after %+v", stage, e, injected[id-1])
+		}
+	}
+	if e := injected[6]; !e.Unfired || !strings.Contains(e.Summary, "the shutdown ended first") {
+		t.Errorf("the crash at a call that the shutdown does not make: %+v", e)
+	}
+}
+
 func TestCrashMistakesAreFound(t *testing.T) {
 	for i, name := range []string{
-		"header one-sync", "log retry-fsync", "log keep-torn-tail", "log short-write", "log marker-first",
+		"header one-sync", "log retry-fsync", "log hasty-shutdown", "log keep-torn-tail", "log short-write", "log marker-first",
 		"log late-table-sync", "log pointer-in-place", "log empty-log-fatal", "log exclusive-temporary", "log empty-log-first",
 		"log ignore-fsync-error", "log no-checksum", "log sync-first", "segments newest-first", "slots unsynced-journal",
 	} {
@@ -80,7 +114,7 @@ func TestCrashMistakesAreFound(t *testing.T) {
 			if i > 0 {
 				need.Full(t)
 			}
-			if i > 2 {
+			if i > 3 {
 				need.Asked(t, os.Getenv("RIFT_ALL_MISTAKES") != "", "RIFT_ALL_MISTAKES=1")
 			}
 			t.Parallel()

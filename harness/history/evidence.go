@@ -38,12 +38,25 @@ type Evidence struct {
 	Unfired bool `json:"unfired,omitempty"`
 	// inject: what the fault fell on, if that is known; Summary has it in words
 	Event *Event `json:"event,omitempty"`
+	// inject, of a power failure: the last file calls of the nodes that lost something
+	Calls []FileCall `json:"calls,omitempty"`
 	// inject: the fault is active, but nothing has run into it yet; heal: nothing ever did
 	Unmet   bool   `json:"unmet,omitempty"`
 	Summary string `json:"summary"` // what was observed, in a sentence
 	// the numbers in Summary; each name ends with its unit: "rtt_ms"
 	Measures map[string]float64 `json:"measures,omitempty"`
 	Error    string             `json:"error,omitempty"` // why the step failed
+}
+
+// A FileCall is one or more consecutive calls of a kind on a file, before a power failure.
+type FileCall struct {
+	Node  string `json:"node"`
+	Call  string `json:"call"`         // write, sync, rename, ...
+	File  string `json:"file"`         // in the data directory
+	To    string `json:"to,omitempty"` // the new path of a rename
+	Count int    `json:"count"`
+	// what became of its change: kept, lost or torn; empty for a sync, and if a later call hides that
+	Fate string `json:"fate,omitempty"`
 }
 
 // An Effect is something that a kind of fault does to the nodes it hits. Checkers and reports ask

@@ -25,6 +25,7 @@ const (
 const (
 	StageStart    = "start"    // from its first start until the cluster has formed
 	StageRecovery = "recovery" // from a restart until it responds
+	StageShutdown = "shutdown" // from the signal that asks it to stop until it exits
 	StageServing  = "serving"  // at any other time
 )
 
@@ -41,7 +42,7 @@ type Trigger struct {
 	Peer string `json:"peer,omitempty"`
 	// where the event must occur; empty: on any node that the fault may hit
 	Node string `json:"node,omitempty"`
-	// the stage that the node must be in; empty: recovery or serving
+	// the stage that the node must be in; empty: any but start
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
 	// the time from the event to the injection, during which a file call or message stays blocked
@@ -136,6 +137,8 @@ func during(stage string) string {
 		return " during the first start"
 	case StageRecovery:
 		return " during recovery"
+	case StageShutdown:
+		return " during shutdown"
 	}
 	return ""
 }
@@ -173,7 +176,7 @@ type CrashPoint struct {
 	Call string `json:"call"` // write, sync, rename, ...
 	// in the data directory, with a # for each number or ID: "wal/#-#.log"
 	Path  string `json:"path"`
-	Stage string `json:"stage"` // start, recovery or serving
+	Stage string `json:"stage"` // start, recovery, serving or shutdown
 }
 
 // String describes the point: `after renaming "snap/#.tmp" during recovery`.
@@ -194,6 +197,8 @@ type PointCount struct {
 	First time.Duration `json:"first,omitempty"`
 	// the most calls of one node that were each less than 250 ms apart
 	Burst int `json:"burst,omitempty"`
+	// the point that has always come next, if this one is after a call and there is such a point
+	Next CrashPoint `json:"next,omitzero"`
 	// how many faults waited for it and took effect, by kind: "kill", "kill all" if the fault hit
 	// several nodes at once, or "kill alone" in a cluster of one node
 	Tried map[string]int `json:"tried,omitempty"`
@@ -227,6 +232,11 @@ func (c CrashPoints) Merge(other CrashPoints) CrashPoints {
 				index[p.CrashPoint], sum = len(sum), append(sum, p)
 			}
 			continue
+		}
+		if p.Count > 0 && sum[i].Next != p.Next {
+			if sum[i].Next = (CrashPoint{}); sum[i].Count == 0 { // it had only been tried
+				sum[i].Next = p.Next
+			}
 		}
 		sum[i].Count += p.Count
 		sum[i].Seconds += p.Seconds

@@ -39,6 +39,8 @@ type Lost struct {
 	Renamed map[string]string
 	// Dropped lists those of Files that lost pages because a sync had failed.
 	Dropped []string
+	// Calls are the last calls before the failure, the oldest first. See [FS.SetStage].
+	Calls []RecentCall
 }
 
 // LostFile is a file that lost changes. Path is relative to the mount point. It is the file's path

@@ -2,6 +2,7 @@ package lossyfs
 
 import (
 	"cmp"
+	"errors"
 	"regexp"
 	"strings"
 	"time"
@@ -52,6 +53,9 @@ type PointCount struct {
 	Age time.Duration // since it was first passed
 	// Burst is the most calls that were each less than 250 ms apart, within one stay in its stage.
 	Burst int
+	// Next is the point that has always come next, if this one is after a call. It is the zero
+	// Point if there is no such point.
+	Next Point
 }
 
 // Rare reports whether a point that was passed in some seconds is rare, given the seconds of the
@@ -103,6 +107,8 @@ func Generalize(path string) string {
 // A Filter says which call a [Trap] catches.
 type Filter struct {
 	Stages []string // the disk must be in one of them
+	// OneStay means that the trap gives up once the disk has entered and left those stages.
+	OneStay bool
 	// the call must not have made its change yet, or must have made it; neither: either
 	Before, After bool
 	Call          string // one of Calls; "" matches all
@@ -121,6 +127,9 @@ type Filter struct {
 	// Stall blocks all further calls on the disk for as long as the one that was caught.
 	Stall bool
 }
+
+// ErrStageOver reports that a trap with OneStay has caught nothing in its stages.
+var ErrStageOver = errors.New("the stage ended without that call")
 
 // A Failure is a way in which a [Trap] fails its call.
 type Failure string

@@ -37,6 +37,9 @@ func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
 	unseen := v.noteMapped()
 	v.expire(f.options.now())
 	lost, err := v.lose(how, r)
+	f.points.mu.Lock()
+	lost.Calls, f.points.recent = f.points.recent.withFates(how, lost), nil
+	f.points.mu.Unlock()
 	if err = errors.Join(unseen, err, v.close()); err != nil {
 		return lost, fmt.Errorf("cut the power of %s: %w", f.options.Mountpoint, err)
 	}

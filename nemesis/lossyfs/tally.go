@@ -47,6 +47,8 @@ type tally struct {
 	inBurst        int
 	inStage, most  int // see Passage.InStage and PointCount.Most
 	longest        int // see PointCount.Burst
+	next           Point
+	followed       int // how often next came next
 }
 
 // passed is a call at a point, with the point's tally as of then.
@@ -69,6 +71,9 @@ func (f *FS) SetStage(stage string) {
 		}
 		t.inStage = 0
 	}
+	for _, t := range f.points.traps {
+		t.enter(stage)
+	}
 	f.points.stage, f.points.entered = stage, f.options.now()
 	clear(f.points.own)
 }
@@ -79,9 +84,11 @@ func (f *FS) Points() []PointCount {
 	defer f.points.mu.Unlock()
 	var all []PointCount
 	for point, t := range f.points.tallies {
-		all = append(all, PointCount{
-			Point: point, Count: t.count, Seconds: t.seconds, Most: t.most, Age: f.options.now().Sub(t.first), Burst: t.longest,
-		})
+		c := PointCount{Point: point, Count: t.count, Seconds: t.seconds, Most: t.most, Age: f.options.now().Sub(t.first), Burst: t.longest}
+		if t.followed == t.count {
+			c.Next = t.next
+		}
+		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b PointCount) int { return a.compare(b.Point) })
 	return all
@@ -170,8 +177,11 @@ func (p *points) count(c *fileCall, after bool) *Trap {
 		}
 	}
 	t.add(now)
+	if last := p.tallies[p.last.point]; last != nil && p.last.point.After && (last.followed == 0 || last.next == point) {
+		last.next, last.followed = point, last.followed+1
+	}
 	if after {
-		p.recent.add(c)
+		p.recent.add(c.name, c.file, c.to)
 	}
 	p.most = max(p.most, t.seconds)
 	p.last = passed{point, c.file, c.to, *t, now.Sub(p.entered)}

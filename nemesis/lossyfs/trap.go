@@ -21,7 +21,9 @@ type Trap struct {
 	filter   Filter
 	skip     map[Point]Skip
 	set      time.Time
+	entered  bool          // one of the filter's stages has begun since then
 	caught   chan struct{} // closed when it catches a call
+	missed   chan struct{} // closed when it no longer can; see Filter.OneStay
 	released chan struct{} // closed by Release
 	over     chan struct{} // closed when that call is no longer blocked
 
@@ -38,7 +40,7 @@ type Trap struct {
 func (f *FS) SetTrap(filter Filter) *Trap {
 	t := &Trap{
 		points: &f.points, filter: filter, skip: make(map[Point]Skip), set: f.options.now(), fail: filter.Fail,
-		caught: make(chan struct{}), released: make(chan struct{}), over: make(chan struct{}),
+		caught: make(chan struct{}), missed: make(chan struct{}), released: make(chan struct{}), over: make(chan struct{}),
 	}
 	for _, s := range filter.Skip {
 		t.skip[s.Point] = s
@@ -49,14 +51,27 @@ func (f *FS) SetTrap(filter Filter) *Trap {
 	return t
 }
 
-// Await waits until the trap has caught a call.
+// Await waits until the trap has caught a call. It returns [ErrStageOver] once that cannot happen.
 func (t *Trap) Await(ctx context.Context) (Passage, error) {
-	if !sched.Wait(ctx, t.caught) {
-		return Passage{}, ctx.Err()
-	}
+	sched.WaitAny(ctx, math.MaxInt64, t.caught, t.missed)
 	t.points.mu.Lock()
 	defer t.points.mu.Unlock()
-	return t.points.describe(t.call), nil
+	switch {
+	case t.sprung():
+		return t.points.describe(t.call), nil
+	case sched.Closed(t.missed):
+		return Passage{}, ErrStageOver
+	}
+	return Passage{}, ctx.Err()
+}
+
+// enter notes that the disk begins a stage. The points are locked.
+func (t *Trap) enter(stage string) {
+	if slices.Contains(t.filter.Stages, stage) {
+		t.entered = true
+	} else if t.filter.OneStay && t.entered && !sched.Closed(t.missed) {
+		close(t.missed)
+	}
 }
 
 // Follow names the process that uses the disk. The kernel's write-back of a mapped file has no
@@ -109,7 +124,7 @@ func (t *Trap) stalls() bool { return t.filter.Stall && t.sprung() }
 func (t *Trap) catches(c *fileCall, at passed) bool {
 	f := &t.filter
 	switch {
-	case t.sprung(), f.Call != "" && f.Call != c.name, f.Before && at.point.After, f.After && !at.point.After:
+	case t.sprung(), sched.Closed(t.missed), f.Call != "" && f.Call != c.name, f.Before && at.point.After, f.After && !at.point.After:
 		return false
 	case !slices.Contains(f.Stages, at.point.Stage), f.OnlyListed && t.skip[at.point].Point != at.point:
 		return false

@@ -135,6 +135,33 @@ func TestCallsAreCountedFromTheStartOfAStage(t *testing.T) {
 	}
 }
 
+func TestATrapForOneStayGivesUpWhenTheStageEnds(t *testing.T) {
+	f, trap := trapped(t, Filter{Call: CallSync, OneStay: true})
+	defer trap.Release(false)
+	for _, stage := range []string{testStage, "next", testStage} {
+		f.SetStage(stage)
+	}
+	start(t, "appends", f.at("log"), "1").expect(t, "done")
+	if p, err := trap.Await(t.Context()); !errors.Is(err, ErrStageOver) {
+		t.Errorf("got %+v, %v", p, err)
+	}
+}
+
+func TestAPointKnowsWhichAlwaysComesNext(t *testing.T) {
+	f := mount(t, Options{})
+	f.SetStage(testStage)
+	start(t, "appends", f.at("log"), "3").expect(t, "done")
+	next := make(map[string]string)
+	for _, p := range f.Points() {
+		if p.Next.Call != "" {
+			next[p.Call] = p.Next.Call
+		}
+	}
+	if len(next) != 2 || next[CallCreate] != CallWrite || next[CallWrite] != CallSync { // nothing follows the last sync
+		t.Errorf("got %v", next)
+	}
+}
+
 func TestATrapCountsAndSkips(t *testing.T) {
 	skipped := Skip{Point: Point{false, CallSync, "log", testStage}, For: time.Hour}
 	f, trap := trapped(t, Filter{Before: true, Nth: 4, Skip: []Skip{skipped}})

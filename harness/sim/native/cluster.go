@@ -4,6 +4,7 @@ package native
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -59,7 +60,8 @@ func (c *cluster) WrittenElsewhere(node string, within time.Duration) []string {
 
 // Listens reports whether a node accepts connections on its peer port.
 func (c *cluster) Listens(node string) bool {
-	return slices.Contains(listListeners.get(node, none{}), c.Peer(node))
+	h, _ := c.Host(node)
+	return slices.Contains(listListeners.get(node, none{}), netip.AddrPortFrom(c.Peer(node).Addr(), h.Port))
 }
 
 // CutLinks returns the links that are cut, each in one direction.

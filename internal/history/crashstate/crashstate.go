@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"rift/harness/history"
 )
@@ -19,8 +20,6 @@ type Enumeration struct {
 	Setups []Setup `json:"setups,omitempty"`
 	// Runs counts the soak's runs that belong to the enumeration.
 	Runs int `json:"runs,omitempty"`
-	// Spent is the length of those runs, on the clocks of their nodes.
-	Spent history.Duration `json:"spent,omitempty"`
 	// Searches counts how often each kind of failure has been narrowed down to one state.
 	Searches map[string]int `json:"searches,omitempty"`
 }
@@ -32,8 +31,12 @@ type Setup struct {
 	Recorded bool `json:"recorded,omitempty"`
 	// Failed means that this run had a violation, which every run for its states would show too.
 	Failed bool `json:"failed,omitempty"`
+	// KillsOnly means that its states include no power failure, since the first had a violation.
+	KillsOnly bool `json:"kills_only,omitempty"`
 	// Problem says why its crash points are missing or incomplete; it is empty if they are not.
 	Problem string `json:"problem,omitempty"`
+	// Spent is the length of its runs, summed over their nodes.
+	Spent history.Duration `json:"spent,omitempty"`
 	// Outage is how long the recorded run went without a successful operation after a crash.
 	Outage history.Duration `json:"outage,omitempty"`
 	// WarmUp is how long it took until the store had enough data for a crash to test.
@@ -60,9 +63,10 @@ type Point struct {
 	Steady bool `json:"steady,omitempty"`
 	// Admin is the admin operation that led there, if any.
 	Admin string `json:"admin,omitempty"`
-	// Cause holds the faults that led to a point of a recovery. If it is empty, any crash does.
+	// Cause holds the faults that led to the point. If it is empty, any crash leads to a point of a
+	// recovery.
 	Cause  []history.PlannedFault `json:"cause,omitempty"`
-	States []State                `json:"states"`
+	States []State                `json:"states,omitempty"` // none if another point has them all
 }
 
 // A Fault is what is injected at a point.
@@ -155,6 +159,14 @@ func (e *Enumeration) Counts() Counts {
 	return c
 }
 
+// Spent returns the length of all runs, summed over their nodes.
+func (e *Enumeration) Spent() (sum time.Duration) {
+	for _, s := range e.Setups {
+		sum += time.Duration(s.Spent)
+	}
+	return sum
+}
+
 // Finished reports whether every setup has been recorded, and no state is left to try.
 func (e *Enumeration) Finished() bool {
 	return !slices.ContainsFunc(e.Setups, func(s Setup) bool { return !s.Recorded }) && e.Counts()[Untried] == 0
@@ -163,7 +175,7 @@ func (e *Enumeration) Finished() bool {
 // Merge adds the enumeration of another part of the same soak. A setup that both list is taken from
 // the one that has recorded it.
 func (e *Enumeration) Merge(other Enumeration) {
-	e.Runs, e.Spent = e.Runs+other.Runs, e.Spent+other.Spent
+	e.Runs += other.Runs
 	for _, s := range other.Setups {
 		switch at := slices.IndexFunc(e.Setups, func(own Setup) bool { return own.Name == s.Name }); {
 		case at < 0:

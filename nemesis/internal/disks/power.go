@@ -307,6 +307,11 @@ func (f *power) describe(e *history.Evidence, outages []outage) {
 			writes += float64(o.writes)
 		}
 		lost = append(lost, o.describe(atCall))
+		if len(o.lost.Files)+len(o.lost.Names) > 0 {
+			for _, c := range o.lost.Calls {
+				e.Calls = append(e.Calls, history.FileCall{Node: o.host.Node, Call: c.Call, File: c.File, To: c.To, Count: c.Count, Fate: string(c.Fate)})
+			}
+		}
 		if !o.gone {
 			lost[i] += ", but its disk is still mounted"
 		}

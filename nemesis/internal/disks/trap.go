@@ -40,6 +40,8 @@ var (
 	})
 )
 
+func init() { remote.KnownErrors(lossyfs.ErrStageOver) }
+
 // Able returns an error unless all nodes have lossy disks.
 func Able(c fault.Cluster) error { return ableDisk(c) }
 
@@ -62,9 +64,13 @@ func Points(c fault.Cluster, nodes []string, now func() time.Duration) (all hist
 		counts, _ := readPoints.Get(disk)
 		var points history.CrashPoints
 		for _, p := range counts {
-			points = append(points, history.PointCount{
+			c := history.PointCount{
 				CrashPoint: crashPoint(p.Point), Count: p.Count, Seconds: p.Seconds, Most: p.Most, First: now() - p.Age, Burst: p.Burst,
-			})
+			}
+			if p.Next.Call != "" {
+				c.Next = crashPoint(p.Next)
+			}
+			points = append(points, c)
 		}
 		all = all.Merge(points)
 	}

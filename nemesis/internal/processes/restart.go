@@ -1,6 +1,7 @@
 package processes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/internal/proc"
@@ -118,6 +120,10 @@ func (f *restart) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 		}
 	}
 	first := f.done[0]
+	summary := fmt.Sprintf("restarted %s with %s: %s", fault.Named(f.planned.Target, []string{first.node}), unix.SignalName(f.signal), first)
+	if len(order) > 0 || f.rounds > 1 {
+		summary += "; the rolling restart continues"
+	}
 	draws := rand.New(rand.NewPCG(r.Uint64(), r.Uint64()))
 	f.rolling = inBackground(ctx, func(ctx context.Context, stop <-chan struct{}) error {
 		return f.roll(ctx, c, order, draws, stop)
@@ -125,8 +131,7 @@ func (f *restart) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	return history.Evidence{
 		Nodes: []string{first.node}, Proven: true,
 		Measures: map[string]float64{first.node + "_down_ms": fault.Milliseconds(first.down)},
-		Summary: fmt.Sprintf("restarted %s with %s: %s; the rolling restart continues", fault.Named(f.planned.Target, []string{first.node}),
-			unix.SignalName(f.signal), first),
+		Summary:  summary,
 	}, nil
 }
 
@@ -174,15 +179,11 @@ func (f *restart) restart(ctx context.Context, c fault.Cluster, node string) err
 	if signal != unix.SIGKILL {
 		signal = stopSignal(h)
 	}
-	forced, err := shutDown(ctx, c, h, signal)
+	ended, forced, err := f.shutDown(ctx, c, h, signal)
 	if err != nil {
 		return err
 	}
-	ended := sched.Now(ctx)
-	if _, err := lifecycle.Start(ctx, c, node); err != nil {
-		return err
-	}
-	if err := awaitPeerPort(ctx, c, node); err != nil {
+	if err := f.start(ctx, c, node); err != nil {
 		return err
 	}
 	f.done = append(f.done, restarted{node, sched.Since(ctx, ended), forced})
@@ -191,26 +192,80 @@ func (f *restart) restart(ctx context.Context, c fault.Cluster, node string) err
 	return nil
 }
 
+// shutDown is like the function of that name, and also returns when the node exited. Meanwhile, a
+// fault that waits for a call of the shutdown may crash the node, and start it again.
+func (f *restart) shutDown(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Signal) (ended time.Time, forced bool, err error) {
+	if signal == unix.SIGKILL {
+		err = killRest(ctx, c, h, false)
+		return sched.Now(ctx), false, err
+	}
+	c.Board().Share(h.Node, f.planned.ID)
+	exited, err := signalAndWait(ctx, c, h, signal)
+	ended = sched.Now(ctx)
+	if crashed, lost := f.reclaim(ctx, c, h.Node); crashed || err != nil {
+		return ended, false, cmp.Or(err, lost)
+	}
+	return ended, !exited, killRest(ctx, c, h, exited)
+}
+
+// start starts a node and waits until it accepts connections. Meanwhile, a fault that waits for a
+// call of the recovery may crash it.
+func (f *restart) start(ctx context.Context, c fault.Cluster, node string) error {
+	for {
+		if _, err := lifecycle.Start(ctx, c, node); err != nil {
+			return err
+		}
+		c.Board().Share(node, f.planned.ID)
+		err := awaitPeerPort(ctx, c, node)
+		if crashed, lost := f.reclaim(ctx, c, node); !crashed || lost != nil {
+			return cmp.Or(lost, err)
+		}
+	}
+}
+
+// reclaim waits until no other fault has the node, and reports whether one had it.
+func (f *restart) reclaim(ctx context.Context, c fault.Cluster, node string) (waited bool, err error) {
+	const interval = 5 * time.Millisecond
+	for !c.Board().Reclaim(node, f.planned.ID) {
+		if waited = true; !sched.Sleep(ctx, interval) {
+			return true, fmt.Errorf("restart %s: another fault keeps it down", node)
+		}
+	}
+	return waited, nil
+}
+
 // shutDown stops a node with a signal. It reports whether the node failed to exit in time and had
 // to be killed.
 func shutDown(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Signal) (forced bool, err error) {
-	if signal != unix.SIGKILL {
-		exited, err := signalAndWait(ctx, c, h, signal)
-		if err != nil {
-			return false, fmt.Errorf("shut down %s: %w", h.Node, err)
-		}
-		if exited {
-			return false, c.Kill(ctx, h.Node) // any processes left over
-		}
+	exited, err := signalAndWait(ctx, c, h, signal)
+	if err != nil {
+		return false, err
 	}
-	_, err = lifecycle.Kill(ctx, c, h)
-	return signal != unix.SIGKILL, err
+	return !exited, killRest(ctx, c, h, exited)
+}
+
+// killRest kills a node, or any processes that it has left if it has exited.
+func killRest(ctx context.Context, c fault.Cluster, h fault.Host, exited bool) error {
+	if exited {
+		return c.Kill(ctx, h.Node)
+	}
+	_, err := lifecycle.Kill(ctx, c, h)
+	return err
 }
 
 // signalAndWait sends a signal to a node, and reports whether it exits within shutDownTime.
 func signalAndWait(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Signal) (exited bool, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("shut down %s: %w", h.Node, err)
+		}
+	}()
+	if err := disks.SetStage(ctx, c, h.Node, history.StageShutdown); err != nil {
+		return false, err
+	}
 	if s, ok := c.(simulated); ok {
 		s.Terminate(h.Node)
+		fault.InForce(ctx)
 		return lifecycle.Ends(ctx, c, h.Node, shutDownTime), nil
 	}
 	p, err := proc.Hold(ctx, h.Machine, h.PID)
@@ -248,7 +303,7 @@ func awaitPeerPort(ctx context.Context, c fault.Cluster, node string) error {
 			return nil
 		}
 		if !sched.Sleep(ctx, between) {
-			return fmt.Errorf("restart %s: it does not accept connections on peer port %d after %s", node, h.Port, reach.UpTime)
+			return fmt.Errorf("restart %s: it does not accept connections on port %d after %s", node, h.Port, reach.UpTime)
 		}
 	}
 }
@@ -265,7 +320,11 @@ func (f *restart) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 	start := sched.Now(ctx)
 	e := history.Evidence{Measures: make(map[string]float64)}
 	if f.current != "" {
-		if _, err := lifecycle.Start(ctx, c, f.current); err != nil {
+		_, err := f.reclaim(ctx, c, f.current)
+		if err == nil {
+			_, err = lifecycle.Start(ctx, c, f.current)
+		}
+		if err != nil {
 			e.Nodes = []string{f.current}
 			return e, errors.Join(trouble, err)
 		}

@@ -35,6 +35,8 @@ func (s *Soak) states() (lines []string) {
 	for _, setup := range e.Setups {
 		if setup.Problem != "" {
 			lines = append(lines, fmt.Sprintf("Incomplete: %s, because %s", setup.Name, setup.Problem))
+		} else if setup.KillsOnly {
+			lines = append(lines, fmt.Sprintf("Without power failures: %s, because an ordinary one caused a violation", setup.Name))
 		}
 	}
 	frees := false
@@ -50,7 +52,7 @@ func (s *Soak) states() (lines []string) {
 
 // progress counts the states and their points. points says whether each has been tried.
 func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
-	whole := !slices.ContainsFunc(s.Enumeration.Setups, func(setup crashstate.Setup) bool { return setup.Problem != "" })
+	whole := !slices.ContainsFunc(s.Enumeration.Setups, func(setup crashstate.Setup) bool { return setup.Problem != "" || setup.KillsOnly })
 	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() && whole {
 		return fmt.Sprintf("The store recovered from all %s, at %s.", plural.Count(counts.Total(), "crash state"), plural.Count(len(points), "crash point"))
 	}

@@ -53,6 +53,15 @@ func (p *Planner) recordOf(s Setup) *crashstate.Setup {
 	return nil
 }
 
+// setup returns the setup at an index, with the faults that its record allows.
+func (p *Planner) setup(i int) Setup {
+	s := p.setups[i]
+	if p.recordOf(s).KillsOnly {
+		s.kinds = slices.DeleteFunc(slices.Clone(s.kinds), func(kind string) bool { return kind == power })
+	}
+	return s
+}
+
 // A Run is a test that has yet to start.
 type Run struct {
 	Options runspec.Options // with its plan, but without a seed
@@ -75,7 +84,8 @@ const slow = time.Second
 // tasks returns what is left to do, in order.
 func (p *Planner) tasks() (all []task) {
 	led := false
-	for i, s := range p.setups {
+	for i := range p.setups {
+		s := p.setup(i)
 		record, behind := p.recordOf(s), s.rank
 		if !led && len(record.Points) > 0 { // it stands in for the first setup if that has failed
 			behind, led = 0, true
@@ -100,8 +110,15 @@ func (p *Planner) tasks() (all []task) {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b task) int { return cmp.Or(a.rank-b.rank, cmp.Compare(a.cost, b.cost)) })
+	slices.SortStableFunc(all, func(a, b task) int {
+		return cmp.Or(a.rank-b.rank, cmp.Compare(a.usage(), b.usage()), cmp.Compare(a.cost, b.cost))
+	})
 	return all
+}
+
+// usage makes the setups take turns within a rank. The nth gets an nth of the time of the first.
+func (t task) usage() time.Duration {
+	return (time.Duration(t.record.Spent) + usualQuiet) * time.Duration(t.setup+1)
 }
 
 // narrowingRank puts the states that may have caused a violation before all others. Those that take
@@ -130,12 +147,12 @@ func (p *Planner) Next() (Run, bool) {
 		return Run{}, false
 	}
 	first := tasks[0]
-	setup := p.setups[first.setup]
+	setup := p.setup(first.setup)
 	first.record.Running = true
 	if first.point == nil {
-		return Run{Options: setup.recording()}, true
+		return Run{Options: setup.recording(first.record.Problem == "")}, true
 	}
-	batch := batchOf(tasks)
+	batch := setup.batchOf(tasks)
 	return Run{Options: setup.trying(batch), States: len(batch)}, true
 }
 
@@ -155,11 +172,13 @@ func (p *Planner) forget() {
 const (
 	maxCost   = 8 * time.Second
 	maxStates = 30
-	maxOutage = 15 * time.Second // after all of its crashes together
+	// After all of its crashes together. In the simulation, an outage costs little.
+	maxOutage          = 15 * time.Second
+	maxSimulatedOutage = time.Minute
 )
 
 // batchOf returns the first task, and those that can share its run.
-func batchOf(tasks []task) (batch []task) {
+func (s Setup) batchOf(tasks []task) (batch []task) {
 	first := tasks[0]
 	if first.rank < 0 {
 		suspects := slices.DeleteFunc(tasks, func(t task) bool { return t.rank >= 0 })
@@ -168,7 +187,11 @@ func batchOf(tasks []task) (batch []task) {
 	// States that had no verdict are tried in smaller groups, and then alone.
 	limit := []int{maxStates, 4, 1}[min(first.state.Doubts, 2)]
 	if outage := time.Duration(first.record.Outage); outage > 0 {
-		limit = min(limit, max(1, int(maxOutage/outage)))
+		total := maxOutage
+		if s.options.Engine == history.Native {
+			total = maxSimulatedOutage
+		}
+		limit = min(limit, max(1, int(total/outage)))
 	}
 	var cost time.Duration
 	var start, early bool

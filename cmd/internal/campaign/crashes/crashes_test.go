@@ -59,6 +59,8 @@ vary: {nodes: [1, 3, 5], disk: [ext4, strict]}`)
 type fake struct {
 	verdict func(faults []history.PlannedFault) checker.Verdict
 	never   string // the call that only the recording passes
+	more    history.CrashPoints
+	setups  int // how many are enumerated; 0 means one
 	fired   []string
 }
 
@@ -69,10 +71,10 @@ var fakePoints = history.CrashPoints{
 	{CrashPoint: history.CrashPoint{When: "before", Call: "create", Path: "new", Stage: "recovery"}, Count: 1, Seconds: 1, First: time.Minute},
 }
 
-// enumerate runs the first setup to its end. It saves and loads the record around every run.
+// enumerate runs the first setups to their end. It saves and loads the record around every run.
 func (f *fake) enumerate(t *testing.T) (record *crashstate.Enumeration) {
 	t.Helper()
-	setups, record := setupsOf(t, "")[:1], new(crashstate.Enumeration)
+	setups, record := setupsOf(t, "")[:max(1, f.setups)], new(crashstate.Enumeration)
 	for number := 1; number < 200; number++ {
 		next, ok := NewPlanner(setups, record).Next()
 		if !ok {
@@ -93,7 +95,7 @@ func (f *fake) enumerate(t *testing.T) (record *crashstate.Enumeration) {
 }
 
 func (f *fake) run(number int, plan history.Plan) Result {
-	run := &history.Run{Plan: plan, Points: fakePoints}
+	run := &history.Run{Plan: plan, Points: slices.Concat(fakePoints, f.more)}
 	var fired []history.PlannedFault
 	for _, p := range plan.Faults {
 		on := p.Trigger
@@ -172,5 +174,38 @@ func TestAStoreThatNeverHasAVerdictHasNoStates(t *testing.T) {
 	f := fake{verdict: ifLosing("all", checker.Unknown)}
 	if record := f.enumerate(t); record.Runs != 2 || record.Counts().Total() > 0 || record.Setups[0].Problem == "" {
 		t.Errorf("got %+v", record)
+	}
+}
+
+func TestAStoreThatFailsAfterAnyPowerFailureIsStillKilled(t *testing.T) {
+	f := fake{verdict: ifLosing("all", checker.Invalid), setups: 2}
+	record := f.enumerate(t)
+	if got := with(record, crashstate.Valid); !record.Setups[0].KillsOnly || !slices.Contains(got, "rename kill one") {
+		t.Errorf("these are valid: %v", got)
+	}
+}
+
+func TestAPointThatAlwaysLeadsToTheSameOneHasNoStates(t *testing.T) {
+	unlink := history.CrashPoint{When: "after", Call: "unlink", Path: "old", Stage: "serving"}
+	mkdir := history.CrashPoint{When: "before", Call: "mkdir", Path: "dir", Stage: "serving"}
+	for count, want := range map[int]bool{1: false, 2: true} { // the second mkdir follows something else
+		f := fake{more: history.CrashPoints{{CrashPoint: unlink, Count: 1, Seconds: 1, Next: mkdir}, {CrashPoint: mkdir, Count: count, Seconds: 1}}}
+		if got := with(f.enumerate(t), crashstate.Valid); slices.Contains(got, "unlink power one loss=all") != want {
+			t.Errorf("with %d mkdir calls, it tried %v", count, got)
+		}
+	}
+}
+
+func TestAPointThatWasMissedTakesAnotherWay(t *testing.T) {
+	way := func(call string) crashstate.Point {
+		return crashstate.Point{Cause: []history.PlannedFault{{Kind: kill, Trigger: &history.Trigger{Call: call}}}}
+	}
+	p := way("sync")
+	p.States = []crashstate.State{{Misses: maxMisses, Outcome: crashstate.Unreached}}
+	if reroute(&p, way("sync")); p.States[0].Outcome != crashstate.Unreached {
+		t.Error("it is tried again on the same way")
+	}
+	if reroute(&p, way("create")); p.States[0].Outcome != crashstate.Untried || p.Cause[0].Trigger.Call != "create" {
+		t.Errorf("after another way was found: %+v", p)
 	}
 }

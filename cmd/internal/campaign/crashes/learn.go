@@ -1,9 +1,11 @@
 package crashes
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"rift/checker"
@@ -44,12 +46,12 @@ func (p *Planner) Interrupt() {
 // Learn records the result of the run in progress.
 func (p *Planner) Learn(r Result) {
 	defer p.Interrupt()
-	p.record.Spent += history.Duration(max(time.Second, r.Run.Length()))
 	at := slices.IndexFunc(p.setups, func(s Setup) bool { return p.recordOf(s).Running })
 	if at < 0 {
 		return
 	}
-	setup, record := p.setups[at], p.recordOf(p.setups[at])
+	setup, record := p.setup(at), p.recordOf(p.setups[at])
+	record.Spent += history.Duration(max(time.Second, r.Run.Length()) * time.Duration(setup.options.Nodes))
 	if !record.Recorded {
 		p.noteRecording(setup, record, r)
 		return
@@ -60,7 +62,8 @@ func (p *Planner) Learn(r Result) {
 
 // noteRecording records the run that looked for a setup's crash points. If it had no verdict, the
 // runs for its states would have none either, so it is repeated once and then given up. If it had a
-// violation, that would hide all others, so the states are left to another setup.
+// violation, that would hide all others. It is repeated with kills in place of power failures, and
+// if that does not help, the states are left to another setup.
 func (p *Planner) noteRecording(setup Setup, record *crashstate.Setup, r Result) {
 	repeated := record.Problem != ""
 	record.Recorded, record.Problem = true, ""
@@ -70,10 +73,12 @@ func (p *Planner) noteRecording(setup Setup, record *crashstate.Setup, r Result)
 		record.Problem = "the store changed no file in its data directory"
 	case r.Verdict == checker.Unknown:
 		record.Recorded, record.Problem = repeated, fmt.Sprintf("run %d had no verdict: %s", r.Number, r.Reason)
-	case r.Verdict == checker.Invalid && setup.Name != p.setups[len(p.setups)-1].Name:
-		record.Failed, record.Problem = true, fmt.Sprintf("run %d had a violation after one ordinary crash", r.Number)
-	default:
+	case r.Verdict == checker.Valid || setup.Name == p.setups[len(p.setups)-1].Name:
 		p.discover(setup, record, r.Run)
+	case setup.crash().Kind == power && slices.Contains(setup.kinds, kill) && setup.differs != inDisk:
+		record.Recorded, record.KillsOnly = false, true
+	default:
+		record.Failed, record.Problem = true, fmt.Sprintf("run %d had a violation after an ordinary crash or restart", r.Number)
 	}
 	p.dropHopeless()
 }
@@ -186,21 +191,22 @@ func (p *Planner) narrows(all, reached []attempt, r Result) bool {
 }
 
 // prune removes the states that were not reached again because they were no step of their own: a
-// later occurrence, or ordinary work that began before a recovery was seen to end.
+// later occurrence, or ordinary work that overlapped a recovery or a shutdown.
 func prune(record *crashstate.Setup) {
-	ordinary := make(map[history.CrashPoint]bool)
-	for _, p := range record.Points {
-		if p.Stage == history.StageServing {
-			p.Stage = history.StageRecovery
-			ordinary[p.CrashPoint] = true
-		}
-	}
 	for i := range record.Points {
 		p := &record.Points[i]
+		ordinary := p.Stage != history.StageServing && p.Stage != history.StageStart && serves(record, p.CrashPoint)
 		p.States = slices.DeleteFunc(p.States, func(s crashstate.State) bool {
-			return s.Outcome == crashstate.Unreached && (s.Later || ordinary[p.CrashPoint])
+			return s.Outcome == crashstate.Unreached && (s.Later || ordinary)
 		})
 	}
+}
+
+// serves reports whether the store makes the call of a point while it is serving.
+func serves(record *crashstate.Setup, p history.CrashPoint) bool {
+	return slices.ContainsFunc(record.Points, func(other crashstate.Point) bool {
+		return other.Stage == history.StageServing && other.Call == p.Call && other.Path == p.Path
+	})
 }
 
 // settle records that a run has reached a state.
@@ -230,7 +236,7 @@ func story(run *history.Run, id int) (lines []string) {
 	for first > 1 && first <= len(run.Plan.Faults) && run.Plan.Faults[first-1].Trigger.Follows() {
 		first--
 	}
-	for _, e := range run.Evidence {
+	for _, e := range inOrder(run.Evidence) {
 		if e.Step != history.StepInject || e.Fault < first || !e.Proven || e.Has(history.EffectAdmin) {
 			continue
 		}
@@ -264,38 +270,59 @@ func (s Setup) expand(p *crashstate.Point, first crashstate.State, e history.Evi
 
 // discover adds the points that a run has passed for the first time, in the order of that.
 func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) {
-	known := make(map[history.CrashPoint]bool) // true: in this setup
+	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
 	for setup, point := range p.record.Points() {
-		known[point.CrashPoint] = known[point.CrashPoint] || setup == record
+		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record
 	}
 	passed, most := slices.Clone(run.Points), 0
-	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return int(a.First - b.First) })
+	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return cmp.Compare(a.First, b.First) })
 	for _, c := range passed {
 		most = max(most, c.Seconds)
 	}
 	for _, c := range passed {
-		here, elsewhere := known[c.CrashPoint]
-		if here || !distinct(c.CrashPoint) || elsewhere && s.differs == inOptions || c.Stage == history.StageStart && !s.starts {
+		if !distinct(c) || elsewhere[c.CrashPoint] && s.differs == inOptions || c.Stage == history.StageStart && !s.starts {
 			continue
 		}
 		point, ok := wayTo(c, run)
 		if !ok {
 			continue
 		}
+		if at := slices.IndexFunc(record.Points, func(p crashstate.Point) bool { return p.CrashPoint == c.CrashPoint }); at >= 0 {
+			reroute(&record.Points[at], point)
+			continue
+		}
+		if c.Stage == history.StageShutdown && !recording && serves(record, c.CrashPoint) {
+			continue // the signal came in the middle of that work
+		}
 		if len(record.Points) == maxPoints {
 			record.Problem = fmt.Sprintf("it has more than %d crash points, and the others are left out", maxPoints)
 			return
 		}
 		const minSteady = 3 // seconds
-		point.Repeated = elsewhere
+		point.Repeated = elsewhere[c.CrashPoint]
 		point.Steady = c.Stage == history.StageServing && !lossyfs.Rare(c.Seconds, most) && c.Count >= 2*c.Seconds && c.Seconds >= minSteady
 		if point.Steady {
-			point.Wait, point.Admin = history.Duration(time.Duration(c.Seconds)*time.Second/time.Duration(c.Count)), ""
+			point.Wait, point.Admin, point.Cause = history.Duration(time.Duration(c.Seconds)*time.Second/time.Duration(c.Count)), "", nil
 		}
 		for i, nth := range occurrences(c, point.Steady) {
-			point.States = append(point.States, crashstate.State{Fault: s.crash(), Nth: nth, Later: i > 0})
+			if !sameAsNext(c, passed) {
+				point.States = append(point.States, crashstate.State{Fault: s.crash(), Nth: nth, Later: i > 0})
+			}
 		}
 		record.Points = append(record.Points, point)
+	}
+}
+
+// reroute gives a point that no run has reached again another way, on which a run has passed it.
+func reroute(p *crashstate.Point, way crashstate.Point) {
+	const maxWays = 3
+	same := func(a, b history.PlannedFault) bool { return a.Kind == b.Kind && *a.Trigger == *b.Trigger }
+	if len(p.States) == 0 || p.Counts().Tried() > 0 || len(way.Cause) == 0 || slices.EqualFunc(p.Cause, way.Cause, same) {
+		return
+	}
+	if first := &p.States[0]; first.Misses > 0 && first.Misses < maxWays*maxMisses && !way.Cause[len(way.Cause)-1].Trigger.Anyway {
+		p.Cause, p.Wait, p.Admin = way.Cause, way.Wait, way.Admin
+		first.Outcome, first.Early, first.Run = crashstate.Untried, false, 0
 	}
 }
 
@@ -304,35 +331,62 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 func wayTo(c history.PointCount, run *history.Run) (p crashstate.Point, ok bool) {
 	p.CrashPoint = c.CrashPoint
 	start, _ := store.MainPhase(run)
-	restart, crash, admin := start, -1, ""
-	for _, e := range run.Evidence {
+	// The latest crash before the point, and the latest at a call on the same file.
+	since, crash, sameFile, admin := start, -1, -1, ""
+	for _, e := range inOrder(run.Evidence) {
 		if e.Step != history.StepInject || e.Skipped || e.Time > c.First {
 			continue
 		}
 		if e.Has(history.EffectAdmin) {
-			admin, restart = e.Kind, max(restart, e.Time-adminEvery/2)
-		} else if e.Time >= restart || crash < 0 {
-			restart = max(restart, e.Time)
+			admin, since = e.Kind, max(since, e.Time-adminEvery/2)
+		} else if e.Time >= since || crash < 0 {
+			since = max(since, e.Time)
 			crash = slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault })
+			if crash >= 0 && e.Event != nil && within(e.Event.Point.Path, c.Path) && !run.Plan.Faults[crash].Trigger.Anyway {
+				sameFile = crash
+			}
 		}
 	}
-	switch {
-	case c.Stage == history.StageStart:
+	switch c.Stage {
+	case history.StageStart:
 		return p, crash < 0
-	case c.Stage == history.StageServing:
-		p.Wait, p.Since, p.Admin = history.Duration(max(0, c.First-restart)), history.Duration(max(0, c.First-start)), admin
+	case history.StageShutdown:
 		return p, true
-	case crash < 0 || run.Plan.Faults[crash].Trigger.AtStart():
-		return p, false
-	case time.Duration(run.Plan.Faults[crash].At) >= usualQuiet: // the crash of a recording
+	case history.StageServing:
+		p.Wait, p.Since, p.Admin = history.Duration(max(0, c.First-since)), history.Duration(max(0, c.First-start)), admin
+		if cause, ok := seriesTo(run.Plan.Faults, sameFile); ok { // it may have left the file behind
+			p.Cause = cause
+		}
 		return p, true
 	}
-	first := crash
-	for first > 0 && run.Plan.Faults[first].Trigger.Follows() {
+	if crash >= 0 && run.Plan.Faults[crash].Kind != restart && time.Duration(run.Plan.Faults[crash].At) >= usualQuiet {
+		return p, true // it is the crash of a recording
+	}
+	if p.Cause, ok = seriesTo(run.Plan.Faults, crash); ok {
+		p.Wait, p.Admin = history.Duration(timeOf(p.Cause)), admin
+	}
+	return p, ok
+}
+
+// within reports whether a path is the given file or directory, or is in that directory.
+func within(path, file string) bool { return path == file || strings.HasPrefix(path, file+"/") }
+
+// inOrder sorts evidence by time. A run records it when a step ends, and a restart ends after the
+// crash that has interrupted it.
+func inOrder(evidence []history.Evidence) []history.Evidence {
+	return slices.SortedStableFunc(slices.Values(evidence), func(a, b history.Evidence) int { return cmp.Compare(a.Time, b.Time) })
+}
+
+// seriesTo returns the fault at an index of a plan, after those that it follows. It returns false
+// if there is no such fault, or another run cannot begin a series with them.
+func seriesTo(plan []history.PlannedFault, last int) (series []history.PlannedFault, ok bool) {
+	const maxLength = 2
+	if last < 0 || plan[last].Trigger.AtStart() {
+		return nil, false
+	}
+	first := last
+	for first > 0 && plan[first].Trigger.Follows() {
 		first--
 	}
-	const maxCause = 2
-	p.Cause, p.Admin = run.Plan.Faults[first:crash+1], admin
-	p.Wait = p.Cause[0].Trigger.Within / 4
-	return p, len(p.Cause) <= maxCause
+	return plan[first : last+1], last-first < maxLength
 }

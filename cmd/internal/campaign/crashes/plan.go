@@ -24,6 +24,8 @@ const (
 	adminEvery = time.Second
 	// While a call waits, the node's other threads can acknowledge what it has not written yet.
 	stallTime = 50 * time.Millisecond
+	// A clean shutdown may take twice as long.
+	shutdownTime = 2 * time.Second
 	// The last fault may be followed by this much load, if the store is slow to recover.
 	spareTime = 30 * time.Second
 )
@@ -37,16 +39,25 @@ func (s Setup) downTime() history.Duration {
 }
 
 // recording returns the options of the run that looks for crash points. It leaves the store alone,
-// runs each admin operation, and then crashes a node.
-func (s Setup) recording() runspec.Options {
+// runs each admin operation, and then crashes a node. If clean is set, it also shuts one down
+// cleanly, and crashes one again.
+func (s Setup) recording(clean bool) runspec.Options {
 	var plan []history.PlannedFault
 	at := s.quiet
 	for _, op := range s.admin {
 		plan, at = append(plan, operation(op, at)), at+adminEvery
 	}
-	crash := s.anyCrash(0)
-	crash.At = history.Duration(at)
-	return s.with(append(plan, crash), at+spareTime)
+	faults := []history.PlannedFault{s.anyCrash(0)}
+	if clean && slices.Contains(s.kinds, restart) {
+		const outage = spareTime / 4 // it is not known yet
+		faults = append(faults, s.cleanRestart(outage), s.anyCrash(outage))
+	}
+	length := at + spareTime
+	for _, f := range faults {
+		f.At, length = history.Duration(at), length+time.Duration(f.Trigger.Within)
+		plan = append(plan, f)
+	}
+	return s.with(plan, length)
 }
 
 func operation(op history.PlannedFault, at time.Duration) history.PlannedFault {
@@ -92,7 +103,7 @@ func (s Setup) trying(batch []task) runspec.Options {
 	// What an earlier fault has left unsynced shows only if the power fails later. A short plan
 	// also needs that crash for a verdict. It counts calls, since some seeds have slower nodes.
 	const short, slowest = 8, 10
-	if plan[len(plan)-1].Kind != power || len(plan) < short {
+	if plan[len(plan)-1].Kind != s.crash().Kind || len(plan) < short+2*record.Calls/someCalls {
 		last := s.anyCrash(outage)
 		last.Trigger.Nth, last.Trigger.Within = max(last.Trigger.Nth, record.Calls), patience(slowest*time.Duration(record.WarmUp)/2, outage)
 		add(false, last)
@@ -124,7 +135,14 @@ func (s Setup) faultsFor(t task, outage time.Duration) (faults []history.Planned
 			faults = append(faults, s.anyCrash(outage))
 		}
 		trigger.Then, trigger.Within = true, patience(time.Duration(s.downTime()), outage)
+	case history.StageShutdown:
+		faults = append(faults, s.cleanRestart(outage))
+		trigger.Then, trigger.Within = true, patience(shutdownTime, 0)
 	case history.StageServing:
+		if len(p.Cause) > 0 && !state.Early {
+			faults = slices.Clone(p.Cause)
+			trigger.Then = true
+		}
 		if f.Kind != diskError && (p.Call == lossyfs.CallWrite || p.Call == lossyfs.CallSync) {
 			trigger.Stall, trigger.Delay = true, history.Duration(stallTime)
 		}
@@ -148,13 +166,20 @@ func patience(usual, outage time.Duration) history.Duration {
 	return history.Duration((2*usual + 2*outage + time.Second).Round(100 * time.Millisecond))
 }
 
+// someCalls is how many file calls a node makes before a crash that is aimed at no point.
+const someCalls = 30
+
 // anyCrash returns a crash that comes once the node has done some work.
 func (s Setup) anyCrash(outage time.Duration) history.PlannedFault {
-	const calls = 30
 	return s.planned(s.crash(), &history.Trigger{
-		On: history.OnBefore, Call: "any", Stage: history.StageServing, Nth: calls, Optional: true,
+		On: history.OnBefore, Call: "any", Stage: history.StageServing, Nth: someCalls, Optional: true,
 		Within: patience(0, outage), Anyway: true,
 	})
+}
+
+// cleanRestart returns a clean restart that comes once the node has done some work.
+func (s Setup) cleanRestart(outage time.Duration) history.PlannedFault {
+	return s.planned(crashstate.Fault{Kind: restart, Target: nemesis.One}, s.anyCrash(outage).Trigger)
 }
 
 func (s Setup) planned(f crashstate.Fault, t *history.Trigger) history.PlannedFault {

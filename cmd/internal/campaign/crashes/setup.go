@@ -22,7 +22,7 @@ type Setup struct {
 	differs difference    // from the first setup
 	rank    int           // added to those of its states
 	quiet   time.Duration // how long its recording leaves the store alone
-	kinds   []string      // of kill, power and disk-error
+	kinds   []string      // of kill, power, disk-error and restart
 	roles   []string      // the targets besides one node
 	admin   []history.PlannedFault
 	starts  bool // its first start can be crashed
@@ -67,11 +67,11 @@ func Setups(o runspec.Options, workloads []string, cluster string, given func(fl
 	for _, size := range sizes[1:] {
 		b.add(b.options(names[0], size, disks[0]), inSize, "", usualQuiet)
 	}
-	for _, disk := range disks[1:] {
-		b.add(b.options(names[0], sizes[0], disk), inDisk, "", usualQuiet)
-	}
 	for _, name := range names[1:] {
 		b.add(b.options(name, sizes[0], disks[0]), inOptions, "", usualQuiet)
+	}
+	for _, disk := range disks[1:] {
+		b.add(b.options(names[0], sizes[0], disk), inDisk, "", usualQuiet)
 	}
 	for _, other := range base.Alternatives(system, o.Set) {
 		other = b.fitted(other)
@@ -162,7 +162,7 @@ func (s *Setup) chooseFaults(swarm runspec.Spec, choices []string) {
 	all := len(choices) == 0 || named(nemesis.CrashPoints) && !slices.ContainsFunc(usable, named)
 	for _, kind := range swarm.Test.Nemesis {
 		switch {
-		case slices.Contains(usable, kind) && (all || named(kind)):
+		case (slices.Contains(usable, kind) || kind == restart) && (all || named(kind)):
 			s.kinds = append(s.kinds, kind)
 		case nemesis.Admin(kind) && (len(choices) == 0 || named(kind)):
 			k, _ := nemesis.Find(kind) // a swarm has only known ones

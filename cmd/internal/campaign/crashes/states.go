@@ -15,6 +15,7 @@ const (
 	kill      = "kill"
 	power     = "power"
 	diskError = "disk-error"
+	restart   = "restart"
 	followers = "followers"
 )
 
@@ -34,10 +35,22 @@ func powerLosing(l lossyfs.Loss) crashstate.Fault {
 }
 
 // distinct reports whether a point can have states that no other has. After a write or a sync, the
-// disk is as it is before the next call. After a new name or length, that next call is often a
-// frequent one, whose own states would seldom fall just there.
-func distinct(p history.CrashPoint) bool {
-	return p.When == history.OnBefore || p.Call != lossyfs.CallWrite && p.Call != lossyfs.CallSync
+// disk is as it is before the next call, unless a shutdown ends there. After a new name or length,
+// that next call is often a frequent one, whose own states would seldom fall just there.
+func distinct(p history.PointCount) bool {
+	return p.When == history.OnBefore || p.Call != lossyfs.CallWrite && p.Call != lossyfs.CallSync || endsShutdown(p)
+}
+
+// endsShutdown reports whether a point may come after the last call of a shutdown.
+func endsShutdown(p history.PointCount) bool {
+	return p.Stage == history.StageShutdown && p.When == history.OnAfter && p.Next.Stage != p.Stage
+}
+
+// sameAsNext reports whether a point and the next one are only ever passed together. The disk is
+// then the same at both, and the store may have acknowledged more at the second.
+func sameAsNext(p history.PointCount, all history.CrashPoints) bool {
+	return p.Next.When == history.OnBefore && p.Next.Stage == p.Stage &&
+		slices.ContainsFunc(all, func(next history.PointCount) bool { return next.CrashPoint == p.Next && next.Count == p.Count })
 }
 
 // occurrences returns the calls at a point that get states. A store often makes the same call
@@ -46,6 +59,9 @@ func occurrences(p history.PointCount, steady bool) []int {
 	if steady { // a tenth of a second in, so that there is something to lose
 		first := max(1, min(p.Count/p.Seconds/10, 20))
 		return []int{first, first + 1, first + 2}
+	}
+	if endsShutdown(p) {
+		return []int{max(1, p.Burst)}
 	}
 	return slices.Compact([]int{1, min(2, max(1, p.Burst)), max(1, p.Burst)})
 }
@@ -59,7 +75,7 @@ func (s Setup) following(p *crashstate.Point, first crashstate.State, bytes, nam
 			faults = append(faults, f...)
 		}
 	}
-	add(bytes+names > 0 && (own || s.differs == inSize), crashstate.Fault{Kind: kill, Target: nemesis.One})
+	add(first.Kind == power && bytes+names > 0 && (own || s.differs == inSize), crashstate.Fault{Kind: kill, Target: nemesis.One})
 	add(bytes > 0 && names > 0 && (own || s.differs == inDisk), powerLosing(lossyfs.Data), powerLosing(lossyfs.Names))
 	add(names > 1 && s.options.Disk == "strict", powerLosing(lossyfs.OlderNames))
 	add(bytes > 0 && own, powerLosing(lossyfs.SecondHalf), powerLosing(lossyfs.FirstHalf), powerLosing(lossyfs.Length))
@@ -109,6 +125,7 @@ func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) (rank int) {
 	switch {
 	case state.Kind == diskError && p.Call != lossyfs.CallSync:
 		rank = 2
+	case s.differs == inDisk && state.Kind == power: // the setup exists for these
 	case state.Fault != s.crash():
 		rank = 1
 	}
@@ -123,14 +140,21 @@ func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) (rank int) {
 
 // costOf estimates how much load it takes to reach a state.
 func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
-	const restart, newRun = 100 * time.Millisecond, slow
+	const recovery, newRun = 100 * time.Millisecond, slow
 	switch {
 	case p.Stage == history.StageStart:
 		return newRun
 	case s.Early:
-		return time.Duration(p.Since) + restart
+		return time.Duration(p.Since) + recovery
+	case p.Stage == history.StageServing && len(p.Cause) > 0:
+		return time.Duration(p.Wait) + timeOf(p.Cause) + recovery
 	case p.Steady:
-		return time.Duration(s.Nth)*time.Duration(p.Wait) + restart
+		return time.Duration(s.Nth)*time.Duration(p.Wait) + recovery
 	}
-	return time.Duration(p.Wait) + restart
+	return time.Duration(p.Wait) + recovery
+}
+
+// timeOf estimates how long a series of faults waits for its first event, from its patience.
+func timeOf(faults []history.PlannedFault) time.Duration {
+	return time.Duration(faults[0].Trigger.Within / 4)
 }

@@ -50,11 +50,11 @@ func (s Series) Enumeration(record *crashstate.Enumeration, p part.Part) (*Enume
 	return &Enumeration{series: s, record: record, planner: crashes.NewPlanner(setups, record)}, err
 }
 
-// The enumeration gets the start of a soak, and then a share of its time: about a third, since most
-// other runs take 20 s.
+// The enumeration gets the start of a soak, and then some time for each other run. Its time is
+// summed over the nodes of its runs. Most other runs have three nodes for 20 s.
 const (
-	headStart = 2 * time.Minute
-	perRun    = 10 * time.Second
+	headStart = 6 * time.Minute
+	perRun    = 30 * time.Second
 )
 
 // due reports whether the next run of a soak belongs to the enumeration. A short soak keeps half
@@ -69,10 +69,10 @@ func (e *Enumeration) due(s *reports.Soak) bool {
 		return false
 	}
 	start, others := headStart, len(s.Runs)-e.record.Runs
-	if s.Time > 0 && e.series.Cluster != history.Simulated {
-		start = min(start, time.Duration(s.Time)/2)
+	if s.Time > 0 && s.Worked >= s.Time/2 {
+		start = 0
 	}
-	return time.Duration(e.record.Spent) < start+time.Duration(others)*perRun
+	return e.record.Spent() < start+time.Duration(others)*perRun
 }
 
 // exhausted reports whether a soak that only enumerates has nothing left to do.
@@ -87,7 +87,7 @@ func (e *Enumeration) planFile(number int) string {
 func (e *Enumeration) next(number int) (Run, error) {
 	next, _ := e.planner.Next()
 	o := next.Options
-	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", number)).Uint32())
+	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.record.Runs+1)).Uint32())
 	spec, err := runspec.New(o)
 	if err != nil {
 		return Run{}, fmt.Errorf("plan a run for crash states: %w", err)

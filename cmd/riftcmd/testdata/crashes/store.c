@@ -227,6 +227,12 @@ static void log_open(void) {
 	resume(named("log", generation), sizeof magic);
 }
 
+// log_close leaves an empty log, so that the next start is quick.
+static void log_close(void) {
+	if (makes("hasty-shutdown")) check(ftruncate(tail, sizeof magic), "truncate");
+	roll();
+}
+
 static void log_store(pair *p, const pair *old) {
 	append_record(p);
 	if (records >= 150) roll();
@@ -347,8 +353,9 @@ static const struct engine {
 	const char *name;
 	void (*open)(void);
 	void (*store)(pair *p, const pair *old);
+	void (*close)(void); // optional
 } engines[] = {
-	{"log", log_open, log_store},
+	{"log", log_open, log_store, log_close},
 	{"segments", segments_open, segments_store},
 	{"slots", slots_open, slots_store},
 	{"header", header_open, header_store},
@@ -376,6 +383,9 @@ static void respond(int fd, bytes *request) {
 	request->size = 0;
 }
 
+static volatile sig_atomic_t stopping;
+static void stop(int signal) { stopping = 1; }
+
 int main(int argc, char **argv) {
 	enum { CLIENTS = 512 };
 	static struct pollfd fds[CLIENTS];
@@ -396,8 +406,11 @@ int main(int argc, char **argv) {
 	setsockopt(fds[0].fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
 	check(bind(fds[0].fd, (struct sockaddr *)&address, sizeof address), "bind");
 	check(listen(fds[0].fd, CLIENTS), "listen");
-	for (;;) {
-		if (poll(fds, used, -1) < 0) continue;
+	sigset_t term, others;
+	sigemptyset(&term), sigaddset(&term, SIGTERM), sigprocmask(SIG_BLOCK, &term, &others);
+	signal(SIGTERM, stop);
+	while (!stopping) {
+		if (ppoll(fds, used, NULL, &others) < 0) continue;
 		for (int i = used - 1; i > 0; i--) {
 			long size = fds[i].revents ? read(fds[i].fd, chunk, sizeof chunk) : 0;
 			if (size > 0) {
@@ -414,4 +427,5 @@ int main(int argc, char **argv) {
 			fds[used++] = (struct pollfd){accept(fds[0].fd, NULL, NULL), POLLIN};
 		}
 	}
+	if (engine->close) engine->close();
 }
