@@ -42,6 +42,21 @@ func TestReportShowsEventsAndCrashPoints(t *testing.T) {
 	}
 }
 
+func TestReportDrawsWhatReachedTheDisk(t *testing.T) {
+	for name, drawn := range map[string]bool{"invalid": true, "valid": false} {
+		run, rep := small[name].run()
+		run.Evidence = append(run.Evidence, history.Evidence{Fault: 99, Kind: "power", Step: history.StepInject, Nodes: []string{"n1"}, Calls: []history.FileCall{
+			{Node: "n1", Call: "write", File: "tmp", Count: 2, Fate: "lost"}, {Node: "n1", Call: "rename", File: "tmp", To: "<db>", Count: 1, Fate: "kept"},
+		}})
+		page := string(written(t, HTML, run, rep))
+		for _, call := range []string{"write ×2: <b>lost</b>", "rename to &lt;db&gt;: <b>kept</b>"} {
+			if strings.Contains(page, call) != drawn {
+				t.Errorf("%s run: it shows %q: %t", name, call, !drawn)
+			}
+		}
+	}
+}
+
 func TestSoakShowsCrashPoints(t *testing.T) {
 	s := night()
 	s.Points, s.Generation = somePoints, 1

@@ -52,6 +52,7 @@ type Page struct {
 	Results  []result
 	Messages messages
 	Decision *decision
+	Outages  []outage
 	Logs     []nodelog.Excerpt
 	Plan     history.Plan
 	Phases   []history.Phase
@@ -85,7 +86,7 @@ func New(run *history.Run, rep checker.Report) Page {
 		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep),
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops),
 		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run),
-		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases,
+		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
 	}
 	if run.Test.Subject["source"] == "" { // an imported history has no seed
 		p.Name += fmt.Sprintf(", seed %d", run.Test.Seed)
