@@ -29,7 +29,7 @@ var queue = Workload{
 		return gen.PerKey(queues, func(i int) gen.Generator {
 			key, seed := fmt.Sprintf("q%d", i), int64(gen.Draw(p.Seed, i))
 			return gen.Limit(limit, gen.Func(func(j int) gen.Op {
-				if gen.Draw(seed, j)&1 == 1 {
+				if enqueues(gen.Draw(seed, j), j, p.Unordered) {
 					return gen.Op{F: "enqueue", Key: key, Value: number(j)}
 				}
 				return gen.Op{F: "dequeue", Key: key}
@@ -46,4 +46,17 @@ var queue = Workload{
 	Checkers: func() []checker.Named {
 		return []checker.Named{{Name: "total-queue", Checker: checker.TotalQueue{FIFO: true}}}
 	},
+}
+
+// enqueues reports whether the nth operation on a queue is an enqueue. A queue that lasts would
+// seldom be empty again with even odds, so it is filled and emptied in turn.
+func enqueues(random uint64, n int, lasts bool) bool {
+	const cycle, filling = 100, 40 // operations
+	switch {
+	case !lasts:
+		return random&1 == 1
+	case n%cycle < filling:
+		return random%5 > 0
+	}
+	return random%5 == 0
 }

@@ -20,3 +20,20 @@ func TestUnorderedQueuesLastForTheWholeRun(t *testing.T) {
 		}
 	}
 }
+
+func TestALastingQueueIsFilledAndEmptiedAgainAndAgain(t *testing.T) {
+	g := queue.Main(Params{Concurrency: 1, Unordered: true})
+	length, longest, emptied := 0, 0, 0
+	for range 2000 {
+		var step gen.Step
+		if step, g = g.Next(gen.Context{Workers: 1}); step.Op.F == "enqueue" {
+			length++
+			longest = max(longest, length)
+		} else if length = max(0, length-1); length == 0 && longest >= 10 {
+			longest, emptied = 0, emptied+1
+		}
+	}
+	if emptied < 10 {
+		t.Errorf("a backlog was emptied %d times", emptied)
+	}
+}

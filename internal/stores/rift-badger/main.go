@@ -26,6 +26,7 @@ func open() (server.Store, error) {
 		WithValueThreshold(*threshold).WithValueLogFileSize(valueLogSize))
 	return server.Store{
 		Module: "github.com/dgraph-io/badger/v4",
+		Close:  db.Close,
 		Do: func(_ []string, writes bool, f func(server.Txn) error) error {
 			do := db.View
 			if writes {

@@ -36,6 +36,7 @@ func open() (s server.Store, err error) {
 	}
 	return server.Store{
 		Module: "go.etcd.io/bbolt",
+		Close:  db.Close,
 		Do: func(_ []string, writes bool, f func(server.Txn) error) error {
 			do := db.View
 			if writes && *batch {

@@ -25,6 +25,7 @@ func open() (server.Store, error) {
 	var locks server.Locks
 	return server.Store{
 		Module: "github.com/syndtr/goleveldb",
+		Close:  db.Close,
 		Do: func(keys []string, writes bool, f func(server.Txn) error) error {
 			defer locks.Lock(keys, writes)()
 			t := txn{db, new(leveldb.Batch), make(map[string][]byte)}

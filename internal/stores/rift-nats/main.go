@@ -16,6 +16,9 @@ func main() {
 	if err := options.ProcessConfigString(os.Args[1]); err != nil {
 		log.Fatal(err)
 	}
+	if len(options.Routes) == 0 { // JetStream does not start in a cluster of one
+		options.Cluster = server.ClusterOpts{}
+	}
 	s, err := server.NewServer(options)
 	if err != nil {
 		log.Fatal(err)

@@ -30,6 +30,7 @@ func open() (server.Store, error) {
 	var locks server.Locks
 	return server.Store{
 		Module: "github.com/cockroachdb/pebble/v2",
+		Close:  db.Close,
 		Do: func(keys []string, writes bool, f func(server.Txn) error) error {
 			defer locks.Lock(keys, writes)()
 			b := db.NewIndexedBatch()

@@ -39,6 +39,7 @@ func open() (server.Store, error) {
 	}
 	return server.Store{
 		Module: "modernc.org/sqlite",
+		Close:  db.Close,
 		Do: func(_ []string, writes bool, f func(server.Txn) error) error {
 			if writes {
 				writer.Lock()

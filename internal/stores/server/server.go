@@ -13,8 +13,12 @@ import (
 	"io"
 	"log"
 	"net/http"
+	"os"
+	"os/signal"
 	"runtime/debug"
 	"strings"
+	"sync"
+	"syscall"
 )
 
 // A Store is an embedded store.
@@ -24,6 +28,7 @@ type Store struct {
 	// use, or nil if it scans.
 	Do    func(keys []string, writes bool, f func(Txn) error) error
 	Admin map[string]func() error
+	Close func() error // called for a clean shutdown
 }
 
 // A Txn is a transaction.
@@ -47,8 +52,8 @@ var (
 	errMismatch = errors.New("the key has another value")
 )
 
-// Main parses the flags, opens a store and serves it. It exits after any unexpected error, since
-// most libraries must be reopened then.
+// Main parses the flags, opens a store and serves it until SIGTERM. It exits after any unexpected
+// error, since most libraries must be reopened then.
 func Main(open func() (Store, error)) {
 	flag.Parse()
 	log.SetFlags(log.LstdFlags | log.Lmicroseconds | log.LUTC)
@@ -57,7 +62,22 @@ func Main(open func() (Store, error)) {
 		log.Fatalf("open the store: %v", err)
 	}
 	log.Printf("serving %s %s", s.Module, version(s.Module))
-	log.Fatal(http.ListenAndServe(*listen, s.handler(func(err error) { log.Fatalf("exiting: %v", err) })))
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	var serving sync.RWMutex
+	handler := s.handler(func(err error) { log.Fatalf("exiting: %v", err) })
+	go func() {
+		log.Fatal(http.ListenAndServe(*listen, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			serving.RLock()
+			defer serving.RUnlock()
+			handler.ServeHTTP(w, r)
+		})))
+	}()
+	<-stop
+	serving.Lock() // waits for the requests in progress, and admits no others
+	if err := s.Close(); err != nil {
+		log.Fatalf("close the store: %v", err)
+	}
 }
 
 func version(module string) string {

@@ -5,10 +5,15 @@ import socket
 import sys
 
 STREAM = "rift"
+QUEUES = ["q0", "q1", "q2", "q3"]
 
 
 class Refused(Exception):
     """No server received the request."""
+
+
+class Empty(Exception):
+    """A consumer had no message to deliver. It may lag behind its stream, so that proves nothing."""
 
 
 class Connection:
@@ -75,16 +80,56 @@ class Connection:
                 self.publish(f"$JS.API.CONSUMER.DELETE.{STREAM}.{name}", "")
                 return values
 
+    def dequeue(self, queue, wait=0.0):
+        """Acknowledges the next message of a work queue, and returns its payload, or None."""
+        pull = {"batch": 1, "expires": int(wait * 1e9)} if wait else {"batch": 1, "no_wait": True}
+        self.publish(f"$JS.API.CONSUMER.MSG.NEXT.{queue}.worker", json.dumps(pull))
+        while True:
+            to, reply, headers, data = self.receive()
+            if to == f"{self.inbox}.{self.requests}" and headers:
+                if headers.split()[1] not in ("404", "408"):
+                    raise Refused(headers.strip())
+                return None
+            if to == "work." + queue:
+                self.send(f"PUB {reply} 0", "")
+                return data
+
+    def drain(self, queue):
+        """Returns all messages of a work queue. It adds an empty one, and takes them up to that."""
+        last, values = self.request("work." + queue)["seq"], []
+        while True:
+            while (data := self.dequeue(queue, wait=0.1)) is not None:
+                values += [json.loads(data)] if data else []
+            state = self.request(f"$JS.API.CONSUMER.INFO.{queue}.worker")
+            if state["delivered"]["stream_seq"] >= last and state["num_ack_pending"] == 0:
+                return values
+
+
+def create_streams(nats):
+    common = {"num_replicas": len(os.environ["NODES"].split(",")), "compression": os.environ["COMPRESSION"]}
+    nats.request(f"$JS.API.STREAM.CREATE.{STREAM}", json.dumps({"name": STREAM, "subjects": [STREAM + ".>"], **common}))
+    for queue in QUEUES:
+        stream = {"name": queue, "subjects": ["work." + queue], "retention": "workqueue", **common}
+        worker = {"durable_name": "worker", "ack_policy": "explicit", "ack_wait": 10**9}
+        nats.request(f"$JS.API.STREAM.CREATE.{queue}", json.dumps(stream))
+        nats.request(f"$JS.API.CONSUMER.DURABLE.CREATE.{queue}.worker", json.dumps({"stream_name": queue, "config": worker}))
+
 
 def invoke(nats, f, key, value):
     if f == "add":
         nats.request(f"{STREAM}.set{key}", json.dumps(value))
     elif f == "list":
         return nats.read(f"{STREAM}.set{key}")
+    elif f == "enqueue":
+        nats.request("work." + key, json.dumps(value))
+    elif f == "dequeue":
+        if not (data := nats.dequeue(key)):
+            raise Empty("no message is ready")
+        return json.loads(data)
+    elif f == "drain":
+        return nats.drain(key)
     elif f == "setup":
-        replicas = len(os.environ["NODES"].split(","))
-        config = {"name": STREAM, "subjects": [STREAM + ".>"], "num_replicas": replicas, "compression": os.environ["COMPRESSION"]}
-        nats.request(f"$JS.API.STREAM.CREATE.{STREAM}", json.dumps(config))
+        create_streams(nats)
 
 
 nats = None
@@ -93,10 +138,12 @@ for line in sys.stdin:
     certain = True  # nothing has been sent
     try:
         nats = nats or Connection()
-        certain = op["f"] != "add"
+        certain = op["f"] in ("setup", "list")
         answer = {"type": "ok", "value": invoke(nats, op["f"], op.get("key", ""), op.get("value"))}
+    except Empty as error:
+        answer = {"type": "fail", "error": str(error)}
     except (OSError, Refused, RuntimeError, ValueError) as error:
         if nats:
             nats.socket.close()
-        nats, answer = None, {"type": "fail" if certain or isinstance(error, Refused) else "info", "error": str(error)}
+        nats, answer = None, {"type": "fail" if certain or isinstance(error, Refused) and op["f"] != "drain" else "info", "error": str(error)}
     print(json.dumps(answer), flush=True)

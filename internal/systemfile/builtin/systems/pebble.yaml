@@ -22,7 +22,10 @@ options:
 admin:
   flush: {post: /admin/flush, doc: Writes the memtable to a table.}
   compact: {post: /admin/compact, doc: Compacts all tables.}
+stops: # when its disk fails
+  - '^panic: .*(input/output error|no space left on device)'
+  - '^panic: \(\*(fs\.PathError|withstack\.withStack)\)'
 durable: sync=true
-vary: {disk: [ext4, xfs, btrfs]}
+vary: {disk: [ext4, xfs, btrfs, strict]}
 recovery: 20s
 version-line: 'serving \S+ (v\S+)'
