@@ -55,7 +55,7 @@ type FileCall struct {
 	File  string `json:"file"`         // in the data directory
 	To    string `json:"to,omitempty"` // the new path of a rename
 	Count int    `json:"count"`
-	// what became of its change: kept, lost or torn; empty for a sync, and if a later call hides that
+	// whether its change was kept, lost or torn; empty for a sync, or if a later call hides that
 	Fate string `json:"fate,omitempty"`
 }
 

@@ -87,6 +87,8 @@ var (
 	number = regexp.MustCompile(`[0-9]+`)
 	// mixedCase matches most of the endings that mkstemp generates.
 	mixedCase = regexp.MustCompile(`[a-z][0-9]*[A-Z]|[A-Z][0-9]*[A-Z][0-9]*[a-z]`)
+	// scattered matches a word with digits inside, and letters of both cases.
+	scattered = regexp.MustCompile(`[a-z][0-9]+[A-Z][a-z]|[A-Z].*[a-z][0-9]+[a-zA-Z]|[a-z].*[A-Z][0-9]+[a-zA-Z]`)
 	// temporary matches the names that Python and Rust give to temporary files.
 	temporary = regexp.MustCompile(`\btmp(?:[a-z0-9_]{8}|[a-zA-Z0-9]{6})\b`)
 )
@@ -97,7 +99,7 @@ func Generalize(path string) string {
 	const random = 6
 	path = temporary.ReplaceAllString(uuid.ReplaceAllString(strings.ToValidUTF8(path, "?"), "#"), "tmp#")
 	return word.ReplaceAllStringFunc(path, func(w string) string {
-		if id.MatchString(w) || len(w) >= random && mixedCase.MatchString(w[len(w)-random:]) {
+		if id.MatchString(w) || len(w) >= random && mixedCase.MatchString(w[len(w)-random:]) || scattered.MatchString(w) {
 			return "#"
 		}
 		return number.ReplaceAllString(w, "#")

@@ -220,6 +220,7 @@ func TestGeneralize(t *testing.T) {
 		"snapshot.aB3xQz":                          "snapshot.#",
 		"wal/tmpk_3fj9ab.new":                      "wal/tmp#.new",
 		".tmpAbcdef":                               ".tmp#",
+		"C-R3F-QFlq7djc/S-dy3Iehpk":                "C-R#F-#/S-#",
 		"Backup/CURRENT":                           "Backup/CURRENT",
 		"dead/add.db":                              "dead/add.db",
 	} {

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"rift/harness/history"
 )
@@ -20,6 +19,8 @@ type Enumeration struct {
 	Setups []Setup `json:"setups,omitempty"`
 	// Runs counts the soak's runs that belong to the enumeration.
 	Runs int `json:"runs,omitempty"`
+	// Took is the real time that those runs took.
+	Took history.Duration `json:"took,omitempty"`
 	// Searches counts how often each kind of failure has been narrowed down to one state.
 	Searches map[string]int `json:"searches,omitempty"`
 }
@@ -159,14 +160,6 @@ func (e *Enumeration) Counts() Counts {
 	return c
 }
 
-// Spent returns the length of all runs, summed over their nodes.
-func (e *Enumeration) Spent() (sum time.Duration) {
-	for _, s := range e.Setups {
-		sum += time.Duration(s.Spent)
-	}
-	return sum
-}
-
 // Finished reports whether every setup has been recorded, and no state is left to try.
 func (e *Enumeration) Finished() bool {
 	return !slices.ContainsFunc(e.Setups, func(s Setup) bool { return !s.Recorded }) && e.Counts()[Untried] == 0
@@ -175,7 +168,7 @@ func (e *Enumeration) Finished() bool {
 // Merge adds the enumeration of another part of the same soak. A setup that both list is taken from
 // the one that has recorded it.
 func (e *Enumeration) Merge(other Enumeration) {
-	e.Runs += other.Runs
+	e.Runs, e.Took = e.Runs+other.Runs, e.Took+other.Took
 	for _, s := range other.Setups {
 		switch at := slices.IndexFunc(e.Setups, func(own Setup) bool { return own.Name == s.Name }); {
 		case at < 0:

@@ -111,7 +111,7 @@ func (p *Planner) tasks() (all []task) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b task) int {
-		return cmp.Or(a.rank-b.rank, cmp.Compare(a.usage(), b.usage()), cmp.Compare(a.cost, b.cost))
+		return cmp.Or(a.rank-b.rank, cmp.Compare(a.usage(), b.usage()), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
 	})
 	return all
 }
@@ -119,6 +119,14 @@ func (p *Planner) tasks() (all []task) {
 // usage makes the setups take turns within a rank. The nth gets an nth of the time of the first.
 func (t task) usage() time.Duration {
 	return (time.Duration(t.record.Spent) + usualQuiet) * time.Duration(t.setup+1)
+}
+
+// rarity puts the points that a node passes all the time first, since most real crashes fall there.
+func (t task) rarity() int {
+	if t.point != nil && t.point.Steady {
+		return 0
+	}
+	return 1
 }
 
 // narrowingRank puts the states that may have caused a violation before all others. Those that take

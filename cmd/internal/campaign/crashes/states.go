@@ -119,13 +119,15 @@ func failsCall(p *crashstate.Point, s *crashstate.State) bool {
 const lastRank = 3
 
 // rankOf orders the states of a setup: every point once, then the other crashes there and failed
-// syncs, then other failed calls and later occurrences. A first start takes a run for each state,
+// syncs, then other failed calls and later occurrences. A kill is the opposite extreme of the first
+// crash, so it comes with that where a node is serving. A first start takes a run for each state,
 // so its states come a rank later, apart from the one that each run can take along.
 func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) (rank int) {
 	switch {
 	case state.Kind == diskError && p.Call != lossyfs.CallSync:
 		rank = 2
 	case s.differs == inDisk && state.Kind == power: // the setup exists for these
+	case state.Kind == kill && state.Target == nemesis.One && p.Stage == history.StageServing:
 	case state.Fault != s.crash():
 		rank = 1
 	}

@@ -50,14 +50,10 @@ func (s Series) Enumeration(record *crashstate.Enumeration, p part.Part) (*Enume
 	return &Enumeration{series: s, record: record, planner: crashes.NewPlanner(setups, record)}, err
 }
 
-// The enumeration gets the start of a soak, and then some time for each other run. Its time is
-// summed over the nodes of its runs. Most other runs have three nodes for 20 s.
-const (
-	headStart = 6 * time.Minute
-	perRun    = 30 * time.Second
-)
+// headStart is how long the enumeration has a soak to itself. Then it gets a third of the time.
+const headStart = 3 * time.Minute
 
-// due reports whether the next run of a soak belongs to the enumeration. A short soak keeps half
+// due reports whether the next run of a soak belongs to the enumeration. A short soak keeps some
 // of its runs or its time for other faults.
 func (e *Enumeration) due(s *reports.Soak) bool {
 	switch {
@@ -68,11 +64,11 @@ func (e *Enumeration) due(s *reports.Soak) bool {
 	case s.Wanted > 0 && e.record.Runs >= s.Wanted/2:
 		return false
 	}
-	start, others := headStart, len(s.Runs)-e.record.Runs
-	if s.Time > 0 && s.Worked >= s.Time/2 {
-		start = 0
+	start, own := headStart, time.Duration(e.record.Took)
+	if s.Time > 0 {
+		start = min(start, time.Duration(s.Time)/2)
 	}
-	return e.record.Spent() < start+time.Duration(others)*perRun
+	return own < start+(time.Duration(s.Worked)-own)/2
 }
 
 // exhausted reports whether a soak that only enumerates has nothing left to do.
@@ -106,6 +102,7 @@ func (e *Enumeration) learn(run *reports.SoakRun, loaded *history.Run) {
 		run.Command = loaded.Test.Command
 		_ = os.Remove(e.planFile(run.Number)) // it does no harm
 	}
+	e.record.Took += run.Took
 	result := crashes.Result{Number: run.Number, Run: loaded, Reason: run.Reason, Failure: run.Alike}
 	switch run.Outcome {
 	case reports.OutcomeInterrupted:

@@ -37,13 +37,15 @@ func TestTheEnumerationSharesASoakWithOtherRuns(t *testing.T) {
 		"at first":               {due: true},
 		"after its head start":   {own: 9, spent: headStart},
 		"after another run":      {own: 9, others: 1, spent: headStart, due: true},
+		"after its third":        {own: 9, others: 2, spent: headStart + time.Minute},
 		"at half of the runs":    {own: 2, wanted: 4},
 		"early in a short one":   {own: 2, spent: 20 * time.Second, limit: time.Minute, due: true},
 		"at half of a short one": {own: 2, spent: 30 * time.Second, limit: time.Minute},
 	} {
 		record, e := enumerating(t, part.Part{})
 		record.Runs, record.Wanted, record.Time = make([]reports.SoakRun, tt.own+tt.others), tt.wanted, history.Duration(tt.limit)
-		record.Enumeration.Runs, record.Enumeration.Setups[0].Spent, record.Worked = tt.own, history.Duration(tt.spent), history.Duration(tt.spent)
+		record.Enumeration.Runs, record.Enumeration.Took = tt.own, history.Duration(tt.spent)
+		record.Worked = history.Duration(tt.spent + time.Duration(tt.others)*time.Minute)
 		if e.due(record) != tt.due {
 			t.Errorf("%s: due is %t", name, !tt.due)
 		}

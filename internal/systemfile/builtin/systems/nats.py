@@ -96,12 +96,14 @@ class Connection:
 
     def drain(self, queue):
         """Returns all messages of a work queue. It adds an empty one, and takes them up to that."""
-        last, values = self.request("work." + queue)["seq"], []
+        last, values, idle = self.request("work." + queue)["seq"], [], 0
         while True:
-            while (data := self.dequeue(queue, wait=0.1)) is not None:
-                values += [json.loads(data)] if data else []
+            while (data := self.dequeue(queue, wait=0.2)) is not None:
+                values, idle = values + ([json.loads(data)] if data else []), 0
             state = self.request(f"$JS.API.CONSUMER.INFO.{queue}.worker")
-            if state["delivered"]["stream_seq"] >= last and state["num_ack_pending"] == 0:
+            idle = idle + 1 if state["delivered"]["stream_seq"] >= last else 0
+            # A pending message is delivered again after a second. After ten, it never will be.
+            if idle > 50 or idle > 0 and state["num_ack_pending"] == 0:
                 return values
 
 
