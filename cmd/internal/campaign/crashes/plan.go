@@ -75,7 +75,10 @@ func (s Setup) with(plan []history.PlannedFault, length time.Duration) runspec.O
 func (s Setup) trying(batch []task) runspec.Options {
 	var plan []history.PlannedFault
 	record := batch[0].record
-	outage, length, admin := time.Duration(record.Outage), time.Duration(record.WarmUp)+spareTime, ""
+	length, admin := time.Duration(record.WarmUp)+spareTime, ""
+	// A node without power closes no connection, so all clients may wait until they time out. The
+	// recording need not have shown that.
+	outage := max(time.Duration(record.Outage), s.options.OpTimeout/2-time.Second/4)
 	add := func(early bool, faults ...history.PlannedFault) {
 		for _, f := range faults {
 			if f.At = record.WarmUp; early {

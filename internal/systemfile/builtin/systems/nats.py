@@ -9,7 +9,7 @@ QUEUES = ["q0", "q1", "q2", "q3"]
 
 
 class Refused(Exception):
-    """No server received the request."""
+    """The request had no effect."""
 
 
 class Empty(Exception):
@@ -85,7 +85,12 @@ class Connection:
         pull = {"batch": 1, "expires": int(wait * 1e9)} if wait else {"batch": 1, "no_wait": True}
         self.publish(f"$JS.API.CONSUMER.MSG.NEXT.{queue}.worker", json.dumps(pull))
         while True:
-            to, reply, headers, data = self.receive()
+            self.socket.settimeout(wait + 2)
+            try:
+                to, reply, headers, data = self.receive()
+            except OSError as error:  # without an acknowledgement, the message stays in the queue
+                raise Refused(str(error)) from error
+            self.socket.settimeout(None)
             if to == f"{self.inbox}.{self.requests}" and headers:
                 if headers.split()[1] not in ("404", "408"):
                     raise Refused(headers.strip())
