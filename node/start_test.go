@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -43,6 +44,24 @@ func onDisk(t *testing.T, config Config, f func(c *testCluster)) {
 	f(c)
 	if err := n.Shutdown(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestABootstrapThatWasCutShortStartsOver(t *testing.T) {
+	for _, store := range []string{storage.LogStoreWAL, storage.LogStoreBolt} {
+		config := diskConfig(t)
+		opened, err := storage.Open(storage.Options{Dir: config.DataDir, LogStore: store, Logger: nodetest.Logger(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := opened.Checked(nodetest.Logger(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(s.Stable.SetUint64([]byte(storage.KeyTerm), 1), s.Close()); err != nil {
+			t.Fatal(err)
+		}
+		onDisk(t, config, func(c *testCluster) { c.must("n1", "PUT", "/v1/kv/k", "v") })
 	}
 }
 

@@ -145,7 +145,7 @@ const minStall = 2 * time.Second
 
 // assemble builds the node up to the running raft library.
 func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
-	existing, err := raft.HasExistingState(n.storage.Logs, n.storage.Stable, n.storage.Snapshots)
+	existing, err := raft.HasExistingState(n.storage.Logs, withoutFirstTerm{n.storage.Stable}, n.storage.Snapshots)
 	if err != nil {
 		return fmt.Errorf("read the data directory: %w", err)
 	}
@@ -206,22 +206,6 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	})
 	n.trace.follow(n.raft)
 	n.disk.Start()
-	return nil
-}
-
-// found makes this node the only member of a new cluster.
-func (n *Node) found(c *raft.Config, logs raft.LogStore, stable raft.StableStore) error {
-	if n.identity.cluster() == "" {
-		if err := n.identity.learn(config.NewClusterID()); err != nil {
-			return err
-		}
-	}
-	self := raft.Server{ID: c.LocalID, Address: n.transport.LocalAddr()}
-	err := raft.BootstrapCluster(c, logs, stable, n.storage.Snapshots, n.transport, raft.Configuration{Servers: []raft.Server{self}})
-	if err != nil {
-		return fmt.Errorf("bootstrap a cluster: %w", err)
-	}
-	n.logger.Info("bootstrapped a cluster", "cluster", n.identity.cluster())
 	return nil
 }
 
