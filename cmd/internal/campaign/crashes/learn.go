@@ -250,7 +250,7 @@ func story(run *history.Run, id int) (lines []string) {
 }
 
 // took matches the time that an injection took, in its summary.
-var took = regexp.MustCompile(` within [\d.]+ ms`)
+var took = regexp.MustCompile(`(; exited)? within [\d.]+ ms`)
 
 // miss records that a run has waited for a state in vain. A store passes some points only once, so
 // the next run tries it before any other.
