@@ -209,3 +209,18 @@ func TestAPointThatWasMissedTakesAnotherWay(t *testing.T) {
 		t.Errorf("after another way was found: %+v", p)
 	}
 }
+
+func TestAnUnreachedStateCountsUnlessTheRecoveryHadIt(t *testing.T) {
+	at := func(stage string, o crashstate.Outcome, wait time.Duration) crashstate.Point {
+		return crashstate.Point{
+			CrashPoint: history.CrashPoint{When: "before", Call: "truncate", Path: "new", Stage: stage},
+			Wait:       history.Duration(wait), Since: history.Duration(time.Minute), States: []crashstate.State{{Outcome: o}},
+		}
+	}
+	for wait, want := range map[time.Duration]int{time.Millisecond: 0, 10 * time.Second: 1} { // after the last crash
+		record := crashstate.Setup{Points: []crashstate.Point{at("serving", crashstate.Unreached, wait), at("recovery", crashstate.Valid, 0)}}
+		if prune(&record); len(record.Points[0].States) != want {
+			t.Errorf("after %s, the point has %v", wait, record.Points[0].States)
+		}
+	}
+}

@@ -191,15 +191,35 @@ func (p *Planner) narrows(all, reached []attempt, r Result) bool {
 }
 
 // prune removes the states that were not reached again because they were no step of their own: a
-// later occurrence, or ordinary work that overlapped a recovery or a shutdown.
+// later occurrence, ordinary work that overlapped a recovery or a shutdown, or the rest of a
+// recovery that overlapped ordinary work.
 func prune(record *crashstate.Setup) {
 	for i := range record.Points {
 		p := &record.Points[i]
 		ordinary := p.Stage != history.StageServing && p.Stage != history.StageStart && serves(record, p.CrashPoint)
+		hopeless := len(p.States) > 0 && p.States[0].Outcome == crashstate.Unreached
 		p.States = slices.DeleteFunc(p.States, func(s crashstate.State) bool {
-			return s.Outcome == crashstate.Unreached && (s.Later || ordinary)
+			if s.Outcome == crashstate.Untried {
+				return s.Later && hopeless
+			}
+			return s.Outcome == crashstate.Unreached && (s.Later || ordinary || triedInRecovery(record, p, s.Fault))
 		})
 	}
+}
+
+// triedInRecovery reports whether a node passes a point just after a crash, and a fault has been
+// tried at the same call of a recovery. The first response ends that stage, so it may end before
+// the call or after it.
+func triedInRecovery(record *crashstate.Setup, p *crashstate.Point, f crashstate.Fault) bool {
+	if p.Stage != history.StageServing || p.Wait >= p.Since || time.Duration(p.Wait-record.Outage) > slow {
+		return false
+	}
+	same := p.CrashPoint
+	same.Stage = history.StageRecovery
+	return slices.ContainsFunc(record.Points, func(other crashstate.Point) bool {
+		return other.CrashPoint == same &&
+			slices.ContainsFunc(other.States, func(s crashstate.State) bool { return s.Fault == f && s.Outcome == crashstate.Valid })
+	})
 }
 
 // serves reports whether the store makes the call of a point while it is serving.
