@@ -65,6 +65,19 @@ func TestABootstrapThatWasCutShortStartsOver(t *testing.T) {
 	}
 }
 
+func TestABoltFileThatWasTornAsItWasCreatedIsReplaced(t *testing.T) {
+	config := diskConfig(t)
+	config.LogStore = storage.LogStoreBolt
+	torn := filepath.Join(config.DataDir, "raft.db.tmp")
+	if err := os.WriteFile(torn, make([]byte, 8192), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	onDisk(t, config, func(c *testCluster) { c.must("n1", "PUT", "/v1/kv/k", "v") })
+	if _, err := os.Stat(torn); err == nil {
+		t.Error("the torn file is still there")
+	}
+}
+
 func TestDataSurvivesOnDisk(t *testing.T) {
 	for _, store := range []string{storage.LogStoreWAL, storage.LogStoreBolt} {
 		t.Run(store, func(t *testing.T) { testDataSurvivesOnDisk(t, store) })

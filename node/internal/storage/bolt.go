@@ -22,12 +22,15 @@ import (
 // snapshots. The free list is not written to disk (it is rebuilt when the file is opened), which
 // halves what a small write costs.
 func openBolt(o Options) (*Storage, error) {
+	path := filepath.Join(o.Dir, boltFile)
 	if !o.ReadOnly {
 		if err := atomicfile.MkdirAll(o.Dir, 0o700); err != nil {
 			return nil, fmt.Errorf("create the data directory: %w", err)
 		}
+		if err := createBolt(path); err != nil {
+			return nil, fmt.Errorf("create %s: %w", path, err)
+		}
 	}
-	path := filepath.Join(o.Dir, boltFile)
 	options := *bbolt.DefaultOptions
 	options.Timeout = 300 * time.Millisecond // for the lock on the file
 	if err := walkBolt(path, options); err != nil {
@@ -55,6 +58,26 @@ func openBolt(o Options) (*Storage, error) {
 		s.Sync = store.Sync
 	}
 	return s.sealed(o)
+}
+
+// createBolt creates an empty database, unless the file exists. It does so under another name,
+// since bbolt never opens a file again if a power failure has torn its first write.
+func createBolt(path string) error {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	temporary := path + ".tmp"
+	if err := os.RemoveAll(temporary); err != nil {
+		return err
+	}
+	db, err := bbolt.Open(temporary, 0o600, nil) // this syncs it
+	if err != nil {
+		return err
+	}
+	if err := db.Close(); err != nil {
+		return err
+	}
+	return os.Rename(temporary, path)
 }
 
 // boltCache is how many of the newest log entries are kept in memory for followers. The log of
