@@ -96,6 +96,8 @@ type State struct {
 	Run     int     `json:"run,omitempty"` // the number of the run that gave it its outcome
 	// Narrowing means that it is Suspect, and may be the cause of the failure that is being traced.
 	Narrowing bool `json:"narrowing,omitempty"`
+	// Retry means that it is Suspect, and is tried again since another state has taken the blame.
+	Retry bool `json:"retry,omitempty"`
 	// Story says what each fault of its run did, if it is Invalid.
 	Story []string `json:"story,omitempty"`
 }

@@ -91,22 +91,32 @@ var possibleOn = map[string]string{
 const tornOn = "Any file system allows this where a store overwrites data. " +
 	"At the end of a growing file, it needs one that may commit the length first, such as ext4 with data=writeback."
 
-// failing tells the story of the first few states that caused a violation, one for each point and
-// kind of failure.
+// failing tells the story of the first few states that caused a violation: one for each kind of
+// failure, and then one for each other point.
 func (s *Soak) failing() (lines []string) {
-	told := make(map[string]bool)
-	for setup, p := range s.Enumeration.Points() {
-		for _, state := range p.States {
-			if state.Outcome != crashstate.Invalid || len(told) == statesNamed || told[s.run(state.Run).Alike+p.Call+p.Path] {
-				continue
-			}
-			told[s.run(state.Run).Alike+p.Call+p.Path] = true
-			lines = append(lines, fmt.Sprintf("Run %d tried one state, and failed: %s, %s (%s). %s", state.Run, state.Fault, p.CrashPoint,
-				setup.Name, cmp.Or(possibleOn[state.Loss], "Any file system allows this state.")))
-			for _, step := range state.Story {
-				lines = append(lines, fmt.Sprintf("Run %d, %s", state.Run, step))
+	kinds, told := make(map[string]bool), make(map[string]bool)
+	for _, repeat := range []bool{false, true} {
+		for setup, p := range s.Enumeration.Points() {
+			for _, state := range p.States {
+				if state.Outcome != crashstate.Invalid || len(told) == statesNamed {
+					continue
+				}
+				if kind := s.run(state.Run).Alike; kinds[kind] == repeat && !told[kind+p.Call+p.Path] {
+					kinds[kind], told[kind+p.Call+p.Path] = true, true
+					lines = append(lines, storyOf(setup, p, state)...)
+				}
 			}
 		}
+	}
+	return lines
+}
+
+// storyOf names a state that caused a violation, and says what each fault of its run did.
+func storyOf(setup *crashstate.Setup, p *crashstate.Point, state crashstate.State) []string {
+	lines := []string{fmt.Sprintf("Run %d tried one state, and failed: %s, %s (%s). %s", state.Run, state.Fault, p.CrashPoint,
+		setup.Name, cmp.Or(possibleOn[state.Loss], "Any file system allows this state."))}
+	for _, step := range state.Story {
+		lines = append(lines, fmt.Sprintf("Run %d, %s", state.Run, step))
 	}
 	return lines
 }

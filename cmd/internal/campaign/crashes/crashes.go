@@ -101,6 +101,8 @@ func (p *Planner) tasks() (all []task) {
 				switch {
 				case state.Narrowing:
 					t.rank = narrowingRank(point)
+				case state.Retry:
+					t.rank = lastRank
 				case state.Outcome != crashstate.Untried:
 					continue
 				case t.cost > slow:

@@ -151,8 +151,24 @@ func TestEveryStateIsTriedOnce(t *testing.T) {
 
 func TestAViolationIsTracedToItsState(t *testing.T) {
 	f := fake{verdict: ifLosing("names", checker.Invalid)}
-	if got := with(f.enumerate(t), crashstate.Invalid); !slices.Equal(got, []string{"rename power one loss=names"}) {
+	record := f.enumerate(t)
+	if got := with(record, crashstate.Invalid); !slices.Equal(got, []string{"rename power one loss=names"}) {
 		t.Errorf("it blames %v", got)
+	}
+	if got := with(record, crashstate.Suspect); len(got) > 0 {
+		t.Errorf("it still suspects %v", got)
+	}
+}
+
+func TestAnEnumerationEndsSoonAlthoughMostStatesFail(t *testing.T) {
+	f := fake{verdict: func(faults []history.PlannedFault) checker.Verdict {
+		if slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Kind == kill || f.Kind == diskError }) {
+			return checker.Invalid
+		}
+		return checker.Valid
+	}}
+	if record := f.enumerate(t); record.Runs > record.Counts().Total() {
+		t.Errorf("it took %d runs for %v", record.Runs, record.Counts())
 	}
 }
 

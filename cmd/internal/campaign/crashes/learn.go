@@ -156,6 +156,7 @@ func (p *Planner) credit(s Setup, record *crashstate.Setup, r Result) {
 	for _, a := range all {
 		state := a.state()
 		first := state.Outcome == crashstate.Untried
+		state.Retry = false
 		switch state.Narrowing = narrow && a.reached; {
 		case a.reached:
 			if settle(state, r, len(reached) == 1); first && state.Outcome != crashstate.Untried && state.Fault == s.crash() {
@@ -166,7 +167,19 @@ func (p *Planner) credit(s Setup, record *crashstate.Setup, r Result) {
 			miss(a.point, state, r.Number)
 		}
 	}
+	if r.Verdict == checker.Invalid && len(reached) == 1 {
+		retrySuspects(record)
+	}
 	prune(record)
+}
+
+// retrySuspects gives the states that have only shared a failing run another one.
+func retrySuspects(record *crashstate.Setup) {
+	for _, p := range record.Points {
+		for i, s := range p.States {
+			p.States[i].Retry = s.Outcome == crashstate.Suspect
+		}
+	}
 }
 
 // narrows reports whether the states that a run has reached are searched for the cause of its

@@ -22,6 +22,7 @@ type Enumeration struct {
 	Only bool
 
 	series  Series
+	part    part.Part
 	record  *crashstate.Enumeration
 	planner *crashes.Planner
 }
@@ -47,7 +48,7 @@ func (s Series) Enumeration(record *crashstate.Enumeration, p part.Part) (*Enume
 	setups, err := s.Setups()
 	number := 0
 	setups = slices.DeleteFunc(setups, func(crashes.Setup) bool { number++; return !p.Has(number) })
-	return &Enumeration{series: s, record: record, planner: crashes.NewPlanner(setups, record)}, err
+	return &Enumeration{series: s, part: p, record: record, planner: crashes.NewPlanner(setups, record)}, err
 }
 
 // headStart is how long the enumeration has a soak to itself. Then it gets a third of the time.
@@ -83,7 +84,7 @@ func (e *Enumeration) planFile(number int) string {
 func (e *Enumeration) next(number int) (Run, error) {
 	next, _ := e.planner.Next()
 	o := next.Options
-	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.record.Runs+1)).Uint32())
+	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.part.Number(e.record.Runs))).Uint32())
 	spec, err := runspec.New(o)
 	if err != nil {
 		return Run{}, fmt.Errorf("plan a run for crash states: %w", err)
