@@ -114,7 +114,7 @@ func TestCrashMistakesAreFound(t *testing.T) {
 			if i > 0 {
 				need.Full(t)
 			}
-			if i > 3 {
+			if i > 2 {
 				need.Asked(t, os.Getenv("RIFT_ALL_MISTAKES") != "", "RIFT_ALL_MISTAKES=1")
 			}
 			t.Parallel()

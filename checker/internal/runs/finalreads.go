@@ -62,7 +62,7 @@ func (c FinalReads) Check(_ context.Context, h history.History) verdict.Result {
 	first := missing[0]
 	r.Summary = fmt.Sprintf("%d of %s never succeeded, so data may have been lost: %s.", len(missing), words.Count(len(c.Wanted), "final read"),
 		words.Few(len(missing), func(i int) string { return missing[i].String() }))
-	r.Advice = "Check the client with `rift client --check`, and read the node's log. If the store is just slow, raise --op-timeout above 30s."
+	r.Advice = "Check the client, as `rift help client` describes, and read the node's log. If the store is just slow, raise --op-timeout above 30s."
 	if e, tried := s.errors[first]; tried {
 		r.Summary += fmt.Sprintf(" Last error for %s: %s.", first, strings.TrimSuffix(e, " (did not happen)"))
 	} else {

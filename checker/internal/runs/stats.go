@@ -92,7 +92,7 @@ func (Stats) Check(_ context.Context, h history.History) verdict.Result {
 		r.Summary = "There were no operations, so nothing was tested."
 	case len(never) > 0:
 		r.Summary = fmt.Sprintf("No %s ever succeeded, so that part of the workload was not tested.", strings.Join(never, " and no "))
-		r.Advice = "Check the client with `rift client --check`."
+		r.Advice = "Check the client, as `rift help client` describes."
 		if e := rows[[2]string{never[0], "all"}].mostCommonError(); e != "" {
 			r.Summary += fmt.Sprintf(" Most common error: %s.", e)
 		}

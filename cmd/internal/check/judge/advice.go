@@ -66,7 +66,7 @@ func defaultAdvice(r *history.Run, name string) string {
 	case name == "convergence" || name == "invariants" || name == "assertions":
 		return "Read the node logs, and run the test again with fewer fault kinds in --nemesis."
 	case counts[history.OK] == 0:
-		return "Check the client with `rift client --check`."
+		return "Check the client, as `rift help client` describes."
 	case counts[history.Info] > counts[history.OK]/10:
 		return "Many operations are indeterminate: raise --op-timeout, or list the store's definite errors in `fail:`."
 	case counts[history.Fail] > counts[history.OK]:
