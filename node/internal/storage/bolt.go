@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -49,15 +50,56 @@ func openBolt(o Options) (*Storage, error) {
 	if err != nil {
 		return nil, errors.Join(err, store.Close())
 	}
-	logs, err := raft.NewLogCache(boltCache, store)
+	guarded := &boltStore{BoltStore: store}
+	logs, err := raft.NewLogCache(boltCache, guarded)
 	if err != nil {
 		return nil, errors.Join(err, store.Close())
 	}
-	s := &Storage{Logs: logs, Stable: store, Snapshots: snapshots, Close: store.Close}
+	s := &Storage{Logs: logs, Stable: guarded, Snapshots: snapshots, Close: store.Close}
 	if o.Unsynced {
 		s.Sync = store.Sync
 	}
 	return s.sealed(o)
+}
+
+// A boltStore refuses every write after one has failed. If the sync of a commit fails, bbolt still
+// sees that commit in its mapping. The next one would overwrite pages that are in use on the disk.
+type boltStore struct {
+	*raftboltdb.BoltStore
+	mu  sync.Mutex
+	err error // of the first write that failed
+}
+
+func (s *boltStore) write(commit func() error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil {
+		s.err = commit()
+	}
+	return s.err
+}
+
+// StoreLog stores one entry.
+func (s *boltStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) }
+
+// StoreLogs stores consecutive entries.
+func (s *boltStore) StoreLogs(logs []*raft.Log) error {
+	return s.write(func() error { return s.BoltStore.StoreLogs(logs) })
+}
+
+// DeleteRange removes the entries from min to max, both included.
+func (s *boltStore) DeleteRange(min, max uint64) error {
+	return s.write(func() error { return s.BoltStore.DeleteRange(min, max) })
+}
+
+// Set writes a record.
+func (s *boltStore) Set(key, value []byte) error {
+	return s.write(func() error { return s.BoltStore.Set(key, value) })
+}
+
+// SetUint64 writes a number.
+func (s *boltStore) SetUint64(key []byte, value uint64) error {
+	return s.write(func() error { return s.BoltStore.SetUint64(key, value) })
 }
 
 // createBolt creates an empty database, unless the file exists. It does so under another name,
