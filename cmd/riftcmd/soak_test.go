@@ -87,7 +87,7 @@ func TestAListedFailureKeepsItsVerdictButNotItsExitCode(t *testing.T) {
 
 func TestASoakIsRefusedBeforeItBegins(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
-		{"", "--time or --runs is required"},
+		{"--time 0", "--time or --runs must be positive"},
 		{"--runs 3 --workloads registr", `invalid --workloads "registr" (did you mean "register"?)`},
 		{"--runs 3 --disk-budget much", `invalid --disk-budget "much"`},
 		{"--runs 3 --system etcd --workloads bank", "needs the function"},

@@ -47,6 +47,9 @@ type soakFlags struct {
 	given      func(flag string) bool
 }
 
+// defaultSoakTime is the --time of a soak that has no other limit.
+const defaultSoakTime = "1h"
+
 // sharedFlags are the flags of rift run that apply to every run of a soak.
 var sharedFlags = []string{
 	"name", "system", "bin", "nemesis", "keep-quorum", "upgrade", "liveness", "consistency-model", "model-arg",
@@ -58,9 +61,10 @@ func (a app) soakCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "soak [SYSTEM]",
 		Short: "Run tests for hours, with random workloads and faults",
-		Long: `Runs one test after another until --time or --runs is reached. A single seed
-determines each run's workload, seed, faults and fault rate. Every run is an
-ordinary 'rift run', and the summary shows its command line. No run is retried.
+		Long: `Runs one test after another, for an hour or until --time or --runs is reached.
+A single seed determines each run's workload, seed, faults and fault rate. Every
+run is an ordinary 'rift run', and the summary shows its command line. No run is
+retried.
 
 The first runs enumerate the store's crash states. At each kind of file call,
 they kill the node, cut its power in each way that leaves different data, and
@@ -80,7 +84,8 @@ Exit codes:
   1  a violation was found that --known does not list
   2  fewer than half of the runs are valid
   3  the tests could not be run`,
-		Example: `  rift soak --time 8h
+		Example: `  rift soak kv.yaml
+  rift soak --time 8h
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
   rift soak --time 8h --seed 7 --part 3/100
@@ -106,7 +111,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("nemesis").Usage = "faults to choose from for each run (default: all applicable faults)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
-	f.DurationVarP(&o.time, "time", "t", 0, "stop starting new runs after this long")
+	f.DurationVarP(&o.time, "time", "t", 0, "stop starting new runs after this long (default: "+defaultSoakTime+", unless --runs or --crash-states is given)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, many runs on real nodes take only 20s")
@@ -155,7 +160,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	case o.runs < 0:
 		return usage.Errorf("invalid --runs %d: must be at least 1", o.runs)
 	case o.time == 0 && o.runs == 0 && !o.onlyStates:
-		return usage.Errorf("--time or --runs is required, such as --time 8h")
+		return usage.Errorf("--time or --runs must be positive, such as --time 8h")
 	case o.runs > 0 && o.part.Count > o.runs:
 		return usage.Errorf("invalid --part %s: there can be at most %d parts with --runs %[2]d", o.part, o.runs)
 	case o.onlyStates && given.Changed("run-time"):

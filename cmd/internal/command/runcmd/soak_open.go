@@ -46,6 +46,12 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		}
 		o.test.Seed = int64(rand.Uint32())
 	}
+	unlimited := !c.Flags().Changed("time") && !c.Flags().Changed("runs") && !o.onlyStates
+	if unlimited {
+		if err := c.Flags().Set("time", defaultSoakTime); err != nil { // so that it is recorded for --resume
+			return nil, err
+		}
+	}
 	o.generation = soak.Generation
 	now := time.Now()
 	if o.test.Name == "" {
@@ -74,6 +80,9 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	if err := s.Lock(); err != nil {
 		return nil, err
+	}
+	if unlimited {
+		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", defaultSoakTime)
 	}
 	return s, s.Save()
 }
