@@ -2,21 +2,23 @@ package workloads
 
 import (
 	"fmt"
+	"math/rand/v2"
 
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/internal/history/padding"
 )
 
-// The option of the values workload that selects its operations, and the value for crash tests.
+// The option of the values workload that selects its operations, and the values for crash tests.
 const (
 	MixOption = "value-mix"
 	CrashMix  = "crash"
+	BulkMix   = "bulk"
 )
 
 var valueMix = history.Option{
-	Name: MixOption, Usual: "random", Allowed: []string{"random", CrashMix},
-	Doc: "crash changes each key at most twice, with values that span several sectors",
+	Name: MixOption, Usual: "random", Allowed: []string{"random", CrashMix, BulkMix},
+	Doc: "crash changes each key at most twice, with values that span several sectors; bulk does so with values of 32 to 64 kB",
 }
 
 // crashMix generates changes of which any lost, torn or undone one shows. In each round of
@@ -34,11 +36,7 @@ func crashMix(p Params) gen.Generator {
 	}
 	return gen.Func(func(i int) gen.Op {
 		r, n := randomAt(p.Seed, i), i/round
-		size := 600 * (1 + zipf(r, 16))
-		if r.IntN(8) == 0 {
-			size = 1 + r.IntN(smallValue)
-		}
-		op := opOf("write", padding.Value(i, size))
+		op := opOf("write", padding.Value(i, crashSize(p, r)))
 		switch op.Key = key(i); {
 		case i%round == 0 && n > 0:
 			return gen.Op{F: "read", Key: old(n)}
@@ -49,4 +47,20 @@ func crashMix(p Params) gen.Generator {
 		}
 		return op
 	})
+}
+
+// crashSize picks the size of a value, within the limit that the test sets.
+func crashSize(p Params, r *rand.Rand) int {
+	const bulk = 32_000
+	size := 600 * (1 + zipf(r, 16))
+	if p.Options[valueMix.Name] == BulkMix {
+		size = bulk + r.IntN(bulk)
+	}
+	if r.IntN(8) == 0 {
+		size = 1 + r.IntN(smallValue)
+	}
+	if largest, given := valueSizes[p.Options[largestValue.Name]]; given {
+		return min(size, largest)
+	}
+	return size
 }

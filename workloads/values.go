@@ -26,7 +26,7 @@ var values = Workload{
 	Needs: []string{"read", "write"}, Optional: []string{"delete", "scan"},
 	Options: []history.Option{largestValue, valueMix},
 	Main: func(p Params) gen.Generator {
-		if p.Options[valueMix.Name] == CrashMix {
+		if mix := p.Options[valueMix.Name]; mix == CrashMix || mix == BulkMix {
 			return crashMix(p)
 		}
 		r := history.Rand(p.Seed, "workload/values")

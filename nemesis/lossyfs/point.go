@@ -89,6 +89,8 @@ var (
 	mixedCase = regexp.MustCompile(`[a-z][0-9]*[A-Z]|[A-Z][0-9]*[A-Z][0-9]*[a-z]`)
 	// scattered matches a word with digits inside, and letters of both cases.
 	scattered = regexp.MustCompile(`[a-z][0-9]+[A-Z][a-z]|[A-Z].*[a-z][0-9]+[a-zA-Z]|[a-z].*[A-Z][0-9]+[a-zA-Z]`)
+	// spelled matches a name that consists of whole words and numbers, such as File2Index.
+	spelled = regexp.MustCompile(`^(?:[A-Z]?[a-z]{3,}|[0-9]+)+$`)
 	// temporary matches the names that Python and Rust give to temporary files.
 	temporary = regexp.MustCompile(`\btmp(?:[a-z0-9_]{8}|[a-zA-Z0-9]{6})\b`)
 )
@@ -99,7 +101,8 @@ func Generalize(path string) string {
 	const random = 6
 	path = temporary.ReplaceAllString(uuid.ReplaceAllString(strings.ToValidUTF8(path, "?"), "#"), "tmp#")
 	return word.ReplaceAllStringFunc(path, func(w string) string {
-		if id.MatchString(w) || len(w) >= random && mixedCase.MatchString(w[len(w)-random:]) || scattered.MatchString(w) {
+		generated := len(w) >= random && mixedCase.MatchString(w[len(w)-random:]) || scattered.MatchString(w)
+		if id.MatchString(w) || generated && !spelled.MatchString(w) {
 			return "#"
 		}
 		return number.ReplaceAllString(w, "#")

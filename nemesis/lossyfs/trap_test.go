@@ -222,6 +222,7 @@ func TestGeneralize(t *testing.T) {
 		".tmpAbcdef":                               ".tmp#",
 		"C-R3F-QFlq7djc/S-dy3Iehpk":                "C-R#F-#/S-#",
 		"Backup/CURRENT":                           "Backup/CURRENT",
+		"File2Index/blockData":                     "File#Index/blockData",
 		"dead/add.db":                              "dead/add.db",
 	} {
 		if got := Generalize(path); got != want {

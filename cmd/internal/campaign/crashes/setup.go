@@ -12,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/nemesis"
+	"rift/workloads"
 )
 
 // A Setup is one way to run the store.
@@ -50,13 +51,13 @@ var detectors = []string{"values", "set", "queue", "list-append", "durability"}
 // Setups returns the ways to run the store of a soak, the most important first. o holds the soak's
 // options, and given reports whether the user set a flag. It returns none if the faults of the soak
 // include no crash on a lossy disk.
-func Setups(o runspec.Options, workloads []string, cluster string, given func(flag string) bool) ([]Setup, error) {
+func Setups(o runspec.Options, allowed []string, cluster string, given func(flag string) bool) ([]Setup, error) {
 	system, err := runspec.FindSystem(o.System, o.Program)
-	if err != nil || o.Disk == runspec.HostDisk || len(workloads) == 0 {
+	if err != nil || o.Disk == runspec.HostDisk || len(allowed) == 0 {
 		return nil, err
 	}
 	b := builder{system: system, user: o, cluster: cluster, given: given}
-	sizes, disks, names := []int{o.Nodes}, o.CrashDisks(system), pickWorkloads(workloads)
+	sizes, disks, names := []int{o.Nodes}, o.CrashDisks(system), pickWorkloads(allowed)
 	if !given("nodes") {
 		sizes = o.WithWorkload(names[0]).CrashSizes(system)
 	}
@@ -78,6 +79,13 @@ func Setups(o runspec.Options, workloads []string, cluster string, given func(fl
 		if changes := changed(base.Set, other.Set); changes != "" {
 			b.add(other, inOptions, changes, usualQuiet)
 		}
+	}
+	// Work that waits for a size, such as a flush, then comes after a tenth of the operations.
+	if base.Workload == "values" && o.Set[workloads.MixOption] == "" {
+		bulk := base
+		bulk.Set = maps.Clone(base.Set)
+		bulk.Set[workloads.MixOption] = workloads.BulkMix
+		b.add(bulk, inOptions, ", large values", usualQuiet)
 	}
 	b.add(base, inOptions, ", for "+longQuiet.String(), longQuiet)
 	return b.setups, nil
