@@ -41,6 +41,7 @@ type Cluster struct {
 	// replaces startRoles; may be nil
 	firstStart func(ctx context.Context) error
 	exitsEnd   atomic.Pointer[time.Duration] // see endExits
+	requests   requestCounts
 
 	staging    sync.Mutex
 	stages     map[string]string // by node; see history.StageStart

@@ -43,6 +43,7 @@ type driver struct {
 	secrets   *secret.Redactor       // nil if there are none
 	final     *finalProgress         // nil before the final phase
 	counts    Counts
+	requests  *requestCounts // may be nil
 	keys      keySet
 	// performs a history.BackupFunction in place of the client; may be nil
 	backUp func(ctx context.Context, op history.Op) (json.RawMessage, error)
@@ -231,6 +232,9 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 		d.exchange(history.Exchange{Op: event.Index, Calls: log.Calls()})
 	}
 	event.Node = cmp.Or(log.Node(), event.Node)
+	if d.requests != nil {
+		d.requests.note(event.Node, err == nil || errors.Is(err, ErrMismatch))
+	}
 	switch {
 	case err == nil:
 		event.Type, event.Value = history.OK, output

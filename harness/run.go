@@ -132,7 +132,7 @@ func newRun(s Spec, record *Recorder) *run {
 		driver: &driver{
 			opTimeout: time.Duration(s.Test.OpTimeout),
 			open:      func(ctx context.Context, n Node) (Client, error) { return c.system.Open(ctx, n, s.Test) },
-			record:    record.Append, now: record.Now, exchange: record.exchange,
+			record:    record.Append, now: record.Now, exchange: record.exchange, requests: &c.requests,
 			secrets: exchange.RedactorFor(s.System, s.Test),
 		},
 		faults:  &nemesis.Runner{Cluster: c, Record: record, Log: s.Log, HealTime: s.Heal, Known: s.Known, Branch: s.Test.Branch},

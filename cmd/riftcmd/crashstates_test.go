@@ -5,8 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/harness/built"
 	"rift/harness/history"
@@ -155,5 +157,36 @@ func BenchmarkCrashStates(b *testing.B) {
 		b.ReportMetric(enumerated, "states/cpu-s")
 		b.ReportMetric(random, "random-states/cpu-s")
 		b.ReportMetric(enumerated/random, "ratio")
+	}
+}
+
+func TestANodeThatStopsServingAfterADiskErrorIsRestarted(t *testing.T) {
+	t.Parallel()
+	const plan = "at 1s before sync disk-error one op=call for 1ms"
+	file, args := crashStore(t, "log", "hang-on-error"), []string{"-w", "durability", "--time", "14s", "--rate", "40", "--op-timeout", "1s"}
+	dir := simulatePlan(t, exitValid, plan, append(args, file)...)
+	if evidence := read(t, filepath.Join(dir, history.EvidenceFile)); !strings.Contains(evidence, "n1 had served no request for 6s and was restarted") {
+		t.Error(evidence)
+	}
+	// A store that claims to survive the error must recover by itself.
+	if err := os.WriteFile(file, []byte(read(t, file)+"recovery: 3s\nsurvives: [disk-error]\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	simulatePlan(t, exitInvalid, plan, append(args, file)...)
+}
+
+// The leader hears nothing from a follower without power. Raft's own timeout would take over 15 s.
+func TestANodeCatchesUpAfterLosingPowerWhileInstallingASnapshot(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	need.Full(t)
+	t.Parallel()
+	const plan = `at 1s kill n3 for 5s
+		at 5500ms before sync:snapshots/#-#-#.tmp/state.bin by n3 power n3 loss=all for 200ms`
+	dir := simulatePlan(t, exitValid, plan, "--engine", "native", "--bin", built.Program(t, "node"), "--nodes", "3", "-w", "values",
+		"--time", "9s", "--rate", "50", "--set", "value-mix=bulk,snapshot-threshold=20,trailing-logs=10")
+	phases := history.LoadRecords(dir).Phases
+	at := slices.IndexFunc(phases, func(p history.Phase) bool { return p.Recovery != nil })
+	if took := phases[at].Recovery.Took; took > 6*time.Second { // of virtual time
+		t.Errorf("the recovery took %s", took)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/fault"
-	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/lossyfs"
 )
 
@@ -128,7 +127,7 @@ func (f *callFault) nodes() (nodes []string) {
 	return nodes
 }
 
-// Heal lets the calls continue, and restarts the nodes that exited because theirs failed.
+// Heal lets the calls continue, and restarts the nodes that a failed call has stopped.
 func (f *callFault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {
 	if len(f.traps) == 0 {
 		return fault.Skip("no call was affected"), nil
@@ -149,11 +148,8 @@ func (f *callFault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence
 	}
 	_ = sched.Each(ctx, len(f.traps), func(i int) error {
 		t := f.traps[i]
-		if t.end(false).Failed {
-			lifecycle.Ends(ctx, c, t.node, exitTime)
-		}
 		// Whether the node can start with the data left behind is checked at the end of the run.
-		if revived, err := revive(ctx, c, t.node, f.planned.ID); err != nil {
+		if revived, err := revive(ctx, c, t.node, f.planned, t.end(false).Failed); err != nil {
 			said[i] += "; " + err.Error()
 		} else if revived != "" {
 			said[i] += "; " + revived

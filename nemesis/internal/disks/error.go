@@ -35,7 +35,7 @@ var diskCalls = map[string]symptom{
 var Error = fault.Kind{
 	Name: "disk-error",
 	Doc: "Fails the nth disk operation, or a share of them, with EIO (op=fsync, read or write), " +
-		"or the one call that its trigger waits for (op=call; error=eio, enospc or short). A node may exit in response; it is then restarted.",
+		"or the one call that its trigger waits for (op=call; error=eio, enospc or short). A node may exit or stop serving in response; it is then restarted.",
 	Targets: fault.NodeTargets,
 	Effects: []history.Effect{history.EffectDiskError},
 	How:     "the lossy disk returns EIO; a failed fsync drops its dirty pages, as Linux does",

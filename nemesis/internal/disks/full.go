@@ -11,7 +11,7 @@ import (
 // Full is the fault that leaves no space on disks.
 var Full = fault.Kind{
 	Name:    "disk-full",
-	Doc:     "Fills nodes' disks: every write, or a share of them, fails with ENOSPC. A node may exit in response; it is then restarted.",
+	Doc:     "Fills nodes' disks: every write, or a share of them, fails with ENOSPC. A node may exit or stop serving in response; it is then restarted.",
 	Targets: fault.NodeTargets,
 	Effects: []history.Effect{history.EffectDiskError},
 	How: "the lossy disk returns ENOSPC for writes and for new files and directories; " +

@@ -2,7 +2,6 @@ package disks
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path"
@@ -14,9 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/sched"
 	"rift/internal/remote"
-	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
-	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/lossyfs"
 )
 
@@ -180,7 +177,7 @@ func (f *malfunction) count(e *history.Evidence) (hits int) {
 	return hits
 }
 
-// Heal disarms the disks, and restarts the nodes that exited because of the fault.
+// Heal disarms the disks, and restarts the nodes that the fault has stopped.
 func (f *malfunction) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {
 	if len(f.hit) == 0 {
 		return fault.Skip("no disk was affected"), nil
@@ -197,11 +194,8 @@ func (f *malfunction) Heal(ctx context.Context, c fault.Cluster) (history.Eviden
 	revived := make([]string, len(e.Nodes))
 	err := sched.Each(ctx, len(e.Nodes), func(i int) (err error) {
 		defer f.hit[i].armed.Close()
-		// A node that has just seen its last error may still be about to exit.
-		if f.what.fatal && f.what.hits(f.hit[i].armed.counts()) > 0 {
-			lifecycle.Ends(ctx, c, e.Nodes[i], exitTime)
-		}
-		revived[i], err = revive(ctx, c, e.Nodes[i], f.planned.ID)
+		failed := f.what.fatal && f.what.hits(f.hit[i].armed.counts()) > 0
+		revived[i], err = revive(ctx, c, e.Nodes[i], f.planned, failed)
 		return err
 	})
 	f.hit = nil
@@ -215,30 +209,6 @@ func (f *malfunction) Heal(ctx context.Context, c fault.Cluster) (history.Eviden
 		e.Summary += "; " + err.Error()
 	}
 	return e, nil
-}
-
-// exitTime is how long a node may take to exit after its last disk error. It may finish its
-// clients' requests first.
-const exitTime = 6 * time.Second
-
-// revive restarts a node that exited by itself, and describes what it did. It skips a node that
-// another fault keeps down.
-func revive(ctx context.Context, c fault.Cluster, node string, fault int) (string, error) {
-	if _, up := c.Host(node); up {
-		return "", nil
-	}
-	// The lack of a quorum is no reason to leave the node down.
-	if err := c.Board().Claim(node, fault, "restarting"); err != nil && !errors.Is(err, board.ErrQuorum) {
-		return "", nil
-	}
-	defer c.Board().Release(node, fault)
-	if _, err := lifecycle.Start(ctx, c, node); err != nil {
-		return "", errors.Join(fmt.Errorf("%s had exited", node), err)
-	}
-	if c.Board().Kept(node) != "" {
-		return node + " had exited" + lifecycle.StayDown(c.Board(), []string{node}), nil
-	}
-	return node + " had exited and was restarted", nil
 }
 
 // armedFaults are faults that are armed on a disk of any machine.

@@ -17,7 +17,6 @@ import (
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
-	"rift/nemesis/internal/proc"
 	"rift/nemesis/internal/reach"
 )
 
@@ -70,9 +69,6 @@ func newRestart(p history.PlannedFault) (fault.Fault, error) {
 	return &restart{planned: p, signal: signal, rounds: rounds}, nil
 }
 
-// shutDownTime bounds how long a node may take to shut down; then it is killed.
-const shutDownTime = 5 * time.Second
-
 type restart struct {
 	planned history.PlannedFault
 	signal  unix.Signal
@@ -94,7 +90,7 @@ type restarted struct {
 func (r restarted) String() string {
 	text := fmt.Sprintf("%s down for %.0f ms", r.node, fault.Milliseconds(r.down))
 	if r.forced {
-		text += fmt.Sprintf(" (it did not shut down within %s and was killed)", shutDownTime)
+		text += fmt.Sprintf(" (it did not shut down within %s and was killed)", lifecycle.ShutDownTime)
 	}
 	return text
 }
@@ -177,7 +173,7 @@ func (f *restart) restart(ctx context.Context, c fault.Cluster, node string) err
 	f.current = node
 	signal := f.signal
 	if signal != unix.SIGKILL {
-		signal = stopSignal(h)
+		signal = lifecycle.StopSignal(h)
 	}
 	ended, forced, err := f.shutDown(ctx, c, h, signal)
 	if err != nil {
@@ -196,7 +192,7 @@ func (f *restart) restart(ctx context.Context, c fault.Cluster, node string) err
 // fault that waits for a call of the shutdown may crash the node, and start it again.
 func (f *restart) shutDown(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Signal) (ended time.Time, forced bool, err error) {
 	if signal == unix.SIGKILL {
-		err = killRest(ctx, c, h, false)
+		err = lifecycle.KillRest(ctx, c, h, false)
 		return sched.Now(ctx), false, err
 	}
 	c.Board().Share(h.Node, f.planned.ID)
@@ -205,7 +201,7 @@ func (f *restart) shutDown(ctx context.Context, c fault.Cluster, h fault.Host, s
 	if crashed, lost := f.reclaim(ctx, c, h.Node); crashed || err != nil {
 		return ended, false, cmp.Or(err, lost)
 	}
-	return ended, !exited, killRest(ctx, c, h, exited)
+	return ended, !exited, lifecycle.KillRest(ctx, c, h, exited)
 }
 
 // start starts a node and waits until it accepts connections. Meanwhile, a fault that waits for a
@@ -241,49 +237,19 @@ func shutDown(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Si
 	if err != nil {
 		return false, err
 	}
-	return !exited, killRest(ctx, c, h, exited)
+	return !exited, lifecycle.KillRest(ctx, c, h, exited)
 }
 
-// killRest kills a node, or any processes that it has left if it has exited.
-func killRest(ctx context.Context, c fault.Cluster, h fault.Host, exited bool) error {
-	if exited {
-		return c.Kill(ctx, h.Node)
-	}
-	_, err := lifecycle.Kill(ctx, c, h)
-	return err
-}
-
-// signalAndWait sends a signal to a node, and reports whether it exits within shutDownTime.
+// signalAndWait begins a node's shutdown, and reports whether it exits in time.
 func signalAndWait(ctx context.Context, c fault.Cluster, h fault.Host, signal unix.Signal) (exited bool, err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("shut down %s: %w", h.Node, err)
-		}
-	}()
 	if err := disks.SetStage(ctx, c, h.Node, history.StageShutdown); err != nil {
-		return false, err
+		return false, fmt.Errorf("shut down %s: %w", h.Node, err)
 	}
-	if s, ok := c.(simulated); ok {
-		s.Terminate(h.Node)
-		fault.InForce(ctx)
-		return lifecycle.Ends(ctx, c, h.Node, shutDownTime), nil
-	}
-	p, err := proc.Hold(ctx, h.Machine, h.PID)
-	if err != nil {
-		return false, err
-	}
-	defer p.Close()
-	if err := p.Signal(signal); err != nil {
-		return false, err
-	}
-	fault.InForce(ctx)
-	return p.Ended(ctx, shutDownTime), nil
+	return lifecycle.Signal(ctx, c, h, signal)
 }
 
-// A simulated cluster has no processes that could be signalled, and no sockets to connect to.
+// A simulated cluster has no sockets to connect to.
 type simulated interface {
-	// Terminate asks a node to shut down.
-	Terminate(node string)
 	// Listens reports whether a node accepts connections on its peer port.
 	Listens(node string) bool
 }

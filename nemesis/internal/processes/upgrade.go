@@ -165,7 +165,7 @@ func (f *upgrade) replace(ctx context.Context, c fault.Cluster, node, to string)
 	began := time.Now()
 	before := versionOf(h)
 	if up {
-		if _, err := shutDown(ctx, c, h, stopSignal(h)); err != nil {
+		if _, err := shutDown(ctx, c, h, lifecycle.StopSignal(h)); err != nil {
 			return e, true, err
 		}
 	}

@@ -10,8 +10,6 @@ import (
 	"os"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"rift/internal/base/sched"
 	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
@@ -82,14 +80,6 @@ func awaitServing(ctx context.Context, c fault.Cluster, node string) error {
 		}
 	}
 	return nil
-}
-
-// stopSignal is the signal that asks a node to shut down.
-func stopSignal(h fault.Host) unix.Signal {
-	if s := unix.SignalNum(h.Stop); s != 0 {
-		return s
-	}
-	return unix.SIGTERM
 }
 
 // startCurrent starts and releases the node whose upgrade failed halfway, if there is one.

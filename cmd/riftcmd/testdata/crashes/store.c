@@ -24,6 +24,7 @@ static int makes(const char *name) { return strcmp(mistake, name) == 0; }
 
 static void fail(const char *what, const char *why) {
 	fprintf(stderr, "cannot continue: %s: %s\n", what, why);
+	while (makes("hang-on-error")) pause();
 	exit(1);
 }
 
