@@ -240,3 +240,25 @@ func TestAnUnreachedStateCountsUnlessTheRecoveryHadIt(t *testing.T) {
 		}
 	}
 }
+
+func TestOneWaitInVainCountsForThePointsThatItWouldHavePassed(t *testing.T) {
+	at := func(path string, wait time.Duration, planned int) crashstate.Point {
+		return crashstate.Point{
+			CrashPoint: history.CrashPoint{When: "before", Call: "unlink", Path: path, Stage: "serving"},
+			Wait:       history.Duration(wait), States: []crashstate.State{{Nth: 1, Planned: planned}},
+		}
+	}
+	record := crashstate.Setup{Points: []crashstate.Point{
+		at("awaited", 10*time.Second, 1), at("alike", 10*time.Second, 0), at("passed", time.Second, 0), at("later", time.Minute, 0),
+	}}
+	run := &history.Run{
+		Points:   history.CrashPoints{{CrashPoint: record.Points[2].CrashPoint}},
+		Evidence: []history.Evidence{{Fault: 1, Step: history.StepInject, Unfired: true}},
+	}
+	NewPlanner(nil, new(crashstate.Enumeration)).credit(Setup{}, &record, Result{Run: run, Verdict: checker.Valid})
+	for i, want := range []int{1, 1, 0, 0} {
+		if p := record.Points[i]; p.States[0].Misses != want {
+			t.Errorf("%s has %d misses", p.Path, p.States[0].Misses)
+		}
+	}
+}

@@ -164,6 +164,9 @@ func (p *Planner) credit(s Setup, record *crashstate.Setup, r Result) {
 			}
 		// A store that has failed cannot reach the states after that.
 		case first && (r.Verdict == checker.Valid || len(reached) == 0):
+			if r.Verdict == checker.Valid && a.evidence.Unfired {
+				missOthers(record, a, r)
+			}
 			miss(a.point, state, r.Number)
 		}
 	}
@@ -291,6 +294,27 @@ func miss(p *crashstate.Point, state *crashstate.State, run int) {
 	state.Early = p.Stage == history.StageServing
 	if state.Misses++; state.Misses >= maxMisses {
 		state.Outcome, state.Run = crashstate.Unreached, run
+	}
+}
+
+// missOthers records a miss at the points that a run would have passed while it waited in vain for
+// an attempt, but has not. Each would otherwise take such a wait of its own.
+func missOthers(record *crashstate.Setup, a attempt, r Result) {
+	plain := func(p *crashstate.Point) bool { return p.Stage == history.StageServing && len(p.Cause) == 0 }
+	if !plain(a.point) || a.state().Nth > 1 {
+		return
+	}
+	for i := range record.Points {
+		p := &record.Points[i]
+		passed := slices.ContainsFunc(r.Run.Points, func(c history.PointCount) bool { return c.CrashPoint == p.CrashPoint })
+		if passed || !plain(p) || p.Admin != a.point.Admin || len(p.States) == 0 {
+			continue
+		}
+		s := &p.States[0]
+		alike := s.Outcome == crashstate.Untried && s.Planned == 0 && s.Early == a.state().Early && s.Misses == a.state().Misses
+		if alike && costOf(p, s) <= costOf(a.point, a.state())+slow {
+			miss(p, s, r.Number)
+		}
 	}
 }
 
