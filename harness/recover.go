@@ -77,13 +77,16 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 	defer spare.Stop()
 	exits := newExitWatch(r.cluster, r.Test)
 	exits.look(waiting, begun)
+	var backlog backlogWatch
 	for {
 		forming, cancel := sched.WithTimeout(waiting, formTime)
 		again, err := r.cluster.Recover(forming)
 		cancel()
 		r.noteRestarts(again)
-		if recovery.Served = err == nil; recovery.Served {
-			recovery.Missing = ""
+		if recovery.Served = err == nil; !recovery.Served || backlog.busy {
+			r.lookForBacklog(&backlog)
+		}
+		if recovery.Served {
 			break
 		}
 		recovery.Exits = exits.look(waiting, r.record.Now())
@@ -96,8 +99,11 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 			break
 		}
 	}
-	recovery.Took = r.record.Now() - begun
 	recovery.Able, recovery.Short = spare.Result()
+	if recovery.Served = recovery.Served || r.awaitBacklog(ctx, &backlog); recovery.Served {
+		recovery.Missing = ""
+	}
+	recovery.Took, recovery.Backlog = r.record.Now()-begun, backlog.total
 	recovery.Restarted, recovery.Spare = r.restarted, r.spare
 	return recovery
 }

@@ -42,6 +42,8 @@ type Recovery struct {
 	Took time.Duration `json:"took"`
 	// the part of Took during which the machine had spare CPU time for the nodes
 	Able time.Duration `json:"able"`
+	// the part of Took during which the nodes kept syncing data, although they had no clients
+	Backlog time.Duration `json:"backlog,omitempty"`
 	// describes a shortage on the machine that may have kept the nodes from serving
 	Short   string   `json:"short,omitempty"`
 	Missing string   `json:"missing,omitempty"` // what kept the nodes from serving

@@ -132,13 +132,20 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 	if len(late) == 0 {
 		return
 	}
-	worst := slices.MaxFunc(late, func(a, b recoveryTime) int { return cmp.Compare(a.able, b.able) })
+	worst := slices.MaxFunc(late, func(a, b recoveryTime) int { return cmp.Compare(a.able-a.backlog, b.able-b.backlog) })
 	a := verdict.Anomaly{
 		Kind: slowRecovery, Rule: c.rule(),
 		Summary: fmt.Sprintf("The cluster was unavailable for %s after all faults were healed %s; its declared recovery time is %s.",
 			words.Lasting(worst.took), words.At(worst.from), words.Lasting(c.Within)),
 	}
-	conclude(r, a, c.excuseTime(end.Recovery.Short, worst.able, c.Within+history.SpareInterval))
+	e := c.excuseTime(end.Recovery.Short, worst.able, c.Within+history.SpareInterval)
+	if worst.took-worst.backlog <= c.Within {
+		e = excuse{
+			fmt.Sprintf("for %s of that time, the nodes were catching up on writes", words.Lasting(worst.backlog)),
+			"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
+		}
+	}
+	conclude(r, a, e)
 }
 
 // before returns the checker with only the evidence up to a time.

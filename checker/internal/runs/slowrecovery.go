@@ -11,13 +11,15 @@ type recoveryTime struct {
 	from time.Duration // when the last of them was healed
 	took time.Duration
 	able time.Duration // the part of took in which the machine had spare capacity
+	// the part of took in which nodes were catching up; see [history.Recovery]
+	backlog time.Duration
 }
 
 // times returns the recoveries of a run that ended with the system serving: one for each fault-free
 // interval of the main phase, and the final one.
 func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 	back := end.Recovery
-	last := recoveryTime{end.Start, back.Took, back.Able}
+	last := recoveryTime{end.Start, back.Took, back.Able, back.Backlog}
 	var main interval
 	for _, p := range c.Phases {
 		if p.Name == history.MainPhase {
@@ -41,7 +43,7 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 		}
 		t, served := outageIn(ops, quiet, back.Spare)
 		if !served && i+1 == len(spans) && t.took > 0 { // it lasted beyond the main phase
-			last = recoveryTime{t.from, t.took + last.took, t.able + last.able}
+			last = recoveryTime{t.from, t.took + last.took, t.able + last.able, last.backlog}
 		} else {
 			all = append(all, t)
 		}

@@ -51,6 +51,20 @@ func TestTheStatedRecoveryTimeHolds(t *testing.T) {
 	}
 }
 
+func TestCatchingUpIsNotASlowRecovery(t *testing.T) {
+	const s = time.Second
+	for backlog, want := range map[time.Duration]verdict.Verdict{76 * s: verdict.Unknown, 10 * s: verdict.Invalid} {
+		back := &history.Recovery{Served: true, Took: 86 * s, Able: 60 * s, Backlog: backlog}
+		r := Recovery{
+			Phases:   []history.Phase{{Name: history.QuiescePhase, Start: 20 * s, Recovery: back}},
+			Evidence: faultOn(1, "kill", "n1", 1, 2), Within: 20 * s, Survives: []string{"kill"},
+		}.Check(t.Context(), nil)
+		if r.Verdict != want || strings.Contains(r.Summary, "catching up") != (want == verdict.Unknown) {
+			t.Errorf("with a backlog of %s: %s: %s", backlog, r.Verdict, r.Summary)
+		}
+	}
+}
+
 // TestANodeThatAlwaysExitsIsAFinding needs no stated time, and no time to spare.
 func TestANodeThatAlwaysExitsIsAFinding(t *testing.T) {
 	back := &history.Recovery{Took: 5 * time.Second, Down: []string{"n1"}, Exits: []history.Exit{{Node: "n1", Count: 9, Line: "ValueError: bad record"}}}
