@@ -235,7 +235,7 @@ func TestAnUnreachedStateCountsUnlessTheRecoveryHadIt(t *testing.T) {
 	}
 	for wait, want := range map[time.Duration]int{time.Millisecond: 0, 10 * time.Second: 1} { // after the last crash
 		record := crashstate.Setup{Points: []crashstate.Point{at("serving", crashstate.Unreached, wait), at("recovery", crashstate.Valid, 0)}}
-		if prune(&record); len(record.Points[0].States) != want {
+		if prune(new(crashstate.Enumeration), &record); len(record.Points[0].States) != want {
 			t.Errorf("after %s, the point has %v", wait, record.Points[0].States)
 		}
 	}
@@ -260,5 +260,19 @@ func TestOneWaitInVainCountsForThePointsThatItWouldHavePassed(t *testing.T) {
 		if p := record.Points[i]; p.States[0].Misses != want {
 			t.Errorf("%s has %d misses", p.Path, p.States[0].Misses)
 		}
+	}
+}
+
+func TestOrdinaryWorkThatOverlappedAShutdownDoesNotCount(t *testing.T) {
+	at := func(stage, path string, o crashstate.Outcome) crashstate.Point {
+		return crashstate.Point{CrashPoint: history.CrashPoint{When: "after", Call: "write", Path: path, Stage: stage}, States: []crashstate.State{{Outcome: o}}}
+	}
+	all := crashstate.Enumeration{Setups: []crashstate.Setup{
+		{Points: []crashstate.Point{at("serving", "log", crashstate.Valid)}},
+		{Points: []crashstate.Point{at("shutdown", "log", crashstate.Unreached), at("shutdown", "marker", crashstate.Unreached)}},
+	}}
+	prune(&all, &all.Setups[1])
+	if points := all.Setups[1].Points; len(points[0].States) != 0 || len(points[1].States) != 1 {
+		t.Errorf("got %+v", points)
 	}
 }

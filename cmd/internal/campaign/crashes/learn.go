@@ -173,7 +173,7 @@ func (p *Planner) credit(s Setup, record *crashstate.Setup, r Result) {
 	if r.Verdict == checker.Invalid && len(reached) == 1 {
 		retrySuspects(record)
 	}
-	prune(record)
+	prune(p.record, record)
 }
 
 // retrySuspects gives the states that have only shared a failing run another one.
@@ -209,10 +209,10 @@ func (p *Planner) narrows(all, reached []attempt, r Result) bool {
 // prune removes the states that were not reached again because they were no step of their own: a
 // later occurrence, ordinary work that overlapped a recovery or a shutdown, or the rest of a
 // recovery that overlapped ordinary work.
-func prune(record *crashstate.Setup) {
+func prune(all *crashstate.Enumeration, record *crashstate.Setup) {
 	for i := range record.Points {
 		p := &record.Points[i]
-		ordinary := p.Stage != history.StageServing && p.Stage != history.StageStart && serves(record, p.CrashPoint)
+		ordinary := p.Stage != history.StageServing && p.Stage != history.StageStart && serves(all, p.CrashPoint)
 		hopeless := len(p.States) > 0 && p.States[0].Outcome == crashstate.Unreached
 		p.States = slices.DeleteFunc(p.States, func(s crashstate.State) bool {
 			if s.Outcome == crashstate.Untried {
@@ -238,11 +238,14 @@ func triedInRecovery(record *crashstate.Setup, p *crashstate.Point, f crashstate
 	})
 }
 
-// serves reports whether the store makes the call of a point while it is serving.
-func serves(record *crashstate.Setup, p history.CrashPoint) bool {
-	return slices.ContainsFunc(record.Points, func(other crashstate.Point) bool {
-		return other.Stage == history.StageServing && other.Call == p.Call && other.Path == p.Path
-	})
+// serves reports whether the store makes the call of a point while it is serving, in any setup.
+func serves(all *crashstate.Enumeration, p history.CrashPoint) bool {
+	for _, other := range all.Points() {
+		if other.Stage == history.StageServing && other.Call == p.Call && other.Path == p.Path {
+			return true
+		}
+	}
+	return false
 }
 
 // settle records that a run has reached a state.
@@ -348,7 +351,7 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 			reroute(&record.Points[at], point)
 			continue
 		}
-		if c.Stage == history.StageShutdown && !recording && serves(record, c.CrashPoint) {
+		if c.Stage == history.StageShutdown && !recording && serves(p.record, c.CrashPoint) {
 			continue // the signal came in the middle of that work
 		}
 		if len(record.Points) == maxPoints {
