@@ -30,11 +30,9 @@ func revive(ctx context.Context, c fault.Cluster, node string, p history.Planned
 	if w, ok := c.(requestWatcher); ok && failed {
 		stuck = w.WatchRequests(node, p.Kind)
 	}
-	if failed {
-		lifecycle.Ends(ctx, c, node, exitTime)
-	}
+	exited := failed && lifecycle.Ends(ctx, c, node, exitTime)
 	h, up := c.Host(node)
-	if up && !stuck() {
+	if up && (exited || !stuck()) { // another fault may have restarted it
 		return "", nil
 	}
 	// The lack of a quorum is no reason to leave the node down.
