@@ -129,7 +129,7 @@ func checkNoRestart(t *testing.T, run *history.Run) {
 		t.Errorf("the recovery is %+v; want n1 with what it wrote", r)
 	}
 	// A busy machine excuses the node. So does any OOM kill, which tests of memory faults cause.
-	excused := strings.Contains(r.Summary, "the machine was busy") || strings.Contains(r.Summary, "short of memory")
+	excused := strings.Contains(r.Summary, "the machine was busy") || strings.Contains(r.Summary, "ran low on memory")
 	if (r.Verdict == checker.Invalid) == excused {
 		t.Errorf("the verdict is %s: %s", r.Verdict, r.Summary)
 	}
