@@ -18,6 +18,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/host"
+	"rift/harness/internal/shims"
 	"rift/internal/systemfile"
 )
 
@@ -51,6 +52,7 @@ type Driver struct {
 	pools map[string]*pool // by node; nil while nothing may be started
 	env   []string         // of all processes
 	dir   string           // for their standard error
+	path  string           // of the program that they run, which may be behind a shim
 	size  int              // of each pool
 	guard *guard
 	views map[string]*viewer
@@ -117,6 +119,7 @@ func (d *Driver) Assist(dir string, all []harness.Node, t history.Test) (end fun
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.guard, d.dir, d.env = g, logs, append(os.Environ(), d.environment(all, t)...)
+	d.path = shims.Resolve(d.program, filepath.Dir(d.file.Path))
 	d.size = (harness.FinalWorkers(t) + len(all) - 1) / max(1, len(all))
 	d.pools, d.views = make(map[string]*pool), make(map[string]*viewer)
 	d.trouble.reset()
@@ -164,8 +167,12 @@ func (d *Driver) pool(n harness.Node) (*pool, error) {
 	}
 	p := d.pools[n.Name]
 	if p == nil {
+		args := slices.Clone(d.file.Client.Command)
+		if d.path != d.program {
+			args[0] = d.path // an interpreter finds its libraries by this name
+		}
 		p = &pool{driver: d, node: n, size: d.size, used: make(map[*child]bool), launch: launch{
-			path: d.program, args: d.file.Client.Command, dir: filepath.Dir(d.file.Path),
+			path: d.path, args: args, dir: filepath.Dir(d.file.Path),
 			env:   append(slices.Clip(d.env), "NODE="+n.Name, "ADDRESS="+d.address(n)),
 			log:   filepath.Join(d.dir, n.Name+".log"),
 			guard: d.guard,

@@ -37,21 +37,14 @@ func (a archive) request() string {
 // size.
 var archiveLine = regexp.MustCompile(`(?m)^'[^']*' ([^ /]+_[^ /]+_[^ /]+\.deb) (\d+)`)
 
-// closure returns the packages and all that they depend on, sorted by file. It asks apt-get what it
-// would download for a machine on which nothing is installed or cached.
+// closure returns the packages and all that they depend on, sorted by file.
 func closure(ctx context.Context, packages []string) ([]archive, error) {
 	if _, err := exec.LookPath("apt-get"); err != nil {
 		return nil, errNoApt
 	}
-	cache, err := os.MkdirTemp("", "rift-apt-")
+	printed, err := remembered(ctx, packages, func(ctx context.Context) (string, error) { return listDownloads(ctx, packages) })
 	if err != nil {
 		return nil, err
-	}
-	defer os.RemoveAll(cache)
-	args := []string{"--print-uris", "-qq", "--no-install-recommends", "-o", "Dir::State::status=/dev/null", "-o", "Dir::Cache::archives=" + cache, "install"}
-	printed, err := apt(ctx, "", slices.Concat(args, essential, packages)...)
-	if err != nil {
-		return nil, explain(ctx, err)
 	}
 	var all []archive
 	for _, m := range archiveLine.FindAllStringSubmatch(printed, -1) {
@@ -66,6 +59,22 @@ func closure(ctx context.Context, packages []string) ([]archive, error) {
 	}
 	slices.SortFunc(all, func(a, b archive) int { return cmp.Compare(a.file, b.file) })
 	return all, nil
+}
+
+// listDownloads asks apt-get what it would download for a machine on which nothing is installed or
+// cached.
+func listDownloads(ctx context.Context, packages []string) (string, error) {
+	cache, err := os.MkdirTemp("", "rift-apt-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(cache)
+	args := []string{"--print-uris", "-qq", "--no-install-recommends", "-o", "Dir::State::status=/dev/null", "-o", "Dir::Cache::archives=" + cache, "install"}
+	printed, err := apt(ctx, "", slices.Concat(args, essential, packages)...)
+	if err != nil {
+		return "", explain(ctx, err)
+	}
+	return printed, nil
 }
 
 // apt runs apt-get in a directory, and returns its output. The error includes apt-get's error

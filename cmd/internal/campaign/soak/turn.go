@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"time"
 
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
@@ -17,10 +16,7 @@ import (
 
 // The first runs are short, so that a soak of a few minutes tries many settings. Later on, half of
 // all runs have the full length, for bugs that need more data or time.
-const (
-	shortTime = 20 * time.Second
-	shortRuns = 60
-)
+const shortRuns = 60
 
 // A turn is the place of a run in its soak. A soak on real nodes has two kinds of run, which
 // alternate: crash-point runs, and swarms of all faults. Each kind goes through its workloads and
@@ -147,7 +143,7 @@ func functionsOf(workload string) []string {
 func (t turn) vary(o runspec.Options, s harness.System) runspec.Options {
 	r := history.Rand(o.Seed, "soak/turn")
 	if short := r.IntN(2) == 0 || t.number <= shortRuns; short && !t.Given("run-time") {
-		o.Time = min(o.Time, max(shortTime, o.FittingTime()))
+		o.Time = min(o.Time, max(runspec.ShortTime, o.FittingTime()))
 	}
 	if !t.Given("nodes") {
 		sizes, place := t.round("nodes", t.sizes(o.Sizes(s)))

@@ -90,6 +90,9 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 	return nil
 }
 
+// ShortTime is the main phase of a soak's short runs, if that suits the system.
+const ShortTime = 20 * time.Second
+
 // FittingTime returns the shortest main phase that suits the system. A store that may take seconds
 // for an operation takes as long to replace a leader, and one fault would use up a shorter run.
 func (o Options) FittingTime() time.Duration {

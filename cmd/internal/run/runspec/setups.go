@@ -41,6 +41,8 @@ func (o Options) ForCrashes(s harness.System, given func(flag string) bool) Opti
 	case given("rate"):
 	case file.Vary.Rate != nil:
 		o = o.WithSimulatedRate(s, true)
+	case o.Engine == history.Native && o.Nodes > 1: // much of the run waits for a failover
+		o.Rate = o.slowed(simulatedCrashRate)
 	case o.Engine == history.Native:
 		o.Rate = simulatedCrashRate
 	default:

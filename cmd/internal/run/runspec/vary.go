@@ -1,7 +1,9 @@
 package runspec
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -92,17 +94,25 @@ const maxSimulatedRate = 400
 // WithSimulatedRate returns the options with a random rate for their seed, or with the highest one
 // if the run needs the full load. It keeps to the system's own range, as far as that is affordable.
 func (o Options) WithSimulatedRate(s harness.System, full bool) Options {
-	from := variationsOf(s).Vary.Rate
-	if o.Rate = maxSimulatedRate; from == nil && full {
-		return o
+	pick := func(from systemfile.Values) float64 {
+		rate, _ := strconv.ParseFloat(from.Pick(history.Rand(o.Seed, "vary/rate")), 64) // it has been checked
+		return cmp.Or(min(rate, maxSimulatedRate), maxSimulatedRate)                    // 0 is unlimited
 	}
-	if from == nil {
-		from = simulatedRate
-	}
-	if rate, _ := strconv.ParseFloat(from.Pick(history.Rand(o.Seed, "vary/rate")), 64); rate > 0 { // 0 is unlimited
-		o.Rate = min(rate, o.Rate)
+	switch own := variationsOf(s).Vary.Rate; {
+	case own != nil:
+		o.Rate = pick(own)
+	case full:
+		o.Rate = o.slowed(maxSimulatedRate)
+	default:
+		o.Rate = o.slowed(pick(simulatedRate))
 	}
 	return o
+}
+
+// slowed lowers a rate for a store whose long timeouts stretch its runs. Such a run then has as
+// many operations as a short one, since it is longer only to wait for the store.
+func (o Options) slowed(rate float64) float64 {
+	return math.Round(rate * ShortTime.Seconds() / max(ShortTime, o.FittingTime()).Seconds())
 }
 
 // Vary returns the options with random settings for their seed, of the system and of Rift itself.

@@ -18,14 +18,17 @@ import (
 
 func bit(sig unix.Signal) uint64 { return 1 << (sig - 1) }
 
-// signals are the sets of signals of a thread.
-type signals struct{ pending, blocked, ignored uint64 }
-
-// signals asks the kernel for the thread's signals, if any may be pending.
-func (t *thread) signals() (s signals) {
-	if !t.signaled {
-		return s
+// pending returns the signals that wait for the thread or for its process.
+func (t *thread) pending() (set uint64) {
+	if t.signaled {
+		set = t.Pending()
+		t.signaled = set != 0
 	}
+	return set
+}
+
+// ignored returns the signals that have no effect on the thread's process.
+func (t *thread) ignored() uint64 {
 	status, err := os.ReadFile(t.Proc("status"))
 	if err != nil {
 		tracee.Failf("read the signals of %s: %w", t, err)
@@ -37,18 +40,20 @@ func (t *thread) signals() (s signals) {
 		return n
 	}
 	harmless := bit(unix.SIGCHLD) | bit(unix.SIGURG) | bit(unix.SIGWINCH) | bit(unix.SIGCONT)
-	s = signals{set("SigPnd") | set("ShdPnd"), set("SigBlk"), set("SigIgn") | harmless&^set("SigCgt")}
-	t.signaled = s.pending != 0
-	return s
+	return set("SigIgn") | harmless&^set("SigCgt")
 }
 
 // interrupted reports whether a signal ends the thread's wait.
 func (t *thread) interrupted() bool {
-	s := t.signals()
-	if t.mask != nil {
-		s.blocked = *t.mask
+	set := t.pending()
+	switch {
+	case set == 0:
+	case t.mask != nil:
+		set &^= *t.mask
+	default:
+		set &^= t.Mask()
 	}
-	return s.pending&^s.blocked&^s.ignored != 0
+	return set != 0 && set&^t.ignored() != 0
 }
 
 // restart returns the result of a call that was interrupted. The kernel then decides by the code
@@ -214,7 +219,7 @@ func (t *thread) suspend() int64 {
 func (t *thread) awaitSignal() int64 {
 	a := t.args
 	wanted := load[uint64](t, a[0])
-	switch t.await(t.deadline(t.timespec(a[2])), func() bool { return t.signals().pending&wanted != 0 }) {
+	switch t.await(t.deadline(t.timespec(a[2])), func() bool { return t.pending()&wanted != 0 }) {
 	case unix.EINTR:
 		return t.restart(failure(unix.EINTR))
 	case unix.ETIMEDOUT:
@@ -231,7 +236,7 @@ type signalFile struct {
 }
 
 func (s *signalFile) events() uint32 {
-	if s.world.thread.signals().pending&s.mask != 0 {
+	if s.world.thread.pending()&s.mask != 0 {
 		return unix.POLLIN
 	}
 	return 0

@@ -268,6 +268,29 @@ func (t *Thread) SetMask(mask uint64) {
 	t.ptrace(unix.PTRACE_SETSIGMASK, unsafe.Sizeof(mask), unsafe.Pointer(&mask))
 }
 
+// Pending returns the signals that wait for the thread or for its process, like [Thread.Mask].
+func (t *Thread) Pending() (set uint64) {
+	var queued [8]SignalInfo
+	for _, queue := range [...]uint32{0, unix.PTRACE_PEEKSIGINFO_SHARED} {
+		part := struct {
+			offset       uint64
+			queue, count uint32
+		}{0, queue, uint32(len(queued))}
+		for n := uintptr(len(queued)); int(n) == len(queued); part.offset += uint64(n) {
+			var errno unix.Errno
+			n, _, errno = unix.RawSyscall6(unix.SYS_PTRACE, unix.PTRACE_PEEKSIGINFO, uintptr(t.ID),
+				uintptr(unsafe.Pointer(&part)), uintptr(unsafe.Pointer(&queued)), 0, 0)
+			if errno != 0 {
+				Failf("read the signals of thread %d: %w", t.ID, errno)
+			}
+			for _, info := range queued[:n] {
+				set |= 1 << (info.Signal - 1)
+			}
+		}
+	}
+	return set
+}
+
 // SignalInfo is a siginfo_t, with the fields of SIGCHLD.
 type SignalInfo struct {
 	Signal, Errno, Code, _ int32

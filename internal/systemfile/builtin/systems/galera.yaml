@@ -32,5 +32,6 @@ options:
   appliers: {default: "1", vary: 2..8, doc: how many threads apply the other servers' transactions}
 admin:
   flush: {query: FLUSH LOCAL ENGINE LOGS, doc: Writes InnoDB's log to disk.}
+promises: snapshot-isolation # its servers compare only what transactions write
 op-timeout: 3s
 recovery: 2m

@@ -7,7 +7,8 @@ run: |
   echo $INDEX > $DATA/myid
   echo $PEERS | tr , '\n' > /tmp/servers
   cat /tmp/settings /tmp/servers > /tmp/zoo.cfg
-  exec java -Xmx256m -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar \
+  # A server does not live long enough to gain from the optimizing compiler.
+  exec java -Xmx256m -XX:TieredStopAtLevel=1 -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar \
     org.apache.zookeeper.server.quorum.QuorumPeerMain /tmp/zoo.cfg
 files:
   /tmp/settings: |
