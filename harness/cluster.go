@@ -201,12 +201,12 @@ func (c *Cluster) startDown(ctx context.Context, nodes []string) (started []stri
 	return started, err
 }
 
-// keepQuorum makes the board refuse faults that would leave no quorum. A node that exited by itself
-// counts as unavailable.
+// keepQuorum makes the board refuse faults that would leave no quorum. A node counts as unavailable
+// if it has exited by itself, or has not responded since it was restarted.
 func (c *Cluster) keepQuorum() {
 	c.board.KeepQuorum(c.Nodes, func(node string) bool {
 		_, up := c.Host(node)
-		return up
+		return up && !c.inRecovery(node)
 	})
 }
 

@@ -55,7 +55,8 @@ type exits struct {
 	logged int64 // the size of its log then
 	line   string
 	count  int // of exits in a row with a line like that
-	since  time.Duration
+	// when the first and the last of those were seen
+	since, last time.Duration
 }
 
 func newExitWatch(c *Cluster, t history.Test) *exitWatch {
@@ -94,12 +95,23 @@ func (w *exitWatch) look(ctx context.Context, now time.Duration) (hopeless []his
 		if e.count == 0 || !alike(line, e.line) {
 			e.count, e.since = 0, now
 		}
-		e.starts, e.logged, e.line = starts, logged, line
+		e.starts, e.logged, e.line, e.last = starts, logged, line, now
 		if e.count++; e.count >= minExits && now-e.since >= w.enough {
 			hopeless = append(hopeless, history.Exit{Node: node, Count: e.count, Line: line})
 		}
 	}
 	return hopeless
+}
+
+// pause returns how long to wait before the nodes are started again. Starts can be expensive, so a
+// node that has long been exiting with the same error gets as much time again, up to its last try.
+func (w *exitWatch) pause(now time.Duration) (longest time.Duration) {
+	for _, e := range w.nodes {
+		if failing := now - e.since; e.count >= minExits && e.last == now && failing >= clusterExitTime {
+			longest = max(longest, min(failing, w.enough-failing))
+		}
+	}
+	return longest
 }
 
 var (

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"testing"
+	"time"
 
 	"rift/harness/history"
 )
@@ -42,6 +43,26 @@ func TestALeaderOfAnotherRole(t *testing.T) {
 		nameLeader(views)
 		if got := leaders(views, nil) == "n1"; got != c.want {
 			t.Errorf("%+v: n1 leads: %t", c, got)
+		}
+	}
+}
+
+func TestAFailingNodeIsStartedLessOften(t *testing.T) {
+	const s = time.Second
+	for _, test := range []struct {
+		count           int
+		last, now, want time.Duration
+	}{
+		{30, 10 * s, 10 * s, 0}, // it may still be waiting for a lease
+		{3, 40 * s, 40 * s, 0},
+		{4, 20 * s, 20 * s, 20 * s},
+		{5, 45 * s, 45 * s, 15 * s}, // the last try comes when its time is up
+		{5, 20 * s, 30 * s, 0},      // it has not exited since
+	} {
+		w := newExitWatch(nil, history.Test{Nodes: 3, Recovery: history.Duration(time.Minute)})
+		w.nodes["n1"] = &exits{count: test.count, last: test.last}
+		if got := w.pause(test.now); got != test.want {
+			t.Errorf("%+v: got a pause of %s", test, got)
 		}
 	}
 }

@@ -78,6 +78,7 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 	exits := newExitWatch(r.cluster, r.Test)
 	exits.look(waiting, begun)
 	var backlog backlogWatch
+	var paused time.Duration // it is not the cluster's fault
 	for {
 		forming, cancel := sched.WithTimeout(waiting, formTime)
 		again, err := r.cluster.Recover(forming)
@@ -89,17 +90,21 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 		if recovery.Served {
 			break
 		}
-		recovery.Exits = exits.look(waiting, r.record.Now())
+		now := r.record.Now()
+		recovery.Exits = exits.look(waiting, now)
 		if missing := r.cluster.missing(err); !alike(missing, recovery.Missing) && (waiting.Err() == nil || recovery.Missing == "") {
 			recovery.Missing = missing
 			r.Log.Warn("the cluster is not serving yet", "missing", missing, "waiting_at_most", patience)
 		}
-		if len(recovery.Exits) > 0 || !sched.Sleep(waiting, between) {
+		pause := exits.pause(now)
+		if len(recovery.Exits) > 0 || !sched.Sleep(waiting, between+pause) {
 			recovery.Down = r.cluster.down()
 			break
 		}
+		paused += pause
 	}
 	recovery.Able, recovery.Short = spare.Result()
+	recovery.Able = max(0, recovery.Able-paused)
 	if recovery.Served = recovery.Served || r.awaitBacklog(ctx, &backlog); recovery.Served {
 		recovery.Missing = ""
 	}

@@ -56,6 +56,13 @@ func (c *Cluster) beginRecovery(ctx context.Context, node string) {
 	}
 }
 
+// inRecovery reports whether a node has yet to respond after a restart.
+func (c *Cluster) inRecovery(node string) bool {
+	c.staging.Lock()
+	defer c.staging.Unlock()
+	return c.stages[node] == history.StageRecovery
+}
+
 // endOnlyRecovery ends the recovery of a cluster's only node, once it has served an operation that
 // was invoked at some time. Among several nodes, a client may have turned to another.
 func (c *Cluster) endOnlyRecovery(ctx context.Context, invoked time.Duration) {

@@ -81,6 +81,8 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("durable", durability, func(d *document, v string) { d.Durable = v },
 		"whether the system also survives power failures (except with --disk strict), or the option with which it does; "+
 			"default: nodes must restart, but with no time limit"),
+	yamlconf.NewField("keep-quorum", yamlconf.Bool, func(d *document, v bool) { d.KeepQuorum = v },
+		"whether the cluster needs an operator once it has lost its majority; faults then leave one, as with --keep-quorum"),
 	yamlconf.NewField("checksums", yamlconf.Bool, func(d *document, v bool) { d.Checksums = v },
 		"whether a node detects any damage to its files, and never serves damaged data; swarms then lose and misdirect writes"),
 	yamlconf.NewField("fatal", patterns, func(d *document, v []string) { d.Fatal = v },

@@ -58,6 +58,8 @@ type File struct {
 	Survives []string // fault kinds
 	// whether it also survives power failures: "true", or the OPTION=VALUE with which it does
 	Durable string
+	// whether the cluster needs an operator once it has lost its majority
+	KeepQuorum bool `json:",omitempty"`
 	// whether a node detects damage to its files, and never serves damaged data
 	Checksums bool     `json:",omitempty"`
 	Fatal     []string // regular expressions of lines that no node may log; nil: the defaults

@@ -14,6 +14,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -98,16 +99,13 @@ func (r restarted) String() string {
 // Inject restarts the first node, and leaves the others to the background: a rolling restart may
 // take as long as the fault.
 func (f *restart) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (history.Evidence, error) {
-	var order []string
+	order, err := f.order(ctx, c, r)
+	if err != nil {
+		return history.Evidence{}, err
+	}
 	for len(f.done) == 0 {
 		if len(order) == 0 {
-			var err error
-			if order, err = f.order(ctx, c, r); err != nil {
-				return history.Evidence{}, err
-			}
-			if len(order) == 0 {
-				return fault.SkipTarget(c, f.planned.Target), nil
-			}
+			return fault.SkipTarget(c, f.planned.Target), nil
 		}
 		next := order[0]
 		order = order[1:]
@@ -145,6 +143,7 @@ func (f *restart) roll(ctx context.Context, c fault.Cluster, nodes []string, r *
 			if stopped(stop) {
 				return nil
 			}
+			awaitQuorum(ctx, c, node, f.planned.ID, stop)
 			if err := f.restart(ctx, c, node); err != nil {
 				return err
 			}
@@ -155,6 +154,17 @@ func (f *restart) roll(ctx context.Context, c fault.Cluster, nodes []string, r *
 		var err error
 		if nodes, err = f.order(ctx, c, r); err != nil && !errors.Is(err, fault.ErrNoLeader) {
 			return err
+		}
+	}
+}
+
+// awaitQuorum waits until a rolling fault may take its next node, and claims it. If the test keeps
+// a quorum, the previous node must have recovered first.
+func awaitQuorum(ctx context.Context, c fault.Cluster, node string, id int, stop <-chan struct{}) {
+	const interval = 100 * time.Millisecond
+	for errors.Is(c.Board().Claim(node, id, "restarting"), board.ErrQuorum) {
+		if stopped(stop) || !sched.Sleep(ctx, interval) {
+			return
 		}
 	}
 }

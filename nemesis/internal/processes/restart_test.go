@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"rift/harness/history"
@@ -48,6 +49,28 @@ func TestRestartLeavesNodesOfOtherFaultsAlone(t *testing.T) {
 	faulttest.Check(t, c.Board().Claim("n2", 99, "paused"))
 	if e := faulttest.Inject(t, faulttest.MakeFault(t, Restart, history.PlannedFault{Target: fault.All}), c); !e.Skipped {
 		t.Errorf("inject: %+v, want it skipped", e)
+	}
+}
+
+func TestRestartKeepsAQuorum(t *testing.T) {
+	c := faulttest.NewProcessCluster(t, 3)
+	before := faulttest.PIDs(c)
+	var lagging atomic.Bool // whether restarted nodes are still recovering
+	lagging.Store(true)
+	c.Board().KeepQuorum(c.Nodes, func(node string) bool {
+		h, up := c.Host(node)
+		return up && (slices.Contains(before, h.PID) || !lagging.Load())
+	})
+	rolling := faulttest.MakeFault(t, Restart, history.PlannedFault{Target: fault.All})
+	first := faulttest.Inject(t, rolling, c).Nodes[0]
+	other := slices.DeleteFunc(c.Nodes(), func(node string) bool { return node == first })[0]
+	if e := faulttest.Inject(t, faulttest.MakeFault(t, Restart, history.PlannedFault{ID: 7, Target: other}), c); !e.Skipped {
+		t.Errorf("a restart during the recovery of %s: %+v, want it skipped", first, e)
+	}
+	lagging.Store(false)
+	faulttest.Await(t, "the round", func() bool { return stopped(rolling.(*restart).rolling.ended) })
+	if e := faulttest.Heal(t, rolling, c); !slices.Equal(e.Nodes, c.Nodes()) || c.Board().Taken() != nil {
+		t.Errorf("heal: %+v, board %v; want all nodes restarted", e, c.Board().Taken())
 	}
 }
 

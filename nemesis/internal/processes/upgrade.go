@@ -136,6 +136,7 @@ func (f *upgrade) roll(ctx context.Context, c fault.Cluster, nodes []string, to 
 		if stopped(stop) {
 			return nil
 		}
+		awaitQuorum(ctx, c, node, f.planned.ID, stop)
 		began := time.Now()
 		e, taken, err := f.replace(ctx, c, node, to(node))
 		if taken && f.tell != nil {

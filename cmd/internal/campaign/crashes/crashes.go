@@ -200,6 +200,9 @@ func (s Setup) batchOf(tasks []task) (batch []task) {
 		total := maxOutage
 		if s.options.Engine == history.Native {
 			total = maxSimulatedOutage
+			if s.options.Nodes > 1 { // a store with long timeouts tends to be expensive to restart
+				outage = max(outage, s.options.OpTimeout)
+			}
 		}
 		limit = min(limit, max(1, int(total/outage)))
 	}

@@ -110,6 +110,9 @@ func notePace(record *crashstate.Setup, run *history.Run) {
 		}
 		outage, last = max(outage, history.Duration(op.Time-last)), op.Time
 	}
+	if run.Test.KeepQuorum {
+		outage = max(outage, longestWait(run))
+	}
 	calls := 0
 	for _, p := range run.Points {
 		if p.Stage == history.StageServing && p.When == history.OnBefore {
@@ -117,6 +120,22 @@ func notePace(record *crashstate.Setup, run *history.Run) {
 		}
 	}
 	record.WarmUp, record.Outage, record.Calls = warmUp, outage, calls*enough/max(1, count*run.Test.Nodes)
+}
+
+// longestWait returns the longest time between two crashes of a run. To keep a quorum, each waits
+// until the node of the last one has recovered.
+func longestWait(run *history.Run) (longest history.Duration) {
+	var last time.Duration
+	for _, e := range inOrder(run.Evidence) {
+		if e.Step != history.StepInject || e.Has(history.EffectAdmin) {
+			continue
+		}
+		if last > 0 {
+			longest = max(longest, history.Duration(e.Time-last))
+		}
+		last = e.Time
+	}
+	return longest
 }
 
 // An attempt is a state that a run was meant to try.

@@ -180,7 +180,8 @@ func (s *Setup) chooseFaults(swarm runspec.Spec, choices []string) {
 		}
 	}
 	for _, target := range []string{nemesis.All, nemesis.Leader, followers} {
-		if s.options.Nodes > 1 && swarm.CanAim(s.crash().Kind, target) {
+		several := target != nemesis.Leader
+		if s.options.Nodes > 1 && !(several && swarm.Test.KeepQuorum) && swarm.CanAim(s.crash().Kind, target) {
 			s.roles = append(s.roles, target)
 		}
 	}

@@ -114,7 +114,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 	t := history.Test{
 		Name: o.Name, System: s.System.Name(), Workload: s.Workload.Name, Nodes: o.Nodes, Spares: o.Spares, Concurrency: clients, Rate: o.Rate,
 		Clump: history.Duration(o.Clump), Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
-		Swarm: o.Swarm, KeepQuorum: o.KeepQuorum, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
+		Swarm: o.Swarm, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
 		Liveness: history.Duration(o.Liveness),
 		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
 	}
@@ -124,7 +124,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 	return t
 }
 
-// setGuarantees sets the test's model and pace from the options, or else from the system file.
+// setGuarantees sets the test's model, pace and quorum from the options, or else from the system file.
 func (o Options) setGuarantees(s *Spec) error {
 	if err := modelarg.Check(s.Workload, o.Model); err != nil {
 		return usage.Errorf("--model-arg: %w", err)
@@ -138,6 +138,7 @@ func (o Options) setGuarantees(s *Spec) error {
 	}
 	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
+	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum
 	return nil
 }
 

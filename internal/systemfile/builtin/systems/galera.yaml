@@ -10,6 +10,7 @@ env:
     --innodb-snapshot-isolation=$SNAPSHOT_ISOLATION --innodb-flush-log-at-trx-commit=$FLUSH_LOG --wsrep-slave-threads=$APPLIERS
     --wsrep-on=ON --wsrep-provider=/usr/lib/galera/libgalera_smm.so --wsrep-cluster-name=rift
     --wsrep-cluster-address=gcomm://$IPS --wsrep-node-name=$NAME --wsrep-node-address=$IP --wsrep-sst-method=rsync
+    --wsrep-provider-options=gcache.size=$CACHE
 files:
   /tmp/init.sql: |
     CREATE USER root@'%';
@@ -29,9 +30,11 @@ options:
   snapshot-isolation: {default: "OFF", allowed: ["ON", "OFF"], doc: innodb_snapshot_isolation}
   sync-wait: {default: "0", doc: "wsrep_sync_wait; with 15, each statement waits for the other servers' commits"}
   flush-log: {default: "1", allowed: ["0", "1", "2"], doc: "innodb_flush_log_at_trx_commit; with 1, a commit waits for the disk"}
+  cache: {default: 16M, vary: 1M..8M, doc: "gcache.size: how much a server may miss before it needs a full copy"}
   appliers: {default: "1", vary: 2..8, doc: how many threads apply the other servers' transactions}
 admin:
   flush: {query: FLUSH LOCAL ENGINE LOGS, doc: Writes InnoDB's log to disk.}
 promises: snapshot-isolation # its servers compare only what transactions write
 op-timeout: 3s
 recovery: 2m
+keep-quorum: true # without one, an operator must pick a server to start a new primary component

@@ -40,5 +40,5 @@ model: {at-least-once: true, fifo: false}
 durable: queues=quorum
 op-timeout: 5s
 setup-time: 5m
-recovery: 3m
+recovery: 90s
 version-line: 'Starting RabbitMQ (\S+)'
