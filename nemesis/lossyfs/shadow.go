@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
 
 	"rift/internal/diskmodel"
 )
@@ -28,6 +29,18 @@ func (f File) Map() error {
 		return n.compare(0, math.MaxInt64, func(backingFile, int64) error { return nil })
 	}
 	return nil
+}
+
+// Mapped reports whether Map has been called since the last Unmap.
+func (f File) Mapped() bool { return f.node.mapped != nil }
+
+// Unmap reports that no process has the file mapped any longer. That makes its syncs much cheaper.
+func (f File) Unmap() error {
+	err := f.node.noteMapped(0, math.MaxInt64)
+	if err == nil {
+		f.node.mapped = nil
+	}
+	return err
 }
 
 // noteMapped reports the changes of all mapped files to the disk model.
@@ -78,27 +91,45 @@ func (n *node) compare(from, to int64, differs func(file backingFile, off int64)
 		return err
 	}
 	defer n.release()
-	file, live := backingFile{opened}, new(page)
+	file, buffer := backingFile{opened}, chunks.Get().(*chunk)
+	defer chunks.Put(buffer)
 	for off := from - from%diskmodel.PageSize; off < to; {
 		start, end, err := file.NextData(off)
 		if err != nil {
 			return ignoreEOF(err)
 		}
+		var unseen []byte // whole pages from off on
 		for off = start - start%diskmodel.PageSize; off < min(end, to); off += diskmodel.PageSize {
-			clear(live[:])
-			if _, err := file.ReadAt(live[:], off); ignoreEOF(err) != nil {
-				return err
+			if len(unseen) == 0 {
+				if unseen, err = buffer.read(file, off, min(end, to)); err != nil {
+					return err
+				}
 			}
-			if *live == *n.mapped.page(off) {
+			live := (*page)(unseen)
+			if unseen = unseen[len(live):]; *live == *n.mapped.page(off) {
 				continue
 			}
 			if err := differs(file, off); err != nil {
 				return err
 			}
-			n.mapped[off/diskmodel.PageSize], live = live, new(page)
+			n.mapped[off/diskmodel.PageSize] = new(*live)
 		}
 	}
 	return nil
+}
+
+// A chunk is a buffer for reading many pages with one call.
+type chunk [32 * diskmodel.PageSize]byte
+
+var chunks = sync.Pool{New: func() any { return new(chunk) }}
+
+// read returns the first pages of a part of a file. Beyond the file's end, they have zeros.
+func (c *chunk) read(file backingFile, from, to int64) ([]byte, error) {
+	pages := (to - from + diskmodel.PageSize - 1) / diskmodel.PageSize
+	b := c[:min(int64(len(c)), pages*diskmodel.PageSize)]
+	n, err := file.ReadAt(b, from)
+	clear(b[n:])
+	return b, ignoreEOF(err)
 }
 
 func ignoreEOF(err error) error {

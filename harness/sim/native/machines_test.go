@@ -77,7 +77,7 @@ func lossScenario(ctx context.Context, _ []string) {
 	n.python(ctx, `
 import ctypes, errno, mmap, os
 os.chdir("`+programData+`")
-fds = {name: os.open(name, os.O_CREAT | os.O_RDWR) for name in ("range", "protected", "reopened")}
+fds = {name: os.open(name, os.O_CREAT | os.O_RDWR) for name in ("range", "protected", "reopened", "remapped", "shared")}
 for fd in fds.values(): os.write(fd, b"-" * 8192)
 os.sync()
 open("/tmp/empty", "w").close(), print("x", file=open("/tmp/outside", "w"), flush=True)
@@ -90,12 +90,21 @@ at = libc.mmap(None, 8192, mmap.PROT_READ, mmap.MAP_SHARED, fds["protected"], 0)
 libc.mprotect(ctypes.c_void_p(at), 8192, mmap.PROT_READ | mmap.PROT_WRITE)
 ctypes.memmove(at, b"x", 1)
 os.write(os.open(f"/proc/self/fd/{fds['reopened']}", os.O_WRONLY), b"x")
+for offset in 0, 4096: # only the first store is synced
+    with mmap.mmap(fds["remapped"], 8192) as m: m[offset] = ord("x")
+    if offset == 0: os.fsync(fds["remapped"])
+shared, (reading, writing) = mmap.mmap(fds["shared"], 8192), os.pipe()
+if os.fork() == 0: # it stores after its parent has unmapped and synced the file
+    os.read(reading, 1)
+    shared[0] = ord("x")
+    os._exit(0)
+shared.close(), os.fsync(fds["shared"]), os.write(writing, b"."), os.wait()
 try: os.open(".", os.O_TMPFILE | os.O_WRONLY)
 except OSError as e: print(e.errno == errno.EOPNOTSUPP)
 `)
 	fmt.Println(listWritten.get("n1", time.Minute), must(failDisk.call(ctx, "n1", none{})))
 	must(startNode.call(ctx, "n1", none{}))
-	n.python(ctx, `for name in "range", "protected", "reopened": print(name, open("`+programData+`/" + name).read()[::4096])`)
+	n.python(ctx, `for name in "range", "protected", "reopened", "remapped", "shared": print(name, open("`+programData+`/" + name).read()[::4096])`)
 }
 
 // failDisk cuts the power of a disk, and returns how many writes it had counted.
@@ -108,7 +117,7 @@ var failDisk = onNode("test.loss", func(_ context.Context, n *node, _ none) (int
 
 func TestNoWriteBypassesTheLossyDisk(t *testing.T) {
 	t.Parallel()
-	expect(t, scenario(t, "loss"), "True\n[/tmp/outside] 5\nrange -x\nprotected --\nreopened --\n")
+	expect(t, scenario(t, "loss"), "True\n[/tmp/outside] 8\nrange -x\nprotected --\nreopened --\nremapped x-\nshared --\n")
 }
 
 func ipcScenario(ctx context.Context, _ []string) {

@@ -25,6 +25,8 @@ type diskFile struct {
 	id    fileID
 	flags uint64
 	fd    int // shares the position and the flags of the program's descriptor
+
+	mappedSyncs uint // see noticeUnmapped
 }
 
 func (f *diskFile) close() {
@@ -195,7 +197,7 @@ func (t *thread) writeDisk(f *diskFile) int64 {
 	}
 	unlock()
 	if err == nil && (f.flags&unix.O_DSYNC != 0 || x.flags&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0) {
-		err = t.sync(f.File, f.flags&unix.O_SYNC != unix.O_SYNC && x.flags&unix.RWF_SYNC == 0)
+		err = t.sync(f, f.flags&unix.O_SYNC != unix.O_SYNC && x.flags&unix.RWF_SYNC == 0)
 	}
 	return t.diskResult(int64(written), err)
 }
@@ -266,11 +268,14 @@ func (t *thread) awaitDisk() unix.Errno {
 	return t.sleep(usual/2 + time.Duration(t.machine.random.Int64N(int64(usual))))
 }
 
-func (t *thread) sync(f lossyfs.File, onlyData bool) error {
+func (t *thread) sync(f *diskFile, onlyData bool) error {
 	if errno := t.awaitDisk(); errno != 0 {
 		return errno
 	}
-	return t.guardAfter(t.disk().Sync(f, onlyData))
+	if err := t.noticeUnmapped(f); err != nil {
+		return err
+	}
+	return t.guardAfter(t.disk().Sync(f.File, onlyData))
 }
 
 func (t *thread) fsync() int64 {
@@ -282,7 +287,7 @@ func (t *thread) fsync() int64 {
 		return failure(t.awaitDisk())
 	}
 	defer t.keepOpen()()
-	return t.diskResult(0, t.sync(f.File, t.nr == unix.SYS_FDATASYNC))
+	return t.diskResult(0, t.sync(f, t.nr == unix.SYS_FDATASYNC))
 }
 
 // syncAll serves sync and syncfs.

@@ -5,6 +5,8 @@ package kernel
 import (
 	"cmp"
 	"maps"
+	"math/bits"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -45,8 +47,27 @@ func (t *thread) mapShared() int64 {
 		if err := f.Map(); err != nil {
 			return t.diskResult(0, err)
 		}
+		return t.execute() // at once, or noticeUnmapped could miss it
 	}
 	return pass
+}
+
+// noticeUnmapped tells the disk if a file that is being synced is no longer mapped. No stop reports
+// that, so it searches the memory of all processes, at ever longer intervals.
+func (t *thread) noticeUnmapped(f *diskFile) error {
+	if !f.Mapped() {
+		return nil
+	}
+	if f.mappedSyncs++; bits.OnesCount(f.mappedSyncs) > 1 {
+		return nil
+	}
+	for _, p := range t.machine.processes {
+		if len(p.threads) > 0 && slices.ContainsFunc(p.threads[0].Mappings(), func(m tracee.Mapping) bool { return m.Inode == f.id.inode }) {
+			return nil
+		}
+	}
+	f.mappedSyncs = 0
+	return f.Unmap()
 }
 
 // A mappedPart is a part of a file on the lossy disk that has a shared mapping.
