@@ -88,11 +88,14 @@ def attempt(f, *args):
 os.chdir(sys.argv[1])
 os.mkdir("dir"), os.close(os.open("dir/file", os.O_CREAT, 0o400)), os.chmod("dir", 0o500)
 print(attempt(open, "dir/file"), attempt(open, "dir/file", "w"), attempt(open, "dir/new", "w"), attempt(os.unlink, "dir/file"))
+print(attempt(os.truncate, "dir/file", 1), attempt(os.link, "dir/file", "first"))
+os.chmod("dir", 0)
+print(attempt(os.link, "dir/file", "second"))
 os.chmod("dir", 0o700)
 fd, aligned = os.open("direct", os.O_CREAT | os.O_RDWR | os.O_DIRECT), memoryview(mmap.mmap(-1, 4096))
 print(*(attempt(os.pwrite, fd, aligned[:length], offset) for length, offset in [(512, 512), (100, 0), (512, 100)]))
 `
-	expect(t, scenario(t, "command", "nobody", python, "-S", "-c", text, programData), "ok EACCES EACCES EACCES\nok EINVAL EINVAL\n")
+	expect(t, scenario(t, "command", "nobody", python, "-S", "-c", text, programData), "ok EACCES EACCES EACCES\nEACCES ok\nEACCES\nok EINVAL EINVAL\n")
 }
 
 func TestProgramsCannotChangeThisMachinesDevices(t *testing.T) {

@@ -66,9 +66,9 @@ func (t *thread) obey(m *message, s *socket, kind option, data []byte) unix.Errn
 			return unix.EPERM
 		}
 	case option{unix.IPPROTO_IP, unix.IP_TTL}, option{unix.IPPROTO_IPV6, unix.IPV6_HOPLIMIT}:
-		m.fields.hops = decode[int32](data)
+		m.fields.hops = orDefault(decode[int32](data), m.fields.hops)
 	case option{unix.IPPROTO_IP, unix.IP_TOS}, option{unix.IPPROTO_IPV6, unix.IPV6_TCLASS}:
-		m.fields.class = decode[int32](data)
+		m.fields.class = orDefault(decode[int32](data), m.fields.class)
 	case option{unix.IPPROTO_IP, unix.IP_PKTINFO}, option{unix.IPPROTO_IPV6, unix.IPV6_PKTINFO}:
 	default:
 		if kind.level == unix.SOL_SOCKET || s.isIP() && s.datagrams() {
@@ -196,4 +196,12 @@ func (t *thread) describe(s *socket, x transfer, m message) {
 		store(t, t.args[1]+controlLen, uint64(len(control)))
 		store(t, t.args[1]+flagsAt, flags)
 	}
+}
+
+// orDefault returns a field of a packet's header, where -1 stands for the socket's value.
+func orDefault(value, sockets int32) int32 {
+	if value == -1 {
+		return sockets
+	}
+	return value
 }

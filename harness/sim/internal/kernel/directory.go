@@ -51,8 +51,11 @@ func (t *thread) mkdir() int64 {
 
 // mayChange reports whether the thread has permission to create or remove a path on the disk. If it
 // does not, the kernel rejects the call. All files belong to the caller.
-func (t *thread) mayChange(p diskPath) bool {
-	needed := uint32(unix.S_IWUSR | unix.S_IXUSR)
+func (t *thread) mayChange(p diskPath) bool { return t.mayEnter(p, unix.S_IWUSR|unix.S_IXUSR) }
+
+// mayEnter reports whether the thread has some permissions for the directory of a path on the disk,
+// and may search those above.
+func (t *thread) mayEnter(p diskPath, needed uint32) bool {
 	for ; t.process.uid != 0 && !p.isTop(); needed = unix.S_IXUSR {
 		var st unix.Stat_t
 		if p.name = path.Dir(p.name); unix.Stat(t.machine.disk.Mountpoint()+"/"+p.name, &st) != nil {
@@ -71,10 +74,17 @@ func (t *thread) exists(p diskPath) bool {
 	return unix.Lstat(t.machine.disk.Mountpoint()+"/"+p.name, new(unix.Stat_t)) == nil
 }
 
+// isDir reports whether a path on the disk is a directory, and not a link to one.
+func (t *thread) isDir(p diskPath) bool {
+	var st unix.Stat_t
+	return unix.Lstat(t.machine.disk.Mountpoint()+"/"+p.name, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFDIR
+}
+
 func (t *thread) unlink() int64 {
 	a, result := t.asAt(t.nr == unix.SYS_UNLINKAT, 0), int64(pass)
-	if p, ok := t.entry(int(int32(a[0])), a[1]); ok {
-		result = t.diskResult(0, t.disk().Remove(p.name, t.nr == unix.SYS_RMDIR || t.nr == unix.SYS_UNLINKAT && a[2]&unix.AT_REMOVEDIR != 0))
+	dir := t.nr == unix.SYS_RMDIR || t.nr == unix.SYS_UNLINKAT && a[2]&unix.AT_REMOVEDIR != 0
+	if p, ok := t.entry(int(int32(a[0])), a[1]); ok && (dir || !p.slash) {
+		result = t.diskResult(0, t.disk().Remove(p.name, dir))
 	}
 	return t.renamed(result, a[:2]...)
 }
@@ -91,7 +101,13 @@ func (t *thread) rename() int64 {
 	if t.nr != unix.SYS_RENAMEAT2 {
 		a[4] = 0
 	}
-	if from, to, ok := t.entries(a); ok && from != to && (a[4]&unix.RENAME_NOREPLACE == 0 || !t.exists(to)) {
+	from, to, ok := t.entries(a)
+	becomes := from // what the new name will be
+	if a[4]&unix.RENAME_EXCHANGE != 0 {
+		becomes = to // or is, since the kernel checks each name of an exchange by itself
+	}
+	ok = ok && (!from.slash || t.isDir(from)) && (!to.slash || t.isDir(becomes))
+	if ok && from.name != to.name && (a[4]&unix.RENAME_NOREPLACE == 0 || !t.exists(to)) {
 		result = t.diskResult(0, t.disk().Rename(from.name, to.name, uint32(a[4])))
 	}
 	return t.renamed(result, a[:4]...)
@@ -99,8 +115,10 @@ func (t *thread) rename() int64 {
 
 func (t *thread) link() int64 {
 	a, result := t.asAt(t.nr == unix.SYS_LINKAT, 0, 1), int64(pass)
-	from, fromDisk := t.pathOnDisk(int(int32(a[0])), a[1])
-	if to, ok := t.entry(int(int32(a[2])), a[3]); ok && fromDisk && from.volume == to.volume && !t.exists(to) {
+	from, fromDisk := t.pathOnDisk(int(int32(a[0])), a[1], t.nr == unix.SYS_LINKAT && a[4]&unix.AT_SYMLINK_FOLLOW != 0)
+	to, toDisk := t.entry(int(int32(a[2])), a[3])
+	onDisk := fromDisk && toDisk && from.volume == to.volume
+	if onDisk && !from.slash && !to.slash && t.mayEnter(from, unix.S_IXUSR) && !t.exists(to) {
 		result = t.diskResult(0, t.disk().Link(from.name, to.name))
 	}
 	return t.renamed(result, a[2:4]...)
@@ -108,7 +126,7 @@ func (t *thread) link() int64 {
 
 func (t *thread) symlink() int64 {
 	a, result := t.asAt(t.nr == unix.SYS_SYMLINKAT, 1), int64(pass)
-	if p, ok := t.entry(int(int32(a[1])), a[2]); ok && !t.exists(p) {
+	if p, ok := t.entry(int(int32(a[1])), a[2]); ok && !p.slash && !t.exists(p) {
 		result = t.diskResult(0, t.disk().Symlink(t.LoadString(a[0]), p.name))
 	}
 	return t.renamed(result, a[1:3]...)

@@ -243,6 +243,9 @@ func (t *thread) truncate() int64 {
 	if !exists || !onDisk || int64(t.args[1]) < 0 {
 		return pass
 	}
+	if result := t.Inject(unix.SYS_ACCESS, t.args[0], unix.W_OK); result != 0 {
+		return result
+	}
 	f, err := t.disk().Open(p.name)
 	if err != nil {
 		return pass

@@ -3,10 +3,12 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -72,6 +74,9 @@ func (t *thread) open() int64 {
 	name := t.LoadString(o.name)
 	if result, special := t.openSpecial(o, path.Clean(name)); special {
 		return result
+	}
+	if o.flags&unix.O_CREAT != 0 && strings.HasSuffix(name, "/") {
+		return pass // it fails
 	}
 	if t.machine.disk != nil && name != "" && o.flags&unix.O_PATH == 0 {
 		follow := o.flags&unix.O_NOFOLLOW == 0 && o.flags&(unix.O_CREAT|unix.O_EXCL) != unix.O_CREAT|unix.O_EXCL
@@ -199,7 +204,25 @@ func (t *thread) setTimes() int64 {
 			all[id] = durationOf(real)
 		}
 	}
+	if _, ok := t.world.files.accessed[id]; !ok { // it has been the modification time so far
+		t.world.files.accessed[id] = cmp.Or(t.world.files.modified[id], epoch)
+	}
 	set(t.world.files.accessed, given[0], st.Atim)
 	set(t.world.files.modified, given[1], st.Mtim)
+	return 0
+}
+
+// chown changes no owner, since all files belong to the caller. It fails only for a bad path or
+// descriptor.
+func (t *thread) chown() int64 {
+	const unchanged = 1<<32 - 1
+	args, user := t.args, 1
+	if t.nr == unix.SYS_FCHOWNAT {
+		user = 2
+	}
+	args[user], args[user+1] = unchanged, unchanged
+	if result := t.Inject(t.nr, args[:]...); result != failure(unix.EROFS) && result != failure(unix.EPERM) {
+		return result
+	}
 	return 0
 }

@@ -36,7 +36,7 @@ func fileCalls() []call {
 		simulate("fadvise64", (*thread).fadvise),
 		simulate("getdents getdents64", (*thread).getdents),
 		direct("access faccessat faccessat2 getcwd chdir fchdir chmod fchmod fchmodat"),
-		ignore("chown fchown lchown fchownat", 0, "All files belong to the caller."),
+		simulate("chown fchown lchown fchownat", (*thread).chown).except("The owner does not change: all files belong to the caller."),
 		refuse("statx openat2 fchmodat2 futimesat copy_file_range cachestat name_to_handle_at "+
 			"inotify_init inotify_init1 inotify_add_watch inotify_rm_watch", unix.ENOSYS),
 		refuse("getxattr lgetxattr fgetxattr setxattr lsetxattr fsetxattr listxattr llistxattr flistxattr "+

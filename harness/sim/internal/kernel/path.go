@@ -55,19 +55,34 @@ func (m *Machine) resolve(name string) string {
 // locate returns the absolute path that a name means to the thread, without symbolic links, or ""
 // if its directory does not exist. It follows a link in the last element only if follow is set.
 func (t *thread) locate(dir int, name string, follow bool) string {
-	if name = t.absolute(dir, name); name == "" {
-		return ""
-	}
-	parent, last := path.Split(strings.TrimRight(name, "/"))
-	if follow || last == "" || last == "." || last == ".." {
-		if resolved := t.machine.resolve(name); resolved != "" {
-			return resolved
+	const maxLinks = 40
+	name = t.absolute(dir, name)
+	for links := 0; name != "" && links <= maxLinks; links++ {
+		parent, last := path.Split(strings.TrimRight(name, "/"))
+		if follow || last == "" || last == "." || last == ".." {
+			if resolved := t.machine.resolve(name); resolved != "" {
+				return resolved
+			}
+		}
+		if parent = t.machine.resolve(parent); parent == "" {
+			break
+		}
+		if name = path.Join(parent, last); !follow {
+			return name
+		}
+		target, err := os.Readlink(t.machine.root + name) // of a link to a missing file
+		switch {
+		case err != nil:
+			return name
+		case strings.HasSuffix(target, "/"): // no call creates a directory through a link
+			return ""
+		case path.IsAbs(target):
+			name = target
+		default:
+			name = parent + "/" + target
 		}
 	}
-	if parent = t.machine.resolve(parent); parent == "" {
-		return ""
-	}
-	return path.Join(parent, last)
+	return ""
 }
 
 // identify returns the ID of the file at a path from locate.
@@ -81,6 +96,7 @@ func (m *Machine) identify(name string) (fileID, bool) {
 type diskPath struct {
 	name   string // relative to the disk's root
 	volume Volume
+	slash  bool // the program's name ends with one, so it means a directory
 }
 
 // isTop reports whether the path is where its volume is mounted.
@@ -90,7 +106,7 @@ func (p diskPath) isTop() bool { return p.name == p.volume.Dir }
 func (m *Machine) onDisk(name string) (diskPath, bool) {
 	for _, v := range m.volumes {
 		if rest, ok := strings.CutPrefix(name, v.Target); ok && (rest == "" || rest[0] == '/') {
-			return diskPath{path.Join(v.Dir, rest), v}, true
+			return diskPath{name: path.Join(v.Dir, rest), volume: v}, true
 		}
 	}
 	return diskPath{}, false
@@ -98,16 +114,17 @@ func (m *Machine) onDisk(name string) (diskPath, bool) {
 
 // entry is like pathOnDisk, for a name that the thread may create or remove.
 func (t *thread) entry(dir int, addr uint64) (diskPath, bool) {
-	p, ok := t.pathOnDisk(dir, addr)
+	p, ok := t.pathOnDisk(dir, addr, false)
 	return p, ok && t.mayChange(p)
 }
 
 // pathOnDisk returns the path on the disk of a name in the thread's memory, if it has one.
-func (t *thread) pathOnDisk(dir int, addr uint64) (diskPath, bool) {
+func (t *thread) pathOnDisk(dir int, addr uint64, follow bool) (diskPath, bool) {
 	if t.machine.disk == nil {
 		return diskPath{}, false
 	}
 	name := t.LoadString(addr)
-	p, ok := t.machine.onDisk(t.locate(dir, name, false))
+	p, ok := t.machine.onDisk(t.locate(dir, name, follow))
+	p.slash = strings.HasSuffix(name, "/")
 	return p, ok && name != "" && !p.isTop() && path.Base(name) != "." && path.Base(name) != ".."
 }

@@ -43,6 +43,7 @@ var facts = map[string]string{
 	"/proc/stat":                             "",
 	"/proc/uptime":                           "",
 	"/proc/version":                          "Linux version " + Release + " #1 SMP\n",
+	"/proc/sys/fs/pipe-max-size":             "1048576\n",
 	"/proc/sys/kernel/osrelease":             Release + "\n",
 	"/proc/sys/kernel/pid_max":               "4194304\n",
 	"/proc/sys/net/core/somaxconn":           "4096\n",

@@ -59,6 +59,33 @@ def directory_times():
 
 
 @group
+def trailing_slashes_and_links():
+    def create(name): os.close(os.open(name, os.O_CREAT))
+    def truncate(name): os.truncate(name, 1)
+    def chown(name): os.chown(name, 0, 0)
+    def rename_from(name): os.rename(name, "new")
+    def rename_to(name): os.rename("other", name)
+    def link_from(name): os.link(name, "new", src_dir_fd=os.open(".", 0), follow_symlinks=True)
+    def link_to(name): os.link("other", name)
+    def symlink(name): os.symlink("other", name)
+    top = os.getcwd()
+    for change in create, truncate, chown, rename_from, rename_to, link_from, link_to, symlink, os.unlink, os.mkdir, os.rmdir:
+        for name in "file/", "dir/", "missing/", "link/", "link", "dangling":
+            os.chdir(tempfile.mkdtemp(dir=top))
+            create("file"), create("other"), os.mkdir("dir"), os.symlink("file", "link"), os.symlink("missing", "dangling")
+            yield change.__name__, name, attempt(change, name), sorted((e.name, e.is_symlink()) for e in os.scandir())
+
+
+@group
+def omitted_times():
+    OMIT, AT_FDCWD = (1 << 30) - 2, -100
+    os.close(os.open("times", os.O_CREAT))
+    before = os.stat("times").st_atime_ns
+    c("utimensat", AT_FDCWD, b"times", (ctypes.c_long * 4)(0, OMIT, 7, 0), 0)
+    yield os.stat("times").st_atime_ns == before, os.stat("times").st_mtime
+
+
+@group
 def many_files():
     os.mkdir("many")
     for i in range(2500):
