@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/harness/history"
 	"rift/reports/internal/soak"
@@ -68,6 +70,10 @@ func TestSoakShowsCrashPoints(t *testing.T) {
 		}
 		showsPoints(t, name, b.String())
 	}
+	last := history.CrashPoint{When: history.OnAfter, Call: "rename", Path: "log", Stage: history.StageShutdown}
+	s.Points = append(slices.Clone(somePoints), history.PointCount{CrashPoint: last, Next: last})
+	s.Enumeration.Runs, s.Enumeration.Latest, s.Enumeration.Took = 1, 1, history.Duration(time.Second)
+	s.AddAvoidance(SoakAvoidance{What: "set (lost)", Conditions: []string{"power"}, Skipped: 1})
 	b, err := json.Marshal(s)
 	if err == nil {
 		err = follows(t, "soak.schema.json", b)

@@ -34,6 +34,10 @@ type SoakRun = soak.Run
 // is the reason of the first run.
 type SoakGroup = soak.Group
 
+// A SoakAvoidance counts the runs that a soak has Skipped because they had the Conditions of a
+// frequent failure. What names that failure.
+type SoakAvoidance = soak.Avoidance
+
 // SoakCounts counts a soak's finished runs by outcome: Valid, Invalid, Unknown, Interrupted and
 // Unmade. The Ended method returns their sum.
 type SoakCounts = soak.Counts

@@ -72,6 +72,41 @@ func TestACorrectStoreRecoversFromAllCrashStates(t *testing.T) {
 	}
 }
 
+func TestJobsDoNotChangeTheRunsOfASoak(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := crashStore(t, "log", "none")
+	// series returns the seeds and faults of the enumeration's runs and of the others.
+	series := func(jobs string) (byKind map[bool][]string, overlap bool) {
+		args := []string{"soak", file, "--cluster", "sim", "--seed", "1", "--store", t.TempDir(), "--name", "night", "--runs", "4", "--rate", "100", "--jobs", jobs}
+		out, exit, record := soaked(t, built.Program(t, "rift"), args)
+		if exit != exitValid || record.Counts.Valid != 4 {
+			t.Fatalf("exit %d\n%s", exit, out)
+		}
+		byKind = make(map[bool][]string)
+		for _, r := range record.Runs {
+			enumerates := strings.Contains(r.Command, " --plan ")
+			byKind[enumerates] = append(byKind[enumerates], fmt.Sprint(r.Seed, r.Faults, r.States, r.Succeeded))
+		}
+		first := record.Runs[0]
+		return byKind, record.Runs[1].Started.Before(first.Started.Add(time.Duration(first.Took)))
+	}
+	serial, overlap := series("1")
+	if overlap {
+		t.Error("with one job, the first two runs overlap")
+	}
+	parallel, overlap := series("2")
+	if !overlap {
+		t.Error("with two jobs, the first two runs do not overlap")
+	}
+	for _, enumerates := range []bool{true, false} {
+		a, b := serial[enumerates], parallel[enumerates]
+		if n := min(len(a), len(b)); n == 0 || !slices.Equal(a[:n], b[:n]) {
+			t.Errorf("one job ran %q, and two ran %q", a, b)
+		}
+	}
+}
+
 func TestAShutdownAndTheRecoveryAfterItCanBeCrashed(t *testing.T) {
 	t.Parallel()
 	file := crashStore(t, "log", "none")

@@ -91,6 +91,8 @@ func TestASoakIsRefusedBeforeItBegins(t *testing.T) {
 		{"--runs 3 --workloads registr", `invalid --workloads "registr" (did you mean "register"?)`},
 		{"--runs 3 --disk-budget much", `invalid --disk-budget "much"`},
 		{"--runs 3 --system etcd --workloads bank", "needs the function"},
+		{"--cluster sim --jobs 0", "invalid --jobs 0: must be 1 to 64"},
+		{"--jobs 2", "--jobs 2 needs --cluster sim"},
 		{"--resume", "no soak to resume in"},
 	} {
 		store := t.TempDir()
@@ -106,7 +108,7 @@ func TestAKilledSoakGoesOn(t *testing.T) {
 	need.Full(t)
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()
-	args := soakArgs(wasm, store, "--runs", "2", "--run-time", "30m")
+	args := soakArgs(wasm, store, "--runs", "2", "--run-time", "30m", "--jobs", "1")
 	cmd := exec.CommandContext(t.Context(), rift, args...)
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
@@ -127,7 +129,7 @@ func TestAKilledSoakGoesOn(t *testing.T) {
 	if out, err := exec.Command(rift, append(args, "--resume", "--rate", "5")...).CombinedOutput(); err == nil || !strings.Contains(string(out), "cannot change --rate to 5") {
 		t.Errorf("another soak went on in its place: %v\n%s", err, out)
 	}
-	out, exit, record := stopped(t, rift, append(args, "--resume"), store)
+	out, exit, record := signalSecondRun(t, rift, append(args, "--resume"), store, syscall.SIGINT)
 	if exit != exitUnknown || record.State != reports.SoakStopped && record.State != reports.SoakDone || record.Resumed != 1 || len(record.Runs) != 2 {
 		t.Fatalf("exit %d, %+v\n%s", exit, record, out)
 	}
@@ -139,8 +141,22 @@ func TestAKilledSoakGoesOn(t *testing.T) {
 	}
 }
 
-// stopped starts a soak, and interrupts it during its second run, like Ctrl-C.
-func stopped(t *testing.T, rift string, args []string, store string) (out string, exit int, record *reports.Soak) {
+func TestAllRunsOfAKilledSoakAreChecked(t *testing.T) {
+	need.Full(t)
+	rift, store := built.Program(t, "rift"), t.TempDir()
+	args := soakArgs(built.Program(t, "node.wasm"), store, "--runs", "2", "--run-time", "30m", "--jobs", "2")
+	signalSecondRun(t, rift, args, store, syscall.SIGKILL)
+	out, _, record := soaked(t, rift, append(args, "--resume"))
+	if record.Counts.Interrupted != 2 || len(record.Runs) != 2 || record.State != reports.SoakDone {
+		t.Fatalf("%s: %+v\n%s", record.State, record.Counts, out)
+	}
+	for _, r := range record.Runs {
+		checkComplete(t, filepath.Join(store, "night", r.Dir))
+	}
+}
+
+// signalSecondRun starts a soak, and sends it a signal once two runs have a history.
+func signalSecondRun(t *testing.T, rift string, args []string, store string, sig syscall.Signal) (out string, exit int, record *reports.Soak) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), rift, args...)
 	var said bytes.Buffer
@@ -154,11 +170,11 @@ func stopped(t *testing.T, rift string, args []string, store string) (out string
 		if t.Context().Err() != nil {
 			t.Fatal("there is no second run")
 		}
-		if found, _ := filepath.Glob(filepath.Join(store, "night", "*", history.HistoryFile)); len(found) == 2 && bytesIn(found[1]) > 0 {
+		if found, _ := filepath.Glob(filepath.Join(store, "night", "*", history.HistoryFile)); len(found) == 2 && min(bytesIn(found[0]), bytesIn(found[1])) > 0 {
 			break
 		}
 	}
-	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
+	if err := cmd.Process.Signal(sig); err != nil {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait() // the exit code tells

@@ -19,6 +19,9 @@ type Enumeration struct {
 	Setups []Setup `json:"setups,omitempty"`
 	// Runs counts the soak's runs that belong to the enumeration.
 	Runs int `json:"runs,omitempty"`
+	// Latest is the number of the last such run that has begun. It is 0 in older records, whose
+	// runs never overlap.
+	Latest int `json:"latest,omitempty"`
 	// Took is the real time that those runs took.
 	Took history.Duration `json:"took,omitempty"`
 	// Searches counts how often each kind of failure has been narrowed down to one state.

@@ -78,7 +78,7 @@ func (s *Soak) reach() (lines []string) {
 		line += fmt.Sprintf(" %s, so more time would add little. Give the system file more `admin:` operations, `vary:` ranges or client functions.", trend)
 	}
 	newest := slices.MaxFunc(slices.Sorted(maps.Keys(s.Behaviours)), func(a, b string) int { return cmp.Compare(s.Behaviours[a], s.Behaviours[b]) })
-	return append([]string{line, fmt.Sprintf("The newest came in run %d: %s", s.Behaviours[newest], newest)}, s.unreached()...)
+	return slices.Concat([]string{line, fmt.Sprintf("The newest came in run %d: %s", s.Behaviours[newest], newest)}, s.unreached(), s.avoided())
 }
 
 // unreached lists the workloads and faults that have not been tested.

@@ -66,6 +66,8 @@ type Soak struct {
 	Failures []Group `json:"failures"`
 	// Unproven groups the runs that were inconclusive, or could not run, for the same reason.
 	Unproven []Group `json:"unproven"`
+	// Avoided lists the frequent failures because of which runs were skipped.
+	Avoided []Avoidance `json:"avoided,omitempty"`
 	// Assertions records whether each assertion in the system's own code held in any run.
 	Assertions map[string]bool `json:"assertions,omitempty"`
 	// Points sums up the crash points that the runs have seen and tried.

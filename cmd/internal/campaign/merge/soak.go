@@ -79,7 +79,7 @@ func (m *merger) soakRecord() *reports.Soak {
 	all := *m.sources[0].soak
 	all.Runs, all.Wanted, all.Worked, all.Resumed, all.Points = nil, 0, 0, 0, nil
 	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
-	all.Behaviours, all.Faults, all.Enumeration = nil, nil, crashstate.Enumeration{}
+	all.Behaviours, all.Faults, all.Avoided, all.Enumeration = nil, nil, nil, crashstate.Enumeration{}
 	all.Flags = maps.Clone(all.Flags)
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
@@ -89,6 +89,9 @@ func (m *merger) soakRecord() *reports.Soak {
 			all.Resumed += s.soak.Resumed
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Enumeration.Merge(s.soak.Enumeration)
+			for _, a := range s.soak.Avoided {
+				all.AddAvoidance(a)
+			}
 		}
 		if s.soak.Started.Before(all.Started) {
 			all.Started = s.soak.Started

@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -54,11 +55,11 @@ func (s Series) Enumeration(record *crashstate.Enumeration, p part.Part) (*Enume
 // headStart is how long the enumeration has a soak to itself. Then it gets a third of the time.
 const headStart = 3 * time.Minute
 
-// due reports whether the next run of a soak belongs to the enumeration. A short soak keeps some
-// of its runs or its time for other faults.
-func (e *Enumeration) due(s *reports.Soak) bool {
+// due reports whether the next run of a soak with some jobs belongs to the enumeration. A short
+// soak keeps some of its runs or its time for other faults.
+func (e *Enumeration) due(s *reports.Soak, jobs int) bool {
 	switch {
-	case e == nil || e.planner.Finished():
+	case e == nil || e.running() || e.planner.Finished():
 		return false
 	case e.Only || e.planner.Narrowing():
 		return true
@@ -69,8 +70,16 @@ func (e *Enumeration) due(s *reports.Soak) bool {
 	if s.Time > 0 {
 		start = min(start, time.Duration(s.Time)/2)
 	}
-	return own < start+(time.Duration(s.Worked)-own)/2
+	others := time.Duration(jobs)*time.Duration(s.Worked) - own
+	return own < start+others/2
 }
+
+// running reports whether a run of the enumeration is in progress. There is at most one, since its
+// result decides what the next one tries.
+func (e *Enumeration) running() bool { return e != nil && e.planner.Running() }
+
+// blocks reports whether a soak that only enumerates must wait for its run in progress.
+func (e *Enumeration) blocks() bool { return e.running() && e.Only }
 
 // exhausted reports whether a soak that only enumerates has nothing left to do.
 func (e *Enumeration) exhausted() bool { return e != nil && e.Only && e.planner.Finished() }
@@ -83,6 +92,7 @@ func (e *Enumeration) planFile(number int) string {
 // next returns the next run, which has a number in the soak.
 func (e *Enumeration) next(number int) (Run, error) {
 	next, _ := e.planner.Next()
+	e.record.Latest = number
 	o := next.Options
 	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.part.Number(e.record.Runs))).Uint32())
 	spec, err := runspec.New(o)
@@ -96,7 +106,7 @@ func (e *Enumeration) next(number int) (Run, error) {
 
 // learn records the outcome of a run, if it belongs to the enumeration. loaded is its directory.
 func (e *Enumeration) learn(run *reports.SoakRun, loaded *history.Run) {
-	if e == nil || !e.planner.Running() {
+	if !e.running() || cmp.Or(e.record.Latest, run.Number) != run.Number {
 		return
 	}
 	if loaded.Test.Command != "" {

@@ -46,11 +46,16 @@ func TestTheEnumerationSharesASoakWithOtherRuns(t *testing.T) {
 		record.Runs, record.Wanted, record.Time = make([]reports.SoakRun, tt.own+tt.others), tt.wanted, history.Duration(tt.limit)
 		record.Enumeration.Runs, record.Enumeration.Took = tt.own, history.Duration(tt.spent)
 		record.Worked = history.Duration(tt.spent + time.Duration(tt.others)*time.Minute)
-		if e.due(record) != tt.due {
+		if e.due(record, 1) != tt.due {
 			t.Errorf("%s: due is %t", name, !tt.due)
 		}
 	}
-	if record, e := enumerating(t, part.Part{}, "run-time"); e.due(record) {
+	record, e := enumerating(t, part.Part{})
+	record.Worked, record.Enumeration.Took = history.Duration(time.Hour), history.Duration(time.Hour)
+	if e.due(record, 2) || !e.due(record, 3) {
+		t.Error("it should get a core to itself from three jobs on")
+	}
+	if record, e := enumerating(t, part.Part{}, "run-time"); e.due(record, 1) {
 		t.Error("it is due although the length of runs is fixed")
 	}
 }

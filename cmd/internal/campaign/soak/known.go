@@ -89,3 +89,14 @@ func Previous(results, system string) (newest *reports.Soak) {
 	}
 	return newest
 }
+
+// Seen returns a function that reports whether the soak in a directory has had a run with the same
+// violations. A record that cannot be read has had none.
+func Seen(dir string) func(checker.Report) bool {
+	return func(report checker.Report) bool {
+		record, err := reports.ReadSoak(dir)
+		return err == nil && slices.ContainsFunc(record.Runs, func(r reports.SoakRun) bool {
+			return r.Outcome == reports.OutcomeInvalid && r.Alike == alike(report)
+		})
+	}
+}

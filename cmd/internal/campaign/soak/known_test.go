@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"rift/checker"
+	"rift/reports"
 )
 
 // TestFailedAssertionsAreToldApart has two runs, in each of which another assertion failed.
@@ -25,6 +26,17 @@ func TestFailedAssertionsAreToldApart(t *testing.T) {
 		if got := alike(failed(message)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
+	}
+	dir := t.TempDir()
+	if Seen(dir)(failed("one leader")) {
+		t.Error("a soak without a record has seen a failure")
+	}
+	record := &reports.Soak{Version: reports.SoakVersion, Runs: []reports.SoakRun{{Number: 1, Outcome: reports.OutcomeInvalid, Alike: alike(failed("one leader"))}}}
+	if err := (&Soak{Dir: dir, Record: record}).Save(); err != nil {
+		t.Fatal(err)
+	}
+	if seen := Seen(dir); !seen(failed("one leader")) || seen(failed("no gap")) {
+		t.Error("the soak should have seen only the first failure")
 	}
 }
 

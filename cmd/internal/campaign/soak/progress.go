@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,26 +13,27 @@ import (
 )
 
 // Progress prints a line for each finished run of a soak and, on a terminal, an updating line for
-// the current run.
+// the current ones.
 type Progress struct {
 	out   io.Writer // for runs that have ended
 	all   *reports.Soak
 	live  *terminal.Live
-	now   reports.SoakRun // under way; number 0: none
-	soFar reports.Soak    // as it was when that began
+	now   []reports.SoakRun // under way, the oldest first
+	soFar reports.Soak      // as it was when the last run began or ended
+	since time.Time         // when the last run ended, or the soak started
 }
 
 // NewProgress returns the progress of the soak with this record. It prints to out, and draws the
 // current run on w, if that is a terminal. End must be called.
 func NewProgress(out, w io.Writer, record *reports.Soak) *Progress {
-	p := &Progress{out: out, all: record}
+	p := &Progress{out: out, all: record, since: time.Now()}
 	p.live = terminal.NewLive(w, 0, func() string { return p.line(time.Now()) })
 	return p
 }
 
-// line is the soak so far and the current run.
+// line is the soak so far and the current runs.
 func (p *Progress) line(now time.Time) string {
-	if p.now.Number == 0 {
+	if len(p.now) == 0 {
 		return ""
 	}
 	r := p.soFar
@@ -40,24 +42,31 @@ func (p *Progress) line(now time.Time) string {
 		line += fmt.Sprintf("  %.0f runs/h", float64(made)/time.Duration(r.Worked).Hours())
 	}
 	if r.Time > 0 {
-		line += fmt.Sprintf("  %s left", max(0, time.Duration(r.Time-r.Worked)-now.Sub(p.now.Started)).Round(time.Second))
+		line += fmt.Sprintf("  %s left", max(0, time.Duration(r.Time-r.Worked)-now.Sub(p.since)).Round(time.Second))
 	}
 	if r.Wanted > 0 {
 		line += fmt.Sprintf("  %d runs left", r.Wanted-r.Counts.Ended())
 	}
-	return fmt.Sprintf("%s  now: %s for %s, faults: %s", line, p.now.Workload, now.Sub(p.now.Started).Round(time.Second),
-		cmp.Or(strings.Join(p.now.Faults, ", "), "none"))
+	var runs []string
+	for _, run := range p.now {
+		runs = append(runs, fmt.Sprintf("%s for %s", run.Workload, now.Sub(run.Started).Round(time.Second)))
+	}
+	if len(p.now) == 1 {
+		runs = append(runs, "faults: "+cmp.Or(strings.Join(p.now[0].Faults, ", "), "none"))
+	}
+	return line + "  now: " + strings.Join(runs, ", ")
 }
 
 // Began shows which run is under way.
 func (p *Progress) Began(r *reports.SoakRun) {
-	p.live.Change(func() { p.now, p.soFar = *r, *p.all })
+	p.live.Change(func() { p.now, p.soFar = append(p.now, *r), *p.all })
 }
 
 // Ended prints a run that has ended.
 func (p *Progress) Ended(r *reports.SoakRun) {
 	p.live.Print(func() {
-		p.now = reports.SoakRun{}
+		p.now = slices.DeleteFunc(p.now, func(other reports.SoakRun) bool { return other.Number == r.Number })
+		p.soFar, p.since = *p.all, time.Now()
 		line := r.Line()
 		if columns := terminal.Columns(p.out); columns > 0 && terminal.Width(line) > columns {
 			run, more := r.Parts()

@@ -17,8 +17,8 @@ import (
 // states.
 const Generation = 4
 
-// RecordFlag is the hidden flag of rift run that names the directory of the run's soak. The run
-// prefers the crash points that the soak has not tried yet.
+// RecordFlag is the hidden flag that names the directory of a run's soak. With it, rift run prefers
+// the crash points that the soak has not tried yet, and rift sim repeats only new failures.
 const RecordFlag = "of-soak"
 
 // Series generates the runs of a soak.
@@ -89,14 +89,10 @@ func (s Series) run(n int) (Run, error) {
 func (s Series) describe(spec runspec.Spec, planFile string) Run {
 	spec.Test.Cluster, spec.Test.Hosts, spec.Test.Namespace = s.Cluster, s.Hosts, s.Namespace
 	args := runspec.Args(spec.Test, spec.Program, planFile)
-	own := []string{"--store", s.Store}
-	if s.Cluster != history.Simulated {
-		own = append(own, "--"+RecordFlag, s.Dir)
-	}
 	return Run{
 		Workload: spec.Test.Workload, Seed: spec.Test.Seed, Faults: runspec.FaultKinds(spec.Faults()),
 		Command: shell.Line(append([]string{"rift"}, args...)),
-		Args:    append(args, own...),
+		Args:    append(args, "--store", s.Store, "--"+RecordFlag, s.Dir),
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package soak runs one test after another for hours, and keeps a record of them.
+// Package soak runs tests for hours, and keeps a record of them.
 //
 // A soak has a directory for its runs and its record. The record is saved before and after each
 // run, so that a soak can be resumed no matter when it was killed:
@@ -42,6 +42,7 @@ type Soak struct {
 
 // Limits bound what the runs of a soak may take.
 type Limits struct {
+	Jobs int           // how many may run at once; 0 means 1
 	Keep int           // how many of the newest runs without a violation to keep in full
 	Size int64         // max bytes of all runs together
 	Time time.Duration // max time of one run, from its start to its verdict

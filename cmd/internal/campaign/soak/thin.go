@@ -18,8 +18,6 @@ const maxAlike = 3
 // useful first.
 func (s *Soak) limitSize() {
 	runs := s.Record.Runs
-	last := &runs[len(runs)-1]
-	last.Size = s.size(last)
 	kept := 0
 	for i := len(runs) - 1; i >= 0; i-- {
 		if r := &runs[i]; r.Outcome != reports.OutcomeInvalid && r.Dir != "" && !r.Thinned {

@@ -47,6 +47,7 @@ func TestLimitSize(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+			run.Size = s.size(&run)
 			s.Record.Runs = append(s.Record.Runs, run)
 			s.limitSize()
 		}

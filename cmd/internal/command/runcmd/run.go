@@ -108,7 +108,7 @@ func (a app) simulateInstead(ctx context.Context, o runFlags, noNodes error) err
 	if len(missing) > 0 {
 		fmt.Fprintf(a.Out, "skipping faults that the simulation does not support: %s\n", strings.Join(missing, ", "))
 	}
-	return a.simulate(ctx, spec, o.store)
+	return a.simulate(ctx, a.Runner("", o.store), spec)
 }
 
 // askForTheRest runs rift init to prompt for what a Compose file leaves open. It does not run the

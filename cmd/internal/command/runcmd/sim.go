@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/campaign/search"
+	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/replay"
 	"rift/cmd/internal/run/runner"
@@ -31,6 +32,7 @@ type simFlags struct {
 	test     command.TestFlags
 	schedule string
 	from     string
+	soak     string // the directory of the soak that the run belongs to
 	store    string
 	search   searchFlags
 	// those that a search picks from; nil if the flags imply one
@@ -66,6 +68,8 @@ Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling of WebAssembly nodes: seeded (random, from the seed) or fifo")
 	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
 	f.StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
+	f.StringVar(&o.soak, soak.RecordFlag, "", "directory of the soak whose failures need not be repeated")
+	_ = f.MarkHidden(soak.RecordFlag) // the flag exists
 	command.StoreFlag(c, &o.store)
 	for name, value := range simDefaults {
 		f.Lookup(name).DefValue = value
@@ -112,7 +116,11 @@ func (a app) sim(c *cobra.Command, o simFlags) error {
 	if spec.Test.Engine != history.Native {
 		spec.Test.Schedule = o.schedule
 	}
-	return a.simulate(ctx, spec, o.store)
+	r.Store = o.store
+	if o.soak != "" {
+		r.Seen = soak.Seen(o.soak)
+	}
+	return a.simulate(ctx, r, spec)
 }
 
 // fill validates --schedule and applies the simulation's defaults. A search without --nemesis or
@@ -151,7 +159,7 @@ func (o *simFlags) spec(c *cobra.Command) (runspec.Spec, error) {
 }
 
 // simulate runs one simulated test. It prints a notice if loading the node program takes long.
-func (a app) simulate(ctx context.Context, s runspec.Spec, store string) error {
+func (a app) simulate(ctx context.Context, r runner.Runner, s runspec.Spec) error {
 	printed := make(chan struct{})
 	late := time.AfterFunc(2*time.Second, func() {
 		defer close(printed)
@@ -165,7 +173,7 @@ func (a app) simulate(ctx context.Context, s runspec.Spec, store string) error {
 		return err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	made, err := a.Runner("", store).Simulate(ctx, s, program, sim.Early{})
+	made, err := r.Simulate(ctx, s, program, sim.Early{})
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ type soakFlags struct {
 	workloads  []string
 	time       time.Duration // no run starts after this
 	runs       int
+	jobs       int
 	part       part.Part
 	cluster    string
 	hosts      []string
@@ -61,7 +62,9 @@ func (a app) soakCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "soak [SYSTEM]",
 		Short: "Run tests for hours, with random workloads and faults",
-		Long: `Runs one test after another, for an hour or until --time or --runs is reached.
+		Long: `Runs tests for an hour, or until --time or --runs is reached. On real nodes they
+run one after another, and in the simulation on all cores.
+
 A single seed determines each run's workload, seed, faults and fault rate. Every
 run is an ordinary 'rift run', and the summary shows its command line. No run is
 retried.
@@ -113,6 +116,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
 	f.DurationVarP(&o.time, "time", "t", 0, "stop starting new runs after this long (default: "+defaultSoakTime+", unless --runs or --crash-states is given)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
+	f.IntVar(&o.jobs, "jobs", 0, "with --cluster sim, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, many runs on real nodes take only 20s")
 	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: docker, local, ssh, kubernetes, auto, or sim for the simulation")
@@ -167,6 +171,10 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("--crash-states and --run-time cannot be used together: each run lasts until it has tried its states")
 	case o.test.Time <= 0:
 		return usage.Errorf("invalid --run-time %s: must be positive", o.test.Time)
+	case given.Changed("jobs") && (o.jobs < 1 || o.jobs > maxJobs):
+		return usage.Errorf("invalid --jobs %d: must be 1 to %d", o.jobs, maxJobs)
+	case o.jobs > 1 && o.cluster != history.Simulated:
+		return usage.Errorf("--jobs %d needs --cluster sim: runs on real nodes would disturb each other's timing", o.jobs)
 	case o.keep < 0:
 		return usage.Errorf("invalid --keep %d: must not be negative", o.keep)
 	case o.giveUp <= 0:

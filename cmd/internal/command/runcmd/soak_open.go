@@ -102,14 +102,17 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak,
 	if enumeration.Only = o.onlyStates; o.onlyStates {
 		record.Workloads = nil // most are not meant to run
 	}
+	if o.jobs == 0 && o.cluster == history.Simulated {
+		o.jobs = min(soak.DefaultJobs(), maxJobs)
+	}
 	return &soak.Soak{
 		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run, Enumeration: enumeration,
-		Limits: soak.Limits{Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
+		Limits: soak.Limits{Jobs: o.jobs, Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
 	}, nil
 }
 
 // changeableFlags are the flags that may change when a soak is resumed.
-var changeableFlags = []string{"time", "runs", "keep", "disk-budget", "give-up", "known"}
+var changeableFlags = []string{"time", "runs", "jobs", "keep", "disk-budget", "give-up", "known"}
 
 // resumeSoak opens a soak with the flags that it was started with. The command line may override
 // only changeableFlags.

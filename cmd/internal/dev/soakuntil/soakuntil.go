@@ -15,7 +15,8 @@ import (
 )
 
 // Run starts or resumes the soak in a directory, and stops it as soon as one of its invalid runs is
-// wanted. It returns the soak's runs up to and including that one, or else all of them.
+// wanted. It returns the soak's runs up to and including that one, or else all of them. The soak
+// has one job, so that their times add up.
 func Run(ctx context.Context, rift, dir string, args []string, wanted func(reports.SoakRun) bool) (runs []reports.SoakRun, found bool, err error) {
 	state := func() (done bool) {
 		record, err := reports.ReadSoak(dir)
@@ -33,7 +34,7 @@ func Run(ctx context.Context, rift, dir string, args []string, wanted func(repor
 	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	cmd := exec.CommandContext(running, rift, append([]string{"soak", "--resume", "--store", filepath.Dir(dir), "--name", filepath.Base(dir)}, args...)...)
+	cmd := exec.CommandContext(running, rift, append([]string{"soak", "--resume", "--jobs", "1", "--store", filepath.Dir(dir), "--name", filepath.Base(dir)}, args...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	out, err := cmd.StdoutPipe()
 	if cmd.Stderr = cmd.Stdout; err != nil {

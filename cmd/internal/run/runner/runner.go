@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"rift/checker"
 	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
@@ -40,6 +41,9 @@ type Runner struct {
 	OnStatus func(harness.Status)
 	// Known holds the crash points that earlier runs of the same system have seen and tried.
 	Known history.CrashPoints
+	// Seen, if not nil, reports whether earlier runs had the same violations. A simulated run with
+	// those is not repeated.
+	Seen func(checker.Report) bool
 	// KeepLatest leaves the results directory's "latest" link where it is.
 	KeepLatest bool
 }

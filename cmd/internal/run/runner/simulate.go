@@ -53,7 +53,7 @@ func (r Runner) confirm(ctx context.Context, s runspec.Spec, dir string) error {
 		return err
 	}
 	report := judge.Run(ctx, run, s.Workload)
-	if report.Verdict != checker.Invalid {
+	if report.Verdict != checker.Invalid || r.Seen != nil && r.Seen(report) {
 		return nil
 	}
 	fmt.Fprintln(r.Out, "running the seed again, to check that the violation repeats")

@@ -15,14 +15,19 @@ env:
   RABBITMQ_CONFIG_FILE: /tmp/rabbitmq.conf
   RABBITMQ_ENABLED_PLUGINS_FILE: /tmp/plugins
   RABBITMQ_ERLANG_COOKIE: rift
+  RABBITMQ_PLUGINS_DIR: /tmp/index:/tmp/needed
   RABBITMQ_SERVER_CODE_PATH: /tmp/index/modules/ebin
   # Without busy waiting, three servers fit on a small machine. With +IOs false, an idle scheduler makes fewer system calls.
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: +S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none +IOs false -kernel net_ticktime 8
 run: |
-  # Erlang would search 90 directories for each of a thousand modules, so the first one has links to all of them.
-  plugins=$(echo /usr/lib/rabbitmq/lib/*/plugins) index=$RABBITMQ_SERVER_CODE_PATH
-  export RABBITMQ_PLUGINS_DIR=/tmp/index:$plugins
-  [ -e $index/done ] || { mkdir -p $index && ln -sf /usr/lib/erlang/lib/*/ebin/*.beam $plugins/*/ebin/*.beam $index && touch $index/done; }
+  # A start would scan all plugins many times, and search 90 directories for each of a thousand modules.
+  # So it sees no optional plugins, and the first directory has links to all modules.
+  [ -e /tmp/linked ] || {
+    all=$(echo /usr/lib/rabbitmq/lib/*/plugins)
+    mkdir -p /tmp/needed $RABBITMQ_SERVER_CODE_PATH
+    ln -sft /tmp/needed $(ls -d $all/*-* | grep -v '/rabbitmq_[^/]*$') $all/rabbitmq_prelaunch-*
+    ln -sft $RABBITMQ_SERVER_CODE_PATH /usr/lib/erlang/lib/*/ebin/*.beam /tmp/needed/*/ebin/*.beam && touch /tmp/linked
+  }
   { echo $PEERS | tr , '\n'; printf '%s\n' loopback_users=none cluster_formation.peer_discovery_backend=classic_config \
       cluster_partition_handling=$PARTITIONS raft.wal_max_size_bytes=$WAL_BYTES; } > /tmp/rabbitmq.conf
   exec /usr/lib/rabbitmq/bin/rabbitmq-server

@@ -1,0 +1,44 @@
+package soak
+
+import (
+	"runtime"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// detached starts a process that a signal from the terminal does not reach, and that is killed if
+// this program dies.
+func detached() *syscall.SysProcAttr {
+	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+}
+
+// DefaultJobs returns how many simulations this machine can run at once: one for each core, if it
+// has the memory for them.
+func DefaultJobs() int {
+	const each = 2 << 30 // bytes; enough for a cluster of JVMs
+	var machine unix.Sysinfo_t
+	if unix.Sysinfo(&machine) != nil {
+		return 1
+	}
+	return max(1, min(runtime.GOMAXPROCS(0), int(uint64(machine.Totalram)*uint64(machine.Unit)/each)))
+}
+
+// bindThread confines this thread, and so the processes that it starts, to the nth of the cores
+// that it may use. It does nothing for anyCore. A failure only costs time.
+func bindThread(nth int) (undo func()) {
+	var all, one unix.CPUSet
+	if nth == anyCore || unix.SchedGetaffinity(0, &all) != nil {
+		return func() {}
+	}
+	for core, left := 0, nth%all.Count(); left >= 0; core++ {
+		if !all.IsSet(core) {
+			continue
+		}
+		if left--; left < 0 {
+			one.Set(core)
+		}
+	}
+	_ = unix.SchedSetaffinity(0, &one)
+	return func() { _ = unix.SchedSetaffinity(0, &all) }
+}
