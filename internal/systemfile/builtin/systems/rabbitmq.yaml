@@ -40,7 +40,12 @@ options:
   partitions: {default: pause_minority, vary: [autoheal], doc: "what servers do in a partition; with ignore, it lasts until they are restarted"}
   wal-bytes: {default: "67108864", vary: 65536..4194304, doc: the size at which the write-ahead log of quorum queues is flushed}
 admin:
-  rebalance: {run: /usr/lib/rabbitmq/bin/rabbitmq-queues rebalance all, doc: Spreads the queues' leaders over the servers.}
+  rebalance:
+    doc: Spreads the queues' leaders over the servers.
+    # It does what `rabbitmq-queues rebalance all` does, without starting a second Erlang runtime.
+    run: |
+      echo '{ok, _} = rabbit_amqqueue:rebalance(all, <<".*">>, <<".*">>), rebalanced.' |
+        erl_call -name rabbit@$IP -c rift -R -e | tee /dev/stderr | grep -q '^{ok, rebalanced}'
 model: {at-least-once: true, fifo: false}
 durable: queues=quorum
 op-timeout: 5s
