@@ -41,6 +41,9 @@ type client struct {
 	layout  layout
 	replica *client // for replicaTxn, if this client goes to the leader
 	stays   bool    // it does not go to the leader, whatever the route
+	// waiting is a connection to node, which is a replica without a reachable leader. A new one for
+	// each operation would cost the server a process each time.
+	waiting connection
 	connection
 }
 
@@ -69,6 +72,10 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 // Close closes the connections.
 func (c *client) Close() error {
 	c.disconnect()
+	if c.waiting != nil {
+		c.waiting.close()
+		c.waiting = nil
+	}
 	if c.replica != nil {
 		c.replica.disconnect()
 	}
@@ -86,14 +93,9 @@ func (c *client) disconnect() {
 func (c *client) connect(ctx context.Context) error {
 	c.disconnect()
 	c.serving = ""
-	conn, err := c.driver.dial(ctx, c.driver.account(), c.node)
+	conn, err := c.dial(ctx)
 	if err != nil {
 		return err
-	}
-	if c.driver.Route == routeLeader && !c.stays {
-		if conn, err = c.toLeader(ctx, conn); err != nil {
-			return err
-		}
 	}
 	for _, statement := range c.session {
 		if _, err := conn.exec(ctx, statement); err != nil {
@@ -105,16 +107,33 @@ func (c *client) connect(ctx context.Context) error {
 	return nil
 }
 
+// dial returns a connection to the client's node, or to its leader if that is the route.
+func (c *client) dial(ctx context.Context) (own connection, err error) {
+	if own, c.waiting = c.waiting, nil; own == nil {
+		own, err = c.driver.dial(ctx, c.driver.account(), c.node)
+	}
+	if err != nil || c.driver.Route != routeLeader || c.stays {
+		return own, err
+	}
+	conn, err := c.toLeader(ctx, own)
+	switch {
+	case err != nil && own.usable():
+		c.waiting = own
+	case conn != own:
+		own.close()
+	}
+	return conn, err
+}
+
 // toLeader returns the connection if its node takes writes. If the node is a replica, it connects
 // to the node that the replica follows.
 func (c *client) toLeader(ctx context.Context, conn connection) (connection, error) {
 	address, err := c.driver.leader(ctx, conn)
-	if err == nil && address == "" {
-		return conn, nil
-	}
-	conn.close()
 	if err != nil {
 		return nil, err
+	}
+	if address == "" {
+		return conn, nil
 	}
 	leader, known := c.driver.nodes.Find(address)
 	if !known {

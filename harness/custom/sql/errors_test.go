@@ -116,3 +116,21 @@ func TestHopelessErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestAClientWaitsForALeaderOnOneConnection(t *testing.T) {
+	dials, noLeader := 0, errors.New("the replica has no leader")
+	d := &Driver{dialect: postgres}
+	d.Route = routeLeader
+	d.dial = func(context.Context, account, harness.Node) (connection, error) { dials++; return new(failing), nil }
+	d.leader = func(context.Context, connection) (string, error) { return "", noLeader }
+	c := &client{driver: d}
+	for range 3 {
+		if err := c.connect(t.Context()); !errors.Is(err, noLeader) {
+			t.Fatalf("without a leader: %v", err)
+		}
+	}
+	noLeader = nil // the replica has been promoted
+	if err := c.connect(t.Context()); err != nil || dials != 1 || c.connection == nil || c.waiting != nil {
+		t.Errorf("after %d connections: %v, %+v", dials, err, c)
+	}
+}

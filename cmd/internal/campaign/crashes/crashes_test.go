@@ -276,3 +276,31 @@ func TestOrdinaryWorkThatOverlappedAShutdownDoesNotCount(t *testing.T) {
 		t.Errorf("got %+v", points)
 	}
 }
+
+func TestOperationsGetTimeAfterAnEarlyCrash(t *testing.T) {
+	record := &crashstate.Setup{WarmUp: history.Duration(time.Second), Outage: history.Duration(5 * time.Second)}
+	s, point := setupsOf(t, "")[0], &crashstate.Point{CrashPoint: fakePoints[0].CrashPoint, Steady: true}
+	for early, want := range map[bool]time.Duration{false: time.Second, true: 11 * time.Second} {
+		spec, err := runspec.New(s.trying([]task{{record: record, point: point, state: &crashstate.State{Fault: s.crash(), Early: early}}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if faults := spec.Plan().Faults; time.Duration(faults[len(faults)-1].At) != want {
+			t.Errorf("early %t: the last crash of %v should wait until %s", early, faults, want)
+		}
+	}
+}
+
+func TestCrashesWaitForAQuorum(t *testing.T) {
+	if three := setupsOf(t, "keep-quorum: true\nvary: {nodes: [1, 3]}")[1]; len(three.roles) > 0 {
+		t.Errorf("%s crashes %v at once", three.Name, three.roles)
+	}
+	run := &history.Run{Test: history.Test{Nodes: 3, KeepQuorum: true}}
+	for _, at := range []time.Duration{20, 27, 29} {
+		run.Evidence = append(run.Evidence, history.Evidence{Step: history.StepInject, Time: at * time.Second})
+	}
+	var record crashstate.Setup
+	if notePace(&record, run); time.Duration(record.Outage) != 7*time.Second {
+		t.Errorf("a crash waits for %s, want 7s", record.Outage)
+	}
+}

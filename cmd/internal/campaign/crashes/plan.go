@@ -79,9 +79,15 @@ func (s Setup) trying(batch []task) runspec.Options {
 	// A node without power closes no connection, so all clients may wait until they time out. The
 	// recording need not have shown that.
 	outage := max(time.Duration(record.Outage), s.options.OpTimeout/2-time.Second/4)
+	// If a crash comes before the first operations, those must wait for the recovery from it.
+	warmUp := record.WarmUp
+	if slices.ContainsFunc(batch, func(t task) bool { return t.state.Early }) {
+		warmUp += history.Duration(2 * time.Duration(record.Outage).Round(10*time.Millisecond))
+		length += time.Duration(warmUp)
+	}
 	add := func(early bool, faults ...history.PlannedFault) {
 		for _, f := range faults {
-			if f.At = record.WarmUp; early {
+			if f.At = warmUp; early {
 				f.At = 0
 			}
 			plan = append(plan, f)
@@ -116,7 +122,7 @@ func (s Setup) trying(batch []task) runspec.Options {
 	}
 	o := s.with(plan, length)
 	if at := slices.IndexFunc(s.admin, func(op history.PlannedFault) bool { return op.Kind == admin }); at >= 0 {
-		o.Plan += nemesis.RepeatedText([]history.PlannedFault{operation(s.admin[at], time.Duration(record.WarmUp)+adminEvery/2)}, adminEvery, int(length/adminEvery))
+		o.Plan += nemesis.RepeatedText([]history.PlannedFault{operation(s.admin[at], time.Duration(warmUp)+adminEvery/2)}, adminEvery, int(length/adminEvery))
 	}
 	return o
 }
