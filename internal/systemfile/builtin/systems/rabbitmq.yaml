@@ -15,6 +15,7 @@ env:
   RABBITMQ_CONFIG_FILE: /tmp/rabbitmq.conf
   RABBITMQ_ENABLED_PLUGINS_FILE: /tmp/plugins
   RABBITMQ_ERLANG_COOKIE: rift
+  RABBITMQ_MAX_NUMBER_OF_PROCESSES: "8192" # after a failed start, it scans the whole table in a loop
   RABBITMQ_PLUGINS_DIR: /tmp/index:/tmp/needed
   RABBITMQ_SERVER_CODE_PATH: /tmp/index/modules/ebin
   # Without busy waiting, three servers fit on a small machine. With +IOs false, an idle scheduler makes fewer system calls.
