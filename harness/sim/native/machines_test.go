@@ -143,6 +143,19 @@ except socket.gaierror as e: print(e.errno == socket.EAI_NONAME)
 	expect(t, scenario(t, "command", "root", python, "-S", "-c", text), "10.0.0.11 10.0.0.11\nTrue\n")
 }
 
+func TestALoopThatWaitsForTheClockEnds(t *testing.T) {
+	t.Parallel()
+	const text = `
+import os, time
+end, rounds = time.monotonic() + 5, 0
+while rounds < 10_000 and all(time.monotonic() < end for _ in range(500)):
+    os.stat("/"), time.sleep(1e-6)
+    rounds += 1
+print(1000 < rounds < 10_000)
+`
+	expect(t, scenario(t, "command", "root", python, "-S", "-c", text), "True\n")
+}
+
 // clockScenario sets the wall clock of n1 forward by a minute, after 10 s of waits for 100 s.
 func clockScenario(ctx context.Context, _ []string) {
 	n := boot(ctx, "root", "n1")[0]

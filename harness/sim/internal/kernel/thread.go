@@ -29,6 +29,7 @@ type thread struct {
 	urgent   bool // it keeps its turn after this call, to take a signal
 	signaled bool // a signal may be pending
 	idle     int  // calls in a row that have achieved nothing
+	busy     busyLoop
 	clearID  uint64
 	futex    *futexKey // on which it waits
 	wakeMask uint32
@@ -161,6 +162,11 @@ func (t *thread) disturb(c call) {
 		}
 		return
 	}
+	if !c.waits {
+		if d := t.busy.pause(); d > 0 && t.sleep(d) != 0 {
+			return
+		}
+	}
 	switch t.charge(); {
 	case c.waits:
 	case m.hold != nil:
@@ -281,7 +287,9 @@ func (t *thread) watch(deadline time.Duration, queues []*queue) (stop func()) {
 	}
 	t.idle = 0
 	t.process.blocked(t)
+	began := t.world.now
 	return func() {
+		t.busy.blocked(t.world.now - began)
 		t.world.cancel(alarm)
 		for _, q := range queues {
 			q.threads = remove(q.threads, t)

@@ -45,9 +45,37 @@ func (t *thread) showClocks() (budget int64) {
 // chargeReadings lets the time pass that the thread's readings have taken.
 func (t *thread) chargeReadings(budget int64) {
 	if !t.machine.Harness {
-		took := time.Duration(budget-min(max(t.world.Shared.Clocks.Budget, 0), budget)) * readingTime
+		readings := budget - min(max(t.world.Shared.Clocks.Budget, 0), budget)
+		took := time.Duration(readings) * readingTime
 		t.world.now, t.machine.shown = t.world.now+took, t.machine.shown+took
+		t.busy.add(readings)
 	}
+}
+
+// busyLoop counts a thread's readings of a clock, less one for each microsecond that it has been
+// blocked. A thread with very many is probably waiting in a loop, whose other work takes no virtual
+// time. So each further reading takes longer, and a wait of seconds ends after a million or two.
+type busyLoop struct {
+	readings int64
+	owed     time.Duration // for those since its last pause
+}
+
+func (b *busyLoop) add(readings int64) {
+	const patience, perNanosecond = 50_000, 250
+	if b.readings += readings; b.readings > patience {
+		b.owed += time.Duration(readings * b.readings / perNanosecond)
+	}
+}
+
+func (b *busyLoop) blocked(d time.Duration) { b.readings = max(0, b.readings-d.Microseconds()) }
+
+// pause returns how long the thread must sleep now.
+func (b *busyLoop) pause() (d time.Duration) {
+	const shortest, longest = timerSlack, 250 * time.Millisecond
+	if b.owed >= shortest {
+		d, b.owed = min(b.owed, longest), 0
+	}
+	return d
 }
 
 // read returns the time of a clock.
