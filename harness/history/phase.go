@@ -40,8 +40,8 @@ type Recovery struct {
 	Served bool `json:"served"` // all nodes that count were serving again
 	// how long that took, or how long the harness waited for it, in nanoseconds
 	Took time.Duration `json:"took"`
-	// the part of Took during which the machine had spare CPU time for the nodes, without the pauses
-	// before a failing node was started again
+	// the part of Took during which the machine had spare CPU time for the nodes, without the
+	// pauses before a failing node was started again
 	Able time.Duration `json:"able"`
 	// the part of Took during which the nodes kept syncing data, although they had no clients
 	Backlog time.Duration `json:"backlog,omitempty"`

@@ -124,7 +124,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 	return t
 }
 
-// setGuarantees sets the test's model, pace and quorum from the options, or else from the system file.
+// setGuarantees sets the test's model, pace and quorum from the options and the system file.
 func (o Options) setGuarantees(s *Spec) error {
 	if err := modelarg.Check(s.Workload, o.Model); err != nil {
 		return usage.Errorf("--model-arg: %w", err)

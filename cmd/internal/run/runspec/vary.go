@@ -3,8 +3,8 @@ package runspec
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strconv"
