@@ -10,7 +10,7 @@ import (
 // that somebody thought of.
 var randomRequests = Workload{
 	Name:  "random-requests",
-	Doc:   "sends random transactions, reads, watches and lease requests as several users, on private keys; every response matches a model",
+	Doc:   "sends random transactions, reads of past revisions, lease requests and requests that must fail, on private keys; every response matches a model",
 	Needs: []string{history.RandomRequestFunction},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {

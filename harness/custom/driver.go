@@ -29,7 +29,11 @@ func driverOf(f systemfile.File) (Driver, error) {
 		return &redis.Driver{Port: clientPorts(f).Client, Account: account, Master: c.Redis.Master, Stale: c.Redis.Stale}, err
 	case c.Etcd != nil:
 		ports := clientPorts(f)
-		return etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}, nil
+		d := etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}
+		if c.Etcd.Users {
+			d.Tokens = new(etcd.Tokens)
+		}
+		return d, nil
 	}
 	return nil, fmt.Errorf("%s: no client configured; set one of client, http, sql, redis or etcd", f.Path)
 }

@@ -90,7 +90,10 @@ type Redis struct {
 }
 
 // Etcd describes how clients talk to etcd's v3 API.
-type Etcd struct{ Stale bool }
+type Etcd struct {
+	Stale bool
+	Users bool `json:",omitempty"` // the client may turn on authentication
+}
 
 // Config returns the TLS configuration for clients, or nil if t is nil.
 //

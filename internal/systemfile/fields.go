@@ -254,6 +254,8 @@ var redisFields = []yamlconf.Field[Redis]{
 var etcdFields = []yamlconf.Field[Etcd]{
 	yamlconf.NewField("stale", yamlconf.Bool, func(e *Etcd, v bool) { e.Stale = v },
 		"whether reads may be stale"),
+	yamlconf.NewField("users", yamlconf.Bool, func(e *Etcd, v bool) { e.Users = v },
+		"whether the permission workload may turn on authentication; its swarms then leave out `admin` and `members`"),
 }
 
 var tlsFields = []yamlconf.Field[TLS]{

@@ -12,6 +12,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
+	"rift/harness/internal/etcd/model"
 	"rift/harness/internal/ops"
 )
 
@@ -30,6 +31,11 @@ type client struct {
 
 	held  map[string]claim // locks and elections, by name
 	spare int64            // a lease without keys, for the next claim; 0: none
+
+	tokens *Tokens  // nil if the client has no users
+	users  []string // those that it knows to exist
+
+	model *model.Client // for random requests; nil until the first
 
 	dialer  *net.Dialer
 	conn    *grpc.ClientConn // for requests; nil until it is needed
@@ -145,6 +151,10 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		return nil, c.give(ctx, ops.ElectionPrefix+op.Key, c.resign)
 	case "leader":
 		return c.leader(ctx, ops.ElectionPrefix+op.Key)
+	case "set-right", "use-right", "guarded-write", "guarded-read":
+		return c.invokeAsUser(ctx, op)
+	case history.RandomRequestFunction:
+		return c.randomRequest(ctx, op)
 	}
 	return nil, fmt.Errorf("unsupported function %q (%w)", op.F, harness.ErrDidNotHappen)
 }

@@ -17,15 +17,22 @@ import (
 type Driver struct {
 	Port, Peer uint16 // for clients, and for members
 	Stale      bool   // reads are always served from the node's local state
+	// Tokens, if not nil, lets the permission workload turn on authentication.
+	Tokens *Tokens
 }
 
 // Functions returns the operations that the clients support.
-func (Driver) Functions() []string {
-	return []string{
+func (d Driver) Functions() []string {
+	all := []string{
 		"read", "write", "cas", "add", "list", "txn", "put-ttl", "revise", "read-at", "compact", "watch",
 		"acquire", "release", "campaign", "resign", "leader",
 		"delete", "change", "scan", "flood", "open-watch", "read-watches", "grant", "renew", "revoke",
+		history.RandomRequestFunction,
 	}
+	if d.Tokens != nil {
+		all = append(all, userFunctions...)
+	}
+	return all
 }
 
 // Open returns a client. Its first call opens the connection.
@@ -37,6 +44,7 @@ func (d Driver) client(n harness.Node, t history.Test) *client {
 	return &client{
 		Connection:   attempt.Connect(n, d.Port),
 		serializable: d.Stale || t.Options["consistency"] == "stale",
+		tokens:       d.Tokens,
 		dialer:       attempt.Dialer(n),
 		watches:      make(map[int]*watch),
 		held:         make(map[string]claim),

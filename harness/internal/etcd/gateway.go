@@ -16,9 +16,22 @@ import (
 	"rift/harness/internal/ops"
 )
 
-// call sends one request, and decodes the response into out, unless out is nil.
+// A request is a request to the gateway.
+type request struct {
+	path  string // below /v3/
+	token string // empty: anonymous
+	in    any    // the body, which is sent as JSON
+}
+
+// call makes one request, as root if authentication is on. It decodes the response into out, unless
+// out is nil.
 func (c *client) call(ctx context.Context, path string, in, out any) error {
-	body, err := c.post(ctx, path, in)
+	return c.callAs(ctx, root, path, in, out)
+}
+
+// send sends one request, and decodes the response into out, unless out is nil.
+func (c *client) send(ctx context.Context, r request, out any) error {
+	body, err := c.post(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -34,15 +47,18 @@ func (c *client) call(ctx context.Context, path string, in, out any) error {
 }
 
 // post sends one request, and returns the body of a successful response.
-func (c *client) post(ctx context.Context, path string, in any) (io.ReadCloser, error) {
-	body, err := json.Marshal(in)
+func (c *client) post(ctx context.Context, r request) (io.ReadCloser, error) {
+	body, err := json.Marshal(r.in)
 	if err != nil {
 		return nil, ops.ChangedNothing(err)
 	}
 	// With this header, a node without a leader refuses the request at once instead of waiting for
 	// a leader.
 	header := http.Header{"Content-Type": {"application/json"}, "Grpc-Metadata-Hasleader": {"true"}}
-	got, err := c.Stream(ctx, attempt.Request{Method: http.MethodPost, Path: "/v3/" + path, Header: header, Body: body})
+	if r.token != "" {
+		header.Set("Authorization", r.token)
+	}
+	got, err := c.Stream(ctx, attempt.Request{Method: http.MethodPost, Path: "/v3/" + r.path, Header: header, Body: body})
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +101,7 @@ var definite = []string{
 	"etcdserver: too many requests",             // before the proposal: too many entries are committed and not applied
 	// from the node itself, if it knows no leader; a forwarded request times out instead
 	"raft proposal dropped",
+	noUser, invalidToken, oldPermissions,
 }
 
 // Unwrap returns harness.ErrDidNotHappen for a definite refusal.

@@ -63,7 +63,7 @@ func (d Driver) Digest(ctx context.Context, n harness.Node, revision uint64) (st
 }
 
 func (c *client) digest(ctx context.Context, revision uint64) (string, error) {
-	request := struct {
+	query := struct {
 		rangeRequest
 		KeysOnly bool   `json:"keys_only"`
 		Oldest   uint64 `json:"min_mod_revision,string"`
@@ -72,7 +72,7 @@ func (c *client) digest(ctx context.Context, revision uint64) (string, error) {
 		Count int64 `json:"count,string"`
 		KVs   []keyValue
 	}
-	if err := c.call(ctx, "kv/range", request, &got); err != nil {
+	if err := c.call(ctx, "kv/range", query, &got); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(fmt.Append(nil, got))), nil

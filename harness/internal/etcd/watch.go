@@ -62,7 +62,7 @@ func (c *client) watch(ctx context.Context) (json.RawMessage, error) {
 func (c *client) events(ctx context.Context, from uint64) ([]event, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	body, err := c.post(ctx, "watch", map[string]watchRequest{"create_request": {revised.Key, revised.End, from}})
+	body, err := c.post(ctx, request{path: "watch", in: map[string]watchRequest{"create_request": {revised.Key, revised.End, from}}})
 	if err != nil {
 		return nil, err
 	}

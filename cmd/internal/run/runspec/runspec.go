@@ -164,7 +164,7 @@ func (s *Spec) fitFaults() error {
 	setting := nemesis.Setting{Test: s.Test, Abilities: harness.Abilities(s.System), OwnDisk: s.hostDisk}
 	if s.Test.Swarm && len(s.faults) == 0 {
 		s.faults = slices.DeleteFunc(nemesis.Fitting(setting), func(c nemesis.Choice) bool {
-			return nemesis.Admin(c.Kind.Name) && !s.runsAdmin(c.Kind.Name) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
+			return s.leavesOut(c.Kind.Name) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
 		})
 		for _, f := range s.faults {
 			s.Test.Nemesis = append(s.Test.Nemesis, f.Kind.Name)
@@ -209,10 +209,18 @@ func (s *Spec) checkEngine(kind string) error {
 	return native.Check(kind)
 }
 
-// runsAdmin reports whether a swarm runs an admin operation with the test's workload.
-func (s *Spec) runsAdmin(name string) bool {
-	return slices.ContainsFunc(fileOf(s.System).Admin, func(o systemfile.Operation) bool {
-		return o.Name == name && !slices.Contains(o.Except, s.Test.Workload)
+// memberKinds lists the kinds of fault that use the requests under `members` in a system file.
+var memberKinds = []string{"membership", "transfer", "unsafe-remove"}
+
+// leavesOut reports whether a swarm leaves out one of the system file's operations, because of the
+// test's workload.
+func (s *Spec) leavesOut(kind string) bool {
+	file := fileOf(s.System)
+	if file.Client.Etcd != nil && slices.Contains(s.Workload.Needs, "set-right") { // the file's requests have no token
+		return nemesis.Admin(kind) || slices.Contains(memberKinds, kind)
+	}
+	return nemesis.Admin(kind) && !slices.ContainsFunc(file.Admin, func(o systemfile.Operation) bool {
+		return o.Name == kind && !slices.Contains(o.Except, s.Test.Workload)
 	})
 }
 

@@ -11,11 +11,16 @@ run: [
   --heartbeat-interval, $HEARTBEAT_INTERVAL, --election-timeout, $ELECTION_TIMEOUT]
 env: # etcd ignores those that are empty
   ETCD_SNAPSHOT_COUNT: $SNAPSHOT_COUNT
-  ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: $CATCHUP_ENTRIES # from 3.7 on, remove EXPERIMENTAL_
+  ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES: $CATCHUP_ENTRIES # from 3.7 on, remove EXPERIMENTAL_ from these three
+  ETCD_EXPERIMENTAL_COMPACTION_BATCH_LIMIT: $COMPACTION_BATCH
+  ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL: $PROGRESS_INTERVAL
+  ETCD_MAX_WALS: $KEPT_FILES
+  ETCD_MAX_SNAPSHOTS: $KEPT_FILES
+  ETCD_BCRYPT_COST: "4" # the lowest
   ETCD_BACKEND_BATCH_INTERVAL: $BATCH_INTERVAL
   ETCD_BACKEND_BATCH_LIMIT: $BATCH_LIMIT
   ETCD_PRE_VOTE: $PRE_VOTE
-etcd: {}
+etcd: {users: true}
 options:
   consistency: {default: linearizable, allowed: [linearizable, stale], doc: "read consistency; stale reads use the node's local state"}
   heartbeat-interval: {default: "100", vary: 20..100, doc: "the leader's heartbeat interval, in milliseconds"}
@@ -24,6 +29,9 @@ options:
   catchup-entries: {vary: 1..500, doc: "how far a follower may lag before it needs a snapshot, in 3.5.14 to 3.6; default: etcd's"}
   batch-interval: {vary: 1ms..1000ms, doc: "the longest time before the backend commits; default: etcd's"}
   batch-limit: {vary: 1..1000, doc: "the most operations before the backend commits; default: etcd's"}
+  compaction-batch: {vary: 1..1000, doc: "the most revisions that a compaction removes at once, up to 3.6; default: etcd's"}
+  progress-interval: {vary: 100ms..5000ms, doc: "the time between an idle watch's notifications, up to 3.6; default: etcd's"}
+  kept-files: {vary: 1..5, doc: "how many log files and snapshots are kept; default: etcd's"}
   pre-vote: {vary: ["true", "false"], doc: "whether a candidate polls the others before it raises its term; default: etcd's"}
 vary: {nodes: [1, 3, 3, 5], disk: [ext4, xfs]}
 admin:
