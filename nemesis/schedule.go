@@ -162,7 +162,7 @@ func ParseChoices(parts []string) ([]Choice, error) {
 // last is [CrashPoints], if it fits.
 func Fitting(s Setting) []Choice {
 	var fitting []Choice
-	for _, k := range slices.Concat(Kinds, learnedKinds(), []Kind{crashPoints}) {
+	for _, k := range slices.Concat(Kinds, SimulatedKinds, learnedKinds(), []Kind{crashPoints}) {
 		if k.Fits == nil || k.Fits(s) == nil {
 			fitting = append(fitting, Choice{Kind: k, Targets: k.Targets})
 		}

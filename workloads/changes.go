@@ -67,12 +67,16 @@ type mix struct {
 	// back, and floods of writes leave slow members far behind.
 	compacting, retaining time.Duration
 	compacts              bool
-	flood                 int // writes in one flood; 0: none
+	flood                 int           // writes in one flood; 0: none
+	floodGap              time.Duration // the least time from one flood to the next
 
 	watches  int           // on each client's stream
 	progress bool          // whether clients request progress notifications
 	stall    time.Duration // the longest time for which a client does not read its stream
 }
+
+// floodShare limits the writes of floods to so many times a run's rate, since that bounds its cost.
+const floodShare = 3
 
 func mixOf(p Params) *mix {
 	r := history.Rand(p.Seed, "workload/changes")
@@ -84,6 +88,9 @@ func mixOf(p Params) *mix {
 	}
 	if !p.has("flood") {
 		m.flood = 0
+	}
+	if p.Rate > 0 {
+		m.floodGap = time.Duration(float64(m.flood) / (floodShare * p.Rate) * float64(time.Second))
 	}
 	return m
 }
@@ -100,7 +107,8 @@ func (m *mix) spell(t time.Duration) int {
 // A writer generates all operations except those on watches and leases.
 type writer struct {
 	*mix
-	i int
+	i         int
+	nextFlood time.Duration // none comes earlier
 	// lease returns the lease for a put, or 0. It may be nil.
 	lease func(r *rand.Rand) int64
 }
@@ -114,8 +122,8 @@ func (w writer) Next(c gen.Context) (gen.Step, gen.Generator) {
 		op = opOf("scan", w.scan(r))
 	case x >= 92 && compacting && w.compacts:
 		op = opOf("compact", zipf(r, 50))
-	case x >= 88 && !compacting && w.flood > 0:
-		op = opOf("flood", w.flood)
+	case x >= 88 && !compacting && w.flood > 0 && c.Time >= w.nextFlood:
+		op, w.nextFlood = opOf("flood", w.flood), c.Time+w.floodGap
 	default:
 		op = opOf("change", w.change(r, compacting && w.compacts))
 	}

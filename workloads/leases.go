@@ -70,8 +70,8 @@ func (l lessor) Next(c gen.Context) (gen.Step, gen.Generator) {
 	default:
 		w := l.writer
 		w.lease = func(r *rand.Rand) int64 { return oneOf(r, 0, 0, 0, l.young(r), l.young(r), l.renewed(r)) }
-		step, _ := w.Next(c)
-		l.writer.i++
+		step, next := w.Next(c)
+		l.writer = next.(writer)
 		return step, l
 	}
 	return gen.Step{Status: gen.Ready, Op: op}, l

@@ -24,6 +24,7 @@ type Params struct {
 	Seed        int64
 	Nodes       int
 	Concurrency int
+	Rate        float64 // operations per second; 0 means no limit
 	Options     map[string]string
 	// Without lists the workload's Optional functions that the system's client lacks.
 	Without []string

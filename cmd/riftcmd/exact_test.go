@@ -13,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
+	"rift/reports"
 )
 
 // These tests simulate unmodified programs.
@@ -172,6 +173,31 @@ print("%016x" % ctypes.CFUNCTYPE(ctypes.c_uint64)(ctypes.addressof(ctypes.c_char
 	expect(t, exitFailed, "write(1) = 17 by python3", "replay", filepath.Join(store, "latest"), "--store", store)
 }
 
+func TestASimulatedRunRepeatsWithTheCrashPointsThatItsSoakKnew(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	store := t.TempDir()
+	process(t, "soak", tutorialStore(t), "--cluster", "sim", "--nemesis", "crash-point:one", "-w", "durability",
+		"--run-time", "4s", "--runs", "2", "--jobs", "1", "--seed", "1", "--name", "night", "--store", store)
+	record, err := reports.ReadSoak(filepath.Join(store, "night"))
+	if err != nil || len(record.Runs) != 2 {
+		t.Fatalf("%v: %+v", err, record)
+	}
+	second := record.Runs[1]
+	dir := filepath.Join(store, "night", second.Dir)
+	if !strings.Contains(second.Command, filepath.Join(dir, history.KnownPointsFile)) {
+		t.Fatalf("the second run knows no crash points: %s", second.Command)
+	}
+	if _, out, errOut := process(t, "replay", dir, "--store", t.TempDir()); !strings.Contains(out, "byte-identical") {
+		t.Errorf("its replay differs:\n%s%s", out, errOut)
+	}
+	again := t.TempDir()
+	process(t, append(strings.Fields(second.Command)[1:], "--store", again)...)
+	if read(t, filepath.Join(again, "latest", history.EvidenceFile)) != read(t, filepath.Join(dir, history.EvidenceFile)) {
+		t.Errorf("%s has other faults", second.Command)
+	}
+}
+
 func TestASearchHasNoVerdictOnWhatItCannotSimulate(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
@@ -185,7 +211,10 @@ func TestEveryFaultTakesEffectOnUnmodifiedPrograms(t *testing.T) {
 	need.Machine(t, native.Able(t.Context()))
 	need.Full(t)
 	for _, faults := range [][]string{
-		{"kill one", "restart one", "pause one", "freeze one", "hold-thread leader", "clock one skew=bump offset=1m", "power one loss=all"},
+		{
+			"kill one", "restart one", "pause one", "freeze one", "hold-thread leader", "cpu one share=0.1",
+			"clock one skew=bump offset=1m", "power one loss=all",
+		},
 		{
 			"partition isolate-one", "delay all delay=20ms", "loss all share=0.2", "duplicate all share=0.2", "reorder all share=0.2 hold=10ms",
 			"corrupt all share=0.2 checksum=stale", "bandwidth all mbit=0.5", "hold-traffic one", "close-connections one",

@@ -73,3 +73,17 @@ func TestBadPartsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAPartOfASearchResumesOnlyWithItsFlags(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
+	args := searchArgs(wasm, store, "--bug", "stale-read", "--seeds", "1..4", "--part", "2/2")
+	_, first := builtRift(t, args...)
+	if _, again := builtRift(t, args...); strings.Count(first, "\nrun ") == 0 || strings.HasPrefix(again, "run ") || !strings.Contains(again, "2 runs: ") {
+		t.Errorf("it prints\n%s\nand then\n%s", first, again)
+	}
+	if code, out := builtRift(t, append(args, "--rate", "50")...); code != exitUsage || !strings.Contains(out, "a different search (--rate") {
+		t.Errorf("exit %d\n%s", code, out)
+	}
+}

@@ -30,7 +30,7 @@ func TestPlantedBugsOfShardsAreFound(t *testing.T) {
 	for _, b := range (system.Sharded{}).Bugs() {
 		code, out := simulateSharded(t, "--bug", b.Name, "--nemesis", strings.Join(b.Nemesis, ","),
 			"--seeds", "1..20", "--jobs", "1", "--time", "6s", "--rate", "70", "--set", "replicas=1")
-		if code != exitInvalid || !strings.Contains(out, b.Checker+": ") {
+		if code != exitInvalid || !strings.Contains(out, b.Checker+" (") {
 			t.Errorf("%s: exit code %d, want a violation from %s:\n%s", b.Name, code, b.Checker, out)
 		}
 	}

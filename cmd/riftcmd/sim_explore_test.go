@@ -38,6 +38,20 @@ func TestRandomRequestsPassTheNodeAndCatchItsBugs(t *testing.T) {
 	}
 }
 
+func TestEtcdsModelPassesTheNodeAndCatchesItsBugs(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	for bug, want := range map[string]int{"": exitValid, "sticky-lease": exitInvalid} {
+		args := []string{"sim", "node-etcd", "-w", "random-requests", "-n", "3", "--nemesis", "kill:leader", "--time", "5s", "--rate", "200", "--seed", "1", "--store", t.TempDir()}
+		if bug != "" {
+			args = append(args, "--bug", bug)
+		}
+		if code, out := builtRift(t, args...); code != want || bug != "" && !strings.Contains(out, "returned a wrong response") {
+			t.Errorf("bug %q: exit code %d\n%s", bug, code, out)
+		}
+	}
+}
+
 // The nodes acknowledge writes that are not durable, so the power failure decides the run.
 func TestBranchesFindTheDecisiveFault(t *testing.T) {
 	need.Full(t)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,24 +26,19 @@ func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
 	t.Parallel()
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--bug", "stale-read", "--seeds", "1..30")...).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--bug", "stale-read", "--seeds", "1..30", "--jobs", "1")...).CombinedOutput()
 	failed := new(exec.ExitError)
 	if !errors.As(err, &failed) || failed.ExitCode() != exitInvalid {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	text := string(out)
-	if !strings.Contains(text, "1 failed") || !strings.Contains(text, "linearizable: stale-read\n") {
-		t.Errorf("it tells:\n%s", text)
-	}
-	words := strings.Join(strings.Fields(text), " ")
-	if strings.Contains(words, "committed-entries-same never") || !strings.Contains(words, "snapshot taken") {
-		t.Errorf("it tells:\n%s", text)
+	if text := string(out); !strings.Contains(text, " 1 invalid") || !regexp.MustCompile(`linearizable \(.*\): seed \d+\n`).MatchString(text) {
+		t.Errorf("it prints:\n%s", text)
 	}
 	folders, err := filepath.Glob(filepath.Join(store, "register", "*"))
-	if err != nil || len(folders) != 1 {
-		t.Fatalf("the folder of the failing run alone should be kept: %v, %v", folders, err)
+	if err != nil || len(folders) != 1+strings.Count(string(out), " unknown     ") {
+		t.Fatalf("only the directories of runs that are not valid should be kept: %v, %v", folders, err)
 	}
-	checkComplete(t, folders[0])
+	checkComplete(t, filepath.Join(store, "latest"))
 }
 
 func TestSearchOfAHealthyNodeLeavesNothing(t *testing.T) {
@@ -53,18 +49,18 @@ func TestSearchOfAHealthyNodeLeavesNothing(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--seeds", "1..2", "--jobs", "2", "--keep-going")...)
 	out, err := cmd.CombinedOutput()
 	// Such a short run may be inconclusive, if its faults find no target.
-	if code := cmd.ProcessState.ExitCode(); code != exitValid && code != exitUnknown || !strings.Contains(string(out), "2 seeds in") || !strings.Contains(string(out), ", 0 failed") {
+	if code := cmd.ProcessState.ExitCode(); code != exitValid && code != exitUnknown || !strings.Contains(string(out), "Rare situations that were never reached") {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if folders, err := filepath.Glob(filepath.Join(store, "register", "*")); err != nil || len(folders) > 0 {
-		t.Errorf("left: %v, %v", folders, err)
+	if folders, err := filepath.Glob(filepath.Join(store, "register", "*")); err != nil || len(folders) != strings.Count(string(out), " unknown     ") {
+		t.Errorf("left: %v, %v\n%s", folders, err, out)
 	}
 }
 
 func TestCtrlCLeavesCompleteFolders(t *testing.T) {
 	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
 	store := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--seeds", "1..1000", "--time", "10m")...)
+	cmd := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--seeds", "1..1000", "--time", "10m", "--jobs", "1")...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said

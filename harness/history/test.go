@@ -54,6 +54,8 @@ type Test struct {
 	Plan string `json:"plan,omitempty"`
 	// the exact operations of the main phase, used instead of generated ones
 	Ops []TimedOp `json:"ops,omitempty"`
+	// the crash points that earlier runs have seen and tried, by which a simulated run picks its own
+	KnownPoints CrashPoints `json:"known_points,omitempty"`
 	// the program, image or version that the upgrade fault switches to
 	Upgrade string `json:"upgrade,omitempty"`
 	// model of the lossy file system under each node's data (one of lossyfs.Models); empty: the

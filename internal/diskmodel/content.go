@@ -40,6 +40,7 @@ type Content struct {
 	resized time.Time       // when the live length began to differ from size; zero: it does not differ
 	pages   map[int64]dirty // by the page's number
 	doomed  bool            // whether any of the pages may be doomed
+	holed bool // whether any of them may have become a hole
 }
 
 // Durable returns the Content of a file whose live content is durable.
@@ -85,12 +86,23 @@ func (c *Content) preserve(file io.ReaderAt, off, n int64, now time.Time) error 
 	return nil
 }
 
+// hasData reports whether the n bytes at off, which preserve has seen, are known to lie in no hole.
+// Asking the file takes time in proportion to its length.
+func (c *Content) hasData(off, n int64) bool {
+	for i := off / PageSize; i*PageSize < off+n; i++ {
+		if c.pages[i].before == &zeros {
+			return false
+		}
+	}
+	return !c.holed
+}
+
 // discard saves the durable content of pages before the n bytes at off are cut off or become a
 // hole. It skips existing holes: they read as zeros afterwards, too. So the cost does not depend on
 // the length of a sparse file.
 func (c *Content) discard(file File, off, n int64, now time.Time) error {
 	end := off + n
-	if c.doomed {
+	if c.holed = true; c.doomed {
 		for i, d := range c.pages {
 			if d.doomed && i >= off/PageSize && i*PageSize < end { // even a hole is dirty again
 				c.pages[i] = dirty{before: d.before, since: now}
@@ -167,7 +179,7 @@ func (c *Content) commit(live int64) {
 // through it, so forget drops an empty one.
 func (c *Content) forget(del func(i int64, d dirty) bool) {
 	if maps.DeleteFunc(c.pages, del); len(c.pages) == 0 {
-		c.pages, c.doomed = nil, false
+		c.pages, c.doomed, c.holed = nil, false, false
 	}
 }
 

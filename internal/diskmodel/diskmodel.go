@@ -109,7 +109,7 @@ func (d *Disk) Write(n *Inode, f File, off, length int64) error {
 	// tick of the previous write.
 	tick := d.clock.Tick()
 	switch {
-	case off+length > live || f.HasHole(off, length):
+	case off+length > live || !n.Content.hasData(off, length) && f.HasHole(off, length):
 		d.touchLocked(n, newExtents)
 	case tick != n.written:
 		d.touchLocked(n, newTimes)

@@ -102,7 +102,7 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 	// The command that a run records names its faults, so it picks nothing anew.
 	if t.Swarm && len(t.Nemesis) == 0 {
 		cluster, _ := c.Flags().GetString("cluster") // empty for a command without the flag
-		return runspec.New(t.Vary(c.Flags().Changed, false).WithoutUnfit(t.Set, cluster))
+		return runspec.New(t.Vary(c.Flags().Changed).WithoutUnfit(t.Set, cluster))
 	}
 	return runspec.New(t.Options)
 }

@@ -8,8 +8,8 @@ shift 2
 # run accepts every verdict.
 run() { "${RIFT:-rift}" "$@" || [ $? -le 2 ]; }
 
-# findings drops paths and times from a summary.
-findings() { sed -E '/^  (directory|reproduce|merged) /d; s| in [^ ]+ \(.*/min\)||' "$1"; }
+# findings keeps the verdict and the groups of runs, without their paths.
+findings() { sed -En '/^ +(directory|reproduce) |^summary /d; /^(Inconclusive runs|Violations)$/,$p; $p' "$1"; }
 
 mkdir -p "$dir"
 run sim "$@" --keep-going --store "$dir/whole" >"$dir/whole.txt"

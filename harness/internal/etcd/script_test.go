@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +16,7 @@ import (
 
 // exchange is an expected request and its answer.
 type exchange struct {
-	path, has string // the request's path below /v3/, and a part of its body
+	path, has string // the request's path below /v3/ unless it may be any, and a part of its body
 	reply     http.HandlerFunc
 }
 
@@ -32,6 +33,7 @@ func TestOperationsOfSeveralRequests(t *testing.T) {
 	locked := exchange{"lock/lock", `"lease":"7"`, answer(`{"header":{"revision":"4"},"key":"YQ=="}`)}
 	noLeader := gatewayError(503, 14, "etcdserver: no leader")
 	newest := exchange{"kv/range", "", answer(`{"header":{"revision":"5"}}`)}
+	signedIn := exchange{"auth/authenticate", `"name":"k"`, answer(`{"token":"t"}`)}
 	const created = `{"result":{"created":true}}`
 	for name, turns := range map[string][]turn{
 		"a lock is held until a release succeeds": {
@@ -52,6 +54,14 @@ func TestOperationsOfSeveralRequests(t *testing.T) {
 			{"campaign", "", "3", []exchange{granted, {"election/campaign", `"7"`, answer(`{"leader":{"rev":"3"}}`)}}},
 			{"leader", "", "3", []exchange{{"election/leader", "", answer(`{"kv":{"create_revision":"3","mod_revision":"4"}}`)}}},
 			{"resign", "", "", []exchange{{"election/resign", `{"leader":{"rev":"3"}}`, answer(`{}`)}}},
+		},
+		"a user signs in when the node wants a token": {
+			{"use-right", `"read"`, "false", append(slices.Repeat([]exchange{{"", "", answer(`{}`)}}, 7),
+				exchange{"kv/range", "", gatewayError(400, 3, noUser)}, signedIn, exchange{"kv/range", "", gatewayError(403, 7, permissionDenied)})},
+			{"set-right", "false", "false", []exchange{{"auth/user/revoke", `"role":"k"`, gatewayError(400, 9, roleNotGranted)}}},
+			{"guarded-write", "7", "true", []exchange{{"kv/put", "", gatewayError(401, 16, invalidToken)}, signedIn, {"kv/put", "", answer(`{}`)}}},
+			{"guarded-write", "8", "fail", []exchange{{"kv/put", "", gatewayError(400, 3, oldPermissions)}}},
+			{"guarded-write", "9", "info", []exchange{{"kv/put", "", gatewayError(503, 14, "etcdserver: request timed out")}}},
 		},
 		"a lease is rounded up": {
 			{"put-ttl", `[1,"1.2s"]`, `[1,"1.2s"]`, []exchange{{"lease/grant", `"2"`, granted.reply}, {"kv/put", `"lease":"7"`, answer(`{}`)}}},
@@ -83,7 +93,7 @@ func play(t *testing.T, turns []turn) {
 		body, err := io.ReadAll(r.Body)
 		select {
 		case e := <-expected:
-			if err != nil || r.URL.Path != "/v3/"+e.path || !strings.Contains(string(body), e.has) {
+			if err != nil || e.path != "" && r.URL.Path != "/v3/"+e.path || !strings.Contains(string(body), e.has) {
 				t.Errorf("asked %s %s, %v; want %s with %s", r.URL.Path, body, err, e.path, e.has)
 			}
 			e.reply(w, r)
@@ -91,6 +101,7 @@ func play(t *testing.T, turns []turn) {
 			t.Errorf("unexpected request %s", r.URL.Path)
 		}
 	})
+	c.tokens = new(Tokens)
 	for i, turn := range turns {
 		for _, e := range turn.exchanges {
 			expected <- e

@@ -6,6 +6,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"rift/harness"
@@ -21,7 +22,10 @@ import (
 
 // cluster is the cluster that faults see. It adds what real faults ask the kernel for. Its requests
 // cannot fail, since the supervisor outlives the harness.
-type cluster struct{ *harness.Cluster }
+type cluster struct {
+	*harness.Cluster
+	throttled sync.Map // has the nodes that a cpu fault throttles
+}
 
 var _ interface {
 	fault.ConnectionCluster
@@ -39,6 +43,8 @@ func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
 	case err != nil:
 		return nil, err
 	case p.Args["mode"] == "message": // it needs only a trap
+	case p.Kind == "cpu":
+		return &slowdown{Base: b, throttled: &c.throttled}, nil
 	case fault.Kinds[p.Kind] != nil:
 		return fault.Kinds[p.Kind](b), nil
 	case fault.ConnectionKinds[p.Kind] != nil:

@@ -129,7 +129,7 @@ func (h *hosts) RemoteDisk(node string) (remote.Ref[*lossyfs.FS], bool) {
 
 // Attach makes the runner's faults act on the simulated machines.
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
-	simulated := &cluster{c}
+	simulated := &cluster{Cluster: c}
 	faults.Cluster, faults.New = simulated, simulated.newFault
 	_, _ = setOrigin.Call(context.Background(), world, record.Now()) // it cannot fail
 }

@@ -109,7 +109,7 @@ var ownKinds = []string{
 
 // Kinds returns the built-in kinds of fault that can be simulated, sorted.
 func Kinds() []string {
-	all := slices.Concat(ownKinds, slices.Collect(maps.Keys(fault.Kinds)), slices.Collect(maps.Keys(fault.ConnectionKinds)))
+	all := slices.Concat(ownKinds, []string{"cpu"}, slices.Collect(maps.Keys(fault.Kinds)), slices.Collect(maps.Keys(fault.ConnectionKinds)))
 	slices.Sort(all)
 	return all
 }

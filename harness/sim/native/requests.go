@@ -165,6 +165,11 @@ var (
 		return keep(ctx, h, h.Release), nil
 	})
 	nameThread = remote.NewGetter("sim.held", func(h *kernel.Hold) (string, error) { return h.Thread, nil })
+	throttle   = onNode("throttle", func(ctx context.Context, n *node, share float64) (remote.Ref[*kernel.Throttle], error) {
+		t := n.machine.Throttle(share)
+		return keep(ctx, t, t.Release), nil
+	})
+	countStops = remote.NewGetter("sim.stops", func(t *kernel.Throttle) (int, error) { return t.Stops, nil })
 )
 
 // keep keeps a value for the harness, which calls release by closing it.

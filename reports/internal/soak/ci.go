@@ -28,7 +28,8 @@ func WriteMarkdown(w io.Writer, s *Soak) error {
 		for _, g := range part.groups {
 			first := s.example(g)
 			fmt.Fprintf(&b, "**%s** in %s. %s\n\n%s\n",
-				render.MarkdownText(g.title()), g.numbers(), render.MarkdownText(first.Reason), render.MarkdownCode("sh", s.commandLines(first)))
+				render.MarkdownText(g.title()), s.numbers(g), render.MarkdownText(strings.TrimSpace(first.Reason+" "+s.others(g))),
+				render.MarkdownCode("sh", s.commandLines(first)))
 		}
 	}
 	if lines := s.reach(); len(lines) > 0 {

@@ -35,6 +35,14 @@ func (s *Soak) AddFault(kind string, proven bool) {
 	s.Faults[kind] = s.Faults[kind] || proven
 }
 
+// AddSituation records that some runs have reached a rare situation, or could have.
+func (s *Soak) AddSituation(name string, runs int) {
+	if s.Situations == nil {
+		s.Situations = make(map[string]int)
+	}
+	s.Situations[name] += runs
+}
+
 // discoveries returns how many new behaviours each finished run has shown.
 func (s *Soak) discoveries() (counts []int) {
 	byRun := make(map[int]int)
@@ -56,9 +64,29 @@ const (
 	minRuns        = 20
 )
 
-// reach says whether the soak is still finding new behaviour, what it has never reached, and what
-// to change.
-func (s *Soak) reach() (lines []string) {
+// reach says what the runs have tested and what they have not, and what to change.
+func (s *Soak) reach() []string {
+	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
+		return nil
+	}
+	return slices.Concat(s.trend(), s.unreached(), s.avoided(), s.repeats())
+}
+
+// repeats says whether the simulated runs that ran twice repeated exactly.
+func (s *Soak) repeats() (lines []string) {
+	twice := slices.DeleteFunc(slices.Clone(s.Runs), func(r Run) bool { return !r.Repeated })
+	differing := slices.DeleteFunc(slices.Clone(twice), func(r Run) bool { return r.Difference == "" })
+	if len(twice) > 0 {
+		lines = append(lines, fmt.Sprintf("Of %s that ran twice, %d repeated exactly.", plural.Count(len(twice), "run"), len(twice)-len(differing)))
+	}
+	if len(differing) > 0 {
+		lines = append(lines, fmt.Sprintf("The two runs of seed %d first differ at %s.", differing[0].Seed, differing[0].Difference))
+	}
+	return lines
+}
+
+// trend says whether the soak is still finding new behaviour.
+func (s *Soak) trend() []string {
 	counts := s.discoveries()
 	if len(s.Behaviours) == 0 || len(counts) == 0 {
 		return nil
@@ -78,7 +106,7 @@ func (s *Soak) reach() (lines []string) {
 		line += fmt.Sprintf(" %s, so more time would add little. Give the system file more `admin:` operations, `vary:` ranges or client functions.", trend)
 	}
 	newest := slices.MaxFunc(slices.Sorted(maps.Keys(s.Behaviours)), func(a, b string) int { return cmp.Compare(s.Behaviours[a], s.Behaviours[b]) })
-	return slices.Concat([]string{line, fmt.Sprintf("The newest came in run %d: %s", s.Behaviours[newest], newest)}, s.unreached(), s.avoided())
+	return []string{line, fmt.Sprintf("The newest came in run %d: %s", s.Behaviours[newest], newest)}
 }
 
 // unreached lists the workloads and faults that have not been tested.
@@ -103,9 +131,18 @@ func (s *Soak) unreached() (lines []string) {
 			unplanned = append(unplanned, kind)
 		}
 	}
-	add("Workloads that never ran", unrun, "Run longer, or name them in --workloads.")
+	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
+		return nil
+	}
+	flag := "--workloads"
+	if s.IsSearch() {
+		flag = "--workload"
+	}
+	unmet := slices.DeleteFunc(slices.Sorted(maps.Keys(s.Situations)), func(name string) bool { return s.Situations[name] > 0 })
+	add("Workloads that never ran", unrun, "Run longer, or name them in "+flag+".")
 	add("Workloads without a verdict", undecided, "Their runs' reports say why.")
 	add("Faults and admin operations that were never picked", unplanned, "Run longer, or name them in --nemesis.")
+	add("Rare situations that were never reached", unmet, "Some take hundreds of runs.")
 	add("Faults and admin operations that never took effect", ineffective, "Their runs' reports say why, and `rift doctor` tries the faults.")
 	return lines
 }

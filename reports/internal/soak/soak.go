@@ -44,8 +44,9 @@ type Soak struct {
 	Name    string `json:"name"`   // also the name of its directory
 	Seed    int64  `json:"seed"`   // determines all runs
 	System  string `json:"system"` // the system under test
-	// Generation says how the runs follow from the seed. A soak keeps it when a later release
-	// resumes it.
+	// Seeds is the range of a search, such as 1..100. It is empty for a soak.
+	Seeds string `json:"seeds,omitempty"`
+	// Generation says how the runs follow from the seed. Earlier releases do not resume a later one.
 	Generation int `json:"generation,omitempty"`
 	// Time is the limit after which no new run starts; 0 means none.
 	Time    history.Duration  `json:"time"`
@@ -76,6 +77,8 @@ type Soak struct {
 	Enumeration crashstate.Enumeration `json:"enumeration,omitzero"`
 	// Behaviours has the number of the first run that showed each behaviour of the store.
 	Behaviours map[string]int `json:"behaviours,omitempty"`
+	// Situations counts the runs that reached each rare situation of the reference node.
+	Situations map[string]int `json:"situations,omitempty"`
 	// Workloads lists those that the runs pick from.
 	Workloads []string `json:"workloads,omitempty"`
 	// Faults records whether each kind of fault that the runs pick from took effect in any.
@@ -119,20 +122,41 @@ type Run struct {
 	Outcome   Outcome          `json:"outcome,omitempty"`
 	Workload  string           `json:"workload"`
 	Seed      int64            `json:"seed"`
+	Style     string           `json:"style,omitempty"` // how its faults were picked, such as "lag"
+	Nodes     int              `json:"nodes,omitempty"`
+	Clients   int              `json:"clients,omitempty"`
 	Faults    []string         `json:"faults,omitempty"` // kinds that were planned
 	States    int              `json:"states,omitempty"` // crash states that were planned
 	Command   string           `json:"command"`          // reproduces the run
 	Started   time.Time        `json:"started"`
-	Took      history.Duration `json:"took,omitempty"` // including the check
-	Succeeded int              `json:"succeeded"`      // operations
+	Took      history.Duration `json:"took,omitempty"`   // including the check
+	Length    history.Duration `json:"length,omitempty"` // by the run's own clock
+	Succeeded int              `json:"succeeded"`        // operations
 	// Reason explains the verdict, or why the test could not run.
 	Reason     string              `json:"reason,omitempty"`
 	Violations []history.Violation `json:"violations,omitempty"` // the most severe first
 	// Alike names the causes of the failure. It is the same for runs with the same violations.
 	Alike string `json:"alike,omitempty"`
+	// Repeated means that a simulated run ran twice. Difference says where the two differed, if so.
+	Repeated   bool   `json:"repeated,omitempty"`
+	Difference string `json:"difference,omitempty"`
 	// Thinned means that only the plan and the results were kept.
 	Thinned bool  `json:"thinned,omitempty"`
 	Size    int64 `json:"size"` // of the run directory, in bytes
+}
+
+// IsSearch reports whether the record is that of `rift sim --seeds`.
+func (s *Soak) IsSearch() bool { return s.Seeds != "" }
+
+// Kept reports whether the record is saved. That of a search is only if it has parts.
+func (s *Soak) Kept() bool { return !s.IsSearch() || s.Flags["part"] != "" || s.Merged != nil }
+
+// kind returns "soak" or "search".
+func (s *Soak) kind() string {
+	if s.IsSearch() {
+		return "search"
+	}
+	return "soak"
 }
 
 // AddAssertions records the assertions that held in a run, and those that should have held at least

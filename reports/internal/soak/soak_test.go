@@ -1,11 +1,14 @@
 package soak
 
 import (
+	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"rift/checker"
+	"rift/harness/history"
 )
 
 // TestASoakTellsWhatNeverHeld has an assertion that holds in one of two runs, and one in none.
@@ -33,6 +36,23 @@ func TestASoakNeedsHalfOfItsRunsValid(t *testing.T) {
 		s := Soak{Runs: slices.Concat(slices.Repeat([]Run{{Outcome: OutcomeValid}}, c.valid), slices.Repeat([]Run{{Outcome: c.other, Reason: "no port"}}, c.others))}
 		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {
 			t.Errorf("%+v: %s: %s", c, s.Verdict, s.Reason)
+		}
+	}
+}
+
+func TestAFrequentViolationDoesNotHideAnotherInItsRuns(t *testing.T) {
+	first, rare := history.Violation{Checker: "changes", Anomaly: "missed-event"}, history.Violation{Checker: "changes", Anomaly: "repeated-event"}
+	s := &Soak{Runs: []Run{
+		{Number: 1, Outcome: OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first}},
+		{Number: 2, Outcome: OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first, rare}},
+	}}
+	s.Sum()
+	for name, write := range map[string]func(io.Writer, *Soak) error{
+		"text": func(w io.Writer, s *Soak) error { return WriteText(w, "", s) }, "HTML": WriteHTML, "Markdown": WriteMarkdown,
+	} {
+		var out strings.Builder
+		if err := write(&out, s); err != nil || !regexp.MustCompile(`also show: changes \\?\(repeated\\?-event\\?\) in run 2\.`).MatchString(out.String()) {
+			t.Errorf("%s: %v\n%.2000s", name, err, &out)
 		}
 	}
 }

@@ -199,7 +199,7 @@ func noteOn(p crashstate.Point) string {
 		}
 		if slices.Sort(g.Runs); len(g.Runs) > 0 {
 			g.Runs = slices.Compact(g.Runs)
-			notes = append(notes, o.text+g.numbers())
+			notes = append(notes, o.text+numbered("run", g.Runs))
 		}
 	}
 	return prose.Visible(strings.Join(notes, "; "))

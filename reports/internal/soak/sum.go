@@ -46,7 +46,7 @@ func (s *Soak) Sum() {
 		s.Reason += " Every violation is listed as known."
 	}
 	if s.lacksParts() {
-		s.Reason += fmt.Sprintf(" The soak was %s.", s.Merged)
+		s.Reason += fmt.Sprintf(" The %s was %s.", s.kind(), s.Merged)
 		if s.Verdict == checker.Valid {
 			s.Verdict = checker.Unknown
 		}
@@ -76,6 +76,8 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 		made := c.Ended() - c.Unmade
 		return checker.Invalid, fmt.Sprintf("%d of %s violated a guarantee (%s).",
 			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "distinct violation"))
+	case c.Enough() && s.IsSearch() && c.Valid+c.Unknown < s.Wanted: // such a seed may hide a node that spins
+		return checker.Unknown, fmt.Sprintf("No violations found, but %s did not run to the end.", plural.Count(s.Wanted-c.Valid-c.Unknown, "seed"))
 	case c.Enough():
 		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed.", c.Valid, all, 100*c.Valid/c.Ended()) + s.untested()
 	case c.Valid > 0:

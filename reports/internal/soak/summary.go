@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,7 +55,11 @@ func (s *Soak) facts() []render.Fact {
 	var list []render.Fact
 	add := func(id, name, value string) { list = append(list, render.Fact{ID: id, Name: name, Value: value}) }
 	add("system", "System", s.System)
-	add("seed", "Seed", fmt.Sprint(s.Seed))
+	if s.IsSearch() {
+		add("seed", "Seeds", s.Seeds)
+	} else {
+		add("seed", "Seed", fmt.Sprint(s.Seed))
+	}
 	add("runs", "Runs", s.Counts.String())
 	add("made in", "Duration", s.pace())
 	add("state", "State", s.state())
@@ -92,13 +97,17 @@ func (s *Soak) state() string {
 	if s.Merged != nil {
 		return s.Merged.String()
 	}
+	resumable := "; can be resumed"
+	if !s.Kept() {
+		resumable = ""
+	}
 	switch s.State {
 	case Done:
 		return "done"
 	case Failed:
-		return "gave up after repeated errors; can be resumed"
+		return "gave up after repeated errors" + resumable
 	case Stopped:
-		return "stopped early; can be resumed"
+		return "stopped early" + resumable
 	}
 	return "running, or killed (if so, it can be resumed)"
 }
@@ -106,16 +115,50 @@ func (s *Soak) state() string {
 // numbersShown is how many runs of a group are named. The others are only counted.
 const numbersShown = 10
 
-// numbers lists a group's runs: "run 3", "runs 1, 2".
-func (g Group) numbers() string {
-	text := prose.JoinInts(g.Runs[:min(len(g.Runs), numbersShown)])
-	if more := len(g.Runs) - numbersShown; more > 0 {
+// numbers lists a group's runs, or in a search their seeds.
+func (s *Soak) numbers(g Group) string {
+	if !s.IsSearch() {
+		return numbered("run", g.Runs)
+	}
+	var seeds []int64
+	for _, number := range g.Runs {
+		seeds = append(seeds, s.run(number).Seed)
+	}
+	return numbered("seed", seeds)
+}
+
+// numbered lists the first few of some numbers: "run 3", "runs 1, 2".
+func numbered[T int | int64](unit string, numbers []T) string {
+	var names []string
+	for _, n := range numbers[:min(len(numbers), numbersShown)] {
+		names = append(names, fmt.Sprint(n))
+	}
+	text := strings.Join(names, ", ")
+	if more := len(numbers) - numbersShown; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	if len(g.Runs) == 1 {
-		return "run " + text
+	if len(numbers) > 1 {
+		unit += "s"
 	}
-	return "runs " + text
+	return unit + " " + text
+}
+
+// others returns a sentence with the further violations in a group's runs, each with the first run
+// that has it, or "". A group is named after each checker's first kind, which must not hide a rarer
+// one.
+func (s *Soak) others(g Group) string {
+	var kinds, list []string
+	for _, number := range g.Runs {
+		for _, v := range s.run(number).Violations {
+			if kind := v.String(); !strings.Contains(g.What, kind) && !slices.Contains(kinds, kind) {
+				kinds, list = append(kinds, kind), append(list, kind+" in "+s.numbers(Group{Runs: []int{number}}))
+			}
+		}
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return "These runs also show: " + strings.Join(list, ", ") + "."
 }
 
 // WriteText writes the summary for a terminal. Violations come last.
@@ -123,7 +166,7 @@ func WriteText(w io.Writer, dir string, s *Soak) error {
 	p := render.NewPrinter(w)
 	p.Line("")
 	p.Verdict(s.Verdict, s.Reason)
-	p.Heading("Soak")
+	p.Heading(map[bool]string{false: "Soak", true: "Search"}[s.IsSearch()])
 	p.Rows(render.FactRows(s.facts()))
 	p.List(reachHeading, s.reach())
 	if lines := s.states(); len(lines) > 0 {
@@ -133,8 +176,10 @@ func WriteText(w io.Writer, dir string, s *Soak) error {
 	}
 	printGroups(p, unprovenHeading, dir, s, s.Unproven)
 	printGroups(p, failuresHeading, dir, s, s.Failures)
-	p.Line("\nsummary %s", filepath.Join(dir, HTMLFile))
-	if s.State != Done {
+	if p.Line(""); s.Kept() {
+		p.Line("summary %s", filepath.Join(dir, HTMLFile))
+	}
+	if s.State != Done && !s.IsSearch() {
 		p.Command("resume  ", resumeCommand(dir))
 	}
 	p.Verdict(s.Verdict, s.Reason)
@@ -148,8 +193,11 @@ func printGroups(p *render.Printer, head, dir string, s *Soak, groups []Group) {
 	p.Heading(head)
 	for _, g := range groups {
 		first := s.example(g)
-		p.Line("  %s: %s", p.Style("1", g.title()), g.numbers())
+		p.Line("  %s: %s", p.Style("1", g.title()), s.numbers(g))
 		p.Line("    %s", first.Reason)
+		if others := s.others(g); others != "" {
+			p.Line("    %s", others)
+		}
 		if first.Dir != "" {
 			p.Line("    directory  %s", filepath.Join(dir, first.Dir))
 		}
@@ -169,6 +217,9 @@ func (r Run) Parts() (run, more string) {
 	run = fmt.Sprintf("run %-4d %-11s %-12s %5s  seed %-10d", r.Number, r.Outcome.text(), r.Workload, time.Duration(r.Took).Round(time.Second), r.Seed)
 	if more = strings.Join(r.Faults, ", "); r.States > 0 {
 		more = fmt.Sprintf("%s (%s)", more, plural.Count(r.States, "crash state"))
+	}
+	if r.Style != "" {
+		more = fmt.Sprintf("%s, %s, %s (%s)", plural.Count(r.Nodes, "node"), plural.Count(r.Clients, "client"), r.Style, more)
 	}
 	if r.Outcome != OutcomeValid {
 		more = strings.TrimPrefix(more+": "+prose.Clip(r.Reason, 160), ": ")
@@ -201,7 +252,7 @@ func (s *Soak) commands(r Run) (list []render.Command) {
 		list = append(list, render.Command{Name: "Replay", Doc: "in the soak’s directory", Value: shell.Line([]string{"rift", "replay", r.Dir})})
 	}
 	switch {
-	case s.standsAlone() && !strings.Contains(r.Command, " --plan "):
+	case s.standsAlone() && !strings.Contains(r.Command, " --plan ") && !strings.Contains(r.Command, history.KnownPointsFile):
 		list = append(list, render.Command{Name: "Rerun anywhere", Value: r.Command})
 	case len(list) == 0:
 		list = append(list, render.Command{Name: "Rerun, in the directory where the soak was started", Value: r.Command})

@@ -1,5 +1,5 @@
-// Package bughunt verifies on real nodes that every bug planted in a system is found, and that the
-// healthy system passes the same tests.
+// Package bughunt verifies that every bug planted in a system is found. A [Test] does that on real
+// nodes, where the healthy system must pass the same test, and a [Hunt] in the simulation.
 package bughunt
 
 import (
@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"rift/checker"
-	"rift/cmd/internal/campaign/search"
 	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
+	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/terminal"
 )
@@ -94,7 +94,7 @@ func (t Test) result(made judge.Outcome) Result {
 	for _, c := range made.Report.Results {
 		if c.Verdict == checker.Invalid && r.checker == "" {
 			r.checker = c.Checker
-			r.witness = search.FirstWitness(made.Run, c)
+			r.witness = firstWitness(made.Run, c)
 		}
 	}
 	if t.healthy {
@@ -106,6 +106,29 @@ func (t Test) result(made judge.Outcome) Result {
 		r.why = made.Report.Reason
 	}
 	return r
+}
+
+// firstWitness returns the time from the start of the main phase to the end of the first violation
+// in r, or a negative duration if there is none.
+func firstWitness(run *history.Run, r checker.Result) time.Duration {
+	var start, first time.Duration = 0, -1
+	for _, p := range run.Phases {
+		if p.Name == history.MainPhase {
+			start = p.Start
+		}
+	}
+	for _, anomaly := range r.Anomalies {
+		var last time.Duration
+		for _, i := range anomaly.Ops {
+			if i < len(run.History) {
+				last = max(last, run.History[i].Time)
+			}
+		}
+		if at := last - start; last > 0 && (first < 0 || at < first) {
+			first = at
+		}
+	}
+	return first
 }
 
 // Print prints a table of the results, followed by those that were not as expected. It reports

@@ -180,8 +180,9 @@ func (p *Planner) forget() {
 
 // The limits of one run. A short run keeps the store small, and a failure easy to read.
 const (
-	maxCost   = 8 * time.Second
-	maxStates = 30
+	maxCost       = 8 * time.Second
+	maxStates     = 30
+	doubtedStates = 4 // of those that had no verdict
 	// After all of its crashes together. In the simulation, an outage costs little.
 	maxOutage          = 15 * time.Second
 	maxSimulatedOutage = time.Minute
@@ -195,7 +196,7 @@ func (s Setup) batchOf(tasks []task) (batch []task) {
 		return suspects[:(len(suspects)+1)/2]
 	}
 	// States that had no verdict are tried in smaller groups, and then alone.
-	limit := []int{maxStates, 4, 1}[min(first.state.Doubts, 2)]
+	limit := []int{maxStates, doubtedStates, 1}[min(first.state.Doubts, 2)]
 	if outage := time.Duration(first.record.Outage); outage > 0 {
 		total := maxOutage
 		if s.options.Engine == history.Native {
@@ -210,7 +211,8 @@ func (s Setup) batchOf(tasks []task) (batch []task) {
 	var start, early bool
 	for _, t := range tasks {
 		switch atStart := t.point != nil && t.point.Stage == history.StageStart; {
-		case t.setup != first.setup, t.point == nil, len(batch) == limit:
+		case t.setup != first.setup, t.point == nil:
+		case len(batch) >= limit && (!atStart || limit <= doubtedStates): // a run has only one first start, so it should use that
 		case t.state.Doubts != first.state.Doubts:
 		// A node may refuse to start after a failed call, which would hide a failed recovery.
 		case failsCall(t.point, t.state) != failsCall(first.point, first.state):

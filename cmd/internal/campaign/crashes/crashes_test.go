@@ -40,8 +40,8 @@ vary: {nodes: [1, 3, 5], disk: [ext4, strict]}`)
 		names = append(names, strings.TrimPrefix(s.Name, "values on "))
 	}
 	want := []string{
-		"1 node with ext4", "3 nodes with ext4", "1 node with strict", "1 node with ext4, the default limit",
-		"1 node with ext4, mode=b", "1 node with ext4, large values", "1 node with ext4, for 30s",
+		"1 node with ext4", "3 nodes with ext4", "1 node with strict", "1 node with ext4, mode=b",
+		"1 node with ext4, the default limit", "1 node with ext4, large values", "1 node with ext4, for 30s",
 	}
 	if !slices.Equal(names, want) || setups[0].options.Set["limit"] != "2" || !slices.Equal(setups[1].roles, []string{"all"}) {
 		t.Errorf("got %q, with %v and %v", names, setups[0].options.Set, setups[1].roles)

@@ -121,9 +121,16 @@ const lastRank = 3
 // rankOf orders the states of a setup: every point once, then the other crashes there and failed
 // syncs, then other failed calls and later occurrences. A kill is the opposite extreme of the first
 // crash, so it comes with that where a node is serving. A first start takes a run for each state,
-// so its states come a rank later, apart from the one that each run can take along.
+// so its states come a rank later, apart from the one that each run can take along. Those at a sync
+// come first, since most others find the disk still empty.
 func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) (rank int) {
 	switch {
+	case p.Stage == history.StageStart && p.Call != lossyfs.CallSync:
+		rank = 1
+		if state.Fault != s.crash() {
+			rank = 2
+		}
+	case p.Stage == history.StageStart && state.Kind == power:
 	case state.Kind == diskError && p.Call != lossyfs.CallSync:
 		rank = 2
 	case s.differs == inDisk && state.Kind == power: // the setup exists for these

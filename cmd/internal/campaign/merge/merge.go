@@ -15,7 +15,6 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/campaign/search"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/reports"
@@ -56,10 +55,7 @@ func Run(ctx context.Context, o Options) (checker.Verdict, error) {
 	if err := m.claim(); err != nil {
 		return checker.Unknown, err
 	}
-	if sources[0].soak != nil {
-		return m.soak(ctx)
-	}
-	return m.search(ctx)
+	return m.merge(ctx)
 }
 
 // contentsFile records the contents of a merged directory.
@@ -101,7 +97,7 @@ func (m *merger) claim() error {
 		}
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("--store: %w", err)
-	case exists(m.dir, reports.SoakFile) || exists(m.dir, search.JournalFile):
+	case exists(m.dir, reports.SoakFile) || exists(m.dir, journalFile):
 		return usage.Errorf("--store: %s already holds a soak or a search; choose another results directory", m.dir)
 	}
 	if err := os.MkdirAll(m.dir, 0o755); err != nil {

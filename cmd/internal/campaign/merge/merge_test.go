@@ -2,6 +2,7 @@ package merge
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -13,7 +14,7 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/campaign/search"
+	"rift/cmd/internal/campaign/soak"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/reports"
@@ -41,14 +42,13 @@ func write(path, text string) {
 	must(0, os.WriteFile(path, []byte(text), 0o644))
 }
 
-// result makes up the result of a seed. Some above 20 fail, and have a directory in dir.
-func result(dir string, seed int64) search.Result {
-	r := search.Result{Seed: seed, Verdict: checker.Valid, Wall: time.Second, Faults: map[string]search.Effect{"kill": {Planned: 2, Proven: 1}}}
+// entry makes up the result of a seed. Some above 20 fail, and have a directory.
+func entry(seed int64) journalEntry {
+	e := journalEntry{Seed: seed, Verdict: checker.Valid, Wall: time.Second}
 	if seed > 20 && seed%4 > 1 {
-		r.Verdict, r.Broke, r.Reason = checker.Invalid, []string{fmt.Sprint("kind ", seed%3)}, fmt.Sprint("of ", seed)
-		r.Dir = filepath.Join(dir, fmt.Sprint("run-", seed))
+		e.Verdict, e.Broke, e.Reason, e.Dir = checker.Invalid, []string{fmt.Sprint("kind ", seed%3)}, fmt.Sprint("of ", seed), fmt.Sprint("run-", seed)
 	}
-	return r
+	return e
 }
 
 // A searched is a part of a search of the seeds 1 to last.
@@ -57,19 +57,21 @@ type searched struct {
 	last, skip      int64
 }
 
+// write writes the part as earlier releases did, with a last line that a crash has cut off.
 func (s searched) write() {
-	h := search.Header{Name: cmp.Or(s.name, "n"), Seeds: search.Seeds{First: 1, Last: s.last}, Settings: part.Settings{"last": fmt.Sprint(s.last)}}
+	h := journalHeader{Version: 1, Name: cmp.Or(s.name, "n"), Seeds: soak.Seeds{First: 1, Last: s.last}, Settings: part.Settings{"--seeds": fmt.Sprint(s.last)}}
 	must(0, h.Part.Set(s.part))
-	dir := h.Part.Store(cmp.Or(s.dir, "parts"))
-	j := must(search.OpenJournal(dir, h))
-	defer j.Close()
-	for seed := range h.Seeds.Left(h.Part, j.Results) {
-		r := result(filepath.Join(dir, h.Name), seed)
-		if r.Interrupted = seed == s.skip; r.Dir != "" {
-			write(filepath.Join(r.Dir, history.TestFile), "{}")
+	dir, text := filepath.Join(h.Part.Store(cmp.Or(s.dir, "parts")), h.Name), string(must(json.Marshal(h)))+"\n"
+	for n := range h.Part.Share(h.Seeds.Len()) {
+		e := entry(int64(h.Part.Number(n)))
+		if e.Dir != "" {
+			write(filepath.Join(dir, e.Dir, history.TestFile), "{}")
 		}
-		must(0, j.Append(r))
+		if e.Seed != s.skip {
+			text += string(must(json.Marshal(e))) + "\n"
+		}
 	}
+	write(filepath.Join(dir, journalFile), text+`{"Seed":`)
 }
 
 func merged(t *testing.T, want checker.Verdict, folders ...string) string {
@@ -82,12 +84,6 @@ func merged(t *testing.T, want checker.Verdict, folders ...string) string {
 }
 
 func TestSearchInPartsEqualsWhole(t *testing.T) {
-	whole := search.NewTally()
-	for seed := range int64(40) {
-		whole.AddRecorded(result("store/n", seed+1))
-	}
-	var want strings.Builder
-	must(0, whole.Write(&want))
 	for _, count := range []int{1, 7, 40} {
 		t.Chdir(t.TempDir())
 		for i := range count {
@@ -95,7 +91,8 @@ func TestSearchInPartsEqualsWhole(t *testing.T) {
 		}
 		must(0, os.Rename("parts", "moved"))
 		first := merged(t, checker.Invalid, "moved")
-		contains(t, first, want.String(), fmt.Sprint("merged from ", count))
+		contains(t, first, "40 runs: 30 valid, 10 invalid", "kind 0: seeds 27, 30, 39", "kind 2: seeds 23, 26, 35, 38", fmt.Sprint("merged from ", count))
+		contains(t, string(must(os.ReadFile("store/n/"+summaryFile))), first)
 		if again := merged(t, checker.Invalid, ".", "moved"); again != first {
 			t.Errorf("a second merge prints\n%s", again)
 		}
@@ -112,13 +109,13 @@ func TestIncompleteSearchIsUnknown(t *testing.T) {
 		s.last = 18
 		s.write()
 	}
-	write("bad/"+search.JournalFile, "{\n")
-	contains(t, merged(t, checker.Unknown, "."), "? 5 seeds", "only 1 of 6 parts", "missing: part 2, 4..6\n",
-		"duplicate: part 1, in parts/part-1-of-6/n and retry/", "unfinished: part 3, 2 of 3 seeds", "unreadable: bad/search.jsonl:1")
+	write("bad/"+journalFile, "{\n")
+	contains(t, merged(t, checker.Unknown, "."), "5 runs: 5 valid", "only 1 of 6 parts", "missing: part 2, 4..6\n",
+		"duplicate: part 1, in parts/part-1-of-6/n and retry/", "unfinished: part 3, running or killed after 2 runs", "unreadable: bad/search.jsonl:1")
 	for i := range 6 {
 		searched{part: fmt.Sprint(i, "/6"), last: 18}.write()
 	}
-	contains(t, merged(t, checker.Valid, "parts"), "✓ 18 seeds")
+	contains(t, merged(t, checker.Valid, "parts"), "18 runs: 18 valid")
 	contains(t, merged(t, checker.Unknown, "parts", "bad"), "without 1 unreadable record")
 }
 
@@ -126,12 +123,12 @@ func TestFailureWithoutFolderCounts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	searched{part: "2/2", last: 22}.write()
 	must(0, os.RemoveAll("parts/part-2-of-2/n/run-22"))
-	contains(t, merged(t, checker.Invalid, "."), "reason     of 22\n\n", "the run directory is missing: parts/part-2-of-2/n/run-22")
+	contains(t, merged(t, checker.Invalid, "."), "of 22\n", "the run directory is missing: parts/part-2-of-2/n/run-22")
 }
 
 func TestRefusals(t *testing.T) {
 	for want, spoil := range map[string]func(){
-		"part-1-of-3/n has last: 4, not 3":                 searched{part: "1/3", last: 4}.write,
+		"part-1-of-3/n has --seeds: 4, not 3":              searched{part: "1/3", last: 4}.write,
 		"part-1-of-2/n has parts: 2, not 3":                searched{part: "1/2", last: 3}.write,
 		"found parts of m, n":                              searched{part: "1/3", last: 3, name: "m"}.write,
 		"command: soak, not sim":                           func() { soaked("parts/soak", "1/3", reports.SoakDone) },
@@ -204,4 +201,14 @@ func TestCopiedProgramStaysExecutable(t *testing.T) {
 	if text, mode := must(os.ReadFile("b")), must(os.Stat("b")).Mode(); string(text) != "program" || mode != 0o700 {
 		t.Errorf("got %q with mode %s", text, mode)
 	}
+}
+
+func TestTheJournalOfAnEarlierReleaseIsMerged(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write("old/"+journalFile, `{"Version":1,"Name":"register","Seeds":{"First":5,"Last":7},"Part":"1/1","Settings":{"--seeds":"5..7","rift":"dev"}}
+{"Seed":5,"Verdict":"valid","Broke":null,"Reason":"fine","Dir":"","Virtual":8000000000,"Wall":900000000,"Instant":-1,"Faults":{"kill":{"Planned":1,"Bit":1}}}
+{"Seed":6,"Verdict":"unknown","Broke":["simulation: hung"],"Reason":"it did not finish"}
+{"Seed":7,"Verdict":"valid"}
+`)
+	contains(t, merged(t, checker.Unknown, "old"), "3 runs: 2 valid, 1 could not run", "could not run: seed 6", "1 seed did not run to the end")
 }

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -9,14 +10,15 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/campaign/part"
+	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/history/crashstate"
 	"rift/reports"
 )
 
-// readSoak returns the zero source for a soak that is not a part.
-func readSoak(dir string) (source, error) {
-	r, err := reports.ReadSoak(dir)
+// readSource reads the record in a directory. It returns the zero source if that is not a part.
+func readSource(dir string, read func(dir string) (*reports.Soak, error)) (source, error) {
+	r, err := read(dir)
 	if err != nil || r.Flags["part"] == "" {
 		return source{}, err
 	}
@@ -24,8 +26,10 @@ func readSoak(dir string) (source, error) {
 	if err := s.part.Set(r.Flags["part"]); err != nil {
 		return s, fmt.Errorf("%s: part: %w", dir, err)
 	}
-	s.settings["command"], s.settings["--seed"] = "soak", fmt.Sprint(r.Seed)
-	delete(s.settings, "--time") // it may differ between machines
+	if s.settings["command"] = "sim"; !r.IsSearch() {
+		s.settings["command"], s.settings["--seed"] = "soak", fmt.Sprint(r.Seed)
+		delete(s.settings, "--time") // it may differ between machines
+	}
 	if r.State != reports.SoakDone {
 		state := string(r.State)
 		if r.State == reports.SoakRunning {
@@ -43,8 +47,8 @@ var outcomeRank = map[reports.SoakOutcome]int{
 	reports.OutcomeValid: 4, reports.OutcomeInvalid: 5,
 }
 
-// soak merges the parts of a soak.
-func (m *merger) soak(ctx context.Context) (checker.Verdict, error) {
+// merge writes the record of all parts, and copies their runs.
+func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 	all := m.soakRecord()
 	runs, dirs := make(map[int]reports.SoakRun), []string{}
 	for _, s := range m.sources {
@@ -71,15 +75,25 @@ func (m *merger) soak(ctx context.Context) (checker.Verdict, error) {
 	if err := reports.WriteSoak(m.dir, all); err != nil {
 		return checker.Unknown, err
 	}
+	if all.IsSearch() {
+		var summary bytes.Buffer
+		_ = reports.WriteSoakText(&summary, m.dir, all) // cannot fail
+		if err := history.WriteFile(filepath.Join(m.dir, summaryFile), summary.Bytes()); err != nil {
+			return checker.Unknown, err
+		}
+	}
 	return all.Gate(), reports.WriteSoakText(m.Out, m.dir, all)
 }
+
+// summaryFile holds what the merge of a search has printed.
+const summaryFile = "search.txt"
 
 // soakRecord returns the record of all parts, without runs.
 func (m *merger) soakRecord() *reports.Soak {
 	all := *m.sources[0].soak
 	all.Runs, all.Wanted, all.Worked, all.Resumed, all.Points = nil, 0, 0, 0, nil
 	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
-	all.Behaviours, all.Faults, all.Avoided, all.Enumeration = nil, nil, nil, crashstate.Enumeration{}
+	all.Behaviours, all.Faults, all.Situations, all.Avoided, all.Enumeration = nil, nil, nil, nil, crashstate.Enumeration{}
 	all.Flags = maps.Clone(all.Flags)
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
@@ -89,6 +103,9 @@ func (m *merger) soakRecord() *reports.Soak {
 			all.Resumed += s.soak.Resumed
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Enumeration.Merge(s.soak.Enumeration)
+			for name, runs := range s.soak.Situations {
+				all.AddSituation(name, runs)
+			}
 			for _, a := range s.soak.Avoided {
 				all.AddAvoidance(a)
 			}

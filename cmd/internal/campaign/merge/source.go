@@ -10,19 +10,17 @@ import (
 	"strings"
 
 	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/campaign/search"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/reports"
 )
 
-// source is a directory that holds a part: either a search's journal or a soak.
+// source is a directory that holds a part of a soak or a search.
 type source struct {
 	dir, name  string
 	part       part.Part
 	settings   part.Settings
 	unfinished string // its progress; empty if it has finished
-	journal    *search.Journal
 	soak       *reports.Soak
 }
 
@@ -68,10 +66,10 @@ func (f *finder) visit(path string, d fs.DirEntry, err error) error {
 		}
 		f.seen[abs] = true
 		return err
-	case d.Name() == search.JournalFile:
-		s, err = readSearch(filepath.Dir(path))
+	case d.Name() == journalFile:
+		s, err = readSource(filepath.Dir(path), readJournal)
 	case d.Name() == reports.SoakFile:
-		s, err = readSoak(filepath.Dir(path))
+		s, err = readSource(filepath.Dir(path), reports.ReadSoak)
 	}
 	switch {
 	case err != nil:

@@ -20,21 +20,20 @@ var plainFlags = []string{
 func (s Series) deployment(n int) (Series, int, error) {
 	others := runspec.ReferenceSystems[1:]
 	switch {
-	case !s.explores(), s.Cluster == history.Kubernetes, s.Options.System != runspec.ReferenceSystems[0], slices.ContainsFunc(plainFlags, s.Given):
+	case s.OnWasm(), s.Cluster == history.Kubernetes, s.Options.System != runspec.ReferenceSystems[0], slices.ContainsFunc(plainFlags, s.Given):
 		return s, n, nil
 	case n%otherEvery != 0:
 		return s, n - n/otherEvery, nil
 	}
-	turn, given := n/otherEvery-1, s.Given
+	turn := n/otherEvery - 1
 	s.Options.System = others[turn%len(others)]
 	s.Options.Seed = int64(history.Rand(s.Options.Seed, "soak/"+s.Options.System).Uint32())
-	s.Given = func(flag string) bool { return flag == "workloads" || given(flag) } // so that all of them come soon
 	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
 	if err != nil {
 		return s, 0, err
 	}
 	able := runspec.WorkloadsOf(system)
 	s.Workloads = slices.DeleteFunc(slices.Clone(s.Workloads), func(w string) bool { return !slices.Contains(able, w) })
-	err = s.Options.FillForSystem(given)
+	err = s.Options.FillForSystem(s.Given)
 	return s, turn/len(others) + 1, err
 }

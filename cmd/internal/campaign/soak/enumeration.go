@@ -3,15 +3,12 @@ package soak
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"rift/checker"
 	"rift/cmd/internal/campaign/crashes"
 	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/history/crashstate"
 	"rift/reports"
@@ -31,7 +28,7 @@ type Enumeration struct {
 // Setups returns the ways in which the soak runs its store to enumerate crash states. It returns
 // none if it does not do that, as when the length of its runs is fixed.
 func (s Series) Setups() ([]crashes.Setup, error) {
-	if s.Generation < 4 || !s.explores() || s.Cluster == history.Kubernetes || s.Given("run-time") {
+	if s.OnWasm() || s.Cluster == history.Kubernetes || s.Given("run-time") {
 		return nil, nil
 	}
 	o := s.Options
@@ -84,34 +81,24 @@ func (e *Enumeration) blocks() bool { return e.running() && e.Only }
 // exhausted reports whether a soak that only enumerates has nothing left to do.
 func (e *Enumeration) exhausted() bool { return e != nil && e.Only && e.planner.Finished() }
 
-// planFile returns the file that holds the plan of a run until the run has its own copy.
-func (e *Enumeration) planFile(number int) string {
-	return filepath.Join(e.series.Dir, fmt.Sprintf("run-%d.plan", number))
-}
-
 // next returns the next run, which has a number in the soak.
 func (e *Enumeration) next(number int) (Run, error) {
 	next, _ := e.planner.Next()
 	e.record.Latest = number
 	o := next.Options
 	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.part.Number(e.record.Runs))).Uint32())
-	spec, err := runspec.New(o)
+	run, err := e.series.describe(o)
 	if err != nil {
 		return Run{}, fmt.Errorf("plan a run for crash states: %w", err)
 	}
-	run := e.series.describe(spec, e.planFile(number))
 	run.States = next.States
-	return run, history.WriteFile(e.planFile(number), []byte(o.Plan))
+	return run, nil
 }
 
 // learn records the outcome of a run, if it belongs to the enumeration. loaded is its directory.
 func (e *Enumeration) learn(run *reports.SoakRun, loaded *history.Run) {
 	if !e.running() || cmp.Or(e.record.Latest, run.Number) != run.Number {
 		return
-	}
-	if loaded.Test.Command != "" {
-		run.Command = loaded.Test.Command
-		_ = os.Remove(e.planFile(run.Number)) // it does no harm
 	}
 	e.record.Took += run.Took
 	result := crashes.Result{Number: run.Number, Run: loaded, Reason: run.Reason, Failure: run.Alike}

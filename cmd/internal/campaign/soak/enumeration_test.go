@@ -1,12 +1,10 @@
 package soak
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/history/crashstate"
 	"rift/reports"
@@ -15,11 +13,7 @@ import (
 // enumerating returns a soak of the reference node on real nodes, for which some flags were given.
 func enumerating(t *testing.T, p part.Part, given ...string) (*reports.Soak, *Enumeration) {
 	t.Helper()
-	s := Series{
-		Options:   runspec.Options{System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second},
-		Workloads: []string{"set"}, Cluster: "local", Generation: Generation,
-		Given: func(flag string) bool { return slices.Contains(given, flag) },
-	}
+	s := newSeries([]string{"set"}, given...)
 	record := new(reports.Soak)
 	e, err := s.Enumeration(&record.Enumeration, p)
 	if err != nil {

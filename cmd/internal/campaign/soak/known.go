@@ -83,20 +83,12 @@ func Previous(results, system string) (newest *reports.Soak) {
 	paths, _ := filepath.Glob(filepath.Join(escapeGlob(results), "*", reports.SoakFile)) // the pattern is valid
 	for _, path := range paths {
 		r, err := reports.ReadSoak(filepath.Dir(path))
-		if err == nil && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
+		if err == nil && !r.IsSearch() && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
 			newest = r
 		}
 	}
 	return newest
 }
 
-// Seen returns a function that reports whether the soak in a directory has had a run with the same
-// violations. A record that cannot be read has had none.
-func Seen(dir string) func(checker.Report) bool {
-	return func(report checker.Report) bool {
-		record, err := reports.ReadSoak(dir)
-		return err == nil && slices.ContainsFunc(record.Runs, func(r reports.SoakRun) bool {
-			return r.Outcome == reports.OutcomeInvalid && r.Alike == alike(report)
-		})
-	}
-}
+// Has reports whether the soak that made a request has had a run with the violations in a report.
+func (r Request) Has(report checker.Report) bool { return slices.Contains(r.Failures, alike(report)) }

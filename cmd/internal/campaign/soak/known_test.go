@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"rift/checker"
-	"rift/reports"
 )
 
 // TestFailedAssertionsAreToldApart has two runs, in each of which another assertion failed.
@@ -27,15 +26,7 @@ func TestFailedAssertionsAreToldApart(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	dir := t.TempDir()
-	if Seen(dir)(failed("one leader")) {
-		t.Error("a soak without a record has seen a failure")
-	}
-	record := &reports.Soak{Version: reports.SoakVersion, Runs: []reports.SoakRun{{Number: 1, Outcome: reports.OutcomeInvalid, Alike: alike(failed("one leader"))}}}
-	if err := (&Soak{Dir: dir, Record: record}).Save(); err != nil {
-		t.Fatal(err)
-	}
-	if seen := Seen(dir); !seen(failed("one leader")) || seen(failed("no gap")) {
+	if r := (Request{Failures: []string{alike(failed("one leader"))}}); !r.Has(failed("one leader")) || r.Has(failed("no gap")) {
 		t.Error("the soak should have seen only the first failure")
 	}
 }

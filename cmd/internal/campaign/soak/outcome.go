@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -21,58 +20,58 @@ import (
 	"rift/reports/store"
 )
 
-// errKilled is the error of a run that was killed with its soak.
-var errKilled = errors.New("the run was killed along with the soak")
-
-// exitFailed is the exit code of a test that could not run.
-const exitFailed = 3
-
-// note records the outcome of a run whose process has exited, given its standard error and its
-// error. If the run exited before it was checked, note checks the history up to that point.
-func (s *Soak) note(ctx context.Context, run *reports.SoakRun, stderr string, failed error) {
-	run.Outcome, run.Took = reports.OutcomeUnmade, history.Duration(time.Since(run.Started))
-	dir, last := s.find(run)
-	loaded := new(history.Run)
-	defer func() { s.Enumeration.learn(run, loaded) }()
-	if errors.Is(failed, errKilled) {
-		run.Outcome = reports.OutcomeInterrupted
-		run.Took = history.Duration(max(0, last.Sub(run.Started)))
+// note records the outcome of a run that has exited. If it did so before it was checked, note
+// checks the history up to that point.
+func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
+	run.Outcome, run.Reason, run.Took = reports.OutcomeUnmade, e.reason, history.Duration(time.Since(run.Started))
+	dir, loaded := e.dir, new(history.Run)
+	if dir == "" {
+		dir = s.find(run)
 	}
-	run.Reason = unmadeReason(stderr, failed)
-	stopped := failed != nil && ctx.Err() != nil
+	defer func() { s.Enumeration.learn(run, loaded) }()
+	if errors.Is(e.err, errKilled) {
+		run.Outcome, run.Reason = reports.OutcomeInterrupted, e.err.Error()
+		run.Took = history.Duration(lastWrite(dir, run.Started).Sub(run.Started))
+	}
+	stopped := e.err != nil && ctx.Err() != nil
 	if stopped {
-		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the soak was stopped as the run was starting"
+		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the run was stopped as it was starting"
 	}
 	if dir == "" {
 		return
 	}
-	run.Dir = filepath.Base(dir)
-	loaded = load(dir)
+	run.Dir, loaded = filepath.Base(dir), load(dir)
+	if loaded.Test.Command != "" && strings.Contains(run.Command, inputsPrefix) {
+		run.Command = loaded.Test.Command
+		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
+	}
+	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
 	s.addReach(run.Number, loaded)
 	report, err := reports.ReadResults(dir)
-	if errors.Is(err, fs.ErrNotExist) && failed != nil {
+	if errors.Is(err, fs.ErrNotExist) && e.err != nil {
 		report, err = judgeKilled(context.WithoutCancel(ctx), dir)
 	}
-	if err != nil {
-		if !stopped {
-			run.Reason = strings.TrimSpace(run.Reason + "; cannot check its history: " + err.Error())
-		}
-		return
-	}
-	if exit := new(exec.ExitError); errors.As(failed, &exit) && exit.ExitCode() == exitFailed && report.Verdict != checker.Invalid {
+	switch {
+	case err != nil && !stopped:
+		run.Reason = strings.TrimPrefix(run.Reason+"; cannot check its history: "+err.Error(), "; ")
+	case err != nil:
+	case report.Verdict != checker.Invalid && (errors.Is(e.err, errUnmade) || errors.Is(e.err, errTimeout)):
 		// The error is more useful than the verdict. Hide the path, so that equal errors group.
 		run.Reason = strings.ReplaceAll(run.Reason, dir, "RUN_DIR")
-		return
+	default:
+		s.noteVerdict(run, report)
 	}
-	run.Reason, run.Violations = report.Reason, store.Violations(report)
-	run.Alike = alike(report)
+}
+
+// noteVerdict records the results of a run.
+func (s *Soak) noteVerdict(run *reports.SoakRun, report checker.Report) {
+	run.Outcome, run.Reason, run.Violations, run.Alike = outcome(report), report.Reason, store.Violations(report), alike(report)
 	for _, r := range report.Results {
 		if r.Checker == "stats" {
 			run.Succeeded = r.Counts["ok"]
 		}
 		s.Record.AddAssertions(checker.Held(r), checker.NeverHeld(r))
 	}
-	run.Outcome = outcome(report)
 }
 
 // judgeKilled checks a run whose process died before doing so itself.
@@ -117,8 +116,8 @@ func unmadeReason(stderr string, failed error) string {
 	return "the run exited without an error message"
 }
 
-// find returns a run's directory, or "" if it has created none, and when it was last written to.
-func (s *Soak) find(run *reports.SoakRun) (dir string, last time.Time) {
+// find returns a run's directory, or "" if it has created none.
+func (s *Soak) find(run *reports.SoakRun) string {
 	found, _ := filepath.Glob(filepath.Join(escapeGlob(s.Dir), fmt.Sprintf("*-%d", run.Seed)))
 	slices.Sort(found)
 	for _, dir := range found {
@@ -127,9 +126,9 @@ func (s *Soak) find(run *reports.SoakRun) (dir string, last time.Time) {
 		if err != nil || at.Before(run.Started.Truncate(time.Second)) {
 			continue // an earlier run with the same seed
 		}
-		return dir, lastWrite(dir, run.Started)
+		return dir
 	}
-	return "", run.Started
+	return ""
 }
 
 // lastWrite is when a file in the directory was last changed, and no earlier than the time given.

@@ -12,8 +12,7 @@ func TestARunThatIsStoppedAsItStartsIsInterrupted(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
 	s, run := &Soak{Dir: t.TempDir(), Record: &reports.Soak{}}, reports.SoakRun{}
-	stderr, err := makeRun(ctx, nil, endTime, anyCore)
-	if s.note(ctx, &run, stderr, err); run.Outcome != reports.OutcomeInterrupted {
+	if s.note(ctx, &run, runProcess(ctx, Request{})); run.Outcome != reports.OutcomeInterrupted {
 		t.Errorf("its outcome is %s: %s", run.Outcome, run.Reason)
 	}
 }

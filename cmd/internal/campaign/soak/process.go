@@ -21,8 +21,12 @@ const (
 	endTime = 3 * time.Minute
 )
 
-// errTimeout is the error of a run that was stopped because it took too long.
-var errTimeout = errors.New("the run timed out and was stopped")
+// Why a run may lack a verdict.
+var (
+	errTimeout = errors.New("the run took longer than --give-up allows, and was stopped")
+	errKilled  = errors.New("the run was killed along with the soak")
+	errUnmade  = errors.New("the test could not run")
+)
 
 // anyCore leaves the choice of a core to the kernel.
 const anyCore = -1
@@ -37,32 +41,77 @@ func coreOf(slot, slots int) int {
 	return slot
 }
 
-// makeRun runs a test in a child process, so that the soak survives whatever happens to it, and
-// returns the end of its standard error. When the context is cancelled or the run takes too long,
-// the child is interrupted as if by Ctrl-C. It is killed if this process dies.
-func makeRun(ctx context.Context, args []string, maxTime time.Duration, core int) (stderr string, err error) {
-	defer interrupt.Allow(ctx, interrupt.CleanupTime)() // the child limits its own time
-	self, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("find the rift executable: %w", err)
+// A job is a run for a slot.
+type job struct {
+	Request
+	number    int
+	simulated bool
+	maxTime   time.Duration
+}
+
+// An exit is the end of a job.
+type exit struct {
+	number int
+	dir    string // of the run; empty if it is not known
+	reason string // for the error
+	err    error  // why the run may lack a verdict
+}
+
+// serveSlot does one job after another in child processes, so that the soak survives whatever
+// happens to them. When the context is cancelled or a run takes too long, the child is interrupted
+// as if by Ctrl-C. It is killed if this process dies.
+func serveSlot(ctx context.Context, core int, todo <-chan job, exits chan<- exit) {
+	// Pdeathsig fires when the thread that started the child exits. This one exits with the
+	// goroutine.
+	runtime.LockOSThread()
+	bindThread(core)
+	var w worker
+	defer w.close()
+	for j := range todo {
+		run := runProcess
+		if j.simulated {
+			run = w.run
+		}
+		done := interrupt.Allow(ctx, interrupt.CleanupTime) // the child limits its own time
+		limited, cancel := context.WithTimeoutCause(ctx, j.maxTime, errTimeout)
+		e := run(limited, j.Request)
+		if e.number = j.number; limited.Err() != nil {
+			e.err = context.Cause(limited)
+			e.reason = e.err.Error()
+		}
+		cancel()
+		done()
+		exits <- e
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, maxTime, errTimeout)
-	defer cancel()
+}
+
+// child returns a command that runs this program, and that the context interrupts.
+func child(ctx context.Context, stderr *tail, args ...string) *exec.Cmd {
+	self, err := os.Executable()
 	cmd := exec.CommandContext(ctx, self, args...)
-	var end tail
-	cmd.Stderr = &end
+	if err != nil {
+		cmd.Err = fmt.Errorf("find the rift executable: %w", err)
+	}
+	cmd.Stderr = stderr
 	cmd.SysProcAttr = detached()
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = endTime
-	// Pdeathsig fires when the thread that started the child exits, so keep that thread alive.
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	defer bindThread(core)()
-	err = cmd.Run()
-	if cause := context.Cause(ctx); err != nil && cause != nil {
-		err = cause
+	return cmd
+}
+
+// exitFailed is the exit code of a test that could not run.
+const exitFailed = 3
+
+// runProcess runs a test in a process of its own.
+func runProcess(ctx context.Context, r Request) exit {
+	var stderr tail
+	cmd := child(ctx, &stderr, r.Args...)
+	err := cmd.Run()
+	e := exit{reason: unmadeReason(string(stderr), err), err: err}
+	if cmd.ProcessState.ExitCode() == exitFailed {
+		e.err = errUnmade
 	}
-	return string(end), err
+	return e
 }
 
 // tail keeps at least the last minStderr bytes that are written to it.

@@ -26,10 +26,10 @@ func DefaultJobs() int {
 
 // bindThread confines this thread, and so the processes that it starts, to the nth of the cores
 // that it may use. It does nothing for anyCore. A failure only costs time.
-func bindThread(nth int) (undo func()) {
+func bindThread(nth int) {
 	var all, one unix.CPUSet
 	if nth == anyCore || unix.SchedGetaffinity(0, &all) != nil {
-		return func() {}
+		return
 	}
 	for core, left := 0, nth%all.Count(); left >= 0; core++ {
 		if !all.IsSet(core) {
@@ -40,5 +40,4 @@ func bindThread(nth int) (undo func()) {
 		}
 	}
 	_ = unix.SchedSetaffinity(0, &one)
-	return func() { _ = unix.SchedSetaffinity(0, &all) }
 }

@@ -15,4 +15,4 @@ func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true
 func DefaultJobs() int { return runtime.GOMAXPROCS(0) }
 
 // bindThread does nothing, since only Linux can choose a core.
-func bindThread(int) (undo func()) { return func() {} }
+func bindThread(int) {}

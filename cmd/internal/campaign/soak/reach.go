@@ -3,6 +3,7 @@ package soak
 import (
 	"strings"
 
+	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/history/behaviour"
 	"rift/nemesis"
@@ -16,14 +17,23 @@ func load(dir string) *history.Run {
 	return history.LoadRecords(dir)
 }
 
-// addReach adds what a run has reached to the record: crash points, behaviours and faults.
+// addReach adds what a run has reached to the record: crash points, behaviours, rare
+// situations and faults.
 func (s *Soak) addReach(number int, run *history.Run) {
 	s.Record.Points = s.Record.Points.Merge(run.Points)
 	for i := range s.Record.Points {
 		s.Record.Points[i].First = 0 // it means nothing across runs
 	}
-	for _, b := range behaviour.Of(run) {
-		s.Record.AddBehaviour(b, number)
+	if !s.Record.IsSearch() { // its length is given
+		for _, b := range behaviour.Of(run) {
+			s.Record.AddBehaviour(b, number)
+		}
+	}
+	if trace, err := checker.ReadTrace(run.Logs); err == nil && len(trace) > 0 { // only reference nodes have one
+		met := checker.Met(run, trace)
+		for _, name := range checker.Situations() {
+			s.Record.AddSituation(name, min(met[name], 1))
+		}
 	}
 	for _, offered := range run.Test.Nemesis {
 		if kind, _, _ := strings.Cut(offered, ":"); !nemesis.Composite(kind) {

@@ -5,108 +5,98 @@ import (
 	"path/filepath"
 	"slices"
 
+	"rift/cmd/internal/campaign/pick"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
-	"rift/reports"
 )
 
-// Generation is the generation of new soaks. Generation 0 has no crash points, and varies only the
-// snapshot options. Generation 1 picks every run independently; see turn for what 2 adds.
-// Generation 3 picks runs on WebAssembly nodes as a search does. Generation 4 also enumerates crash
-// states.
-const Generation = 4
+// Generation is recorded in soaks, so that no earlier release resumes one that it does not
+// understand.
+const Generation = 5
 
-// RecordFlag is the hidden flag that names the directory of a run's soak. With it, rift run prefers
-// the crash points that the soak has not tried yet, and rift sim repeats only new failures.
+// RecordFlag is the hidden flag of rift run that names the directory of its soak. With it, the run
+// prefers the crash points that the soak has not tried yet.
 const RecordFlag = "of-soak"
 
-// Series generates the runs of a soak.
+// Series generates the runs of a soak or a search.
 type Series struct {
-	Options    runspec.Options // of all runs; the seed is the soak's
-	Workloads  []string
-	Cluster    string            // where nodes run, or history.Simulated
-	Hosts      []string          // the machines of the cluster ssh
-	Namespace  history.Namespace // of the cluster kubernetes
-	Store      string            // the results directory
-	Dir        string            // the soak's directory
-	Generation int               // as in the soak's record
-	// Kinds, if not nil, limits the faults to those that an earlier release picked from.
-	Kinds []string
-	// Given reports whether the user set a flag, which then does not vary.
-	Given func(flag string) bool
+	pick.Series
+	// Seeds, if not nil, holds the seeds of a search. Otherwise they follow from that of the options.
+	Seeds     *Seeds
+	Schedule  string            // of goroutines on WebAssembly nodes; empty for the default
+	Hosts     []string          // the machines of the cluster ssh
+	Namespace history.Namespace // of the cluster kubernetes
 }
 
-// Run returns run number n, from 1, which depends only on the soak's seed and n.
+// Run describes a run that has yet to start.
+type Run struct {
+	Test    history.Test
+	Program string   // --bin
+	Style   string   // how its faults were picked; may be empty
+	Faults  []string // kinds that are planned
+	States  int      // how many crash states it is meant to try
+	// PicksPoints means that some of its faults pick a crash point while it runs.
+	PicksPoints bool
+}
+
+// Args returns the run's arguments, given the directory of the files that they may name.
+func (r Run) Args(inputs string) []string {
+	return runspec.Args(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
+}
+
+// Command is like Args, but returns a command line for users.
+func (r Run) Command(inputs string) string {
+	return shell.Line(append([]string{"rift"}, r.Args(inputs)...))
+}
+
+// hasInputs reports whether the run's arguments name such files.
+func (r Run) hasInputs() bool {
+	return r.Test.Plan != "" || len(r.Test.Ops) > 0 || len(r.Test.KnownPoints) > 0
+}
+
+// Run returns run number n, from 1. In a soak it depends only on the soak's seed and n, and in a
+// search only on its own seed.
 func (s Series) Run(n int) (Run, error) {
+	if s.Seeds != nil {
+		seed := s.Seeds.First + int64(n-1)
+		s.Options.Seed = 0
+		return s.run(uint64(seed-1), seed)
+	}
 	s, n, err := s.deployment(n)
 	if err != nil {
 		return Run{}, err
 	}
-	return s.run(n)
+	s.Options.Swarm = true
+	return s.run(uint64(n-1), int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32()))
 }
 
-// run returns run number n of a series with one system.
-func (s Series) run(n int) (Run, error) {
-	turn := s.turn(n)
-	o := s.Options.WithWorkload(turn.workload())
-	o.Seed = int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
-	o.Swarm = true
+// run is like [pick.Series.Run].
+func (s Series) run(n uint64, seed int64) (Run, error) {
 	if s.Cluster == history.Simulated {
-		if err := o.FillForSimulation(); err != nil {
+		if err := s.Options.FillForSimulation(); err != nil {
 			return Run{}, err
 		}
 	}
-	system, err := runspec.FindSystem(o.System, o.Program)
+	o, style, err := s.Series.Run(n, seed)
 	if err != nil {
 		return Run{}, err
 	}
-	switch {
-	case s.Generation == 0:
-		o.Set = runspec.DrawSet(o.Seed, system, o.Set)
-	case s.searches():
-		o = o.VaryWasm(int64(n), s.Given)
-	case s.explores():
-		o = turn.vary(o, system)
-	default:
-		o = o.Vary(s.Given, s.Cluster == history.Simulated)
-	}
-	o = o.WithoutUnfit(s.Options.Set, s.Cluster)
+	run, err := s.describe(o)
+	run.Style = style
+	return run, err
+}
+
+// describe returns the run with some options.
+func (s Series) describe(o runspec.Options) (Run, error) {
 	spec, err := runspec.New(o)
 	if err != nil {
 		return Run{}, err
 	}
-	if s.Kinds != nil && len(o.Nemesis) == 0 {
-		o.Nemesis = slices.DeleteFunc(spec.Test.Nemesis, func(kind string) bool { return !slices.Contains(s.Kinds, kind) })
-		if spec, err = runspec.New(o); err != nil {
-			return Run{}, err
-		}
+	t, faults := spec.Test, spec.Faults()
+	if t.Cluster, t.Hosts, t.Namespace = s.Cluster, s.Hosts, s.Namespace; t.OnWasm() {
+		t.Schedule = s.Schedule
 	}
-	return s.describe(spec, ""), nil
-}
-
-// describe returns the run of a test. If the test has a plan, that must be in planFile.
-func (s Series) describe(spec runspec.Spec, planFile string) Run {
-	spec.Test.Cluster, spec.Test.Hosts, spec.Test.Namespace = s.Cluster, s.Hosts, s.Namespace
-	args := runspec.Args(spec.Test, spec.Program, planFile)
-	return Run{
-		Workload: spec.Test.Workload, Seed: spec.Test.Seed, Faults: runspec.FaultKinds(spec.Faults()),
-		Command: shell.Line(append([]string{"rift"}, args...)),
-		Args:    append(args, "--store", s.Store, "--"+RecordFlag, s.Dir),
-	}
-}
-
-// KindsOf returns the kinds of fault that the stored runs of the soak in dir picked from, or nil if
-// it has no run.
-func KindsOf(dir string, record *reports.Soak) (kinds []string) {
-	seen := make(map[string]bool) // workloads
-	for _, r := range record.Runs {
-		if r.Dir == "" || seen[r.Workload] {
-			continue
-		}
-		if offered := history.LoadRecords(filepath.Join(dir, r.Dir)).Test.Nemesis; len(offered) > 0 {
-			seen[r.Workload], kinds = true, append(kinds, offered...)
-		}
-	}
-	return kinds
+	picks := slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Trigger != nil && f.Trigger.On == history.OnPoint })
+	return Run{Test: t, Program: spec.Program, Faults: runspec.FaultKinds(faults), PicksPoints: picks}, nil
 }

@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,37 +10,45 @@ import (
 	"testing"
 	"time"
 
+	"rift/cmd/internal/campaign/pick"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/reports"
 )
 
-// stored creates the directory of a run with one file in it.
-func stored(t *testing.T, dir, file string, content any) {
-	t.Helper()
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
+// newSeries returns a series of the reference node on real nodes, for which some flags were given.
+func newSeries(workloads []string, given ...string) Series {
+	return Series{Series: pick.Series{
+		Options:   runspec.Options{Name: "all", System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second},
+		Workloads: workloads, Cluster: "local", Given: func(flag string) bool { return slices.Contains(given, flag) },
+	}}
+}
+
+func TestASeedOfASearchDoesNotDependOnItsRange(t *testing.T) {
+	command := func(seeds Seeds, n int) string {
+		s := newSeries([]string{"set", "register", "bank"}, "system")
+		s.Seeds, s.Options.Swarm, s.Options.Seed = &seeds, true, seeds.First
+		run, err := s.Run(n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return run.Command("")
 	}
-	if err := history.WriteJSON(filepath.Join(dir, file), content); err != nil {
-		t.Fatal(err)
+	if alone, later := command(Seeds{7, 7}, 1), command(Seeds{-2, 100}, 10); alone != later || !strings.HasSuffix(alone, "--seed 7") {
+		t.Errorf("seed 7 is\n%s\nand in a wider range\n%s", alone, later)
 	}
 }
 
-func TestAnOldSoakKeepsItsFaults(t *testing.T) {
-	dir := t.TempDir()
-	stored(t, filepath.Join(dir, "first"), history.TestFile, history.Test{Nemesis: []string{"kill", "pause"}})
-	record := &reports.Soak{Runs: []reports.SoakRun{{Workload: "set"}, {Workload: "set", Dir: "first"}}}
-	s := Series{
-		Options:   runspec.Options{Name: "old", System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second, Seed: 1},
-		Workloads: []string{"set"}, Cluster: "local", Kinds: KindsOf(dir, record),
+func TestParseSeeds(t *testing.T) {
+	for given, want := range map[string]Seeds{"7": {7, 7}, "1..100": {1, 100}, "-3..-1": {-3, -1}} {
+		if got, err := ParseSeeds(given); err != nil || got != want {
+			t.Errorf("%q: %v, %v", given, got, err)
+		}
 	}
-	run, err := s.Run(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := strings.Split(run.Args[slices.Index(run.Args, "--nemesis")+1], ",")
-	if slices.Sort(got); !slices.Equal(got, []string{"kill", "pause"}) {
-		t.Errorf("it picks from %v", got)
+	for _, given := range []string{"", "x", "1..", "..5", "5..1", "1-5", "1..99999999999999999999"} {
+		if _, err := ParseSeeds(given); err == nil || !strings.Contains(err.Error(), given) {
+			t.Errorf("%q: %v", given, err)
+		}
 	}
 }
 
@@ -48,8 +57,11 @@ func TestASoakSumsUpCrashPoints(t *testing.T) {
 	for seed := range int64(2) {
 		run := reports.SoakRun{Seed: seed, Started: time.Now().UTC()}
 		dir := filepath.Join(s.Dir, fmt.Sprintf("%s-%d", run.Started.Format(history.FolderTime), seed))
-		stored(t, dir, history.PointsFile, history.CrashPoints{{CrashPoint: history.CrashPoint{Call: "sync"}, Count: 3, Tried: map[string]int{"kill": 1}}})
-		s.note(t.Context(), &run, "", nil)
+		points := history.CrashPoints{{CrashPoint: history.CrashPoint{Call: "sync"}, Count: 3, Tried: map[string]int{"kill": 1}}}
+		if err := errors.Join(os.Mkdir(dir, 0o755), history.WriteJSON(filepath.Join(dir, history.PointsFile), points)); err != nil {
+			t.Fatal(err)
+		}
+		s.note(t.Context(), &run, exit{})
 	}
 	if p := s.Record.Points; len(p) != 1 || p[0].Count != 6 || p[0].Tries() != 2 {
 		t.Errorf("got %v", p)

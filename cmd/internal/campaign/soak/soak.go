@@ -1,4 +1,5 @@
-// Package soak runs tests for hours, and keeps a record of them.
+// Package soak runs many tests, and keeps a record of them. It is the engine of soaks, and of
+// searches, which are soaks with a given seed for each run.
 //
 // A soak has a directory for its runs and its record. The record is saved before and after each
 // run, so that a soak can be resumed no matter when it was killed:
@@ -37,7 +38,8 @@ type Soak struct {
 	// Enumeration adds runs between those of Draw. It may be nil.
 	Enumeration *Enumeration
 
-	lock *os.File
+	lock   *os.File
+	passed int // how many of the part's first runs are known to be in the record
 }
 
 // Limits bound what the runs of a soak may take.
@@ -46,16 +48,10 @@ type Limits struct {
 	Keep int           // how many of the newest runs without a violation to keep in full
 	Size int64         // max bytes of all runs together
 	Time time.Duration // max time of one run, from its start to its verdict
-}
-
-// Run describes a run that has yet to start.
-type Run struct {
-	Workload string
-	Seed     int64
-	Faults   []string // kinds that are planned
-	Command  string   // reproduces the run, for users
-	Args     []string // the arguments for the child process
-	States   int      // how many crash states it is meant to try
+	// DropValid removes the directories of valid runs at once.
+	DropValid bool
+	// UntilFailure starts no run after an invalid one.
+	UntilFailure bool
 }
 
 // Watcher follows the runs of a soak.
@@ -82,17 +78,20 @@ func (s *Soak) Lock() error {
 // Unlock releases the lock on the soak's directory.
 func (s *Soak) Unlock() { s.lock.Close() }
 
-// Save writes the record and its summaries.
+// Save sums up the record. It writes that and its summaries, unless the record is not kept.
 func (s *Soak) Save() error {
 	s.Record.Updated = time.Now()
-	s.Record.Sum()
+	if s.Record.Sum(); !s.Record.Kept() {
+		return nil
+	}
 	return reports.WriteSoak(s.Dir, s.Record)
 }
 
 // Wanted reports whether the soak's limits allow a further run.
 func (s *Soak) Wanted() bool {
 	r := s.Record
-	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (r.Time == 0 || r.Worked < r.Time) && !s.hopeless() && !s.Enumeration.exhausted()
+	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (r.Time == 0 || r.Worked < r.Time) &&
+		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.hopeless() && !s.Enumeration.exhausted()
 }
 
 // folder is the directory of a run.
@@ -115,7 +114,7 @@ func Find(store, name string) (dir string, record *reports.Soak, err error) {
 	}
 	for _, path := range paths {
 		r, err := reports.ReadSoak(filepath.Dir(path))
-		if err == nil && r.State != reports.SoakDone && (record == nil || r.Started.After(record.Started)) {
+		if err == nil && !r.IsSearch() && r.State != reports.SoakDone && (record == nil || r.Started.After(record.Started)) {
 			dir, record = filepath.Dir(path), r
 		}
 	}

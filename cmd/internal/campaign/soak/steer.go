@@ -10,9 +10,10 @@ import (
 // A frequent failure wastes runs, and ends many before they can show a rarer one. So a soak skips
 // most of the runs that would probably repeat it.
 const (
-	minFailures = 3  // of one kind, before the soak avoids it
-	keepOneIn   = 4  // runs that have its conditions still run, since they may show other bugs
-	maxSkips    = 20 // in a row
+	minFailures = 3    // of one kind, before the soak avoids it
+	keepOneIn   = 4    // runs that have its conditions still run, since they may show other bugs
+	maxSkips    = 20   // in a row
+	recentRuns  = 1000 // are looked at
 )
 
 // draw returns the next random run that is worth running. drawn is how many such runs came before.
@@ -20,9 +21,9 @@ func (s *Soak) draw(drawn int) (Run, error) {
 	avoid := s.avoidable()
 	for skips := 0; ; skips++ {
 		run, err := s.Draw(s.Part.Number(drawn + s.Record.Skipped()))
-		has := conditionsOf(run.Command, run.Faults)
+		has := conditionsOf(run.Command(""), run.Faults)
 		at := slices.IndexFunc(avoid, func(a reports.SoakAvoidance) bool { return includes(has, a.Conditions) })
-		if err != nil || at < 0 || run.Seed%keepOneIn == 0 || skips == maxSkips {
+		if err != nil || at < 0 || run.Test.Seed%keepOneIn == 0 || skips == maxSkips {
 			return run, err
 		}
 		s.Record.AddAvoidance(avoid[at])
@@ -33,12 +34,9 @@ func (s *Soak) draw(drawn int) (Run, error) {
 // conditions are what all of its runs had, and some other run had not. They count only if at least
 // half of the runs with those conditions failed in that way.
 func (s *Soak) avoidable() (all []reports.SoakAvoidance) {
-	if s.Record.Generation < 4 {
-		return nil
-	}
 	var checked [][]string // the conditions of each run with a verdict
 	failed := make(map[string][][]string)
-	for _, r := range s.Record.Runs {
+	for _, r := range s.Record.Runs[max(0, len(s.Record.Runs)-recentRuns):] {
 		if r.Outcome != reports.OutcomeValid && r.Outcome != reports.OutcomeInvalid {
 			continue
 		}

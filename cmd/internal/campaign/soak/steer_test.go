@@ -1,7 +1,6 @@
 package soak
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -10,13 +9,13 @@ import (
 )
 
 // steered returns the record of 200 runs, of which half have one node and half have kills.
-func steered(t *testing.T, generation int, fails func(Run) bool) *reports.Soak {
+func steered(t *testing.T, fails func(Run) bool) *reports.Soak {
 	t.Helper()
-	s := &Soak{Record: &reports.Soak{Generation: generation}, Draw: func(n int) (Run, error) {
+	s := &Soak{Record: &reports.Soak{}, Draw: func(n int) (Run, error) {
 		r := history.Rand(int64(n), "test")
 		return Run{
-			Seed: int64(n), Faults: [][]string{{"kill", "pause"}, {"pause"}}[r.IntN(2)],
-			Command: fmt.Sprintf("rift sim --workload set --nodes %d --rate %d --seed %d", 1+2*r.IntN(2), r.IntN(100), n),
+			Test:   history.Test{Workload: "set", Seed: int64(n), Nodes: 1 + 2*r.IntN(2), Rate: float64(r.IntN(100))},
+			Faults: [][]string{{"kill", "pause"}, {"pause"}}[r.IntN(2)],
 		}, nil
 	}}
 	for i := range 200 {
@@ -24,10 +23,10 @@ func steered(t *testing.T, generation int, fails func(Run) bool) *reports.Soak {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if i > 0 && run.Seed <= s.Record.Runs[i-1].Seed {
-			t.Fatalf("seed %d follows seed %d", run.Seed, s.Record.Runs[i-1].Seed)
+		if i > 0 && run.Test.Seed <= s.Record.Runs[i-1].Seed {
+			t.Fatalf("seed %d follows seed %d", run.Test.Seed, s.Record.Runs[i-1].Seed)
 		}
-		ended := reports.SoakRun{Number: i + 1, Seed: run.Seed, Command: run.Command, Faults: run.Faults, Outcome: reports.OutcomeValid}
+		ended := reports.SoakRun{Number: i + 1, Seed: run.Test.Seed, Command: run.Command(""), Faults: run.Faults, Outcome: reports.OutcomeValid}
 		if fails(run) {
 			ended.Outcome, ended.Alike = reports.OutcomeInvalid, "set (lost)"
 		}
@@ -37,29 +36,24 @@ func steered(t *testing.T, generation int, fails func(Run) bool) *reports.Soak {
 	return s.Record
 }
 
-func killsLoneNode(r Run) bool {
-	return includes(conditionsOf(r.Command, r.Faults), []string{"--nodes 1", "kill"})
-}
+func killsLoneNode(r Run) bool { return r.Test.Nodes == 1 && slices.Contains(r.Faults, "kill") }
 
 func TestAFrequentFailureIsAvoided(t *testing.T) {
-	before, after := steered(t, 3, killsLoneNode), steered(t, Generation, killsLoneNode)
-	if len(before.Avoided) > 0 {
-		t.Errorf("a soak of an earlier release avoids %+v", before.Avoided)
+	s := steered(t, killsLoneNode)
+	if len(s.Avoided) != 1 || !slices.Equal(s.Avoided[0].Conditions, []string{"--nodes 1", "kill"}) {
+		t.Fatalf("the soak avoids %+v", s.Avoided)
 	}
-	if len(after.Avoided) != 1 || !slices.Equal(after.Avoided[0].Conditions, []string{"--nodes 1", "kill"}) {
-		t.Fatalf("the soak avoids %+v", after.Avoided)
-	}
-	if n := after.Counts.Invalid; n <= minFailures || 2*n > before.Counts.Invalid {
-		t.Errorf("%d runs failed, and %d without steering; want fewer than half, but more than the first", n, before.Counts.Invalid)
+	if n := s.Counts.Invalid; n <= minFailures || n > len(s.Runs)/8 {
+		t.Errorf("%d runs failed; want more than the first, but fewer than half of the quarter that would", n)
 	}
 }
 
 func TestAFailureWithoutConditionsIsNotAvoided(t *testing.T) {
 	for name, fails := range map[string]func(Run) bool{
 		"in every run":          func(Run) bool { return true },
-		"in few runs with them": func(r Run) bool { return killsLoneNode(r) && r.Seed%7 == 0 },
+		"in few runs with them": func(r Run) bool { return killsLoneNode(r) && r.Test.Seed%7 == 0 },
 	} {
-		if s := steered(t, Generation, fails); s.Skipped() > 0 || s.Counts.Invalid < minFailures {
+		if s := steered(t, fails); s.Skipped() > 0 || s.Counts.Invalid < minFailures {
 			t.Errorf("%s: after %d failures, the soak avoids %+v", name, s.Counts.Invalid, s.Avoided)
 		}
 	}

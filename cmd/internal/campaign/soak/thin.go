@@ -20,7 +20,7 @@ func (s *Soak) limitSize() {
 	runs := s.Record.Runs
 	kept := 0
 	for i := len(runs) - 1; i >= 0; i-- {
-		if r := &runs[i]; r.Outcome != reports.OutcomeInvalid && r.Dir != "" && !r.Thinned {
+		if r := &runs[i]; r.Ended() && r.Outcome != reports.OutcomeInvalid && r.Dir != "" && !r.Thinned {
 			if kept++; kept > s.Limits.Keep {
 				s.thin(r, "a soak keeps only its newest runs without a violation in full")
 			}
@@ -38,6 +38,21 @@ func (s *Soak) limitSize() {
 		s.thin(r, "the soak reached its disk budget")
 		total += r.Size
 	}
+}
+
+// keepOrDrop removes the directory of a run that has ended, if the soak does not keep such runs.
+// Otherwise that becomes the latest run of the results directory.
+func (s *Soak) keepOrDrop(r *reports.SoakRun) error {
+	dir := s.folder(r)
+	switch {
+	case r.Dir == "":
+		return nil
+	case s.Limits.DropValid && r.Outcome == reports.OutcomeValid && r.Difference == "":
+		r.Dir = ""
+		return os.RemoveAll(dir)
+	}
+	r.Size = s.size(r)
+	return history.PointLatest(filepath.Dir(s.Dir), dir)
 }
 
 // thinnable returns the runs that can be thinned, the least useful first: valid runs, other runs

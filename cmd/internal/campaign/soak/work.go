@@ -2,9 +2,15 @@ package soak
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
+	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/interrupt"
 	"rift/reports"
@@ -12,14 +18,6 @@ import (
 
 // maxUnmade is the number of consecutive runs that may fail to run before a soak gives up.
 const maxUnmade = 5
-
-// An exit is the end of a run's process.
-type exit struct {
-	index  int // of the run, in the record
-	slot   int
-	stderr string
-	err    error
-}
 
 // Work runs tests until a limit is reached, the context is cancelled, or tests keep failing to run.
 // If the soak was killed during some runs, Work first checks those.
@@ -44,43 +42,52 @@ func (s *Soak) Work(ctx context.Context, w Watcher) error {
 // runAll keeps a run going in each slot for as long as further runs are wanted. It returns when all
 // have exited. Only the processes run in parallel, so the record needs no lock.
 func (s *Soak) runAll(ctx context.Context, w Watcher) error {
-	busy, exits := make([]bool, s.jobs()), make(chan exit)
 	running, stop := context.WithCancel(ctx)
-	defer func() {
-		for stop(); slices.Contains(busy, true); { // after an error
-			busy[(<-exits).slot] = false
-		}
-	}()
+	todo, exits := make(chan job), make(chan exit, s.jobs())
+	var slots sync.WaitGroup
+	for i := range s.jobs() {
+		slots.Go(func() { serveSlot(running, coreOf(i, s.jobs()), todo, exits) })
+	}
+	defer slots.Wait()
+	defer stop() // after an error, some runs are still in progress
+	defer close(todo)
 	before, began := time.Duration(s.Record.Worked), time.Now()
-	for {
-		if slot := slices.Index(busy, false); slot >= 0 && ctx.Err() == nil && s.Wanted() && !s.Enumeration.blocks() {
-			index, args, err := s.begin()
+	for busy := 0; ; {
+		if busy < s.jobs() && ctx.Err() == nil && s.Wanted() && !s.Enumeration.blocks() {
+			j, err := s.begin()
 			if err != nil {
 				return err
 			}
-			w.Began(&s.Record.Runs[index])
-			busy[slot] = true
-			go func() {
-				stderr, err := makeRun(running, args, s.Limits.Time, coreOf(slot, len(busy)))
-				exits <- exit{index, slot, stderr, err}
-			}()
+			w.Began(s.run(j.number))
+			busy++
+			todo <- j
 			continue
 		}
-		if !slices.Contains(busy, true) {
+		if busy == 0 {
 			return nil
 		}
 		e := <-exits
-		busy[e.slot] = false
-		if ctx.Err() != nil {
+		if busy--; ctx.Err() != nil {
 			defer interrupt.Allow(ctx, interrupt.SaveTime)() // this is one of the last runs
 		}
-		run := &s.Record.Runs[e.index]
-		s.note(ctx, run, e.stderr, e.err)
+		run := s.run(e.number)
+		s.note(ctx, run, e)
 		s.Record.Worked = history.Duration(before + time.Since(began))
 		if err := s.ended(run, w); err != nil {
 			return err
 		}
 	}
+}
+
+// place returns where the run with a number is in the record, or belongs.
+func (s *Soak) place(number int) (index int, found bool) {
+	return slices.BinarySearchFunc(s.Record.Runs, number, func(r reports.SoakRun, n int) int { return r.Number - n })
+}
+
+// run returns the record of a run that has begun.
+func (s *Soak) run(number int) *reports.SoakRun {
+	index, _ := s.place(number)
+	return &s.Record.Runs[index]
 }
 
 func (s *Soak) jobs() int { return max(1, s.Limits.Jobs) }
@@ -98,24 +105,69 @@ func (s *Soak) hopeless() bool {
 	return unmade >= maxUnmade
 }
 
-// begin generates the next run, and records it before it starts.
-func (s *Soak) begin() (index int, args []string, err error) {
-	index = len(s.Record.Runs)
-	number := s.Part.Number(index)
-	drawn, err := s.next(number)
+// repeatEvery says which seeds of a search run twice even if they are valid, to check that
+// unmodified programs repeat.
+const repeatEvery = 20
+
+// begin generates the first run that the record lacks, and records it before it starts.
+func (s *Soak) begin() (job, error) {
+	number, index := s.firstMissing()
+	run, err := s.next(number)
 	if err != nil {
-		return 0, nil, err
+		return job{}, err
 	}
-	s.Record.Runs = append(s.Record.Runs, reports.SoakRun{
-		Number: number, Workload: drawn.Workload, Seed: drawn.Seed, Faults: drawn.Faults,
-		Command: drawn.Command, States: drawn.States, Started: time.Now(),
+	inputs, search := s.inputs(number), s.Record.IsSearch()
+	j := job{number: number, maxTime: s.Limits.Time, simulated: run.Test.Cluster == history.Simulated}
+	if j.simulated && run.PicksPoints && !search {
+		run.Test.KnownPoints = s.Record.Points
+	}
+	if run.hasInputs() {
+		if err := errors.Join(os.MkdirAll(inputs, 0o755), runspec.WriteInputs(inputs, run.Test)); err != nil {
+			return job{}, fmt.Errorf("save the inputs of run %d: %w", number, err)
+		}
+	}
+	j.Args, j.EndEarly, j.Repeat = append(run.Args(inputs), "--store", filepath.Dir(s.Dir)), search, search && run.Test.Seed%repeatEvery == 1
+	if !j.simulated {
+		j.Args = append(j.Args, "--"+RecordFlag, s.Dir)
+	}
+	for _, g := range s.Record.Failures {
+		j.Failures = append(j.Failures, g.What)
+	}
+	t := run.Test
+	s.Record.Runs = slices.Insert(s.Record.Runs, index, reports.SoakRun{
+		Number: number, Workload: t.Workload, Seed: t.Seed, Style: run.Style, Nodes: t.Nodes, Clients: t.Concurrency,
+		Faults: run.Faults, Command: run.Command(inputs), States: run.States, Started: time.Now(),
 	})
-	return index, drawn.Args, s.Save()
+	return j, s.saveOften()
 }
 
-// next returns the next run, which gets a number.
+// firstMissing returns the number of the first run that the record lacks, and its place there.
+func (s *Soak) firstMissing() (number, index int) {
+	for ; ; s.passed++ {
+		if index, found := s.place(s.Part.Number(s.passed)); !found {
+			return s.Part.Number(s.passed), index
+		}
+	}
+}
+
+const inputsPrefix = ".inputs-"
+
+// inputs returns the directory with the files that a run's command names, until the run has its own
+// copies.
+func (s *Soak) inputs(number int) string {
+	name := fmt.Sprint(inputsPrefix, number)
+	if !s.Record.Kept() { // other searches may share its directory
+		name += fmt.Sprint("-", s.Record.Started.UnixNano())
+	}
+	return filepath.Join(s.Dir, name)
+}
+
+// next returns the run with a number.
 func (s *Soak) next(number int) (Run, error) {
-	if s.Enumeration.due(s.Record, s.jobs()) {
+	switch {
+	case s.Record.IsSearch():
+		return s.Draw(number)
+	case s.Enumeration.due(s.Record, s.jobs()):
 		return s.Enumeration.next(number)
 	}
 	others := len(s.Record.Runs) - s.Record.Enumeration.Runs
@@ -127,13 +179,28 @@ func (s *Soak) next(number int) (Run, error) {
 
 // ended makes room on the disk after a run, saves the record, and reports the run.
 func (s *Soak) ended(run *reports.SoakRun, w Watcher) error {
-	run.Size = s.size(run)
+	if err := s.keepOrDrop(run); err != nil {
+		return err
+	}
 	s.limitSize()
-	if err := s.Save(); err != nil {
+	save := s.saveOften
+	if run.Outcome == reports.OutcomeInvalid {
+		save = s.Save
+	}
+	if err := save(); err != nil {
 		return err
 	}
 	w.Ended(run)
 	return nil
+}
+
+// saveOften saves a short record. Saving takes longer with every run, so it saves a long one only
+// each time that has grown by a thousandth. If the soak is killed, the runs since then run again.
+func (s *Soak) saveOften() error {
+	if runs := len(s.Record.Runs); runs%(1+runs/1000) != 0 {
+		return nil
+	}
+	return s.Save()
 }
 
 // recover checks the histories of the runs that were killed along with the soak.
@@ -144,7 +211,7 @@ func (s *Soak) recover(ctx context.Context, w Watcher) error {
 		if run.Ended() {
 			continue
 		}
-		s.note(ctx, run, "", errKilled)
+		s.note(ctx, run, exit{err: errKilled})
 		s.Record.Worked = max(s.Record.Worked, before+run.Took) // they ran at the same time
 		if err := s.ended(run, w); err != nil {
 			return err

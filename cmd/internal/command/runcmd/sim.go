@@ -3,16 +3,15 @@ package runcmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/search"
 	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/replay"
@@ -32,11 +31,10 @@ type simFlags struct {
 	test     command.TestFlags
 	schedule string
 	from     string
-	soak     string // the directory of the soak that the run belongs to
+	points   string // a file with the test's known crash points
 	store    string
 	search   searchFlags
-	// those that a search picks from; nil if the flags imply one
-	workloads []string
+	worker   bool
 }
 
 func (a app) simCommand() *cobra.Command {
@@ -60,16 +58,23 @@ Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
   rift sim --bug stale-read --time 20s --seed 1
   rift sim --seeds 1..100000 --part 3/100`,
 		Args: command.OptionalSystem,
-		RunE: func(c *cobra.Command, _ []string) error { return a.sim(c, o) },
+		RunE: func(c *cobra.Command, _ []string) error { return a.sim(c, &o) },
 	}
+	o.add(c)
+	c.AddCommand(a.simBugsCommand())
+	return c
+}
+
+func (o *simFlags) add(c *cobra.Command) {
 	o.test.Add(c)
 	o.search.add(c)
 	f := c.Flags()
 	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling of WebAssembly nodes: seeded (random, from the seed) or fifo")
 	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
 	f.StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
-	f.StringVar(&o.soak, soak.RecordFlag, "", "directory of the soak whose failures need not be repeated")
-	_ = f.MarkHidden(soak.RecordFlag) // the flag exists
+	f.StringVar(&o.points, runspec.KnownPointsFlag, "", "file with the crash points that a soak had tried before this run")
+	f.BoolVar(&o.worker, soak.WorkerFlag, false, "simulate the runs that are requested on standard input")
+	_ = errors.Join(f.MarkHidden(runspec.KnownPointsFlag), f.MarkHidden(soak.WorkerFlag)) // the flags exist
 	command.StoreFlag(c, &o.store)
 	for name, value := range simDefaults {
 		f.Lookup(name).DefValue = value
@@ -77,12 +82,13 @@ Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 		f.Lookup(name).Changed = false
 	}
 	f.Lookup("bin").Usage = "node program to use; for WebAssembly nodes, instead of node.wasm"
-	c.AddCommand(a.simBugsCommand())
-	return c
 }
 
-func (a app) sim(c *cobra.Command, o simFlags) error {
-	ctx, r := c.Context(), a.Runner("", o.search.part.Store(o.store))
+func (a app) sim(c *cobra.Command, o *simFlags) error {
+	ctx, r := c.Context(), a.Runner("", o.store)
+	if o.worker {
+		return a.serveRuns(ctx)
+	}
 	if o.from != "" {
 		if !o.search.part.Whole() {
 			return usage.Errorf("--from and --part cannot be used together")
@@ -96,66 +102,81 @@ func (a app) sim(c *cobra.Command, o simFlags) error {
 		}
 		return err
 	}
-	if err := command.TakeSystem(c, &o.test.System); err != nil {
-		return err
-	}
-	if err := errors.Join(o.search.check(), o.fill()); err != nil {
-		return err
-	}
 	spec, err := o.spec(c)
-	switch given := c.Flags().Changed; {
+	switch {
 	case err != nil:
 		return err
-	case o.search.worker:
-		return search.SeedRuns{
-			Options: o.test.Options, Workloads: o.workloads, Schedule: o.schedule, KeepAll: o.search.keep, Runner: r, Given: given,
-		}.Work(ctx, os.Stdin, a.Out)
 	case o.search.seeds != "":
-		return a.searchSeeds(c, o, spec.Test.Name)
-	}
-	if spec.Test.Engine != history.Native {
-		spec.Test.Schedule = o.schedule
-	}
-	r.Store = o.store
-	if o.soak != "" {
-		r.Seen = soak.Seen(o.soak)
+		return a.search(c, o, spec)
 	}
 	return a.simulate(ctx, r, spec)
 }
 
-// fill validates --schedule and applies the simulation's defaults. A search without --nemesis or
-// --plan implies --swarm.
-func (o *simFlags) fill() error {
-	if err := usage.OneOf("--schedule", o.schedule, sim.Schedules); err != nil {
-		return err
-	}
-	if (o.search.seeds != "" || o.search.worker) && len(o.test.Nemesis) == 0 && o.test.PlanFile == "" {
-		o.test.Swarm = true
-	}
-	return o.test.FillForSimulation()
-}
-
-// workloadFlags are the flags that ask for a particular test. Any of them keeps a search to one
-// workload.
-var workloadFlags = []string{"workload", "nemesis", "plan", "bug", "ops", "consistency-model", "model-arg"}
-
-// spec validates the flags, and returns their test. For a search, it also lists the workloads.
-func (o *simFlags) spec(c *cobra.Command) (runspec.Spec, error) {
-	spec, err := o.test.Spec(c)
-	if err != nil || o.search.seeds == "" && !o.search.worker || slices.ContainsFunc(workloadFlags, c.Flags().Changed) {
+// spec validates the flags, applies the simulation's defaults, and returns the test. A search
+// without --nemesis or --plan implies --swarm.
+func (o *simFlags) spec(c *cobra.Command) (spec runspec.Spec, err error) {
+	if err := command.TakeSystem(c, &o.test.System); err != nil {
 		return spec, err
 	}
-	if !o.search.part.Whole() { // its runs must be next to its journal
-		o.test.Name = cmp.Or(o.test.Name, "search")
-		spec.Test.Name = o.test.Name
+	if o.search.seeds != "" && len(o.test.Nemesis) == 0 && o.test.PlanFile == "" {
+		o.test.Swarm = true
 	}
-	o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(spec.System), func(name string) bool {
-		one := o.test.Options
-		one.Workload = name
-		_, err := runspec.New(one)
-		return err != nil || runspec.RunsOnEngine(name, one.Engine) != nil
+	err = errors.Join(o.search.check(c.Flags().Changed("jobs")), usage.OneOf("--schedule", o.schedule, sim.Schedules), o.readPoints())
+	if err := cmp.Or(err, o.test.FillForSimulation()); err != nil {
+		return spec, err
+	}
+	if spec, err = o.test.Spec(c); spec.Test.Engine != history.Native {
+		spec.Test.Schedule = o.schedule
+	}
+	return spec, err
+}
+
+// readPoints reads the test's known crash points, if a file is given.
+func (o *simFlags) readPoints() error {
+	if o.points == "" {
+		return nil
+	}
+	text, err := os.ReadFile(o.points)
+	if err == nil {
+		err = json.Unmarshal(text, &o.test.KnownPoints)
+	}
+	if err != nil {
+		return usage.Errorf("--%s %s: %w", runspec.KnownPointsFlag, o.points, err)
+	}
+	return nil
+}
+
+// parseSim parses the flags of another rift sim than this one, and returns their test.
+func parseSim(args []string) (*cobra.Command, *simFlags, runspec.Spec, error) {
+	c, o := &cobra.Command{}, new(simFlags)
+	o.add(c)
+	if err := c.Flags().Parse(args); err != nil {
+		return nil, nil, runspec.Spec{}, usage.Wrap(err)
+	}
+	spec, err := o.spec(c)
+	return c, o, spec, err
+}
+
+// serveRuns simulates the runs of the soak or search that has started this process. They all have
+// the same program.
+func (a app) serveRuns(ctx context.Context) error {
+	var program *sim.Program
+	defer func() { program.Close(context.WithoutCancel(ctx)) }()
+	return soak.Serve(ctx, os.Stdin, a.Out, func(request soak.Request) (dir string, err error) {
+		_, o, spec, err := parseSim(request.Args[1:])
+		if err == nil && program == nil {
+			program, err = runner.LoadProgram(ctx, spec.Test.Engine, spec.Program)
+		}
+		if err != nil {
+			return "", err
+		}
+		r, early := a.Runner("", o.store).Quiet(), sim.Early{}
+		if r.Seen, r.AlwaysRepeat, r.KeepLatest = request.Has, request.Repeat, true; request.EndEarly {
+			early = runner.EarlyEnd(spec)
+		}
+		made, err := r.Simulate(ctx, spec, program, early)
+		return made.Dir, err
 	})
-	return spec, nil
 }
 
 // simulate runs one simulated test. It prints a notice if loading the node program takes long.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/search"
+	"rift/cmd/internal/campaign/bughunt"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/sim"
@@ -83,14 +83,14 @@ func (o simBugsFlags) check(atDash int) error {
 		return usage.Errorf("unexpected argument %q: flags for `rift sim` must follow --", o.args[0])
 	case o.starts < 1:
 		return usage.Errorf("invalid --starts %d: must be at least 1", o.starts)
-	case o.bound < 1 || o.bound > search.MaxTries:
-		return usage.Errorf("invalid --bound %d: must be 1 to %d", o.bound, search.MaxTries)
+	case o.bound < 1 || o.bound > bughunt.MaxTries:
+		return usage.Errorf("invalid --bound %d: must be 1 to %d", o.bound, bughunt.MaxTries)
 	case o.time <= 0:
 		return usage.Errorf("invalid --time %s: must be positive", o.time)
 	case o.within < 0:
 		return usage.Errorf("invalid --within %s: must be positive, or 0 for no limit", o.within)
 	}
-	return searchFlags{jobs: o.jobs, giveUp: o.giveUp}.check()
+	return searchFlags{jobs: o.jobs, giveUp: o.giveUp}.check(true)
 }
 
 func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
@@ -107,12 +107,13 @@ func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
 		ctx, cancel = context.WithTimeout(ctx, o.within)
 		defer cancel()
 	}
-	hunt := search.Hunt{
+	hunt := bughunt.Hunt{
 		System: o.system, Bugs: bugs, Schedules: o.schedules, Starts: o.starts, Tries: o.bound, Length: o.time,
-		Jobs: o.jobs, Wall: o.giveUp, File: o.results, Store: o.store, Args: o.args, Progress: a.Err,
+		Jobs: o.jobs, File: o.results, Store: o.store, Args: append([]string{"--give-up", o.giveUp.String()}, o.args...),
+		Progress: a.Err, Search: a.searchQuietly,
 	}
 	attempts, err := hunt.Run(ctx)
-	if errors.Is(err, search.ErrFile) {
+	if errors.Is(err, bughunt.ErrFile) {
 		return usage.Errorf("--results: %w", err)
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/campaign/part"
+	"rift/cmd/internal/campaign/pick"
 	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/run/runner"
@@ -44,12 +46,14 @@ type soakFlags struct {
 	onlyStates bool
 	known      string   // the path of a file
 	listed     []string // its failures
-	generation int      // of the series
 	given      func(flag string) bool
 }
 
 // defaultSoakTime is the --time of a soak that has no other limit.
 const defaultSoakTime = "1h"
+
+// defaultKeep is how many recent runs without a violation are kept in full.
+const defaultKeep = 20
 
 // sharedFlags are the flags of rift run that apply to every run of a soak.
 var sharedFlags = []string{
@@ -118,12 +122,12 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.IntVar(&o.jobs, "jobs", 0, "with --cluster sim, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
-	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, many runs on real nodes take only 20s")
+	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 12s or 20s")
 	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: docker, local, ssh, kubernetes, auto, or sim for the simulation")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
 	command.HostsFlag(c, &o.hosts)
 	command.NamespaceFlags(c, &o.namespace)
-	f.IntVar(&o.keep, "keep", 20, "number of recent runs without a violation to keep in full")
+	f.IntVar(&o.keep, "keep", defaultKeep, "number of recent runs without a violation to keep in full")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "kill a run that takes this much longer than its main phase")
 	f.StringVar(&o.known, "known", "", "file that lists known failures, one per line as in the summary; they do not affect the exit code")
@@ -198,10 +202,8 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	if err != nil {
 		return err
 	}
-	if s, ok := s.(interface{ ExportSecrets(map[string]string) error }); ok {
-		if err := s.ExportSecrets(o.test.Set); err != nil { // the soak's record gets placeholders
-			return err
-		}
+	if err := exportSecrets(s, o.test.Set); err != nil {
+		return err
 	}
 	if len(o.workloads) == 0 {
 		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool {
@@ -225,8 +227,10 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 			return usage.Errorf("--model-arg %s applies to none of the workloads: %s", name, strings.Join(o.workloads, ", "))
 		}
 	}
-	for number := range o.series().Round() {
-		if _, err := o.series().Run(number + 1); err != nil {
+	for _, w := range o.workloads {
+		trial := o.series()
+		trial.Workloads = []string{w}
+		if _, err := trial.Run(1); err != nil {
 			return err
 		}
 	}
@@ -238,11 +242,20 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 	return err
 }
 
+// exportSecrets moves the secrets among some options to the environment, so that records get
+// placeholders.
+func exportSecrets(s harness.System, set map[string]string) error {
+	if s, ok := s.(interface{ ExportSecrets(map[string]string) error }); ok {
+		return s.ExportSecrets(set)
+	}
+	return nil
+}
+
 // series returns the generator of the soak's runs.
 func (o *soakFlags) series() soak.Series {
 	return soak.Series{
-		Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Hosts: o.hosts, Namespace: o.namespace, Store: o.store,
-		Generation: o.generation, Given: o.given,
+		Series: pick.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Given: o.given},
+		Hosts:  o.hosts, Namespace: o.namespace,
 	}
 }
 
@@ -258,8 +271,13 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 	defer s.Unlock()
 	fmt.Fprintf(a.Out, "seed %d\ndirectory %s\n", s.Record.Seed, s.Dir)
 	a.Runner(o.cluster, o.store).Sweep(c.Context())
+	return a.work(c.Context(), s)
+}
+
+// work runs a soak or a search, prints its summary, and sets the exit code.
+func (a app) work(ctx context.Context, s *soak.Soak) error {
 	progress := soak.NewProgress(a.Out, a.Err, s.Record)
-	err = s.Work(c.Context(), progress)
+	err := s.Work(ctx, progress)
 	progress.End()
 	if err != nil {
 		return err

@@ -52,7 +52,6 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 			return nil, err
 		}
 	}
-	o.generation = soak.Generation
 	now := time.Now()
 	if o.test.Name == "" {
 		o.test.Name = "soak-" + now.UTC().Format("20060102T150405")
@@ -70,7 +69,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	s, err := a.newSoak(*o, dir, &reports.Soak{
 		Version: reports.SoakVersion, Name: o.test.Name, Seed: o.test.Seed, System: o.test.System,
 		Time: history.Duration(o.time), Wanted: o.part.Share(o.runs), Flags: givenFlags(c.Flags()), Rift: build.Version(),
-		Started: now, State: reports.SoakRunning, Generation: o.generation,
+		Started: now, State: reports.SoakRunning, Generation: soak.Generation,
 	})
 	if err != nil {
 		return nil, err
@@ -90,11 +89,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 // newSoak returns the soak in dir, configured by o.
 func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak, error) {
 	series := o.series()
-	series.Dir = dir
 	record.Workloads, record.Listed = o.workloads, o.listed
-	if record.Generation < soak.Generation {
-		series.Kinds = soak.KindsOf(dir, record)
-	}
 	enumeration, err := series.Enumeration(&record.Enumeration, o.part)
 	if err != nil {
 		return nil, err
@@ -120,6 +115,9 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	if record.Merged != nil {
 		return nil, usage.Errorf("cannot resume %s: it was merged from parts; resume those with --part, then merge again", dir)
 	}
+	if record.IsSearch() {
+		return nil, usage.Errorf("cannot resume %s: it holds a part of a search; repeat its `rift sim` command", dir)
+	}
 	if record.Flags["part"] != "" && record.Rift != build.Version() {
 		return nil, usage.Errorf("cannot resume the part in %s: it was started by rift %s, and this is rift %s", dir, record.Rift, build.Version())
 	}
@@ -137,7 +135,7 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	if err := changeFlags(begun.Flags(), c.Flags(), dir); err != nil {
 		return nil, err
 	}
-	o.store, o.test.Name, o.test.Seed, o.generation = now.store, record.Name, record.Seed, record.Generation
+	o.store, o.test.Name, o.test.Seed, record.Generation = now.store, record.Name, record.Seed, soak.Generation
 	if err := o.check(begun.Flags()); err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func measure(ctx context.Context) error {
 		return err
 	}
 	counters, store, profile := filepath.Join(base, "counters"), filepath.Join(base, "store"), filepath.Join(base, "profile.txt")
-	runs, err := night(*seed, *length, store)
+	runs, err := night(*seed, *length)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func measure(ctx context.Context) error {
 	var running errgroup.Group
 	running.SetLimit(max(1, *jobs))
 	for _, r := range runs {
-		running.Go(func() error { return perform(ctx, r, counters) })
+		running.Go(func() error { return perform(ctx, r, counters, store) })
 	}
 	failed := running.Wait()
 	if ctx.Err() != nil {
@@ -85,8 +85,8 @@ func measure(ctx context.Context) error {
 
 // perform performs a run, and prints its verdict. It returns an error unless that is valid or
 // unknown.
-func perform(ctx context.Context, r soak.Run, counters string) error {
-	cmd := exec.CommandContext(ctx, filepath.Join(*dir, "rift"), r.Args...)
+func perform(ctx context.Context, r soak.Run, counters, store string) error {
+	cmd := exec.CommandContext(ctx, filepath.Join(*dir, "rift"), append(r.Args(""), "--store", store)...)
 	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it cleans up
 	began := time.Now()
@@ -99,7 +99,7 @@ func perform(ctx context.Context, r soak.Run, counters string) error {
 	if !known {
 		verdict = "failed"
 	}
-	fmt.Printf("%-8s %-13s %-14s %4.0fs  %s\n", verdict, systemOf(r), r.Workload, time.Since(began).Seconds(), strings.Join(r.Faults, ", "))
+	fmt.Printf("%-8s %-13s %-14s %4.0fs  %s\n", verdict, systemOf(r), r.Test.Workload, time.Since(began).Seconds(), strings.Join(r.Faults, ", "))
 	if code == 0 {
 		return nil
 	}
@@ -108,5 +108,5 @@ func perform(ctx context.Context, r soak.Run, counters string) error {
 	if code == 2 {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", r.Command, err)
+	return fmt.Errorf("%s: %w", r.Command(""), err)
 }

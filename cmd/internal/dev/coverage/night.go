@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rift/cmd/internal/campaign/pick"
 	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/run/runspec"
@@ -19,7 +20,7 @@ import (
 const nightRuns = 600
 
 // night returns the runs of a night's soak with default settings, except for their length.
-func night(seed int64, length time.Duration, store string) ([]soak.Run, error) {
+func night(seed int64, length time.Duration) ([]soak.Run, error) {
 	var flags command.TestFlags
 	flags.Add(&cobra.Command{})
 	flags.Seed, flags.Time = seed, length
@@ -31,18 +32,12 @@ func night(seed int64, length time.Duration, store string) ([]soak.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	series := soak.Series{
-		Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local",
-		Store: store, Dir: store, Generation: soak.Generation, Given: given,
-	}
+	series := soak.Series{Series: pick.Series{Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local", Given: given}}
 	runs := make([]soak.Run, nightRuns)
 	for i := range runs {
 		if runs[i], err = series.Run(i + 1); err != nil {
 			return nil, fmt.Errorf("run %d: %w", i+1, err)
 		}
-		// There is no soak whose crash points the run could read.
-		at := slices.Index(runs[i].Args, "--"+soak.RecordFlag)
-		runs[i].Args = slices.Delete(runs[i].Args, at, at+2)
 	}
 	return runs, nil
 }
@@ -50,9 +45,10 @@ func night(seed int64, length time.Duration, store string) ([]soak.Run, error) {
 // flagOf returns the values of a flag of a run, separated by commas.
 func flagOf(r soak.Run, flag string) string {
 	var values []string
-	for i, arg := range r.Args {
+	args := r.Args("")
+	for i, arg := range args {
 		if arg == "--"+flag {
-			values = append(values, r.Args[i+1])
+			values = append(values, args[i+1])
 		}
 	}
 	return strings.Join(values, ",")
@@ -73,10 +69,10 @@ var broad = map[string][]string{
 // value of an option that has only a few. A broad workload also counts on each deployment, and on
 // the plain one with each such value.
 func features(r soak.Run) []string {
-	w, _ := runspec.FindWorkload(r.Workload)
+	w, _ := runspec.FindWorkload(r.Test.Workload)
 	all := slices.Concat(r.Faults, w.Needs, w.Optional)
-	if slices.Contains(broad[systemOf(r)], r.Workload) {
-		all = append(all, systemOf(r)+" "+r.Workload)
+	if slices.Contains(broad[systemOf(r)], r.Test.Workload) {
+		all = append(all, systemOf(r)+" "+r.Test.Workload)
 	}
 	system, _ := runspec.FindSystem(systemOf(r), "")
 	for _, o := range harness.TraitsOf(system).Options {
@@ -88,8 +84,8 @@ func features(r soak.Run) []string {
 			if o.Name == "balance" && slices.Contains(r.Faults, "reshard") { // the balancer waits for the map to rest
 				continue
 			}
-			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Workload) {
-				all = append(all, r.Workload+" "+set)
+			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Test.Workload) {
+				all = append(all, r.Test.Workload+" "+set)
 			}
 			if systemOf(r) == "node-go" && (o.Name == "auth" || o.Name == "sessions") { // these change the client
 				all = append(all, "node-go "+set)

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os/exec"
 	"path/filepath"
-	"strings"
-	"time"
+	"syscall"
 
-	"rift/checker"
 	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/campaign/search"
 	"rift/cmd/internal/dev/soakuntil"
 	"rift/reports"
 )
@@ -43,39 +41,34 @@ func testArgs(m mutant, program string) []string {
 // seedsApart is the distance between the first seeds of two measurements.
 const seedsApart = 10_000
 
-// simulate starts or resumes the search that `rift sim --seeds` makes.
+// simulate starts or resumes a search, which ends at its first failure. Only a part has a record.
 func simulate(ctx context.Context, m mutant, build func() (string, error)) (*finding, error) {
-	first := (*seed-1)*seedsApart + 1
-	all := search.Header{Name: "search", Seeds: search.Seeds{First: first, Last: first + seedsApart - 1}, Part: part.Part{Index: 1, Count: 1}}
-	journal, err := search.OpenJournal(filepath.Join(*dir, m.name), all)
-	if err != nil {
-		return nil, err
-	}
-	defer journal.Close()
-	wanted := search.Seeds{First: first, Last: first + int64(*seeds) - 1}
-	firstFailure := func() *finding {
-		for seed := range wanted.Left(part.Part{}, nil) {
-			if r := journal.Results[seed]; r.Verdict == checker.Invalid || m.name == healthy.name && r.Lost() {
-				return &finding{number: int(seed-first) + 1, cause: strings.Join(r.Broke, " + "), dir: r.Dir}
-			}
-		}
-		return nil
-	}
-	if f := firstFailure(); f != nil || *seeds == 0 {
-		return f, nil
+	if *seeds == 0 {
+		return nil, nil
 	}
 	program, err := build()
 	if err != nil {
 		return nil, err
 	}
-	args := append([]string{"sim", "--name", all.Name, "--time", length.String(), "--store", filepath.Join(*dir, m.name)}, testArgs(m, program)...)
-	workers := search.Workers{Program: *rift, Args: args, Jobs: 1, Wall: 5 * time.Minute}
-	var unwritten error
-	err = search.Each(ctx, workers, wanted.Left(part.Part{}, journal.Results), func(r search.Result) bool {
-		journal.Results[r.Seed], unwritten = r, journal.Append(r)
-		return unwritten == nil && r.Verdict != checker.Invalid
-	})
-	return firstFailure(), cmp.Or(err, unwritten, ctx.Err())
+	first, name, whole := (*seed-1)*seedsApart+1, fmt.Sprint("search-", *seeds), part.Part{Index: 1, Count: 1}
+	store := filepath.Join(*dir, m.name)
+	cmd := exec.CommandContext(ctx, *rift, append([]string{
+		"sim", "--seeds", fmt.Sprintf("%d..%d", first, first+int64(*seeds)-1), "--part", whole.String(), "--keep-going=false", "--jobs", "1",
+		"--name", name, "--time", length.String(), "--store", store,
+	}, testArgs(m, program)...)...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	out, _ := cmd.CombinedOutput() // the record says how it has ended
+	runs := filepath.Join(whole.Store(store), name)
+	record, err := reports.ReadSoak(runs)
+	if err != nil || ctx.Err() != nil {
+		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %s", err, out))
+	}
+	for _, r := range record.Runs {
+		if r.Outcome == reports.OutcomeInvalid || r.Outcome == reports.OutcomeUnmade && m.name == healthy.name {
+			return &finding{number: r.Number, cause: cmp.Or(r.Alike, r.Reason), dir: filepath.Join(runs, r.Dir)}, nil
+		}
+	}
+	return nil, nil
 }
 
 // soak starts or resumes a soak on real nodes, and stops it at its first failure.

@@ -32,7 +32,7 @@ var (
 	length   = flag.Duration("run-time", 10*time.Second, "the length of each run")
 	jobs     = flag.Int("jobs", 2, "how many mutants to search for at once")
 	only     = flag.String("only", "", "a regular expression for the names of the mutants to search for")
-	resume   = flag.Bool("resume", false, "continue the last measurement, possibly with more runs")
+	resume   = flag.Bool("resume", false, "continue the last measurement")
 )
 
 // healthy is the control.

@@ -43,7 +43,7 @@ func runGuest(ctx context.Context) error {
 	}
 	return harness.Run(ctx, harness.Spec{
 		Test: s.Test, Plan: g.Plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: native.Hosts(),
-		Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler),
+		Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler), Known: s.Test.KnownPoints,
 	})
 }
 

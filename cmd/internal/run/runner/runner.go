@@ -44,6 +44,8 @@ type Runner struct {
 	// Seen, if not nil, reports whether earlier runs had the same violations. A simulated run with
 	// those is not repeated.
 	Seen func(checker.Report) bool
+	// AlwaysRepeat repeats every simulated run of unmodified programs, to check that it repeats.
+	AlwaysRepeat bool
 	// KeepLatest leaves the results directory's "latest" link where it is.
 	KeepLatest bool
 }

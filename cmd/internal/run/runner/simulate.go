@@ -29,7 +29,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 		if made.Dir != "" {
 			err = r.reportFailure(ctx, made.Dir, err)
 		}
-		return judge.Outcome{}, err
+		return judge.Outcome{Dir: made.Dir}, err
 	}
 	if err := r.pointLatest(made.Dir); err != nil {
 		return judge.Outcome{}, err
@@ -37,31 +37,40 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,
 		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.Faults, "fault"),
 		time.Duration(s.Test.Time), time.Since(began).Seconds())
-	if s.Test.Engine == history.Native && err == nil && !s.Replayed {
-		if err := r.confirm(ctx, s, made.Dir); err != nil {
-			return judge.Outcome{}, err
-		}
+	interrupted := err != nil
+	outcome, err := checkSimulated(ctx, made.Dir, interrupted)
+	if err == nil && !interrupted && r.repeats(s, outcome.Report) {
+		outcome, err = r.confirm(ctx, s, outcome)
 	}
-	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	return r.judge(context.WithoutCancel(ctx), made.Dir, err != nil)
+	if err != nil {
+		return judge.Outcome{Dir: made.Dir}, err
+	}
+	return outcome, outcome.Print(r.Out)
 }
 
-// confirm repeats a run of unmodified programs that has a violation, before its verdict is printed.
-func (r Runner) confirm(ctx context.Context, s runspec.Spec, dir string) error {
-	run, err := history.Load(dir)
-	if err != nil {
-		return err
-	}
-	report := judge.Run(ctx, run, s.Workload)
-	if report.Verdict != checker.Invalid || r.Seen != nil && r.Seen(report) {
-		return nil
-	}
+// checkSimulated checks the run in a directory, even after Ctrl-C.
+func checkSimulated(ctx context.Context, dir string, interrupted bool) (judge.Outcome, error) {
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
+	return judge.Folder(context.WithoutCancel(ctx), dir, interrupted)
+}
+
+// repeats reports whether a run is repeated before its verdict is printed.
+func (r Runner) repeats(s runspec.Spec, report checker.Report) bool {
+	isNew := report.Verdict == checker.Invalid && (r.Seen == nil || !r.Seen(report))
+	return s.Test.Engine == history.Native && !s.Replayed && (isNew || r.AlwaysRepeat)
+}
+
+// confirm repeats a run of unmodified programs, and adds the result to its reports.
+func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome) (judge.Outcome, error) {
 	fmt.Fprintln(r.Out, "running the seed again, to check that the violation repeats")
-	difference, err := r.Repeat(ctx, s, run, report)
+	difference, err := r.Repeat(ctx, s, first.Run, first.Report)
+	if err != nil {
+		return first, err
+	}
 	if difference != "" {
 		fmt.Fprintf(r.Err, "rift: the violation is real, but this seed does not repeat exactly: the runs first differ at %s.\n", difference)
 	}
-	return err
+	return checkSimulated(ctx, first.Dir, false)
 }
 
 // Simulated is a simulated run that has not been checked yet.

@@ -15,6 +15,9 @@ import (
 	"rift/internal/cli/shell"
 )
 
+// KnownPointsFlag is the hidden flag of rift sim that names a file with a test's KnownPoints.
+const KnownPointsFlag = "known-points"
+
 // Command returns the shell command that reruns a test. See [Args].
 func Command(t history.Test, program, planFile string) string {
 	return shell.Line(append([]string{"rift"}, Args(t, program, planFile)...))
@@ -29,7 +32,7 @@ func RanCommand(t history.Test, program, ranFile string) string {
 
 // Args returns the arguments that rerun a test: of rift sim if it was simulated, and of rift run
 // otherwise. program is the value of --bin, if any. If the test has an explicit plan, it is in
-// planFile, and any explicit operations are in the same directory.
+// planFile, and the other files of [WriteInputs] are in the same directory.
 func Args(t history.Test, program, planFile string) []string {
 	simulated := t.Cluster == history.Simulated
 	command := "run"
@@ -92,13 +95,16 @@ func faultArgs(t history.Test, planFile string) (args []string) {
 	if len(t.Nemesis) > 0 {
 		args = append(args, "--nemesis", strings.Join(t.Nemesis, ","))
 	} else if len(t.Bugs) == 1 && t.Plan == "" && !t.Swarm {
-		args = append(args, "--nemesis", noFaults) // otherwise --bug would add its faults
+		args = append(args, "--nemesis", NoFaults) // otherwise --bug would add its faults
 	}
 	if t.Plan != "" {
 		args = append(args, "--plan", planFile)
 	}
 	if len(t.Ops) > 0 {
 		args = append(args, "--ops", filepath.Join(filepath.Dir(planFile), history.OpsFile))
+	}
+	if len(t.KnownPoints) > 0 {
+		args = append(args, "--"+KnownPointsFlag, filepath.Join(filepath.Dir(planFile), history.KnownPointsFile))
 	}
 	if t.Swarm {
 		args = append(args, "--swarm")

@@ -33,8 +33,9 @@ type Options struct {
 	Program      string // --bin
 	Workload     string
 	Nemesis      []string
-	Plan         string            // contents of --plan
-	Ops          []history.TimedOp // replace the generated operations of the main phase
+	Plan         string              // contents of --plan
+	Ops          []history.TimedOp   // replace the generated operations of the main phase
+	KnownPoints  history.CrashPoints // see history.Test
 	Swarm        bool
 	KeepQuorum   bool
 	Promises     string            // --consistency-model; empty: what the system states
@@ -126,17 +127,17 @@ func (o *Options) FillForBug(workloadGiven bool) {
 	}
 }
 
-// noFaults is the value of --nemesis for a run without faults.
-const noFaults = "none"
+// NoFaults is the value of --nemesis for a run without faults.
+const NoFaults = "none"
 
 // dropFaults applies --nemesis none, which also turns off --swarm.
 func (o *Options) dropFaults() error {
 	switch {
-	case !slices.Contains(o.Nemesis, noFaults):
+	case !slices.Contains(o.Nemesis, NoFaults):
 	case len(o.Nemesis) > 1:
-		return usage.Errorf("invalid --nemesis %s: %s cannot be combined with faults", strings.Join(o.Nemesis, ","), noFaults)
+		return usage.Errorf("invalid --nemesis %s: %s cannot be combined with faults", strings.Join(o.Nemesis, ","), NoFaults)
 	case o.Plan != "":
-		return usage.Errorf("--plan and --nemesis %s cannot be used together", noFaults)
+		return usage.Errorf("--plan and --nemesis %s cannot be used together", NoFaults)
 	default:
 		o.Nemesis, o.Swarm = nil, false
 	}

@@ -106,7 +106,10 @@ func (s Spec) Final() func(keys []string) gen.Generator {
 // params returns the inputs that determine the workload's operations.
 func (s Spec) params() workloads.Params {
 	t := s.Test
-	return workloads.Params{Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Options: t.Options, Without: t.Without, Unordered: t.Model["fifo"] == "false"}
+	return workloads.Params{
+		Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Rate: t.Rate, Options: t.Options, Without: t.Without,
+		Unordered: t.Model["fifo"] == "false",
+	}
 }
 
 // describe generates the start of a stream, with the workers taking turns, and summarizes it.

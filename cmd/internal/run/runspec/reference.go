@@ -3,6 +3,7 @@ package runspec
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"rift/cmd/internal/run/goclient"
 	"rift/harness"
@@ -42,9 +43,6 @@ var referenceVary = systemfile.File{
 
 // needFiles lists the reference node's options that give it files.
 var needFiles = []string{"tls", "encryption", "audit"}
-
-// notSimulated lists the reference node's options that a simulation does not vary.
-var notSimulated = append([]string{"storage", "commit-timeout", "restore", "auth", "log-store", "placement", "balance"}, needFiles...)
 
 func isReference(s harness.System) bool {
 	return slices.Contains(ReferenceSystems, s.Name()) && fileOf(s).Name == ""
@@ -109,10 +107,30 @@ var clientOptions = []string{"sessions", "locks", "transactions", "auth"}
 // clientSet returns random settings of the reference node's client for a seed. Its reads are only
 // as strong as the workload needs.
 func clientSet(seed int64, s harness.System, workload string) map[string]string {
-	set := VarySet(seed, s, nil, false)
+	set := VarySet(seed, s, nil)
 	maps.DeleteFunc(set, func(name, value string) bool { return !slices.Contains(clientOptions, name) || value == "no" })
 	if workload == "stale-bound" {
 		set["consistency"] = "max-stale"
 	}
 	return set
+}
+
+// VaryWasm is like [Options.Vary] for WebAssembly nodes, which have fewer settings.
+func (o Options) VaryWasm(s harness.System, given func(flag string) bool) Options {
+	r := history.Rand(o.Seed, "search/wasm")
+	if o.Set = DrawSet(o.Seed, s, o.Set); r.IntN(2) == 0 && !given("spares") && o.Nodes < MaxNodes {
+		o.Spares = 1
+	}
+	if len(o.Bugs) > 0 { // a planted bug needs particular settings
+		return o
+	}
+	if r.IntN(3) == 0 && !given("op-timeout") { // long enough to wait for a new leader
+		o.OpTimeout = max(o.OpTimeout, 3*time.Second)
+	}
+	if isReference(s) {
+		set := clientSet(o.Seed, s, o.Workload)
+		maps.Copy(set, o.Set)
+		o.Set = set
+	}
+	return o
 }

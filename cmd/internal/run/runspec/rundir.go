@@ -16,17 +16,23 @@ import (
 
 // Write saves a test and its plan in a run directory, so that [Load] returns the same Spec.
 func Write(dir string, t history.Test, plan history.Plan) error {
-	text := t.Plan
-	if text == "" {
-		text = nemesis.Text(plan.Faults)
-	}
-	err := errors.Join(
+	inputs := t
+	inputs.Plan = cmp.Or(t.Plan, nemesis.Text(plan.Faults))
+	return errors.Join(
 		history.WriteJSON(filepath.Join(dir, history.TestFile), t),
 		history.WriteJSON(filepath.Join(dir, history.PlanFile), plan),
-		history.WriteFile(filepath.Join(dir, history.PlanTextFile), []byte(text)),
+		WriteInputs(dir, inputs),
 	)
+}
+
+// WriteInputs saves the files that the command of a test may name; see [Args].
+func WriteInputs(dir string, t history.Test) error {
+	err := history.WriteFile(filepath.Join(dir, history.PlanTextFile), []byte(t.Plan))
 	if len(t.Ops) > 0 {
 		err = errors.Join(err, history.WriteFile(filepath.Join(dir, history.OpsFile), history.OpsText(t.Ops)))
+	}
+	if len(t.KnownPoints) > 0 {
+		err = errors.Join(err, history.WriteJSON(filepath.Join(dir, history.KnownPointsFile), t.KnownPoints))
 	}
 	return err
 }
@@ -75,7 +81,7 @@ func LoadSame(dir, program string) (*history.Run, Spec, error) {
 func FromTest(t history.Test, program string) (Spec, error) {
 	s, err := New(Options{
 		Name: t.Name, System: cmp.Or(t.SystemFile, t.System), Program: program, Workload: t.Workload,
-		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum, Upgrade: t.Upgrade,
+		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, KnownPoints: t.KnownPoints, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum, Upgrade: t.Upgrade,
 		Liveness: time.Duration(t.Liveness), Disk: t.Disk, DurableAfter: time.Duration(t.DurableAfter), Bugs: t.Bugs,
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),
 		Rate: t.Rate, Clump: min(time.Duration(t.Clump), time.Duration(t.Time)), Seed: t.Seed, Set: t.Options, Engine: t.Engine,

@@ -114,7 +114,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 	t := history.Test{
 		Name: o.Name, System: s.System.Name(), Workload: s.Workload.Name, Nodes: o.Nodes, Spares: o.Spares, Concurrency: clients, Rate: o.Rate,
 		Clump: history.Duration(o.Clump), Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
-		Swarm: o.Swarm, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
+		KnownPoints: o.KnownPoints, Swarm: o.Swarm, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
 		Liveness: history.Duration(o.Liveness),
 		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
 	}

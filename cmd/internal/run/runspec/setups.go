@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -40,7 +41,7 @@ func (o Options) ForCrashes(s harness.System, given func(flag string) bool) Opti
 	switch {
 	case given("rate"):
 	case file.Vary.Rate != nil:
-		o = o.WithSimulatedRate(s, true)
+		o = o.WithLoad(s, Traffic{}, given)
 	case o.Engine == history.Native && o.Nodes > 1: // much of the run waits for a failover
 		o.Rate = o.slowed(simulatedCrashRate)
 	case o.Engine == history.Native:
@@ -83,26 +84,32 @@ func (o Options) CrashDisks(s harness.System) []string {
 }
 
 // Alternatives returns the options once for each other value that the system lists for one of its
-// own, and for the default in place of each range. It keeps the options in given.
+// own. Two more have the default in place of every second range: defaults seldom lead to other
+// crash points, but a lower bound may keep a store from getting that far. It keeps the options in
+// given.
 func (o Options) Alternatives(s harness.System, given map[string]string) (all []Options) {
+	defaults, ranges := []Options{o, o}, 0
 	for _, option := range variationsOf(s).Options {
+		if _, fixed := given[option.Name]; fixed {
+			continue
+		}
 		values, ranged := option.Vary.Lowest()
 		if ranged {
-			values = append(values, "")
+			half := &defaults[ranges%len(defaults)]
+			half.Set, ranges = maps.Clone(half.Set), ranges+1
+			delete(half.Set, option.Name)
 		}
 		for _, value := range values {
-			if _, fixed := given[option.Name]; fixed || value == o.Set[option.Name] || value == option.Default && o.Set[option.Name] == "" {
+			if value == cmp.Or(o.Set[option.Name], option.Default) {
 				continue
 			}
 			other := o
 			other.Set = maps.Clone(o.Set)
-			if other.Set[option.Name] = value; value == "" {
-				delete(other.Set, option.Name)
-			}
+			other.Set[option.Name] = value
 			all = append(all, other)
 		}
 	}
-	return all
+	return append(all, defaults[:min(ranges, len(defaults))]...)
 }
 
 // CanAim reports whether a fault of the test can have a target.

@@ -106,7 +106,7 @@ func (o Options) Simulable() (simulated Options, missing []string, err error) {
 	}
 	o.Nemesis = slices.DeleteFunc(slices.Clone(o.Nemesis), func(choice string) bool {
 		kind, targets, _ := strings.Cut(choice, ":")
-		if choice == noFaults || choice == nemesis.Burst || slices.Contains(sim.Kinds(), kind) && !slices.Contains(strings.Split(targets, "+"), nemesis.Clients) {
+		if choice == NoFaults || choice == nemesis.Burst || slices.Contains(sim.Kinds(), kind) && !slices.Contains(strings.Split(targets, "+"), nemesis.Clients) {
 			return false
 		}
 		missing = append(missing, kind)

@@ -1,11 +1,7 @@
 package runspec
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
-	"math"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"time"
@@ -37,19 +33,38 @@ func pick(seed int64, setting string, from systemfile.Values) (value string, pic
 }
 
 // VarySet returns set with random values added for one seed, of the system's options that may vary.
-func VarySet(seed int64, s harness.System, set map[string]string, simulated bool) map[string]string {
+func VarySet(seed int64, s harness.System, set map[string]string) map[string]string {
 	varied := make(map[string]string)
 	options := variationsOf(s).Options
 	if !slices.ContainsFunc(options, func(o systemfile.Option) bool { return o.Vary != nil }) {
 		return DrawSet(seed, s, set)
 	}
 	for _, o := range options {
-		if value, ok := pick(seed, "set/"+o.Name, o.Vary); ok && !(simulated && slices.Contains(notSimulated, o.Name)) {
+		if value, ok := pick(seed, "set/"+o.Name, o.Vary); ok {
 			varied[o.Name] = value
 		}
 	}
 	maps.Copy(varied, set)
 	return varied
+}
+
+// WithExtremes returns the options with a random value for each of the system's options that has a
+// range, where [Options.Vary] leaves half of them alone. Each is its lower bound with a chance. It
+// keeps the options in given.
+func (o Options) WithExtremes(s harness.System, given map[string]string, lowestChance float64) Options {
+	set := make(map[string]string)
+	maps.Copy(set, o.Set)
+	for _, option := range variationsOf(s).Options {
+		if lowest, ranged := option.Vary.Lowest(); ranged {
+			r := history.Rand(o.Seed, "vary/extremes/"+option.Name)
+			if set[option.Name] = option.Vary.Pick(r); r.Float64() < lowestChance {
+				set[option.Name] = lowest[0]
+			}
+		}
+	}
+	maps.Copy(set, given)
+	o.Set = set
+	return o
 }
 
 // Sizes returns the cluster sizes that may be picked for a system: those that it states, and that
@@ -73,52 +88,10 @@ func (o Options) Resized(nodes string) Options {
 	return resized
 }
 
-// crowd is a number of clients that makes a store work in large batches, and is still below the
-// usual limits on connections.
-var crowd = systemfile.Values{"32..56"}
-
-// Crowded returns the options with many clients, unless the system states how many it takes, or
-// each is a process.
-func (o Options) Crowded(s harness.System, r *rand.Rand) Options {
-	if variationsOf(s).Vary.Clients == nil && fileOf(s).Client.Command == nil {
-		o.Concurrency = crowd.Pick(r)
-	}
-	return o
-}
-
-// simulatedRate is the range of rates in a simulated soak, where each operation costs CPU time.
-var simulatedRate = systemfile.Values{fmt.Sprintf("%d..%d", SimRate, maxSimulatedRate)}
-
-const maxSimulatedRate = 400
-
-// WithSimulatedRate returns the options with a random rate for their seed, or with the highest one
-// if the run needs the full load. It keeps to the system's own range, as far as that is affordable.
-func (o Options) WithSimulatedRate(s harness.System, full bool) Options {
-	pick := func(from systemfile.Values) float64 {
-		rate, _ := strconv.ParseFloat(from.Pick(history.Rand(o.Seed, "vary/rate")), 64) // it has been checked
-		return cmp.Or(min(rate, maxSimulatedRate), maxSimulatedRate)                    // 0 is unlimited
-	}
-	switch own := variationsOf(s).Vary.Rate; {
-	case own != nil:
-		o.Rate = pick(own)
-	case full:
-		o.Rate = o.slowed(maxSimulatedRate)
-	default:
-		o.Rate = o.slowed(pick(simulatedRate))
-	}
-	return o
-}
-
-// slowed lowers a rate for a store whose long timeouts stretch its runs. Such a run then has as
-// many operations as a short one, since it is longer only to wait for the store.
-func (o Options) slowed(rate float64) float64 {
-	return math.Round(rate * ShortTime.Seconds() / max(ShortTime, o.FittingTime()).Seconds())
-}
-
 // Vary returns the options with random settings for their seed, of the system and of Rift itself.
 // It keeps those whose flags were given. The picks are ordinary options, so [Args] states them all.
 // [New] reports any error in the result.
-func (o Options) Vary(given func(flag string) bool, simulated bool) Options {
+func (o Options) Vary(given func(flag string) bool) Options {
 	s, err := FindSystem(o.System, o.Program)
 	if err != nil {
 		return o
@@ -132,7 +105,7 @@ func (o Options) Vary(given func(flag string) bool, simulated bool) Options {
 		return value, ok && !given(flag)
 	}
 	// The values below are valid: the system file's reader has checked them.
-	o.Set = VarySet(o.Seed, s, o.Set, simulated && o.Engine != history.Native)
+	o.Set = VarySet(o.Seed, s, o.Set)
 	if value, ok := picked("nodes", from.Nodes, nil); ok {
 		o = o.Resized(value)
 	}
@@ -146,7 +119,7 @@ func (o Options) Vary(given func(flag string) bool, simulated bool) Options {
 	if clients, err := o.checkNumbers(); err == nil && clients < minVariedClients && from.Clients == nil && !given("concurrency") {
 		o.Concurrency = strconv.Itoa(minVariedClients)
 	}
-	if value, ok := picked("rate", from.Rate, defaultRate); ok && !simulated && o.Engine == "" {
+	if value, ok := picked("rate", from.Rate, defaultRate); ok && o.Engine == "" {
 		o.Rate, _ = strconv.ParseFloat(value, 64)
 	}
 	spec, err := New(o)

@@ -26,7 +26,7 @@ func varied(t *testing.T, system string, change func(*Options), given ...string)
 	for seed := range int64(30) {
 		o := swarmOptions(system, seed)
 		change(&o)
-		s, err := New(o.Vary(func(flag string) bool { return slices.Contains(given, flag) }, false))
+		s, err := New(o.Vary(func(flag string) bool { return slices.Contains(given, flag) }))
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

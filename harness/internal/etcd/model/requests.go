@@ -54,11 +54,15 @@ func (c *Client) get() request {
 }
 
 func (c *Client) txn() request {
-	in, out := c.someTxn(c.random.Perm(keyCount), maxNesting), new(pb.TxnResponse)
+	in := c.someTxn(c.random.Perm(keyCount), maxNesting)
 	if c.chance(30) {
 		twice := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: c.somePut(c.someKey())}}
 		in.Failure = append(in.Failure, twice, twice)
 	}
+	return c.transaction(in, new(pb.TxnResponse))
+}
+
+func (c *Client) transaction(in *pb.TxnRequest, out *pb.TxnResponse) request {
 	return request{
 		name: "transaction", path: "kv/txn", in: in, out: out,
 		check: func() refusals { return c.checkTxn(in) },
@@ -95,7 +99,9 @@ func (c *Client) compact() request {
 	in := &pb.CompactionRequest{Revision: c.someRevision(), Physical: c.chance(4)}
 	return request{
 		name: "compaction", path: "kv/compaction", in: in, out: new(pb.CompactionResponse),
-		check: func() refusals { return join(c.checkRevision(in.Revision), when(in.Revision == c.compacted, compacted)) },
+		check: func() refusals {
+			return join(c.checkRevision(in.Revision), when(in.Revision == c.compacted, compacted))
+		},
 		apply: func(*draft) response {
 			c.compacted, c.seen = in.Revision, max(c.seen, in.Revision)
 			return new(pb.CompactionResponse)

@@ -28,6 +28,7 @@ type Machine struct {
 	rootFD    int
 	processes []*Process
 	paused    bool
+	throttled bool          // it waits for the next period of a Throttle
 	hold      *Hold         // waits for a thread; may be nil
 	undelayed int           // calls that do work before the next one that is delayed
 	shown     time.Duration // the latest reading of its monotonic clock

@@ -220,7 +220,7 @@ func (t *thread) requeue() {
 	if t.machine.Harness {
 		list = &t.world.ready[0]
 	}
-	switch ready := t.runnable && !t.awaiting && !t.dead && !t.machine.paused && !t.process.stopped; {
+	switch ready := t.runnable && !t.awaiting && !t.dead && !t.machine.paused && !t.machine.throttled && !t.process.stopped; {
 	case ready && !t.queued:
 		*list, t.queued = append(*list, t), true
 	case !ready && t.queued:

@@ -1,4 +1,4 @@
-package search
+package bughunt
 
 import (
 	"bytes"
@@ -24,7 +24,7 @@ func TestHuntFile(t *testing.T) {
 	search := func(start int64, seeds int, broke ...string) Attempt {
 		c := Attempt{Bug: "lost-ack", Schedule: "fifo", Start: start, Length: 20 * time.Second, Version: build.Version(), Seeds: seeds, Virtual: 22 * time.Second}
 		if broke != nil {
-			c.Found = &Result{Seed: start + int64(seeds) - 1, Broke: broke}
+			c.Found = &Failure{Seed: start + int64(seeds) - 1, Broke: broke}
 		}
 		return c
 	}
@@ -62,8 +62,8 @@ func TestHuntFile(t *testing.T) {
 	}
 }
 
-// TestWorkerArgs has a bug that is shown by faults, and one that is shown by a plan.
-func TestWorkerArgs(t *testing.T) {
+// TestSearchArgs has a bug that is shown by faults, and one that is shown by a plan.
+func TestSearchArgs(t *testing.T) {
 	h := &hunters{plans: t.TempDir(), Hunt: &Hunt{
 		System: "node", Store: "store", Length: time.Second, Args: []string{"--rate", "5"},
 		Bugs: []harness.Bug{
@@ -73,10 +73,10 @@ func TestWorkerArgs(t *testing.T) {
 	}}
 	plan := filepath.Join(h.plans, "two.plan")
 	for bug, want := range map[string]string{
-		"one": "sim --store store --system node --name one --bug one --workload set --time 1s --schedule fifo --set a=1 --set b=2 --nemesis kill,pause --rate 5",
-		"two": "sim --store store --system node --name two --bug two --workload bank --time 1s --schedule fifo --plan " + plan + " --rate 5",
+		"one": "--jobs 1 --store store --system node --name one --bug one --workload set --time 1s --schedule fifo --set a=1 --set b=2 --nemesis kill,pause --rate 5",
+		"two": "--jobs 1 --store store --system node --name two --bug two --workload bank --time 1s --schedule fifo --plan " + plan + " --rate 5",
 	} {
-		if args, err := h.workerArgs(bug, "fifo"); err != nil || strings.Join(args, " ") != want {
+		if args, err := h.searchArgs(bug, "fifo"); err != nil || strings.Join(args, " ") != want {
 			t.Errorf("got  %s, %v\nwant %s", strings.Join(args, " "), err, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package search
+package bughunt
 
 import (
 	"bufio"
@@ -16,10 +16,10 @@ import (
 	"sync"
 	"time"
 
-	"rift/checker"
 	"rift/cmd/internal/program/build"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
+	"rift/reports"
 )
 
 // startsApart is the distance between the starting seeds of a hunt.
@@ -31,8 +31,8 @@ const MaxTries = startsApart
 // ErrFile means that a hunt's results file cannot be opened, or has other content.
 var ErrFile = errors.New("cannot append to the results file")
 
-// Hunt looks for planted bugs. From each of several starting seeds, it tries consecutive seeds
-// until a run fails.
+// Hunt looks for planted bugs in the simulation. From each of several starting seeds, it tries
+// consecutive seeds until a run fails.
 type Hunt struct {
 	System    string
 	Bugs      []harness.Bug // of the system
@@ -41,11 +41,12 @@ type Hunt struct {
 	Tries     int64         // max seeds from one starting point
 	Length    time.Duration // of each run's main phase
 	Jobs      int           // parallel attempts
-	Wall      time.Duration // max time of one run
 	File      string        // records attempts, so that a hunt can resume; may be empty
 	Store     string        // results directory for failing runs
 	Args      []string      // extra arguments for `rift sim`
 	Progress  io.Writer
+	// Search runs `rift sim` with the flags of a search, and returns its record.
+	Search func(ctx context.Context, args []string) (*reports.Soak, error)
 }
 
 // Attempt is the search for one bug from one starting seed. A hunt's file has one per line.
@@ -56,7 +57,13 @@ type Attempt struct {
 	Version       string        // of rift
 	Seeds         int           // tried
 	Virtual, Wall time.Duration // until the failure was known
-	Found         *Result       // nil: no seed failed
+	Found         *Failure      // nil: no seed failed
+}
+
+// A Failure is a seed with a violation.
+type Failure struct {
+	Seed  int64
+	Broke []string // the causes
 }
 
 // same reports whether two attempts are the same search.
@@ -162,12 +169,8 @@ func (h *hunters) work(ctx context.Context) error {
 		if !ok {
 			break
 		}
-		args, err := h.workerArgs(c.Bug, c.Schedule)
-		if err != nil {
-			return err
-		}
-		if err := c.run(ctx, args, h.Tries, h.Wall); err != nil {
-			return err
+		if err := h.attempt(ctx, &c); err != nil {
+			return fmt.Errorf("search for %s: %w", c.Bug, err)
 		}
 		if ctx.Err() != nil && c.Found == nil { // an interrupted attempt is inconclusive
 			break
@@ -179,11 +182,11 @@ func (h *hunters) work(ctx context.Context) error {
 	return nil
 }
 
-// workerArgs is the command line of a worker that looks for a bug.
-func (h *hunters) workerArgs(bug, schedule string) ([]string, error) {
+// searchArgs returns the flags of a search for a bug, without its seeds.
+func (h *hunters) searchArgs(bug, schedule string) ([]string, error) {
 	b := h.Bugs[slices.IndexFunc(h.Bugs, func(b harness.Bug) bool { return b.Name == bug })]
 	args := []string{
-		"sim", "--store", h.Store, "--system", h.System, "--name", b.Name, "--bug", b.Name, "--workload", b.Workload,
+		"--jobs", "1", "--store", h.Store, "--system", h.System, "--name", b.Name, "--bug", b.Name, "--workload", b.Workload,
 		"--time", h.Length.String(), "--schedule", schedule,
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Options)) {
@@ -214,34 +217,24 @@ func (h *hunters) finished(c Attempt) error {
 	return nil
 }
 
-// run tries seeds, one after the other, until one fails.
-func (c *Attempt) run(ctx context.Context, args []string, tries int64, maxWall time.Duration) (err error) {
-	var w *worker
-	defer func() {
-		if w != nil {
-			w.close()
+// attempt tries seeds, one after the other, until one fails.
+func (h *hunters) attempt(ctx context.Context, c *Attempt) error {
+	args, err := h.searchArgs(c.Bug, c.Schedule)
+	if err != nil {
+		return err
+	}
+	record, err := h.Search(ctx, append(args, "--seeds", fmt.Sprintf("%d..%d", c.Start, c.Start+h.Tries-1)))
+	if err != nil {
+		return err
+	}
+	for _, r := range record.Runs {
+		c.Seeds, c.Virtual, c.Wall = c.Seeds+1, c.Virtual+time.Duration(r.Length), c.Wall+time.Duration(r.Took)
+		if r.Outcome == reports.OutcomeInvalid {
+			c.Found = &Failure{r.Seed, strings.Split(r.Alike, reports.CauseSeparator)}
 		}
-	}()
-	for seed := c.Start; seed < c.Start+tries && ctx.Err() == nil; seed++ {
-		if w == nil {
-			if w, err = startWorker(ctx, "", args); err != nil {
-				return err
-			}
-		}
-		r, alive := w.ask(seed, maxWall)
-		c.Seeds++
-		c.Virtual += r.Virtual
-		c.Wall += r.Wall
-		if !alive {
-			w = nil
-		}
-		if slices.Contains(r.Broke, NotMade) && ctx.Err() == nil {
-			return fmt.Errorf("search for %s: seed %d: %s", c.Bug, seed, r.Reason)
-		}
-		if r.Failed() && r.Verdict == checker.Invalid {
-			c.Found = &r
-			break
-		}
+	}
+	if record.State == reports.SoakFailed {
+		return errors.New(record.Runs[len(record.Runs)-1].Reason)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package search
+package bughunt
 
 import (
 	"cmp"

@@ -1,0 +1,106 @@
+package pick
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"rift/nemesis"
+)
+
+// A choice is what a style picks its faults from. Its methods return a value of --nemesis, or nil
+// if the candidates do not allow the style.
+type choice struct {
+	candidates []string // as --nemesis takes them; without crash points
+	points     []string // what --nemesis needs for crash points; nil if the run can have none
+	turn       uint64   // how many runs of the style came before
+	random     *rand.Rand
+}
+
+// crashKinds lists the kinds of fault that can wait for a crash point.
+var crashKinds = []string{"kill", "power", "disk-slow", "disk-error"}
+
+// newChoice returns the choice among some candidates. If the user has named them, their crash points
+// get only the kinds of fault among them. disk reports whether the nodes can have a lossy disk.
+func newChoice(candidates []string, named, disk bool) choice {
+	c := choice{candidates: slices.DeleteFunc(slices.Clone(candidates), func(kind string) bool { return kind == nemesis.CrashPoints })}
+	switch crashes := c.where(func(kind string) bool { return slices.Contains(crashKinds, kind) }); {
+	case !named && len(c.candidates) < len(candidates):
+		c.points = []string{nemesis.CrashPoints}
+	case named && disk && len(crashes) > 0:
+		c.points = append([]string{nemesis.CrashPoints}, crashes...)
+	}
+	return c
+}
+
+// where returns the candidates that match.
+func (c choice) where(matches func(candidate string) bool) []string {
+	return slices.DeleteFunc(slices.Clone(c.candidates), func(candidate string) bool { return !matches(candidate) })
+}
+
+// only returns the candidates of some kinds, and those that every swarm has.
+func (c choice) only(kinds ...string) []string {
+	return c.where(func(candidate string) bool {
+		kind, err := nemesis.Find(kindOf(candidate))
+		return slices.Contains(kinds, kindOf(candidate)) || err == nil && kind.Continual
+	})
+}
+
+// kindOf returns a candidate without its targets.
+func kindOf(candidate string) string {
+	kind, _, _ := strings.Cut(candidate, ":")
+	return kind
+}
+
+func (c choice) admin() []string { return c.where(nemesis.Admin) }
+
+func (c choice) all() []string { return c.candidates }
+
+func (c choice) withCrashPoints() []string {
+	if c.points == nil {
+		return nil
+	}
+	return append(slices.Clone(c.candidates), nemesis.CrashPoints)
+}
+
+func (c choice) crashPoints() []string {
+	if c.points == nil {
+		return nil
+	}
+	return slices.Concat(c.points, c.admin())
+}
+
+func (c choice) lag() []string {
+	if !slices.Contains(c.candidates, "partition") || !slices.Contains(c.candidates, "pause") {
+		return nil
+	}
+	return append([]string{nemesis.Lag}, c.admin()...)
+}
+
+func (c choice) lagAndCrashes() []string {
+	if c.points == nil || c.lag() == nil {
+		return nil
+	}
+	return slices.Concat(c.points, c.lag())
+}
+
+// bursts picks a few kinds of fault for bursts.
+func (c choice) bursts() []string {
+	from := slices.DeleteFunc(burstKinds.cards(), func(kind string) bool {
+		return !slices.ContainsFunc(c.candidates, func(candidate string) bool { return kindOf(candidate) == kind })
+	})
+	if len(from) == 0 {
+		return nil
+	}
+	picked := make([]string, 2+c.random.IntN(4))
+	for i := range picked {
+		picked[i] = from[c.random.IntN(len(from))]
+	}
+	return slices.Concat([]string{nemesis.Burst}, c.only(picked...), c.admin())
+}
+
+// oneKind gives each kind of fault a turn. Some check the store's response only while no other
+// fault is active.
+func (c choice) oneKind() []string {
+	return c.only(kindOf(c.candidates[c.turn%uint64(len(c.candidates))]))
+}
