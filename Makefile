@@ -47,7 +47,7 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help rift build wasm programs install package systems stores gallery test test-all race suites fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
+.PHONY: help rift build wasm programs install package systems stores gallery test test-all race suites fuzz lint chaos soak coverage mutants searchbench bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
@@ -187,6 +187,15 @@ coverage: ## measure the share of the node's statements that a night's soak reac
 
 mutants: build ## measure the share of small mistakes in the node that a search finds: docs/node/testing.md
 	$(GO) run ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants -jobs $(CORES) $(MUTANTS_FLAGS)
+
+searchbench: build systems stores $(BIN)/rift-a4442b2 ## measure the cost and the yield of simulated runs beside an earlier release
+	$(GO) run ./cmd/internal/dev/searchbench -rift $(RIFT) -earlier $(BIN)/rift-a4442b2 -dir $(BIN)/searchbench $(SEARCHBENCH_FLAGS)
+
+# Rift as of a commit, without the WebAssembly node.
+$(BIN)/rift-%:
+	@rm -rf $@.part && mkdir -p $@.part && git archive $* | tar -x -C $@.part
+	cd $@.part && $(GO) build -buildvcs=false -o ../rift-$* ./cmd/rift
+	@rm -r $@.part
 
 gallery: build ## measure how soon a soak finds documented bugs of other stores: docs/internals/gallery.md
 	$(GO) run ./cmd/internal/dev/gallery -rift $(RIFT) -dir $(BIN)/gallery $(GALLERY_FLAGS)

@@ -14,6 +14,7 @@ var (
 	sync      = flag.Bool("sync", true, "SyncWrites")
 	memtable  = flag.Int64("memtable-mb", 16, "MemTableSize, in MiB")
 	threshold = flag.Int64("value-threshold", 1024, "ValueThreshold: longer values go to the value log")
+	level0    = flag.Int("level0-tables", 5, "NumLevelZeroTables")
 )
 
 // valueLogSize is much smaller than the default, since a lossy disk keeps unsynced data in memory.
@@ -23,7 +24,7 @@ func main() { server.Main(open) }
 
 func open() (server.Store, error) {
 	db, err := badger.Open(badger.DefaultOptions(*server.Dir).WithSyncWrites(*sync).WithMemTableSize(*memtable << 20).
-		WithValueThreshold(*threshold).WithValueLogFileSize(valueLogSize))
+		WithValueThreshold(*threshold).WithNumLevelZeroTables(*level0).WithValueLogFileSize(valueLogSize))
 	return server.Store{
 		Module: "github.com/dgraph-io/badger/v4",
 		Close:  db.Close,

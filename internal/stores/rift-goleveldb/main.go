@@ -16,12 +16,13 @@ import (
 var (
 	sync     = flag.Bool("sync", true, "WriteOptions.Sync")
 	memtable = flag.Int("memtable-kb", 4096, "WriteBuffer, in KiB")
+	level0   = flag.Int("level0-tables", 4, "CompactionL0Trigger")
 )
 
 func main() { server.Main(open) }
 
 func open() (server.Store, error) {
-	db, err := leveldb.OpenFile(*server.Dir, &opt.Options{WriteBuffer: *memtable << 10})
+	db, err := leveldb.OpenFile(*server.Dir, &opt.Options{WriteBuffer: *memtable << 10, CompactionL0Trigger: *level0})
 	var locks server.Locks
 	return server.Store{
 		Module: "github.com/syndtr/goleveldb",

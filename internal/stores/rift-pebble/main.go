@@ -17,12 +17,13 @@ var (
 	memtable = flag.Uint64("memtable-kb", 4096, "MemTableSize, in KiB")
 	manifest = flag.Int64("manifest-kb", 131072, "MaxManifestFileSize, in KiB")
 	newest   = flag.Bool("newest-format", false, "use FormatNewest")
+	level0   = flag.Int("level0-tables", 4, "L0CompactionThreshold")
 )
 
 func main() { server.Main(open) }
 
 func open() (server.Store, error) {
-	o := &pebble.Options{MemTableSize: *memtable << 10, MaxManifestFileSize: *manifest << 10}
+	o := &pebble.Options{MemTableSize: *memtable << 10, MaxManifestFileSize: *manifest << 10, L0CompactionThreshold: *level0}
 	if *newest {
 		o.FormatMajorVersion = pebble.FormatNewest
 	}

@@ -18,13 +18,15 @@ var (
 	journal     = flag.String("journal-mode", "wal", "PRAGMA journal_mode")
 	synchronous = flag.String("synchronous", "extra", "PRAGMA synchronous")
 	checkpoint  = flag.Int("checkpoint-pages", 1000, "PRAGMA wal_autocheckpoint")
+	cache       = flag.Int("cache-pages", 500, "PRAGMA cache_size")
 )
 
 func main() { server.Main(open) }
 
 func open() (server.Store, error) {
-	db, err := sql.Open("sqlite", fmt.Sprintf("file:%s?_pragma=busy_timeout(60000)&_pragma=synchronous(%s)&_pragma=journal_mode(%s)&_pragma=wal_autocheckpoint(%d)",
-		filepath.Join(*server.Dir, "sqlite.db"), *synchronous, *journal, *checkpoint))
+	const name = "file:%s?_pragma=busy_timeout(60000)&_pragma=synchronous(%s)&_pragma=journal_mode(%s)" +
+		"&_pragma=wal_autocheckpoint(%d)&_pragma=cache_size(%d)"
+	db, err := sql.Open("sqlite", fmt.Sprintf(name, filepath.Join(*server.Dir, "sqlite.db"), *synchronous, *journal, *checkpoint, *cache))
 	if err != nil {
 		return server.Store{}, err
 	}

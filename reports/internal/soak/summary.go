@@ -212,14 +212,17 @@ func (r Run) Line() string {
 }
 
 // Parts describes a finished run in two lines, for a narrow terminal: the run itself, and then its
-// faults and its reason.
+// size, faults and reason.
 func (r Run) Parts() (run, more string) {
 	run = fmt.Sprintf("run %-4d %-11s %-12s %5s  seed %-10d", r.Number, r.Outcome.text(), r.Workload, time.Duration(r.Took).Round(time.Second), r.Seed)
-	if more = strings.Join(r.Faults, ", "); r.States > 0 {
+	switch more = strings.Join(r.Faults, ", "); {
+	case r.States > 0:
 		more = fmt.Sprintf("%s (%s)", more, plural.Count(r.States, "crash state"))
+	case r.Style != "":
+		more = fmt.Sprintf("%s (%s)", r.Style, more)
 	}
-	if r.Style != "" {
-		more = fmt.Sprintf("%s, %s, %s (%s)", plural.Count(r.Nodes, "node"), plural.Count(r.Clients, "client"), r.Style, more)
+	if r.Nodes > 0 {
+		more = strings.TrimSuffix(fmt.Sprintf("%s, %s, %s", plural.Count(r.Nodes, "node"), plural.Count(r.Clients, "client"), more), ", ")
 	}
 	if r.Outcome != OutcomeValid {
 		more = strings.TrimPrefix(more+": "+prose.Clip(r.Reason, 160), ": ")

@@ -3,7 +3,6 @@ package soak
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"rift/cmd/internal/campaign/pick"
 	"rift/cmd/internal/run/runspec"
@@ -93,10 +92,9 @@ func (s Series) describe(o runspec.Options) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	t, faults := spec.Test, spec.Faults()
+	t := spec.Test
 	if t.Cluster, t.Hosts, t.Namespace = s.Cluster, s.Hosts, s.Namespace; t.OnWasm() {
 		t.Schedule = s.Schedule
 	}
-	picks := slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Trigger != nil && f.Trigger.On == history.OnPoint })
-	return Run{Test: t, Program: spec.Program, Faults: runspec.FaultKinds(faults), PicksPoints: picks}, nil
+	return Run{Test: t, Program: spec.Program, Faults: runspec.FaultKinds(spec.Faults()), PicksPoints: spec.PicksPoints()}, nil
 }

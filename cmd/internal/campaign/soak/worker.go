@@ -91,7 +91,7 @@ func (w *worker) run(ctx context.Context, r Request) exit {
 	if interrupted := !stop(); interrupted || err != nil {
 		if exited := w.close(); err != nil {
 			err = fmt.Errorf("the simulation's process exited: %w", cmp.Or(exited, err))
-			return exit{reason: unmadeReason(string(w.stderr), err), err: err}
+			return exit{reason: unmadeReason(string(w.stderr), err), err: errUnmade}
 		}
 	}
 	if result.Error != "" {

@@ -57,6 +57,11 @@ func (s Spec) Faults() []history.PlannedFault {
 	return s.fit(nemesis.Schedule(t.Seed, length, s.faults))
 }
 
+// PicksPoints reports whether some of the test's faults pick a crash point while it runs.
+func (s Spec) PicksPoints() bool {
+	return slices.ContainsFunc(s.Faults(), func(f history.PlannedFault) bool { return f.Trigger != nil && f.Trigger.On == history.OnPoint })
+}
+
 // fit makes generated faults take turns if the cluster is too small for them to overlap.
 func (s Spec) fit(faults []history.PlannedFault) []history.PlannedFault {
 	if s.Test.Nodes > nemesis.SmallCluster {

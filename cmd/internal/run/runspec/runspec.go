@@ -106,6 +106,9 @@ func New(o Options) (Spec, error) {
 	if err := s.fitFaults(); err != nil {
 		return s, err
 	}
+	if o.KnownPoints != nil && !s.PicksPoints() { // as in a shrunk run, whose plan names its points
+		s.Test.KnownPoints = nil
+	}
 	return s, o.setDisk(&s.Test, s.Faults())
 }
 

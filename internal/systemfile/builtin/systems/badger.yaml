@@ -1,7 +1,7 @@
 # Badger, behind the small server in internal/stores.
 doc: Badger, embedded in one server
 program: rift-badger
-run: [-listen, "$IP:8080", -dir, $DATA, -sync=$SYNC, -memtable-mb, $MEMTABLE_MB, -value-threshold, $VALUE_THRESHOLD]
+run: [-listen, "$IP:8080", -dir, $DATA, -sync=$SYNC, -memtable-mb, $MEMTABLE_MB, -value-threshold, $VALUE_THRESHOLD, -level0-tables, $LEVEL0_TABLES]
 nodes: 1
 max-nodes: 1
 port: 8080
@@ -18,6 +18,7 @@ options:
   sync: {default: "true", allowed: ["true", "false"], doc: "whether a commit waits for the disk; Badger's own default is false"}
   memtable-mb: {default: "16", vary: 1..16, doc: the size at which the memtable is flushed}
   value-threshold: {default: "1024", vary: 1..1024, doc: the length from which values go to the value log}
+  level0-tables: {default: "5", vary: 1..5, doc: how many flushes start a compaction}
 admin:
   compact: {post: /admin/compact, doc: Compacts all tables into one level.}
   collect: {post: /admin/collect, doc: Rewrites a file of the value log.}

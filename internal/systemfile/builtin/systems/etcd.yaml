@@ -72,6 +72,6 @@ members:
   refused: unhealthy cluster
   transfer: {post: /v3/maintenance/transfer-leadership, body: '{"targetID": "$MEMBER_ID"}', fail: [not leader, bad leader transferee]}
   env: {ETCD_INITIAL_CLUSTER_STATE: existing}
-stops: ["^panic: failed to (save|write|sync|create|rename|release|purge|remove|close) "] # when its disk fails
+stops: ["^panic: failed to (save|write|sync|create|rename|release|purge|remove|open|close) "] # when its disk fails
 recovery: 20s
 durable: true

@@ -1,7 +1,7 @@
 # goleveldb, behind the small server in internal/stores.
 doc: goleveldb, embedded in one server
 program: rift-goleveldb
-run: [-listen, "$IP:8080", -dir, $DATA, -sync=$SYNC, -memtable-kb, $MEMTABLE_KB]
+run: [-listen, "$IP:8080", -dir, $DATA, -sync=$SYNC, -memtable-kb, $MEMTABLE_KB, -level0-tables, $LEVEL0_TABLES]
 nodes: 1
 max-nodes: 1
 port: 8080
@@ -17,6 +17,7 @@ http:
 options:
   sync: {default: "true", allowed: ["true", "false"], doc: whether a commit waits for the disk}
   memtable-kb: {default: "4096", vary: 4..4096, doc: the size at which the memtable is flushed}
+  level0-tables: {default: "4", vary: 1..4, doc: how many flushes start a compaction}
 admin:
   compact: {post: /admin/compact, doc: Compacts all tables.}
 durable: sync=true

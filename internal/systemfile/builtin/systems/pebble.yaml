@@ -1,7 +1,9 @@
 # Pebble, behind the small server in internal/stores.
 doc: Pebble, embedded in one server
 program: rift-pebble
-run: [-listen, "$IP:8080", -dir, $DATA, -sync=$SYNC, -memtable-kb, $MEMTABLE_KB, -manifest-kb, $MANIFEST_KB, -newest-format=$NEWEST_FORMAT]
+run: [
+  -listen, "$IP:8080", -dir, $DATA, -sync=$SYNC, -memtable-kb, $MEMTABLE_KB, -manifest-kb, $MANIFEST_KB, -newest-format=$NEWEST_FORMAT,
+  -level0-tables, $LEVEL0_TABLES]
 nodes: 1
 max-nodes: 1
 port: 8080
@@ -19,6 +21,7 @@ options:
   memtable-kb: {default: "4096", vary: 64..4096, doc: the size at which the memtable is flushed}
   manifest-kb: {default: "131072", vary: 1..64, doc: the size at which a new manifest is started}
   newest-format: {default: "false", vary: "true", doc: whether the store uses the newest file format}
+  level0-tables: {default: "4", vary: 1..4, doc: how many flushes start a compaction}
 admin:
   flush: {post: /admin/flush, doc: Writes the memtable to a table.}
   compact: {post: /admin/compact, doc: Compacts all tables.}

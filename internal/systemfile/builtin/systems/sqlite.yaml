@@ -1,7 +1,9 @@
 # SQLite, behind the small server in internal/stores.
 doc: SQLite, embedded in one server
 program: rift-sqlite
-run: [-listen, "$IP:8080", -dir, $DATA, -journal-mode, $JOURNAL_MODE, -synchronous, $SYNCHRONOUS, -checkpoint-pages, $CHECKPOINT_PAGES]
+run: [
+  -listen, "$IP:8080", -dir, $DATA, -journal-mode, $JOURNAL_MODE, -synchronous, $SYNCHRONOUS, -checkpoint-pages, $CHECKPOINT_PAGES,
+  -cache-pages, $CACHE_PAGES]
 nodes: 1
 max-nodes: 1
 port: 8080
@@ -18,6 +20,7 @@ options:
   synchronous: {default: extra, allowed: [extra, full, normal, "off"], doc: only extra keeps every commit in every journal mode}
   journal-mode: {default: wal, vary: [delete, truncate, persist], doc: how transactions are made atomic}
   checkpoint-pages: {default: "1000", vary: 1..1000, doc: the length of the write-ahead log at which it is checkpointed}
+  cache-pages: {default: "500", vary: 1..500, doc: the size of the cache; a larger transaction writes pages before it commits}
 admin:
   checkpoint: {post: /admin/checkpoint, doc: "Copies the write-ahead log into the database, and empties it."}
   vacuum: {post: /admin/vacuum, doc: Rewrites the database.}
