@@ -89,6 +89,9 @@ func mixOf(p Params) *mix {
 	if !p.has("flood") {
 		m.flood = 0
 	}
+	if r.IntN(3) == 0 { // compactions remove the history in which some errors would show
+		m.compacts = false
+	}
 	if p.Rate > 0 {
 		m.floodGap = time.Duration(float64(m.flood) / (floodShare * p.Rate) * float64(time.Second))
 	}

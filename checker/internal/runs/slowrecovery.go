@@ -33,7 +33,7 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 	spans = merge(spans)
 	ops, err := h.Operations()
 	if err != nil || !everyNodeAsked(h, c.Nodes) {
-		return []recoveryTime{last}
+		return c.withBacklog([]recoveryTime{last})
 	}
 	var all []recoveryTime
 	for i, span := range spans {
@@ -48,7 +48,39 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 			all = append(all, t)
 		}
 	}
-	return append(all, last)
+	return c.withBacklog(append(all, last))
+}
+
+// farBehind is by how many log entries a node lags if it has a backlog.
+const farBehind = 32
+
+// withBacklog adds to recoveries the backlogs that the nodes' views show: the times in which a node
+// was far behind the log, and applying it.
+func (c Recovery) withBacklog(all []recoveryTime) []recoveryTime {
+	var applying []interval
+	var commit uint64
+	last := make(map[string]history.View) // by node
+	for _, v := range c.Views {
+		if v.Applied == 0 {
+			continue
+		}
+		if was, seen := last[v.Node]; seen && was.Applied < v.Applied && was.Applied+farBehind <= was.Commit {
+			applying = append(applying, interval{was.Time, v.Time})
+		}
+		if commit = max(commit, v.Commit); v.Group == "" { // otherwise the nodes have different logs
+			v.Commit = commit
+		}
+		last[v.Node] = v
+	}
+	applying = merge(applying)
+	for i, t := range all {
+		var total time.Duration
+		for _, in := range applying {
+			total += max(0, min(in.to, t.from+t.took)-max(in.from, t.from))
+		}
+		all[i].backlog = max(t.backlog, total)
+	}
+	return all
 }
 
 // everyNodeAsked reports whether clients were connected to that many nodes. If not, the one node

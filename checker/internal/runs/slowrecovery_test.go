@@ -65,6 +65,30 @@ func TestCatchingUpIsNotASlowRecovery(t *testing.T) {
 	}
 }
 
+func TestViewsShowABacklogWithoutALossyDisk(t *testing.T) {
+	const s = time.Second
+	for name, tt := range map[string]struct {
+		behind, step uint64 // entries at first, and applied in each second
+		want         verdict.Verdict
+	}{
+		"it applies what it lacks": {3000, 100, verdict.Unknown},
+		"it is stuck":              {3000, 0, verdict.Invalid},
+		"it has caught up early":   {300, 100, verdict.Invalid},
+	} {
+		c := Recovery{
+			Phases:   []history.Phase{{Name: history.QuiescePhase, Start: 20 * s, Recovery: &history.Recovery{Served: true, Took: 30 * s, Able: 30 * s}}},
+			Evidence: faultOn(1, "kill", "n1", 1, 2), Within: 20 * s, Survives: []string{"kill"},
+		}
+		for i := range uint64(30) {
+			const commit = 5000
+			c.Views = append(c.Views, history.View{Time: 20*s + time.Duration(i)*s, Node: "n1", Commit: commit, Applied: min(commit, commit-tt.behind+i*tt.step)})
+		}
+		if r := c.Check(t.Context(), nil); r.Verdict != tt.want {
+			t.Errorf("%s: %s: %s", name, r.Verdict, r.Summary)
+		}
+	}
+}
+
 // TestANodeThatAlwaysExitsIsAFinding needs no stated time, and no time to spare.
 func TestANodeThatAlwaysExitsIsAFinding(t *testing.T) {
 	back := &history.Recovery{Took: 5 * time.Second, Down: []string{"n1"}, Exits: []history.Exit{{Node: "n1", Count: 9, Line: "ValueError: bad record"}}}

@@ -32,8 +32,8 @@ type client struct {
 	held  map[string]claim // locks and elections, by name
 	spare int64            // a lease without keys, for the next claim; 0: none
 
-	tokens *Tokens  // nil if the client has no users
-	users  []string // those that it knows to exist
+	tokens *Tokens     // nil if the client has no users
+	setUp  []setupStep // those that it has completed
 
 	model *model.Client // for random requests; nil until the first
 

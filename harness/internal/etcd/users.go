@@ -76,36 +76,38 @@ type account struct {
 	Password string `json:"password,omitempty"`
 }
 
-// createUser turns on authentication and creates a user, unless other clients have. It never grants
-// a role to that user, so its errors are definite failures.
+// createUser turns on authentication and creates a user, unless other clients have. A slow cluster
+// may need several operations for that, so it remembers each step. It never grants a role to that
+// user, so its errors are definite failures.
 func (c *client) createUser(ctx context.Context, user string) error {
-	if slices.Contains(c.users, user) {
-		return nil
-	}
 	keys := []byte(usersPrefix + user + "/")
-	steps := []request{
-		{path: "auth/user/add", in: account{root, root}},
-		{path: "auth/role/add", in: account{Name: root}},
-		{path: "auth/user/grant", in: map[string]string{"user": root, "role": root}},
-		{path: "auth/enable", in: struct{}{}},
-		{path: "auth/role/add", in: account{Name: user}},
-		{path: "auth/role/grant", in: map[string]any{
-			"name": user, "perm": map[string]any{"permType": "READWRITE", "key": keys, "range_end": afterPrefix(keys)},
-		}},
-		{path: "auth/user/add", in: account{user, user}},
-	}
-	if c.token(user) != "" { // the node has signed that user in, so all steps are done
-		steps = nil
-	}
-	for _, step := range steps {
-		err := c.call(ctx, step.path, step.in, nil)
+	permission := map[string]any{"permType": "READWRITE", "key": keys, "range_end": afterPrefix(keys)}
+	for _, s := range []struct {
+		setupStep
+		in any
+	}{
+		{setupStep{"auth/user/add", root}, account{root, root}},
+		{setupStep{"auth/role/add", root}, account{Name: root}},
+		{setupStep{"auth/user/grant", root}, map[string]string{"user": root, "role": root}},
+		{setupStep{"auth/enable", root}, struct{}{}},
+		{setupStep{"auth/role/add", user}, account{Name: user}},
+		{setupStep{"auth/role/grant", user}, map[string]any{"name": user, "perm": permission}},
+		{setupStep{"auth/user/add", user}, account{user, user}},
+	} {
+		if slices.Contains(c.setUp, s.setupStep) {
+			continue
+		}
+		err := c.call(ctx, s.path, s.in, nil)
 		if err != nil && !refusedWith(err, "etcdserver: user name already exists") && !refusedWith(err, "etcdserver: role name already exists") {
 			return ops.ChangedNothing(fmt.Errorf("create the user %s: %w", user, err))
 		}
+		c.setUp = append(c.setUp, s.setupStep)
 	}
-	c.users = append(c.users, user)
 	return nil
 }
+
+// A setupStep is a request that creates a part of a user.
+type setupStep struct{ path, user string }
 
 // invokeAsUser executes an operation of the permission workload.
 func (c *client) invokeAsUser(ctx context.Context, op history.Op) (json.RawMessage, error) {

@@ -74,14 +74,21 @@ func (c choice) lag() []string {
 	if !slices.Contains(c.candidates, "partition") || !slices.Contains(c.candidates, "pause") {
 		return nil
 	}
-	return append([]string{nemesis.Lag}, c.admin()...)
+	return []string{nemesis.Lag}
+}
+
+func (c choice) lagAndAdmin() []string {
+	if c.lag() == nil {
+		return nil
+	}
+	return append(c.lag(), c.admin()...)
 }
 
 func (c choice) lagAndCrashes() []string {
 	if c.points == nil || c.lag() == nil {
 		return nil
 	}
-	return slices.Concat(c.points, c.lag())
+	return slices.Concat(c.points, c.lagAndAdmin())
 }
 
 // bursts picks a few kinds of fault for bursts.

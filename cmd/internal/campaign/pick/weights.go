@@ -115,7 +115,10 @@ var unmodified = weights[*style]{
 		name: "lag", faults: choice.lag, minNodes: 3, workloads: stateful,
 		lengths: lagLength, loads: weights[load]{{1, full}}, thresholds: lowThresholds,
 	}},
-	{1, &style{name: "lag", faults: choice.lag, minNodes: 3, lengths: lagLength, loads: weights[load]{{1, full}}, thresholds: lowThresholds}},
+	{1, &style{
+		name: "lag", faults: choice.lagAndAdmin, minNodes: 3,
+		lengths: lagLength, loads: weights[load]{{1, full}}, thresholds: lowThresholds,
+	}},
 	{1, &style{
 		name: "lag and crashes", faults: choice.lagAndCrashes, minNodes: 3,
 		lengths: lagLength, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,

@@ -24,13 +24,19 @@ func byBreadth(names []string) (cards []string) {
 	for _, name := range names {
 		share := 0.0
 		for _, f := range functionsOf(name) {
-			if share += 1 / users[f]; f == history.RandomRequestFunction || f == history.ScenarioFunction {
-				share = maxShare // it stands for a whole API
-			}
+			share += breadthOf(f) / users[f]
 		}
 		cards = append(cards, slices.Repeat([]string{name}, min(max(1, int(math.Round(share))), maxShare))...)
 	}
 	return cards
+}
+
+// breadthOf returns how many functions a function stands for. Some cover a whole API.
+func breadthOf(function string) float64 {
+	if function == history.RandomRequestFunction || function == history.ScenarioFunction {
+		return maxShare
+	}
+	return 1
 }
 
 // broadestFirst orders workloads so that each has the most client functions that were seldom used
@@ -39,7 +45,7 @@ func broadestFirst(names []string) (order []string) {
 	uses := make(map[string]float64)
 	novelty := func(name string) (sum float64) {
 		for _, f := range functionsOf(name) {
-			sum += 1 / (1 + uses[f])
+			sum += breadthOf(f) / (1 + uses[f])
 		}
 		return sum
 	}
