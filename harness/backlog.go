@@ -12,7 +12,7 @@ import (
 const (
 	// busySyncs is how many syncs a second show that nodes without clients are catching up.
 	busySyncs = 20
-	// maxBacklogTime is how long they may do so before they count as not recovering.
+	// maxBacklogTime is how much longer than usual Rift waits for them at most.
 	maxBacklogTime = 5 * time.Minute
 )
 
@@ -25,8 +25,9 @@ type backlogWatch struct {
 	total  time.Duration
 }
 
-// look takes the time, and the crash points that the nodes have passed.
-func (w *backlogWatch) look(now time.Duration, points history.CrashPoints) {
+// look takes the time, the crash points that the nodes have passed, and when a view last showed a
+// node applying a backlog.
+func (w *backlogWatch) look(now time.Duration, points history.CrashPoints, applying time.Duration) {
 	elapsed, syncs := now-w.looked, 0
 	if w.looked > 0 && elapsed < time.Second {
 		return
@@ -36,22 +37,31 @@ func (w *backlogWatch) look(now time.Duration, points history.CrashPoints) {
 			syncs += p.Count
 		}
 	}
-	if w.busy = w.looked > 0 && float64(syncs-w.syncs) >= busySyncs*elapsed.Seconds(); w.busy {
+	syncing := float64(syncs-w.syncs) >= busySyncs*elapsed.Seconds()
+	if w.busy = w.looked > 0 && (syncing || applying > w.looked); w.busy {
 		w.total += elapsed
 	}
 	w.looked, w.syncs = now, syncs
 }
 
-func (r *run) lookForBacklog(w *backlogWatch) {
-	if r.sim == nil { // WebAssembly nodes have no crash points
-		w.look(r.record.Now(), r.faults.Points(namesOf(r.cluster.All())))
-	}
+// allows reports whether to go on waiting for a cluster that has been overdue for some time.
+func (w *backlogWatch) allows(overdue time.Duration) bool {
+	return overdue < min(w.total, maxBacklogTime)
 }
 
-// awaitBacklog waits for a cluster that is overdue, as long as it is catching up. It reports
-// whether the cluster serves.
+func (r *run) lookForBacklog(w *backlogWatch) {
+	var points history.CrashPoints
+	if r.sim == nil { // WebAssembly nodes have none
+		points = r.faults.Points(namesOf(r.cluster.All()))
+	}
+	w.look(r.record.Now(), points, time.Duration(r.watcher.applying.Load()))
+}
+
+// awaitBacklog gives a cluster that is overdue as much more time as it spends catching up. It
+// reports whether the cluster serves.
 func (r *run) awaitBacklog(ctx context.Context, w *backlogWatch) bool {
-	for w.busy && w.total < maxBacklogTime && len(r.cluster.down()) == 0 && sched.Sleep(ctx, time.Second) {
+	overdue := r.record.Now()
+	for w.allows(r.record.Now()-overdue) && len(r.cluster.down()) == 0 && sched.Sleep(ctx, time.Second) {
 		forming, cancel := sched.WithTimeout(ctx, formTime)
 		again, err := r.cluster.Recover(forming)
 		cancel()

@@ -22,12 +22,26 @@ func TestOnlySteadySyncsCountAsABacklog(t *testing.T) {
 		w.look(step.at, history.CrashPoints{
 			{CrashPoint: history.CrashPoint{When: history.OnBefore, Call: "sync"}, Count: step.syncs},
 			{CrashPoint: history.CrashPoint{When: history.OnBefore, Call: "write"}, Count: int(step.at)},
-		})
+		}, 0)
 		if w.total != time.Duration(step.busy)*time.Second {
 			t.Errorf("at %s: %+v", step.at, w)
 		}
 	}
 	if w.busy {
 		t.Error("it is still busy")
+	}
+}
+
+func TestTheWaitGrowsByTheTimeSpentApplyingABacklog(t *testing.T) {
+	const s = time.Second
+	var w backlogWatch
+	w.look(10*s, nil, 9*s)
+	w.look(20*s, nil, 19*s)
+	w.look(30*s, nil, 19*s) // it has caught up
+	if !w.allows(9*s) || w.allows(10*s) {
+		t.Errorf("after 10 s of catching up: %+v", w)
+	}
+	if w.look(time.Hour, nil, time.Hour); w.allows(maxBacklogTime) {
+		t.Error("the wait has no limit")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/samples"
 	"rift/internal/base/sched"
+	"rift/internal/history/backlog"
 )
 
 const (
@@ -24,12 +25,14 @@ type watcher struct {
 	record   *Recorder
 	leader   atomic.Value // string
 	complete atomic.Int64 // when all nodes that should run last responded
+	applying atomic.Int64 // when a node was last seen to apply a backlog
 }
 
 // run polls until the context ends.
 func (w *watcher) run(ctx context.Context) {
 	last := make(map[string]history.View)
 	written := make(map[string]time.Duration)
+	var lags backlog.Tracker
 	interval := watchInterval
 	if w.cluster.simulated() {
 		interval = repeatInterval // a view costs as much processor time as an operation
@@ -46,6 +49,9 @@ func (w *watcher) run(ctx context.Context) {
 		}
 		for _, v := range views {
 			v.Time = w.record.Now()
+			if _, applying := lags.Add(v); applying {
+				w.applying.Store(int64(v.Time))
+			}
 			if sameView(last[v.Node], v) && v.Time-written[v.Node] < repeatInterval {
 				continue
 			}

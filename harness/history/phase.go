@@ -43,7 +43,7 @@ type Recovery struct {
 	// the part of Took during which the machine had spare CPU time for the nodes, without the
 	// pauses before a failing node was started again
 	Able time.Duration `json:"able"`
-	// the part of Took during which the nodes kept syncing data, although they had no clients
+	// the part of Took during which the nodes were catching up on writes
 	Backlog time.Duration `json:"backlog,omitempty"`
 	// describes a shortage on the machine that may have kept the nodes from serving
 	Short   string   `json:"short,omitempty"`

@@ -89,6 +89,9 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 		}
 	}
 	e = cmp.Or(e, c.excuseTime(back.Short, back.Able, longerTry*c.Within))
+	if back.Backlog > 0 && len(back.Down) == 0 && back.Took-back.Backlog < longerTry*c.Within {
+		e = cmp.Or(e, excuseBacklog(back.Backlog))
+	}
 	if len(back.Exits) > 0 {
 		exit := back.Exits[0]
 		a.Node, a.Rule = exit.Node, "A node can restart from the files that it left behind."
@@ -140,10 +143,7 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 	}
 	e := c.excuseTime(end.Recovery.Short, worst.able, c.Within+history.SpareInterval)
 	if worst.took-worst.backlog <= c.Within {
-		e = excuse{
-			fmt.Sprintf("for %s of that time, the nodes were catching up on writes", words.Lasting(worst.backlog)),
-			"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
-		}
+		e = excuseBacklog(worst.backlog)
 	}
 	conclude(r, a, e)
 }
@@ -236,6 +236,14 @@ func (c Recovery) excuseTime(short string, able, needed time.Duration) excuse {
 		}
 	}
 	return excuse{}
+}
+
+// excuseBacklog returns the excuse for a recovery that spent some time catching up.
+func excuseBacklog(spent time.Duration) excuse {
+	return excuse{
+		fmt.Sprintf("for %s of that time, the nodes were catching up on writes", words.Lasting(spent)),
+		"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
+	}
 }
 
 // quoted is how many lines from the end of a log are considered.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/backlog"
 )
 
 // recoveryTime is how long a system stayed unavailable after faults were healed.
@@ -51,26 +52,15 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 	return c.withBacklog(append(all, last))
 }
 
-// farBehind is by how many log entries a node lags if it has a backlog.
-const farBehind = 32
-
 // withBacklog adds to recoveries the backlogs that the nodes' views show: the times in which a node
 // was far behind the log, and applying it.
 func (c Recovery) withBacklog(all []recoveryTime) []recoveryTime {
 	var applying []interval
-	var commit uint64
-	last := make(map[string]history.View) // by node
+	var views backlog.Tracker
 	for _, v := range c.Views {
-		if v.Applied == 0 {
-			continue
+		if since, ok := views.Add(v); ok {
+			applying = append(applying, interval{since, v.Time})
 		}
-		if was, seen := last[v.Node]; seen && was.Applied < v.Applied && was.Applied+farBehind <= was.Commit {
-			applying = append(applying, interval{was.Time, v.Time})
-		}
-		if commit = max(commit, v.Commit); v.Group == "" { // otherwise the nodes have different logs
-			v.Commit = commit
-		}
-		last[v.Node] = v
 	}
 	applying = merge(applying)
 	for i, t := range all {

@@ -65,6 +65,20 @@ func TestCatchingUpIsNotASlowRecovery(t *testing.T) {
 	}
 }
 
+func TestAClusterThatIsStillCatchingUpHasNotFailedToRecover(t *testing.T) {
+	const s = time.Second
+	for backlog, want := range map[time.Duration]verdict.Verdict{350 * s: verdict.Unknown, 300 * s: verdict.Invalid} {
+		back := &history.Recovery{Took: 360 * s, Able: 60 * s, Backlog: backlog, Missing: "n1 is not ready"}
+		r := Recovery{
+			Phases:   []history.Phase{{Name: history.QuiescePhase, Start: 20 * s, Recovery: back}},
+			Evidence: faultOn(1, "kill", "n1", 1, 2), Within: 20 * s, Survives: []string{"kill"},
+		}.Check(t.Context(), nil)
+		if r.Verdict != want {
+			t.Errorf("with a backlog of %s: %s: %s", backlog, r.Verdict, r.Summary)
+		}
+	}
+}
+
 func TestViewsShowABacklogWithoutALossyDisk(t *testing.T) {
 	const s = time.Second
 	for name, tt := range map[string]struct {
