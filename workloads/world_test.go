@@ -120,6 +120,12 @@ func (w *world) effect(c *call) {
 func run(t *testing.T, load Workload, bug string, operations int) []checker.Result {
 	t.Helper()
 	w := &world{r: rand.New(rand.NewPCG(3, 5)), load: load.Name, bug: bug, lists: load.Name == "list-append" || load.Name == "replica-reads", now: make(map[string][]string), ends: make(map[string]time.Duration)}
+	params := params
+	if load.Name == "changes" || load.Name == "leases" { // some of their bugs need compactions
+		for m := mixOf(params); !m.compacts || m.retaining > 2*m.compacting; m = mixOf(params) {
+			params.Seed++
+		}
+	}
 	w.drive(load.Main(params), params.Concurrency, operations)
 	if load.Final != nil {
 		var keys []string

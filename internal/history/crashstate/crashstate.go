@@ -26,6 +26,8 @@ type Enumeration struct {
 	Took history.Duration `json:"took,omitempty"`
 	// Searches counts how often each kind of failure has been narrowed down to one state.
 	Searches map[string]int `json:"searches,omitempty"`
+	// FailedStarts counts the states of a first start that have had each kind of failure.
+	FailedStarts map[string]int `json:"failed_starts,omitempty"`
 }
 
 // A Setup is one way to run the store: a workload, a cluster size, a disk model and options.

@@ -16,6 +16,7 @@ package crashes
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -118,6 +119,9 @@ func (p *Planner) tasks() (all []task) {
 	return all
 }
 
+// atStart reports whether the task is a state of a first start.
+func (t task) atStart() bool { return t.point != nil && t.point.Stage == history.StageStart }
+
 // usage makes the setups take turns within a rank. The nth gets an nth of the time of the first.
 func (t task) usage() time.Duration {
 	return (time.Duration(t.record.Spent) + usualQuiet) * time.Duration(t.setup+1)
@@ -156,6 +160,9 @@ func (p *Planner) Next() (Run, bool) {
 	if len(tasks) == 0 {
 		return Run{}, false
 	}
+	if others := slices.DeleteFunc(slices.Clone(tasks), task.atStart); len(others) > 0 && tasks[0].rank >= 0 && p.avoidsStarts() {
+		tasks = others
+	}
 	first := tasks[0]
 	setup := p.setup(first.setup)
 	first.record.Running = true
@@ -164,6 +171,13 @@ func (p *Planner) Next() (Run, bool) {
 	}
 	batch := setup.batchOf(tasks)
 	return Run{Options: setup.trying(batch), States: len(batch)}, true
+}
+
+// avoidsStarts reports whether the next run should leave the first start alone. A failure there
+// ends a run before its other states, so a frequent one gets only every fourth run.
+func (p *Planner) avoidsStarts() bool {
+	const frequent, keepOneIn = 3, 4
+	return p.record.Runs%keepOneIn != 0 && slices.ContainsFunc(slices.Collect(maps.Values(p.record.FailedStarts)), func(n int) bool { return n >= frequent })
 }
 
 // forget removes the notes on the run in progress.
@@ -210,7 +224,7 @@ func (s Setup) batchOf(tasks []task) (batch []task) {
 	var cost time.Duration
 	var start, early bool
 	for _, t := range tasks {
-		switch atStart := t.point != nil && t.point.Stage == history.StageStart; {
+		switch atStart := t.atStart(); {
 		case t.setup != first.setup, t.point == nil:
 		case len(batch) >= limit && (!atStart || limit <= doubtedStates): // a run has only one first start, so it should use that
 		case t.state.Doubts != first.state.Doubts:

@@ -108,7 +108,9 @@ func (f *fake) run(number int, plan history.Plan) Result {
 			e.Measures = map[string]float64{"lost_bytes": 1, "lost_names": 2}
 			f.fired = append(f.fired, p.Kind+p.Args["loss"])
 		}
-		run.Evidence, fired = append(run.Evidence, e), append(fired, p)
+		if run.Evidence, fired = append(run.Evidence, e), append(fired, p); on.Stage == history.StageStart { // it does not survive that
+			break
+		}
 	}
 	r := Result{Number: number, Run: run, Verdict: checker.Valid, Failure: "lost"}
 	if f.verdict != nil {
@@ -169,6 +171,28 @@ func TestAnEnumerationEndsSoonAlthoughMostStatesFail(t *testing.T) {
 	}}
 	if record := f.enumerate(t); record.Runs > record.Counts().Total() {
 		t.Errorf("it took %d runs for %v", record.Runs, record.Counts())
+	}
+}
+
+func TestAFrequentFailureOfFirstStartsDoesNotHoldUpOtherStates(t *testing.T) {
+	const starts = 12
+	f, failed, failedBeforeRename := new(fake), 0, 0
+	for i := range starts {
+		point := history.CrashPoint{When: "before", Call: "sync", Path: string(rune('a' + i)), Stage: history.StageStart}
+		f.more = append(f.more, history.PointCount{CrashPoint: point, Count: 1, Seconds: 1})
+	}
+	f.verdict = func(faults []history.PlannedFault) checker.Verdict {
+		if faults[0].Trigger.Stage == history.StageStart {
+			failed++
+			return checker.Invalid
+		}
+		if failedBeforeRename == 0 && len(f.fired) > 0 {
+			failedBeforeRename = failed
+		}
+		return checker.Valid
+	}
+	if record := f.enumerate(t); failed < starts || failedBeforeRename > starts/2 || !record.Finished() {
+		t.Errorf("%d first starts failed, %d of them before any other state was tried", failed, failedBeforeRename)
 	}
 }
 

@@ -191,8 +191,20 @@ func (p *Planner) credit(s Setup, record *crashstate.Setup, r Result) {
 	}
 	if r.Verdict == checker.Invalid && len(reached) == 1 {
 		retrySuspects(record)
+		p.noteFailedStart(reached[0].point, r.Failure)
 	}
 	prune(p.record, record)
+}
+
+// noteFailedStart counts a failure at a point, if that is in a first start.
+func (p *Planner) noteFailedStart(at *crashstate.Point, failure string) {
+	if at.Stage != history.StageStart {
+		return
+	}
+	if p.record.FailedStarts == nil {
+		p.record.FailedStarts = make(map[string]int)
+	}
+	p.record.FailedStarts[failure]++
 }
 
 // retrySuspects gives the states that have only shared a failing run another one.
