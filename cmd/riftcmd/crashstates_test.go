@@ -86,6 +86,9 @@ func TestJobsDoNotChangeTheRunsOfASoak(t *testing.T) {
 		byKind = make(map[bool][]string)
 		for _, r := range record.Runs {
 			enumerates := strings.Contains(r.Command, " --plan ")
+			if r.Style == "crash points" { // its points depend on which runs had finished when it began
+				r.Succeeded = 0
+			}
 			byKind[enumerates] = append(byKind[enumerates], fmt.Sprint(r.Seed, r.Faults, r.States, r.Succeeded))
 		}
 		first := record.Runs[0]

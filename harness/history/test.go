@@ -54,7 +54,7 @@ type Test struct {
 	Plan string `json:"plan,omitempty"`
 	// the exact operations of the main phase, used instead of generated ones
 	Ops []TimedOp `json:"ops,omitempty"`
-	// the crash points that earlier runs have seen and tried, by which a simulated run picks its own
+	// the crash points that earlier runs have seen and tried; a simulated run picks its own by them
 	KnownPoints CrashPoints `json:"known_points,omitempty"`
 	// the program, image or version that the upgrade fault switches to
 	Upgrade string `json:"upgrade,omitempty"`

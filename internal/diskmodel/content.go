@@ -40,7 +40,7 @@ type Content struct {
 	resized time.Time       // when the live length began to differ from size; zero: it does not differ
 	pages   map[int64]dirty // by the page's number
 	doomed  bool            // whether any of the pages may be doomed
-	holed bool // whether any of them may have become a hole
+	holed   bool            // whether any of them may have become a hole
 }
 
 // Durable returns the Content of a file whose live content is durable.

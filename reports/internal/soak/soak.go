@@ -46,7 +46,7 @@ type Soak struct {
 	System  string `json:"system"` // the system under test
 	// Seeds is the range of a search, such as 1..100. It is empty for a soak.
 	Seeds string `json:"seeds,omitempty"`
-	// Generation says how the runs follow from the seed. Earlier releases do not resume a later one.
+	// Generation says how the runs follow from the seed. A release cannot resume a later one.
 	Generation int `json:"generation,omitempty"`
 	// Time is the limit after which no new run starts; 0 means none.
 	Time    history.Duration  `json:"time"`

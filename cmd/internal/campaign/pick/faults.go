@@ -20,8 +20,8 @@ type choice struct {
 // crashKinds lists the kinds of fault that can wait for a crash point.
 var crashKinds = []string{"kill", "power", "disk-slow", "disk-error"}
 
-// newChoice returns the choice among some candidates. If the user has named them, their crash points
-// get only the kinds of fault among them. disk reports whether the nodes can have a lossy disk.
+// newChoice returns the choice among some candidates. If the user has named them, crash points get
+// only the kinds of fault among them. disk reports whether the nodes can have a lossy disk.
 func newChoice(candidates []string, named, disk bool) choice {
 	c := choice{candidates: slices.DeleteFunc(slices.Clone(candidates), func(kind string) bool { return kind == nemesis.CrashPoints })}
 	switch crashes := c.where(func(kind string) bool { return slices.Contains(crashKinds, kind) }); {

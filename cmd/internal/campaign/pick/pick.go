@@ -46,7 +46,7 @@ func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err e
 		o = o.Resized(values{size}.Pick(r))
 	}
 	if s.variesFaults() {
-		// Which faults fit depends on the settings, and whether there is a disk to vary on the faults.
+		// The settings decide which faults fit, and those decide whether there is a disk to vary.
 		c := s.choice(s.vary(o, system))
 		c.turn, c.random = styles.count(n, func(other *style) bool { return other.name == picked.name }), r
 		styled := o

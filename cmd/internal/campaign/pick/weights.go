@@ -40,8 +40,8 @@ type style struct {
 	faults func(choice) []string
 	// The sizes of cluster that it needs; 0 means no limit.
 	minNodes, maxNodes int
-	// workloads lists groups of workloads, in order of preference. The style uses the first of which
-	// the store has any. Otherwise it takes turns with the other styles at all workloads.
+	// workloads lists groups of workloads, in order of preference. The style uses the first of
+	// which the store has any. Otherwise it takes turns with the other styles at all workloads.
 	workloads  [][]string
 	lengths    weights[time.Duration] // of the main phase, but at most that of the options
 	loads      weights[load]
@@ -77,7 +77,7 @@ var (
 		real:      crowded.real,
 		simulated: runspec.Traffic{Clients: values{"32..56"}, Rate: values{"400"}, Clump: values{"50ms"}},
 	}
-	// Quiet spells let a store finish its periodic work, with no later write to cover up the result.
+	// Quiet spells let a store finish its periodic work, with no later write to hide the result.
 	spells = load{
 		real:      runspec.Traffic{Clients: values{"8..56"}, Rate: values{"100..2000"}, Clump: values{"700ms..4000ms"}},
 		simulated: runspec.Traffic{Clients: values{"8..56"}, Rate: values{"50..200"}, Clump: values{"700ms..4000ms"}},

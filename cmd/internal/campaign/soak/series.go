@@ -21,7 +21,7 @@ const RecordFlag = "of-soak"
 // Series generates the runs of a soak or a search.
 type Series struct {
 	pick.Series
-	// Seeds, if not nil, holds the seeds of a search. Otherwise they follow from that of the options.
+	// Seeds, if not nil, holds the seeds of a search. Otherwise they follow from the soak's seed.
 	Seeds     *Seeds
 	Schedule  string            // of goroutines on WebAssembly nodes; empty for the default
 	Hosts     []string          // the machines of the cluster ssh
