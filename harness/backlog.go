@@ -25,17 +25,12 @@ type backlogWatch struct {
 	total  time.Duration
 }
 
-// look takes the time, the crash points that the nodes have passed, and when a view last showed a
-// node applying a backlog.
-func (w *backlogWatch) look(now time.Duration, points history.CrashPoints, applying time.Duration) {
-	elapsed, syncs := now-w.looked, 0
+// look takes the time, the number of syncs so far, and when a view last showed a node applying a
+// backlog.
+func (w *backlogWatch) look(now time.Duration, syncs int, applying time.Duration) {
+	elapsed := now - w.looked
 	if w.looked > 0 && elapsed < time.Second {
 		return
-	}
-	for _, p := range points {
-		if p.Call == lossyfs.CallSync && p.When == history.OnBefore {
-			syncs += p.Count
-		}
 	}
 	syncing := float64(syncs-w.syncs) >= busySyncs*elapsed.Seconds()
 	if w.busy = w.looked > 0 && (syncing || applying > w.looked); w.busy {
@@ -50,11 +45,27 @@ func (w *backlogWatch) allows(overdue time.Duration) bool {
 }
 
 func (r *run) lookForBacklog(w *backlogWatch) {
-	var points history.CrashPoints
-	if r.sim == nil { // WebAssembly nodes have none
-		points = r.faults.Points(namesOf(r.cluster.All()))
+	w.look(r.record.Now(), r.syncs(), time.Duration(r.watcher.applying.Load()))
+}
+
+// A syncCounter is a Hosts that sees the syncs of its nodes on any disk.
+type syncCounter interface{ Syncs(node string) int }
+
+// syncs returns how many syncs of the nodes have been seen.
+func (r *run) syncs() (total int) {
+	nodes := namesOf(r.cluster.All())
+	if counter, ok := r.cluster.hosts.(syncCounter); ok {
+		for _, node := range nodes {
+			total += counter.Syncs(node)
+		}
+	} else if r.sim == nil { // WebAssembly nodes have no crash points
+		for _, p := range r.faults.Points(nodes) {
+			if p.Call == lossyfs.CallSync && p.When == history.OnBefore {
+				total += p.Count
+			}
+		}
 	}
-	w.look(r.record.Now(), points, time.Duration(r.watcher.applying.Load()))
+	return total
 }
 
 // awaitBacklog gives a cluster that is overdue as much more time as it spends catching up. It

@@ -3,8 +3,6 @@ package harness
 import (
 	"testing"
 	"time"
-
-	"rift/harness/history"
 )
 
 func TestOnlySteadySyncsCountAsABacklog(t *testing.T) {
@@ -19,10 +17,7 @@ func TestOnlySteadySyncsCountAsABacklog(t *testing.T) {
 		{30 * time.Second, 11_000, 20},
 		{40 * time.Second, 11_020, 20}, // elections, for example
 	} {
-		w.look(step.at, history.CrashPoints{
-			{CrashPoint: history.CrashPoint{When: history.OnBefore, Call: "sync"}, Count: step.syncs},
-			{CrashPoint: history.CrashPoint{When: history.OnBefore, Call: "write"}, Count: int(step.at)},
-		}, 0)
+		w.look(step.at, step.syncs, 0)
 		if w.total != time.Duration(step.busy)*time.Second {
 			t.Errorf("at %s: %+v", step.at, w)
 		}
@@ -35,13 +30,13 @@ func TestOnlySteadySyncsCountAsABacklog(t *testing.T) {
 func TestTheWaitGrowsByTheTimeSpentApplyingABacklog(t *testing.T) {
 	const s = time.Second
 	var w backlogWatch
-	w.look(10*s, nil, 9*s)
-	w.look(20*s, nil, 19*s)
-	w.look(30*s, nil, 19*s) // it has caught up
+	w.look(10*s, 0, 9*s)
+	w.look(20*s, 0, 19*s)
+	w.look(30*s, 0, 19*s) // it has caught up
 	if !w.allows(9*s) || w.allows(10*s) {
 		t.Errorf("after 10 s of catching up: %+v", w)
 	}
-	if w.look(time.Hour, nil, time.Hour); w.allows(maxBacklogTime) {
+	if w.look(time.Hour, 0, time.Hour); w.allows(maxBacklogTime) {
 		t.Error("the wait has no limit")
 	}
 }

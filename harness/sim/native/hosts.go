@@ -127,6 +127,9 @@ func (h *hosts) RemoteDisk(node string) (remote.Ref[*lossyfs.FS], bool) {
 	return disk, ok
 }
 
+// Syncs returns how many syncs a node has begun, with or without a lossy disk.
+func (h *hosts) Syncs(node string) int { return countSyncs.get(node, none{}) }
+
 // Attach makes the runner's faults act on the simulated machines.
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
 	simulated := &cluster{Cluster: c}

@@ -156,6 +156,9 @@ var (
 	readClock = onNode("clock", func(_ context.Context, n *node, _ none) (clock.State, error) {
 		return n.machine.Clock.At(n.supervisor.world.Now()), nil
 	})
+	countSyncs = onNode("syncs", func(_ context.Context, n *node, _ none) (int, error) {
+		return n.machine.Syncs(), nil
+	})
 	skewClock = onNode("skew", func(_ context.Context, n *node, path *nemesis.ClockPath) (none, error) {
 		n.machine.Skew(path)
 		return none{}, nil

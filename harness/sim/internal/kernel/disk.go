@@ -262,8 +262,12 @@ func (t *thread) fallocate() int64 {
 	return t.diskResult(0, t.disk().Allocate(f.File, uint32(t.args[1]), int64(t.args[2]), int64(t.args[3])))
 }
 
+// Syncs returns how many syncs the machine's programs have begun.
+func (m *Machine) Syncs() int { return m.syncs }
+
 // awaitDisk lets the time pass that a sync takes.
 func (t *thread) awaitDisk() unix.Errno {
+	t.machine.syncs++
 	usual := t.machine.SyncTime
 	if usual == 0 {
 		return 0

@@ -52,6 +52,7 @@ type Machine struct {
 
 	disk    *lossyfs.FS // may be nil
 	volumes []Volume
+	syncs   int // of any file, since the machine was created
 	// a file of the disk has had a mapping that mprotect could make writable
 	protectedMaps bool
 }
