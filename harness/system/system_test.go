@@ -24,7 +24,8 @@ func TestFilesStartServersAsReleased(t *testing.T) {
 			"--initial-cluster n1=http://10.0.0.2:2380 --initial-cluster-token rift --logger zap --log-outputs stderr " +
 			"--heartbeat-interval 100 --election-timeout 500",
 		"redis": "--bind 10.0.0.2 --port 6379 --protected-mode no --dir /data --appendonly yes --appendfsync no --save " +
-			" --auto-aof-rewrite-min-size 64mb --aof-use-rdb-preamble yes", // Redis's own defaults
+			" --auto-aof-rewrite-min-size 64mb --aof-use-rdb-preamble yes" + // Redis's own defaults
+			" --auto-aof-rewrite-percentage 100 --set-max-intset-entries 512",
 	} {
 		if err := os.WriteFile(name+".yaml", []byte("other: file"), 0o600); err != nil {
 			t.Fatal(err)
