@@ -39,7 +39,7 @@ func (w *backlogWatch) look(now time.Duration, syncs int, applying time.Duration
 	w.looked, w.syncs = now, syncs
 }
 
-// allows reports whether to go on waiting for a cluster that has been overdue for some time.
+// allows reports whether to continue waiting for a cluster that has been overdue for some time.
 func (w *backlogWatch) allows(overdue time.Duration) bool {
 	return overdue < min(w.total, maxBacklogTime)
 }
