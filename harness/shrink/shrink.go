@@ -2,8 +2,8 @@
 // a violation. It also computes confidence intervals for how often a violation reproduces.
 //
 // It shrinks schedules, never histories. Each candidate is run as a plan, and is kept only if the
-// system violates the same guarantee again. A smaller plan changes later random choices, so each
-// candidate is tried with several seeds.
+// system violates the same guarantee again. A smaller plan changes later random choices, so a
+// candidate may be tried with several seeds.
 //
 // To use it, set [Search.Try] to a function that runs a [Case], and call [Search.Smallest]. The
 // search is deterministic, given the results of Try. [Reduce] is the underlying delta debugging,
@@ -16,7 +16,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"rift/harness/history"
@@ -79,18 +78,12 @@ var ErrNotReproduced = errors.New("the violation did not occur again")
 // Smallest shrinks a failing case, whose violation found describes. starts holds one or more forms
 // of the case; the search begins with the first that it can make smaller.
 func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Result, error) {
-	h := &shrinker{Search: s, ctx: ctx}
-	for _, c := range starts {
-		if h.start(c, found) {
-			break
-		}
+	h := &shrinker{Search: s, ctx: ctx, passed: make(map[digest]bool)}
+	begin := func() bool {
+		return slices.ContainsFunc(starts, func(c Case) bool { return h.start(c, found) }) ||
+			slices.ContainsFunc(starts, h.accept) // unchanged: maybe nothing can be removed
 	}
-	for _, c := range starts { // unchanged: maybe nothing can be removed
-		if h.accepted || h.accept(c) {
-			break
-		}
-	}
-	if !h.accepted {
+	if !begin() && !h.withAllSeeds(begin) {
 		return Result{Runs: h.runs}, cmp.Or(h.err, ErrNotReproduced)
 	}
 	if h.best.Rounds > 0 {
@@ -109,8 +102,10 @@ type shrinker struct {
 	best     Case
 	found    Found
 	runs     int
-	err      error // why the search has ended
-	accepted bool  // whether any case was accepted
+	err      error           // why the search has ended
+	accepted bool            // whether any case was accepted
+	passed   map[digest]bool // the cases that have run without the violation
+	luck
 }
 
 // A step is one way to make the best case smaller.
@@ -139,60 +134,6 @@ func (h *shrinker) serious() error {
 	return h.err
 }
 
-// accept tries a candidate that is smaller than the best case. If it fails, it becomes the best
-// case.
-func (h *shrinker) accept(c Case) bool {
-	jobs := max(1, h.Jobs)
-	for tried := 0; tried < h.Seeds && h.err == nil; tried += jobs {
-		if h.under(c, min(jobs, h.Seeds-tried)) {
-			return true
-		}
-		c.Seed += int64(jobs)
-	}
-	return false
-}
-
-// under tries a candidate with several seeds in parallel, starting with its own. If several fail,
-// the lowest seed wins, even if it finishes last.
-func (h *shrinker) under(c Case, seeds int) bool {
-	if h.err = h.ctx.Err(); h.err != nil {
-		return false
-	}
-	ctx, cancel := context.WithCancel(h.ctx)
-	var trying sync.WaitGroup
-	defer trying.Wait()
-	defer cancel()
-	type answer struct {
-		found Found
-		err   error
-	}
-	answers := make([]chan answer, seeds)
-	for i := range answers {
-		answers[i] = make(chan answer, 1)
-		one := c
-		one.Seed += int64(i)
-		trying.Go(func() {
-			found, err := h.Try(ctx, one)
-			answers[i] <- answer{found, err}
-		})
-	}
-	for i := range answers {
-		a := <-answers[i]
-		h.runs++
-		if h.err = a.err; h.err != nil {
-			return false
-		}
-		// so close to the end, the next run might miss it
-		tooLate := c.Rounds == 0 && c.Time < h.best.Time && a.found.Witness+h.Late > c.Time
-		if a.found.Fails && !tooLate {
-			c.Seed += int64(i)
-			h.best, h.found, h.accepted = c, a.found, true
-			return true
-		}
-	}
-	return false
-}
-
 func (h *shrinker) tell(step string) {
 	if h.Tell != nil {
 		h.Tell(step, h.best, h.runs)
@@ -201,32 +142,38 @@ func (h *shrinker) tell(step string) {
 
 // shrink removes as much as it can, beginning with large pieces, until nothing gets smaller.
 func (h *shrinker) shrink() {
+	nodes, faults, ops := step{"a smaller cluster", h.fewerNodes}, step{"fewer faults", h.fewerFaults}, step{"fewer operations", h.fewerOps}
+	nextToFaults, idle := step{"only the operations next to the faults", h.nextToFaults}, step{"", h.dropIdleClients}
 	steps := []step{
-		{"cut after the violation", h.cut},
+		nodes, // first, since every run after it costs less
 		{"only the violating operations", h.named},
-		{"a smaller cluster", h.fewerNodes}, // early, since every run after it costs less
-		{"", h.dropIdleClients},
+		nextToFaults,
+		{"cut after the violation", h.cut},
+		faults,
+		nextToFaults,
+		idle,
 		{"fewer keys", h.fewerKeys},
 		{"fewer clients", h.fewerClients},
-		{"fewer faults", h.fewerFaults},
-		{"only the operations next to the faults", h.nextToFaults},
 		{"earlier and shorter", h.earlier},
-		{"fewer operations", h.fewerOps},
+		ops,
+		idle,
 	}
-	for h.err == nil {
-		before := h.best.size()
-		for _, step := range steps {
-			was := h.best
-			step.do()
-			if h.best.size() != was.size() && step.name != "" {
-				h.tell(step.name)
-			}
-		}
-		if h.best.size() == before {
-			h.rounded()
-			return
+	for smaller := true; smaller && h.err == nil; {
+		smaller = h.round(steps...) || h.withAllSeeds(func() bool { return h.round(nodes, faults, ops) })
+	}
+	h.rounded()
+}
+
+// round takes some steps, and reports whether they have made the case smaller.
+func (h *shrinker) round(steps ...step) bool {
+	before := h.best.size()
+	for _, step := range steps {
+		was := h.best.size()
+		if step.do(); h.best.size() != was && step.name != "" {
+			h.tell(step.name)
 		}
 	}
+	return h.best.size() != before
 }
 
 // size has the quantities that a search reduces.
@@ -237,13 +184,19 @@ type size struct {
 
 func (c Case) size() size { return size{len(c.Faults), len(c.Ops), c.Nodes, c.Clients, c.Time} }
 
-// cut ends the main phase right after the violation, and then as early as possible.
+// cut ends the main phase right after the violation, and then as early as possible. With listed
+// operations, it leaves the time before the violation and the time without operations to other
+// steps, which need fewer runs for them.
 func (h *shrinker) cut() {
 	if end := h.found.Witness + max(instant, h.Late); h.found.Witness > 0 && end+minGap < h.best.Time {
 		h.accept(h.best.until(end))
 	}
 	minStep := 200*time.Millisecond + h.Late // less is not worth the runs
-	for minStep < h.best.Time && (h.accept(h.best.until(h.best.Time/2)) || h.accept(h.best.until(h.best.Time*4/5))) {
+	until := func(end time.Duration) bool {
+		c := h.best.until(end)
+		return (c.Ops == nil || end > h.found.Witness && len(c.Ops) < len(h.best.Ops)) && h.accept(c)
+	}
+	for minStep < h.best.Time && (until(h.best.Time/2) || until(h.best.Time*4/5)) {
 	}
 }
 
@@ -359,7 +312,7 @@ func (h *shrinker) fewerClients() {
 func onlyOps[V comparable](h *shrinker, value func(history.TimedOp) V, wanted []V) bool {
 	c := h.best
 	c.Ops = slices.DeleteFunc(slices.Clone(c.Ops), func(o history.TimedOp) bool { return !slices.Contains(wanted, value(o)) })
-	return len(c.Ops) < len(h.best.Ops) && h.accept(c)
+	return 0 < len(c.Ops) && len(c.Ops) < len(h.best.Ops) && h.accept(c)
 }
 
 // values returns the different values of operations, in the order of their first occurrence.

@@ -3,6 +3,7 @@ package shrink_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -264,5 +265,93 @@ func TestStepsAreNamedForWhatTheyRemove(t *testing.T) {
 		if _, err := (shrink.Search{Try: w.try, Seeds: 1, Tell: tell}).Smallest(t.Context(), w.found(t, before), before); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// TestNoCaseRunsTwice also counts the runs of further seeds, which a violation that shows under
+// every seed has no use for.
+func TestNoCaseRunsTwice(t *testing.T) {
+	runs := make(map[int]int)
+	for _, seeds := range []int{1, 3} {
+		for seed := range uint64(10) {
+			w, tried := world{silent: true}, make(map[string]bool)
+			search := shrink.Search{Seeds: seeds, Try: func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
+				text := fmt.Sprintf("%#v", c)
+				if tried[text] {
+					t.Errorf("seed %d: it runs %s again", seed, text)
+				}
+				tried[text] = true
+				return w.try(ctx, c)
+			}}
+			got, err := search.Smallest(t.Context(), w.found(t, drawn(seed)), drawn(seed))
+			if err != nil {
+				t.Fatal(err)
+			}
+			runs[seeds] += got.Runs
+		}
+	}
+	if 2*runs[3] > 3*runs[1] {
+		t.Errorf("%d runs with three seeds, and %d with one", runs[3], runs[1])
+	}
+}
+
+// TestEachRemovalGetsAllSeeds has a second fault that only the last seed can do without.
+func TestEachRemovalGetsAllSeeds(t *testing.T) {
+	for seed := range uint64(10) {
+		start := drawn(seed)
+		found := (&world{}).found(t, start)
+		search := shrink.Search{Seeds: 3, Try: func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
+			if len(c.Faults) < 2 && c.Seed != start.Seed+2 {
+				return shrink.Found{}, nil
+			}
+			return (&world{}).try(ctx, c)
+		}}
+		if got, err := search.Smallest(t.Context(), found, start); err != nil || len(got.Faults) != 1 || len(got.Ops) != 2 {
+			t.Errorf("seed %d: %d faults and %d operations are left: %v", seed, len(got.Faults), len(got.Ops), err)
+		}
+	}
+}
+
+func TestFaultsFollowTheirNodeIntoAClusterOfOne(t *testing.T) {
+	trigger := &history.Trigger{On: history.OnBefore, Call: "sync", Node: "n3"}
+	start := shrink.Case{Time: time.Second, Nodes: 3, Clients: 1, Faults: []history.PlannedFault{
+		{Kind: "kill", Target: "n2,n3", Trigger: trigger}, {Kind: "pause", Target: "leader"},
+	}}
+	search := shrink.Search{Seeds: 1, Try: func(_ context.Context, c shrink.Case) (shrink.Found, error) {
+		if len(c.Faults) < 2 {
+			return shrink.Found{}, nil
+		}
+		kill := c.Faults[0]
+		return shrink.Found{Fails: c.Nodes == 3 || kill.Target == "n1" && kill.Trigger.Node == "n1" && c.Faults[1].Target == "leader"}, nil
+	}}
+	if got, err := search.Smallest(t.Context(), shrink.Found{Fails: true}, start); err != nil || got.Nodes != 1 || trigger.Node != "n3" {
+		t.Errorf("got %+v, %v; the original waits for %s", got, err, trigger.Node)
+	}
+}
+
+// TestAKeyWithoutOperationsIsNotTriedAlone has a violation on a key that only a range covers. A run
+// without listed operations would have the workload's.
+func TestAKeyWithoutOperationsIsNotTriedAlone(t *testing.T) {
+	search := shrink.Search{Seeds: 1, Try: func(_ context.Context, c shrink.Case) (shrink.Found, error) {
+		return shrink.Found{Fails: c.Time == time.Second, Key: "other"}, nil
+	}}
+	start := shrink.Case{Time: time.Second, Nodes: 1, Clients: 1, Ops: []history.TimedOp{{F: "scan", Key: "a"}, {F: "scan", Key: "b"}}}
+	if got, err := search.Smallest(t.Context(), shrink.Found{Fails: true}, start); err != nil || len(got.Ops) != 1 {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+// TestAFaultAfterTheViolatingOperationIsTriedEarly has a write that the next fault undoes.
+func TestAFaultAfterTheViolatingOperationIsTriedEarly(t *testing.T) {
+	start := drawn(1)
+	start.Faults[7].Kind = "power"
+	found := shrink.Found{Fails: true, Witness: time.Duration(start.Faults[7].At) - time.Millisecond}
+	var first []int // the number of faults after the first step, and its runs
+	search := shrink.Search{Seeds: 1, Try: func(_ context.Context, c shrink.Case) (shrink.Found, error) {
+		return shrink.Found{Fails: slices.ContainsFunc(c.Faults, func(f history.PlannedFault) bool { return f.Kind == "power" })}, nil
+	}}
+	search.Tell = func(_ string, c shrink.Case, runs int) { first = append(first, len(c.Faults), runs) }
+	if _, err := search.Smallest(t.Context(), found, start); err != nil || first[0] != 1 || first[1] > 3 {
+		t.Errorf("the first step left %d faults after %d runs: %v", first[0], first[1], err)
 	}
 }

@@ -1,6 +1,7 @@
 package shrink
 
 import (
+	"regexp"
 	"slices"
 
 	"rift/harness/history"
@@ -56,6 +57,26 @@ func (c Case) on(nodes int) Case {
 			c.Clients = max(c.Clients, number[o.Client]+1)
 		}
 	}
+	if nodes == 1 && c.Nodes > 1 {
+		c.Faults = onFirstNode(c.Faults)
+	}
 	c.Nodes = nodes
 	return c
+}
+
+// nodeNames matches a list of nodes, as a fault's target has once the fault has run.
+var nodeNames = regexp.MustCompile(`^n\d+(,n\d+)*$`)
+
+// onFirstNode returns the faults with the first node in place of those that they name.
+func onFirstNode(faults []history.PlannedFault) []history.PlannedFault {
+	const first = "n1"
+	faults = slices.Clone(faults)
+	for i := range faults {
+		f := &faults[i]
+		if f.Target = nodeNames.ReplaceAllString(f.Target, first); f.Trigger != nil && f.Trigger.Node != "" {
+			f.Trigger = new(*f.Trigger)
+			f.Trigger.Node = first
+		}
+	}
+	return faults
 }

@@ -3,6 +3,7 @@ package shrink
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"rift/harness/history"
@@ -18,23 +19,30 @@ const (
 // window keeps only what happened shortly before and after the violation. It tries that with no
 // faults, with the last fault before the violation, with the last two, with the last four, and so
 // on. Most parts of a run have nothing to do with the violation, and short runs are fast to try.
+// It also tries the first fault after the violation's operations, which may have undone them.
 func (h *shrinker) window() {
 	if h.found.Witness == 0 {
 		return
 	}
-	began := slices.DeleteFunc(slices.Clone(h.best.Faults), func(f history.PlannedFault) bool { return time.Duration(f.At) > h.found.Witness })
-	slices.SortStableFunc(began, func(a, b history.PlannedFault) int { return cmp.Compare(a.At, b.At) })
-	for n := 0; n < len(h.best.Faults); n = max(1, 2*n) {
-		last := began[max(0, len(began)-n):]
-		from, healed := h.found.Witness, h.found.Witness
-		for _, f := range last {
-			from, healed = min(from, time.Duration(f.At)), max(healed, time.Duration(h.best.end(f)))
-		}
-		from = max(0, from-leadIn)
-		if to := healed + leadOut; to-from < h.best.Time && h.accept(h.best.between(from, to, last)) {
+	faults := slices.Clone(h.best.Faults)
+	slices.SortStableFunc(faults, func(a, b history.PlannedFault) int { return cmp.Compare(a.At, b.At) })
+	began := sort.Search(len(faults), func(i int) bool { return time.Duration(faults[i].At) > h.found.Witness })
+	for n := 0; n < len(faults); n = max(1, 2*n) {
+		if h.acceptWindow(faults[max(0, began-n):began]) || n == 1 && began < len(faults) && h.acceptWindow(faults[began:began+1]) {
 			return
 		}
 	}
+}
+
+// acceptWindow tries the part of the best case that has the violation and some of its faults.
+func (h *shrinker) acceptWindow(faults []history.PlannedFault) bool {
+	from, healed := h.found.Witness, h.found.Witness
+	for _, f := range faults {
+		from, healed = min(from, time.Duration(f.At)), max(healed, time.Duration(h.best.end(f)))
+	}
+	from = max(0, from-leadIn)
+	to := healed + leadOut
+	return to-from < h.best.Time && h.accept(h.best.between(from, to, faults))
 }
 
 // between returns the case with the given faults, and with the operations that begin between two

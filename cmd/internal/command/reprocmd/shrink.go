@@ -29,8 +29,8 @@ anomaly. It removes faults, operations, keys, clients and nodes, and moves what
 remains earlier. Histories are never edited: every candidate is actually run.
 
 A simulated run is shrunk in the simulation, where a candidate that fails once
-always fails. Removing a step changes later random choices, so each candidate is
-tried with several seeds (--seeds).
+always fails. Removing a step changes later random choices, so a part stays only
+if the run passes without it under several seeds (--seeds).
 
 A run on real nodes is shrunk on real nodes. A candidate is accepted if more
 than half of its trials (--trials) show the violation. Trials are slow, so
@@ -49,7 +49,7 @@ operations that are short enough for a bug report. It becomes store/latest.`,
 	f := c.Flags()
 	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far (default: 10m, or 1m for WebAssembly nodes)")
 	command.HideDefault(c, "budget")
-	f.IntVar(&o.Seeds, "seeds", 3, "seeds to try per candidate in the simulation")
+	f.IntVar(&o.Seeds, "seeds", 3, "the most seeds to try per candidate in the simulation")
 	f.IntVar(&o.Trials, "trials", 3, "runs per candidate on real nodes; more than half must show the violation")
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"runtime"
 	"slices"
 	"time"
@@ -101,7 +102,17 @@ func (s *Shrinker) search(
 
 // shows reports whether a run shows the violation that is wanted.
 func (s *Shrinker) shows(made judge.Outcome) bool {
-	return slices.Contains(store.Violations(made.Report), s.wanted)
+	return slices.ContainsFunc(store.Violations(made.Report), func(v history.Violation) bool { return alike(v, s.wanted) })
+}
+
+// variant matches what the name of a cycle of transactions says about the order that closes it.
+var variant = regexp.MustCompile(`^(G.+)-(?:process|realtime)$`)
+
+// alike reports whether two violations are of the same kind. Whether a cycle of transactions needs
+// the order of a process or of real time depends on the other operations that happen to see it, so
+// insisting on that would keep those operations.
+func alike(a, b history.Violation) bool {
+	return a.Checker == b.Checker && variant.ReplaceAllString(a.Anomaly, "$1") == variant.ReplaceAllString(b.Anomaly, "$1")
 }
 
 // specOf is the run that a case stands for.
@@ -145,7 +156,7 @@ func evidence(run *history.Run, r checker.Report, v history.Violation) (first sh
 	start, end := store.MainPhase(run)
 	for _, result := range r.Results {
 		for _, anomaly := range result.Anomalies {
-			if result.Checker != v.Checker || anomaly.Kind != v.Anomaly {
+			if !alike(history.Violation{Checker: result.Checker, Anomaly: anomaly.Kind}, v) {
 				continue
 			}
 			found := shrink.Found{Fails: true, Key: anomaly.Key}

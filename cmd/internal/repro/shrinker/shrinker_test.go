@@ -220,3 +220,15 @@ func TestIdleClientsAreNotCounted(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestVariantsOfACycleAreAlike(t *testing.T) {
+	wanted := history.Violation{Checker: "list-append", Anomaly: "G-single"}
+	for kind, want := range map[string]bool{"G-single": true, "G-single-realtime": true, "G-single-process": true, "G0-process": false, "G2-item": false} {
+		if got := alike(history.Violation{Checker: wanted.Checker, Anomaly: kind}, wanted); got != want {
+			t.Errorf("%s is like %s: %t", kind, wanted.Anomaly, got)
+		}
+	}
+	if alike(history.Violation{Checker: "rw-register", Anomaly: wanted.Anomaly}, wanted) {
+		t.Error("the violations of two checkers are alike")
+	}
+}
