@@ -110,7 +110,7 @@ func (c *client) connect(ctx context.Context) error {
 // dial returns a connection to the client's node, or to its leader if that is the route.
 func (c *client) dial(ctx context.Context) (own connection, err error) {
 	if own, c.waiting = c.waiting, nil; own == nil {
-		own, err = c.driver.dial(ctx, c.driver.account(), c.node)
+		own, err = c.driver.connect(ctx, c.driver.account(), c.node)
 	}
 	if err != nil || c.driver.Route != routeLeader || c.stays {
 		return own, err
@@ -140,7 +140,7 @@ func (c *client) toLeader(ctx context.Context, conn connection) (connection, err
 		return nil, fmt.Errorf("the replica follows %s, which is not a node of this cluster", address)
 	}
 	leader.From, c.serving = c.node.From, leader.Name
-	return c.driver.dial(ctx, c.driver.account(), leader)
+	return c.driver.connect(ctx, c.driver.account(), leader)
 }
 
 // exec executes one statement, and records it in the operation's log.

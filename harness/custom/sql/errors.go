@@ -90,3 +90,11 @@ func hopeless(err error) bool {
 	}
 	return false
 }
+
+// notYet reports whether PostgreSQL has refused a connection because it is starting, recovering or
+// shutting down.
+func notYet(err error) bool {
+	const cannotConnectNow = "57P03"
+	refused, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && refused.Code == cannotConnectNow
+}

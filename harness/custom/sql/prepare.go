@@ -74,7 +74,7 @@ func (d *Driver) hasTables(ctx context.Context, n harness.Node) error {
 
 // run executes statements on a new connection.
 func (d *Driver) run(ctx context.Context, a account, n harness.Node, statements ...string) error {
-	c, err := d.dial(ctx, a, n)
+	c, err := d.connect(ctx, a, n)
 	if err != nil {
 		return err
 	}

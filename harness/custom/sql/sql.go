@@ -31,11 +31,12 @@ const routeLeader = "leader"
 // Driver opens clients for the nodes of one system.
 type Driver struct {
 	systemfile.SQL
-	port    uint16
-	options []systemfile.Option
-	refuses []*regexp.Regexp // definite failures listed in the system file
-	tls     *tls.Config
-	nodes   directory.Directory // that replicas may follow
+	port     uint16
+	options  []systemfile.Option
+	refuses  []*regexp.Regexp // definite failures listed in the system file
+	tls      *tls.Config
+	nodes    directory.Directory // that replicas may follow
+	refusals refusals
 	dialect
 }
 
@@ -150,7 +151,7 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 	if d.Protocol == "mysql" {
 		a.database = "" // it may not be there yet
 	}
-	c, err := d.dial(ctx, a, n)
+	c, err := d.connect(ctx, a, n)
 	if hopeless(err) {
 		err = ops.Misconfigured{Err: err, Fix: "set `user:`, `password:` and `database:` in sql, or let the server accept clients from other hosts"}
 	}
@@ -173,7 +174,7 @@ func (d *Driver) Describe(ctx context.Context, n harness.Node) (map[string]strin
 
 // Query runs a statement on the node itself, and returns its rows as a JSON array of arrays.
 func (d *Driver) Query(ctx context.Context, n harness.Node, statement string) ([]byte, error) {
-	c, err := d.dial(ctx, d.account(), n)
+	c, err := d.connect(ctx, d.account(), n)
 	if err != nil {
 		return nil, ops.ChangedNothing(err)
 	}
