@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness"
+	"rift/harness/custom/process"
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/internal/base/sched"
@@ -100,11 +101,14 @@ func (s *System) findRefusals(ctx context.Context, nodes []harness.Node) {
 func (s *System) invoke(ctx context.Context, n harness.Node, op history.Op) (json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(ctx, max(firstReadTime, s.file.OpTimeout))
 	defer cancel()
+	op.Type, op.Node = history.Invoke, n.Name
+	if d, ok := s.driver.(*process.Driver); ok {
+		return d.Probe(ctx, n, op)
+	}
 	c, err := s.Open(ctx, n, s.now().test)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	op.Type, op.Node = history.Invoke, n.Name
 	return c.Invoke(ctx, op)
 }

@@ -46,14 +46,14 @@ type Driver struct {
 	port    uint16 // of the nodes, for clients
 	refuses patterns
 	// the constants of the same names, except in tests
-	patience, stopTime time.Duration
+	patience, stopTime, probeTime time.Duration
 
 	mu    sync.Mutex
 	pools map[string]*pool // by node; nil while nothing may be started
 	env   []string         // of all processes
 	dir   string           // for their standard error
 	path  string           // of the program that they run, which may be behind a shim
-	size  int              // of each pool
+	stock stock            // of each pool
 	guard *guard
 	views map[string]*viewer
 
@@ -74,7 +74,7 @@ func New(f systemfile.File) (*Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Driver{file: f, program: program, refuses: refuses, patience: patience, stopTime: stopTime}
+	d := &Driver{file: f, program: program, refuses: refuses, patience: patience, stopTime: stopTime, probeTime: probeTime}
 	d.trouble.client = strings.Join(f.Client.Command, " ")
 	for _, r := range f.Roles {
 		if r.Name == f.Clients {
@@ -120,7 +120,7 @@ func (d *Driver) Assist(dir string, all []harness.Node, t history.Test) (end fun
 	defer d.mu.Unlock()
 	d.guard, d.dir, d.env = g, logs, append(os.Environ(), d.environment(all, t)...)
 	d.path = shims.Resolve(d.program, filepath.Dir(d.file.Path))
-	d.size = (harness.FinalWorkers(t) + len(all) - 1) / max(1, len(all))
+	d.stock = stockFor(t, len(all))
 	d.pools, d.views = make(map[string]*pool), make(map[string]*viewer)
 	d.trouble.reset()
 	return d.end, nil
@@ -171,7 +171,7 @@ func (d *Driver) pool(n harness.Node) (*pool, error) {
 		if d.path != d.program {
 			args[0] = d.path // an interpreter finds its libraries by this name
 		}
-		p = &pool{driver: d, node: n, size: d.size, used: make(map[*child]bool), launch: launch{
+		p = &pool{driver: d, node: n, stock: d.stock, used: make(map[*child]bool), launch: launch{
 			path: d.path, args: args, dir: filepath.Dir(d.file.Path),
 			env:   append(slices.Clip(d.env), "NODE="+n.Name, "ADDRESS="+d.address(n)),
 			log:   filepath.Join(d.dir, n.Name+".log"),

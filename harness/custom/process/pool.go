@@ -7,9 +7,11 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"rift/harness"
+	"rift/harness/history"
 	"rift/internal/base/sched"
 )
 
@@ -21,12 +23,29 @@ const (
 	maxPause = 500 * time.Millisecond
 )
 
+// A stock says how many processes a pool starts in advance.
+type stock struct {
+	size  int // workers at this node; 0: no processes are ready in advance
+	spare int
+}
+
+// stockFor returns the stock for each node of a test. In the simulation a process starts in no
+// time, so one is enough to see that the program works.
+func stockFor(t history.Test, nodes int) stock {
+	if t.Cluster == history.Simulated {
+		return stock{size: 1}
+	}
+	return stock{(harness.FinalWorkers(t) + nodes - 1) / max(1, nodes), spare}
+}
+
 // pool has the processes for one node.
 type pool struct {
 	driver *Driver
 	node   harness.Node
 	launch launch
-	size   int // workers at this node; 0: no processes are ready in advance
+	stock
+
+	prober atomic.Pointer[prober] // the latest one that is not in use; may be nil
 
 	mu     sync.Mutex
 	closed bool
@@ -185,7 +204,7 @@ func (p *pool) fill() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.tidy()
-	for p.size > 0 && len(p.ready) < spare+max(0, p.size-len(p.used)) {
+	for p.size > 0 && len(p.ready) < p.spare+max(0, p.size-len(p.used)) {
 		c, err := p.start()
 		if err != nil {
 			return
@@ -212,6 +231,9 @@ func (p *pool) giveBack(c *child) {
 
 // close kills all processes and waits for them.
 func (p *pool) close() {
+	if c := p.prober.Swap(nil); c != nil && c.expiry.Stop() {
+		c.drop()
+	}
 	p.mu.Lock()
 	p.closed = true
 	for _, c := range p.ready { // they have nothing to finish

@@ -315,3 +315,41 @@ func TestAClientReportsTheNodeThatServed(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestProbesShareAProcess has a client that responds with its process ID.
+func TestProbesShareAProcess(t *testing.T) {
+	const script = `while read -r op; do case $op in *write*) type=info;; *cas*) type=fail;; *) type=ok;; esac
+		echo "{\"type\":\"$type\",\"value\":$$,\"error\":\"no\"}"; done`
+	for _, c := range []struct {
+		between string // the function of a probe between two reads
+		limit   time.Duration
+		shared  bool
+	}{{"read", time.Hour, true}, {"cas", time.Hour, true}, {"write", time.Hour, false}, {"read", 0, false}} {
+		d, end := driverOf(t, t.TempDir(), script)
+		d.probeTime = c.limit
+		first, _ := d.Probe(t.Context(), node, history.Op{F: "read"})
+		_, _ = d.Probe(t.Context(), node, history.Op{F: c.between})
+		last, err := d.Probe(t.Context(), node, history.Op{F: "read"})
+		if err = errors.Join(err, end()); err != nil || (string(first) == string(last)) != c.shared {
+			t.Errorf("%+v: processes %s and %s responded: %v", c, first, last, err)
+		}
+	}
+}
+
+func TestTheSimulationStartsNoSpareProcesses(t *testing.T) {
+	for cluster, want := range map[string]int{"local": 4 + spare, history.Simulated: 1} {
+		d, end := driverOf(t, t.TempDir(), "cat")
+		d.stock = stockFor(history.Test{Nodes: 1, Concurrency: 4, Cluster: cluster}, 1)
+		p, err := d.pool(node)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.fill()
+		p.mu.Lock()
+		ready := len(p.ready)
+		p.mu.Unlock()
+		if err := end(); err != nil || ready != want {
+			t.Errorf("%s: %d processes are ready, want %d: %v", cluster, ready, want, err)
+		}
+	}
+}
