@@ -37,8 +37,8 @@ func (w *watcher) run(ctx context.Context) {
 	if w.cluster.simulated() {
 		interval = repeatInterval // a view costs as much processor time as an operation
 	}
-	for {
-		asked := w.record.Now()
+	for waited := false; ; {
+		asked, steady := w.record.Now(), true
 		views := w.cluster.endRecoveries(ctx, w.cluster.Views)
 		if ctx.Err() != nil {
 			return
@@ -51,8 +51,11 @@ func (w *watcher) run(ctx context.Context) {
 			v.Time = w.record.Now()
 			if _, applying := lags.Add(v); applying {
 				w.applying.Store(int64(v.Time))
+				steady = false
 			}
-			if sameView(last[v.Node], v) && v.Time-written[v.Node] < repeatInterval {
+			if !sameView(last[v.Node], v) {
+				steady = false
+			} else if !waited && v.Time-written[v.Node] < repeatInterval {
 				continue
 			}
 			last[v.Node], written[v.Node] = v, v.Time
@@ -62,7 +65,23 @@ func (w *watcher) run(ctx context.Context) {
 		if !sched.Sleep(ctx, asked+interval-w.record.Now()) {
 			return
 		}
+		waited = steady && w.cluster.virtual() && !w.cluster.simulated() && w.awaitRestart(ctx, asked+repeatInterval)
+		if ctx.Err() != nil {
+			return
+		}
 	}
+}
+
+// awaitRestart waits until a node is recovering from a restart, or until a time. It reports whether
+// that time has come. Simulated programs are polled only so often while their views stay the same,
+// since five views a second cost as much processor time as a light load.
+func (w *watcher) awaitRestart(ctx context.Context, until time.Duration) bool {
+	for w.record.Now() < until {
+		if slices.ContainsFunc(w.cluster.Nodes(), w.cluster.inRecovery) || !sched.Sleep(ctx, min(watchInterval, until-w.record.Now())) {
+			return false
+		}
+	}
+	return true
 }
 
 // leaders names the leader of the nodes that clients talk to, or those of the groups: "n1,n5,n7".

@@ -219,9 +219,10 @@ func TestWhatEtcdBelievesHasNames(t *testing.T) {
 			switch r.URL.Path {
 			case "/v3/maintenance/status":
 				fmt.Fprintf(w, status, leader)
-			case "/v3/cluster/member/list": // as etcd 3.5 has it
+			case "/v3/cluster/member/list":
 				fmt.Fprint(w, `{"members":[{"ID":"2","name":"n2"},{"ID":"1","name":"n1"},{"ID":"3","name":"n3","isLearner":true}]}`)
 			default:
+				t.Errorf("a view made a needless request for %s", r.URL.Path)
 				http.NotFound(w, r)
 			}
 		})

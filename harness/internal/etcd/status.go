@@ -82,9 +82,9 @@ func (c *client) members(ctx context.Context) (names map[uint64]string, voters [
 			Learner bool   `json:"isLearner"`
 		} `json:"members"`
 	}
-	if err := c.call(ctx, "cluster/member_list", struct{}{}, &list); err != nil {
-		// Since etcd 3.5 this path has a slash.
-		if err := c.call(ctx, "cluster/member/list", struct{}{}, &list); err != nil {
+	if err := c.call(ctx, "cluster/member/list", struct{}{}, &list); err != nil {
+		// Not every gateway has a slash in this path.
+		if err := c.call(ctx, "cluster/member_list", struct{}{}, &list); err != nil {
 			return nil, nil, err
 		}
 	}
