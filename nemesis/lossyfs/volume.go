@@ -268,8 +268,20 @@ func (n *node) proc() string { return "/proc/self/fd/" + strconv.Itoa(n.fd) }
 // asideName returns the node's name in the directory of removed files.
 func (n *node) asideName() string { return strconv.FormatUint(n.ino, 10) }
 
-// open opens the backing file again.
-func (n *node) open() (*os.File, error) { return os.OpenFile(n.proc(), os.O_RDWR, 0) }
+// open opens the backing file again. It avoids os.OpenFile, which makes five more system calls to
+// find that a file cannot be polled.
+func (n *node) open() (*os.File, error) {
+	name := n.proc()
+	for {
+		switch fd, err := unix.Open(name, unix.O_RDWR|unix.O_CLOEXEC, 0); err {
+		case nil:
+			return os.NewFile(uintptr(fd), name), nil
+		case unix.EINTR:
+		default:
+			return nil, &os.PathError{Op: "open", Path: name, Err: err}
+		}
+	}
+}
 
 // stat returns the node's state in the backing directory. It cannot fail on an open descriptor.
 func (n *node) stat() (st unix.Stat_t) {

@@ -6,12 +6,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )
@@ -130,6 +132,26 @@ func ipcScenario(ctx context.Context, _ []string) {
 func TestEachMachineHasItsOwnSharedMemory(t *testing.T) {
 	t.Parallel()
 	expect(t, scenario(t, "ipc"), "new\nnew\ntaken\n")
+}
+
+func TestOnlyHeapsGetHugePages(t *testing.T) {
+	t.Parallel()
+	_, err := os.Stat("/sys/kernel/mm/transparent_hugepage")
+	need.Machine(t, err)
+	const text = `
+import ctypes, mmap, os
+os.chdir("/proc/self") # by its full name, the simulation hides smaps
+libc, FIXED, MiB = ctypes.CDLL(None), 0x10, 1 << 20
+libc.mmap.restype = ctypes.c_long
+def huge(at, size, protection, flags):
+    at = libc.mmap(ctypes.c_long(at), ctypes.c_long(size), protection, mmap.MAP_ANONYMOUS | flags, -1, ctypes.c_long(0))
+    for line in open("smaps"):
+        if "-" in (first := line.split()[0]): start, end = (int(n, 16) for n in first.split("-"))
+        elif first == "VmFlags:" and start <= at < end: return "hg" in line.split()
+print(huge(1 << 40, 4 * MiB, 3, mmap.MAP_PRIVATE | FIXED), huge(2 << 40, MiB, 3, mmap.MAP_PRIVATE | FIXED),
+      huge(3 << 40, 4 * MiB, 0, mmap.MAP_PRIVATE | FIXED), huge(4 << 40, 4 * MiB, 3, mmap.MAP_SHARED | FIXED), huge(0, 8 * MiB, 3, mmap.MAP_PRIVATE))
+`
+	expect(t, scenario(t, "command", "root", python, "-S", "-c", text), "True False False False False\n")
 }
 
 func TestNames(t *testing.T) {

@@ -140,8 +140,11 @@ func (t *thread) closeRange() int64 {
 }
 
 func (t *thread) dup() int64 {
-	if t.nr == unix.SYS_DUP3 {
+	switch {
+	case t.nr == unix.SYS_DUP3:
 		return t.duplicate(t.args[2])
+	case t.nr == unix.SYS_DUP && t.file(0) == nil: // neither descriptor has an object
+		return pass
 	}
 	return t.duplicate(0)
 }

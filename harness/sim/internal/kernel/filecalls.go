@@ -25,7 +25,7 @@ func fileCalls() []call {
 		simulate("fallocate", (*thread).fallocate),
 		simulate("fsync fdatasync", (*thread).fsync),
 		simulate("sync syncfs", (*thread).syncAll),
-		simulate("mmap", (*thread).mmap),
+		simulate("mmap", (*thread).mapMemory),
 		simulate("msync", (*thread).msync).
 			except("It also syncs what `write` has written outside its range. " +
 				"After a failed sync, only the process that made it can dirty a page without changing its bytes."),

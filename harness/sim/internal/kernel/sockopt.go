@@ -5,6 +5,7 @@ package kernel
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -25,7 +26,7 @@ type options struct {
 	keepProbes                          int
 
 	settings []setting // all options that have been set
-	missing  []setting // the inherited ones that the placeholder does not have yet
+	missing  []setting // those that the placeholder does not have yet
 }
 
 type option struct{ level, name int }
@@ -107,14 +108,35 @@ func (t *thread) setsockopt(s *socket) int64 {
 	case o == option{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY} && s.family == unix.AF_INET6 && s.local.Port() != 0:
 		return failure(unix.EINVAL)
 	}
-	if result := t.execute(); result != 0 {
-		return result
+	set := setting{o, value}
+	postponed := s.surelyAccepts(set)
+	if !postponed {
+		if result := t.execute(); result != 0 {
+			return result
+		}
 	}
 	same := func(old setting) bool { return old.option == o }
-	s.settings = append(slices.DeleteFunc(slices.Clone(s.settings), same), setting{o, value})
-	s.missing = slices.DeleteFunc(slices.Clone(s.missing), same)
+	s.settings = append(slices.DeleteFunc(slices.Clone(s.settings), same), set)
+	if s.missing = slices.DeleteFunc(slices.Clone(s.missing), same); postponed {
+		s.missing = append(s.missing, set)
+	}
 	s.apply(o, value)
 	return 0
+}
+
+// usualOptions are those that programs set on each TCP connection, with their largest values.
+var usualOptions = map[option]int32{
+	{unix.SOL_SOCKET, unix.SO_KEEPALIVE}:   1,
+	{unix.IPPROTO_TCP, unix.TCP_NODELAY}:   1,
+	{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE}:  math.MaxInt16,
+	{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL}: math.MaxInt16,
+	{unix.IPPROTO_TCP, unix.TCP_KEEPCNT}:   math.MaxInt8,
+}
+
+// surelyAccepts reports whether a setting is valid, without the stop that asking the kernel costs.
+func (s *socket) surelyAccepts(set setting) bool {
+	n := decode[int32](set.value)
+	return s.isIP() && !s.datagrams() && len(set.value) == 4 && 0 < n && n <= usualOptions[set.option]
 }
 
 // decode returns the value that some bytes begin with. Those that are missing are zero.
@@ -124,7 +146,7 @@ func decode[T any](b []byte) T {
 	return v[0]
 }
 
-// apply lets an option take effect. The kernel has accepted its value.
+// apply lets an option take effect. Its value is valid.
 func (s *socket) apply(o option, value []byte) {
 	n := int(decode[uint32](value))
 	switch o {
@@ -181,9 +203,9 @@ func (t *thread) getsockopt(s *socket) int64 {
 		store(t, t.args[4], uint32(len(value)))
 		return 0
 	}
-	for _, inherited := range s.missing {
-		t.Store(tracee.Scratch, inherited.value)
-		t.Inject(unix.SYS_SETSOCKOPT, t.args[0], uint64(inherited.level), uint64(inherited.name), tracee.Scratch, uint64(len(inherited.value)))
+	for _, set := range s.missing {
+		t.Store(tracee.Scratch, set.value)
+		t.Inject(unix.SYS_SETSOCKOPT, t.args[0], uint64(set.level), uint64(set.name), tracee.Scratch, uint64(len(set.value)))
 	}
 	s.missing = nil
 	return t.execute()

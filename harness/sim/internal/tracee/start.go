@@ -150,11 +150,19 @@ func (t *Thread) rewriteVector(s Setup) {
 	}
 }
 
+// A runtime extends its heap with a writable mapping that has HeapFlags, in memory that it has
+// reserved before. The filter ignores those that are smaller than a huge page.
+const (
+	HeapFlags    = unix.MAP_ANONYMOUS | unix.MAP_FIXED
+	hugePageSize = 2 << 20
+)
+
 // Filter returns a seccomp filter that stops a thread at every call but the allowed ones. It also
 // allows the calls that only ask for a descriptor's flags or terminal, and stops at mmap only for
-// shared memory and for the code of a file. Calls of other architectures fail.
+// shared memory, for the code of a file and for a heap. Calls of other architectures fail.
 func Filter(allowed []int) []unix.SockFilter {
-	const number, architecture, arguments = 0, 4, 16 // offsets in a seccomp_data
+	const number, architecture, arguments = 0, 4, 16                                    // offsets in a seccomp_data
+	const length, protection, flags = arguments + 1*8, arguments + 2*8, arguments + 3*8 // of mmap
 	load := func(offset uint32) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_ABS, K: offset}
 	}
@@ -175,8 +183,10 @@ func Filter(allowed []int) []unix.SockFilter {
 		f = append(f, skip(unix.BPF_JEQ, query[0], 0, 4), load(arguments+1*8), skip(unix.BPF_JEQ, query[1], 0, 1), allow, load(number))
 	}
 	return append(f,
-		skip(unix.BPF_JEQ, unix.SYS_MMAP, 0, 6),
-		load(arguments+3*8), skip(unix.BPF_JSET, unix.MAP_SHARED, 4, 0), skip(unix.BPF_JSET, unix.MAP_ANONYMOUS, 2, 0),
-		load(arguments+2*8), skip(unix.BPF_JSET, unix.PROT_EXEC, 1, 0),
-		allow, stop)
+		skip(unix.BPF_JEQ, unix.SYS_MMAP, 1, 0), stop,
+		load(flags), skip(unix.BPF_JSET, unix.MAP_SHARED, 0, 1), stop,
+		skip(unix.BPF_JSET, unix.MAP_ANONYMOUS, 4, 0), load(protection), skip(unix.BPF_JSET, unix.PROT_EXEC, 0, 1), stop, allow,
+		skip(unix.BPF_JSET, unix.MAP_FIXED, 1, 0), allow,
+		load(protection), skip(unix.BPF_JSET, unix.PROT_WRITE, 1, 0), allow,
+		load(length), skip(unix.BPF_JGE, hugePageSize, 0, 1), stop, allow)
 }

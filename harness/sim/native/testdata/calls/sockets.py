@@ -165,6 +165,10 @@ def options():
     yield [s.getsockopt(IPPROTO_TCP, socket.TCP_INFO, 1) for s in (listener, far, socket.socket())]
     yield [[s.getsockopt(SOL_SOCKET, o) for o in (socket.SO_TYPE, socket.SO_DOMAIN, socket.SO_PROTOCOL, socket.SO_ACCEPTCONN)] for s in (listener, far)]
     yield attempt(near.setsockopt, SOL_SOCKET, 9999, 1), attempt(near.getsockopt, IPPROTO_TCP, 9999), attempt(near.setsockopt, IPPROTO_TCP, socket.TCP_KEEPCNT, 0)
+    for name in socket.TCP_NODELAY, socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT:
+        yield [(attempt(near.setsockopt, IPPROTO_TCP, name, n), near.getsockopt(IPPROTO_TCP, name)) for n in (1, 0, 127, 128, 32767, 32768, -1)]
+        yield near.setsockopt(IPPROTO_TCP, name, 1), attempt(near.setsockopt, IPPROTO_TCP, name, 0), near.getsockopt(IPPROTO_TCP, name)
+        yield [attempt(s.setsockopt, IPPROTO_TCP, name, value) for s, value in ((near, b"1"), (socket.socket(type=socket.SOCK_DGRAM), 1))]
 
 
 @group
