@@ -94,15 +94,19 @@ func TestEveryWorkloadGetsItsTurnAndTheBroadestComesFirst(t *testing.T) {
 func TestSimulatedRunsVaryWidely(t *testing.T) {
 	runs := first(t, simulated(t, newSeries(), history.Native), 60)
 	someButNotAll(t, runs, map[string]func(picked) bool{
-		"many clients":           func(p picked) bool { return p.Concurrency >= 32 },
-		"one node with clients":  func(p picked) bool { return p.Nodes == 1 && p.Concurrency >= 8 },
-		"quiet spells":           func(p picked) bool { return time.Duration(p.Clump) > time.Second },
-		"the full length":        func(p picked) bool { return time.Duration(p.Time) == time.Minute },
-		"a lowest threshold":     func(p picked) bool { return p.Options["snapshot-threshold"] == "20" },
-		"lag and crashes":        func(p picked) bool { return p.has(nemesis.Lag) && p.has(nemesis.CrashPoints) },
-		"deletions with crashes": func(p picked) bool { return p.Workload == "changes" && p.style == "crash points" },
-		"held threads":           func(p picked) bool { return p.has("hold-thread") },
-		"slow nodes":             func(p picked) bool { return p.has("cpu") },
+		"many clients":          func(p picked) bool { return p.Concurrency >= 32 },
+		"one node with clients": func(p picked) bool { return p.Nodes == 1 && p.Concurrency >= 8 },
+		"many clients, few operations": func(p picked) bool {
+			return p.Concurrency >= 32 && p.Rate <= 80 && p.style == "crash points" && time.Duration(p.Clump) < 600*time.Millisecond
+		},
+		"many clients, a high rate": func(p picked) bool { return p.Concurrency >= 16 && p.Rate > 150 && p.style == "crash points" },
+		"quiet spells":              func(p picked) bool { return time.Duration(p.Clump) > time.Second },
+		"the full length":           func(p picked) bool { return time.Duration(p.Time) == time.Minute },
+		"a lowest threshold":        func(p picked) bool { return p.Options["snapshot-threshold"] == "20" },
+		"lag and crashes":           func(p picked) bool { return p.has(nemesis.Lag) && p.has(nemesis.CrashPoints) },
+		"deletions with crashes":    func(p picked) bool { return p.Workload == "changes" && p.style == "crash points" },
+		"held threads":              func(p picked) bool { return p.has("hold-thread") },
+		"slow nodes":                func(p picked) bool { return p.has("cpu") },
 	})
 	for _, run := range runs {
 		if run.Rate == 0 || run.Rate > runspec.MaxSimulatedRate || run.style == "" {

@@ -72,6 +72,12 @@ var (
 		real:      runspec.Traffic{Clients: values{"32..56"}, Rate: values{"0"}},
 		simulated: runspec.Traffic{Clients: values{"8..56"}, Rate: values{"100..300"}, Clump: values{"20ms..300ms"}},
 	}
+	// In the simulation, operations take most of a run's CPU time. With fewer of them between two
+	// faults, more faults are tried. Longer clumps keep them as concurrent as in a crowded run.
+	sparse = load{
+		real:      crowded.real,
+		simulated: runspec.Traffic{Clients: values{"8..56"}, Rate: values{"40..80"}, Clump: values{"100ms..500ms"}},
+	}
 	// A node must miss many writes before it needs a snapshot.
 	full = load{
 		real:      crowded.real,
@@ -80,7 +86,7 @@ var (
 	// Quiet spells let a store finish its periodic work, with no later write to hide the result.
 	spells = load{
 		real:      runspec.Traffic{Clients: values{"8..56"}, Rate: values{"100..2000"}, Clump: values{"700ms..4000ms"}},
-		simulated: runspec.Traffic{Clients: values{"8..56"}, Rate: values{"50..200"}, Clump: values{"700ms..4000ms"}},
+		simulated: runspec.Traffic{Clients: values{"8..56"}, Rate: values{"40..150"}, Clump: values{"700ms..4000ms"}},
 	}
 )
 
@@ -90,7 +96,7 @@ const long = 24 * time.Hour
 var (
 	anyLength     = weights[time.Duration]{{4, 12 * time.Second}, {3, 20 * time.Second}, {1, long}}
 	lagLength     = weights[time.Duration]{{7, 20 * time.Second}, {1, long}}
-	anyLoad       = weights[load]{{2, light}, {2, crowded}, {1, spells}}
+	anyLoad       = weights[load]{{2, light}, {1, crowded}, {1, sparse}, {1, spells}}
 	anyThresholds = weights[thresholds]{{2, someDefault}, {1, allVaried}, {1, manyLowest}}
 	lowThresholds = weights[thresholds]{{1, allVaried}, {1, manyLowest}}
 
@@ -105,11 +111,11 @@ var (
 var unmodified = weights[*style]{
 	{2, &style{
 		name: "crash points", faults: choice.crashPoints, maxNodes: 3, workloads: lossDetectors,
-		lengths: anyLength, loads: weights[load]{{3, crowded}, {1, full}}, thresholds: anyThresholds,
+		lengths: anyLength, loads: weights[load]{{5, sparse}, {2, crowded}, {1, full}}, thresholds: anyThresholds,
 	}},
 	{3, &style{
 		name: "crash points", faults: choice.crashPoints, maxNodes: 3,
-		lengths: anyLength, loads: weights[load]{{1, crowded}, {1, spells}}, thresholds: lowThresholds,
+		lengths: anyLength, loads: weights[load]{{2, sparse}, {1, crowded}, {3, spells}}, thresholds: lowThresholds,
 	}},
 	{1, &style{
 		name: "lag", faults: choice.lag, minNodes: 3, workloads: stateful,
@@ -150,7 +156,7 @@ var wasm = weights[*style]{
 
 // The styles of runs whose faults are fixed: by a plan, a planted bug, or --nemesis in a search.
 var (
-	fixedUnmodified = weights[*style]{{1, &style{faults: choice.all, loads: anyLoad[:2], thresholds: anyThresholds}}}
+	fixedUnmodified = weights[*style]{{1, &style{faults: choice.all, loads: weights[load]{{2, light}, {2, crowded}}, thresholds: anyThresholds}}}
 	fixedWasm       = weights[*style]{{1, &style{faults: choice.all, loads: wasmLoad}}}
 )
 
