@@ -46,6 +46,8 @@ type Job struct {
 	Binds []Bind
 	// Images holds the nodes' images by their digests.
 	Images map[string]Image
+	// Disk is a directory with the files that the first node starts with. It may be empty.
+	Disk string
 	// Cache is a directory for what is learned about programs. It may be empty.
 	Cache string
 
