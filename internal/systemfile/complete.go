@@ -112,6 +112,12 @@ func (r *reader) role(f *File, role *Role) {
 	if len(role.Debian) > 0 && role.Run.IsZero() && !r.Has(yamlconf.Join(at, "run")) {
 		r.ErrorAt(r.Line(yamlconf.Join(at, "debian")), yamlconf.Join(at, "run"), "missing: an image built from Debian packages has no default command")
 	}
+	if r.only(at, []string{"first", "create"}); role.Create != "" {
+		if role.Run.Script == "" {
+			r.Errorf(yamlconf.Join(at, "create"), "requires that run is a script, not a list of arguments")
+		}
+		role.First = Command{Script: "(\n" + role.Create + "\n) || exit\n" + role.Run.Script}
+	}
 	r.ports(f, role, at)
 	r.templates(role, yamlconf.Join(at, "files"))
 	role.defaults()

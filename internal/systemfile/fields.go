@@ -116,6 +116,8 @@ var roleFields = []yamlconf.Field[Role]{
 		"how to start a node: arguments, or a script"),
 	yamlconf.NewField("first", command, func(r *Role, v Command) { r.First = v },
 		"how to start the first node of a new cluster; if that node later loses its data, it starts with run; default: the same as run"),
+	yamlconf.NewField("create", yamlconf.String, func(r *Role, v string) { r.Create = v },
+		"a script that creates the data of the first node of a new cluster, such as initdb, before run starts it; an alternative to first"),
 	yamlconf.NewField("user", yamlconf.String, func(r *Role, v string) { r.User = v },
 		"the user, or USER:GROUP, that runs the program and owns its data; default: root"),
 	yamlconf.NewField("env", yamlconf.StringMap("a mapping from names to strings", variableName, yamlconf.AnyString),

@@ -125,10 +125,12 @@ type Role struct {
 
 	// path of a program in the image that replaces its entrypoint; may be empty
 	Entrypoint string
-	Run        Command           // how a node is started
-	First      Command           // how the first node is started while it has no data; zero: like the others
-	User       string            // runs the node and owns its data; empty: root
-	Env        map[string]string // may use Variables
+	Run        Command // how a node is started
+	First      Command // how the first node is started while it has no data; zero: like the others
+	// the script that First runs before Run; empty if the file has none
+	Create string            `json:",omitempty"`
+	User   string            // runs the node and owns its data; empty: root
+	Env    map[string]string // may use Variables
 	// text files that a node gets: path in the node -> text, in which Variables are replaced. The
 	// path may use them, too.
 	Files map[string]string

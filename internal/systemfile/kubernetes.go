@@ -21,7 +21,7 @@ type Kubernetes struct {
 }
 
 // decidedByManifests are the fields that have no meaning together with kubernetes.
-var decidedByManifests = slices.Concat(sources, []string{"compose", "roles", "clients", "run", "first", "user", "files", "volumes", "upgrade"})
+var decidedByManifests = slices.Concat(sources, []string{"compose", "roles", "clients", "run", "first", "create", "user", "files", "volumes", "upgrade"})
 
 // kubernetes completes a file whose nodes are pods.
 func (r *reader) kubernetes(f *File, role Role) {

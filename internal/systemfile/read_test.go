@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -176,6 +177,29 @@ func TestDurableNamesAnOption(t *testing.T) {
 	} {
 		if _, err := parse("kv.yaml", []byte(file+lines)); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: %v, want %s", lines, err, want)
+		}
+	}
+}
+
+func TestCreateRunsBeforeTheFirstStart(t *testing.T) {
+	const rest = "image: db\nport: 8080\nredis: {}\n"
+	for create, want := range map[string]string{"cd /; echo created; exit # early": "created\nrunning in test\n", "echo failed; exit 3": "failed\n"} {
+		f, err := Read(write(t, "db.yaml", rest+"run: echo running in ${PWD##*/}\ncreate: '"+create+"'\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		first := exec.Command("sh", "-c", f.Roles[0].First.Script)
+		first.Dir = filepath.Join(t.TempDir(), "test")
+		if err := os.Mkdir(first.Dir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := first.Output(); string(got) != want || (err != nil) != strings.Contains(create, "failed") {
+			t.Errorf("%s: got %q, %v; want %q", create, got, err, want)
+		}
+	}
+	for lines, want := range map[string]string{"run: [db]\n": "requires that run is a script", "run: db\nfirst: db -new\n": "conflicts with first"} {
+		if _, err := Read(write(t, "db.yaml", rest+lines+"create: mkdb\n")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", lines, err, want)
 		}
 	}
 }

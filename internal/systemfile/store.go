@@ -16,7 +16,7 @@ import (
 // services converts the store in a Docker Compose file, and the services that it depends on, to
 // roles. If the files leave something open, it reports which lines to add.
 func (r *reader) services(f *File, d *document) {
-	for _, name := range append([]string{"roles", "run", "first"}, sources...) {
+	for _, name := range append([]string{"roles", "run", "first", "create"}, sources...) {
 		if r.Has(name) {
 			r.Errorf(name, "not allowed with compose: the services are defined in %s", d.compose)
 		}

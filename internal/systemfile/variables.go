@@ -81,6 +81,15 @@ func (r Role) JoinsFirst() bool {
 	return !r.First.IsZero() || mentions(texts, "FIRST")
 }
 
+// CreateOptions returns those of the given options that Create may depend on: the ones whose
+// variables appear in it, in Env or in Files.
+func (r Role) CreateOptions(given map[string]string) map[string]string {
+	texts := slices.Concat([]string{r.Create}, slices.Collect(maps.Values(r.Env)), slices.Collect(maps.Values(r.Files)), slices.Collect(maps.Keys(r.Files)))
+	used := maps.Clone(given)
+	maps.DeleteFunc(used, func(name, _ string) bool { return !strings.Contains(strings.Join(texts, "\n"), variableFor(name)) })
+	return used
+}
+
 // mentions reports whether any of the texts uses a variable.
 func mentions(texts []string, variable string) bool {
 	return slices.ContainsFunc(reference.FindAllString(strings.Join(texts, "\n"), -1), func(found string) bool {
@@ -222,7 +231,11 @@ func (r *reader) warnMisspelled(f *File) {
 		}
 		known := f.names(role)
 		r.checkScript(f, yamlconf.Join(at, "run"), role.Run, known)
-		r.checkScript(f, yamlconf.Join(at, "first"), role.First, known)
+		if role.Create != "" {
+			r.checkScript(f, yamlconf.Join(at, "create"), Command{Script: role.Create}, known)
+		} else {
+			r.checkScript(f, yamlconf.Join(at, "first"), role.First, known)
+		}
 		r.checkScript(f, yamlconf.Join(at, "ready"), role.Ready, known)
 		if role.Name != f.Clients {
 			continue

@@ -26,6 +26,7 @@ var scenarios = map[string]func(ctx context.Context, args []string){
 	"ipc":     ipcScenario,
 	"clock":   clockScenario,
 	"loss":    lossScenario,
+	"create":  createScenario,
 }
 
 // scans is shared by all tests, so that each program is disassembled only once.

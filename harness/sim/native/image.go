@@ -23,7 +23,7 @@ import (
 	"rift/harness/history"
 )
 
-// imageLife is how long an unpacked image is kept after its last use.
+// imageLife is how long an unpacked image, or a saved disk, is kept after its last use.
 const imageLife = 14 * 24 * time.Hour
 
 // Unpack returns the image with a digest, unpacked in a directory of images. Only the first call
@@ -48,7 +48,7 @@ func Unpack(ctx context.Context, digest, images string, progress io.Writer) (i I
 // The entries of an image's directory.
 const configFile, filesDir = "image.json", "files"
 
-// removeUnused removes old images, as far as it can.
+// removeUnused removes the old entries of a directory of images or disks, as far as it can.
 func removeUnused(images string) {
 	entries, _ := os.ReadDir(images)
 	for _, e := range entries {
@@ -76,6 +76,13 @@ func unpack(ctx context.Context, digest, dir string) error {
 	if c := seen.Config; c != nil {
 		i = Image{Entrypoint: c.Entrypoint, Command: c.Cmd, Env: c.Env, Volumes: slices.Sorted(maps.Keys(c.Volumes)), WorkDir: c.WorkingDir, User: c.User}
 	}
+	return createAtomically(dir, func(part string) error {
+		return errors.Join(export(ctx, engine, digest, filepath.Join(part, filesDir)), history.WriteJSON(filepath.Join(part, configFile), i))
+	})
+}
+
+// createAtomically creates a directory, which fill has filled under another name.
+func createAtomically(dir string, fill func(part string) error) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
@@ -84,7 +91,7 @@ func unpack(ctx context.Context, digest, dir string) error {
 		return err
 	}
 	defer os.RemoveAll(part)
-	if err := errors.Join(export(ctx, engine, digest, filepath.Join(part, filesDir)), history.WriteJSON(filepath.Join(part, configFile), i)); err != nil {
+	if err := fill(part); err != nil {
 		return err
 	}
 	if err := os.Rename(part, dir); !errors.Is(err, fs.ErrExist) { // another run may have been faster

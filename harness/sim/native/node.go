@@ -43,6 +43,7 @@ type node struct {
 	log        *os.File
 	launch     host.Launch
 	wiped      bool
+	restored   bool            // its disk began as a copy of Job.Disk
 	process    *kernel.Process // its first one; nil while it is down
 	exits      []exit          // that the harness has not been told of
 
@@ -53,7 +54,7 @@ type node struct {
 	volumes []volume
 }
 
-// addNode creates the machine of the next node, with an empty disk.
+// addNode creates the machine of the next node, with an empty disk or the job's.
 func (s *supervisor) addNode(name string) (n *node, err error) {
 	const firstAddress = 11
 	i := len(s.nodes)
@@ -64,6 +65,11 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 	n.machine = s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{n.IP}, SyncTime: s.world.Conditions.Syncs[i]})
 	if err := errors.Join(rootfs.MountMemory(n.dir()), os.Mkdir(n.backing(), 0o755), assertions.Make(name)); err != nil {
 		return nil, err
+	}
+	if n.restored = i == 0 && s.Disk != ""; n.restored {
+		if err := copyDisk(s.Disk, n.backing()); err != nil {
+			return nil, err
+		}
 	}
 	if n.log, err = os.OpenFile(host.LogPath(runDir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644); err != nil {
 		return nil, err

@@ -26,3 +26,8 @@ func Hosts() harness.Hosts { return nil }
 
 // Fail does nothing on this platform.
 func Fail(error) {}
+
+// SaveDisk is never called here.
+func SaveDisk(context.Context, func(harness.Node) (harness.Launch, error)) error {
+	return ErrUnavailable
+}

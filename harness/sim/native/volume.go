@@ -41,7 +41,7 @@ func (n *node) volumesOf(l host.Launch) (volumes []volume) {
 		}
 	}
 	for _, target := range slices.Sorted(maps.Keys(files)) {
-		v := volume{Volume: kernel.Volume{Target: target, Dir: "."}, files: files[target]}
+		v := volume{Volume: kernel.Volume{Target: target, Dir: "."}, files: files[target], seeded: n.restored}
 		if len(files) > 1 {
 			v.Dir = strings.ReplaceAll(strings.Trim(target, "/"), "/", "-")
 		}

@@ -41,6 +41,9 @@ func runGuest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if g.Creates {
+		return native.SaveDisk(ctx, func(n harness.Node) (harness.Launch, error) { return s.System.Launch(n, []harness.Node{n}, s.Test) })
+	}
 	return harness.Run(ctx, harness.Spec{
 		Test: s.Test, Plan: g.Plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: native.Hosts(),
 		Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler), Known: s.Test.KnownPoints,
@@ -107,8 +110,26 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 			return j, err
 		}
 	}
+	if creation, ok := g.Creation(); ok {
+		if j.Disk, err = r.createdDisk(ctx, j, creation, filepath.Join(cache, "rift", "disks")); err != nil {
+			return j, err
+		}
+	}
 	j.Input, err = json.Marshal(g)
 	return j, err
+}
+
+// createdDisk returns the disk that a job's node starts with, or "" if creating it has failed. The
+// run then starts with an empty disk, and reports that failure itself.
+func (r Runner) createdDisk(ctx context.Context, j native.Job, creation runspec.Guest, disks string) (disk string, err error) {
+	j.Test = creation.Test
+	if j.Input, err = json.Marshal(creation); err == nil {
+		disk, err = native.SavedDisk(ctx, j, disks, r.Err)
+	}
+	if err != nil {
+		return "", fmt.Errorf("create the node's data: %w", err)
+	}
+	return disk, nil
 }
 
 func isDir(path string) bool {

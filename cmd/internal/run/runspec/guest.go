@@ -26,6 +26,8 @@ type Guest struct {
 	Program string
 	File    *systemfile.File  // nil for a built-in system
 	Images  map[string]string // see custom.System.Images
+	// Creates means that there is no test to run, and that the node's program creates its data.
+	Creates bool `json:",omitempty"`
 }
 
 // Where a simulation has the user's files.
@@ -63,6 +65,25 @@ func (s Spec) Guest() (g Guest, binds []native.Bind, err error) {
 	f.Path, f.Warnings = p.inHome(f.Path), nil
 	g.File, g.Images = &f, c.Images()
 	return g, p.binds, nil
+}
+
+// Creation returns the spec for a simulation that runs only the system file's create script, if the
+// test can start from the disk which that leaves. It has nothing else of the test, so that all
+// seeds share the disk. The node must have an image, whose digest covers all that the script reads.
+func (g Guest) Creation() (c Guest, ok bool) {
+	if g.File == nil || len(g.File.Roles) != 1 || g.Test.Nodes+g.Test.Spares != 1 {
+		return c, false
+	}
+	f, role := *g.File, g.File.Roles[0]
+	// Only a written plan has faults in a first start with its own commands.
+	atStart := g.Test.Plan != "" && slices.ContainsFunc(g.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.AtStart() })
+	if role.Create == "" || g.Images[role.ImageName()] == "" || atStart {
+		return c, false
+	}
+	t := history.Test{System: g.Test.System, Cluster: history.Simulated, Nodes: 1, Options: role.CreateOptions(g.Test.Options)}
+	role.Run, role.First = systemfile.Command{Script: role.Create}, systemfile.Command{}
+	f.Roles = []systemfile.Role{role}
+	return Guest{Test: t, File: &f, Images: g.Images, Creates: true}, true
 }
 
 // WithIdentity returns a test with the fields of another that describe one particular run.
@@ -140,7 +161,7 @@ func isStatic(path string) bool {
 // Spec returns the parts of a Spec that the harness needs.
 func (g Guest) Spec() (s Spec, err error) {
 	s = Spec{Test: g.Test, Program: g.Program}
-	if s.Workload, err = FindWorkload(g.Test.Workload); err != nil {
+	if s.Workload, err = FindWorkload(g.Test.Workload); err != nil && !g.Creates {
 		return s, err
 	}
 	if g.File == nil {

@@ -5,16 +5,12 @@ max-nodes: 1
 debian: [postgresql] # the version in this machine's Debian release
 user: postgres # the server refuses to run as root
 files: {/tmp/hba.conf: "host all all all trust\n"}
-env:
-  SETTINGS: >-
-    -h $IP -k /tmp -c hba_file=/tmp/hba.conf -c jit=off -c deadlock_timeout=20ms
-    -c synchronous_commit=$SYNCHRONOUS_COMMIT -c shared_buffers=$SHARED_BUFFERS -c wal_compression=$WAL_COMPRESSION
-    -c wal_sync_method=$WAL_SYNC_METHOD -c wal_buffers=$WAL_BUFFERS -c autovacuum_naptime=$AUTOVACUUM_INTERVAL
-    -c max_pred_locks_per_page=$ROW_LOCKS
-first: |
-  /usr/lib/postgresql/*/bin/initdb -D $DATA/db -U postgres --no-locale -E UTF8 --auth=trust --wal-segsize=$WAL_SEGMENT_MB || exit 1
-  exec /usr/lib/postgresql/*/bin/postgres -D $DATA/db $SETTINGS
-run: exec /usr/lib/postgresql/*/bin/postgres -D $DATA/db $SETTINGS
+create: /usr/lib/postgresql/*/bin/initdb -D $DATA/db -U postgres --no-locale -E UTF8 --auth=trust --wal-segsize=$WAL_SEGMENT_MB
+run: >-
+  exec /usr/lib/postgresql/*/bin/postgres -D $DATA/db -h $IP -k /tmp -c hba_file=/tmp/hba.conf -c jit=off -c deadlock_timeout=20ms
+  -c synchronous_commit=$SYNCHRONOUS_COMMIT -c shared_buffers=$SHARED_BUFFERS -c wal_compression=$WAL_COMPRESSION
+  -c wal_sync_method=$WAL_SYNC_METHOD -c wal_buffers=$WAL_BUFFERS -c autovacuum_naptime=$AUTOVACUUM_INTERVAL
+  -c max_pred_locks_per_page=$ROW_LOCKS
 sql: {protocol: postgres, isolation: serializable}
 options:
   synchronous-commit: {default: "on", allowed: ["on", "off"], doc: whether a commit waits for the disk}
