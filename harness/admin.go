@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"rift/internal/base/sched"
 )
 
 // An administered system defines admin operations. It lists them in [Breakable.OwnFaults].
@@ -11,14 +13,28 @@ type administered interface {
 	Administer(ctx context.Context, operation string, n Node) error
 }
 
-// Administer runs one of the system's admin operations on a node.
+// Administer runs one of the system's admin operations on a node. It gives up if the node is
+// started again meanwhile: one that has lost power closes no connection, so the operation would
+// wait for its time limit, and hold up the next ones.
 func (c *Cluster) Administer(ctx context.Context, operation, node string) error {
 	s, ok := c.system.(administered)
 	n, known := c.Node(node)
 	if !ok || !known {
 		return fmt.Errorf("system %s has no admin operation %s on %s", c.system.Name(), operation, node)
 	}
-	return s.Administer(ctx, operation, n)
+	starts := c.startsOf(node)
+	asking, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer sched.Start(asking, func(ctx context.Context) {
+		defer cancel()
+		for sched.Sleep(ctx, exitInterval) && c.startsOf(node) == starts {
+		}
+	})()
+	err := s.Administer(asking, operation, n)
+	if err != nil && asking.Err() != nil && ctx.Err() == nil {
+		return fmt.Errorf("%s was restarted before it responded: %w", node, err)
+	}
+	return err
 }
 
 // An admitter is a [Membership] whose new nodes do not ask to join: the leader adds them before
