@@ -332,6 +332,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 	defer stopFaults()
 	driving, cancel := context.WithCancel(ctx)
 	defer cancel()
+	stopHolds := r.cluster.allowHolds()
 	r.loaded = r.record.Now()
 	until := func() time.Duration { return length + r.faults.Delay() }
 	var diverged atomic.Bool
@@ -364,6 +365,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 		}
 	})
 	r.left = r.driver.driveSince(driving, r.loaded, load, r.Test.Concurrency).(untilEnd).g
+	stopHolds()
 	cancel()
 	end(interruption(ctx))
 	end = r.phase.begin("heal", 0)

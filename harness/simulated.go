@@ -19,6 +19,14 @@ type virtualHosts interface {
 	Attach(c *Cluster, faults *nemesis.Runner, record *Recorder)
 }
 
+// allowHolds lets a simulation hold the nodes' threads in their code, until stop is called.
+func (c *Cluster) allowHolds() (stop func()) {
+	if h, ok := c.hosts.(interface{ AllowHolds() (stop func()) }); ok {
+		return h.AllowHolds()
+	}
+	return func() {}
+}
+
 // virtual reports whether the cluster's machines are simulated.
 func (c *Cluster) virtual() bool {
 	_, ok := c.hosts.(virtualHosts)

@@ -32,15 +32,19 @@ const (
 // occasion is an event that has occurred.
 type occasion struct {
 	history.Event
-	leads   bool          // see fault.Occasion
-	trap    *disks.Trap   // blocks the call, if the event is one
-	message *network.Trap // holds the message, if the event is one
+	leads    bool          // see fault.Occasion
+	trap     *disks.Trap   // blocks the call, if the event is one
+	message  *network.Trap // holds the message, if the event is one
+	function FunctionTrap  // blocks the thread, if the event is a function
 }
 
-// unblock lets the call or message go, unless the fault has taken it over. It reports whether the
-// node has got past the event by that.
+// blocks reports whether the node waits at the event.
+func (o *occasion) blocks() bool { return o.trap != nil || o.message != nil || o.function != nil }
+
+// unblock lets the call, message or thread go, unless the fault has taken it over. It reports
+// whether the node has got past the event by that.
 func (o *occasion) unblock() bool {
-	return o.trap != nil && o.trap.Release() || o.message != nil && o.message.Release()
+	return o.trap != nil && o.trap.Release() || o.message != nil && o.message.Release() || o.function != nil && o.function.Release()
 }
 
 // await waits for the fault's event. It returns nil if the context ends first, or if the wait must
@@ -58,7 +62,7 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	nodes := t.watched(ctx)
-	if !trigger.AtCall() {
+	if !trigger.AtCall() && !trigger.AtFunction() {
 		t.armed()
 	}
 	defer sched.Start(ctx, func(ctx context.Context) {
@@ -71,6 +75,9 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 		o, err = t.awaitLine(ctx, nodes)
 	case trigger.AtMessage():
 		o, err = t.awaitMessage(ctx, nodes)
+	case trigger.AtFunction():
+		o, _ = t.awaitFunction(ctx, nodes, FunctionFilter{Name: trigger.Match, Nth: trigger.Nth})
+		t.armed()
 	default:
 		o, err = t.awaitCall(ctx, nodes)
 	}
@@ -92,6 +99,11 @@ func (t *triggered) watched(ctx context.Context) []string {
 }
 
 func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, error) {
+	if f, ok := t.rareFunction(); ok {
+		if o, able := t.awaitFunction(ctx, nodes, f); able {
+			return o, nil
+		}
+	}
 	trigger := t.planned.Trigger
 	f := lossyfs.Filter{
 		Stages: []string{history.StageRecovery, history.StageServing, history.StageShutdown}, Path: trigger.Match, Nth: trigger.Nth,

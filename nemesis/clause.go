@@ -34,7 +34,9 @@ const (
 )
 
 // namedEvents are the events that follow "on".
-var namedEvents = []string{history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive}
+var namedEvents = []string{
+	history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive, history.OnFunction,
+}
 
 // anyCall stands for every kind of file call.
 const anyCall = "any"
@@ -115,6 +117,10 @@ func parseEvent(t *history.Trigger, field, value string) (err error) {
 		if _, err := regexp.Compile(t.Match); err != nil || t.Match == "" {
 			return fmt.Errorf(`invalid log pattern %q: must be a regular expression, as in log:"saved snapshot"`, t.Match)
 		}
+	case history.OnFunction:
+		if t.Match == "" {
+			return errors.New("missing name after function: use function:NAME, as in function:(*store).compact")
+		}
 	case history.OnFault:
 		_, err = Find(t.Match)
 	case history.OnSend, history.OnReceive:
@@ -145,7 +151,7 @@ func (l line) checkTrigger() error {
 	case t.Stall && !t.AtCall():
 		return fmt.Errorf(`"stall" needs a file call or a crash point, not %s; use "plus"`, t.On)
 	case t.Node != "" && !t.AtNode():
-		return fmt.Errorf(`"by" needs a file call, a crash point, a message or a log line, not %s`, t.On)
+		return fmt.Errorf(`"by" needs a file call, a crash point, a message, a function or a log line, not %s`, t.On)
 	case slices.Contains(l.given, "to") && t.On != history.OnSend:
 		return fmt.Errorf(`"to" needs "on send", not %s`, t.On)
 	case slices.Contains(l.given, "from") && t.On != history.OnReceive:

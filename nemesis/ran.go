@@ -121,6 +121,9 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 			lead, t.Nth = event.Lead+replayWait, event.Nth
 		}
 	}
+	if event.Function != "" {
+		t.On, t.Match, t.Stage, lead = history.OnFunction, event.Function, "", time.Millisecond
+	}
 	if t.AtMessage() {
 		t.Peer, lead = event.Peer, event.Lead
 	}

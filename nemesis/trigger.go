@@ -143,6 +143,8 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	switch {
 	case o.Passed && o.message != nil:
 		when += " (the message had to pass before the fault took effect)"
+	case o.Passed && o.function != nil:
+		when += " (the thread had to continue before the fault took effect)"
 	case o.Passed:
 		when += " (the call had to continue before the fault took effect)"
 	}
@@ -160,7 +162,7 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 // awaitNode reports whether the fault may use a blocked call. It may not if it needs the node for
 // itself, and another fault holds that.
 func (t *triggered) awaitNode(ctx context.Context, o *occasion) bool {
-	if o.trap == nil {
+	if o.trap == nil && o.function == nil {
 		return true
 	}
 	if o.Point.Stage != history.StageServing {
@@ -181,7 +183,7 @@ func (t *triggered) canHit(node string) bool {
 // injectOn makes one attempt to inject the fault, and limits how long that blocks a call or
 // message.
 func (t *triggered) injectOn(ctx context.Context, o *occasion) (history.Evidence, error) {
-	if o.trap == nil && o.message == nil {
+	if !o.blocks() {
 		return t.inject(t.occasionContext(ctx, o, nil), t.activeFault, t.Record.Now()+time.Duration(t.planned.For/2))
 	}
 	limit := blockTime

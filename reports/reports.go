@@ -182,3 +182,7 @@ func Grouped(n int) string { return plural.Thousands(n) }
 
 // Counted formats a number with its noun: "1 line", "2 lines".
 func Counted(n int, noun string) string { return plural.Count(n, noun) }
+
+// HeldThreads describes the holds of threads before the first violation of a simulated run, one
+// sentence each. It returns none unless the test names the held places, as a shrunk race does.
+func HeldThreads(run *history.Run, rep checker.Report) []string { return page.HeldThreads(run, rep) }

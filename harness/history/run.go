@@ -41,6 +41,7 @@ const (
 	JUnitFile       = "junit.xml"
 	CallsFile       = "calls.gz"
 	MessagesFile    = "messages.jsonl"
+	HoldsFile       = "holds.jsonl"
 	SimulationFile  = "simulation.json"
 	NodesDir        = "nodes"
 	ProgramFile     = "program"     // the program under test, if it is not the system's default
@@ -252,7 +253,7 @@ const ThinnedFile = "thinned.txt"
 // verdicts are small.
 var bulky = []string{
 	BackupsDir,
-	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile,
+	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile, HoldsFile,
 	ReportFile, NodesDir, AssertionsDir, ProgramFile, ProgramsDir,
 }
 

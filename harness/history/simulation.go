@@ -17,6 +17,12 @@ type Simulation struct {
 	// Refused lists the optional system calls and features that the nodes' programs tried, and that
 	// the simulation does not have, such as "io_setup (mariadbd)".
 	Refused []string `json:"refused,omitempty"`
+	// Processors is how many processors the nodes' Go and Rust programs saw.
+	Processors int `json:"processors,omitempty"`
+	// Holds counts the entries of holds.jsonl.
+	Holds int `json:"holds,omitempty"`
+	// Coverage says which functions of the nodes' programs ran.
+	Coverage Coverage `json:"coverage,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`

@@ -11,14 +11,15 @@ import (
 
 // The events that a [Trigger] can wait for.
 const (
-	OnBefore  = "before"        // a file call, before it has changed anything
-	OnAfter   = "after"         // a file call, after its change and before it returns
-	OnPoint   = "crash-point"   // any crash point; those that are rare or untried come first
-	OnLog     = "log"           // a line in a node's log
-	OnLeader  = "leader-change" // another node becomes the leader
-	OnFault   = "fault"         // another fault or an admin operation begins
-	OnSend    = "send"          // a node sends a message, before it leaves the node's host
-	OnReceive = "receive"       // a message arrives at a node's host, before the node can read it
+	OnBefore   = "before"        // a file call, before it has changed anything
+	OnAfter    = "after"         // a file call, after its change and before it returns
+	OnPoint    = "crash-point"   // any crash point; those that are rare or untried come first
+	OnLog      = "log"           // a line in a node's log
+	OnLeader   = "leader-change" // another node becomes the leader
+	OnFault    = "fault"         // another fault or an admin operation begins
+	OnSend     = "send"          // a node sends a message, before it leaves the node's host
+	OnReceive  = "receive"       // a message arrives at a node's host, before the node can read it
+	OnFunction = "function"      // a thread of a simulated node enters a function
 )
 
 // The stages in the life of a node.
@@ -32,11 +33,11 @@ const (
 // A Trigger makes a planned fault wait for an event. The wait begins at the fault's time, or when
 // the previous fault of its lane has been healed. The fault's duration counts from the event.
 type Trigger struct {
-	On string `json:"on"` // before, after, crash-point, log, leader-change, fault, send or receive
+	On string `json:"on"` // before, after, crash-point, log, leader-change, fault, send, receive or function
 	// before and after: the kind of file call, such as sync, or any
 	Call string `json:"call,omitempty"`
 	// before and after: a pattern for the path; log: a regular expression; fault: its kind; send
-	// and receive: text that the message contains, or bytes such as 0x0a1f
+	// and receive: text that the message contains, or bytes such as 0x0a1f; function: its name
 	Match string `json:"match,omitempty"`
 	// send and receive: the node at the other end, or clients; empty: any other node
 	Peer string `json:"peer,omitempty"`
@@ -45,7 +46,7 @@ type Trigger struct {
 	// the stage that the node must be in; empty: any but start
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
-	// the time from the event to the injection, during which a file call or message stays blocked
+	// the time from the event to the injection, during which a call, message or thread stays blocked
 	Delay Duration `json:"delay,omitempty"`
 	// during Delay, the node's other file calls are blocked too
 	Stall bool `json:"stall,omitempty"`
@@ -68,8 +69,13 @@ func (t *Trigger) AtCall() bool {
 // AtMessage reports whether the trigger waits for a message. It is false for nil.
 func (t *Trigger) AtMessage() bool { return t != nil && (t.On == OnSend || t.On == OnReceive) }
 
+// AtFunction reports whether the trigger waits for a function. It is false for nil.
+func (t *Trigger) AtFunction() bool { return t != nil && t.On == OnFunction }
+
 // AtNode reports whether the event occurs on one node, which Node may name. It is false for nil.
-func (t *Trigger) AtNode() bool { return t.AtCall() || t.AtMessage() || t != nil && t.On == OnLog }
+func (t *Trigger) AtNode() bool {
+	return t.AtCall() || t.AtMessage() || t.AtFunction() || t != nil && t.On == OnLog
+}
 
 // AtStart reports whether the trigger waits in the first start, and so before the main phase. It is
 // false for nil.
@@ -113,6 +119,8 @@ func (t Trigger) String() string {
 		text = "at a change of leader"
 	case OnFault:
 		text = "at the start of " + t.Match
+	case OnFunction:
+		text = "on entering " + t.Match
 	case OnSend:
 		text = "at a message to " + cmp.Or(t.Peer, "another node")
 	case OnReceive:
@@ -155,6 +163,8 @@ type Event struct {
 	// the fault did not wait for this event, but came shortly after it
 	Nearest bool `json:"nearest,omitempty"`
 
+	// the function that a thread entered, if that is the event
+	Function string `json:"function,omitempty"`
 	// the crash point, if the event is a file call
 	Point CrashPoint `json:"point,omitzero"`
 	File  string     `json:"file,omitempty"` // the call's path in the data directory

@@ -29,6 +29,7 @@ type Case struct {
 	Nodes   int
 	Clients int
 	Seed    int64
+	Holds   []string // see history.Test
 	// If Rounds is above 1, the faults are injected that many times, Period apart. See
 	// [Case.Repeated] and [Search.Repeat].
 	Rounds int
@@ -43,6 +44,8 @@ type Found struct {
 	Key     string // the affected key; empty: all
 	// the main-phase operations in the violation, with their start times; their clients are ignored
 	Named []history.TimedOp
+	// the places at which threads were held before the violation, the likeliest cause first
+	Held []string
 }
 
 // Search searches for a smaller case.
@@ -144,8 +147,10 @@ func (h *shrinker) tell(step string) {
 func (h *shrinker) shrink() {
 	nodes, faults, ops := step{"a smaller cluster", h.fewerNodes}, step{"fewer faults", h.fewerFaults}, step{"fewer operations", h.fewerOps}
 	nextToFaults, idle := step{"only the operations next to the faults", h.nextToFaults}, step{"", h.dropIdleClients}
+	holds := step{"fewer held places", h.fewerHolds}
 	steps := []step{
 		nodes, // first, since every run after it costs less
+		holds,
 		{"only the violating operations", h.named},
 		nextToFaults,
 		{"cut after the violation", h.cut},
@@ -159,7 +164,7 @@ func (h *shrinker) shrink() {
 		idle,
 	}
 	for smaller := true; smaller && h.err == nil; {
-		smaller = h.round(steps...) || h.withAllSeeds(func() bool { return h.round(nodes, faults, ops) })
+		smaller = h.round(steps...) || h.withAllSeeds(func() bool { return h.round(nodes, holds, faults, ops) })
 	}
 	h.rounded()
 }
@@ -178,11 +183,13 @@ func (h *shrinker) round(steps ...step) bool {
 
 // size has the quantities that a search reduces.
 type size struct {
-	faults, ops, nodes, clients int
-	time                        time.Duration
+	faults, ops, nodes, clients, holds int
+	time                               time.Duration
 }
 
-func (c Case) size() size { return size{len(c.Faults), len(c.Ops), c.Nodes, c.Clients, c.Time} }
+func (c Case) size() size {
+	return size{len(c.Faults), len(c.Ops), c.Nodes, c.Clients, c.holdCount(), c.Time}
+}
 
 // cut ends the main phase right after the violation, and then as early as possible. With listed
 // operations, it leaves the time before the violation and the time without operations to other

@@ -48,7 +48,7 @@ func checkPlan(plan []history.PlannedFault) error {
 			return fmt.Errorf("fault %s: the clients' links cannot be simulated", p)
 		}
 		if p.Trigger.AtNode() && p.Trigger.On != history.OnLog {
-			return fmt.Errorf("fault %s: faults on WebAssembly nodes cannot wait for file calls or messages; add --engine native", p)
+			return fmt.Errorf("fault %s: faults on WebAssembly nodes cannot wait for file calls, messages or functions; add --engine native", p)
 		}
 		if _, err := realFault(p); err != nil {
 			return fmt.Errorf("fault %d: %w", p.ID, err)

@@ -31,6 +31,7 @@ var _ interface {
 	fault.ConnectionCluster
 	nemesis.MessageTrapper
 	nemesis.ThreadHolder
+	nemesis.FunctionTrapper
 } = (*cluster)(nil)
 
 func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
@@ -122,6 +123,29 @@ func (h heldThread) Thread() string {
 }
 
 func (h heldThread) Release() { _ = h.ref.Close() }
+
+// TrapFunction sets a trap for a function of a node, or returns nil if it has no such function.
+func (c *cluster) TrapFunction(node string, f nemesis.FunctionFilter) nemesis.FunctionTrap {
+	ref, err := trapFunction.call(context.Background(), node, f)
+	if err != nil {
+		return nil
+	}
+	return functionTrap{ref}
+}
+
+type functionTrap struct {
+	ref remote.Ref[*kernel.FunctionTrap]
+}
+
+func (t functionTrap) Await(ctx context.Context) (string, error) {
+	return awaitFunction.Call(ctx, t.ref, none{})
+}
+
+func (t functionTrap) Release() bool {
+	continued, _ := releaseFunction.Get(t.ref) // it has been released before
+	_ = t.ref.Close()
+	return continued
+}
 
 // TrapMessage sets a trap for a message of a node.
 func (c *cluster) TrapMessage(node string, f nemesis.MessageFilter) nemesis.MessageTrap {

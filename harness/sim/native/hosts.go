@@ -137,6 +137,12 @@ func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harne
 	_, _ = setOrigin.Call(context.Background(), world, record.Now()) // it cannot fail
 }
 
+// AllowHolds lets the seed hold the nodes' threads, until stop is called.
+func (h *hosts) AllowHolds() (stop func()) {
+	_, _ = allowHolds.Call(context.Background(), world, true) // it ends the run if it fails
+	return func() { _, _ = allowHolds.Call(context.Background(), world, false) }
+}
+
 // Close kills all nodes.
 func (h *hosts) Close(ctx context.Context) (err error) {
 	for _, node := range slices.Sorted(maps.Keys(h.addresses)) {

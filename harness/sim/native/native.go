@@ -51,6 +51,9 @@ type Job struct {
 	// Cache is a directory for what is learned about programs. It may be empty.
 	Cache string
 
+	// Functions lists those that the plan's faults wait for.
+	Functions []string
+
 	// Messages, unless it is zero, is the span of the run's time whose messages are recorded.
 	Messages [2]time.Duration
 	Secret   bool // messages may have secrets, so their bytes are not recorded
@@ -77,10 +80,12 @@ type Stop struct {
 
 // Outcome describes a run that has ended.
 type Outcome struct {
-	Depends map[string]string // see history.Simulation
-	Refused []string          // likewise
-	Stopped bool              // as Job.Stop has asked
-	Cores   []Core            // of a run that was stopped
+	Depends           map[string]string // see history.Simulation
+	Refused           []string          // likewise
+	Processors, Holds int               // likewise
+	Coverage          history.Coverage  // likewise
+	Stopped           bool              // as Job.Stop has asked
+	Cores             []Core            // of a run that was stopped
 }
 
 // A Core is the core file of a process.

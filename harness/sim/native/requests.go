@@ -92,6 +92,14 @@ var (
 		s.origin, s.begun = s.world.Now()-now, true
 		return none{}, nil
 	})
+	allowHolds = onWorld("allow-holds", func(_ context.Context, s *supervisor, allowed bool) (none, error) {
+		if !allowed {
+			s.world.EndHolds()
+		} else if err := s.world.BeginHolds(); err != nil {
+			s.world.Fail(err)
+		}
+		return none{}, nil
+	})
 	reportFailure = onWorld("fail", func(_ context.Context, s *supervisor, text string) (none, error) {
 		s.failed = errors.New(text)
 		return none{}, nil
@@ -167,8 +175,22 @@ var (
 		h := n.machine.HoldThread(nth)
 		return keep(ctx, h, h.Release), nil
 	})
-	nameThread = remote.NewGetter("sim.held", func(h *kernel.Hold) (string, error) { return h.Thread, nil })
-	throttle   = onNode("throttle", func(ctx context.Context, n *node, share float64) (remote.Ref[*kernel.Throttle], error) {
+	nameThread   = remote.NewGetter("sim.held", func(h *kernel.Hold) (string, error) { return h.Thread, nil })
+	trapFunction = onNode("function", func(ctx context.Context, n *node, f nemesis.FunctionFilter) (trap remote.Ref[*kernel.FunctionTrap], _ error) {
+		t := n.machine.TrapFunction(f)
+		if t == nil {
+			return trap, errors.New("it has no such function")
+		}
+		return keep(ctx, t, func() { t.Release() }), nil
+	})
+	awaitFunction = remote.NewMethod("sim.entered", func(t *kernel.FunctionTrap, ctx context.Context, _ none) (string, error) {
+		if !sched.Wait(ctx, t.Caught) {
+			return "", ctx.Err()
+		}
+		return t.Function, nil
+	})
+	releaseFunction = remote.NewGetter("sim.continue", func(t *kernel.FunctionTrap) (bool, error) { return t.Release(), nil })
+	throttle        = onNode("throttle", func(ctx context.Context, n *node, share float64) (remote.Ref[*kernel.Throttle], error) {
 		t := n.machine.Throttle(share)
 		return keep(ctx, t, t.Release), nil
 	})

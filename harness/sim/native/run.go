@@ -21,16 +21,25 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/sim/internal/kernel"
 )
 
 // supervisorName is the os.Args[0] of the supervisor.
 const supervisorName = "rift-simulation"
 
+// An attempt is the input of the supervisor.
+type attempt struct {
+	Job
+	Loops []kernel.Loop // in which the earlier attempts got stuck
+}
+
 // A report is a line of the supervisor's output. The last one has an outcome.
 type report struct {
+	Stuck       *kernel.Loop  `json:",omitempty"` // another attempt may get further
 	Time        time.Duration `json:",omitempty"` // that has been simulated
 	Outcome     *Outcome      `json:",omitempty"`
 	Error       string        `json:",omitempty"`
+	Failed      bool          `json:",omitempty"` // the simulation itself has stopped
 	Unavailable bool          `json:",omitempty"` // the error is this machine's
 	Interrupted bool          `json:",omitempty"`
 }
@@ -39,9 +48,23 @@ type report struct {
 // time, and copies the harness's warnings to warnings. If the context ends early, the error is
 // [harness.ErrInterrupted], and the recorded part can be checked.
 func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
-	job, err := json.Marshal(j)
+	const attempts = 3
+	a := attempt{Job: j}
+	last, err := a.run(ctx, progress, warnings)
+	for stuck := err; last.Stuck != nil && len(a.Loops) < attempts; {
+		a.Loops = append(a.Loops, *last.Stuck)
+		if last, err = a.run(ctx, progress, warnings); last.Failed {
+			err = stuck // it was computing after all
+		}
+	}
+	return *cmp.Or(last.Outcome, new(Outcome)), err
+}
+
+// run starts a supervisor, and returns its last report.
+func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings io.Writer) (last report, err error) {
+	job, err := json.Marshal(a)
 	if err != nil {
-		return Outcome{}, err
+		return last, err
 	}
 	const grace = 2 * healTime // a program that spins keeps the supervisor from seeing the signal
 	cmd := exec.CommandContext(ctx, "/proc/self/exe")
@@ -50,16 +73,15 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, grace
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return Outcome{}, err
+		return last, err
 	}
 	runtime.LockOSThread() // the supervisor is killed when the thread that has started it exits
 	defer runtime.UnlockOSThread()
 	if err := cmd.Start(); ctx.Err() != nil && err != nil {
-		return Outcome{}, harness.ErrInterrupted
+		return last, harness.ErrInterrupted
 	} else if err != nil {
-		return Outcome{}, unavailable("create a user namespace: " + err.Error())
+		return last, unavailable("create a user namespace: " + err.Error())
 	}
-	var last report
 	for lines := json.NewDecoder(out); lines.Decode(&last) == nil && last.Outcome == nil; {
 		if progress != nil {
 			progress(last.Time)
@@ -68,15 +90,15 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 	err = cmd.Wait()
 	switch {
 	case last.Interrupted || last.Outcome == nil && ctx.Err() != nil:
-		return *cmp.Or(last.Outcome, new(Outcome)), harness.ErrInterrupted
+		return last, harness.ErrInterrupted
 	case last.Outcome == nil:
-		return Outcome{}, fmt.Errorf("the simulation crashed: %w", err)
+		return last, fmt.Errorf("the simulation crashed: %w", err)
 	case last.Unavailable:
-		return Outcome{}, unavailable(last.Error)
+		return last, unavailable(last.Error)
 	case last.Error != "":
-		return *last.Outcome, errors.New(last.Error)
+		return last, errors.New(last.Error)
 	}
-	return *last.Outcome, nil
+	return last, nil
 }
 
 // namespaces returns the attributes of the supervisor, which is root in its user namespace.

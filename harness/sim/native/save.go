@@ -28,13 +28,12 @@ func (s *supervisor) saveRun() (err error) {
 	for _, n := range s.nodes {
 		err = errors.Join(err, assertions.Keep(n.Name))
 	}
-	if len(s.messages) > 0 {
-		var lines bytes.Buffer
-		for _, m := range s.messages {
-			err = errors.Join(err, json.NewEncoder(&lines).Encode(m))
-		}
-		err = errors.Join(err, os.WriteFile(filepath.Join(s.Dir, history.MessagesFile), lines.Bytes(), 0o644))
+	holds := s.world.Held()
+	for i := range holds {
+		holds[i].Time -= s.origin
 	}
+	s.outcome.Holds = len(holds)
+	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.MessagesFile), s.messages), saveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
 	if _, missing := os.Stat(runDir); missing == nil {
 		err = errors.Join(err, copyTree(runDir, s.Dir))
 	}
@@ -42,6 +41,20 @@ func (s *supervisor) saveRun() (err error) {
 		return fmt.Errorf("save the run: %w", err)
 	}
 	return nil
+}
+
+// saveLines writes a file with a line of JSON for each record, unless there are none.
+func saveLines[T any](path string, records []T) error {
+	var lines bytes.Buffer
+	for _, r := range records {
+		if err := json.NewEncoder(&lines).Encode(r); err != nil {
+			return err
+		}
+	}
+	if lines.Len() == 0 {
+		return nil
+	}
+	return os.WriteFile(path, lines.Bytes(), 0o644)
 }
 
 // copyTree copies the directories, files and symbolic links below from, or from itself if it is a
@@ -60,6 +73,7 @@ func copyTree(from, to string) error {
 			return os.MkdirAll(target, info.Mode().Perm()|0o700)
 		case fs.ModeSymlink:
 			link, err := os.Readlink(path)
+			_ = os.Remove(target) // of an earlier attempt
 			return errors.Join(err, os.Symlink(link, target))
 		case 0:
 			return copyFile(path, target, info.Mode().Perm()|0o600)

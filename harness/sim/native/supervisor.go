@@ -55,7 +55,7 @@ const (
 
 // A supervisor runs one job. It serves the requests of the harness, which are in requests.go.
 type supervisor struct {
-	Job
+	attempt
 	world   *kernel.World
 	server  *remote.Server
 	reports *json.Encoder
@@ -75,13 +75,16 @@ type supervisor struct {
 func supervise(job io.Reader, reports *json.Encoder) {
 	s := &supervisor{server: remote.NewServer(), reports: reports, signals: make(chan os.Signal, 1)}
 	signal.Notify(s.signals, unix.SIGTERM)
-	err := json.NewDecoder(job).Decode(&s.Job)
+	err := json.NewDecoder(job).Decode(&s.attempt)
 	if err == nil {
 		err = s.runWithJournal()
 	}
 	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.world == nil}
 	if err != nil {
-		last.Error = err.Error()
+		last.Error, last.Failed = err.Error(), errors.As(err, new(tracee.Error))
+	}
+	if s.world != nil {
+		last.Stuck = s.world.Stuck()
 	}
 	_ = reports.Encode(last) // nobody else could be told
 }
@@ -94,6 +97,7 @@ func (s *supervisor) runWithJournal() error {
 	}
 	err := s.run()
 	s.outcome.Depends, s.outcome.Refused = s.depends(), s.world.Refused()
+	s.outcome.Processors, s.outcome.Coverage = s.world.Processors(), s.world.Coverage()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 
@@ -112,6 +116,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	w, err := kernel.New(kernel.Config{
 		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
 		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
+		Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
 		},

@@ -23,7 +23,8 @@ const maxCall = 100_000
 var HoldThread = fault.Kind{
 	Name: "hold-thread",
 	Doc: "Stops the thread that makes the nth next system call of a node (call=n), while the node's other threads run on, " +
-		"as if the scheduler starved it. In a Go program it stops one goroutine.",
+		"as if the scheduler starved it. In a Go program it stops one goroutine. With the trigger `on function`, it stops the thread " +
+		"that has entered that function.",
 	Targets:  []string{fault.One, fault.Leader},
 	Harmless: true,
 	Effects:  []history.Effect{history.EffectSlow},

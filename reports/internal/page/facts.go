@@ -82,6 +82,7 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 	}
 	add("nodes", "Nodes", nodesText(t))
 	add("clients", "Clients", clientsText(t))
+	add("threads", "Threads", holdsText(run, rep))
 	add("duration", "Duration", durationText(run))
 	add("operations", "Operations", operationsText(run.History))
 	add("options", "Options", prose.Pairs(t.Options))

@@ -43,7 +43,7 @@ var pageTemplate = template.Must(template.New("page.tmpl").Funcs(template.FuncMa
 // sections are the files of the page's templates.
 var sections = []string{
 	"assets/page.tmpl", "assets/parts.tmpl", "assets/story.tmpl", "assets/timeline.tmpl", "assets/tested.tmpl", "assets/plots.tmpl",
-	"assets/disk.tmpl", "assets/nodes.tmpl", "assets/faults.tmpl", "assets/outcomes.tmpl", "assets/checkers.tmpl", "assets/messages.tmpl", "assets/logs.tmpl", "assets/plan.tmpl",
+	"assets/disk.tmpl", "assets/nodes.tmpl", "assets/faults.tmpl", "assets/outcomes.tmpl", "assets/checkers.tmpl", "assets/messages.tmpl", "assets/held.tmpl", "assets/logs.tmpl", "assets/plan.tmpl",
 	"assets/decision.tmpl",
 }
 

@@ -51,6 +51,7 @@ type Page struct {
 	Coverage *fault.Coverage // nil if the nodes were not polled
 	Results  []result
 	Messages messages
+	Held     []string // see HeldThreads
 	Decision *decision
 	Outages  []outage
 	Logs     []nodelog.Excerpt
@@ -85,7 +86,7 @@ func New(run *history.Run, rep checker.Report) Page {
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
 		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep),
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops),
-		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run),
+		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
 	}
 	if run.Test.Subject["source"] == "" { // an imported history has no seed

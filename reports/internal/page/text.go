@@ -53,6 +53,7 @@ func (p printer) report(r Page) {
 	if len(r.Anomalies) > 0 {
 		p.violations(r)
 	}
+	p.List("Held threads", r.Held)
 	if len(r.Latencies) > 0 {
 		p.Heading("Latency")
 		rows := latencyRows(r.Latencies)

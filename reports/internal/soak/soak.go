@@ -77,6 +77,8 @@ type Soak struct {
 	Enumeration crashstate.Enumeration `json:"enumeration,omitzero"`
 	// Behaviours has the number of the first run that showed each behaviour of the store.
 	Behaviours map[string]int `json:"behaviours,omitempty"`
+	// Functions says which functions of the store ran in any simulated run.
+	Functions history.Coverage `json:"functions,omitempty"`
 	// Situations counts the runs that reached each rare situation of the reference node.
 	Situations map[string]int `json:"situations,omitempty"`
 	// Workloads lists those that the runs pick from.

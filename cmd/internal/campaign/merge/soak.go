@@ -102,6 +102,7 @@ func (m *merger) soakRecord() *reports.Soak {
 			all.Worked += s.soak.Worked
 			all.Resumed += s.soak.Resumed
 			all.Points = all.Points.Merge(s.soak.Points)
+			all.Functions = all.Functions.Merge(s.soak.Functions)
 			all.Enumeration.Merge(s.soak.Enumeration)
 			for name, runs := range s.soak.Situations {
 				all.AddSituation(name, runs)

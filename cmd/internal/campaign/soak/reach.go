@@ -24,6 +24,7 @@ func (s *Soak) addReach(number int, run *history.Run) {
 	for i := range s.Record.Points {
 		s.Record.Points[i].First = 0 // it means nothing across runs
 	}
+	s.Record.Functions = s.Record.Functions.Merge(run.Simulation.Coverage)
 	if !s.Record.IsSearch() { // its length is given
 		for _, b := range behaviour.Of(run) {
 			s.Record.AddBehaviour(b, number)

@@ -14,6 +14,7 @@ import (
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
+	"rift/reports"
 )
 
 // maxListed is how many operations are printed with the smallest run.
@@ -32,6 +33,9 @@ func (s *Shrinker) print(result shrink.Result, made judge.Outcome, next string) 
 		if r.Checker == s.wanted.Checker && r.Verdict == checker.Invalid {
 			fmt.Fprintf(out, "\n%s: %s\n", r.Checker, r.Summary)
 		}
+	}
+	for _, line := range reports.HeldThreads(made.Run, made.Report) {
+		fmt.Fprintln(out, line)
 	}
 	fmt.Fprintf(out, "\n%s:\n%s", filepath.Join(made.Dir, history.PlanTextFile), indent(made.Run.Test.Plan))
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {
@@ -64,6 +68,9 @@ func describe(c shrink.Case) string {
 	faults := plural.Count(len(c.Faults), "fault")
 	if c.Rounds > 1 {
 		faults += fmt.Sprintf(" in %d rounds", c.Rounds)
+	}
+	if len(c.Holds) > 0 && c.Holds[0] != history.NoHolds {
+		faults += ", " + plural.Count(len(c.Holds), "held place")
 	}
 	return fmt.Sprintf("%s, %s, %s, %s, %s", faults, ops, plural.Count(activeClients(c), "client"), plural.Count(c.Nodes, "node"),
 		c.Time.Round(time.Millisecond))

@@ -124,6 +124,7 @@ func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
 		t.Plan = nemesis.RepeatedText(c.Faults, c.Period, c.Rounds)
 	}
 	t.Ops, t.Time, t.Nodes, t.Concurrency, t.Seed = c.Ops, history.Duration(c.Time), c.Nodes, c.Clients, c.Seed
+	t.Holds = c.Holds
 	return runspec.FromTest(t, s.spec.Program)
 }
 
@@ -133,6 +134,7 @@ func (s *Shrinker) starts() (planned, ran shrink.Case, err error) {
 	t := s.run.Test
 	planned = shrink.Case{
 		Faults: runspec.PlannedFaults(s.run), Ops: t.Ops, Time: time.Duration(t.Time), Nodes: t.Nodes, Clients: t.Concurrency, Seed: t.Seed,
+		Holds: t.Holds,
 	}
 	byEvents, err := replay.ByEvents(s.run)
 	if err != nil {
@@ -179,7 +181,7 @@ func evidence(run *history.Run, r checker.Report, v history.Violation) (first sh
 	if !run.Test.OnWasm() { // a crash may lose a write long after it began
 		first.Witness = max(first.Witness, replay.Diverged(run))
 	}
-	first.Fails = true
+	first.Fails, first.Held = true, heldPlaces(run, r, v)
 	return first
 }
 

@@ -18,6 +18,7 @@ import (
 	"rift/harness/sim/native"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/terminal"
+	"rift/nemesis"
 )
 
 // GuestWord is the first argument with which rift is the harness inside a simulation of unmodified
@@ -95,7 +96,7 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 		// Without collections, the harness's own threads have little to do.
 		Env:    slices.Concat(s.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
 		Binds:  append(binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
-		Images: make(map[string]native.Image),
+		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
 	}
 	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too
 		j.Binds = append(j.Binds, native.Bind{From: built, To: filepath.Join(guestWork, "bin")})
@@ -177,7 +178,9 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	if err = errors.Join(err, readJSON(filepath.Join(dir, history.TestFile), &recorded)); err == nil {
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(recorded, s.Test)),
-			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{Depends: out.Depends, Env: s.Env, Refused: out.Refused}))
+			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
+				Depends: out.Depends, Env: s.Env, Refused: out.Refused, Processors: out.Processors, Holds: out.Holds, Coverage: out.Coverage,
+			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)
 }

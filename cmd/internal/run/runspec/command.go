@@ -106,6 +106,9 @@ func faultArgs(t history.Test, planFile string) (args []string) {
 	if len(t.KnownPoints) > 0 {
 		args = append(args, "--"+KnownPointsFlag, filepath.Join(filepath.Dir(planFile), history.KnownPointsFile))
 	}
+	if len(t.Holds) > 0 {
+		args = append(args, "--holds", strings.Join(t.Holds, ","))
+	}
 	if t.Swarm {
 		args = append(args, "--swarm")
 	}

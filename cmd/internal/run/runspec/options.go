@@ -35,6 +35,7 @@ type Options struct {
 	Nemesis      []string
 	Plan         string              // contents of --plan
 	Ops          []history.TimedOp   // replace the generated operations of the main phase
+	Holds        []string            // see history.Test
 	KnownPoints  history.CrashPoints // see history.Test
 	Swarm        bool
 	KeepQuorum   bool

@@ -68,6 +68,9 @@ func New(o Options) (Spec, error) {
 	if o.Plan != "" && (len(o.Nemesis) > 0 || o.Swarm) {
 		return s, usage.Errorf("--plan cannot be used together with --nemesis or --swarm")
 	}
+	if err := o.checkHolds(); err != nil {
+		return s, err
+	}
 	if o.DefaultOpTimeout {
 		o.OpTimeout = max(o.OpTimeout, s.Workload.OpTimeout)
 	}
@@ -112,12 +115,23 @@ func New(o Options) (Spec, error) {
 	return s, o.setDisk(&s.Test, s.Faults())
 }
 
+// checkHolds checks --holds as far as that is possible without the nodes' programs.
+func (o Options) checkHolds() error {
+	switch {
+	case len(o.Holds) > 0 && o.Engine != history.Native:
+		return usage.Errorf("--holds needs unmodified programs: name a system file, or add --engine native")
+	case slices.Contains(o.Holds, "") || len(o.Holds) > 1 && slices.Contains(o.Holds, history.NoHolds):
+		return usage.Errorf("invalid --holds %q: must be %s, or a list of functions", strings.Join(o.Holds, ","), history.NoHolds)
+	}
+	return nil
+}
+
 // test returns the record of the options that is saved in the run directory.
 func (o Options) test(s Spec, clients int) history.Test {
 	t := history.Test{
 		Name: o.Name, System: s.System.Name(), Workload: s.Workload.Name, Nodes: o.Nodes, Spares: o.Spares, Concurrency: clients, Rate: o.Rate,
 		Clump: history.Duration(o.Clump), Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
-		KnownPoints: o.KnownPoints, Swarm: o.Swarm, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
+		KnownPoints: o.KnownPoints, Holds: o.Holds, Swarm: o.Swarm, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
 		Liveness: history.Duration(o.Liveness),
 		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
 	}

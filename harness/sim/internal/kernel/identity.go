@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -51,10 +52,14 @@ func (t *thread) times() int64 {
 	return int64(t.read(unix.CLOCK_MONOTONIC) / clockTick)
 }
 
-// getaffinity reports a single processor. With more, runtimes wait for each other's threads in
-// loops without a system call.
+// getaffinity may report several processors to Go and Rust programs, whose runtimes would otherwise
+// run all tasks on one thread. Others have their threads anyway, and would only spin more.
 func (t *thread) getaffinity() int64 {
-	store(t, t.args[2], uint64(1))
+	processors := 1
+	if slices.ContainsFunc(t.process.text.images, func(i *image) bool { return i.Go || i.Rust }) {
+		processors = t.world.temper.processors
+	}
+	store(t, t.args[2], uint64(1)<<processors-1)
 	return 8
 }
 

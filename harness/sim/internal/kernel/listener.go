@@ -23,6 +23,7 @@ func (t *thread) listen(s *socket) int64 {
 	case s.local.Port() == 0 && s.bindPort(s.local.AddrPort) != 0, !s.listening && s.inUse():
 		return failure(unix.EADDRINUSE)
 	}
+	t.process.noteServer()
 	s.listening, s.maxBacklog = true, int(min(uint32(t.args[1]), maxBacklog))
 	return 0
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/clock"
+	"rift/harness/sim/internal/code"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )
@@ -38,6 +39,11 @@ type Machine struct {
 
 	clockSet queue // is notified when a fault changes its clocks
 	ipc      int   // a descriptor of its IPC namespace; 0 until its first Start
+
+	modules       []*module
+	functionTraps []*FunctionTrap
+	trapped       *FunctionTrap // the last one that has caught a thread, until that continues
+	holding
 
 	outage
 	ports
@@ -78,7 +84,8 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 	m := &Machine{
 		MachineConfig: c, world: w, number: len(w.machines), rootFD: -1,
 		entropy: rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, w.Seed, "/", c.Name))), random: w.Rand("sim/" + c.Name),
-		ports: ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
+		holding: holding{picks: w.Rand("sim/holds/" + c.Name)},
+		ports:   ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
 		inodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
 	}
 	for _, address := range c.Addresses {
@@ -147,8 +154,14 @@ type Hold struct {
 }
 
 // HoldThread holds the thread that makes the nth next call of the machine. It counts only calls
-// that do work, and not those with which idle threads wait.
+// that do work, and not those with which idle threads wait. If a FunctionTrap is blocking a thread,
+// it holds that one instead.
 func (m *Machine) HoldThread(n int) *Hold {
+	if f := m.trapped; f != nil && f.thread != nil && !f.thread.dead {
+		t := f.thread
+		t.heldBy = &Hold{machine: m, thread: t, Thread: fmt.Sprintf("thread %d of %s in %s", t.ID, t.process.program, code.Short(f.Function))}
+		return t.heldBy
+	}
 	m.hold = &Hold{machine: m, left: n}
 	return m.hold
 }

@@ -33,6 +33,8 @@ type Process struct {
 
 	inherited
 	mapped      mappedFiles
+	text        *text
+	visitor     bool // it runs beside the node's program, such as an admin command
 	monitor     monitor
 	offering    offering
 	shared      []tracee.Mapping // its shared memory; nil if that must be read again
@@ -77,6 +79,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 		return nil, fmt.Errorf("run %s: %w", c.Path, err)
 	}
 	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), credentials: credentialsOf(c.UID, c.GID), umask: umask})
+	p.visitor = len(m.processes) > 1
 	out := &file{object: &output{world: m.world, to: c.Output}}
 	p.install(1, out, 0)
 	p.install(2, out, 0)
@@ -125,7 +128,7 @@ func (t *thread) prepare(filter []unix.SockFilter) {
 	t.Prepare(s)
 	program, _ := os.Readlink(t.Proc("exe")) // only for messages
 	p.program, p.shared, p.monitor, p.offering, t.clearID = path.Base(program), nil, monitor{}, offering{}, 0
-	p.mapped = newMappedFiles()
+	p.mapped, p.text = newMappedFiles(), newText()
 	for _, m := range t.Mappings() {
 		if m.Mode == "r-xp" && m.Inode != 0 && m.Path != t.machine.root+t.world.Pages {
 			p.monitor.exists = t.setTraps(m.Path, m).Go || p.monitor.exists
@@ -164,7 +167,7 @@ func (t *thread) clone() int64 {
 		return finished
 	}
 	if flags&unix.CLONE_THREAD == 0 {
-		p = p.fork(traced.ID)
+		p = p.fork(traced.ID, flags&unix.CLONE_VM != 0)
 	}
 	child := p.newThread(traced)
 	if flags&unix.CLONE_CHILD_CLEARTID != 0 {
@@ -178,9 +181,12 @@ func (t *thread) clone() int64 {
 	return finished
 }
 
-func (p *Process) fork(id int) *Process {
+func (p *Process) fork(id int, sharesMemory bool) *Process {
 	child := p.machine.newProcess(id, p.inherited)
 	child.parent, child.program, child.fds, child.mapped = p, p.program, maps.Clone(p.fds), p.mapped.clone()
+	if child.text, child.visitor = p.text, p.visitor; !sharesMemory {
+		child.text = p.text.clone()
+	}
 	for _, d := range child.fds {
 		d.refs++
 	}

@@ -29,6 +29,9 @@ func (t *thread) setTraps(file string, m tracee.Mapping) x86.Program {
 			t.Patch(at, []byte{x86.Trap})
 		}
 	}
+	if err == nil {
+		t.addImage(file, m, p.Sum)
+	}
 	return p
 }
 

@@ -16,6 +16,9 @@ import (
 // Signals are real. Their target is stopped when they are sent, so it takes them at the start of
 // its next turn. This file only ends the waits that they interrupt.
 
+// fromKernel is the code of a signal that an instruction such as a breakpoint has raised.
+const fromKernel = 0x80
+
 func bit(sig unix.Signal) uint64 { return 1 << (sig - 1) }
 
 // pending returns the signals that wait for the thread or for its process.
@@ -78,7 +81,6 @@ func (t *thread) useMask(addr uint64) {
 // take decides on a signal that the thread is about to take. It returns the signal, or 0 to drop
 // it.
 func (t *thread) take(sig unix.Signal) unix.Signal {
-	const fromKernel = 0x80
 	switch sig {
 	case unix.SIGTRAP, unix.SIGSEGV:
 		if info := t.SignalInfo(); info.Code == fromKernel && t.emulate(sig) || sig == unix.SIGSEGV && t.hitGuard(info) {

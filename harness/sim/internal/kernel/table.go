@@ -39,7 +39,7 @@ func processCalls() []call {
 		direct("getpid gettid getppid setsid getsid setpgid getpgid getpgrp arch_prctl set_robust_list get_robust_list"),
 		direct("getrlimit setrlimit prlimit64").except("The limit on the size of files does not apply to a lossy disk, nor that on processes if root runs Rift."),
 		direct("sched_get_priority_max sched_get_priority_min sched_getparam sched_getscheduler"),
-		simulate("sched_getaffinity", (*thread).getaffinity),
+		simulate("sched_getaffinity", (*thread).getaffinity).except("Go and Rust programs see one, two or four processors, and all others one."),
 		simulate("getcpu", (*thread).getcpu),
 		ignore("getpriority", usualPriority, "The nice value is always 0."),
 		ignore("setpriority sched_setaffinity sched_setscheduler sched_setparam ioprio_set ioprio_get", 0, "The seed alone schedules threads."),

@@ -26,9 +26,11 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
-	urgent   bool // it keeps its turn after this call, to take a signal
-	signaled bool // a signal may be pending
-	idle     int  // calls in a row that have achieved nothing
+	urgent   bool  // it keeps its turn after this call, to take a signal
+	signaled bool  // a signal may be pending
+	idle     int   // calls in a row that have achieved nothing
+	laps     int   // iterations of a known loop since its last call
+	heldBy   *Hold // at a function
 	busy     busyLoop
 	clearID  uint64
 	futex    *futexKey // on which it waits
@@ -90,9 +92,16 @@ func (t *thread) runToCall() bool {
 	for sig, traps := unix.Signal(0), 0; ; {
 		budget := t.showClocks()
 		t.offer()
-		stop := t.Run(sig)
+		t.machine.rearm()
+		stop, wait := t.runPastBreakpoints(sig)
 		t.chargeReadings(budget)
 		t.settle()
+		if sig = 0; wait != nil {
+			if wait(); t.dead {
+				return false
+			}
+			continue
+		}
 		switch stop.Event {
 		case tracee.Call:
 			return true
@@ -100,7 +109,7 @@ func (t *thread) runToCall() bool {
 			t.process.reap(stop)
 			return false
 		case tracee.Spinning:
-			if sig = 0; !t.spin(&spun) {
+			if !t.spin(&spun) {
 				return false
 			}
 			continue
@@ -122,6 +131,9 @@ func (t *thread) spin(spun *time.Duration) bool {
 		tracee.Failf("%s has waited for %s in a loop without a system call, at %s; its last call was %s. "+
 			"It may be deadlocked; if not, configure it not to spin, or use `rift run`", t, maxSpinning, t.place(), callName(t.nr))
 	}
+	if t.laps == 0 {
+		t.machine.noteSpin()
+	}
 	pause := min(max(*spun, timerSlack), maxPause)
 	*spun += pause
 	return t.sleep(pause) == 0
@@ -130,7 +142,7 @@ func (t *thread) spin(spun *time.Duration) bool {
 // serve handles the call at which the thread has stopped.
 func (t *thread) serve() {
 	t.nr, t.args = t.Args()
-	t.mask, t.sum, t.replaced = nil, 0, false
+	t.mask, t.sum, t.replaced, t.laps = nil, 0, false, 0
 	c := callFor(t.nr)
 	if t.disturb(c); t.dead {
 		return
@@ -184,6 +196,7 @@ func (t *thread) charge() {
 	if !t.machine.Harness {
 		t.world.now += callTime
 		t.process.used += callTime
+		t.machine.calls++
 	}
 }
 
@@ -273,6 +286,7 @@ func (t *thread) await(deadline time.Duration, done func() bool, queues ...*queu
 			defer t.watch(deadline, queues)()
 		}
 		t.block()
+		t.wakeLate()
 	}
 }
 

@@ -222,7 +222,7 @@ func (t *thread) schedYield() int64 {
 
 func (t *thread) nanosleep() int64 {
 	d := t.timespec(t.args[0])
-	if m := &t.process.monitor; m.exists && d <= longestNap {
+	if m := &t.process.monitor; m.exists && d <= longestNap && (d >= shortestNap || t.machine.Harness || t.world.temper.processors == 1) {
 		return m.nap(t, d)
 	}
 	if t.badTime(t.args[0]) {

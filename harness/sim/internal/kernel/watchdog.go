@@ -81,8 +81,9 @@ func (d *watchdog) interrupted(w *World) {
 	switch computed := used - d.since; {
 	case computed > maxComputing:
 		t.interrupt()
+		w.stuck = t.findLoop()
 		tracee.Failf("%s has computed for %s without a system call, at %s; its last call was %s. "+
-			"If it waits for another thread in a loop that counts, that cannot be simulated: configure it not to spin, or use `rift run`",
+			"If it waits for another thread in generated code, that cannot be simulated: configure it not to spin, or use `rift run`",
 			t, maxComputing, t.place(), callName(t.nr))
 	case d.asleep > maxBlocked:
 		tracee.Failf("%s is blocked in %s, on something that is not simulated, such as a named pipe or a device; "+

@@ -3,12 +3,13 @@
 // Package kernel runs unmodified Linux programs on simulated machines, so that a seed determines
 // all that they do.
 //
-// One thread of all the machines runs at a time, until its next system call. The seed then picks
-// the next one. When all are waiting, virtual time jumps to the next timer. This package implements
-// everything that a thread can wait for: futexes, sleeps, sockets, pipes and polls. For a socket or
-// a pipe, the real kernel has only a placeholder, which reserves the descriptor's number. The real
-// kernel keeps memory, files, processes and pending signals. It cannot act on them at a time of its
-// own choice, since all threads but one are stopped.
+// One thread of all the machines runs at a time, until its next system call, or until it is held at
+// a breakpoint (see hold.go). The seed then picks the next one. When all are waiting, virtual time
+// jumps to the next timer. This package implements everything that a thread can wait for: futexes,
+// sleeps, sockets, pipes and polls. For a socket or a pipe, the real kernel has only a placeholder,
+// which reserves the descriptor's number. The real kernel keeps memory, files, processes and
+// pending signals. It cannot act on them at a time of its own choice, since all threads but one are
+// stopped.
 //
 // Each thread has a coroutine here, which serves its calls and may block. Start with thread.run,
 // and the table in table.go.
@@ -44,6 +45,9 @@ type Config struct {
 	Since      time.Time // real; the files that are not older have been written by this run
 	Scans      *x86.Cache
 	Journal    io.Writer // gets the calls of all machines but the harness's
+	Holds      []string  // see history.Test
+	Functions  []string  // that faults will wait for
+	Loops      []Loop    // in which earlier attempts at this run got stuck
 	// Serve handles a request that the harness has made with [Exchange]. It may block through
 	// package sched.
 	Serve func(ctx context.Context, request []byte) (response []byte)
@@ -71,7 +75,10 @@ type World struct {
 	futexes   map[futexKey][]*thread
 	files     files
 	processor x86.Processor
-	programs  map[string]string // see Programs
+	programs  map[string]string    // see Programs
+	codeFiles map[string]*codeFile // by their sums; nil if a file has no functions
+	holds     holdLog
+	stuck     *Loop
 	ids       ids
 	journal   *journal.Writer
 	requests  map[uint64]*request
@@ -84,6 +91,9 @@ type World struct {
 type temper struct {
 	switches float64 // the share of calls after which the next thread is picked anew
 	delays   float64 // the share of calls before which a thread is delayed
+
+	processors int // that Go and Rust programs see
+	holds      holdStyle
 }
 
 // New returns a world without machines. There can be only one in a process.
@@ -91,10 +101,15 @@ func New(c Config) (*World, error) {
 	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
-		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
+		codeFiles: make(map[string]*codeFile),
+		files:     files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
+		network:   network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
-	w.temper = temper{[]float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
+	w.temper = temper{switches: []float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
+	w.temper.processors, w.temper.holds = pickHolds(c.Rand("sim/holds"), c.Holds)
+	if len(c.Functions) > 0 { // the other goroutines must run while one is blocked
+		w.temper.processors = mostProcessors
+	}
 	return w, errors.Join(w.ids.open(), prepareTracer(), w.startWatchdog())
 }
 
@@ -175,6 +190,17 @@ func (w *World) Refused() []string { return slices.Clone(w.refused) }
 
 // Processor returns a short hash of the features of the simulated processor.
 func (w *World) Processor() string { return w.processor.Fingerprint() }
+
+// Processors returns how many processors the nodes' Go and Rust programs see, or 1 if they have
+// none.
+func (w *World) Processors() int {
+	for _, b := range w.codeFiles {
+		if b != nil && (b.Go || b.Rust) {
+			return w.temper.processors
+		}
+	}
+	return 1
+}
 
 // remove returns a list without the first occurrence of a value.
 func remove[T comparable](list []T, v T) []T {

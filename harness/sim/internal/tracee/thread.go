@@ -164,6 +164,25 @@ func (t *Thread) Run(sig unix.Signal) Stop {
 	return s
 }
 
+// Step executes one instruction, which must not be a system call, and lets no signal come first. It
+// returns false if the instruction has faulted instead.
+func (t *Thread) Step() bool {
+	const faults = 1<<(unix.SIGTRAP-1) | 1<<(unix.SIGSEGV-1) | 1<<(unix.SIGBUS-1) | 1<<(unix.SIGFPE-1) | 1<<(unix.SIGILL-1)
+	defer t.SetMask(t.Mask())
+	t.SetMask(^uint64(faults)) // the kernel would remove the handler of a blocked one
+	for {
+		t.resume(unix.PTRACE_SINGLESTEP, 0)
+		switch s := Wait(t.ID); {
+		case s.Event == Exited:
+			Failf("thread %d was killed from outside the simulation", t.ID)
+		case s.Status.StopSignal() == unix.SIGSTOP: // of a probe that came too late
+			t.probed = false
+		default:
+			return s.Status.StopSignal() == unix.SIGTRAP
+		}
+	}
+}
+
 // Exit lets the kernel execute a call that ends the thread. The caller must wait for that.
 func (t *Thread) Exit(nr int) {
 	t.Regs.Orig_rax, t.dirty = uint64(nr), true

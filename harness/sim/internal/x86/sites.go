@@ -1,5 +1,5 @@
-// Package x86 finds the instructions in a program whose results no seed can determine, and says
-// what a simulated processor returns for them.
+// Package x86 decodes machine code. It finds the instructions in a program whose results no seed
+// can determine, and says what a simulated processor returns for them.
 package x86
 
 import (

@@ -45,11 +45,28 @@ func (t functions) enclosing(address uint64) (start uint64, ok bool) {
 	if i < 0 {
 		return 0, false
 	}
+	f := t.extent(i)
+	return f.Start, address-f.Start < f.Size
+}
+
+// An Extent is the code of a function, by its address in the file's own address space.
+type Extent struct{ Start, Size uint64 }
+
+// extent returns the function of an entry. It is empty if its frame description cannot be read.
+func (t functions) extent(i int) Extent {
 	const sizeField = 12 // of a frame description, after its length, its parent and its start
 	var size [4]byte
 	if _, err := t.file.ReadAt(size[:], t.offset+int64(t.entries[i].Frame)+sizeField); err != nil {
-		return 0, false
+		return Extent{}
 	}
-	start = t.address + uint64(int64(t.entries[i].Start))
-	return start, address-start < uint64(binary.LittleEndian.Uint32(size[:]))
+	return Extent{t.address + uint64(int64(t.entries[i].Start)), uint64(binary.LittleEndian.Uint32(size[:]))}
+}
+
+// Unwindable returns the functions in a file's unwind tables, which stripping does not remove.
+func Unwindable(f *elf.File, file io.ReaderAt) (all []Extent) {
+	t := unwindTable(f, file)
+	for i := range t.entries {
+		all = append(all, t.extent(i))
+	}
+	return all
 }

@@ -1,0 +1,231 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/code"
+	"rift/harness/sim/internal/tracee"
+	"rift/harness/sim/internal/x86"
+)
+
+// Breakpoints stop a thread inside the store's own code. They are set for a whole machine, and each
+// process brings its memory up to date before it runs. Coverage, holds and function traps use them.
+// A breakpoint at which no thread waits has no effect on the run.
+
+// A codeFile is a program or library in which breakpoints can be set.
+type codeFile struct {
+	*code.File
+	name, sum   string
+	interpreter bool // see code.Interprets
+	coverage
+	modules      []*module
+	disassembled map[int][]code.Place // by the index of their function
+	described    map[uint64]string    // places, by their addresses
+}
+
+// A module is a codeFile on one machine.
+type module struct {
+	*codeFile
+	machine *Machine
+	wanted  map[uint64]int // how many users each breakpoint has
+	changes []uint64       // the breakpoints that were set or removed, in order
+	places  map[uint64]*place
+}
+
+func (m *module) arm(address uint64) {
+	if m.wanted[address]++; m.wanted[address] == 1 {
+		m.changes = append(m.changes, address)
+	}
+}
+
+func (m *module) disarm(address uint64) {
+	if m.wanted[address]--; m.wanted[address] == 0 {
+		delete(m.wanted, address)
+		m.changes = append(m.changes, address)
+	}
+}
+
+// An image is a module in the memory of a process.
+type image struct {
+	*module
+	shift   uint64          // from an address of the file to one of the process
+	patched map[uint64]bool // its breakpoints
+	applied int             // how many of the module's changes it has
+	gone    bool            // it has been unmapped
+}
+
+// A text is the code of a process, which a child shares until it has memory of its own.
+type text struct {
+	images []*image
+	loops  map[uint64]byte // see trapLoop; the bytes that its breakpoints have replaced
+}
+
+func newText() *text { return &text{loops: make(map[uint64]byte)} }
+
+func (x *text) clone() *text {
+	c := &text{loops: maps.Clone(x.loops)}
+	for _, i := range x.images {
+		c.images = append(c.images, &image{i.module, i.shift, maps.Clone(i.patched), i.applied, i.gone})
+	}
+	return c
+}
+
+// addImage notes that the thread's process has mapped the code of a file, which this process can
+// read at a path.
+func (t *thread) addImage(file string, m tracee.Mapping, sum string) {
+	x, name := t.process.text, strings.TrimPrefix(m.Path, t.machine.root)
+	x.images = slices.DeleteFunc(x.images, func(i *image) bool { return i.Address+i.shift < m.End && m.Start < i.Address+i.Size+i.shift })
+	maps.DeleteFunc(x.loops, func(at uint64, _ byte) bool { return m.Start <= at && at < m.End })
+	t.trapKnownLoops(m, sum)
+	if t.machine.Harness || t.process.visitor || !code.Wanted(name) {
+		return
+	}
+	b := t.world.codeFile(file, name, sum)
+	if b == nil || b.Offset < m.Offset || b.Offset+b.Size > m.Offset+m.End-m.Start {
+		return
+	}
+	i := &image{module: t.machine.module(b), shift: m.Start + b.Offset - m.Offset - b.Address, patched: make(map[uint64]bool)}
+	x.images = append(x.images, i)
+	t.trapRuntimeLoops(i)
+}
+
+// codeFile returns the file with a sum, or nil if the file has no functions that can be read.
+func (w *World) codeFile(file, name, sum string) *codeFile {
+	b, known := w.codeFiles[sum]
+	if !known {
+		if f, err := code.Open(file, sum, w.Scans.Dir); err == nil {
+			b = &codeFile{
+				File: f, name: path.Base(name), sum: sum, interpreter: code.Interprets(name), coverage: newCoverage(f),
+				disassembled: make(map[int][]code.Place), described: make(map[uint64]string),
+			}
+		}
+		w.codeFiles[sum] = b
+	}
+	return b
+}
+
+func (m *Machine) module(b *codeFile) *module {
+	if at := slices.IndexFunc(m.modules, func(known *module) bool { return known.codeFile == b }); at >= 0 {
+		return m.modules[at]
+	}
+	added := &module{codeFile: b, machine: m, wanted: make(map[uint64]int), places: make(map[uint64]*place)}
+	m.modules, b.modules = append(m.modules, added), append(b.modules, added)
+	added.armUnreached()
+	added.addAllPlaces()
+	return added
+}
+
+// updateBreakpoints applies the changes of its machine's breakpoints to the thread's process.
+func (t *thread) updateBreakpoints() {
+	for _, i := range t.process.text.images {
+		for _, address := range i.changes[i.applied:] {
+			if wanted := i.wanted[address] > 0; wanted != i.patched[address] {
+				t.patch(i, address, wanted)
+			}
+		}
+		i.applied = len(i.changes)
+	}
+}
+
+// patch sets or removes a breakpoint. No stop reports that a library is unloaded, so it first
+// checks that the code is still there.
+func (t *thread) patch(i *image, address uint64, set bool) {
+	at := address + i.shift
+	if _, taken := t.process.text.loops[at]; taken || i.gone {
+		return
+	}
+	original := i.Bytes(address, tracee.WordSize)
+	word, ok := t.Peek(at)
+	for n, b := range original {
+		ok = ok && (word[n] == b || word[n] == x86.Trap)
+	}
+	if i.gone = !ok; i.gone {
+		return
+	}
+	if set {
+		word[0], i.patched[address] = x86.Trap, true
+	} else {
+		word[0] = original[0]
+		delete(i.patched, address)
+	}
+	t.Poke(at, word)
+}
+
+// runPastBreakpoints is like Run, but handles the breakpoints on the way. If the thread must wait at
+// one, it returns a function that does so instead.
+func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait func()) {
+	x := t.process.text
+	for ; ; sig = 0 {
+		t.updateBreakpoints()
+		stop = t.Run(sig)
+		if stop.Event != tracee.Signaled || stop.Status.StopSignal() != unix.SIGTRAP || len(x.images)+len(x.loops) == 0 ||
+			t.SignalInfo().Code != fromKernel {
+			return stop, nil
+		}
+		t.LoadRegs()
+		at := t.Regs.Rip - 1
+		original, isLoop := x.loops[at]
+		which := slices.IndexFunc(x.images, func(i *image) bool { return i.patched[at-i.shift] && !i.gone })
+		if !isLoop && which < 0 {
+			return stop, nil
+		}
+		t.Regs.Rip = at
+		t.RegsChanged()
+		if isLoop {
+			if t.stepOver(original); t.lap() {
+				return tracee.Stop{ID: t.ID, Event: tracee.Spinning}, nil
+			}
+			continue
+		}
+		i := x.images[which]
+		if wait := t.reach(i.module, at-i.shift); wait != nil {
+			return stop, func() {
+				if wait(); !t.dead {
+					t.leave(i)
+				}
+			}
+		}
+		t.leave(i)
+	}
+}
+
+// reach informs the users of a breakpoint. It returns nil unless the thread must wait there.
+func (t *thread) reach(m *module, address uint64) (wait func()) {
+	m.cover(address)
+	t.passWatches(m, address)
+	if wait := t.passFunctionTraps(m, address); wait != nil {
+		return wait
+	}
+	return t.passPlace(m.places[address])
+}
+
+// leave takes the thread past the breakpoint at which it stands, if that is still set.
+func (t *thread) leave(i *image) {
+	t.updateBreakpoints()
+	if address := t.Regs.Rip - i.shift; i.patched[address] && !i.gone && !t.stepOver(i.Bytes(address, 1)[0]) {
+		delete(i.patched, address)
+	}
+}
+
+// stepOver executes the instruction whose first byte a breakpoint has replaced. If that faults, it
+// returns false and leaves the byte restored, so that the thread faults again when it continues.
+func (t *thread) stepOver(original byte) bool {
+	at := t.Regs.Rip
+	t.Patch(at, []byte{original})
+	if !t.Step() {
+		return false
+	}
+	t.Patch(at, []byte{x86.Trap})
+	return true
+}
+
+// stopInCode notes that the thread waits outside of any call. The Go runtime does not know of such
+// a wait, as of a call that should not block; see Process.blocked.
+func (t *thread) stopInCode() { t.nr = unix.SYS_GETPID }

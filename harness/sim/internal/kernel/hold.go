@@ -1,0 +1,266 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/harness/sim/internal/code"
+	"rift/harness/sim/internal/link"
+)
+
+// A hold makes a thread wait inside its code, or after it has been woken, so that others overtake
+// it. This file has the policy.
+//
+// When a function runs for the first time, its places get breakpoints: all that are next to a
+// synchronizing operation, and a sample of the others. A hit removes the breakpoint, and every few
+// system calls the seed sets one of the removed ones again. So the cost is bounded, and each place
+// gets the same attention however often it runs. A place that was not hit for a long time is rare.
+// It is set again first, and has longer holds. A budget limits the time that threads lose.
+
+// holdStyle is how a seed holds threads. The zero value holds none.
+type holdStyle struct {
+	every int     // calls of a machine between two breakpoints that are set again
+	rare  float64 // the chance of a hold at a rare place
+	late  float64 // the chance that a woken thread is late
+	share float64 // of the time, for which a machine's threads may be held; likewise for being late
+}
+
+// pickHolds picks the number of processors and the style of holds. names is Config.Holds.
+func pickHolds(r *rand.Rand, names []string) (processors int, s holdStyle) {
+	one := func(values ...float64) float64 { return values[r.IntN(len(values))] }
+	kind := r.IntN(4)
+	processors = []int{1, 1, 2, mostProcessors}[kind]
+	s = holdStyle{every: int(one(8, 32)), rare: one(0.5, 0.12, 0.03), late: one(0, 0.02, 0.2), share: one(0.1, 0.3)}
+	switch {
+	case slices.Contains(names, history.NoHolds), len(names) == 0 && kind == 0:
+		return processors, holdStyle{}
+	case len(names) == 0:
+		return processors, s
+	}
+	if s = (holdStyle{every: 1, share: 0.5}); slices.Contains(names, history.WakeUps) {
+		s.late = 0.3
+	}
+	return mostProcessors, s
+}
+
+const (
+	mostProcessors = 4
+
+	rareWait = 1000 // calls of its machine for which a rare place was not hit
+
+	shortestHold = 200 * time.Microsecond
+	longestHold  = 20 * time.Millisecond
+	longestRare  = 200 * time.Millisecond
+	fullBudget   = 2 * longestRare // half of it is reserved for rare places
+
+	// A hold inside a spin lock costs real time, since Rift must notice that the others spin. That
+	// place is not used again, and after this many a machine has no more holds.
+	maxSpins = 8
+)
+
+// A place is a code.Place on one machine.
+type place struct {
+	code.Place
+	module   *module
+	function int // its index
+	armed    bool
+	again    bool // it has been hit before
+	since    int  // the machine's calls when it was armed
+	retired  bool // see maxSpins
+}
+
+// The lists of places that have been hit, and have no breakpoint now.
+const (
+	rarePlaces = iota
+	syncPlaces
+	otherPlaces
+)
+
+// holding is the state of a machine's holds.
+type holding struct {
+	picks     *rand.Rand
+	calls     int // of the machine so far
+	began     int // its calls at BeginHolds
+	next      int // when the next breakpoint is set again
+	idle      [3][]*place
+	inCode    budget
+	afterWake budget
+	active    []*activeHold
+	spins     int
+}
+
+// A budget is time that accrues, up to fullBudget.
+type budget struct{ spentUntil time.Duration }
+
+// left returns what is left at a time, if a share of all time accrues.
+func (b budget) left(now time.Duration, share float64) time.Duration {
+	return fullBudget - time.Duration(share*float64(max(0, b.spentUntil-now)))
+}
+
+func (b *budget) spend(d, now time.Duration, share float64) {
+	b.spentUntil = max(b.spentUntil, now) + time.Duration(float64(d)/share)
+}
+
+// BeginHolds lets the seed hold the nodes' threads, until EndHolds. It returns an error if
+// Config.Holds or Config.Functions names a function that no node has.
+func (w *World) BeginHolds() error {
+	if err := w.checkNames(); err != nil {
+		return err
+	}
+	w.holds.on = w.temper.holds.share > 0
+	for _, m := range w.machines {
+		m.began = m.calls
+		for _, module := range m.modules {
+			module.addAllPlaces()
+		}
+	}
+	return nil
+}
+
+// EndHolds ends what BeginHolds has begun. The current holds take their time.
+func (w *World) EndHolds() { w.holds.on = false }
+
+func (m *module) addAllPlaces() {
+	for i, reached := range m.reached {
+		if reached {
+			m.addPlaces(i)
+		}
+	}
+}
+
+// addPlaces sets breakpoints in a function that has run. On one processor, a thread of a Go program
+// would hold up all goroutines.
+func (m *module) addPlaces(function int) {
+	const sampleSize, leastShare = 150 << 10, 0.04 // a binary with less code has all of its places
+	w, fn := m.machine.world, m.Functions[function]
+	named := len(w.Holds) > 0
+	if !w.holds.on || m.Go && w.temper.processors == 1 || named && !m.isNamed(fn) {
+		return
+	}
+	places := m.placesOf(function)
+	if named {
+		places = m.namedPlaces(fn, places)
+	}
+	share := max(leastShare, sampleSize/float64(m.ownSize))
+	for _, p := range places {
+		if named || p.Sync || m.machine.picks.Float64() < share {
+			m.places[p.Address] = &place{Place: p, module: m, function: function, armed: true, since: m.machine.began}
+			m.arm(p.Address)
+		}
+	}
+}
+
+// placesOf returns the places of a function.
+func (b *codeFile) placesOf(function int) []code.Place {
+	places, known := b.disassembled[function]
+	if !known {
+		places = b.Places(b.Functions[function])
+		b.disassembled[function] = places
+	}
+	return places
+}
+
+// rearm sets the breakpoints again that are due.
+func (m *Machine) rearm() {
+	w, h := m.world, &m.holding
+	if !w.holds.on || h.calls < h.next || h.spins >= maxSpins {
+		return
+	}
+	style := w.temper.holds
+	h.next = h.calls + style.every
+	affordable := h.inCode.left(w.now, style.share) > fullBudget/2
+	if len(w.Holds) > 0 {
+		for affordable && len(h.idle[syncPlaces]) > 0 {
+			h.arm(syncPlaces)
+		}
+		return
+	}
+	lists := slices.DeleteFunc([]int{rarePlaces, rarePlaces, syncPlaces, syncPlaces, otherPlaces}, func(list int) bool {
+		return len(h.idle[list]) == 0 || list != rarePlaces && !affordable
+	})
+	if len(lists) > 0 {
+		h.arm(lists[h.picks.IntN(len(lists))])
+	}
+}
+
+// arm sets the breakpoint of a random place in a list.
+func (h *holding) arm(list int) {
+	all := h.idle[list]
+	at, last := h.picks.IntN(len(all)), len(all)-1
+	p := all[at]
+	all[at], h.idle[list] = all[last], all[:last]
+	if !p.retired {
+		p.armed, p.again, p.since = true, true, h.calls
+		p.module.arm(p.Address)
+	}
+}
+
+// passPlace removes the breakpoint of a place, which may be nil. It returns nil unless the thread is
+// held there.
+func (t *thread) passPlace(p *place) (wait func()) {
+	if p == nil || !p.armed {
+		return nil
+	}
+	p.armed = false
+	p.module.disarm(p.Address)
+	w, h := t.world, &t.machine.holding
+	if !w.holds.on || h.spins >= maxSpins {
+		return nil
+	}
+	style := w.temper.holds
+	list, d := h.pickHold(p, style, len(w.Holds) > 0)
+	h.idle[list] = append(h.idle[list], p)
+	if d == 0 || d > h.inCode.left(w.now, style.share) {
+		return nil
+	}
+	h.inCode.spend(d, w.now, style.share)
+	return func() { t.hold(p, d) }
+}
+
+// pickHold returns the list for a place that has been hit, and how long the thread waits there.
+func (h *holding) pickHold(p *place, style holdStyle, named bool) (list int, d time.Duration) {
+	short := func() time.Duration { return link.RandomTime(h.picks, shortestHold, longestHold) }
+	long := func() time.Duration { return link.RandomTime(h.picks, longestHold/10, longestRare) }
+	switch {
+	case named: // some threads must pass, to overtake the others
+		return syncPlaces, []time.Duration{0, short(), short(), long()}[h.picks.IntN(4)]
+	case h.calls-p.since > rareWait && h.picks.Float64() < style.rare:
+		return rarePlaces, long()
+	case h.calls-p.since > rareWait:
+		return rarePlaces, 0
+	case p.again: // the first hits only show which places are frequent
+		d = short()
+	}
+	if p.Sync {
+		return syncPlaces, d
+	}
+	return otherPlaces, d
+}
+
+// wakeLate may make a thread wait that has just been woken.
+func (t *thread) wakeLate() {
+	w, h, style := t.world, &t.machine.holding, t.world.temper.holds
+	if !w.holds.on || style.late == 0 || t.machine.Harness || t.dead || t.process.visitor ||
+		t.process.monitor.thread == t || t.process.monitor.exists && w.temper.processors == 1 {
+		return
+	}
+	if h.picks.Float64() < style.late && h.afterWake.left(w.now, style.share) > fullBudget/2 {
+		d := link.RandomTime(h.picks, timerSlack, longestHold/2)
+		h.afterWake.spend(d, w.now, style.share)
+		t.hold(nil, d)
+	}
+}
+
+// noteSpin retires the places at which threads are held, since another one spins meanwhile.
+func (h *holding) noteSpin() {
+	for _, a := range h.active {
+		if a.place != nil && !a.place.retired {
+			a.place.retired = true
+			h.spins++
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/cli/plural"
+	"rift/reports/internal/prose"
+)
+
+// namesHolds reports whether a test limits its holds to some places, as a shrunk race does.
+func namesHolds(t history.Test) bool { return len(t.Holds) > 0 && t.Holds[0] != history.NoHolds }
+
+// HeldThreads describes the holds that may explain the first violation of a run whose held places
+// are named: the last ones before it during which another thread ran, or else just the last ones.
+// Among the many places of other runs, any choice would be a guess.
+func HeldThreads(run *history.Run, rep checker.Report) (lines []string) {
+	const most = 4
+	if rep.Verdict != checker.Invalid || !namesHolds(run.Test) {
+		return nil
+	}
+	holds := run.Holds()
+	ops, _ := run.History.Operations() // the page reports the error
+	if found := headlined(anomalies(rep.Results), rep.Reason); len(found) > 0 {
+		if f := newFocus(ops, found[0]); f.From >= 0 {
+			holds = slices.DeleteFunc(holds, func(h history.Hold) bool { return h.Time > time.Duration(f.When) })
+		}
+	}
+	if overtaken := slices.DeleteFunc(slices.Clone(holds), func(h history.Hold) bool { return len(h.Meanwhile) == 0 }); len(overtaken) > 0 {
+		holds = overtaken
+	}
+	for _, h := range holds[max(0, len(holds)-most):] {
+		lines = append(lines, prose.Visible(h.String()))
+	}
+	return lines
+}
+
+// holdsText says how the simulation disturbed the threads inside the nodes' programs.
+func holdsText(run *history.Run, rep checker.Report) string {
+	s := run.Simulation
+	if s.Holds == 0 {
+		return ""
+	}
+	text := "held or woken late " + plural.Count(s.Holds, "time")
+	if s.Processors > 1 {
+		text += fmt.Sprintf(", on %d processors", s.Processors)
+	}
+	if rep.Verdict == checker.Invalid && !namesHolds(run.Test) {
+		text += "; shrinking shows whether that matters, and where"
+	}
+	return text
+}
