@@ -76,8 +76,7 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 	case trigger.AtMessage():
 		o, err = t.awaitMessage(ctx, nodes)
 	case trigger.AtFunction():
-		o, _ = t.awaitFunction(ctx, nodes, FunctionFilter{Name: trigger.Match, Nth: trigger.Nth})
-		t.armed()
+		o = t.awaitFunction(ctx, nodes, FunctionFilter{Name: trigger.Match, Nth: trigger.Nth})
 	default:
 		o, err = t.awaitCall(ctx, nodes)
 	}
@@ -100,7 +99,9 @@ func (t *triggered) watched(ctx context.Context) []string {
 
 func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, error) {
 	if f, ok := t.rareFunction(); ok {
-		if o, able := t.awaitFunction(ctx, nodes, f); able {
+		limited, cancel := sched.WithTimeout(ctx, chooser{planned: t.planned}.wait()*2/3)
+		o := t.awaitFunction(limited, nodes, f)
+		if cancel(); o != nil {
 			return o, nil
 		}
 	}

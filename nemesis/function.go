@@ -17,7 +17,7 @@ type FunctionTrapper interface {
 // A FunctionFilter selects the call of a function that a trap waits for.
 type FunctionFilter struct {
 	Name string // as in a plan; empty: any function that the node rarely runs
-	Nth  int    // 0 means the first
+	Nth  int    // 0 means the first; for rare functions, a small program lowers it
 }
 
 // A FunctionTrap waits for a thread to enter a function, and blocks it there.
@@ -39,12 +39,12 @@ func Functions(plan []history.PlannedFault) (names []string) {
 	return names
 }
 
-// awaitFunction waits until one of some nodes enters a function. It returns false at once if none
-// of them has such a function.
-func (t *triggered) awaitFunction(ctx context.Context, nodes []string, f FunctionFilter) (first *occasion, able bool) {
+// awaitFunction waits until one of some nodes enters a function. It returns nil at once if none of
+// them has such a function.
+func (t *triggered) awaitFunction(ctx context.Context, nodes []string, f FunctionFilter) (first *occasion) {
 	c, ok := t.Cluster.(FunctionTrapper)
 	if !ok {
-		return nil, false
+		return nil
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -57,7 +57,6 @@ func (t *triggered) awaitFunction(ctx context.Context, nodes []string, f Functio
 		if trap == nil {
 			continue
 		}
-		able = true
 		waiting.Go(func() {
 			defer stop()
 			won := false
@@ -72,15 +71,13 @@ func (t *triggered) awaitFunction(ctx context.Context, nodes []string, f Functio
 			}
 		})
 	}
-	if able {
-		t.armed()
-	}
+	t.armed()
 	waiting.Wait()
-	return first, able
+	return first
 }
 
-// rareFunction decides whether a crash that waits for any crash point takes a rare function in place
-// of a file call. It mostly does if the nodes have made no file calls while serving.
+// rareFunction decides whether a crash that waits for any crash point first waits for a rare
+// function. It mostly does if the nodes have made no file calls while serving.
 func (t *triggered) rareFunction() (f FunctionFilter, ok bool) {
 	const oneIn, mostSkipped = 8, 32
 	trigger := t.planned.Trigger

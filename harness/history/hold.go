@@ -63,6 +63,3 @@ func (h Hold) String() string {
 	}
 	return text.String() + "."
 }
-
-// Holds reads the run's holds, in the order in which they began. Most runs have none.
-func (r *Run) Holds() []Hold { return readNewer[Hold](&Run{Dir: r.Dir}, HoldsFile) }

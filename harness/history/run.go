@@ -117,6 +117,7 @@ type Run struct {
 	Assertions []string
 	Simulation Simulation // zero unless the engine was Native
 	Messages   []Message  // empty unless such a run has a violation
+	Holds      []Hold     // empty unless such a run has held threads
 	Replays    *Replays   // nil: the run was never replayed
 	Branches   Branches   // nil: the run was never branched
 	Problems   []string   // missing or damaged files, one sentence each
@@ -143,6 +144,7 @@ func Load(dir string) (*Run, error) {
 	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
 	r.Exits = readNewer[NodeExit](r, ExitsFile)
 	r.Simulation, r.Messages = LoadSimulation(dir), readNewer[Message](r, MessagesFile)
+	r.Holds = readNewer[Hold](r, HoldsFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))
 	sort.Strings(r.Logs)
 	r.Assertions, _ = filepath.Glob(filepath.Join(dir, AssertionsDir, "*.jsonl"))

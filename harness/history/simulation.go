@@ -19,8 +19,6 @@ type Simulation struct {
 	Refused []string `json:"refused,omitempty"`
 	// Processors is how many processors the nodes' Go and Rust programs saw.
 	Processors int `json:"processors,omitempty"`
-	// Holds counts the entries of holds.jsonl.
-	Holds int `json:"holds,omitempty"`
 	// Coverage says which functions of the nodes' programs ran.
 	Coverage Coverage `json:"coverage,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition

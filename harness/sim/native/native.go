@@ -80,12 +80,12 @@ type Stop struct {
 
 // Outcome describes a run that has ended.
 type Outcome struct {
-	Depends           map[string]string // see history.Simulation
-	Refused           []string          // likewise
-	Processors, Holds int               // likewise
-	Coverage          history.Coverage  // likewise
-	Stopped           bool              // as Job.Stop has asked
-	Cores             []Core            // of a run that was stopped
+	Depends    map[string]string // see history.Simulation
+	Refused    []string          // likewise
+	Processors int               // likewise
+	Coverage   history.Coverage  // likewise
+	Stopped    bool              // as Job.Stop has asked
+	Cores      []Core            // of a run that was stopped
 }
 
 // A Core is the core file of a process.

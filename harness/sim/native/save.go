@@ -32,7 +32,6 @@ func (s *supervisor) saveRun() (err error) {
 	for i := range holds {
 		holds[i].Time -= s.origin
 	}
-	s.outcome.Holds = len(holds)
 	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.MessagesFile), s.messages), saveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
 	if _, missing := os.Stat(runDir); missing == nil {
 		err = errors.Join(err, copyTree(runDir, s.Dir))

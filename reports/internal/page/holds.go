@@ -22,7 +22,7 @@ func HeldThreads(run *history.Run, rep checker.Report) (lines []string) {
 	if rep.Verdict != checker.Invalid || !namesHolds(run.Test) {
 		return nil
 	}
-	holds := run.Holds()
+	holds := slices.Clone(run.Holds)
 	ops, _ := run.History.Operations() // the page reports the error
 	if found := headlined(anomalies(rep.Results), rep.Reason); len(found) > 0 {
 		if f := newFocus(ops, found[0]); f.From >= 0 {
@@ -41,10 +41,10 @@ func HeldThreads(run *history.Run, rep checker.Report) (lines []string) {
 // holdsText says how the simulation disturbed the threads inside the nodes' programs.
 func holdsText(run *history.Run, rep checker.Report) string {
 	s := run.Simulation
-	if s.Holds == 0 {
+	if len(run.Holds) == 0 {
 		return ""
 	}
-	text := "held or woken late " + plural.Count(s.Holds, "time")
+	text := "held or woken late " + plural.Count(len(run.Holds), "time")
 	if s.Processors > 1 {
 		text += fmt.Sprintf(", on %d processors", s.Processors)
 	}

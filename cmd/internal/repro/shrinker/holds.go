@@ -13,7 +13,7 @@ import (
 // those that were held while one of its operations was pending, the longest hold first. The others
 // follow, the latest first.
 func heldPlaces(run *history.Run, r checker.Report, v history.Violation) (places []string) {
-	holds, pending := run.Holds(), pendingTimes(run, r, v)
+	holds, pending := slices.Clone(run.Holds), pendingTimes(run, r, v)
 	if len(pending) > 0 {
 		end := slices.MaxFunc(pending, func(a, b period) int { return cmp.Compare(a.to, b.to) }).to
 		holds = slices.DeleteFunc(holds, func(h history.Hold) bool { return h.Time > end })

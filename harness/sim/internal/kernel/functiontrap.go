@@ -46,6 +46,10 @@ func (m *Machine) TrapFunction(f nemesis.FunctionFilter) *FunctionTrap {
 	if len(t.entries) == 0 {
 		return nil
 	}
+	if f.Name == "" { // a small program has few
+		const perSkip = 100
+		t.filter.Nth = min(f.Nth, len(t.entries)/perSkip)
+	}
 	m.functionTraps = append(m.functionTraps, t)
 	return t
 }

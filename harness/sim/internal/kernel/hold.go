@@ -17,9 +17,11 @@ import (
 //
 // When a function runs for the first time, its places get breakpoints: all that are next to a
 // synchronizing operation, and a sample of the others. A hit removes the breakpoint, and every few
-// system calls the seed sets one of the removed ones again. So the cost is bounded, and each place
-// gets the same attention however often it runs. A place that was not hit for a long time is rare.
-// It is set again first, and has longer holds. A budget limits the time that threads lose.
+// system calls the seed sets one of the removed ones again. So the cost is bounded, and a place gets
+// no more holds for running often. The places that only one thread passes form a pool of their own,
+// so that the small code of a background thread gets as many holds as that of all requests. A place
+// that was not hit for a long time is rare. It is set again first, and has longer holds. A budget
+// limits the time that threads lose.
 
 // holdStyle is how a seed holds threads. The zero value holds none.
 type holdStyle struct {
@@ -34,7 +36,7 @@ func pickHolds(r *rand.Rand, names []string) (processors int, s holdStyle) {
 	one := func(values ...float64) float64 { return values[r.IntN(len(values))] }
 	kind := r.IntN(4)
 	processors = []int{1, 1, 2, mostProcessors}[kind]
-	s = holdStyle{every: int(one(8, 32)), rare: one(0.5, 0.12, 0.03), late: one(0, 0.02, 0.2), share: one(0.1, 0.3)}
+	s = holdStyle{every: int(one(8, 32)), rare: one(0.5, 0.12, 0.03), late: one(0, 0.02, 0.2), share: one(0.15, 0.5)}
 	switch {
 	case slices.Contains(names, history.NoHolds), len(names) == 0 && kind == 0:
 		return processors, holdStyle{}
@@ -71,22 +73,42 @@ type place struct {
 	again    bool // it has been hit before
 	since    int  // the machine's calls when it was armed
 	retired  bool // see maxSpins
+
+	owner uint64        // the only thread or goroutine that has hit it, or 0
+	hit   time.Duration // when it was last hit
 }
 
-// The lists of places that have been hit, and have no breakpoint now.
-const (
-	rarePlaces = iota
-	syncPlaces
-	otherPlaces
-)
+// A pool holds places that have been hit, and have no breakpoint now.
+type pool struct {
+	poolKey
+	places []*place
+}
+
+type poolKey struct {
+	owner      uint64
+	sync, rare bool
+}
+
+// weight returns the relative chance that the next breakpoint is one of the pool's.
+func (p *pool) weight() int {
+	const large = 64
+	switch n := min(len(p.places), large); {
+	case p.rare:
+		return 4 * large
+	case p.sync:
+		return 2 * n
+	default:
+		return n
+	}
+}
 
 // holding is the state of a machine's holds.
 type holding struct {
 	picks     *rand.Rand
-	calls     int // of the machine so far
-	began     int // its calls at BeginHolds
-	next      int // when the next breakpoint is set again
-	idle      [3][]*place
+	calls     int     // of the machine so far
+	began     int     // its calls at BeginHolds
+	next      int     // when the next breakpoint is set again
+	pools     []*pool // none is empty
 	inCode    budget
 	afterWake budget
 	active    []*activeHold
@@ -164,7 +186,7 @@ func (b *codeFile) placesOf(function int) []code.Place {
 	return places
 }
 
-// rearm sets the breakpoints again that are due.
+// rearm sets a breakpoint again, if one is due.
 func (m *Machine) rearm() {
 	w, h := m.world, &m.holding
 	if !w.holds.on || h.calls < h.next || h.spins >= maxSpins {
@@ -173,30 +195,40 @@ func (m *Machine) rearm() {
 	style := w.temper.holds
 	h.next = h.calls + style.every
 	affordable := h.inCode.left(w.now, style.share) > fullBudget/2
-	if len(w.Holds) > 0 {
-		for affordable && len(h.idle[syncPlaces]) > 0 {
-			h.arm(syncPlaces)
+	var picked *pool
+	total := 0
+	for _, p := range h.pools {
+		if affordable || p.rare {
+			if total += p.weight(); h.picks.IntN(total) < p.weight() {
+				picked = p
+			}
 		}
-		return
 	}
-	lists := slices.DeleteFunc([]int{rarePlaces, rarePlaces, syncPlaces, syncPlaces, otherPlaces}, func(list int) bool {
-		return len(h.idle[list]) == 0 || list != rarePlaces && !affordable
-	})
-	if len(lists) > 0 {
-		h.arm(lists[h.picks.IntN(len(lists))])
+	if picked != nil {
+		h.arm(picked)
 	}
 }
 
-// arm sets the breakpoint of a random place in a list.
-func (h *holding) arm(list int) {
-	all := h.idle[list]
+// arm sets the breakpoint of a random place in a pool.
+func (h *holding) arm(from *pool) {
+	all := from.places
 	at, last := h.picks.IntN(len(all)), len(all)-1
 	p := all[at]
-	all[at], h.idle[list] = all[last], all[:last]
+	if all[at], from.places = all[last], all[:last]; last == 0 {
+		h.pools = remove(h.pools, from)
+	}
 	if !p.retired {
 		p.armed, p.again, p.since = true, true, h.calls
 		p.module.arm(p.Address)
 	}
+}
+
+func (h *holding) addToPool(key poolKey, p *place) {
+	at := slices.IndexFunc(h.pools, func(known *pool) bool { return known.poolKey == key })
+	if at < 0 {
+		at, h.pools = len(h.pools), append(h.pools, &pool{poolKey: key})
+	}
+	h.pools[at].places = append(h.pools[at].places, p)
 }
 
 // passPlace removes the breakpoint of a place, which may be nil. It returns nil unless the thread is
@@ -212,8 +244,21 @@ func (t *thread) passPlace(p *place) (wait func()) {
 		return nil
 	}
 	style := w.temper.holds
-	list, d := h.pickHold(p, style, len(w.Holds) > 0)
-	h.idle[list] = append(h.idle[list], p)
+	named := len(w.Holds) > 0
+	rare := h.calls-p.since > rareWait && !named
+	if t.claim(p); rare {
+		h.addToPool(poolKey{rare: true}, p)
+	} else {
+		h.addToPool(poolKey{owner: p.owner, sync: p.Sync}, p)
+	}
+	var d time.Duration
+	switch r := h.picks; {
+	case named && r.IntN(4) == 0: // some threads must pass, to overtake the others
+	case rare && r.Float64() < style.rare, named && r.IntN(8) == 0:
+		d = link.RandomTime(r, longestHold/10, longestRare)
+	case named, !rare && p.again: // the first hits only show which places are frequent
+		d = link.RandomTime(r, shortestHold, longestHold)
+	}
 	if d == 0 || d > h.inCode.left(w.now, style.share) {
 		return nil
 	}
@@ -221,24 +266,18 @@ func (t *thread) passPlace(p *place) (wait func()) {
 	return func() { t.hold(p, d) }
 }
 
-// pickHold returns the list for a place that has been hit, and how long the thread waits there.
-func (h *holding) pickHold(p *place, style holdStyle, named bool) (list int, d time.Duration) {
-	short := func() time.Duration { return link.RandomTime(h.picks, shortestHold, longestHold) }
-	long := func() time.Duration { return link.RandomTime(h.picks, longestHold/10, longestRare) }
-	switch {
-	case named: // some threads must pass, to overtake the others
-		return syncPlaces, []time.Duration{0, short(), short(), long()}[h.picks.IntN(4)]
-	case h.calls-p.since > rareWait && h.picks.Float64() < style.rare:
-		return rarePlaces, long()
-	case h.calls-p.since > rareWait:
-		return rarePlaces, 0
-	case p.again: // the first hits only show which places are frequent
-		d = short()
+// claim updates the owner of a place that the thread has hit.
+func (t *thread) claim(p *place) {
+	id := uint64(t.ID)
+	if p.module.Go {
+		id = t.Regs.R14 // the goroutine, from Go 1.17 on
 	}
-	if p.Sync {
-		return syncPlaces, d
+	if first := p.hit <= t.machine.processes[0].started; first { // since the node's last start
+		p.owner = id
+	} else if p.owner != id {
+		p.owner = 0
 	}
-	return otherPlaces, d
+	p.hit = t.world.now
 }
 
 // wakeLate may make a thread wait that has just been woken.

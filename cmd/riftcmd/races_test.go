@@ -1,0 +1,201 @@
+package riftcmd
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"rift/harness/history"
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+// These tests simulate the stores in testdata/races.
+
+// compilers holds the commands that build those stores, without the -o flag.
+var compilers = map[string][]string{
+	"C":                 {"cc", "-g", "-pthread", "testdata/races/store.c"},
+	"stripped C":        {"cc", "-O2", "-s", "-pthread", "testdata/races/store.c"},
+	"C with sanitizer":  {"cc", "-fsanitize=thread", "-pthread", "testdata/races/store.c"},
+	"stripped Go":       {"go", "build", "-ldflags=-s -w", "testdata/races/store.go"},
+	"Go with sanitizer": {"go", "build", "-race", "testdata/races/store.go"},
+}
+
+// raceStore builds a store, and returns a system file that runs it with a mistake.
+func raceStore(t *testing.T, language, mistake string) string {
+	t.Helper()
+	need.Machine(t, native.Able(t.Context()))
+	dir, command := t.TempDir(), compilers[language]
+	args := slices.Insert(slices.Clone(command[1:]), len(command)-2, "-o", filepath.Join(dir, "kv"))
+	build := exec.CommandContext(t.Context(), need.Program(t, command[0]), args...)
+	if slices.Contains(args, "-race") {
+		build.Env = append(os.Environ(), "CGO_ENABLED=1")
+	}
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	file := filepath.Join(dir, "kv.yaml")
+	text := fmt.Sprintf("program: ./kv\nrun: [%s]\nport: 8080\nnodes: 1\nmax-nodes: 1\n"+
+		"http: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}, cas: {post: /$KEY, body: $OLD $NEW}}\n", mistake)
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// crowded returns the arguments of a short run in which operations overlap.
+func crowded(file string) []string {
+	return []string{file, "--workload", "register", "--concurrency", "8", "--rate", "500", "--clump", "20ms", "--time", "2s"}
+}
+
+// firstRace returns the directory of the first run that shows a race, and checks that it repeats.
+func firstRace(t *testing.T, file string) string {
+	t.Helper()
+	store := t.TempDir()
+	for seed := 1; seed <= 40; seed++ {
+		code, out := builtRift(t, append([]string{"sim", "--seed", fmt.Sprint(seed), "--store", store}, crowded(file)...)...)
+		if code == exitValid {
+			continue
+		}
+		dir, err := filepath.EvalSymlinks(filepath.Join(store, "latest"))
+		if s := history.LoadSimulation(dir); err != nil || code != exitInvalid || !s.Repeated || s.Difference != "" {
+			t.Fatalf("seed %d: exit code %d, %v\n%s", seed, code, err, out)
+		}
+		return dir
+	}
+	t.Fatal("no seed shows the race")
+	return ""
+}
+
+func TestRacesWithoutASystemCallAreFound(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][2]string{
+		{"stripped C", "gap"}, {"stripped Go", "gap"},
+		{"stripped C", "late-apply"}, {"stripped Go", "late-apply"}, {"stripped C", "unlocked"}, {"stripped Go", "unlocked"},
+	} {
+		t.Run(c[0]+" "+c[1], func(t *testing.T) {
+			if c[1] != "gap" {
+				need.Full(t)
+			}
+			t.Parallel()
+			firstRace(t, raceStore(t, c[0], c[1]))
+		})
+	}
+}
+
+func TestHoldsLeaveCorrectStoresValid(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	for _, language := range []string{"stripped C", "stripped Go"} {
+		file, store, holds := raceStore(t, language, "none"), t.TempDir(), 0
+		for seed := 1; seed <= 6; seed++ {
+			code, out := builtRift(t, append([]string{"sim", "--seed", fmt.Sprint(seed), "--store", store}, crowded(file)...)...)
+			run, err := history.Load(filepath.Join(store, "latest"))
+			if code != exitValid || err != nil {
+				t.Fatalf("%s, seed %d: exit code %d, %v\n%s", language, seed, code, err, out)
+			}
+			holds += len(run.Holds)
+		}
+		if holds == 0 {
+			t.Errorf("%s: no thread was held", language)
+		}
+	}
+}
+
+func TestAShrunkRaceNamesItsPlace(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	store := t.TempDir()
+	_, out := builtRift(t, "shrink", firstRace(t, raceStore(t, "stripped Go", "gap")), "--store", store)
+	run, err := history.Load(filepath.Join(store, "latest"))
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	sentence := regexp.MustCompile(`waited [\d.]+ ms in main\.\(\*store\)\.swap, (after Unlock|before Lock) \(store\.go:5\d\), while thread \d+ ran main\.`)
+	if len(run.Test.Holds) != 1 || !sentence.MatchString(out) || !sentence.MatchString(read(t, filepath.Join(run.Dir, history.ReportFile))) {
+		t.Errorf("the held places are %q\n%s", run.Test.Holds, out)
+	}
+}
+
+func TestHoldsCanBeLimited(t *testing.T) {
+	t.Parallel()
+	args := append([]string{"sim", "--seed", "1", "--store", t.TempDir()}, crowded(raceStore(t, "C", "gap"))...)
+	for _, c := range []struct {
+		holds string
+		code  int
+		want  string
+	}{
+		{"none", exitValid, ""},
+		{"get,put", exitValid, "held or woken late"},
+		{"swap", exitInvalid, " ms in swap, "},
+		{"swap+0x1", exitInvalid, "(store.c:"}, // as after a rebuild
+		{"swpa", exitFailed, `invalid --holds: no program of the nodes has a function "swpa"; the nearest names are swap`},
+		{"none,swap", exitUsage, "must be none, or a list of functions"},
+	} {
+		if code, out := builtRift(t, append(args, "--holds", c.holds)...); code != c.code || !strings.Contains(out, c.want) {
+			t.Errorf("--holds %s: exit code %d, want %d and %q\n%s", c.holds, code, c.code, c.want, out)
+		}
+	}
+}
+
+func TestAFaultCanWaitForAFunction(t *testing.T) {
+	t.Parallel()
+	args := crowded(raceStore(t, "C", "none"))
+	dir := simulatePlan(t, exitValid, "on function:tidy nth 2 hold-thread one for 200ms\n", args...)
+	if ran := read(t, filepath.Join(dir, history.RanFile)); !regexp.MustCompile(`on function:tidy by n1 .* held thread \d+ of kv in tidy`).MatchString(ran) {
+		t.Errorf("the faults ran as\n%s", ran)
+	}
+	dir = simulatePlan(t, exitInvalid, "on function:tidy kill one for 10ms\n", args...) // the store has no disk
+	if evidence := read(t, filepath.Join(dir, history.EvidenceFile)); !strings.Contains(evidence, "on entering tidy on n1: ") || strings.Contains(evidence, "had to continue") {
+		t.Errorf("the evidence is\n%s", evidence)
+	}
+	plan := filepath.Join(t.TempDir(), "plan")
+	if err := os.WriteFile(plan, []byte("on function:tidi kill one for 10ms\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitFailed, `has a function "tidi"; the nearest names are tidy`, append([]string{"sim", "--plan", plan, "--store", t.TempDir()}, args...)...)
+	expect(t, exitUsage, "sim` with a system file", append([]string{"run", "--plan", plan, "--store", t.TempDir()}, args...)...)
+}
+
+func TestRareFunctionsAreCrashPoints(t *testing.T) {
+	t.Parallel()
+	plan := strings.Repeat("on crash-point during serving within 2s kill one for 10ms\n", 4)
+	dir := simulatePlan(t, exitInvalid, plan, append(crowded(raceStore(t, "C", "none")), "--time", "6s")...)
+	if ran := read(t, filepath.Join(dir, history.RanFile)); !strings.Contains(ran, "on function:tidy by n1") {
+		t.Errorf("the faults ran as\n%s", ran)
+	}
+}
+
+func TestASearchListsTheCodeThatNeverRan(t *testing.T) {
+	t.Parallel()
+	args := append([]string{"sim", "--nemesis", "none", "--seeds", "1..2", "--store", t.TempDir()}, crowded(raceStore(t, "C", "none"))...)
+	if code, out := builtRift(t, args...); code != exitValid || !strings.Contains(out, "Functions that ran: 9 of 11 in kv.") ||
+		!strings.Contains(out, "Never ran in kv: recover_table\n") {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+}
+
+func TestARunGetsPastALoopThatCounts(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	dir := simulatePlan(t, exitValid, "at 1s pause one for 100ms\n", crowded(raceStore(t, "stripped C", "spin"))...)
+	expect(t, exitValid, "byte-identical", "replay", dir, "--store", t.TempDir())
+}
+
+func TestReportsOfRaceDetectorsAreViolations(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	for _, language := range []string{"C with sanitizer", "Go with sanitizer"} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			if results := read(t, filepath.Join(firstRace(t, raceStore(t, language, "unlocked")), history.ResultsFile)); !strings.Contains(results, `"data-race"`) {
+				t.Errorf("the results are\n%s", results)
+			}
+		})
+	}
+}
