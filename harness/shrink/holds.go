@@ -6,26 +6,47 @@ import (
 	"rift/harness/history"
 )
 
-// fewerHolds limits the places at which a simulation holds threads, if possible to none. That also
-// makes a race more likely in all later candidates.
+// fewerHolds limits the places at which a simulation holds threads, if possible to none.
 func (h *shrinker) fewerHolds() {
-	const likeliest = 8
 	with := func(places []string) bool {
 		c := h.best
 		c.Holds = places
 		return h.accept(c)
 	}
-	none, held := []string{history.NoHolds}, h.found.Held
-	switch {
-	case h.best.Holds == nil && len(held) == 0, slices.Equal(h.best.Holds, none), with(none):
-		return
-	case h.best.Holds != nil:
-	case len(held) > likeliest && with(held[:likeliest]), with(held):
-	default:
+	none := []string{history.NoHolds}
+	if h.best.Holds == nil && len(h.found.Held) == 0 || slices.Equal(h.best.Holds, none) || with(none) {
 		return
 	}
-	// Reduce removes the last ones first.
-	Reduce(h.best.Holds, with)
+	if h.best.Holds != nil || h.acceptSuspects(h.best) {
+		Reduce(h.best.Holds, with)
+	}
+}
+
+// cutWithHolds ends the main phase soon after the violation, and holds threads only at the likeliest
+// places. Any change to a run loses a rare race, unless its place gets more holds.
+func (h *shrinker) cutWithHolds() {
+	c := h.best
+	if end := h.found.Witness + leadOut; h.found.Witness > 0 && end < c.Time {
+		c = c.until(end)
+	}
+	if c.Holds == nil {
+		h.acceptSuspects(c)
+	}
+}
+
+// acceptSuspects tries a case with ever more of the places that were held.
+func (h *shrinker) acceptSuspects(c Case) bool {
+	const first, factor = 8, 6
+	held := h.found.Held
+	for n := first; len(held) > 0; n *= factor {
+		if c.Holds = held[:min(n, len(held))]; h.accept(c) {
+			return true
+		}
+		if n >= len(held) {
+			break
+		}
+	}
+	return false
 }
 
 // holdCount returns a measure of the case's holds that falls as they are limited.

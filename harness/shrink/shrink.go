@@ -120,7 +120,9 @@ type step struct {
 // start tries the first steps on one form of the initial case, and reports whether one worked.
 func (h *shrinker) start(c Case, found Found) bool {
 	h.best, h.found = c, found
-	for _, s := range []step{{"fewer faults", h.events}, {"window around the violation", h.window}, {"cut after the violation", h.cut}} {
+	for _, s := range []step{
+		{"fewer faults", h.events}, {"window around the violation", h.window}, {"fewer held places", h.cutWithHolds}, {"cut after the violation", h.cut},
+	} {
 		if s.do(); h.accepted {
 			h.tell(s.name)
 			break

@@ -2,6 +2,7 @@ package shrinker
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -10,23 +11,25 @@ import (
 )
 
 // heldPlaces returns the places at which a run's threads were held before a violation. First come
-// those that were held while one of its operations was pending, the longest hold first. The others
-// follow, the latest first.
+// those that were held for longest while one of its operations was pending, and then those that
+// were held shortly before one. Without operations, the latest come first.
 func heldPlaces(run *history.Run, r checker.Report, v history.Violation) (places []string) {
-	holds, pending := slices.Clone(run.Holds), pendingTimes(run, r, v)
-	if len(pending) > 0 {
-		end := slices.MaxFunc(pending, func(a, b period) int { return cmp.Compare(a.to, b.to) }).to
-		holds = slices.DeleteFunc(holds, func(h history.Hold) bool { return h.Time > end })
+	pending := pendingTimes(run, r, v)
+	if len(pending) == 0 {
+		pending = []period{{run.Length(), run.Length()}}
 	}
-	overlap := func(h history.Hold) (longest time.Duration) {
+	const tooLate = -time.Duration(math.MaxInt64)
+	overlap := func(h history.Hold) time.Duration { // negative for a gap
+		longest := tooLate
 		for _, p := range pending {
-			longest = max(longest, min(p.to, h.Time+h.For)-max(p.from, h.Time))
+			if h.Time <= p.to {
+				longest = max(longest, min(p.to, h.Time+h.For)-max(p.from, h.Time))
+			}
 		}
 		return longest
 	}
-	slices.SortStableFunc(holds, func(a, b history.Hold) int {
-		return cmp.Or(cmp.Compare(overlap(b), overlap(a)), cmp.Compare(b.Time, a.Time))
-	})
+	holds := slices.DeleteFunc(slices.Clone(run.Holds), func(h history.Hold) bool { return overlap(h) == tooLate })
+	slices.SortStableFunc(holds, func(a, b history.Hold) int { return cmp.Compare(overlap(b), overlap(a)) })
 	seen := make(map[string]bool)
 	for _, h := range holds {
 		if !seen[h.Place] {
@@ -41,8 +44,10 @@ type period struct{ from, to time.Duration }
 // pendingTimes returns when the operations of a violation's first anomaly were pending.
 func pendingTimes(run *history.Run, r checker.Report, v history.Violation) (all []period) {
 	for _, result := range r.Results {
-		at := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool { return a.Kind == v.Anomaly })
-		if result.Checker != v.Checker || at < 0 {
+		at := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool {
+			return alike(history.Violation{Checker: result.Checker, Anomaly: a.Kind}, v)
+		})
+		if at < 0 {
 			continue
 		}
 		for _, i := range result.Anomalies[at].Ops {
