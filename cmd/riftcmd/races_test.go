@@ -57,7 +57,7 @@ func crowded(file string) []string {
 func firstRace(t *testing.T, file string) string {
 	t.Helper()
 	store := t.TempDir()
-	for seed := 1; seed <= 40; seed++ {
+	for seed := 1; seed <= 200; seed++ {
 		code, out := builtRift(t, append([]string{"sim", "--seed", fmt.Sprint(seed), "--store", store}, crowded(file)...)...)
 		if code == exitValid {
 			continue
@@ -111,7 +111,7 @@ func TestAShrunkRaceNamesItsPlace(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	store := t.TempDir()
-	_, out := builtRift(t, "shrink", firstRace(t, raceStore(t, "stripped Go", "gap")), "--store", store)
+	_, out := builtRift(t, "shrink", firstRace(t, raceStore(t, "stripped Go", "gap")), "--seeds", "8", "--store", store)
 	run, err := history.Load(filepath.Join(store, "latest"))
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -124,23 +124,25 @@ func TestAShrunkRaceNamesItsPlace(t *testing.T) {
 
 func TestHoldsCanBeLimited(t *testing.T) {
 	t.Parallel()
-	args := append([]string{"sim", "--seed", "1", "--store", t.TempDir()}, crowded(raceStore(t, "C", "gap"))...)
-	for _, c := range []struct {
-		holds string
-		code  int
-		want  string
-	}{
-		{"none", exitValid, ""},
-		{"get,put", exitValid, "held or woken late"},
-		{"swap", exitInvalid, " ms in swap, "},
-		{"swap+0x1", exitInvalid, "(store.c:"}, // as after a rebuild
-		{"swpa", exitFailed, `invalid --holds: no program of the nodes has a function "swpa"; the nearest names are swap`},
-		{"none,swap", exitUsage, "must be none, or a list of functions"},
-	} {
-		if code, out := builtRift(t, append(args, "--holds", c.holds)...); code != c.code || !strings.Contains(out, c.want) {
-			t.Errorf("--holds %s: exit code %d, want %d and %q\n%s", c.holds, code, c.code, c.want, out)
+	store := t.TempDir()
+	args := append([]string{"sim", "--seed", "1", "--store", store}, crowded(raceStore(t, "C", "none"))...)
+	for holds, want := range map[string][]string{"none": nil, "get,wake-ups": {"get", "wake-ups"}, "put+0x1": {"put"}} { // as after a rebuild
+		code, out := builtRift(t, append(args, "--holds", holds)...)
+		run, err := history.Load(filepath.Join(store, "latest"))
+		if code != exitValid || err != nil {
+			t.Fatalf("--holds %s: exit code %d, %v\n%s", holds, code, err, out)
+		}
+		var functions []string
+		for _, h := range run.Holds {
+			function, _, _ := strings.Cut(h.Place, "+")
+			functions = append(functions, function)
+		}
+		if slices.Sort(functions); !slices.Equal(slices.Compact(functions), want) {
+			t.Errorf("--holds %s: threads were held in %q", holds, slices.Compact(functions))
 		}
 	}
+	expect(t, exitFailed, `invalid --holds: no program of the nodes has a function "swpa"; the nearest names are swap`, append(args, "--holds", "swpa")...)
+	expect(t, exitUsage, "must be none, or a list of functions", append(args, "--holds", "none,swap")...)
 }
 
 func TestAFaultCanWaitForAFunction(t *testing.T) {
@@ -184,7 +186,7 @@ func TestARunGetsPastALoopThatCounts(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	dir := simulatePlan(t, exitValid, "at 1s pause one for 100ms\n", crowded(raceStore(t, "stripped C", "spin"))...)
-	expect(t, exitValid, "byte-identical", "replay", dir, "--store", t.TempDir())
+	expect(t, exitUnknown, "1 of 1 simulated replays were byte-identical", "replay", dir, "--store", t.TempDir())
 }
 
 func TestReportsOfRaceDetectorsAreViolations(t *testing.T) {

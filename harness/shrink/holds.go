@@ -17,7 +17,11 @@ func (h *shrinker) fewerHolds() {
 	if h.best.Holds == nil && len(h.found.Held) == 0 || slices.Equal(h.best.Holds, none) || with(none) {
 		return
 	}
-	if h.best.Holds != nil || h.acceptSuspects(h.best) {
+	// The case may name no holds, or whole functions.
+	if slices.ContainsFunc(h.found.Held, func(place string) bool { return !slices.Contains(h.best.Holds, place) }) {
+		h.acceptSuspects(h.best)
+	}
+	if h.best.Holds != nil {
 		Reduce(h.best.Holds, with)
 	}
 }

@@ -92,7 +92,7 @@ int main() {
 	pthread_mutex_lock(&m);
 	return __sync_add_and_fetch(&n, 1);
 }`
-	want := []string{"before pthread_mutex_lock <stdin>:4", "after pthread_mutex_lock <stdin>:4", "before an atomic operation <stdin>:5", "after an atomic operation <stdin>:5"}
+	want := []string{"before pthread_mutex_lock <stdin>:4", "before an atomic operation <stdin>:5", "after an atomic operation <stdin>:5"}
 	for _, flag := range []string{"-pie", "-no-pie", "-fno-plt", "-Wl,-z,ibtplt"} {
 		if got := syncPlaces(t, open(t, compile(t, source, flag), ""), "main"); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q", flag, got)

@@ -74,6 +74,17 @@ var synchronizing = regexp.MustCompile(
 
 func synchronizes(name string) bool { return synchronizing.MatchString(name) }
 
+var (
+	acquiring = regexp.MustCompile(`(?i)(lock|lockSlow|enter|acquire)$`)
+	releasing = regexp.MustCompile(`(?i)(unlock|unlockSlow|leave|release)$`)
+)
+
+// locking reports whether a function that synchronizes takes a lock, or releases one.
+func locking(name string) (locks, unlocks bool) {
+	unlocks = releasing.MatchString(name)
+	return !unlocks && acquiring.MatchString(name), unlocks
+}
+
 // Matches reports whether a name that a user has given stands for a function. It may leave out the
 // packages, modules or types at the start of the function's name.
 func Matches(given, function string) bool {

@@ -10,7 +10,8 @@ import (
 type Place struct {
 	Address uint64
 	// Sync means that the place is next to an atomic instruction, or to a call that locks, waits or
-	// signals. The others are the function's entry, its other calls, and where its branches lead.
+	// signals, and not on the side of it where the lock is held. The others are the function's entry,
+	// its other calls, and where its branches lead.
 	Sync  bool
 	After bool   // the place follows the operation, instead of preceding it
 	Op    uint64 // the address of that operation, or of the call; 0 if there is none
@@ -21,7 +22,7 @@ type Place struct {
 func (f *File) Places(fn Function) []Place {
 	starts, found := make([]bool, fn.Size), make(map[uint64]Place)
 	add := func(p Place) {
-		if known := found[p.Address]; !known.Sync && (p.Op != 0 || known.Op == 0) {
+		if known := found[p.Address]; !known.Sync && (p.Sync || known.Op == 0) {
 			found[p.Address] = p
 		}
 	}
@@ -41,10 +42,15 @@ func (f *File) Places(fn Function) []Place {
 		switch callee := f.callee(at, i); {
 		case at < fn.Entry():
 		case i.Kind == x86.Atomic, i.Kind == x86.CompareSwap, i.Kind == x86.Call && synchronizes(callee):
-			add(Place{Address: at, Sync: true, Op: at})
-			add(Place{Address: next, Sync: true, After: true, Op: at})
+			if i.Kind != x86.Call {
+				callee = f.slowPath(next)
+			}
+			locks, unlocks := locking(callee)
+			add(Place{Address: at, Sync: !unlocks, Op: at})
+			add(Place{Address: next, Sync: !locks, After: true, Op: at})
 		case i.Kind == x86.Jump && !inside && synchronizes(callee):
-			add(Place{Address: at, Sync: true, Op: at})
+			_, unlocks := locking(callee)
+			add(Place{Address: at, Sync: !unlocks, Op: at})
 		case i.Kind == x86.Call && !strings.HasPrefix(callee, "runtime.morestack") && !strings.HasPrefix(callee, "runtime.panic"):
 			add(Place{Address: at, Op: at})
 		case i.Kind == x86.Branch && inside:
@@ -81,4 +87,26 @@ func (f *File) callee(address uint64, i x86.Instruction) string {
 		return f.Functions[at].Name
 	}
 	return f.Imports[target]
+}
+
+// slowPath returns the function that a Go lock calls if its inlined atomic instruction, which ends
+// at an address, finds it contended. It returns "" for other atomic instructions.
+func (f *File) slowPath(address uint64) string {
+	const farthest = 8 // instructions
+	starts := []uint64{address}
+	for n := 0; n < len(starts) && f.Go; n++ {
+		for at, left := starts[n], farthest; left > 0; left-- {
+			i := f.decode(at)
+			if callee := f.callee(at, i); strings.Contains(callee, "sync.") && strings.HasSuffix(callee, "ockSlow") {
+				return callee
+			}
+			if i.Kind == x86.Branch && len(starts) == 1 {
+				starts = append(starts, at+uint64(i.Target))
+			} else if i.Kind != x86.Plain {
+				break
+			}
+			at += uint64(i.Len)
+		}
+	}
+	return ""
 }

@@ -89,13 +89,13 @@ func (f *File) Relation(fn Function, p Place) string {
 	if i.Kind != x86.Atomic && i.Kind != x86.CompareSwap {
 		return when + operation(f.callee(p.Op, i))
 	}
-	switch file, _ := f.source(p.Op); {
-	case strings.HasSuffix(file, "sync/mutex.go") && i.Kind == x86.CompareSwap:
+	switch slow := f.slowPath(p.Op + uint64(i.Len)); {
+	case strings.HasSuffix(slow, ".lockSlow"):
 		return when + "Lock"
-	case strings.HasSuffix(file, "sync/mutex.go"):
+	case strings.HasSuffix(slow, ".unlockSlow"):
 		return when + "Unlock"
-	case strings.HasSuffix(file, "sync/rwmutex.go"):
-		return when + "RLock or RUnlock"
+	case strings.HasSuffix(slow, ".rUnlockSlow"):
+		return when + "RUnlock"
 	case i.Kind == x86.CompareSwap:
 		return when + "an atomic compare-and-swap"
 	}

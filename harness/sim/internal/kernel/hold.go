@@ -36,7 +36,7 @@ func pickHolds(r *rand.Rand, names []string) (processors int, s holdStyle) {
 	one := func(values ...float64) float64 { return values[r.IntN(len(values))] }
 	kind := r.IntN(4)
 	processors = []int{1, 1, 2, mostProcessors}[kind]
-	s = holdStyle{every: int(one(8, 32)), rare: one(0.5, 0.12, 0.03), late: one(0, 0.02, 0.2), share: one(0.15, 0.5)}
+	s = holdStyle{every: int(one(12, 40)), rare: one(0.5, 0.12, 0.03), late: one(0, 0.02, 0.2), share: one(0.15, 0.5)}
 	switch {
 	case slices.Contains(names, history.NoHolds), len(names) == 0 && kind == 0:
 		return processors, holdStyle{}
@@ -115,16 +115,27 @@ type holding struct {
 	spins     int
 }
 
-// A budget is time that accrues, up to fullBudget.
-type budget struct{ spentUntil time.Duration }
+// A budget limits the time during which any thread of a machine is held. A share of all time
+// accrues, up to fullBudget. Holds that overlap cost no more than one.
+type budget struct {
+	spentUntil time.Duration // when it will be full again
+	heldUntil  time.Duration // when the last hold ends
+}
 
-// left returns what is left at a time, if a share of all time accrues.
 func (b budget) left(now time.Duration, share float64) time.Duration {
 	return fullBudget - time.Duration(share*float64(max(0, b.spentUntil-now)))
 }
 
-func (b *budget) spend(d, now time.Duration, share float64) {
-	b.spentUntil = max(b.spentUntil, now) + time.Duration(float64(d)/share)
+// spend pays for a hold that begins now, and reports whether it could.
+func (b *budget) spend(d, now time.Duration, share float64) bool {
+	cost := now + d - max(now, b.heldUntil)
+	if cost > 0 && cost > b.left(now, share) {
+		return false
+	}
+	if cost > 0 {
+		b.spentUntil, b.heldUntil = max(b.spentUntil, now)+time.Duration(float64(cost)/share), now+d
+	}
+	return true
 }
 
 // BeginHolds lets the seed hold the nodes' threads, until EndHolds. It returns an error if
@@ -194,7 +205,10 @@ func (m *Machine) rearm() {
 	}
 	style := w.temper.holds
 	h.next = h.calls + style.every
-	affordable := h.inCode.left(w.now, style.share) > fullBudget/2
+	affordable := h.inCode.left(w.now, style.share) > fullBudget/2 || w.now < h.inCode.heldUntil
+	for len(w.Holds) > 0 && affordable && len(h.pools) > 0 {
+		h.arm(h.pools[0])
+	}
 	var picked *pool
 	total := 0
 	for _, p := range h.pools {
@@ -254,15 +268,14 @@ func (t *thread) passPlace(p *place) (wait func()) {
 	var d time.Duration
 	switch r := h.picks; {
 	case named && r.IntN(4) == 0: // some threads must pass, to overtake the others
-	case rare && r.Float64() < style.rare, named && r.IntN(8) == 0:
+	case rare && r.Float64() < style.rare, named && r.IntN(16) == 0:
 		d = link.RandomTime(r, longestHold/10, longestRare)
 	case named, !rare && p.again: // the first hits only show which places are frequent
 		d = link.RandomTime(r, shortestHold, longestHold)
 	}
-	if d == 0 || d > h.inCode.left(w.now, style.share) {
+	if d == 0 || !h.inCode.spend(d, w.now, style.share) {
 		return nil
 	}
-	h.inCode.spend(d, w.now, style.share)
 	return func() { t.hold(p, d) }
 }
 
@@ -287,10 +300,10 @@ func (t *thread) wakeLate() {
 		t.process.monitor.thread == t || t.process.monitor.exists && w.temper.processors == 1 {
 		return
 	}
-	if h.picks.Float64() < style.late && h.afterWake.left(w.now, style.share) > fullBudget/2 {
-		d := link.RandomTime(h.picks, timerSlack, longestHold/2)
-		h.afterWake.spend(d, w.now, style.share)
-		t.hold(nil, d)
+	if h.picks.Float64() < style.late {
+		if d := link.RandomTime(h.picks, timerSlack, longestHold/2); h.afterWake.spend(d, w.now, style.share) {
+			t.hold(nil, d)
+		}
 	}
 }
 

@@ -206,7 +206,7 @@ func (a *activeHold) watch(at *place) {
 			continue
 		}
 		for _, p := range m.placesOf(function) {
-			if p.Sync && p.After {
+			if p.After {
 				a.watched[p.Address] = &place{Place: p, module: m, function: function}
 				m.arm(p.Address)
 			}

@@ -15,7 +15,7 @@ import (
 // code that accepts offers. The rest is [Shared].
 const (
 	pageSize      = 4096
-	vdsoAddress   = 0x6ffe_0000_0000
+	vdsoAddress   = 0x7efe_0000_0000 // ThreadSanitizer allows mappings only in a few ranges
 	acceptAddress = vdsoAddress + pageSize - acceptSize
 	sharedAddress = vdsoAddress + pageSize
 	sharedSize    = uint64(unsafe.Sizeof(Shared{}))
@@ -53,7 +53,7 @@ var functions = []struct{ name, code string }{
 		"__vdso_clock_gettime", "" +
 			"\x83\xff\x07" + //                             cmp    edi, 7
 			"\x77\x3b" + //                                 ja     call
-			"\x49\xb8\x00\x10\x00\x00\xfe\x6f\x00\x00" + // movabs r8, sharedAddress
+			"\x49\xb8\x00\x10\x00\x00\xfe\x7e\x00\x00" + // movabs r8, sharedAddress
 			"\x89\xfa" + //                                 mov    edx, edi
 			"\x49\x8b\x44\xd0\x18" + //                     mov    rax, [r8+Offsets+8*rdx]
 			"\x48\x85\xc0" + //                             test   rax, rax
