@@ -142,7 +142,7 @@ func TestHoldsCanBeLimited(t *testing.T) {
 		}
 	}
 	expect(t, exitFailed, `invalid --holds: no program of the nodes has a function "swpa"; the nearest names are swap`, append(args, "--holds", "swpa")...)
-	expect(t, exitUsage, "must be none, or a list of functions", append(args, "--holds", "none,swap")...)
+	expect(t, exitUsage, "must be none, all, or a list of functions", append(args, "--holds", "none,swap")...)
 }
 
 func TestAFaultCanWaitForAFunction(t *testing.T) {

@@ -8,9 +8,15 @@ import (
 
 // The entries of [Test.Holds] that are no places in the code.
 const (
-	NoHolds = "none"
-	WakeUps = "wake-ups" // threads that have been woken are late
+	NoHolds  = "none"
+	AllHolds = "all"      // at any place, whatever the seed
+	WakeUps  = "wake-ups" // threads that have been woken are late
 )
+
+// NamesHolds reports whether the test limits its holds to some places, as a shrunk race does.
+func (t Test) NamesHolds() bool {
+	return len(t.Holds) > 0 && t.Holds[0] != NoHolds && t.Holds[0] != AllHolds
+}
 
 // A Hold is a time for which the simulation kept a thread waiting, so that others could overtake
 // it. The holds of a run are stored in [HoldsFile].

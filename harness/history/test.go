@@ -56,8 +56,8 @@ type Test struct {
 	Ops []TimedOp `json:"ops,omitempty"`
 	// the crash points that earlier runs have seen and tried; a simulated run picks its own by them
 	KnownPoints CrashPoints `json:"known_points,omitempty"`
-	// the functions or places to which a simulation limits its holds, or none; empty: the seed
-	// picks them
+	// the functions or places to which a simulation limits its holds, or none, or all; empty: the
+	// seed decides
 	Holds []string `json:"holds,omitempty"`
 	// the program, image or version that the upgrade fault switches to
 	Upgrade string `json:"upgrade,omitempty"`

@@ -33,7 +33,7 @@ func (h *shrinker) cutWithHolds() {
 	if end := h.found.Witness + leadOut; h.found.Witness > 0 && end < c.Time {
 		c = c.until(end)
 	}
-	if c.Holds == nil {
+	if !(history.Test{Holds: c.Holds}).NamesHolds() {
 		h.acceptSuspects(c)
 	}
 }
@@ -56,7 +56,7 @@ func (h *shrinker) acceptSuspects(c Case) bool {
 // holdCount returns a measure of the case's holds that falls as they are limited.
 func (c Case) holdCount() int {
 	switch {
-	case c.Holds == nil:
+	case c.Holds == nil, slices.Contains(c.Holds, history.AllHolds):
 		return -1
 	case slices.Contains(c.Holds, history.NoHolds):
 		return 0

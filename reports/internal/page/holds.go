@@ -11,15 +11,12 @@ import (
 	"rift/reports/internal/prose"
 )
 
-// namesHolds reports whether a test limits its holds to some places, as a shrunk race does.
-func namesHolds(t history.Test) bool { return len(t.Holds) > 0 && t.Holds[0] != history.NoHolds }
-
 // HeldThreads describes the holds that may explain the first violation of a run whose held places
 // are named: the last ones before it during which another thread ran, or else just the last ones.
 // Among the many places of other runs, any choice would be a guess.
 func HeldThreads(run *history.Run, rep checker.Report) (lines []string) {
 	const most = 4
-	if rep.Verdict != checker.Invalid || !namesHolds(run.Test) {
+	if rep.Verdict != checker.Invalid || !run.Test.NamesHolds() {
 		return nil
 	}
 	holds := slices.Clone(run.Holds)
@@ -48,7 +45,7 @@ func holdsText(run *history.Run, rep checker.Report) string {
 	if s.Processors > 1 {
 		text += fmt.Sprintf(", on %d processors", s.Processors)
 	}
-	if rep.Verdict == checker.Invalid && !namesHolds(run.Test) {
+	if rep.Verdict == checker.Invalid && !run.Test.NamesHolds() {
 		text += "; shrinking shows whether that matters, and where"
 	}
 	return text

@@ -60,6 +60,9 @@ func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err e
 	case manyLowest:
 		o = o.WithExtremes(system, s.Options.Set, 0.5)
 	}
+	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
+		o.Holds = []string{history.AllHolds}
+	}
 	l := picked.loads.pick(r)
 	if s.Cluster == history.Simulated {
 		l.real = l.simulated

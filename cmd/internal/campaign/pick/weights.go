@@ -46,6 +46,7 @@ type style struct {
 	lengths    weights[time.Duration] // of the main phase, but at most that of the options
 	loads      weights[load]
 	thresholds weights[thresholds]
+	holds      bool // a simulation holds threads in every seed
 }
 
 // A load is how clients use the store on real nodes, and in the simulation.
@@ -102,6 +103,8 @@ var (
 
 	// A crash often loses a single write, which these workloads notice.
 	lossDetectors = [][]string{{"set", "list-append"}, {"durability"}}
+	// Clients of these read and write the same few keys at once, and notice any wrong order.
+	contended = [][]string{{"register", "list-append", "set"}}
 	// A node that catches up must carry over what it holds for its clients, such as their watches.
 	stateful = [][]string{{"changes", "leases"}, {"watch"}}
 )
@@ -130,7 +133,11 @@ var unmodified = weights[*style]{
 		lengths: lagLength, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
 	}},
 	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
-	{2, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
+	{1, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
+	{2, &style{
+		name: "races", faults: choice.all, maxNodes: 3, workloads: contended, holds: true,
+		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
+	}},
 	{1, &style{name: "swarm and crashes", faults: choice.withCrashPoints, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
 }
 

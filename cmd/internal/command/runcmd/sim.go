@@ -71,7 +71,7 @@ func (o *simFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling of WebAssembly nodes: seeded (random, from the seed) or fifo")
 	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
-	f.StringSliceVar(&o.test.Holds, "holds", nil, "`functions` in which unmodified programs' threads are held to expose races, or none (default: the seed picks)")
+	f.StringSliceVar(&o.test.Holds, "holds", nil, "`functions` in which unmodified programs' threads are held to expose races, or all, or none (default: the seed decides)")
 	f.StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
 	f.StringVar(&o.points, runspec.KnownPointsFlag, "", "file with the crash points that a soak had tried before this run")
 	f.BoolVar(&o.worker, soak.WorkerFlag, false, "simulate the runs that are requested on standard input")

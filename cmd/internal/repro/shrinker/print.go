@@ -69,7 +69,7 @@ func describe(c shrink.Case) string {
 	if c.Rounds > 1 {
 		faults += fmt.Sprintf(" in %d rounds", c.Rounds)
 	}
-	if len(c.Holds) > 0 && c.Holds[0] != history.NoHolds {
+	if (history.Test{Holds: c.Holds}).NamesHolds() {
 		faults += ", " + plural.Count(len(c.Holds), "held place")
 	}
 	return fmt.Sprintf("%s, %s, %s, %s, %s", faults, ops, plural.Count(activeClients(c), "client"), plural.Count(c.Nodes, "node"),

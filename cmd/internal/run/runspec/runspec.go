@@ -120,8 +120,8 @@ func (o Options) checkHolds() error {
 	switch {
 	case len(o.Holds) > 0 && o.Engine != history.Native:
 		return usage.Errorf("--holds needs unmodified programs: name a system file, or add --engine native")
-	case slices.Contains(o.Holds, "") || len(o.Holds) > 1 && slices.Contains(o.Holds, history.NoHolds):
-		return usage.Errorf("invalid --holds %q: must be %s, or a list of functions", strings.Join(o.Holds, ","), history.NoHolds)
+	case slices.Contains(o.Holds, "") || len(o.Holds) > 1 && (slices.Contains(o.Holds, history.NoHolds) || slices.Contains(o.Holds, history.AllHolds)):
+		return usage.Errorf("invalid --holds %q: must be none, all, or a list of functions", strings.Join(o.Holds, ","))
 	}
 	return nil
 }

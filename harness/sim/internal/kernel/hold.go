@@ -31,10 +31,13 @@ type holdStyle struct {
 	share float64 // of the time, for which a machine's threads may be held; likewise for being late
 }
 
-// pickHolds picks the number of processors and the style of holds. names is Config.Holds.
+// pickHolds picks the number of processors and the style of holds. names is history.Test.Holds.
 func pickHolds(r *rand.Rand, names []string) (processors int, s holdStyle) {
 	one := func(values ...float64) float64 { return values[r.IntN(len(values))] }
 	kind := r.IntN(4)
+	if slices.Contains(names, history.AllHolds) {
+		kind, names = 2+kind%2, nil
+	}
 	processors = []int{1, 1, 2, mostProcessors}[kind]
 	s = holdStyle{every: int(one(12, 40)), rare: one(0.5, 0.12, 0.03), late: one(0, 0.02, 0.2), share: one(0.15, 0.5)}
 	switch {

@@ -128,7 +128,7 @@ func (w *World) checkNames() error {
 		}
 	}
 	for _, name := range w.Holds {
-		if function, _ := splitName(name); name != history.NoHolds && name != history.WakeUps {
+		if function, _ := splitName(name); name != history.WakeUps {
 			if err := findFunction(function, own); err != nil {
 				return fmt.Errorf("invalid --holds: %w", err)
 			}

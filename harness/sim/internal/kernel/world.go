@@ -27,6 +27,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/harness/history"
 	"rift/harness/sim/internal/journal"
 	"rift/harness/sim/internal/link"
 	"rift/harness/sim/internal/tracee"
@@ -107,6 +108,9 @@ func New(c Config) (*World, error) {
 	}
 	w.temper = temper{switches: []float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
 	w.temper.processors, w.temper.holds = pickHolds(c.Rand("sim/holds"), c.Holds)
+	if !(history.Test{Holds: c.Holds}).NamesHolds() {
+		w.Holds = nil // from here on, it lists only places
+	}
 	if len(c.Functions) > 0 { // the other goroutines must run while one is blocked
 		w.temper.processors = mostProcessors
 	}
