@@ -62,8 +62,11 @@ var foreignC = regexp.MustCompile(`^(__|_start$|_dl_|_IO_|_cgo_|x_cgo_|crosscall
 // inlined.
 var library = regexp.MustCompile(`^[<&]*(std|core|alloc|hashbrown|gimli|addr2line|rustc_demangle|miniz_oxide|object)::`)
 
+// InLibrary reports whether a function belongs to the standard library of C++ or Rust.
+func (f Function) InLibrary() bool { return library.MatchString(f.Name) }
+
 // Listed reports whether reports on coverage count the function.
-func (f Function) Listed() bool { return f.Own && f.Name != "" && !library.MatchString(f.Name) }
+func (f Function) Listed() bool { return f.Own && f.Name != "" && !f.InLibrary() }
 
 // synchronizing matches the functions that lock, wait for or signal another thread, or start one.
 var synchronizing = regexp.MustCompile(

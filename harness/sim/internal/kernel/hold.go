@@ -17,11 +17,11 @@ import (
 //
 // When a function runs for the first time, its places get breakpoints: all that are next to a
 // synchronizing operation, and a sample of the others. A hit removes the breakpoint, and every few
-// system calls the seed sets one of the removed ones again. So the cost is bounded, and a place gets
-// no more holds for running often. The places that only one thread passes form a pool of their own,
-// so that the small code of a background thread gets as many holds as that of all requests. A place
-// that was not hit for a long time is rare. It is set again first, and has longer holds. A budget
-// limits the time that threads lose.
+// system calls or milliseconds the seed sets one of the removed ones again. So the cost is bounded,
+// and a place gets no more holds for running often. The places that only one thread passes form a
+// pool of their own, so that the small code of a background thread gets as many holds as that of
+// all requests. A place that was not hit for a long time is rare. It is set again first, and has
+// longer holds. A budget limits the time that threads lose.
 
 // holdStyle is how a seed holds threads. The zero value holds none.
 type holdStyle struct {
@@ -56,6 +56,8 @@ const (
 	mostProcessors = 4
 
 	rareWait = 1000 // calls of its machine for which a rare place was not hit
+
+	rearmTime = 10 * time.Millisecond // the longest between two breakpoints that are set again
 
 	shortestHold = 200 * time.Microsecond
 	longestHold  = 20 * time.Millisecond
@@ -108,10 +110,11 @@ func (p *pool) weight() int {
 // holding is the state of a machine's holds.
 type holding struct {
 	picks     *rand.Rand
-	calls     int     // of the machine so far
-	began     int     // its calls at BeginHolds
-	next      int     // when the next breakpoint is set again
-	pools     []*pool // none is empty
+	calls     int           // of the machine so far
+	began     int           // its calls at BeginHolds
+	next      int           // its calls when the next breakpoint is set again
+	nextTime  time.Duration // or when that is done anyway
+	pools     []*pool       // none is empty
 	inCode    budget
 	afterWake budget
 	active    []*activeHold
@@ -200,18 +203,27 @@ func (b *codeFile) placesOf(function int) []code.Place {
 	return places
 }
 
-// rearm sets a breakpoint again, if one is due.
+// rearm sets the breakpoints again that are due.
 func (m *Machine) rearm() {
+	const mostAtOnce = 8
 	w, h := m.world, &m.holding
-	if !w.holds.on || h.calls < h.next || h.spins >= maxSpins {
+	if !w.holds.on || h.calls < h.next && w.now < h.nextTime || h.spins >= maxSpins {
 		return
 	}
 	style := w.temper.holds
-	h.next = h.calls + style.every
+	due := 1 + int(min(max(0, w.now-h.nextTime)/rearmTime, mostAtOnce-1))
+	h.next, h.nextTime = h.calls+style.every, w.now+rearmTime
 	affordable := h.inCode.left(w.now, style.share) > fullBudget/2 || w.now < h.inCode.heldUntil
 	for len(w.Holds) > 0 && affordable && len(h.pools) > 0 {
 		h.arm(h.pools[0])
 	}
+	for range due {
+		h.armAny(affordable)
+	}
+}
+
+// armAny sets the breakpoint of a random place, which is a rare one unless others are affordable.
+func (h *holding) armAny(affordable bool) {
 	var picked *pool
 	total := 0
 	for _, p := range h.pools {

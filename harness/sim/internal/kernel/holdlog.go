@@ -18,6 +18,9 @@ import (
 
 // This file names and records holds. In a run whose holds are named, it also describes them.
 
+// maxHolds is how many holds are recorded. Of more, the last are kept.
+const maxHolds = 100_000
+
 // holdLog is the record of a world's holds.
 type holdLog struct {
 	on   bool // between BeginHolds and EndHolds
@@ -52,7 +55,8 @@ func (t *thread) hold(p *place, d time.Duration) {
 	if len(w.Holds) > 0 {
 		a.watch(cmp.Or(p, t.callingPlace()))
 	}
-	w.holds.list, h.active = append(w.holds.list, a.Hold), append(h.active, a)
+	w.holds.list = append(w.holds.list[max(0, len(w.holds.list)+1-maxHolds):], a.Hold)
+	h.active = append(h.active, a)
 	t.sleep(d)
 	h.active = remove(h.active, a)
 	for address := range a.watched {
@@ -217,7 +221,7 @@ func (a *activeHold) watch(at *place) {
 // passWatches adds the place that the thread has reached to the holds that watch it, once for each
 // thread and function.
 func (t *thread) passWatches(m *module, address uint64) {
-	const most = 4
+	const most = 3
 	for _, a := range t.machine.holding.active {
 		p := a.watched[address]
 		if p == nil || a.module != m {
@@ -227,6 +231,9 @@ func (t *thread) passWatches(m *module, address uint64) {
 		m.disarm(address)
 		fn := m.Functions[p.function]
 		passed := history.Passage{Thread: t.ID, Function: cmp.Or(code.Short(fn.Name), m.functionName(fn)), Line: m.Line(fn, p.Place)}
+		if fn.InLibrary() && passed.Line != "" { // the store's code has been inlined there
+			passed.Function, passed.Line = passed.Line, ""
+		}
 		if len(a.Meanwhile) < most && !slices.ContainsFunc(a.Meanwhile, func(other history.Passage) bool {
 			return other.Thread == passed.Thread && other.Function == passed.Function
 		}) {
