@@ -3,6 +3,7 @@ package riftcmd
 import (
 	"bytes"
 	"errors"
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -36,9 +37,15 @@ func start(t *testing.T, args ...string) *program {
 // simulations and long histories are much faster.
 func process(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
+	return processWith(t, nil, args...)
+}
+
+// processWith is like process, with further environment variables.
+func processWith(t *testing.T, env []string, args ...string) (code int, out, errOut string) {
+	t.Helper()
 	var o, e bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...)
-	cmd.Stdout, cmd.Stderr = &o, &e
+	cmd.Stdout, cmd.Stderr, cmd.Env = &o, &e, append(os.Environ(), env...)
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		t.Fatal(err)
 	}

@@ -33,8 +33,8 @@ func raceStore(t *testing.T, language, mistake string) string {
 	dir, command := t.TempDir(), compilers[language]
 	args := slices.Insert(slices.Clone(command[1:]), len(command)-2, "-o", filepath.Join(dir, "kv"))
 	build := exec.CommandContext(t.Context(), need.Program(t, command[0]), args...)
-	if slices.Contains(args, "-race") {
-		build.Env = append(os.Environ(), "CGO_ENABLED=1")
+	if build.Env = append(os.Environ(), "CGO_ENABLED=0"); slices.Contains(args, "-race") {
+		build.Env = append(build.Env, "CGO_ENABLED=1")
 	}
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -8,17 +8,27 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/harness/need"
 )
+
+const memoryDisk = 1 << 30
+
+// inMemory runs rift with the nodes' data in memory. The runs here last a second, and a busy disk
+// may complete no write in that time.
+func inMemory(t *testing.T, args ...string) (code int, out, errOut string) {
+	t.Helper()
+	return processWith(t, []string{"RIFT_DATA=" + need.Disk(t, memoryDisk)}, args...)
+}
 
 // realRun runs a short test on real nodes. Its bug appears whenever a write falls between two
 // watches of a client, and its fault affects nothing else.
 func realRun(t *testing.T) (dir string) {
 	t.Helper()
-	plan, store := filepath.Join(t.TempDir(), "pause.plan"), t.TempDir()
+	plan, store := filepath.Join(t.TempDir(), "pause.plan"), need.Disk(t, memoryDisk)
 	if err := os.WriteFile(plan, []byte("at 100ms pause one for 200ms\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, out, errOut := process(t, "run", "--cluster", "local", "--bug", "watch-gap", "--plan", plan, "--time", "1s", "--nodes", "3", "--concurrency", "2", "--rate", "200",
+	code, out, errOut := inMemory(t, "run", "--cluster", "local", "--bug", "watch-gap", "--plan", plan, "--time", "1s", "--nodes", "3", "--concurrency", "2", "--rate", "200",
 		// even one client writes, watches and writes under this seed
 		"--seed", "23", "--store", store)
 	if code != exitInvalid {
@@ -39,13 +49,13 @@ func TestARealRunIsMadeAgain(t *testing.T) {
 			if err := os.CopyFS(own, os.DirFS(dir)); err != nil {
 				t.Fatal(err)
 			}
-			try(t, own, t.TempDir())
+			try(t, own, need.Disk(t, memoryDisk))
 		})
 	}
 }
 
 func replayAsRan(t *testing.T, dir, store string) {
-	code, out, errOut := process(t, "replay", "--as", "ran", "--store", store, dir)
+	code, out, errOut := inMemory(t, "replay", "--as", "ran", "--store", store, dir)
 	if code != exitInvalid || !strings.Contains(out, "1 of 1 replays (local, as ran) reproduced the violation") {
 		t.Errorf("exit %d, %s\n%s", code, errOut, out)
 	}
@@ -72,7 +82,7 @@ func simFrom(t *testing.T, dir, store string) {
 
 func shrinkReal(t *testing.T, dir, store string) {
 	// it ends by itself
-	code, out, errOut := process(t, "shrink", "--trials", "1", "--budget", "1h", "--store", store, dir)
+	code, out, errOut := inMemory(t, "shrink", "--trials", "1", "--budget", "1h", "--store", store, dir)
 	small, _ := filepath.Glob(filepath.Join(store, "shrunk", "*"))
 	if code != exitInvalid || len(small) != 1 || !strings.Contains(out, "1 of 1 replays (local, as plan) reproduced the violation") {
 		t.Fatalf("exit %d, folders %q, %s\n%s", code, small, errOut, out)
