@@ -21,6 +21,9 @@ func (h *shrinker) fewerHolds() {
 	if slices.ContainsFunc(h.found.Held, func(place string) bool { return !slices.Contains(h.best.Holds, place) }) {
 		h.acceptSuspects(h.best)
 	}
+	if len(h.best.Holds) > 1 && slices.Contains(h.best.Holds, history.WakeUps) { // it stands for many places
+		with([]string{history.WakeUps})
+	}
 	if h.best.Holds != nil {
 		Reduce(h.best.Holds, with)
 	}

@@ -108,11 +108,13 @@ func (s *Shrinker) shows(made judge.Outcome) bool {
 // variant matches what the name of a cycle of transactions says about the order that closes it.
 var variant = regexp.MustCompile(`^(G.+)-(?:process|realtime)$`)
 
-// alike reports whether two violations are of the same kind. Whether a cycle of transactions needs
-// the order of a process or of real time depends on the other operations that happen to see it, so
-// insisting on that would keep those operations.
-func alike(a, b history.Violation) bool {
-	return a.Checker == b.Checker && variant.ReplaceAllString(a.Anomaly, "$1") == variant.ReplaceAllString(b.Anomaly, "$1")
+// alike reports whether a violation is of the kind that is wanted. Whether a cycle of transactions
+// needs the order of a process or of real time depends on the other operations that happen to see
+// it, so insisting on that would keep those operations. Likewise, a history that is merely not
+// linearizable often has a simpler proof, such as a stale read, once it is smaller.
+func alike(v, wanted history.Violation) bool {
+	return v.Checker == wanted.Checker &&
+		(wanted.Anomaly == "nonlinearizable" || variant.ReplaceAllString(v.Anomaly, "$1") == variant.ReplaceAllString(wanted.Anomaly, "$1"))
 }
 
 // specOf is the run that a case stands for.

@@ -232,3 +232,10 @@ func TestVariantsOfACycleAreAlike(t *testing.T) {
 		t.Error("the violations of two checkers are alike")
 	}
 }
+
+func TestASimplerProofMayReplaceAGeneralOne(t *testing.T) {
+	general, simple := history.Violation{Checker: "linearizable", Anomaly: "nonlinearizable"}, history.Violation{Checker: "linearizable", Anomaly: "stale-read"}
+	if !alike(simple, general) || alike(general, simple) {
+		t.Errorf("a stale read for the general anomaly: %t; the reverse: %t", alike(simple, general), alike(general, simple))
+	}
+}

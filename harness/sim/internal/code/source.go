@@ -90,20 +90,19 @@ func (f *File) Relation(fn Function, p Place) string {
 		return when + operation(f.callee(p.Op, i))
 	}
 	switch slow := f.slowPath(p.Op + uint64(i.Len)); {
-	case strings.HasSuffix(slow, ".lockSlow"):
-		return when + "Lock"
-	case strings.HasSuffix(slow, ".unlockSlow"):
-		return when + "Unlock"
-	case strings.HasSuffix(slow, ".rUnlockSlow"):
-		return when + "RUnlock"
+	case slow != "":
+		return when + operation(slow)
 	case i.Kind == x86.CompareSwap:
 		return when + "an atomic compare-and-swap"
 	}
 	return when + "an atomic operation"
 }
 
-// goOperations names the functions of Go's runtime by the statements that call them.
+// goOperations names the functions of Go's runtime and locks by the code that calls them.
 var goOperations = [][2]string{
+	{").lockSlow", "Lock"},
+	{").unlockSlow", "Unlock"},
+	{").rUnlockSlow", "RUnlock"},
 	{"runtime.chansend", "a channel send"},
 	{"runtime.chanrecv", "a channel receive"},
 	{"runtime.select", "a select"},
@@ -117,7 +116,7 @@ var goOperations = [][2]string{
 // operation describes the call of a function, whose name may be empty.
 func operation(callee string) string {
 	for _, op := range goOperations {
-		if strings.HasPrefix(callee, op[0]) {
+		if strings.Contains(callee, op[0]) {
 			return op[1]
 		}
 	}
