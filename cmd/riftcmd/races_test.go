@@ -75,8 +75,12 @@ func firstRace(t *testing.T, file string) string {
 func TestRacesWithoutASystemCallAreFound(t *testing.T) {
 	t.Parallel()
 	for _, c := range [][2]string{
-		{"stripped C", "gap"}, {"stripped Go", "gap"},
-		{"stripped C", "late-apply"}, {"stripped Go", "late-apply"}, {"stripped C", "unlocked"}, {"stripped Go", "unlocked"},
+		{"stripped C", "gap"},
+		{"stripped Go", "gap"},
+		{"stripped C", "late-apply"},
+		{"stripped Go", "late-apply"},
+		{"stripped C", "unlocked"},
+		{"stripped Go", "unlocked"},
 	} {
 		t.Run(c[0]+" "+c[1], func(t *testing.T) {
 			if c[1] != "gap" {

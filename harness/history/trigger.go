@@ -46,7 +46,8 @@ type Trigger struct {
 	// the stage that the node must be in; empty: any but start
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
-	// the time from the event to the injection, during which a call, message or thread stays blocked
+	// the time from the event to the injection, during which a call, message or thread stays
+	// blocked
 	Delay Duration `json:"delay,omitempty"`
 	// during Delay, the node's other file calls are blocked too
 	Stall bool `json:"stall,omitempty"`

@@ -29,8 +29,8 @@ func (h *shrinker) fewerHolds() {
 	}
 }
 
-// cutWithHolds ends the main phase soon after the violation, and holds threads only at the likeliest
-// places. Any change to a run loses a rare race, unless its place gets more holds.
+// cutWithHolds ends the main phase soon after the violation, and holds threads only at the
+// likeliest places. Any change to a run loses a rare race, unless its place gets more holds.
 func (h *shrinker) cutWithHolds() {
 	c := h.best
 	if end := h.found.Witness + leadOut; h.found.Witness > 0 && end < c.Time {

@@ -33,8 +33,8 @@ func (s *Soak) Missed() (all []missed) {
 	return all
 }
 
-// splitFunction returns the Go package, Rust module or C++ class of a function, which is empty in C,
-// and the rest of its name.
+// splitFunction returns the Go package, Rust module or C++ class of a function, which is empty in
+// C, and the rest of its name.
 func splitFunction(name string) (in, function string) {
 	if at := strings.LastIndex(name, "::"); at >= 0 {
 		return name[:at], name[at+len("::"):]

@@ -10,8 +10,8 @@ import (
 type Place struct {
 	Address uint64
 	// Sync means that the place is next to an atomic instruction, or to a call that locks, waits or
-	// signals, and not on the side of it where the lock is held. The others are the function's entry,
-	// its other calls, and where its branches lead.
+	// signals, and not on the side of it where the lock is held. The others are the function's
+	// entry, its other calls, and where its branches lead.
 	Sync  bool
 	After bool   // the place follows the operation, instead of preceding it
 	Op    uint64 // the address of that operation, or of the call; 0 if there is none

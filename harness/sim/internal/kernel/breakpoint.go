@@ -158,8 +158,8 @@ func (t *thread) patch(i *image, address uint64, set bool) {
 	t.Poke(at, word)
 }
 
-// runPastBreakpoints is like Run, but handles the breakpoints on the way. If the thread must wait at
-// one, it returns a function that does so instead.
+// runPastBreakpoints is like Run, but handles the breakpoints on the way. If the thread must wait
+// at one, it returns a function that does so instead.
 func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait func()) {
 	x := t.process.text
 	for ; ; sig = 0 {

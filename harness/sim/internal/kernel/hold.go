@@ -260,8 +260,8 @@ func (h *holding) addToPool(key poolKey, p *place) {
 	h.pools[at].places = append(h.pools[at].places, p)
 }
 
-// passPlace removes the breakpoint of a place, which may be nil. It returns nil unless the thread is
-// held there.
+// passPlace removes the breakpoint of a place, which may be nil. It returns nil unless the thread
+// is held there.
 func (t *thread) passPlace(p *place) (wait func()) {
 	if p == nil || !p.armed {
 		return nil

@@ -11,8 +11,8 @@ import (
 )
 
 // A thread may wait for another in a loop that counts, or changes other state. It can be stopped at
-// the same iteration in every run only by a breakpoint in that loop. So a run that meets such a loop
-// ends, and begins again with the breakpoint.
+// the same iteration in every run only by a breakpoint in that loop. So a run that meets such a
+// loop ends, and begins again with the breakpoint.
 
 // A Loop is an instruction in a loop without a system call.
 type Loop struct {
