@@ -1,6 +1,7 @@
 package riftcmd
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
@@ -123,6 +125,31 @@ func TestAShrunkRaceNamesItsPlace(t *testing.T) {
 	sentence := regexp.MustCompile(`waited [\d.]+ ms in main\.\(\*store\)\.swap, (after Unlock|before Lock) \(store\.go:5\d\), while thread \d+ ran main\.`)
 	if len(run.Test.Holds) != 1 || !sentence.MatchString(out) || !sentence.MatchString(read(t, filepath.Join(run.Dir, history.ReportFile))) {
 		t.Errorf("the held places are %q\n%s", run.Test.Holds, out)
+	}
+}
+
+// The length of a variable moves an interpreter's heap, and with it the places that a seed holds.
+func TestASeedDoesNotDependOnTheSearchPath(t *testing.T) {
+	t.Parallel()
+	need.Machine(t, native.Able(t.Context()))
+	need.Program(t, "/usr/bin/python3")
+	program, err := filepath.Abs(filepath.Join(repository, "docs/examples/store/kv.py"))
+	file := filepath.Join(t.TempDir(), "kv.yaml")
+	text := "program: " + program + "\nrun: [8080, $DATA]\nport: 8080\nnodes: 1\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n"
+	if err := errors.Join(err, os.WriteFile(file, []byte(text), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	var holds []string
+	for _, path := range []string{"/bin", "/bin:/" + strings.Repeat("long", 150)} {
+		store := t.TempDir()
+		cmd := exec.CommandContext(t.Context(), built.Program(t, "rift"), "sim", file, "--holds", "all", "--time", "1s", "--seed", "2", "--store", store)
+		cmd.Env = append(os.Environ(), "PATH="+path)
+		out, _ := cmd.CombinedOutput() // the verdict does not matter
+		t.Logf("%s", out)
+		holds = append(holds, read(t, filepath.Join(store, "latest", history.HoldsFile)))
+	}
+	if holds[0] != holds[1] {
+		t.Error("the two runs held other threads")
 	}
 }
 

@@ -211,7 +211,7 @@ func (n *node) run(l host.Launch, args, extraEnv []string, output io.Writer) (*k
 	const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 	env := []string{usualPath, "HOME=/tmp", "HOSTNAME=" + n.Name, "TZ=UTC", assertions.Env(assertionsDir)}
 	if l.Image == "" {
-		env = append(env, "PATH="+variable(n.supervisor.Env, "PATH"))
+		env = append(env, "PATH="+padPath(variable(n.supervisor.Env, "PATH")))
 	}
 	if l.Root != "" && l.Image == "" && filepath.IsAbs(l.Program) { // an unpacked package has libraries of its own
 		env = append(env, packageEnv(n.supervisor.Binds, l.Program, l.Root)...)
@@ -226,6 +226,15 @@ func (n *node) run(l host.Launch, args, extraEnv []string, output io.Writer) (*k
 		return nil, err
 	}
 	return n.machine.Start(kernel.Command{Path: path, Args: args, Env: env, Dir: dir, UID: uint32(n.owner.UID), GID: uint32(n.owner.GID), Output: output})
+}
+
+// padPath extends a search path to a round length, with a directory that does not exist. The length
+// of a variable moves a program's heap, which changes the code that its allocator runs, and so the
+// places at which threads are held. A seed would then give another run in each shell.
+func padPath(path string) string {
+	const round = 2048
+	path += ":/nonexistent"
+	return path + strings.Repeat("/", round-len(path)%round)
 }
 
 // variable returns the first value of a variable.

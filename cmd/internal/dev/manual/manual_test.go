@@ -1,10 +1,10 @@
 package manual
 
 import (
+	"crypto/sha256"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -184,9 +184,8 @@ func needNodes(t *testing.T) {
 const versionsFile = "testdata/versions.txt"
 
 func versions(t *testing.T) string {
-	python, err := exec.CommandContext(t.Context(), need.Program(t, "/usr/bin/python3"), "-V").Output()
-	must(t, err)
-	return fmt.Sprintf("%s on %s, %s", runtime.Version(), runtime.GOARCH, python)
+	python := sha256.Sum256([]byte(read(t, need.Program(t, "/usr/bin/python3"))))
+	return fmt.Sprintf("%s on %s, and /usr/bin/python3 with the SHA-256 %x\n", runtime.Version(), runtime.GOARCH, python)
 }
 
 // needSameVersions skips the test if a seed may give another history here than the pages show.
