@@ -9,8 +9,8 @@ import (
 
 // Simulation describes a run of the engine [Native]. It is stored in [SimulationFile].
 type Simulation struct {
-	// Depends holds what the run depends on besides its test: the processor, the kernel, and each
-	// program and library by its path, with a version or a hash.
+	// Depends holds what the run depends on besides its test: the processor, the kernel, and by its
+	// path each program, library and other file that was read, with a version, a hash or a size.
 	Depends map[string]string `json:"depends"`
 	// Env holds the few environment variables that the harness got, such as PATH.
 	Env []string `json:"env"`

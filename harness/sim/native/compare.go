@@ -2,8 +2,10 @@ package native
 
 import (
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -45,17 +47,45 @@ func compare(first, second string, stopped bool) (string, error) {
 	}
 }
 
-// Changed returns, in words, what two runs both depended on and saw differently, or "" if nothing.
+// loaderCache is the one file whose absence is as likely to matter as its content.
+const loaderCache = "/etc/ld.so.cache"
+
+// Changed returns, in words, what two runs depended on and saw differently, or "" if nothing.
+// Programs and libraries come first. Those with the same name count as one, wherever they are.
 func Changed(first, second map[string]string) string {
-	const limit = 5
-	var changed []string
+	const limit = 6
+	var code, files []string
 	for _, name := range slices.Sorted(maps.Keys(first)) {
-		if now, ok := second[name]; ok && now != first[name] {
-			changed = append(changed, fmt.Sprintf("%s (%s, now %s)", name, first[name], now))
+		was, list := first[name], &code
+		now, used := second[name]
+		if isFile := strings.Contains(was, " bytes"); isFile {
+			list = &files
+		} else if !used {
+			now, used = namesake(second, name)
+		}
+		switch _, err := os.Stat(name); {
+		case used && now != was:
+			*list = append(*list, fmt.Sprintf("%s (%s, now %s)", name, was, now))
+		case !used && errors.Is(err, fs.ErrNotExist) && !strings.HasPrefix(name, "/rift/"):
+			*list = append(*list, name+" (now missing)")
 		}
 	}
+	if first[loaderCache] == "" && second[loaderCache] != "" && len(first) > 0 {
+		files = append(files, loaderCache+" (not read in the run)")
+	}
+	changed := append(code, files...)
 	if len(changed) > limit {
 		changed = append(changed[:limit], fmt.Sprintf("%d more", len(changed)-limit))
 	}
 	return strings.Join(changed, ", ")
+}
+
+// namesake returns the value of the first path that has the same last element as another.
+func namesake(depends map[string]string, of string) (value string, ok bool) {
+	for _, name := range slices.Sorted(maps.Keys(depends)) {
+		if filepath.Base(name) == filepath.Base(of) {
+			return depends[name], true
+		}
+	}
+	return "", false
 }

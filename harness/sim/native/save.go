@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -159,7 +161,9 @@ func (s *supervisor) nameOf(ip netip.Addr) string {
 func (s *supervisor) depends() map[string]string {
 	var u unix.Utsname
 	_ = unix.Uname(&u) // it cannot fail
-	all := s.world.Programs()
+	all := s.world.FilesRead()
+	maps.DeleteFunc(all, func(path, _ string) bool { return s.Secret || strings.HasPrefix(path, "/rift/") }) // a run saves its own inputs
+	maps.Copy(all, s.world.Programs())
 	all["processor"], all["kernel"] = s.world.Processor(), unix.ByteSliceToString(u.Release[:])
 	return all
 }

@@ -65,12 +65,13 @@ type image struct {
 type text struct {
 	images []*image
 	loops  map[uint64]byte // see trapLoop; the bytes that its breakpoints have replaced
+	loader [2]uint64       // where the dynamic loader's code begins and ends
 }
 
 func newText() *text { return &text{loops: make(map[uint64]byte)} }
 
 func (x *text) clone() *text {
-	c := &text{loops: maps.Clone(x.loops)}
+	c := &text{loops: maps.Clone(x.loops), loader: x.loader}
 	for _, i := range x.images {
 		c.images = append(c.images, &image{i.module, i.shift, maps.Clone(i.patched), i.applied, i.gone})
 	}
@@ -84,6 +85,7 @@ func (t *thread) addImage(file string, m tracee.Mapping, sum string) {
 	x.images = slices.DeleteFunc(x.images, func(i *image) bool { return i.Address+i.shift < m.End && m.Start < i.Address+i.Size+i.shift })
 	maps.DeleteFunc(x.loops, func(at uint64, _ byte) bool { return m.Start <= at && at < m.End })
 	t.trapKnownLoops(m, sum)
+	x.noteLoader(m)
 	if t.machine.Harness || t.process.visitor || !code.Wanted(name) {
 		return
 	}

@@ -85,6 +85,7 @@ func (t *thread) open() int64 {
 		}
 	}
 	if !o.writes() && o.flags&(unix.O_CREAT|unix.O_DIRECT) == 0 {
+		t.noteRead(name)
 		return pass
 	}
 	var st unix.Stat_t

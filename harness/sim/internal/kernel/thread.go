@@ -26,9 +26,10 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
-	urgent   bool  // it keeps its turn after this call, to take a signal
+	urgent   bool  // it keeps its turn after this call, as it must to take a signal
 	signaled bool  // a signal may be pending
 	idle     int   // calls in a row that have achieved nothing
+	unpaid   int   // incidental calls in a row
 	laps     int   // iterations of a known loop since its last call
 	heldBy   *Hold // at a function
 	busy     busyLoop
@@ -144,7 +145,9 @@ func (t *thread) serve() {
 	t.nr, t.args = t.Args()
 	t.mask, t.sum, t.replaced, t.laps = nil, 0, false, 0
 	c := callFor(t.nr)
-	if t.disturb(c); t.dead {
+	if t.incidental() {
+		t.urgent, c.waits = true, true
+	} else if t.disturb(c); t.dead {
 		return
 	}
 	t.enableOffers()
