@@ -1,9 +1,9 @@
 // Package reports turns a checked run into reports, for people and for programs.
 //
 // A [Format] writes one kind of report to an io.Writer: [HTML], [Text], [Summary], [Markdown],
-// [Issue], [JSON], [JUnit] or [OpenMetrics]. [Write] saves those that belong in a run directory,
-// and [ReadResults] reads the verdict back. [Export] writes a run's raw data as CSV or JSON Lines.
-// A [Soak] is the record of a long series of runs.
+// [Issue], [JSON], [Findings], [JUnit] or [OpenMetrics]. [Write] saves those that belong in a run
+// directory, and [ReadResults] reads the verdict back. [Export] writes a run's raw data as CSV or
+// JSON Lines. A [Soak] is the record of a long series of runs.
 //
 // A report depends only on the run directory and the checkers' results, not on the time or the
 // machine, so the same run always produces the same bytes. Everything that comes from the system
@@ -41,7 +41,7 @@ type Format struct {
 }
 
 // Formats lists all formats, in the order that help texts use.
-var Formats = []Format{HTML, JSON, JUnit, Text, Summary, Markdown, Issue, OpenMetrics}
+var Formats = []Format{HTML, JSON, Findings, JUnit, Text, Summary, Markdown, Issue, OpenMetrics}
 
 // HTML is report.html, a self-contained page with the violations, a timeline, plots and logs. Its
 // content security policy allows only the page's own script, and no network requests.
@@ -81,10 +81,10 @@ var Text = Format{
 	Write: page.WriteText,
 }
 
-// Summary is a short version of [Text] that fits on half a screen.
+// Summary is a short version of [Text] that fits on a screen.
 var Summary = Format{
 	Name:  "summary",
-	Doc:   "the verdict, a timeline and the next command, in a few lines",
+	Doc:   "the verdict, what led to it and the next commands, on one screen",
 	Write: page.WriteSummary,
 }
 

@@ -3,6 +3,7 @@ package reports
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -32,6 +33,9 @@ func TestJSONFollowsItsSchema(t *testing.T) {
 		if err := follows(t, "results.schema.json", written(t, JSON, run, rep)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+		if err := follows(t, "findings.schema.json", written(t, Findings, run, rep)); err != nil {
+			t.Errorf("the findings of %s: %v", name, err)
+		}
 	}
 	run, rep := poisoned(t)
 	if err := follows(t, "results.schema.json", written(t, JSON, run, rep)); err != nil {
@@ -42,6 +46,10 @@ func TestJSONFollowsItsSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := follows(t, "soak.schema.json", b); err != nil {
+		t.Error(err)
+	}
+	var findings bytes.Buffer
+	if err := errors.Join(WriteSoakFindings(&findings, "night", night()), follows(t, "findings.schema.json", findings.Bytes())); err != nil {
 		t.Error(err)
 	}
 	for schema, bad := range map[string]string{

@@ -31,8 +31,12 @@ const CauseSeparator = soak.CauseSeparator
 type SoakRun = soak.Run
 
 // A SoakGroup lists the Runs of a soak that ended the same way. What names the outcome, and Reason
-// is the reason of the first run.
+// is the reason of one such run. A group of failures also embeds their [Finding].
 type SoakGroup = soak.Group
+
+// A SoakPlace identifies a failure in a soak by the number of its Run, and its Index among that
+// run's Failures.
+type SoakPlace = soak.Place
 
 // A SoakAvoidance counts the runs that a soak has Skipped because they had the Conditions of a
 // frequent failure. What names that failure.
@@ -77,5 +81,5 @@ func ReadSoak(dir string) (*Soak, error) { return soak.Read(dir) }
 // WriteSoak saves a soak's record in dir, followed by its HTML, JUnit and Markdown summaries.
 func WriteSoak(dir string, s *Soak) error { return soak.Write(dir, s) }
 
-// WriteSoakText writes a terminal summary of the soak in dir. Violations come last.
+// WriteSoakText writes a terminal summary of the soak in dir. Findings come last.
 func WriteSoakText(w io.Writer, dir string, s *Soak) error { return soak.WriteText(w, dir, s) }

@@ -10,6 +10,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/reports/internal/finding"
 	"rift/reports/internal/soak"
 )
 
@@ -42,6 +43,10 @@ func night() *Soak {
 			r.Dir = r.Started.Format(history.FolderTime) + "-1"
 		}
 	}
+	s.Runs[2].Failures = []Failure{{
+		Symptom: Symptom{Violation: stale[0]}, Faults: []finding.Fault{{Class: "network"}}, Nodes: 3, Shrunk: "../20261217T010300.000-102", Minimal: true,
+		Story: []string{"At 0.010 s, n1 acknowledged write 1 on key r0.", "At 0.020 s, cut 4 links.", "n3 returned null for a read."},
+	}}
 	s.Sum()
 	return s
 }

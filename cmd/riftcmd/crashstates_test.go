@@ -14,7 +14,6 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
-	"rift/internal/history/crashstate"
 	"rift/reports"
 )
 
@@ -48,17 +47,6 @@ func enumerateStore(t *testing.T, engine, mistake string, done func(*reports.Soa
 		out, _, record := soaked(t, built.Program(t, "rift"), args)
 		if done(record) || record.Enumeration.Finished() {
 			return out, record
-		}
-	}
-}
-
-func TestACrashMistakeIsNamedInFileTerms(t *testing.T) {
-	need.Full(t)
-	t.Parallel()
-	out, _ := enumerateStore(t, "log", "rename-first", func(s *reports.Soak) bool { return s.Enumeration.Counts()[crashstate.Invalid] > 0 })
-	for _, want := range []string{"tried one state, and failed", "CURRENT, which was renamed from next.tmp before its data was synced", "rename next.tmp to CURRENT"} {
-		if !strings.Contains(out, want) {
-			t.Errorf("the summary lacks %q:\n%s", want, out)
 		}
 	}
 }

@@ -2,12 +2,14 @@ package riftcmd
 
 import (
 	"debug/elf"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/harness/built"
 	"rift/harness/history"
@@ -93,19 +95,22 @@ func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
 	}
 }
 
-func TestASimulatedFailureBecomesATest(t *testing.T) {
+func TestAReplayNamesTheFileOfThisMachineThatDiffers(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	file, cases := tutorialStore(t), t.TempDir()
-	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)
-	expect(t, exitValid, "regress", "adopt", dir, "--as", "lost", "--into", cases)
-	expect(t, exitFailed, "expected no violation", "adopt", dir, "--as", "lost", "--into", cases, "--mended", "--force")
-	program := filepath.Join(filepath.Dir(file), "kv.py")
-	if err := os.WriteFile(program, []byte(strings.Replace(read(t, program), "log.flush()", synced, 1)), 0o755); err != nil {
-		t.Fatal(err)
+	// The store's directory is at its own path too, and the run keeps no copy of a file there.
+	file := tutorialStore(t)
+	settings, program := filepath.Join(filepath.Dir(file), "settings"), filepath.Join(filepath.Dir(file), "kv.py")
+	write := func(path, text string) {
+		if err := errors.Join(os.WriteFile(path, []byte(text), 0o755), os.Chtimes(path, time.Unix(1e9, 0), time.Unix(1e9, 0))); err != nil {
+			t.Fatal(err)
+		}
 	}
-	expect(t, exitValid, "regress", "adopt", dir, "--as", "lost", "--into", cases, "--mended", "--force")
-	expect(t, exitValid, "", "regress", filepath.Join(cases, "lost.json"))
+	write(program, strings.Replace(read(t, program), "import sys\n", fmt.Sprintf("import sys, time\ntime.sleep(float(open(%q + 'ings').read()))\n", strings.TrimSuffix(settings, "ings")), 1))
+	write(settings, "0.01")
+	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)
+	write(settings, "0.125")
+	expect(t, exitInvalid, "these differ from the run: "+settings+" (4 bytes", "replay", dir, "--store", t.TempDir())
 }
 
 const synced = `log.flush(); __import__("os").fsync(log.fileno())`

@@ -1,34 +1,124 @@
 package riftcmd
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
+	"rift/reports"
 )
 
 func TestAReplayTestsAFix(t *testing.T) {
 	t.Parallel()
-	file := tutorialStore(t)
-	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)
-	store, fixed := filepath.Dir(filepath.Dir(dir)), filepath.Join(filepath.Dir(file), "fixed.py")
-	text := strings.Replace(read(t, filepath.Join(filepath.Dir(file), "kv.py")), "log.flush()", synced, 1)
-	if err := os.WriteFile(fixed, []byte(text), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	file := crashStore(t, "log", "sync-first")
+	dir := lostWrite(t, file)
+	store, fixed := filepath.Dir(filepath.Dir(dir)), filepath.Join(filepath.Dir(file), "fixed")
+	rebuild(t, fixed, "return strstr(mistake, name) != NULL;", "return 0;")
 	here, _ := os.Getwd()
 	relative, err := filepath.Rel(here, fixed)
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, exitValid, "with "+relative+", the violation is gone with seed 1", "replay", dir, "--bin", relative, "--store", store)
+	expect(t, exitValid, "✓ FIXED", "replay", dir, "--bin", relative, "--store", store)
 	if latest, _ := filepath.EvalSymlinks(filepath.Join(store, "latest")); latest != dir {
 		t.Errorf("the latest run is %s, want %s", latest, dir)
 	}
 	if _, err := os.Stat(filepath.Join(dir, history.ReplaysFile)); err == nil {
 		t.Error("the replay of the fix counts as one of the run")
+	}
+}
+
+// lostWrite returns a short run in which a store that syncs too early loses its last write.
+func lostWrite(t *testing.T, file string) (dir string) {
+	t.Helper()
+	return simulatePlan(t, exitInvalid, "at 300ms power one loss=all for 20ms\n", file, "-w", "durability", "--time", "500ms", "--rate", "50", "-c", "1", "--holds", "none")
+}
+
+// rebuild builds the store of crashStore with a replacement in its source.
+func rebuild(t *testing.T, program, old, new string) {
+	t.Helper()
+	source := read(t, "testdata/crashes/store.c")
+	cc := exec.CommandContext(t.Context(), "cc", "-O1", "-o", program, "-x", "c", "-")
+	cc.Stdin = strings.NewReader(strings.Replace(source, old, new, 1))
+	if out, err := cc.CombinedOutput(); err != nil || !strings.Contains(source, old) {
+		t.Fatalf("replace %q: %v\n%s", old, err, out)
+	}
+}
+
+func TestALogLineNeitherFixesABugNorChangesTheHistory(t *testing.T) {
+	t.Parallel()
+	file := crashStore(t, "log", "sync-first")
+	dir := lostWrite(t, file)
+	store, program := t.TempDir(), filepath.Join(filepath.Dir(file), "kv")
+	rebuild(t, program, "records++;", `fprintf(stderr, "appended record %d\n", records++);`)
+	expect(t, exitInvalid, "has changed since the run, and this replay ran the old version", "replay", dir, "--store", t.TempDir())
+	expect(t, exitInvalid, "NOT FIXED", "replay", dir, "--bin", program, "--store", store)
+	replays, _ := filepath.Glob(filepath.Join(store, "replay", "*"))
+	if len(replays) != 1 || !strings.Contains(read(t, filepath.Join(replays[0], "nodes/n1.log")), "appended record 1") {
+		t.Fatalf("the replays %q lack the new line", replays)
+	}
+	if read(t, filepath.Join(replays[0], history.HistoryFile)) != read(t, filepath.Join(dir, history.HistoryFile)) {
+		t.Error("the log line has changed the history")
+	}
+}
+
+func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file, cases := crashStore(t, "log", "sync-first"), t.TempDir()
+	dir, program := lostWrite(t, file), filepath.Join(filepath.Dir(file), "kv")
+	expect(t, exitValid, "The case expects this violation", "adopt", dir, "--as", "lost", "--into", cases)
+	rebuild(t, program, "return strstr(mistake, name) != NULL;", "return 0;")
+	expect(t, exitValid, "so the case has", "adopt", dir, "--as", "lost", "--into", cases, "--force")
+	expect(t, exitValid, "tries with other timing", "regress", cases)
+	rebuild(t, program, "records++;", "records++, usleep(700);")
+	expect(t, exitInvalid, "expected no violation", "regress", filepath.Join(cases, "lost.json"))
+}
+
+// TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The
+// change creates a file earlier, so that the fault at that call comes before the damage.
+func TestABugThatHasOnlyMovedIsNotFixed(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := crashStore(t, "log", "empty-log-first")
+	const plan = "at 0s before create:next.tmp during serving kill one for 20ms\n"
+	dir := simulatePlan(t, exitInvalid, plan, file, "-w", "durability", "--time", "3s", "--rate", "100", "-c", "4")
+	moved := filepath.Join(filepath.Dir(file), "moved")
+	rebuild(t, moved, "static void roll(void) {", `static void roll(void) { close(open_file("next.tmp", O_CREAT));`)
+	expect(t, exitInvalid, "fails if that comes at a crash point nearby", "replay", dir, "--bin", moved, "--store", t.TempDir())
+}
+
+// TestASoakListsEachBugOnce has a store that loses data in a crash while it rolls its log, and does
+// not start after a power failure there.
+func TestASoakListsEachBugOnce(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := crashStore(t, "log", "empty-log-first+rename-first")
+	store := filepath.Dir(file)
+	// With an hour to run, the soak may shrink for 20 minutes.
+	var record *reports.Soak
+	for runs := 1; record == nil || len(record.Failures) < 2 || slices.ContainsFunc(record.Failures, func(g reports.SoakGroup) bool { return g.ID == "" }); runs++ {
+		args := []string{"soak", "--resume", "--store", store, "--name", "night", "--runs", fmt.Sprint(runs)}
+		if runs == 1 {
+			args = append(args, file, "--seed", "1", "--crash-states", "--time", "1h")
+		}
+		out, _, now := soaked(t, built.Program(t, "rift"), args)
+		if record = now; record.Enumeration.Finished() || record.Flags["cluster"] != history.Simulated {
+			t.Fatal(out)
+		}
+	}
+	_, out, _ := process(t, "report", filepath.Join(store, "night"), "--format", "findings")
+	for _, want := range []string{"Lost write after a crash", "No restart after a power failure", "renamed from next.tmp before its data was synced", "rename next.tmp to CURRENT"} {
+		if len(record.Failures) != 2 || !strings.Contains(out, want) {
+			t.Fatalf("want two findings, and %q in\n%s", want, out)
+		}
 	}
 }
 

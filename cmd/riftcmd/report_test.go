@@ -44,7 +44,7 @@ func TestReportInEveryFormat(t *testing.T) {
 	markup := map[string]bool{"html": true, "porcupine": true}
 	wants := map[string]string{
 		"text": "✗ INVALID", "summary": "✗ INVALID", "markdown": "## ✗ invalid", "junit": "<failure", "json": `"verdict": "invalid"`, "html": "<!DOCTYPE html>",
-		"issue": "**Expected:**", "openmetrics": `rift_run_verdict{verdict="invalid"} 1`, "porcupine": "<title>Porcupine</title>",
+		"findings": `"title": "Stale read"`, "issue": "**Expected:**", "openmetrics": `rift_run_verdict{verdict="invalid"} 1`, "porcupine": "<title>Porcupine</title>",
 	}
 	for _, f := range reports.Formats {
 		if wants[f.Name] == "" {

@@ -31,7 +31,7 @@ func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
 	if !errors.As(err, &failed) || failed.ExitCode() != exitInvalid {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if text := string(out); !strings.Contains(text, " 1 invalid") || !regexp.MustCompile(`linearizable \(.*\): seed \d+\n`).MatchString(text) {
+	if text := string(out); !strings.Contains(text, " 1 invalid") || !regexp.MustCompile(`Seen in seed \d+, as linearizable \(`).MatchString(text) {
 		t.Errorf("it prints:\n%s", text)
 	}
 	folders, err := filepath.Glob(filepath.Join(store, "register", "*"))

@@ -72,7 +72,7 @@ func TestAListedFailureKeepsItsVerdictButNotItsExitCode(t *testing.T) {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
 	out, exit := night("tuesday")
-	failure := regexp.MustCompile(`(\[known since monday\] .*): run 1`).FindStringSubmatch(out)
+	failure := regexp.MustCompile(`(\[known since monday\] bug-.*)`).FindStringSubmatch(out)
 	if exit != exitInvalid || failure == nil {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}

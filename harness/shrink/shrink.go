@@ -46,6 +46,8 @@ type Found struct {
 	Named []history.TimedOp
 	// the places at which threads were held before the violation, the likeliest cause first
 	Held []string
+	// how many faults had hit their events by the time of Witness
+	Passed int
 }
 
 // Search searches for a smaller case.
@@ -63,6 +65,12 @@ type Search struct {
 	// Repeat, if not 0, makes the search repeat faults that wait for events, for about this long.
 	// Try must then run all of a case's rounds.
 	Repeat time.Duration
+	// Milder, if not nil, returns replacements for a fault that ask less of the system, such as a
+	// kill for a power failure. No chain of replacements may lead back to a fault.
+	Milder func(f history.PlannedFault) []history.PlannedFault
+	// OnlyNeeds ends the search once it knows which faults, nodes and held places are needed. That
+	// takes far fewer runs than removing operations too.
+	OnlyNeeds bool
 	// Tell is called after each step with the smallest case so far and the number of runs that it
 	// took. It may be nil.
 	Tell func(step string, c Case, runs int)
@@ -83,16 +91,25 @@ var ErrNotReproduced = errors.New("the violation did not occur again")
 func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Result, error) {
 	h := &shrinker{Search: s, ctx: ctx, passed: make(map[digest]bool)}
 	begin := func() bool {
+		if s.OnlyNeeds && s.Repeat == 0 && slices.ContainsFunc(starts[0].Faults, waits) {
+			return h.suspects(starts[0], found) || slices.ContainsFunc(starts, h.accept)
+		}
 		return slices.ContainsFunc(starts, func(c Case) bool { return h.start(c, found) }) ||
 			slices.ContainsFunc(starts, h.accept) // unchanged: maybe nothing can be removed
 	}
-	if !begin() && !h.withAllSeeds(begin) {
+	if !begin() && !h.withAllSeeds(begin) && !(s.OnlyNeeds && h.luckySeed(starts[0])) {
 		return Result{Runs: h.runs}, cmp.Or(h.err, ErrNotReproduced)
 	}
 	if h.best.Rounds > 0 {
 		h.shrinkRounds()
 	}
-	if h.best.Rounds == 0 {
+	switch {
+	case h.best.Rounds > 0:
+		h.round(step{"milder faults", h.milderFaults})
+	case s.OnlyNeeds:
+		settled := h.needs()
+		return Result{Case: h.best, Runs: h.runs, Minimal: settled}, h.serious()
+	default:
 		h.shrink()
 	}
 	return Result{Case: h.best, Runs: h.runs, Minimal: h.err == nil}, h.serious()
@@ -107,6 +124,7 @@ type shrinker struct {
 	runs     int
 	err      error           // why the search has ended
 	accepted bool            // whether any case was accepted
+	replaced int             // faults, by milder ones
 	passed   map[digest]bool // the cases that have run without the violation
 	luck
 }
@@ -157,6 +175,7 @@ func (h *shrinker) shrink() {
 		nextToFaults,
 		{"cut after the violation", h.cut},
 		faults,
+		{"milder faults", h.milderFaults},
 		nextToFaults,
 		idle,
 		{"fewer keys", h.fewerKeys},
@@ -173,14 +192,14 @@ func (h *shrinker) shrink() {
 
 // round takes some steps, and reports whether they have made the case smaller.
 func (h *shrinker) round(steps ...step) bool {
-	before := h.best.size()
+	before, replaced := h.best.size(), h.replaced
 	for _, step := range steps {
-		was := h.best.size()
-		if step.do(); h.best.size() != was && step.name != "" {
+		was, replaced := h.best.size(), h.replaced
+		if step.do(); (h.best.size() != was || h.replaced != replaced) && step.name != "" {
 			h.tell(step.name)
 		}
 	}
-	return h.best.size() != before
+	return h.best.size() != before || h.replaced != replaced
 }
 
 // size has the quantities that a search reduces.

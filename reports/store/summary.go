@@ -9,11 +9,18 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/reports/internal/finding"
 )
 
 // summaryVersion is the format version of summary.json. Summaries of other versions are rebuilt
 // from the run directory.
 const summaryVersion = 1
+
+// The names of the tests that repeat another, and of those that `rift shrink` saves.
+const (
+	ReplayName = "replay"
+	ShrunkName = "shrunk"
+)
 
 // justJudged is how long to wait for summary.json after results.json was written. The summary from
 // the process that checked the run is more complete than one rebuilt from the other files.
@@ -36,7 +43,9 @@ type Summary struct {
 	Reason   string          `json:"reason"`
 	// without duplicates, the most severe first
 	Violations []history.Violation `json:"violations,omitempty"`
-	Faults     []FaultKind         `json:"faults,omitempty"` // in the order in which they first occurred
+	// Failures has what went wrong, with what is known of the causes; see reports.Failure
+	Failures []finding.Failure `json:"failures,omitempty"`
+	Faults   []FaultKind       `json:"faults,omitempty"` // in the order in which they first occurred
 
 	Duration   time.Duration `json:"duration"`   // of the whole run, in nanoseconds
 	Operations int           `json:"operations"` // of all clients, with any outcome
@@ -50,6 +59,24 @@ type Summary struct {
 	LongestGap time.Duration `json:"longest_gap"` // the longest time in the main phase without a success
 	// the longest time from the healing of a fault to the next success
 	SlowestRecovery time.Duration `json:"slowest_recovery"`
+}
+
+// Derived reports whether the run is a replay or a shrunk form of another, and so no new failure.
+func (s Summary) Derived() bool {
+	return s.Name == ReplayName || s.Name == ShrunkName || slices.ContainsFunc(s.Failures, func(f finding.Failure) bool { return f.Shrunk == finding.Itself })
+}
+
+// AllFailures returns the run's Failures. For a summary of an earlier release, it derives them from
+// the violations.
+func (s Summary) AllFailures() []finding.Failure {
+	if len(s.Failures) > 0 || s.Verdict != checker.Invalid {
+		return s.Failures
+	}
+	var kinds []string
+	for _, k := range s.Faults {
+		kinds = append(kinds, k.Kind)
+	}
+	return finding.Parse(s.Signature(), s.Reason, kinds)
 }
 
 // FaultKind counts the faults of one kind in the main phase.
@@ -70,6 +97,7 @@ func WriteSummary(run *history.Run, report checker.Report) error {
 func Summarize(run *history.Run, report checker.Report) Summary {
 	s := describe(run)
 	s.Verdict, s.Reason, s.Violations = report.Verdict, report.Reason, Violations(report)
+	s.Failures = finding.Of(run, report)
 	milliseconds := func(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 	for _, r := range report.Results {
 		switch r.Checker {

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"rift/checker"
 	"rift/reports"
+	"rift/reports/internal/finding"
 	"rift/reports/store"
 )
 
@@ -91,20 +93,23 @@ func (p indexPage) After() int { return p.Query.Page + 1 }
 type night struct {
 	From, To                      time.Time // the last day, without its first moment
 	Runs, Valid, Invalid, Unknown int
-	New                           int // kinds of failure that were never seen before
+	New                           int // findings that were never seen before
 }
 
-// failure is a group of runs with the same violations.
+// failure is a finding: a group of one system's runs that probably show the same bug.
 type failure struct {
-	Signature string
-	Latest    store.Run // the newest of these runs
-	Again     string    // the command line that shows it again; may be empty
-	Address   string    // of a list with the group's runs
-	First     time.Time // when the first of them started
-	Runs      int
-	Lately    int    // how many of them are of the last day
-	New       bool   // whether all of them are
-	Where     string // the workloads and systems in which it was seen
+	reports.Finding
+	Best    store.Run       // the run that shows it best
+	key     string          // for the query
+	dirs    map[string]bool // of its runs
+	Latest  store.Run       // the newest of these runs
+	Again   string          // the command line that shows it again; may be empty
+	Address string          // of a list with the group's runs
+	First   time.Time       // when the first of them started
+	Runs    int
+	Lately  int    // how many of them are of the last day
+	New     bool   // whether all of them are
+	Where   string // the workloads and systems in which it was seen
 }
 
 func (s *Server) index(w http.ResponseWriter, r *http.Request) {
@@ -114,6 +119,11 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) {
 	}
 	q := readQuery(r.URL.Query())
 	chosen := q.choose(runs)
+	if q.Finding != "" {
+		found := findings(chosen)
+		at := slices.IndexFunc(found, func(f failure) bool { return f.key == q.Finding })
+		chosen = slices.DeleteFunc(chosen, func(r store.Run) bool { return at < 0 || !found[at].dirs[r.Dir] })
+	}
 	p := indexPage{
 		Query: q, Filters: q.filters(runs), Store: s.Store.Dir, First: s.makeRun("run", "--time", "60s"),
 		Total: len(runs), Found: len(chosen), Pages: (len(chosen) + perPage - 1) / perPage,
@@ -121,7 +131,10 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request) {
 	p.Night, p.Failing, p.Earlier = q.failures(chosen)
 	for _, groups := range [][]failure{p.Failing, p.Earlier} {
 		for i, g := range groups {
-			if all := s.commands(g.Latest); len(all) > 0 {
+			if shrunk, err := s.Store.Run(path.Join(g.Best.Dir, g.Example.Shrunk)); err == nil {
+				groups[i].Best = shrunk
+			}
+			if all := s.commands(groups[i].Best); len(all) > 0 {
 				groups[i].Again = all[0].Value
 			}
 		}
@@ -173,37 +186,82 @@ func (q query) filters(runs []store.Run) []filter {
 	}
 }
 
-// failures groups the invalid runs that match the query by signature. It returns the groups seen in
-// the last day, new ones first, and then all others.
-func (q query) failures(runs []store.Run) (n night, late, earlier []failure) {
+// findings groups the failures of each system's runs by cause. Replays and shrunk runs repeat
+// another run, so they do not count.
+func findings(runs []store.Run) (all []failure) {
+	systems := make(map[string][]store.Run)
 	for _, r := range runs {
-		if r.State == store.Judged && r.Started.After(n.To) {
+		if r.State == store.Judged && r.Verdict == checker.Invalid && !r.Derived() {
+			system := strings.Join(append([]string{r.System}, r.Bugs...), "+")
+			systems[system] = append(systems[system], r)
+		}
+	}
+	for _, system := range slices.Sorted(maps.Keys(systems)) {
+		var failures []reports.Failure
+		var owners []store.Run
+		for _, r := range systems[system] {
+			for _, f := range r.AllFailures() {
+				failures, owners = append(failures, f), append(owners, r)
+			}
+		}
+		for _, f := range finding.Group(failures) {
+			g := failure{Finding: f, Best: owners[f.Members[0]], key: system + "/" + cmp.Or(f.ID, f.Symptoms[0]), dirs: make(map[string]bool)}
+			g.Latest, g.First = g.Best, g.Best.Started
+			for _, i := range f.Members {
+				g.dirs[owners[i].Dir] = true
+			}
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+// failures returns the findings among the runs that match the query: those seen in the last day,
+// new ones first, and then all others.
+func (q query) failures(runs []store.Run) (n night, late, earlier []failure) {
+	runs = slices.DeleteFunc(slices.Clone(runs), func(r store.Run) bool { return r.State != store.Judged || r.Derived() })
+	for _, r := range runs {
+		if r.Started.After(n.To) {
 			n.To = r.Started
 		}
 	}
 	n.From = n.To.Add(-lately)
-	groups := make(map[string]*failure)
-	where := make(map[string]map[string]bool)
 	for _, r := range runs {
-		isLate := n.has(r.Started)
-		if r.State != store.Judged {
-			continue
-		}
-		if isLate {
+		if n.has(r.Started) {
 			n.count(r.Verdict)
 		}
-		if r.Verdict != checker.Invalid {
+	}
+	for _, g := range findings(runs) {
+		g.count(runs, n)
+		q.Finding = g.key
+		if g.Address = q.List(); g.New {
+			n.New++
+		}
+		if g.Lately > 0 {
+			late = append(late, g)
+		} else {
+			earlier = append(earlier, g)
+		}
+	}
+	order := func(a, b failure) int {
+		if a.New != b.New {
+			return map[bool]int{true: -1, false: 1}[a.New]
+		}
+		return cmp.Or(b.Latest.Started.Compare(a.Latest.Started), strings.Compare(a.key, b.key))
+	}
+	slices.SortFunc(late, order)
+	slices.SortFunc(earlier, order)
+	return n, late, earlier
+}
+
+// count fills in when and where the finding was seen among some runs.
+func (g *failure) count(runs []store.Run, n night) {
+	workloads := make(map[string]bool)
+	for _, r := range runs {
+		if !g.dirs[r.Dir] {
 			continue
 		}
-		signature := r.Signature()
-		g := groups[signature]
-		if g == nil {
-			q.Broke = signature
-			g = &failure{Signature: signature, Latest: r, First: r.Started, Address: q.List()}
-			groups[signature], where[signature] = g, make(map[string]bool)
-		}
-		g.Runs++
-		if isLate {
+		if g.Runs, workloads[r.Workload] = g.Runs+1, true; n.has(r.Started) {
 			g.Lately++
 		}
 		if r.Started.After(g.Latest.Started) {
@@ -212,29 +270,8 @@ func (q query) failures(runs []store.Run) (n night, late, earlier []failure) {
 		if r.Started.Before(g.First) {
 			g.First = r.Started
 		}
-		where[signature][r.Workload+" on "+r.System] = true
 	}
-	for signature, g := range groups {
-		g.New = n.has(g.First)
-		g.Where = firstFew(slices.Sorted(maps.Keys(where[signature])), 3)
-		if g.New {
-			n.New++
-		}
-		if g.Lately > 0 {
-			late = append(late, *g)
-		} else {
-			earlier = append(earlier, *g)
-		}
-	}
-	order := func(a, b failure) int {
-		if a.New != b.New {
-			return map[bool]int{true: -1, false: 1}[a.New]
-		}
-		return cmp.Or(b.Latest.Started.Compare(a.Latest.Started), strings.Compare(a.Signature, b.Signature))
-	}
-	slices.SortFunc(late, order)
-	slices.SortFunc(earlier, order)
-	return n, late, earlier
+	g.New, g.Where = n.has(g.First), firstFew(slices.Sorted(maps.Keys(workloads)), 3)+" on "+g.Best.System
 }
 
 // has reports whether a time is in the last day, or after it.
@@ -265,7 +302,7 @@ func (n night) Sentence() string {
 	all := reports.Counted(n.Runs, "run")
 	switch {
 	case n.New > 0:
-		return fmt.Sprintf("%d of %s failed; %s of failure", n.Invalid, all, reports.Counted(n.New, "new kind"))
+		return fmt.Sprintf("%d of %s failed; %s", n.Invalid, all, reports.Counted(n.New, "new finding"))
 	case n.Invalid > 0:
 		return fmt.Sprintf("%d of %s failed; nothing new", n.Invalid, all)
 	case n.Valid == 0:

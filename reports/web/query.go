@@ -22,6 +22,7 @@ type query struct {
 	Fault    string // a kind of fault that was planned
 	Proven   bool   // whether that fault must have taken effect
 	Broke    string // a signature
+	Finding  string // the key of one; only the list of runs applies it
 	Days     int    // since the newest run; 0: all
 	After    int64  // when runs started, in milliseconds since 1970; 0: all
 	Night    string // the date of an evening; see the function evening
@@ -52,7 +53,8 @@ const newest = "-started"
 func readQuery(v url.Values) query {
 	q := query{
 		Text: strings.TrimSpace(v.Get("q")), Verdict: v.Get("verdict"), Name: v.Get("name"), System: v.Get("system"), Workload: v.Get("workload"),
-		Fault: v.Get("fault"), Proven: v.Get("proven") != "", Broke: v.Get("broke"), Pinned: v.Get("pinned") != "", Sort: v.Get("sort"),
+		Fault: v.Get("fault"), Proven: v.Get("proven") != "", Broke: v.Get("broke"), Finding: v.Get("finding"),
+		Pinned: v.Get("pinned") != "", Sort: v.Get("sort"),
 		Night: v.Get("night"),
 	}
 	q.After, _ = strconv.ParseInt(v.Get("after"), 10, 64)
@@ -80,6 +82,7 @@ func (q query) Address() string {
 	set("workload", q.Workload)
 	set("fault", q.Fault)
 	set("broke", q.Broke)
+	set("finding", q.Finding)
 	set("days", strconv.Itoa(q.Days))
 	set("after", strconv.FormatInt(q.After, 10))
 	set("night", q.Night)
@@ -229,7 +232,9 @@ type count struct {
 func (q query) counts(runs []store.Run) []count {
 	number := make(map[string]int)
 	for r := range q.among(runs) {
-		number[status(r)]++
+		if !r.Derived() {
+			number[status(r)]++
+		}
 	}
 	var all []count
 	for _, s := range []string{"invalid", "unknown", "valid", string(store.Unjudged)} {

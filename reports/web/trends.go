@@ -85,7 +85,7 @@ func (s *Server) trends(w http.ResponseWriter, r *http.Request) {
 	q.Sort = newest
 	q.Page = 1
 	p := trendsPage{Filters: q.filters(runs), Map: q.heatMap(runs)}
-	chosen := slices.DeleteFunc(q.choose(runs), func(r store.Run) bool { return r.State != store.Judged })
+	chosen := slices.DeleteFunc(q.choose(runs), func(r store.Run) bool { return r.State != store.Judged || r.Derived() })
 	nights := make(map[time.Time]bool)
 	for _, run := range chosen {
 		nights[evening(run.Started)] = true

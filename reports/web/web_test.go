@@ -58,7 +58,7 @@ func TestTheIndexSaysFirstWhatFailedLastNight(t *testing.T) {
 	_, page := get(t, http.DefaultClient, serve(t, dir, "").URL)
 	page = strings.NewReplacer("<span>", "", "</span>", "").Replace(page) // of a command's words
 	for _, want := range []string{
-		"2 of 4 runs failed; 1 new kind of failure", "set-full (lost)", "Element 4711 was acknowledged by n3",
+		"2 of 4 runs failed; 1 new finding", "set-full (lost)", "Element 4711 was acknowledged by n3",
 		"rift run --workload set-full --system node --time 1m0s --seed 1", "All 56 runs", "known since Mon 7 Dec",
 	} {
 		if !strings.Contains(page, want) {
@@ -67,6 +67,21 @@ func TestTheIndexSaysFirstWhatFailedLastNight(t *testing.T) {
 	}
 	if strings.Index(page, "set-full (lost)") > strings.Index(page, "linearizable (nonlinearizable)") {
 		t.Error("what is new stands below what was known")
+	}
+}
+
+func TestFindingsKeepSystemsApartAndLeaveOutReplays(t *testing.T) {
+	run := func(dir, name, system string) store.Run {
+		return store.Run{Dir: dir, State: store.Judged, Summary: store.Summary{
+			Name: name, System: system, Verdict: checker.Invalid, Started: time.Unix(1e9, 0), Faults: []store.FaultKind{{Kind: "power"}},
+			Violations: []history.Violation{{Checker: map[bool]string{true: "set", false: "durability"}[dir < "b"], Anomaly: "lost"}},
+		}}
+	}
+	n, late, _ := query{}.failures([]store.Run{
+		run("a", "set", "kv"), run("b", "durability", "kv"), run("c", "set", "node"), run("d", store.ReplayName, "kv"), run("e", store.ShrunkName, "kv"),
+	})
+	if n.Invalid != 3 || len(late) != 2 || late[0].Runs != 2 || late[0].Best.System != "kv" || late[1].Runs != 1 {
+		t.Errorf("%d runs have failed, with the findings %+v", n.Invalid, late)
 	}
 }
 

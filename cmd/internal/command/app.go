@@ -1,7 +1,7 @@
 // Package command holds what the subcommands of rift share: the state of an invocation, the exit
 // codes, and common flags and argument checks.
 //
-// The subcommands are in the packages below this one, one package for each group in `rift help`,
+// The subcommands are in the packages below this one, one package for each area,
 // and package root assembles them. They only parse flags and print. The work is done elsewhere in
 // cmd/internal.
 package command

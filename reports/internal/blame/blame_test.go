@@ -351,3 +351,12 @@ func TestACustomFaultCutsLinks(t *testing.T) {
 		t.Errorf("got %+v, want n1 as a partitioned node", got)
 	}
 }
+
+func TestOneNodeLeavesNoDoubt(t *testing.T) {
+	run := &history.Run{Test: history.Test{System: "kv", Nodes: 1}}
+	ops := events("n1 write k 5 100 110 ok", "n1 read k 4 9000 9001 ok")
+	got := newCluster(run).suspect(ops, checker.Anomaly{Kind: "lost-write", Node: "n1", Ops: []int{0, 2}})
+	if got.Story != "n1 acknowledged write 5 at 0.110 s." || got.state != "Lost write" {
+		t.Errorf("got %+v", got)
+	}
+}

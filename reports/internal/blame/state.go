@@ -21,6 +21,7 @@ type cluster struct {
 	cuts       []fault.Cut
 	views      map[string][]history.View // by node, in time order
 	nodes      []string
+	alone      bool                 // the system has one node
 	recorded   bool                 // false for an imported history, whose faults are unknown
 	reads      map[string]readCount // by node; nil unless a register is not linearizable
 	replicated map[int]bool         // acknowledged writes that another node returned, by index
@@ -30,6 +31,7 @@ func newCluster(run *history.Run) *cluster {
 	c := &cluster{
 		cuts:     fault.Cuts(run),
 		views:    make(map[string][]history.View),
+		alone:    run.Test.Nodes == 1,
 		recorded: run.Test.System != "",
 	}
 	for _, f := range fault.List(run) {

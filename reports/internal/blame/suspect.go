@@ -154,10 +154,12 @@ func (c *cluster) writerOrReader(ack, response *history.Operation, kind string) 
 	}
 	s := Suspect{state: kindName(kind)}
 	if ack != nil && ack.Node != "" {
-		s.Story = acknowledgement(ack) + ". The run does not show which node lost it."
-		s.Acknowledged = ack.Completed
+		s.Story, s.Acknowledged = acknowledgement(ack)+".", ack.Completed
+		if !c.alone {
+			s.Story += " The run does not show which node lost it."
+		}
 	}
-	if c.recorded {
+	if c.recorded && !c.alone {
 		s.state = "Lost, cause unknown"
 	}
 	return s

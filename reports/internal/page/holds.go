@@ -2,34 +2,30 @@ package page
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/reports/internal/finding"
 	"rift/reports/internal/prose"
 )
 
-// HeldThreads describes the holds that may explain the first violation of a run whose held places
-// are named: the last ones before it during which another thread ran, or else just the last ones.
-// Among the many places of other runs, any choice would be a guess.
+// HeldThreads describes the holds that may explain the first violation of a run; see
+// [finding.Holds].
 func HeldThreads(run *history.Run, rep checker.Report) (lines []string) {
 	const most = 4
 	if rep.Verdict != checker.Invalid || !run.Test.NamesHolds() {
 		return nil
 	}
-	holds := slices.Clone(run.Holds)
+	at := time.Duration(history.Never)
 	ops, _ := run.History.Operations() // the page reports the error
 	if found := headlined(anomalies(rep.Results), rep.Reason); len(found) > 0 {
 		if f := newFocus(ops, found[0]); f.From >= 0 {
-			holds = slices.DeleteFunc(holds, func(h history.Hold) bool { return h.Time > time.Duration(f.When) })
+			at = time.Duration(f.When)
 		}
 	}
-	if overtaken := slices.DeleteFunc(slices.Clone(holds), func(h history.Hold) bool { return len(h.Meanwhile) == 0 }); len(overtaken) > 0 {
-		holds = overtaken
-	}
-	for _, h := range holds[max(0, len(holds)-most):] {
+	for _, h := range finding.Holds(run, at, most) {
 		lines = append(lines, prose.Visible(h.String()))
 	}
 	return lines

@@ -41,6 +41,7 @@ func WriteIssue(w io.Writer, run *history.Run, rep checker.Report) error {
 	b.heading(1, prose.Clip(storeText(run.Test)+": "+strings.TrimSuffix(prose.Lead(rep.Reason), "."), issueTitle))
 	b.text("This was found by Rift, which runs a store under faults and checks what its clients see. Times count from the start of the test.")
 	b.violation(p)
+	b.crashes(p)
 	b.heading(2, "Steps")
 	until := run.Length()
 	if len(p.Data.Violations) > 0 && p.Data.Violations[0].From >= 0 {
@@ -93,8 +94,12 @@ func (b *issue) violation(p Page) {
 	}
 	v := p.Anomalies[0]
 	fmt.Fprintf(b, "**Expected:** %s\n\n**Observed:** %s\n\n", render.MarkdownText(v.Rule), render.MarkdownText(v.Summary))
+	if len(v.LeadUp) > 0 {
+		b.WriteString("**What came before:**\n\n")
+		b.numbered(v.LeadUp)
+	}
 	if proof := slices.DeleteFunc(slices.Clone(v.Steps), func(s string) bool { return strings.Contains(v.Summary, s) }); len(proof) > 0 {
-		b.WriteString(render.MarkdownList(proof[:min(len(proof), issueSteps)]))
+		b.WriteString("**Evidence:**\n\n" + render.MarkdownList(proof[:min(len(proof), issueSteps)]))
 	}
 	if v.Suspect.Story != "" {
 		b.text(v.Suspect.Node + v.Suspect.AfterName())
@@ -118,6 +123,23 @@ func (b *issue) violation(p Page) {
 		b.WriteString(render.MarkdownTable(rows))
 		if lines := exchangeLines(v.Anomaly); len(lines) > 0 {
 			b.quote(lines)
+		}
+	}
+}
+
+// crashes quotes the stack traces of the crashes that the first violation does not cover.
+func (b *issue) crashes(p Page) {
+	const most = 2
+	var kinds []string
+	for _, r := range p.Results {
+		for _, a := range r.Anomalies {
+			first := len(p.Anomalies) > 0 && a.Summary == p.Anomalies[0].Summary
+			if r.Checker != "node-logs" || r.Verdict != checker.Invalid || first || slices.Contains(kinds, a.Kind) || len(kinds) == most {
+				continue
+			}
+			kinds = append(kinds, a.Kind)
+			b.heading(2, fmt.Sprintf("%s also failed (%s)", a.Node, a.Kind))
+			b.quote(a.Steps)
 		}
 	}
 }

@@ -27,6 +27,11 @@ func markdown(p Page) string {
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, "> %s\n\n", render.MarkdownText(n))
 	}
+	for _, f := range p.Failures {
+		if p.Told() {
+			fmt.Fprintf(&b, "**%s**\n\n%s", render.MarkdownText(f.Name()), render.MarkdownSteps(f.Example.Story))
+		}
+	}
 	b.WriteString(render.MarkdownList(causeLines(p)))
 	for _, v := range p.Anomalies[:min(len(p.Anomalies), mdAnomalies)] {
 		fmt.Fprintf(&b, "### %d. %s\n\n%s\n\n**Guarantee:** %s\n\n",

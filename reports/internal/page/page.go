@@ -32,6 +32,7 @@ type Page struct {
 	Facts     []render.Fact
 	Commands  []render.Command
 	Notes     []string
+	Failures  []failure
 	Anomalies []Violation   // the one in the reason comes first
 	Causes    []blame.Cause // groups of all violations
 	Found     int           // number of anomalies; the page may show only some
@@ -84,7 +85,7 @@ func New(run *history.Run, rep checker.Report) Page {
 	p := Page{
 		Name: run.Test.Name, Store: storeText(run.Test),
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
-		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep),
+		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Failures: failures(run, rep),
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops),
 		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
@@ -123,6 +124,9 @@ func New(run *history.Run, rep checker.Report) Page {
 	p.nameRoles(run.Test)
 	return p
 }
+
+// HasRoles reports whether the nodes' roles are worth a section: there were several nodes to poll.
+func (p Page) HasRoles() bool { return len(p.Data.Roles.Nodes) > 1 }
 
 // clearest returns the numbers of the clearest violations of the first few causes.
 func (p *Page) clearest() (numbers []int) {

@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
+	"rift/reports/internal/finding"
 	"rift/reports/internal/nodelog"
 	"rift/reports/internal/prose"
 )
@@ -52,8 +53,9 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 				suspect.Story = analysis.LogStory(a.Kind, line.Node, time.Duration(line.At))
 			}
 		}
+		leadUp := finding.LeadUp(run, a)
 		a.Steps = slices.DeleteFunc(slices.Clone(a.Steps), nodelog.IsNoise)
-		v := Violation{Anomaly: a, Number: i + 1, InReason: quotes(rep.Reason, a), Suspect: suspect, Rows: rows(ops, a)}
+		v := Violation{Anomaly: a, LeadUp: leadUp, Number: i + 1, InReason: quotes(rep.Reason, a), Suspect: suspect, Rows: rows(ops, a)}
 		if f.From >= 0 {
 			v.Time, v.Faults = f.time(), f.faults(p.Data.Bands)
 		}

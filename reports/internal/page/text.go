@@ -3,12 +3,14 @@ package page
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/cli/shell"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/prose"
@@ -22,14 +24,53 @@ func WriteText(w io.Writer, run *history.Run, rep checker.Report) error {
 	return p.Err
 }
 
-// WriteSummary writes the verdict, the timeline and the first suggested command.
+// WriteSummary writes what fits on a screen: what came before a violation and its proof, or else
+// the timeline, with the verdict and the first suggested commands.
 func WriteSummary(w io.Writer, run *history.Run, rep checker.Report) error {
 	r, p := newTextPage(run, rep), printer{render.NewPrinter(w)}
-	p.Verdict(r.Verdict, r.Reason)
-	p.Line("%s", r.Name)
-	p.Rows(r.timeline(p.Columns))
-	p.commands(r.Commands[:min(len(r.Commands), 1)])
+	if len(r.Failures) == 0 {
+		p.Verdict(r.Verdict, r.Reason)
+		p.Line("%s", r.Name)
+		p.Rows(r.timeline(p.Columns))
+		p.commands(r.Commands[:min(len(r.Commands), 1)])
+		return p.Err
+	}
+	const notes, steps, exchanges, width = 3, 6, 7, 100
+	for _, note := range r.Notes[:min(len(r.Notes), notes)] {
+		p.Line("! %s", note)
+	}
+	if r.Told() {
+		p.failures(r.Failures)
+	}
+	if len(r.Anomalies) > 0 {
+		v := r.Anomalies[0]
+		p.Heading("Guarantee: " + v.Rule)
+		for i, step := range v.Steps[:min(len(v.Steps), steps)] {
+			p.Line("  %d) %s", i+1, step)
+		}
+		lines := exchangeLines(v.Anomaly)
+		if len(lines) > exchanges { // the wrong response comes last
+			lines = lines[len(lines)-exchanges+1:]
+			request := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "#") })
+			lines = append([]string{"…"}, lines[max(request, 0):]...)
+		}
+		for _, line := range lines {
+			p.Line("  %s", prose.Clip(line, width))
+		}
+	}
+	p.Line("")
+	p.commands(briefCommands(run, r.Commands))
+	p.Line("")
+	p.Verdict(r.Verdict, prose.Lead(r.Reason))
 	return p.Err
+}
+
+// briefCommands returns the first commands for a run, and the one that prints its whole report.
+func briefCommands(run *history.Run, all []render.Command) []render.Command {
+	if run.Dir == "" {
+		return nil
+	}
+	return append(all[:min(len(all), 2):min(len(all), 2)], render.Command{Name: "Details", Value: shell.Rift("report", folderOf(run))})
 }
 
 // printer prints the sections of a report.
@@ -43,6 +84,9 @@ func (p printer) report(r Page) {
 	}
 	if wrong := r.Errors.Wrong; wrong > 0 {
 		p.Line("! %s took effect despite being reported as failed.", plural.Count(wrong, "operation"))
+	}
+	if r.Told() {
+		p.failures(r.Failures)
 	}
 	p.Heading("Test")
 	p.Rows(render.FactRows(r.Facts))

@@ -18,8 +18,9 @@ type Violation struct {
 	Number   int
 	InReason bool // the report's reason quotes its summary
 	Suspect  blame.Suspect
-	Time     string // "7.815 s to 7.821 s"; empty if it is not known
-	Faults   string // the faults active at that time; empty if the time is unknown
+	Time     string   // "7.815 s to 7.821 s"; empty if it is not known
+	Faults   string   // the faults active at that time; empty if the time is unknown
+	LeadUp   []string // see finding.LeadUp
 	Alike    []alike
 	Rows     []row
 }

@@ -19,6 +19,15 @@ func MarkdownList(lines []string) string {
 	return b.String() + "\n"
 }
 
+// MarkdownSteps returns a numbered list.
+func MarkdownSteps(sentences []string) string {
+	var b strings.Builder
+	for i, s := range sentences {
+		fmt.Fprintf(&b, "%d. %s\n", i+1, MarkdownText(s))
+	}
+	return b.String() + "\n"
+}
+
 // MarkdownTable returns a table. The first row is its header.
 func MarkdownTable(rows [][]string) string {
 	var b strings.Builder

@@ -61,6 +61,13 @@ func (p *Printer) List(heading string, lines []string) {
 	}
 }
 
+// Steps prints numbered sentences.
+func (p *Printer) Steps(indent int, sentences []string) {
+	for i, s := range sentences {
+		p.Line("%*s%d. %s", indent, "", i+1, s)
+	}
+}
+
 // Rows prints cells in aligned columns.
 func (p *Printer) Rows(rows [][]string) { p.Table(nil, rows) }
 

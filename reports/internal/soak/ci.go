@@ -27,9 +27,13 @@ func WriteMarkdown(w io.Writer, s *Soak) error {
 		fmt.Fprintf(&b, "### %s\n\n", part.head)
 		for _, g := range part.groups {
 			first := s.example(g)
-			fmt.Fprintf(&b, "**%s** in %s. %s\n\n%s\n",
-				render.MarkdownText(g.title()), s.numbers(g), render.MarkdownText(strings.TrimSpace(first.Reason+" "+s.others(g))),
-				render.MarkdownCode("sh", s.commandLines(first)))
+			if g.Title == "" {
+				fmt.Fprintf(&b, "**%s** in %s. %s\n\n", render.MarkdownText(g.title()), s.numbers(g), render.MarkdownText(first.Reason))
+			} else {
+				fmt.Fprintf(&b, "#### %s\n\n%s%s\n\n",
+					render.MarkdownText(g.title()), render.MarkdownSteps(s.story(g)), render.MarkdownText(g.Basis+" "+s.extent(g)))
+			}
+			b.WriteString(render.MarkdownCode("sh", s.commandLines(first)) + "\n")
 		}
 	}
 	if lines := s.reach(); len(lines) > 0 {
@@ -76,7 +80,7 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 		switch {
 		case r.Outcome == OutcomeValid:
 			c.Out = r.Reason
-		case r.Outcome == OutcomeInvalid && s.listed(r.Alike):
+		case r.Outcome == OutcomeInvalid && s.excused(r):
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: "listed as known: " + r.Alike, Type: string(r.Outcome), Body: body}
 		case r.Outcome == OutcomeInvalid:

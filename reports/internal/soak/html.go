@@ -96,8 +96,8 @@ func (p page) Run(number int) Run { return p.run(number) }
 // Example returns the run that shows a group best.
 func (p page) Example(g Group) Run { return p.example(g) }
 
-// Others returns a sentence with the further violations in a group's runs, or "".
-func (p page) Others(g Group) string { return p.others(g) }
+// Story returns the sentences that describe a group.
+func (p page) Story(g Group) []string { return p.story(g) }
 
 // Again returns the shortest command that reproduces that run.
 func (p page) Again(g Group) render.Command { return p.commands(p.example(g))[0] }

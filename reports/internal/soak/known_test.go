@@ -1,9 +1,12 @@
 package soak
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"rift/checker"
+	"rift/reports/internal/finding"
 )
 
 // failing returns a soak with one invalid run for each failure.
@@ -16,22 +19,62 @@ func failing(name string, failures ...string) *Soak {
 	return s
 }
 
-func TestAFailureIsKnownOnlyIfAllItsCausesAre(t *testing.T) {
+func statuses(s *Soak) string {
+	var all []string
+	for _, g := range s.Failures {
+		all = append(all, g.Status)
+	}
+	return strings.Join(all, ", ")
+}
+
+// shrunkTo returns a soak with one lost write for each class of fault, which it needs.
+func shrunkTo(name string, classes ...string) *Soak {
+	s := failing(name, slices.Repeat([]string{"set (lost)"}, len(classes))...)
+	for i, class := range classes {
+		f := finding.Parse("set (lost)", "", nil)[0]
+		f.Faults, f.Minimal, f.Shrunk = []finding.Fault{{Class: class}}, true, "../small"
+		s.Runs[i].Failures = []finding.Failure{f}
+	}
+	s.Sum()
+	return s
+}
+
+func TestAnIDHidesOnlyItsOwnCause(t *testing.T) {
+	monday, tuesday := shrunkTo("monday", "power"), shrunkTo("tuesday", "power", "network")
+	tuesday.Follow(monday)
+	for listed, want := range map[string]string{
+		"":                    "known since monday, new",
+		monday.Failures[0].ID: "listed as known, new",
+		"set (lost)":          "listed as known, listed as known",
+	} {
+		tuesday.Listed = []string{listed}
+		if tuesday.Sum(); statuses(tuesday) != want || (tuesday.Gate() == checker.Valid) != (listed == "set (lost)") {
+			t.Errorf("with %q listed: %s, and the gate is %s; want %s", listed, statuses(tuesday), tuesday.Gate(), want)
+		}
+	}
+	old := failing("of an earlier release", "set (lost)")
+	monday.Follow(old)
+	if monday.Sum(); statuses(monday) != "known since "+old.Name {
+		t.Errorf("after a soak without IDs, the finding is %s", statuses(monday))
+	}
+}
+
+func TestEachSymptomIsKnownOnItsOwn(t *testing.T) {
 	monday, tuesday := failing("monday", "a + b"), failing("tuesday", "a", "c")
 	if status := monday.Failures[0].Status; status != "" {
 		t.Errorf("the first soak calls its failure %q", status)
 	}
 	tuesday.Follow(monday)
 	want := map[string]string{
-		"a": "known since monday", "b": "known since monday", "c": "known since tuesday", "a + e": "known since monday",
-		"d": "new", "a + d": "new", "e": "listed as known", "d + e": "new",
+		"a": "known since monday", "b": "known since monday", "c": "known since tuesday", "a + e": "known since monday, listed as known",
+		"d": "new", "a + d": "known since monday, new", "e": "listed as known", "d + e": "new, listed as known",
 	}
 	for failure, status := range want {
 		s := failing("wednesday", failure)
 		s.Follow(tuesday)
 		s.Listed = []string{"e"}
-		if s.Sum(); s.Failures[0].Status != status {
-			t.Errorf("%s is %q, want %q", failure, s.Failures[0].Status, status)
+		if s.Sum(); statuses(s) != status {
+			t.Errorf("%s is %q, want %q", failure, statuses(s), status)
 		}
 		if s.Verdict != checker.Invalid || (s.Gate() == checker.Valid) != (failure == "e") {
 			t.Errorf("with %s, the verdict is %s and the gate %s", failure, s.Verdict, s.Gate())

@@ -17,6 +17,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/history/crashstate"
+	"rift/reports/internal/finding"
 	"rift/reports/internal/prose"
 )
 
@@ -63,7 +64,9 @@ type Soak struct {
 	Verdict checker.Verdict `json:"verdict"` // invalid if a run is, else valid if half are
 	Reason  string          `json:"reason"`  // why, in a sentence
 	Counts  Counts          `json:"counts"`
-	// Failures groups the runs with the same violations, the largest group first.
+	// Shrinking is the time spent on shrinking failures, summed over all jobs.
+	Shrinking history.Duration `json:"shrinking,omitempty"`
+	// Failures has the findings, the one with the most runs first.
 	Failures []Group `json:"failures"`
 	// Unproven groups the runs that were inconclusive, or could not run, for the same reason.
 	Unproven []Group `json:"unproven"`
@@ -87,9 +90,10 @@ type Soak struct {
 	Faults map[string]bool `json:"faults,omitempty"`
 	// Previous names the soak of the same system before this one, if there was one.
 	Previous string `json:"previous,omitempty"`
-	// Known has the causes of earlier soaks' failures, each with the first soak that had it.
+	// Known has the IDs or symptoms of earlier soaks' findings, each with the first soak that had
+	// it.
 	Known map[string]string `json:"known,omitempty"`
-	// Listed has the causes that the user has listed as known.
+	// Listed has the IDs and symptoms that the user has listed as known.
 	Listed []string `json:"listed,omitempty"`
 	Merged *Merged  `json:"merged,omitempty"` // nil unless `rift merge` wrote it
 	Runs   []Run    `json:"runs"`             // sorted by number
@@ -139,6 +143,10 @@ type Run struct {
 	Violations []history.Violation `json:"violations,omitempty"` // the most severe first
 	// Alike names the causes of the failure. It is the same for runs with the same violations.
 	Alike string `json:"alike,omitempty"`
+	// Failures has what went wrong. Earlier releases recorded only Alike.
+	Failures []finding.Failure `json:"failures,omitempty"`
+	// Tried has the indexes of the failures that the soak has tried to shrink.
+	Tried []int `json:"tried,omitempty"`
 	// Repeated means that a simulated run ran twice. Difference says where the two differed, if so.
 	Repeated   bool   `json:"repeated,omitempty"`
 	Difference string `json:"difference,omitempty"`

@@ -51,7 +51,7 @@ func TestAFrequentViolationDoesNotHideAnotherInItsRuns(t *testing.T) {
 		"text": func(w io.Writer, s *Soak) error { return WriteText(w, "", s) }, "HTML": WriteHTML, "Markdown": WriteMarkdown,
 	} {
 		var out strings.Builder
-		if err := write(&out, s); err != nil || !regexp.MustCompile(`also show: changes \\?\(repeated\\?-event\\?\) in run 2\.`).MatchString(out.String()) {
+		if err := write(&out, s); err != nil || !regexp.MustCompile(`(?s)Missed event.*Repeated event`).MatchString(out.String()) || len(s.Failures[1].Runs) != 1 {
 			t.Errorf("%s: %v\n%.2000s", name, err, &out)
 		}
 	}

@@ -1,9 +1,7 @@
 package soak
 
 import (
-	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -31,7 +29,7 @@ func (s *Soak) states() (lines []string) {
 	if counts.Total() > 0 {
 		lines = append(lines, s.progress(counts, points))
 	}
-	lines = slices.Concat(lines, s.failing(), s.named(crashstate.Unknown, "No verdict"), s.named(crashstate.Unreached, "Not reached again"))
+	lines = slices.Concat(lines, s.named(crashstate.Unknown, "No verdict"), s.named(crashstate.Unreached, "Not reached again"))
 	for _, setup := range e.Setups {
 		if setup.Problem != "" {
 			lines = append(lines, fmt.Sprintf("Incomplete: %s, because %s", setup.Name, setup.Problem))
@@ -74,58 +72,6 @@ func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]
 		line += " A longer soak would try the rest, and find more."
 	}
 	return line
-}
-
-// possibleOn says which file systems can leave the states of some kinds of loss. Any can leave
-// those of the other faults.
-var possibleOn = map[string]string{
-	"all":   "That disk model allows this state.",
-	"names": "That disk model allows this state.",
-	"data": "This needs a file system that commits directory changes before data, as XFS does. " +
-		"ext4 does too, unless a rename replaces a file.",
-	"first-half":  tornOn,
-	"second-half": tornOn,
-	"older-names": "POSIX allows this state, but ext4 and XFS keep directory changes in order.",
-}
-
-const tornOn = "Any file system allows this where a store overwrites data. " +
-	"At the end of a growing file, it needs one that may commit the length first, such as ext4 with data=writeback."
-
-// failing tells the story of the first few states that caused a violation: one for each kind of
-// failure, and then one for each other point.
-func (s *Soak) failing() (lines []string) {
-	kinds, told := make(map[string]bool), make(map[string]bool)
-	for _, repeat := range []bool{false, true} {
-		for setup, p := range s.Enumeration.Points() {
-			for _, state := range p.States {
-				if state.Outcome != crashstate.Invalid || len(told) == statesNamed {
-					continue
-				}
-				if kind := s.run(state.Run).Alike; kinds[kind] == repeat && !told[kind+p.Call+p.Path] {
-					kinds[kind], told[kind+p.Call+p.Path] = true, true
-					lines = append(lines, storyOf(setup, p, state)...)
-				}
-			}
-		}
-	}
-	return lines
-}
-
-// storyOf names a state that caused a violation, and says what each fault of its run did.
-func storyOf(setup *crashstate.Setup, p *crashstate.Point, state crashstate.State) []string {
-	lines := []string{fmt.Sprintf("Run %d tried one state, and failed: %s, %s (%s). %s", state.Run, state.Fault, p.CrashPoint,
-		setup.Name, cmp.Or(possibleOn[state.Loss], "Any file system allows this state."))}
-	for _, step := range state.Story {
-		lines = append(lines, fmt.Sprintf("Run %d, %s", state.Run, step))
-	}
-	return lines
-}
-
-// example returns the run that shows a group best: the one that tried the fewest crash states, or
-// else the first.
-func (s *Soak) example(g Group) Run {
-	states := func(number int) int { return cmp.Or(s.run(number).States, math.MaxInt) }
-	return s.run(slices.MinFunc(g.Runs, func(a, b int) int { return cmp.Compare(states(a), states(b)) }))
 }
 
 // named lists the first few points that have states with an outcome.

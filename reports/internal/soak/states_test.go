@@ -25,18 +25,3 @@ func TestAllStatesAreClaimedOnlyIfNothingIsMissing(t *testing.T) {
 		}
 	}
 }
-
-func TestEachKindOfFailureGetsAStory(t *testing.T) {
-	var s Soak
-	var setup crashstate.Setup
-	for i, kind := range []string{"no-restart", "no-restart", "no-restart", "lost"} {
-		s.Runs = append(s.Runs, Run{Number: i + 1, Alike: kind})
-		point := crashstate.Point{States: []crashstate.State{{Outcome: crashstate.Invalid, Run: i + 1}}}
-		point.Path = strings.Repeat("x", i)
-		setup.Points = append(setup.Points, point)
-	}
-	s.Enumeration.Setups = []crashstate.Setup{setup}
-	if lines := s.failing(); len(lines) != statesNamed || !strings.HasPrefix(lines[1], "Run 4 ") {
-		t.Errorf("got %q", lines)
-	}
-}

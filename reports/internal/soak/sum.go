@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/cli/plural"
+	"rift/reports/internal/finding"
 	"rift/reports/internal/prose"
 )
 
@@ -19,27 +20,29 @@ type Group struct {
 	Runs   []int  `json:"runs"`   // their numbers
 	// Status says whether a failure is new or known. It is empty if there was nothing to compare.
 	Status string `json:"status,omitempty"`
+	// Finding describes a group of failures. Dir is the directory of its example, relative to the
+	// soak's.
+	finding.Finding
+	Dir string `json:"dir,omitempty"`
+
+	example int  // the number of the example's run
+	listed  bool // as known
 }
 
 // Sum counts and groups the runs, and sets the overall verdict.
 func (s *Soak) Sum() {
-	s.Counts, s.Failures, s.Unproven = Counts{}, []Group{}, []Group{}
+	s.Counts, s.Failures, s.Unproven = Counts{}, s.findings(), []Group{}
 	for _, r := range s.Runs {
 		s.Counts.add(r.Outcome)
 		switch r.Outcome {
-		case OutcomeInvalid:
-			s.Failures = join(s.Failures, r.Alike, "", r)
 		case OutcomeUnknown:
-			s.Unproven = join(s.Unproven, "unknown verdict", withoutFigures(r.Reason), r)
+			s.Unproven = join(s.Unproven, "unknown verdict", r)
 		case OutcomeUnmade:
-			s.Unproven = join(s.Unproven, "could not run", withoutFigures(r.Reason), r)
+			s.Unproven = join(s.Unproven, "could not run", r)
 		}
 	}
 	for _, groups := range [][]Group{s.Failures, s.Unproven} {
 		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
-	}
-	for i, g := range s.Failures {
-		s.Failures[i].Status = s.status(g)
 	}
 	s.Verdict, s.Reason = s.verdict()
 	if s.Gate() != s.Verdict {
@@ -75,7 +78,7 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 	case c.Invalid > 0:
 		made := c.Ended() - c.Unmade
 		return checker.Invalid, fmt.Sprintf("%d of %s violated a guarantee (%s).",
-			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "distinct violation"))
+			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "finding"))
 	case c.Enough() && s.IsSearch() && c.Valid+c.Unknown < s.Wanted: // such a seed may hide a node that spins
 		return checker.Unknown, fmt.Sprintf("No violations found, but %s did not run to the end.", plural.Count(s.Wanted-c.Valid-c.Unknown, "seed"))
 	case c.Enough():
@@ -106,12 +109,12 @@ func (s *Soak) mainCause() string {
 	return " Most common cause: " + s.Unproven[0].Reason
 }
 
-// join adds a run to the group named what. If why is not empty, the group's reason must match it
-// too.
-func join(groups []Group, what, why string, r Run) []Group {
-	at := slices.IndexFunc(groups, func(g Group) bool { return g.What == what && (why == "" || withoutFigures(g.Reason) == why) })
+// join adds a run to the group named what whose reason is like its own.
+func join(groups []Group, what string, r Run) []Group {
+	why := withoutFigures(r.Reason)
+	at := slices.IndexFunc(groups, func(g Group) bool { return g.What == what && withoutFigures(g.Reason) == why })
 	if at < 0 {
-		at, groups = len(groups), append(groups, Group{What: what, Reason: r.Reason})
+		at, groups = len(groups), append(groups, Group{What: what, Reason: r.Reason, example: r.Number})
 	}
 	groups[at].Runs = append(groups[at].Runs, r.Number)
 	return groups

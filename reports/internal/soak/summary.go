@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +25,7 @@ const (
 
 // The headings above the groups of runs.
 const (
-	failuresHeading = "Violations"
+	failuresHeading = "Findings"
 	unprovenHeading = "Inconclusive runs"
 )
 
@@ -62,6 +61,9 @@ func (s *Soak) facts() []render.Fact {
 	}
 	add("runs", "Runs", s.Counts.String())
 	add("made in", "Duration", s.pace())
+	if s.Shrinking > 0 {
+		add("shrinking", "Shrinking", time.Duration(s.Shrinking).Round(time.Second).String())
+	}
 	add("state", "State", s.state())
 	if s.Merged != nil {
 		for _, note := range s.Merged.Notes {
@@ -143,25 +145,7 @@ func numbered[T int | int64](unit string, numbers []T) string {
 	return unit + " " + text
 }
 
-// others returns a sentence with the further violations in a group's runs, each with the first run
-// that has it, or "". A group is named after each checker's first kind, which must not hide a rarer
-// one.
-func (s *Soak) others(g Group) string {
-	var kinds, list []string
-	for _, number := range g.Runs {
-		for _, v := range s.run(number).Violations {
-			if kind := v.String(); !strings.Contains(g.What, kind) && !slices.Contains(kinds, kind) {
-				kinds, list = append(kinds, kind), append(list, kind+" in "+s.numbers(Group{Runs: []int{number}}))
-			}
-		}
-	}
-	if len(list) == 0 {
-		return ""
-	}
-	return "These runs also show: " + strings.Join(list, ", ") + "."
-}
-
-// WriteText writes the summary for a terminal. Violations come last.
+// WriteText writes the summary for a terminal. Findings come last.
 func WriteText(w io.Writer, dir string, s *Soak) error {
 	p := render.NewPrinter(w)
 	p.Line("")
@@ -191,17 +175,26 @@ func printGroups(p *render.Printer, head, dir string, s *Soak, groups []Group) {
 		return
 	}
 	p.Heading(head)
-	for _, g := range groups {
+	for i, g := range groups {
 		first := s.example(g)
-		p.Line("  %s: %s", p.Style("1", g.title()), s.numbers(g))
-		p.Line("    %s", first.Reason)
-		if others := s.others(g); others != "" {
-			p.Line("    %s", others)
+		if g.Title == "" {
+			p.Line("  %s: %s", p.Style("1", g.title()), s.numbers(g))
+			p.Line("    %s", first.Reason)
+		} else {
+			if i > 0 {
+				p.Line("")
+			}
+			p.Line("  %s", p.Style("1", g.title()))
+			p.Steps(4, s.story(g))
+			p.Line("    %s %s", g.Basis, s.extent(g))
 		}
-		if first.Dir != "" {
-			p.Line("    directory  %s", filepath.Join(dir, first.Dir))
+		if report := first.Report(); report != "" {
+			p.Line("    report     %s", filepath.Join(dir, report))
 		}
 		p.Command("    reproduce  ", first.again(dir))
+		if command := s.shrinkCommand(g, dir); command != "" {
+			p.Command("    shrink     ", command)
+		}
 	}
 }
 

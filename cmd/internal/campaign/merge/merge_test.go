@@ -91,7 +91,7 @@ func TestSearchInPartsEqualsWhole(t *testing.T) {
 		}
 		must(0, os.Rename("parts", "moved"))
 		first := merged(t, checker.Invalid, "moved")
-		contains(t, first, "40 runs: 30 valid, 10 invalid", "kind 0: seeds 27, 30, 39", "kind 2: seeds 23, 26, 35, 38", fmt.Sprint("merged from ", count))
+		contains(t, first, "40 runs: 30 valid, 10 invalid", "seeds 27, 30, 39, as kind 0", "seeds 23, 26, 35, 38, as kind 2", fmt.Sprint("merged from ", count))
 		contains(t, string(must(os.ReadFile("store/n/"+summaryFile))), first)
 		if again := merged(t, checker.Invalid, ".", "moved"); again != first {
 			t.Errorf("a second merge prints\n%s", again)
@@ -186,11 +186,24 @@ func TestSoak(t *testing.T) {
 	soaked("e", "3/3", reports.SoakDone, valid, valid)
 	contains(t, merged(t, checker.Invalid, "."), "6 runs: 4 valid, 2 invalid", "merged from 3 parts", "replay store/n/c2")
 	got := must(reports.ReadSoak("store/n"))
-	if want := []reports.SoakGroup{{What: "lost", Runs: []int{2, 6}}}; !reflect.DeepEqual(got.Failures, want) || !got.Assertions["rare"] {
+	if f := got.Failures; len(f) != 1 || f[0].What != "lost" || !reflect.DeepEqual(f[0].Runs, []int{2, 6}) || !got.Assertions["rare"] {
 		t.Errorf("got the failures %v and the assertions %v", got.Failures, got.Assertions)
 	}
 	if p := got.Points; len(p) != 1 || p[0].Count != 1+2+3 || p[0].Tries() != 3 {
 		t.Errorf("got the crash points %v, want the sum of the three parts", p)
+	}
+}
+
+func TestShrunkRunsAreMerged(t *testing.T) {
+	t.Chdir(t.TempDir())
+	soaked("a", "1/1", reports.SoakDone, reports.OutcomeInvalid)
+	write("a/small/"+history.TestFile, "{}")
+	s := must(reports.ReadSoak("a"))
+	s.Runs[0].Failures = []reports.Failure{{Minimal: true, Shrunk: "../small"}}
+	must(0, reports.WriteSoak("a", s))
+	contains(t, merged(t, checker.Invalid, "a"), "replay store/n/small")
+	if !exists("store/n/small", history.TestFile) {
+		t.Error("the shrunk run was not copied")
 	}
 }
 

@@ -64,7 +64,7 @@ func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 	for _, number := range slices.Sorted(maps.Keys(runs)) {
 		all.Runs, dirs = append(all.Runs, runs[number]), append(dirs, runs[number].Dir)
 	}
-	copied, err := m.copyRuns(ctx, dirs)
+	copied, err := m.copyRuns(ctx, append(shrunkDirs(all.Runs), dirs...))
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -85,13 +85,26 @@ func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 	return all.Gate(), reports.WriteSoakText(m.Out, m.dir, all)
 }
 
+// shrunkDirs returns the directories of the smaller runs that were made from failed runs.
+func shrunkDirs(runs []reports.SoakRun) (dirs []string) {
+	for _, r := range runs {
+		for _, f := range r.Failures {
+			dir := filepath.Join(r.Dir, f.Shrunk)
+			if r.Dir != "" && dir != r.Dir && filepath.Dir(dir) == filepath.Dir(r.Dir) {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	return dirs
+}
+
 // summaryFile holds what the merge of a search has printed.
 const summaryFile = "search.txt"
 
 // soakRecord returns the record of all parts, without runs.
 func (m *merger) soakRecord() *reports.Soak {
 	all := *m.sources[0].soak
-	all.Runs, all.Wanted, all.Worked, all.Resumed, all.Points = nil, 0, 0, 0, nil
+	all.Runs, all.Wanted, all.Worked, all.Shrinking, all.Resumed, all.Points = nil, 0, 0, 0, 0, nil
 	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
 	all.Behaviours, all.Faults, all.Situations, all.Avoided, all.Enumeration = nil, nil, nil, nil, crashstate.Enumeration{}
 	all.Flags = maps.Clone(all.Flags)
@@ -100,6 +113,7 @@ func (m *merger) soakRecord() *reports.Soak {
 		if i == 0 || s.part != m.sources[i-1].part {
 			all.Wanted += s.soak.Wanted
 			all.Worked += s.soak.Worked
+			all.Shrinking += s.soak.Shrinking
 			all.Resumed += s.soak.Resumed
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Functions = all.Functions.Merge(s.soak.Functions)

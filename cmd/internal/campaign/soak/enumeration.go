@@ -67,13 +67,16 @@ func (e *Enumeration) due(s *reports.Soak, jobs int) bool {
 	if s.Time > 0 {
 		start = min(start, time.Duration(s.Time)/2)
 	}
-	others := time.Duration(jobs)*time.Duration(s.Worked) - own
+	others := time.Duration(jobs)*time.Duration(s.Worked) - own - time.Duration(s.Shrinking)
 	return own < start+others/2
 }
 
 // running reports whether a run of the enumeration is in progress. There is at most one, since its
 // result decides what the next one tries.
 func (e *Enumeration) running() bool { return e != nil && e.planner.Running() }
+
+// narrowing reports whether the enumeration is looking for the state behind a violation.
+func (e *Enumeration) narrowing() bool { return e != nil && e.planner.Narrowing() }
 
 // blocks reports whether a soak that only enumerates must wait for its run in progress.
 func (e *Enumeration) blocks() bool { return e.running() && e.Only }

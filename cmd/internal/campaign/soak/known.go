@@ -1,7 +1,6 @@
 package soak
 
 import (
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -10,55 +9,17 @@ import (
 	"rift/checker"
 	"rift/internal/base/textfile"
 	"rift/internal/cli/usage"
-	"rift/internal/history/behaviour"
 	"rift/reports"
-	"rift/reports/store"
 )
 
-// quoting lists the checkers whose violations are distinguished by what a node logged.
-var quoting = []string{"node-logs", "recovery"}
-
-// alike returns the causes of a run's failure, as one string. A cause is a checker with the kind of
-// its first violation, and with the assertion that failed or the error that a node logged.
-func alike(report checker.Report) string {
-	var causes []string
-	for _, r := range report.Results {
-		if r.Verdict != checker.Invalid {
-			continue
-		}
-		violation := store.Signature(store.Violations(checker.Report{Results: []checker.Result{r}}))
-		details := checker.Broken(r)
-		if slices.Contains(quoting, r.Checker) && len(r.Anomalies) > 0 {
-			details = loggedError(r.Anomalies[0].Summary)
-		}
-		if len(details) == 0 {
-			causes = append(causes, violation)
-		}
-		for _, detail := range details {
-			causes = append(causes, fmt.Sprintf("%s, %q", violation, strings.ReplaceAll(detail, reports.CauseSeparator, "+")))
-		}
-	}
-	slices.Sort(causes)
-	return strings.Join(causes, reports.CauseSeparator)
-}
-
-// quoted matches the line of a node's log in the summary of a violation.
-var quoted = regexp.MustCompile(`(?s)(?:'s log: |in a row with )(.*)`)
-
-func loggedError(summary string) []string {
-	if m := quoted.FindStringSubmatch(summary); m != nil {
-		return []string{strings.TrimSuffix(behaviour.Template(m[1]), ".")}
-	}
-	return nil
-}
-
-// knownCause matches a cause as alike writes it.
+// knownCause matches a cause as [reports.Causes] writes it.
 var knownCause = regexp.MustCompile(`^[^\s(),"]+( \([^()]+\))?(, ".*")?$`)
 
-// status matches what a summary prints before the causes of a failure.
+// status matches what a summary prints before the name of a finding.
 var status = regexp.MustCompile(`^\[[^\]]*\] *`)
 
-// ReadKnown reads a file that lists known failures as a soak's summary names them, one per line.
+// ReadKnown reads a file that lists known findings as a soak's summary names them, one per line. It
+// returns their IDs and symptoms.
 func ReadKnown(path string) (causes []string, err error) {
 	text, err := textfile.ReadFile(path)
 	if err != nil {
@@ -68,9 +29,14 @@ func ReadKnown(path string) (causes []string, err error) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
-		for cause := range strings.SplitSeq(status.ReplaceAllString(line, ""), reports.CauseSeparator) {
+		line = status.ReplaceAllString(line, "")
+		if id := reports.FindingID(line); id != "" { // the rest of the line is its title
+			causes = append(causes, id)
+			continue
+		}
+		for cause := range strings.SplitSeq(line, reports.CauseSeparator) {
 			if !knownCause.MatchString(cause) {
-				return nil, usage.Errorf("--known: %s:%d: invalid failure %.80q: must be as in a soak's summary, such as: set (lost-on-node)", path, i+1, cause)
+				return nil, usage.Errorf("--known: %s:%d: invalid failure %.80q: must be the ID of a finding, such as bug-3fa9c1, or a symptom, such as: set (lost-on-node)", path, i+1, cause)
 			}
 			causes = append(causes, cause)
 		}
@@ -91,4 +57,6 @@ func Previous(results, system string) (newest *reports.Soak) {
 }
 
 // Has reports whether the soak that made a request has had a run with the violations in a report.
-func (r Request) Has(report checker.Report) bool { return slices.Contains(r.Failures, alike(report)) }
+func (r Request) Has(report checker.Report) bool {
+	return slices.Contains(r.Failures, reports.Causes(report))
+}

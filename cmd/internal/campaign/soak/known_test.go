@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"rift/checker"
+	"rift/reports"
 )
 
 // TestFailedAssertionsAreToldApart has two runs, in each of which another assertion failed.
@@ -22,11 +23,11 @@ func TestFailedAssertionsAreToldApart(t *testing.T) {
 		"one leader": `assertions (assertion-failed), "one leader"`,
 		"no gap":     `assertions (assertion-failed), "no gap"`,
 	} {
-		if got := alike(failed(message)); got != want {
+		if got := reports.Causes(failed(message)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	if r := (Request{Failures: []string{alike(failed("one leader"))}}); !r.Has(failed("one leader")) || r.Has(failed("no gap")) {
+	if r := (Request{Failures: []string{reports.Causes(failed("one leader"))}}); !r.Has(failed("one leader")) || r.Has(failed("no gap")) {
 		t.Error("the soak should have seen only the first failure")
 	}
 }
@@ -39,7 +40,7 @@ func TestCrashesAreDistinguishedByTheirLogLines(t *testing.T) {
 		{"recovery", "no-restart", "n1, n2 failed to restart within 20 s.", "recovery (no-restart)"},
 	} {
 		result := checker.Result{Checker: c.checker, Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: c.kind, Summary: c.summary}}}
-		if got := alike(checker.NewReport([]checker.Result{result}, nil)); got != c.want || !knownCause.MatchString(got) {
+		if got := reports.Causes(checker.NewReport([]checker.Result{result}, nil)); got != c.want || !knownCause.MatchString(got) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
 	}
@@ -53,8 +54,8 @@ func TestReadKnown(t *testing.T) {
 		}
 		return ReadKnown(path)
 	}
-	got, err := read("\ufeff# a comment\r\n\r\n  [new] convergence (diverged) + set (lost) \r\nnode-logs (panic), \"panic: # is free\"")
-	if want := []string{"convergence (diverged)", "set (lost)", `node-logs (panic), "panic: # is free"`}; err != nil || !slices.Equal(got, want) {
+	got, err := read("\ufeff# a comment\r\n\r\n  [new] convergence (diverged) + set (lost) \r\nnode-logs (panic), \"panic: # is free\"\n[known since x] bug-3fa9c1 Lost write + more")
+	if want := []string{"convergence (diverged)", "set (lost)", `node-logs (panic), "panic: # is free"`, "bug-3fa9c1"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
 	if _, err := read("set\nthe set lost an element\n"); err == nil || !strings.Contains(err.Error(), "known.txt:2: invalid failure") {

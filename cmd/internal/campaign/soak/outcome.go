@@ -60,12 +60,13 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
 		run.Reason = strings.ReplaceAll(run.Reason, dir, "RUN_DIR")
 	default:
 		s.noteVerdict(run, report)
+		run.Failures = reports.Failures(loaded, report)
 	}
 }
 
 // noteVerdict records the results of a run.
 func (s *Soak) noteVerdict(run *reports.SoakRun, report checker.Report) {
-	run.Outcome, run.Reason, run.Violations, run.Alike = outcome(report), report.Reason, store.Violations(report), alike(report)
+	run.Outcome, run.Reason, run.Violations, run.Alike = outcome(report), report.Reason, store.Violations(report), reports.Causes(report)
 	for _, r := range report.Results {
 		if r.Checker == "stats" {
 			run.Succeeded = r.Counts["ok"]

@@ -41,20 +41,22 @@ func coreOf(slot, slots int) int {
 	return slot
 }
 
-// A job is a run for a slot.
+// A job is a run for a slot, or the shrinking of one.
 type job struct {
 	Request
 	number    int
 	simulated bool
+	shrinks   bool
 	maxTime   time.Duration
 }
 
 // An exit is the end of a job.
 type exit struct {
-	number int
-	dir    string // of the run; empty if it is not known
-	reason string // for the error
-	err    error  // why the run may lack a verdict
+	number  int
+	shrinks bool
+	dir     string // of the run; empty if it is not known
+	reason  string // for the error
+	err     error  // why the run may lack a verdict
 }
 
 // serveSlot does one job after another in child processes, so that the soak survives whatever
@@ -75,7 +77,7 @@ func serveSlot(ctx context.Context, core int, todo <-chan job, exits chan<- exit
 		done := interrupt.Allow(ctx, interrupt.CleanupTime) // the child limits its own time
 		limited, cancel := context.WithTimeoutCause(ctx, j.maxTime, errTimeout)
 		e := run(limited, j.Request)
-		if e.number = j.number; limited.Err() != nil {
+		if e.number, e.shrinks = j.number, j.shrinks; limited.Err() != nil {
 			e.err = context.Cause(limited)
 			e.reason = e.err.Error()
 		}

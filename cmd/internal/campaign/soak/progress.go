@@ -15,12 +15,13 @@ import (
 // Progress prints a line for each finished run of a soak and, on a terminal, an updating line for
 // the current ones.
 type Progress struct {
-	out   io.Writer // for runs that have ended
-	all   *reports.Soak
-	live  *terminal.Live
-	now   []reports.SoakRun // under way, the oldest first
-	soFar reports.Soak      // as it was when the last run began or ended
-	since time.Time         // when the last run ended, or the soak started
+	out       io.Writer // for runs that have ended
+	all       *reports.Soak
+	live      *terminal.Live
+	now       []reports.SoakRun // under way, the oldest first
+	shrinking int               // the number of the run that is being shrunk, or 0
+	soFar     reports.Soak      // as it was when the last run began or ended
+	since     time.Time         // when the last run ended, or the soak started
 }
 
 // NewProgress returns the progress of the soak with this record. It prints to out, and draws the
@@ -33,7 +34,7 @@ func NewProgress(out, w io.Writer, record *reports.Soak) *Progress {
 
 // line is the soak so far and the current runs.
 func (p *Progress) line(now time.Time) string {
-	if len(p.now) == 0 {
+	if len(p.now) == 0 && p.shrinking == 0 {
 		return ""
 	}
 	r := p.soFar
@@ -54,6 +55,9 @@ func (p *Progress) line(now time.Time) string {
 	if len(p.now) == 1 {
 		runs = append(runs, "faults: "+cmp.Or(strings.Join(p.now[0].Faults, ", "), "none"))
 	}
+	if p.shrinking > 0 {
+		runs = append(runs, fmt.Sprint("shrinking run ", p.shrinking))
+	}
 	return line + "  now: " + strings.Join(runs, ", ")
 }
 
@@ -73,6 +77,22 @@ func (p *Progress) Ended(r *reports.SoakRun) {
 			line = run + "\n    " + more
 		}
 		fmt.Fprintln(p.out, line)
+	})
+}
+
+// Shrinking shows which run is being shrunk.
+func (p *Progress) Shrinking(r *reports.SoakRun) {
+	p.live.Change(func() { p.shrinking, p.soFar = r.Number, *p.all })
+}
+
+// Shrunk prints the finding that a run turned out to show, unless nothing was learned about a
+// finding that is understood.
+func (p *Progress) Shrunk(r *reports.SoakRun, g reports.SoakGroup, minimal bool) {
+	p.live.Print(func() {
+		p.shrinking, p.soFar, p.since = 0, *p.all, time.Now()
+		if outcome := map[bool]string{true: "shrunk", false: "not shrunk"}[minimal]; minimal || !g.Example.Minimal {
+			fmt.Fprintf(p.out, "run %-4d %-11s %s\n", r.Number, outcome, terminal.Escape(g.Name()))
+		}
 	})
 }
 

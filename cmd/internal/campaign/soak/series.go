@@ -14,8 +14,9 @@ import (
 // understand.
 const Generation = 5
 
-// RecordFlag is the hidden flag of rift run that names the directory of its soak. With it, the run
-// prefers the crash points that the soak has not tried yet.
+// RecordFlag is the hidden flag of rift run and rift shrink that names the directory of their soak.
+// With it, a run prefers the crash points that the soak has not tried yet, and shrinking stops once
+// it knows which faults are needed.
 const RecordFlag = "of-soak"
 
 // Series generates the runs of a soak or a search.

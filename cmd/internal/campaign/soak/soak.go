@@ -38,8 +38,9 @@ type Soak struct {
 	// Enumeration adds runs between those of Draw. It may be nil.
 	Enumeration *Enumeration
 
-	lock   *os.File
-	passed int // how many of the part's first runs are known to be in the record
+	lock      *os.File
+	shrinking *shrinking // nil unless a failure is being shrunk
+	passed    int        // how many of the part's first runs are known to be in the record
 }
 
 // Limits bound what the runs of a soak may take.
@@ -58,6 +59,10 @@ type Limits struct {
 type Watcher interface {
 	Began(r *reports.SoakRun)
 	Ended(r *reports.SoakRun)
+	// Shrinking and Shrunk are called before and after a failure of a run is shrunk. g is the
+	// finding that it belongs to then.
+	Shrinking(r *reports.SoakRun)
+	Shrunk(r *reports.SoakRun, g reports.SoakGroup, minimal bool)
 }
 
 // Lock keeps other processes out of the soak's directory, until Unlock is called or this process

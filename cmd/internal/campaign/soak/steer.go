@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -46,8 +47,8 @@ func (s *Soak) avoidable() (all []reports.SoakAvoidance) {
 		}
 	}
 	always := common(checked)
-	for _, g := range s.Record.Failures {
-		runs := failed[g.What]
+	for _, what := range slices.Sorted(maps.Keys(failed)) {
+		runs := failed[what]
 		conditions := slices.DeleteFunc(common(runs), func(c string) bool { return slices.Contains(always, c) })
 		matching := 0
 		for _, has := range checked {
@@ -56,7 +57,7 @@ func (s *Soak) avoidable() (all []reports.SoakAvoidance) {
 			}
 		}
 		if len(runs) >= minFailures && len(conditions) > 0 && 2*len(runs) >= matching {
-			all = append(all, reports.SoakAvoidance{What: g.What, Conditions: conditions, Skipped: 1})
+			all = append(all, reports.SoakAvoidance{What: what, Conditions: conditions, Skipped: 1})
 		}
 	}
 	return all

@@ -39,8 +39,9 @@ func (s *Soak) Work(ctx context.Context, w Watcher) error {
 	return s.Save()
 }
 
-// runAll keeps a run going in each slot for as long as further runs are wanted. It returns when all
-// have exited. Only the processes run in parallel, so the record needs no lock.
+// runAll keeps each slot busy for as long as there are failures to shrink, or further runs are
+// wanted. It returns when all have exited. Only the processes run in parallel, so the record needs
+// no lock.
 func (s *Soak) runAll(ctx context.Context, w Watcher) error {
 	running, stop := context.WithCancel(ctx)
 	todo, exits := make(chan job), make(chan exit, s.jobs())
@@ -53,7 +54,14 @@ func (s *Soak) runAll(ctx context.Context, w Watcher) error {
 	defer close(todo)
 	before, began := time.Duration(s.Record.Worked), time.Now()
 	for busy := 0; ; {
-		if busy < s.jobs() && ctx.Err() == nil && s.Wanted() && !s.Enumeration.blocks() {
+		free := busy < s.jobs() && ctx.Err() == nil
+		if free && s.nextShrink() {
+			w.Shrinking(s.run(s.shrinking.Run))
+			busy++
+			todo <- s.shrinkJob()
+			continue
+		}
+		if free && s.Wanted() && !s.Enumeration.blocks() {
 			j, err := s.begin()
 			if err != nil {
 				return err
@@ -70,10 +78,14 @@ func (s *Soak) runAll(ctx context.Context, w Watcher) error {
 		if busy--; ctx.Err() != nil {
 			defer interrupt.Allow(ctx, interrupt.SaveTime)() // this is one of the last runs
 		}
+		note, finish := s.note, s.ended
+		if e.shrinks {
+			note, finish = s.noteShrink, s.shrunk
+		}
 		run := s.run(e.number)
-		s.note(ctx, run, e)
+		note(ctx, run, e)
 		s.Record.Worked = history.Duration(before + time.Since(began))
-		if err := s.ended(run, w); err != nil {
+		if err := finish(run, w); err != nil {
 			return err
 		}
 	}
@@ -130,8 +142,10 @@ func (s *Soak) begin() (job, error) {
 	if !j.simulated {
 		j.Args = append(j.Args, "--"+RecordFlag, s.Dir)
 	}
-	for _, g := range s.Record.Failures {
-		j.Failures = append(j.Failures, g.What)
+	for _, r := range s.Record.Runs {
+		if r.Alike != "" && !slices.Contains(j.Failures, r.Alike) {
+			j.Failures = append(j.Failures, r.Alike)
+		}
 	}
 	t := run.Test
 	s.Record.Runs = slices.Insert(s.Record.Runs, index, reports.SoakRun{

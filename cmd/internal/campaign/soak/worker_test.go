@@ -56,8 +56,10 @@ func TestAWorkerIsReplacedOnlyIfItCrashesOrHangs(t *testing.T) {
 
 type unwatched struct{}
 
-func (unwatched) Began(*reports.SoakRun) {}
-func (unwatched) Ended(*reports.SoakRun) {}
+func (unwatched) Began(*reports.SoakRun)                           {}
+func (unwatched) Shrinking(*reports.SoakRun)                       {}
+func (unwatched) Shrunk(*reports.SoakRun, reports.SoakGroup, bool) {}
+func (unwatched) Ended(*reports.SoakRun)                           {}
 
 func TestASearchRunsTheSeedsThatItsRecordLacks(t *testing.T) {
 	s := &Soak{

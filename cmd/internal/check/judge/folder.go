@@ -22,9 +22,19 @@ type Outcome struct {
 	Report checker.Report
 }
 
-// Print prints a summary of the outcome, and the path of its report if it has a run directory.
-func (o Outcome) Print(out io.Writer) error {
-	if err := reports.Text.Write(out, o.Run, o.Report); err != nil || o.Dir == "" {
+// Print prints the outcome, and the path of its report if it has a run directory.
+func (o Outcome) Print(out io.Writer) error { return o.print(out, reports.Text) }
+
+// PrintBriefly is like Print, but fits a violation on one screen.
+func (o Outcome) PrintBriefly(out io.Writer) error {
+	if o.Report.Verdict != checker.Invalid {
+		return o.Print(out)
+	}
+	return o.print(out, reports.Summary)
+}
+
+func (o Outcome) print(out io.Writer, f reports.Format) error {
+	if err := f.Write(out, o.Run, o.Report); err != nil || o.Dir == "" {
 		return err
 	}
 	_, err := fmt.Fprintln(out, "report", filepath.Join(o.Dir, history.ReportFile))
@@ -95,6 +105,20 @@ func write(ctx context.Context, run *history.Run, w workloads.Workload, end endi
 		return Outcome{}, err
 	}
 	return Outcome{run.Dir, run, report}, store.WriteSummary(run, report)
+}
+
+// Refresh writes the reports of a run again, after its directory has changed. It checks the run
+// only if that has not been done.
+func Refresh(ctx context.Context, run *history.Run) error {
+	report, err := reports.ReadResults(run.Dir)
+	if err != nil {
+		_, err = Folder(ctx, run.Dir, false)
+		return err
+	}
+	if err := reports.Write(run.Dir, run, report); err != nil {
+		return err
+	}
+	return store.WriteSummary(run, report)
 }
 
 // writeRan writes the run's faults, with the targets they hit, to its directory as a plan.

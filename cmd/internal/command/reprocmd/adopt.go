@@ -1,31 +1,40 @@
 package reprocmd
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/regression"
+	"rift/internal/cli/terminal"
+	"rift/internal/cli/usage"
 )
 
 func (a app) adoptCommand() *cobra.Command {
 	var o regression.AdoptOptions
 	c := &cobra.Command{
 		Use:   "adopt DIR",
-		Short: "Turn a simulated failure into a regression test",
-		Long: `Saves a simulated run's options, seed, plan, operations and violation as a test
-case for 'rift regress'. The run is repeated first, and is adopted only if it
-reproduces the violation. Run 'rift shrink' beforehand to keep the case short
-and fast.
+		Short: "Keep a simulated failure as a regression test",
+		Long: `Saves a simulated run as a test case for 'rift regress'. The case refers to the
+system file, so it tests the store as it is then. Shrink the run first, to keep
+the case short.
 
-The case of a system file refers to that file, so it tests the store as it is
-then. It goes into ./regressions. In a checkout of Rift, cases go where
-'go test ./cmd/rift -run Regressions' finds them.
+Adopt the run after you have fixed the bug. The case must then have no violation,
+with the run's seed or with other timing. Rift tries the old build to see how
+many tries it takes to notice the bug, so the case survives rebuilds. Rift sees
+the fix by the changed program; for an image, pass --mended.
 
-A case with a planted bug must show its violation with the bug, and none without
-it. After fixing a real bug, adopt the run again with --mended. From then on,
-the case must show no violation.`,
+Before a fix, the case expects the violation. A case with a planted bug must show
+it with the bug, and none without it.
+
+Cases go into ./regressions. In a checkout of Rift, they go where
+'go test ./cmd/rift -run Regressions' finds them.`,
 		Example: "  rift adopt store/latest\n  rift adopt store/latest --as lost-ack-at-isolated-leader",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -46,25 +55,57 @@ const programHelp = "node program to use; for WebAssembly nodes, instead of node
 func (a app) regressCommand() *cobra.Command {
 	var program string
 	c := &cobra.Command{
-		Use:   "regress CASE",
-		Short: "Run a test case that 'rift adopt' has saved",
-		Long: `Simulates the case, and fails unless it has the result that was saved: the same
-violation, or none if it was adopted with --mended. A case with a planted bug
-also runs without the bug.`,
-		Example: "  rift regress regressions/set-7.json",
-		Args:    cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			wanted, err := regression.Read(args[0])
-			if err != nil {
-				return err
-			}
-			shown, err := regression.Check(c.Context(), a.Runner("", ""), wanted, program)
-			if shown != "" {
-				fmt.Fprintln(a.Out, shown)
-			}
-			return err
-		},
+		Use:   "regress CASE...",
+		Short: "Run the regression tests that 'rift adopt' has saved",
+		Long: `Simulates each case, or each one in a directory. It exits with 1 if a fixed bug
+has come back, and with 3 if a case cannot run or lacks a violation that it
+expects. A case with a planted bug also runs without the bug.`,
+		Example: "  rift regress regressions\n  rift regress regressions/set-7.json",
+		Args:    cobra.MinimumNArgs(1),
+		RunE:    func(c *cobra.Command, args []string) error { return a.regress(c.Context(), args, program) },
 	}
 	c.Flags().StringVar(&program, "bin", "", programHelp)
 	return c
+}
+
+// regress runs the cases at some paths. It continues after a failure.
+func (a app) regress(ctx context.Context, paths []string, program string) error {
+	var cases []string
+	for _, path := range paths {
+		entries, err := os.ReadDir(path)
+		before := len(cases)
+		for _, e := range entries {
+			if filepath.Ext(e.Name()) == ".json" {
+				cases = append(cases, filepath.Join(path, e.Name()))
+			}
+		}
+		if err != nil {
+			cases = append(cases, path)
+		} else if len(cases) == before {
+			return usage.Errorf("%s has no test cases; save one with `rift adopt`", path)
+		}
+	}
+	var failed error
+	for _, path := range cases {
+		c, err := regression.Read(path)
+		shown := ""
+		if err == nil {
+			if shown, err = regression.Check(ctx, a.Runner("", ""), c, program); err != nil {
+				err = fmt.Errorf("%s: %w", path, err)
+			}
+		}
+		switch {
+		case errors.Is(err, regression.ErrViolated):
+			fmt.Fprintln(a.Out, "✗", terminal.Escape(err.Error()))
+			a.Conclude(checker.Invalid)
+		case err != nil:
+			failed = errors.Join(failed, err)
+		default:
+			fmt.Fprintln(a.Out, "✓", terminal.Escape(path+": "+shown))
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return failed
 }

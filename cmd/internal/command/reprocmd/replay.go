@@ -1,13 +1,16 @@
 package reprocmd
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/replay"
+	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 )
@@ -15,10 +18,12 @@ import (
 // replayFlags are the flags of rift replay.
 type replayFlags struct {
 	repeatFlags
-	times    int
-	as       string
-	stopAt   string
-	branches int
+	times      int
+	timesGiven bool
+	system     string
+	as         string
+	stopAt     string
+	branches   int
 }
 
 // maxBranches limits --branches.
@@ -28,44 +33,38 @@ func (a app) replayCommand() *cobra.Command {
 	var o replayFlags
 	c := &cobra.Command{
 		Use:   "replay DIR",
-		Short: "Rerun a test and report how often the violation recurs",
-		Long: `Reruns the test in a run directory on a fresh cluster of the same kind, with the
-same faults, operations and options. A fault that fell on an event, such as a
-file call, waits for that event again.
+		Short: "Rerun a failure, or find out whether a new build fixes it",
+		Long: `Reruns the test in a run directory, with the programs that it tested and the same
+faults, operations and options. It does not move the link store/latest.
 
-Real nodes are not deterministic, so a replay may or may not reproduce the
-violation. It counts only if the same checker finds the same kind of anomaly.
-The reproduction rate is printed with a confidence interval, and saved in the
-run's replays.json and report. Rift also says how many valid replays in a row
-would show that a fix works.
+A simulated run repeats byte for byte. If it does not, Rift names what differs on
+this machine, or else the first system call that differs. On real nodes the
+timing varies, so Rift reports how often the violation recurs.
 
-A simulated run must repeat byte for byte. If it does not, the error shows where
-the two runs diverge. This only holds on the build that recorded the run, so
-rift warns if the run came from another one. A simulated run of unmodified
-programs can also be stopped at any time, to look at the nodes in a debugger.
-
---bin tests a fix: it runs another program, and reports whether the violation is
-gone. In the simulation, that holds for the run's seed only.
+--bin tests a fix. Rift runs the new program with the same seed, and then both
+programs with other timing, until the old one has failed too often for chance to
+explain that the new one has not. --system does the same for a system file as it
+is now, which suits images and changed settings.
 
 A replay executes the programs that are saved in DIR. If DIR was copied or
 unpacked, Rift lists them, and asks first unless the simulation confines them.
-A replay does not move the link store/latest.
-
---branches finds when the violation of a simulated run became likely. It repeats
-the run up to various times, and continues from there with other seeds. The
-report then plots how often the violation recurs, and shows what happened there.
 
 Exit codes:
-  0  with --bin: the violation is gone
-  1  the violation was reproduced; with --bin, any violation was found
-  2  it was not reproduced, which may be chance
+  0  with --bin or --system: the violation is fixed
+  1  the violation was reproduced, or the new build has any violation
+  2  inconclusive: it was not reproduced, which may be chance
   3  a replay could not be run, or a simulated replay diverged`,
-		Example: "  rift replay store/latest\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
+		Example: "  rift replay store/latest\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
 		Args:    command.OneRun,
-		RunE:    func(c *cobra.Command, args []string) error { return a.replay(c.Context(), args[0], o) },
+		RunE: func(c *cobra.Command, args []string) error {
+			o.timesGiven = c.Flags().Changed("times")
+			return a.replay(c.Context(), args[0], o)
+		},
 	}
 	f := c.Flags()
-	f.IntVar(&o.times, "times", 1, "number of replays")
+	f.IntVar(&o.times, "times", 1, "number of replays (default: 1, or as many as it takes to test a fix)")
+	command.HideDefault(c, "times")
+	f.StringVar(&o.system, "system", "", "system file to test a fix with, instead of the copy that the run has saved")
 	f.StringVar(&o.as, "as", replay.AsPlanned, "how to inject the faults: plan (as planned) or ran (on the nodes and at the times recorded)")
 	f.StringVar(&o.stopAt, "stop-at", "", "stop a simulated replay at a time, such as 12.5s, or at the violation, and save each node's files and core files")
 	f.IntVar(&o.branches, "branches", 0, "find when the violation of a simulated run became likely, with this many other seeds at each of up to 12 times")
@@ -85,10 +84,13 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if o.branches > 0 && (o.stopAt != "" || o.times > 1) {
 		return usage.Errorf("--branches cannot be used together with --stop-at or --times")
 	}
+	if o.system != "" && (o.stopAt != "" || o.branches > 0) {
+		return usage.Errorf("--system cannot be used together with --stop-at or --branches")
+	}
 	if err := usage.OneOf("--as", o.as, []string{replay.AsPlanned, replay.AsRan}); err != nil {
 		return err
 	}
-	run, spec, err := a.load(ctx, dir, o.repeatFlags)
+	run, spec, fix, err := a.loadReplay(ctx, dir, o)
 	if err != nil {
 		return err
 	}
@@ -98,7 +100,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err := a.CheckHostsFor(run.Test); err != nil {
 		return err
 	}
-	r := replay.Replay{Runner: a.Runner(run.Test.Cluster, o.store), Times: o.times, As: o.as, Program: o.program}
+	r := replay.Replay{Runner: a.Runner(run.Test.Cluster, o.store), Times: o.times, As: o.as}
 	if o.stopAt != "" {
 		return r.Stop(ctx, run, spec, o.stopAt)
 	}
@@ -117,10 +119,48 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	} else if done, err := a.ReachNodes(ctx, run.Test.Cluster); done || err != nil {
 		return err
 	}
+	if fix != nil {
+		if fix.Runner, fix.As = r.Runner, o.as; o.timesGiven {
+			fix.Tries = o.times
+		}
+		again = func(ctx context.Context, _ *history.Run, s runspec.Spec) (checker.Verdict, error) {
+			return fix.Test(ctx, s)
+		}
+	}
 	verdict, err := again(ctx, run, spec)
 	if err != nil {
 		return err
 	}
 	a.Conclude(verdict)
 	return nil
+}
+
+// loadReplay reads a run in order to replay it. If the flags name another build than the run
+// tested, it also returns the test of that fix.
+func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*history.Run, runspec.Spec, *replay.Fix, error) {
+	if o.program == "" && o.system == "" || o.stopAt != "" || o.branches > 0 {
+		run, spec, err := a.load(ctx, dir, o.repeatFlags)
+		return run, spec, nil, err
+	}
+	flags := o.repeatFlags
+	_, _, gone := runspec.LoadSame(dir, "")
+	if gone == nil { // it runs as a control, so it needs consent too
+		flags.program = ""
+	}
+	run, spec, err := a.load(ctx, dir, flags)
+	if err != nil || o.system == "" && runspec.IsTested(run, o.program) {
+		return run, spec, nil, err
+	}
+	fix := &replay.Fix{Run: run, New: replay.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
+	changed := run.Test
+	changed.SystemFile = fix.New.SystemFile
+	if _, err := runspec.FromTest(changed, o.program); err != nil {
+		return nil, spec, nil, usage.Wrap(err)
+	}
+	if gone != nil {
+		fmt.Fprintf(a.Err, "rift: warning: there is no old build to compare with: %v\n", gone)
+	} else {
+		fix.Old = &replay.Build{SystemFile: run.Test.SystemFile, Program: spec.Program}
+	}
+	return run, spec, fix, nil
 }

@@ -2,14 +2,17 @@ package reprocmd
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/shrinker"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
+	"rift/reports"
 )
 
 // shrinkFlags are the flags of rift shrink.
@@ -17,6 +20,7 @@ type shrinkFlags struct {
 	repeatFlags
 	shrinker.Options
 	budgetGiven bool
+	soak        string // the directory of the soak that the run belongs to
 }
 
 func (a app) shrinkCommand() *cobra.Command {
@@ -26,7 +30,8 @@ func (a app) shrinkCommand() *cobra.Command {
 		Short: "Reduce a failing run to the fewest faults and operations",
 		Long: `Searches for a smaller test in which the same checker finds the same kind of
 anomaly. It removes faults, operations, keys, clients and nodes, and moves what
-remains earlier. Histories are never edited: every candidate is actually run.
+remains earlier. It also tries milder faults, such as a kill for a power failure.
+Histories are never edited: every candidate is actually run.
 
 A simulated run is shrunk in the simulation, where a candidate that fails once
 always fails. Removing a step changes later random choices, so a part stays only
@@ -51,6 +56,9 @@ operations that are short enough for a bug report. It becomes store/latest.`,
 	command.HideDefault(c, "budget")
 	f.IntVar(&o.Seeds, "seeds", 3, "the most seeds to try per candidate in the simulation")
 	f.IntVar(&o.Trials, "trials", 3, "runs per candidate on real nodes; more than half must show the violation")
+	f.IntVar(&o.Failure, "failure", 1, "which failure to shrink, if the run's report lists several")
+	f.StringVar(&o.soak, soak.RecordFlag, "", "directory of the soak that wants to know what the failure needs")
+	_ = f.MarkHidden(soak.RecordFlag) // the flag exists
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)
 	command.NamespaceFlags(c, &a.Namespace)
@@ -63,6 +71,8 @@ func (o shrinkFlags) check() error {
 		return usage.Errorf("invalid --budget %s: must be positive", o.Budget)
 	case o.Seeds < 1:
 		return usage.Errorf("invalid --seeds %d: must be at least 1", o.Seeds)
+	case o.Failure < 1:
+		return usage.Errorf("invalid --failure %d: must be at least 1", o.Failure)
 	case o.Trials < 1:
 		return usage.Errorf("invalid --trials %d: must be at least 1", o.Trials)
 	}
@@ -88,6 +98,12 @@ func (a app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 		return err
 	}
 	o.Runner = a.Runner(run.Test.Cluster, o.store)
+	if o.soak != "" {
+		if o.Soak, err = reports.ReadSoak(o.soak); err != nil {
+			return err
+		}
+		o.Soak.Name, o.Runner.KeepLatest = filepath.Base(o.soak), true // it may have been moved
+	}
 	s, err := shrinker.New(ctx, run, spec, o.Options)
 	if err != nil {
 		return err

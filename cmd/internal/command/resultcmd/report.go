@@ -28,14 +28,20 @@ func (a app) reportCommand() *cobra.Command {
 	var format, out string
 	c := &cobra.Command{
 		Use:   "report DIR",
-		Short: "Print a run's report as text, HTML, JUnit or another format",
-		Long:  "Prints a run's stored results. To check the run again, use 'rift check'.\n\nFormats:\n" + formatList(),
+		Short: "Print the report of a run or a soak, for people or for scripts",
+		Long:  "Prints a run's stored results. To check the run again, use 'rift check'.\nA soak's directory has the formats text and findings.\n\nFormats:\n" + formatList(),
 		Example: `  rift report store/latest
+  rift report store/latest --format findings
   rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
   rift report store/latest --format issue --out issue.md
   rift report store/latest --format openmetrics --out run.prom
   rift report store/latest --format porcupine --out porcupine.html`,
-		Args: command.OneRun,
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) == 1 && command.Has(args[0], reports.SoakFile) {
+				return nil
+			}
+			return command.OneRun(c, args)
+		},
 		RunE: func(c *cobra.Command, args []string) error { return a.report(c.Context(), args[0], format, out) },
 	}
 	c.Flags().StringVarP(&format, "format", "f", "text", "output format; see the list above")
@@ -61,6 +67,9 @@ func (a app) report(ctx context.Context, dir, format, out string) error {
 	if err := usage.OneOf("--format", format, names); err != nil {
 		return err
 	}
+	if command.Has(dir, reports.SoakFile) {
+		return a.reportSoak(dir, format, out)
+	}
 	run, err := history.Load(dir)
 	if err != nil {
 		return usage.Wrap(err)
@@ -82,11 +91,27 @@ func (a app) report(ctx context.Context, dir, format, out string) error {
 		}
 	}
 	return a.WriteReport(out, func(w io.Writer) error {
-		if f.Name != reports.Text.Name { // which has colours, and escapes the history's text itself
+		if f.Name != reports.Text.Name && f.Name != reports.Summary.Name { // which have colours, and escape the history's text
 			w = escaped(w, out)
 		}
 		return f.Write(w, run, report)
 	})
+}
+
+// reportSoak prints the summary or the findings of the soak in dir.
+func (a app) reportSoak(dir, format, out string) error {
+	s, err := reports.ReadSoak(dir)
+	if err != nil {
+		return usage.Wrap(err)
+	}
+	s.Sum()
+	switch format {
+	case reports.Text.Name:
+		return a.WriteReport(out, func(w io.Writer) error { return reports.WriteSoakText(w, dir, s) })
+	case reports.Findings.Name:
+		return a.WriteReport(out, func(w io.Writer) error { return reports.WriteSoakFindings(escaped(w, out), dir, s) })
+	}
+	return usage.Errorf("invalid --format %s for a soak: must be text or findings; %s has soak.html, soak.md and soak.xml", format, dir)
 }
 
 // drawPorcupine writes Porcupine's visualization of a run that is checked for linearizability.

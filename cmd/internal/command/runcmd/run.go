@@ -34,10 +34,10 @@ func (a app) runCommand() *cobra.Command {
 	var o runFlags
 	c := &cobra.Command{
 		Use:   "run [SYSTEM]",
-		Short: "Run a test: start a cluster, inject faults, check the history",
+		Short: "Run one test of your choice on real nodes",
 		Long: `Starts a cluster, runs a workload against it while injecting faults, and checks
 the history. SYSTEM is a name from 'rift list' or a system file. The default is
-Rift's reference node.
+Rift's reference node. To look for bugs without choosing the test, use 'rift soak'.
 
 The plan, history, fault evidence, results, report and node logs are saved in
 the run directory, store/<name>/<time>-<seed>. store/latest links to it.

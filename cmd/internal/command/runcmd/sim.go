@@ -41,10 +41,13 @@ func (a app) simCommand() *cobra.Command {
 	var o simFlags
 	c := &cobra.Command{
 		Use:   "sim [SYSTEM]",
-		Short: "Run a test in the deterministic simulation",
+		Short: "Run one test of your choice in the simulation, where it repeats exactly",
 		Long: `Runs a test like 'rift run', with the same workloads, faults and checkers, but
 in a simulation: in virtual time, with a simulated network and disks. The same
 seed produces the same bytes under any load. It does not need root.
+
+--seeds repeats a test until it fails, which suits a bug that you suspect. To look
+for bugs that you do not know of, use 'rift soak'.
 
 A system file runs its unmodified programs, one thread at a time, on Linux for
 x86-64 (--engine native). The reference node runs as WebAssembly by default,

@@ -65,26 +65,19 @@ func (a app) soakCommand() *cobra.Command {
 	var o soakFlags
 	c := &cobra.Command{
 		Use:   "soak [SYSTEM]",
-		Short: "Run tests for hours, with random workloads and faults",
-		Long: `Runs tests for an hour, or until --time or --runs is reached. On real nodes they
-run one after another, and in the simulation on all cores.
+		Short: "Search a store for bugs, and list each with its cause",
+		Long: `Runs tests for an hour, or until --time or --runs is reached. It first tries each
+crash state of the store, and then random workloads, faults and settings. It
+shrinks new failures, in up to a third of its time, and lists one finding for each
+cause.
 
-A single seed determines each run's workload, seed, faults and fault rate. Every
-run is an ordinary 'rift run', and the summary shows its command line. No run is
-retried.
+Your store runs in the simulation, on all cores, if this machine can do that, and
+otherwise on real nodes. The reference node runs on real nodes by default.
 
-The first runs enumerate the store's crash states. At each kind of file call,
-they kill the node, cut its power in each way that leaves different data, and
-fail the call. --crash-states runs only these.
-
-Runs are saved in store/<name>, together with soak.json and a summary that is
-updated after each run (soak.html, soak.md, soak.xml). Failing runs and the most
-recent other runs are kept in full. Older runs keep only their plan and results.
-The summary says which failures are new since the last soak, whether the store
-still shows new behaviour, and what was never reached.
-
---resume continues a soak that was stopped or killed: the most recent one, or
-the one given by --name, which is started if it does not exist yet.
+Runs are saved in store/<name>, with a summary that is updated after each run
+(soak.html, soak.md, soak.xml, soak.json). It also says which findings are new
+since the last soak, and what was never reached. For scripts, use
+'rift report store/<name> --format findings'.
 
 Exit codes:
   0  no violation was found, and at least half of the runs are valid
@@ -92,11 +85,11 @@ Exit codes:
   2  fewer than half of the runs are valid
   3  the tests could not be run`,
 		Example: `  rift soak kv.yaml
-  rift soak --time 8h
+  rift soak kv.yaml --time 8h --known known.txt
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
   rift soak --time 8h --seed 7 --part 3/100
-  rift soak kv.yaml --cluster sim --crash-states
+  rift soak kv.yaml --crash-states
   rift soak --resume`,
 		Args: command.OptionalSystem,
 		RunE: func(c *cobra.Command, _ []string) error { return a.soak(c, &o) },
@@ -120,19 +113,20 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
 	f.DurationVarP(&o.time, "time", "t", 0, "stop starting new runs after this long (default: "+defaultSoakTime+", unless --runs or --crash-states is given)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
-	f.IntVar(&o.jobs, "jobs", 0, "with --cluster sim, number of runs at once (default: one for each core)")
+	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 12s or 20s")
-	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: docker, local, ssh, kubernetes, auto, or sim for the simulation")
+	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: sim, docker, local, ssh, kubernetes, or auto for any real nodes (default: sim if it can run your store, else auto)")
+	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
 	command.HostsFlag(c, &o.hosts)
 	command.NamespaceFlags(c, &o.namespace)
 	f.IntVar(&o.keep, "keep", defaultKeep, "number of recent runs without a violation to keep in full")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
 	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "kill a run that takes this much longer than its main phase")
-	f.StringVar(&o.known, "known", "", "file that lists known failures, one per line as in the summary; they do not affect the exit code")
+	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
-	f.BoolVar(&o.resume, "resume", false, "continue a soak that was stopped or killed")
+	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")
 	command.StoreFlag(c, &o.store)
 }
 

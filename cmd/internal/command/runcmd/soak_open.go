@@ -56,6 +56,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if o.test.Name == "" {
 		o.test.Name = "soak-" + now.UTC().Format("20060102T150405")
 	}
+	where := a.chooseCluster(c, o)
 	if err := o.check(c.Flags()); err != nil {
 		return nil, err
 	}
@@ -79,6 +80,9 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	if err := s.Lock(); err != nil {
 		return nil, err
+	}
+	if where != "" {
+		fmt.Fprintln(a.Out, where)
 	}
 	if unlimited {
 		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", defaultSoakTime)

@@ -46,6 +46,7 @@ END`},
 	"docs/guides/ci.md":           {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
 	"docs/guides/crash-states.md": {before: yourStore},
 	"docs/guides/databases.md":    {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
+	"docs/guides/loop.md":         {programs: []string{"jq"}, before: yourStore},
 	"docs/guides/reproduce.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.
 		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR

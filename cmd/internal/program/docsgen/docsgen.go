@@ -101,9 +101,9 @@ func table(rows [][]string) string {
 	return b.String()
 }
 
-// commands returns the output of rift help.
+// commands returns the output of rift help --all.
 func (d Docs) commands() (string, error) {
-	_, out, err := d.Run("help")
+	_, out, err := d.Run("help", "--all")
 	return "```text\n" + out + "```", err
 }
 

@@ -7,15 +7,19 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"rift/cmd/internal/check/judge"
+	"rift/cmd/internal/repro/replay"
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
+	"rift/harness/shrink"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/reports"
 	"rift/reports/store"
 )
 
@@ -56,12 +60,19 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 		return err
 	}
 	c := Case{Test: plain(run.Test)}
-	found := store.Violations(judge.Run(ctx, run, s.Workload))
+	report := judge.Run(ctx, run, s.Workload)
+	found := store.Violations(report)
 	if len(found) == 0 && !o.Mended {
 		return usage.Errorf("%s: the run has no violation; use --mended to adopt it as a case that must pass", dir)
 	}
-	if !o.Mended {
+	// A program that has changed since the run is meant as a fix.
+	changed := run.Test.Engine == history.Native && len(run.Test.Bugs) == 0 && runspec.EditedProgram(run) != ""
+	if !o.Mended && !changed {
 		c.Violation = found[0]
+	} else if len(found) > 0 && run.Test.Engine == history.Native {
+		if c, err = guard(ctx, r, run, reports.Symptoms(report)); err != nil {
+			return fmt.Errorf("cannot adopt %s: %w", dir, err)
+		}
 	}
 	if c.Test.SystemFile != "" { // the case tests the store as it will be, not as it was
 		if c.Test.SystemFile, err = runspec.OriginalFile(c.Test.SystemFile); err != nil {
@@ -69,13 +80,11 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 		}
 	}
 	r.NoteOtherProgram(run, o.Program, "the system's own program, as the case will")
-	program, err := runner.LoadProgram(ctx, c.Test.Engine, o.Program)
-	if err != nil {
-		return err
-	}
-	defer program.Close(context.WithoutCancel(ctx))
-	if c.Doc, err = c.run(ctx, r, program, o.Program); err != nil {
+	if c.Doc, err = c.check(ctx, r, o.Program, false); err != nil {
 		return fmt.Errorf("cannot adopt %s: %w", dir, err)
+	}
+	if c.Fixed != nil {
+		c.Doc = "Fixed: " + reports.Lead(report.Reason)
 	}
 	if into, err := filepath.Abs(o.Into); err == nil && c.Test.SystemFile != "" {
 		c.Test.SystemFile, _ = filepath.Rel(into, c.Test.SystemFile) // both are absolute
@@ -83,13 +92,46 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 	if err := errors.Join(os.MkdirAll(o.Into, 0o755), history.WriteJSON(path, c)); err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Out, "%s\n  %s\nTo run it:\n", path, c.Doc)
+	fmt.Fprintf(r.Out, "%s\n  %s\n", path, terminal.Escape(c.Doc))
+	if c.Violation != (history.Violation{}) && len(c.Test.Bugs) == 0 {
+		fmt.Fprintln(r.Out, "The case expects this violation. Once it is fixed, adopt the run again with --force.")
+	}
+	fmt.Fprintln(r.Out, "To run it:")
 	command := fmt.Sprintf("go test ./cmd/rift -run 'Regressions/%s'", o.Name)
 	if o.Into != Dir {
 		command = shell.Rift("regress", path)
 	}
 	_ = terminal.PrintCommand(r.Out, "  ", command)
 	return nil
+}
+
+// guard returns the case that fails if a run's symptoms come back. It has as many tries as the
+// build that the run tested would pass by a chance of 1 in 100.
+func guard(ctx context.Context, r runner.Runner, run *history.Run, symptoms []reports.Symptom) (c Case, err error) {
+	const sample, minTries, maxTries = 16, 6, 60
+	t, err := replay.Pattern(run)
+	if err != nil {
+		return c, err
+	}
+	c = Case{Test: plain(t), Fixed: symptoms, Tries: maxTries}
+	_, old, err := runspec.LoadSame(run.Dir, "")
+	if err != nil {
+		fmt.Fprintf(r.Err, "rift: warning: cannot check that the case finds the bug: %v\n", err)
+		return c, nil
+	}
+	neighbours, build := c.neighbours(r, old.Program)
+	fmt.Fprintf(r.Out, "trying the old build %d times with other timing\n", sample)
+	tries, err := neighbours.Try(ctx, build, 1, sample)
+	if err != nil {
+		return c, err
+	}
+	hits := len(slices.DeleteFunc(tries, func(made judge.Outcome) bool { return replay.Classify(made.Report, symptoms) != replay.Failed }))
+	if hits == 0 {
+		return c, fmt.Errorf("the old build passes all %d tries, so the case would not notice if the bug came back; shrink the run first", sample)
+	}
+	c.Tries = min(max(shrink.CleanRuns(hits, sample), minTries), maxTries)
+	fmt.Fprintf(r.Out, "it fails %d of them, so the case has %d tries\n", hits, c.Tries)
+	return c, nil
 }
 
 // path returns the file for the new case. An existing file is replaced only with Force.

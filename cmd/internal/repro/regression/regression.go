@@ -4,15 +4,19 @@ package regression
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"rift/checker"
+	"rift/cmd/internal/repro/replay"
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/reports"
 	"rift/reports/store"
 )
 
@@ -34,6 +38,10 @@ type Case struct {
 	Test history.Test `json:"test"`
 	// Violation is what the run must reproduce. If it is zero, the run must have no violation.
 	Violation history.Violation `json:"violation,omitzero"`
+	// Fixed has the symptoms of the bug that a case without a Violation guards against. Such a case
+	// also runs Tries neighbours of its test, with which the bug is unlikely to hide.
+	Fixed []reports.Symptom `json:"fixed,omitempty"`
+	Tries int               `json:"tries,omitempty"`
 }
 
 // Read reads a case. Errors name the file and the field.
@@ -59,12 +67,20 @@ func Read(path string) (Case, error) {
 // must reproduce its violation with its planted bugs, and have none without them. Check returns a
 // description of the violation.
 func Check(ctx context.Context, r runner.Runner, c Case, path string) (shown string, err error) {
+	return c.check(ctx, r, path, len(c.Test.Bugs) > 0)
+}
+
+// check reruns the case, and if twice is set, also reruns it without its planted bugs.
+func (c Case) check(ctx context.Context, r runner.Runner, path string, twice bool) (shown string, err error) {
 	program, err := runner.LoadProgram(ctx, c.Test.Engine, path)
 	if err != nil {
 		return "", err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	if shown, err = c.run(ctx, r, program, path); err != nil || len(c.Test.Bugs) == 0 {
+	if shown, err = c.run(ctx, r, program, path); err == nil && c.Tries > 0 {
+		return c.runNeighbours(ctx, r, path)
+	}
+	if err != nil || !twice {
 		return shown, err
 	}
 	if _, err := c.withoutBugs().run(ctx, r, program, path); err != nil {
@@ -101,10 +117,51 @@ func (c Case) run(ctx context.Context, r runner.Runner, program *sim.Program, pa
 		found = store.Violations(report)
 		switch none := c.Violation == (history.Violation{}); {
 		case none && len(found) > 0:
-			return "", fmt.Errorf("expected no violation, but found %v: %s", found, report.Reason)
+			return "", violated(report)
 		case none || slices.Contains(found, c.Violation):
 			return report.Reason, nil
 		}
 	}
 	return "", fmt.Errorf("%v was not reproduced with any of %d seeds; the last one found %v", c.Violation, maxSeeds, found)
+}
+
+// ErrViolated is wrapped by the error of a case that must have no violation, and has one.
+var ErrViolated = errors.New("expected no violation")
+
+func violated(report checker.Report) error {
+	return fmt.Errorf("%w, but found %v: %s", ErrViolated, store.Violations(report), report.Reason)
+}
+
+// neighbours returns the variations of the case's test, and the build with the program at path.
+func (c Case) neighbours(r runner.Runner, path string) (replay.Neighbours, *replay.Build) {
+	return replay.Neighbours{Runner: r, Test: c.Test}, &replay.Build{SystemFile: c.Test.SystemFile, Program: path}
+}
+
+// runNeighbours returns an error if one of the case's tries has a violation, or if fewer than half
+// of them have a verdict.
+func (c Case) runNeighbours(ctx context.Context, r runner.Runner, path string) (string, error) {
+	neighbours, build := c.neighbours(r, path)
+	if err := build.Load(ctx, c.Test); err != nil {
+		return "", err
+	}
+	defer build.Close(ctx)
+	tries, err := neighbours.Try(ctx, build, 1, c.Tries)
+	if err != nil {
+		return "", err
+	}
+	passed, unknown := 0, ""
+	for _, made := range tries {
+		switch replay.Classify(made.Report, c.Fixed) {
+		case replay.Passed:
+			passed++
+		case replay.Inconclusive:
+			unknown = made.Report.Reason
+		default:
+			return "", violated(made.Report)
+		}
+	}
+	if 2*passed < c.Tries {
+		return "", fmt.Errorf("only %d of %d tries have a verdict: %s", passed, c.Tries, unknown)
+	}
+	return fmt.Sprintf("No violation with the seed, or in %d tries with other timing.", passed), nil
 }

@@ -32,14 +32,14 @@ const (
 	AsRan     = "ran"  // as recorded: on the same nodes, at the same times
 )
 
+// Name is the name of the tests that repeat another.
+const Name = store.ReplayName
+
 // Replay repeats a run several times.
 type Replay struct {
 	Runner runner.Runner // on the run's kind of cluster; the replays themselves are quiet
 	Times  int
 	As     string // AsPlanned or AsRan
-	// Program is the node program that the user chose, if any. Unless the run tested the same one,
-	// the replays test a fix, and their verdict is valid if the violation is gone.
-	Program string
 }
 
 // OnNodes repeats a run on real nodes, on the same kind of cluster. The verdict is invalid if a
@@ -55,16 +55,16 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 	}
 	r.noteOtherBuild(run)
 	r.warnOfOtherOperations(run, s)
-	fix := r.announceProgram(run)
+	defer r.announceProgram(run)()
 	fmt.Fprintf(r.Runner.Out, "replaying %s %s on %s (--as %s), looking for %s\n",
 		run.Dir, plural.Count(r.Times, "time"), run.Test.Cluster, r.As, wanted[0])
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: wanted}
-	s.Test.Name = "replay"
+	s.Test.Name = Name
 	p := newProgress(r, run)
 	defer p.end()
 	for i := 1; i <= r.Times && ctx.Err() == nil; i++ {
 		p.begin(i)
-		quiet := r.quiet()
+		quiet := quiet(r.Runner)
 		quiet.OnStatus = p.observe
 		made, err := quiet.Make(ctx, s)
 		if err != nil {
@@ -78,14 +78,11 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 		p.ended(one, r.line(i, one, made.Run))
 	}
 	p.end()
-	if fix {
-		return r.concludeFix(run, all), nil
-	}
 	return r.write(context.WithoutCancel(ctx), run, all)
 }
 
 // Simulated repeats a simulated run, and compares the records byte for byte. A difference is an
-// error, unless the replay tests a fix. The verdict is as for OnNodes.
+// error, unless this machine's differences explain it. The verdict is as for OnNodes.
 func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
 	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
 	if err != nil {
@@ -93,10 +90,10 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 	}
 	defer program.Close(context.WithoutCancel(ctx))
 	r.noteOtherBuild(run)
-	fix := r.announceProgram(run)
+	defer r.announceProgram(run)()
 	began := time.Now()
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(judge.Run(ctx, run, s.Workload))}
-	s.Test.Name = "replay"
+	s.Test.Name = Name
 	s.Env, s.Replayed = run.Simulation.Env, true
 	p := newProgress(r, run)
 	defer p.end()
@@ -106,7 +103,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 		if sim.EndedEarly(run.Phases) { // the run was part of a search
 			early = runner.EarlyEnd(s)
 		}
-		made, err := r.quiet().Simulate(ctx, s, program, early)
+		made, err := quiet(r.Runner).Simulate(ctx, s, program, early)
 		if err != nil {
 			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
 		}
@@ -115,31 +112,29 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 		}
 		one := compare(made, all.Wanted)
 		all.Replays = append(all.Replays, one)
-		if fix {
-			p.ended(one, r.line(i, one, made.Run))
-			continue
-		}
+		changed := native.Changed(run.Simulation.Depends, history.LoadSimulation(made.Dir).Depends)
 		if err := checkIdentical(run, one, build.Version()); err != nil {
-			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
+			harmless := run.Test.Engine == history.Native && runner.SameRecords(run, made.Dir)
+			if changed == "" && !harmless || len(all.Wanted) == 0 || len(run.Problems) > 0 {
+				return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
+			}
+			p.end()
+			return r.elsewhere(ctx, run, s, made, changed)
 		}
-		if changed := native.Changed(run.Simulation.Depends, history.LoadSimulation(made.Dir).Depends); changed != "" && i == 1 {
+		if changed != "" && i == 1 {
 			fmt.Fprintf(r.Runner.Err, "rift: note: these have changed since the run: %s\n", changed)
 		}
 		p.ended(one, fmt.Sprintf("replay %d of %d: byte-identical; %s", i, r.Times, describe(one)))
 	}
 	p.end()
-	if fix {
-		return r.concludeFix(run, all), nil
-	}
 	fmt.Fprintf(r.Runner.Out, "%s in %.1f s\n", plural.Count(len(all.Replays), "replay"), time.Since(began).Seconds())
 	return r.write(context.WithoutCancel(ctx), run, all)
 }
 
 // quiet returns the runner for the replays. The "latest" link stays on the run that they repeat.
-func (r Replay) quiet() runner.Runner {
-	quiet := r.Runner.Quiet()
-	quiet.KeepLatest = true
-	return quiet
+func quiet(r runner.Runner) runner.Runner {
+	r.KeepLatest = true
+	return r.Quiet()
 }
 
 // line describes the replay with the given number, which was recorded as made.
@@ -263,9 +258,6 @@ func (r Replay) write(ctx context.Context, run *history.Run, all history.Replays
 		return checker.Unknown, err
 	}
 	fmt.Fprintln(r.Runner.Out, all.Summary())
-	if n := shrink.CleanRuns(all.Hits, len(all.Replays)); n > 0 && all.Cluster != history.Simulated {
-		fmt.Fprintf(r.Runner.Out, "%d valid replays in a row would show that a fix works (by chance: under 1 %%)\n", n)
-	}
 	fmt.Fprintln(r.Runner.Out, "report", filepath.Join(run.Dir, history.ReportFile))
 	if all.Hits == 0 {
 		return checker.Unknown, nil

@@ -59,7 +59,10 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 		return checker.Unknown, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	made, err := t.keep(context.WithoutCancel(ctx), result.Case)
+	made, err := t.keep(context.WithoutCancel(ctx), result.Case, s.Runner.KeepLatest)
+	if err == nil {
+		made, err = s.record(context.WithoutCancel(ctx), made)
+	}
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -68,7 +71,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 		next = shell.Rift("sim", "--from", made.Dir)
 	}
 	s.print(result, made, next)
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || s.Soak != nil {
 		return made.Report.Verdict, nil
 	}
 	return s.replay(ctx, made.Dir)

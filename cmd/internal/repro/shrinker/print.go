@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"rift/checker"
 	"rift/cmd/internal/check/judge"
 	"rift/harness/history"
 	"rift/harness/shrink"
@@ -29,14 +28,7 @@ func (s *Shrinker) print(result shrink.Result, made judge.Outcome, next string) 
 	}
 	fmt.Fprintf(out, "\n%s, in %s and %.1f s; %s\n",
 		describe(result.Case), plural.Count(s.progress.runs, "run"), time.Since(s.progress.began).Seconds(), how)
-	for _, r := range made.Report.Results {
-		if r.Checker == s.wanted.Checker && r.Verdict == checker.Invalid {
-			fmt.Fprintf(out, "\n%s: %s\n", r.Checker, r.Summary)
-		}
-	}
-	for _, line := range reports.HeldThreads(made.Run, made.Report) {
-		fmt.Fprintln(out, line)
-	}
+	_ = reports.WriteFinding(out, made.Run, made.Report, s.symptom) // like the other lines
 	fmt.Fprintf(out, "\n%s:\n%s", filepath.Join(made.Dir, history.PlanTextFile), indent(made.Run.Test.Plan))
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {
 		fmt.Fprintf(out, "%s:\n%s", filepath.Join(made.Dir, history.OpsFile), indent(string(history.OpsText(ops))))

@@ -3,12 +3,15 @@
 package shrinker
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
 	"runtime"
 	"slices"
+	"sync"
 	"time"
 
 	"rift/checker"
@@ -21,6 +24,7 @@ import (
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
 	"rift/nemesis"
+	"rift/reports"
 	"rift/reports/store"
 )
 
@@ -30,17 +34,28 @@ type Options struct {
 	Budget time.Duration // time limit, after which the smallest run so far is used
 	Seeds  int           // seeds per candidate in the simulation
 	Trials int           // runs of a candidate on real nodes
+	// Failure is the number of the run's failure to shrink, from 1; 0 means the first.
+	Failure int
+	// Soak is the record of the soak that asks, if one does. The result is then saved among its
+	// runs, and only what tells one finding from another is shrunk.
+	Soak *reports.Soak
 }
 
 // Shrinker shrinks one run.
 type Shrinker struct {
 	Options
-	run    *history.Run
-	spec   runspec.Spec
-	wanted history.Violation
-	found  shrink.Found // what the run itself shows of the violation
+	run     *history.Run
+	spec    runspec.Spec
+	wanted  history.Violation
+	symptom reports.Symptom // of which wanted is the violation
+	found   shrink.Found    // what the run itself shows of the violation
+
+	// suspects has the IDs of the faults that the soak's findings need. The search leaves them out,
+	// so that it either finds another bug or ends at once.
+	suspects []int
 
 	progress *progress // of the search
+	settled  bool      // it has found out which faults are needed
 	// showed is called with each candidate that shows the violation, and its run; nil: it is not
 	showed func(c shrink.Case, made judge.Outcome)
 }
@@ -48,11 +63,34 @@ type Shrinker struct {
 // New returns a Shrinker for a run. It fails if the run has no violation.
 func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shrinker, error) {
 	report := judge.Run(ctx, run, s.Workload)
-	violations := store.Violations(report)
-	if len(violations) == 0 {
+	symptoms := reports.Symptoms(report)
+	switch {
+	case len(symptoms) == 0:
 		return nil, usage.Errorf("%s: the run has no violation, so there is nothing to shrink", run.Dir)
+	case o.Failure > len(symptoms):
+		return nil, usage.Errorf("invalid --failure %d: %s has only %s", o.Failure, run.Dir, plural.Count(len(symptoms), "failure"))
 	}
-	return &Shrinker{Options: o, run: run, spec: s, wanted: violations[0], found: evidence(run, report, violations[0])}, nil
+	symptom := symptoms[max(0, o.Failure-1)]
+	shrinker := &Shrinker{Options: o, run: run, spec: s, wanted: symptom.Violation, symptom: symptom, found: evidence(run, report, symptom.Violation)}
+	failure := reports.Failures(run, report)[max(0, o.Failure-1)]
+	if o.Soak != nil {
+		shrinker.suspects = reports.SuspectFaults(run, failure, o.Soak)
+	}
+	shrinker.settled = failure.Minimal && failure.Shrunk == "." // an earlier search has done that
+	return shrinker, nil
+}
+
+// record notes in the directories of the run and of its smallest form what the failure needs, and
+// updates their reports.
+func (s *Shrinker) record(ctx context.Context, made judge.Outcome) (judge.Outcome, error) {
+	err := reports.RecordShrinking(reports.Shrinking{Symptom: s.symptom, From: s.run, To: made.Run, Report: made.Report, Minimal: s.settled})
+	if err == nil {
+		err = judge.Refresh(ctx, s.run)
+	}
+	if err != nil { // such as a run of another user
+		fmt.Fprintf(s.Runner.Err, "rift: warning: cannot note the result in %s: %v\n", s.run.Dir, err)
+	}
+	return made, judge.Refresh(ctx, made.Run)
 }
 
 // search looks for the smallest case within the budget. All starts describe the original run, in
@@ -69,6 +107,7 @@ func (s *Shrinker) search(
 	limited, cancel := context.WithTimeout(ctx, s.Budget)
 	defer cancel()
 	how.Jobs = min(how.Seeds, runtime.GOMAXPROCS(0))
+	how.Milder, how.OnlyNeeds = s.milder, s.Soak != nil
 	how.Tell = func(step string, c shrink.Case, _ int) { s.progress.step(step, c) }
 	how.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
 		spec, err := s.specOf(c)
@@ -88,20 +127,69 @@ func (s *Shrinker) search(
 		}
 		return evidence(made.Run, made.Report, s.wanted), nil
 	}
-	result, err := how.Smallest(limited, s.found, starts...)
+	result, err := s.smallest(limited, how, starts)
 	switch {
 	case ctx.Err() != nil && err != nil:
 		return result, fmt.Errorf("interrupted before any run smaller than %s reproduced the violation", s.run.Dir)
 	case errors.Is(err, shrink.ErrNotReproduced):
 		return result, fmt.Errorf("cannot shrink %s: %w in %s", s.run.Dir, err, plural.Count(result.Runs, "run"))
 	case limited.Err() != nil && err != nil:
-		return result, fmt.Errorf("cannot shrink %s: the violation was not reproduced within %s; increase --budget", s.run.Dir, s.Budget)
+		return result, fmt.Errorf("cannot shrink %s: the time was up after %s, before any smaller run had failed; increase --budget", s.run.Dir, s.Budget)
 	}
 	return result, err
 }
 
-// shows reports whether a run shows the violation that is wanted.
+// smallest runs a search. If unmodified programs are simulated with many faults, it first finds the
+// faults under the workload's own load, which takes few runs, and only then lists the operations.
+func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shrink.Case) (shrink.Result, error) {
+	if len(s.suspects) > 0 {
+		found, err := how.Try(ctx, starts[0])
+		if err != nil || !found.Fails {
+			return shrink.Result{Runs: 1}, cmp.Or(err, shrink.ErrNotReproduced)
+		}
+		s.found, starts = found, starts[:1]
+	}
+	if s.run.Test.Engine != history.Native || how.OnlyNeeds || starts[0].Ops != nil {
+		result, err := how.Smallest(ctx, s.found, starts...)
+		s.settled = s.settled || result.Minimal
+		return result, err
+	}
+	var mu sync.Mutex
+	shown := make(map[string]judge.Outcome)
+	s.showed = func(c shrink.Case, made judge.Outcome) {
+		mu.Lock()
+		defer mu.Unlock()
+		shown[caseKey(c)] = made
+	}
+	how.OnlyNeeds = true
+	first, err := how.Smallest(ctx, s.found, starts...)
+	if s.settled, s.showed = s.settled || first.Minimal, nil; err != nil || !first.Minimal {
+		return first, err
+	}
+	made, listed := shown[caseKey(first.Case)], first.Case
+	clear(shown)
+	if listed.Ops, err = made.Run.Invoked(); err != nil {
+		return first, err
+	}
+	how.OnlyNeeds = false
+	result, err := how.Smallest(ctx, evidence(made.Run, made.Report, s.wanted), listed)
+	if err != nil && (ctx.Err() != nil || errors.Is(err, shrink.ErrNotReproduced)) {
+		first.Minimal = false
+		return first, nil
+	}
+	return result, err
+}
+
+func caseKey(c shrink.Case) string {
+	key, _ := json.Marshal(c) // its values come from JSON
+	return string(key)
+}
+
+// shows reports whether a run shows the violation that is wanted. A crash must be the same crash.
 func (s *Shrinker) shows(made judge.Outcome) bool {
+	if (s.symptom.Detail != "" || s.symptom.Function != "") && !slices.ContainsFunc(reports.Symptoms(made.Report), s.symptom.Like) {
+		return false
+	}
 	return slices.ContainsFunc(store.Violations(made.Report), func(v history.Violation) bool { return alike(v, s.wanted) })
 }
 
@@ -120,7 +208,9 @@ func alike(v, wanted history.Violation) bool {
 // specOf is the run that a case stands for.
 func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
 	t := s.run.Test
-	t.Name = "shrunk"
+	if t.Name = store.ShrunkName; s.Soak != nil {
+		t.Name = s.Soak.Name
+	}
 	t.Nemesis, t.Swarm, t.Plan = nil, false, nemesis.Text(c.Faults)
 	if c.Rounds > 1 {
 		t.Plan = nemesis.RepeatedText(c.Faults, c.Period, c.Rounds)
@@ -130,15 +220,28 @@ func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
 	return runspec.FromTest(t, s.spec.Program)
 }
 
+// withoutSuspects returns the run with a plan that lacks the suspects, and the faults that follow
+// them.
+func (s *Shrinker) withoutSuspects() *history.Run {
+	run := *s.run
+	dropped := make(map[string]bool) // whether the last fault of each lane was
+	run.Plan.Faults = slices.DeleteFunc(slices.Clone(run.Plan.Faults), func(f history.PlannedFault) bool {
+		dropped[f.Lane] = slices.Contains(s.suspects, f.ID) || f.Trigger.Follows() && dropped[f.Lane]
+		return dropped[f.Lane]
+	})
+	return &run
+}
+
 // starts returns the run as two cases: with its faults as they were planned, and as they ran.
 // In both, a fault that fell on an event waits for it.
 func (s *Shrinker) starts() (planned, ran shrink.Case, err error) {
-	t := s.run.Test
+	run := s.withoutSuspects()
+	t := run.Test
 	planned = shrink.Case{
-		Faults: runspec.PlannedFaults(s.run), Ops: t.Ops, Time: time.Duration(t.Time), Nodes: t.Nodes, Clients: t.Concurrency, Seed: t.Seed,
+		Faults: runspec.PlannedFaults(run), Ops: t.Ops, Time: time.Duration(t.Time), Nodes: t.Nodes, Clients: t.Concurrency, Seed: t.Seed,
 		Holds: t.Holds,
 	}
-	byEvents, err := replay.ByEvents(s.run)
+	byEvents, err := replay.ByEvents(run)
 	if err != nil {
 		return planned, ran, err
 	}
@@ -147,7 +250,7 @@ func (s *Shrinker) starts() (planned, ran shrink.Case, err error) {
 	}
 	ran = planned
 	ran.Time = replay.Length(s.run)
-	if ran.Faults, err = nemesis.Expand(runspec.RanPlan(s.run), t.Seed, ran.Time); err != nil {
+	if ran.Faults, err = nemesis.Expand(runspec.RanPlan(run), t.Seed, ran.Time); err != nil {
 		return planned, ran, fmt.Errorf("%s: read the recorded faults: %w", s.run.Dir, err)
 	}
 	return planned, ran, nil
@@ -182,6 +285,11 @@ func evidence(run *history.Run, r checker.Report, v history.Violation) (first sh
 	}
 	if !run.Test.OnWasm() { // a crash may lose a write long after it began
 		first.Witness = max(first.Witness, replay.Diverged(run))
+	}
+	for _, e := range run.Evidence {
+		if e.Step == history.StepInject && e.Event != nil && !e.Event.Nearest && e.Time < start+first.Witness {
+			first.Passed++
+		}
 	}
 	first.Fails, first.Held = true, heldPlaces(run, r, v)
 	return first

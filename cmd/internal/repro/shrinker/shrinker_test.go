@@ -127,7 +127,7 @@ func TestOneTrialIsKept(t *testing.T) {
 		}
 		all.showed = append(all.showed, trial{shrink.Case{Nodes: nodes}, judge.Outcome{Dir: dir, Run: run}})
 	}
-	made, err := all.keep(t.Context(), shrink.Case{Nodes: 1})
+	made, err := all.keep(t.Context(), shrink.Case{Nodes: 1}, false)
 	if err != nil {
 		t.Fatal(err)
 	}

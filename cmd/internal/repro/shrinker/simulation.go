@@ -3,11 +3,14 @@ package shrinker
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"rift/checker"
 	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/harness/sim"
 	"rift/internal/cli/interrupt"
@@ -24,18 +27,14 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 		return checker.Unknown, err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	planned, ran, err := s.starts()
+	starts, err := s.simulatedStarts()
 	if err != nil {
 		return checker.Unknown, err
 	}
-	if planned.Ops, err = s.run.Invoked(); err != nil {
-		return checker.Unknown, usage.Wrap(err)
-	}
-	ran.Ops = planned.Ops
 	result, err := s.search(ctx, shrink.Search{Seeds: s.Seeds}, func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
 		run, report, err := s.Runner.TrySimulated(ctx, candidate, program)
 		return judge.Outcome{Run: run, Report: report}, err
-	}, planned, ran)
+	}, starts...)
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -52,6 +51,45 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",
 			made.Dir, store.Violations(made.Report), s.wanted)
 	}
+	if made, err = s.record(context.WithoutCancel(ctx), made); err != nil {
+		return checker.Unknown, err
+	}
 	s.print(result, made, shell.Rift("adopt", made.Dir))
 	return made.Report.Verdict, nil
+}
+
+// simulatedStarts returns the forms of a simulated run from which a search may begin. They list the
+// operations, unless the faults of unmodified programs are shrunk first.
+func (s *Shrinker) simulatedStarts() ([]shrink.Case, error) {
+	planned, ran, err := s.starts()
+	if err != nil {
+		return nil, err
+	}
+	const few = 2
+	if t := s.run.Test; t.Engine == history.Native && t.Ops == nil && (s.Soak != nil || len(planned.Faults) > few) {
+		original := planned
+		original.Faults, original.Time = runspec.PlannedFaults(s.withoutSuspects()), time.Duration(t.Time)
+		if t.Plan == "" { // generated faults pick their events as they go
+			return []shrink.Case{planned, ran, original}, nil
+		}
+		injected := original
+		injected.Faults = slices.DeleteFunc(slices.Clone(original.Faults), func(f history.PlannedFault) bool {
+			return !slices.ContainsFunc(s.run.Evidence, func(e history.Evidence) bool { return e.Fault == f.ID && !e.Skipped })
+		})
+		return []shrink.Case{s.brief(injected), s.brief(original)}, nil
+	}
+	if planned.Ops, err = s.run.Invoked(); err != nil {
+		return nil, usage.Wrap(err)
+	}
+	ran.Ops = planned.Ops
+	return []shrink.Case{planned, ran}, nil
+}
+
+// brief returns a case that is not much longer than the run. A plan with optional faults has far
+// more time than it uses.
+func (s *Shrinker) brief(c shrink.Case) shrink.Case {
+	const spare = 5 * time.Second
+	start, end := store.MainPhase(s.run)
+	c.Time = min(c.Time, (2*(end-start) + spare).Truncate(time.Second))
+	return c
 }

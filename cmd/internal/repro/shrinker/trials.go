@@ -79,8 +79,9 @@ func lockDir(dir string) (*os.File, error) {
 // end removes the trials that were not kept.
 func (t *trials) end() error { return errors.Join(os.RemoveAll(t.dir), t.lock.Close()) }
 
-// keep moves the run of a case into the results directory, and checks it there.
-func (t *trials) keep(ctx context.Context, c shrink.Case) (judge.Outcome, error) {
+// keep moves the run of a case into the results directory, and checks it there. It becomes the
+// latest run, unless keepLatest is set.
+func (t *trials) keep(ctx context.Context, c shrink.Case, keepLatest bool) (judge.Outcome, error) {
 	for _, one := range t.showed {
 		if !reflect.DeepEqual(one.of, c) {
 			continue
@@ -100,8 +101,10 @@ func (t *trials) keep(ctx context.Context, c shrink.Case) (judge.Outcome, error)
 		if err := history.WriteJSON(filepath.Join(to, history.TestFile), test); err != nil {
 			return judge.Outcome{}, err
 		}
-		if err := history.PointLatest(t.store, to); err != nil {
-			return judge.Outcome{}, err
+		if !keepLatest {
+			if err := history.PointLatest(t.store, to); err != nil {
+				return judge.Outcome{}, err
+			}
 		}
 		return judge.Folder(ctx, to, false)
 	}

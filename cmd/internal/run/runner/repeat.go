@@ -101,6 +101,13 @@ func Compare(run *history.Run, dir string) (difference string, err error) {
 	return fmt.Sprintf("%s. The likely cause: %s", difference, cmp.Or(changed, outside)), nil
 }
 
+// SameRecords reports whether a simulated run and its repetition in a directory have the same
+// history, faults and logs, whatever their system calls.
+func SameRecords(run *history.Run, dir string) bool {
+	difference, err := compareRecords(run, dir)
+	return difference == "" && err == nil
+}
+
 func compareRecords(run *history.Run, dir string) (difference string, err error) {
 	files := slices.Clone(recordedFiles)
 	for _, log := range run.Logs {

@@ -122,7 +122,7 @@ func (r Runner) judge(ctx context.Context, dir string, interrupted bool) (judge.
 	if err != nil {
 		return judge.Outcome{}, err
 	}
-	return made, made.Print(r.Out)
+	return made, made.PrintBriefly(r.Out)
 }
 
 // described is a system defined by a system file.

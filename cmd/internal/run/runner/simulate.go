@@ -45,7 +45,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	if err != nil {
 		return judge.Outcome{Dir: made.Dir}, err
 	}
-	return outcome, outcome.Print(r.Out)
+	return outcome, outcome.PrintBriefly(r.Out)
 }
 
 // checkSimulated checks the run in a directory, even after Ctrl-C.

@@ -12,11 +12,7 @@ import (
 // IsTested reports whether a run is known to have tested the node program at path: the program has
 // the same content, and so have the files that it imports.
 func IsTested(run *history.Run, path string) bool {
-	k := keptBy(run)
-	tested := run.Test.Program
-	if tested == nil {
-		tested = k.nodeProgram()
-	}
+	k, tested := keptBy(run), NodeProgram(run)
 	if sum, err := digestOf(path); err != nil || tested == nil || sum != tested.SHA256 {
 		return false
 	}
@@ -28,10 +24,19 @@ func IsTested(run *history.Run, path string) bool {
 	return !slices.ContainsFunc(code.files[min(1, len(code.files)):], k.Inputs.hasOtherVersion)
 }
 
-// EditedProgram returns the path of the node program in a run's system file if that program has
-// been edited since the run, and otherwise "".
+// NodeProgram returns the node program that a run tested, or nil if that was an image or the
+// system's default.
+func NodeProgram(run *history.Run) *history.Program {
+	if run.Test.Program != nil {
+		return run.Test.Program
+	}
+	return keptBy(run).nodeProgram()
+}
+
+// EditedProgram returns the path of a run's node program if the file there has changed since the
+// run, and otherwise "".
 func EditedProgram(run *history.Run) string {
-	if p := keptBy(run).nodeProgram(); p != nil && isFile(p.Path) && !IsTested(run, p.Path) {
+	if p := NodeProgram(run); p != nil && isFile(p.Path) && !IsTested(run, p.Path) {
 		return p.Path
 	}
 	return ""

@@ -1,6 +1,6 @@
-// A key-value store with four storage engines, and at most one crash-consistency mistake.
+// A key-value store with four storage engines, and optional crash-consistency mistakes.
 //
-//	store DIR ENGINE MISTAKE
+//	store DIR ENGINE MISTAKE[+MISTAKE]...
 //
 // It serves GET, PUT and DELETE over HTTP, and exits at the first I/O error. With the mistake
 // "none", every engine is correct on ext4.
@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 static const char *mistake;
-static int makes(const char *name) { return strcmp(mistake, name) == 0; }
+static int makes(const char *name) { return strstr(mistake, name) != NULL; }
 
 static void fail(const char *what, const char *why) {
 	fprintf(stderr, "cannot continue: %s: %s\n", what, why);

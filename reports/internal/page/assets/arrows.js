@@ -41,7 +41,11 @@ function drawOrder(c, area, { from, to, why }) {
     if (from.right < area.right) arrowText(c, area, why + " →", area.right, y - 11);
     return;
   }
-  arrowText(c, area, why, Math.min(from.right, to.left) - textWidth(c, why) / 2 - 6, (from.y + to.y) / 2); // before the bar, since the label "cannot linearize" may follow it
+  // On the arrow if that is long enough. Otherwise before the second bar, since the label "cannot linearize" may follow it.
+  const width = textWidth(c, why);
+  const left = Math.max(from.right, area.left);
+  if (to.left - left > width + 40) arrowText(c, area, why, (left + to.left) / 2, (from.y + to.y) / 2 + (from.y === to.y ? 14 : 0));
+  else arrowText(c, area, why, Math.min(from.right, to.left) - width / 2 - 6, from.y === to.y ? to.y + 14 : to.y);
 }
 
 // drawDependency draws an arrow from one transaction to another. The arrow back bends to the other

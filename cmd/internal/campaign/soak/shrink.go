@@ -1,0 +1,171 @@
+package soak
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"rift/harness/history"
+	"rift/reports"
+)
+
+// A soak shrinks failures to learn which of them are the same bug. That takes at most a third of
+// its time. A failure that no finding explains may use that time in advance, and the others may
+// not.
+const (
+	shrinkShare   = 3
+	minShrinkTime = 30 * time.Second // for a whole soak, however short
+	// One failure gets as long as this many of its runs, within some limits.
+	shrinkRuns               = 30
+	minBudget, maxBudget     = 30 * time.Second, 10 * time.Minute
+	uselessBudget            = 5 * time.Second
+	maxAttempts, sampleRatio = 3, 4
+)
+
+// shrinking is the shrinking of a failure.
+type shrinking struct {
+	reports.SoakPlace
+	budget time.Duration
+	began  time.Time
+}
+
+// How much shrinking a failure is likely to show.
+const (
+	nothingNew = iota
+	anotherSample
+	newFaults   // its run had a kind of fault that no shrunk run with its violation had
+	unexplained // it belongs to no finding that has been shrunk
+)
+
+// nextShrink reports whether a failure should be shrunk now, and if so, sets s.shrinking. Only one
+// is shrunk at a time, since the result may explain the others.
+func (s *Soak) nextShrink() bool {
+	r := s.Record
+	if r.IsSearch() || s.shrinking != nil || r.Counts.Invalid == 0 || s.Wanted() && s.Enumeration.narrowing() {
+		return false
+	}
+	place, promise := s.mostPromising()
+	if promise == nothingNew || promise != unexplained && !s.Wanted() {
+		return false
+	}
+	left := s.shrinkTime(promise == unexplained)
+	run := s.run(place.Run)
+	budget := min(max(shrinkRuns*time.Duration(run.Took), minBudget), maxBudget)
+	if left < uselessBudget || promise != unexplained && left < budget/2 {
+		return false
+	}
+	s.shrinking = &shrinking{place, min(budget, left), time.Now()}
+	return true
+}
+
+// shrinkTime returns how much time is left for shrinking, with or without an advance.
+func (s *Soak) shrinkTime(advance bool) time.Duration {
+	r := s.Record
+	var runs time.Duration
+	for _, run := range r.Runs {
+		runs += time.Duration(run.Took)
+	}
+	used, limit := time.Duration(r.Shrinking), time.Duration(r.Time)
+	left := runs/(shrinkShare-1) - used
+	if limit > 0 && advance {
+		overtime := limit + limit/shrinkShare - time.Duration(r.Worked)
+		left = min(time.Duration(s.jobs())*limit/shrinkShare-used, overtime)
+	}
+	if advance {
+		return max(left, minShrinkTime-used)
+	}
+	return left
+}
+
+// mostPromising returns the failure that is most worth shrinking. Among equals, that is the one
+// whose run was the quickest.
+func (s *Soak) mostPromising() (best reports.SoakPlace, promise int) {
+	failures, places := s.Record.AllFailures()
+	tried := func(i int) bool { return slices.Contains(s.run(places[i].Run).Tried, places[i].Index) }
+	type pair struct {
+		violation history.Violation
+		kind      string
+	}
+	pairsOf := func(i int) (all []pair) {
+		for _, kind := range append([]string{""}, s.run(places[i].Run).Faults...) {
+			all = append(all, pair{failures[i].Violation, kind})
+		}
+		return all
+	}
+	seen := make(map[pair]bool)
+	for i := range failures {
+		for _, p := range pairsOf(i) {
+			seen[p] = seen[p] || tried(i)
+		}
+	}
+	for _, g := range s.Record.Failures {
+		attempts, sampled := 0, 1 // a finding is sampled again whenever it has grown fourfold
+		for _, i := range g.Members {
+			if tried(i) {
+				attempts, sampled = attempts+1, min(sampled*sampleRatio, len(failures)+1)
+			}
+		}
+		for _, i := range g.Members {
+			run, p := s.run(places[i].Run), nothingNew
+			switch {
+			case tried(i) || run.Thinned || run.Dir == "" || len(run.Failures) == 0:
+			case !g.Example.Minimal && attempts < maxAttempts:
+				p = unexplained
+			case slices.ContainsFunc(pairsOf(i), func(p pair) bool { return !seen[p] }):
+				p = newFaults
+			case len(g.Members) >= sampled:
+				p = anotherSample
+			}
+			if p != nothingNew && (p > promise || p == promise && cheaper(run, s.run(best.Run))) {
+				best, promise = places[i], p
+			}
+		}
+	}
+	return best, promise
+}
+
+// cheaper reports whether a run is probably quicker to shrink than another.
+func cheaper(a, b *reports.SoakRun) bool {
+	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(a.Took, b.Took)) < 0
+}
+
+// shrinkJob returns the job for s.shrinking.
+func (s *Soak) shrinkJob() job {
+	run := s.run(s.shrinking.Run)
+	dir := s.folder(run)
+	j := job{number: run.Number, shrinks: true, maxTime: s.shrinking.budget + s.Limits.Time}
+	j.Args = history.LoadRecords(dir).Test.OnHosts("shrink", dir, "--failure", strconv.Itoa(s.shrinking.Index+1),
+		"--budget", s.shrinking.budget.String(), "--seeds", "2", "--trust", "--store", filepath.Dir(s.Dir), "--"+RecordFlag, s.Dir)
+	return j
+}
+
+// noteShrink records the result of s.shrinking.
+func (s *Soak) noteShrink(ctx context.Context, run *reports.SoakRun, e exit) {
+	s.Record.Shrinking += history.Duration(time.Since(s.shrinking.began))
+	if ctx.Err() == nil { // or it is tried again when the soak is resumed
+		run.Tried = append(run.Tried, s.shrinking.Index)
+	}
+	if report, err := reports.ReadResults(s.folder(run)); err == nil {
+		run.Failures = reports.Failures(load(s.folder(run)), report)
+	}
+	if run.Failures[s.shrinking.Index].Shrunk == "" {
+		s.Log.Info("could not shrink a failure", "run", run.Number, "error", e.reason)
+	}
+}
+
+// shrunk saves the record after s.shrinking, and reports the result.
+func (s *Soak) shrunk(run *reports.SoakRun, w Watcher) error {
+	place := s.shrinking.SoakPlace
+	s.shrinking = nil
+	if err := s.Save(); err != nil {
+		return err
+	}
+	failures, places := s.Record.AllFailures()
+	i := slices.Index(places, place)
+	at := slices.IndexFunc(s.Record.Failures, func(g reports.SoakGroup) bool { return slices.Contains(g.Members, i) })
+	w.Shrunk(run, s.Record.Failures[at], failures[i].Minimal)
+	return nil
+}

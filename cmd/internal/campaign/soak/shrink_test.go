@@ -1,0 +1,50 @@
+package soak
+
+import (
+	"testing"
+	"time"
+
+	"rift/harness/history"
+	"rift/reports"
+)
+
+// TestWhatASoakShrinks adds runs of a minute to a soak of an hour. Each loses a write without any
+// fault that the failure records.
+func TestWhatASoakShrinks(t *testing.T) {
+	s := &Soak{Record: &reports.Soak{Time: history.Duration(time.Hour)}}
+	add := func(kinds ...string) {
+		r := s.Record
+		r.Runs = append(r.Runs, reports.SoakRun{
+			Number: len(r.Runs) + 1, Dir: "run", Outcome: reports.OutcomeInvalid, Took: history.Duration(time.Minute), Faults: kinds,
+			Failures: []reports.Failure{{Symptom: reports.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
+		})
+		r.Worked += history.Duration(time.Minute)
+	}
+	// expect checks which run is shrunk next, and lets that succeed after some time.
+	expect := func(why string, want int, took time.Duration) {
+		t.Helper()
+		got := 0
+		if s.Record.Sum(); s.nextShrink() {
+			run := s.run(s.shrinking.Run)
+			got, run.Tried, run.Failures[0].Minimal, run.Failures[0].Shrunk = run.Number, []int{0}, true, "small"
+			s.shrinking, s.Record.Shrinking = nil, s.Record.Shrinking+history.Duration(took)
+		}
+		if got != want {
+			t.Fatalf("%s: it shrinks run %d, want %d", why, got, want)
+		}
+	}
+	expect("nothing has failed", 0, 0)
+	add("kill")
+	expect("the first failure gets an advance", 1, 5*time.Minute)
+	add("kill", "pause")
+	expect("one that is explained does not", 0, 0)
+	for range 20 {
+		add("kill")
+	}
+	expect("now there is time for the one with another fault", 2, time.Second)
+	expect("and for one more sample", 3, time.Second)
+	expect("but not for the rest", 0, 0)
+	add()
+	s.Record.Runs[22].Failures[0].Checker, s.Record.Shrinking = "changes", history.Duration(20*time.Minute)
+	expect("a third of the time is used up", 0, 0)
+}

@@ -1,0 +1,63 @@
+package replay
+
+import (
+	"context"
+	"fmt"
+
+	"rift/checker"
+	"rift/cmd/internal/check/judge"
+	"rift/cmd/internal/run/runner"
+	"rift/cmd/internal/run/runspec"
+	"rift/harness/history"
+	"rift/harness/sim/native"
+	"rift/internal/cli/terminal"
+	"rift/reports"
+)
+
+// elsewhere concludes the replay of a failing run whose system calls were not the same. changed
+// says how the machine differs, if that is known. If the replay has missed the violation, it tries
+// the run's neighbours.
+func (r Replay) elsewhere(ctx context.Context, run *history.Run, s runspec.Spec, made judge.Outcome, changed string) (checker.Verdict, error) {
+	out, wanted := r.Runner.Out, reports.Symptoms(judge.Run(ctx, run, s.Workload))
+	if changed != "" {
+		fmt.Fprintf(out, "not byte-identical, and these differ from the run: %s\n", terminal.Escape(changed))
+	} else if difference, err := native.FirstDifference(run.Dir, made.Dir); err == nil {
+		fmt.Fprintf(out, "not byte-identical: the runs first differ at %s\n", terminal.Escape(difference))
+	}
+	how := "with the same seed, but another history"
+	if runner.SameRecords(run, made.Dir) {
+		how = "with the same history, faults and logs"
+	}
+	if Classify(made.Report, wanted) != Failed {
+		fmt.Fprintln(out, "the same seed misses the violation here; trying other timing")
+		var err error
+		if made, err = r.failingNeighbour(ctx, run, s, wanted); err != nil {
+			return checker.Unknown, err
+		}
+		how = fmt.Sprint("with seed ", made.Run.Test.Seed)
+	}
+	fmt.Fprintf(out, "reproduced %s: %s\nthis run repeats exactly on this machine: %s\n", how, terminal.Escape(reports.Lead(made.Report.Reason)), made.Dir)
+	return checker.Invalid, nil
+}
+
+// failingNeighbour returns the first of a run's neighbours that has one of some symptoms.
+func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, s runspec.Spec, wanted []reports.Symptom) (judge.Outcome, error) {
+	t, err := Pattern(run)
+	if err != nil {
+		return judge.Outcome{}, err
+	}
+	neighbours, b, number := Neighbours{Runner: r.Runner, Test: t, Env: s.Env}, &Build{SystemFile: t.SystemFile, Program: s.Program}, 0
+	live := terminal.NewLive(r.Runner.Progress, terminal.PlainEvery, func() string { return fmt.Sprintf("try %d of at most %d", number, simulatedTries) })
+	defer live.End()
+	for number < simulatedTries {
+		live.Change(func() { number++ })
+		tried, err := neighbours.Try(ctx, b, number, 1)
+		if err != nil {
+			return judge.Outcome{}, err
+		}
+		if Classify(tried[0].Report, wanted) == Failed {
+			return neighbours.Save(ctx, b, number)
+		}
+	}
+	return judge.Outcome{}, fmt.Errorf("the violation did not occur in %d further tries; replay the run where those files are as it had them, such as in the CI job's image", number)
+}

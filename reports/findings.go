@@ -1,0 +1,129 @@
+package reports
+
+import (
+	"encoding/json"
+	"io"
+	"path/filepath"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/reports/internal/finding"
+	"rift/reports/internal/page"
+)
+
+// A Failure is one thing that went wrong in a run: its [Symptom], the Faults that came before it,
+// and its Story. Once it has been Shrunk and is Minimal, Faults lists only those that it needs.
+type Failure = finding.Failure
+
+// A Symptom is how a failure shows: a violation, with the Detail that a node logged and the
+// Function in which it crashed. The Like method reports whether two symptoms may be those of one
+// bug.
+type Symptom = finding.Symptom
+
+// A Finding is a group of failures that probably have one cause, with an ID, a Title and an
+// Example. docs/reference/findings.md describes how failures are grouped.
+type Finding = finding.Finding
+
+// A Shrinking describes how one Symptom of the run From was shrunk To another run, which has the
+// given Report. Minimal means that no fault could be removed from that.
+type Shrinking = finding.Shrinking
+
+// Failures returns the failures of a checked run, the most severe first.
+func Failures(run *history.Run, rep checker.Report) []Failure { return finding.Of(run, rep) }
+
+// Symptoms returns the symptoms of the [Failures] in a report.
+func Symptoms(rep checker.Report) []Symptom { return finding.Symptoms(rep) }
+
+// Causes names the violations in a report as the Alike of a [SoakRun] does.
+func Causes(rep checker.Report) string { return finding.Causes(rep) }
+
+// RecordShrinking saves the result of shrinking in the directories of both runs, so that [Failures]
+// returns it from then on.
+func RecordShrinking(s Shrinking) error { return finding.Record(s) }
+
+// OrdinaryPoint reports whether the nodes of a run passed a crash point all the time.
+func OrdinaryPoint(run *history.Run, p history.CrashPoint) bool {
+	return finding.Ordinary(p, run.Points)
+}
+
+// SuspectFaults returns the IDs of the faults without which a run's failure cannot be one of a
+// soak's findings.
+func SuspectFaults(run *history.Run, f Failure, s *Soak) []int {
+	var known []Finding
+	for _, g := range s.Failures {
+		known = append(known, g.Finding)
+	}
+	return finding.Suspects(run, f, known)
+}
+
+// FindingID returns the ID of a finding with which a line begins, or "".
+func FindingID(line string) string { return finding.IDPattern.FindString(line) }
+
+// WriteFinding writes the title and the story of a run's failure with some symptom, for a terminal.
+func WriteFinding(w io.Writer, run *history.Run, rep checker.Report, s Symptom) error {
+	return page.WriteFinding(w, run, rep, s)
+}
+
+// Findings lists a run's findings as JSON, for scripts. [WriteSoakFindings] does so for a soak.
+var Findings = Format{
+	Name: "findings",
+	Doc:  "each bug with its cause and directory, as JSON for scripts",
+	Write: func(w io.Writer, run *history.Run, rep checker.Report) error {
+		list := findingList{System: run.Test.System, Verdict: rep.Verdict, Reason: rep.Reason}
+		for _, f := range finding.Group(Failures(run, rep)) {
+			list.Findings = append(list.Findings, listed(f, filepath.Join(run.Dir, f.Example.Shrunk)))
+		}
+		return list.write(w)
+	},
+}
+
+// WriteSoakFindings writes the findings of the soak in dir, in the format [Findings].
+func WriteSoakFindings(w io.Writer, dir string, s *Soak) error {
+	list := findingList{System: s.System, Verdict: s.Verdict, Reason: s.Reason}
+	for _, g := range s.Failures {
+		f := listed(g.Finding, "")
+		if f.Status, f.Runs = g.Status, len(g.Runs); g.Dir != "" {
+			f.Dir = filepath.Join(dir, g.Dir)
+		}
+		list.Findings = append(list.Findings, f)
+	}
+	return list.write(w)
+}
+
+// findingList is the format [Findings].
+type findingList struct {
+	Version  int             `json:"version"`
+	System   string          `json:"system"`
+	Verdict  checker.Verdict `json:"verdict"`
+	Reason   string          `json:"reason"`
+	Findings []listedFinding `json:"findings"`
+}
+
+type listedFinding struct {
+	ID       string          `json:"id,omitempty"`
+	Title    string          `json:"title"`
+	Status   string          `json:"status,omitempty"`
+	Story    []string        `json:"story"`
+	Minimal  bool            `json:"minimal"`
+	Faults   []finding.Fault `json:"faults,omitempty"`
+	Held     []string        `json:"held,omitempty"`
+	Function string          `json:"function,omitempty"`
+	Symptoms []string        `json:"symptoms"`
+	Runs     int             `json:"runs"`
+	Dir      string          `json:"dir,omitempty"`
+}
+
+func listed(f Finding, dir string) listedFinding {
+	e := f.Example
+	return listedFinding{
+		ID: f.ID, Title: f.Title, Story: e.Story, Minimal: e.Minimal, Faults: e.Faults, Held: e.Held, Function: e.Function,
+		Symptoms: f.Symptoms, Runs: 1, Dir: dir,
+	}
+}
+
+func (l findingList) write(w io.Writer) error {
+	l.Version, l.Findings = 1, append([]listedFinding{}, l.Findings...)
+	out := json.NewEncoder(w)
+	out.SetIndent("", "  ")
+	return out.Encode(l)
+}

@@ -1,0 +1,220 @@
+package finding
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rift/harness/history"
+)
+
+// A Fault is a class of faults that a failure had, with the place where they hit.
+type Fault struct {
+	// Class stands for the kinds of fault that can replace each other, such as crash for kill and
+	// crash-loop. A kind that has no such class is its own.
+	Class string `json:"class"`
+	// During is the work that the fault interrupted: start, recovery, rare for a shutdown or for
+	// anything else that a node seldom does, or empty for its ordinary work.
+	During string `json:"during,omitempty"`
+	// Point is the crash point of the first such fault, in words, if it waited for one.
+	Point string `json:"point,omitempty"`
+	// Lost lists the files to which that fault, if it was a power failure, undid recent writes. A #
+	// stands for a number.
+	Lost []string `json:"lost,omitempty"`
+}
+
+// The classes of faults. They are part of the IDs of findings, and must not change.
+const (
+	crash      = "crash"      // also a power failure that lost nothing
+	power      = "power"      // a power failure that lost data
+	tornWrite  = "torn-write" // a power failure that kept only parts of it
+	failedSync = "failed-sync"
+	diskError  = "disk-error"
+	damage     = "damage"
+	restart    = "restart"
+	stall      = "stall" // a pause, or a slow processor or disk
+	network    = "network"
+)
+
+// rare is the During of a crash in a shutdown, a compaction or the like.
+const rare = "rare"
+
+// classNames describes the classes for titles.
+var classNames = map[string]string{
+	crash: "a crash", power: "a power failure", tornWrite: "a torn write", failedSync: "a failed sync", diskError: "a disk error",
+	damage: "corruption on disk", restart: "a restart", stall: "a pause", network: "a network fault", "clock": "clock skew",
+}
+
+// name describes the fault's class: "a crash during recovery".
+func (f Fault) name() string {
+	name := cmp.Or(classNames[f.Class], f.Class)
+	switch f.During {
+	case history.StageStart:
+		return name + " during the first start"
+	case history.StageRecovery:
+		return name + " during recovery"
+	}
+	return name
+}
+
+// kills reports whether the fault kills a node.
+func (f Fault) kills() bool { return f.Class == crash || f.losesData() }
+
+func (f Fault) losesData() bool { return f.Class == power || f.Class == tornWrite }
+
+func (f Fault) failsCall() bool { return f.Class == failedSync || f.Class == diskError }
+
+// covers reports whether a fault may have done all that another one does.
+func (f Fault) covers(other Fault) bool {
+	switch {
+	case other.failsCall():
+		return f.failsCall()
+	case other.During != "" && other.During != f.During:
+		return false
+	case other.Class == crash:
+		return f.kills() || f.failsCall() // the node may have exited
+	case other.Class == power:
+		return f.losesData()
+	}
+	return f.Class == other.Class
+}
+
+// tearing lists the kinds of loss that keep parts of what a file was given.
+var tearing = []string{"random-pages", "torn-sectors", "first-half", "second-half", "length"}
+
+// classOf returns the class of an injected fault with some arguments.
+func classOf(e history.Evidence, args map[string]string) string {
+	switch bytes, measured := e.Measures["lost_bytes"]; {
+	case e.Has(history.EffectAdmin), e.Kind == "wipe":
+		return e.Kind
+	case e.Kind == power && bytes > 0 && slices.Contains(tearing, args["loss"]):
+		return tornWrite
+	case e.Kind == power && (!measured || bytes+e.Measures["lost_names"] > 0):
+		return power
+	case e.Has(history.EffectDamage):
+		return damage
+	case e.Has(history.EffectKill):
+		return crash
+	case e.Has(history.EffectDiskError) && (args["op"] == "fsync" || e.Event != nil && e.Event.Point.Call == "sync"):
+		return failedSync
+	case e.Has(history.EffectDiskError):
+		return diskError
+	case e.Has(history.EffectPause), e.Has(history.EffectSlow), e.Kind == "hold-thread":
+		return stall
+	case e.Has(history.EffectCut), len(e.Links) > 0:
+		return network
+	}
+	return e.Kind
+}
+
+// injected returns the evidence of the faults that were injected in a run, in order.
+func injected(run *history.Run) []history.Evidence {
+	all := slices.DeleteFunc(slices.Clone(run.Evidence), func(e history.Evidence) bool { return e.Step != history.StepInject || e.Skipped })
+	slices.SortStableFunc(all, func(a, b history.Evidence) int { return cmp.Compare(a.Time, b.Time) })
+	return all
+}
+
+// argsOf returns the arguments that were planned for a fault.
+func argsOf(run *history.Run, e history.Evidence) map[string]string {
+	if at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }); at >= 0 {
+		return run.Plan.Faults[at].Args
+	}
+	return nil
+}
+
+// faultsOf returns the classes of a run's faults. points says which crash points are rare.
+func faultsOf(run *history.Run, points history.CrashPoints) (all []Fault) {
+	for _, e := range injected(run) {
+		all = addFault(all, faultOf(run, e, points))
+	}
+	return all
+}
+
+func faultOf(run *history.Run, e history.Evidence, points history.CrashPoints) Fault {
+	f := Fault{Class: classOf(e, argsOf(run, e))}
+	if event := e.Event; event != nil && !event.Nearest && event.Point.Call != "" && (f.kills() || f.failsCall()) {
+		f.Point, f.During = event.Point.String(), during(event.Point, points)
+	}
+	for _, c := range e.Calls {
+		if name := number.ReplaceAllString(c.File, "#"); lostWrite(c) && !slices.Contains(f.Lost, name) {
+			f.Lost = append(f.Lost, name)
+		}
+	}
+	slices.Sort(f.Lost)
+	return f
+}
+
+// Suspects returns the IDs of the faults without which a run's failure cannot be that of a known
+// finding. If the run still fails without them, it shows another bug.
+func Suspects(run *history.Run, f Failure, known []Finding) (ids []int) {
+	for _, g := range known {
+		needs := g.Example.needs()
+		if !g.Example.Minimal || len(needs) == 0 || g.Example.explains(f) == 0 {
+			continue
+		}
+		// Most bugs need a crash, so leave the ordinary ones if the finding needs something else
+		// too.
+		need := needs[max(0, slices.IndexFunc(needs, func(x Fault) bool { return !x.kills() || x.During != "" }))]
+		for _, e := range injected(run) {
+			if faultOf(run, e, run.Points).covers(need) {
+				ids = append(ids, e.Fault)
+			}
+		}
+	}
+	return ids
+}
+
+var number = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
+
+func lostWrite(c history.FileCall) bool { return c.Call == "write" && c.Fate != "" && c.Fate != "kept" }
+
+func addFault(all []Fault, f Fault) []Fault {
+	if slices.ContainsFunc(all, func(other Fault) bool { return other.Class == f.Class && other.During == f.During }) {
+		return all
+	}
+	return append(all, f)
+}
+
+// during returns the work to which a crash point belongs. A bug in a compaction shows at each of a
+// dozen points in a row, so the point itself would split it.
+func during(p history.CrashPoint, points history.CrashPoints) string {
+	switch {
+	case p.Stage == history.StageStart, p.Stage == history.StageRecovery:
+		return p.Stage
+	case Ordinary(p, points):
+		return ""
+	}
+	return rare
+}
+
+// Ordinary reports whether a crash point is among those that the nodes of a run passed all the
+// time, given the run's points.
+func Ordinary(p history.CrashPoint, points history.CrashPoints) bool {
+	const countRatio, secondsRatio = 20, 2
+	var own, most history.PointCount
+	for _, c := range points {
+		if c.Stage != history.StageServing {
+			continue
+		}
+		if most.Count, most.Seconds = max(most.Count, c.Count), max(most.Seconds, c.Seconds); c.CrashPoint == p {
+			own = c
+		}
+	}
+	return own.Count > 0 && own.Count*countRatio >= most.Count && own.Seconds*secondsRatio >= most.Seconds
+}
+
+// offset matches the end of a held place, which changes with every build.
+var offset = regexp.MustCompile(`\+(0x)?[0-9a-f]+$`)
+
+// heldIn returns the functions in which a test holds threads, if it names them.
+func heldIn(t history.Test) (functions []string) {
+	if !t.NamesHolds() {
+		return nil
+	}
+	for _, place := range t.Holds {
+		functions = append(functions, strings.TrimSpace(offset.ReplaceAllString(place, "")))
+	}
+	slices.Sort(functions)
+	return slices.Compact(functions)
+}
