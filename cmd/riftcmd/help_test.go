@@ -25,15 +25,26 @@ func TestEveryCommandHasHelpWithExamples(t *testing.T) {
 	}
 }
 
-func TestHelpGroupsCommandsWithRunFirst(t *testing.T) {
-	_, out, _ := rift(t, "help")
-	if first := regexp.MustCompile(`(?m)^(.*):\n  ([a-z]+)  `).FindStringSubmatch(out); first == nil || first[1] != "Run tests" || first[2] != "run" {
-		t.Errorf("the first command is %q in\n%s", first, out)
+func TestTheMainHelpIsShortAndTheFullOneHasEveryCommand(t *testing.T) {
+	_, short, _ := rift(t, "help")
+	_, all, _ := rift(t, "help", "--all")
+	described := regexp.MustCompile(`(?m)^  [a-z]+   +[A-Z]`)
+	if n := len(described.FindAllString(short, -1)); n == 0 || n > 12 || strings.Contains(short, "  bugs") {
+		t.Errorf("the main help describes %d commands:\n%s", n, short)
 	}
 	for _, c := range root.New(&command.App{}).Commands() {
-		if c.GroupID == "" && !c.Hidden && c.Name() != "version" {
-			t.Errorf("rift %s is in no group", c.Name())
+		if !c.Hidden && !strings.Contains(all, "\n  "+c.Name()+" ") {
+			t.Errorf("rift %s is in no section of\n%s", c.Name(), all)
 		}
+	}
+}
+
+func TestTheCommonFlagsComeFirst(t *testing.T) {
+	_, help, _ := rift(t, "soak", "--help")
+	_, flags, _ := strings.Cut(help, "\nCommon flags:\n")
+	common, _, _ := strings.Cut(flags, "\n\n")
+	if !strings.Contains(common, "--time") || strings.Count(common, "\n") > 6 || strings.Count(help, " --time duration") != 1 {
+		t.Error(help)
 	}
 }
 

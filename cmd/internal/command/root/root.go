@@ -5,13 +5,11 @@ package root
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"strings"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/benchcmd"
@@ -20,23 +18,8 @@ import (
 	"rift/cmd/internal/command/runcmd"
 	"rift/cmd/internal/command/setupcmd"
 	"rift/cmd/internal/program/manual"
-	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 )
-
-// groups are the sections of `rift help`.
-var groups = []struct {
-	id, title string
-	commands  func(*command.App) []*cobra.Command
-}{
-	{"run", "Run tests:", runcmd.Commands},
-	{"results", "Inspect results:", resultcmd.Commands},
-	{"repro", "Reproduce failures:", reprocmd.Commands},
-	{"setup", "Set up your store and machines:", setupcmd.Commands},
-	{"bench", "Reference node and benchmarks:", benchcmd.Commands},
-}
-
-func init() { cobra.EnableCommandSorting = false } // help lists commands in order of use
 
 // Run runs a command line, given without the program's name, and returns its exit code.
 func Run(ctx context.Context, args []string, out, errOut io.Writer) int {
@@ -64,8 +47,15 @@ func New(a *command.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "rift",
 		Short: "Test whether a distributed store keeps its guarantees under faults",
-		Long: `Rift starts a cluster, runs concurrent clients against it, injects faults on a
-seeded schedule, and checks the recorded history for consistency violations.
+		Long: `Rift tests whether a store keeps its guarantees under crashes, partitions and
+disk faults. It runs clients against the store, injects faults, and checks the
+recorded history.
+
+From a store to a confirmed fix:
+  rift init                          describe the store in a system file
+  rift soak kv.yaml                  find bugs, each with its cause
+  rift replay DIR --bin ./fixed      find out whether a new build fixes one
+  rift adopt DIR                     keep it as a regression test
 
 Exit codes:
   0   valid: no violation was found
@@ -73,8 +63,8 @@ Exit codes:
   2   unknown: the run was inconclusive
   3   the test could not be run
   64  usage error`,
-		Example: `  rift run --nemesis kill,partition --time 30s
-  rift run --bug stale-read --time 20s
+		Example: `  rift soak kv.yaml --time 10m
+  rift sim --bug stale-read --seed 2
   rift report store/latest`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -88,50 +78,13 @@ Exit codes:
 	}
 	root.PersistentFlags().BoolVarP(&a.Verbose, "verbose", "v", false, "log each step to standard error")
 	root.SetFlagErrorFunc(flagError)
-	for _, g := range groups {
-		root.AddGroup(&cobra.Group{ID: g.id, Title: g.title})
-		for _, c := range g.commands(a) {
-			c.GroupID = g.id
-			root.AddCommand(c)
-		}
-	}
-	root.AddCommand(versionCommand(a), docsCommand(), manual.Command("rift"))
+	root.AddCommand(slices.Concat(
+		runcmd.Commands(a), resultcmd.Commands(a), reprocmd.Commands(a), setupcmd.Commands(a), benchcmd.Commands(a),
+		[]*cobra.Command{versionCommand(a), docsCommand(), manual.Command("rift")},
+	)...)
 	a.AddHostsFlags(root)
 	completeArguments(root)
+	arrangeHelp(root)
 	fitHelp(root)
 	return root
-}
-
-// fitHelp makes help fit the width of a terminal: paragraphs are refilled, and examples are wrapped
-// so that they can still be pasted.
-func fitHelp(root *cobra.Command) {
-	defaultHelp := root.HelpFunc()
-	root.SetHelpFunc(func(c *cobra.Command, args []string) {
-		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if f.Value.Type() == "stringToString" && f.DefValue == "[]" {
-				f.DefValue = "" // pflag would print "(default [])" for an empty map
-			}
-		})
-		out := c.OutOrStdout()
-		if terminal.Columns(out) == 0 {
-			defaultHelp(c, args)
-			return
-		}
-		var help strings.Builder
-		c.Long = terminal.Unwrap(c.Long)
-		c.SetOut(&help)
-		defaultHelp(c, args)
-		c.SetOut(out)
-
-		before, after, found := strings.Cut(help.String(), "\n"+c.Example+"\n")
-		if !found || c.Example == "" {
-			fmt.Fprint(out, help.String())
-			return
-		}
-		fmt.Fprintln(out, before)
-		for line := range strings.SplitSeq(c.Example, "\n") {
-			_ = terminal.PrintCommand(out, "  ", strings.TrimSpace(line)) // help cannot return errors
-		}
-		fmt.Fprint(out, after)
-	})
 }

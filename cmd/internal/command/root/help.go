@@ -1,0 +1,156 @@
+package root
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"rift/internal/cli/terminal"
+)
+
+// A section is a heading in the help, with the names of the commands or flags below it.
+type section struct{ title, names string }
+
+// sections are those of `rift help --all`. The main help has the first mainSections, and only names
+// the commands of the next one.
+var sections = []section{
+	{"Find bugs", "init soak run sim"},
+	{"Understand and fix them", "report shrink replay adopt regress serve"},
+	{"Look things up", "list doctor"},
+	{"Less often needed", "client check plan merge export convert schema sweep agent image version completion help"},
+	{"Test Rift itself", "node bugs bench"},
+}
+
+const mainSections = 3
+
+// commonFlags has the flags that most users of a command need, for the commands that have many.
+var commonFlags = map[string]string{
+	"soak":   "time cluster known resume name",
+	"run":    "workload nemesis time nodes seed cluster",
+	"sim":    "workload nemesis time nodes seed seeds",
+	"plan":   "nemesis time seed json",
+	"replay": "bin system times",
+	"shrink": "budget failure",
+}
+
+// flagSections group the other flags of those commands.
+var flagSections = []section{
+	{"System under test", "system bin set nodes spares upgrade bug"},
+	{"Load", "workload workloads concurrency rate clump op-timeout ops run-time"},
+	{"Faults", "nemesis plan swarm crash-states keep-quorum pace disk durable-after liveness"},
+	{"Guarantees", "consistency-model model-arg"},
+	{"Simulation", "engine schedule holds from stop-at branches"},
+	{"Many runs", "runs seed seeds trials jobs part keep-going give-up"},
+	{"Other machines", "cluster hosts namespace context image trust"},
+	{"Results", "name store keep disk-budget"},
+}
+
+// allFlag is the flag of rift help that lists every command.
+const allFlag = "all"
+
+// arrangeHelp makes the help begin with the commands and flags that most users need.
+func arrangeHelp(root *cobra.Command) {
+	defaultUsage := root.UsageFunc()
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"}) // it has just been added
+	all := help.Flags().Bool(allFlag, false, "list every command")
+	root.SetUsageFunc(func(c *cobra.Command) error {
+		var b strings.Builder
+		switch {
+		case c == root:
+			writeCommands(&b, root, *all)
+		case c.Parent() == root && commonFlags[c.Name()] != "":
+			writeFlags(&b, c)
+		default:
+			return defaultUsage(c)
+		}
+		_, err := fmt.Fprint(c.OutOrStderr(), b.String())
+		return err
+	})
+}
+
+func writeCommands(b *strings.Builder, root *cobra.Command, all bool) {
+	fmt.Fprintf(b, "Examples:\n%s\n", root.Example)
+	for i, s := range sections {
+		switch {
+		case all || i < mainSections:
+			fmt.Fprintf(b, "\n%s:\n", s.title)
+			for name := range strings.FieldsSeq(s.names) {
+				if c, _, err := root.Find([]string{name}); err == nil && c != root {
+					fmt.Fprintf(b, "  %-11s %s\n", name, c.Short)
+				}
+			}
+		case i == mainSections:
+			fmt.Fprintf(b, "\n%s:\n", s.title)
+			for names := range slices.Chunk(strings.Fields(s.names), 8) {
+				fmt.Fprintf(b, "  %s\n", strings.Join(names, "  "))
+			}
+		}
+	}
+	fmt.Fprintf(b, "\n'rift help COMMAND' describes a command, and 'rift help --%s' lists them all.\n", allFlag)
+}
+
+func writeFlags(b *strings.Builder, c *cobra.Command) {
+	fmt.Fprintf(b, "Usage:\n  %s\n\nExamples:\n%s\n", c.UseLine(), c.Example)
+	left := []*pflag.Flag{}
+	for _, set := range []*pflag.FlagSet{c.LocalFlags(), c.InheritedFlags()} {
+		set.VisitAll(func(f *pflag.Flag) { left = append(left, f) })
+	}
+	write := func(title string, flags []*pflag.Flag) {
+		set := &pflag.FlagSet{}
+		for _, f := range flags {
+			set.AddFlag(f)
+		}
+		if set.HasAvailableFlags() {
+			fmt.Fprintf(b, "\n%s:\n%s", title, set.FlagUsages())
+		}
+	}
+	for _, s := range append([]section{{"Common flags", commonFlags[c.Name()]}}, flagSections...) {
+		var flags []*pflag.Flag
+		for name := range strings.FieldsSeq(s.names) {
+			if at := slices.IndexFunc(left, func(f *pflag.Flag) bool { return f.Name == name }); at >= 0 {
+				flags = append(flags, left[at])
+				left = slices.Delete(left, at, at+1)
+			}
+		}
+		write(s.title, flags)
+	}
+	write("Other flags", left)
+}
+
+// fitHelp makes help fit the width of a terminal: paragraphs are refilled, and examples are wrapped
+// so that they can still be pasted.
+func fitHelp(root *cobra.Command) {
+	defaultHelp := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if f.Value.Type() == "stringToString" && f.DefValue == "[]" {
+				f.DefValue = "" // pflag would print "(default [])" for an empty map
+			}
+		})
+		out := c.OutOrStdout()
+		if terminal.Columns(out) == 0 {
+			defaultHelp(c, args)
+			return
+		}
+		var help strings.Builder
+		c.Long = terminal.Unwrap(c.Long)
+		c.SetOut(&help)
+		defaultHelp(c, args)
+		c.SetOut(out)
+
+		before, after, found := strings.Cut(help.String(), "\n"+c.Example+"\n")
+		if !found || c.Example == "" {
+			fmt.Fprint(out, help.String())
+			return
+		}
+		fmt.Fprintln(out, before)
+		for line := range strings.SplitSeq(c.Example, "\n") {
+			_ = terminal.PrintCommand(out, "  ", strings.TrimSpace(line)) // help cannot return errors
+		}
+		fmt.Fprint(out, after)
+	})
+}
