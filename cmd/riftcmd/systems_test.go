@@ -37,14 +37,16 @@ func onePlan(t *testing.T, line string) string {
 }
 
 // powerOnce runs a test with one power failure of all nodes, and returns the exit code and the
-// output. On a busy machine too few operations may succeed afterwards, which makes the verdict
+// report. On a busy machine too few operations may succeed afterwards, which makes the verdict
 // unknown.
 func powerOnce(t *testing.T, args ...string) (code int, out string) {
 	t.Helper()
-	code, out, errOut := process(t, append([]string{
-		"run", "--workload", "set", "--rate", "300", "--seed", "1", "--store", t.TempDir(),
+	store := t.TempDir()
+	code, _, errOut := process(t, append([]string{
+		"run", "--workload", "set", "--rate", "300", "--seed", "1", "--store", store,
 		"--plan", onePlan(t, "at 1s power all loss=all for 300ms"),
 	}, args...)...)
+	_, out, _ = process(t, "report", filepath.Join(store, "latest"))
 	if !regexp.MustCompile(`(?m)^  power +1 +1$`).MatchString(out) {
 		t.Fatalf("no power failed; exit %d\n%s\n%s", code, out, errOut)
 	}

@@ -241,6 +241,9 @@ func (f Failure) explains(other Failure) (fit int) {
 // title describes the failure in a few words: "Lost write after a power failure".
 func (f Failure) title() string {
 	title := cmp.Or(f.Anomaly, f.Checker)
+	if slices.Contains([]string{"lost", "stale", "unexpected", "duplicated"}, title) {
+		title += " data"
+	}
 	if title == strings.ToLower(title) { // names such as G2-item stay as they are
 		title = prose.Capitalize(prose.Spaced(title))
 	}

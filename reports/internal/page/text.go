@@ -59,6 +59,12 @@ func WriteSummary(w io.Writer, run *history.Run, rep checker.Report) error {
 		}
 	}
 	p.Line("")
+	for _, c := range r.Results {
+		if c.Verdict == checker.Invalid {
+			p.Line("  %s %s", p.Mark(c.Verdict), prose.Clip(c.Checker+": "+c.Summary, width))
+		}
+	}
+	p.Line("")
 	p.commands(briefCommands(run, r.Commands))
 	p.Line("")
 	p.Verdict(r.Verdict, prose.Lead(r.Reason))
