@@ -7,6 +7,7 @@ import (
 	"rift/checker/internal/decode"
 	"rift/checker/internal/logs"
 	"rift/checker/internal/objects"
+	"rift/checker/internal/own"
 	"rift/checker/internal/registers"
 	"rift/checker/internal/replicas"
 	"rift/checker/internal/runs"
@@ -565,3 +566,10 @@ func PrefixClosed(c Checker) bool {
 	}
 	return false
 }
+
+// OwnCheck checks an invariant of a system file, its Spec, against the history and the run's
+// Observations.
+type OwnCheck = own.Invariant
+
+// Commands checks that no command of an Antithesis test template has reported a failure.
+type Commands = own.Commands

@@ -210,8 +210,9 @@ func (c *Cluster) keepQuorum() {
 	})
 }
 
-// Nodes lists the names of the nodes, without the spares that are no members.
-func (c *Cluster) Nodes() []string { return namesOf(c.Belonging()) }
+// Nodes lists the names of the nodes, without the spares that are no members, and without those
+// that are exempt from faults.
+func (c *Cluster) Nodes() []string { return slices.DeleteFunc(namesOf(c.Belonging()), c.test.IsExempt) }
 
 func namesOf(nodes []Node) (names []string) {
 	for _, n := range nodes {

@@ -50,10 +50,18 @@ type driver struct {
 	// is called when an operation has succeeded, with the time of its invocation; may be nil
 	served func(ctx context.Context, invoked time.Duration)
 
+	binder binder // may be nil
+
 	nextProcess atomic.Int64
 	succeeded   atomic.Int64           // see lastSuccess
 	padded      atomic.Bool            // whether the store may hold values of package padding
 	source      atomic.Pointer[source] // of the latest phase
+}
+
+// A binder is a system whose operations may take arguments from earlier ones.
+type binder interface {
+	// Bind returns an operation with such arguments filled in, or false if there are none yet.
+	Bind(op gen.Op) (gen.Op, bool)
 }
 
 // lastSuccess returns when the latest operation that succeeded was invoked.
@@ -223,6 +231,12 @@ func (d *driver) next(ctx context.Context, s *source, w *worker) (gen.Step, bool
 
 // invoke performs one operation, and records its invocation and its completion.
 func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type {
+	if d.binder != nil {
+		var bound bool
+		if op, bound = d.binder.Bind(op); !bound {
+			return history.Fail
+		}
+	}
 	event := d.record(history.Op{
 		Process: w.process, Type: history.Invoke, F: op.F, Key: op.Key, Value: op.Value, Node: w.node.Name,
 	})

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -31,17 +32,26 @@ const (
 	maxRetryDelay = 2 * time.Second
 )
 
-// finalPhase performs the final reads. Every node has at least one worker. The phase lasts as
-// long as reads succeed.
-func (r *run) finalPhase(ctx context.Context) {
+// finalPhase performs the final reads, and then the last work of the system's scripts.
+func (r *run) finalPhase(ctx context.Context) error {
 	end := r.phase.begin(history.FinalPhase, 0)
+	note := r.finalReads(ctx)
+	if err := r.finishScripts(ctx); err != nil && ctx.Err() == nil {
+		end("failed: " + err.Error())
+		return err
+	}
+	end(cmp.Or(note, interruption(ctx)))
+	return nil
+}
+
+// finalReads gives every node at least one worker, and lasts as long as reads succeed. It returns a
+// note if they did not go as planned.
+func (r *run) finalReads(ctx context.Context) (note string) {
 	if r.Final == nil {
-		end("")
-		return
+		return ""
 	}
 	if len(r.driver.nodes) == 0 {
-		end("no node responded, so there were no final reads")
-		return
+		return "no node responded, so there were no final reads"
 	}
 	start := r.record.Now()
 	r.driver.opTimeout, r.driver.final = max(finalOpTime, r.driver.opTimeout), newFinalProgress(start)
@@ -53,10 +63,9 @@ func (r *run) finalPhase(ctx context.Context) {
 	}
 	r.driver.drive(final, r.Final(r.driver.keys.list), FinalWorkers(r.Test))
 	if final.Err() != nil && ctx.Err() == nil {
-		end(fmt.Sprintf("no final read succeeded for %s", finalIdle))
-		return
+		return fmt.Sprintf("no final read succeeded for %s", finalIdle)
 	}
-	end(interruption(ctx))
+	return ""
 }
 
 // FinalWorkers returns the number of workers in the final phase.

@@ -30,6 +30,7 @@ type Recorder struct {
 	cluster   *appender
 	exchanges *appender
 	exits     *appender
+	checks    *appender
 
 	exchanged atomic.Int64 // bytes of requests and responses
 
@@ -55,7 +56,7 @@ func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
 		history.ViewsFile: &r.views, history.PhasesFile: &r.phases,
 		history.ClocksFile: &r.clocks, history.MetricsFile: &r.metrics,
 		history.ClusterFile: &r.cluster, history.ExchangesFile: &r.exchanges,
-		history.ExitsFile: &r.exits,
+		history.ExitsFile: &r.exits, history.ChecksFile: &r.checks,
 	} {
 		f, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND|os.O_EXCL, 0o644)
 		if err != nil {
@@ -147,7 +148,7 @@ func (r *Recorder) Err() error {
 }
 
 func (r *Recorder) files() []*appender {
-	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster, r.exchanges, r.exits}
+	return []*appender{r.history, r.evidence, r.views, r.phases, r.clocks, r.metrics, r.cluster, r.exchanges, r.exits, r.checks}
 }
 
 func (r *Recorder) flush() {

@@ -35,7 +35,7 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 	start := r.record.Now()
 	recovery := r.awaitRecovery(ctx, r.patience())
 	note := ""
-	switch {
+	switch r.recovered = recovery.Served; {
 	case ctx.Err() != nil:
 		note = interruption(ctx)
 	case recovery.Served:

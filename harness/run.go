@@ -16,6 +16,7 @@ import (
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/internal/samples"
+	"rift/harness/internal/script"
 	"rift/harness/internal/sparetime"
 	"rift/internal/base/sched"
 	"rift/internal/cli/interrupt"
@@ -57,16 +58,18 @@ type Status struct {
 // run is the state of a run in progress.
 type run struct {
 	Spec
-	record  *Recorder
-	cluster *Cluster
-	driver  *driver
-	faults  *nemesis.Runner
-	watcher *watcher
-	phase   phaseClock
-	sim     simulator     // nil if the nodes are real
-	loaded  time.Duration // when the main phase's load began
-	left    gen.Generator // the operations left after the main phase
-	backups backups
+	record    *Recorder
+	cluster   *Cluster
+	driver    *driver
+	faults    *nemesis.Runner
+	watcher   *watcher
+	phase     phaseClock
+	sim       simulator     // nil if the nodes are real
+	loaded    time.Duration // when the main phase's load began
+	left      gen.Generator // the operations left after the main phase
+	backups   backups
+	scripts   []script.Script
+	recovered bool // the system served again after the faults
 
 	oomKills  uint64            // on this machine, before the run
 	restarted []history.Restart // nodes that had exited by themselves, and were started again
@@ -106,7 +109,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 			err = errors.Join(err, fmt.Errorf("tear down the cluster: %w; run `rift sweep`", closed))
 		}
 	}()
-	defer func() { err = errors.Join(err, r.savePoints()) }()
+	defer func() { err = errors.Join(err, r.savePoints(), r.saveRequests()) }()
 	stop := r.report()
 	defer stop()
 	ctx, lost := untilLost(ctx, s.Hosts)
@@ -140,6 +143,8 @@ func newRun(s Spec, record *Recorder) *run {
 		phase:   phaseClock{record: record},
 	}
 	c.firstStart = r.startUnderFaults
+	r.driver.binder, _ = s.System.(binder)
+	r.faults.Pausable = s.Test.Workload == history.TemplatesWorkload
 	if b, ok := s.System.(Restorable); ok && b.CanRestore() {
 		r.driver.backUp = r.backUp
 	}
@@ -174,13 +179,13 @@ func (r *run) setUp(ctx context.Context) error {
 	if err := checkOnKubernetes(r.Test, r.Plan.Faults); err != nil {
 		return r.suggestKinds(err)
 	}
-	end := r.phase.begin("set-up", 0)
+	end := r.phase.begin(history.SetUpPhase, 0)
 	limit := setupTimeOf(r.System) + r.startTime()
 	ctx, cancel := sched.WithTimeout(ctx, limit)
 	defer cancel()
 	if err := r.cluster.Up(ctx); err != nil {
 		if never := (neverFormed{}); errors.As(err, &never) {
-			r.phase.save(history.Phase{Name: "set-up", End: never.recovery.Start})
+			r.phase.save(history.Phase{Name: history.SetUpPhase, End: never.recovery.Start})
 			r.phase.save(never.recovery)
 			return err
 		}
@@ -215,6 +220,10 @@ func (r *run) setUp(ctx context.Context) error {
 			return err
 		}
 		maps.Copy(r.Test.Subject, about)
+	}
+	if err := r.setUpScripts(ctx); err != nil {
+		end("failed: " + err.Error())
+		return err
 	}
 	end("")
 	return r.saveTest()
@@ -291,6 +300,8 @@ func (r *run) phases(ctx context.Context) error {
 	stopWatching := sched.Start(ctx, r.watch)
 	defer stopWatching()
 	r.cluster.onRestart(r.faults.Restarted)
+	ctx, stopScripts := context.WithCancel(ctx)
+	defer stopScripts()
 	if err := r.mainPhase(ctx); err != nil {
 		return err
 	}
@@ -303,7 +314,9 @@ func (r *run) phases(ctx context.Context) error {
 	if !r.recoverPhase(ctx) {
 		return ctx.Err()
 	}
-	r.finalPhase(ctx)
+	if err := r.finalPhase(ctx); err != nil {
+		return err
+	}
 	stopWatching()
 	r.lastViews(ctx)
 	r.restorePhase(ctx)
@@ -332,6 +345,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 	defer stopFaults()
 	driving, cancel := context.WithCancel(ctx)
 	defer cancel()
+	r.faults.Watch(r.Plan.Faults)
 	stopHolds := r.cluster.allowHolds()
 	r.loaded = r.record.Now()
 	until := func() time.Duration { return length + r.faults.Delay() }
@@ -364,7 +378,16 @@ func (r *run) mainPhase(ctx context.Context) error {
 			cancel() // what the clients see now is no longer due to the plan
 		}
 	})
-	r.left = r.driver.driveSince(driving, r.loaded, load, r.Test.Concurrency).(untilEnd).g
+	stopScripts := r.startScripts(ctx)
+	if len(r.scripts) > 0 {
+		defer sched.Start(driving, r.supervise)()
+	}
+	if r.left = r.Main; r.Test.Workload == history.TemplatesWorkload { // its script is the load
+		sched.Sleep(driving, length)
+	} else {
+		r.left = r.driver.driveSince(driving, r.loaded, load, r.Test.Concurrency).(untilEnd).g
+	}
+	stopScripts()
 	stopHolds()
 	cancel()
 	end(interruption(ctx))

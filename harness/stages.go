@@ -103,6 +103,15 @@ func (r *run) savePoints() error {
 	return history.WriteJSON(filepath.Join(r.Dir, history.PointsFile), points)
 }
 
+// saveRequests stops watching the requests between nodes, and writes those that were seen.
+func (r *run) saveRequests() error {
+	requests := r.faults.Unwatch()
+	if len(requests) == 0 {
+		return nil
+	}
+	return history.WriteJSON(filepath.Join(r.Dir, history.RequestsFile), requests)
+}
+
 // splitAtStart returns the faults of the first start, and those of the main phase.
 func splitAtStart(plan []history.PlannedFault) (start, main []history.PlannedFault) {
 	for _, f := range inPhase(plan, "") {
@@ -140,6 +149,9 @@ func (e neverFormed) Error() string { return e.recovery.Note }
 
 // startUnderFaults starts the nodes for the first time, while faults wait for them.
 func (r *run) startUnderFaults(ctx context.Context) error {
+	if r.cluster.virtual() { // it then learns the statements that nodes prepare as they start
+		r.faults.Watch(r.Plan.Faults)
+	}
 	faults, _ := splitAtStart(r.Plan.Faults)
 	if len(faults) == 0 || r.able(faults) != nil {
 		return r.cluster.startRoles(ctx) // the set-up reports faults that it cannot have

@@ -75,6 +75,8 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 		o, err = t.awaitLine(ctx, nodes)
 	case trigger.AtMessage():
 		o, err = t.awaitMessage(ctx, nodes)
+	case trigger.AtRequest():
+		o, err = t.awaitRequest(ctx, nodes)
 	case trigger.AtFunction():
 		o = t.awaitFunction(ctx, nodes, FunctionFilter{Name: trigger.Match, Nth: trigger.Nth})
 	default:
@@ -156,6 +158,9 @@ func (t *triggered) awaitMessage(ctx context.Context, nodes []string) (*occasion
 func (t *triggered) closeTraps() {
 	if t.traps != nil {
 		t.traps.Close()
+	}
+	if t.request != nil {
+		t.request.Close()
 	}
 }
 

@@ -33,6 +33,11 @@ func Fit(plan []history.PlannedFault, s Setting) error {
 		if p.Trigger.AtMessage() && p.Trigger.Peer == "" && s.Test.Nodes+s.Test.Spares == 1 {
 			return fmt.Errorf(`cannot inject %s %s: there is only one node; use "to clients" or "from clients"`, p.Kind, p.Trigger)
 		}
+		if p.Trigger.AtRequest() {
+			if err := messageSweep.Fits(s); err != nil {
+				return fmt.Errorf("cannot inject %s %s: %w", p.Kind, p.Trigger, err)
+			}
+		}
 		kind, err := findChoice(p.Kind)
 		if err != nil {
 			return err
@@ -77,7 +82,7 @@ func Able(plan []history.PlannedFault, c Cluster) error {
 			problems = append(problems, fmt.Errorf("faults cannot wait for file calls here: %w", err))
 		}
 	}
-	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtMessage() }) {
+	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtMessage() || p.Trigger.AtRequest() }) {
 		if err := network.AbleToTrap(c); err != nil {
 			problems = append(problems, fmt.Errorf("faults cannot wait for messages here: %w", err))
 		}

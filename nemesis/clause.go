@@ -36,6 +36,7 @@ const (
 // namedEvents are the events that follow "on".
 var namedEvents = []string{
 	history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive, history.OnFunction,
+	history.OnRequest, history.OnResponse,
 }
 
 // anyCall stands for every kind of file call.
@@ -121,6 +122,7 @@ func parseEvent(t *history.Trigger, field, value string) (err error) {
 		if t.Match == "" {
 			return errors.New("missing name after function: use function:NAME, as in function:(*store).compact")
 		}
+	case history.OnRequest, history.OnResponse: // any name may come
 	case history.OnFault:
 		_, err = Find(t.Match)
 	case history.OnSend, history.OnReceive:
@@ -151,7 +153,7 @@ func (l line) checkTrigger() error {
 	case t.Stall && !t.AtCall():
 		return fmt.Errorf(`"stall" needs a file call or a crash point, not %s; use "plus"`, t.On)
 	case t.Node != "" && !t.AtNode():
-		return fmt.Errorf(`"by" needs a file call, a crash point, a message, a function or a log line, not %s`, t.On)
+		return fmt.Errorf(`"by" needs a file call, a crash point, a message, a request, a function or a log line, not %s`, t.On)
 	case slices.Contains(l.given, "to") && t.On != history.OnSend:
 		return fmt.Errorf(`"to" needs "on send", not %s`, t.On)
 	case slices.Contains(l.given, "from") && t.On != history.OnReceive:

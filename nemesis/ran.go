@@ -124,6 +124,9 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 	if event.Function != "" {
 		t.On, t.Match, t.Stage, lead = history.OnFunction, event.Function, "", time.Millisecond
 	}
+	if t.AtRequest() {
+		t.Match, lead = event.Request, event.Lead
+	}
 	if t.AtMessage() {
 		t.Peer, lead = event.Peer, event.Lead
 	}

@@ -51,10 +51,14 @@ type Runner struct {
 	// Branch, if not nil, changes the faults that begin from its time on. Its seed leaves out half
 	// of them, and makes the random choices of the others.
 	Branch *history.Branch
+	// Pausable must be set if Pause may be called.
+	Pausable bool
 
 	pacing    pacing
 	listeners listeners
 	points    tries
+	requests  requests
+	pause     pause
 	optional  atomic.Int64 // one more than the optional faults that are left; 0 if the plan has none
 
 	mu     sync.Mutex
@@ -179,6 +183,9 @@ func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) e
 		return r.runTriggered(ctx, ctx, s, func() {})
 	}
 	defer r.endTurn(p)
+	if r.paused() {
+		return nil
+	}
 	r.armNext(ctx, s, "")
 	at, length, extra := start+r.Delay()+time.Duration(p.At), time.Duration(p.For), r.extraWait(p)
 	a, err := r.begin(ctx, p, s.lane, at+length/2+extra)
@@ -188,7 +195,7 @@ func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) e
 	if extra > 0 && !a.skipped { // it lasts its time, however long it has waited
 		at = max(at, time.Duration(a.tried.Load()))
 	}
-	r.waitUntil(ctx, at+length)
+	r.keepUntil(ctx, at+length)
 	return r.heal(ctx, a)
 }
 
@@ -244,7 +251,7 @@ func (r *Runner) inject(ctx context.Context, a *activeFault, latest time.Duratio
 			e, err = fault.Skip(err.Error()), nil
 		}
 		e = r.addSpared(a, e)
-		if !e.Skipped || err != nil || r.Record.Now() > latest || !r.waitUntil(ctx, r.Record.Now()+again) {
+		if !e.Skipped || err != nil || r.Record.Now() > latest || !r.waitUntil(ctx, r.Record.Now()+again) || r.paused() {
 			if a.skipped = e.Skipped; !e.Skipped && err == nil {
 				r.announce(a, e.Nodes) // if it has not used Pick
 			}

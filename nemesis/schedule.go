@@ -58,9 +58,11 @@ func Schedule(seed int64, length time.Duration, choices []Choice) []history.Plan
 }
 
 // drawContinual fills the main phase with the faults of continual kinds, one right after the other.
-// It returns them and those of Lag and Burst, and the other choices.
+// It returns them and those of Lag, MessageSweep and Burst, and the other choices.
 func drawContinual(seed int64, length time.Duration, choices []Choice) (plan []history.PlannedFault, others []Choice) {
 	plan, choices = drawLag(seed, length, choices)
+	swept, choices := drawMessageSweep(seed, length, choices)
+	plan = append(plan, swept...)
 	for _, c := range choices {
 		if !c.Kind.Continual {
 			others = append(others, c)

@@ -33,13 +33,14 @@ const (
 type triggered struct {
 	*Runner
 	*activeFault
-	series *series // of which it is the first
-	random *rand.Rand
-	armed  func()         // called when the fault has begun to wait, perhaps more than once
-	missed string         // why the last event could not be used
-	held   []string       // nodes that it does not watch while other faults hold them
-	opened bool           // the history has the invocation of the injection
-	traps  *network.Traps // of the last wait for a message
+	series  *series // of which it is the first
+	random  *rand.Rand
+	armed   func()         // called when the fault has begun to wait, perhaps more than once
+	missed  string         // why the last event could not be used
+	held    []string       // nodes that it does not watch while other faults hold them
+	opened  bool           // the history has the invocation of the injection
+	traps   *network.Traps // of the last wait for a message
+	request *network.Trap  // the last request or response that it has caught
 }
 
 // runTriggered waits for the event of a series' first fault, injects the fault, and heals it when
@@ -76,6 +77,9 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 		if o != nil && t.fire(ctx, o) {
 			return t.last(ctx)
 		}
+		if t.request != nil {
+			t.request.Close()
+		}
 		sched.Sleep(waiting, rearmTime)
 	}
 	if p.Trigger.Anyway && ctx.Err() == nil {
@@ -102,7 +106,7 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 // last keeps an injected fault in force for its time, and heals it.
 func (t *triggered) last(ctx context.Context) error {
 	defer t.endTurn(t.planned)
-	t.waitUntil(ctx, time.Duration(t.tried.Load())+time.Duration(t.planned.For))
+	t.keepUntil(ctx, time.Duration(t.tried.Load())+time.Duration(t.planned.For))
 	return t.heal(ctx, t.activeFault)
 }
 
@@ -110,6 +114,10 @@ func (t *triggered) last(ctx context.Context) error {
 // wait again.
 func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	defer o.unblock()
+	if t.paused() {
+		t.missed = "; the last time, faults were paused"
+		return false
+	}
 	if !t.awaitNode(ctx, o) {
 		t.held = append(t.held, o.Node)
 		t.missed = fmt.Sprintf("; the last time, another fault held %s", o.Node)
@@ -152,6 +160,9 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 		when += ": " + e.Summary
 	}
 	e.Event, e.Summary = &o.Event, when
+	if e.Proven && err == nil && o.Request != "" {
+		t.hitRequest(ctx, o)
+	}
 	if e.Proven && err == nil && o.trap != nil {
 		t.points.try(o.Point, action(t.planned.Kind, len(e.Nodes), len(t.Cluster.Nodes())))
 	}

@@ -30,6 +30,8 @@ type Params struct {
 	Without []string
 	// Unordered is set if the system's queues do not keep their values in order.
 	Unordered bool
+	// Operations lists those that the system file defines.
+	Operations []history.OwnOperation
 }
 
 // has reports whether the client has one of the workload's optional functions.
@@ -64,6 +66,7 @@ var All = []Workload{
 	changes, leases, values,
 	kafka, predicate, replicaReads,
 	scenarios, randomRequests,
+	operations, templates,
 }
 
 // Fitting returns the workloads that a client with the given functions can run, possibly none. The

@@ -35,6 +35,12 @@ func checkPaths(f systemfile.File) (err error) {
 			check(field, slices.Concat(slices.Sorted(maps.Values(step.Save)), step.HTTP.Error)...)
 		}
 	}
+	for _, o := range f.Operations {
+		check("operations."+o.Name, append(slices.Clone(o.HTTP.Error), o.HTTP.Value)...)
+	}
+	for _, c := range f.Checks {
+		check("checks."+c.Name, append(slices.Clone(c.HTTP.Error), c.HTTP.Value)...)
+	}
 	if b := f.Backup; b != nil {
 		check("backup.chunks", b.Chunks)
 	}

@@ -98,7 +98,7 @@ func (s *System) learn(images map[string]image.InspectResponse) (err error) {
 			return
 		}
 		ports := exposed(seen)
-		switch store := r.Name == f.Clients; {
+		switch store := r.Name == f.Clients && f.Templates != systemfile.InImages; {
 		case len(ports) == 1 && (store || !setsPorts(*r)):
 			if r.Ports = (systemfile.Ports{Client: ports[0], Peer: ports[0]}); r.Address == "$IP:0" {
 				r.Address = fmt.Sprint("$IP:", ports[0])

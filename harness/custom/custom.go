@@ -65,6 +65,8 @@ type System struct {
 	// of the nodes that were admitted as new members, by name
 	identities map[string]string
 
+	earlier earlierOperations
+
 	marks atomic.Int64 // values that mark has written
 }
 
@@ -121,8 +123,18 @@ func (s *System) Name() string { return s.file.Name }
 // Doc returns a description for `rift list`.
 func (s *System) Doc() string { return s.file.Doc }
 
-// Functions returns the operations that the clients support.
-func (s *System) Functions() []string { return s.driver.Functions() }
+// Functions returns the operations that the clients support. The file's own operations count as
+// one function, and so do its test templates.
+func (s *System) Functions() []string {
+	all := slices.Clip(s.driver.Functions())
+	if len(s.file.Operations) > 0 {
+		all = append(all, history.OwnWorkload)
+	}
+	if s.file.Templates != "" {
+		all = append(all, history.TemplatesWorkload)
+	}
+	return all
+}
 
 // Bugs returns nil: system files have no planted bugs.
 func (s *System) Bugs() []harness.Bug { return nil }
@@ -207,6 +219,9 @@ func (s *System) roleNamed(name string) systemfile.Role {
 
 // Open connects a client to a node.
 func (s *System) Open(ctx context.Context, n harness.Node, t history.Test) (harness.Client, error) {
+	if len(s.file.Operations) > 0 {
+		return client{ownClient{&actor{System: s, test: t, home: n}}, s.fail, s.directory()}, nil
+	}
 	c, err := s.driver.Open(ctx, n, t)
 	if err != nil {
 		return nil, err
@@ -218,6 +233,7 @@ func (s *System) Open(ctx context.Context, n harness.Node, t history.Test) (harn
 func (s *System) Attend(hosts harness.Executor, all []harness.Node, t history.Test) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.earlier.reset()
 	s.run, s.progress, s.identities = run{hosts, all, t}, progress{}, make(map[string]string)
 }
 

@@ -19,7 +19,7 @@ func driverOf(f systemfile.File) (Driver, error) {
 	switch c := f.Client; {
 	case len(c.Command) > 0:
 		return process.New(f)
-	case c.HTTP != nil:
+	case c.HTTP != nil, f.HasOwnWorkload() && c.SQL == nil && c.Redis == nil && c.Etcd == nil:
 		return web.New(f)
 	case c.SQL != nil:
 		return sql.New(f)

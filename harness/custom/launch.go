@@ -10,6 +10,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/templates"
 	"rift/internal/systemfile"
 )
 
@@ -52,6 +53,9 @@ func (s *System) launch(r systemfile.Role, c systemfile.Command, v map[string]st
 	if l.Texts, err = texts(r, v); err != nil {
 		return l, err
 	}
+	if s.file.Templates == systemfile.InImages {
+		maps.Copy(l.Texts, templates.NodeFiles())
+	}
 	if l.Container, err = containerOptions(r); err != nil {
 		return l, err
 	}
@@ -90,6 +94,11 @@ func (s *System) needsShell(r systemfile.Role) bool {
 		commands = append(commands, f.Inject, f.Heal, f.Prove)
 	}
 	commands = append(commands, s.members().Run)
+	for _, a := range s.file.Actions() {
+		if a.OnNode {
+			commands = append(commands, a.Run)
+		}
+	}
 	if b := s.file.Backup; b != nil && !b.Save[len(b.Save)-1].Run.IsZero() {
 		return true // see onlyOutput
 	}

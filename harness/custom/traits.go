@@ -82,7 +82,7 @@ const databaseSetupTime = 3 * time.Minute
 
 // SetupTime returns the time limit for forming the cluster, or 0 for the default.
 func (s *System) SetupTime() time.Duration {
-	if s.file.SetupTime == 0 && s.file.Client.SQL != nil {
+	if s.file.SetupTime == 0 && (s.file.Client.SQL != nil || s.file.HasOwnWorkload()) {
 		return databaseSetupTime
 	}
 	return s.file.SetupTime

@@ -11,6 +11,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/host"
+	"rift/harness/internal/templates"
 	"rift/internal/systemfile"
 )
 
@@ -36,6 +37,9 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 	}
 	for name, value := range s.options(t) {
 		v[variableName(name)] = value
+	}
+	if s.file.Templates == systemfile.InImages {
+		maps.Copy(v, templates.NodeEnv())
 	}
 	// Last, since a program may know a variable of the same name.
 	for _, name := range slices.Sorted(maps.Keys(role.Env)) {

@@ -42,8 +42,11 @@ const (
 	CallsFile       = "calls.gz"
 	MessagesFile    = "messages.jsonl"
 	HoldsFile       = "holds.jsonl"
+	ChecksFile      = "checks.jsonl"
+	RequestsFile    = "requests.json"
 	SimulationFile  = "simulation.json"
 	NodesDir        = "nodes"
+	CommandsDir     = "commands"    // the output of the commands of test templates
 	ProgramFile     = "program"     // the program under test, if it is not the system's default
 	SystemFile      = "system.json" // the system file, if there is one
 	ProgramsDir     = "programs"    // the programs that the system file names
@@ -114,13 +117,15 @@ type Run struct {
 	Points   CrashPoints    // empty unless the nodes had lossy disks
 	Logs     []string       // paths of the nodes' logs, sorted
 	// paths of the files with the nodes' own assertions, sorted; most systems have none
-	Assertions []string
-	Simulation Simulation // zero unless the engine was Native
-	Messages   []Message  // empty unless such a run has a violation
-	Holds      []Hold     // empty unless such a run has held threads
-	Replays    *Replays   // nil: the run was never replayed
-	Branches   Branches   // nil: the run was never branched
-	Problems   []string   // missing or damaged files, one sentence each
+	Assertions   []string
+	Simulation   Simulation     // zero unless the engine was Native
+	Messages     []Message      // empty unless such a run has a violation
+	Holds        []Hold         // empty unless such a run has held threads
+	Observations []Observation  // of the system file's checks
+	Requests     []RequestCount // empty unless faults have waited for requests
+	Replays      *Replays       // nil: the run was never replayed
+	Branches     Branches       // nil: the run was never branched
+	Problems     []string       // missing or damaged files, one sentence each
 }
 
 // Load reads a run directory. It returns an error only if there is no history to check.
@@ -144,7 +149,7 @@ func Load(dir string) (*Run, error) {
 	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
 	r.Exits = readNewer[NodeExit](r, ExitsFile)
 	r.Simulation, r.Messages = LoadSimulation(dir), readNewer[Message](r, MessagesFile)
-	r.Holds = readNewer[Hold](r, HoldsFile)
+	r.Holds, r.Observations = readNewer[Hold](r, HoldsFile), readNewer[Observation](r, ChecksFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))
 	sort.Strings(r.Logs)
 	r.Assertions, _ = filepath.Glob(filepath.Join(dir, AssertionsDir, "*.jsonl"))
@@ -167,6 +172,9 @@ func (r *Run) readAsked() {
 	r.Phases = readRecords[Phase](r, PhasesFile)
 	if _, err := os.Stat(filepath.Join(r.Dir, PointsFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(PointsFile, &r.Points)
+	}
+	if _, err := os.Stat(filepath.Join(r.Dir, RequestsFile)); !errors.Is(err, fs.ErrNotExist) {
+		r.readJSON(RequestsFile, &r.Requests)
 	}
 }
 
@@ -255,8 +263,8 @@ const ThinnedFile = "thinned.txt"
 // verdicts are small.
 var bulky = []string{
 	BackupsDir,
-	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile, HoldsFile,
-	ReportFile, NodesDir, AssertionsDir, ProgramFile, ProgramsDir,
+	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile, HoldsFile, ChecksFile,
+	ReportFile, NodesDir, CommandsDir, AssertionsDir, ProgramFile, ProgramsDir,
 }
 
 // Thin removes the large files from a run directory. The run keeps its verdict and can be

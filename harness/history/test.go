@@ -88,6 +88,10 @@ type Test struct {
 	Stops []string `json:"stops,omitempty"`
 	// regular expressions of lines that no node may log; nil: the defaults
 	Fatal []string `json:"fatal,omitzero"`
+	// the system file's own invariants
+	Checks []Check `json:"checks,omitempty"`
+	// the roles that no fault hits
+	Exempt []string `json:"exempt,omitempty"`
 	// every assertion in the system that must hold at least once has to do so in this run
 	MustHit bool `json:"must_hit,omitempty"`
 	// workload functions that were not tested, because the system's client lacks them
@@ -130,6 +134,9 @@ func (t Test) Role(node string) string {
 	}
 	return t.Roles[number-1]
 }
+
+// IsExempt reports whether faults must leave a node alone.
+func (t Test) IsExempt(node string) bool { return slices.Contains(t.Exempt, t.Role(node)) }
 
 // Label returns a node's name for display, with its role if it has one: "n4 (postgres)".
 func (t Test) Label(node string) string {

@@ -20,6 +20,8 @@ const (
 	OnSend     = "send"          // a node sends a message, before it leaves the node's host
 	OnReceive  = "receive"       // a message arrives at a node's host, before the node can read it
 	OnFunction = "function"      // a thread of a simulated node enters a function
+	OnRequest  = "request"       // a node sends a request to another, before it leaves the node's host
+	OnResponse = "response"      // the response to such a request is on its way
 )
 
 // The stages in the life of a node.
@@ -33,11 +35,12 @@ const (
 // A Trigger makes a planned fault wait for an event. The wait begins at the fault's time, or when
 // the previous fault of its lane has been healed. The fault's duration counts from the event.
 type Trigger struct {
-	On string `json:"on"` // before, after, crash-point, log, leader-change, fault, send, receive or function
+	On string `json:"on"` // before, after, crash-point, log, leader-change, fault, send, receive, function, request or response
 	// before and after: the kind of file call, such as sync, or any
 	Call string `json:"call,omitempty"`
 	// before and after: a pattern for the path; log: a regular expression; fault: its kind; send
-	// and receive: text that the message contains, or bytes such as 0x0a1f; function: its name
+	// and receive: text that the message contains, or bytes such as 0x0a1f; function: its name;
+	// request and response: the beginning of the request's name, or empty to let Rift pick
 	Match string `json:"match,omitempty"`
 	// send and receive: the node at the other end, or clients; empty: any other node
 	Peer string `json:"peer,omitempty"`
@@ -70,12 +73,19 @@ func (t *Trigger) AtCall() bool {
 // AtMessage reports whether the trigger waits for a message. It is false for nil.
 func (t *Trigger) AtMessage() bool { return t != nil && (t.On == OnSend || t.On == OnReceive) }
 
+// AtRequest reports whether the trigger waits for a request or its response. It is false for nil.
+func (t *Trigger) AtRequest() bool { return t != nil && (t.On == OnRequest || t.On == OnResponse) }
+
+// Picks reports whether Rift picks the crash point or the request for which the trigger waits. It
+// is false for nil.
+func (t *Trigger) Picks() bool { return t != nil && t.On == OnPoint || t.AtRequest() && t.Match == "" }
+
 // AtFunction reports whether the trigger waits for a function. It is false for nil.
 func (t *Trigger) AtFunction() bool { return t != nil && t.On == OnFunction }
 
 // AtNode reports whether the event occurs on one node, which Node may name. It is false for nil.
 func (t *Trigger) AtNode() bool {
-	return t.AtCall() || t.AtMessage() || t.AtFunction() || t != nil && t.On == OnLog
+	return t.AtCall() || t.AtMessage() || t.AtRequest() || t.AtFunction() || t != nil && t.On == OnLog
 }
 
 // AtStart reports whether the trigger waits in the first start, and so before the main phase. It is
@@ -122,6 +132,10 @@ func (t Trigger) String() string {
 		text = "at the start of " + t.Match
 	case OnFunction:
 		text = "on entering " + t.Match
+	case OnRequest, OnResponse:
+		if text = "at a " + t.On; t.Match != "" {
+			text = fmt.Sprintf("at the %s %q", strings.Replace(t.On, OnResponse, "response to", 1), t.Match)
+		}
 	case OnSend:
 		text = "at a message to " + cmp.Or(t.Peer, "another node")
 	case OnReceive:
@@ -164,6 +178,8 @@ type Event struct {
 	// the fault did not wait for this event, but came shortly after it
 	Nearest bool `json:"nearest,omitempty"`
 
+	// the name of the request, if the event is one or its response
+	Request string `json:"request,omitempty"`
 	// the function that a thread entered, if that is the event
 	Function string `json:"function,omitempty"`
 	// the crash point, if the event is a file call

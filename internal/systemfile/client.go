@@ -174,10 +174,11 @@ func (r *reader) client(f *File) {
 	given := r.only("", drivers)
 	c := &f.Client
 	switch {
+	case len(given) == 0 && (r.Has("operations") || r.Has("templates")):
 	case len(given) == 0:
 		r.ErrorAt(1, "", "no client: set one of %s to say how clients talk to the nodes", strings.Join(drivers, ", "))
 	case given[0] == "client":
-		if len(c.Functions) == 0 {
+		if len(c.Functions) == 0 && len(f.Operations) == 0 {
 			c.Functions = []string{"read", "write"}
 		}
 		r.clientProgram(f)

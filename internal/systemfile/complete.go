@@ -40,6 +40,9 @@ func (r *reader) complete(d *document) File {
 		r.fault(fault)
 	}
 	r.admin(&f)
+	r.operations(&f)
+	r.checks(&f)
+	r.testTemplates(&f)
 	r.vary(&f)
 	r.variables(&f)
 	r.warnMisspelled(&f)
@@ -220,13 +223,17 @@ func (r *reader) ports(f *File, role *Role, at string) {
 	if r.Has(one) && r.Has(several) {
 		r.Errorf(several, "conflicts with port: set only one of them")
 	}
-	if role.Ports == (Ports{}) && role.Name == f.Clients {
-		role.Ports = wellKnownPorts(f.Client)
+	if at != "" && role.SQL != nil && role.SQL.Protocol == "" && !r.FailedWithin(at+".sql") {
+		r.ErrorAt(r.Line(at+".sql"), at+".sql.protocol", "missing: must be one of %s", strings.Join(protocols, ", "))
+	}
+	if role.Ports == (Ports{}) {
+		role.Ports = wellKnownPorts(f.Store(role.Name))
 	}
 	if role.Ports.Client == 0 {
 		role.Ports.Client = role.Ports.Peer
 	}
-	if role.Ports.Client == 0 && !r.Failed(one) && !r.FailedWithin(several) {
+	optional := f.HasOwnWorkload() && role.Name != f.Clients || f.Templates == InImages // a worker may have none
+	if role.Ports.Client == 0 && !optional && !r.Failed(one) && !r.FailedWithin(several) {
 		r.ErrorAt(r.Line(at), one, "missing: must be the TCP port that the nodes listen on, such as port: 8080")
 	}
 	if role.Ports.Peer == 0 {

@@ -35,6 +35,7 @@ type composition struct {
 	given     secret.Set        // see File.Given
 	variables map[string]string // that were interpolated
 	clients   string            // the service that the system file calls the store; may be empty
+	whole     bool              // all services run, and not only those that the store needs
 
 	running []group // the roles of the test
 	jobs    []job

@@ -38,7 +38,7 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("kubernetes", yamlconf.Object("manifests or a chart, and pod labels", kubernetesFields),
 		func(d *document, v Kubernetes) { d.Kubernetes = &v },
 		"what to install on Kubernetes, instead of the fields that say what a node runs; see the Kubernetes guide"),
-	yamlconf.NewField("roles", yamlconf.Map("a mapping from names to roles", roleName, yamlconf.Object("a mapping of node fields", roleFields)),
+	yamlconf.NewField("roles", yamlconf.Map("a mapping from names to roles", roleName, yamlconf.Object("a mapping of node fields", slices.Concat(roleFields, storeFields))),
 		setRoles,
 		"several kinds of node, in the order in which they start"),
 	yamlconf.NewField("clients", yamlconf.String, func(d *document, v string) { d.Clients = v },
@@ -53,6 +53,14 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("setup", command, func(d *document, v Command) { d.Setup = v },
 		"the command that prepares the cluster for clients once it has formed; "+
 			"it runs on the same node as init, and is retried until it succeeds"),
+	yamlconf.NewField("operations", yamlconf.Map("a mapping from names to operations", operationName, ownOperation), setOperations,
+		"your own operations, which form the workload operations"),
+	yamlconf.NewField("checks", yamlconf.Map("a mapping from names to checks", faultName, check), setChecks,
+		"your own invariants"),
+	yamlconf.NewField("templates", yamlconf.String.Described("a directory, or images"), func(d *document, v string) { d.Templates = v },
+		"where the commands of Antithesis test templates are, which form the workload templates"),
+	yamlconf.NewField("exempt", yamlconf.List("a list of roles", yamlconf.String), func(d *document, v []string) { d.Exempt = v },
+		"the roles or Compose services that no fault hits, and whose links none disturbs"),
 	yamlconf.NewField("faults", yamlconf.Map("a mapping from names to faults", faultName, yamlconf.Object("a mapping of commands", faultFields)),
 		setFaults,
 		"custom faults, for use with --nemesis"),
@@ -71,7 +79,7 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("op-timeout", yamlconf.Duration, func(d *document, v time.Duration) { d.OpTimeout = v },
 		"how long to wait before an operation's outcome counts as unknown; unless their length is given, runs last at least 12 times as long, up to a minute; default: the value of --op-timeout"),
 	yamlconf.NewField("setup-time", yamlconf.Duration, func(d *document, v time.Duration) { d.SetupTime = v },
-		"how long the cluster may take to form; default: 90s, or 3m with sql"),
+		"how long the cluster may take to form; default: 90s, or 3m with sql, operations or templates"),
 	yamlconf.NewField("pace", pace, func(d *document, v string) { d.Pace = v },
 		"how long the store gets to recover between generated faults, as with --pace; default: auto"),
 	yamlconf.NewField("recovery", yamlconf.Duration, func(d *document, v time.Duration) { d.Recovery = v },
@@ -144,6 +152,20 @@ var roleFields = []yamlconf.Field[Role]{
 		"the protocol for asking nodes who the leader is, for a role that clients do not connect to; default: none"),
 }
 
+// storeFields are the fields that a role has only under roles. At the top level they are the
+// client's.
+var storeFields = []yamlconf.Field[Role]{
+	yamlconf.NewField("sql", sqlSettings, func(r *Role, v *SQL) { r.SQL = v },
+		"how the queries of operations and checks reach this role"),
+	yamlconf.NewField("redis", redisSettings, func(r *Role, v Redis) { r.Redis = &v },
+		"the same for Redis commands"),
+}
+
+var (
+	sqlSettings   = yamlconf.Either(plainSQL, yamlconf.Pointer(yamlconf.Object("a mapping of connection settings", sqlFields)))
+	redisSettings = yamlconf.Nullable(yamlconf.Object("{}, or a mapping of connection settings", redisFields))
+)
+
 var portFields = []yamlconf.Field[Ports]{
 	yamlconf.NewField("client", port, func(p *Ports, v int) { p.Client = uint16(v) },
 		"the port for clients"),
@@ -206,11 +228,9 @@ var clientFields = []yamlconf.Field[Client]{
 	yamlconf.NewField("http", yamlconf.Map("a mapping from functions to requests", functionName("create"), request),
 		setHTTP,
 		"the request for each function, for a store with an HTTP API"),
-	yamlconf.NewField("sql", yamlconf.Either(plainSQL, yamlconf.Pointer(yamlconf.Object("a mapping of connection settings", sqlFields))),
-		func(c *Client, v *SQL) { c.SQL = v },
+	yamlconf.NewField("sql", sqlSettings, func(c *Client, v *SQL) { c.SQL = v },
 		"use the built-in PostgreSQL or MySQL client"),
-	yamlconf.NewField("redis", yamlconf.Nullable(yamlconf.Object("{}, or a mapping of connection settings", redisFields)),
-		func(c *Client, v Redis) { c.Redis = &v },
+	yamlconf.NewField("redis", redisSettings, func(c *Client, v Redis) { c.Redis = &v },
 		"use the built-in Redis client, with a single server, replicas, sentinels or a cluster"),
 	yamlconf.NewField("etcd", yamlconf.Nullable(yamlconf.Object("{}, or a mapping with stale and users", etcdFields)),
 		func(c *Client, v Etcd) { c.Etcd = &v },

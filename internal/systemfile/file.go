@@ -36,6 +36,12 @@ type File struct {
 	Init   Command `json:",omitzero"`
 	Faults []Fault // custom faults
 
+	Operations []OwnOperation `json:",omitempty"`
+	Checks     []Check        `json:",omitempty"`
+	// the directory of the test templates, relative to the file's, or InImages; may be empty
+	Templates string   `json:",omitempty"`
+	Exempt    []string `json:",omitempty"` // the roles that no fault hits
+
 	Admin   []Operation `json:",omitempty"`
 	Members *Members    `json:",omitempty"` // nil: the members and the leader cannot be changed
 	Backup  *Backup     `json:",omitempty"` // nil: there are no backups
@@ -143,6 +149,10 @@ type Role struct {
 	Stop    string  // the signal that asks a node to stop; default: SIGTERM
 	Ready   Command // succeeds on a node that is serving; zero: try the client
 	View    string  // the protocol for asking who the leader is; empty: ask the client
+
+	// how the queries of operations and checks reach the role; at most one is set
+	SQL   *SQL   `json:",omitempty"`
+	Redis *Redis `json:",omitempty"`
 }
 
 // Node returns the settings of the role's node i, counting from 0.

@@ -97,6 +97,18 @@ func (c *composition) needed(all []group, of group, seen []string) (order []grou
 	return append(order, of)
 }
 
+// inStartOrder returns all groups, each after those that it needs.
+func (c *composition) inStartOrder(all []group) (order []group) {
+	for _, last := range all {
+		for _, g := range c.needed(all, last, nil) {
+			if !slices.ContainsFunc(order, func(o group) bool { return o.name == g.name }) {
+				order = append(order, g)
+			}
+		}
+	}
+	return order
+}
+
 // dependsOn reports whether a group depends on another, by itself or through a job.
 func (c *composition) dependsOn(g, other group) bool {
 	return slices.ContainsFunc(slices.Concat(g.services, c.jobsBefore(g.services)), func(s types.ServiceConfig) bool {

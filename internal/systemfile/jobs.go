@@ -40,7 +40,7 @@ func (c *composition) isJob(s types.ServiceConfig) bool {
 			return false
 		}
 	}
-	return len(s.DependsOn) > 0 && s.HealthCheck == nil &&
+	return !c.whole && len(s.DependsOn) > 0 && s.HealthCheck == nil &&
 		!slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return v.Type == types.VolumeTypeVolume }) &&
 		jobCommand.MatchString(strings.Join(slices.Concat(s.Entrypoint, s.Command), " "))
 }
@@ -75,7 +75,7 @@ func (c *composition) jobsBefore(services []types.ServiceConfig) (jobs []types.S
 }
 
 // findJobs finds the jobs of the running groups. If asked, that includes those that initialize the
-// store: they have its image, and depend on nothing but what runs.
+// store: they depend on nothing but what runs, and have its image unless all services run.
 func (c *composition) findJobs(store group, initializers bool) {
 	for _, g := range c.running {
 		for _, s := range c.jobsBefore(g.services) {
@@ -87,7 +87,7 @@ func (c *composition) findJobs(store group, initializers bool) {
 	for _, name := range c.inOrder() {
 		s := c.project.Services[name]
 		targetsStore := slices.ContainsFunc(s.GetDependencies(), store.has) || c.connectsTo(group{services: []types.ServiceConfig{s}}, store)
-		if initializers && c.isJob(s) && !c.runs(name) && imageOf(s) == store.image && targetsStore &&
+		if initializers && c.isJob(s) && !c.runs(name) && (c.whole || imageOf(s) == store.image && targetsStore) &&
 			!slices.ContainsFunc(s.GetDependencies(), func(d string) bool { return !c.runs(d) }) {
 			c.jobs = append(c.jobs, job{service: s, after: true})
 		}

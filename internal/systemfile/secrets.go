@@ -30,6 +30,9 @@ func (f File) Secrets() secret.Set {
 	}
 	f.Client.findSecrets(&all)
 	f.findAdminSecrets(&all)
+	for _, a := range f.Actions() {
+		Role{Run: a.Run, Env: a.HTTP.Headers}.findSecrets(&all)
+	}
 	for _, o := range f.Options {
 		if o.IsSecret(o.Default) {
 			all.Add(o.Name, o.Default)
@@ -60,6 +63,7 @@ func addTemplate(all *secret.Set, name, template string) {
 }
 
 func (r Role) findSecrets(all *secret.Set) {
+	Client{SQL: r.SQL, Redis: r.Redis}.findSecrets(all)
 	for _, name := range slices.Sorted(maps.Keys(r.Env)) {
 		addTemplate(all, name, r.Env[name])
 	}
@@ -147,7 +151,8 @@ var structural = strings.Fields(`File.Path File.Name File.Clients File.Upgrade F
 	File.FixedIPs Role.Name Role.Names Role.Program Role.Image Role.Pin Role.Dockerfile Role.Debian Role.Volumes
 	Role.User Role.Entrypoint Options.Hostname Options.WorkDir Mount.Target Mount.Source Mount.Volume Mount.Subpath
 	Mount.Place Build.Name Build.Context Client.Functions Option.Name Fault.Name SQL.Protocol Request.Method
-	Operation.Name Operation.Except File.Vary
+	Operation.Name Operation.Except File.Vary File.Templates File.Exempt Action.Role Action.Function
+	OwnOperation.OwnOperation Check.Check
 	Kubernetes.Manifests Kubernetes.Chart Kubernetes.Values Kubernetes.Pods`)
 
 // rewrite returns a deep copy of the file in which each string that may hold a secret is replaced.

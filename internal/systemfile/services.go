@@ -141,6 +141,11 @@ func restartPolicy(s types.ServiceConfig) string {
 // build finds the Dockerfile of a service. An image that only Docker's own command can build must
 // have been built.
 func (c *composition) build(r *Role, s types.ServiceConfig) {
+	for _, name := range c.inOrder() { // another service may build its image
+		if other := c.project.Services[name]; s.Build == nil && other.Build != nil && other.Image == s.Image {
+			s = other
+		}
+	}
 	b, at := s.Build, "services."+s.Name+".build"
 	if b == nil {
 		return

@@ -29,25 +29,33 @@ func (r *reader) services(f *File, d *document) {
 	if c == nil {
 		return
 	}
+	if len(r.only("", drivers)) == 0 && !f.HasOwnWorkload() && c.hasTemplates() {
+		f.Templates = InImages
+	}
+	c.whole = f.HasOwnWorkload()
 	all := c.groups()
 	if len(all) == 0 {
 		c.refuse("services", "must define at least one service")
 		return
 	}
 	store, found := c.store(all, f)
-	if !found || len(r.only("", drivers)) == 0 && !speak(store, &f.Client) {
+	if !found || len(r.only("", drivers)) == 0 && !c.whole && !speak(store, &f.Client) {
 		r.ask(c, f, all, store)
 		return
 	}
-	if len(r.only("", drivers)) > 0 {
+	if len(r.only("", drivers)) > 0 || c.whole && (r.Has("operations") || r.Has("templates")) {
 		r.client(f)
 	}
 	r.templates(&d.role, "files")
-	c.running = c.needed(all, store, nil)
+	if c.running = c.needed(all, store, nil); c.whole {
+		c.running = c.inStartOrder(all)
+	}
 	c.findJobs(store, f.Init.IsZero() && f.Setup.IsZero())
 	for _, g := range c.running {
 		role := c.composedRole(f, d, g, g.name == store.name)
-		f.Roles, f.Clients = append(f.Roles, role), role.Name // the store is the last
+		if f.Roles = append(f.Roles, role); g.name == store.name {
+			f.Clients = role.Name
+		}
 		f.FixedIPs = append(f.FixedIPs, c.fixedIPs(g, role.Name)...)
 	}
 	c.notRunning(store)
@@ -81,8 +89,13 @@ func (c *composition) composedRole(f *File, d *document, g group, isStore bool) 
 	if isStore {
 		c.login(g, role, &f.Client)
 		c.r.override(&role, d.role)
-		c.storePorts(f, &role, g)
 		role.After = c.initializers()
+	}
+	if len(f.Operations)+len(f.Checks) > 0 && (!isStore || !f.Client.takesQueries()) {
+		c.allowQueries(g, &role)
+	}
+	if isStore && f.Templates != InImages && role.SQL == nil && role.Redis == nil {
+		c.storePorts(f, &role, g)
 	}
 	role.defaults()
 	for i := range role.Each {
@@ -98,6 +111,17 @@ func (c *composition) composedRole(f *File, d *document, g group, isStore bool) 
 		role.rename(g.name + "-service") // a role has a variable of its name
 	}
 	return role
+}
+
+// allowQueries gives a role the login and the port of its database, if it runs a known one.
+func (c *composition) allowQueries(g group, role *Role) {
+	var client Client
+	if !speak(g, &client) || !client.takesQueries() {
+		return
+	}
+	c.login(g, *role, &client)
+	port := cmp.Or(settings{g.services[0], role.Node(0)}.port(client.protocol()), known(g).port, wellKnownPorts(client).Client)
+	role.SQL, role.Redis, role.Ports = client.SQL, client.Redis, Ports{port, port}
 }
 
 // fixedIPs returns the addresses that the file gives the services of a group.
@@ -145,6 +169,17 @@ func (c *composition) store(all []group, f *File) (group, bool) {
 	if len(all) == 1 {
 		return all[0], true
 	}
+	if f.Templates == InImages { // no client connects to it
+		order := c.inStartOrder(all)
+		return order[len(order)-1], true
+	}
+	if c.whole {
+		applications := slices.DeleteFunc(slices.Clone(all), isBackground)
+		if len(applications) != 1 {
+			return group{}, false
+		}
+		return applications[0], true
+	}
 	var stores []group
 	for _, g := range all {
 		if known(g).protocol != "" {
@@ -159,6 +194,9 @@ func (c *composition) store(all []group, f *File) (group, bool) {
 	}
 	return stores[0], true
 }
+
+// isBackground reports whether a group is a known store, or has no port for users to connect to.
+func isBackground(g group) bool { return known(g).protocol != "" || len(targets(g.services[0])) == 0 }
 
 func groupNames(all []group) (names []string) {
 	for _, g := range all {
@@ -238,6 +276,10 @@ func (c *composition) storePorts(f *File, role *Role, store group) {
 // ask reports what a Compose file leaves open, and the lines to add to a system file.
 func (r *reader) ask(c *composition, f *File, all []group, store group) {
 	if r.Failed("clients") || r.FailedWithin("client") {
+		return
+	}
+	if c.whole {
+		r.ErrorAt(r.Line("compose"), "clients", "missing: must be the service that clients connect to, one of %s", strings.Join(groupNames(all), ", "))
 		return
 	}
 	var missing, lines []string

@@ -90,7 +90,9 @@ func functions() []string {
 		all = slices.Concat(all, w.Needs, w.Optional)
 	}
 	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(f string) bool { return f == history.BackupFunction })
+	return slices.DeleteFunc(slices.Compact(all), func(f string) bool {
+		return f == history.BackupFunction || f == history.OwnWorkload || f == history.TemplatesWorkload
+	})
 }
 
 // functionName returns the type of a function's name, which may also be one of the extra names.
@@ -103,7 +105,7 @@ func functionName(extra ...string) yamlconf.Type[string] {
 		if n.Value == "" || slices.Contains(allowed, n.Value) {
 			return known.Read(r, field, n)
 		}
-		r.ErrorAt(n.Line, field, "invalid value %.70q%s; to test an operation of your own, map it to add and list: see docs/guides/clients.md#your-own-operations",
+		r.ErrorAt(n.Line, field, "invalid value %.70q%s; put an operation of your own under `operations:`; see docs/guides/application.md",
 			n.Value, yamlconf.Hint(n.Value, allowed))
 		return ""
 	}

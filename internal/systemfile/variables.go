@@ -179,12 +179,7 @@ func (f *File) names(role *Role) (all []string) {
 	for _, o := range f.Options {
 		all = append(all, variableFor(o.Name))
 	}
-	for _, other := range f.Roles {
-		if other.Name != "" {
-			all = append(all, variableFor(other.Name))
-		}
-	}
-	return append(all, slices.Sorted(maps.Keys(role.Env))...)
+	return slices.Concat(all, f.roleVariables(), slices.Sorted(maps.Keys(role.Env)))
 }
 
 // addressVariables returns the variables that an address may use: those of the node that it names.

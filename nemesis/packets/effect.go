@@ -28,6 +28,8 @@ type Fate struct {
 	Drop    bool   // whether the packet is dropped instead
 	Payload []byte // replaces the packet; nil: the packet itself
 	Copies  int    // number of additional deliveries; needs Effect.Whole
+
+	gate *gate // if not nil, the packet is delivered when it opens
 }
 
 const (

@@ -159,7 +159,9 @@ func (q *queue) answer() {
 	for open := true; open; {
 		select {
 		case h, more := <-q.decided:
-			if open = more; more {
+			if open = more; more && h.gate != nil {
+				h.gate.pass(func() { q.release(h) })
+			} else if more {
 				waiting.add(h)
 			}
 		case <-timer.C:

@@ -187,10 +187,10 @@ func (e Evidence) neverFired() (problems []problem) {
 		}
 	}
 	settled := make(map[history.Trigger]bool)
-	// All faults at crash points count as one trigger, since Rift picks the points.
+	// All faults whose crash point or request Rift picks count as one trigger.
 	key := func(t *history.Trigger) history.Trigger {
-		if t.On == history.OnPoint {
-			return history.Trigger{On: t.On}
+		if t.Picks() {
+			return history.Trigger{On: history.OnPoint}
 		}
 		return *t
 	}

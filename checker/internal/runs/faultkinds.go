@@ -125,7 +125,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 			at, kinds = len(kinds), append(kinds, faultKind{kind: planned.Kind, name: name, otherPhase: planned.Phase != ""})
 		}
 		k := &kinds[at]
-		k.picked = (k.picked || k.planned == 0) && planned.Trigger != nil && (planned.Trigger.On == history.OnPoint || planned.Trigger.Optional)
+		k.picked = (k.picked || k.planned == 0) && (planned.Trigger.Picks() || planned.Trigger.MayMiss())
 		k.mayMiss = (k.mayMiss || k.planned == 0) && planned.Trigger.MayMiss()
 		k.planned++
 		admin := slices.ContainsFunc(steps[planned.ID], func(s history.Evidence) bool { return s.Has(history.EffectAdmin) })

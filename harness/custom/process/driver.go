@@ -97,7 +97,7 @@ func find(name, dir string) (string, error) {
 
 // Functions returns the operations that the client supports.
 func (d *Driver) Functions() []string {
-	if len(d.file.Client.Functions) == 0 {
+	if len(d.file.Client.Functions) == 0 && len(d.file.Operations) == 0 {
 		return []string{"read", "write"}
 	}
 	return slices.DeleteFunc(slices.Clone(d.file.Client.Functions), func(f string) bool { return f == setup || f == view })

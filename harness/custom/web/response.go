@@ -56,6 +56,9 @@ func (r *request) classify(a *response, values map[string]string) error {
 	if r.function == admin {
 		return r.adminError(*a, values)
 	}
+	if r.function == ownOperation || r.function == ownCheck {
+		return r.classifyOwn(a, values)
+	}
 	inBody, stated := r.errorsIn(a.body, values)
 	if r.ok(*a) && len(inBody) == 0 {
 		return nil

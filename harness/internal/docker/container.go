@@ -26,10 +26,6 @@ import (
 // containerData is where a node's data directory is mounted in its container.
 const containerData = "/data"
 
-// containerAssertions is where a node's assertions directory is mounted in its container. It cannot
-// be below /rift, which may be a program.
-const containerAssertions = "/rift-assertions"
-
 // containerName is the name of a node's container.
 func (d *Hosts) containerName(node string) string { return d.tag + "-" + node }
 
@@ -92,8 +88,8 @@ func (d *Hosts) containerRequest(n *node, launch host.Launch, image string) test
 	env := map[string]string{nameVariable: d.containerName(n.Name)}
 	binds := n.binds()
 	if n.disk != "" {
-		launch.Env = append([]string{d.assertions.Env(containerAssertions)}, launch.Env...)
-		binds = append(binds, d.assertions.Folder(n.Name)+":"+containerAssertions)
+		launch.Env = append([]string{d.assertions.Env(host.SDKDir)}, launch.Env...)
+		binds = append(binds, d.assertions.Folder(n.Name)+":"+host.SDKDir)
 	}
 	for _, e := range launch.Env {
 		k, v, _ := strings.Cut(e, "=")

@@ -54,3 +54,6 @@ func (d *Hosts) exec(ctx context.Context, n *node, command, env []string) ([]byt
 	}
 	return printed.Bytes(), err
 }
+
+// ReadSDK implements [host.SDKReader].
+func (d *Hosts) ReadSDK(node, pattern string) []byte { return d.assertions.ReadSDK(node, pattern) }

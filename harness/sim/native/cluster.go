@@ -16,6 +16,7 @@ import (
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
 	"rift/internal/remote"
+	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/packets"
 )
@@ -30,6 +31,7 @@ type cluster struct {
 var _ interface {
 	fault.ConnectionCluster
 	nemesis.MessageTrapper
+	nemesis.RequestTapper
 	nemesis.ThreadHolder
 	nemesis.FunctionTrapper
 } = (*cluster)(nil)
@@ -150,6 +152,17 @@ func (t functionTrap) Release() bool {
 // TrapMessage sets a trap for a message of a node.
 func (c *cluster) TrapMessage(node string, f nemesis.MessageFilter) nemesis.MessageTrap {
 	return messageTrap{trapMessage.get(node, f)}
+}
+
+// TapRequests watches the requests that a node sends.
+func (c *cluster) TapRequests(node string, services []netip.AddrPort) remote.Ref[*wire.Tap] {
+	return tapRequests.get(node, services)
+}
+
+// ResetConnection resets both ends of a connection, and returns how many were open.
+func (c *cluster) ResetConnection(one, other netip.AddrPort) int {
+	ends, _ := resetConnection.Call(context.Background(), world, [2]netip.AddrPort{one, other})
+	return ends
 }
 
 type messageTrap struct {

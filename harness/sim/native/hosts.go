@@ -118,6 +118,9 @@ func (h *hosts) Exec(ctx context.Context, node string, command, env []string) ([
 	return execOnNode.call(ctx, node, execRequest{command, env})
 }
 
+// ReadSDK implements [host.SDKReader].
+func (h *hosts) ReadSDK(node, pattern string) []byte { return readSDK.get(node, pattern) }
+
 // Listening returns the addresses on which a node accepts connections.
 func (h *hosts) Listening(node string) []netip.AddrPort { return listListeners.get(node, none{}) }
 

@@ -27,9 +27,8 @@ import (
 
 // Where nodes have their data: in an image as in a container, and otherwise where it hides nothing.
 const (
-	imageData     = "/data"
-	programData   = "/rift/data"
-	assertionsDir = "/rift-assertions"
+	imageData   = "/data"
+	programData = "/rift/data"
 )
 
 var assertions = host.Assertions{Options: host.Options{Data: rootfs.Base, Dir: runDir}}
@@ -62,7 +61,7 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 	if len(s.Images) > 0 {
 		n.Data = imageData
 	}
-	n.machine = s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{n.IP}, SyncTime: s.world.Conditions.Syncs[i]})
+	n.machine = s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{n.IP}, SyncTime: s.world.Conditions.Syncs[i], SDKDir: host.SDKDir})
 	if err := errors.Join(rootfs.MountMemory(n.dir()), os.Mkdir(n.backing(), 0o755), assertions.Make(name)); err != nil {
 		return nil, err
 	}
@@ -93,11 +92,8 @@ func (n *node) names() []string {
 
 // relaunch sets how the node is started from now on.
 func (n *node) relaunch(l host.Launch) error {
-	switch jobs := slices.Concat(l.Before, l.After); {
-	case n.process != nil:
+	if n.process != nil {
 		return fmt.Errorf("%s is still running", n.Name)
-	case len(jobs) > 0:
-		return fmt.Errorf("the simulation cannot run the one-time service %s; move its commands to the system file's init, or use `rift run`", jobs[0].Name)
 	}
 	n.launch = l
 	return nil
@@ -115,6 +111,9 @@ func (n *node) buildRoot() (err error) {
 		name, address, _ := strings.Cut(extra, ":")
 		spec.Hosts += address + " " + name + "\n"
 	}
+	if l.Container.Mounts, err = withPrepared(l.Container.Mounts); err != nil {
+		return err
+	}
 	n.volumes = n.volumesOf(l)
 	spec.Image, spec.Needs = n.image.Dir, append(spec.Needs, slices.Collect(maps.Keys(l.Texts))...)
 	for _, v := range n.volumes {
@@ -123,7 +122,7 @@ func (n *node) buildRoot() (err error) {
 	if n.root, err = rootfs.Build(spec); err != nil {
 		return err
 	}
-	return errors.Join(n.machine.SetRoot(n.root.Path), n.root.Bind(assertions.Folder(n.Name), assertionsDir, false), n.addUser(l), n.addMounts(l))
+	return errors.Join(n.machine.SetRoot(n.root.Path), n.root.Bind(assertions.Folder(n.Name), host.SDKDir, false), n.addUser(l), n.addMounts(l))
 }
 
 // addUser finds the node's user, and adds it to the machine if necessary.
@@ -209,7 +208,7 @@ func (n *node) commandLine(l host.Launch) ([]string, error) {
 // run starts a process in the environment of a launch.
 func (n *node) run(l host.Launch, args, extraEnv []string, output io.Writer) (*kernel.Process, error) {
 	const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-	env := []string{usualPath, "HOME=/tmp", "HOSTNAME=" + n.Name, "TZ=UTC", assertions.Env(assertionsDir)}
+	env := []string{usualPath, "HOME=/tmp", "HOSTNAME=" + n.Name, "TZ=UTC", assertions.Env(host.SDKDir)}
 	if l.Image == "" {
 		env = append(env, "PATH="+padPath(variable(n.supervisor.Env, "PATH")))
 	}

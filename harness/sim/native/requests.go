@@ -16,6 +16,7 @@ import (
 	"rift/harness/sim/internal/link"
 	"rift/internal/base/sched"
 	"rift/internal/remote"
+	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 	"rift/nemesis/packets"
@@ -121,7 +122,7 @@ var (
 		return remote.Keep(ctx, n.disk, nil), nil
 	})
 	relaunchNode = onNode("relaunch", func(_ context.Context, n *node, l host.Launch) (none, error) { return none{}, n.relaunch(l) })
-	startNode    = onNode("start", func(_ context.Context, n *node, _ none) (none, error) { return none{}, n.start() })
+	startNode    = onNode("start", func(ctx context.Context, n *node, _ none) (none, error) { return none{}, n.startWithJobs(ctx) })
 	wipeNode     = onNode("wipe", func(_ context.Context, n *node, _ none) (none, error) { return none{}, n.wipe() })
 	nodeRuns     = onNode("runs", func(_ context.Context, n *node, _ none) (bool, error) { return n.process != nil, nil })
 	killNode     = onNode("kill", func(_ context.Context, n *node, _ none) ([]host.Exit, error) {
@@ -143,6 +144,9 @@ var (
 	})
 	execOnNode = onNode("exec", func(ctx context.Context, n *node, r execRequest) ([]byte, error) {
 		return n.exec(ctx, r.Command, r.Env)
+	})
+	readSDK = onNode("sdk", func(_ context.Context, n *node, pattern string) ([]byte, error) {
+		return assertions.ReadSDK(n.Name, pattern), nil
 	})
 	listListeners = onNode("listening", func(_ context.Context, n *node, _ none) ([]netip.AddrPort, error) {
 		all := n.machine.Listening()
@@ -255,6 +259,12 @@ var (
 			return packets.Message{}, ctx.Err()
 		}
 		return t.Message, nil
+	})
+	tapRequests = onNode("tap", func(ctx context.Context, n *node, services []netip.AddrPort) (remote.Ref[*wire.Tap], error) {
+		return keep(ctx, n.machine.Tap(services), n.machine.Untap), nil
+	})
+	resetConnection = onWorld("reset", func(_ context.Context, s *supervisor, ends [2]netip.AddrPort) (int, error) {
+		return s.world.Reset(ends[0], ends[1]), nil
 	})
 	holdsMessage = remote.NewGetter("sim.holds", func(t *kernel.MessageTrap) (bool, error) { return t.Holds(), nil })
 )

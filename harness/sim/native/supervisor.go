@@ -67,6 +67,7 @@ type supervisor struct {
 	failed      error         // as the harness has reported
 	interrupted time.Time     // zero unless it was
 	nodes       []*node
+	jobs        []string // the one-shot services that have been started
 	messages    []history.Message
 	outcome     Outcome
 }
@@ -166,7 +167,9 @@ func (s *supervisor) startHarness() error {
 	if err != nil {
 		return err
 	}
-	m := s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{clientAddress, probeAddress}, Harness: true})
+	m := s.world.AddMachine(kernel.MachineConfig{
+		Name: name, Addresses: []netip.Addr{clientAddress, probeAddress}, Harness: true, SDKDir: filepath.Join(RunDir, history.CommandsDir),
+	})
 	_, err = root.Make(filepath.Join(RunDir, history.NodesDir), true)
 	_, noWorkDir := root.Make(s.WorkDir, true)
 	if err = errors.Join(err, noWorkDir, root.Write(InputFile, string(s.Input), 0o600), m.SetRoot(root.Path)); err != nil {

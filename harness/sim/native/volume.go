@@ -15,7 +15,6 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/sim/internal/kernel"
-	"rift/harness/sim/internal/rootfs"
 	"rift/internal/container/containerspec"
 )
 
@@ -57,7 +56,7 @@ func (n *node) addMounts(l host.Launch) error {
 			continue
 		}
 		if m.Place == containerspec.Shared && !m.IsFile() {
-			shared := filepath.Join(rootfs.Base, "shared", fmt.Sprintf("%x", m.Volume), path.Join("/", m.Subpath))
+			shared := sharedPlace(m)
 			if err := errors.Join(os.MkdirAll(shared, 0o755), n.root.Bind(shared, m.Target, false)); err != nil {
 				return err
 			}

@@ -14,20 +14,21 @@ import (
 // another has killed, or resuming one that another has paused, and it preserves a quorum if the
 // test asks for one. The zero value is ready to use, and preserves no quorum.
 type Board struct {
-	mu       sync.Mutex
-	claims   map[string]claim
-	lent     map[string]claim       // shared claims whose nodes an urgent fault has taken over
-	urgent   map[int]bool           // see Urge
-	impaired map[int][]string       // nodes, by fault
-	severed  map[int][]link         // by fault
-	withheld map[int][]link         // see Withhold
-	spared   map[int][]string       // nodes denied to a fault to preserve the quorum
-	quorum   *quorum                // nil: none is kept
-	damaged  map[string]int         // the fault that first damaged a node's data
-	kept     map[string]string      // why a node stays down for the rest of the run
-	starts   map[string]*sync.Mutex // see HoldStart
-	roles    func(node string) string
-	marks    int // counts the claims, impairments and cuts, for Undisturbed
+	mu        sync.Mutex
+	claims    map[string]claim
+	lent      map[string]claim       // shared claims whose nodes an urgent fault has taken over
+	urgent    map[int]bool           // see Urge
+	impaired  map[int][]string       // nodes, by fault
+	severed   map[int][]link         // by fault
+	withheld  map[int][]link         // see Withhold
+	spared    map[int][]string       // nodes denied to a fault to preserve the quorum
+	quorum    *quorum                // nil: none is kept
+	damaged   map[string]int         // the fault that first damaged a node's data
+	kept      map[string]string      // why a node stays down for the rest of the run
+	protected map[string]bool        // see Protect
+	starts    map[string]*sync.Mutex // see HoldStart
+	roles     func(node string) string
+	marks     int // counts the claims, impairments and cuts, for Undisturbed
 }
 
 // link is one direction between two nodes: from, to.
@@ -87,6 +88,9 @@ func (b *Board) Claim(node string, fault int, state string) error {
 	defer b.mu.Unlock()
 	if why, kept := b.kept[node]; kept {
 		return fmt.Errorf("%s stays down: %s", node, why)
+	}
+	if b.protected[node] {
+		return fmt.Errorf("%s is protected from faults", node)
 	}
 	before, taken := b.claims[node]
 	if taken && b.yields(before, fault) {
@@ -272,7 +276,7 @@ func (b *Board) Free(node string) bool {
 	defer b.mu.Unlock()
 	_, taken := b.claims[node]
 	_, kept := b.kept[node]
-	return !taken && !kept
+	return !taken && !kept && !b.protected[node]
 }
 
 // FreeDisk reports whether no fault needs the files of a node that is down.
@@ -281,7 +285,7 @@ func (b *Board) FreeDisk(node string) bool {
 	defer b.mu.Unlock()
 	c, taken := b.claims[node]
 	_, kept := b.kept[node]
-	return (!taken || c.state == Killed) && !kept
+	return (!taken || c.state == Killed) && !kept && !b.protected[node]
 }
 
 // HoldStart locks a node against being started, until release is called. A cluster holds the lock
@@ -357,6 +361,24 @@ func (b *Board) KeepDown(node, why string) {
 	b.kept[node] = why
 }
 
+// Protect keeps faults from picking or claiming a node for the rest of the run. They may still
+// disturb its links.
+func (b *Board) Protect(node string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.protected == nil {
+		b.protected = make(map[string]bool)
+	}
+	b.protected[node] = true
+}
+
+// Protected reports whether Protect has been called for a node.
+func (b *Board) Protected(node string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.protected[node]
+}
+
 // Kept returns the reason why a node stays down, or "" if it does not.
 func (b *Board) Kept(node string) string {
 	b.mu.Lock()
@@ -370,7 +392,7 @@ func (b *Board) FreeFor(node string, fault int) bool {
 	defer b.mu.Unlock()
 	c, taken := b.claims[node]
 	_, kept := b.kept[node]
-	return (!taken || c.fault == fault || b.yields(c, fault)) && !kept
+	return (!taken || c.fault == fault || b.yields(c, fault)) && !kept && !b.protected[node]
 }
 
 // Taken returns the nodes that faults hold, sorted, with their states: "n2 down".

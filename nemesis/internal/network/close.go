@@ -28,6 +28,7 @@ const (
 var Close = fault.Kind{
 	Name: closeConnections,
 	Doc: "Resets the TCP connections over links (mode=reset), or closes them in one direction until the heal resets them (mode=half). " +
+		"With mode=message, it resets only the connection of the request or response that its trigger waits for, which is then lost. " +
 		"New connections are not affected, and clients only with the target clients.",
 	Targets: LinkTargets, Named: []string{fault.Clients},
 	Harmless: true,
@@ -49,6 +50,9 @@ var Close = fault.Kind{
 }
 
 func newClose(p history.PlannedFault) (fault.Fault, error) {
+	if p.Args[argMode] == oneMessage {
+		return newMessageLoss(p)
+	}
 	args := []string{argMode}
 	switch p.Target {
 	case Links:
@@ -60,7 +64,7 @@ func newClose(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	mode := cmp.Or(p.Args[argMode], closeReset)
-	if modes := []string{closeReset, closeHalf}; !slices.Contains(modes, mode) {
+	if modes := []string{closeReset, closeHalf, oneMessage}; !slices.Contains(modes, mode) {
 		return nil, fault.UnknownError{Field: p.Kind + " argument mode", Given: mode, Allowed: modes}
 	}
 	a, err := newAim(p, func(order []string, r *rand.Rand) linkSet { return targetLinks(p.Target, order, r) })

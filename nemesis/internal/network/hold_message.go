@@ -23,7 +23,7 @@ func newMessageHold(p history.PlannedFault) (fault.Fault, error) {
 	if err := fault.Check(p, []string{fault.One, fault.Leader}, []string{argMode}); err != nil {
 		return nil, err
 	}
-	if !p.Trigger.AtMessage() || p.Trigger.Anyway {
+	if !p.Trigger.AtMessage() && !p.Trigger.AtRequest() || p.Trigger.Anyway {
 		return nil, fmt.Errorf(`%s %s=%s needs a message to wait for, as in "on send to n2", without "latest"`, p.Kind, argMode, oneMessage)
 	}
 	return &messageHold{planned: p}, nil
@@ -35,7 +35,8 @@ func (f *messageHold) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 	if t == nil {
 		return history.Evidence{}, errors.New("no message is held")
 	}
-	nodes, err := fault.Pick(ctx, c, f.planned.Target, r)
+	// A request may be held for any node that runs, even one that other faults must leave alone.
+	nodes, err := fault.PickAmong(ctx, c, f.planned.Target, r, func(node string) bool { return t.request != nil || fault.CanHit(ctx, c, node) })
 	if err != nil {
 		return history.Evidence{}, err
 	}
@@ -49,6 +50,9 @@ func (f *messageHold) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 	f.trap, f.since = t, time.Now()
 	e := history.Evidence{Nodes: []string{t.node}, Proven: f.trap.catcher.Waiting() > 0}
 	e.Summary = fmt.Sprintf("held that message, and what follows from %s to %s", t.message.From, t.message.To)
+	if t.request != nil {
+		e.Summary = fmt.Sprintf("%s was delayed", t.request)
+	}
 	if !e.Proven {
 		e.Summary = "the message was no longer waiting"
 	}
@@ -61,10 +65,13 @@ func (f *messageHold) Heal(context.Context, fault.Cluster) (history.Evidence, er
 		return fault.Skip("no message was held"), nil
 	}
 	waited, held := f.trap.catcher.Waiting(), fault.Milliseconds(time.Since(f.since))
+	summary := fmt.Sprintf("released the connection after %.1f ms; packets that were still waiting: %d", held, waited)
+	if r := f.trap.request; r != nil {
+		summary = fmt.Sprintf("%s was delayed by %.0f ms%s", r, held, r.repeated())
+	}
 	f.trap.end()
 	return history.Evidence{
-		Nodes: []string{f.trap.node}, Proven: f.trap.catcher.Waiting() == 0,
+		Nodes: []string{f.trap.node}, Proven: f.trap.catcher.Waiting() == 0, Summary: summary,
 		Measures: map[string]float64{"held_ms": held, "released_packets": float64(waited)},
-		Summary:  fmt.Sprintf("released the connection after %.1f ms; packets that were still waiting: %d", held, waited),
 	}, nil
 }

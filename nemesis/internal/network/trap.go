@@ -54,6 +54,7 @@ type Trap struct {
 	filter    MessageFilter
 	namespace namespace
 	message   packets.Message // that it has caught
+	request   *caughtRequest  // nil unless it has waited for one
 	taken     atomic.Bool     // a fault decides when the message passes
 	once      sync.Once
 }

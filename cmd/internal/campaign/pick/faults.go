@@ -13,6 +13,7 @@ import (
 type choice struct {
 	candidates []string // as --nemesis takes them; without crash points
 	points     []string // what --nemesis needs for crash points; nil if the run can have none
+	sweeps     bool     // the run can have a message sweep
 	turn       uint64   // how many runs of the style came before
 	random     *rand.Rand
 }
@@ -68,6 +69,23 @@ func (c choice) crashPoints() []string {
 		return nil
 	}
 	return slices.Concat(c.points, c.admin())
+}
+
+func (c choice) messages() []string {
+	switch {
+	case !c.sweeps:
+		return nil
+	case !slices.Contains(c.candidates, "kill"):
+		return []string{nemesis.MessageSweep + ":" + nemesis.WithoutKills}
+	}
+	return []string{nemesis.MessageSweep}
+}
+
+func (c choice) messagesAndAll() []string {
+	if !c.sweeps {
+		return nil
+	}
+	return append(c.messages(), c.candidates...)
 }
 
 func (c choice) lag() []string {

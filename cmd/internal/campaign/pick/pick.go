@@ -87,8 +87,13 @@ func (s Series) variesFaults() bool {
 // styles returns one round of the styles that fit the series.
 func (s Series) styles(system harness.System) []*style {
 	varied, fixed := unmodified, fixedUnmodified
-	if s.OnWasm() {
+	switch own := len(s.Workloads) == 1 && s.Workloads[0] == history.OwnWorkload; {
+	case s.OnWasm():
 		varied, fixed = wasm, fixedWasm
+	case len(s.Workloads) == 1 && s.Workloads[0] == history.TemplatesWorkload:
+		varied, fixed = commands, fixedCommands
+	case own && hasSeveral(harness.RolesOf(system, history.Test{Nodes: s.Options.Nodes})):
+		varied, fixed = applications, fixedApplications
 	}
 	if !s.variesFaults() {
 		return fixed.cards()
@@ -112,7 +117,16 @@ func (s Series) choice(o runspec.Options) choice {
 	spec, _ := runspec.New(o) // without a test there are no candidates
 	named := len(o.Nemesis) > 0
 	o.Nemesis = []string{nemesis.CrashPoints}
-	return newChoice(spec.Test.Nemesis, named, !s.OnWasm() && isValid(o))
+	c := newChoice(spec.Test.Nemesis, named, !s.OnWasm() && isValid(o))
+	o.Nemesis = []string{nemesis.MessageSweep}
+	several := hasSeveral(spec.Test.Roles) && len(spec.Test.Groups) == 0 || runspec.IsOwn(o.Workload)
+	c.sweeps = several && !named && !s.OnWasm() && s.Cluster != history.Kubernetes && isValid(o)
+	return c
+}
+
+// hasSeveral reports whether some nodes have different roles.
+func hasSeveral(roles []string) bool {
+	return slices.ContainsFunc(roles, func(role string) bool { return role != roles[0] })
 }
 
 func isValid(o runspec.Options) bool {

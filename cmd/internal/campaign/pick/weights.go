@@ -139,6 +139,45 @@ var unmodified = weights[*style]{
 		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
 	}},
 	{1, &style{name: "swarm and crashes", faults: choice.withCrashPoints, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
+	{3, &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
+}
+
+var (
+	// Each operation of an application passes through several services, and costs as much CPU time.
+	// Its faults wait for requests, which must keep coming.
+	steady  = load{real: runspec.Traffic{Clients: values{"8..32"}, Rate: values{"100..1000"}}, simulated: runspec.Traffic{Clients: values{"8..24"}, Rate: values{"25..60"}}}
+	grouped = load{real: steady.real, simulated: runspec.Traffic{Clients: values{"8..24"}, Rate: values{"25..60"}, Clump: values{"50ms..300ms"}}}
+
+	applicationLoad = weights[load]{{1, steady}, {1, grouped}}
+)
+
+// applications holds the styles for several roles with the system file's own operations. Their
+// mistakes are mostly in what they do between two requests.
+var applications = weights[*style]{
+	{6, &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{1, &style{name: "messages and swarm", faults: choice.messagesAndAll, lengths: anyLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{1, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{1, &style{name: "crash points", faults: choice.crashPoints, lengths: anyLength, loads: applicationLoad, thresholds: lowThresholds}},
+	{1, &style{
+		name: "races", faults: choice.all, holds: true,
+		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
+	}},
+}
+
+// A client of a test template runs one command at a time.
+var (
+	fewCommands  = runspec.Traffic{Clients: values{"2..8"}}
+	manyCommands = runspec.Traffic{Clients: values{"8..32"}}
+	commandLoad  = weights[load]{{3, load{fewCommands, fewCommands}}, {1, load{manyCommands, manyCommands}}}
+)
+
+// commands holds the styles for test templates.
+var commands = weights[*style]{
+	{3, &style{name: "swarm", faults: choice.all, lengths: lagLength, loads: commandLoad, thresholds: anyThresholds}},
+	{2, &style{name: "messages", faults: choice.messages, lengths: lagLength, loads: commandLoad, thresholds: anyThresholds}},
+	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: lagLength, loads: commandLoad, thresholds: anyThresholds}},
+	{1, &style{name: "lag", faults: choice.lag, minNodes: 3, lengths: lagLength, loads: commandLoad, thresholds: lowThresholds}},
+	{1, &style{name: "crash points", faults: choice.crashPoints, lengths: lagLength, loads: commandLoad, thresholds: lowThresholds}},
 }
 
 // The load of WebAssembly nodes. A higher one finds little more, and costs in proportion.
@@ -163,8 +202,10 @@ var wasm = weights[*style]{
 
 // The styles of runs whose faults are fixed: by a plan, a planted bug, or --nemesis in a search.
 var (
-	fixedUnmodified = weights[*style]{{1, &style{faults: choice.all, loads: weights[load]{{2, light}, {2, crowded}}, thresholds: anyThresholds}}}
-	fixedWasm       = weights[*style]{{1, &style{faults: choice.all, loads: wasmLoad}}}
+	fixedUnmodified   = weights[*style]{{1, &style{faults: choice.all, loads: weights[load]{{2, light}, {2, crowded}}, thresholds: anyThresholds}}}
+	fixedApplications = weights[*style]{{1, &style{faults: choice.all, loads: applicationLoad, thresholds: anyThresholds}}}
+	fixedCommands     = weights[*style]{{1, &style{faults: choice.all, loads: commandLoad, thresholds: anyThresholds}}}
+	fixedWasm         = weights[*style]{{1, &style{faults: choice.all, loads: wasmLoad}}}
 )
 
 // burstKinds holds the kinds of fault that bursts are made of. Those that end or interrupt a

@@ -33,7 +33,7 @@ func byBreadth(names []string) (cards []string) {
 
 // breadthOf returns how many functions a function stands for. Some cover a whole API.
 func breadthOf(function string) float64 {
-	if function == history.RandomRequestFunction || function == history.ScenarioFunction {
+	if function == history.RandomRequestFunction || function == history.ScenarioFunction || runspec.IsOwn(function) {
 		return maxShare
 	}
 	return 1

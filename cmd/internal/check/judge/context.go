@@ -22,7 +22,9 @@ const maxFaults = 4
 func addContext(run *history.Run, results []checker.Result) {
 	for _, a := range anomaliesOf(results) {
 		if from, to, ok := span(run.History, a.Ops); ok {
-			a.Meanwhile = describe(run, from-leadTime, to)
+			if a.Meanwhile = hitRequests(run, a.Ops); len(a.Meanwhile) == 0 {
+				a.Meanwhile = describe(run, from-leadTime, to)
+			}
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"rift/checker"
 	"rift/checker/txn"
+	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/systemfile/modelarg"
 	"rift/nemesis"
@@ -25,6 +26,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
 	own := len(checkers)
+	checkers = append(checkers, ownChecks(r, w)...)
 	for i, named := range checkers {
 		if _, ok := named.Checker.(checker.Backup); ok {
 			checkers[i].Checker = checker.Backup{Damaged: checker.DamagedNodes(r.Plan, r.Evidence)}
@@ -119,9 +121,17 @@ func checkersOf(r *history.Run) []checker.Named {
 		evidence.Roles, evidence.Groups = r.Test.Roles, r.Test.Groups
 		all = append(all, checker.Named{Name: "key-service", Checker: keyService(r)})
 	}
+	if runspec.IsOwn(r.Test.Workload) && len(r.Test.Roles) > 0 {
+		evidence.Nodes = 1 // an application may need every one
+	}
+	if r.Test.Workload == history.TemplatesWorkload { // a single command may last the whole run
+		evidence.Nodes, evidence.LeastOperations, evidence.LeastUnderFault = 1, 1, 1
+	} else {
+		all = append(all,
+			checker.Named{Name: "availability", Checker: checker.Availability{Phases: r.Phases, Evidence: r.Evidence}},
+			checker.Named{Name: "stats", Checker: checker.Stats{}})
+	}
 	return append(all,
-		checker.Named{Name: "availability", Checker: checker.Availability{Phases: r.Phases, Evidence: r.Evidence}},
-		checker.Named{Name: "stats", Checker: checker.Stats{}},
 		checker.Named{Name: "evidence", Checker: evidence},
 		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{
 			Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Evidence: r.Evidence, Views: r.Views, Stops: r.Test.Stops,

@@ -73,7 +73,9 @@ func sections() []section {
 	lag := entry{name: nemesis.Lag, doc: "Isolates or pauses one node for about half of the time, so that it falls far behind."}
 	lag.add("targets", nemesis.One)
 	burst := entry{name: nemesis.Burst, doc: "Injects the other faults in bursts: one, and a few more at its start, at its end or at the events that it causes."}
-	all[1].entries = append(all[1].entries, points, lag, burst)
+	sweep := entry{name: nemesis.MessageSweep, doc: "Loses and delays each kind of request between nodes and its response, and kills or pauses the caller at either."}
+	sweep.add("targets", nemesis.One, nemesis.WithoutKills)
+	all[1].entries = append(all[1].entries, points, lag, burst, sweep)
 	for _, make := range system.All {
 		s := make("")
 		all[2].entries = append(all[2].entries, aboutSystem(s))

@@ -94,6 +94,17 @@ func inputsOf(f systemfile.File) (files, dirs []string) {
 	if len(f.Client.Command) > 0 {
 		code.scan(home, strings.Join(f.Client.Command, " "))
 	}
+	for _, a := range f.Actions() {
+		if !a.OnNode && !a.Run.IsZero() {
+			code.scan(home, strings.Join(append(a.Run.Args, a.Run.Script), " "))
+		}
+	}
+	if dir := f.LocalTemplates(); dir != "" {
+		commands, _ := collect(walkTree(dir))
+		for _, path := range commands {
+			code.add(path)
+		}
+	}
 	for _, path := range programsOf(&f) {
 		if info, err := os.Stat(*path); err == nil && info.Size() <= maxScript && !isInstalled(*path, home) {
 			code.add(*path)
@@ -109,18 +120,23 @@ func inputsOf(f systemfile.File) (files, dirs []string) {
 		}
 	}
 	for _, root := range manifestsOf(&f) {
-		manifests, _ := collect(func(visit func(string, fs.DirEntry) error) error {
-			return filepath.WalkDir(*root, func(path string, e fs.DirEntry, err error) error {
-				if err != nil {
-					return err
-				}
-				return visit(path, e)
-			})
-		})
+		manifests, _ := collect(walkTree(*root))
 		files = append(files, manifests...)
 	}
 	slices.Sort(files)
 	return slices.Compact(files), dirs
+}
+
+// walkTree returns a walk of all files below a directory.
+func walkTree(root string) func(visit func(string, fs.DirEntry) error) error {
+	return func(visit func(string, fs.DirEntry) error) error {
+		return filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+			if err != nil {
+				return err
+			}
+			return visit(path, e)
+		})
+	}
 }
 
 // collect returns the files of a walk. It returns none if they are too large or cannot be read.

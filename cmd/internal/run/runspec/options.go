@@ -86,6 +86,9 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 	if !given("nodes") {
 		o.Nodes = c.Nodes()
 	}
+	if able := WorkloadsOf(s); !given("workload") && c.File().HasOwnWorkload() {
+		o.Workload = able[slices.IndexFunc(able, IsOwn)]
+	}
 	if timeout := c.File().OpTimeout; timeout > 0 && !given("op-timeout") {
 		o.OpTimeout, o.DefaultOpTimeout = timeout, false
 	}
@@ -207,8 +210,8 @@ func checkOps(ops []history.TimedOp, clients int, s harness.System) error {
 		if op.Client >= clients {
 			return usage.Errorf("invalid --ops: operation %d uses client %d, but the clients are 0 to %d; raise --concurrency", i+1, op.Client, clients-1)
 		}
-		if !slices.Contains(harness.FunctionsOf(s), op.F) {
-			return usage.Errorf("invalid --ops: operation %d uses the function %q, but the client of %s only has %s", i+1, op.F, s.Name(), strings.Join(s.Functions(), ", "))
+		if f := fileOf(s); !slices.Contains(harness.FunctionsOf(s), op.F) && !slices.Contains(f.OperationNames(), op.F) && f.Templates == "" {
+			return usage.Errorf("invalid --ops: operation %d uses the function %q, but the client of %s only has %s", i+1, op.F, s.Name(), strings.Join(FunctionNames(s), ", "))
 		}
 	}
 	return nil

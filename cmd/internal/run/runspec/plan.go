@@ -113,7 +113,7 @@ func (s Spec) params() workloads.Params {
 	t := s.Test
 	return workloads.Params{
 		Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Rate: t.Rate, Options: t.Options, Without: t.Without,
-		Unordered: t.Model["fifo"] == "false",
+		Unordered: t.Model["fifo"] == "false", Operations: fileOf(s.System).OperationSpecs(),
 	}
 }
 

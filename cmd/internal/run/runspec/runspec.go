@@ -155,6 +155,7 @@ func (o Options) setGuarantees(s *Spec) error {
 	}
 	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
+	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Exempt
 	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum
 	return nil
 }
@@ -179,9 +180,12 @@ func otherVersion(given string, s harness.System) string {
 // ones.
 func (s *Spec) fitFaults() error {
 	setting := nemesis.Setting{Test: s.Test, Abilities: harness.Abilities(s.System), OwnDisk: s.hostDisk}
+	targets := slices.DeleteFunc(harness.NodeNames(s.Test.Nodes), s.Test.IsExempt)
+	setting.Test.Nodes = len(targets)
+	setting.Test.Roles = slices.DeleteFunc(slices.Clone(s.Test.Roles), func(role string) bool { return slices.Contains(s.Test.Exempt, role) })
 	if s.Test.Swarm && len(s.faults) == 0 {
 		s.faults = slices.DeleteFunc(nemesis.Fitting(setting), func(c nemesis.Choice) bool {
-			return s.leavesOut(c.Kind.Name) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
+			return s.leavesOut(c.Kind.Name) || s.isTooHarsh(c.Kind) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
 		})
 		for _, f := range s.faults {
 			s.Test.Nemesis = append(s.Test.Nemesis, f.Kind.Name)
@@ -195,7 +199,7 @@ func (s *Spec) fitFaults() error {
 	if err != nil {
 		return usage.Wrap(err)
 	}
-	if err := nemesis.CheckNodes(planned, harness.NodeNames(s.Test.Nodes)); err != nil {
+	if err := nemesis.CheckNodes(planned, targets); err != nil {
 		return usage.Wrap(err)
 	}
 	if err := s.leaveOutLeader(planned); err != nil {
@@ -239,6 +243,21 @@ func (s *Spec) leavesOut(kind string) bool {
 	return nemesis.Admin(kind) && !slices.ContainsFunc(file.Admin, func(o systemfile.Operation) bool {
 		return o.Name == kind && !slices.Contains(o.Except, s.Test.Workload)
 	})
+}
+
+// isTooHarsh reports whether a swarm leaves out a kind of fault because the test's workload is a
+// test template. Those are written for network faults and pauses, so others count only if the
+// system file guarantees that the system survives them.
+func (s *Spec) isTooHarsh(k nemesis.Kind) bool {
+	if s.Workload.Name != history.TemplatesWorkload || nemesis.Learned(k.Name) {
+		return false
+	}
+	_, survived := s.System.(harness.Resilient).Survives(s.Test)
+	if k.Name == nemesis.CrashPoints {
+		return !slices.Contains(survived, "power")
+	}
+	mild := k.Harmless && k.Name != "clock" && !slices.Contains(k.Effects, history.EffectExit)
+	return !mild && !slices.Contains(survived, k.Name)
 }
 
 // fileOf returns the file that defines a system, or the zero File if there is none.

@@ -1,6 +1,12 @@
 package runspec
 
-import "rift/internal/systemfile/modelarg"
+import (
+	"slices"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/systemfile/modelarg"
+)
 
 // WithWorkload returns the options for another workload, without the guarantees that do not apply
 // to it.
@@ -25,4 +31,15 @@ func ModelOf(workload string, args map[string]string) map[string]string {
 func HasTransactions(workload string) bool {
 	w, err := FindWorkload(workload)
 	return err == nil && hasTransactions(w)
+}
+
+// IsOwn reports whether a workload is one that a system file defines.
+func IsOwn(workload string) bool {
+	return workload == history.OwnWorkload || workload == history.TemplatesWorkload
+}
+
+// FunctionNames returns the functions that a user can call on a system, with its file's own
+// operations.
+func FunctionNames(s harness.System) []string {
+	return append(slices.DeleteFunc(slices.Clone(s.Functions()), IsOwn), fileOf(s).OperationNames()...)
 }

@@ -54,6 +54,9 @@ func (s *socket) send(data []byte, effect func()) {
 			s.deliver()
 		}
 	}
+	if len(data) > 0 {
+		s.passTaps(data, p.hold)
+	}
 	p.carry(func() {
 		g.arrived, s.heard, s.peer.heard, s.probes, s.peer.probes = true, w.now, w.now, 0, 0
 		s.deliver()

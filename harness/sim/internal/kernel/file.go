@@ -88,6 +88,9 @@ func (t *thread) open() int64 {
 		t.noteRead(name)
 		return pass
 	}
+	if o.flags&(unix.O_CREAT|unix.O_APPEND) == unix.O_CREAT {
+		t.machine.keepAssertions(name)
+	}
 	var st unix.Stat_t
 	isNew := o.flags&unix.O_CREAT != 0 && t.machine.resolve(t.absolute(o.dir, name)) == ""
 	fd := o.execute(t, 0)
@@ -105,6 +108,18 @@ func (t *thread) open() int64 {
 		t.machine.written[name] = true
 	}
 	return t.attach(fd, &plainFile{id: id}, o.flags)
+}
+
+// keepAssertions renames a file of assertions that a process is about to create. The Antithesis
+// SDKs truncate it, and would overwrite what other processes write.
+func (m *Machine) keepAssertions(name string) {
+	const extension = ".jsonl"
+	if m.SDKDir == "" || path.Dir(name) != m.SDKDir || path.Ext(name) != extension {
+		return
+	}
+	m.sdkFiles++
+	kept := fmt.Sprintf("%s.%d%s", strings.TrimSuffix(name, extension), m.sdkFiles, extension)
+	_ = unix.Rename(m.root+name, m.root+kept) // or this process is the first
 }
 
 // WrittenElsewhere lists the files outside the machine's lossy disk that its programs have written

@@ -14,6 +14,7 @@ import (
 
 	"rift/harness/sim/internal/clock"
 	"rift/harness/sim/internal/code"
+	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )
@@ -35,6 +36,7 @@ type Machine struct {
 	shown     time.Duration // the latest reading of its monotonic clock
 	entropy   *rand.ChaCha8
 	random    *rand.Rand // for the times of its calls
+	sdkFiles  int        // that keepAssertions has renamed
 	lastID    int        // of its threads, from the start of its range
 
 	clockSet queue // is notified when a fault changes its clocks
@@ -51,6 +53,7 @@ type Machine struct {
 	lastName      int       // the number in the last name that was picked for a Unix socket
 	backlog       []*socket // of other machines, whose segments wait for the end of its pause
 	tcpSendBuffer int
+	tap           *wire.Tap // may be nil
 
 	inodes  map[fileID]uint64 // the numbers that its programs see
 	devices map[uint64]uint64
@@ -68,6 +71,8 @@ type MachineConfig struct {
 	Name      string
 	Addresses []netip.Addr  // the first is the default
 	SyncTime  time.Duration // how long an fsync usually takes
+	// SDKDir has the files to which its programs write their assertions; see keepAssertions.
+	SDKDir string
 	// Harness marks the machine of the harness and its clients. Its calls take no time, and only it
 	// may call Exchange.
 	Harness bool

@@ -1,0 +1,185 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/wire"
+	"rift/nemesis/internal/fault"
+	"rift/nemesis/internal/network"
+	"rift/nemesis/internal/processes"
+)
+
+// MessageSweep is the name of the [Choice] that injects faults at the requests between nodes. It is
+// not a kind of fault: it stands for lost and delayed requests and responses, and for kills and
+// pauses of the caller at either.
+const MessageSweep = "message-sweep"
+
+// WithoutKills is the target of a MessageSweep that pauses callers, but does not kill them.
+const WithoutKills = "no-kills"
+
+var messageSweep = Kind{
+	Name: MessageSweep, Targets: []string{One}, Named: []string{WithoutKills},
+	Fits: func(s Setting) error {
+		if s.Test.OnWasm() {
+			return errors.New("it needs real nodes or unmodified programs")
+		}
+		return fault.NeedsNodes(2, "it acts on the requests between nodes")(s)
+	},
+}
+
+// RequestTapper is a cluster that watches the requests between its nodes itself, since its network
+// is simulated.
+type RequestTapper = network.Tapper
+
+// requestWait is how long a fault of a sweep waits for a request.
+const requestWait = 1500 * time.Millisecond
+
+// drawMessageSweep generates the faults of MessageSweep, if it is among the choices. It returns
+// them, and the other choices.
+func drawMessageSweep(seed int64, length time.Duration, choices []Choice) (plan []history.PlannedFault, others []Choice) {
+	others = slices.DeleteFunc(slices.Clone(choices), func(c Choice) bool { return c.Kind.Name == MessageSweep })
+	if len(others) == len(choices) {
+		return nil, choices
+	}
+	r := history.Rand(seed, "nemesis/message-sweep")
+	first, last := min(500*time.Millisecond, length/8), length-length/8
+	// Timeouts and leases are unknown, so delays have every order of magnitude that fits.
+	long := fault.Span{Min: min(100*time.Millisecond, length/4), Max: length / 2}
+	short := fault.Span{Min: 100 * time.Millisecond, Max: 500 * time.Millisecond}
+	lane := func(name string, lasts fault.Span, kinds ...string) {
+		gap := fault.LogUniform(r, 100*time.Millisecond, time.Second)
+		for at := first + fault.Between(r, 0, min(gap, length/8)); at < last; {
+			f := history.PlannedFault{Lane: name, Kind: kinds[r.IntN(len(kinds))], Target: One, At: history.Duration(at), Seed: int64(r.Uint64() >> 12)}
+			f.Trigger = &history.Trigger{On: []string{history.OnRequest, history.OnResponse}[r.IntN(2)], Within: history.Duration(requestWait)}
+			if !exclusive(f) {
+				f.Args = map[string]string{"mode": "message"}
+			}
+			if f.For = history.Duration(fault.LogUniform(r, lasts.Min, lasts.Max)); f.Kind == processes.Kill.Name {
+				f.For = short.Draw(r)
+			}
+			plan, at = append(plan, f), at+time.Duration(f.For)+fault.Between(r, gap/2, 3*gap/2)
+		}
+	}
+	lane("messages-lost", short, network.Close.Name)
+	for _, name := range []string{"messages-late-1", "messages-late-2", "messages-late-3"}[:1+r.IntN(3)] {
+		lane(name, long, network.Hold.Name)
+	}
+	// Half of the seeds leave the callers running, so that faults find more requests in flight.
+	if r.IntN(2) == 0 {
+		kinds := []string{processes.Pause.Name}
+		if s := choices[slices.IndexFunc(choices, func(c Choice) bool { return c.Kind.Name == MessageSweep })]; !slices.Contains(s.Targets, WithoutKills) {
+			kinds = append(kinds, processes.Kill.Name)
+		}
+		lane("messages-caller", long, kinds...)
+	}
+	return plan, others
+}
+
+// requests is what a runner knows of the requests between nodes.
+type requests struct {
+	taps network.Taps
+
+	mu    sync.Mutex
+	tried map[string]map[string]int // by name, and then as in history.RequestCount
+}
+
+// Watch begins to learn the requests between nodes, if a plan waits for any. It may be called
+// again. The caller must call Unwatch.
+func (r *Runner) Watch(plan []history.PlannedFault) {
+	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtRequest() }) {
+		_ = r.requests.taps.Set(r.Cluster) // the faults try again, and report the error
+	}
+}
+
+// Unwatch ends what Watch has begun. It returns the requests that were seen, and the faults that
+// were tried at them.
+func (r *Runner) Unwatch() []history.RequestCount {
+	r.requests.taps.Close()
+	return r.requests.list()
+}
+
+func (q *requests) list() []history.RequestCount {
+	all := q.taps.Requests()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for i := range all {
+		all[i].Tried = maps.Clone(q.tried[all[i].Name])
+	}
+	return all
+}
+
+// tryOf returns the key of a fault in history.RequestCount.Tried.
+func tryOf(p history.PlannedFault) string { return p.Trigger.On + " " + p.Kind }
+
+func (q *requests) try(name string, p history.PlannedFault) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.tried == nil {
+		q.tried = make(map[string]map[string]int)
+	}
+	if q.tried[name] == nil {
+		q.tried[name] = make(map[string]int)
+	}
+	q.tried[name][tryOf(p)]++
+}
+
+// skips returns for how long a fault lets each known request pass. It orders them at random, with
+// writes and those that it has seldom hit first, and takes the first that occurs in its turn. It
+// takes a new request at once, since that may belong to a rare retry or repair.
+func (q *requests) skips(r *rand.Rand, p history.PlannedFault) map[string]time.Duration {
+	const writeWeight = 4
+	all, ranks := q.list(), make(map[string]float64)
+	for _, request := range all {
+		weight := math.Pow(float64(1+request.Tried[tryOf(p)]), -2)
+		if !request.Reads {
+			weight *= writeWeight
+		}
+		ranks[request.Name] = r.ExpFloat64() / weight
+	}
+	slices.SortStableFunc(all, func(a, b history.RequestCount) int { return cmp.Compare(ranks[a.Name], ranks[b.Name]) })
+	skips, wait := make(map[string]time.Duration), cmp.Or(time.Duration(p.Trigger.Within), requestWait)
+	for i, request := range all {
+		skips[request.Name] = wait * 3 / 4 * time.Duration(i) / time.Duration(i+2)
+	}
+	return skips
+}
+
+func (t *triggered) awaitRequest(ctx context.Context, nodes []string) (*occasion, error) {
+	t.closeTraps()
+	trigger := t.planned.Trigger
+	f := wire.Filter{Response: trigger.On == history.OnResponse, Prefix: trigger.Match, Nth: trigger.Nth}
+	if trigger.Picks() {
+		f.Skip = t.requests.skips(t.random, t.planned)
+	}
+	if exclusive(t.planned) {
+		nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return t.Cluster.Board().Protected(node) })
+	}
+	trap, e, err := t.requests.taps.Await(ctx, t.Cluster, nodes, f)
+	if trap == nil {
+		return nil, err
+	}
+	// The request of a node that is stopped at it has not left that node.
+	if t.request = trap; exclusive(t.planned) && !f.Response {
+		trap.Keep()
+	}
+	e.Time = t.Record.Now()
+	return &occasion{Event: e, message: trap}, nil
+}
+
+// hitRequest completes a fault that has taken effect at a request or a response. The request of a
+// node that was killed at it is lost, and that of a paused one waits for the heal.
+func (t *triggered) hitRequest(ctx context.Context, o *occasion) {
+	t.requests.try(o.Request, t.planned)
+	if t.planned.Trigger.On == history.OnRequest && exclusive(t.planned) && slices.Contains(t.effects, history.EffectKill) {
+		_, _ = o.message.Lose(ctx, t.Cluster) // or it arrives, as if it had just been sent
+	}
+}
