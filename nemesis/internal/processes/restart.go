@@ -275,7 +275,8 @@ func awaitPeerPort(ctx context.Context, c fault.Cluster, node string) error {
 		if !up {
 			return fmt.Errorf("restart %s: it exited soon after starting; see its log", node)
 		}
-		if s, ok := c.(simulated); ok && s.Listens(node) || !ok && reach.Listens(ctx, h) {
+		// A worker may have no port.
+		if s, ok := c.(simulated); h.Port == 0 || ok && s.Listens(node) || !ok && reach.Listens(ctx, h) {
 			return nil
 		}
 		if !sched.Sleep(ctx, between) {

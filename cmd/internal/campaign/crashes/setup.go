@@ -56,6 +56,9 @@ func Setups(o runspec.Options, allowed []string, cluster string, given func(flag
 	if err != nil || o.Disk == runspec.HostDisk || len(allowed) == 0 {
 		return nil, err
 	}
+	if allowed = withoutApplications(allowed, system, o, given); len(allowed) == 0 {
+		return nil, nil
+	}
 	b := builder{system: system, user: o, cluster: cluster, given: given}
 	sizes, disks, names := []int{o.Nodes}, o.CrashDisks(system), pickWorkloads(allowed)
 	if !given("nodes") {
@@ -185,4 +188,14 @@ func (s *Setup) chooseFaults(swarm runspec.Spec, choices []string) {
 			s.roles = append(s.roles, target)
 		}
 	}
+}
+
+// withoutApplications returns the workloads without test templates, whose few commands cannot show
+// a single lost write. An application's own operations stay only if the user has asked for crash
+// states: its database writes the files, and its own mistakes are elsewhere.
+func withoutApplications(workloads []string, s harness.System, o runspec.Options, given func(flag string) bool) []string {
+	application := len(harness.RolesOf(s, history.Test{Nodes: o.Nodes})) > 0 && !given("crash-states")
+	return slices.DeleteFunc(slices.Clone(workloads), func(w string) bool {
+		return w == history.TemplatesWorkload || w == history.OwnWorkload && application
+	})
 }

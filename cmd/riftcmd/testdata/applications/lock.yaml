@@ -4,7 +4,9 @@ roles:
   redis:
     debian: [redis-server]
     nodes: 1
-    run: [redis-server, --dir, $DATA, --protected-mode, "no", --appendonly, "yes", --appendfsync, always]
+    run: |
+      echo y | redis-check-aof --fix $DATA/appendonlydir/appendonly.aof.manifest # after a torn write
+      exec redis-server --dir $DATA --protected-mode no --appendonly yes --appendfsync always
     redis: {}
   app:
     debian: [nodejs]
