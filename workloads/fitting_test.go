@@ -35,7 +35,7 @@ func TestFittingIsChosenByFunctions(t *testing.T) {
 // TestOptionalFunctionsCanBeLeftOut draws each workload for a client that has only what it needs.
 func TestOptionalFunctionsCanBeLeftOut(t *testing.T) {
 	left := 0
-	for _, w := range All {
+	for _, w := range builtIn {
 		p := params
 		p.Without = w.Without(w.Needs)
 		left += len(p.Without)

@@ -67,7 +67,7 @@ func (g ownOperations) Next(c gen.Context) (gen.Step, gen.Generator) {
 	} else {
 		draw := gen.Draw(g.seed, g.next)
 		o := g.pick(draw)
-		a.Op = gen.Op{F: o.Name, Value: ownArguments(o, int64(draw), g.next)}
+		a.Op = gen.Op{F: o.Name, Value: OwnArguments(o, int64(draw), g.next)}
 		if g.next++; !o.Retry {
 			return gen.Step{Status: gen.Ready, Op: a.Op}, g
 		}
@@ -113,9 +113,9 @@ func (g ownOperations) pick(draw uint64) history.OwnOperation {
 	return g.all[i]
 }
 
-// ownArguments returns the arguments of the nth operation, or nil if it has none. One that comes
-// from an earlier operation gets a placeholder, which the harness replaces.
-func ownArguments(o history.OwnOperation, seed int64, n int) json.RawMessage {
+// OwnArguments generates the arguments of a run's nth operation, or returns nil if it has none. One
+// that comes from an earlier operation gets a placeholder, which the harness replaces.
+func OwnArguments(o history.OwnOperation, seed int64, n int) json.RawMessage {
 	if len(o.Arguments) == 0 {
 		return nil
 	}

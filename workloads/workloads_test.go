@@ -30,7 +30,7 @@ func draw(g gen.Generator, n, workers int) []gen.Op {
 
 func TestEveryWorkloadIsAsItSays(t *testing.T) {
 	seen := make(map[string]bool)
-	for _, w := range All {
+	for _, w := range builtIn {
 		t.Run(w.Name, func(t *testing.T) {
 			if seen[w.Name] || w.Name == "" || w.Doc == "" || len(w.Checkers()) == 0 {
 				t.Errorf("it has no name of its own, no doc or no checker: %+v", w)

@@ -184,7 +184,7 @@ var bugsOf = map[string][]string{
 // TestEveryWorkloadTellsRightFromWrong runs each workload on a store that keeps every promise,
 // which must come out valid, and on stores with bugs, which must not.
 func TestEveryWorkloadTellsRightFromWrong(t *testing.T) {
-	for _, load := range All {
+	for _, load := range builtIn {
 		if len(bugsOf[load.Name]) == 0 {
 			t.Errorf("bugsOf has no entry for %s: name the mistakes of a store that it must find", load.Name)
 		}

@@ -180,15 +180,22 @@ func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlag
 		return a.checkClient(ctx, s, o.test.OpTimeout)
 	}
 	t := clientcheck.Talk{
-		Functions: s.Nodes[0].System.Functions(), Open: s.Open, Timeout: o.test.OpTimeout,
+		Functions: runspec.FunctionNames(s.Nodes[0].System), Open: s.Open, Timeout: o.test.OpTimeout,
 		Prompt: terminal.Is(os.Stdin), Out: a.Out, After: func() { s.ShowErrors(a.Err) },
 	}
 	for _, n := range s.Nodes {
 		t.Nodes = append(t.Nodes, n.Name)
 	}
+	if len(t.Functions) == 0 {
+		return usage.Errorf("%s has only test templates, and no operations to send", s.File.Path)
+	}
 	if t.Prompt {
-		fmt.Fprintf(a.Out, "functions: %s (for example: %s r1)\nnodes: %s (type a name to switch to it)\nPress Ctrl-D to exit.\n",
-			strings.Join(t.Functions, ", "), t.Functions[0], strings.Join(t.Nodes, ", "))
+		example := t.Functions[0] + " r1"
+		if own := clientcheck.Examples(s.File.OperationSpecs()); len(own) > 0 {
+			example = strings.TrimSpace(own[0].F + " " + string(own[0].Value))
+		}
+		fmt.Fprintf(a.Out, "functions: %s (for example: %s)\nnodes: %s (type a name to switch to it)\nPress Ctrl-D to exit.\n",
+			strings.Join(t.Functions, ", "), example, strings.Join(t.Nodes, ", "))
 	}
 	return t.Run(ctx, os.Stdin)
 }
@@ -196,7 +203,9 @@ func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlag
 func (a app) checkClient(ctx context.Context, s *clientcheck.Session, limit time.Duration) error {
 	subject := clientcheck.Subject{
 		Functions: s.Nodes[0].System.Functions(), Timeout: limit, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test),
+		Own: s.File.OperationSpecs(),
 	}
+	subject.Binder, _ = s.Nodes[0].System.(clientcheck.Binder)
 	defer func() {
 		for _, c := range append(subject.Clients, subject.Dead) {
 			if c != nil {

@@ -107,6 +107,12 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 	for _, f := range files {
 		fmt.Fprintf(a.Out, "%s: %s\n", filepath.Join(dir, f.Path), f.Doc)
 	}
+	if args := plan.Application(dir); args != nil {
+		fmt.Fprintln(a.Out, "\nTo test the application instead, with its own requests and your invariants (see docs/guides/application.md):")
+		if err := terminal.PrintCommand(a.Out, "  ", shell.Rift(args...)); err != nil {
+			return err
+		}
+	}
 	system := filepath.Join(dir, files[0].Path)
 	if o.run {
 		return a.firstRun(c.Context(), plan, dir, system)

@@ -27,6 +27,9 @@ type Subject struct {
 	Dead    harness.Client
 	Timeout time.Duration    // of each operation
 	Secrets *secret.Redactor // for requests and responses; may be nil
+	// Own describes the system file's own operations, which need a Binder.
+	Own    []history.OwnOperation
+	Binder Binder
 }
 
 // A Result is the outcome of one check.
@@ -57,6 +60,14 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 		each(Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Optional: c.optional, Calls: t.calls})
 		if wrong != nil && !c.harmless {
 			serves = slices.DeleteFunc(serves, c.concerns)
+		}
+	}
+	for _, r := range t.tryOwn() {
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if each(r); r.Wrong != nil {
+			serves = slices.DeleteFunc(serves, func(w workloads.Workload) bool { return w.Name == history.OwnWorkload })
 		}
 	}
 	return serves, nil

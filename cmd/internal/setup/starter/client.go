@@ -32,7 +32,16 @@ http:
 	{name: "mysql", doc: "the MySQL protocol", lines: "sql: mysql\n", port: true},
 	{name: "redis", doc: "the Redis protocol", lines: "redis: {}\n", port: true},
 	{name: "etcd", doc: "the etcd v3 protocol", lines: "etcd: {}\n", port: true},
+	{name: ownOperations, doc: "the requests of an application, with your own checks", lines: `# These are guesses: change them to match your application.
+operations:
+  order: {post: /orders/$ID, args: {id: unique}}
+checks:
+  stored-once: {once: order, READ}
+`},
 }
+
+// ownOperations is the client of an application.
+const ownOperations = "operations"
 
 // Clients returns the values of --client.
 func Clients() (names []string) {

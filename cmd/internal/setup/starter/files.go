@@ -14,6 +14,9 @@ func (p Plan) Files() ([]File, error) {
 	if c.name == "http" {
 		files[0].Doc += "; its HTTP paths (/key/$KEY) are guesses, so change them to match your store"
 	}
+	if c.name == ownOperations {
+		files[0].Doc += "; its operation and its check are guesses, so change them to match your application"
+	}
 	if c.from != "" {
 		text, err := c.source()
 		if err != nil {
@@ -60,11 +63,23 @@ func (p Plan) system(c client) string {
 	if p.Port > 0 {
 		fmt.Fprintf(&b, "port: %d\n", p.Port)
 	}
-	b.WriteString(c.lines)
+	b.WriteString(strings.Replace(c.lines, "READ", p.read(), 1))
 	if c.from != "" {
 		b.WriteString("functions: [read, write] # add cas if the store supports it\n")
 	}
 	return b.String()
+}
+
+// read returns the fields with which a check of an application reads its data.
+func (p Plan) read() string {
+	switch role := "role: " + scalar(p.Database.Name); p.Database.Client {
+	case "":
+		return "get: /orders"
+	case "redis":
+		return role + ", query: LRANGE orders 0 -1"
+	default:
+		return role + ", query: SELECT id FROM orders"
+	}
 }
 
 // plain matches strings that need no quotes in a YAML list.

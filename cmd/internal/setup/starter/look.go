@@ -106,6 +106,35 @@ func (p *Plan) serve(all []systemfile.Service) {
 	if all[i].Client != "" {
 		p.Speak(all[i].Client)
 	}
+	p.Database = database(all)
+}
+
+// database returns the service that takes queries, preferably in SQL.
+func database(all []systemfile.Service) systemfile.Service {
+	for _, protocol := range []string{"postgres", "mysql", "redis"} {
+		if i := slices.IndexFunc(all, func(s systemfile.Service) bool { return s.Client == protocol }); i >= 0 {
+			return all[i]
+		}
+	}
+	return systemfile.Service{}
+}
+
+// Application returns the arguments of a rift init that tests the application in a Compose file
+// with a database. It returns nil if there is none, or if the plan tests it already.
+func (p Plan) Application(dir string) (args []string) {
+	if p.Database.Name == "" || p.Client == ownOperations {
+		return nil
+	}
+	all, _ := systemfile.Services(filepath.Join(dir, p.Value)) // it was read before
+	all = slices.DeleteFunc(all, func(s systemfile.Service) bool { return s.Client != "" || len(s.Ports) == 0 })
+	if len(all) == 0 {
+		return nil
+	}
+	service := all[max(slices.IndexFunc(all, func(s systemfile.Service) bool { return s.Built }), 0)]
+	if args = []string{"init"}; dir != "." {
+		args = append(args, dir)
+	}
+	return append(args, "--compose", p.Value, "--service", service.Name, "--client", ownOperations, "--name", p.Name+"-app")
 }
 
 func serviceNames(all []systemfile.Service) (names []string) {

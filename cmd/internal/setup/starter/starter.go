@@ -25,6 +25,8 @@ type Plan struct {
 	Port         int      // 0: the protocol's default
 	Client       string   // the name of one of Clients
 	Workflow     bool     // whether to write a workflow for GitHub
+	// Database is the Compose service that an application's checks can query; zero if there is none.
+	Database systemfile.Service
 }
 
 // Sources are the system file fields that specify what a node runs.
