@@ -70,7 +70,7 @@ func bankFile(t *testing.T, text string, files ...string) string {
 // output, and returns the run directory. The command is sim or run.
 func runOwn(t *testing.T, command, file string, want int, mention string, args ...string) (dir string) {
 	t.Helper()
-	store, all := t.TempDir(), []string{command, file, "--seed", "1", "--time", "2s", "--rate", "40", "--concurrency", "4"}
+	store, all := t.TempDir(), []string{command, file, "--seed", "1", "--time", "3s", "--rate", "50", "--concurrency", "4"}
 	if command == "sim" {
 		need.Machine(t, native.Able(t.Context()))
 	} else {
@@ -92,7 +92,7 @@ func TestEachKindOfCheckFindsItsMistake(t *testing.T) {
 	file := bankFile(t, checkedBank)
 	for mistake, says := range map[string]string{
 		"none":      "pay requests took effect exactly once",
-		"twice":     "took effect twice",
+		"twice":     "took effect 2 times",
 		"refused":   "was refused, but took effect",
 		"lost":      "but had no effect",
 		"leak":      "instead of 100",
@@ -100,17 +100,19 @@ func TestEachKindOfCheckFindsItsMistake(t *testing.T) {
 		"stale":     "check-current",
 	} {
 		t.Run(mistake, func(t *testing.T) {
-			t.Parallel()
-			want := exitInvalid
-			if mistake == "none" {
-				want = exitValid
+			want := exitValid
+			if mistake != "none" {
+				want = exitInvalid
+				need.Full(t)
 			}
+			t.Parallel()
 			runOwn(t, "sim", file, want, says, "--set", "mistake="+mistake)
 		})
 	}
 }
 
 func TestARequestIsSentAgainAfterAnUnknownOutcome(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	bank := bankFile(t, oneBank+"operations:\n"+payment+"checks: {charged: {once: pay, get: /charges}}\n")
 	plan := file(t, "lose.plan", "at 500ms partition clients cut=answers for 1s\n")
@@ -120,20 +122,21 @@ func TestARequestIsSentAgainAfterAnUnknownOutcome(t *testing.T) {
 
 func TestAFailureOfOwnOperationsReplaysAndShrinks(t *testing.T) {
 	t.Parallel()
-	dir, store := runOwn(t, "sim", bankFile(t, checkedBank), exitInvalid, "took effect twice", "--set", "mistake=twice"), t.TempDir()
+	dir, store := runOwn(t, "sim", bankFile(t, checkedBank), exitInvalid, "took effect 2 times", "--set", "mistake=twice"), t.TempDir()
 	if code, out := builtRift(t, "replay", dir, "--store", store); code != exitInvalid || !strings.Contains(out, "byte-identical") {
 		t.Errorf("replay: exit code %d\n%s", code, out)
 	}
-	if code, out := builtRift(t, "check", dir); code != exitInvalid || !strings.Contains(out, "took effect twice") {
+	if code, out := builtRift(t, "check", dir); code != exitInvalid || !strings.Contains(out, "took effect 2 times") {
 		t.Errorf("check: exit code %d\n%s", code, out)
 	}
 	need.Full(t)
-	if _, out := builtRift(t, "shrink", dir, "--store", store); !strings.Contains(out, `pay {"order":`) {
+	if _, out := builtRift(t, "shrink", dir, "--store", store); !strings.Contains(out, `{"order":1000`) {
 		t.Errorf("the shrunk steps lack the operation:\n%s", out)
 	}
 }
 
 func TestABrokenCheckIsNoVerdict(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		check string
@@ -158,6 +161,7 @@ func TestABrokenCheckIsNoVerdict(t *testing.T) {
 }
 
 func TestAClientProgramPerformsOwnOperations(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const client = `import json, os, sys, urllib.request
 for line in sys.stdin:
@@ -169,7 +173,7 @@ for line in sys.stdin:
 	bank := bankFile(t, oneBank+"client: python3 client.py\noperations: {pay: {args: {order: unique}}}\n"+
 		"checks: {charged: {once: pay, function: charges}}\n", "client.py", client)
 	runOwn(t, "sim", bank, exitValid, "exactly once")
-	runOwn(t, "sim", bank, exitInvalid, "took effect twice", "--set", "mistake=twice")
+	runOwn(t, "sim", bank, exitInvalid, "took effect 2 times", "--set", "mistake=twice")
 }
 
 func TestTheClientCheckTriesOwnOperations(t *testing.T) {
@@ -187,22 +191,23 @@ func TestTheClientCheckTriesOwnOperations(t *testing.T) {
 
 func TestALostResponseIsExplained(t *testing.T) {
 	t.Parallel()
-	const story = `the response to "POST /pay/#" was lost, and n2 sent "POST /pay/#" again`
+	const story = `the response to "POST /pay/#" was lost, and n2 (gateway) sent "POST /pay/#" again`
 	plan := file(t, "lose.plan", "at 500ms on response:POST close-connections one mode=message for 300ms\n")
 	for _, command := range []string{"sim", "run"} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			dir := runOwn(t, command, bankFile(t, twoBanks), exitInvalid, "took effect twice", "--plan", plan, "--set", "mistake=retry", "--op-timeout", "30s")
+			dir := runOwn(t, command, bankFile(t, twoBanks), exitInvalid, "took effect 2 times", "--plan", plan, "--set", "mistake=retry", "--op-timeout", "30s")
 			if !slices.ContainsFunc(history.LoadRecords(dir).Evidence, func(e history.Evidence) bool { return e.Summary == story }) {
-				t.Errorf("no evidence says %s:\n%s", story, read(t, filepath.Join(dir, "nemesis.jsonl")))
+				t.Errorf("no evidence says %s:\n%s", story, read(t, filepath.Join(dir, history.EvidenceFile)))
 			}
 		})
 	}
 }
 
 func TestAMessageSweepFindsARetry(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
-	bank, sweep := bankFile(t, twoBanks), []string{"--nemesis", "message-sweep", "--time", "20s", "--rate", "10"}
+	bank, sweep := bankFile(t, twoBanks), []string{"--nemesis", "message-sweep", "--time", "20s", "--rate", "25", "--concurrency", "12"}
 	runOwn(t, "sim", bank, exitInvalid, "duplicate-effect", append(sweep, "--set", "mistake=retry")...)
 	dir := runOwn(t, "sim", bank, exitValid, "exactly once", sweep...)
 	if seen := history.LoadRecords(dir).Requests; len(seen) != 1 || seen[0].Name != "POST /pay/#" || len(seen[0].Tried) < 4 {
@@ -211,6 +216,7 @@ func TestAMessageSweepFindsARetry(t *testing.T) {
 }
 
 func TestNoFaultHitsAnExemptRole(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	dir := runOwn(t, "sim", bankFile(t, twoBanks+"exempt: [ledger]\n"), exitValid, "exactly once", "--nemesis", "kill,pause", "--time", "20s", "--rate", "10")
 	for _, e := range history.LoadRecords(dir).Evidence {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // templateFile returns a system file whose test template has commands with some names and scripts.
@@ -57,6 +58,7 @@ func TestCommandsRunAsTheirPrefixesSay(t *testing.T) {
 }
 
 func TestAnEventuallyCommandStopsTheOthers(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	all := commandsOf(t, runOwn(t, "sim", templateFile(t, "singleton_driver_a", "sleep 1000", "eventually_b", "true"), exitValid, "exited with 0"))
 	if len(all) != 2 || all[0].Type != history.Info || all[1].F != "eventually_b" || all[1].Completed > time.Minute {
@@ -65,6 +67,7 @@ func TestAnEventuallyCommandStopsTheOthers(t *testing.T) {
 }
 
 func TestCommandsDecideTheVerdict(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const assertion = `echo '{"antithesis_assert":{"assert_type":"always","condition":false,"hit":true,"message":"money is conserved"}}' >`
 	for name, c := range map[string]struct {
@@ -75,7 +78,7 @@ func TestCommandsDecideTheVerdict(t *testing.T) {
 		"an exit code":   {"echo the sum is wrong; exit 1", exitInvalid, "the sum is wrong"},
 		"an SDK":         {assertion + `"$ANTITHESIS_SDK_LOCAL_OUTPUT"`, exitInvalid, "money is conserved"},
 		"no SDK":         {assertion + `>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"`, exitInvalid, "money is conserved"},
-		"a crash":        {"python3 -c 'import no_such_module'", exitUnknown, "no_such_module"},
+		"a crash":        {`python3 -c 'raise ImportError("advice\n" * 30 + "no such module")'`, exitUnknown, "no such module"},
 		"a missing tool": {"no-such-tool", exitUnknown, "error of the test"},
 	} {
 		for _, command := range []string{"sim", "run"} {
@@ -91,6 +94,7 @@ func TestCommandsDecideTheVerdict(t *testing.T) {
 }
 
 func TestACommandPausesTheFaults(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	suite := templateFile(t, "singleton_driver_a", `sleep 2; "$ANTITHESIS_STOP_FAULTS" 5; sleep 10`)
 	plan := file(t, "p.plan", "at 1s pause n1 for 3s\nat 5s pause n1 for 1s\nat 9s pause n1 for 1s\n")

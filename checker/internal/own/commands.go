@@ -47,9 +47,9 @@ func (Commands) Check(_ context.Context, h history.History) verdict.Result {
 			succeeded++
 		case o.Type != history.Fail || json.Unmarshal(o.Output, &result) != nil || result.Exit == 0:
 		case result.Exit >= firstShellCode || crashed.MatchString(result.Output) && !asserted.MatchString(result.Output):
-			crash = fmt.Sprintf("The command %s crashed with exit code %d, which is an error of the test. Its output ends with: %s", o.F, result.Exit, result.Output)
+			crash = fmt.Sprintf("The command %s crashed with exit code %d, which is an error of the test. Its output ends with: %s", o.F, result.Exit, strings.Join(lastLines(result.Output), "\n"))
 		case found.Wants(commandFailed):
-			lines := strings.Split(result.Output, "\n")
+			lines := lastLines(result.Output)
 			summary := fmt.Sprintf("The command %s exited with %d %s. Its last line is %q.", o.F, result.Exit, words.At(o.Completed), lines[len(lines)-1])
 			found.Put(commandFailed, []history.Operation{o}, slices.Concat([]string{"Its output ends with:"}, lines), summary)
 		}
@@ -64,4 +64,14 @@ func (Commands) Check(_ context.Context, h history.History) verdict.Result {
 		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("%s exited with 0, and none with an error.", words.Count(succeeded, "command"))
 	}
 	return r
+}
+
+// lastLines returns the last few lines of an output that are not blank, and at least one.
+func lastLines(output string) []string {
+	const limit = 8
+	lines := slices.DeleteFunc(strings.Split(output, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+	if len(lines) == 0 {
+		return []string{""}
+	}
+	return lines[max(0, len(lines)-limit):]
 }

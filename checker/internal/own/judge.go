@@ -150,7 +150,11 @@ func (j *judge) countEffects(o history.Observation, found *breach.List) error {
 		report := func(kind, what string) {
 			found.Merge(kind, 1, func() verdict.Anomaly {
 				a := breach.AnomalyOf(kind, slices.Clone(r.attempts), "The %s with %s %s %s.", j.Operation, j.Argument, r.id, what)
-				a.Steps = append(a.Steps, fmt.Sprintf("The check %s found %s %s %s.", j.Name, r.id, words.Times(counts[r.id]), when(o)))
+				saw := "did not find it"
+				if counts[r.id] > 0 {
+					saw = "found it " + words.Times(counts[r.id])
+				}
+				a.Steps = append(a.Steps, fmt.Sprintf("The check %s %s %s.", j.Name, saw, when(o)))
 				return a
 			})
 		}

@@ -112,9 +112,9 @@ func (s *Script) keepAssertions(prefix string) error {
 	return err
 }
 
-// tail returns the last lines of an output.
+// tail returns the last lines of an output, which are enough to recognize a stack trace.
 func tail(output []byte) string {
-	const maxLines, maxBytes = 12, 2000
+	const maxLines, maxBytes = 100, 8 << 10
 	lines := strings.Split(strings.TrimSpace(string(output[max(0, len(output)-maxBytes):])), "\n")
 	return strings.ToValidUTF8(strings.Join(lines[max(0, len(lines)-maxLines):], "\n"), "?")
 }

@@ -56,6 +56,9 @@ def serve(action: str, *args: str) -> tuple[int, object]:
 
 
 class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = 4096
+
     def do_POST(self) -> None:
         if LEDGER and self.path.startswith("/pay/"):
             status, body = forward(self.path), b""

@@ -5,7 +5,7 @@ set -eu
 
 # debian prints the ID of the image that Rift builds for some packages.
 debian() {
-	printf 'debian: [%s]\nnodes: 1\nrun: [sleep, "60"]\nready: "true"\nport: 1\nhttp: {write: PUT /$KEY}\nsetup-time: 1s\n' "$1" >image.yaml
+	printf 'debian: [%s]\nnodes: 1\nrun: [sleep, "60"]\nready: "true"\nport: 1\noperations: {get: GET /}\nsetup-time: 1s\n' "$1" >image.yaml
 	rift client image.yaml --cluster docker </dev/null >image.log 2>&1 || true # only the image matters
 	docker images --format '{{.Repository}}:{{.Tag}}' --filter "label=rift.packages=$2" --filter 'reference=rift/*' | head -n 1 | grep . || { cat image.log >&2 && false; }
 	rm image.yaml image.log
@@ -16,7 +16,8 @@ python=$(debian 'python3, python3-psycopg2' 'python3 python3-psycopg2')
 
 docker build -q -t rift-test/postgres:17 - <<END
 FROM $postgres
-RUN ln -sf /usr/lib/postgresql/*/bin/* /usr/bin/ && install -d -o postgres /pg
+RUN mkdir -p /usr/local/bin /pg && ln -s /usr/lib/postgresql/*/bin/* /usr/local/bin/ && chmod 777 /pg
+RUN grep -q ^postgres: /etc/passwd || echo postgres:x:999:999::/pg:/bin/sh >>/etc/passwd
 USER postgres
 VOLUME /pg
 EXPOSE 5432
