@@ -28,3 +28,27 @@ func TestExamplesInTheDocs(t *testing.T) {
 		}
 	}
 }
+
+// TestExamplesOfOperationsAndChecks completes the parts of files that the guide for applications
+// shows, and reads them.
+func TestExamplesOfOperationsAndChecks(t *testing.T) {
+	page, err := os.ReadFile("../../docs/guides/application.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const operations = `operations:
+  pay: {post: /$ORDER, args: {order: unique}}
+  set-price: {put: /$PRODUCT/$PRICE, args: {product: 1..3, price: unique}}
+  price: {get: /$PRODUCT, args: {product: 1..3}}
+`
+	examples := regexp.MustCompile("(?s)```yaml\n((operations|checks):.*?)```").FindAllStringSubmatch(string(page), -1)
+	if len(examples) < 3 {
+		t.Fatalf("%d examples", len(examples))
+	}
+	for _, e := range examples {
+		if e[2] == "checks" {
+			e[1] += operations
+		}
+		composed(t, e[1], "services: {db: {image: postgres}, api: {image: shop, expose: [80]}}")
+	}
+}

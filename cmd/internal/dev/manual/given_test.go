@@ -1,6 +1,7 @@
 package manual
 
 import (
+	_ "embed"
 	"testing"
 
 	"rift/harness/need"
@@ -35,6 +36,9 @@ END
 	etcdTools = "PATH=$PWD/bin/systems/etcd/usr/bin:$PATH\n"
 )
 
+//go:embed testdata/shop-images.sh
+var shopImages string
+
 // given has the settings by page. Variables of the Makefile shorten what it builds and runs.
 var given = map[string]setting{
 	"docs/start/install.md": {before: "PLATFORMS=linux/amd64 STORES=bbolt"},
@@ -43,6 +47,7 @@ var given = map[string]setting{
 admin: {compact: sync $DATA/log}
 backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
 END`},
+	"docs/guides/application.md":  {programs: []string{"docker"}, before: "(cd docs/examples/shop\n" + shopImages + ")"},
 	"docs/guides/ci.md":           {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
 	"docs/guides/crash-states.md": {before: yourStore},
 	"docs/guides/databases.md":    {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},

@@ -331,6 +331,20 @@ var checkerRows = []checkerRow{
 		accepts:   "checker/internal/runs/testdata/assertions/valid.jsonl",
 	},
 	{
+		code: "own.Invariant", name: "check-NAME",
+		guarantee: "one of the system file's own checks holds",
+		cost:      "O(n) per observation; with a model, that of the search for a linearization",
+		rejects:   "checker/internal/own/own_test.go",
+		accepts:   "checker/internal/own/own_test.go",
+	},
+	{
+		code: "own.Commands", name: "commands",
+		guarantee: "no command of a test template exits with an error",
+		cost:      "O(n)",
+		rejects:   "checker/internal/own/own_test.go",
+		accepts:   "checker/internal/own/own_test.go",
+	},
+	{
 		code: "runs.Stats", name: "stats",
 		guarantee: "every function succeeded at least once, or the run is unknown",
 		cost:      "O(n)", source: "Jepsen",
