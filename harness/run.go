@@ -144,7 +144,7 @@ func newRun(s Spec, record *Recorder) *run {
 	}
 	c.firstStart = r.startUnderFaults
 	r.driver.binder, _ = s.System.(binder)
-	r.faults.Pausable = s.Test.Workload == history.TemplatesWorkload
+	r.faults.Seed, r.faults.Pausable = s.Test.Seed, s.Test.Workload == history.TemplatesWorkload
 	if b, ok := s.System.(Restorable); ok && b.CanRestore() {
 		r.driver.backUp = r.backUp
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"math/rand/v2"
@@ -70,8 +71,8 @@ func drawMessageSweep(seed int64, length time.Duration, choices []Choice) (plan 
 		}
 	}
 	lane("messages-lost", short, network.Close.Name)
-	for _, name := range []string{"messages-late-1", "messages-late-2", "messages-late-3"}[:1+r.IntN(3)] {
-		lane(name, long, network.Hold.Name)
+	for i := range 2 + r.IntN(4) {
+		lane(fmt.Sprint("messages-late-", i+1), long, network.Hold.Name)
 	}
 	// Half of the seeds leave the callers running, so that faults find more requests in flight.
 	if r.IntN(2) == 0 {
@@ -132,12 +133,15 @@ func (q *requests) try(name string, p history.PlannedFault) {
 	q.tried[name][tryOf(p)]++
 }
 
-// skips returns for how long a fault lets each known request pass. It orders them at random, with
-// writes and those that it has seldom hit first, and takes the first that occurs in its turn. It
-// takes a new request at once, since that may belong to a rare retry or repair.
-func (q *requests) skips(r *rand.Rand, p history.PlannedFault) map[string]time.Duration {
+// skips returns for how long a fault lets each known request of some nodes pass. It orders them at
+// random, with writes and those that it has seldom hit first, and takes the first that occurs in
+// its turn. It takes a new request at once, since that may belong to a rare retry or repair.
+func (q *requests) skips(r *rand.Rand, p history.PlannedFault, nodes []string) map[string]time.Duration {
 	const writeWeight = 4
-	all, ranks := q.list(), make(map[string]float64)
+	callers, ranks := q.taps.Callers(), make(map[string]float64)
+	all := slices.DeleteFunc(q.list(), func(request history.RequestCount) bool {
+		return !slices.ContainsFunc(nodes, func(node string) bool { return slices.Contains(callers[node], request.Name) })
+	})
 	for _, request := range all {
 		weight := math.Pow(float64(1+request.Tried[tryOf(p)]), -2)
 		if !request.Reads {
@@ -153,15 +157,39 @@ func (q *requests) skips(r *rand.Rand, p history.PlannedFault) map[string]time.D
 	return skips
 }
 
+// focus returns those of some nodes whose requests a fault may pick. Two seeds in three keep to one
+// service, since a service often has to be healthy to stumble over what another has left half done.
+// Nodes belong to the same service if they mostly send the same requests.
+func (q *requests) focus(seed int64, nodes []string) []string {
+	if history.Rand(seed, "nemesis/focus").IntN(3) == 0 {
+		return nodes
+	}
+	callers := q.taps.Callers()
+	if len(callers) == 0 {
+		return nodes
+	}
+	rank := func(node string) uint64 { return history.Rand(seed, "nemesis/focus/"+node).Uint64() }
+	chosen := callers[slices.MinFunc(slices.Sorted(maps.Keys(callers)), func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })]
+	alike := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
+		shared := slices.DeleteFunc(slices.Clone(callers[node]), func(name string) bool { return !slices.Contains(chosen, name) })
+		return 2*len(shared) <= len(callers[node])
+	})
+	if len(alike) == 0 {
+		return nodes
+	}
+	return alike
+}
+
 func (t *triggered) awaitRequest(ctx context.Context, nodes []string) (*occasion, error) {
 	t.closeTraps()
 	trigger := t.planned.Trigger
 	f := wire.Filter{Response: trigger.On == history.OnResponse, Prefix: trigger.Match, Nth: trigger.Nth}
-	if trigger.Picks() {
-		f.Skip = t.requests.skips(t.random, t.planned)
-	}
 	if exclusive(t.planned) {
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return t.Cluster.Board().Protected(node) })
+	}
+	if trigger.Picks() {
+		nodes = t.requests.focus(t.Seed, nodes)
+		f.Skip = t.requests.skips(t.random, t.planned, nodes)
 	}
 	trap, e, err := t.requests.taps.Await(ctx, t.Cluster, nodes, f)
 	if trap == nil {

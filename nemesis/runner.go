@@ -53,6 +53,8 @@ type Runner struct {
 	Branch *history.Branch
 	// Pausable must be set if Pause may be called.
 	Pausable bool
+	// Seed decides what all faults of the run have in common.
+	Seed int64
 
 	pacing    pacing
 	listeners listeners

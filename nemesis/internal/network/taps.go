@@ -121,6 +121,18 @@ func (ts *Taps) Requests() (sum []history.RequestCount) {
 	return sum
 }
 
+// Callers returns the names of the requests that each node has sent, if it has sent any.
+func (ts *Taps) Callers() map[string][]string {
+	names, taps := make(map[string][]string), ts.current()
+	for _, node := range slices.Sorted(maps.Keys(taps)) {
+		seen, _ := listRequests.Get(taps[node].Ref) // its machine may be gone
+		for _, r := range seen {
+			names[node] = append(names[node], r.Name)
+		}
+	}
+	return names
+}
+
 // senders returns how often each node has sent the request with a digest.
 func (ts *Taps) senders(digest uint64) map[string]int {
 	counts, taps := make(map[string]int), ts.current()

@@ -96,6 +96,7 @@ const long = 24 * time.Hour
 
 var (
 	anyLength     = weights[time.Duration]{{4, 12 * time.Second}, {3, 20 * time.Second}, {1, long}}
+	shortLength   = weights[time.Duration]{{4, 12 * time.Second}, {3, 20 * time.Second}}
 	lagLength     = weights[time.Duration]{{7, 20 * time.Second}, {1, long}}
 	anyLoad       = weights[load]{{2, light}, {1, crowded}, {1, sparse}, {1, spells}}
 	anyThresholds = weights[thresholds]{{2, someDefault}, {1, allVaried}, {1, manyLowest}}
@@ -147,6 +148,8 @@ var (
 	// Its faults wait for requests, which must keep coming.
 	steady  = load{real: runspec.Traffic{Clients: values{"8..32"}, Rate: values{"100..1000"}}, simulated: runspec.Traffic{Clients: values{"8..24"}, Rate: values{"25..60"}}}
 	grouped = load{real: steady.real, simulated: runspec.Traffic{Clients: values{"8..24"}, Rate: values{"25..60"}, Clump: values{"50ms..300ms"}}}
+	// A worker that is always behind never meets the writes that are still in progress.
+	trickle = load{real: runspec.Traffic{Clients: values{"8..32"}, Rate: values{"10..50"}}, simulated: runspec.Traffic{Clients: values{"8..24"}, Rate: values{"8..16"}}}
 
 	applicationLoad = weights[load]{{1, steady}, {1, grouped}}
 )
@@ -154,10 +157,14 @@ var (
 // applications holds the styles for several roles with the system file's own operations. Their
 // mistakes are mostly in what they do between two requests.
 var applications = weights[*style]{
-	{6, &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: applicationLoad, thresholds: anyThresholds}},
-	{1, &style{name: "messages and swarm", faults: choice.messagesAndAll, lengths: anyLength, loads: applicationLoad, thresholds: anyThresholds}},
-	{1, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: applicationLoad, thresholds: anyThresholds}},
-	{1, &style{name: "crash points", faults: choice.crashPoints, lengths: anyLength, loads: applicationLoad, thresholds: lowThresholds}},
+	{3, &style{name: "messages", faults: choice.messages, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{3, &style{
+		name: "messages at a low rate", faults: choice.messages,
+		lengths: weights[time.Duration]{{1, 30 * time.Second}}, loads: weights[load]{{1, trickle}}, thresholds: anyThresholds,
+	}},
+	{1, &style{name: "messages and swarm", faults: choice.messagesAndAll, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{1, &style{name: "swarm", faults: choice.all, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{1, &style{name: "crash points", faults: choice.crashPoints, lengths: shortLength, loads: applicationLoad, thresholds: lowThresholds}},
 	{1, &style{
 		name: "races", faults: choice.all, holds: true,
 		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
