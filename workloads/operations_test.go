@@ -15,8 +15,10 @@ var builtIn = slices.DeleteFunc(slices.Clone(All), func(w Workload) bool { retur
 
 func TestOwnOperationsFollowTheirDescription(t *testing.T) {
 	p := Params{Seed: 7, Operations: []history.OwnOperation{{Name: "list", Weight: 1}, {Name: "pay", Weight: 3, Arguments: []history.Argument{
-		{Name: "id", Kind: history.ArgumentUUID}, {Name: "n", Kind: history.ArgumentUnique},
-		{Name: "user", Kind: history.ArgumentRange, Low: -1, High: 1}, {Name: "via", Kind: history.ArgumentChoice, Values: []string{`"card"`, "2"}},
+		{Name: "id", Kind: history.ArgumentUUID},
+		{Name: "n", Kind: history.ArgumentUnique},
+		{Name: "user", Kind: history.ArgumentRange, Low: -1, High: 1},
+		{Name: "via", Kind: history.ArgumentChoice, Values: []string{`"card"`, "2"}},
 	}}}}
 	values, payments := make(map[string]map[string]bool), 0
 	for _, op := range draw(operations.Main(p), 4000, 4) {

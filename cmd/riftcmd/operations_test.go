@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
+	"rift/internal/systemfile"
 )
 
 // These tests use own operations and checks on testdata/own/bank.py.
@@ -222,6 +223,23 @@ func TestNoFaultHitsAnExemptRole(t *testing.T) {
 	for _, e := range history.LoadRecords(dir).Evidence {
 		if slices.Contains(e.Nodes, "n1") {
 			t.Errorf("the ledger was hit: %s", e.Summary)
+		}
+	}
+}
+
+// TestTheApplicationsOfTheBenchmarkCanBeRead reads the files that docs/internals/benchmarks.md
+// soaks.
+func TestTheApplicationsOfTheBenchmarkCanBeRead(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/applications")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "outbox/outbox"), nil, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"payments", "outbox", "cache", "lock", "jobs"} {
+		if f, err := systemfile.Read(filepath.Join(dir, name+".yaml")); err != nil || len(f.Checks) == 0 {
+			t.Errorf("%s: %d checks, %v", name, len(f.Checks), err)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (s *session) prepare(name string, st statement) {
 	s.prepared[name] = st
 }
 
-// find returns a prepared statement. One that was prepared before the tap was set has only its name.
+// find returns a prepared statement. One that was prepared before the tap was set has no text.
 func (s *session) find(name string) statement {
 	if st, ok := s.prepared[name]; ok {
 		return st

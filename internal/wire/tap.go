@@ -184,8 +184,8 @@ type Catch struct {
 	Name  string        // of the request
 	Bytes int           // of the message
 	Quiet time.Duration // since the previous request with that name
-	// The request itself or, for a COMMIT, the last write of its transaction: its name, and a digest
-	// of its text and values. They are zero for a request that seems to change nothing.
+	// The request itself or, for a COMMIT, the last write of its transaction: its name, and a
+	// digest of its text and values. They are zero for a request that seems to change nothing.
 	Write  string
 	Digest uint64
 }

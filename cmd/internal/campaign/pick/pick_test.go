@@ -67,7 +67,9 @@ func someButNotAll(t *testing.T, runs []picked, properties map[string]func(picke
 func TestARoundHasEachStyleAsOftenAsItsWeightSays(t *testing.T) {
 	var got, want []string
 	for _, st := range unmodified.cards() {
-		want = append(want, st.name)
+		if st.name != "messages" { // it needs several roles
+			want = append(want, st.name)
+		}
 	}
 	for _, run := range first(t, newSeries(), len(want)) {
 		got = append(got, run.style)

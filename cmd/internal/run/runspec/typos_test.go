@@ -20,7 +20,7 @@ func TestTyposInASystemFile(t *testing.T) {
 		{script, "http: {add: POST /set, list: GET /set, read: GET /size}\n", "set", ""},
 		{script, "http: {add: POST /set/$KEY, list: GET /set}\n", "set-full", "http.list: must contain $KEY"},
 		{script, "http: {enqueue: POST /q, dequeue: GET /q/$KEY, drain: GET /all/$KEY}\n", "queue", "http.enqueue: must contain $KEY"},
-		{script, "http: {pay: POST /pay}\n", "set", "map it to add and list"},
+		{script, "http: {pay: POST /pay}\n", "set", "under `operations:`"},
 		{script, http + "run: [80, --dir=${DATA}/db]\n", "register", `write "--dir=${DATA}/db"`},
 		{script, http + "run: [80,\n  ${DATA}]\n", "register", `kv.yaml:5: invalid YAML: inside [ ]`},
 		{script, http + `run: [80, "${DATA}"` + "\n", "register", "missing its closing ]"},

@@ -25,7 +25,7 @@ type Plan struct {
 	Port         int      // 0: the protocol's default
 	Client       string   // the name of one of Clients
 	Workflow     bool     // whether to write a workflow for GitHub
-	// Database is the Compose service that an application's checks can query; zero if there is none.
+	// Database is the Compose service that an application's checks can query, if there is one.
 	Database systemfile.Service
 }
 

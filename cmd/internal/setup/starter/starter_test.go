@@ -65,7 +65,10 @@ func TestLookProposesWhatTheFolderTells(t *testing.T) {
 		}},
 		{
 			[]string{"compose.yml", "services:\n  web: {image: nginx}\n  db: {image: 'postgres:16'}\n"},
-			Plan{Name: "kv", Field: "compose", Value: "compose.yml", Service: "db", Client: "postgres"},
+			Plan{
+				Name: "kv", Field: "compose", Value: "compose.yml", Service: "db", Client: "postgres",
+				Database: systemfile.Service{Name: "db", Nodes: []string{"db"}, Client: "postgres"},
+			},
 		},
 	} {
 		if c.want.Client == "" {
@@ -168,5 +171,28 @@ func TestGuessedPathsAreCalledGuesses(t *testing.T) {
 		if err != nil || strings.Count(fmt.Sprint(files[0]), "are guesses") != want {
 			t.Errorf("%s: %v, %v", client, files, err)
 		}
+	}
+}
+
+func TestAnApplicationBesideADatabaseIsSuggested(t *testing.T) {
+	dir := folder(t, "compose.yml", "services:\n  web: {image: shop, expose: [80]}\n  cache: {image: redis}\n  db: {image: postgres}\n")
+	p := Look(dir)
+	if got, want := strings.Join(p.Application(dir), " "), "--service web --client operations"; !strings.Contains(got, want) {
+		t.Fatalf("got %q, want %q", got, want)
+	}
+	if err := p.ChooseService(dir, "web"); err != nil {
+		t.Fatal(err)
+	}
+	p.Speak(ownOperations)
+	files, err := p.Files()
+	if err == nil {
+		err = Write(dir, files)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := systemfile.Read(filepath.Join(dir, files[0].Path))
+	if err != nil || f.Clients != "web" || f.Checks[0].Role != "db" || p.Application(dir) != nil {
+		t.Errorf("%v:\n%s", err, files[0].Text)
 	}
 }
