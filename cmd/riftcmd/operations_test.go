@@ -192,15 +192,12 @@ func TestTheClientCheckTriesOwnOperations(t *testing.T) {
 
 func TestALostResponseIsExplained(t *testing.T) {
 	t.Parallel()
-	const story = `the response to "POST /pay/#" was lost, and n2 (gateway) sent "POST /pay/#" again`
+	const story = `while n2 (gateway) was serving the operation, the response to "POST /pay/#" was lost, and n2 (gateway) sent "POST /pay/#" again`
 	plan := file(t, "lose.plan", "at 500ms on response:POST close-connections one mode=message for 300ms\n")
 	for _, command := range []string{"sim", "run"} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			dir := runOwn(t, command, bankFile(t, twoBanks), exitInvalid, "took effect 2 times", "--plan", plan, "--set", "mistake=retry", "--op-timeout", "30s")
-			if !slices.ContainsFunc(history.LoadRecords(dir).Evidence, func(e history.Evidence) bool { return e.Summary == story }) {
-				t.Errorf("no evidence says %s:\n%s", story, read(t, filepath.Join(dir, history.EvidenceFile)))
-			}
+			runOwn(t, command, bankFile(t, twoBanks), exitInvalid, story, "--plan", plan, "--set", "mistake=retry", "--op-timeout", "30s")
 		})
 	}
 }

@@ -45,7 +45,7 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 	} else if a.Node != "" {
 		from, to = downfall(run, a.Node)
 	}
-	events = faultEvents(run, from, to)
+	events = faultEvents(run, from, to, run.RequestFaults(a.Ops))
 	for _, h := range Holds(run, to, maxHolds) {
 		events = append(events, event{h.Time, h.String()})
 	}
@@ -124,12 +124,22 @@ func downfall(run *history.Run, node string) (from, to time.Duration) {
 }
 
 // faultEvents describes the faults that were active between two times, and the earlier ones too if
-// a short plan has named them. Of many, it describes only the first and the last.
-func faultEvents(run *history.Run, from, to time.Duration) (events []event) {
-	all := slices.DeleteFunc(injected(run), func(e history.Evidence) bool { return e.Time > to })
+// a short plan has named them. Of many, it describes only the hits, which fell on the anomaly's own
+// operations, or else the first and the last.
+func faultEvents(run *history.Run, from, to time.Duration, hits []history.RequestFault) (events []event) {
+	hits = hits[:min(len(hits), maxTold)]
+	for _, hit := range hits {
+		events = append(events, event{hit.Time, hit.Text})
+	}
+	all := slices.DeleteFunc(injected(run), func(e history.Evidence) bool {
+		return e.Time > to || slices.ContainsFunc(hits, func(hit history.RequestFault) bool { return hit.Fault == e.Fault })
+	})
 	told := all
 	if len(all) > maxTold || run.Test.Plan == "" {
 		told = slices.DeleteFunc(slices.Clone(all), func(e history.Evidence) bool { return healed(run, e) < from })
+	}
+	if len(hits) > 0 && len(told) > 1 && len(hits)+len(told) > maxTold {
+		return append(events, event{to, fmt.Sprintf("Around that time, there were %s.", count(told))})
 	}
 	var between []history.Evidence
 	if n := len(told); n > maxTold {

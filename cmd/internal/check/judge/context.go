@@ -22,8 +22,12 @@ const maxFaults = 4
 func addContext(run *history.Run, results []checker.Result) {
 	for _, a := range anomaliesOf(results) {
 		if from, to, ok := span(run.History, a.Ops); ok {
-			if a.Meanwhile = hitRequests(run, a.Ops); len(a.Meanwhile) == 0 {
+			hits := run.RequestFaults(a.Ops)
+			if a.Meanwhile = nil; len(hits) == 0 {
 				a.Meanwhile = describe(run, from-leadTime, to)
+			}
+			for _, hit := range hits[:min(len(hits), maxFaults)] {
+				a.Meanwhile = append(a.Meanwhile, hit.Text)
 			}
 		}
 	}
