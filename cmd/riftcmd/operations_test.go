@@ -118,7 +118,7 @@ func TestARequestIsSentAgainAfterAnUnknownOutcome(t *testing.T) {
 	bank := bankFile(t, oneBank+"operations:\n"+payment+"checks: {charged: {once: pay, get: /charges}}\n")
 	plan := file(t, "lose.plan", "at 500ms partition clients cut=answers for 1s\n")
 	runOwn(t, "sim", bank, exitValid, "exactly once", "--plan", plan, "--op-timeout", "300ms", "--time", "4s")
-	runOwn(t, "sim", bank, exitInvalid, "duplicate-effect", "--plan", plan, "--op-timeout", "300ms", "--set", "mistake=forgetful")
+	runOwn(t, "sim", bank, exitInvalid, "took effect 2 times", "--plan", plan, "--op-timeout", "300ms", "--set", "mistake=forgetful")
 }
 
 func TestAFailureOfOwnOperationsReplaysAndShrinks(t *testing.T) {
@@ -206,7 +206,7 @@ func TestAMessageSweepFindsARetry(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	bank, sweep := bankFile(t, twoBanks), []string{"--nemesis", "message-sweep", "--time", "20s", "--rate", "25", "--concurrency", "12"}
-	runOwn(t, "sim", bank, exitInvalid, "duplicate-effect", append(sweep, "--set", "mistake=retry")...)
+	runOwn(t, "sim", bank, exitInvalid, "took effect 2 times", append(sweep, "--set", "mistake=retry")...)
 	dir := runOwn(t, "sim", bank, exitValid, "exactly once", sweep...)
 	if seen := history.LoadRecords(dir).Requests; len(seen) != 1 || seen[0].Name != "POST /pay/#" || len(seen[0].Tried) < 4 {
 		t.Errorf("the sweep has tried %+v", seen)
