@@ -11,8 +11,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"rift/harness/history"
 )
 
 // Limits of a tap.
@@ -42,10 +40,17 @@ type Tap struct {
 	traps       []*Trap
 }
 
+// A Count says how often a node has sent the requests with one name.
+type Count struct {
+	Name  string
+	Sent  int
+	Reads bool // they seem to change nothing
+}
+
 // A kind is all requests with the same name.
 type kind struct {
-	history.RequestCount
-	last time.Duration
+	count Count
+	last  time.Duration
 }
 
 // NewTap returns a tap for the node with an address. services has an entry for each node that
@@ -58,11 +63,11 @@ func NewTap(own netip.Addr, services []netip.AddrPort, now func() time.Duration)
 }
 
 // Requests returns the requests that the node has sent, sorted by name.
-func (t *Tap) Requests() (all []history.RequestCount) {
+func (t *Tap) Requests() (all []Count) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(t.seen)) {
-		all = append(all, t.seen[name].RequestCount)
+		all = append(all, t.seen[name].count)
 	}
 	return all
 }
@@ -151,11 +156,11 @@ func (t *Tap) note(r request) Catch {
 		if r.shape {
 			t.shapes++
 		}
-		k = &kind{RequestCount: history.RequestCount{Name: r.name, Reads: r.reads}}
+		k = &kind{count: Count{Name: r.name, Reads: r.reads}}
 		t.seen[r.name] = k
 	}
 	c := Catch{Name: r.name, Quiet: t.now() - k.last}
-	k.Count, k.last = k.Count+1, t.now()
+	k.count.Sent, k.last = k.count.Sent+1, t.now()
 	if r.write.digest == 0 {
 		return c
 	}

@@ -31,8 +31,8 @@ type Tapper interface {
 // is safe for concurrent use.
 type Taps struct {
 	mu      sync.Mutex
-	all     map[string]tap         // by node
-	earlier []history.RequestCount // of taps that were lost with their namespaces
+	all     map[string]tap // by node
+	earlier []wire.Count   // of taps that were lost with their namespaces
 }
 
 type tap struct {
@@ -110,12 +110,12 @@ func (ts *Taps) Requests() (sum []history.RequestCount) {
 		seen, _ := listRequests.Get(ts.all[node].Ref) // its machine may be gone
 		all = append(all, seen...)
 	}
-	slices.SortStableFunc(all, func(a, b history.RequestCount) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all, func(a, b wire.Count) int { return strings.Compare(a.Name, b.Name) })
 	for _, r := range all {
 		if last := len(sum) - 1; last >= 0 && sum[last].Name == r.Name {
-			sum[last].Count += r.Count
+			sum[last].Count += r.Sent
 		} else {
-			sum = append(sum, r)
+			sum = append(sum, history.RequestCount{Name: r.Name, Count: r.Sent, Reads: r.Reads})
 		}
 	}
 	return sum
@@ -171,6 +171,6 @@ var (
 		}
 		return remote.Keep(ctx, t, queue.Close), nil
 	})
-	listRequests = remote.NewGetter("requests.list", func(t *wire.Tap) ([]history.RequestCount, error) { return t.Requests(), nil })
+	listRequests = remote.NewGetter("requests.list", func(t *wire.Tap) ([]wire.Count, error) { return t.Requests(), nil })
 	countSent    = remote.NewMethod("requests.sent", func(t *wire.Tap, _ context.Context, digest uint64) (int, error) { return t.Sent(digest), nil })
 )
