@@ -82,7 +82,10 @@ func TestTheFirstScreenTellsOneStory(t *testing.T) {
 			t.Errorf("violation %d is chosen, and the page shows %s", v.Number, got)
 		}
 		story := text(`document.querySelector(".story.chosen").textContent`)
-		for _, part := range []string{v.Summary, v.Time, v.Faults, v.Suspect.Story, v.Steps[0]} {
+		if len(v.LeadUp) == 0 {
+			t.Errorf("violation %d does not say what came before it, although it had the faults %s", v.Number, v.Faults)
+		}
+		for _, part := range append([]string{v.Summary, v.Time, v.Suspect.Story, v.Steps[0]}, v.LeadUp...) {
 			if !strings.Contains(story, part) {
 				t.Errorf("the story of violation %d lacks %q", v.Number, part)
 			}

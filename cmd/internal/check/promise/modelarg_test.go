@@ -12,6 +12,9 @@ import (
 // TestRunsTakeWhatHistoriesTake compares each workload with the promise of its checker's name.
 func TestRunsTakeWhatHistoriesTake(t *testing.T) {
 	for _, w := range workloads.All {
+		if len(w.Checkers()) == 0 { // the system file has its checks
+			continue
+		}
 		name := w.Checkers()[0].Name
 		if w.Name == "register" {
 			name = w.Name
