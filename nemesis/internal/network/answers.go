@@ -17,6 +17,18 @@ import (
 // response takes well under a millisecond.
 const connectTime = 250 * time.Millisecond
 
+// proofGrace is how long a fault may continue to measure its effect after the load has ended.
+const proofGrace = 2 * time.Second
+
+// proving reports that a fault is in force, and returns the context in which to measure it. That
+// ends proofGrace after ctx, or else a fault that began just in time would seem to have no effect.
+func proving(ctx context.Context) (_ context.Context, cancel func()) {
+	fault.InForce(ctx)
+	proof, end := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(proofGrace, end) })
+	return proof, func() { stop(); end() }
+}
+
 // outcome is the result of a connection attempt. Tried is false if the node had exited.
 type outcome struct{ Tried, Answered, Silent bool }
 

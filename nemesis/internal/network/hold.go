@@ -145,7 +145,8 @@ func (f *hold) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (e his
 		return e, err
 	}
 	e.Applied = time.Since(began)
-	fault.InForce(ctx)
+	ctx, cancel := proving(ctx)
+	defer cancel()
 	f.probeHeld(ctx, all, open, &e)
 	e.Summary = f.hit.describe(f.planned.Target) + ": " + e.Summary
 	if f.late > 0 {

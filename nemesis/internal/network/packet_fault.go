@@ -143,7 +143,8 @@ func (f *packetFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 		return e, err
 	}
 	e.Applied = time.Since(began)
-	fault.InForce(ctx)
+	ctx, cancel := proving(ctx)
+	defer cancel()
 	if err := f.prove(ctx, c, &e); err != nil {
 		return e, err
 	}

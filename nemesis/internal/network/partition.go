@@ -105,7 +105,8 @@ func (p *partition) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (
 		return e, err
 	}
 	e.Applied = time.Since(began)
-	fault.InForce(ctx)
+	ctx, cancel := proving(ctx)
+	defer cancel()
 	tried, silent, err := p.tryCut(ctx, c, p.hit.links)
 	if err != nil {
 		return e, err

@@ -209,6 +209,27 @@ func TestPartitionIsNotProvenWhereItDoesNotBite(t *testing.T) {
 	}
 }
 
+// On a busy machine, the load may end between injecting a fault and measuring it.
+func TestAFaultIsProvenAlthoughTheLoadEnds(t *testing.T) {
+	c := newNetCluster(t, 3)
+	for _, tt := range []struct {
+		kind    fault.Kind
+		planned history.PlannedFault
+	}{
+		{Partition, history.PlannedFault{ID: 1, Target: Halves}},
+		{Hold, history.PlannedFault{ID: 2, Target: fault.One}},
+		{Loss, history.PlannedFault{ID: 3, Target: fault.All, Args: map[string]string{fault.ArgShare: "0.3"}}},
+	} {
+		f := faulttest.MakeFault(t, tt.kind, tt.planned)
+		ctx, end := context.WithCancel(t.Context())
+		e, err := f.Inject(fault.OnOccasion(ctx, fault.Occasion{Unblock: end}), c, faulttest.Random())
+		if end(); err != nil || !e.Proven {
+			t.Errorf("%s: inject: %+v, error %v", tt.kind.Name, e, err)
+		}
+		faulttest.Heal(t, f, c)
+	}
+}
+
 func TestPartitionRefusesIPv6(t *testing.T) {
 	c := newNetCluster(t, 1)
 	if err := Partition.Able(c); err != nil {
