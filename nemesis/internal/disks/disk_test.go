@@ -37,7 +37,7 @@ func TestPowerTakesWhatWasNotSynced(t *testing.T) {
 				if _, up := c.Host(node); up || c.Disk(node).Mounted() || c.Board().Free(node) {
 					t.Errorf("%s: up %t, mounted %t", node, up, c.Disk(node).Mounted())
 				}
-				if n := c.Size(node, faulttest.SyncedFile); n < 100 {
+				if n := c.Size(node, faulttest.SyncedFile); n < faulttest.RecordSize {
 					t.Errorf("%s: what was synced has %d bytes", node, n)
 				}
 				// Its name was durable with the first fsync of the other file, its content never.
@@ -156,7 +156,7 @@ func TestDamageIsMetAtTheStart(t *testing.T) {
 				t.Fatalf("inject: %+v", e)
 			}
 			hit := e.Nodes[0]
-			if c.Size(hit, faulttest.SyncedFile)%100 == 0 && tt.kind.Name == "truncate" {
+			if c.Size(hit, faulttest.SyncedFile)%faulttest.RecordSize == 0 && tt.kind.Name == "truncate" {
 				t.Error("nothing was cut off")
 			}
 			healed := faulttest.Heal(t, f, c)

@@ -25,6 +25,11 @@ const (
 	LooseFile  = "loose"  // it grows, and is never synced
 )
 
+// RecordSize is the length of each write of a store. It divides the page size, because FUSE splits
+// a write that spans two pages. If only the second part fails, the store sees a short write, which
+// Go completes without an error.
+const RecordSize = 128
+
 // Mends, as a prefix of its directory, makes a store truncate a torn last record on startup.
 const Mends = "mends:"
 
@@ -40,7 +45,7 @@ func store(dir string) error {
 	if err != nil {
 		return err
 	}
-	record := bytes.Repeat([]byte("r"), 100)
+	record := bytes.Repeat([]byte("r"), RecordSize)
 	all, err := os.ReadFile(synced.Name())
 	if err != nil {
 		return err
