@@ -83,6 +83,9 @@ const (
 	assertions = "assertions"
 )
 
+// plainExit is the anomaly of a node that exited without a fault to explain it.
+const plainExit = "unexpected-exit"
+
 // family returns a string that is equal for symptoms that one bug may show in different runs.
 func (s Symptom) family() string {
 	switch {
@@ -177,7 +180,7 @@ func Causes(report checker.Report) string {
 const maxFailures = 6
 
 // distinct returns one sighting for each family of symptoms in a report, the most severe first. An
-// outage goes with a crash, which explains it.
+// outage goes with a crash, which explains it, and a node's exit with the crash that it has logged.
 func distinct(report checker.Report) (all []sighting) {
 	var every []sighting
 	for _, r := range report.Results {
@@ -192,6 +195,17 @@ func distinct(report checker.Report) (all []sighting) {
 		}
 		if crash >= 0 && slices.Contains(outageCheckers, s.Checker) {
 			hosts[i] = crash
+		}
+		logged := slices.IndexFunc(every, func(other sighting) bool {
+			return other.Checker == nodeLogs && other.Detail != "" && other.anomaly.Node == s.anomaly.Node
+		})
+		if logged >= 0 && s.Anomaly == plainExit {
+			hosts[i] = logged
+		}
+	}
+	for i := range hosts { // a host may itself go with another
+		for range hosts {
+			hosts[i] = hosts[hosts[i]]
 		}
 	}
 	for i, s := range every {

@@ -23,6 +23,8 @@ const goPanic = `panic: page 7 is free
 goroutine 1 [running]:
 go.uber.org/zap.(*Logger).Panic(0xc0, {0x1, 0x2})
 	/go/zap/logger.go:230 +0x59
+example.com/kv/store._assert(0x0)
+	/src/store/db.go:7 +0x1d
 example.com/kv/store.(*DB).defrag(0xc000, {0x0})
 	/src/store/db.go:41 +0x1d
 main.main()
@@ -49,6 +51,24 @@ func TestTwoBugsInOneRunAreTwoFailures(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAnExitGoesWithTheCrashThatItsNodeLogged(t *testing.T) {
+	for node, want := range map[string]int{"n1": 1, "n2": 2} {
+		report := checker.NewReport([]checker.Result{
+			invalid("recovery", checker.Anomaly{Kind: "no-restart"}),
+			invalid("node-logs",
+				checker.Anomaly{Kind: plainExit, Node: node}, checker.Anomaly{Kind: plainExit, Node: node},
+				checker.Anomaly{Kind: "panic", Node: "n1", Summary: "Line 1 of n1's log: panic: oops"}),
+		}, nil)
+		all := Of(&history.Run{}, report)
+		hasOutage := func(f Failure) bool {
+			return slices.Contains(f.Also, history.Violation{Checker: recovery, Anomaly: "no-restart"})
+		}
+		if len(all) != want || !slices.ContainsFunc(all, hasOutage) {
+			t.Errorf("an exit of %s: got %+v, want %d failures, one with the outage", node, all, want)
+		}
 	}
 }
 

@@ -47,7 +47,8 @@ func Group(failures []Failure) []Finding {
 			settled = append(settled, i)
 		}
 	}
-	joinSameLoss(failures, keys)
+	joinSameLoss(failures, keys, Failure.lostFiles)
+	joinSameLoss(failures, keys, Failure.lostAtPoint)
 	examples := unique(failures, settled, keys)
 	var all []Finding
 	places := make(map[string]int) // of the findings, by their keys
@@ -88,21 +89,21 @@ func (g *Finding) describe(failures []Failure) {
 	g.Example, g.Title, g.Basis = own[0], own[0].title(), basis(own)
 }
 
-// joinSameLoss joins findings that need one power failure, and lose the same files in it. What is
+// joinSameLoss joins findings that need one power failure, and have the same loss in it. What is
 // left of a file may be too short, or unreadable in many ways, and each gives another error. They
 // get the key of a failure without an error if there is one, and otherwise the lowest.
-func joinSameLoss(failures []Failure, keys []string) {
-	best := make(map[string]int) // by the files
+func joinSameLoss(failures []Failure, keys []string, loss func(Failure) string) {
+	best := make(map[string]int) // by the loss
 	for i, f := range failures {
-		files := f.lostFiles()
-		if b, known := best[files]; files != "" && f.Minimal && (!known || failures[b].stops() && (!f.stops() || keys[i] < keys[b])) {
-			best[files] = i
+		lost := loss(f)
+		if b, known := best[lost]; lost != "" && f.Minimal && (!known || failures[b].stops() && (!f.stops() || keys[i] < keys[b])) {
+			best[lost] = i
 		}
 	}
 	joined := make(map[string]string)
 	for i, f := range failures {
-		if files := f.lostFiles(); files != "" && f.Minimal && f.stops() && keys[best[files]] != keys[i] {
-			joined[keys[i]] = keys[best[files]]
+		if lost := loss(f); lost != "" && f.Minimal && f.stops() && keys[best[lost]] != keys[i] {
+			joined[keys[i]] = keys[best[lost]]
 		}
 	}
 	for i, key := range keys {
@@ -115,6 +116,15 @@ func joinSameLoss(failures []Failure, keys []string) {
 func (f Failure) lostFiles() string {
 	if needs := f.needs(); !f.located() && len(needs) == 1 {
 		return strings.Join(needs[0].Lost, "\n")
+	}
+	return ""
+}
+
+// lostAtPoint names the crash point and the files that lost writes, if the failure had just one
+// power failure. Different stacks suggest different bugs, so it takes this much to join them.
+func (f Failure) lostAtPoint() string {
+	if needs := f.needs(); f.stops() && len(needs) == 1 && needs[0].During != "" && len(needs[0].Lost) > 0 {
+		return needs[0].Point + "\n" + strings.Join(needs[0].Lost, "\n")
 	}
 	return ""
 }

@@ -39,6 +39,11 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	panicIn := func(function string) Failure {
 		return with(failure(`node-logs (panic), "nil"`, crash), func(f *Failure) { f.Function = function })
 	}
+	tornAt := func(point, function string) Failure {
+		f := shrunk(`node-logs (panic), "nil"`, "torn-write@start:db")
+		f.Function, f.Faults[0].Point = function, point
+		return f
+	}
 	heldIn := func(function string) Failure {
 		return with(shrunk(stale), func(f *Failure) { f.Held = []string{function} })
 	}
@@ -54,6 +59,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		"without faults":                         {[]Failure{shrunk(lost), shrunk(stale), shrunk("changes (early)"), shrunk("changes (missed)")}, "[0 1][2][3]"},
 		"races":                                  {[]Failure{heldIn("get"), heldIn("put"), heldIn("get")}, "[0 2][1]"},
 		"stacks":                                 {[]Failure{panicIn("get"), panicIn("put"), panicIn("get")}, "[0 2][1]"},
+		"stacks after one loss":                  {[]Failure{tornAt("sync", "open"), tornAt("rename", "scan"), tornAt("sync", "read")}, "[0 2][1]"},
 		"errors":                                 {[]Failure{shrunk(corrupt, "power@start:a"), shrunk(corrupt, "torn-write@rare:b"), shrunk(missing, "power:c")}, "[0 1][2]"},
 		"one error, two causes":                  {[]Failure{shrunk(corrupt, power), shrunk(corrupt, crash), shrunk(corrupt, failedSync, power)}, "[0][1][2]"},
 		"a failed sync does any damage":          {[]Failure{shrunk(lost, failedSync, power), shrunk(corrupt, "failed-sync@rare", power)}, "[0 1]"},

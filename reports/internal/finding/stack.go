@@ -29,7 +29,7 @@ var (
 	atFrame        = regexp.MustCompile(`^\s+at (?:async )?([\w$.<>/]+) ?\(([^()]*)\)$`)
 	sanitizerFrame = regexp.MustCompile(`^\s+#\d+ (?:0x[0-9a-f]+ in )?([^\s(]+)\S*(?: .*?([^\s:]+:\d+))?`)
 	// foreign matches the functions that report a failure, or that a store only calls.
-	foreign = regexp.MustCompile(`^(runtime|reflect|sync|log|internal|java|javax|jdk|sun)[./]|^go\.uber\.org/zap|/logrus\.|/zerolog\.|^_|(?i:\b(panic|fatal)\w*$)`)
+	foreign = regexp.MustCompile(`^(runtime|reflect|sync|log|internal|java|javax|jdk|sun)[./]|^go\.uber\.org/zap|/logrus\.|/zerolog\.|^_|(?i:\b(panic|fatal|_?assert)\w*$)`)
 )
 
 // frames returns the store's own calls in the first stack trace among some lines of a log, the

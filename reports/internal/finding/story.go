@@ -188,7 +188,10 @@ var took = regexp.MustCompile(`(; exited)? within [\d.]+ ms`)
 func outcome(e history.Evidence) string {
 	const limit = 400
 	text := took.ReplaceAllString(e.Summary, "")
-	if e.Error != "" || text == "" {
+	switch {
+	case e.Error != "" && e.Has(history.EffectAdmin): // the error names the operation and the node
+		text = e.Error
+	case e.Error != "" || text == "":
 		text = strings.TrimPrefix(text+": "+strings.TrimSpace(e.Kind+" "+strings.Join(e.Nodes, ", ")), ": ")
 	}
 	return prose.Clip(strings.TrimSuffix(text, "."), limit)
