@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -203,7 +204,10 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool {
 			return o.test.Fits(w, s) != nil || o.runsOn(w) != nil
 		})
-		o.workloads = o.test.WithoutKeyless(o.workloads)
+		if o.workloads = o.test.WithoutKeyless(o.workloads); len(o.workloads) == 0 {
+			able := runspec.WorkloadsOf(s)[0]
+			return usage.Errorf("no workload of %s can run with these flags: %w", s.Name(), cmp.Or(o.test.Fits(able, s), o.runsOn(able)))
+		}
 	}
 	for _, w := range o.workloads {
 		if _, err := usage.Find("--workloads", w, workloads.All, func(w workloads.Workload) string { return w.Name }); err != nil {

@@ -83,6 +83,10 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 	if !ok {
 		return nil
 	}
+	if len(WorkloadsOf(s)) == 0 {
+		return usage.Errorf("no workload fits %s, since its client only has %s; add read and write, or add and list",
+			s.Name(), strings.Join(s.Functions(), ", "))
+	}
 	if !given("nodes") {
 		o.Nodes = c.Nodes()
 	}

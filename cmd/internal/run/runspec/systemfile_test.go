@@ -88,3 +88,14 @@ func TestFaultsAreNotAimedAtAnUnknownLeader(t *testing.T) {
 		t.Errorf("kill:leader: %v", err)
 	}
 }
+
+func TestASystemThatFitsNoWorkloadIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "kv", "#!/bin/sh\n")
+	o := Options{System: write(t, dir, "kv.yaml", "program: ./kv\nrun: [$NAME]\nport: 80\nhttp: {delete: {post: /$KEY}}\n")}
+	for _, given := range []bool{false, true} { // a soak says that the workload is given
+		if err := o.FillForSystem(func(string) bool { return given }); err == nil || !strings.Contains(err.Error(), "only has delete; add") {
+			t.Errorf("got %v, want an error that says what to add", err)
+		}
+	}
+}
