@@ -62,6 +62,8 @@ func (c Invariant) Check(ctx context.Context, h history.History) verdict.Result 
 	r.Counts = map[string]int{"observations": made[history.MainPhase] + made[history.FinalPhase]}
 	r.Advice = "Correct the check, or give the system more time with `within:`."
 	switch {
+	case made[history.FinalPhase] == 0 && reasons[history.FinalPhase] == "":
+		r.Summary, r.Advice = fmt.Sprintf("The check %s never ran after the faults had healed, because the run ended early.", c.Spec.Name), ""
 	case made[history.FinalPhase] == 0:
 		r.Summary = fmt.Sprintf("The check %s never ran after the faults had healed%s.", c.Spec.Name, reasons[history.FinalPhase])
 	case made[history.MainPhase] == 0 && c.Spec.When == history.Always:

@@ -97,6 +97,8 @@ func TestACheckThatNeverRanIsUnknown(t *testing.T) {
 	} {
 		if r := c.Check(t.Context(), nil); r.Verdict != verdict.Unknown || !strings.Contains(r.Summary, "never ran") {
 			t.Errorf("case %d: %v: %s", i, r.Verdict, r.Summary)
+		} else if interrupted := i == 0 || i == 3; (r.Advice == "") != interrupted {
+			t.Errorf("case %d: %s has the advice %q", i, r.Summary, r.Advice)
 		}
 	}
 }
