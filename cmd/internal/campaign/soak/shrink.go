@@ -23,6 +23,9 @@ const (
 	minBudget, maxBudget     = 30 * time.Second, 10 * time.Minute
 	uselessBudget            = 5 * time.Second
 	maxAttempts, sampleRatio = 3, 4
+	// Until the last run has begun, one failure gets at most a quarter of the time for shrinking,
+	// and waits if that is too short for four of its runs.
+	failureShare, minShrinkRuns = 4, 4
 )
 
 // shrinking is the shrinking of a failure.
@@ -47,18 +50,29 @@ func (s *Soak) nextShrink() bool {
 	if r.IsSearch() || s.shrinking != nil || r.Counts.Invalid == 0 || s.Wanted() && s.Enumeration.narrowing() {
 		return false
 	}
-	place, promise := s.mostPromising()
+	longest := s.longestShrink()
+	place, promise := s.mostPromising(longest / minShrinkRuns)
 	if promise == nothingNew || promise != unexplained && !s.Wanted() {
 		return false
 	}
 	left := s.shrinkTime(promise == unexplained)
 	run := s.run(place.Run)
-	budget := min(max(shrinkRuns*time.Duration(run.Took), minBudget), maxBudget)
+	budget := min(max(shrinkRuns*time.Duration(run.Took), minBudget), longest)
 	if left < uselessBudget || promise != unexplained && left < budget/2 {
 		return false
 	}
 	s.shrinking = &shrinking{place, min(budget, left), time.Now()}
 	return true
+}
+
+// longestShrink returns the most time that one failure may get now. The limit keeps time for
+// failures that are yet to come, and keeps a slow one from holding up the search.
+func (s *Soak) longestShrink() time.Duration {
+	limit := time.Duration(s.Record.Time)
+	if limit == 0 || !s.Wanted() {
+		return maxBudget
+	}
+	return min(max(time.Duration(s.jobs())*limit/shrinkShare/failureShare, minBudget), maxBudget)
 }
 
 // shrinkTime returns how much time is left for shrinking, with or without an advance.
@@ -81,8 +95,8 @@ func (s *Soak) shrinkTime(advance bool) time.Duration {
 }
 
 // mostPromising returns the failure that is most worth shrinking. Among equals, that is the one
-// whose run was the quickest.
-func (s *Soak) mostPromising() (best reports.SoakPlace, promise int) {
+// whose run was the quickest. While runs remain, it skips those that took longer than slowest.
+func (s *Soak) mostPromising(slowest time.Duration) (best reports.SoakPlace, promise int) {
 	failures, places := s.Record.AllFailures()
 	tried := func(i int) bool { return slices.Contains(s.run(places[i].Run).Tried, places[i].Index) }
 	type pair struct {
@@ -112,6 +126,7 @@ func (s *Soak) mostPromising() (best reports.SoakPlace, promise int) {
 			run, p := s.run(places[i].Run), nothingNew
 			switch {
 			case tried(i) || run.Thinned || run.Dir == "" || len(run.Failures) == 0:
+			case time.Duration(run.Took) > slowest && s.Wanted() && s.Record.Time > 0:
 			case !g.Example.Minimal && attempts < maxAttempts:
 				p = unexplained
 			case slices.ContainsFunc(pairsOf(i), func(p pair) bool { return !seen[p] }):

@@ -48,3 +48,23 @@ func TestWhatASoakShrinks(t *testing.T) {
 	s.Record.Runs[22].Failures[0].Checker, s.Record.Shrinking = "changes", history.Duration(20*time.Minute)
 	expect("a third of the time is used up", 0, 0)
 }
+
+func TestASlowFailureDoesNotUseUpTheTimeForShrinking(t *testing.T) {
+	for _, tt := range []struct{ took, worked, want time.Duration }{
+		{took: 30 * time.Second, worked: time.Minute, want: 150 * time.Second},
+		{took: time.Minute, worked: time.Minute}, // it waits
+		{took: time.Minute, worked: 30 * time.Minute, want: 10 * time.Minute},
+	} {
+		s := &Soak{Record: &reports.Soak{Time: history.Duration(30 * time.Minute), Worked: history.Duration(tt.worked), Runs: []reports.SoakRun{{
+			Number: 1, Dir: "run", Outcome: reports.OutcomeInvalid, Took: history.Duration(tt.took),
+			Failures: []reports.Failure{{Symptom: reports.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
+		}}}}
+		var got time.Duration
+		if s.Record.Sum(); s.nextShrink() {
+			got = s.shrinking.budget
+		}
+		if got != tt.want {
+			t.Errorf("a run of %s gets %s after %s, want %s", tt.took, got, tt.worked, tt.want)
+		}
+	}
+}
