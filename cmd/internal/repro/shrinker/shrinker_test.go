@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -153,6 +154,23 @@ func TestSearchOfWhatDoesNotShowAgain(t *testing.T) {
 	}, planned)
 	if !errors.Is(err, shrink.ErrNotReproduced) || !strings.Contains(err.Error(), "cannot shrink dir") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// A failure may need the exact timing of its run, which a list of its operations does not have.
+func TestANativeRunCanBeShrunkFromItself(t *testing.T) {
+	for _, faults := range []int{1, 3} {
+		s := newShrinker(t, io.Discard)
+		s.run.Test.Engine, s.run.Test.Plan = history.Native, "at 1s kill one for 1s"
+		s.run.Plan.Faults = slices.Repeat(s.run.Plan.Faults[:1], faults)
+		s.run.Phases = []history.Phase{{Name: history.MainPhase, End: time.Second}}
+		starts, err := s.simulatedStarts()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if last := starts[len(starts)-1]; last.Ops != nil || last.Time != 10*time.Second || len(last.Faults) != faults {
+			t.Errorf("%d faults: the last start is %+v", faults, last)
+		}
 	}
 }
 

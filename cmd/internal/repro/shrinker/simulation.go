@@ -59,16 +59,19 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 }
 
 // simulatedStarts returns the forms of a simulated run from which a search may begin. They list the
-// operations, unless the faults of unmodified programs are shrunk first.
+// operations, unless the faults of unmodified programs are shrunk first. A list changes the timing
+// of such programs, so their last form is the run as it was, which always fails again.
 func (s *Shrinker) simulatedStarts() ([]shrink.Case, error) {
 	planned, ran, err := s.starts()
 	if err != nil {
 		return nil, err
 	}
 	const few = 2
-	if t := s.run.Test; t.Engine == history.Native && t.Ops == nil && (s.Soak != nil || len(planned.Faults) > few) {
-		original := planned
-		original.Faults, original.Time = runspec.PlannedFaults(s.withoutSuspects()), time.Duration(t.Time)
+	t := s.run.Test
+	generated := t.Engine == history.Native && t.Ops == nil
+	original := planned
+	original.Faults, original.Time = runspec.PlannedFaults(s.withoutSuspects()), time.Duration(t.Time)
+	if generated && (s.Soak != nil || len(planned.Faults) > few) {
 		if t.Plan == "" { // generated faults pick their events as they go
 			return []shrink.Case{planned, ran, original}, nil
 		}
@@ -76,12 +79,14 @@ func (s *Shrinker) simulatedStarts() ([]shrink.Case, error) {
 		injected.Faults = slices.DeleteFunc(slices.Clone(original.Faults), func(f history.PlannedFault) bool {
 			return !slices.ContainsFunc(s.run.Evidence, func(e history.Evidence) bool { return e.Fault == f.ID && !e.Skipped })
 		})
-		return []shrink.Case{s.brief(injected), s.brief(original)}, nil
+		return []shrink.Case{s.brief(injected), s.brief(original), original}, nil
 	}
 	if planned.Ops, err = s.run.Invoked(); err != nil {
 		return nil, usage.Wrap(err)
 	}
-	ran.Ops = planned.Ops
+	if ran.Ops = planned.Ops; generated {
+		return []shrink.Case{planned, ran, original}, nil
+	}
 	return []shrink.Case{planned, ran}, nil
 }
 
