@@ -70,6 +70,17 @@ func TestTheIndexSaysFirstWhatFailedLastNight(t *testing.T) {
 	}
 }
 
+// The reason of a run's verdict describes only one of its failures.
+func TestAFindingShowsItsOwnViolation(t *testing.T) {
+	f := failure{Best: store.Run{Summary: store.Summary{Reason: "A watch missed an event."}}}
+	f.Example.Story = []string{"A notification came early."}
+	var page strings.Builder
+	must(t, pages.ExecuteTemplate(&page, "failure", f))
+	if got := page.String(); !strings.Contains(got, "came early") || strings.Contains(got, "missed an event") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestFindingsKeepSystemsApartAndLeaveOutReplays(t *testing.T) {
 	run := func(dir, name, system string) store.Run {
 		return store.Run{Dir: dir, State: store.Judged, Summary: store.Summary{
