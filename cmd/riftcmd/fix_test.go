@@ -102,7 +102,7 @@ func TestASoakListsEachBugOnce(t *testing.T) {
 	t.Parallel()
 	file := crashStore(t, "log", "empty-log-first+rename-first")
 	store := filepath.Dir(file)
-	// With an hour to run, the soak may shrink for 20 minutes.
+	// With an hour to run, the soak may shrink for ten minutes.
 	var record *reports.Soak
 	for runs := 1; record == nil || len(record.Failures) < 2 || slices.ContainsFunc(record.Failures, func(g reports.SoakGroup) bool { return g.ID == "" }); runs++ {
 		args := []string{"soak", "--resume", "--store", store, "--name", "night", "--runs", fmt.Sprint(runs)}

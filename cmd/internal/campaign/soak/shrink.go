@@ -12,11 +12,10 @@ import (
 	"rift/reports"
 )
 
-// A soak shrinks failures to learn which of them are the same bug. That takes at most a third of
+// A soak shrinks failures to learn which of them are the same bug. That takes a limited share of
 // its time. A failure that no finding explains may use that time in advance, and the others may
 // not.
 const (
-	shrinkShare   = 3
 	minShrinkTime = 30 * time.Second // for a whole soak, however short
 	// One failure gets as long as this many of its runs, within some limits.
 	shrinkRuns               = 30
@@ -65,6 +64,13 @@ func (s *Soak) nextShrink() bool {
 	return true
 }
 
+// shrinkShare returns how much of some time is for shrinking: a sixth, since the search needs the
+// rest, but a third of a short time, in which a sixth would explain nothing.
+func shrinkShare(total time.Duration) time.Duration {
+	const short = 9 * time.Minute
+	return max(total/6, min(total, short)/3)
+}
+
 // longestShrink returns the most time that one failure may get now. The limit keeps time for
 // failures that are yet to come, and keeps a slow one from holding up the search.
 func (s *Soak) longestShrink() time.Duration {
@@ -72,21 +78,21 @@ func (s *Soak) longestShrink() time.Duration {
 	if limit == 0 || !s.Wanted() {
 		return maxBudget
 	}
-	return min(max(time.Duration(s.jobs())*limit/shrinkShare/failureShare, minBudget), maxBudget)
+	return min(max(shrinkShare(time.Duration(s.jobs())*limit)/failureShare, minBudget), maxBudget)
 }
 
 // shrinkTime returns how much time is left for shrinking, with or without an advance.
 func (s *Soak) shrinkTime(advance bool) time.Duration {
 	r := s.Record
-	var runs time.Duration
-	for _, run := range r.Runs {
-		runs += time.Duration(run.Took)
-	}
 	used, limit := time.Duration(r.Shrinking), time.Duration(r.Time)
-	left := runs/(shrinkShare-1) - used
+	spent := used
+	for _, run := range r.Runs {
+		spent += time.Duration(run.Took)
+	}
+	left := shrinkShare(spent) - used
 	if limit > 0 && advance {
-		overtime := limit + limit/shrinkShare - time.Duration(r.Worked)
-		left = min(time.Duration(s.jobs())*limit/shrinkShare-used, overtime)
+		overtime := limit + shrinkShare(limit) - time.Duration(r.Worked)
+		left = min(shrinkShare(time.Duration(s.jobs())*limit)-used, overtime)
 	}
 	if advance {
 		return max(left, minShrinkTime-used)

@@ -8,10 +8,10 @@ import (
 	"rift/reports"
 )
 
-// TestWhatASoakShrinks adds runs of a minute to a soak of an hour. Each loses a write without any
+// TestWhatASoakShrinks adds runs of a minute to a soak of two hours. Each loses a write without any
 // fault that the failure records.
 func TestWhatASoakShrinks(t *testing.T) {
-	s := &Soak{Record: &reports.Soak{Time: history.Duration(time.Hour)}}
+	s := &Soak{Record: &reports.Soak{Time: history.Duration(2 * time.Hour)}}
 	add := func(kinds ...string) {
 		r := s.Record
 		r.Runs = append(r.Runs, reports.SoakRun{
@@ -38,22 +38,22 @@ func TestWhatASoakShrinks(t *testing.T) {
 	expect("the first failure gets an advance", 1, 5*time.Minute)
 	add("kill", "pause")
 	expect("one that is explained does not", 0, 0)
-	for range 20 {
+	for range 40 {
 		add("kill")
 	}
 	expect("now there is time for the one with another fault", 2, time.Second)
 	expect("and for one more sample", 3, time.Second)
 	expect("but not for the rest", 0, 0)
 	add()
-	s.Record.Runs[22].Failures[0].Checker, s.Record.Shrinking = "changes", history.Duration(20*time.Minute)
-	expect("a third of the time is used up", 0, 0)
+	s.Record.Runs[42].Failures[0].Checker, s.Record.Shrinking = "changes", history.Duration(20*time.Minute)
+	expect("a sixth of the time is used up", 0, 0)
 }
 
 func TestASlowFailureDoesNotUseUpTheTimeForShrinking(t *testing.T) {
 	for _, tt := range []struct{ took, worked, want time.Duration }{
-		{took: 30 * time.Second, worked: time.Minute, want: 150 * time.Second},
+		{took: 15 * time.Second, worked: time.Minute, want: 75 * time.Second},
 		{took: time.Minute, worked: time.Minute}, // it waits
-		{took: time.Minute, worked: 30 * time.Minute, want: 10 * time.Minute},
+		{took: time.Minute, worked: 30 * time.Minute, want: 5 * time.Minute},
 	} {
 		s := &Soak{Record: &reports.Soak{Time: history.Duration(30 * time.Minute), Worked: history.Duration(tt.worked), Runs: []reports.SoakRun{{
 			Number: 1, Dir: "run", Outcome: reports.OutcomeInvalid, Took: history.Duration(tt.took),
