@@ -25,6 +25,7 @@ type ownExit struct {
 	served    bool          // the node had served before, and was down by the time of seen
 	seen      time.Duration // the exit, or else when the node stopped responding
 	noOOMKill bool
+	record    history.NodeExit // zero if the run did not record it
 }
 
 // restarted returns the restarts of nodes that the harness found down.
@@ -49,7 +50,7 @@ func (n NodeLogs) ownExits() (all []ownExit) {
 	main, final := phase(history.MainPhase), phase(history.FinalPhase)
 	add := func(e history.NodeExit, noOOMKill bool) {
 		if crashSignals[e.Signal()] == "" {
-			all = append(all, ownExit{e.Node, e.Status(), interval{e.Time, e.Time}, main.End > 0 && e.Time >= main.Start, e.Time, noOOMKill})
+			all = append(all, ownExit{e.Node, e.Status(), interval{e.Time, e.Time}, main.End > 0 && e.Time >= main.Start, e.Time, noOOMKill, e})
 		}
 	}
 	for _, r := range n.restarted() {
@@ -59,7 +60,7 @@ func (n NodeLogs) ownExits() (all []ownExit) {
 			continue
 		}
 		down, served := downSince(n.Views, r)
-		all = append(all, ownExit{r.Node, "", interval{0, r.Time}, served, down, r.NoOOMKill})
+		all = append(all, ownExit{r.Node, "", interval{0, r.Time}, served, down, r.NoOOMKill, history.NodeExit{}})
 	}
 	for _, e := range n.Exits {
 		if final.Start < e.Time && e.Time < final.End {
@@ -90,7 +91,7 @@ func (n NodeLogs) checkExits(stressed []stress, found *findings) {
 			how = "and was restarted " + words.At(e.when.to)
 		}
 		a := verdict.Anomaly{
-			Kind: plainExit, Node: e.node, Rule: "A node exits only if a disk or resource fault gives it reason to.",
+			Kind: plainExit, Node: e.node, Steps: found.lastLines[e.record], Rule: "A node exits only if a disk or resource fault gives it reason to.",
 			Summary: fmt.Sprintf("%s exited unexpectedly %s, with no disk or resource fault to explain it.", e.node, how),
 		}
 		if s.unprovoked {

@@ -47,3 +47,21 @@ func TestANodeWithoutPeersMustStartAtTheFirstAttempt(t *testing.T) {
 		}
 	}
 }
+
+func TestAnExitQuotesWhatTheNodeLoggedBeforeIt(t *testing.T) {
+	const before = "a\nb\nc\ncannot commit\n"
+	log := filepath.Join(t.TempDir(), "n1.log")
+	if err := os.WriteFile(log, []byte(before+"starting\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	r := NodeLogs{
+		Files: []string{log}, Exits: []history.NodeExit{{Node: "n1", Time: time.Second, Code: 1, Logged: int64(len(before))}},
+		Phases: []history.Phase{
+			{Name: history.MainPhase, End: 2 * time.Second},
+			{Name: history.QuiescePhase, Recovery: &history.Recovery{Restarted: []history.Restart{{Node: "n1", Time: 3 * time.Second, NoOOMKill: true}}}},
+		},
+	}.Check(t.Context(), nil)
+	if len(r.Anomalies) != 1 || strings.Join(r.Anomalies[0].Steps, "|") != "n1: b|n1: c|n1: cannot commit" {
+		t.Errorf("got %+v", r.Anomalies)
+	}
+}

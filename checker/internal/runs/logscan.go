@@ -19,6 +19,9 @@ import (
 // lastWords is how many lines before a fatal signal may give its reason.
 const lastWords = 8
 
+// quotedAtExit is how many of its last lines are shown for a node that exited by itself.
+const quotedAtExit = 3
+
 // A logScan finds the stops of one node: the reports in its log, and the crashes among its exits.
 type logScan struct {
 	logRules
@@ -124,6 +127,9 @@ func (s *logScan) reach(offset int64) {
 		summary := fmt.Sprintf("%s crashed with %s (%s) %s.", s.node, crash.signal, strings.ToLower(name), words.At(e.Time))
 		switch {
 		case name == "":
+			for _, line := range s.recent[max(0, len(s.recent)-quotedAtExit):] {
+				s.found.lastLines[e] = append(s.found.lastLines[e], s.node+": "+line.text)
+			}
 		case !s.explain(&crash, e.Time):
 			if s.last.signal == crash.signal && s.last.quoted != nil { // a wrapper's line has no time
 				s.last.quoted.Summary = summary

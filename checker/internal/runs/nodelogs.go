@@ -86,7 +86,7 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		r.Summary = "There are no node logs, so crashes could not be detected."
 		return r
 	}
-	stressed, found := stresses(n.Evidence, n.restarted()), &findings{counts: r.Counts}
+	stressed, found := stresses(n.Evidence, n.restarted()), &findings{counts: r.Counts, lastLines: make(map[history.NodeExit][]string)}
 	for _, node := range n.Damaged {
 		stressed = append(stressed, stress{interval{0, history.Never}, node, corrupted})
 	}
@@ -175,6 +175,8 @@ type findings struct {
 	all         []*finding
 	counts      map[string]int // of the result
 	firstCaught string         // describes the first panic that a node caught
+	// lastLines has the end of the log at each exit that was not a crash.
+	lastLines map[history.NodeExit][]string
 }
 
 // addStop adds a stop with its verdict. It returns nil if the stop is expected or only counted.
