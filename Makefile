@@ -122,6 +122,18 @@ $(BIN)/etcd-%: harness/system/testdata/etcd.go.txt
 	cd $@.part && $(GO) mod init etcd && $(GO) get go.etcd.io/etcd/server/v3@v$* && $(GO) mod tidy && $(GO) build -o ../etcd-$* .
 	@rm -r $@.part
 
+# The server of a ready Go library with another release of that library, such as bin/bbolt-1.3.2.
+LIBRARIES := badger=github.com/dgraph-io/badger/v4 bbolt=go.etcd.io/bbolt nats=github.com/nats-io/nats-server/v2 \
+  pebble=github.com/cockroachdb/pebble/v2
+define library_release
+$$(BIN)/$(word 1,$(1))-%:
+	@mkdir -p $$@.part && cp internal/stores/go.mod internal/stores/go.sum $$@.part
+	$$(GO) get -C internal/stores -modfile=$$(abspath $$@).part/go.mod $(word 2,$(1))@v$$*
+	$$(GO) build -C internal/stores -modfile=$$(abspath $$@).part/go.mod -mod=mod -ldflags '-s -w' -o $$(abspath $$@) ./rift-$(word 1,$(1))
+	@rm -r $$@.part
+endef
+$(foreach library,$(LIBRARIES),$(eval $(call library_release,$(subst =, ,$(library)))))
+
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
 SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 

@@ -69,7 +69,7 @@ func (a app) soakCommand() *cobra.Command {
 		Short: "Search a store for bugs, and list each with its cause",
 		Long: `Runs tests for an hour, or until --time or --runs is reached. It first tries each
 crash state of the store, and then random workloads, faults and settings. It
-shrinks new failures, in up to a third of its time, and lists one finding for each
+shrinks new failures, in a limited share of its time, and lists one finding for each
 cause.
 
 Your store runs in the simulation, on all cores, if this machine can do that, and

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	_ "embed"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,8 +20,8 @@ var list []byte
 // A bug is an entry of gallery.yaml, which describes its fields.
 type bug struct {
 	Name, System, What, Report string
-	Make, Flags, Fixed         string
-	Defect                     bool
+	Make, Flags, Fix, Fixed    string
+	Defect, Unseen, Outside    bool
 	Symptom                    *regexp.Regexp
 }
 
@@ -38,6 +39,16 @@ func parse(text []byte) (all []bug, err error) {
 	return all, nil
 }
 
+// missing returns a file that an outside entry needs and that does not exist, or "".
+func (b bug) missing() string {
+	for _, word := range append(strings.Fields(b.Flags), b.Fix) {
+		if _, err := os.Stat(word); b.Outside && strings.Contains(word, "/") && err != nil {
+			return word
+		}
+	}
+	return ""
+}
+
 // damaging lists the faults that damage files. They cause the symptoms of many bugs by themselves.
 var damaging = []string{"bit-flip", "truncate", "bad-write"}
 
@@ -46,5 +57,5 @@ func (b bug) shownBy(r reports.SoakRun) bool {
 	if slices.ContainsFunc(r.Faults, func(kind string) bool { return slices.Contains(damaging, kind) }) {
 		return false
 	}
-	return b.Symptom.MatchString(fmt.Sprintf("%s; faults: %s; %s", r.Alike, strings.Join(r.Faults, ","), r.Command))
+	return b.Symptom.MatchString(fmt.Sprintf("%s; faults: %s; %s; %s", r.Alike, strings.Join(r.Faults, ","), r.Command, r.Reason))
 }

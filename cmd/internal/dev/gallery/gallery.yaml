@@ -1,18 +1,22 @@
 # The known defects and anomalies of the gallery. Add a bug before you try it, and never remove a miss.
 #
 #   defect   true for an error in the store's code; absent for behaviour that follows from a setting or the design
+#   unseen   true if the defect was listed before Rift was run on it, and had not been in view while Rift was built
 #   make     the targets that build its programs
+#   outside  true if the repository has no server for the library; the entry is skipped unless its files exist
 #   flags    the system and the flags of its soak. They select a version or a setting, never a workload or a fault.
-#   fixed    the same for the fixed version or the safe setting, if there is one
-#   symptom  a regular expression for "CAUSES; faults: KINDS; COMMAND" of a run that shows the bug
+#   fix      the program of a release that has the fix, which must pass where the affected one fails
+#   fixed    the flags of the current release or the safe setting, which gets a soak of its own
+#   symptom  a regular expression for "CAUSES; faults: KINDS; COMMAND; REASON" of a run that shows the bug
 
 - name: etcd-13766
   system: etcd 3.5.2
   what: members diverge after a crash
   report: https://github.com/etcd-io/etcd/issues/13766
   defect: true
-  make: bin/etcd-3.5.2 bin/etcd-3.7.5
+  make: bin/etcd-3.5.2 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.2
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: diverged.*faults:.*(kill|power|crash-loop).*--nodes
 
@@ -21,8 +25,9 @@
   what: a single node loses an acknowledged write
   report: https://github.com/etcd-io/etcd/issues/14370
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: \(lost.*--nodes 1
 
@@ -31,8 +36,9 @@
   what: members diverge after a crash in a defragmentation
   report: https://github.com/etcd-io/etcd/issues/14685
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: diverged.*faults:.*defragment.*--nodes
 
@@ -41,8 +47,9 @@
   what: a progress notification overtakes events
   report: https://github.com/etcd-io/etcd/issues/15220
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: early-progress
 
@@ -51,8 +58,9 @@
   what: a watch goes back in time after a snapshot
   report: https://github.com/etcd-io/etcd/issues/15271
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: (repeated|reordered|stray)-event
 
@@ -61,8 +69,9 @@
   what: the revision decreases after a crash in a compaction
   report: https://github.com/etcd-io/etcd/issues/17780
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: (revision-back|shared-revision).*faults:.*(kill|power)
 
@@ -71,18 +80,20 @@
   what: a watch drops the deletion at a compaction
   report: https://github.com/etcd-io/etcd/issues/18089
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
-  symptom: missed-event
+  symptom: missed-event.*never delivered the deletion
 
 - name: etcd-20418
   system: etcd 3.5.4
   what: a paused leader serves a stale read
   report: https://github.com/etcd-io/etcd/issues/20418
   defect: true
-  make: bin/etcd-3.5.4 bin/etcd-3.7.5
+  make: bin/etcd-3.5.4 bin/etcd-3.5.37 bin/etcd-3.7.5
   flags: etcd --bin bin/etcd-3.5.4
+  fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
   symptom: stale-read.*faults:.*(pause|freeze)
 
@@ -94,6 +105,125 @@
   make: stores STORES=goleveldb
   flags: goleveldb
   symptom: no-restart
+
+- name: pebble-5825
+  system: Pebble 2.1.7
+  what: no restart if a new manifest's name is lost
+  report: https://github.com/cockroachdb/pebble/issues/5825
+  defect: true
+  make: stores STORES=pebble
+  flags: pebble
+  symptom: 'no-restart.*(?i:manifest).*faults:.*power'
+
+- name: badger-1962
+  system: Badger 4.2.0
+  what: the first transactions miss a conflict
+  report: https://github.com/dgraph-io/badger/issues/1962
+  defect: true
+  unseen: true
+  make: bin/badger-4.2.0 bin/badger-4.5.0
+  flags: badger --bin bin/badger-4.2.0
+  fix: bin/badger-4.5.0
+  symptom: 'lost-update|G-single|G1c|G2|incompatible|(linearizable|bank).*faults: ;'
+
+- name: badger-2286
+  system: Badger 4.2.0
+  what: a deleted key returns after a garbage collection
+  report: https://github.com/dgraph-io/badger/issues/2286
+  defect: true
+  unseen: true
+  make: bin/badger-4.2.0 bin/badger-4.9.6
+  flags: badger --bin bin/badger-4.2.0
+  fix: bin/badger-4.9.6
+  symptom: 'resurrected.*faults:.*collect'
+
+- name: bbolt-153
+  system: bbolt 1.3.2
+  what: a rollback panics if the list of free pages is not stored
+  report: https://github.com/etcd-io/bbolt/pull/153
+  defect: true
+  unseen: true
+  make: bin/bbolt-1.3.2 bin/bbolt-1.3.3
+  flags: bbolt --bin bin/bbolt-1.3.2
+  fix: bin/bbolt-1.3.3
+  symptom: 'panic.*sync-freelist=false'
+
+- name: nats-6888
+  system: NATS 2.10.20
+  what: a stream is lost after kills
+  report: https://github.com/nats-io/nats-server/issues/6888
+  defect: true
+  unseen: true
+  make: bin/nats-2.10.20 bin/nats-2.10.24
+  flags: nats --bin bin/nats-2.10.20 --set sync-interval=always
+  fix: bin/nats-2.10.24
+  symptom: '(\(lost|recovery).*faults:.*(kill|crash-loop).*--nodes [35]'
+
+- name: buntdb-71
+  system: BuntDB 1.2.0
+  what: no restart after a torn write
+  report: https://github.com/tidwall/buntdb/issues/71
+  defect: true
+  unseen: true
+  outside: true
+  flags: bin/outside/buntdb.yaml --bin bin/outside/buntdb-1.2.0
+  fix: bin/outside/buntdb-1.2.1
+  symptom: 'no-restart'
+
+- name: nutsdb-merge
+  system: NutsDB 0.4.0
+  what: a merge corrupts data
+  report: https://github.com/nutsdb/nutsdb/commit/14f036b
+  defect: true
+  unseen: true
+  outside: true
+  flags: bin/outside/nutsdb.yaml --bin bin/outside/nutsdb-0.4.0
+  fix: bin/outside/nutsdb-0.5.0
+  symptom: '(values|linearizable|set|durability|list-append|rw-register|bank) .*faults:.*compact'
+
+- name: nutsdb-244
+  system: NutsDB 0.11.1
+  what: no restart if the last entry is incomplete
+  report: https://github.com/nutsdb/nutsdb/pull/244
+  defect: true
+  unseen: true
+  outside: true
+  flags: bin/outside/nutsdb.yaml --bin bin/outside/nutsdb-0.11.1
+  fix: bin/outside/nutsdb-0.12.0
+  symptom: 'no-restart.*unexpected EOF'
+
+- name: nutsdb-581
+  system: NutsDB 1.0.3
+  what: a transaction that writes a key twice panics
+  report: https://github.com/nutsdb/nutsdb/pull/581
+  defect: true
+  unseen: true
+  outside: true
+  flags: bin/outside/nutsdb.yaml --bin bin/outside/nutsdb-1.0.3
+  fix: bin/outside/nutsdb-1.0.4
+  symptom: 'exit-without-fault|nil pointer'
+
+- name: pogreb-recovery
+  system: pogreb 0.10.1
+  what: no restart after a failed recovery
+  report: https://github.com/akrylysov/pogreb/commit/90db0cc
+  defect: true
+  unseen: true
+  outside: true
+  flags: bin/outside/pogreb.yaml --bin bin/outside/pogreb-0.10.1
+  fix: bin/outside/pogreb-0.10.2
+  symptom: 'no-restart'
+
+- name: rosedb-reads
+  system: RoseDB 2.3.7
+  what: concurrent reads share a buffer
+  report: https://github.com/rosedblabs/wal/commit/4206c62
+  defect: true
+  unseen: true
+  outside: true
+  flags: bin/outside/rosedb.yaml --bin bin/outside/rosedb-2.3.7
+  fix: bin/outside/rosedb-2.3.8
+  symptom: 'exit-without-fault|foreign|damaged|stale|panic'
 
 - name: postgres-read-committed
   system: PostgreSQL (Debian's)

@@ -22,11 +22,41 @@ func TestTheListIsFair(t *testing.T) {
 	bySystem, names := make(map[string]int), make(map[string]bool)
 	for _, b := range all {
 		system := strings.Fields(b.Flags)[0]
-		if bySystem[system]++; bySystem[system] > 8 || names[b.Name] || !systemfile.IsReady(system) {
+		if bySystem[system]++; bySystem[system] > 8 || names[b.Name] || systemfile.IsReady(system) == b.Outside {
 			t.Errorf("%s: a repeated name, an unknown system, or the ninth bug of %s", b.Name, system)
 		}
 		if names[b.Name] = true; !neutral.MatchString(b.Flags) {
 			t.Errorf("%s: the flags %q guide the search", b.Name, b.Flags)
+		}
+	}
+}
+
+func TestAnOutsideEntryNamesTheFileThatItLacks(t *testing.T) {
+	system := filepath.Join(t.TempDir(), "kv.yaml")
+	if err := os.WriteFile(system, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	b := bug{Outside: true, Flags: system + " --set a=b", Fix: "no/such-1.0"}
+	if got := b.missing(); got != b.Fix {
+		t.Errorf("missing %q, want %q", got, b.Fix)
+	}
+	if b.Outside = false; b.missing() != "" {
+		t.Error("an entry was skipped although make builds its programs")
+	}
+}
+
+func TestOnlyTheSameFailureRejectsAFind(t *testing.T) {
+	const tally = "With other timing, the old build fails 10 of 14 tries, the new one 0 of 20."
+	for printed, want := range map[string]string{
+		"directory x\n✓ FIXED  " + tally + " The odds":                           "1.2.3: fixed (10 of 14, then 0 of 20)",
+		"✗ FIXED, BUT  The new build has another violation in 2 tries. " + tally: "1.2.3: fixed, with another violation (10 of 14, then 0 of 20)",
+		"? UNKNOWN  The new build has no verdict in any of 60 tries.":            "1.2.3: unknown",
+		"✗ NOT FIXED  The new build has another violation in 3 of 60 tries.":     "1.2.3: has another violation instead",
+		"✗ NOT FIXED  The new build fails with the same seed, 7.":                "",
+		"": "1.2.3: no verdict",
+	} {
+		if got, same := describeFix(bug{Fix: "bin/my-kv-1.2.3"}, printed); got != want || same != (want == "") {
+			t.Errorf("%q: got %q, %t; want %q", printed, got, same, want)
 		}
 	}
 }
@@ -64,15 +94,15 @@ func updated(t *testing.T, text string, all []bug, changes ...rows) string {
 }
 
 func TestAPageCountsDefectsApartAndListsEachSoakOnce(t *testing.T) {
-	all := []bug{{Name: "a", Defect: true, Fixed: "x"}, {Name: "b", Fixed: "y"}, {Name: "c", Defect: true, Fixed: "x"}, {Name: "d"}}
+	all := []bug{{Name: "a", Defect: true, Unseen: true, Fixed: "x"}, {Name: "b", Fixed: "y"}, {Name: "c", Defect: true, Fixed: "x"}, {Name: "d"}}
 	got := updated(t, "before\n"+begin+end+"after\n", all,
-		rowsOf(all[0], result{found: true, took: 90 * time.Second, hits: 4, replayed: 5, control: &outcomes{7, 2, 1}}),
-		rowsOf(all[1], result{found: true, took: time.Minute, replayed: 3}),
+		rowsOf(all[0], result{found: true, took: 90 * time.Second, checked: "2.0: fixed", control: &outcomes{7, 2, 1}}),
+		rowsOf(all[1], result{found: true, took: time.Minute, checked: "0 of 3"}),
 		rowsOf(all[2], result{took: 30 * time.Minute}), // skips the soak of x, whose line must stay
 	)
 	want := "before\n" + begin +
-		"\n### Defects\n\nRift found 1 of 2 defects.\n\n" + bugHead +
-		"| `a` |  | []() | 1.5 | 4 of 5 |\n" +
+		"\n### Defects\n\nRift found 1 of 2 defects.\n\n" + defectHead +
+		"| `a` (new) |  | []() | 1.5 | 2.0: fixed |\n" +
 		"| `c` |  | []() | missed in 30.0 | |\n" +
 		"\n### Documented behaviour\n\n" +
 		"Rift found 1 of 2 anomalies that follow from a store's settings or design (1 not run).\n\n" + bugHead +

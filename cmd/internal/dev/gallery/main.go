@@ -1,8 +1,9 @@
 // Command gallery measures how soon a soak finds known defects and anomalies of other stores, and
 // writes the results as tables. `make gallery` builds what it needs, and runs it.
 //
-// Each bug in gallery.yaml gets a soak with default settings. Its first finding is replayed. The
-// fixed version then gets a soak of its own, which may find unreported bugs.
+// Each bug in gallery.yaml gets a soak with default settings. A defect that it finds is tested on
+// the release with the fix, and documented behaviour is replayed. The current release or the safe
+// setting then gets a soak of its own, which may find unreported bugs.
 package main
 
 import (
@@ -28,8 +29,8 @@ var (
 	limit   = flag.Duration("time", 30*time.Minute, "how long to search for each bug")
 	hunt    = flag.Duration("hunt", 30*time.Minute, "how long to soak each fixed version or safe setting; 0 skips them")
 	seed    = flag.Int64("seed", 1, "the seed of the soaks")
-	cluster = flag.String("cluster", "auto", "where the nodes run, as for rift soak")
-	replays = flag.Int("replays", 5, "how often to replay each finding")
+	cluster = flag.String("cluster", "auto", "where the nodes run, as for rift soak; defects are always searched for in the simulation")
+	replays = flag.Int("replays", 5, "how often to replay a finding of documented behaviour")
 	jobs    = flag.Int("jobs", 1, "how many bugs to search for at once")
 	page    = flag.String("write", "", "a Markdown file in which to update the tables' rows, such as docs/internals/gallery.md")
 	require = flag.Bool("require", false, "fail if a bug is missed, or a fixed version has a finding or no valid run")
@@ -62,12 +63,16 @@ func measureAll(ctx context.Context) error {
 		picked   []bug
 	)
 	for _, b := range all {
-		if wanted.MatchString(b.Name) {
+		switch file := b.missing(); {
+		case !wanted.MatchString(b.Name):
+		case file != "":
+			fmt.Fprintf(os.Stderr, "%s: skipped, since %s does not exist; see docs/internals/gallery.md\n", b.Name, file)
+		default:
 			picked = append(picked, b)
 		}
 	}
 	if len(picked) == 0 {
-		return fmt.Errorf("-only: no bug matches %q", *only)
+		return fmt.Errorf("-only: no bug that can be run matches %q", *only)
 	}
 	searches.SetLimit(max(1, *jobs))
 	for _, b := range picked {
@@ -77,6 +82,7 @@ func measureAll(ctx context.Context) error {
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
+				fmt.Fprintf(os.Stderr, "%s: failed; the error follows at the end\n", b.Name)
 				problems = append(problems, fmt.Errorf("%s: %w", b.Name, err))
 				return nil
 			}

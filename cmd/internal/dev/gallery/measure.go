@@ -20,34 +20,31 @@ import (
 
 // A result is what was measured for one bug.
 type result struct {
-	found          bool
-	took           time.Duration // until the end of the run that found it, or of the soak
-	hits, replayed int
-	control        *outcomes // of the fixed version; nil if that was not soaked
+	found bool
+	// took is the time until the end of the run that found it, or of the soak. For a defect, it is
+	// CPU time.
+	took    time.Duration
+	checked string    // what the test of the fix or the replays showed
+	control *outcomes // of the fixed version; nil if that was not soaked
 }
 
 // outcomes counts the runs of a soak.
 type outcomes struct{ valid, unknown, invalid int }
 
-// measure searches for a bug, replays the finding, and runs the fixed version.
+// measure searches for a bug, checks the finding, and runs the fixed version.
 func measure(ctx context.Context, b bug) (r result, err error) {
 	if err := build(ctx, b); err != nil {
 		return r, err
 	}
-	soakDir, runs, found, err := soak(ctx, b.Flags, b.shownBy, *limit)
-	if err != nil {
-		return r, err
-	}
-	for _, run := range runs {
-		r.took += time.Duration(run.Took)
-	}
-	if r.found = found; found {
-		r.hits, r.replayed, err = replay(ctx, filepath.Join(soakDir, runs[len(runs)-1].Dir))
+	if b.Defect {
+		r, err = findDefect(ctx, b)
+	} else {
+		r, err = findBehaviour(ctx, b)
 	}
 	if err != nil || b.Fixed == "" || *hunt == 0 {
 		return r, err
 	}
-	_, runs, _, err = soak(ctx, b.Fixed, func(reports.SoakRun) bool { return false }, *hunt)
+	_, runs, _, err := soak(ctx, b.Fixed, *cluster, func(reports.SoakRun) bool { return false }, *hunt)
 	r.control = new(outcomes)
 	for _, run := range runs {
 		switch run.Outcome {
@@ -60,6 +57,20 @@ func measure(ctx context.Context, b bug) (r result, err error) {
 			r.control.unknown++
 		}
 	}
+	return r, err
+}
+
+// findBehaviour searches for a documented anomaly, and replays the run that shows it.
+func findBehaviour(ctx context.Context, b bug) (r result, err error) {
+	soakDir, runs, found, err := soak(ctx, b.Flags, *cluster, b.shownBy, *limit)
+	for _, run := range runs {
+		r.took += time.Duration(run.Took)
+	}
+	if r.found = found; err != nil || !found {
+		return r, err
+	}
+	hits, total, err := replay(ctx, filepath.Join(soakDir, runs[len(runs)-1].Dir))
+	r.checked = fmt.Sprintf("%d of %d", hits, total)
 	return r, err
 }
 
@@ -86,8 +97,8 @@ func build(ctx context.Context, b bug) error {
 var punctuation = regexp.MustCompile(`[^\w.]+`)
 
 // soak continues the soak with some flags until it has a wanted run, or reaches its limit.
-func soak(ctx context.Context, flags string, wanted func(reports.SoakRun) bool, limit time.Duration) (soakDir string, runs []reports.SoakRun, found bool, err error) {
-	args := append(strings.Fields(flags), "--seed", fmt.Sprint(*seed), "--cluster", *cluster)
+func soak(ctx context.Context, flags, cluster string, wanted func(reports.SoakRun) bool, limit time.Duration) (soakDir string, runs []reports.SoakRun, found bool, err error) {
+	args := append(strings.Fields(flags), "--seed", fmt.Sprint(*seed), "--cluster", cluster)
 	soakDir = filepath.Join(*dir, punctuation.ReplaceAllString(strings.Join(args, " "), "-"))
 	defer lock(soakDir)()
 	runs, found, err = soakuntil.Run(ctx, *rift, soakDir, append(args, "--time", limit.String()), wanted)
@@ -98,17 +109,27 @@ func soak(ctx context.Context, flags string, wanted func(reports.SoakRun) bool, 
 func replay(ctx context.Context, run string) (hits, total int, err error) {
 	defer lock(run)()
 	if done := replaysOf(run); *replays > 0 && (done == nil || len(done.Replays) < *replays) {
-		cmd := exec.CommandContext(ctx, *rift, "replay", run, "--times", fmt.Sprint(*replays), "--store", filepath.Join(*dir, "replays"))
-		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it removes its nodes
-		// Exit codes 1 and 2 are verdicts.
-		if printed, err := cmd.CombinedOutput(); err != nil && cmd.ProcessState.ExitCode() != 1 && cmd.ProcessState.ExitCode() != 2 {
-			return 0, 0, fmt.Errorf("replay %s: %w\n%s", run, err, printed)
+		if _, err := runRift(ctx, filepath.Join(*dir, "replays"), "replay", run, "--times", fmt.Sprint(*replays)); err != nil {
+			return 0, 0, err
 		}
 	}
 	if done := replaysOf(run); done != nil {
 		return done.Hits, len(done.Replays), ctx.Err()
 	}
 	return 0, 0, ctx.Err()
+}
+
+// runRift runs a command of rift that has a verdict, and returns its standard output.
+func runRift(ctx context.Context, store string, args ...string) (string, error) {
+	var stderr strings.Builder
+	cmd := exec.CommandContext(ctx, *rift, append(args, "--store", store)...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it removes its nodes
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if code := cmd.ProcessState.ExitCode(); err != nil && code != 1 && code != 2 { // those are verdicts
+		return string(out), fmt.Errorf("rift %s: %w\n%s", strings.Join(args, " "), err, &stderr)
+	}
+	return string(out), ctx.Err()
 }
 
 // replaysOf returns the record of a run's replays, or nil.

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	bugHead   = "| Name | System | Public report | Minutes to find | Replays |\n|---|---|---|--:|--:|\n"
-	fixedHead = "| System and flags | Runs |\n|---|---|\n"
+	defectHead = "| Name | System | Public report | CPU minutes | Test of the fix |\n|---|---|---|--:|---|\n"
+	bugHead    = "| Name | System | Public report | Minutes to find | Replays |\n|---|---|---|--:|--:|\n"
+	fixedHead  = "| System and flags | Runs |\n|---|---|\n"
 	// the lines around the tables in a page
 	begin, end = "<!-- begin gallery: make gallery -->\n", "<!-- end gallery -->\n"
 
@@ -26,7 +27,11 @@ type rows map[string]string
 
 // about returns the cells that describe a bug.
 func about(b bug) string {
-	return fmt.Sprintf("| `%s` | %s | [%s](%s)", b.Name, b.System, b.What, b.Report)
+	name := "`" + b.Name + "`"
+	if b.Unseen {
+		name += " (new)"
+	}
+	return fmt.Sprintf("| %s | %s | [%s](%s)", name, b.System, b.What, b.Report)
 }
 
 // rowsOf returns the line of a bug, and that of its fixed version if that was soaked.
@@ -35,11 +40,16 @@ func rowsOf(b bug, r result) rows {
 	if *cluster == history.Simulated {
 		note = ", simulated"
 	}
-	minutes := fmt.Sprintf("%.1f%s", r.took.Minutes(), note)
-	lines := rows{b.Name: fmt.Sprintf("%s %s%s | |\n", about(b), missed, minutes)}
-	if r.found {
-		lines[b.Name] = fmt.Sprintf("%s | %s | %d of %d |\n", about(b), minutes, r.hits, r.replayed)
+	minutes := fmt.Sprintf("%.1f", r.took.Minutes())
+	if !b.Defect {
+		minutes += note
 	}
+	if r.found {
+		minutes = "| " + minutes
+	} else {
+		minutes = missed + minutes
+	}
+	lines := rows{b.Name: strings.TrimSpace(fmt.Sprintf("%s %s | %s", about(b), minutes, r.checked)) + " |\n"}
 	if c := r.control; c != nil {
 		lines[b.Fixed] = fmt.Sprintf("| `%s` | %d valid, %d unknown, %d invalid%s |\n", b.Fixed, c.valid, c.unknown, c.invalid, note)
 	}
@@ -58,19 +68,19 @@ func (r rows) tables(all []bug) string {
 		}
 	}
 	sections := []string{
-		r.bugTable("Defects", "defects", defects),
-		r.bugTable("Documented behaviour", "anomalies that follow from a store's settings or design", documented),
+		r.bugTable("Defects", "defects", defectHead, defects),
+		r.bugTable("Documented behaviour", "anomalies that follow from a store's settings or design", bugHead, documented),
 		r.fixedTable(all),
 	}
 	return strings.Join(slices.DeleteFunc(sections, func(s string) bool { return s == "" }), "\n")
 }
 
 // bugTable returns a section that counts and lists some bugs. The noun says what they are.
-func (r rows) bugTable(title, noun string, bugs []bug) string {
+func (r rows) bugTable(title, noun, head string, bugs []bug) string {
 	if len(bugs) == 0 {
 		return ""
 	}
-	lines, found, untried := bugHead, 0, 0
+	lines, found, untried := head, 0, 0
 	for _, b := range bugs {
 		if line := r[b.Name]; line == "" {
 			untried++

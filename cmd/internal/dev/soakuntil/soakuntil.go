@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"syscall"
 
 	"rift/reports"
@@ -16,7 +17,7 @@ import (
 
 // Run starts or resumes the soak in a directory, and stops it as soon as one of its invalid runs is
 // wanted. It returns the soak's runs up to and including that one, or else all of them. The soak
-// has one job, so that their times add up.
+// has one job, so that their times add up. [CPU] returns what they have cost.
 func Run(ctx context.Context, rift, dir string, args []string, wanted func(reports.SoakRun) bool) (runs []reports.SoakRun, found bool, err error) {
 	state := func() (done bool) {
 		record, err := reports.ReadSoak(dir)
@@ -43,14 +44,17 @@ func Run(ctx context.Context, rift, dir string, args []string, wanted func(repor
 	if err := cmd.Start(); err != nil {
 		return nil, false, err
 	}
-	last := ""
+	last, used := "", readUsage(dir)
+	before := used.Total
 	for lines := bufio.NewScanner(out); lines.Scan(); last = lines.Text() {
 		if state(); found {
 			stop()
 		}
+		_ = used.update(dir, runs, before+processCPU(strconv.Itoa(cmd.Process.Pid))) // the last one reports errors
 	}
-	if err = cmd.Wait(); state() || found {
-		return runs, found, nil
+	err = cmd.Wait()
+	if done := state(); done || found {
+		return runs, found, used.update(dir, runs, before+cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 	}
 	return runs, false, cmp.Or(ctx.Err(), fmt.Errorf("the soak in %s ended early: %w: %s", dir, err, last))
 }
