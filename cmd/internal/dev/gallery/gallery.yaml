@@ -157,7 +157,7 @@
   make: bin/nats-2.10.20 bin/nats-2.10.24
   flags: nats --bin bin/nats-2.10.20 --set sync-interval=always
   fix: bin/nats-2.10.24
-  symptom: '(\(lost|recovery).*faults:.*(kill|crash-loop).*--nodes [35]'
+  symptom: 'recovery.*faults:.*(kill|crash-loop).*--nodes [35]|no responders'
 
 - name: buntdb-71
   system: BuntDB 1.2.0
