@@ -39,7 +39,7 @@ func findDefect(ctx context.Context, b bug) (r result, err error) {
 		run := runs[len(runs)-1]
 		r.took, _ = soakuntil.CPU(soakDir, run.Number)
 		if b.Fix == "" {
-			return result{found: true, took: r.took, checked: "no release has one"}, nil
+			return result{found: true, took: r.took, checked: "no release has a fix"}, nil
 		}
 		printed, err := testFix(ctx, b, soakDir, run)
 		if err != nil {
