@@ -187,10 +187,7 @@ func perRecovery(p history.PointCount) int {
 // split returns the known points that the fault can hit. No point of a start or recovery is
 // frequent, since those are short.
 func (c chooser) split() (rare, frequent history.CrashPoints) {
-	most := 0
-	for _, p := range c.all {
-		most = max(most, p.Seconds)
-	}
+	most := c.all.ServingSeconds()
 	for _, p := range c.all {
 		switch stage := c.planned.Trigger.Stage; {
 		case p.Stage != stage && (stage != "" || p.Stage == history.StageStart):

@@ -110,6 +110,18 @@ func TestRareAndUntriedPointsComeFirst(t *testing.T) {
 	}
 }
 
+// A fault skips most rare points that have been tried, so it would never fire if all were rare.
+func TestFailedStartsDoNotMakeFrequentPointsRare(t *testing.T) {
+	point := func(stage string, seconds int) history.PointCount {
+		return history.PointCount{CrashPoint: history.CrashPoint{When: history.OnBefore, Call: "write", Path: "log", Stage: stage}, Seconds: seconds}
+	}
+	known := history.CrashPoints{point(history.StageServing, 800), point(history.StageRecovery, 1700)}
+	p := history.PlannedFault{Kind: "kill", Trigger: &history.Trigger{On: history.OnPoint, Stage: history.StageServing}}
+	if rare, frequent := (chooser{p, "kill", nil, known}).split(); len(rare) != 0 || len(frequent) != 1 {
+		t.Errorf("rare: %v; frequent: %v", rare, frequent)
+	}
+}
+
 // Rare points come in a series, of which a fault hits the first that it takes.
 func TestASeriesOfPointsIsSweptToItsEnd(t *testing.T) {
 	const length = 30

@@ -246,6 +246,18 @@ const MaxCrashPoints = 2000
 // points.json.
 type CrashPoints []PointCount
 
+// ServingSeconds returns the seconds of the point that the nodes passed most steadily while they
+// served. Other stages do not count, since a node that cannot start passes their points for as long
+// as it is restarted.
+func (c CrashPoints) ServingSeconds() (most int) {
+	for _, p := range c {
+		if p.Stage == StageServing {
+			most = max(most, p.Seconds)
+		}
+	}
+	return most
+}
+
 // Merge returns the sum of two lists, and changes neither. Beyond [MaxCrashPoints], it drops the
 // points that only other has.
 func (c CrashPoints) Merge(other CrashPoints) CrashPoints {

@@ -365,11 +365,8 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 	for setup, point := range p.record.Points() {
 		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record
 	}
-	passed, most := slices.Clone(run.Points), 0
+	passed, most := slices.Clone(run.Points), run.Points.ServingSeconds()
 	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return cmp.Compare(a.First, b.First) })
-	for _, c := range passed {
-		most = max(most, c.Seconds)
-	}
 	for _, c := range passed {
 		if !distinct(c) || elsewhere[c.CrashPoint] && s.differs == inOptions || c.Stage == history.StageStart && !s.starts {
 			continue
