@@ -2,6 +2,11 @@ package history
 
 import (
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -37,4 +42,22 @@ func (e NodeExit) Status() string {
 		return signal
 	}
 	return fmt.Sprint("code ", e.Code)
+}
+
+// LastLine returns the last line that the node logged before it exited, or "" if that cannot be
+// read. The logs are those of [Run.Logs].
+func (e NodeExit) LastLine(logs []string) string {
+	const limit = 400
+	at := slices.IndexFunc(logs, func(path string) bool { return strings.TrimSuffix(filepath.Base(path), ".log") == e.Node })
+	if at < 0 {
+		return ""
+	}
+	f, err := os.Open(logs[at])
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	end, _ := io.ReadAll(io.NewSectionReader(f, max(0, e.Logged-limit), min(e.Logged, limit))) // a part will do
+	text := strings.TrimSpace(strings.ToValidUTF8(string(end), "?"))
+	return text[strings.LastIndexByte(text, '\n')+1:]
 }

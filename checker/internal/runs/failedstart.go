@@ -3,10 +3,7 @@ package runs
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"rift/checker/internal/words"
@@ -23,6 +20,7 @@ func (c Recovery) failedStart(h history.History) (verdict.Anomaly, bool) {
 	for _, exit := range c.Exits {
 		before := c.before(exit.Time)
 		heal, ok := before.lastCrash()
+		before.Evidence = append(before.Evidence, c.adminEndedBy(heal.Time)...)
 		switch since := (interval{heal.Time, exit.Time}); {
 		case !c.Alone, !ok, exit.Code == 0, exit.Code >= signalled:
 		case before.excuseFaults(slices.Concat(c.Survives, c.Restarts)).why != "":
@@ -31,7 +29,7 @@ func (c Recovery) failedStart(h history.History) (verdict.Anomaly, bool) {
 			return verdict.Anomaly{
 				Kind: noRestart, Node: exit.Node, Rule: "A node can restart from the files that it left behind.",
 				Summary: fmt.Sprintf("%s failed to start after a %s fault, and exited with %s %s. A later start succeeded. %[1]s's log: %[5]s",
-					exit.Node, heal.Kind, exit.Status(), words.At(exit.Time), cmp.Or(c.lastLine(exit), "empty")),
+					exit.Node, heal.Kind, exit.Status(), words.At(exit.Time), cmp.Or(exit.LastLine(c.Logs), "empty")),
 			}, true
 		}
 	}
@@ -53,26 +51,24 @@ func (c Recovery) lastCrash() (heal history.Evidence, ok bool) {
 	return heal, ok
 }
 
+// adminEndedBy returns the heals of the admin operations that had ended by some time, and left
+// nothing to undo. Such a heal is recorded only when the operation's planned time is over.
+func (c Recovery) adminEndedBy(t time.Duration) (heals []history.Evidence) {
+	ended := make(map[int]bool)
+	for _, e := range c.Evidence {
+		switch {
+		case e.Step == history.StepInject:
+			ended[e.Fault] = e.Has(history.EffectAdmin) && e.Time+e.Took <= t
+		case e.Step == history.StepHeal && e.Skipped && ended[e.Fault]:
+			heals = append(heals, e)
+		}
+	}
+	return heals
+}
+
 // responded reports whether an operation succeeded, or the node reported its state, in a period.
 func (c Recovery) responded(h history.History, in interval) bool {
 	within := func(t time.Duration) bool { return in.from <= t && t <= in.to }
 	return events(h, history.OK, []interval{in}) > 0 ||
 		slices.ContainsFunc(c.Views, func(v history.View) bool { return within(v.Time) && v.State != history.Unreachable })
-}
-
-// lastLine returns the last line that a node logged before an exit, or "" if that cannot be read.
-func (c Recovery) lastLine(exit history.NodeExit) string {
-	const limit = 400
-	at := slices.IndexFunc(c.Logs, func(path string) bool { return nodeOf(path) == exit.Node })
-	if at < 0 {
-		return ""
-	}
-	f, err := os.Open(c.Logs[at])
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	end, _ := io.ReadAll(io.NewSectionReader(f, max(0, exit.Logged-limit), min(exit.Logged, limit))) // a part will do
-	text := strings.TrimSpace(strings.ToValidUTF8(string(end), "?"))
-	return text[strings.LastIndexByte(text, '\n')+1:]
 }

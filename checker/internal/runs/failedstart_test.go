@@ -65,3 +65,30 @@ func TestAnExitQuotesWhatTheNodeLoggedBeforeIt(t *testing.T) {
 		t.Errorf("got %+v", r.Anomalies)
 	}
 }
+
+func TestOnlyAnAdminOperationThatIsStillActiveExcusesAFailedStart(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		took           time.Duration
+		undone, counts bool
+	}{
+		"the crash interrupted it":   {took: 110 * ms, counts: true},
+		"it ran during the start":    {took: 125 * ms},
+		"it had not been undone yet": {took: 110 * ms, undone: true},
+	} {
+		admin, kill := []history.Effect{history.EffectAdmin}, []history.Effect{history.EffectKill}
+		r := Recovery{
+			Alone: true, Survives: []string{"kill", "compact"},
+			Exits: []history.NodeExit{{Time: 130 * ms, Node: "n1", Code: 1}},
+			Evidence: []history.Evidence{
+				{Fault: 1, Kind: "compact", Step: history.StepInject, Effects: admin, Took: c.took, Proven: true},
+				{Fault: 2, Kind: "kill", Step: history.StepInject, Effects: kill, Time: 100 * ms, Proven: true},
+				{Fault: 2, Kind: "kill", Step: history.StepHeal, Effects: kill, Time: 120 * ms, Proven: true},
+				{Fault: 1, Kind: "compact", Step: history.StepHeal, Effects: admin, Time: 200 * ms, Proven: c.undone, Skipped: !c.undone},
+			},
+		}
+		if _, failed := r.failedStart(nil); failed != c.counts {
+			t.Errorf("%s: the failed start counts: %v, want %v", name, failed, c.counts)
+		}
+	}
+}
