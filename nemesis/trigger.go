@@ -92,7 +92,7 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 			near = fault.OnOccasion(ctx, fault.Occasion{Fault: p.ID, Node: s.node})
 		}
 		e, err := r.inject(near, a, r.Record.Now()+time.Duration(p.For/2))
-		e.Summary = fmt.Sprintf("without its event (%s): %s", p.Trigger, e.Summary)
+		e.Summary = fmt.Sprintf("%s (planned %s, which did not occur in time)", e.Summary, p.Trigger)
 		t.finish(time.Duration(a.tried.Load()), e, err)
 		return t.last(ctx)
 	}

@@ -122,6 +122,16 @@ func TestAStorySaysOnlyWhatTheRunShows(t *testing.T) {
 	run.Points = append(run.Points, run.Points[0])
 	run.Points[1].Call = "sync"
 	check(run, report, ack+"At 1.000 s"+cut+calls)
+	const line = "cannot read log-1\n"
+	run.Logs = []string{filepath.Join(t.TempDir(), "n1.log")}
+	if err := os.WriteFile(run.Logs[0], []byte(line+"serving\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	run.Exits = []history.NodeExit{
+		{Time: time.Second / 4, Node: "n1", Code: 2}, {Time: time.Second, Node: "n1", Code: 137},
+		{Time: 2 * time.Second, Node: "n1", Code: 1, Logged: int64(len(line))},
+	}
+	check(run, report, ack+"At 1.000 s"+cut+calls+"\nAt 2.000 s, n1 exited by itself with code 1. Its last log line: cannot read log-1")
 	run, report = powerFailures(9)
 	check(run, report, ack+"At 1.000 s"+cut+"\nFrom 2.000 s on, there were 7 more faults (power).\nAt 9.000 s"+cut)
 }

@@ -114,7 +114,7 @@ func joinSameLoss(failures []Failure, keys []string, loss func(Failure) string) 
 // lostFiles names the files that lost writes, if the failure had just one power failure and has no
 // stack.
 func (f Failure) lostFiles() string {
-	if needs := f.needs(); !f.located() && len(needs) == 1 {
+	if needs := f.diskNeeds(); !f.located() && len(needs) == 1 {
 		return strings.Join(needs[0].Lost, "\n")
 	}
 	return ""
@@ -123,7 +123,7 @@ func (f Failure) lostFiles() string {
 // lostAtPoint names the crash point and the files that lost writes, if the failure had just one
 // power failure. Different stacks suggest different bugs, so it takes this much to join them.
 func (f Failure) lostAtPoint() string {
-	if needs := f.needs(); f.stops() && len(needs) == 1 && needs[0].During != "" && len(needs[0].Lost) > 0 {
+	if needs := f.diskNeeds(); f.stops() && len(needs) == 1 && needs[0].During != "" && len(needs[0].Lost) > 0 {
 		return needs[0].Point + "\n" + strings.Join(needs[0].Lost, "\n")
 	}
 	return ""
@@ -160,6 +160,12 @@ func (f Failure) needs() []Fault {
 	return slices.DeleteFunc(slices.Clone(f.Faults), func(x Fault) bool {
 		return x.Class == stall && len(f.Faults) > 1 || x.Class == restart && kills
 	})
+}
+
+// diskNeeds returns the needed faults that can leave a node's files in a bad state. The others,
+// such as admin operations, only make it write those files.
+func (f Failure) diskNeeds() []Fault {
+	return slices.DeleteFunc(f.needs(), func(x Fault) bool { return !x.kills() && !x.failsCall() && x.Class != damage })
 }
 
 // key returns a string that is equal for failures with one cause, or "" if the cause is not known.

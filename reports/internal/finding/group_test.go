@@ -64,6 +64,13 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		"one error, two causes":                  {[]Failure{shrunk(corrupt, power), shrunk(corrupt, crash), shrunk(corrupt, failedSync, power)}, "[0][1][2]"},
 		"a failed sync does any damage":          {[]Failure{shrunk(lost, failedSync, power), shrunk(corrupt, "failed-sync@rare", power)}, "[0 1]"},
 		"the same file is lost":                  {[]Failure{shrunk(corrupt, "torn-write:log"), shrunk(lost, "power:log"), shrunk(missing, "power:log")}, "[1 0 2]"},
+		"the same file is lost in an admin operation": {
+			[]Failure{
+				shrunk(corrupt, "compact", "torn-write@rare:list"), shrunk(missing, "compact", "power@rare:list"),
+				shrunk(missing, "compact", "power@rare:list", failedSync),
+			},
+			"[0 1][2]",
+		},
 		"not shrunk": {
 			[]Failure{
 				shrunk(lost, "crash@rare"), shrunk(corrupt, "power@rare"),

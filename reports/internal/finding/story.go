@@ -32,7 +32,8 @@ type event struct {
 }
 
 // LeadUp says what led to an anomaly, in order: what a client was told, which faults hit where and
-// what they lost, and which threads were held. It states only what the run has recorded.
+// what they lost, whether a node exited, and which threads were held. It states only what the run
+// has recorded.
 func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 	var events, acks []event
 	from, to := time.Duration(0), time.Duration(history.Never)
@@ -41,11 +42,12 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 		from, to = ops[0].Invoked-leadTime, last.Completed
 		if ack, ok := acknowledged(ops, last); ok {
 			from, acks = ack.Invoked, []event{{ack.Completed, acknowledgement(ack)}}
+			events = firstExit(run, ack.Completed, last.Invoked)
 		}
 	} else if a.Node != "" {
 		from, to = downfall(run, a.Node)
 	}
-	events = faultEvents(run, from, to, run.RequestFaults(a.Ops))
+	events = append(faultEvents(run, from, to, run.RequestFaults(a.Ops)), events...)
 	for _, h := range Holds(run, to, maxHolds) {
 		events = append(events, event{h.Time, h.String()})
 	}
@@ -105,12 +107,30 @@ func acknowledgement(o history.Operation) string {
 	return text + "."
 }
 
+// failed reports whether a node exited by itself with an error.
+func failed(e history.NodeExit) bool {
+	return e.Code != 0 && e.Signal() != "SIGKILL" && e.Signal() != "SIGTERM"
+}
+
+// firstExit describes the first time in a period that a node exited by itself, if there is one.
+func firstExit(run *history.Run, from, to time.Duration) []event {
+	const limit = 200
+	at := slices.IndexFunc(run.Exits, func(e history.NodeExit) bool { return failed(e) && from <= e.Time && e.Time <= to })
+	if at < 0 {
+		return nil
+	}
+	e := run.Exits[at]
+	text := fmt.Sprintf("At %s, %s exited by itself with %s.", prose.Moment(e.Time), e.Node, e.Status())
+	if line := e.LastLine(run.Logs); line != "" {
+		text += " Its last log line: " + prose.Clip(line, limit)
+	}
+	return []event{{e.Time, text}}
+}
+
 // downfall returns the period in which a node that crashed or did not restart went wrong: from
 // shortly before its last success until it next exited by itself.
 func downfall(run *history.Run, node string) (from, to time.Duration) {
-	own := slices.DeleteFunc(slices.Clone(run.Exits), func(e history.NodeExit) bool {
-		return e.Node != node || e.Code == 0 || e.Signal() == "SIGKILL" || e.Signal() == "SIGTERM"
-	})
+	own := slices.DeleteFunc(slices.Clone(run.Exits), func(e history.NodeExit) bool { return e.Node != node || !failed(e) })
 	if len(own) == 0 {
 		return 0, history.Never
 	}
