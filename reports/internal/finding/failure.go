@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -248,9 +249,23 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 // describe returns the failure that a run shows. points says which crash points are rare.
 func describe(run *history.Run, s sighting, points history.CrashPoints) Failure {
 	return Failure{
-		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points), Held: heldIn(run.Test), Nodes: run.Test.Nodes,
-		Story: append(LeadUp(run, s.anomaly), s.anomaly.Summary),
+		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points, seenAt(run, s.anomaly)), Held: heldIn(run.Test),
+		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly), s.anomaly.Summary),
 	}
+}
+
+// seenAt returns when an anomaly's operations had all completed, if the last to begin is a read,
+// and otherwise Never. No later fault can have caused it, although shrinking may keep one, since
+// any change to a plan changes the run's random choices.
+func seenAt(run *history.Run, a checker.Anomaly) (at time.Duration) {
+	ops := operations(run.History, a.Ops)
+	if len(ops) == 0 || !slices.Contains(reads, ops[len(ops)-1].F) {
+		return history.Never
+	}
+	for _, o := range ops {
+		at = max(at, o.Completed)
+	}
+	return at
 }
 
 // Parse returns the failures of a run of which only the result of [Causes], the reason of its

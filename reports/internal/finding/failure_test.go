@@ -136,6 +136,16 @@ func TestAStorySaysOnlyWhatTheRunShows(t *testing.T) {
 	check(run, report, ack+"At 1.000 s"+cut+"\nFrom 2.000 s on, there were 7 more faults (power).\nAt 9.000 s"+cut)
 }
 
+func TestAFaultAfterTheWrongReadIsNotItsCause(t *testing.T) {
+	run, report := powerFailures(1)
+	for at, want := range map[time.Duration]int{time.Second: 1, 2 * time.Minute: 0} {
+		run.Evidence[0].Time = at
+		if got := Of(run, report)[0].Faults; len(got) != want {
+			t.Errorf("a power failure at %s: got the faults %v, want %d", at, got, want)
+		}
+	}
+}
+
 func TestARunRemembersWhatItWasShrunkTo(t *testing.T) {
 	from, report := powerFailures(9)
 	to, _ := powerFailures(1)

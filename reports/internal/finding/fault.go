@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"rift/harness/history"
 )
@@ -123,10 +124,13 @@ func argsOf(run *history.Run, e history.Evidence) map[string]string {
 	return nil
 }
 
-// faultsOf returns the classes of a run's faults. points says which crash points are rare.
-func faultsOf(run *history.Run, points history.CrashPoints) (all []Fault) {
+// faultsOf returns the classes of a run's faults up to some time. points says which crash points
+// are rare.
+func faultsOf(run *history.Run, points history.CrashPoints, until time.Duration) (all []Fault) {
 	for _, e := range injected(run) {
-		all = addFault(all, faultOf(run, e, points))
+		if e.Time <= until {
+			all = addFault(all, faultOf(run, e, points))
+		}
 	}
 	return all
 }

@@ -257,7 +257,7 @@ func (f Failure) explains(other Failure) (fit int) {
 // title describes the failure in a few words: "Lost write after a power failure".
 func (f Failure) title() string {
 	title := cmp.Or(f.Anomaly, f.Checker)
-	if slices.Contains([]string{"lost", "stale", "unexpected", "duplicated"}, title) {
+	if slices.Contains([]string{"lost", "stale", "unexpected", "duplicated", "resurrected"}, title) {
 		title += " data"
 	}
 	if title == strings.ToLower(title) { // names such as G2-item stay as they are
@@ -297,7 +297,7 @@ func (f Failure) title() string {
 func basis(failures []Failure) string {
 	first := failures[0]
 	if !first.Minimal && len(first.Faults) == 0 {
-		return "No fault was injected."
+		return "No fault came before it."
 	}
 	if !first.Minimal {
 		text := "It has not been shrunk, so it is not known which faults matter."

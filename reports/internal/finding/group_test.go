@@ -110,7 +110,7 @@ func TestSuspectsAreTheFaultsThatAKnownFindingNeeds(t *testing.T) {
 		run.Evidence = append(run.Evidence, history.Evidence{Fault: i + 1, Kind: kind, Step: history.StepInject})
 	}
 	f := failure("set (lost)")
-	f.Faults = faultsOf(run, nil)
+	f.Faults = faultsOf(run, nil, history.Never)
 	for want, known := range map[string]Failure{
 		"[4]": shrunk("set (lost)", power), "[3]": shrunk("set (lost)", crash, network), "[]": shrunk("set (lost)", damage),
 	} {
