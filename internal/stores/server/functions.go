@@ -36,6 +36,9 @@ func parse(function, key string, value []byte) (call, error) {
 	case "list":
 		return call{run: func(t Txn) ([]byte, error) {
 			values, err := t.Scan(key + "/")
+			for i, v := range values {
+				values[i] = asJSON(v)
+			}
 			return array(values), err
 		}}, nil
 	case "txn":
@@ -48,7 +51,7 @@ func swap(t Txn, key string, old, value []byte) error {
 	switch found, err := t.Get(key); {
 	case err != nil:
 		return err
-	case !bytes.Equal(orNull(found), old):
+	case !bytes.Equal(asJSON(found), old):
 		return errMismatch
 	}
 	return t.Put(key, value)
@@ -70,7 +73,7 @@ func parseTxn(text []byte) (c call, err error) {
 			if err != nil {
 				return nil, err
 			}
-			done[i] = array([][]byte{s[0], s[1], orNull(value)})
+			done[i] = array([][]byte{s[0], s[1], asJSON(value)})
 		}
 		return array(done), nil
 	}

@@ -121,7 +121,7 @@ func (s Store) handler(fatal func(error)) http.Handler {
 			fatal(fmt.Errorf("%s: %w", r.PathValue("function"), err))
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		default:
-			fmt.Fprintf(w, `{"value":%s}`, orNull(result))
+			fmt.Fprintf(w, `{"value":%s}`, asJSON(result))
 		}
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -136,14 +136,19 @@ func (s Store) handler(fatal func(error)) http.Handler {
 	})
 }
 
-func orNull(value []byte) json.RawMessage {
-	if value == nil {
+// asJSON returns a stored value as JSON: null if there is none, and a string if it is damaged, so
+// that the checker sees it.
+func asJSON(value []byte) json.RawMessage {
+	switch {
+	case value == nil:
 		return []byte("null")
+	case !json.Valid(value):
+		value, _ = json.Marshal(string(value)) // any string can be encoded
 	}
 	return value
 }
 
-// array returns the JSON array of some values. It keeps damaged ones as they are.
+// array returns the JSON array of some values.
 func array(values [][]byte) []byte {
 	texts := make([]string, len(values))
 	for i, v := range values {

@@ -35,7 +35,7 @@ func (m memory) Scan(prefix string) (values [][]byte, err error) {
 func TestFunctions(t *testing.T) {
 	var locks Locks
 	var fatal []error
-	data := memory{}
+	data := memory{"empty": {}, "torn/1": []byte(`"ab`)}
 	h := Store{Do: func(keys []string, writes bool, f func(Txn) error) error {
 		defer locks.Lock(keys, writes)()
 		return f(data)
@@ -55,6 +55,8 @@ func TestFunctions(t *testing.T) {
 		{"add?key=s1", "6", 200, "true"},
 		{"list?key=s", "", 200, "[5]"},
 		{"txn", `[["r",1,null],["append",1,3],["append",1,4],["r",1,null]]`, 200, `[["r",1,null],["append",1,3],["append",1,4],["r",1,[3,4]]]`},
+		{"read?key=empty", "", 200, `""`},
+		{"list?key=torn", "", 200, `["\"ab"]`},
 		{"txn", "{", 400, ""},
 		{"admin/none", "", 404, ""},
 		{"read?key=broken", "", 500, ""},
