@@ -136,6 +136,17 @@ func TestAStorySaysOnlyWhatTheRunShows(t *testing.T) {
 	check(run, report, ack+"At 1.000 s"+cut+"\nFrom 2.000 s on, there were 7 more faults (power).\nAt 9.000 s"+cut)
 }
 
+func TestAStoryHasAFaultBetweenEarlierOperations(t *testing.T) {
+	run, _ := powerFailures(1)
+	run.Evidence = append(run.Evidence, history.Evidence{Fault: 1, Step: history.StepHeal, Time: 2 * time.Second})
+	later := slices.Clone(run.History[:2])
+	later[0].Time, later[1].Time = 30*time.Second, 31*time.Second
+	run.History = slices.Insert(run.History, 2, later...)
+	if story := LeadUp(run, checker.Anomaly{Ops: []int{0, 2, 4}}); len(story) != 2 || !strings.Contains(story[0], "cut the power") {
+		t.Errorf("got %q, want the power failure and the later write", story)
+	}
+}
+
 func TestAFaultAfterTheWrongReadIsNotItsCause(t *testing.T) {
 	run, report := powerFailures(1)
 	for at, want := range map[time.Duration]int{time.Second: 1, 2 * time.Minute: 0} {

@@ -43,6 +43,9 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 		if ack, ok := acknowledged(ops, last); ok {
 			from, acks = ack.Invoked, []event{{ack.Completed, acknowledgement(ack)}}
 			events = firstExit(run, ack.Completed, last.Invoked)
+			if len(faultEvents(run, from, to, nil)) == 0 { // a fault may have hit an earlier operation
+				from = ops[0].Invoked
+			}
 		}
 	} else if a.Node != "" {
 		from, to = downfall(run, a.Node)
