@@ -128,7 +128,8 @@ func TestAStorySaysOnlyWhatTheRunShows(t *testing.T) {
 		t.Fatal(err)
 	}
 	run.Exits = []history.NodeExit{
-		{Time: time.Second / 4, Node: "n1", Code: 2}, {Time: time.Second, Node: "n1", Code: 137},
+		{Time: time.Second / 4, Node: "n1", Code: 2},
+		{Time: time.Second, Node: "n1", Code: 137},
 		{Time: 2 * time.Second, Node: "n1", Code: 1, Logged: int64(len(line))},
 	}
 	check(run, report, ack+"At 1.000 s"+cut+calls+"\nAt 2.000 s, n1 exited by itself with code 1. Its last log line: cannot read log-1")
