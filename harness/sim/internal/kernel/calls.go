@@ -25,11 +25,12 @@ const (
 
 // A call is a row of the table in table.go, which describes and serves some system calls.
 type call struct {
-	names   string // separated by spaces
-	support support
-	note    string              // how they deviate from Linux, in Markdown
-	handle  func(*thread) int64 // nil if they run without a stop
-	waits   bool                // idle threads wait with them
+	names      string // separated by spaces
+	support    support
+	note       string              // how they deviate from Linux, in Markdown
+	handle     func(*thread) int64 // nil if they run without a stop
+	waits      bool                // idle threads wait with them
+	incidental bool                // see thread.incidental
 }
 
 // A section is a part of the table.
@@ -81,12 +82,22 @@ func (c call) waiting() call {
 	return c
 }
 
+// asIncidental marks calls that stop only so that they do not depend on this machine.
+func (c call) asIncidental() call {
+	c.incidental = true
+	return c
+}
+
 var (
 	calls  [512]call         // by their numbers
 	filter []unix.SockFilter // stops a thread at the calls that have a handler
 )
 
+// newer stands for the calls that were added to Linux after those of the table.
+var newer call
+
 func init() {
+	newer = refuse("", unix.ENOSYS)
 	rows := make(map[string]call)
 	for _, s := range table() {
 		for _, c := range s.calls {
@@ -99,7 +110,7 @@ func init() {
 	for nr := range calls {
 		c, ok := rows[callName(nr)]
 		if !ok {
-			c = reject("")
+			c = newer
 		}
 		if calls[nr] = c; c.handle == nil {
 			unwatched = append(unwatched, nr)
@@ -113,7 +124,7 @@ func callFor(nr int) call {
 	case nr == exchangeCall:
 		return call{handle: (*thread).exchange}
 	case uint(nr) >= uint(len(calls)):
-		return reject("")
+		return newer
 	}
 	return calls[nr]
 }

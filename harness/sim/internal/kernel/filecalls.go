@@ -25,13 +25,14 @@ func fileCalls() []call {
 		simulate("fallocate", (*thread).fallocate),
 		simulate("fsync fdatasync", (*thread).fsync),
 		simulate("sync syncfs", (*thread).syncAll),
-		simulate("mmap", (*thread).mapMemory),
+		simulate("mmap", (*thread).mapMemory).except("`MAP_HUGETLB` fails with `ENOMEM`."),
 		simulate("msync", (*thread).msync).
 			except("It also syncs what `write` has written outside its range. " +
 				"After a failed sync, only the process that made it can dirty a page without changing its bytes."),
 		simulate("mprotect", (*thread).mprotect),
 		simulate("mremap", (*thread).mremap),
-		direct("munmap madvise"),
+		direct("munmap"),
+		direct("madvise").except("Advice that Linux 6.1 lacks fails with `EINVAL`."),
 		direct("lseek readahead sync_file_range"),
 		simulate("fadvise64", (*thread).fadvise),
 		simulate("getdents getdents64", (*thread).getdents),

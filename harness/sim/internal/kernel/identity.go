@@ -93,6 +93,9 @@ func (t *thread) prctl() int64 {
 	case unix.PR_SET_VMA: // many kernels lack it
 		return failure(unix.EINVAL)
 	}
+	if t.int(0) > unix.PR_SME_GET_VL && t.int(0) != unix.PR_SET_PTRACER { // the last of Linux 6.1
+		return failure(unix.EINVAL)
+	}
 	return pass
 }
 

@@ -112,12 +112,6 @@ func (t *thread) mprotect() int64 {
 	return pass
 }
 
-// mremap notes that the process's shared memory may move.
-func (t *thread) mremap() int64 {
-	t.process.shared = nil
-	return pass
-}
-
 func (t *thread) msync() int64 {
 	if t.args[2]&unix.MS_SYNC == 0 {
 		return pass

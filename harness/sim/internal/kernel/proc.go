@@ -29,7 +29,7 @@ var (
 	// processFile matches the files that describe a process or a thread.
 	processFile = regexp.MustCompile(`^/proc/(self|thread-self|\d+)(?:/task/\d+)?/(.+)$`)
 	// steadyFile matches the names of those that a seed repeats.
-	steadyFile = regexp.MustCompile(`^(?:exe|maps|cmdline|environ|comm|fd(?:/.*)?|task(?:/\d+)?|(?:cwd|root)(?:/.*)?)$`)
+	steadyFile = regexp.MustCompile(`^(?:exe|auxv|cmdline|environ|comm|fd(?:/.*)?|task(?:/\d+)?|(?:cwd|root)(?:/.*)?)$`)
 	// ownDescriptor matches the names of a process's descriptors.
 	ownDescriptor = regexp.MustCompile(`^/(?:proc/(?:self|thread-self)|dev)/fd/(\d+)$`)
 	// signalSet matches the lines of a status file that have a set of signals.
@@ -202,6 +202,8 @@ func (t *thread) describeProcess(dir, name string) string {
 	group, _ := unix.Getpgid(p.id)
 	session, _ := unix.Getsid(p.id)
 	switch name {
+	case "maps":
+		return t.describeMappings()
 	case "statm":
 		return fmt.Sprintf("%d %d 4096 1024 0 %[2]d 0\n", size/page, resident/page)
 	case "stat":
@@ -215,6 +217,38 @@ func (t *thread) describeProcess(dir, name string) string {
 			fmt.Sprintf("VmSize:\t%8d kB\nVmRSS:\t%8d kB\nThreads:\t%d\n", size>>10, resident>>10, len(p.threads)) + t.describeSignals()
 	}
 	return ""
+}
+
+// describeMappings lists the memory of the thread's process. It joins all that some kernel might
+// have joined, and leaves out the real kernel's own page.
+func (t *thread) describeMappings() string {
+	var all []tracee.Mapping
+	for _, m := range t.Mappings() {
+		if n := len(all); n > 0 {
+			last := &all[n-1]
+			if last.End == m.Start && last.Mode == m.Mode && last.Path == m.Path && (m.Inode == 0 || m.Offset == last.Offset+last.End-last.Start) {
+				last.End = m.End
+				continue
+			}
+		}
+		if m.Path != "[vsyscall]" {
+			all = append(all, m)
+		}
+	}
+	var text strings.Builder
+	for _, m := range all {
+		name, inRoot := strings.CutPrefix(m.Path, t.machine.root)
+		device, inode := 0, uint64(0)
+		if inRoot {
+			device, inode = 1, t.machine.inodeAt(m.Path)
+		}
+		line := fmt.Sprintf("%08x-%08x %s %08x 00:%02x %d ", m.Start, m.End, m.Mode, m.Offset, device, inode)
+		if name != "" {
+			line = fmt.Sprintf("%-73s%s", line, name)
+		}
+		text.WriteString(line + "\n")
+	}
+	return text.String()
 }
 
 // describeSignals returns the lines of the real status file that list signals.

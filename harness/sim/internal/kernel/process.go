@@ -50,7 +50,8 @@ type Process struct {
 type inherited struct {
 	fds map[int]descriptor
 	credentials
-	umask uint32
+	umask  uint32
+	limits limits
 }
 
 // Command describes a program to start.
@@ -78,7 +79,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("run %s: %w", c.Path, err)
 	}
-	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), credentials: credentialsOf(c.UID, c.GID), umask: umask})
+	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), credentials: credentialsOf(c.UID, c.GID), umask: umask, limits: firstLimits()})
 	p.visitor = len(m.processes) > 1
 	out := &file{object: &output{world: m.world, to: c.Output}}
 	p.install(1, out, 0)
@@ -124,6 +125,7 @@ func (t *thread) prepare(filter []unix.SockFilter) {
 	p := t.process
 	p.savedUID, p.savedGID, p.keepsCapabilities = p.uid, p.gid, false
 	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Privilege: p.privilege(), Filter: filter}
+	s.Features = t.world.processor.CPUID(1, 0).D
 	_, _ = t.machine.entropy.Read(s.Random[:]) // it never fails
 	t.Prepare(s)
 	program, _ := os.Readlink(t.Proc("exe")) // only for messages

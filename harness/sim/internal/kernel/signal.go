@@ -3,10 +3,7 @@
 package kernel
 
 import (
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -32,18 +29,9 @@ func (t *thread) pending() (set uint64) {
 
 // ignored returns the signals that have no effect on the thread's process.
 func (t *thread) ignored() uint64 {
-	status, err := os.ReadFile(t.Proc("status"))
-	if err != nil {
-		tracee.Failf("read the signals of %s: %w", t, err)
-	}
-	set := func(name string) uint64 {
-		_, rest, _ := strings.Cut(string(status), "\n"+name+":\t")
-		value, _, _ := strings.Cut(rest, "\n")
-		n, _ := strconv.ParseUint(value, 16, 64) // the kernel has written it
-		return n
-	}
+	ignored, handled := t.Actions()
 	harmless := bit(unix.SIGCHLD) | bit(unix.SIGURG) | bit(unix.SIGWINCH) | bit(unix.SIGCONT)
-	return set("SigIgn") | harmless&^set("SigCgt")
+	return ignored | harmless&^handled
 }
 
 // interrupted reports whether a signal ends the thread's wait.

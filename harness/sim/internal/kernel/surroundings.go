@@ -19,8 +19,8 @@ import (
 // are elsewhere. What else a run has taken from this machine is recorded.
 
 // incidental reports whether the current call must not affect the schedule: it writes to the node's
-// log, or the dynamic loader makes it. Such a call takes no time and ends no turn, unless the
-// thread makes nothing else.
+// log, the dynamic loader makes it, or it stops only so that it does not depend on this machine.
+// Such a call takes no time and ends no turn, unless the thread makes nothing else.
 func (t *thread) incidental() bool {
 	const patience = 1000
 	x := t.process.text
@@ -29,7 +29,7 @@ func (t *thread) incidental() bool {
 		_, logs = t.object(0).(*output)
 	}
 	loads := x.loader[0] <= t.Regs.Rip && t.Regs.Rip < x.loader[1]
-	if t.machine.Harness || t.machine.hold != nil || !logs && !loads {
+	if t.machine.Harness || t.machine.hold != nil || !logs && !loads && !callFor(t.nr).incidental && !t.mapsData() {
 		t.unpaid = 0
 		return false
 	}

@@ -35,9 +35,10 @@ func processCalls() []call {
 		simulate("sched_yield", (*thread).schedYield).waiting(),
 		simulate("set_tid_address", (*thread).setTIDAddress),
 		simulate("prctl", (*thread).prctl).
-			except("Changing the dumpable flag, `PR_SET_TSC`, secure bits or capabilities has no effect. Seccomp and named memory are refused."),
+			except("Changing the dumpable flag, `PR_SET_TSC`, secure bits or capabilities has no effect. Seccomp, named memory and options that Linux 6.1 lacks are refused."),
 		direct("getpid gettid getppid setsid getsid setpgid getpgid getpgrp arch_prctl set_robust_list get_robust_list"),
-		direct("getrlimit setrlimit prlimit64").except("The limit on the size of files does not apply to a lossy disk, nor that on processes if root runs Rift."),
+		simulate("getrlimit setrlimit prlimit64", (*thread).prlimit).asIncidental().
+			except("Only the limits on descriptors, the stack, memory and the size of files apply, and the last not on a lossy disk."),
 		direct("sched_get_priority_max sched_get_priority_min sched_getparam sched_getscheduler"),
 		simulate("sched_getaffinity", (*thread).getaffinity).except("Go and Rust programs see one, two or four processors, and all others one."),
 		simulate("getcpu", (*thread).getcpu),

@@ -102,6 +102,9 @@ var functions = []struct{ name, code string }{
 	},
 }
 
+// afterSyscall is the address behind the SYSCALL instruction with which the first function ends.
+var afterSyscall = vdsoAddress + uint64(unsafe.Offsetof(vdsoImage{}.code)) + uint64(len(functions[0].code)-len("\xc3"))
+
 // vdsoImage is the smallest shared library that C libraries and Go accept as a vDSO.
 type vdsoImage struct {
 	header   elf.Header64

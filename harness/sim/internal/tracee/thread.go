@@ -147,6 +147,9 @@ func (t *Thread) Run(sig unix.Signal) Stop {
 	s, stopped := Stop{}, false
 	if t.spun && sig == 0 { // it probably still is
 		s, stopped = t.findLoop()
+	} else if sig != 0 && t.handles(sig) {
+		s, stopped = t.enterHandler(sig)
+		sig = 0
 	}
 	if !stopped {
 		t.resume(unix.PTRACE_CONT, sig)

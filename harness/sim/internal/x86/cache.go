@@ -18,7 +18,7 @@ type Cache struct {
 }
 
 // scanVersion must change whenever Scan may return something else.
-const scanVersion = 1
+const scanVersion = 3
 
 // Scan is like the function, for the file at a path. A file that is not ELF has no sites.
 func (c *Cache) Scan(path string) (Program, error) {

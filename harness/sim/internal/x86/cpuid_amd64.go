@@ -11,18 +11,26 @@ type Registers struct{ A, B, C, D uint32 }
 // cpuid executes the instruction.
 func cpuid(leaf, subleaf uint32) (a, b, c, d uint32)
 
-// The feature bits that a simulated processor may have. They are those of x86-64-v3 with AES, CLMUL
-// and ADX, so that most processors since 2015 look alike. RDRAND, RDSEED, RDPID and transactional
-// memory are not deterministic.
+// The feature bits of a simulated processor, unless the real one lacks them. They are those of
+// x86-64-v3 with AES and CLMUL, so that processors since Haswell and Zen look alike. RDRAND,
+// RDSEED, RDPID and transactional memory are not deterministic.
 const (
 	features1C         = 1<<0 | 1<<1 | 1<<9 | 1<<12 | 1<<13 | 1<<19 | 1<<20 | 1<<22 | 1<<23 | 1<<25 | 1<<26 | 1<<27 | 1<<28 | 1<<29
 	features1D         = 0x078bfbff
-	features7B         = 1<<3 | 1<<5 | 1<<8 | 1<<19
-	featuresExtendedC  = 1<<0 | 1<<5 | 1<<8
+	features7B         = 1<<3 | 1<<5 | 1<<8
+	featuresExtendedC  = 1<<0 | 1<<5
 	featuresExtendedD  = 1<<11 | 1<<20 | 1<<27 | 1<<29
 	extended           = 0x8000_0000
 	leafState          = 0xd
-	signature, oneCore = 0x000306d4, 0x0001_0800 // Broadwell; one thread, cache lines of 64 bytes
+	signature, oneCore = 0x000306c3, 0x0001_0800 // Haswell; one thread, cache lines of 64 bytes
+)
+
+// XSAVE writes all registers that a program names and the real processor has, so every processor
+// asks for as much room as one with AMX.
+const (
+	stateSize          = 11008
+	avxState           = 2 // its number, after those of x87 and SSE
+	avxOffset, avxSize = 576, 256
 )
 
 // caches describes the first-level caches for data and code, the second and the third level.
@@ -56,8 +64,10 @@ func (p *Processor) CPUID(leaf, subleaf uint32) Registers {
 		return caches[subleaf]
 	case leaf == 7 && subleaf == 0:
 		return Registers{B: p.host(7, 0).B & features7B}
-	case leaf == leafState: // XSAVE writes as much as the real processor has
-		return p.host(leaf, subleaf)
+	case leaf == leafState && subleaf == 0:
+		return Registers{A: p.Enabled(), B: stateSize, C: stateSize}
+	case leaf == leafState && subleaf == avxState:
+		return Registers{A: avxSize, B: avxOffset}
 	case leaf == extended:
 		return Registers{A: extended + 8}
 	case leaf == extended+1:
@@ -68,8 +78,17 @@ func (p *Processor) CPUID(leaf, subleaf uint32) Registers {
 	return Registers{}
 }
 
+// Enabled returns the result of XGETBV: the sets of registers that programs may use.
+func (p *Processor) Enabled() uint32 {
+	const hasAVX = 1 << 28
+	if p.host(1, 0).C&hasAVX == 0 {
+		return 1<<avxState - 1
+	}
+	return 1<<(avxState+1) - 1
+}
+
 // Fingerprint returns a short hash of all that programs can learn about the processor.
 func (p *Processor) Fingerprint() string {
-	all := fmt.Append(nil, p.CPUID(1, 0), p.CPUID(7, 0), p.CPUID(leafState, 0), p.CPUID(leafState, 1), p.CPUID(extended+1, 0))
+	all := fmt.Append(nil, p.CPUID(1, 0), p.CPUID(7, 0), p.CPUID(extended+1, 0))
 	return fmt.Sprintf("%.6x", sha256.Sum256(all))
 }

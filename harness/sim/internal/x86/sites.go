@@ -19,9 +19,10 @@ const (
 	RDTSC  Op = "\x0f\x31"
 	RDTSCP Op = "\x0f\x01\xf9"
 	CPUID  Op = "\x0f\xa2"
+	XGETBV Op = "\x0f\x01\xd0"
 )
 
-var ops = []Op{RDTSC, RDTSCP, CPUID}
+var ops = []Op{RDTSC, RDTSCP, CPUID, XGETBV}
 
 // Trap is the byte that replaces the first one of such an instruction. It raises SIGTRAP.
 const Trap = 0xcc

@@ -32,7 +32,7 @@ func TestScanFindsOnlyWholeInstructions(t *testing.T) {
 		code string
 		want []int64
 	}{
-		"all three":          {move + "\x0f\x31\x0f\xa2\x0f\x01\xf9", []int64{3, 5, 7}},
+		"all four":           {move + "\x0f\x31\x0f\xa2\x0f\x01\xf9\x0f\x01\xd0", []int64{3, 5, 7, 10}},
 		"in an immediate":    {move + "\xb8\x0f\x31\x0f\xa2", nil},
 		"in a displacement":  {"\xe8\x0f\x31\x00\x00\x0f\x31", []int64{5}},
 		"after AVX":          {"\xc5\xf8\x77\xc4\xe3\x7d\x0f\x31\x0f\x0f\xa2", []int64{9}}, // the second has the opcode 0F
