@@ -14,6 +14,8 @@ type Simulation struct {
 	Depends map[string]string `json:"depends"`
 	// Env holds the few environment variables that the harness got, such as PATH.
 	Env []string `json:"env"`
+	// Paths says where the simulated machines had the system's files. Older runs lack it.
+	Paths *GuestPaths `json:"paths,omitempty"`
 	// Refused lists the optional system calls and features that the nodes' programs tried, and that
 	// the simulation does not have, such as "io_setup (mariadbd)".
 	Refused []string `json:"refused,omitempty"`
@@ -25,6 +27,16 @@ type Simulation struct {
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`
 	Difference string `json:"difference,omitempty"`
+}
+
+// GuestPaths are the paths of a system's files in a simulation. A program sees them, so a replay
+// uses the same ones, wherever the files are by then.
+type GuestPaths struct {
+	SystemFile string `json:"system_file,omitempty"`
+	Program    string `json:"program,omitempty"` // of a built-in system
+	// Commands has the program of each role, and then the words of the client's command. Those that
+	// are not files are empty.
+	Commands []string `json:"commands,omitempty"`
 }
 
 // LoadSimulation reads the [SimulationFile] of a run directory. It returns the zero value if that

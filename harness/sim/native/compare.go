@@ -47,9 +47,6 @@ func compare(first, second string, stopped bool) (string, error) {
 	}
 }
 
-// loaderCache is the one file whose absence is as likely to matter as its content.
-const loaderCache = "/etc/ld.so.cache"
-
 // Changed returns, in words, what two runs depended on and saw differently, or "" if nothing.
 // Programs and libraries come first. Those with the same name count as one, wherever they are.
 func Changed(first, second map[string]string) string {
@@ -69,9 +66,6 @@ func Changed(first, second map[string]string) string {
 		case !used && errors.Is(err, fs.ErrNotExist) && !strings.HasPrefix(name, "/rift/"):
 			*list = append(*list, name+" (now missing)")
 		}
-	}
-	if first[loaderCache] == "" && second[loaderCache] != "" && len(first) > 0 {
-		files = append(files, loaderCache+" (not read in the run)")
 	}
 	changed := append(code, files...)
 	if len(changed) > limit {

@@ -7,8 +7,8 @@ func TestChanged(t *testing.T) {
 	if got := Changed(run, run); got != "" {
 		t.Errorf("the same machine differs in %s", got)
 	}
-	replay := map[string]string{"/usr/lib/libc.so.6": "dd", "/usr/lib/ld.so": "bb", loaderCache: "9 bytes", "kernel": "6.1"}
-	const want = "/lib/libc.so.6 (aa, now dd), /no/such/settings (now missing), /etc/ld.so.cache (not read in the run)"
+	replay := map[string]string{"/usr/lib/libc.so.6": "dd", "/usr/lib/ld.so": "bb", "kernel": "6.1"}
+	const want = "/lib/libc.so.6 (aa, now dd), /no/such/settings (now missing)"
 	if got := Changed(run, replay); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

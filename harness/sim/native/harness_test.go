@@ -56,7 +56,7 @@ func scenario(t *testing.T, name string, args ...string) Job {
 	need.Machine(t, Able(t.Context()))
 	self, data := must(os.Executable()), must(filepath.Abs("testdata"))
 	return Job{
-		Test: history.Test{Nodes: 2, Seed: 1, Disk: "ext4"}, Dir: t.TempDir(), Cache: scans, Binds: []Bind{{self, self}, {data, data}},
+		Test: history.Test{Nodes: 2, Seed: 1, Disk: "ext4"}, Dir: t.TempDir(), Cache: scans, Binds: []Bind{{From: self, To: self}, {From: data, To: data}},
 		Harness: append([]string{self, scenarioFlag, name}, args...), Env: []string{"PATH=/usr/bin:/bin"}, WorkDir: "/",
 	}
 }

@@ -123,6 +123,6 @@ func TestRootCanSimulateInAnotherUsersHome(t *testing.T) {
 	err := errors.Join(os.WriteFile(file, []byte("readable"), 0o640), os.Chmod(home, 0o750))
 	need.Kernel(t, errors.Join(err, os.Chown(file, other, other), os.Chown(home, other, other)))
 	j := script(t, 1, `print(open("/rift/home/store").read(), open("/rift/bound").read())`)
-	j.Binds = []Bind{{home, "/rift/home"}, {file, "/rift/bound"}}
+	j.Binds = []Bind{{From: home, To: "/rift/home"}, {From: file, To: "/rift/bound"}}
 	expect(t, j, "readable readable\n")
 }

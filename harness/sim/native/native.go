@@ -44,6 +44,8 @@ type Job struct {
 	// Binds lists files and directories that programs need at other paths than this machine has
 	// them, or in its temporary directories, which they do not see otherwise.
 	Binds []Bind
+	// Earlier names a run whose saved files are used; see [SaveFiles].
+	Earlier Earlier
 	// Images holds the nodes' images by their digests.
 	Images map[string]Image
 	// Disk is a directory with the files that the first node starts with. It may be empty.
@@ -60,9 +62,6 @@ type Job struct {
 	// Stop, if not nil, ends the run early, and saves the state of the nodes.
 	Stop *Stop
 }
-
-// A Bind shows a file or directory of this machine at a path of the simulated ones.
-type Bind struct{ From, To string }
 
 // An Image is an unpacked container image.
 type Image struct {
@@ -84,6 +83,7 @@ type Outcome struct {
 	Refused    []string          // likewise
 	Processors int               // likewise
 	Coverage   history.Coverage  // likewise
+	Files      Files             // of this machine, as far as the run has used them
 	Stopped    bool              // as Job.Stop has asked
 	Cores      []Core            // of a run that was stopped
 }

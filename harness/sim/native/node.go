@@ -122,7 +122,7 @@ func (n *node) buildRoot() (err error) {
 	if n.root, err = rootfs.Build(spec); err != nil {
 		return err
 	}
-	return errors.Join(n.machine.SetRoot(n.root.Path), n.root.Bind(assertions.Folder(n.Name), host.SDKDir, false), n.addUser(l), n.addMounts(l))
+	return errors.Join(n.machine.SetRoot(n.root), n.root.Bind(assertions.Folder(n.Name), host.SDKDir, false), n.addUser(l), n.addMounts(l))
 }
 
 // addUser finds the node's user, and adds it to the machine if necessary.

@@ -83,7 +83,7 @@ for attempt in lambda: socket.create_connection(("127.0.0.1", %d)), lambda: open
     try: attempt()
     except OSError as e: print(e.strerror)
 `, listener.Addr().(*net.TCPAddr).Port, dir))
-	j.Binds = []Bind{{dir, dir}}
+	j.Binds = []Bind{{From: dir, To: dir}}
 	if got := output(t, j); got != "Connection refused\nRead-only file system\n" {
 		t.Errorf("got %q", got)
 	}

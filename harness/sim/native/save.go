@@ -14,7 +14,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -160,9 +159,11 @@ func (s *supervisor) nameOf(ip netip.Addr) string {
 // depends lists what the run has depended on besides its test.
 func (s *supervisor) depends() map[string]string {
 	var u unix.Utsname
-	_ = unix.Uname(&u) // it cannot fail
-	all := s.world.FilesRead()
-	maps.DeleteFunc(all, func(path, _ string) bool { return s.Secret || strings.HasPrefix(path, "/rift/") }) // a run saves its own inputs
+	_ = unix.Uname(&u)                         // it cannot fail
+	all := s.files.Record().Describe("/rift/") // a run saves its own inputs
+	if s.Secret {
+		clear(all)
+	}
 	maps.Copy(all, s.world.Programs())
 	all["processor"], all["kernel"] = s.world.Processor(), unix.ByteSliceToString(u.Release[:])
 	return all

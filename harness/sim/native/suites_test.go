@@ -151,7 +151,7 @@ func (j suiteJob) passOnLinux(t *testing.T) (passed []string) {
 func (j suiteJob) simulate(t *testing.T) (all []suiteResult) {
 	for j.Temp = programData; len(j.Tests) > 0; {
 		run := scenario(t, "program", j.command()...)
-		run.Binds = append(run.Binds, Bind{j.Root, j.Root})
+		run.Binds = append(run.Binds, Bind{From: j.Root, To: j.Root})
 		_, err := Run(t.Context(), run, nil, io.Discard)
 		log, _ := os.ReadFile(filepath.Join(run.Dir, history.NodesDir, "n1.log")) // see below
 		results := parseResults(log)

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/harness/sim/internal/hostfiles"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
 	"rift/harness/sim/internal/rootfs"
@@ -57,6 +58,7 @@ const (
 type supervisor struct {
 	attempt
 	world   *kernel.World
+	files   *hostfiles.Source
 	server  *remote.Server
 	reports *json.Encoder
 	signals chan os.Signal
@@ -97,7 +99,8 @@ func (s *supervisor) runWithJournal() error {
 		return err
 	}
 	err := s.run()
-	s.outcome.Depends, s.outcome.Refused = s.depends(), s.world.Refused()
+	s.outcome.Depends, s.outcome.Files, s.outcome.Refused = s.depends(), s.files.Record(), s.world.Refused()
+	delete(s.outcome.Files, s.Harness[0]) // a replay has its own
 	s.outcome.Processors, s.outcome.Coverage = s.world.Processors(), s.world.Coverage()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
@@ -106,6 +109,11 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	if err := rootfs.Enter(); err != nil {
 		return err
 	}
+	files, err := rootfs.NewSource(s.Binds, s.Earlier)
+	if err != nil {
+		return err
+	}
+	s.files = files
 	shared, err := tracee.CreatePages(pagesFile)
 	if err != nil {
 		return err
@@ -127,9 +135,6 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	}
 	if s.world = w; s.Messages != [2]time.Duration{} {
 		w.Observe = s.observe
-	}
-	for _, b := range s.Binds { // copies have other times
-		w.FixTime(b.From)
 	}
 	return nil
 }
@@ -172,7 +177,7 @@ func (s *supervisor) startHarness() error {
 	})
 	_, err = root.Make(filepath.Join(RunDir, history.NodesDir), true)
 	_, noWorkDir := root.Make(s.WorkDir, true)
-	if err = errors.Join(err, noWorkDir, root.Write(InputFile, string(s.Input), 0o600), m.SetRoot(root.Path)); err != nil {
+	if err = errors.Join(err, noWorkDir, root.Write(InputFile, string(s.Input), 0o600), m.SetRoot(root)); err != nil {
 		return err
 	}
 	s.harness, err = m.Start(kernel.Command{Path: s.Harness[0], Args: s.Harness, Env: s.Env, Dir: s.WorkDir, Output: os.Stderr})
@@ -181,10 +186,7 @@ func (s *supervisor) startHarness() error {
 
 // rootSpec describes the root directory of a machine that sees this machine's files.
 func (s *supervisor) rootSpec(name, dir string) rootfs.Spec {
-	spec := rootfs.Spec{Name: name, Dir: dir, Pages: pagesFile}
-	for _, b := range s.Binds {
-		spec.Binds = append(spec.Binds, rootfs.Bind(b))
-	}
+	spec := rootfs.Spec{Name: name, Dir: dir, Source: s.files, Pages: pagesFile}
 	for _, n := range s.nodes {
 		spec.Hosts += fmt.Sprintln(n.IP, strings.Join(n.names(), " "))
 	}

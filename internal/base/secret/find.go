@@ -126,6 +126,11 @@ var scheme = regexp.MustCompile(`(?i)^(bearer|basic|token|apikey)(\s+|$)`)
 // Credential returns the value of an authorization header without its scheme.
 func Credential(header string) string { return scheme.ReplaceAllString(header, "") }
 
+// In reports whether some content has one of the set's distinctive values.
+func (s Set) In(content string) bool {
+	return slices.ContainsFunc(find(s.forms(), content, plainWord), func(found span) bool { return found.form.strength != weak })
+}
+
 // InFile reports whether a file has one of the set's secrets, or seems to have another. In the
 // source of a program, a default such as password="postgres" does not count.
 func (s Set) InFile(path, content string) bool {

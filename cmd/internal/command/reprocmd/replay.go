@@ -148,10 +148,11 @@ func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*histor
 		flags.program = ""
 	}
 	run, spec, err := a.load(ctx, dir, flags)
-	if err != nil || o.system == "" && runspec.IsTested(run, o.program) {
+	if err != nil || o.system == "" && runspec.IsSameBuild(run, o.program) {
 		return run, spec, nil, err
 	}
 	fix := &replay.Fix{Run: run, New: replay.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
+	fix.New.Origin = runspec.OriginOf(run).ForOtherBuild()
 	changed := run.Test
 	changed.SystemFile = fix.New.SystemFile
 	if _, err := runspec.FromTest(changed, o.program); err != nil {
@@ -160,7 +161,7 @@ func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*histor
 	if gone != nil {
 		fmt.Fprintf(a.Err, "rift: warning: there is no old build to compare with: %v\n", gone)
 	} else {
-		fix.Old = &replay.Build{SystemFile: run.Test.SystemFile, Program: spec.Program}
+		fix.Old = &replay.Build{SystemFile: run.Test.SystemFile, Program: spec.Program, Origin: spec.Origin}
 	}
 	return run, spec, fix, nil
 }

@@ -47,7 +47,6 @@ func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tr
 	}
 	defer program.Close(context.WithoutCancel(ctx))
 	r.noteOtherBuild(run)
-	s.Env = run.Simulation.Env
 	b := brancher{r.Runner, run, s, program, store.Violations(report), tries}
 	start, _ := store.MainPhase(run)
 	_, end, found := runner.FirstViolation(run, report)

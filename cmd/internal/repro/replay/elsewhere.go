@@ -46,7 +46,7 @@ func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, s runspe
 	if err != nil {
 		return judge.Outcome{}, err
 	}
-	neighbours, b, number := Neighbours{Runner: r.Runner, Test: t, Env: s.Env}, &Build{SystemFile: t.SystemFile, Program: s.Program}, 0
+	neighbours, b, number := Neighbours{Runner: r.Runner, Test: t}, &Build{SystemFile: t.SystemFile, Program: s.Program, Origin: s.Origin}, 0
 	live := terminal.NewLive(r.Runner.Progress, terminal.PlainEvery, func() string { return fmt.Sprintf("try %d of at most %d", number, simulatedTries) })
 	defer live.End()
 	for number < simulatedTries {

@@ -48,7 +48,7 @@ type Fix struct {
 func (f *Fix) Test(ctx context.Context, s runspec.Spec) (_ checker.Verdict, err error) {
 	run, out := f.Run, f.Runner.Out
 	f.wanted, f.tally.needed = reports.Symptoms(judge.Run(ctx, run, s.Workload)), hits(run)
-	f.neighbours, f.examples = Neighbours{Runner: f.Runner, Env: run.Simulation.Env}, make(map[Result]string)
+	f.neighbours, f.examples = Neighbours{Runner: f.Runner}, make(map[Result]string)
 	if f.neighbours.Test, err = Pattern(run); err != nil {
 		return checker.Unknown, err
 	}
@@ -108,7 +108,7 @@ func (f *Fix) tryNearby(ctx context.Context, changed *history.Run) (verdict chec
 	defer end()
 	for _, t := range tests {
 		live.Change(func() { number++ })
-		s, err := f.New.spec(t, f.Run.Simulation.Env)
+		s, err := f.New.spec(t)
 		if err != nil {
 			continue // the fault does not apply to this call
 		}
@@ -139,7 +139,7 @@ func (f *Fix) suggest(label string, args ...string) {
 
 // once repeats the run itself on a build.
 func (f *Fix) once(ctx context.Context, b *Build) (judge.Outcome, error) {
-	s, err := b.spec(f.Run.Test, f.Run.Simulation.Env)
+	s, err := b.spec(f.Run.Test)
 	if err != nil {
 		return judge.Outcome{}, err
 	}
@@ -253,9 +253,15 @@ func (r Replay) announceProgram(run *history.Run) (remind func()) {
 		fmt.Fprintln(r.Runner.Out, "program", testedText(run))
 	}
 	return func() {
-		if edited := runspec.EditedProgram(run); edited != "" {
+		program, edited := runspec.NodeProgram(run), runspec.EditedProgram(run)
+		if edited != "" {
 			fmt.Fprintf(r.Runner.Err, "rift: note: %s has changed since the run, and this replay ran the old version. To test the new one:\n", terminal.Escape(edited))
-			_ = terminal.PrintCommand(r.Runner.Err, "  ", shell.Rift(run.Test.OnHosts("replay", run.Dir, "--bin", edited)...))
+		} else if files := runspec.EditedFiles(run); len(files) > 0 && program != nil {
+			fmt.Fprintf(r.Runner.Err, "rift: note: %s that the run read changed since, such as %s, and this replay used the saved copies. To test the new ones:\n",
+				plural.Count(len(files), "file"), terminal.Escape(files[0]))
+		} else {
+			return
 		}
+		_ = terminal.PrintCommand(r.Runner.Err, "  ", shell.Rift(run.Test.OnHosts("replay", run.Dir, "--bin", program.Path)...))
 	}
 }

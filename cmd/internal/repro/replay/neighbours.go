@@ -69,6 +69,7 @@ func Neighbour(t history.Test, n int) (history.Test, error) {
 type Build struct {
 	SystemFile string // empty for a built-in system
 	Program    string // in place of the system's own; may be empty
+	Origin     runspec.Origin
 	wasm       *sim.Program
 }
 
@@ -84,10 +85,10 @@ func (b *Build) Load(ctx context.Context, t history.Test) (err error) {
 func (b *Build) Close(ctx context.Context) { b.wasm.Close(context.WithoutCancel(ctx)) }
 
 // spec returns the run of a test on the build.
-func (b *Build) spec(t history.Test, env []string) (runspec.Spec, error) {
+func (b *Build) spec(t history.Test) (runspec.Spec, error) {
 	t.Name, t.SystemFile = Name, b.SystemFile
 	s, err := runspec.FromTest(t, b.Program)
-	s.Env, s.Replayed = env, true
+	s.Origin, s.Replayed = b.Origin, true
 	return s, err
 }
 
@@ -95,7 +96,6 @@ func (b *Build) spec(t history.Test, env []string) (runspec.Spec, error) {
 type Neighbours struct {
 	Runner runner.Runner
 	Test   history.Test
-	Env    []string // see runspec.Spec
 }
 
 // Try simulates some neighbours on a build, one on each processor, and returns their outcomes in
@@ -133,7 +133,7 @@ func (n Neighbours) spec(b *Build, number int) (runspec.Spec, error) {
 	if err != nil {
 		return runspec.Spec{}, err
 	}
-	return b.spec(t, n.Env)
+	return b.spec(t)
 }
 
 // A Result says what a try shows about some symptoms.

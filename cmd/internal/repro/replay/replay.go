@@ -94,7 +94,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 	began := time.Now()
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(judge.Run(ctx, run, s.Workload))}
 	s.Test.Name = Name
-	s.Env, s.Replayed = run.Simulation.Env, true
+	s.Replayed = true
 	p := newProgress(r, run)
 	defer p.end()
 	for i := 1; i <= r.Times && ctx.Err() == nil; i++ {
@@ -166,7 +166,6 @@ func (r Replay) Stop(ctx context.Context, run *history.Run, s runspec.Spec, when
 		return usage.Errorf("invalid --stop-at %q: must be %s, or a time of the run such as 12.5s", when, AtViolation)
 	}
 	r.noteOtherBuild(run)
-	s.Env = run.Simulation.Env
 	return r.Runner.Stop(ctx, s, run, at)
 }
 

@@ -217,7 +217,9 @@ func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
 	}
 	t.Ops, t.Time, t.Nodes, t.Concurrency, t.Seed = c.Ops, history.Duration(c.Time), c.Nodes, c.Clients, c.Seed
 	t.Holds = c.Holds
-	return runspec.FromTest(t, s.spec.Program)
+	spec, err := runspec.FromTest(t, s.spec.Program)
+	spec.Origin = s.spec.Origin
+	return spec, err
 }
 
 // withoutSuspects returns the run with a plan that lacks the suspects, and the faults that follow

@@ -81,22 +81,24 @@ func guestEnv() (env []string) {
 	return env
 }
 
-// job returns the job that runs a test in a directory. The system's images must have been provided.
-func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.Job, err error) {
+// job returns the job that runs a test in a directory, and where that has the system's files. The
+// system's images must have been provided.
+func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.Job, _ history.GuestPaths, err error) {
 	self, err := os.Executable()
 	if err != nil {
-		return j, fmt.Errorf("find the rift executable: %w", err)
+		return j, history.GuestPaths{}, fmt.Errorf("find the rift executable: %w", err)
 	}
-	g, binds, err := s.Guest()
+	g, placed, err := s.Guest()
 	if err != nil {
-		return j, err
+		return j, placed.Paths, err
 	}
 	j = native.Job{
 		Test: g.Test, Dir: dir, Harness: []string{filepath.Join(guestBin, filepath.Base(self)), GuestWord}, WorkDir: guestWork,
 		// Without collections, the harness's own threads have little to do.
-		Env:    slices.Concat(s.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
-		Binds:  append(binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
-		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
+		Env:     slices.Concat(s.Origin.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
+		Binds:   append(placed.Binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
+		Earlier: s.Origin.Files,
+		Images:  make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
 	}
 	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too
 		j.Binds = append(j.Binds, native.Bind{From: built, To: filepath.Join(guestWork, "bin")})
@@ -108,16 +110,16 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 	j.Cache = filepath.Join(cache, "rift", "instructions")
 	for _, digest := range slices.Sorted(maps.Values(g.Images)) {
 		if j.Images[digest], err = native.Unpack(ctx, digest, filepath.Join(cache, "rift", "images"), r.Err); err != nil {
-			return j, err
+			return j, placed.Paths, err
 		}
 	}
 	if creation, ok := g.Creation(); ok {
 		if j.Disk, err = r.createdDisk(ctx, j, creation, filepath.Join(cache, "rift", "disks")); err != nil {
-			return j, err
+			return j, placed.Paths, err
 		}
 	}
 	j.Input, err = json.Marshal(g)
-	return j, err
+	return j, placed.Paths, err
 }
 
 // createdDisk returns the disk that a job's node starts with, or "" if creating it has failed. The
@@ -146,14 +148,14 @@ func (r Runner) provideImages(ctx context.Context, s harness.System) error {
 // simulateNative runs a test on unmodified programs, and records it in dir. If adjust is not nil,
 // it may change what the job records.
 func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, adjust func(*native.Job)) (out native.Outcome, err error) {
-	if s.Env == nil {
-		s.Env = guestEnv()
+	if s.Origin.Env == nil {
+		s.Origin.Env = guestEnv()
 	}
 	_, secrets, err := takeSecrets(&s)
 	if err != nil {
 		return out, err
 	}
-	j, err := r.job(ctx, s, dir)
+	j, paths, err := r.job(ctx, s, dir)
 	if err != nil {
 		return out, err
 	}
@@ -179,7 +181,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(recorded, s.Test)),
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
-				Depends: out.Depends, Env: s.Env, Refused: out.Refused, Processors: out.Processors, Coverage: out.Coverage,
+				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused, Processors: out.Processors, Coverage: out.Coverage,
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)

@@ -29,16 +29,25 @@ func takeSecrets(s *runspec.Spec) (shown map[string]string, r *secret.Redactor, 
 	if shown, err = system.TakeSecrets(&s.Test); err != nil {
 		return nil, nil, err
 	}
-	values := system.Secrets(s.Test)
+	values := secretsOf(*s)
+	if len(values) == 0 {
+		return shown, nil, nil
+	}
+	return shown, secret.Of(values...).Redactor(), nil
+}
+
+// secretsOf returns the values that must not be stored with a test from which takeSecrets has
+// removed them.
+func secretsOf(s runspec.Spec) (values []string) {
+	if system, ok := s.System.(secretive); ok {
+		values = system.Secrets(s.Test)
+	}
 	for _, variable := range os.Environ() { // which a client's program inherits
 		if name, value, _ := strings.Cut(variable, "="); secret.Is(name, value) {
 			values = append(values, value)
 		}
 	}
-	if len(values) == 0 {
-		return shown, nil, nil
-	}
-	return shown, secret.Of(values...).Redactor(), nil
+	return values
 }
 
 // redact removes secrets from the logs and records of a finished run. The other files are either

@@ -14,6 +14,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/harness/sim/native"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
@@ -39,6 +40,9 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 		time.Duration(s.Test.Time), time.Since(began).Seconds())
 	interrupted := err != nil
 	outcome, err := checkSimulated(ctx, made.Dir, interrupted)
+	if err == nil && outcome.Report.Verdict == checker.Invalid {
+		err = made.saveFiles()
+	}
 	if err == nil && !interrupted && r.repeats(s, outcome.Report) {
 		outcome, err = r.confirm(ctx, s, outcome)
 	}
@@ -78,6 +82,9 @@ type Simulated struct {
 	Dir     string
 	Command string // reruns it
 	Faults  int    // planned
+
+	files   native.Files // of this machine, which it has used
+	secrets []string
 }
 
 // SimulateOnly runs one simulated test without checking it.
@@ -106,7 +113,8 @@ func (r Runner) SimulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	made.Command, made.Faults = p.Test.Command, len(s.Plan().Faults)
-	err = r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.Dir, Early: early})
+	made.secrets = secretsOf(p.Spec)
+	made.files, err = r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.Dir, Early: early})
 	if _, missing := os.Stat(filepath.Join(made.Dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
 	}
@@ -141,7 +149,7 @@ func (r Runner) TrySimulated(ctx context.Context, s runspec.Spec, program *sim.P
 	if s.Test.Branch != nil {
 		world.Early = EarlyEnd(s)
 	}
-	if err := r.simulateIn(ctx, s, world); err != nil {
+	if _, err := r.simulateIn(ctx, s, world); err != nil {
 		return nil, checker.Report{}, err
 	}
 	run, err := history.Load(dir)
@@ -160,20 +168,21 @@ func trialDir() (string, error) {
 	return dir, os.Mkdir(filepath.Join(dir, history.NodesDir), 0o755)
 }
 
-// simulateIn runs a simulated test with the program and directory in world.
-func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) error {
+// simulateIn runs a simulated test with the program and directory in world. It returns the files of
+// this machine that unmodified programs have used.
+func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (native.Files, error) {
 	if s.Test.Engine == history.Native {
-		_, err := r.simulateNative(ctx, s, world.Dir, nil)
-		return err
+		out, err := r.simulateNative(ctx, s, world.Dir, nil)
+		return out.Files, err
 	}
 	plan := s.Plan()
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {
-		return err
+		return nil, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	defer interrupt.AbortIfFrozen()()
 	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
-	return sim.Run(ctx, world)
+	return nil, sim.Run(ctx, world)
 }
 
 // EarlyEnd stops a run at its first violation: immediately if a node's log shows a broken

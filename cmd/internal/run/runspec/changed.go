@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/harness/sim/native"
 )
 
 // IsTested reports whether a run is known to have tested the node program at path: the program has
@@ -40,6 +41,21 @@ func EditedProgram(run *history.Run) string {
 		return p.Path
 	}
 	return ""
+}
+
+// EditedFiles returns the files of this machine that a simulated run has read and saved, and that
+// have changed since. It returns none for a run from another machine.
+func EditedFiles(run *history.Run) []string {
+	if !MadeHere(run) {
+		return nil
+	}
+	saved, _ := native.SavedFiles(run.Dir) // the simulation reports a damaged record
+	return saved.Edited()
+}
+
+// IsSameBuild is like [IsTested], but also requires that there are no [EditedFiles].
+func IsSameBuild(run *history.Run, path string) bool {
+	return IsTested(run, path) && len(EditedFiles(run)) == 0
 }
 
 // keptBy returns the system file that a run has saved, or the zero value if it has none.

@@ -36,35 +36,39 @@ const (
 	guestPrograms = "/rift/programs"
 )
 
+// A Placement says where a simulation shows files of this machine.
+type Placement struct {
+	Binds []native.Bind
+	Paths history.GuestPaths
+}
+
 // Guest returns the spec for a simulation, and where that must show files of this machine.
-func (s Spec) Guest() (g Guest, binds []native.Bind, err error) {
+func (s Spec) Guest() (g Guest, _ Placement, err error) {
 	g = Guest{Test: WithIdentity(s.Test, history.Test{}), Plan: s.Plan()}
 	var p placer
+	earlier := *cmp.Or(s.Origin.Paths, new(history.GuestPaths))
 	c, ok := s.System.(*custom.System)
 	if !ok {
 		if s.Program != "" {
-			g.Program, err = p.program(s.Program, s.Test.System)
+			g.Program, err = p.program(s.Program, s.Test.System, earlier.Program)
 		}
-		return g, p.binds, err
+		return g, Placement{p.binds, history.GuestPaths{Program: g.Program}}, err
 	}
 	f := c.File()
 	if f.Path, err = filepath.Abs(f.Path); err != nil {
-		return g, nil, err
+		return g, Placement{}, err
 	}
 	files, dirs := inputsOf(f)
-	p.showHome(filepath.Dir(f.Path), commonParent(filepath.Dir(f.Path), slices.Concat(files, dirs)), files)
-	for _, path := range programsOf(&f) {
-		name := keptPrefix.ReplaceAllString(filepath.Base(*path), "")
-		if *path == absolute(s.Program) {
-			name = f.Name
-		}
-		if *path, err = p.program(*path, name); err != nil {
-			return g, nil, err
-		}
+	home := filepath.Dir(f.Path)
+	p.showHome(home, commonParent(home, slices.Concat(files, dirs)), files)
+	paths := history.GuestPaths{SystemFile: cmp.Or(earlier.SystemFile, p.inHome(f.Path))}
+	if paths.SystemFile != p.inHome(f.Path) {
+		p.binds = append(p.binds, native.Bind{From: home, To: filepath.Dir(paths.SystemFile)})
 	}
-	f.Path, f.Warnings = p.inHome(f.Path), nil
+	paths.Commands, err = p.commands(&f, s, earlier.Commands)
+	f.Path, f.Warnings = paths.SystemFile, nil
 	g.File, g.Images = &f, c.Images()
-	return g, p.binds, nil
+	return g, Placement{p.binds, paths}, err
 }
 
 // Creation returns the spec for a simulation that runs only the system file's create script, if the
@@ -121,9 +125,45 @@ func (p *placer) inHome(path string) string {
 	return path
 }
 
+// commands changes the files in the commands of a system to their paths in the simulation, and
+// returns these as for [history.GuestPaths].
+func (p *placer) commands(f *systemfile.File, s Spec, earlier []string) (paths []string, err error) {
+	programs, words := programsOf(f), wordsOf(f)
+	if paths = make([]string, len(words)); len(earlier) != len(words) {
+		earlier = paths
+	}
+	for i, word := range words {
+		name := keptPrefix.ReplaceAllString(filepath.Base(*word), "")
+		if *word == absolute(s.Program) {
+			name = f.Name
+		}
+		switch isInterpreter := i == len(f.Roles); {
+		case slices.Contains(programs, word):
+			if *word, err = p.program(*word, name, earlier[i]); err != nil {
+				return nil, err
+			}
+		case !isInterpreter:
+			continue
+		case earlier[i] != "" && s.Origin.hasFiles():
+			*word = earlier[i]
+		}
+		paths[i] = *word
+	}
+	return paths, nil
+}
+
 // program returns the path of a program in the simulation. One that needs no other files gets the
-// given name.
-func (p *placer) program(path, name string) (string, error) {
+// given name. If an earlier run has had it at a path, it is there again.
+func (p *placer) program(path, name, earlier string) (string, error) {
+	to, err := p.place(path, name)
+	if err != nil || earlier == "" || earlier == to {
+		return to, err
+	}
+	p.binds = append(p.binds, native.Bind{From: absolute(path), To: earlier})
+	return earlier, nil
+}
+
+func (p *placer) place(path, name string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return "", err

@@ -227,8 +227,8 @@ func (in *inputs) compare(root string) (missing, changed []string) {
 // maps old paths to new ones.
 func (k *kept) relocate(dir string) (moved func(string) string) {
 	if k.Inputs == nil {
-		if _, err := os.Stat(filepath.Dir(k.File.Path)); err != nil && len(k.File.Client.Command) > 0 {
-			k.File.Path, _ = filepath.Abs(filepath.Join(dir, filepath.Base(k.File.Path))) // the client needs a working directory
+		if _, err := os.Stat(filepath.Dir(k.File.Path)); err != nil {
+			k.File.Path, _ = filepath.Abs(filepath.Join(dir, filepath.Base(k.File.Path))) // commands need a working directory
 		}
 		return func(path string) string { return path }
 	}

@@ -101,10 +101,10 @@ func testedProgram(run *history.Run, given string) (string, error) {
 		return "", nil
 	}
 	why := "no longer exists"
-	for _, path := range []string{p.Path, filepath.Join(run.Dir, history.ProgramFile)} {
+	for _, path := range append([]string{p.Path, filepath.Join(run.Dir, history.ProgramFile)}, copiesOf(run.Dir, *p)...) {
 		switch sum, err := digestOf(path); {
 		case err == nil && sum == p.SHA256:
-			return path, nil
+			return executable(run.Dir, path), nil
 		case err == nil:
 			why = "has since changed"
 		case !errors.Is(err, fs.ErrNotExist):

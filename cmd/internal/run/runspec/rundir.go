@@ -63,16 +63,20 @@ func Load(dir, program string) (*history.Run, Spec, error) {
 	return run, s, nil
 }
 
-// LoadSame is like [Load], but program defaults to the one that the run tested.
+// LoadSame is like [Load], but program defaults to the one that the run tested, and the Spec
+// has the run as its origin.
 func LoadSame(dir, program string) (*history.Run, Spec, error) {
 	run, s, err := Load(dir, program)
 	if err != nil {
 		return nil, Spec{}, err
 	}
-	if program, err = testedProgram(run, program); err != nil || program == s.Program {
-		return run, s, err
+	same := program == "" || IsSameBuild(run, program)
+	if program, err = testedProgram(run, program); err == nil && program != s.Program {
+		s, err = FromTest(run.Test, program)
 	}
-	s, err = FromTest(run.Test, program)
+	if s.Origin = OriginOf(run); !same {
+		s.Origin = s.Origin.ForOtherBuild()
+	}
 	return run, s, err
 }
 

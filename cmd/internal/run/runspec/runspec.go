@@ -32,8 +32,7 @@ type Spec struct {
 	Program  string // --bin; empty: the system's default
 	// Recorded, if not nil, holds the faults of an earlier run, which replace the generated ones.
 	Recorded []history.PlannedFault
-	// Env, if not nil, is the environment of an earlier simulated run; see history.Simulation.
-	Env      []string
+	Origin   Origin
 	Replayed bool // the run repeats an earlier one
 
 	faults   []nemesis.Choice // candidates for generated faults

@@ -160,6 +160,27 @@ func keptPath(dir string, p history.Program) string {
 	return filepath.Join(dir, history.ProgramsDir, fmt.Sprintf("%.12s-%s", p.SHA256, filepath.Base(p.Path)))
 }
 
+// copiesOf returns the files in a run directory that may be copies of a program.
+func copiesOf(dir string, p history.Program) (paths []string) {
+	entries, _ := os.ReadDir(filepath.Join(dir, history.ProgramsDir)) // not every run has it
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), fmt.Sprintf("%.12s-", p.SHA256)) {
+			paths = append(paths, filepath.Join(dir, history.ProgramsDir, e.Name()))
+		}
+	}
+	return paths
+}
+
+// executable returns the path of a program. If that is a copy in a run directory, it restores the
+// permission to execute it, which a zip file such as a CI artifact loses.
+func executable(dir, path string) string {
+	info, err := os.Lstat(path)
+	if err == nil && info.Mode().IsRegular() && info.Mode()&0o100 == 0 && strings.HasPrefix(absolute(path), absolute(dir)+"/") {
+		_ = os.Chmod(path, info.Mode()|0o111) // or starting it reports the error
+	}
+	return path
+}
+
 // programsOf returns pointers to the local paths in f that are executed: the nodes' programs and
 // the files in the client's command.
 func programsOf(f *systemfile.File) (paths []*string) {
@@ -254,10 +275,10 @@ func wordsOf(f *systemfile.File) (words []*string) {
 // among the run's other inputs.
 func findKept(dir string, p history.Program, amongInputs string) (string, error) {
 	why := "no longer exists (files with secrets and some large files are not saved with a run)"
-	for _, path := range []string{amongInputs, p.Path, keptPath(dir, p)} {
+	for _, path := range append([]string{amongInputs, p.Path}, copiesOf(dir, p)...) {
 		switch sum, err := digestOf(path); {
 		case err == nil && sum == p.SHA256:
-			return filepath.Abs(path)
+			return filepath.Abs(executable(dir, path))
 		case err == nil:
 			why = "has since changed"
 		case !errors.Is(err, fs.ErrNotExist):

@@ -3,13 +3,9 @@
 package kernel
 
 import (
-	"encoding/binary"
-	"fmt"
 	"path"
 
 	"golang.org/x/sys/unix"
-
-	"rift/harness/sim/internal/tracee"
 )
 
 // The calls in this file change the names on a machine's disk. Unless it is a lossy one, or the
@@ -130,20 +126,4 @@ func (t *thread) symlink() int64 {
 		result = t.diskResult(0, t.disk().Symlink(t.LoadString(a[0]), p.name))
 	}
 	return t.renamed(result, a[1:3]...)
-}
-
-// getdents gives the entries of a directory the inode numbers that stat reports.
-func (t *thread) getdents() int64 {
-	const lengthAt = 16 // in a linux_dirent and in a linux_dirent64
-	var dir unix.Stat_t
-	size := t.execute()
-	if size <= 0 || unix.Stat(t.Proc(fmt.Sprint("fd/", t.int(0))), &dir) != nil {
-		return size
-	}
-	entries := tracee.ReadAll[byte](t.Thread, t.args[1], int(size))
-	for e, order := entries, binary.LittleEndian; len(e) > 0; e = e[order.Uint16(e[lengthAt:]):] {
-		order.PutUint64(e, number(t.machine.inodes, fileID{dir.Dev, order.Uint64(e)}))
-	}
-	t.Store(t.args[1], entries)
-	return size
 }

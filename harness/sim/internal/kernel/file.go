@@ -21,14 +21,6 @@ type files struct {
 	locked   map[fileID]bool          // see lockFile
 }
 
-// FixTime makes programs see a file as if it had been written when the world began.
-func (w *World) FixTime(name string) {
-	var st unix.Stat_t
-	if unix.Stat(name, &st) == nil {
-		w.files.modified[fileID{st.Dev, st.Ino}] = epoch
-	}
-}
-
 // touch notes that the thread changes a file.
 func (t *thread) touch(id fileID) { _, t.world.files.modified[id] = t.machine.clocks() }
 
@@ -85,7 +77,6 @@ func (t *thread) open() int64 {
 		}
 	}
 	if !o.writes() && o.flags&(unix.O_CREAT|unix.O_DIRECT) == 0 {
-		t.noteRead(name)
 		return pass
 	}
 	if o.flags&(unix.O_CREAT|unix.O_APPEND) == unix.O_CREAT {
@@ -145,6 +136,14 @@ func number[K comparable](known map[K]uint64, real K) uint64 {
 	return known[real]
 }
 
+// inode returns the inode number that programs see for a file.
+func (m *Machine) inode(id fileID) uint64 {
+	if n, ok := m.files.Inode(id.device, id.inode); ok {
+		return n
+	}
+	return number(m.inodes, id)
+}
+
 // stat hides what depends on the real machine and on real time. All files belong to the caller.
 func (t *thread) stat() int64 {
 	const block = 4096
@@ -156,6 +155,7 @@ func (t *thread) stat() int64 {
 		return result
 	}
 	st, m := load[unix.Stat_t](t, at), t.machine
+	m.files.Disguise(&st)
 	id := fileID{st.Dev, st.Ino}
 	modified, known := t.world.files.modified[id]
 	switch kind := st.Mode & unix.S_IFMT; {
@@ -174,7 +174,7 @@ func (t *thread) stat() int64 {
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
 		st.Size, st.Nlink, st.Blocks = block, 2, block/512
 	}
-	st.Dev, st.Ino, st.Uid, st.Gid = number(m.devices, st.Dev), number(m.inodes, id), t.process.uid, t.process.gid
+	st.Dev, st.Ino, st.Uid, st.Gid = number(m.devices, st.Dev), m.inode(id), t.process.uid, t.process.gid
 	st.Atim, st.Ctim, st.Blksize = st.Mtim, st.Mtim, block
 	if accessed, ok := t.world.files.accessed[id]; ok {
 		st.Atim = timespecOf(accessed)

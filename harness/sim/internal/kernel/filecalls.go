@@ -35,8 +35,9 @@ func fileCalls() []call {
 		direct("madvise").except("Advice that Linux 6.1 lacks fails with `EINVAL`."),
 		direct("lseek readahead sync_file_range"),
 		simulate("fadvise64", (*thread).fadvise),
-		simulate("getdents getdents64", (*thread).getdents),
-		direct("access faccessat faccessat2 getcwd chdir fchdir chmod fchmod fchmodat"),
+		simulate("getdents getdents64", (*thread).getdents).except("Names are listed in the order of their hashes, and small numbers in their own."),
+		simulate("access faccessat faccessat2 chdir chmod fchmodat", (*thread).visited).asIncidental(),
+		direct("getcwd fchdir fchmod"),
 		simulate("chown fchown lchown fchownat", (*thread).chown).except("The owner does not change: all files belong to the caller."),
 		refuse("statx openat2 fchmodat2 futimesat copy_file_range cachestat name_to_handle_at "+
 			"inotify_init inotify_init1 inotify_add_watch inotify_rm_watch", unix.ENOSYS),

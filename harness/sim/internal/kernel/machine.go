@@ -14,6 +14,7 @@ import (
 
 	"rift/harness/sim/internal/clock"
 	"rift/harness/sim/internal/code"
+	"rift/harness/sim/internal/rootfs"
 	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -26,7 +27,8 @@ type Machine struct {
 
 	world     *World
 	number    int
-	root      string
+	files     *rootfs.Root
+	root      string // its path
 	rootFD    int
 	processes []*Process
 	paused    bool
@@ -105,11 +107,11 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 }
 
 // SetRoot sets the machine's root directory.
-func (m *Machine) SetRoot(dir string) (err error) {
-	if m.rootFD, err = unix.Open(dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0); err != nil {
+func (m *Machine) SetRoot(r *rootfs.Root) (err error) {
+	if m.rootFD, err = unix.Open(r.Path, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0); err != nil {
 		return fmt.Errorf("open the root directory of %s: %w", m.Name, err)
 	}
-	m.root = dir
+	m.files, m.root = r, r.Path
 	return nil
 }
 

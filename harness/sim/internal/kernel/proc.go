@@ -175,7 +175,7 @@ func hexAddress(family int, at netip.AddrPort) (text string) {
 func (m *Machine) inodeAt(real string) uint64 {
 	var st unix.Stat_t
 	_ = unix.Stat(real, &st) // the callers know that it exists
-	return number(m.inodes, fileID{st.Dev, st.Ino})
+	return m.inode(fileID{st.Dev, st.Ino})
 }
 
 // describeProcess returns the content of a file in the directory of a process, or "" if there is no

@@ -70,6 +70,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 		return nil, err
 	}
 	m.powerOn()
+	m.visitProgram(c.Path, c.Dir)
 	m.withNextID(func() int {
 		if traced, err = tracee.Start(tracee.Command{Root: m.root, Path: c.Path, Dir: c.Dir, Args: c.Args, Env: c.Env}); err != nil {
 			return 0

@@ -3,10 +3,6 @@
 package kernel
 
 import (
-	"crypto/sha256"
-	"fmt"
-	"maps"
-	"os"
 	"path"
 	"regexp"
 
@@ -16,7 +12,7 @@ import (
 )
 
 // A seed should give the same run with one more line in the log, and on a machine whose libraries
-// are elsewhere. What else a run has taken from this machine is recorded.
+// are elsewhere.
 
 // incidental reports whether the current call must not affect the schedule: it writes to the node's
 // log, the dynamic loader makes it, or it stops only so that it does not depend on this machine.
@@ -37,44 +33,11 @@ func (t *thread) incidental() bool {
 	return t.unpaid <= patience
 }
 
-var (
-	loaderName  = regexp.MustCompile(`^ld-.*\.so(\.\d+)?$`)
-	libraryName = regexp.MustCompile(`\.so(\.\d+)*$`)
-)
+var loaderName = regexp.MustCompile(`^ld-.*\.so(\.\d+)?$`)
 
 // noteLoader remembers a mapping of code, if it is that of the dynamic loader.
 func (x *text) noteLoader(m tracee.Mapping) {
 	if loaderName.MatchString(path.Base(m.Path)) {
 		x.loader = [2]uint64{m.Start, m.End}
 	}
-}
-
-// noteRead records a file that a program opens for reading, if the run has not written it.
-func (t *thread) noteRead(name string) {
-	const maxFiles, maxHashed = 2000, 256 << 10
-	w := t.world
-	if _, known := w.read[name]; known || !path.IsAbs(name) || libraryName.MatchString(name) || len(w.read) >= maxFiles {
-		return
-	}
-	w.read[name] = ""
-	real := t.machine.resolve(name)
-	if real == "" {
-		return
-	}
-	info, err := os.Stat(t.machine.root + real)
-	if err != nil || !info.Mode().IsRegular() || !info.ModTime().Before(w.Since) {
-		return
-	}
-	if w.read[name] = fmt.Sprint(info.Size(), " bytes"); info.Size() <= maxHashed {
-		content, _ := os.ReadFile(t.machine.root + real) // the program cannot read it either
-		w.read[name] += fmt.Sprintf(" with hash %.4x", sha256.Sum256(content))
-	}
-}
-
-// FilesRead describes each file of this machine that a program has opened for reading, by its path.
-// Libraries are among the [World.Programs].
-func (w *World) FilesRead() map[string]string {
-	files := maps.Clone(w.read)
-	maps.DeleteFunc(files, func(_, description string) bool { return description == "" })
-	return files
 }

@@ -154,6 +154,7 @@ func (t *thread) serve() {
 	t.expect()
 	idle := t.idle
 	t.unguardForCall()
+	t.visitPaths()
 	result := c.handle(t)
 	if result == pass && t.replaced {
 		result = t.execute()

@@ -23,6 +23,7 @@ func (t *thread) nameOf(kind int, path string) (socketName, unix.Errno) {
 	if path[0] == 0 {
 		return socketName{abstract: path, kind: kind}, 0
 	}
+	t.machine.visit(t.absolute(unix.AT_FDCWD, path), looks)
 	id, ok := t.machine.identify(t.locate(unix.AT_FDCWD, path, true))
 	if !ok {
 		return socketName{}, unix.ENOENT
@@ -40,6 +41,7 @@ func (t *thread) bindName(s *socket, path string) unix.Errno {
 		m.lastName++
 		path = fmt.Sprintf("\x00%05x", m.lastName)
 	case path[0] != 0:
+		m.visit(t.absolute(unix.AT_FDCWD, path), looks)
 		if result := t.execute(); result != 0 { // it creates the file
 			return unix.Errno(-result)
 		}

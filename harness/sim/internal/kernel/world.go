@@ -77,7 +77,6 @@ type World struct {
 	files     files
 	processor x86.Processor
 	programs  map[string]string    // see Programs
-	read      map[string]string    // see FilesRead; empty for the other paths that were opened
 	codeFiles map[string]*codeFile // by their sums; nil if a file has no functions
 	holds     holdLog
 	stuck     *Loop
@@ -103,9 +102,9 @@ func New(c Config) (*World, error) {
 	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		codeFiles: make(map[string]*codeFile), read: make(map[string]string),
-		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
-		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
+		codeFiles: make(map[string]*codeFile),
+		files:     files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
+		network:   network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
 	w.temper = temper{switches: []float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
 	w.temper.processors, w.temper.holds = pickHolds(c.Rand("sim/holds"), c.Holds)

@@ -17,6 +17,9 @@ import (
 // Resolve returns the real path of an existing file of the machine. No symbolic link leads out of
 // its root.
 func (r *Root) Resolve(path string) (string, error) {
+	if _, err := r.Visit(path, false); err != nil {
+		return "", err
+	}
 	root, err := unix.Open(r.Path, unix.O_PATH|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return "", err
@@ -46,7 +49,9 @@ func (r *Root) Make(path string, dir bool) (string, error) {
 		return "", err
 	}
 	real := filepath.Join(parent, filepath.Base(path))
-	_ = unix.Unlink(real) // a dangling link, if anything
+	if err := unix.Unlink(real); err != nil && err != unix.ENOENT { // a dangling link
+		return "", err
+	}
 	if dir {
 		return real, os.Mkdir(real, 0o755)
 	}
@@ -55,10 +60,21 @@ func (r *Root) Make(path string, dir bool) (string, error) {
 
 // Bind shows a real file or directory at a path of the machine. Devices in it cannot be opened.
 func (r *Root) Bind(from, to string, readOnly bool) error {
+	return r.bind(from, to, attributes(readOnly))
+}
+
+func attributes(readOnly bool) uint64 {
 	if readOnly {
-		return r.bind(from, to, unix.MOUNT_ATTR_RDONLY|unix.MOUNT_ATTR_NODEV)
+		return unix.MOUNT_ATTR_RDONLY | unix.MOUNT_ATTR_NODEV
 	}
-	return r.bind(from, to, unix.MOUNT_ATTR_NODEV)
+	return unix.MOUNT_ATTR_NODEV
+}
+
+func mount(from, to string, attributes uint64) error {
+	if err := unix.Mount(from, to, "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
+		return err
+	}
+	return unix.MountSetattr(unix.AT_FDCWD, to, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: attributes})
 }
 
 func (r *Root) bind(from, to string, attributes uint64) error {
@@ -68,10 +84,7 @@ func (r *Root) bind(from, to string, attributes uint64) error {
 	}
 	real, err := r.Make(to, info.IsDir())
 	if err == nil {
-		err = unix.Mount(from, real, "", unix.MS_BIND|unix.MS_REC, "")
-	}
-	if err == nil {
-		err = unix.MountSetattr(unix.AT_FDCWD, real, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: attributes})
+		err = mount(from, real, attributes)
 	}
 	if err != nil {
 		return fmt.Errorf("mount %s: %w", to, err)
@@ -90,6 +103,7 @@ func (r *Root) Unbind(path string) {
 
 // Read returns the content of one of the machine's files, or "" if it cannot be read.
 func (r *Root) Read(path string) string {
+	_, _ = r.Visit(path, true) // then it cannot be read
 	real, _ := r.Resolve(path)
 	content, _ := os.ReadFile(real)
 	return string(content)
@@ -104,11 +118,11 @@ func (r *Root) Write(path, content string, mode fs.FileMode) error {
 	if err != nil {
 		return fmt.Errorf("create %s: %w", path, err)
 	}
-	if unix.Access(real, unix.W_OK) == nil {
+	if r.disown(real); unix.Access(real, unix.W_OK) == nil {
 		return write(real)
 	}
-	r.own++
-	own := filepath.Join(r.dir, fmt.Sprint("file", r.own))
+	r.copies++
+	own := filepath.Join(r.dir, fmt.Sprint("file", r.copies))
 	return cmp.Or(write(own), r.Bind(own, path, false))
 }
 

@@ -3,6 +3,7 @@
 package rootfs
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -56,6 +57,13 @@ var facts = map[string]string{
 	"/etc/resolv.conf":                       "nameserver " + NameServer + "\n",
 }
 
+// hiddenSettings are the files of this machine that describe it, its network or its time zone. A
+// machine has its own of the first five, and does without the others.
+var hiddenSettings = []string{
+	"/etc/hosts", "/etc/hostname", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/machine-id",
+	"/etc/host.conf", "/etc/gai.conf", "/etc/localtime", "/etc/timezone", "/etc/ld.so.preload", "/etc/mtab", "/var/lib/dbus/machine-id",
+}
+
 // links are the symbolic links that every machine has.
 var links = map[string]string{
 	"/proc/self": RealProc + "/self", "/proc/thread-self": RealProc + "/thread-self",
@@ -89,10 +97,11 @@ func (r *Root) furnish(s Spec) (err error) {
 	files := maps.Clone(facts)
 	files["/etc/hosts"] = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n" + s.Hosts
 	files["/etc/hostname"], files["/proc/sys/kernel/hostname"] = s.Name+"\n", s.Name+"\n"
+	if r.Mirrors() {
+		files["/etc/machine-id"] = fmt.Sprintf("%.16x\n", sha256.Sum256([]byte(s.Name)))
+	}
 	for _, path := range slices.Sorted(maps.Keys(files)) {
-		if failed := r.Write(path, files[path], 0o644); !errors.Is(failed, unix.EROFS) { // this machine may lack it too
-			err = errors.Join(err, failed)
-		}
+		err = errors.Join(err, r.Write(path, files[path], 0o644))
 	}
 	return err
 }

@@ -6,15 +6,13 @@
 package rootfs
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/hostfiles"
 )
 
 // Base holds the directories of all machines. It is mounted over a directory that always exists,
@@ -47,15 +45,12 @@ func MountMemory(dir string) error {
 	return nil
 }
 
-// A Bind shows a file or directory of this machine to a simulated one, which cannot change it.
-type Bind struct{ From, To string }
-
 // Spec describes a root directory.
 type Spec struct {
-	Name  string // of the machine
-	Dir   string // in memory, and the machine's own
-	Image string // an unpacked image; empty for this machine's files
-	Binds []Bind // parents first; only without an image
+	Name   string            // of the machine
+	Dir    string            // in memory, and the machine's own
+	Image  string            // an unpacked image; empty for this machine's files
+	Source *hostfiles.Source // of those
 	// Needs lists further paths that will be created.
 	Needs []string
 	Hosts string // the lines of /etc/hosts
@@ -70,10 +65,11 @@ const private = "/.rift"
 
 // A Root is the root directory of a machine.
 type Root struct {
-	Path  string
-	dir   string
-	bound map[string]string // the real paths of its mounts
-	own   int               // files that have been bound over this machine's
+	Path    string
+	dir     string
+	bound   map[string]string // the real paths of its mounts
+	copies  int               // files that have been bound over this machine's
+	*mirror                   // nil for an image
 }
 
 // Build builds a root directory.
@@ -82,7 +78,7 @@ func Build(s Spec) (r *Root, err error) {
 	if s.Image != "" {
 		err = r.mountImage(s.Image)
 	} else {
-		err = r.mountHost(s)
+		err = r.mountMirror(s)
 	}
 	if err == nil {
 		err = r.furnish(s)
@@ -106,64 +102,6 @@ func (r *Root) mountImage(image string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("mount its image with overlayfs: %w", err)
-	}
-	return nil
-}
-
-// hidden lists the directories of this machine that simulated ones have their own of.
-var hidden = []string{"/proc", "/sys", "/dev", "/tmp", "/var/tmp", "/run", "/rift", private}
-
-func within(dir, path string) bool {
-	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
-}
-
-func (r *Root) mountHost(s Spec) error {
-	missing := slices.Concat(s.Needs, hidden)
-	for _, b := range s.Binds {
-		if _, err := os.Stat(b.To); err != nil {
-			missing = append(missing, b.To)
-		}
-	}
-	if err := r.mirror("/", missing); err != nil {
-		return err
-	}
-	for _, b := range s.Binds {
-		if b.To == "/" || slices.Contains(hidden, b.To) {
-			continue
-		}
-		if err := r.Bind(b.From, b.To, true); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// mirror shows the entries of one of this machine's directories. It copies the directories above
-// the missing paths, so that those can be created.
-func (r *Root) mirror(dir string, missing []string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-	if err := os.Mkdir(r.Path+dir, 0o755); err != nil {
-		return err
-	}
-	for _, e := range entries {
-		switch path := filepath.Join(dir, e.Name()); {
-		case slices.Contains(hidden, path):
-			continue
-		case e.Type() == fs.ModeSymlink:
-			target, _ := os.Readlink(path) // if it has just been removed, so is the copy
-			_ = os.Symlink(target, r.Path+path)
-		case e.IsDir() && slices.ContainsFunc(missing, func(m string) bool { return within(path, m) }):
-			if err := r.mirror(path, missing); err != nil {
-				return err
-			}
-		case e.IsDir() || e.Type().IsRegular():
-			if err := r.Bind(path, path, true); err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
-		}
 	}
 	return nil
 }
