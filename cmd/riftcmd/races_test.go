@@ -26,6 +26,9 @@ var compilers = map[string][]string{
 	"C with sanitizer":  {"cc", "-fsanitize=thread", "-pthread", "testdata/races/store.c"},
 	"stripped Go":       {"go", "build", "-ldflags=-s -w", "testdata/races/store.go"},
 	"Go with sanitizer": {"go", "build", "-race", "testdata/races/store.go"},
+
+	"C with code outside .text":    {"cc", "-pthread", "-ffunction-sections", "-Wl,--unique=.text.put", "testdata/races/store.c"},
+	"Go as distributions build it": {"go", "build", "-buildmode=pie", "-ldflags=-s -w -linkmode=external", "testdata/races/store.go"},
 }
 
 // raceStore builds a store, and returns a system file that runs it with a mistake.
@@ -35,7 +38,7 @@ func raceStore(t *testing.T, language, mistake string) string {
 	dir, command := t.TempDir(), compilers[language]
 	args := slices.Insert(slices.Clone(command[1:]), len(command)-2, "-o", filepath.Join(dir, "kv"))
 	build := exec.CommandContext(t.Context(), need.Program(t, command[0]), args...)
-	if build.Env = append(os.Environ(), "CGO_ENABLED=0"); slices.Contains(args, "-race") {
+	if build.Env = append(os.Environ(), "CGO_ENABLED=0"); slices.Contains(args, "-race") || slices.Contains(args, "-buildmode=pie") {
 		build.Env = append(build.Env, "CGO_ENABLED=1")
 	}
 	if out, err := build.CombinedOutput(); err != nil {

@@ -21,6 +21,8 @@ type Simulation struct {
 	Processors int `json:"processors,omitempty"`
 	// Coverage says which functions of the nodes' programs ran.
 	Coverage Coverage `json:"coverage,omitempty"`
+	// Gaps lists the programs that got no holds or no coverage, and why.
+	Gaps Gaps `json:"gaps,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`

@@ -84,6 +84,7 @@ type Outcome struct {
 	Refused    []string          // likewise
 	Processors int               // likewise
 	Coverage   history.Coverage  // likewise
+	Gaps       history.Gaps      // likewise
 	Stopped    bool              // as Job.Stop has asked
 	Cores      []Core            // of a run that was stopped
 }

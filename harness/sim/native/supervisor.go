@@ -98,7 +98,7 @@ func (s *supervisor) runWithJournal() error {
 	}
 	err := s.run()
 	s.outcome.Depends, s.outcome.Refused = s.depends(), s.world.Refused()
-	s.outcome.Processors, s.outcome.Coverage = s.world.Processors(), s.world.Coverage()
+	s.outcome.Processors, s.outcome.Coverage, s.outcome.Gaps = s.world.Processors(), s.world.Coverage(), s.world.Gaps()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 

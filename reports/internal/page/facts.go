@@ -90,6 +90,7 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 		add("started", "Started", t.Started.UTC().Format("2006-01-02 15:04:05 UTC"))
 	}
 	add("repeated", "Repeated", repeatedText(run.Simulation))
+	add("gaps", "Not covered", gapsText(run.Simulation.Gaps))
 	add("refused", "Refused calls", strings.Join(run.Simulation.Refused, ", "))
 	if run.Replays != nil {
 		add("replays", "Replays", run.Replays.Summary())

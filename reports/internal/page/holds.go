@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"rift/checker"
@@ -45,4 +46,13 @@ func holdsText(run *history.Run, rep checker.Report) string {
 		text += "; shrinking shows whether that matters, and where"
 	}
 	return text
+}
+
+// gapsText says which programs got no holds or no coverage, and why.
+func gapsText(gaps history.Gaps) string {
+	var all []string
+	for _, g := range gaps {
+		all = append(all, g.String()+".")
+	}
+	return strings.Join(all, " ")
 }

@@ -76,3 +76,14 @@ func (s *Soak) functions() (lines []string) {
 	}
 	return lines
 }
+
+// gaps says which programs got no holds or no coverage, and why.
+func (s *Soak) gaps() (lines []string) {
+	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
+		return nil
+	}
+	for _, g := range s.Gaps {
+		lines = append(lines, g.String()+".")
+	}
+	return lines
+}

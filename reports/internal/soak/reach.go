@@ -69,7 +69,7 @@ func (s *Soak) reach() []string {
 	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
 		return nil
 	}
-	return slices.Concat(s.trend(), s.unreached(), s.functions(), s.avoided(), s.repeats())
+	return slices.Concat(s.trend(), s.unreached(), s.functions(), s.gaps(), s.avoided(), s.repeats())
 }
 
 // repeats says whether the simulated runs that ran twice repeated exactly.

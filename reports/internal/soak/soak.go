@@ -82,6 +82,8 @@ type Soak struct {
 	Behaviours map[string]int `json:"behaviours,omitempty"`
 	// Functions says which functions of the store ran in any simulated run.
 	Functions history.Coverage `json:"functions,omitempty"`
+	// Gaps lists the programs that got no holds or no coverage in a simulated run, and why.
+	Gaps history.Gaps `json:"gaps,omitempty"`
 	// Situations counts the runs that reached each rare situation of the reference node.
 	Situations map[string]int `json:"situations,omitempty"`
 	// Workloads lists those that the runs pick from.

@@ -117,6 +117,7 @@ func (m *merger) soakRecord() *reports.Soak {
 			all.Resumed += s.soak.Resumed
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Functions = all.Functions.Merge(s.soak.Functions)
+			all.Gaps = all.Gaps.Merge(s.soak.Gaps)
 			all.Enumeration.Merge(s.soak.Enumeration)
 			for name, runs := range s.soak.Situations {
 				all.AddSituation(name, runs)

@@ -25,6 +25,7 @@ func (s *Soak) addReach(number int, run *history.Run) {
 		s.Record.Points[i].First = 0 // it means nothing across runs
 	}
 	s.Record.Functions = s.Record.Functions.Merge(run.Simulation.Coverage)
+	s.Record.Gaps = s.Record.Gaps.Merge(run.Simulation.Gaps)
 	if !s.Record.IsSearch() { // its length is given
 		for _, b := range behaviour.Of(run) {
 			s.Record.AddBehaviour(b, number)

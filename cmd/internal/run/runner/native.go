@@ -179,7 +179,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(recorded, s.Test)),
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
-				Depends: out.Depends, Env: s.Env, Refused: out.Refused, Processors: out.Processors, Coverage: out.Coverage,
+				Depends: out.Depends, Env: s.Env, Refused: out.Refused, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)

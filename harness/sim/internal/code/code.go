@@ -6,16 +6,11 @@
 package code
 
 import (
-	"bytes"
 	"debug/elf"
-	"encoding/gob"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sort"
-
-	"rift/internal/base/atomicfile"
 )
 
 // A Function is a function of a file.
@@ -37,9 +32,7 @@ func (f Function) Entry() uint64 { return f.Start + uint64(f.Prologue) }
 type table struct {
 	Functions []Function        // sorted by address, without overlap
 	Imports   map[uint64]string // the names of functions, by the address of their stub or pointer
-	Address   uint64            // of the code
-	Offset    uint64            // of the code in the file
-	Size      uint64
+	Segments  []Segment
 	Go, Rust  bool // whose runtime it contains
 }
 
@@ -47,15 +40,15 @@ type table struct {
 type File struct {
 	table
 	file  *os.File
-	text  []byte
+	text  [][]byte  // of each segment
 	lines lineTable // nil until it is needed
 }
 
-// tableVersion must change whenever readTable may return something else.
-const tableVersion = 1
-
 // maxCode limits the size of a file's code.
 const maxCode = 256 << 20
+
+// ErrTooLarge reports that a file has more code than [Open] reads.
+var ErrTooLarge = fmt.Errorf("it has more than %d MiB of code", maxCode>>20)
 
 // Open reads a file, which then stays open. sum identifies its content in a cache directory, which
 // may be empty.
@@ -64,12 +57,7 @@ func Open(path, sum, cache string) (_ *File, err error) {
 	if f.file, err = os.Open(path); err != nil {
 		return nil, err
 	}
-	saved := filepath.Join(cache, fmt.Sprintf("functions-%d-%s", tableVersion, sum))
-	if b, missing := os.ReadFile(saved); cache == "" || missing != nil || gob.NewDecoder(bytes.NewReader(b)).Decode(&f.table) != nil {
-		if err = f.readTable(); err == nil && cache != "" {
-			f.save(saved)
-		}
-	} else {
+	if f.table, err = cached(cache, "functions", sum, f.readTable); err == nil && f.text == nil {
 		err = f.readText()
 	}
 	if err != nil {
@@ -81,45 +69,41 @@ func Open(path, sum, cache string) (_ *File, err error) {
 // Close closes the file.
 func (f *File) Close() error { return f.file.Close() }
 
-// save writes the table if it can. Otherwise the next run reads the file again.
-func (f *File) save(path string) {
-	var b bytes.Buffer
-	if gob.NewEncoder(&b).Encode(f.table) == nil && os.MkdirAll(filepath.Dir(path), 0o755) == nil {
-		_ = atomicfile.WriteFile(path, b.Bytes(), 0o644)
-	}
-}
-
 func (f *File) readText() error {
-	if f.Size > maxCode {
-		return fmt.Errorf("it has more than %d MiB of code", maxCode>>20)
+	if codeSize(f.Segments) > maxCode {
+		return ErrTooLarge
 	}
-	f.text = make([]byte, f.Size)
-	_, err := f.file.ReadAt(f.text, int64(f.Offset))
-	return err
+	for _, s := range f.Segments {
+		text := make([]byte, s.Size)
+		if _, err := f.file.ReadAt(text, int64(s.Offset)); err != nil {
+			return err
+		}
+		f.text = append(f.text, text)
+	}
+	return nil
 }
 
-func (f *File) readTable() error {
+func (f *File) readTable() (table, error) {
 	file, err := elf.NewFile(f.file)
 	if err != nil {
-		return err
+		return table{}, err
 	}
-	text := file.Section(".text")
-	if text == nil || text.Type != elf.SHT_PROGBITS {
-		return errors.New("it has no .text section")
-	}
-	f.table = table{Address: text.Addr, Offset: text.Offset, Size: text.Size}
+	f.Segments, f.Go = codeSegments(file), isGo(file)
 	if err := f.readText(); err != nil {
-		return err
+		return table{}, err
 	}
+	f.Rust = !f.Go && hasConstant(file, "/rustc/", "library/std/src/")
 	f.readFunctions(file)
 	f.Imports = imports(file, f)
-	return nil
+	return f.table, nil
 }
 
 // Bytes returns up to n bytes of code from an address on.
 func (f *File) Bytes(address uint64, n int) []byte {
-	if at := address - f.Address; at < f.Size {
-		return f.text[at:min(at+uint64(n), f.Size)]
+	for i, s := range f.Segments {
+		if at := address - s.Address; s.Contains(address) {
+			return f.text[i][at:min(at+uint64(n), s.Size)]
+		}
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func TestPlacesInGo(t *testing.T) {
 func compile(t *testing.T, source string, flags ...string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "program")
-	cc := exec.CommandContext(t.Context(), need.Program(t, "cc"), append(flags, "-g", "-o", program, "-x", "c", "-")...)
+	cc := exec.CommandContext(t.Context(), need.Program(t, "cc"), append([]string{"-g", "-o", program, "-x", "c", "-"}, flags...)...)
 	cc.Stdin = strings.NewReader(source)
 	if out, err := cc.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -114,20 +114,29 @@ func TestOwnFunctions(t *testing.T) {
 		"main.(*store).put": true, "go.etcd.io/raft/v3.(*raft).Step": true, "kv/internal/wal.Open": true, "kv.Get[net/http.Header]": true,
 		"net/http.(*conn).serve": false, "runtime.mallocgc": false, "type:.eq.kv/x.T": false, "go:buildid": false, "aeshashbody": false,
 		"slices.Sort[kv/x.T]": false, "google.golang.org/grpc.(*Server).Serve": false, "vendor/golang.org/x/net/idna.ToASCII": false,
+		"database/wal.Open": false,
 	} {
-		if got := isOwnGo(name, "file.go"); got != want {
+		if got := isOwnGo(name, "file.go", "kv"); got != want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+	if !isOwnGo("database/wal.Open", "file.go", "database") || isOwnGo("sync/atomic.AddInt32", "file.go", "sync") {
+		t.Error("a module with the name of a standard package has the wrong functions")
 	}
 }
 
 func TestWantedFiles(t *testing.T) {
 	for file, want := range map[string]bool{
-		"/usr/bin/redis-server": true, "/opt/kv/lib/libengine.so": true, "/usr/lib/x86_64-linux-gnu/liblmdb.so.0": true,
-		"/usr/lib/x86_64-linux-gnu/libssl.so.3": false, "/lib/ld-musl-x86_64.so.1": false, "/usr/bin/dash": false, "/jdk/lib/server/libjvm.so": false,
+		"/opt/kv/lib/libengine.so": true, "/usr/lib/x86_64-linux-gnu/liblmdb.so.0": true,
+		"/usr/lib/x86_64-linux-gnu/libssl.so.3": false, "/lib/libz.so.1": false,
 	} {
-		if got := Wanted(file); got != want {
-			t.Errorf("%s: got %t", file, got)
+		if got := (Identity{Library: true}).Wanted(file); got != want {
+			t.Errorf("the library %s: got %t", file, got)
+		}
+	}
+	for _, file := range []string{"/usr/bin/node", "/usr/lib/kv", "/opt/jdk-tests/java", "/bin/ld-server"} {
+		if !(Identity{}).Wanted(file) || (Identity{}).Interprets(file) {
+			t.Errorf("the program %s is not taken for the store's", file)
 		}
 	}
 }

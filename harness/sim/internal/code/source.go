@@ -27,7 +27,11 @@ func readLines(f *File) lineTable {
 	if err != nil {
 		return none
 	}
-	if t := goTable(file); t != nil {
+	if f.Go {
+		t := f.goTable(file)
+		if t == nil {
+			return none
+		}
 		return func(address uint64) (string, int) {
 			source, line, _ := t.PCToLine(address)
 			return source, line

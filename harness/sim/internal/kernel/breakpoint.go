@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/harness/history"
 	"rift/harness/sim/internal/code"
 	"rift/harness/sim/internal/tracee"
 	"rift/harness/sim/internal/x86"
@@ -23,7 +24,7 @@ import (
 type codeFile struct {
 	*code.File
 	name, sum   string
-	interpreter bool // see code.Interprets
+	interpreter bool // see code.Identity.Interprets
 	coverage
 	modules      []*module
 	disassembled map[int][]code.Place // by the index of their function
@@ -52,9 +53,10 @@ func (m *module) disarm(address uint64) {
 	}
 }
 
-// An image is a module in the memory of a process.
+// An image is a segment of a module in the memory of a process.
 type image struct {
 	*module
+	code.Segment
 	shift   uint64          // from an address of the file to one of the process
 	patched map[uint64]bool // its breakpoints
 	applied int             // how many of the module's changes it has
@@ -66,14 +68,15 @@ type text struct {
 	images []*image
 	loops  map[uint64]byte // see trapLoop; the bytes that its breakpoints have replaced
 	loader [2]uint64       // where the dynamic loader's code begins and ends
+	gaps   history.Gaps    // of its files
 }
 
 func newText() *text { return &text{loops: make(map[uint64]byte)} }
 
 func (x *text) clone() *text {
-	c := &text{loops: maps.Clone(x.loops), loader: x.loader}
+	c := &text{loops: maps.Clone(x.loops), loader: x.loader, gaps: x.gaps}
 	for _, i := range x.images {
-		c.images = append(c.images, &image{i.module, i.shift, maps.Clone(i.patched), i.applied, i.gone})
+		c.images = append(c.images, &image{i.module, i.Segment, i.shift, maps.Clone(i.patched), i.applied, i.gone})
 	}
 	return c
 }
@@ -85,26 +88,41 @@ func (t *thread) addImage(file string, m tracee.Mapping, sum string) {
 	x.images = slices.DeleteFunc(x.images, func(i *image) bool { return i.Address+i.shift < m.End && m.Start < i.Address+i.Size+i.shift })
 	maps.DeleteFunc(x.loops, func(at uint64, _ byte) bool { return m.Start <= at && at < m.End })
 	t.trapKnownLoops(m, sum)
-	x.noteLoader(m)
-	if t.machine.Harness || t.process.visitor || !code.Wanted(name) {
+	if t.machine.Harness {
 		return
 	}
-	b := t.world.codeFile(file, name, sum)
-	if b == nil || b.Offset < m.Offset || b.Offset+b.Size > m.Offset+m.End-m.Start {
+	id := t.world.identify(file, sum)
+	if id.Role == code.Loader {
+		x.loader = [2]uint64{m.Start, m.End}
+	}
+	if t.process.visitor {
 		return
 	}
-	i := &image{module: t.machine.module(b), shift: m.Start + b.Offset - m.Offset - b.Address, patched: make(map[uint64]bool)}
-	x.images = append(x.images, i)
-	t.trapRuntimeLoops(i)
+	var b *codeFile
+	if id.Wanted(name) {
+		b = t.world.codeFile(file, name, sum)
+	}
+	if reason := id.gap(name, b); reason != "" {
+		x.gaps = x.gaps.Merge(history.Gaps{{Program: path.Base(name), Reason: reason}})
+	}
+	for n := 0; b != nil && n < len(b.Segments); n++ {
+		if s := b.Segments[n]; m.Offset <= s.Offset && s.Offset+s.Size <= m.Offset+m.End-m.Start {
+			i := &image{module: t.machine.module(b), Segment: s, shift: m.Start + s.Offset - m.Offset - s.Address, patched: make(map[uint64]bool)}
+			x.images = append(x.images, i)
+			t.trapRuntimeLoops(i)
+		}
+	}
 }
 
-// codeFile returns the file with a sum, or nil if the file has no functions that can be read.
+// codeFile returns the file with a sum, or nil if it cannot be read.
 func (w *World) codeFile(file, name, sum string) *codeFile {
 	b, known := w.codeFiles[sum]
 	if !known {
-		if f, err := code.Open(file, sum, w.Scans.Dir); err == nil {
+		k := w.known[sum]
+		var f *code.File
+		if f, k.err = code.Open(file, sum, w.Scans.Dir); k.err == nil {
 			b = &codeFile{
-				File: f, name: path.Base(name), sum: sum, interpreter: code.Interprets(name), coverage: newCoverage(f),
+				File: f, name: path.Base(name), sum: sum, interpreter: k.Interprets(name), coverage: newCoverage(f),
 				disassembled: make(map[int][]code.Place), described: make(map[uint64]string),
 			}
 		}
@@ -128,7 +146,7 @@ func (m *Machine) module(b *codeFile) *module {
 func (t *thread) updateBreakpoints() {
 	for _, i := range t.process.text.images {
 		for _, address := range i.changes[i.applied:] {
-			if wanted := i.wanted[address] > 0; wanted != i.patched[address] {
+			if wanted := i.wanted[address] > 0; wanted != i.patched[address] && i.Contains(address) {
 				t.patch(i, address, wanted)
 			}
 		}

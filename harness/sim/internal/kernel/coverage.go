@@ -15,20 +15,27 @@ import (
 // coverage records which of a file's own functions have run, on any machine. Each has a breakpoint
 // until then.
 type coverage struct {
-	entries map[uint64]int // the indexes of the own functions, by their entries
-	reached []bool         // by index
-	common  []uint8        // by index: how often a trap for a rare function has let it pass
-	ownSize int            // of the own functions, in bytes
-	serves  bool           // a process that had it mapped has listened on a socket
+	entries  map[uint64]int // the indexes of the own functions, by their entries
+	reached  []bool         // by index
+	common   []uint8        // by index: how often a trap for a rare function has let it pass
+	ownSize  int            // of the own functions, in bytes
+	stripped bool           // hardly any of them have names
+	serves   bool           // a process that had it mapped has listened on a socket
 }
 
 func newCoverage(f *code.File) coverage {
+	const perName = 50 // even a stripped program exports a few
+	named := 0
 	c := coverage{entries: make(map[uint64]int), reached: make([]bool, len(f.Functions)), common: make([]uint8, len(f.Functions))}
 	for i, fn := range f.Functions {
 		if fn.Own {
 			c.entries[fn.Entry()], c.ownSize = i, c.ownSize+int(fn.Size)
+			if fn.Name != "" {
+				named++
+			}
 		}
 	}
+	c.stripped = named*perName < len(c.entries)
 	return c
 }
 
@@ -58,6 +65,8 @@ func (p *Process) noteServer() {
 	for _, i := range p.text.images {
 		i.serves = true
 	}
+	w := p.machine.world
+	w.gaps = w.gaps.Merge(p.text.gaps)
 }
 
 // critical matches the functions for recovery, replication and errors, by the last part of their
@@ -69,7 +78,7 @@ var critical = regexp.MustCompile(`(?i)recover|replay|restore|repair|redo|snapsh
 // Coverage returns which functions of the nodes' servers have run.
 func (w *World) Coverage() (all history.Coverage) {
 	for _, sum := range slices.Sorted(maps.Keys(w.codeFiles)) {
-		if b := w.codeFiles[sum]; b != nil && b.serves && !b.interpreter {
+		if b := w.codeFiles[sum]; b != nil && b.serves && !b.interpreter && !b.stripped {
 			if c := b.summary(); c.Functions > 0 {
 				all = append(all, c)
 			}

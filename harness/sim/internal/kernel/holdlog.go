@@ -133,26 +133,28 @@ func (w *World) checkNames() error {
 	}
 	for _, name := range w.Holds {
 		if function, _ := splitName(name); name != history.WakeUps {
-			if err := findFunction(function, own); err != nil {
+			if err := w.findFunction(function, own); err != nil {
 				return fmt.Errorf("invalid --holds: %w", err)
 			}
 		}
 	}
 	for _, name := range w.Functions {
-		if err := findFunction(name, append(all, own...)); err != nil {
+		if err := w.findFunction(name, append(all, own...)); err != nil {
 			return fmt.Errorf("invalid trigger in the plan: %w", err)
 		}
 	}
 	return nil
 }
 
-func findFunction(given string, names []string) error {
+func (w *World) findFunction(given string, names []string) error {
 	if slices.ContainsFunc(names, func(name string) bool { return code.Matches(given, name) }) {
 		return nil
 	}
 	advice := "the compiler may have inlined it, or its name may have been stripped"
 	if near := code.Nearest(given, names); len(near) > 0 {
 		advice = "the nearest names are " + strings.Join(near, ", ") + ". If the compiler has inlined it, name its caller"
+	} else if len(w.gaps) > 0 {
+		advice = w.gaps[0].String()
 	}
 	return fmt.Errorf("no program of the nodes has a function %q; %s", given, advice)
 }

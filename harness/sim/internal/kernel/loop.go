@@ -38,7 +38,7 @@ func (t *thread) trapRuntimeLoops(i *image) {
 	if !i.Go || t.world.temper.processors == 1 {
 		return
 	}
-	if at := slices.IndexFunc(i.Functions, func(f code.Function) bool { return f.Name == "runtime.freeSomeWbufs" }); at >= 0 {
+	if at := slices.IndexFunc(i.Functions, func(f code.Function) bool { return f.Name == "runtime.freeSomeWbufs" }); at >= 0 && i.Contains(i.Functions[at].Start) {
 		t.trapLoop(i.Functions[at].Entry() + i.shift)
 	}
 }

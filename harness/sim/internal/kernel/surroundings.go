@@ -11,8 +11,6 @@ import (
 	"regexp"
 
 	"golang.org/x/sys/unix"
-
-	"rift/harness/sim/internal/tracee"
 )
 
 // A seed should give the same run with one more line in the log, and on a machine whose libraries
@@ -20,7 +18,7 @@ import (
 
 // incidental reports whether the current call must not affect the schedule: it writes to the node's
 // log, or the dynamic loader makes it. Such a call takes no time and ends no turn, unless the
-// thread makes nothing else.
+// thread makes nothing else. musl's loader is also its C library, so all of its calls count.
 func (t *thread) incidental() bool {
 	const patience = 1000
 	x := t.process.text
@@ -37,17 +35,7 @@ func (t *thread) incidental() bool {
 	return t.unpaid <= patience
 }
 
-var (
-	loaderName  = regexp.MustCompile(`^ld-.*\.so(\.\d+)?$`)
-	libraryName = regexp.MustCompile(`\.so(\.\d+)*$`)
-)
-
-// noteLoader remembers a mapping of code, if it is that of the dynamic loader.
-func (x *text) noteLoader(m tracee.Mapping) {
-	if loaderName.MatchString(path.Base(m.Path)) {
-		x.loader = [2]uint64{m.Start, m.End}
-	}
-}
+var libraryName = regexp.MustCompile(`\.so(\.\d+)*$`)
 
 // noteRead records a file that a program opens for reading, if the run has not written it.
 func (t *thread) noteRead(name string) {

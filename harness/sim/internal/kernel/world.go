@@ -76,9 +76,11 @@ type World struct {
 	futexes   map[futexKey][]*thread
 	files     files
 	processor x86.Processor
-	programs  map[string]string    // see Programs
-	read      map[string]string    // see FilesRead; empty for the other paths that were opened
-	codeFiles map[string]*codeFile // by their sums; nil if a file has no functions
+	programs  map[string]string     // see Programs
+	read      map[string]string     // see FilesRead; empty for the other paths that were opened
+	codeFiles map[string]*codeFile  // by their sums; nil if a file cannot be read
+	known     map[string]*knownFile // by their sums
+	gaps      history.Gaps          // see Gaps
 	holds     holdLog
 	stuck     *Loop
 	ids       ids
@@ -103,7 +105,7 @@ func New(c Config) (*World, error) {
 	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		codeFiles: make(map[string]*codeFile), read: make(map[string]string),
+		codeFiles: make(map[string]*codeFile), known: make(map[string]*knownFile), read: make(map[string]string),
 		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
 		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
