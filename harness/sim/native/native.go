@@ -83,6 +83,7 @@ type Outcome struct {
 	Refused    []string          // likewise
 	Processors int               // likewise
 	Coverage   history.Coverage  // likewise
+	Gaps       history.Gaps      // likewise
 	Files      Files             // of this machine, as far as the run has used them
 	Stopped    bool              // as Job.Stop has asked
 	Cores      []Core            // of a run that was stopped

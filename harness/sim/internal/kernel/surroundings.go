@@ -3,12 +3,7 @@
 package kernel
 
 import (
-	"path"
-	"regexp"
-
 	"golang.org/x/sys/unix"
-
-	"rift/harness/sim/internal/tracee"
 )
 
 // A seed should give the same run with one more line in the log, and on a machine whose libraries
@@ -16,7 +11,8 @@ import (
 
 // incidental reports whether the current call must not affect the schedule: it writes to the node's
 // log, the dynamic loader makes it, or it stops only so that it does not depend on this machine.
-// Such a call takes no time and ends no turn, unless the thread makes nothing else.
+// Such a call takes no time and ends no turn, unless the thread makes nothing else. musl's loader
+// is also its C library, so it does not count as one.
 func (t *thread) incidental() bool {
 	const patience = 1000
 	x := t.process.text
@@ -31,13 +27,4 @@ func (t *thread) incidental() bool {
 	}
 	t.unpaid++
 	return t.unpaid <= patience
-}
-
-var loaderName = regexp.MustCompile(`^ld-.*\.so(\.\d+)?$`)
-
-// noteLoader remembers a mapping of code, if it is that of the dynamic loader.
-func (x *text) noteLoader(m tracee.Mapping) {
-	if loaderName.MatchString(path.Base(m.Path)) {
-		x.loader = [2]uint64{m.Start, m.End}
-	}
 }

@@ -76,8 +76,10 @@ type World struct {
 	futexes   map[futexKey][]*thread
 	files     files
 	processor x86.Processor
-	programs  map[string]string    // see Programs
-	codeFiles map[string]*codeFile // by their sums; nil if a file has no functions
+	programs  map[string]string     // see Programs
+	codeFiles map[string]*codeFile  // by their sums; nil if a file cannot be read
+	known     map[string]*knownFile // by their sums
+	gaps      history.Gaps          // see Gaps
 	holds     holdLog
 	stuck     *Loop
 	ids       ids
@@ -102,9 +104,9 @@ func New(c Config) (*World, error) {
 	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		codeFiles: make(map[string]*codeFile),
-		files:     files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
-		network:   network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
+		codeFiles: make(map[string]*codeFile), known: make(map[string]*knownFile),
+		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
+		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
 	w.temper = temper{switches: []float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
 	w.temper.processors, w.temper.holds = pickHolds(c.Rand("sim/holds"), c.Holds)
