@@ -3,7 +3,6 @@ package runner
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -27,7 +26,9 @@ func (made Simulated) saveFiles() error {
 var (
 	// packaged matches the paths of installed software, whose names and text often mention secrets
 	// without having any.
-	packaged = regexp.MustCompile(`^/(usr|lib\w*|s?bin|nix|snap)/|/(node_modules|site-packages|gems|lib/python[\d.]+)/|^/etc/passwd$`)
+	packaged = regexp.MustCompile(`^/(usr|lib\w*|s?bin|nix|snap)/|/(node_modules|site-packages|gems|lib/python[\d.]+)/`)
+	// public matches the system's settings of that kind.
+	public = regexp.MustCompile(`^/etc/(passwd$|(ssl|pki/tls)/(openssl\.cnf$|certs/)|java[^/]*/security/java\.)`)
 	// compiledPython matches a cache file, and the parts of its source's path.
 	compiledPython = regexp.MustCompile(`^(.*)/__pycache__/([^/.]+)\.[^/]*pyc$`)
 )
@@ -40,7 +41,7 @@ func isPrivate(known secret.Set, path, real string) bool {
 	if err != nil {
 		return true
 	}
-	isPackaged := packaged.MatchString(path) && !strings.Contains(filepath.Dir(path), "/etc/") && info.Mode()&0o004 != 0
+	isPackaged := (packaged.MatchString(path) && !strings.Contains(path, "/etc/") || public.MatchString(path)) && info.Mode()&0o004 != 0
 	if isPackaged && len(known) == 0 {
 		return false
 	}

@@ -37,6 +37,9 @@ type thread struct {
 	futex    *futexKey // on which it waits
 	wakeMask uint32
 
+	instant time.Duration // of its last call, if it is the harness's
+	atOnce  int           // calls at that instant
+
 	futexValue uint32 // what its futex held when it began to wait
 
 	// Its current call.
@@ -173,7 +176,10 @@ func (t *thread) disturb(c call) {
 	const maxAtOnce = 100_000
 	m := t.machine
 	if m.Harness {
-		if t.counted%maxAtOnce == maxAtOnce-1 { // it may be polling
+		if t.instant != t.world.now {
+			t.instant, t.atOnce = t.world.now, 0
+		}
+		if t.atOnce++; t.atOnce == maxAtOnce { // it is probably polling
 			t.sleep(time.Millisecond)
 		}
 		return

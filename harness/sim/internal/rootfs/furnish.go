@@ -62,6 +62,7 @@ var facts = map[string]string{
 var hiddenSettings = []string{
 	"/etc/hosts", "/etc/hostname", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/machine-id",
 	"/etc/host.conf", "/etc/gai.conf", "/etc/localtime", "/etc/timezone", "/etc/ld.so.preload", "/etc/mtab", "/var/lib/dbus/machine-id",
+	"/.dockerenv",
 }
 
 // links are the symbolic links that every machine has.
