@@ -98,7 +98,7 @@ func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
 func TestAReplayNamesTheFileOfThisMachineThatDiffers(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	// The store's directory is at its own path too, and the run keeps no copy of a file there.
+	// The store's directory is at its own path too.
 	file := tutorialStore(t)
 	settings, program := filepath.Join(filepath.Dir(file), "settings"), filepath.Join(filepath.Dir(file), "kv.py")
 	write := func(path, text string) {
@@ -110,7 +110,14 @@ func TestAReplayNamesTheFileOfThisMachineThatDiffers(t *testing.T) {
 	write(settings, "0.01")
 	dir := simulatePlan(t, exitInvalid, powerCut, briefly(file)...)
 	write(settings, "0.125")
-	expect(t, exitInvalid, "these differ from the run: "+settings+" (4 bytes", "replay", dir, "--store", t.TempDir())
+	expect(t, exitInvalid, "such as "+settings+", and this replay used the saved copies", "replay", dir, "--store", t.TempDir())
+	expect(t, exitInvalid, "NOT FIXED", "replay", dir, "--bin", program, "--store", t.TempDir())
+	if err := os.Remove(filepath.Join(dir, history.ProgramsDir, "machine.json")); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"these differ from the run: " + settings + " (4 bytes", "first differ at system call"} {
+		expect(t, exitInvalid, want, "replay", dir, "--store", t.TempDir())
+	}
 }
 
 const synced = `log.flush(); __import__("os").fsync(log.fileno())`

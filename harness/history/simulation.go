@@ -19,6 +19,8 @@ type Simulation struct {
 	// Refused lists the optional system calls and features that the nodes' programs tried, and that
 	// the simulation does not have, such as "io_setup (mariadbd)".
 	Refused []string `json:"refused,omitempty"`
+	// Features has the bits that CPUID reported: ECX of leaf 1, and EBX of leaf 7.
+	Features [2]uint32 `json:"features,omitzero"`
 	// Processors is how many processors the nodes' Go and Rust programs saw.
 	Processors int `json:"processors,omitempty"`
 	// Coverage says which functions of the nodes' programs ran.

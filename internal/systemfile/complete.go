@@ -112,6 +112,9 @@ func (r *reader) role(f *File, role *Role) {
 	if role.Dockerfile != "" {
 		role.Dockerfile = r.FindFile(yamlconf.Join(at, "dockerfile"), role.Dockerfile)
 	}
+	if role.Run.Args != nil && role.Run.IsZero() && role.Program == "" {
+		r.Errorf(yamlconf.Join(at, "run"), "unexpected empty list: give the image's command, or leave this out for its default")
+	}
 	if len(role.Debian) > 0 && role.Run.IsZero() && !r.Has(yamlconf.Join(at, "run")) {
 		r.ErrorAt(r.Line(yamlconf.Join(at, "debian")), yamlconf.Join(at, "run"), "missing: an image built from Debian packages has no default command")
 	}

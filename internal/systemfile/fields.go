@@ -120,7 +120,7 @@ var roleFields = []yamlconf.Field[Role]{
 		"a Dockerfile, or its directory, to build the image from"),
 	yamlconf.NewField("debian", yamlconf.List("a list of Debian packages", packageName), func(r *Role, v []string) { r.Debian = v },
 		"Debian packages to build the image from"),
-	yamlconf.NewField("run", command, func(r *Role, v Command) { r.Run = v },
+	yamlconf.NewField("run", nodeCommand, func(r *Role, v Command) { r.Run = v },
 		"how to start a node: arguments, or a script"),
 	yamlconf.NewField("first", command, func(r *Role, v Command) { r.First = v },
 		"how to start the first node of a new cluster; if that node later loses its data, it starts with run; default: the same as run"),

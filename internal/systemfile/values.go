@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"rift/checker/txn"
 	"rift/harness/history"
 	"rift/internal/base/yamlconf"
@@ -132,6 +134,17 @@ var command = yamlconf.Type[Command]{
 			return Command{Script: yamlconf.String.Read(r, field, n)}
 		}
 		return Command{Args: arguments.Read(r, field, n)}
+	},
+}
+
+// nodeCommand is like command, but may be an empty list, for a program without arguments.
+var nodeCommand = yamlconf.Type[Command]{
+	What: command.What, Schema: map[string]any{"anyOf": []any{command.Schema, map[string]any{"const": []any{}}}},
+	Read: func(r *yamlconf.Reader, field string, n *yamlconf.Node) Command {
+		if n = yamlconf.Resolve(n); n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+			return Command{Args: []string{}}
+		}
+		return command.Read(r, field, n)
 	},
 }
 

@@ -46,6 +46,8 @@ type Job struct {
 	Binds []Bind
 	// Earlier names a run whose saved files are used; see [SaveFiles].
 	Earlier Earlier
+	// Features, unless it is zero, limits the processor to those of an earlier run.
+	Features [2]uint32
 	// Images holds the nodes' images by their digests.
 	Images map[string]Image
 	// Disk is a directory with the files that the first node starts with. It may be empty.
@@ -81,6 +83,7 @@ type Stop struct {
 type Outcome struct {
 	Depends    map[string]string // see history.Simulation
 	Refused    []string          // likewise
+	Features   [2]uint32         // likewise
 	Processors int               // likewise
 	Coverage   history.Coverage  // likewise
 	Gaps       history.Gaps      // likewise

@@ -165,6 +165,6 @@ func (s *supervisor) depends() map[string]string {
 		clear(all)
 	}
 	maps.Copy(all, s.world.Programs())
-	all["processor"], all["kernel"] = s.world.Processor(), unix.ByteSliceToString(u.Release[:])
+	all["processor"], all["kernel"] = fmt.Sprintf("features %x", s.world.Processor.Features), unix.ByteSliceToString(u.Release[:])
 	return all
 }

@@ -101,6 +101,7 @@ func (s *supervisor) runWithJournal() error {
 	err := s.run()
 	s.outcome.Depends, s.outcome.Files, s.outcome.Refused = s.depends(), s.files.Record(), s.world.Refused()
 	delete(s.outcome.Files, s.Harness[0]) // a replay has its own
+	s.outcome.Features = s.world.Processor.Features
 	s.outcome.Processors, s.outcome.Coverage, s.outcome.Gaps = s.world.Processors(), s.world.Coverage(), s.world.Gaps()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
@@ -125,7 +126,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	w, err := kernel.New(kernel.Config{
 		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
 		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
-		Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
+		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
 		},

@@ -1,6 +1,7 @@
 package regression
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"rift/cmd/internal/check/judge"
@@ -74,10 +76,13 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 			return fmt.Errorf("cannot adopt %s: %w", dir, err)
 		}
 	}
+	alone := false
 	if c.Test.SystemFile != "" { // the case tests the store as it will be, not as it was
-		if c.Test.SystemFile, err = runspec.OriginalFile(c.Test.SystemFile); err != nil {
+		original, err := runspec.OriginalFile(c.Test.SystemFile)
+		if alone = errors.Is(err, fs.ErrNotExist); err != nil && !alone {
 			return fmt.Errorf("cannot adopt %s: %w", dir, err)
 		}
+		c.Test.SystemFile = cmp.Or(original, c.Test.SystemFile)
 	}
 	r.NoteOtherProgram(run, o.Program, "the system's own program, as the case will")
 	if c.Doc, err = c.check(ctx, r, o.Program, false); err != nil {
@@ -85,6 +90,14 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 	}
 	if c.Fixed != nil {
 		c.Doc = "Fixed: " + reports.Lead(report.Reason)
+	}
+	if alone {
+		kept := strings.TrimSuffix(path, ".json") + ".system"
+		if c.Test.SystemFile, err = copySystem(run.Dir, kept); err != nil {
+			return fmt.Errorf("save the system of %s: %w", dir, err)
+		}
+		fmt.Fprintf(r.Err, "rift: note: the run's system file is not here, so the case tests the saved build in %s, unless you pass --bin. "+
+			"To follow your source instead, adopt the run in the directory that has the file.\n", kept)
 	}
 	if into, err := filepath.Abs(o.Into); err == nil && c.Test.SystemFile != "" {
 		c.Test.SystemFile, _ = filepath.Rel(into, c.Test.SystemFile) // both are absolute
@@ -101,8 +114,27 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 	if o.Into != Dir {
 		command = shell.Rift("regress", path)
 	}
+	if alone && o.Program != "" {
+		command = shell.Rift("regress", path, "--bin", o.Program)
+	}
 	_ = terminal.PrintCommand(r.Out, "  ", command)
 	return nil
+}
+
+// copySystem replaces a directory with the saved system of a run, and returns its system file.
+func copySystem(run, to string) (string, error) {
+	if err := os.RemoveAll(to); err != nil {
+		return "", err
+	}
+	err := os.CopyFS(filepath.Join(to, history.ProgramsDir), os.DirFS(filepath.Join(run, history.ProgramsDir)))
+	for _, name := range []string{history.SystemFile, history.SimulationFile} {
+		content, unread := os.ReadFile(filepath.Join(run, name))
+		err = errors.Join(err, unread, history.WriteFile(filepath.Join(to, name), content))
+	}
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(filepath.Join(to, history.SystemFile))
 }
 
 // guard returns the case that fails if a run's symptoms come back. It has as many tries as the
@@ -120,6 +152,7 @@ func guard(ctx context.Context, r runner.Runner, run *history.Run, symptoms []re
 		return c, nil
 	}
 	neighbours, build := c.neighbours(r, old.Program)
+	build.Origin = old.Origin
 	fmt.Fprintf(r.Out, "trying the old build %d times with other timing\n", sample)
 	tries, err := neighbours.Try(ctx, build, 1, sample)
 	if err != nil {

@@ -110,6 +110,7 @@ func (c Case) run(ctx context.Context, r runner.Runner, program *sim.Program, pa
 		if err != nil {
 			return "", err
 		}
+		s.Origin = c.origin(path)
 		_, report, err := r.TrySimulated(ctx, s, program)
 		if err != nil {
 			return "", err
@@ -134,7 +135,17 @@ func violated(report checker.Report) error {
 
 // neighbours returns the variations of the case's test, and the build with the program at path.
 func (c Case) neighbours(r runner.Runner, path string) (replay.Neighbours, *replay.Build) {
-	return replay.Neighbours{Runner: r, Test: c.Test}, &replay.Build{SystemFile: c.Test.SystemFile, Program: path}
+	return replay.Neighbours{Runner: r, Test: c.Test}, &replay.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
+}
+
+// origin returns the files that a case has brought along, for the program at path. It is zero
+// unless the case was adopted without its system file.
+func (c Case) origin(path string) runspec.Origin {
+	o := runspec.OriginOfFile(c.Test.SystemFile)
+	if path != "" {
+		return o.ForOtherBuild()
+	}
+	return o
 }
 
 // runNeighbours returns an error if one of the case's tries has a violation, or if fewer than half

@@ -21,7 +21,8 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, s runspec.Spec,
 	out, wanted := r.Runner.Out, reports.Symptoms(judge.Run(ctx, run, s.Workload))
 	if changed != "" {
 		fmt.Fprintf(out, "not byte-identical, and these differ from the run: %s\n", terminal.Escape(changed))
-	} else if difference, err := native.FirstDifference(run.Dir, made.Dir); err == nil {
+	}
+	if difference, _ := native.FirstDifference(run.Dir, made.Dir); difference != "" { // a thinned run has no calls
 		fmt.Fprintf(out, "not byte-identical: the runs first differ at %s\n", terminal.Escape(difference))
 	}
 	how := "with the same seed, but another history"

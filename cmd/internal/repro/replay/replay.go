@@ -21,6 +21,7 @@ import (
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
+	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 	"rift/nemesis"
 	"rift/reports/store"
@@ -90,6 +91,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 	}
 	defer program.Close(context.WithoutCancel(ctx))
 	r.noteOtherBuild(run)
+	r.noteUnsaved(run)
 	defer r.announceProgram(run)()
 	began := time.Now()
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(judge.Run(ctx, run, s.Workload))}
@@ -120,9 +122,6 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 			}
 			p.end()
 			return r.elsewhere(ctx, run, s, made, changed)
-		}
-		if changed != "" && i == 1 {
-			fmt.Fprintf(r.Runner.Err, "rift: note: these have changed since the run: %s\n", changed)
 		}
 		p.ended(one, fmt.Sprintf("replay %d of %d: byte-identical; %s", i, r.Times, describe(one)))
 	}
@@ -200,6 +199,16 @@ func withPlan(s runspec.Spec, run *history.Run, plan string, length time.Duratio
 func (r Replay) noteOtherBuild(run *history.Run) {
 	if run.Test.Version != build.Version() {
 		fmt.Fprintf(r.Runner.Err, "rift: note: %s\n", otherBuild(run, build.Version()))
+	}
+}
+
+// noteUnsaved prints a note if a run from elsewhere has read files that its directory lacks.
+func (r Replay) noteUnsaved(run *history.Run) {
+	const few = 6
+	saved, _ := native.SavedFiles(run.Dir) // the simulation reports a damaged record
+	if paths := saved.Unsaved(); len(paths) > 0 && !runspec.MadeHere(run) {
+		fmt.Fprintf(r.Runner.Err, "rift: note: the run did not save %s because of secrets or size, so the replay uses this machine's, such as %s\n",
+			plural.Count(len(paths), "file"), terminal.Escape(strings.Join(paths[:min(few, len(paths))], ", ")))
 	}
 }
 

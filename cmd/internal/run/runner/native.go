@@ -97,8 +97,8 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 		// Without collections, the harness's own threads have little to do.
 		Env:     slices.Concat(s.Origin.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
 		Binds:   append(placed.Binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
-		Earlier: s.Origin.Files,
-		Images:  make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
+		Earlier: s.Origin.Files, Features: s.Origin.Features,
+		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
 	}
 	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too
 		j.Binds = append(j.Binds, native.Bind{From: built, To: filepath.Join(guestWork, "bin")})
@@ -181,7 +181,8 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(recorded, s.Test)),
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
-				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
+				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused,
+				Features: out.Features, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)

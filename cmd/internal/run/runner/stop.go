@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -47,6 +48,13 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, at t
 	if difference, err := native.DifferenceSoFar(run.Dir, dir); err == nil && difference != "" {
 		fmt.Fprintf(r.Err, "rift: the replay differs from the run, so this is not the run's state: %s\n", difference)
 	}
+	libraries := ""
+	if !runspec.MadeHere(run) || len(runspec.EditedFiles(run)) > 0 { // this machine may have others
+		libraries = filepath.Join(state, ".root")
+		if err := out.Files.Export(libraries); err != nil {
+			return fmt.Errorf("save the libraries for the debugger: %w", err)
+		}
+	}
 	fmt.Fprintf(r.Out, "stopped at %.6f s; the directory of each node in %s has its files (data), "+
 		"the last system calls of its threads (threads.txt), and its core files\n", at.Seconds(), state)
 	for i, c := range out.Cores {
@@ -54,8 +62,8 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, at t
 			continue // the first process of each node shows how
 		}
 		command := []string{"gdb"}
-		if c.Root != "" {
-			command = append(command, "-iex", "set sysroot "+c.Root)
+		if root := cmp.Or(c.Root, libraries); root != "" {
+			command = append(command, "-iex", "set sysroot "+root)
 		}
 		_ = terminal.PrintCommand(r.Out, "  ", shell.Line(append(command, c.Program, c.File)))
 	}

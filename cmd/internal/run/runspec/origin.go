@@ -10,8 +10,11 @@ import (
 // An Origin is what a simulation of unmodified programs takes over from an earlier run, so that it
 // does not depend on this machine. The zero value is that of a new run.
 type Origin struct {
-	Env   []string // see history.Simulation
-	Paths *history.GuestPaths
+	// These are as in [history.Simulation].
+	Env      []string
+	Features [2]uint32
+	Paths    *history.GuestPaths
+
 	Files native.Earlier
 }
 
@@ -29,13 +32,13 @@ func OriginOfFile(systemFile string) Origin {
 }
 
 func originIn(dir string, s history.Simulation) Origin {
-	return Origin{Env: s.Env, Paths: s.Paths, Files: native.Earlier{Dir: absolute(dir), Exact: true}}
+	return Origin{Env: s.Env, Features: s.Features, Paths: s.Paths, Files: native.Earlier{Dir: absolute(dir), Exact: true}}
 }
 
 // ForOtherBuild returns the origin for a build that may need other files than the run did, or newer
 // ones. It gets this machine's, and the saved ones only where this machine has none.
 func (o Origin) ForOtherBuild() Origin {
-	o.Paths, o.Files.Exact = nil, false
+	o.Features, o.Paths, o.Files.Exact = [2]uint32{}, nil, false
 	return o
 }
 

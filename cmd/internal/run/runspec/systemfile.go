@@ -242,7 +242,8 @@ func readKept(path, program string) (k kept, err error) {
 	return k, nil
 }
 
-// OriginalFile returns the path of the system file of which a run directory has saved a copy.
+// OriginalFile returns the path of the system file of which a run directory has saved a copy. If
+// that is gone, the error is [fs.ErrNotExist].
 func OriginalFile(saved string) (string, error) {
 	var k kept
 	b, err := os.ReadFile(saved)
@@ -257,7 +258,7 @@ func OriginalFile(saved string) (string, error) {
 			return path, nil
 		}
 	}
-	return "", fmt.Errorf("its system file %s no longer exists; run this in a directory that has it", k.File.Path)
+	return "", fmt.Errorf("its system file %s: %w", k.File.Path, fs.ErrNotExist)
 }
 
 // wordsOf returns pointers to the strings in f that may name programs.

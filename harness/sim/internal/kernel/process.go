@@ -126,7 +126,7 @@ func (t *thread) prepare(filter []unix.SockFilter) {
 	p := t.process
 	p.savedUID, p.savedGID, p.keepsCapabilities = p.uid, p.gid, false
 	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Privilege: p.privilege(), Filter: filter}
-	s.Features = t.world.processor.CPUID(1, 0).D
+	s.Features = t.world.Processor.CPUID(1, 0).D
 	_, _ = t.machine.entropy.Read(s.Random[:]) // it never fails
 	t.Prepare(s)
 	program, _ := os.Readlink(t.Proc("exe")) // only for messages

@@ -54,9 +54,9 @@ func (t *thread) emulate(sig unix.Signal) bool {
 	}
 	switch op {
 	case x86.XGETBV:
-		r.Rax, r.Rdx = uint64(t.world.processor.Enabled()), 0
+		r.Rax, r.Rdx = uint64(t.world.Processor.Enabled()), 0
 	case x86.CPUID:
-		is := t.world.processor.CPUID(uint32(r.Rax), uint32(r.Rcx))
+		is := t.world.Processor.CPUID(uint32(r.Rax), uint32(r.Rcx))
 		r.Rax, r.Rbx, r.Rcx, r.Rdx = uint64(is.A), uint64(is.B), uint64(is.C), uint64(is.D)
 	default:
 		cycles := uint64(t.read(unix.CLOCK_MONOTONIC)) // at 1 GHz

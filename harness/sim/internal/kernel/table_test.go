@@ -77,3 +77,12 @@ func TestTheManualHasTheTable(t *testing.T) {
 		t.Errorf("%s is stale; run `make docs`", page)
 	}
 }
+
+// A call that took a path without a stop would not find this machine's files.
+func TestCallsWithPathsStop(t *testing.T) {
+	for nr := range pathCalls {
+		if calls[nr].handle == nil {
+			t.Errorf("%s runs without a stop", callName(nr))
+		}
+	}
+}

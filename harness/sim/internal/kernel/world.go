@@ -41,6 +41,7 @@ type Config struct {
 	// Rand returns a random stream of the seed, or of a branch from it.
 	Rand       func(stream string) *rand.Rand
 	Conditions link.Conditions
+	Processor  x86.Processor
 	Shared     *tracee.Shared
 	Pages      string    // the file with Shared, as every machine sees it
 	Since      time.Time // real; the files that are not older have been written by this run
@@ -75,7 +76,6 @@ type World struct {
 
 	futexes   map[futexKey][]*thread
 	files     files
-	processor x86.Processor
 	programs  map[string]string     // see Programs
 	codeFiles map[string]*codeFile  // by their sums; nil if a file cannot be read
 	known     map[string]*knownFile // by their sums
@@ -193,9 +193,6 @@ func (w *World) pick() *thread {
 // Refused lists the optional system calls that the nodes' programs have tried, such as "io_setup
 // (mysqld)".
 func (w *World) Refused() []string { return slices.Clone(w.refused) }
-
-// Processor returns a short hash of the features of the simulated processor.
-func (w *World) Processor() string { return w.processor.Fingerprint() }
 
 // Processors returns how many processors the nodes' Go and Rust programs see, or 1 if they have
 // none.

@@ -1,0 +1,109 @@
+package riftcmd
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rift/harness/need"
+)
+
+// These tests use a failed run after everything else has gone, as when it comes from CI.
+
+func shellIn(t *testing.T, dir, script string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	cmd.Dir = dir
+	if printed, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, printed)
+	}
+}
+
+// downloaded returns a copy of a run directory without permissions and times, as in a zip file.
+func downloaded(t *testing.T, run string) (dir string) {
+	t.Helper()
+	dir = filepath.Join(t.TempDir(), "run")
+	err := os.CopyFS(dir, os.DirFS(run))
+	if err == nil {
+		err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+			if err != nil || e.IsDir() {
+				return err
+			}
+			return os.Chmod(path, 0o644)
+		})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// pythonFailure returns a failed run of the tutorial's store, and the store's source. The store had
+// an interpreter and a file of settings, which no longer exist.
+func pythonFailure(t *testing.T) (run, source string) {
+	t.Helper()
+	elsewhere := t.TempDir()
+	file := tutorialStore(t, "/usr/bin/python3", "/rift/system/tools/python", "import sys\n",
+		"import sys, time\ntime.sleep(float(open(__file__[:-5] + 'sgnittes'[::-1]).read()))\n")
+	home := filepath.Dir(file)
+	shellIn(t, home, "mkdir tools; cp -L /usr/bin/python3 tools/python; echo 0.01 >settings; cp kv.py "+elsewhere)
+	run = downloaded(t, simulatePlan(t, exitInvalid, powerCut, append(briefly(file), "--rate", "30")...))
+	if err := os.RemoveAll(home); err != nil {
+		t.Fatal(err)
+	}
+	return run, read(t, filepath.Join(elsewhere, "kv.py"))
+}
+
+func TestAFailureReplaysFromItsDirectoryAlone(t *testing.T) {
+	t.Parallel()
+	run, _ := pythonFailure(t)
+	expect(t, exitInvalid, "1 of 1: byte-identical", "replay", run, "--store", t.TempDir())
+}
+
+func TestAFailureIsShrunkAndAdoptedFromItsDirectoryAlone(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	run, source := pythonFailure(t)
+	store, cases := t.TempDir(), t.TempDir()
+	expect(t, exitInvalid, "", "shrink", run, "--seeds", "1", "--store", store)
+	shrunk := downloaded(t, filepath.Join(store, "latest"))
+	if err := os.RemoveAll(run); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitInvalid, "1 of 1: byte-identical", "replay", shrunk, "--store", t.TempDir())
+
+	changed := filepath.Join(t.TempDir(), "kv.py")
+	source = strings.Replace(source, "__file__[:-5]", "'/rift/system/'", 1)
+	if err := os.WriteFile(changed, []byte(source), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitInvalid, "NOT FIXED", "replay", shrunk, "--bin", changed, "--store", t.TempDir())
+
+	expect(t, exitValid, "the case tests the saved build", "adopt", shrunk, "--into", cases)
+	if err := os.RemoveAll(shrunk); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitValid, "✓", "regress", cases)
+}
+
+// The store loses every write when it is killed. Its library is found beside the program.
+func TestACompiledStoreReplaysWithoutItsDirectory(t *testing.T) {
+	need.Program(t, "cc")
+	t.Parallel()
+	home := filepath.Dir(tutorialStore(t))
+	source, err := filepath.Abs("testdata/forgetful.c")
+	if err != nil {
+		t.Fatal(err)
+	}
+	shellIn(t, home, `cc -shared -fPIC -Dmain=serve -o libserve.so `+source+`
+echo 'char large[1 << 20] = {1}; int serve(void); int main(void) { return serve(); }' | cc -xc - -o kv -L. -lserve -Wl,-rpath,'$ORIGIN'
+sed -i 's/kv.py/kv/; s/^run:.*/run: []/' kv.yaml`)
+	run := downloaded(t, simulatePlan(t, exitInvalid, "at 1s kill one for 100ms\n", append(briefly(filepath.Join(home, "kv.yaml")), "--rate", "30")...))
+	if err := os.RemoveAll(home); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitInvalid, "1 of 1: byte-identical", "replay", run, "--store", t.TempDir())
+}
