@@ -15,9 +15,13 @@ import (
 // This version can use the data and the backups of released versions. All keys must have the same
 // values and revisions as in the old version.
 func TestReleasedData(t *testing.T) {
+	const between = "a4442b2" // its formats are those of the versions before and after it
 	for _, archive := range append(need.Released(t, "cluster-*.tar.gz"), need.Released(t, "sharded.tar.gz")...) {
-		name := filepath.Join(filepath.Base(filepath.Dir(archive)), filepath.Base(archive))
-		t.Run(name, func(t *testing.T) {
+		version := filepath.Base(filepath.Dir(archive))
+		t.Run(filepath.Join(version, filepath.Base(archive)), func(t *testing.T) {
+			if version == between {
+				need.Full(t)
+			}
 			dir := need.Unpack(t, archive)
 			t.Chdir(dir) // the configuration has relative paths
 			cluster := releasedCluster(t, dir)

@@ -14,6 +14,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/need"
+	"rift/harness/sim/native"
 	"rift/reports"
 )
 
@@ -90,6 +91,78 @@ func TestReleasedSoaks(t *testing.T) {
 		if code, out, errOut := process(t, "soak", "--resume", "--name", "soak", "--store", store); code != exitValid || !strings.Contains(out, want) {
 			t.Errorf("resume %s: exit code %d, want %q in\n%s%s", archive, code, want, out, errOut)
 		}
+	}
+}
+
+// riftIn runs rift in a directory, and checks its exit code and a part of its output.
+func riftIn(t *testing.T, dir string, code int, want string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), want) {
+		t.Errorf("rift %s: %v; want exit code %d, and %q in\n%s", strings.Join(args, " "), err, code, want, out)
+	}
+}
+
+// unpackFindings unpacks a soak called night into the directory of its store, which is in the
+// regressions of the same version. It returns that directory, and the soak's record.
+func unpackFindings(t *testing.T, archive string) (dir string, record reports.Soak) {
+	t.Helper()
+	dir = need.Unpack(t, filepath.Join(filepath.Dir(archive), "regressions.tar.gz"))
+	if err := os.Rename(need.Unpack(t, archive), filepath.Join(dir, "store")); err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal([]byte(read(t, filepath.Join(dir, "store/night/soak.json"))), &record); err != nil || len(record.Failures) == 0 {
+		t.Fatalf("%s: %d findings, %v", archive, len(record.Failures), err)
+	}
+	return dir, record
+}
+
+// TestReleasedFindings checks that findings keep their IDs, which users list as known.
+func TestReleasedFindings(t *testing.T) {
+	t.Parallel()
+	for _, archive := range need.Released(t, "soak-own-store.tar.gz") {
+		dir, record := unpackFindings(t, archive)
+		var known strings.Builder
+		for _, f := range record.Failures {
+			riftIn(t, dir, exitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "store/night", "--format", "findings")
+			riftIn(t, dir, exitInvalid, "INVALID", "check", filepath.Join("store/night", f.Dir))
+			riftIn(t, dir, exitInvalid, f.ID+" "+f.Title, "soak", "--resume", "--name", "night")
+			fmt.Fprintln(&known, f.ID)
+		}
+		if err := os.WriteFile(filepath.Join(dir, "known.txt"), []byte(known.String()), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		riftIn(t, dir, exitValid, "[listed as known]", "soak", "--resume", "--name", "night", "--known", "known.txt")
+	}
+}
+
+// TestReleasedFindingsReplay replays each finding, and adds a run to its soak.
+func TestReleasedFindingsReplay(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	need.Machine(t, native.Able(t.Context()))
+	need.Program(t, "/usr/bin/python3")
+	for _, archive := range need.Released(t, "soak-own-store.tar.gz") {
+		dir, record := unpackFindings(t, archive)
+		for _, f := range record.Failures {
+			riftIn(t, dir, exitInvalid, "reproduced", "replay", filepath.Join("store/night", f.Dir))
+		}
+		runs := len(record.Runs) + 1
+		riftIn(t, dir, exitInvalid, record.Failures[0].ID, "soak", "--resume", "--name", "night", "--runs", fmt.Sprint(runs))
+		if resumed, err := reports.ReadSoak(filepath.Join(dir, "store/night")); err != nil || len(resumed.Runs) != runs || resumed.Counts.Unmade > 0 {
+			t.Errorf("%s: after resuming, the record is %+v, %v", archive, resumed, err)
+		}
+	}
+}
+
+// TestReleasedRegressions runs cases that expect their store's bug, which has not been fixed.
+func TestReleasedRegressions(t *testing.T) {
+	t.Parallel()
+	need.Machine(t, native.Able(t.Context()))
+	need.Program(t, "/usr/bin/python3")
+	for _, archive := range need.Released(t, "regressions.tar.gz") {
+		riftIn(t, need.Unpack(t, archive), exitValid, "✓ regressions/lost-write.json", "regress", "regressions")
 	}
 }
 
