@@ -45,7 +45,7 @@ int main() {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		j := scenario(t, "command", "root", program)
-		j.Binds = append(j.Binds, Bind{dir, dir})
+		j.Binds = append(j.Binds, Bind{From: dir, To: dir})
 		printed = append(printed, output(t, j))
 	}
 	if printed[0] != printed[1] || printed[0] == "2 turns\n" || !strings.HasSuffix(printed[0], " turns\n") {

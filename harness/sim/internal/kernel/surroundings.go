@@ -3,18 +3,11 @@
 package kernel
 
 import (
-	"crypto/sha256"
-	"fmt"
-	"maps"
-	"os"
-	"path"
-	"regexp"
-
 	"golang.org/x/sys/unix"
 )
 
 // A seed should give the same run with one more line in the log, and on a machine whose libraries
-// are elsewhere. What else a run has taken from this machine is recorded.
+// are elsewhere.
 
 // incidental reports whether the current call must not affect the schedule: it writes to the node's
 // log, the dynamic loader makes it, or it stops only so that it does not depend on this machine.
@@ -34,36 +27,4 @@ func (t *thread) incidental() bool {
 	}
 	t.unpaid++
 	return t.unpaid <= patience
-}
-
-var libraryName = regexp.MustCompile(`\.so(\.\d+)*$`)
-
-// noteRead records a file that a program opens for reading, if the run has not written it.
-func (t *thread) noteRead(name string) {
-	const maxFiles, maxHashed = 2000, 256 << 10
-	w := t.world
-	if _, known := w.read[name]; known || !path.IsAbs(name) || libraryName.MatchString(name) || len(w.read) >= maxFiles {
-		return
-	}
-	w.read[name] = ""
-	real := t.machine.resolve(name)
-	if real == "" {
-		return
-	}
-	info, err := os.Stat(t.machine.root + real)
-	if err != nil || !info.Mode().IsRegular() || !info.ModTime().Before(w.Since) {
-		return
-	}
-	if w.read[name] = fmt.Sprint(info.Size(), " bytes"); info.Size() <= maxHashed {
-		content, _ := os.ReadFile(t.machine.root + real) // the program cannot read it either
-		w.read[name] += fmt.Sprintf(" with hash %.4x", sha256.Sum256(content))
-	}
-}
-
-// FilesRead describes each file of this machine that a program has opened for reading, by its path.
-// Libraries are among the [World.Programs].
-func (w *World) FilesRead() map[string]string {
-	files := maps.Clone(w.read)
-	maps.DeleteFunc(files, func(_, description string) bool { return description == "" })
-	return files
 }
