@@ -17,7 +17,7 @@ concurrency: soak
 
 jobs:
   soak:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 350 # a job may take six hours
     steps:
       - uses: actions/checkout@v7

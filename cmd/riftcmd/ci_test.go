@@ -41,7 +41,7 @@ func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
 	for _, file := range append(files, "../../docs/examples/parts/matrix.yml") {
 		checkWorkflow(t, file, string(makefile))
 	}
-	if n := checkCommands(t, "the action", strings.ReplaceAll(read(t, "../../.github/actions/soak/action.yml"), "sudo rift", "bin/rift")); n == 0 {
+	if n := checkCommands(t, "the action", strings.ReplaceAll(read(t, "../../.github/actions/soak/action.yml"), "  rift soak", "bin/rift soak")); n == 0 {
 		t.Error("the action has no command of rift")
 	}
 	unit, err := os.ReadFile("../../docs/examples/systemd/rift-soak.service")

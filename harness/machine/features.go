@@ -3,6 +3,7 @@
 package machine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,6 +16,8 @@ import (
 	rtnetlink "github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"rift/internal/host/scope"
+	"rift/nemesis/cgroup"
 	"rift/nemesis/lossyfs"
 	"rift/nemesis/netfilter"
 	"rift/nemesis/netspace"
@@ -27,16 +30,16 @@ import (
 var Features = []Feature{
 	{Name: "kernel", Try: kernel, Get: "run rift on Linux 5.12 or later"},
 	{Name: "network namespaces", Try: namespaces, Get: "run rift as root, or in a user namespace"},
-	{Name: "firewall of bridges", Try: bridgeTables, Get: "grant CAP_NET_ADMIN, and use a kernel with CONFIG_NF_TABLES_BRIDGE or CONFIG_NF_TABLES_INET"},
-	{Name: "packet queues", Try: packetQueues, Get: "grant CAP_NET_ADMIN, and use a kernel with CONFIG_NETFILTER_XT_TARGET_NFQUEUE and CONFIG_NFT_COMPAT"},
+	{Name: "firewall of bridges", Try: bridgeTables, Get: "use a kernel with CONFIG_NF_TABLES_BRIDGE or CONFIG_NF_TABLES_INET"},
+	{Name: "packet queues", Try: packetQueues, Get: "use a kernel with CONFIG_NETFILTER_XT_TARGET_NFQUEUE and CONFIG_NFT_COMPAT"},
 	{Name: "netem", Try: netem, Get: "use a kernel with CONFIG_NET_SCH_NETEM; without it, Rift uses packet queues", Spare: true},
 	{Name: "clocks of processes", Try: clocks, Get: "use amd64, and a kernel whose vDSO Rift supports"},
 	{
 		Name: "events of processes", Try: processEvents, Spare: true,
-		Get: "grant CAP_NET_ADMIN in the initial network namespace, and use a kernel with CONFIG_PROC_EVENTS; without it, Rift polls for execs",
+		Get: "run rift as root outside of any container, on a kernel with CONFIG_PROC_EVENTS; without it, Rift polls for execs",
 	},
-	{Name: "file systems of programs", Try: programFiles, Get: "run `chmod 666 /dev/fuse`, grant CAP_SYS_ADMIN, and use a kernel with CONFIG_FUSE_FS"},
-	{Name: "cgroups", Try: controlGroups, Get: "run rift as root, with a writable cgroup hierarchy under /sys/fs/cgroup"},
+	{Name: "file systems of programs", Try: programFiles, Get: "use a kernel with CONFIG_FUSE_FS, and allow rift to open /dev/fuse and to mount"},
+	{Name: "cgroups", Try: controlGroups, Get: "run rift as root, or in a login session of systemd with cgroup v2"},
 }
 
 func kernel(Trial) (string, error) {
@@ -151,22 +154,29 @@ func programFiles(t Trial) (string, error) {
 	return "mounted and unmounted a file system through /dev/fuse", f.Close()
 }
 
-// controlGroups creates and removes a group in each hierarchy that faults use.
-func controlGroups(t Trial) (string, error) {
-	const root = "/sys/fs/cgroup"
-	hierarchies := []string{"cpu", "memory", "freezer"}
-	version := "version 1"
-	if _, err := os.Stat(filepath.Join(root, "cgroup.controllers")); err == nil {
-		hierarchies, version = []string{""}, "version 2"
+// controlGroups creates a group where those of nodes would be, and tries the controllers that
+// faults use.
+func controlGroups(t Trial) (saw string, err error) {
+	parent := scope.Group()
+	g, err := cgroup.Open(parent + "/" + t.Tag + "-try")
+	if err != nil {
+		return "", err
 	}
-	for _, h := range hierarchies {
-		group := filepath.Join(root, h, t.Tag+"-try")
-		if err := os.Mkdir(group, 0o755); err != nil {
-			return "", err
-		}
-		if err := os.Remove(group); err != nil {
-			return "", err
+	if err := g.Make(); err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, g.Remove(context.Background())) }()
+	for _, c := range []cgroup.Controller{cgroup.CPU, cgroup.Memory, cgroup.Freezer} {
+		if err := g.Able(c); err != nil {
+			return "", fmt.Errorf("use the %s controller: %w", c, err)
 		}
 	}
-	return version + ": created and removed groups", nil
+	saw = "version 1: created and removed groups"
+	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
+		saw = "version 2: created and removed groups"
+	}
+	if parent != "" {
+		saw += " in a scope that systemd delegated"
+	}
+	return saw, nil
 }

@@ -57,10 +57,12 @@ runs:
         KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
       run: |
-        mkdir -p store/last
+        mkdir -p store/last ~/.cache # or root would own them
         read -ra flags <<<"$FLAGS"
         [ -z "$KNOWN" ] || flags+=(--known "$KNOWN")
-        sudo rift soak "$SYSTEM" --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
+        # sudo drops the job's variables; even with -E it drops PATH, PYTHONPATH and LD_LIBRARY_PATH.
+        export -p | sudo bash -c 'eval "$(cat)"; exec "$@"' bash \
+          rift soak "$SYSTEM" --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
     - name: Summary
       if: always()
       shell: bash

@@ -9,11 +9,16 @@ import (
 	"log/slog"
 
 	"rift/harness/internal/host"
+	"rift/internal/host/scope"
 	"rift/nemesis/cgroup"
 )
 
-// groupPath returns the path of a node's cgroup. The tag's group contains only the nodes' groups.
-func groupPath(tag, node string) string { return "/" + tag + "/" + node }
+// runGroup returns the path of a run's cgroup, which contains only the nodes' groups. For an
+// ordinary user, it is in the scope that systemd has delegated.
+func runGroup(tag string) string { return scope.Group() + "/" + tag }
+
+// groupPath returns the path of a node's cgroup.
+func groupPath(tag, node string) string { return runGroup(tag) + "/" + node }
 
 // makeGroups creates a cgroup for each node, and returns their paths. If that is not possible,
 // nodes run without one, and faults that need it return an error.
@@ -38,7 +43,7 @@ func makeGroups(tag string, nodes []host.Node, log *slog.Logger) map[string]stri
 
 // weighGroups gives the run's group the CPU weight of all its nodes, which share it.
 func weighGroups(tag string, nodes int) error {
-	g, err := cgroup.Open("/" + tag)
+	g, err := cgroup.Open(runGroup(tag))
 	if err != nil {
 		return err
 	}
@@ -81,14 +86,14 @@ func sweepGroups(ctx context.Context, tag string) (removed []string, err error) 
 		return nil, err
 	}
 	var errs []error
-	for _, node := range tree.Children("/" + tag) {
+	for _, node := range tree.Children(runGroup(tag)) {
 		pids, err := clearGroup(ctx, tree, groupPath(tag, node))
 		for _, pid := range pids {
 			removed = append(removed, fmt.Sprintf("process %d in cgroup %s", pid, groupPath(tag, node)))
 		}
 		removed, errs = append(removed, "cgroup "+groupPath(tag, node)), append(errs, err)
 	}
-	g, err := tree.Group("/" + tag)
+	g, err := tree.Group(runGroup(tag))
 	if err == nil {
 		err = g.Remove(ctx)
 	}

@@ -22,6 +22,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim/internal/kernel"
+	"rift/internal/host/userns"
 )
 
 // supervisorName is the os.Args[0] of the supervisor.
@@ -41,6 +42,7 @@ type report struct {
 	Error       string        `json:",omitempty"`
 	Failed      bool          `json:",omitempty"` // the simulation itself has stopped
 	Unavailable bool          `json:",omitempty"` // the error is this machine's
+	Errno       syscall.Errno `json:",omitempty"` // that has caused the error
 	Interrupted bool          `json:",omitempty"`
 }
 
@@ -80,7 +82,7 @@ func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings
 	if err := cmd.Start(); ctx.Err() != nil && err != nil {
 		return last, harness.ErrInterrupted
 	} else if err != nil {
-		return last, unavailable("create a user namespace: " + err.Error())
+		return last, unavailable("create a user namespace: "+err.Error(), syscall.EPERM) // also if a limit is 0
 	}
 	for lines := json.NewDecoder(out); lines.Decode(&last) == nil && last.Outcome == nil; {
 		if progress != nil {
@@ -94,7 +96,7 @@ func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings
 	case last.Outcome == nil:
 		return last, fmt.Errorf("the simulation crashed: %w", err)
 	case last.Unavailable:
-		return last, unavailable(last.Error)
+		return last, unavailable(last.Error, last.Errno)
 	case last.Error != "":
 		return last, errors.New(last.Error)
 	}
@@ -131,24 +133,16 @@ func mapIDs(own, capability int, file string) (all []syscall.SysProcIDMap) {
 	return all
 }
 
-// unavailable returns ErrUnavailable with its cause, and with what would probably remove that.
-func unavailable(cause string) error {
-	is := func(path, value string) bool {
-		content, err := os.ReadFile(path)
-		return err == nil && strings.TrimSpace(string(content)) == value
+// unavailable returns ErrUnavailable with its cause. It adds advice only if the cause's error
+// number shows that the kernel has refused something.
+func unavailable(cause string, errno syscall.Errno) error {
+	switch errno {
+	case syscall.EPERM, syscall.EACCES:
+		cause += "; " + cmp.Or(userns.Remedy().String(), "it needs permission for user namespaces and ptrace")
+	case syscall.ENOSYS:
+		cause += "; it needs Linux 5.12 with ptrace"
 	}
-	advice := "it needs Linux 5.12, user namespaces and ptrace"
-	switch {
-	case is("/.dockerenv", "") || is("/run/.containerenv", "") || os.Getenv("container") != "":
-		advice = "start the container with --security-opt seccomp=unconfined --security-opt systempaths=unconfined --security-opt apparmor=unconfined"
-	case is("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1") && os.Geteuid() != 0:
-		advice = "allow user namespaces with `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`, or run rift as root"
-	case is("/proc/sys/kernel/unprivileged_userns_clone", "0"):
-		advice = "allow user namespaces with `sudo sysctl kernel.unprivileged_userns_clone=1`"
-	case is("/proc/sys/user/max_user_namespaces", "0"):
-		advice = "allow user namespaces with `sudo sysctl user.max_user_namespaces=10000`"
-	}
-	return fmt.Errorf("%w: %s; %s", ErrUnavailable, cause, advice)
+	return fmt.Errorf("%w: %s", ErrUnavailable, cause)
 }
 
 // Able returns an error that wraps [ErrUnavailable] unless this machine can simulate a small
@@ -159,9 +153,10 @@ func Able(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	_, err = Run(ctx, Job{Test: history.Test{Nodes: 1}, Dir: dir, Harness: []string{"/bin/sh", "-c", ":"}, WorkDir: "/"}, nil, io.Discard)
+	trial := attempt{Job: Job{Test: history.Test{Nodes: 1}, Dir: dir, Harness: []string{"/bin/sh", "-c", ":"}, WorkDir: "/"}}
+	last, err := trial.run(ctx, nil, io.Discard)
 	if err != nil && !errors.Is(err, ErrUnavailable) && ctx.Err() == nil {
-		return unavailable(err.Error())
+		return unavailable(err.Error(), last.Errno)
 	}
 	return err
 }

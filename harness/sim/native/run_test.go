@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -160,5 +161,14 @@ func TestInterruption(t *testing.T) {
 	}, os.Stderr)
 	if !errors.Is(err, harness.ErrInterrupted) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestOnlyARefusalGetsAdvice(t *testing.T) {
+	plain := ErrUnavailable.Error() + ": cause"
+	for errno, advised := range map[syscall.Errno]bool{0: false, syscall.EEXIST: false, syscall.EPERM: true, syscall.ENOSYS: true} {
+		if err := unavailable("cause", errno); !errors.Is(err, ErrUnavailable) || (err.Error() != plain) != advised {
+			t.Errorf("%v: got %v", errno, err)
+		}
 	}
 }

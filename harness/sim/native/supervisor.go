@@ -85,6 +85,7 @@ func supervise(job io.Reader, reports *json.Encoder) {
 	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.world == nil}
 	if err != nil {
 		last.Error, last.Failed = err.Error(), errors.As(err, new(tracee.Error))
+		errors.As(err, &last.Errno)
 	}
 	if s.world != nil {
 		last.Stuck = s.world.Stuck()

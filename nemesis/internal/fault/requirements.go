@@ -47,7 +47,7 @@ func FitsAll(fits ...func(Setting) error) func(Setting) error {
 // GroupOf returns the cgroup of a host.
 func GroupOf(h Host) (cgroup.Group, error) {
 	if h.Cgroup == "" {
-		return cgroup.Group{}, fmt.Errorf("%s has no cgroup of its own: that needs root and a writable /sys/fs/cgroup", h.Node)
+		return cgroup.Group{}, fmt.Errorf("%s has no cgroup of its own: that needs root, or a login session of systemd; see `rift doctor`", h.Node)
 	}
 	return cgroup.Open(h.Cgroup)
 }

@@ -1,6 +1,7 @@
 package setupcmd
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,36 +24,46 @@ func (a app) doctorCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "doctor [FILE]",
 		Short: "Check which faults work on this machine",
-		Long: `Checks the machine for the features that faults need, and suggests how to get
-the missing ones. It then injects each kind of fault into a small temporary
-cluster, verifies that it took effect, heals it, and verifies that it is gone.
-The nodes are echo servers, or reference nodes for faults that need a real
-store. Everything is removed afterwards. It exits with 0 if everything it tried
-is available, and with 1 otherwise.
+		Long: `Checks the machine for the features that faults need. It then injects each kind
+of fault into a small temporary cluster, verifies that it took effect, heals it,
+and verifies that it is gone. The nodes are echo servers, or reference nodes for
+faults that need a real store. Everything is removed afterwards.
+
+It lists what works, and then each thing that does not, with its remedy. It
+exits with 1 if one of those is not optional. Docker is optional if the local
+cluster works, and the other way round, unless --cluster names one.
 
 With a system file, it starts that system and checks its client instead, like
 'rift client FILE --check'.`,
 		Example: "  rift doctor\n  rift doctor --cluster local --json\n  rift doctor --cluster ssh --hosts a,b,c\n  rift doctor kv.yaml",
 		Args:    command.OptionalSystem,
-		RunE: func(c *cobra.Command, args []string) (err error) {
+		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return a.examineSystem(c, args[0], cluster)
 			}
 			if err := usage.OneOf("--cluster", cluster, doctor.Clusters); err != nil {
 				return err
 			}
-			d := &doctor.Doctor{Runner: a.Runner("", ""), Command: a.Reexec(), Show: a.showFinding}
-			if asJSON {
-				out := json.NewEncoder(terminal.Unfolded(a.Out))
-				d.Show = func(f doctor.Finding) error { return out.Encode(f) }
-			}
-			a.Exit, err = d.Examine(c.Context(), cluster)
-			return err
+			return a.examineMachine(c.Context(), cluster, asJSON)
 		},
 	}
 	c.Flags().StringVar(&cluster, "cluster", "all", "where to try the faults: docker, local, all (both) or ssh")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	return c
+}
+
+// examineMachine prints what works as it is found, and what does not at the end.
+func (a app) examineMachine(ctx context.Context, cluster string, asJSON bool) error {
+	d := &doctor.Doctor{Runner: a.Runner("", ""), Command: a.Reexec(), Show: a.showAvailable}
+	if asJSON {
+		out := json.NewEncoder(terminal.Unfolded(a.Out))
+		d.Show, d.Runner.Out = func(f doctor.Finding) error { return out.Encode(f) }, a.Err
+	}
+	findings, err := d.Examine(ctx, cluster)
+	if a.Exit = findings.Exit(); !asJSON && len(findings) > 0 {
+		err = errors.Join(err, findings.Conclude(a.Out))
+	}
+	return err
 }
 
 // examineSystem starts the nodes of a system file and checks its client.
@@ -71,7 +82,10 @@ func (a app) examineSystem(c *cobra.Command, file, cluster string) error {
 	return a.clientOfNodes(c, o)
 }
 
-func (a app) showFinding(f doctor.Finding) error {
+func (a app) showAvailable(f doctor.Finding) error {
+	if !f.Available {
+		return nil
+	}
 	_, err := fmt.Fprintln(a.Out, shell.Advice(f.String()))
 	return err
 }

@@ -20,14 +20,11 @@ func (a app) enclosedCommand() *cobra.Command {
 		Short:   "Run a command in new namespaces",
 		Hidden:  true,
 		Example: "  rift " + reexec.EnclosedCommand + " run",
-		RunE: func(c *cobra.Command, args []string) error {
-			if err := enclosure.Furnish(); err != nil {
-				return err
-			}
-			if len(args) > 0 {
-				a.Exit = a.Run(c.Context(), args)
-			}
-			return nil
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			inner := a.Reexec()
+			inner.Args = args
+			a.Exit, err = inner.RunEnclosed(c.Context(), enclosure)
+			return err
 		},
 	}
 	c.Flags().BoolVar(&enclosure.Processes, "processes", false, "the namespaces include a PID namespace")

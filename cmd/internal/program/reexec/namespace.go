@@ -1,9 +1,11 @@
 package reexec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
@@ -12,6 +14,7 @@ import (
 
 	"rift/harness"
 	"rift/internal/cli/interrupt"
+	"rift/internal/host/userns"
 	"rift/internal/remote/sshconn"
 )
 
@@ -21,19 +24,43 @@ import (
 //	rift enclosed [--processes] [COMMAND...]
 const EnclosedCommand = "enclosed"
 
+type enclosedKey struct{}
+
+// RunEnclosed implements [EnclosedCommand], and returns the exit code.
+func (c Command) RunEnclosed(ctx context.Context, e harness.Enclosure) (exit int, err error) {
+	if exit, done, err := fromScope(ctx, e); done {
+		return exit, err
+	}
+	if err := e.Furnish(); err != nil || len(c.Args) == 0 {
+		return 0, err
+	}
+	return c.Run(context.WithValue(ctx, enclosedKey{}, true), c.Args), nil
+}
+
+// Enclosed reports whether a context is that of a command that [EnclosedCommand] runs.
+func Enclosed(ctx context.Context) bool { return ctx.Value(enclosedKey{}) != nil }
+
+// allowNamespaces returns what to do if user namespaces are refused.
+func allowNamespaces() string {
+	if r := userns.Remedy(); r.Text != "" {
+		return r.String() + ", or run rift as root"
+	}
+	return "run rift as root"
+}
+
 // inUserNamespace runs the command on a local cluster, as root in a user namespace.
 func (c Command) inUserNamespace(ctx context.Context, cluster string) (exit int, done bool, err error) {
 	enclosure, err := FindEnclosure(ctx)
 	switch {
 	case err != nil && cluster == "auto":
-		return 0, false, fmt.Errorf("%w: Docker is not responding, and %w; run rift as root, or start Docker and join the docker group", ErrNowhere, err)
+		return 0, false, fmt.Errorf("%w: Docker is not responding, and %w; %s", ErrNowhere, err, allowNamespaces())
 	case err != nil:
-		return 0, false, fmt.Errorf("--cluster %s: %w; run rift as root, or use --cluster docker", cluster, err)
+		return 0, false, fmt.Errorf("--cluster %s: %w; %s", cluster, err, allowNamespaces())
 	}
 	fmt.Fprintln(c.Out, "not root, so running the nodes in a user namespace")
-	cmd, err := enclosed(ctx, enclosure, c.on("local").Args)
+	cmd, err := enclosedInScope(ctx, enclosure, c.on("local").Args)
 	if err == nil {
-		exit, err = rerun(ctx, cmd)
+		exit, err = rerun(ctx, cmd, c.Output)
 	}
 	return exit, true, err
 }
@@ -46,7 +73,7 @@ func (c Command) withRelay(ctx context.Context) (exit int, done bool, err error)
 	}
 	enclosure, err := FindEnclosure(ctx)
 	if err != nil {
-		return 0, false, fmt.Errorf("--cluster ssh: %w; run rift as root", err)
+		return 0, false, fmt.Errorf("--cluster ssh: %w; %s", err, allowNamespaces())
 	}
 	cmd, err := enclosed(ctx, enclosure, c.Args)
 	if err != nil {
@@ -57,7 +84,7 @@ func (c Command) withRelay(ctx context.Context) (exit int, done bool, err error)
 		return 0, false, err
 	}
 	defer stop()
-	exit, err = rerun(ctx, cmd)
+	exit, err = rerun(ctx, cmd, c.Output)
 	return exit, true, err
 }
 
@@ -104,10 +131,10 @@ func enclosed(ctx context.Context, e harness.Enclosure, args []string) (*exec.Cm
 }
 
 // rerun runs cmd and returns its exit code. The first stop signal is forwarded to it, and the
-// second kills both processes.
-func rerun(ctx context.Context, cmd *exec.Cmd) (exit int, err error) {
+// second kills both processes. Its output goes to this process's, unless output is not nil.
+func rerun(ctx context.Context, cmd *exec.Cmd, output io.Writer) (exit int, err error) {
 	defer interrupt.Allow(ctx, interrupt.CleanupTime)() // the child limits its own time
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, cmp.Or(output, io.Writer(os.Stdout)), os.Stderr
 	cmd.SysProcAttr.Setpgid = true // so that it does not get terminal signals twice
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	// The parent-death signal fires when the thread that started the child exits.

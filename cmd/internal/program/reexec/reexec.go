@@ -3,6 +3,7 @@
 package reexec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ var ErrNowhere = errors.New("cannot run nodes on this machine")
 type Command struct {
 	Args     []string
 	Out, Err io.Writer
+	// Output, if not nil, gets the other process's standard output, instead of the user.
+	Output io.Writer
 	// Run runs a command line in this process and returns its exit code.
 	Run func(ctx context.Context, args []string) (exit int)
 }
@@ -99,6 +102,6 @@ func (c Command) nextToNodes(ctx context.Context) (answers bool, exit int, done 
 	// Only the inner process knows which lines are commands, so it has to wrap its own output.
 	_ = os.Setenv(columnsVariable, strconv.Itoa(terminal.Columns(c.Out))) // the name is valid
 	defer os.Unsetenv(columnsVariable)
-	exit, err = harness.Beside(ctx, engine, c.Args, sidecar.Side{Output: terminal.Unfolded(c.Out), Errors: c.Err})
+	exit, err = harness.Beside(ctx, engine, c.Args, sidecar.Side{Output: cmp.Or(c.Output, terminal.Unfolded(c.Out)), Errors: c.Err})
 	return true, exit, err == nil, err
 }

@@ -5,6 +5,8 @@ package doctor
 import (
 	"context"
 	"errors"
+	"runtime"
+	"slices"
 
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/internal/run/runner"
@@ -25,106 +27,111 @@ type Doctor struct {
 	Command reexec.Command // this command, in case another process must run it
 	Show    func(f Finding) error
 
-	exit          int
-	nodesIsolated bool // nodes cannot reach each other, so no fault can be tried
+	findings Findings
 }
 
-// report shows a finding, and remembers if something is missing.
-func (d *Doctor) report(f Finding) error {
-	if !f.Available && !f.Spare {
-		d.exit = ExitMissing
-	}
-	return d.Show(f)
-}
-
-// Examine checks the machine and the given kind of cluster, and returns the exit code. Without
-// root, it checks the local cluster in a user namespace.
-func (d *Doctor) Examine(ctx context.Context, cluster string) (exit int, err error) {
-	err = d.examine(ctx, cluster)
-	return d.exit, err
-}
-
-func (d *Doctor) examine(ctx context.Context, cluster string) error {
-	if cluster == harness.SSH {
-		return d.examineHosts(ctx)
-	}
-	if cluster == "docker" { // only the engine's machine matters
-		if done, err := d.nextToNodes(ctx); done || err != nil {
-			return err
-		}
-	}
-	rootless := cluster != "docker" && harness.LocalAble() != nil
-	if !rootless || cluster == "all" {
-		d.Runner.Sweep(ctx)
-		if err := d.examineMachine(ctx, cluster); err != nil {
-			return err
-		}
-		if d.nodesIsolated {
-			return nil
-		}
-	}
-	if cluster != "local" {
-		done, err := d.nextToNodes(ctx)
-		if err == nil && !done {
-			err = d.examineFaults(ctx, "docker")
-		}
-		if err != nil {
-			return err
-		}
-	}
-	switch {
-	case cluster == "docker":
-		return nil
-	case rootless:
-		_, err := d.elsewhere(ctx, "local")
-		return err
-	}
-	return d.examineFaults(ctx, "local")
-}
-
-// elsewhere examines a cluster in another process if this one cannot reach its nodes, and reports
-// whether it did.
-func (d *Doctor) elsewhere(ctx context.Context, cluster string) (done bool, err error) {
-	exit, done, err := d.Command.Do(ctx, cluster)
-	d.exit = max(d.exit, exit)
-	return done, err
-}
-
-// nextToNodes examines Docker from a container next to the nodes if this process cannot inject
-// faults into them, and reports whether it did.
-func (d *Doctor) nextToNodes(ctx context.Context) (done bool, err error) {
-	done, err = d.elsewhere(ctx, "docker")
-	if errors.Is(err, harness.ErrNoAgent) {
-		return true, d.report(Finding{Where: "docker", Name: "reach of faults", Why: err.Error()})
-	}
-	return done, err
-}
-
-// examineMachine checks the machine's features, and Docker unless the cluster is local.
-func (d *Doctor) examineMachine(ctx context.Context, cluster string) error {
-	findings, err := tryFeatures.Call(ctx, nil, remote.None{})
-	if err != nil {
-		return err
-	}
-	findings = append(findings, tryUserNamespaces(ctx), trySimulation(ctx))
-	if cluster != "local" {
-		findings = append(findings, tryDocker(ctx))
-	}
-	return d.reportMachine("machine", findings)
-}
-
-// reportMachine reports the findings of one machine.
-func (d *Doctor) reportMachine(name string, findings []Finding) error {
-	for _, f := range findings {
-		f.Where = name
-		if !f.Available && (f.Name == forwarding || f.Name == agent) {
-			d.nodesIsolated = true
-		}
-		if err := d.report(f); err != nil {
+// report shows a finding, and remembers it.
+func (d *Doctor) report(all ...Finding) error {
+	for _, f := range all {
+		d.findings = append(d.findings, f)
+		if err := d.Show(f); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Examine checks the machine and the given kind of cluster. Without root, it checks the local
+// cluster in a user namespace. After an error, it returns what it has found so far.
+func (d *Doctor) Examine(ctx context.Context, cluster string) (Findings, error) {
+	var err error
+	switch {
+	case runtime.GOOS != "linux":
+		err = d.report(tryKernel())
+	case cluster == harness.SSH:
+		err = d.examineHosts(ctx)
+	case reexec.Enclosed(ctx): // its parent checks the rest
+		err = d.examineHere(ctx, "local")
+	default:
+		err = d.examine(ctx, cluster)
+	}
+	return d.findings, err
+}
+
+// examine checks Docker, the local cluster, or both. Of both, a user needs only one.
+func (d *Doctor) examine(ctx context.Context, cluster string) error {
+	root, docker := harness.LocalAble() == nil, Finding{}
+	if cluster != "local" {
+		docker = tryDocker(ctx)
+	}
+	if cluster == "docker" && docker.Available { // only the engine's machine matters
+		if done, err := d.nextToNodes(ctx, d.report); done || err != nil {
+			return err
+		}
+	}
+	namespaces := tryUserNamespaces(ctx)
+	local := cluster != "docker" && (root || namespaces.Available)
+	docker.Spare, namespaces.Spare = local, root || docker.Available || cluster == "docker"
+	basics := []Finding{namespaces, trySimulation(ctx, namespaces)}
+	if cluster != "local" {
+		basics = append(basics, docker)
+	}
+	if err := d.reportMachine(thisMachine, basics); err != nil {
+		return err
+	}
+	switch {
+	case local && root:
+		if err := d.examineHere(ctx, "local"); err != nil {
+			return err
+		}
+	case local:
+		if _, err := d.elsewhere(ctx, "local", d.report); err != nil {
+			return err
+		}
+	case !docker.Available:
+		return d.report(tryKernel())
+	}
+	if !docker.Available || d.findings.nodesIsolated() {
+		return nil
+	}
+	return d.examineDocker(ctx, cluster)
+}
+
+// examineDocker tries the faults in Docker, after any local cluster.
+func (d *Doctor) examineDocker(ctx context.Context, cluster string) error {
+	if cluster == "docker" { // this process can reach the nodes
+		return d.examineHere(ctx, "docker")
+	}
+	done, err := d.nextToNodes(ctx, func(all ...Finding) error {
+		return d.report(slices.DeleteFunc(all, func(f Finding) bool { // the local cluster has covered the rest
+			return f.Where == thisMachine && (f.Available || f.Spare)
+		})...)
+	})
+	if done || err != nil {
+		return err
+	}
+	return d.examineFaults(ctx, "docker")
+}
+
+// examineHere checks the features that faults need, and then the faults, in this process.
+func (d *Doctor) examineHere(ctx context.Context, cluster string) error {
+	d.Runner.Sweep(ctx)
+	features, err := tryFeatures.Call(ctx, nil, remote.None{})
+	if err == nil {
+		err = d.reportMachine(thisMachine, features)
+	}
+	if err != nil || d.findings.nodesIsolated() {
+		return err
+	}
+	return d.examineFaults(ctx, cluster)
+}
+
+// reportMachine reports the findings of one machine.
+func (d *Doctor) reportMachine(name string, findings []Finding) error {
+	for i := range findings {
+		findings[i].Where = name
+	}
+	return d.report(findings...)
 }
 
 // examineFaults tries every kind of fault on one kind of cluster.
@@ -133,7 +140,7 @@ func (d *Doctor) examineFaults(ctx context.Context, cluster string) error {
 	r.Cluster = cluster
 	var failed error
 	err := faulttrial.Each(ctx, r, faulttrial.Wanted{Times: 1}, func(t faulttrial.Trial) {
-		failed = errors.Join(failed, d.report(findingOf(cluster, t)))
+		failed = errors.Join(failed, d.report(d.findings.explain(findingOf(cluster, t), featureFor(t.Kind))))
 	})
 	return errors.Join(failed, err)
 }

@@ -1,18 +1,24 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"rift/cmd/internal/program/reexec"
-	"rift/cmd/internal/run/runner"
 	"rift/harness"
 	"rift/harness/machine"
 	"rift/harness/sim/native"
+	"rift/internal/host/remedy"
+	"rift/internal/host/userns"
 	"rift/internal/remote"
 )
+
+// thisMachine is the Where of this machine's features.
+const thisMachine = "machine"
 
 // The names of the findings that every fault depends on.
 const (
@@ -32,12 +38,7 @@ var tryFeatures = remote.NewFunc("doctor.features", func(ctx context.Context, _ 
 		return nil, err
 	}
 	for _, feature := range machine.Features {
-		saw, err := feature.Try(machine.Trial{Tag: owner.Tag, Dir: dir})
-		f := Finding{Name: feature.Name, Spare: feature.Spare, Available: err == nil, Saw: saw}
-		if err != nil {
-			f.Saw, f.Why, f.Get = "", err.Error(), feature.Get
-		}
-		all = append(all, f)
+		all = append(all, tryFeature(feature, machine.Trial{Tag: owner.Tag, Dir: dir}, reexec.Enclosed(ctx)))
 	}
 	if harness.LocalAble() == nil { // the check needs network namespaces
 		all = append(all, tryForwarding(ctx, owner.Tag))
@@ -45,50 +46,67 @@ var tryFeatures = remote.NewFunc("doctor.features", func(ctx context.Context, _ 
 	return all, nil
 })
 
-// tryForwarding tries whether nodes on a bridge reach each other through the machine's firewall.
-func tryForwarding(ctx context.Context, tag string) Finding {
-	f := Finding{Name: forwarding, Saw: "two hosts on a bridge reached each other", Available: true}
-	if err := harness.TryForwarding(ctx, tag); err != nil {
-		f.Available, f.Saw, f.Why = false, "", err.Error()
-		f.Get = "follow the advice above; no fault can be tried until nodes can reach each other"
+func tryFeature(feature machine.Feature, t machine.Trial, rootless bool) Finding {
+	saw, err := feature.Try(t)
+	f := Finding{Name: feature.Name, Spare: feature.Spare, Available: true, Saw: saw}
+	if err != nil {
+		f.fail(err, remedyFor(feature, rootless))
 	}
 	return f
 }
 
-// tryUserNamespaces checks what a local cluster needs without root.
+// tryKernel checks the only feature that needs no permission.
+func tryKernel() Finding {
+	f := tryFeature(machine.Features[0], machine.Trial{}, false)
+	f.Where = thisMachine
+	return f
+}
+
+// tryForwarding tries whether nodes on a bridge reach each other through the machine's firewall.
+func tryForwarding(ctx context.Context, tag string) Finding {
+	f := Finding{Name: forwarding, Saw: "two hosts on a bridge reached each other", Available: true}
+	if err := harness.TryForwarding(ctx, tag); err != nil {
+		f.fail(err, remedy.Remedy{Text: "follow the advice above; no fault can be tried until nodes can reach each other"})
+	}
+	return f
+}
+
+// tryUserNamespaces checks what the simulation needs, and a local cluster without root.
 func tryUserNamespaces(ctx context.Context) Finding {
-	f := Finding{Name: "user namespaces", Saw: "started rift in one", Available: true, Spare: true}
+	f := Finding{Name: "user namespaces", Saw: "started rift in one", Available: true}
 	if _, err := reexec.FindEnclosure(ctx); err != nil {
-		f.Available, f.Saw, f.Why = false, "", err.Error()
-		f.Get = "user.max_user_namespaces above 0 and, with AppArmor, kernel.apparmor_restrict_unprivileged_userns=0; not needed for root"
+		f.fail(err, cmp.Or(userns.Remedy(), remedy.Remedy{Text: "remove what confines this process, such as a chroot, a seccomp filter or an AppArmor profile"}))
 	}
 	return f
 }
 
 // trySimulation checks what `rift sim` needs for a system file.
-func trySimulation(ctx context.Context) Finding {
+func trySimulation(ctx context.Context, namespaces Finding) Finding {
 	f := Finding{Name: "simulation", Saw: "ran a program in virtual time", Available: true, Spare: true}
 	if err := native.Able(ctx); err != nil {
-		f.Available, f.Saw, f.Why = false, "", err.Error() // which says what would help
+		f.fail(err, remedy.Remedy{}) // the error says what would help
+	}
+	if !f.Available && !namespaces.Available && runtime.GOARCH == "amd64" {
+		f.Cause = namespaces.Name
 	}
 	return f
 }
 
 // tryDocker asks the container engine for its version.
 func tryDocker(ctx context.Context) Finding {
-	f := Finding{Name: "Docker", Get: runner.StartDocker}
+	f := Finding{Name: "Docker"}
 	client, err := harness.DockerEngine(ctx)
 	if err != nil {
-		f.Why = err.Error()
+		f.fail(err, findEngine().remedy())
 		return f
 	}
 	defer client.Close()
 	version, err := client.ServerVersion(ctx)
 	if err != nil {
-		f.Why = err.Error()
+		f.fail(err, remedy.Remedy{Text: "restart Docker"})
 		return f
 	}
-	f.Available, f.Saw, f.Get = true, "version "+version.Version+" is running", ""
+	f.Available, f.Saw = true, "version "+version.Version+" is running"
 	if why, err := harness.Apart(ctx, client); err == nil && why != "" {
 		f.Saw += "; rift will run in a container next to the nodes, because " + why
 	}

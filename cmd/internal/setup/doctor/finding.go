@@ -2,9 +2,12 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 
 	"rift/cmd/internal/setup/faulttrial"
 	"rift/harness/history"
+	"rift/internal/host/remedy"
+	"rift/nemesis"
 )
 
 // A Finding is the result of checking one machine feature or one kind of fault.
@@ -12,14 +15,26 @@ type Finding struct {
 	Where     string `json:"where"` // machine, one of --hosts, or a kind of cluster
 	Name      string `json:"name"`  // of a feature or of a kind of fault
 	Available bool   `json:"available"`
-	Spare     bool   `json:"spare,omitempty"` // rift works without it
-	Saw       string `json:"saw,omitempty"`   // what the check observed
-	Why       string `json:"why,omitempty"`   // why it is unavailable
-	Get       string `json:"get,omitempty"`   // what is needed to make it available
+	Spare     bool   `json:"spare,omitempty"`   // rift works without it
+	Saw       string `json:"saw,omitempty"`     // what the check observed
+	Why       string `json:"why,omitempty"`     // why it is unavailable
+	Get       string `json:"get,omitempty"`     // what is needed to make it available
+	Command   string `json:"command,omitempty"` // a shell command that does so
+	Cause     string `json:"cause,omitempty"`   // the missing feature that accounts for it
 	// Nodes is the system that the fault was tried on.
 	Nodes    string  `json:"nodes,omitempty"`
 	InjectMS float64 `json:"inject_ms,omitempty"`
 	HealMS   float64 `json:"heal_ms,omitempty"`
+}
+
+// fail marks the finding as unavailable.
+func (f *Finding) fail(why error, r remedy.Remedy) {
+	f.Available, f.Saw, f.Why, f.Get, f.Command = false, "", why.Error(), r.Text, r.Command
+}
+
+// isFault reports whether the name of a finding is that of a kind of fault.
+func isFault(name string) bool {
+	return slices.ContainsFunc(nemesis.Kinds, func(k nemesis.Kind) bool { return k.Name == name })
 }
 
 // findingOf converts a fault trial to a finding.
@@ -33,6 +48,8 @@ func findingOf(cluster string, t faulttrial.Trial) Finding {
 	}
 	f.Saw, f.Get = "", t.Kind.Needs
 	switch {
+	case t.System == "": // its cluster did not start, whatever the fault needs
+		f.Why, f.Get = t.Err.Error(), ""
 	case t.Err != nil:
 		f.Why = t.Err.Error()
 	case !t.Inject.Proven:
@@ -51,7 +68,7 @@ func notProven(e history.Evidence) string {
 	return e.Step + ": " + e.Summary
 }
 
-// String formats the finding as one line.
+// String formats the finding as one line, without its remedy.
 func (f Finding) String() string {
 	mark, text := "✓", f.Saw
 	if f.InjectMS > 0 || f.HealMS > 0 {
@@ -61,9 +78,6 @@ func (f Finding) String() string {
 		mark, text = "✗", f.Why
 		if f.Spare {
 			mark, text = "–", "optional: "+f.Why
-		}
-		if f.Get != "" {
-			text += "; to enable: " + f.Get
 		}
 	}
 	return fmt.Sprintf("%s %-8s %-24s %s", mark, f.Where, f.Name, text)

@@ -12,7 +12,7 @@ import (
 
 // examineHosts tries the features of each machine of --hosts, and then all faults across them.
 func (d *Doctor) examineHosts(ctx context.Context) error {
-	if done, err := d.elsewhere(ctx, harness.SSH); done || err != nil {
+	if done, err := d.elsewhere(ctx, harness.SSH, d.report); done || err != nil {
 		return err
 	}
 	for _, name := range d.Runner.Hosts {
@@ -28,7 +28,7 @@ func (d *Doctor) examineHosts(ctx context.Context) error {
 			return err
 		}
 	}
-	if d.nodesIsolated {
+	if d.findings.nodesIsolated() {
 		return nil
 	}
 	d.Runner.Progress = io.Discard
@@ -53,8 +53,6 @@ func tryHost(ctx context.Context, name string) (findings []Finding, err error) {
 
 var tryHostsDocker = remote.NewFunc("doctor.docker", func(ctx context.Context, _ remote.None) (Finding, error) {
 	f := tryDocker(ctx)
-	if f.Spare = true; !f.Available {
-		f.Get = "start Docker, if the system's nodes run from images"
-	}
+	f.Spare = true
 	return f, nil
 })

@@ -48,7 +48,7 @@ permissions:
 
 jobs:
   rift:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 150
     env:
       SOAK: soak-${{ github.run_id }}-${{ github.run_attempt }}
@@ -70,8 +70,10 @@ jobs:
           restore-keys: rift-
       - name: Soak
         run: |
-          mkdir -p store/last
-          sudo rift soak %[2]s --name "$SOAK" --time "$SOAK_TIME" --known %[3]s --disk-budget 2GB
+          mkdir -p store/last ~/.cache # or root would own them
+          # sudo drops the job's variables; even with -E it drops PATH, PYTHONPATH and LD_LIBRARY_PATH.
+          export -p | sudo bash -c 'eval "$(cat)"; exec "$@"' bash \
+            rift soak %[2]s --name "$SOAK" --time "$SOAK_TIME" --known %[3]s --disk-budget 2GB
       - name: Summary
         if: always()
         run: |

@@ -1,6 +1,7 @@
 package starter
 
 import (
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/rhysd/actionlint"
 	"go.yaml.in/yaml/v3"
+
+	"rift/harness/need"
 )
 
 func TestTheWorkflowBuildsTheProgramBeforeTheSoak(t *testing.T) {
@@ -36,6 +39,41 @@ func TestTheWorkflowBuildsTheProgramBeforeTheSoak(t *testing.T) {
 	}
 }
 
+// The steps run with a sudo that resets the environment, and a rift that prints a part of it.
+func TestTheSoakKeepsTheJobsEnvironment(t *testing.T) {
+	bash, dir := need.Program(t, "bash"), t.TempDir()
+	action, err := os.ReadFile("../../../../.github/actions/soak/action.yml")
+	if err := errors.Join(err,
+		os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\nexec env -i PATH=/usr/bin:/bin \"$@\"\n"), 0o755),
+		os.WriteFile(filepath.Join(dir, "rift"), []byte("#!/bin/sh\nprintf '%s|' \"$1\" \"$2\" \"$PATH\" \"$TOKEN\"\nexit 1\n"), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	type job struct{ Steps []struct{ Name, Run string } }
+	for name, text := range map[string]string{"the action": string(action), "the workflow": Plan{Name: "kv"}.workflow()} {
+		var file struct {
+			Runs job
+			Jobs struct{ Rift job }
+		}
+		if err := yaml.Unmarshal([]byte(text), &file); err != nil {
+			t.Fatal(err)
+		}
+		script := ""
+		for _, step := range append(file.Runs.Steps, file.Jobs.Rift.Steps...) {
+			if step.Name == "Soak" {
+				script = step.Run
+			}
+		}
+		const token = "two\nlines, a ' and a $HOME"
+		path := dir + ":/usr/bin:/bin"
+		cmd := exec.CommandContext(t.Context(), bash, "-e", "-c", script)
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + path, "HOME=" + dir, "SYSTEM=kv.yaml", "TOKEN=" + token}
+		out, err := cmd.CombinedOutput()
+		if want := "soak|kv.yaml|" + path + "|" + token + "|"; string(out) != want || cmd.ProcessState.ExitCode() != 1 {
+			t.Errorf("%s: got %q, %v; want %q and rift's exit code", name, out, err, want)
+		}
+	}
+}
+
 func TestWorkflowsPassActionlint(t *testing.T) {
 	const root = "../../../.."
 	linter, err := actionlint.NewLinter(io.Discard, &actionlint.LinterOptions{})
@@ -57,6 +95,9 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 		texts[file] = string(text)
 	}
 	for name, text := range texts {
+		if strings.Contains(text, "-latest") {
+			t.Errorf("%s does not pin its runner", name)
+		}
 		if problems, err := linter.Lint(name, []byte(text), project); err != nil || (len(problems) > 0) != (name == "broken") {
 			t.Errorf("%s: %v, %v", name, problems, err)
 		}

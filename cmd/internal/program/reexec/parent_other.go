@@ -1,0 +1,7 @@
+//go:build !linux
+
+package reexec
+
+import "syscall"
+
+func endWithParent() *syscall.SysProcAttr { return new(syscall.SysProcAttr) }
