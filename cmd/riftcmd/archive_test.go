@@ -68,7 +68,7 @@ func TestAFailureIsShrunkAndAdoptedFromItsDirectoryAlone(t *testing.T) {
 	t.Parallel()
 	run, source := pythonFailure(t)
 	store, cases := t.TempDir(), t.TempDir()
-	expect(t, exitInvalid, "", "shrink", run, "--seeds", "1", "--store", store)
+	expect(t, exitInvalid, "", "shrink", run, "--seeds", "1", "--budget", "5s", "--store", store)
 	shrunk := downloaded(t, filepath.Join(store, "latest"))
 	if err := os.RemoveAll(run); err != nil {
 		t.Fatal(err)

@@ -8,6 +8,8 @@
 //     the other lines are their output, and "..." stands for any lines or for the rest of a line.
 //   - A command must exit with the code of the verdict that is shown, or with the one that its
 //     comment names ("# exits with 1"), or else with 0.
+//   - Numbers in the output may differ on real nodes, and for the store in Python, whose timing
+//     depends on the interpreter.
 //   - A YAML block that begins with a comment such as "# kv.yaml" is saved under that name. A diff
 //     block is applied to the file that its "--- NAME" line names.
 //   - A block after the comment "<!-- not run: REASON -->" is left out. That is for a synopsis, or

@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"crypto/sha256"
 	"flag"
 	"fmt"
 	"os"
@@ -37,6 +36,8 @@ var (
 	experiment = regexp.MustCompile(`^(bin/)?rift (run|sim|soak|replay|shrink)\b`)
 	// realNodes has output that depends on timing.
 	realNodes = regexp.MustCompile(`^(rift run|curl) `)
+	// interpreted simulates a store in Python, whose history depends on the reader's interpreter.
+	interpreted = regexp.MustCompile(`\bkv\.yaml\b`)
 	// harmlessSudo changes nothing outside the scratch directories.
 	harmlessSudo = regexp.MustCompile(`^sudo (rift|make install)\b`)
 )
@@ -58,7 +59,7 @@ func firstPage(name string) bool {
 // TestFirstPages runs every command of the README and of docs/start to its end.
 func TestFirstPages(t *testing.T) {
 	if *update {
-		must(t, os.WriteFile(versionsFile, []byte(versions(t)), 0o644))
+		must(t, os.WriteFile(versionsFile, []byte(versions()), 0o644))
 	}
 	runPages(t, true)
 }
@@ -149,7 +150,7 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 			p.lines[s.shownAt+i] = "    " + line
 		}
 	}
-	exact := !realNodes.MatchString(command)
+	exact := !realNodes.MatchString(command) && !interpreted.MatchString(command)
 	if exact && s.shown != nil && experiment.MatchString(command) {
 		needSameVersions(t)
 	}
@@ -180,17 +181,14 @@ func needNodes(t *testing.T) {
 	need.Machine(t, native.Able(t.Context()))
 }
 
-// versionsFile records the compiler and the interpreter that the shown simulations ran with.
+// versionsFile records the compiler that built the reference node for the shown simulations.
 const versionsFile = "testdata/versions.txt"
 
-func versions(t *testing.T) string {
-	python := sha256.Sum256([]byte(read(t, need.Program(t, "/usr/bin/python3"))))
-	return fmt.Sprintf("%s on %s, and /usr/bin/python3 with the SHA-256 %x\n", runtime.Version(), runtime.GOARCH, python)
-}
+func versions() string { return fmt.Sprintf("%s on %s\n", runtime.Version(), runtime.GOARCH) }
 
 // needSameVersions skips the test if a seed may give another history here than the pages show.
 func needSameVersions(t *testing.T) {
-	if want := read(t, versionsFile); versions(t) != want {
+	if want := read(t, versionsFile); versions() != want {
 		need.Kernel(t, fmt.Errorf("the exit code is right, but the output is known only for %s", strings.TrimSpace(want)))
 	}
 }
