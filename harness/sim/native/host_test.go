@@ -27,14 +27,48 @@ func TestEveryKernelAndProcessorLooksTheSame(t *testing.T) {
 	for flag, layout := range map[string]string{"-pie": "", "-static-pie": "end 7ffff7fff000, gap 0, heap 555555\n"} {
 		t.Run(flag, func(t *testing.T) {
 			t.Parallel()
-			j, program := script(t, 1, ""), filepath.Join(t.TempDir(), "machine")
-			if printed, err := exec.CommandContext(t.Context(), "cc", "-w", "-fPIE", flag, "-o", program, "testdata/machine.c").CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s", err, printed)
-			}
+			j, program := script(t, 1, ""), compile(t, "testdata/machine.c", flag, t.TempDir())
 			j.Harness, j.Binds = append([]string{program}, strings.Fields(layout)...), []Bind{{From: program, To: program}}
 			expect(t, j, start+layout+end)
 		})
 	}
+}
+
+// The code has what Java's has: PUSHF and POPF, a fault that its handler skips, and CPUID.
+func TestGeneratedCodeSeesTheSimulatedProcessor(t *testing.T) {
+	t.Parallel()
+	need.Program(t, "cc")
+	const source = `#define _GNU_SOURCE
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+void skip(int sig, siginfo_t *info, void *context) {
+	printf("fault at %ld\n", (long)info->si_addr);
+	((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP] += 7;
+}
+int main() {
+	// pushf; popf; mov eax, [8]; push rbx; mov eax, 1; cpuid; pop rbx; ret
+	const char code[] = "\x9c\x9d\x8b\x04\x25\x08\0\0\0\x53\xb8\x01\0\0\0\x0f\xa2\x5b\xc3";
+	char *page = mmap(0, 4096, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = skip, .sa_flags = SA_SIGINFO}, 0);
+	printf("%x\n", ((int (*)(void))memcpy(page, code, sizeof code))());
+	for (int i = 0; i < 1000; i++) page[100] = 0xc3, ((void (*)(void))page + 100)();
+	puts("done");
+}`
+	j, dir := script(t, 1, ""), tree(t, map[string]string{"main.c": source})
+	j.Harness, j.Binds = []string{compile(t, dir+"/main.c", "-O1", dir)}, []Bind{{From: dir, To: dir}}
+	expect(t, j, "fault at 8\n306c3\ndone\n")
+}
+
+// compile builds a program in a directory, and returns its path.
+func compile(t *testing.T, source, flag, dir string) string {
+	t.Helper()
+	program := filepath.Join(dir, "program")
+	if printed, err := exec.CommandContext(t.Context(), "cc", "-w", "-fPIE", flag, "-o", program, source).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, printed)
+	}
+	return program
 }
 
 // tree creates files in a new directory. A content that begins with "->" is the target of a link.

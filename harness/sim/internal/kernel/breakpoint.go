@@ -65,16 +65,17 @@ type image struct {
 
 // A text is the code of a process, which a child shares until it has memory of its own.
 type text struct {
-	images []*image
-	loops  map[uint64]byte // see trapLoop; the bytes that its breakpoints have replaced
-	loader [2]uint64       // where the dynamic loader's code begins and ends
-	gaps   history.Gaps    // of its files
+	images    []*image
+	loops     map[uint64]byte // see trapLoop; the bytes that its breakpoints have replaced
+	loader    [2]uint64       // where the dynamic loader's code begins and ends
+	generated generated
+	gaps      history.Gaps // of its files
 }
 
 func newText() *text { return &text{loops: make(map[uint64]byte)} }
 
 func (x *text) clone() *text {
-	c := &text{loops: maps.Clone(x.loops), loader: x.loader, gaps: x.gaps}
+	c := &text{loops: maps.Clone(x.loops), loader: x.loader, generated: x.generated, gaps: x.gaps}
 	for _, i := range x.images {
 		c.images = append(c.images, &image{i.module, i.Segment, i.shift, maps.Clone(i.patched), i.applied, i.gone})
 	}

@@ -23,7 +23,6 @@ const pageSize = diskmodel.PageSize
 type guard struct {
 	inode      uint64 // of its file
 	protection uint64 // as the program has set it
-	afterCall  uint64 // an address behind a SYSCALL instruction
 }
 
 // guardAfter protects the dropped pages in the caller's memory if a sync has failed. It returns the
@@ -36,7 +35,7 @@ func (t *thread) guardAfter(err error) error {
 		if m.Mode[1] != 'w' {
 			return nil
 		}
-		g := guard{m.Inode, unix.PROT_READ | unix.PROT_WRITE, t.Regs.Rip}
+		g := guard{m.Inode, writable}
 		if m.Mode[2] == 'x' {
 			g.protection |= unix.PROT_EXEC
 		}
@@ -55,7 +54,7 @@ func (t *thread) unguard(addr uint64) (found bool) {
 	g := t.process.mapped.guards[addr]
 	delete(t.process.mapped.guards, addr)
 	if found = g.inode == inodeAt(t.Mappings(), addr); found {
-		t.Inject(unix.SYS_MPROTECT, addr, pageSize, g.protection)
+		t.InjectAnywhere(unix.SYS_MPROTECT, addr, pageSize, g.protection)
 		t.diskResult(0, t.eachMapped(tracee.Span{Addr: addr, Len: pageSize}, func(m mappedPart) error { return m.Dirty(m.from) }))
 	}
 	return found
@@ -81,13 +80,11 @@ func (t *thread) pruneGuards() {
 func (t *thread) hitGuard(info tracee.SignalInfo) bool {
 	const noPermission = 2 // SEGV_ACCERR
 	addr := info.Address() &^ (pageSize - 1)
-	g, guarded := t.process.mapped.guards[addr]
+	_, guarded := t.process.mapped.guards[addr]
 	if !guarded || info.Code != noPermission {
 		return false
 	}
 	t.LoadRegs()
-	defer func(at uint64) { t.Regs.Rip = at }(t.Regs.Rip)
-	t.Regs.Rip = g.afterCall
 	return t.unguard(addr)
 }
 

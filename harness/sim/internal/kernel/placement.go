@@ -12,11 +12,17 @@ import (
 
 func isLarge(size uint64) bool { return size > tracee.LargeMapping-pageSize }
 
-// mapsData reports whether the current call is an mmap that stops only to get its address.
-func (t *thread) mapsData() bool {
+// mapsIncidentally reports whether the current call is an mmap that stops only so that it does not depend
+// on this machine.
+func (t *thread) mapsIncidentally() bool {
 	protection, flags := t.args[2], t.args[3]
-	return t.nr == unix.SYS_MMAP && flags&(unix.MAP_SHARED|unix.MAP_FIXED) == 0 &&
-		(flags&unix.MAP_ANONYMOUS != 0 || protection&unix.PROT_EXEC == 0)
+	if t.nr != unix.SYS_MMAP || flags&unix.MAP_SHARED != 0 {
+		return false
+	}
+	if protection&unix.PROT_EXEC != 0 {
+		return flags&unix.MAP_ANONYMOUS != 0
+	}
+	return flags&unix.MAP_FIXED == 0
 }
 
 // mapMemory serves mmap.
@@ -33,7 +39,9 @@ func (t *thread) mapMemory() int64 {
 		a[3], t.replaced = a[3]|unix.MAP_FIXED_NOREPLACE, true
 	}
 	switch {
-	case t.mapsData():
+	case t.mapsGenerated():
+		return t.mapGenerated()
+	case t.mapsIncidentally():
 		return pass
 	case a[3]&(unix.MAP_SHARED|tracee.HeapFlags) == tracee.HeapFlags:
 		return t.mapHeap()

@@ -42,8 +42,7 @@ func (w *World) Programs() map[string]string { return maps.Clone(w.programs) }
 // those.
 func (t *thread) emulate(sig unix.Signal) bool {
 	t.LoadRegs()
-	r := &t.Regs
-	at := r.Rip
+	at := t.Regs.Rip
 	if sig == unix.SIGTRAP {
 		at--
 	}
@@ -52,6 +51,13 @@ func (t *thread) emulate(sig unix.Signal) bool {
 	if !ok {
 		return false
 	}
+	t.emulateOp(op, at)
+	return true
+}
+
+// emulateOp executes the instruction at an address.
+func (t *thread) emulateOp(op x86.Op, at uint64) {
+	r := &t.Regs
 	switch op {
 	case x86.XGETBV:
 		r.Rax, r.Rdx = uint64(t.world.Processor.Enabled()), 0
@@ -67,7 +73,6 @@ func (t *thread) emulate(sig unix.Signal) bool {
 	}
 	r.Rip = at + uint64(len(op))
 	t.RegsChanged()
-	return true
 }
 
 // mmap serves the calls that the filter stops: those for shared memory, and for the code of a file.

@@ -71,8 +71,12 @@ func (t *thread) useMask(addr uint64) {
 func (t *thread) take(sig unix.Signal) unix.Signal {
 	switch sig {
 	case unix.SIGTRAP, unix.SIGSEGV:
-		if info := t.SignalInfo(); info.Code == fromKernel && t.emulate(sig) || sig == unix.SIGSEGV && t.hitGuard(info) {
+		info := t.SignalInfo()
+		if info.Code == fromKernel && t.emulate(sig) || sig == unix.SIGSEGV && t.hitGuard(info) {
 			return 0
+		}
+		if instead, entered := t.enterGenerated(info); entered {
+			return instead
 		}
 	case unix.SIGCHLD:
 		info := t.SignalInfo()

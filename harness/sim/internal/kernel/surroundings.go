@@ -21,7 +21,7 @@ func (t *thread) incidental() bool {
 		_, logs = t.object(0).(*output)
 	}
 	loads := x.loader[0] <= t.Regs.Rip && t.Regs.Rip < x.loader[1]
-	if t.machine.Harness || t.machine.hold != nil || !logs && !loads && !callFor(t.nr).incidental && !t.mapsData() {
+	if t.machine.Harness || t.machine.hold != nil || !logs && !loads && !callFor(t.nr).incidental && !t.mapsIncidentally() {
 		t.unpaid = 0
 		return false
 	}

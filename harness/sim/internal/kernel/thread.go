@@ -157,6 +157,7 @@ func (t *thread) serve() {
 	t.expect()
 	idle := t.idle
 	t.unguardForCall()
+	t.forgetGenerated()
 	t.visitPaths()
 	result := c.handle(t)
 	if result == pass && t.replaced {

@@ -10,7 +10,7 @@ const HeapFlags = unix.MAP_ANONYMOUS | unix.MAP_FIXED
 
 // Filter returns a seccomp filter that stops a thread at every call but the allowed ones. It also
 // allows the calls that only ask for a descriptor's flags or terminal. It stops at mmap only for
-// shared memory, for the code of a file, for a heap, and for a [LargeMapping] without a fixed
+// shared memory, for code, for a heap, and for a [LargeMapping] without a fixed
 // address. Calls of other architectures fail, and so does advice that Linux 6.1 lacks.
 func Filter(allowed []int) []unix.SockFilter {
 	const number, architecture, arguments = 0, 4, 16                                    // offsets in a seccomp_data
@@ -41,7 +41,7 @@ func Filter(allowed []int) []unix.SockFilter {
 	return append(f,
 		skip(unix.BPF_JEQ, unix.SYS_MMAP, 1, 0), stop,
 		load(flags), skip(unix.BPF_JSET, unix.MAP_SHARED, 0, 1), stop,
-		skip(unix.BPF_JSET, unix.MAP_ANONYMOUS, 4, 0), load(protection), skip(unix.BPF_JSET, unix.PROT_EXEC, 0, 1), stop, load(flags),
+		load(protection), skip(unix.BPF_JSET, unix.PROT_EXEC, 0, 1), stop, load(flags),
 		skip(unix.BPF_JSET, unix.MAP_FIXED, 0, 5), // the next five allow all but a heap
 		skip(unix.BPF_JSET, unix.MAP_ANONYMOUS, 1, 0), allow,
 		load(protection), skip(unix.BPF_JSET, unix.PROT_WRITE, 1, 0), allow,

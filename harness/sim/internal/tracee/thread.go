@@ -238,6 +238,16 @@ func (t *Thread) Inject(nr int, args ...uint64) int64 {
 	return result
 }
 
+// InjectAnywhere is like Inject, for a thread that may have stopped for a signal instead. It drops
+// that signal. Regs must be current.
+func (t *Thread) InjectAnywhere(nr int, args ...uint64) int64 {
+	if t.place != beforeCall {
+		defer func(at uint64) { t.Regs.Rip = at }(t.Regs.Rip)
+		t.Regs.Rip = afterSyscall
+	}
+	return t.Inject(nr, args...)
+}
+
 // step runs the thread until a system call begins or ends.
 func (t *Thread) step() {
 	for {
