@@ -27,6 +27,7 @@ var scenarios = map[string]func(ctx context.Context, args []string){
 	"clock":   clockScenario,
 	"loss":    lossScenario,
 	"create":  createScenario,
+	"image":   imageScenario,
 }
 
 // scans is shared by all tests, so that each program is disassembled only once.

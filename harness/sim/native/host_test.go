@@ -3,6 +3,7 @@
 package native
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/harness/internal/host"
 	"rift/harness/need"
 )
 
@@ -59,6 +61,34 @@ int main() {
 	j, dir := script(t, 1, ""), tree(t, map[string]string{"main.c": source})
 	j.Harness, j.Binds = []string{compile(t, dir+"/main.c", "-O1", dir)}, []Bind{{From: dir, To: dir}}
 	expect(t, j, "fault at 8\n306c3\ndone\n")
+}
+
+func imageScenario(ctx context.Context, _ []string) {
+	must(createNode.Call(ctx, world, "n1"))
+	must(relaunchNode.call(ctx, "n1", host.Launch{Image: "test", Program: "image:/program"}))
+	must(startNode.call(ctx, "n1", none{}))
+	testNode("n1").print(ctx, "/program", "replace")
+}
+
+// Before Linux 6.6, the first attempt fails, and the second one copies the image.
+func TestANodeReplacesADirectoryOfItsImage(t *testing.T) {
+	t.Parallel()
+	need.Program(t, "cc")
+	image := tree(t, map[string]string{"old/file": "", "link": "->main.c", "main.c": `#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+int main(int argc, char **argv) {
+	if (argc == 1) pause();
+	puts(access("/link", R_OK) || unlink("/old/file") || rmdir("/old") || mkdir("/old", 0755) || !access("/old/file", F_OK) ? "failed" : "replaced");
+}`})
+	compile(t, image+"/main.c", "-static", image)
+	j := scenario(t, "image")
+	j.Images = map[string]Image{"test": {Dir: image}}
+	expect(t, j, "replaced\n")
+	var printed strings.Builder
+	if _, err := (attempt{Job: j, CopyImages: true}).run(t.Context(), nil, &printed); err != nil || printed.String() != "replaced\n" {
+		t.Errorf("with a copy: %v\n%s", err, &printed)
+	}
 }
 
 // compile builds a program in a directory, and returns its path.

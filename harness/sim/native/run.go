@@ -31,12 +31,14 @@ const supervisorName = "rift-simulation"
 // An attempt is the input of the supervisor.
 type attempt struct {
 	Job
-	Loops []kernel.Loop // in which the earlier attempts got stuck
+	Loops      []kernel.Loop // in which the earlier attempts got stuck
+	CopyImages bool          // see rootfs.ErrOverlay
 }
 
 // A report is a line of the supervisor's output. The last one has an outcome.
 type report struct {
 	Stuck       *kernel.Loop  `json:",omitempty"` // another attempt may get further
+	NeedsCopy   bool          `json:",omitempty"` // so may one with CopyImages
 	Time        time.Duration `json:",omitempty"` // that has been simulated
 	Outcome     *Outcome      `json:",omitempty"`
 	Error       string        `json:",omitempty"`
@@ -53,6 +55,9 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 	const attempts = 3
 	a := attempt{Job: j}
 	last, err := a.run(ctx, progress, warnings)
+	if a.CopyImages = last.NeedsCopy; a.CopyImages {
+		last, err = a.run(ctx, progress, warnings)
+	}
 	for stuck := err; last.Stuck != nil && len(a.Loops) < attempts; {
 		a.Loops = append(a.Loops, *last.Stuck)
 		if last, err = a.run(ctx, progress, warnings); last.Failed {

@@ -85,6 +85,7 @@ func supervise(job io.Reader, reports *json.Encoder) {
 	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.world == nil}
 	if err != nil {
 		last.Error, last.Failed = err.Error(), errors.As(err, new(tracee.Error))
+		last.NeedsCopy = errors.Is(err, rootfs.ErrOverlay)
 		errors.As(err, &last.Errno)
 	}
 	if s.world != nil {
@@ -188,7 +189,7 @@ func (s *supervisor) startHarness() error {
 
 // rootSpec describes the root directory of a machine that sees this machine's files.
 func (s *supervisor) rootSpec(name, dir string) rootfs.Spec {
-	spec := rootfs.Spec{Name: name, Dir: dir, Source: s.files, Pages: pagesFile}
+	spec := rootfs.Spec{Name: name, Dir: dir, Source: s.files, Copy: s.CopyImages, Pages: pagesFile}
 	for _, n := range s.nodes {
 		spec.Hosts += fmt.Sprintln(n.IP, strings.Join(n.names(), " "))
 	}

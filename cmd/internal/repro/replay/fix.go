@@ -256,7 +256,7 @@ func (r Replay) announceProgram(run *history.Run) (remind func()) {
 		program, edited := runspec.NodeProgram(run), runspec.EditedProgram(run)
 		if edited != "" {
 			fmt.Fprintf(r.Runner.Err, "rift: note: %s has changed since the run, and this replay ran the old version. To test the new one:\n", terminal.Escape(edited))
-		} else if files := runspec.EditedFiles(run); len(files) > 0 && program != nil {
+		} else if files := runspec.EditedFiles(run); len(files) > 0 && program != nil && runspec.IsTested(run, program.Path) {
 			fmt.Fprintf(r.Runner.Err, "rift: note: %s that the run read changed since, such as %s, and this replay used the saved copies. To test the new ones:\n",
 				plural.Count(len(files), "file"), terminal.Escape(files[0]))
 		} else {

@@ -6,6 +6,8 @@ import (
 	"path"
 
 	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/rootfs"
 )
 
 // The calls in this file change the names on a machine's disk. Unless it is a lossy one, or the
@@ -29,7 +31,9 @@ func (t *thread) asAt(isAt bool, paths ...int) (args [8]uint64) {
 // directories. Each name is a descriptor and an address.
 func (t *thread) renamed(result int64, names ...uint64) int64 {
 	if result == pass {
-		result = t.execute()
+		if result = t.execute(); result == failure(unix.EIO) && t.machine.files.Overlays() {
+			t.world.Fail(rootfs.ErrOverlay)
+		}
 	}
 	for ; result == 0 && !t.dead && len(names) > 0; names = names[2:] {
 		t.touchParent(int(int32(names[0])), names[1])

@@ -51,6 +51,8 @@ type Spec struct {
 	Dir    string            // in memory, and the machine's own
 	Image  string            // an unpacked image; empty for this machine's files
 	Source *hostfiles.Source // of those
+	// Copy means that the image is copied into memory, which is slow, instead of being mounted.
+	Copy bool
 	// Needs lists further paths that will be created.
 	Needs []string
 	Hosts string // the lines of /etc/hosts
@@ -65,20 +67,24 @@ const private = "/.rift"
 
 // A Root is the root directory of a machine.
 type Root struct {
-	Path    string
-	dir     string
-	bound   map[string]string // the real paths of its mounts
-	copies  int               // files that have been bound over this machine's
-	*mirror                   // nil for an image
+	Path     string
+	dir      string
+	bound    map[string]string // the real paths of its mounts
+	copies   int               // files that have been bound over this machine's
+	overlays bool
+	*mirror  // nil for an image
 }
 
 // Build builds a root directory.
 func Build(s Spec) (r *Root, err error) {
 	r = &Root{Path: filepath.Join(s.Dir, "root"), dir: s.Dir, bound: make(map[string]string)}
-	if s.Image != "" {
-		err = r.mountImage(s.Image)
-	} else {
+	switch {
+	case s.Image == "":
 		err = r.mountMirror(s)
+	case s.Copy:
+		err = r.copyImage(s.Image)
+	default:
+		err = r.mountImage(s.Image)
 	}
 	if err == nil {
 		err = r.furnish(s)
@@ -87,21 +93,4 @@ func Build(s Spec) (r *Root, err error) {
 		return nil, fmt.Errorf("build the root directory of %s: %w", s.Name, err)
 	}
 	return r, nil
-}
-
-func (r *Root) mountImage(image string) error {
-	lower, upper, work := filepath.Join(r.dir, "lower"), filepath.Join(r.dir, "upper"), filepath.Join(r.dir, "work")
-	for _, dir := range []string{r.Path, lower, upper, work} {
-		if err := os.Mkdir(dir, 0o755); err != nil {
-			return err
-		}
-	}
-	err := unix.Mount(image, lower, "", unix.MS_BIND, "") // its own path may have commas
-	if err == nil {
-		err = unix.Mount("rift", r.Path, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,userxattr", lower, upper, work))
-	}
-	if err != nil {
-		return fmt.Errorf("mount its image with overlayfs: %w", err)
-	}
-	return nil
 }
