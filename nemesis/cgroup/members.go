@@ -1,6 +1,7 @@
 package cgroup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,22 +24,26 @@ func (g Group) Make() error {
 	if len(g.homes) == 0 {
 		return errors.New("no cgroup hierarchy is mounted")
 	}
-	var errs []error
-	made := make(map[string]bool)
+	var first error
+	made := false
+	for _, dir := range g.dirs() {
+		err := g.homeAt(dir).make()
+		first, made = cmp.Or(first, err), made || err == nil
+	}
+	if made {
+		return nil // Able reports missing controllers
+	}
+	return fmt.Errorf("create cgroup %s: %w", g.Path, explained(first))
+}
+
+// homeAt returns the home that has one of the group's directories.
+func (g Group) homeAt(dir string) home {
 	for _, h := range g.homes {
-		if made[h.dir] {
-			continue
-		}
-		err := h.make()
-		made[h.dir] = err == nil
-		errs = append(errs, err)
-	}
-	for _, ok := range made {
-		if ok {
-			return nil // Able reports missing controllers
+		if h.dir == dir {
+			return h
 		}
 	}
-	return fmt.Errorf("create cgroup %s: %w", g.Path, explained(errors.Join(errs...)))
+	return home{dir: dir}
 }
 
 // make creates the group's directory. In v2, it also enables the controllers in the group's

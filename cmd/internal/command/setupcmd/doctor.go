@@ -60,8 +60,14 @@ func (a app) examineMachine(ctx context.Context, cluster string, asJSON bool) er
 		d.Show, d.Runner.Out = func(f doctor.Finding) error { return out.Encode(f) }, a.Err
 	}
 	findings, err := d.Examine(ctx, cluster)
-	if a.Exit = findings.Exit(); !asJSON && len(findings) > 0 {
-		err = errors.Join(err, findings.Conclude(a.Out))
+	if !asJSON {
+		if err == nil {
+			fmt.Fprintf(a.Out, "\n%s\n", findings.Summary())
+		}
+		err = errors.Join(err, findings.PrintProblems(a.Out))
+	}
+	if a.Exit = findings.Exit(); errors.Is(err, doctor.ErrReported) {
+		a.Exit, err = command.ExitFailed, nil
 	}
 	return err
 }

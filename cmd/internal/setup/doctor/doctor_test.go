@@ -35,8 +35,6 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 		all = append(all, all.explain(findingOf("local", trial), featureFor(k)))
 	}
 	const want = `
-1 of 6 faults work with --cluster local.
-
 ✗ machine  cgroups                  no cpu
   Also unavailable for this reason: cpu, memory.
   To enable it, delegate it:
@@ -51,8 +49,11 @@ func TestEachCauseIsListedOnce(t *testing.T) {
 – machine  Docker                   optional: no socket
   To enable it, install Docker.
 `
+	if got := all.Summary(); got != "1 of 6 faults work with --cluster local." {
+		t.Errorf("the summary is %q", got)
+	}
 	var out strings.Builder
-	if err := all.Conclude(&out); err != nil || out.String() != want || all.Exit() != ExitMissing {
+	if err := all.PrintProblems(&out); err != nil || out.String() != want || all.Exit() != ExitMissing {
 		t.Errorf("exit code %d, %v\n%s", all.Exit(), err, &out)
 	}
 }

@@ -11,6 +11,9 @@ import (
 	"rift/harness"
 )
 
+// ErrReported means that another process could not finish, and has printed why.
+var ErrReported = errors.New("could not finish examining the machine")
+
 // elsewhere examines a cluster in another process if this one cannot reach its nodes, and reports
 // whether it did. It passes that process's findings to report.
 func (d *Doctor) elsewhere(ctx context.Context, cluster string, report func(...Finding) error) (done bool, err error) {
@@ -24,11 +27,8 @@ func (d *Doctor) elsewhere(ctx context.Context, cluster string, report func(...F
 	c.Args, c.Out, c.Output = slices.Concat(c.Args, []string{"--json"}), io.Discard, w
 	exit, done, err := c.Do(ctx, cluster)
 	w.Close()
-	switch {
-	case ctx.Err() != nil:
-		err = harness.ErrInterrupted
-	case err == nil && exit > ExitMissing: // it has printed its error
-		err = fmt.Errorf("could not finish examining the %s cluster", cluster)
+	if err == nil && exit > ExitMissing {
+		err = ErrReported
 	}
 	return done, errors.Join(err, <-read)
 }

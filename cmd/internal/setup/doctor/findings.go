@@ -64,8 +64,8 @@ func (all Findings) problems() (list []problem) {
 	return append(needed, slices.DeleteFunc(list, func(p problem) bool { return !p.Spare })...)
 }
 
-// summary says how many faults work on each kind of cluster.
-func (all Findings) summary() string {
+// Summary says how many faults work on each kind of cluster.
+func (all Findings) Summary() string {
 	var parts []string
 	for _, cluster := range Clusters {
 		tried, work := 0, 0
@@ -86,15 +86,14 @@ func (all Findings) summary() string {
 	return strings.Join(parts, " ")
 }
 
-// Conclude prints a summary, and then what is unavailable, with one remedy for each cause.
-func (all Findings) Conclude(w io.Writer) error {
-	_, err := fmt.Fprintf(w, "\n%s\n", all.summary())
+// PrintProblems prints what is unavailable, with one remedy for each cause.
+func (all Findings) PrintProblems(w io.Writer) error {
 	for _, p := range all.problems() {
-		if err == nil {
-			err = p.print(w)
+		if err := p.print(w); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func (p problem) print(w io.Writer) error {

@@ -113,5 +113,5 @@ func (e engine) remedy() remedy.Remedy {
 	case e.installed:
 		return remedy.Remedy{Text: "start Docker", Command: "sudo systemctl start docker"}
 	}
-	return remedy.Remedy{Text: "install Docker, which only real nodes that run from an image need"}
+	return remedy.Remedy{Text: "install Docker"}
 }
