@@ -77,23 +77,31 @@ func TestPositionIndependentGoGetsHoldsAndCoverage(t *testing.T) {
 	}
 }
 
-func TestGapsAreReportedOnce(t *testing.T) {
+// checkGap checks that a run of a store reports one gap, and returns its description.
+func checkGap(t *testing.T, file string, reason history.GapReason) string {
+	t.Helper()
+	want := history.Gap{Program: "kv", Reason: reason}
+	run, out := heldRun(t, file, "--holds", "all", "--time", "1s")
+	if s := run.Simulation; !slices.Equal(s.Gaps, history.Gaps{want}) || len(s.Coverage) > 0 || heldInCode(run) != want.Held() {
+		t.Errorf("%d holds, coverage %v, gaps %v", len(run.Holds), s.Coverage, s.Gaps)
+	}
+	if strings.Count(out, want.String()) != 1 || !strings.Contains(read(t, filepath.Join(run.Dir, history.ReportFile)), want.String()) {
+		t.Errorf("the output or the report lacks the gap\n%s", out)
+	}
+	return want.String()
+}
+
+func TestAStrippedProgramIsAGap(t *testing.T) {
+	t.Parallel()
+	checkGap(t, raceStore(t, "stripped C", "none"), history.GapStripped)
+}
+
+func TestAProgramWithoutFunctionsIsAGap(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file := raceStore(t, "stripped C", "none")
-	check := func(reason history.GapReason) string {
-		want := history.Gap{Program: "kv", Reason: reason}
-		run, out := heldRun(t, file, "--holds", "all", "--time", "1s")
-		if s := run.Simulation; !slices.Equal(s.Gaps, history.Gaps{want}) || len(s.Coverage) > 0 || heldInCode(run) != want.Held() {
-			t.Errorf("%s: %d holds, coverage %v, gaps %v", reason, len(run.Holds), s.Coverage, s.Gaps)
-		}
-		if strings.Count(out, want.String()) != 1 || !strings.Contains(read(t, filepath.Join(run.Dir, history.ReportFile)), want.String()) {
-			t.Errorf("%s: the output or the report lacks the gap\n%s", reason, out)
-		}
-		return want.String()
-	}
-	check(history.GapStripped)
 	objcopy(t, file, "-R", ".eh_frame", "-R", ".eh_frame_hdr")
-	line := check(history.GapNoFunctions)
+	line := checkGap(t, file, history.GapNoFunctions)
 	args := slices.Concat([]string{"sim", "--store", t.TempDir()}, crowded(file), []string{"--time", "1s"})
 	if code, out := builtRift(t, append(args, "--nemesis", "none", "--seeds", "1..2")...); code != exitValid || strings.Count(out, line) != 1 {
 		t.Errorf("a search exited with %d\n%s", code, out)
