@@ -53,6 +53,7 @@ func command(ctx context.Context, args []string) (exit int, err error) {
 	flags := flag.NewFlagSet("machines", flag.ContinueOnError)
 	in := flags.String("in", "", "the setting in which to run the command")
 	bin := flags.String("bin", "bin", "the `directory` with the programs to test, from make build")
+	share := flags.String("share", "", "with -in, the `directory` that an emulated machine has as /mnt/share")
 	list := flags.Bool("list", false, "list the settings")
 	if err := flags.Parse(args); err != nil {
 		return exitError, nil // flag has printed the reason
@@ -67,6 +68,11 @@ func command(ctx context.Context, args []string) (exit int, err error) {
 		return 0, errors.New("this program needs root: sudo make machines")
 	}
 	if *in != "" {
+		for _, m := range emulatedMachines {
+			if m.Name == *in {
+				return m.visit(ctx, *bin, *share, flags.Args())
+			}
+		}
 		s, err := find(*in)
 		if err != nil {
 			return 0, err
