@@ -33,7 +33,7 @@ var Features = []Feature{
 	{Name: "firewall of bridges", Try: bridgeTables, Get: "use a kernel with CONFIG_NF_TABLES_BRIDGE or CONFIG_NF_TABLES_INET"},
 	{Name: "packet queues", Try: packetQueues, Get: "use a kernel with CONFIG_NETFILTER_XT_TARGET_NFQUEUE and CONFIG_NFT_COMPAT"},
 	{Name: "netem", Try: netem, Get: "use a kernel with CONFIG_NET_SCH_NETEM; without it, Rift uses packet queues", Spare: true},
-	{Name: "clocks of processes", Try: clocks, Get: "use amd64, and a kernel whose vDSO Rift supports"},
+	{Name: "clocks of processes", Try: clocks, Get: "use amd64 or arm64, and a kernel whose vDSO Rift supports"},
 	{
 		Name: "events of processes", Try: processEvents, Spare: true,
 		Get: "run rift as root outside of any container, on a kernel with CONFIG_PROC_EVENTS; without it, Rift polls for execs",

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -36,6 +36,7 @@ func TestMain(m *testing.M) {
 
 // sample has the child's clocks at one moment, in ns.
 type sample struct {
+	PID             int
 	Wall, Monotonic clockSample
 	StepsBack       int64   // of the monotonic clock, counted by the busy goroutines so far
 	NowCost         float64 // ns for one time.Now
@@ -108,6 +109,7 @@ func (c *child) sample(cost bool) (s sample, err error) {
 	since := int64(time.Since(c.start))
 	s.Monotonic.Before, _ = hostClock(monotonic)
 	s.Monotonic.Low, s.Monotonic.High = c.began.After+since, c.began.Before+since
+	s.PID = os.Getpid()
 	s.StepsBack = c.stepsBack.Load()
 	if cost {
 		s.NowCost = nowCost()

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -7,31 +7,25 @@ import (
 	"bytes"
 	"debug/elf"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"strings"
-
-	"golang.org/x/sys/unix"
 )
-
-// hooked lists the functions of the vDSO that return the time. Their symbols are __vdso_NAME.
-var hooked = [...]string{"clock_gettime", "gettimeofday", "time"}
 
 // image is the mapped vDSO of a process.
 type image struct {
-	maps  []mapping
-	start uint64              // address in the process
-	bytes []byte              // whole pages
-	used  int                 // where the ELF image ends and unused bytes begin
-	entry [len(hooked)]uint64 // address of each function
+	maps     []mapping
+	start    uint64              // address in the process
+	bytes    []byte              // whole pages
+	used     int                 // where the ELF image ends and unused bytes begin
+	function [len(hooked)]uint64 // address of each function
+	entry    [len(hooked)]uint64 // address of its jump to the shim: after its landing pad, if it has one
 }
 
 type mapping struct {
-	from, to uint64
-	name     string
+	from, to    uint64
+	permissions string
+	name        string
 }
 
 // errNoVDSO is the error for a process without a vDSO. During an exec, a process has none for a
@@ -40,7 +34,7 @@ var errNoVDSO = fmt.Errorf("the process has no vDSO: %w", ErrUnsupported)
 
 // readImage finds and parses the vDSO in a process's memory. The error is ErrGone if the process
 // has ended, or errNoVDSO.
-func readImage(pid int, mem *os.File) (image, error) {
+func readImage(pid int, mem memory) (image, error) {
 	var img image
 	var err error
 	if img.maps, err = readMaps(pid); err != nil {
@@ -69,7 +63,7 @@ func (img *image) parse() error {
 	if err != nil {
 		return fmt.Errorf("read the vDSO: %w", err)
 	}
-	if file.Class != elf.ELFCLASS64 || file.Machine != elf.EM_X86_64 {
+	if file.Class != elf.ELFCLASS64 || file.Machine != machine {
 		return fmt.Errorf("the vDSO is for %v, %v: %w", file.Machine, file.Class, ErrUnsupported)
 	}
 	symbols, err := file.DynamicSymbols()
@@ -81,14 +75,12 @@ func (img *image) parse() error {
 		address[s.Name] = s.Value
 	}
 	for i, name := range hooked {
-		offset, ok := address["__vdso_"+name]
+		offset, ok := address[symbolPrefix+name]
 		if !ok || offset > uint64(len(img.bytes)-32) {
-			return fmt.Errorf("the vDSO has no function __vdso_%s: %w", name, ErrUnsupported)
+			return fmt.Errorf("the vDSO has no function %s: %w", symbolPrefix+name, ErrUnsupported)
 		}
-		if bytes.HasPrefix(img.bytes[offset:], []byte{0xf3, 0x0f, 0x1e, 0xfa}) {
-			offset += 4 // skip endbr64, at which indirect calls must begin
-		}
-		img.entry[i] = img.start + offset
+		img.function[i] = img.start + offset
+		img.entry[i] = img.function[i] + uint64(len(padAt(img.bytes[offset:]).code))
 	}
 	img.used = elfEnd(file, img.bytes)
 	return nil
@@ -115,30 +107,6 @@ func (img *image) at(address uint64) []byte {
 	return img.bytes[address-img.start:]
 }
 
-// vacant reports whether the image has size unused bytes at an address. An old shim that is no
-// longer in use counts as unused.
-func (img *image) vacant(address uint64, size int) bool {
-	if address+uint64(size) > img.start+uint64(len(img.bytes)) {
-		return false
-	}
-	space := img.at(address)[:size]
-	return bytes.HasPrefix(space, []byte(magic)) || len(bytes.Trim(space, "\x00")) == 0
-}
-
-// gap finds an unused page that a jump from the vDSO can reach. It avoids places next to mappings
-// that can grow.
-func (img *image) gap() (uint64, bool) {
-	const reach, page, room = 1 << 30, 4096, 1 << 20
-	for i := 1; i < len(img.maps); i++ {
-		low, high := img.maps[i-1].to, img.maps[i].from
-		low, high = max(low, img.start-reach), min(high, img.start+reach)
-		if high > low && high-low >= room {
-			return (low + (high-low)/2) &^ (page - 1), true
-		}
-	}
-	return 0, false
-}
-
 // readMaps reads /proc/PID/maps.
 func readMaps(pid int) ([]mapping, error) {
 	file, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))
@@ -150,7 +118,7 @@ func readMaps(pid int) ([]mapping, error) {
 	lines := bufio.NewScanner(file)
 	for lines.Scan() {
 		var m mapping
-		if _, err := fmt.Sscanf(lines.Text(), "%x-%x", &m.from, &m.to); err != nil {
+		if _, err := fmt.Sscanf(lines.Text(), "%x-%x %s", &m.from, &m.to, &m.permissions); err != nil {
 			return nil, fmt.Errorf("read %s: line %q: %w", file.Name(), lines.Text(), err)
 		}
 		if fields := strings.Fields(lines.Text()); len(fields) > 5 {
@@ -162,43 +130,4 @@ func readMaps(pid int) ([]mapping, error) {
 		return nil, gone(err)
 	}
 	return list, nil
-}
-
-// openMemory opens the memory of a process's current program.
-func openMemory(pid int) (*os.File, error) {
-	mem, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", pid), os.O_RDWR, 0)
-	return mem, gone(err)
-}
-
-// peek reads len(b) bytes at an address of a process. The file stays bound to the program that was
-// running when it was opened. So after an exec, or if the PID was reused, the error is ErrGone, and
-// peek never reads another program's memory.
-func peek(mem *os.File, address uint64, b []byte) error {
-	if _, err := mem.ReadAt(b, int64(address)); err != nil {
-		return fmt.Errorf("read %d bytes at %#x: %w", len(b), address, gone(err))
-	}
-	return nil
-}
-
-// poke writes b at an address of a process, even if the page is read-only. The process gets a
-// private copy of the page.
-func poke(mem *os.File, address uint64, b []byte) error {
-	_, err := mem.WriteAt(b, int64(address))
-	if errors.Is(err, unix.EIO) {
-		err = fmt.Errorf("%w (does the kernel run with proc_mem.force_override?)", err)
-	}
-	if err != nil {
-		return fmt.Errorf("write %d bytes at %#x: %w", len(b), address, gone(err))
-	}
-	return nil
-}
-
-// gone returns ErrGone for the errors with which the kernel reports that a process has ended.
-func gone(err error) error {
-	for _, ending := range []error{io.EOF, io.ErrUnexpectedEOF, io.ErrShortWrite, fs.ErrNotExist, unix.ESRCH, unix.ECHILD} {
-		if errors.Is(err, ending) {
-			return fmt.Errorf("%w (%w)", ErrGone, err)
-		}
-	}
-	return err
 }

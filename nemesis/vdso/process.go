@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -17,10 +17,10 @@ import (
 
 // Process is a running process whose clocks can be skewed. Its methods are safe for concurrent use.
 type Process struct {
-	pid   int
-	mem   *os.File
-	entry [len(hooked)]uint64 // of the vDSO's functions
-	shim  shim
+	pid      int
+	mem      memory
+	function uint64 // address of the vDSO's clock_gettime
+	shim     shim
 
 	mu sync.Mutex // held while the blocks change
 }
@@ -75,7 +75,9 @@ func attach(pid int, ownPage bool) (*Process, error) {
 		return p.patch(s, &img, ownPage)
 	})
 	if err != nil {
-		p.Close()
+		if p.mem != nil {
+			p.Close()
+		}
 		return nil, err
 	}
 	return p, nil
@@ -114,7 +116,7 @@ func (p *Process) find(img *image) (err error) {
 	if *img, err = readImage(p.pid, p.mem); err != nil {
 		return err
 	}
-	p.entry = img.entry
+	p.function = img.function[0]
 	p.shim, err = findShim(img, p.mem)
 	return err
 }
@@ -147,27 +149,20 @@ func sameTime(pid int) error {
 
 // patch writes the shim, moves threads out of the way, and then writes the jumps to the shim.
 func (p *Process) patch(s *stopped, img *image, ownPage bool) error {
-	base := img.start + uint64(img.used+63)&^63
+	base, err := s.room(img, ownPage)
+	if err != nil {
+		return err
+	}
 	code, err := newShim(img, base)
 	if err != nil {
 		return err
 	}
-	if ownPage || !img.vacant(base, len(code.bytes)) {
-		base, free := img.gap()
-		if !free {
-			return fmt.Errorf("no room for the shim near the vDSO: %w", ErrUnsupported)
-		}
-		if err := s.mmap(base, img.entry[0]); err != nil {
-			return err
-		}
-		if code, err = newShim(img, base); err != nil {
-			return err
-		}
-	} else {
-		// A thread may still be inside an old shim. Its code is the same. Because of the new
-		// sequence number, the thread will read the time again.
-		code.bytes[sequenceAt] = img.at(base)[sequenceAt] + 1
+	// A thread may still be inside an old shim. Its code is the same. Because of the new sequence
+	// number, the thread will read the time again.
+	if err := peek(p.mem, base+sequenceAt, code.bytes[sequenceAt:][:1]); err != nil {
+		return err
 	}
+	code.bytes[sequenceAt]++
 	if err := poke(p.mem, code.base, code.bytes); err != nil {
 		return err
 	}
@@ -186,8 +181,7 @@ func (p *Process) patch(s *stopped, img *image, ownPage bool) error {
 
 // in reports whether the stopped program is the one that p was attached to.
 func (p *Process) in(s *stopped) bool {
-	found := make([]byte, len(magic))
-	return peek(s.mem, p.shim.base, found) == nil && string(found) == magic
+	return s.hasShim(p.shim.base)
 }
 
 // Close releases the process. The shim stays, with its skew.

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -6,10 +6,14 @@ import (
 	"bytes"
 	"debug/elf"
 	"errors"
+	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"rift/harness/need"
 )
@@ -80,6 +84,14 @@ func TestFunctionsThatAreOneJump(t *testing.T) {
 	if skewed, err := Skewed(c.pid()); skewed || err != nil {
 		t.Fatalf("before Attach: %v, %v", skewed, err)
 	}
+	w, err := NewWatch(c.pid())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	if v, err := w.Look(); err != nil || v.Wall != (Course{Rate: 1}) {
+		t.Errorf("Look before Attach: %+v, %v", v, err)
+	}
 	original := imageOf(t, c.pid())
 	p := c.attach()
 	set(t, p, Skew{Wall: Clock{Offset: time.Hour}})
@@ -96,16 +108,12 @@ func TestFunctionsThatAreOneJump(t *testing.T) {
 }
 
 // makeFunctionsJumps begins each function of a process's vDSO with a jump to its first
-// instructions. It moves those into the unwind tables, which the process does not read.
+// instructions. It moves those to spareRoom.
 func makeFunctionsJumps(t *testing.T, pid int) {
 	t.Helper()
 	img := imageOf(t, pid)
-	file, err := elf.NewFile(bytes.NewReader(img.bytes))
-	if err != nil {
-		t.Fatal(err)
-	}
-	at := img.start + file.Section(".eh_frame").Offset
-	err = whileStopped(pid, func(s *stopped) error {
+	at := spareRoom(t, img)
+	err := whileStopped(pid, func(s *stopped) error {
 		var copies shim
 		for i, entry := range img.entry {
 			code, err := relocate(img.at(entry), entry, at)
@@ -119,6 +127,85 @@ func makeFunctionsJumps(t *testing.T, pid int) {
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// spareRoom returns the address of the vDSO's notes, which a running process does not read.
+func spareRoom(t *testing.T, img image) uint64 {
+	t.Helper()
+	file, err := elf.NewFile(bytes.NewReader(img.bytes))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return img.start + file.Section(".note").Offset
+}
+
+// Since Linux 6.15, a kernel can be built to seal the vDSO of every process.
+func TestSealedVDSO(t *testing.T) {
+	c := startChild(t, "idle")
+	if err := onVDSO(t, c.pid(), unix.SYS_MSEAL, 0); err != nil {
+		need.Kernel(t, fmt.Errorf("mseal: %w", err))
+	}
+	p := c.attach()
+	set(t, p, Skew{Wall: Clock{Offset: time.Hour}})
+	checkSkewed(t, c, p)
+	if err := Restore(c.pid()); err != nil {
+		t.Fatal(err)
+	}
+	checkRight(t, c)
+}
+
+// onVDSO makes a process make a system call with the address and size of its vDSO, and flags. It
+// returns the call's error.
+func onVDSO(t *testing.T, pid int, number, flags uint64) error {
+	t.Helper()
+	img := imageOf(t, pid)
+	var result uint64
+	err := whileStopped(pid, func(s *stopped) (err error) {
+		result, err = s.syscall(img.entry[0], number, [6]uint64{img.start, uint64(len(img.bytes)), flags})
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result != 0 {
+		return unix.Errno(-result)
+	}
+	return nil
+}
+
+// A thread that has to make a call while it sleeps then sleeps for the rest of its time. It does not
+// start over.
+func TestSleepResumes(t *testing.T) {
+	need.Root(t, "patching another process")
+	cmd := exec.Command(need.Program(t, "sleep"), "3600")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = cmd.Process.Kill(), cmd.Wait() }() // the error is that it was killed
+	// blockedIn waits until the process sleeps in one of two system calls, and returns that one.
+	blockedIn := func() (number int) {
+		for number != unix.SYS_CLOCK_NANOSLEEP && number != unix.SYS_RESTART_SYSCALL {
+			time.Sleep(time.Millisecond)
+			state := threadState(cmd.Process.Pid, cmd.Process.Pid)
+			call, err := os.ReadFile(fmt.Sprintf("/proc/%d/syscall", cmd.Process.Pid))
+			if err != nil || state == "Z" {
+				t.Fatalf("the process is in state %s: %v", state, err)
+			}
+			if state == "S" {
+				_, _ = fmt.Sscan(string(call), &number) // it may say "running" by now
+			}
+		}
+		return number
+	}
+	blockedIn()
+	p, err := attach(cmd.Process.Pid, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	if blockedIn() != unix.SYS_RESTART_SYSCALL {
+		t.Error("the sleep has started over")
 	}
 }
 
@@ -160,6 +247,28 @@ func TestShimOnItsOwnPage(t *testing.T) {
 	checkSkewed(t, c, p)
 	r := read(t, c.attach())
 	checkOffset(t, "the wall clock", r.Wall, time.Hour, r.Error)
+}
+
+// There is room for only so many pages near the vDSO.
+func TestOwnPageIsReused(t *testing.T) {
+	c := startChild(t, "idle")
+	var bases [2]uint64
+	for i := range bases {
+		p, err := attach(c.pid(), true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkRight(t, c)
+		set(t, p, Skew{Wall: Clock{Offset: time.Hour}})
+		checkSkewed(t, c, p)
+		if err := errors.Join(p.Close(), Restore(c.pid())); err != nil {
+			t.Fatal(err)
+		}
+		bases[i] = p.shim.base
+	}
+	if bases[0] != bases[1] {
+		t.Errorf("the first shim was at %#x, the second at %#x", bases[0], bases[1])
+	}
 }
 
 func TestRestartHasRightClocks(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -135,6 +135,7 @@ func TestPausedProcess(t *testing.T) {
 	if err := syscall.Kill(c.pid(), syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
+	defer syscall.Kill(c.pid(), syscall.SIGCONT) // after a failure, too, the child must be able to exit
 	p := c.attach()
 	set(t, p, Skew{Wall: Clock{Offset: time.Hour}})
 	r := read(t, p)

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -18,9 +18,10 @@ var clockID = [timelines]int32{
 }
 
 // Read measures the process's clocks as the process sees them. It stops the process for about a
-// millisecond, and makes one of its threads call its __vdso_clock_gettime, as the program does. It
-// compares the result with the host's clocks, which it reads just before and after with system
-// calls. It does this three times for each clock, and returns the result with the smallest error.
+// millisecond, and makes one of its threads call the vDSO's clock_gettime, as the program
+// does. It compares the result with the host's clocks, which it reads just before and after with
+// system calls. It does this three times for each clock, and returns the result with the smallest
+// error.
 //
 // As after any stop by a signal, blocked system calls of the process may return EINTR (signal(7)).
 // If this program is killed during one of the calls, which take some microseconds each, the process
@@ -60,7 +61,7 @@ func (p *Process) compare(s *stopped) (Reading, error) {
 		if err != nil {
 			return Reading{}, err
 		}
-		answer, err := s.call(p.entry[0], p.shim.trap, uint64(clockID[timeline]))
+		answer, err := s.call(p.function, p.shim.trap, uint64(clockID[timeline]))
 		if err != nil {
 			return Reading{}, err
 		}

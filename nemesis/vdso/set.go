@@ -1,18 +1,22 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Set skews the clocks from now on. It replaces the previous skew, but the monotonic clock keeps
 // the time that it has lost or gained. Set returns when the skew is in force. If it slows the
-// monotonic clock, that takes switchLead, and the process is stopped for a moment. If a value is
-// out of range, Set returns an error and changes nothing.
+// monotonic clock, that takes switchLead, and the process is stopped for a moment. With
+// proc_mem.force_override=ptrace, as in Debian 14's kernel, every Set stops it. If a value is out
+// of range, Set returns an error and changes nothing.
 func (p *Process) Set(s Skew) error {
 	now, err := Now()
 	if err != nil {
@@ -57,17 +61,15 @@ func (p *Process) set(s Skew, at time.Duration) error {
 		return err
 	}
 	begin, slows, err := p.prepare(sequence+1, current, s, at)
-	if err != nil {
-		return err
-	}
 	activate := func() error { return poke(p.mem, p.shim.base+sequenceAt, []byte{sequence + 1}) }
-	if slows {
-		err = p.slowDown(func() (_ time.Duration, err error) {
+	switch {
+	case err == nil && !slows:
+		err = activate()
+	case err == nil, errors.Is(err, unix.EIO): // some kernels let only a tracer write to code
+		err = p.changeStopped(slows, func() (_ time.Duration, err error) {
 			begin, _, err = p.prepare(sequence+1, current, s, at)
 			return begin, err
 		}, activate)
-	} else {
-		err = activate()
 	}
 	if err != nil {
 		return err
@@ -77,19 +79,19 @@ func (p *Process) set(s Skew, at time.Duration) error {
 	return err
 }
 
-// slowDown prepares and activates a slower clock. The process is stopped meanwhile, so it does not
-// matter how long that takes. A process that cannot be stopped is changed while it runs.
-func (p *Process) slowDown(prepare func() (begin time.Duration, err error), activate func() error) error {
-	var err error
-	if whileStopped(p.pid, func(*stopped) error {
-		if _, err = prepare(); err == nil {
-			err = activate()
+// changeStopped prepares and activates a skew as the process's tracer. The process is stopped
+// meanwhile, so it does not matter how long that takes, even if the skew slows the monotonic clock.
+// A process that cannot be stopped is changed while it runs.
+func (p *Process) changeStopped(slows bool, prepare func() (begin time.Duration, err error), activate func() error) error {
+	return whileSeized(p.pid, func(_ *stopped, running error) error {
+		if slows && running != nil {
+			return activateInTime(prepare, activate)
 		}
-		return nil
-	}) != nil {
-		return activateInTime(prepare, activate)
-	}
-	return err
+		if _, err := prepare(); err != nil {
+			return err
+		}
+		return activate()
+	})
 }
 
 // activateInTime activates a slower clock before it begins, or returns an error.

@@ -1,12 +1,16 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestBump(t *testing.T) {
@@ -136,7 +140,7 @@ func TestSetChecksSkew(t *testing.T) {
 // On a busy machine, any time may pass while a slower clock is written.
 func TestProcessWaitsForASlowerClock(t *testing.T) {
 	p := startChild(t, "idle").attach()
-	err := p.slowDown(Now, func() error {
+	err := p.changeStopped(true, Now, func() error {
 		if state := threadState(p.pid, p.pid); state != "t" {
 			t.Errorf("the process is in state %q, want it stopped", state)
 		}
@@ -145,6 +149,34 @@ func TestProcessWaitsForASlowerClock(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
+}
+
+// tracersOnly is a process's memory under proc_mem.force_override=ptrace.
+type tracersOnly struct {
+	memory
+	pid int
+}
+
+func (m tracersOnly) WriteAt(b []byte, address int64) (int, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", m.pid))
+	if err != nil {
+		return 0, err
+	}
+	if !strings.Contains(string(status), fmt.Sprintf("TracerPid:\t%d\n", unix.Gettid())) {
+		return 0, unix.EIO
+	}
+	return m.memory.WriteAt(b, address)
+}
+
+func TestOnlyTheTracerMayWrite(t *testing.T) {
+	c := startChild(t, "idle")
+	p := c.attach()
+	p.mem = tracersOnly{p.mem, p.pid}
+	set(t, p, Skew{Wall: Clock{Offset: time.Hour}})
+	r := read(t, p)
+	checkOffset(t, "the wall clock", r.Wall, time.Hour, r.Error)
+	set(t, p, Skew{Monotonic: Clock{Rate: 0.5}})
+	checkSkewed(t, c, p)
 }
 
 func TestLateClockIsPreparedAgain(t *testing.T) {

@@ -1,15 +1,13 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
 import (
 	"bytes"
-	_ "embed"
-	"encoding/binary"
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 )
 
@@ -29,9 +27,6 @@ const (
 	codeAt     = blocksAt + 2*blockSize
 	noTimeline = 0xff
 )
-
-//go:embed shim.lst
-var listing string
 
 // timelineOf has the timeline of each clock ID; see clock_gettime(2).
 var timelineOf = map[int]int{
@@ -65,9 +60,13 @@ func newShim(img *image, base uint64) (shim, error) {
 	s := shim{base: base, bytes: append(header(img), code...)}
 	for i, name := range hooked {
 		at := len(s.bytes)
-		function, err := relocate(img.at(img.entry[i]), img.entry[i], base+uint64(at))
+		if pad := padAt(img.at(img.function[i])); pad.undo != "" {
+			copy(s.bytes[labels[name]:], pad.undo) // the listing leaves room
+			s.bytes = append(s.bytes, pad.code...)
+		}
+		function, err := relocate(img.at(img.entry[i]), img.entry[i], base+uint64(len(s.bytes)))
 		if err != nil {
-			return shim{}, fmt.Errorf("move the start of __vdso_%s: %w", name, err)
+			return shim{}, fmt.Errorf("move the start of %s: %w", symbolPrefix+name, err)
 		}
 		s.bytes = append(s.bytes, function...)
 		labels["true_"+name] = at
@@ -79,7 +78,7 @@ func newShim(img *image, base uint64) (shim, error) {
 		if !ok {
 			return shim{}, fmt.Errorf("assemble the shim: no label %q", name)
 		}
-		binary.LittleEndian.PutUint32(s.bytes[codeAt+at:], uint32(to-(codeAt+at+4)))
+		fill(s.bytes[codeAt+at:], to-(codeAt+at))
 	}
 	return s, nil
 }
@@ -103,22 +102,16 @@ func header(img *image) []byte {
 // findShim finds the shim to which a patched vDSO jumps, and checks its magic. It restores the
 // original bytes in img, but not in the process. If the vDSO is unpatched, the returned base is 0.
 // If another program patched it, findShim returns an error.
-func findShim(img *image, mem *os.File) (shim, error) {
-	entry := img.entry[0]
-	if img.at(entry)[0] != jumpOpcode {
+func findShim(img *image, mem memory) (shim, error) {
+	base := img.shimBase(img.at(img.entry[0]))
+	if base == 0 {
 		return shim{}, nil
 	}
-	distance := int32(binary.LittleEndian.Uint32(img.at(entry)[1:]))
-	target := entry + jumpSize + uint64(int64(distance))
-	if target >= img.start && target < img.start+uint64(img.used) {
-		return shim{}, nil // the kernel's own tail call; a shim is never inside the ELF image
-	}
-	base := target - codeAt
 	found := make([]byte, codeAt)
 	if err := peek(mem, base, found); errors.Is(err, ErrGone) {
 		return shim{}, err
 	} else if err != nil || !bytes.HasPrefix(found, []byte(magic)) {
-		return shim{}, fmt.Errorf("__vdso_%s is patched, but not by this version of Rift; restart the process", hooked[0])
+		return shim{}, fmt.Errorf("%s is patched, but not by this version of Rift; restart the process", symbolPrefix+hooked[0])
 	}
 	for i := range hooked {
 		copy(img.at(img.entry[i]), found[originalsAt+8*i:][:jumpSize])
@@ -126,8 +119,18 @@ func findShim(img *image, mem *os.File) (shim, error) {
 	return newShim(img, base)
 }
 
-// assemble parses a listing. It returns the code with holes of four bytes for distances, the
-// offsets of the labels, and the label for each hole.
+// shimBase returns the address of the shim to which code at the entry of clock_gettime jumps, or 0.
+// A jump within the ELF image is the kernel's own tail call.
+func (img *image) shimBase(code []byte) uint64 {
+	target, jumps := jumpTarget(code, img.entry[0])
+	if !jumps || target >= img.start && target < img.start+uint64(img.used) {
+		return 0
+	}
+	return target - codeAt
+}
+
+// assemble parses a listing. It returns the code, the offsets of the labels, and the holes: the
+// offsets of four bytes that need the distance to a label.
 func assemble(listing string) (code []byte, labels map[string]int, holes map[int]string, err error) {
 	labels, holes = make(map[string]int), make(map[int]string)
 	for line := range strings.Lines(listing) {
@@ -139,10 +142,9 @@ func assemble(listing string) (code []byte, labels map[string]int, holes map[int
 		}
 		line, _, _ = strings.Cut(line, "  ") // the mnemonic follows
 		for _, word := range strings.Fields(line) {
-			if label, ok := strings.CutPrefix(word, "@"); ok {
-				holes[len(code)] = label
-				code = append(code, 0, 0, 0, 0)
-				continue
+			word, label, isHole := strings.Cut(word, "@")
+			if isHole {
+				holes[len(code)], word = label, cmp.Or(word, "00000000")
 			}
 			b, err := hex.DecodeString(word)
 			if err != nil {
@@ -153,3 +155,12 @@ func assemble(listing string) (code []byte, labels map[string]int, holes map[int
 	}
 	return code, labels, holes, nil
 }
+
+// immovableError is an ErrUnsupported whose cause is the kernel's code, not the platform.
+type immovableError struct{ inst fmt.Stringer }
+
+func (e immovableError) Error() string {
+	return fmt.Sprintf("this kernel's vDSO has an instruction that cannot be moved (%v); use another kernel, or leave the clock faults out of the plan", e.inst)
+}
+
+func (immovableError) Is(target error) bool { return target == ErrUnsupported }

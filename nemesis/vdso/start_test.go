@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -20,6 +20,7 @@ import (
 type childProcess struct {
 	t   testing.TB
 	cmd *exec.Cmd
+	id  int // the process that answers, which cmd may have forked
 	in  io.WriteCloser
 	out *bufio.Reader
 
@@ -51,7 +52,7 @@ func startProcess(t testing.TB, cmd *exec.Cmd) *childProcess {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	r := &childProcess{t, cmd, in, bufio.NewReader(out), make(chan struct{})}
+	r := &childProcess{t, cmd, cmd.Process.Pid, in, bufio.NewReader(out), make(chan struct{})}
 	go func() {
 		defer close(r.ended)
 		if err := AwaitEnd(cmd.Process.Pid); err != nil {
@@ -76,7 +77,7 @@ func ended(state *os.ProcessState, signal syscall.Signal) bool {
 	return status.Signaled() && status.Signal() == signal
 }
 
-func (r *childProcess) pid() int { return r.cmd.Process.Pid }
+func (r *childProcess) pid() int { return r.id }
 
 // ask sends a line and returns the answer.
 func (r *childProcess) ask(line string) string {

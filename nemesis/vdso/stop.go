@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -31,13 +31,21 @@ type stopped struct {
 // whileStopped stops all threads of a process, runs do, and resumes them. do runs on the
 // operating-system thread that traces the process, since no other may use ptrace on it.
 func whileStopped(pid int, do func(s *stopped) error) error {
+	return whileSeized(pid, func(s *stopped, failure error) error {
+		if failure != nil {
+			return failure
+		}
+		return s.withMemory(do)
+	})
+}
+
+// whileSeized is like whileStopped, but it also runs do if it could not stop all threads, with the
+// reason.
+func whileSeized(pid int, do func(s *stopped, failure error) error) error {
 	done := make(chan error)
 	go onOwnThread(func() (clean bool) {
 		s := &stopped{pid: pid, threads: make(map[int]*thread)}
-		err := s.stop()
-		if err == nil {
-			err = s.withMemory(do)
-		}
+		err := do(s, s.stop())
 		clean = s.release()
 		done <- err
 		return clean

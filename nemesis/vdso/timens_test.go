@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -18,14 +18,17 @@ import (
 func startInTimeNamespace(t *testing.T, ahead string) *childProcess {
 	t.Helper()
 	need.Root(t, "a time namespace")
-	cmd := exec.Command("unshare", "--time", "--monotonic", ahead, "/proc/self/exe")
+	// Older kernels, such as 6.1, put only a child into the namespace.
+	cmd := exec.Command("unshare", "--fork", "--time", "--monotonic", ahead, "/proc/self/exe")
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd.Args[len(cmd.Args)-1] = self
 	cmd.Env = append(os.Environ(), childMode+"=idle", "GORACE=atexit_sleep_ms=0")
-	return startProcess(t, cmd)
+	c := startProcess(t, cmd)
+	c.id = c.sample().PID
+	return c
 }
 
 // Docker 29.5 and later start containers in time namespaces with the machine's clocks. Processes in

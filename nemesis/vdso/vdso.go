@@ -3,10 +3,11 @@
 //
 // Programs get the time from the vDSO: a few functions that the kernel maps into every process.
 // Attach redirects clock_gettime, gettimeofday and time to a small shim, which calls the original
-// function and adds a skew. The shim is in the unused end of the vDSO's pages. Writing through
-// /proc/PID/mem makes a private copy of these pages, so other processes are not affected. The
-// program needs no preparation. It can be a static Go binary in an empty container, C, Python,
-// redis or a JVM.
+// function and adds a skew. The shim is in the unused end of the vDSO's pages, or in a new page if
+// there is no room. Writing through /proc/PID/mem makes a private copy of these pages, so other
+// processes are not affected. It works on sealed pages too (mseal(2)), and the kernel updates the
+// processors' instruction caches. The program needs no preparation. It can be a static Go binary in
+// an empty container, C, Python, redis or a JVM.
 //
 // Some things cannot be skewed: a clock_gettime system call that a program makes directly, the
 // processor's counter, and waits in the kernel until an absolute time. Timeouts in the kernel
@@ -19,8 +20,8 @@
 // A forked child inherits the skew. After an exec, and so after a restart, the clocks are right:
 // attach again.
 //
-// The package was tested on Linux 6.18. It only relies on ptrace(2), proc(5) and vdso(7), and needs
-// CAP_SYS_PTRACE.
+// The package supports Linux on amd64 and arm64. It only relies on ptrace(2), proc(5) and vdso(7),
+// and needs CAP_SYS_PTRACE.
 package vdso
 
 import (
@@ -44,7 +45,7 @@ const MaxLead = time.Second
 var (
 	// ErrUnsupported means that the clocks of a machine or process cannot be skewed. Its text lists
 	// the requirements.
-	ErrUnsupported = errors.New("clocks can be skewed only in 64-bit processes on linux/amd64; on other platforms, leave the clock faults out of the plan")
+	ErrUnsupported = errors.New("clocks can be skewed only in 64-bit processes on linux/amd64 and linux/arm64; on other platforms, leave the clock faults out of the plan")
 	// ErrGone means that the process has exited or called exec since Attach.
 	ErrGone = errors.New("the process has exited or called exec; attach to the new one")
 )

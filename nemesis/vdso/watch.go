@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vdso
 
@@ -11,16 +11,17 @@ import (
 // or without a shim, and each call takes a few microseconds. To prove a skew, use Process.Read,
 // which asks the process itself.
 type Watch struct {
-	p *Process
+	p   *Process
+	img image
 }
 
 // NewWatch returns a Watch for a process. The errors are those of Attach.
 func NewWatch(pid int) (*Watch, error) {
-	p, _, err := open(pid)
+	p, img, err := open(pid)
 	if err != nil {
 		return nil, fmt.Errorf("watch the clocks of process %d: %w", pid, err)
 	}
-	return &Watch{p}, nil
+	return &Watch{p, img}, nil
 }
 
 // Look returns the current state of the clocks. The error is ErrGone if the process has exited or
@@ -35,18 +36,17 @@ func (w *Watch) Look() (View, error) {
 
 func (w *Watch) look() (View, error) {
 	patched := make([]byte, jumpSize)
-	if err := peek(w.p.mem, w.p.entry[0], patched); err != nil {
+	if err := peek(w.p.mem, w.img.entry[0], patched); err != nil {
 		return View{}, err
 	}
-	// the shim may be new since the last call
-	if w.p.shim.base == 0 && patched[0] == jump(0, 0)[0] {
+	if w.img.shimBase(patched) != w.p.shim.base { // the shim has come or gone since the last call
 		var img image
 		if err := w.p.find(&img); err != nil {
 			return View{}, err
 		}
 	}
 	var b block
-	if patched[0] == jump(0, 0)[0] {
+	if w.p.shim.base != 0 {
 		var err error
 		if _, b, err = w.p.blocks(); err != nil {
 			return View{}, err

@@ -27,7 +27,7 @@ var Kind = fault.Kind{
 	Targets: fault.NodeTargets,
 	How: "the clock functions in each process's own vDSO are redirected to a shim that adds a skew; " +
 		"a program that starts during the fault is skewed as soon as the kernel reports its exec",
-	Needs: "Linux on amd64, ptrace and write access to /proc/PID/mem; if the kernel does not report execs, Rift scans for new programs every 20 ms",
+	Needs: "Linux on amd64 or arm64, ptrace and write access to /proc/PID/mem; if the kernel does not report execs, Rift scans for new programs every 20 ms",
 	Proof: "the clocks are read through each process's own vDSO and compared with the host's; the clocks of several nodes must also differ from each other",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux
 
 package vdso
 
@@ -8,17 +8,6 @@ import (
 
 	"golang.org/x/arch/x86/x86asm"
 )
-
-// A jmp with a 32-bit distance.
-const (
-	jumpOpcode = 0xe9
-	jumpSize   = 5
-)
-
-// jump returns the instruction that jumps from a function's entry to its replacement.
-func jump(from, to uint64) []byte {
-	return binary.LittleEndian.AppendUint32([]byte{jumpOpcode}, uint32(to-from-jumpSize))
-}
 
 // relocate copies the instructions at the beginning of a function that a jump overwrites, for
 // another address. It adds a jump to the rest of the function, unless they end in a tail call. Each
@@ -96,12 +85,3 @@ func move(inst x86asm.Inst, code []byte, shift int64) (moved []byte, ok bool) {
 	binary.LittleEndian.PutUint32(moved[field:], uint32(distance))
 	return moved, distance == int64(int32(distance))
 }
-
-// immovableError is an ErrUnsupported whose cause is the kernel's code, not the platform.
-type immovableError struct{ inst x86asm.Inst }
-
-func (e immovableError) Error() string {
-	return fmt.Sprintf("this kernel's vDSO has an instruction that cannot be moved (%v); use another kernel, or leave the clock faults out of the plan", e.inst)
-}
-
-func (immovableError) Is(target error) bool { return target == ErrUnsupported }

@@ -1,0 +1,25 @@
+//go:build linux && (amd64 || arm64)
+
+package vdso
+
+import "bytes"
+
+// pad is a landing pad: an instruction at which an indirect call must arrive if the processor
+// protects branches. It stays at the start of its function, and the jump to the shim follows it.
+// The zero value stands for a function without one.
+type pad struct {
+	code string
+	// If the pad has an effect, undo reverses it. The shim begins with undo, and repeats the pad when
+	// it calls the original function.
+	undo string
+}
+
+// padAt returns the landing pad with which a function begins.
+func padAt(function []byte) pad {
+	for _, p := range pads {
+		if bytes.HasPrefix(function, []byte(p.code)) {
+			return p
+		}
+	}
+	return pad{}
+}
