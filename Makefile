@@ -173,9 +173,10 @@ fuzz: ## fuzz every parser for FUZZ_TIME (20s)
 	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
 	    echo "$$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZ_TIME) $$pkg; done; done
 
-lint: ## run vet, staticcheck, gofumpt and the comment width check, and build for macOS
+lint: ## run vet, staticcheck, gofumpt and the comment width check, and build for macOS and arm64
 	$(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) build ./cmd/rift ./cmd/clusterctl ./cmd/node
+	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
 	$(GO) tool staticcheck ./...
 	$(GO) vet -C internal/stores ./...
 	staticcheck=$$($(GO) tool -n staticcheck) && cd internal/stores && $$staticcheck ./...
@@ -248,8 +249,10 @@ proto: ## regenerate the code of the node's gRPC API (needs protoc: apt install 
 kills: build ## kill rift KILLS times at random moments (100), and show that the sweep leaves the machine as it was
 	RIFT_FULL=1 RIFT_KILLS=$(KILLS) RIFT_KILLS_SEED=$(KILLS_SEED) RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 60m -v -run 'TestAKilledRun' ./cmd/riftcmd
 
-# The machines are namespaces of this one, each with its own container engine. They leave nothing behind.
-machines: build ## try Rift on typical machine setups (MACHINES, default all), and print a table
+# Some machines are namespaces of this one, each with its own container engine. The others are emulated, and kept in the user's cache.
+machines: build ## try Rift on typical setups and on emulated machines (MACHINES, default all), and print a table
+	@$(MAKE) --no-print-directory -k systems || true
+	$(if $(filter arm64%,$(or $(MACHINES),arm64)),@$(MAKE) --no-print-directory programs PLATFORM=linux/arm64 OUT=$(BIN)/linux/arm64 PROGRAMS=./cmd/rift)
 	$(GO) build -o $(BIN)/machines ./cmd/internal/dev/machines
 	$(BIN)/machines $(MACHINES)
 

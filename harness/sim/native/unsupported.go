@@ -6,12 +6,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"runtime"
 	"time"
 
 	"rift/harness"
 )
 
-var errPlatform = fmt.Errorf("%w: that needs Linux on x86-64", ErrUnavailable)
+var errPlatform = fmt.Errorf("%w: that needs Linux on x86-64, and this is %s/%s; use `rift run` to test on real nodes",
+	ErrUnavailable, runtime.GOOS, runtime.GOARCH)
 
 // Run fails on this platform.
 func Run(context.Context, Job, func(time.Duration), io.Writer) (Outcome, error) {

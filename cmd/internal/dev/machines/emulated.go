@@ -6,9 +6,10 @@ import (
 	"context"
 	"errors"
 	"os"
-	"strings"
+	"path/filepath"
 
 	"rift/cmd/internal/dev/machines/internal/qemu"
+	"rift/internal/cli/shell"
 )
 
 // emulated is a whole machine, with a kernel and a processor of its own.
@@ -40,6 +41,16 @@ var emulatedMachines = []emulated{
 	},
 }
 
+// programs returns the directory with the programs for m. The Makefile builds those for arm64 below
+// bin.
+func (m emulated) programs(bin string) string {
+	cross := filepath.Join(bin, "linux", m.Arch)
+	if _, err := os.Stat(cross); err == nil {
+		return cross
+	}
+	return bin
+}
+
 // visit runs a command on the machine, for a user. Without a share, the machine gets an empty one.
 func (m emulated) visit(ctx context.Context, bin, share string, command []string) (exit int, err error) {
 	if len(command) == 0 {
@@ -55,15 +66,6 @@ func (m emulated) visit(ctx context.Context, bin, share string, command []string
 		}
 		defer os.RemoveAll(share)
 	}
-	exit, _, err = image.Run(ctx, qemu.Job{Script: quote(command), Bin: bin, Share: share, Output: os.Stdout})
+	exit, _, err = image.Run(ctx, qemu.Job{Script: shell.Line(command), Bin: m.programs(bin), Share: share, Output: os.Stdout})
 	return exit, err
-}
-
-// quote returns a line for the shell that has the given words.
-func quote(words []string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
-	return strings.Join(quoted, " ")
 }

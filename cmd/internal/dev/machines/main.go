@@ -1,12 +1,13 @@
 //go:build linux
 
-// Machines tests Rift on the kinds of machine that users have. Each one is emulated on this
-// machine, with its own namespaces, cgroups, directories and container engine. See
-// docs/start/install.md.
+// Machines tests Rift on the kinds of machine that users have; see docs/start/install.md. There are
+// two sorts. A setting shares this machine's kernel, but has its own namespaces, cgroups,
+// directories and container engine. An emulated machine has its own kernel and processor too, and
+// several checks. Run it in the root of the repository.
 //
-//	machines                    try every setting, and print a table
-//	machines NAME...            try these
-//	machines -in NAME [CMD...]  run a command there (default: a shell)
+//	machines                    try everything, and print a table for each sort
+//	machines NAME...            try these settings, machines, or checks such as laptop/soak
+//	machines -in NAME [CMD...]  run a command there (default, in a setting: a shell)
 package main
 
 import (
@@ -16,7 +17,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"strings"
+	"slices"
 	"syscall"
 )
 
@@ -42,7 +43,7 @@ func main() {
 	os.Exit(exit)
 }
 
-// Exit codes: all settings gave the expected result, some did not, or the test failed.
+// Exit codes: all results were the expected ones, some were not, or the test failed.
 const (
 	exitGood  = 0
 	exitBad   = 1
@@ -51,17 +52,15 @@ const (
 
 func command(ctx context.Context, args []string) (exit int, err error) {
 	flags := flag.NewFlagSet("machines", flag.ContinueOnError)
-	in := flags.String("in", "", "the setting in which to run the command")
+	in := flags.String("in", "", "the setting or machine in which to run the command")
 	bin := flags.String("bin", "bin", "the `directory` with the programs to test, from make build")
 	share := flags.String("share", "", "with -in, the `directory` that an emulated machine has as /mnt/share")
-	list := flags.Bool("list", false, "list the settings")
+	list := flags.Bool("list", false, "list the settings, machines and checks")
 	if err := flags.Parse(args); err != nil {
 		return exitError, nil // flag has printed the reason
 	}
 	if *list {
-		for _, s := range settings {
-			fmt.Printf("%-16s %s\n", s.name, s.about)
-		}
+		printList()
 		return exitGood, nil
 	}
 	if os.Geteuid() != 0 {
@@ -79,27 +78,59 @@ func command(ctx context.Context, args []string) (exit int, err error) {
 		}
 		return visit(ctx, s, *bin, flags.Args())
 	}
-	chosen := settings
-	if flags.NArg() > 0 {
-		chosen = nil
-		for _, name := range flags.Args() {
-			s, err := find(name)
-			if err != nil {
-				return 0, err
+	chosen, checked, err := choose(flags.Args())
+	if err != nil {
+		return 0, err
+	}
+	if len(chosen) > 0 {
+		if exit, err = tryAll(ctx, chosen, *bin); err != nil || len(checked) == 0 {
+			return exit, err
+		}
+		fmt.Println()
+	}
+	checksExit, err := checkAll(ctx, checked, *bin)
+	return max(exit, checksExit), err
+}
+
+// printList prints the names that choose accepts.
+func printList() {
+	for _, s := range settings {
+		fmt.Printf("%-16s %s\n", s.name, s.about)
+	}
+	for _, m := range emulatedMachines {
+		fmt.Printf("%-16s %s\n", m.Name, m.about)
+		for _, t := range trials() {
+			if t.machine == m {
+				fmt.Println("   ", t)
 			}
-			chosen = append(chosen, s)
 		}
 	}
-	return tryAll(ctx, chosen, *bin)
+}
+
+// choose returns the settings and trials with the given names. No names stand for all.
+func choose(names []string) (chosen []setting, checked []trial, err error) {
+	if len(names) == 0 {
+		return settings, trials(), nil
+	}
+	for _, name := range names {
+		named := slices.DeleteFunc(trials(), func(t trial) bool { return name != t.machine.Name && name != t.String() })
+		if checked = append(checked, named...); len(named) > 0 {
+			continue
+		}
+		s, err := find(name)
+		if err != nil {
+			return nil, nil, err
+		}
+		chosen = append(chosen, s)
+	}
+	return chosen, checked, nil
 }
 
 func find(name string) (setting, error) {
-	var names []string
 	for _, s := range settings {
 		if s.name == name {
 			return s, nil
 		}
-		names = append(names, s.name)
 	}
-	return setting{}, fmt.Errorf("unknown setting %q: must be one of %s", name, strings.Join(names, ", "))
+	return setting{}, fmt.Errorf("invalid name %q: must be one that `machines -list` prints", name)
 }

@@ -132,9 +132,6 @@ func (m *machine) began(otherwise time.Time) time.Time {
 	return st.ModTime()
 }
 
-// exitNotRun is the exit code of rift if a test could not run. It may still have written reports.
-const exitNotRun = 3
-
 // outcome returns the result of a run from its files.
 func (m *machine) outcome(exit int, said string) row {
 	r := row{cluster: "-", verdict: refused, said: strings.TrimSpace(said)}

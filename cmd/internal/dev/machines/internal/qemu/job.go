@@ -14,6 +14,9 @@ import (
 	"time"
 )
 
+// User is the user ID and the group ID of the ordinary user.
+const User = 1000
+
 // Job is a command for a machine.
 type Job struct {
 	// Script is run by bash in the user's home directory, without input.
@@ -21,8 +24,8 @@ type Job struct {
 	// Bin is a directory that the machine can read as /mnt/bin, at the end of its PATH. If it has
 	// rift, that is installed in /usr/local/bin.
 	Bin string
-	// Share is a directory that the machine can write as /mnt/share. Its files keep their owners and
-	// modes; the ordinary user has the ID 1000.
+	// Share is a directory that the machine can write as /mnt/share. Its files keep their owners
+	// and modes.
 	Share string
 	// Output receives the standard output and error of the script.
 	Output io.Writer
