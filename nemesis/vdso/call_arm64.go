@@ -56,9 +56,9 @@ func systemCall(regs unix.PtraceRegs, address, number uint64, args [6]uint64) un
 // not with call.
 //
 // To resume a sleep with the time that is left, the kernel changes the call's number to that of
-// restart_syscall(2). But it does so only after the stop, and only if the thread has not been moved.
-// So suspendSystemCall lets the thread get as far as the call, and notes the number. Otherwise, the
-// sleep would start over.
+// restart_syscall(2). But it does so only after the stop, and only if the thread has not been
+// moved. So suspendSystemCall lets the thread get as far as the call, and notes the number.
+// Otherwise, the sleep would start over.
 func (s *stopped) suspendSystemCall(t *thread, call, own *unix.PtraceRegs) error {
 	if !s.isSystemCall(own.Pc) {
 		return nil

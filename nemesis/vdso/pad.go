@@ -9,8 +9,8 @@ import "bytes"
 // The zero value stands for a function without one.
 type pad struct {
 	code string
-	// If the pad has an effect, undo reverses it. The shim begins with undo, and repeats the pad when
-	// it calls the original function.
+	// If the pad has an effect, undo reverses it. The shim begins with undo, and repeats the pad
+	// when it calls the original function.
 	undo string
 }
 

@@ -174,8 +174,8 @@ func onVDSO(t *testing.T, pid int, number, flags uint64) error {
 	return nil
 }
 
-// A thread that has to make a call while it sleeps then sleeps for the rest of its time. It does not
-// start over.
+// A thread that has to make a call while it sleeps then sleeps for the rest of its time. It does
+// not start over.
 func TestSleepResumes(t *testing.T) {
 	need.Root(t, "patching another process")
 	cmd := exec.Command(need.Program(t, "sleep"), "3600")

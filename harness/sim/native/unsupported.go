@@ -12,7 +12,8 @@ import (
 	"rift/harness"
 )
 
-var errPlatform = fmt.Errorf("%w: that needs Linux on x86-64, and this is %s/%s; use `rift run` to test on real nodes",
+var errPlatform = fmt.Errorf("%w: that needs Linux on x86-64, and this is %s/%s\n"+
+	"Test on real nodes instead, with `rift run` or `rift soak`: on Linux, they work on arm64 too",
 	ErrUnavailable, runtime.GOOS, runtime.GOARCH)
 
 // Run fails on this platform.

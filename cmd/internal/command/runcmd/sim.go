@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"time"
 
@@ -107,13 +108,22 @@ func (a app) sim(c *cobra.Command, o *simFlags) error {
 		return err
 	}
 	spec, err := o.spec(c)
-	switch {
+	switch err := cmp.Or(err, checkPlatform(ctx, spec.Test.Engine)); {
 	case err != nil:
 		return err
 	case o.search.seeds != "":
 		return a.search(c, o, spec)
 	}
 	return a.simulate(ctx, r, spec)
+}
+
+// checkPlatform returns an error if this platform lacks an engine. Otherwise, a search or a soak
+// would only find that out in each of its runs.
+func checkPlatform(ctx context.Context, engine string) error {
+	if engine != history.Native || runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
+		return nil
+	}
+	return native.Able(ctx)
 }
 
 // spec validates the flags, applies the simulation's defaults, and returns the test. A search

@@ -60,6 +60,9 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if err := o.check(c.Flags()); err != nil {
 		return nil, err
 	}
+	if err := checkPlatform(c.Context(), o.test.Engine); err != nil {
+		return nil, err
+	}
 	dir := filepath.Join(o.store, o.test.Name)
 	if _, err := os.Lstat(filepath.Join(dir, reports.SoakFile)); err == nil {
 		return nil, usage.Errorf("a soak named %q already exists in %s; continue it with --resume, or choose another --name", o.test.Name, dir)

@@ -28,7 +28,6 @@ type check struct {
 
 // Exit codes of rift.
 const (
-	exitValid   = 0
 	exitInvalid = 1
 	// exitNotRun means that a test could not run. Rift may still have written reports.
 	exitNotRun = 3
@@ -47,7 +46,10 @@ const (
 var checks = []check{
 	{name: "clocks", prepare: buildClockTests, script: "$([ $UID = 0 ] || echo sudo) ./clocks.test -test.timeout 5m"},
 	{name: "chaos", script: chaosCommand, verify: verifyChaos},
-	{name: "no-simulation", only: "arm64", prepare: copyExample, script: simExample, exit: exitNotRun},
+	{
+		name: "no-simulation", only: "arm64", prepare: copyExample, verify: verifyNoRuns,
+		script: `for command in sim 'sim --seeds 1..3' 'soak --cluster sim'; do rift $command kv.yaml; [ $? = 3 ] || exit 1; done`,
+	},
 	{name: "readme-bug", only: "amd64", script: bugExample, exit: exitInvalid, verify: found("linearizable")},
 	{name: "readme-run", only: "amd64", prepare: copyExample, script: runExample, exit: exitInvalid, verify: found("durability")},
 	{
@@ -89,6 +91,14 @@ func verifyChaos(dir string) error {
 		}) {
 			return fmt.Errorf("no %s took effect: %s", kind, proven(evidence))
 		}
+	}
+	return nil
+}
+
+// verifyNoRuns requires that rift gave up before it started anything.
+func verifyNoRuns(dir string) error {
+	if results, _ := os.ReadDir(filepath.Join(dir, filepath.Dir(latest))); len(results) > 0 { // it may not exist
+		return fmt.Errorf("rift has left the results %s", results[0].Name())
 	}
 	return nil
 }
