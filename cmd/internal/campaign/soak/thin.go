@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
+	"rift/harness/sim/native"
 	"rift/reports"
 )
 
@@ -90,18 +91,20 @@ func (s *Soak) thin(r *reports.SoakRun, why string) {
 	r.Thinned, r.Size = true, s.size(r)
 }
 
-// size is what a run directory takes, in bytes.
+// size is what a run directory takes, in bytes. The saved files of a failed simulation count in
+// full, since a CI artifact does not keep hard links.
 func (s *Soak) size(r *reports.SoakRun) (total int64) {
 	if r.Dir == "" {
 		return 0
 	}
+	saved, _ := native.SavedFiles(s.folder(r)) // a damaged record counts as none
 	_ = filepath.WalkDir(s.folder(r), func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // it was removed meanwhile
 		}
 		// programs are links, or small
 		program := d.Name() == history.ProgramFile || filepath.Base(filepath.Dir(path)) == history.ProgramsDir
-		if info, err := d.Info(); err == nil && info.Mode().IsRegular() && !program {
+		if info, err := d.Info(); err == nil && info.Mode().IsRegular() && (!program || saved != nil) {
 			total += info.Size()
 		}
 		return nil
