@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"rift/harness/need"
@@ -45,16 +44,17 @@ func downloaded(t *testing.T, run string) (dir string) {
 // an interpreter and a file of settings, which no longer exist.
 func pythonFailure(t *testing.T) (run, source string) {
 	t.Helper()
-	elsewhere := t.TempDir()
+	// The store spells the name of its settings backwards, so that only running it shows the file.
 	file := tutorialStore(t, "/usr/bin/python3", "/rift/system/tools/python", "import sys\n",
 		"import sys, time\ntime.sleep(float(open(__file__[:-5] + 'sgnittes'[::-1]).read()))\n")
 	home := filepath.Dir(file)
-	shellIn(t, home, "mkdir tools; cp -L /usr/bin/python3 tools/python; echo 0.01 >settings; cp kv.py "+elsewhere)
-	run = downloaded(t, simulatePlan(t, exitInvalid, powerCut, append(briefly(file), "--rate", "30")...))
+	shellIn(t, home, "mkdir tools; cp -L /usr/bin/python3 tools/python; echo 0.01 >settings")
+	source = read(t, filepath.Join(home, "kv.py"))
+	run = downloaded(t, simulatePlan(t, exitInvalid, "at 300ms power one loss=all for 50ms\n", file, "-w", "durability", "--time", "500ms", "--rate", "20", "-c", "1"))
 	if err := os.RemoveAll(home); err != nil {
 		t.Fatal(err)
 	}
-	return run, read(t, filepath.Join(elsewhere, "kv.py"))
+	return run, source
 }
 
 func TestAFailureReplaysFromItsDirectoryAlone(t *testing.T) {
@@ -68,7 +68,7 @@ func TestAFailureIsShrunkAndAdoptedFromItsDirectoryAlone(t *testing.T) {
 	t.Parallel()
 	run, source := pythonFailure(t)
 	store, cases := t.TempDir(), t.TempDir()
-	expect(t, exitInvalid, "", "shrink", run, "--seeds", "1", "--budget", "5s", "--store", store)
+	expect(t, exitInvalid, "", "shrink", run, "--seeds", "1", "--store", store)
 	shrunk := downloaded(t, filepath.Join(store, "latest"))
 	if err := os.RemoveAll(run); err != nil {
 		t.Fatal(err)
@@ -76,8 +76,7 @@ func TestAFailureIsShrunkAndAdoptedFromItsDirectoryAlone(t *testing.T) {
 	expect(t, exitInvalid, "1 of 1: byte-identical", "replay", shrunk, "--store", t.TempDir())
 
 	changed := filepath.Join(t.TempDir(), "kv.py")
-	source = strings.Replace(source, "__file__[:-5]", "'/rift/system/'", 1)
-	if err := os.WriteFile(changed, []byte(source), 0o755); err != nil {
+	if err := os.WriteFile(changed, []byte(source+"# changed\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	expect(t, exitInvalid, "NOT FIXED", "replay", shrunk, "--bin", changed, "--store", t.TempDir())
@@ -87,6 +86,24 @@ func TestAFailureIsShrunkAndAdoptedFromItsDirectoryAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, exitValid, "✓", "regress", cases)
+}
+
+func TestAClientsInterpreterIsSavedToo(t *testing.T) {
+	need.Full(t)
+	file := tutorialStore(t, `self.answer(200, "")`, `self.answer(204, "")`)
+	client, err := filepath.Abs(filepath.Join(repository, "docs/examples/clients/client.py"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	home := filepath.Dir(file)
+	shellIn(t, home, "cp "+client+" .; mkdir tools; cp -L /usr/bin/python3 tools/snake; "+
+		"sed -i '/^http:/,$d' kv.yaml; echo 'client: snake client.py' >>kv.yaml")
+	t.Setenv("PATH", filepath.Join(home, "tools")+":"+os.Getenv("PATH"))
+	run := downloaded(t, simulatePlan(t, exitInvalid, powerCut, append(briefly(file), "--rate", "20", "-c", "1")...))
+	if err := os.RemoveAll(home); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, exitInvalid, "1 of 1: byte-identical", "replay", run, "--store", t.TempDir())
 }
 
 // The store loses every write when it is killed. Its library is found beside the program.

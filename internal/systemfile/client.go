@@ -26,6 +26,8 @@ type Client struct {
 	// regular expressions of errors that mean an operation definitely had no effect
 	Fail []string
 	TLS  *TLS `json:",omitempty"` // nil: connections are not encrypted
+	// Saved means that a simulated run has saved the program, so this machine need not have it.
+	Saved bool `json:"-"`
 }
 
 // TLS describes how clients encrypt connections. CA, Cert and Key are in PEM format.

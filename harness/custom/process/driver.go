@@ -4,6 +4,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,14 +68,14 @@ func New(f systemfile.File) (*Driver, error) {
 		return nil, errors.New("client: the command is empty")
 	}
 	program, err := find(f.Client.Command[0], filepath.Dir(f.Path))
-	if err != nil {
+	if err != nil && !f.Client.Saved {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	refuses, err := compile(f.Client.Fail)
 	if err != nil {
 		return nil, err
 	}
-	d := &Driver{file: f, program: program, refuses: refuses, patience: patience, stopTime: stopTime, probeTime: probeTime}
+	d := &Driver{file: f, program: cmp.Or(program, f.Client.Command[0]), refuses: refuses, patience: patience, stopTime: stopTime, probeTime: probeTime}
 	d.trouble.client = strings.Join(f.Client.Command, " ")
 	for _, r := range f.Roles {
 		if r.Name == f.Clients {

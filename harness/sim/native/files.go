@@ -11,8 +11,8 @@ type (
 	Files = hostfiles.Record
 )
 
-// SaveFiles keeps the files that a run has used in its directory, up to 512 MiB. It leaves out those
-// that private rejects, which gets the path on the simulated machines and that on this one.
+// SaveFiles keeps the files that a run has used in its directory, up to 512 MiB. It leaves out
+// those that private rejects, which gets the path on the simulated machines and that on this one.
 func SaveFiles(dir string, files Files, private func(path, real string) bool) error {
 	return hostfiles.Save(dir, files, private)
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/harness/internal/host"
 	"rift/harness/need"
@@ -177,9 +178,13 @@ print(subprocess.check_output("./script"), open("secret").read())
 		"dangling": "->6", "script": "#! /rift/files/interpreter\n", "interpreter": "#!/bin/sh\necho 7", "secret": "8",
 	})
 	j.Binds = []Bind{{From: dir, To: "/rift/files"}}
+	future := time.Unix(4e9, 0) // as for a machine whose clock is behind
+	if err := os.Chtimes(dir+"/unread", future, future); err != nil {
+		t.Fatal(err)
+	}
 	var recorded strings.Builder
 	out, err := Run(t.Context(), j, nil, &recorded)
-	if err != nil || !strings.HasPrefix(recorded.String(), "1 b'2' 3\n") {
+	if err != nil || !strings.HasPrefix(recorded.String(), "1 b'2' 3\n") || !strings.Contains(recorded.String(), "st_mtime=4000000000") {
 		t.Fatalf("%v\n%s", err, &recorded)
 	}
 	if err := SaveFiles(j.Dir, out.Files, func(path, _ string) bool { return path == "/rift/files/secret" }); err != nil {

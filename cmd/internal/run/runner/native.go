@@ -97,7 +97,7 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 		// Without collections, the harness's own threads have little to do.
 		Env:     slices.Concat(s.Origin.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
 		Binds:   append(placed.Binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
-		Earlier: s.Origin.Files, Features: s.Origin.Features,
+		Earlier: s.Origin.FilesAt(placed.Paths), Features: s.Origin.Features,
 		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
 	}
 	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too

@@ -46,7 +46,10 @@ type Placement struct {
 func (s Spec) Guest() (g Guest, _ Placement, err error) {
 	g = Guest{Test: WithIdentity(s.Test, history.Test{}), Plan: s.Plan()}
 	var p placer
-	earlier := *cmp.Or(s.Origin.Paths, new(history.GuestPaths))
+	var earlier history.GuestPaths
+	if s.Origin.Files.Exact && s.Origin.Paths != nil {
+		earlier = *s.Origin.Paths
+	}
 	c, ok := s.System.(*custom.System)
 	if !ok {
 		if s.Program != "" {

@@ -38,8 +38,25 @@ func originIn(dir string, s history.Simulation) Origin {
 // ForOtherBuild returns the origin for a build that may need other files than the run did, or newer
 // ones. It gets this machine's, and the saved ones only where this machine has none.
 func (o Origin) ForOtherBuild() Origin {
-	o.Features, o.Paths, o.Files.Exact = [2]uint32{}, nil, false
+	o.Features, o.Files.Exact = [2]uint32{}, false
 	return o
+}
+
+// FilesAt returns the saved files for a run that has the system's files at some paths. What lay
+// beside those in the earlier run lies beside them again.
+func (o Origin) FilesAt(now history.GuestPaths) native.Earlier {
+	files := o.Files
+	if o.Paths == nil || files.Exact {
+		return files
+	}
+	files.Moved = make(map[string]string)
+	all := func(p history.GuestPaths) []string { return append([]string{p.SystemFile, p.Program}, p.Commands...) }
+	for was, is := all(*o.Paths), all(now); len(was) > 0 && len(is) > 0; was, is = was[1:], is[1:] {
+		if filepath.IsAbs(was[0]) && filepath.IsAbs(is[0]) {
+			files.Moved[filepath.Dir(is[0])] = filepath.Dir(was[0])
+		}
+	}
+	return files
 }
 
 // hasFiles reports whether the earlier run has saved the files that it used.

@@ -224,6 +224,7 @@ func readKept(path, program string) (k kept, err error) {
 	if isInterpreter(&k.File) && !isFile(k.File.Client.Command[0]) {
 		k.File.Client.Command[0] = filepath.Base(k.File.Client.Command[0]) // wherever $PATH has it
 	}
+	k.File.Client.Saved = OriginOfFile(path).hasFiles()
 	moved, places := k.relocate(dir), wordsOf(&k.File)
 	for _, p := range k.Programs {
 		if !slices.ContainsFunc(places, func(place *string) bool { return *place == p.Path }) || isInterpreter(&k.File) && p.Path == k.File.Client.Command[0] {

@@ -4,8 +4,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -13,8 +15,8 @@ import (
 // Config describes a source.
 type Config struct {
 	Binds []Bind // parents first
-	// Own lists the directories that each machine has its own of, and Hidden further paths that never
-	// come from this machine. Binds below them still apply.
+	// Own lists the directories that each machine has its own of, and Hidden further paths that
+	// never come from this machine. Binds below them still apply.
 	Own, Hidden []string
 	Earlier     Earlier
 	Scratch     string // an existing directory for copies
@@ -25,6 +27,8 @@ type Earlier struct {
 	Dir string // the run directory
 	// Exact means that they replace this machine's. Otherwise they only stand in for missing ones.
 	Exact bool
+	// Moved maps directories of this run to where the earlier one had the same files.
+	Moved map[string]string
 }
 
 // A Source provides the files of all machines of a run.
@@ -39,7 +43,21 @@ type Source struct {
 // New returns a source. It is not safe for concurrent use.
 func New(c Config) (*Source, error) {
 	saved, err := Load(c.Earlier.Dir)
+	saved = saved.moved(c.Earlier.Moved)
 	return &Source{Config: c, live: newLive(c), saved: saved, seen: make(Record), opened: make(map[string]string)}, err
+}
+
+// moved returns a record that also has the files of some directories at their new paths.
+func (r Record) moved(dirs map[string]string) Record {
+	all := maps.Clone(r)
+	for _, now := range slices.Sorted(maps.Keys(dirs)) {
+		for path, f := range r {
+			if rest, ok := strings.CutPrefix(path+"/", dirs[now]+"/"); ok {
+				all[filepath.Join(now, rest)] = f
+			}
+		}
+	}
+	return all
 }
 
 // Record returns what the run has learned so far.

@@ -155,13 +155,13 @@ func (t *thread) stat() int64 {
 		return result
 	}
 	st, m := load[unix.Stat_t](t, at), t.machine
-	m.files.Disguise(&st)
+	dated := m.files.Disguise(&st)
 	id := fileID{st.Dev, st.Ino}
 	modified, known := t.world.files.modified[id]
 	switch kind := st.Mode & unix.S_IFMT; {
 	case known:
 		st.Mtim = timespecOf(modified)
-	case kind != unix.S_IFREG || st.Mtim.Nano() >= t.world.Since.UnixNano():
+	case kind != unix.S_IFREG || !dated && st.Mtim.Nano() >= t.world.Since.UnixNano():
 		st.Mtim = timespecOf(epoch)
 	}
 	// Only of the files that programs write is it known that their holes are the same everywhere.

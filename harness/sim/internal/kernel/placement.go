@@ -12,8 +12,8 @@ import (
 
 func isLarge(size uint64) bool { return size > tracee.LargeMapping-pageSize }
 
-// mapsIncidentally reports whether the current call is an mmap that stops only so that it does not depend
-// on this machine.
+// mapsIncidentally reports whether the current call is an mmap that stops only so that it does not
+// depend on this machine.
 func (t *thread) mapsIncidentally() bool {
 	protection, flags := t.args[2], t.args[3]
 	if t.nr != unix.SYS_MMAP || flags&unix.MAP_SHARED != 0 {

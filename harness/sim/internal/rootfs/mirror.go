@@ -37,6 +37,7 @@ type fileID struct{ device, inode uint64 }
 type entry struct {
 	path     string
 	writable bool         // of a directory
+	dated    bool         // it is a file with a time of its own
 	look     *unix.Stat_t // of a file that has been mounted: its placeholder
 }
 
@@ -152,7 +153,7 @@ func (r *Root) find(dir, name string, st *unix.Stat_t) (found bool, err error) {
 
 // create creates the entry for a path of the source.
 func (r *Root) create(at, path string, f *hostfiles.File, parent *entry) (err error) {
-	e, real := &entry{path: path}, r.back+at
+	e, real := &entry{path: path, dated: f.Modified != 0}, r.back+at
 	switch f.Mode.Type() {
 	case fs.ModeSymlink:
 		err = os.Symlink(f.Target, real)
@@ -195,7 +196,7 @@ func (r *Root) mountContent(at string, e *entry) error {
 		return err
 	}
 	f := *r.source.Find(e.path)
-	f.Size, e.look = content.Size(), new(unix.Stat_t)
+	f.Size, e.dated, e.look = content.Size(), f.Modified != 0, new(unix.Stat_t)
 	if err := errors.Join(describe(placeholder, &f), unix.Lstat(placeholder, e.look), mount(real, r.Path+at, attributes(true))); err != nil {
 		return fmt.Errorf("provide %s: %w", e.path, err)
 	}
@@ -219,11 +220,14 @@ func (r *Root) entry(device, inode uint64) *entry {
 	return r.entries[fileID{device, inode}]
 }
 
-// Disguise replaces the description of one of this machine's files with that of its placeholder.
-func (r *Root) Disguise(st *unix.Stat_t) {
-	if e := r.entry(st.Dev, st.Ino); e != nil && e.look != nil {
+// Disguise replaces the description of one of this machine's files with that of its placeholder. It
+// reports whether the time in it is that file's, whatever the real time is now.
+func (r *Root) Disguise(st *unix.Stat_t) (dated bool) {
+	e := r.entry(st.Dev, st.Ino)
+	if e != nil && e.look != nil {
 		*st = *e.look
 	}
+	return e != nil && e.dated
 }
 
 // Inode returns a large inode number that depends only on the path, if a file has come from this
