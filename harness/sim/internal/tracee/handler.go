@@ -26,7 +26,7 @@ type signalFrame struct {
 	_                    [15]uint64
 	interruptedStack     uint64
 	_                    [17]uint64
-	info                 SignalInfo
+	_                    SignalInfo
 }
 
 // Actions returns the signals that the thread's process ignores and that it has handlers for, like
