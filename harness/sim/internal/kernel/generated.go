@@ -15,10 +15,11 @@ import (
 // can find CPUID. So the first generated code of a program runs one instruction at a time. Until
 // then its memory is not executable, so that each entry stops the thread.
 
-// How much generated code of a program is watched.
+// How much generated code of a program is watched. Java 17 has its answers after 3 entries and
+// 300 steps.
 const (
-	watchedEntries = 64
-	watchedSteps   = 20_000
+	watchedEntries = 16
+	watchedSteps   = 2000
 )
 
 const (
