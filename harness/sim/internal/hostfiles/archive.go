@@ -26,8 +26,12 @@ const recordFile = "machine.json"
 
 func copyPath(dir, name string) string { return filepath.Join(dir, history.ProgramsDir, name) }
 
-// hashPrefix matches what the name of a copy has before that of its file.
-var hashPrefix = regexp.MustCompile(`^[0-9a-f]{12}-`)
+var (
+	// hashPrefix matches what the name of a copy has before that of its file.
+	hashPrefix = regexp.MustCompile(`^[0-9a-f]{12}-`)
+	// unportable matches the characters that a name may not have in a CI artifact, among others.
+	unportable = regexp.MustCompile(`[^\w.+-]`)
+)
 
 // Load returns the record that a run directory has, or nil if it has none.
 func Load(dir string) (r Record, err error) {
@@ -129,7 +133,7 @@ func (f *File) keep(from, dir, sibling string) error {
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("%.12s-%.200s", sum, hashPrefix.ReplaceAllString(filepath.Base(from), ""))
+	name := fmt.Sprintf("%.12s-%.200s", sum, unportable.ReplaceAllString(hashPrefix.ReplaceAllString(filepath.Base(from), ""), "_"))
 	to := copyPath(dir, name)
 	if sibling != "" {
 		_ = os.Link(copyPath(sibling, name), to) // or it is copied

@@ -42,6 +42,15 @@ func TestTheLargestFilesAreLeftOut(t *testing.T) {
 	}
 }
 
+func TestCopiesHaveNamesThatAnArtifactAllows(t *testing.T) {
+	r, _ := read(t, "libc6:amd64 <ü>.list")
+	dir := t.TempDir()
+	check(t, Save(dir, r, public))
+	if names, _ := filepath.Glob(copyPath(dir, "*-libc6_amd64____.list")); len(names) != 1 {
+		t.Errorf("found %q", names)
+	}
+}
+
 func TestRunsShareTheirCopiesUnlessThoseHaveChanged(t *testing.T) {
 	r, _ := read(t, "a")
 	parent := t.TempDir()
