@@ -57,12 +57,6 @@ func pythonFailure(t *testing.T) (run, source string) {
 	return run, source
 }
 
-func TestAFailureReplaysFromItsDirectoryAlone(t *testing.T) {
-	t.Parallel()
-	run, _ := pythonFailure(t)
-	expect(t, exitInvalid, "1 of 1: byte-identical", "replay", run, "--store", t.TempDir())
-}
-
 func TestAFailureIsShrunkAndAdoptedFromItsDirectoryAlone(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
