@@ -100,7 +100,7 @@ func (c Assertions) add(all map[string]*assertion, l assertionLine, node string,
 
 // violation explains an assertion that failed on a node.
 func (l assertionLine) violation(node string) verdict.Anomaly {
-	a := verdict.Anomaly{Kind: "assertion-failed", Node: node}
+	a := verdict.Anomaly{Kind: "assertion-failed", Node: node, Quote: l.Assert.Message}
 	a.Rule, a.Summary = "The system's code asserts that this is always true.", fmt.Sprintf("On %s, %q was false", node, l.Assert.Message)
 	if l.kind() == assertUnreachable {
 		a.Rule, a.Summary = "The system's code asserts that this is unreachable.", fmt.Sprintf("On %s, %q was reached", node, l.Assert.Message)
@@ -122,7 +122,7 @@ func (c Assertions) conclude(r *verdict.Result) {
 		for _, message := range never {
 			r.Anomalies = append(r.Anomalies, verdict.Anomaly{
 				Kind: "assertion-never-held", Rule: "An assertion that must hold at least once does so in every run.",
-				Summary: fmt.Sprintf("%q never held in this run.", message),
+				Summary: fmt.Sprintf("%q never held in this run.", message), Quote: message,
 			})
 		}
 	}

@@ -87,10 +87,8 @@ func (s *logScan) read(in *logReader) {
 		return
 	}
 	r := &report{stop: stop{kind: rule.Kind, cause: in.cause(rule.Kind), guessed: rule.guessed()}, first: line, lines: rule.Lines}
-	a := verdict.Anomaly{
-		Kind: rule.Kind, Node: s.node, Rule: rule.Doc, Steps: []string{line.text},
-		Summary: fmt.Sprintf("Line %d of %s's log: %s", line.number, s.node, shorten(strings.Join(r.cause, " "))),
-	}
+	a := verdict.Anomaly{Kind: rule.Kind, Node: s.node, Rule: rule.Doc, Steps: []string{line.text}, Quote: shorten(strings.Join(r.cause, " "))}
+	a.Summary = fmt.Sprintf("Line %d of %s's log: %s", line.number, s.node, a.Quote)
 	switch rule.Kind {
 	case caughtPanic:
 		s.found.caught(a.Summary)
@@ -132,7 +130,7 @@ func (s *logScan) reach(offset int64) {
 			}
 		case !s.explain(&crash, e.Time):
 			if s.last.signal == crash.signal && s.last.quoted != nil { // a wrapper's line has no time
-				s.last.quoted.Summary = summary
+				s.last.quoted.Summary, s.last.quoted.Quote = summary, ""
 			}
 		default:
 			crash.listed = slices.ContainsFunc(s.stops, crash.has)

@@ -94,7 +94,7 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 	}
 	if len(back.Exits) > 0 {
 		exit := back.Exits[0]
-		a.Node, a.Rule = exit.Node, "A node can restart from the files that it left behind."
+		a.Node, a.Rule, a.Quote = exit.Node, "A node can restart from the files that it left behind.", exit.Line
 		a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
 			exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
 		c.Evidence = withoutOvercome(c.Evidence, h, exit.Node)
