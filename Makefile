@@ -47,7 +47,7 @@ LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(i
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help rift build wasm programs install package systems stores gallery test test-all race suites fuzz lint chaos soak coverage mutants searchbench bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
+.PHONY: help rift build wasm programs install package systems stores gallery test test-all race suites ids fuzz lint chaos soak coverage mutants searchbench bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
@@ -167,6 +167,9 @@ test test-all race: build
 
 suites: ## run Go's and CPython's own tests on Linux and in the simulation, and compare: docs/reference/system-calls.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
+
+ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart: docs/reference/findings.md
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs ./cmd/riftcmd -ids
 
 fuzz: ## fuzz every parser for FUZZ_TIME (20s)
 	@set -e; for pkg in $$($(GO) list ./...); do \

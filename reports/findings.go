@@ -3,7 +3,9 @@ package reports
 import (
 	"encoding/json"
 	"io"
+	"maps"
 	"path/filepath"
+	"slices"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -16,8 +18,7 @@ import (
 type Failure = finding.Failure
 
 // A Symptom is how a failure shows: a violation, with the Detail that a node logged and the
-// Function in which it crashed. The Like method reports whether two symptoms may be those of one
-// bug.
+// Function in which it crashed. The Like method reports whether two symptoms show the same failure.
 type Symptom = finding.Symptom
 
 // A Finding is a group of failures that probably have one cause, with an ID, a Title and an
@@ -25,7 +26,8 @@ type Symptom = finding.Symptom
 type Finding = finding.Finding
 
 // A Shrinking describes how one Symptom of the run From was shrunk To another run, which has the
-// given Report. Minimal means that no fault could be removed from that.
+// given Report. Minimal means that no fault could be removed from that. Narrowed and Window say
+// which files it must lose, and at which crash points it fails.
 type Shrinking = finding.Shrinking
 
 // Failures returns the failures of a checked run, the most severe first.
@@ -33,6 +35,13 @@ func Failures(run *history.Run, rep checker.Report) []Failure { return finding.O
 
 // Symptoms returns the symptoms of the [Failures] in a report.
 func Symptoms(rep checker.Report) []Symptom { return finding.Symptoms(rep) }
+
+// Anomalies returns the anomalies of a report whose symptoms are like s.
+func Anomalies(rep checker.Report, s Symptom) []checker.Anomaly { return finding.Anomalies(rep, s) }
+
+// Shows reports whether a report has a failure like one with the symptom s. That may be among the
+// violations that go with one of its [Symptoms].
+func Shows(rep checker.Report, s Symptom) bool { return len(Anomalies(rep, s)) > 0 }
 
 // Causes names the violations in a report as the Alike of a [SoakRun] does.
 func Causes(rep checker.Report) string { return finding.Causes(rep) }
@@ -46,15 +55,31 @@ func OrdinaryPoint(run *history.Run, p history.CrashPoint) bool {
 	return finding.Ordinary(p, run.Points)
 }
 
-// SuspectFaults returns the IDs of the faults without which a run's failure cannot be one of a
-// soak's findings.
-func SuspectFaults(run *history.Run, f Failure, s *Soak) []int {
+// Suspects says how to take the causes of some Findings out of a run: each of its Faults gets other
+// arguments, or is left out if those are nil. If the run still fails, it shows another bug.
+type Suspects = finding.Suspects
+
+// Suspect returns the suspects for a run's failure, among a soak's findings.
+func Suspect(run *history.Run, f Failure, s *Soak) Suspects {
 	var known []Finding
 	for _, g := range s.Failures {
 		known = append(known, g.Finding)
 	}
-	return finding.Suspects(run, f, known)
+	return finding.Suspect(run, f, known)
 }
+
+// SuspectFaults returns the IDs of the faults among the [Suspects] for a run's failure.
+func SuspectFaults(run *history.Run, f Failure, s *Soak) []int {
+	return slices.Sorted(maps.Keys(Suspect(run, f, s).Faults))
+}
+
+// RecordGone saves in a run's directory that its failure went away without some suspects.
+func RecordGone(run *history.Run, f Failure, s Suspects) error {
+	return finding.RecordGone(run, f, s.Findings)
+}
+
+// KeepPatterns adds some files to the keep argument of a power failure.
+func KeepPatterns(keep string, files ...string) string { return finding.KeepPatterns(keep, files...) }
 
 // FindingID returns the ID of a finding with which a line begins, or "".
 func FindingID(line string) string { return finding.IDPattern.FindString(line) }
@@ -106,6 +131,7 @@ type listedFinding struct {
 	Story    []string        `json:"story"`
 	Minimal  bool            `json:"minimal"`
 	Faults   []finding.Fault `json:"faults,omitempty"`
+	Cause    *finding.Cause  `json:"cause,omitempty"`
 	Held     []string        `json:"held,omitempty"`
 	Function string          `json:"function,omitempty"`
 	Symptoms []string        `json:"symptoms"`
@@ -116,7 +142,7 @@ type listedFinding struct {
 func listed(f Finding, dir string) listedFinding {
 	e := f.Example
 	return listedFinding{
-		ID: f.ID, Title: f.Title, Story: e.Story, Minimal: e.Minimal, Faults: e.Faults, Held: e.Held, Function: e.Function,
+		ID: f.ID, Title: f.Title, Story: e.Story, Minimal: e.Minimal, Faults: e.Faults, Cause: e.Cause, Held: e.Held, Function: e.Function,
 		Symptoms: f.Symptoms, Runs: 1, Dir: dir,
 	}
 }

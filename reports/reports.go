@@ -25,6 +25,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/reports/internal/finding"
 	"rift/internal/cli/plural"
 	"rift/reports/internal/page"
 	"rift/reports/internal/prose"
@@ -131,7 +132,9 @@ func ReadResults(dir string) (checker.Report, error) {
 	if err != nil {
 		return checker.Report{}, err
 	}
-	return checker.ParseReport(b)
+	report, err := checker.ParseReport(b)
+	finding.AddQuotes(report)
+	return report, err
 }
 
 // InterruptedNote is the note that the report of an interrupted run carries. Use [Interrupted] to

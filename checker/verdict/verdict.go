@@ -118,6 +118,8 @@ type Anomaly struct {
 	Steps   []string `json:"steps,omitempty"` // the proof, one sentence per step
 	// the system's own words, if the summary has any: a logged error, or the message of an assertion
 	Quote string `json:"quote,omitempty"`
+	// the node exited by itself when it should have started
+	Exited bool `json:"exited,omitempty"`
 	// concurrent events that may have caused it, in sentences; added after the check
 	Meanwhile []string `json:"meanwhile,omitempty"`
 	Ops       []int    `json:"ops,omitempty"` // the fewest operations that show it

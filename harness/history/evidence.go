@@ -40,6 +40,10 @@ type Evidence struct {
 	Event *Event `json:"event,omitempty"`
 	// inject, of a power failure: the last file calls of the nodes that lost something
 	Calls []FileCall `json:"calls,omitempty"`
+	// inject, of a power failure: the files that lost data, with paths like those of crash points
+	LostFiles []string `json:"lost_files,omitempty"`
+	// likewise, the paths at which it undid a directory change
+	LostNames []string `json:"lost_names,omitempty"`
 	// inject: the fault is active, but nothing has run into it yet; heal: nothing ever did
 	Unmet   bool   `json:"unmet,omitempty"`
 	Summary string `json:"summary"` // what was observed, in a sentence

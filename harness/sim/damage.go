@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -26,6 +27,9 @@ type power struct {
 func newPower(b base) nemesis.Fault { return &power{base: b} }
 
 func (f *power) Inject(ctx context.Context, c nemesis.Cluster, r *rand.Rand) (history.Evidence, error) {
+	if f.Planned.Args["keep"] != "" {
+		return history.Evidence{}, errors.New("power argument keep needs real nodes or unmodified programs")
+	}
 	running := func(node string) bool { return f.machine(node).process != nil }
 	down := func(node string) bool { return !running(node) && c.Board().FreeDisk(node) }
 	picked, err := nemesis.PickAmong(ctx, c, f.Planned.Target, r, func(node string) bool {

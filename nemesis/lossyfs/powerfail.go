@@ -20,7 +20,12 @@ import (
 // stays unmounted. Kill the programs that use it first, or their calls will fail. PowerFail takes
 // random numbers from r only with RandomPages and TornSectors. After an error, the backing
 // directory may still have some of the changes that should have been lost.
-func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
+func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) { return f.PowerFailKeeping(nil, how, r) }
+
+// PowerFailKeeping is like PowerFail, but the files that match one of some patterns keep their
+// content, as if the kernel had just written it. The patterns are like Filter.Path. With the same
+// r, the other files lose what they would in PowerFail.
+func (f *FS) PowerFailKeeping(patterns []string, how Loss, r *rand.Rand) (Lost, error) {
 	if !slices.Contains(diskmodel.Losses, diskmodel.Loss(how)) {
 		return Lost{}, fmt.Errorf("cut the power of %s: invalid loss %q: must be one of %q", f.options.Mountpoint, how, diskmodel.Losses)
 	}
@@ -36,7 +41,7 @@ func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
 	f.volume = nil
 	unseen := v.noteMapped()
 	v.expire(f.options.now())
-	lost, err := v.lose(how, r)
+	lost, err := v.lose(patterns, how, r)
 	f.points.mu.Lock()
 	lost.Calls, f.points.recent = f.points.recent.withFates(how, lost), nil
 	f.points.mu.Unlock()
@@ -47,14 +52,14 @@ func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) {
 }
 
 // lose undoes changes that were not durable. The volume no longer serves any calls.
-func (v *volume) lose(how Loss, r *rand.Rand) (Lost, error) {
+func (v *volume) lose(keep []string, how Loss, r *rand.Rand) (Lost, error) {
 	var lost Lost
 	v.disk.BeginLoss(diskmodel.Loss(how))
 	names, where := v.lostNames()
 	if len(names) > 0 && diskmodel.Loss(how).TakesNames(r) {
 		lost.Names = names
 	}
-	if err := v.loseContent(how, r, where, &lost); err != nil {
+	if err := v.loseContent(keep, how, r, where, &lost); err != nil {
 		return lost, err
 	}
 	if lost.Names != nil {
@@ -65,7 +70,7 @@ func (v *volume) lose(how Loss, r *rand.Rand) (Lost, error) {
 
 // loseContent restores the content of files, and adds them to lost, which has the lost names. It
 // does so in the order of their paths, so that the same r gives the same result.
-func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, lost *Lost) error {
+func (v *volume) loseContent(keep []string, how Loss, r *rand.Rand, where map[*node]string, lost *Lost) error {
 	type file struct {
 		path string
 		*node
@@ -88,11 +93,12 @@ func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, los
 	slices.SortFunc(files, func(a, b file) int { return strings.Compare(a.path, b.path) })
 	for _, f := range files {
 		dropped := len(f.Content.Dropped(0, math.MaxInt64)) > 0
-		bytes, err := f.restore(how, r)
+		kept := slices.ContainsFunc(keep, func(pattern string) bool { return matchesFile(pattern, f.path, Generalize(f.path)) })
+		bytes, err := f.restore(how, r, kept)
 		if err != nil {
 			return fmt.Errorf("restore %s: %w", f.path, err)
 		}
-		if bytes == 0 {
+		if bytes == 0 || kept {
 			continue
 		}
 		lost.Files = append(lost.Files, LostFile{Path: f.path, Bytes: bytes})
@@ -109,12 +115,23 @@ func (v *volume) loseContent(how Loss, r *rand.Rand, where map[*node]string, los
 	return nil
 }
 
-// restore restores the node's content, and returns how many bytes that changed.
-func (n *node) restore(how Loss, r *rand.Rand) (int64, error) {
+// restore restores the node's content, and returns how many bytes that changed. If the content is
+// kept, it only takes the same random numbers.
+func (n *node) restore(how Loss, r *rand.Rand, kept bool) (int64, error) {
 	file, err := n.open()
 	if err != nil {
 		return 0, err
 	}
-	lost, err := n.Content.Restore(backingFile{file}, n.Size(), diskmodel.Loss(how), r)
+	var content diskmodel.File = backingFile{file}
+	if kept {
+		content = unchangedFile{content}
+	}
+	lost, err := n.Content.Restore(content, n.Size(), diskmodel.Loss(how), r)
 	return lost, errors.Join(err, file.Close())
 }
+
+// unchangedFile ignores all changes.
+type unchangedFile struct{ diskmodel.File }
+
+func (unchangedFile) WriteAt(p []byte, _ int64) (int, error) { return len(p), nil }
+func (unchangedFile) Truncate(int64) error                   { return nil }

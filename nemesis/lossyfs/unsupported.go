@@ -47,6 +47,9 @@ func (f *FS) Sync() error { return errLinux }
 // PowerFail fails on this platform.
 func (f *FS) PowerFail(Loss, *rand.Rand) (Lost, error) { return Lost{}, errLinux }
 
+// PowerFailKeeping fails on this platform.
+func (f *FS) PowerFailKeeping([]string, Loss, *rand.Rand) (Lost, error) { return Lost{}, errLinux }
+
 // FlipAtRest fails on this platform.
 func (f *FS) FlipAtRest(string, *rand.Rand) (Damage, error) { return Damage{}, errLinux }
 

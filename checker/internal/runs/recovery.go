@@ -97,7 +97,7 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 		a.Node, a.Rule, a.Quote = exit.Node, "A node can restart from the files that it left behind.", exit.Line
 		a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
 			exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
-		c.Evidence = withoutOvercome(c.Evidence, h, exit.Node)
+		a.Exited, c.Evidence = true, withoutOvercome(c.Evidence, h, exit.Node)
 		if e = c.excuseFaults(slices.Concat(c.Survives, c.Restarts)); e.why == "" && exit.Line == "" {
 			e = c.excuseTime(back.Short, 0, 0) // the kernel may have killed it
 		}

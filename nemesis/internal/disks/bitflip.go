@@ -81,7 +81,7 @@ func newBitFlip(p history.PlannedFault) (fault.Fault, error) {
 // checkDecay validates the target, pattern and arguments of a fault that damages files. args lists
 // the arguments other than path.
 func checkDecay(p history.PlannedFault, args ...string) error {
-	return cmp.Or(fault.Check(p, decayTargets, append(args, argPath)), checkPattern(p))
+	return cmp.Or(fault.Check(p, decayTargets, append(args, argPath)), checkPattern(p.Kind, argPath, p.Args[argPath]))
 }
 
 var flipBit = remote.NewMethod("disk.flip", func(disk *lossyfs.FS, _ context.Context, s damageSpec) (provenDamage, error) {

@@ -58,17 +58,17 @@ func newMalfunction(p history.PlannedFault, faults lossyfs.Faults, what symptom,
 	if err := fault.Check(p, fault.NodeTargets, append(args, argPath)); err != nil {
 		return nil, err
 	}
-	if err := checkPattern(p); err != nil {
+	if err := checkPattern(p.Kind, argPath, p.Args[argPath]); err != nil {
 		return nil, err
 	}
 	faults.Path = p.Args[argPath]
 	return &malfunction{planned: p, faults: faults, what: what}, nil
 }
 
-// checkPattern returns an error if the path argument is not a valid pattern.
-func checkPattern(p history.PlannedFault) error {
-	if _, err := path.Match(p.Args[argPath], ""); err != nil {
-		return fmt.Errorf("invalid %s argument %s %q: must be a pattern such as *.db or snapshots/*", p.Kind, argPath, p.Args[argPath])
+// checkPattern returns an error if an argument of a kind of fault is not a valid pattern.
+func checkPattern(kind, arg, pattern string) error {
+	if _, err := path.Match(pattern, ""); err != nil {
+		return fmt.Errorf("invalid %s argument %s %q: must be a pattern such as *.db or snapshots/*", kind, arg, pattern)
 	}
 	return nil
 }

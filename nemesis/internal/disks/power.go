@@ -27,6 +27,9 @@ import (
 // argLoss says how much unsynced data a power failure loses: one of diskmodel.Losses.
 const argLoss = "loss"
 
+// argKeep lists patterns, separated by commas, for the files that lose none of their content.
+const argKeep = "keep"
+
 // losses are those that generated faults pick from.
 var losses = []string{string(lossyfs.All), string(lossyfs.RandomPages), string(lossyfs.TornSectors)}
 
@@ -34,7 +37,8 @@ var losses = []string{string(lossyfs.All), string(lossyfs.RandomPages), string(l
 var Power = fault.Kind{
 	Name: "power",
 	Doc: "Simulates a power failure: kills the nodes at the same instant and discards unsynced writes, " +
-		"then restarts them with the remaining data. It also hits nodes that are already down.",
+		"then restarts them with the remaining data. It also hits nodes that are already down. " +
+		"Files that match one of the patterns in keep, such as keep=*.log,index, lose no data.",
 	Targets: fault.NodeTargets,
 	Effects: []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
 	How: "SIGKILL, without closing the connections to other nodes; then the lossy disk aborts its mount and reverts unsynced changes; " +
@@ -57,6 +61,7 @@ var Power = fault.Kind{
 type power struct {
 	planned history.PlannedFault
 	loss    lossyfs.Loss
+	keep    []string
 	down    []string // nodes claimed and not yet released
 	struck  []string // nodes that were down already
 	atCall  bool     // it has waited for a file call
@@ -64,7 +69,7 @@ type power struct {
 }
 
 func newPower(p history.PlannedFault) (fault.Fault, error) {
-	if err := fault.Check(p, fault.NodeTargets, []string{argLoss}); err != nil {
+	if err := fault.Check(p, fault.NodeTargets, []string{argLoss, argKeep}); err != nil {
 		return nil, err
 	}
 	loss := cmp.Or(p.Args[argLoss], string(lossyfs.All))
@@ -75,13 +80,20 @@ func newPower(p history.PlannedFault) (fault.Fault, error) {
 	if !slices.Contains(allowed, loss) {
 		return nil, fault.UnknownError{Field: "power argument loss", Given: loss, Allowed: allowed}
 	}
-	return &power{planned: p, loss: lossyfs.Loss(loss)}, nil
+	keep := strings.FieldsFunc(p.Args[argKeep], func(r rune) bool { return r == ',' })
+	for _, pattern := range keep {
+		if err := checkPattern(p.Kind, argKeep, pattern); err != nil {
+			return nil, err
+		}
+	}
+	return &power{planned: p, loss: lossyfs.Loss(loss), keep: keep}, nil
 }
 
 // outage is the power failure of one node.
 type outage struct {
 	host  fault.Host
 	seed  fault.Seed
+	keep  []string
 	disk  remote.Ref[*lossyfs.FS]
 	held  proc.Held     // the node's processes
 	ended time.Duration // until the processes had exited
@@ -115,7 +127,7 @@ func (f *power) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	var outages []outage
 	for _, h := range fault.Take(c, slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !fault.CanHit(ctx, c, node) }), f.planned.ID, "down", r) {
 		f.down = append(f.down, h.Node)
-		outages = append(outages, outage{host: h, seed: fault.DrawSeed(r)})
+		outages = append(outages, outage{host: h, seed: fault.DrawSeed(r), keep: f.keep})
 	}
 	if len(outages) > 0 {
 		err = f.fail(ctx, c, outages)
@@ -126,7 +138,7 @@ func (f *power) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 		if err != nil || slices.Contains(f.down, node) {
 			continue
 		}
-		o := outage{host: fault.Host{Node: node}, seed: fault.DrawSeed(r), wasDown: true}
+		o := outage{host: fault.Host{Node: node}, seed: fault.DrawSeed(r), keep: f.keep, wasDown: true}
 		var hit bool
 		if hit, err = o.strikeDown(ctx, c, f.loss); hit {
 			outages, f.struck = append(outages, o), append(f.struck, node)
@@ -256,7 +268,7 @@ func (o *outage) strike(ctx context.Context, loss lossyfs.Loss, start time.Time)
 
 // loseData fails the disk of a node that has no process.
 func (o *outage) loseData(ctx context.Context, loss lossyfs.Loss, start time.Time) (err error) {
-	if o.lost, err = failDisk.Call(ctx, o.disk, lossSpec{loss, o.seed}); err != nil {
+	if o.lost, err = failDisk.Call(ctx, o.disk, lossSpec{loss, o.seed, o.keep}); err != nil {
 		return fmt.Errorf("%s: %w", o.host.Node, err)
 	}
 	o.over = time.Since(start)
@@ -270,11 +282,12 @@ func (o *outage) loseData(ctx context.Context, loss lossyfs.Loss, start time.Tim
 type lossSpec struct {
 	Loss lossyfs.Loss
 	Seed fault.Seed
+	Keep []string `json:",omitempty"`
 }
 
 var (
 	failDisk = remote.NewMethod("disk.fail", func(disk *lossyfs.FS, _ context.Context, s lossSpec) (lossyfs.Lost, error) {
-		return disk.PowerFail(s.Loss, s.Seed.Rand())
+		return disk.PowerFailKeeping(s.Keep, s.Loss, s.Seed.Rand())
 	})
 	isUnmounted = remote.NewGetter("disk.unmounted", func(disk *lossyfs.FS) (bool, error) {
 		return !serves(disk), nil
@@ -312,6 +325,12 @@ func (f *power) describe(e *history.Evidence, outages []outage) {
 				e.Calls = append(e.Calls, history.FileCall{Node: o.host.Node, Call: c.Call, File: c.File, To: c.To, Count: c.Count, Fate: string(c.Fate)})
 			}
 		}
+		for _, file := range o.lost.Files {
+			e.LostFiles = addPath(e.LostFiles, file.Path)
+		}
+		for _, name := range o.lost.Names {
+			e.LostNames = addPath(e.LostNames, name)
+		}
 		if !o.gone {
 			lost[i] += ", but its disk is still mounted"
 		}
@@ -323,6 +342,16 @@ func (f *power) describe(e *history.Evidence, outages []outage) {
 	}
 	e.Summary = fmt.Sprintf("cut the power of %s (%s) within %.1f ms: %s",
 		fault.Named(f.planned.Target, e.Nodes), f.loss, fault.Milliseconds(over), strings.Join(lost, "; ")) + f.silence.failure
+}
+
+// addPath adds the general form of a path to a sorted list, unless that is long already.
+func addPath(paths []string, path string) []string {
+	const limit = 32
+	path = lossyfs.Generalize(path)
+	if at, found := slices.BinarySearch(paths, path); !found && path != "" && len(paths) < limit {
+		return slices.Insert(paths, at, path)
+	}
+	return paths
 }
 
 // describe says what a node lost, or why the outage proves nothing.

@@ -38,8 +38,8 @@ func TestTwoBugsInOneRunAreTwoFailures(t *testing.T) {
 	report := checker.NewReport([]checker.Result{
 		invalid("set", checker.Anomaly{Kind: "lost"}, checker.Anomaly{Kind: "unexpected"}), invalid("convergence"),
 		invalid("changes", checker.Anomaly{Kind: "early-progress"}, checker.Anomaly{Kind: "missed-event"}),
-		invalid("recovery", checker.Anomaly{Kind: "no-restart", Summary: "it exited 3 times in a row with main.go:9"}),
-		invalid("node-logs", checker.Anomaly{Kind: "panic", Summary: "Line 1 of n1's log: panic: page 7 is free", Steps: strings.Split(goPanic, "\n")}),
+		invalid("recovery", checker.Anomaly{Kind: "no-restart", Quote: "main.go:9"}),
+		invalid("node-logs", checker.Anomaly{Kind: "panic", Quote: "panic: page 7 is free", Steps: strings.Split(goPanic, "\n")}),
 	}, nil)
 	var got []string
 	for _, f := range Of(&history.Run{}, report) {
@@ -60,7 +60,7 @@ func TestAnExitGoesWithTheCrashThatItsNodeLogged(t *testing.T) {
 			invalid("recovery", checker.Anomaly{Kind: "no-restart"}),
 			invalid("node-logs",
 				checker.Anomaly{Kind: plainExit, Node: node}, checker.Anomaly{Kind: plainExit, Node: node},
-				checker.Anomaly{Kind: "panic", Node: "n1", Summary: "Line 1 of n1's log: panic: oops"}),
+				checker.Anomaly{Kind: "panic", Node: "n1", Quote: "panic: oops"}),
 		}, nil)
 		all := Of(&history.Run{}, report)
 		hasOutage := func(f Failure) bool {

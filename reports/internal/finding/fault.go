@@ -20,7 +20,7 @@ type Fault struct {
 	During string `json:"during,omitempty"`
 	// Point is the crash point of the first such fault, in words, if it waited for one.
 	Point string `json:"point,omitempty"`
-	// Lost lists the files to which that fault, if it was a power failure, undid recent writes. A #
+	// Lost lists the files to which that fault, if it was a power failure, undid writes. A #
 	// stands for a number.
 	Lost []string `json:"lost,omitempty"`
 }
@@ -65,6 +65,11 @@ func (f Fault) kills() bool { return f.Class == crash || f.losesData() }
 func (f Fault) losesData() bool { return f.Class == power || f.Class == tornWrite }
 
 func (f Fault) failsCall() bool { return f.Class == failedSync || f.Class == diskError }
+
+func (f Fault) damages() bool { return f.Class == damage }
+
+// harmsFiles reports whether the fault can leave a file other than the node wrote it.
+func (f Fault) harmsFiles() bool { return f.losesData() || f.failsCall() || f.damages() }
 
 // covers reports whether a fault may have done all that another one does.
 func (f Fault) covers(other Fault) bool {
@@ -136,40 +141,12 @@ func faultsOf(run *history.Run, points history.CrashPoints, until time.Duration)
 }
 
 func faultOf(run *history.Run, e history.Evidence, points history.CrashPoints) Fault {
-	f := Fault{Class: classOf(e, argsOf(run, e))}
+	f := Fault{Class: classOf(e, argsOf(run, e)), Lost: e.LostFiles}
 	if event := e.Event; event != nil && !event.Nearest && event.Point.Call != "" && (f.kills() || f.failsCall()) {
 		f.Point, f.During = event.Point.String(), during(event.Point, points)
 	}
-	for _, c := range e.Calls {
-		if name := number.ReplaceAllString(c.File, "#"); lostWrite(c) && !slices.Contains(f.Lost, name) {
-			f.Lost = append(f.Lost, name)
-		}
-	}
-	slices.Sort(f.Lost)
 	return f
 }
-
-// Suspects returns the IDs of the faults without which a run's failure cannot be that of a known
-// finding. If the run still fails without them, it shows another bug.
-func Suspects(run *history.Run, f Failure, known []Finding) (ids []int) {
-	for _, g := range known {
-		needs := g.Example.needs()
-		if !g.Example.Minimal || len(needs) == 0 || g.Example.explains(f) == 0 {
-			continue
-		}
-		// Most bugs need a crash, so leave the ordinary ones if the finding needs something else
-		// too.
-		need := needs[max(0, slices.IndexFunc(needs, func(x Fault) bool { return !x.kills() || x.During != "" }))]
-		for _, e := range injected(run) {
-			if faultOf(run, e, run.Points).covers(need) {
-				ids = append(ids, e.Fault)
-			}
-		}
-	}
-	return ids
-}
-
-var number = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 func lostWrite(c history.FileCall) bool { return c.Call == "write" && c.Fate != "" && c.Fate != "kept" }
 

@@ -24,17 +24,26 @@ type Shrinking struct {
 	From, To *history.Run
 	Report   checker.Report // of To
 	Minimal  bool           // see Failure
+	// Narrowed is a run like To that still fails, although its power failures keep all the files
+	// that they can. It is nil if they can keep none.
+	Narrowed *history.Run
+	Window   []history.CrashPoint // see Cause
 }
 
 // Record saves the result of shrinking in the directories of both runs.
 func Record(s Shrinking) error {
-	found := distinct(s.Report)
+	found := sightings(s.Report.Results...)
 	at := slices.IndexFunc(found, func(other sighting) bool { return other.Like(s.Symptom) })
 	if at < 0 {
-		return nil // it now comes with a crash, which is the smaller run's failure
+		return nil
 	}
 	f := describe(s.To, found[at], s.From.Points)
-	f.Minimal, f.Shrunk = s.Minimal, Itself
+	if f.Minimal, f.Shrunk = s.Minimal, Itself; f.Minimal {
+		f.Cause = causeOf(s, f, found[at].anomaly)
+	}
+	if earlier := recorded(s.From.Dir, f.Symptom); f.Minimal && earlier.Shrunk == Itself && earlier.Cause != nil {
+		f.Cause = earlier.Cause // a small run no longer shows which work is ordinary
+	}
 	from, fromErr := filepath.Abs(s.From.Dir)
 	to, toErr := filepath.Abs(s.To.Dir)
 	if err := cmp.Or(fromErr, toErr, addShrunk(to, f)); err != nil {
@@ -44,11 +53,26 @@ func Record(s Shrinking) error {
 	return addShrunk(from, f)
 }
 
-// addShrunk adds a failure to a directory's [ShrunkFile]. It replaces one with a like symptom,
-// unless only that one is minimal, or the directory is its result.
+// RecordGone saves that a run's failure went away without the causes of some findings.
+func RecordGone(run *history.Run, f Failure, findings []string) error {
+	f.GoneWithout = findings
+	return addShrunk(run.Dir, f)
+}
+
+// recorded returns the failure of a directory's [ShrunkFile] that has a symptom, or the zero one.
+func recorded(dir string, s Symptom) Failure {
+	all := readShrunk(dir)
+	if at := slices.IndexFunc(all, func(other Failure) bool { return other.family() == s.family() }); at >= 0 {
+		return all[at]
+	}
+	return Failure{}
+}
+
+// addShrunk adds a failure to a directory's [ShrunkFile]. It replaces an earlier result for that
+// failure, unless only that one is minimal, or the directory is its result.
 func addShrunk(dir string, f Failure) error {
 	all := readShrunk(dir)
-	switch at := slices.IndexFunc(all, func(other Failure) bool { return other.Like(f.Symptom) }); {
+	switch at := slices.IndexFunc(all, func(other Failure) bool { return other.family() == f.family() }); {
 	case at < 0:
 		all = append(all, f)
 	case all[at].Shrunk == Itself, all[at].Minimal && !f.Minimal:

@@ -67,6 +67,7 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 		Time:       render.JUnitTime(time.Duration(s.Worked)),
 		Properties: render.JUnitProperties(s.Verdict, s.Reason, s.facts()),
 	}
+	excused := s.excusedRuns()
 	for _, r := range s.Runs {
 		if !r.Ended() {
 			continue
@@ -80,7 +81,7 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 		switch {
 		case r.Outcome == OutcomeValid:
 			c.Out = r.Reason
-		case r.Outcome == OutcomeInvalid && s.excused(r):
+		case r.Outcome == OutcomeInvalid && excused(r):
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: "listed as known: " + r.Alike, Type: string(r.Outcome), Body: body}
 		case r.Outcome == OutcomeInvalid:
@@ -99,6 +100,11 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 		suite.Errors++
 		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "all parts", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
+	}
+	if why := s.shortfall(); why != "" {
+		suite.Errors++
+		problem := &render.JUnitProblem{Message: why, Type: string(OutcomeUnknown)}
+		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
 	suite.Tests = len(suite.Cases)
 	return render.WriteJUnit(w, suite)

@@ -53,29 +53,19 @@ func (s *Soak) findings() []Group {
 	failures, places := s.AllFailures()
 	for _, f := range finding.Group(failures) {
 		first := s.run(places[f.Members[0]].Run)
-		g := Group{What: strings.Join(f.Symptoms, CauseSeparator), Reason: first.Reason, Finding: f, example: first.Number, listed: true}
+		g := Group{What: strings.Join(f.Symptoms, CauseSeparator), Reason: first.Reason, Finding: f, example: first.Number}
 		if first.Dir != "" {
 			g.Dir = path.Join(first.Dir, f.Example.Shrunk)
 		}
 		for _, i := range f.Members {
-			r := s.run(places[i].Run)
-			g.Runs = append(g.Runs, r.Number)
-			g.listed = g.listed && (s.listed(r.Alike) || s.listed(failures[i].Symptom.String()))
+			g.Runs = append(g.Runs, places[i].Run)
 		}
 		slices.Sort(g.Runs)
-		g.Runs, g.listed = slices.Compact(g.Runs), g.listed || slices.ContainsFunc(g.ids(), s.listed)
-		g.Status = s.status(g)
+		g.Runs = slices.Compact(g.Runs)
 		groups = append(groups, g)
 	}
+	s.excuse(groups, failures, places)
 	return groups
-}
-
-// ids returns the IDs by which a finding may be known.
-func (g Group) ids() []string {
-	if g.ID == "" {
-		return nil
-	}
-	return append([]string{g.ID}, g.OtherIDs...)
 }
 
 // example returns the run that shows a group best. For a finding that has been shrunk, its Dir is
@@ -103,7 +93,7 @@ func (s *Soak) extent(g Group) string {
 	if len(g.Symptoms) > most {
 		symptoms += " and others"
 	}
-	return "Seen in " + s.numbers(g) + ", as " + symptoms + "."
+	return "Seen in " + s.numbers(g) + ", as " + symptoms + "." + s.listingNotes(g)
 }
 
 // shrinkCommand returns the command line that shrinks a finding of the soak in dir, or "" if that
@@ -114,7 +104,7 @@ func (s *Soak) shrinkCommand(g Group, dir string) string {
 		return ""
 	}
 	args := []string{"shrink", filepath.Join(dir, r.Dir)}
-	if at := slices.IndexFunc(r.Failures, func(f finding.Failure) bool { return f.Like(g.Example.Symptom) }); at > 0 && g.Example.Shrunk == "" {
+	if at := slices.IndexFunc(r.Failures, func(f finding.Failure) bool { return f.Symptom == g.Example.Symptom }); at > 0 && g.Example.Shrunk == "" {
 		args = append(args, "--failure", strconv.Itoa(at+1))
 	}
 	return shell.Rift(args...)

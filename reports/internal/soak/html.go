@@ -76,11 +76,16 @@ func newPage(s *Soak) page {
 	slices.Sort(names)
 	slices.Sort(p.Kinds)
 	p.Kinds = slices.Compact(p.Kinds)
+	ineffective := s.ineffective()
 	for _, name := range slices.Compact(names) {
 		row := heatRow{Workload: name, Cells: make([]Counts, len(p.Kinds))}
 		for _, r := range s.Runs {
 			for _, kind := range r.Faults {
-				if at, ok := slices.BinarySearch(p.Kinds, kind); ok && r.Workload == name {
+				switch at, _ := slices.BinarySearch(p.Kinds, kind); {
+				case r.Workload != name:
+				case r.Outcome == OutcomeValid && slices.Contains(ineffective, kind):
+					row.Cells[at].add(OutcomeUnknown)
+				default:
 					row.Cells[at].add(r.Outcome)
 				}
 			}

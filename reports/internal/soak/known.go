@@ -2,6 +2,7 @@ package soak
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -18,9 +19,11 @@ const CauseSeparator = finding.CauseSeparator
 func (s *Soak) Follow(earlier *Soak) {
 	s.Previous, s.Known = earlier.Name, make(map[string]string)
 	for _, g := range earlier.Failures {
-		names := g.ids()
-		if names == nil {
+		names := []string{g.ID}
+		if g.ID == "" {
 			names = strings.Split(g.What, CauseSeparator)
+		} else if g.Example.Minimal && g.Example.Cause == nil { // an earlier release has joined them
+			names = g.ids()
 		}
 		for _, name := range names {
 			s.Known[name] = earlier.Name
@@ -34,9 +37,85 @@ func (s *Soak) listed(names string) bool {
 	return !slices.ContainsFunc(strings.Split(names, CauseSeparator), func(name string) bool { return !slices.Contains(s.Listed, name) })
 }
 
-// excused reports whether all findings of a run are listed as known.
-func (s *Soak) excused(r Run) bool {
-	return !slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.listed && slices.Contains(g.Runs, r.Number) })
+// ids returns the IDs by which a finding may be known.
+func (g Group) ids() []string {
+	if g.ID == "" {
+		return g.OtherIDs
+	}
+	return append([]string{g.ID}, g.OtherIDs...)
+}
+
+// listedByID reports whether the user has listed one of a finding's IDs.
+func (s *Soak) listedByID(g Group) bool { return slices.ContainsFunc(g.ids(), s.listed) }
+
+// excuse works out which failures of some findings are listed as known, and sets their statuses.
+// An ID excuses only those that are shown to have its cause, and not those that look like it.
+func (s *Soak) excuse(groups []Group, failures []finding.Failure, places []Place) {
+	unlisted := func(id string) bool {
+		return !slices.ContainsFunc(groups, func(g Group) bool { return g.ID == id && s.listedByID(g) })
+	}
+	for at := range groups {
+		g := &groups[at]
+		for _, i := range g.Members {
+			switch f := failures[i]; {
+			case s.listed(s.run(places[i].Run).Alike), s.listed(f.Symptom.String()), slices.ContainsFunc(f.IDs(), s.listed):
+			case s.listedByID(*g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted):
+			default:
+				g.unexcused = append(g.unexcused, i)
+			}
+		}
+		g.Status = s.status(*g)
+	}
+}
+
+// Doubtful returns the failures that may turn out to be listed as known once they are shrunk, as
+// indexes into [Soak.AllFailures]. It returns none if the soak has a bug that is certainly not.
+func (s *Soak) Doubtful() (failures []int) {
+	if !slices.ContainsFunc(s.Listed, finding.IDPattern.MatchString) {
+		return nil
+	}
+	for _, g := range s.Failures {
+		if g.ID != "" && len(g.unexcused) > 0 && !s.listedByID(g) {
+			return nil
+		}
+		failures = append(failures, g.unexcused...)
+	}
+	return failures
+}
+
+// unexcusedRuns returns the numbers of a finding's runs that the list of known findings does not
+// excuse.
+func (g Group) unexcusedRuns(places []Place) (runs []int) {
+	for _, i := range g.unexcused {
+		runs = append(runs, places[i].Run)
+	}
+	slices.Sort(runs)
+	return slices.Compact(runs)
+}
+
+// excusedRuns returns a function that reports whether all failures of a run are listed as known.
+func (s *Soak) excusedRuns() func(r Run) bool {
+	_, places := s.AllFailures()
+	unexcused := make(map[int]bool)
+	for _, g := range s.Failures {
+		for _, number := range g.unexcusedRuns(places) {
+			unexcused[number] = true
+		}
+	}
+	return func(r Run) bool { return !unexcused[r.Number] }
+}
+
+// listingNotes returns sentences on how the list of known findings matches a finding, if that needs
+// the user's attention.
+func (s *Soak) listingNotes(g Group) (notes string) {
+	if at := slices.IndexFunc(g.OtherIDs, s.listed); at >= 0 && g.ID != "" && !s.listed(g.ID) {
+		notes = fmt.Sprintf(" Warning: %s is an ID of an earlier release, which may hide other bugs. List %s instead.", g.OtherIDs[at], g.ID)
+	}
+	if s.listedByID(g) && len(g.unexcused) > 0 {
+		_, places := s.AllFailures()
+		notes += fmt.Sprintf(" Its ID is listed as known, but does not excuse %s, where the cause was not confirmed.", numbered("run", g.unexcusedRuns(places)))
+	}
+	return notes
 }
 
 // status says whether a finding is new. It is empty if there is nothing to compare with. Symptoms
@@ -47,8 +126,11 @@ func (s *Soak) status(g Group) string {
 		known := slices.IndexFunc(g.ids(), func(id string) bool { return s.Known[id] != "" })
 		names = g.ids()[max(0, known):][:1]
 	}
-	if g.listed {
+	if len(g.unexcused) == 0 {
 		return "listed as known"
+	}
+	if s.listedByID(g) {
+		return "partly listed as known"
 	}
 	since := ""
 	for _, name := range names {
@@ -79,10 +161,10 @@ func (g Group) title() string {
 // Gate returns the verdict that decides the exit code. It is the soak's verdict, except that a run
 // whose failures are all listed counts as valid.
 func (s *Soak) Gate() checker.Verdict {
-	if s.Verdict != checker.Invalid || slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.listed }) {
+	if s.Verdict != checker.Invalid || slices.ContainsFunc(s.Failures, func(g Group) bool { return len(g.unexcused) > 0 }) {
 		return s.Verdict
 	}
-	if c := s.Counts; 2*(c.Valid+c.Invalid) >= c.Ended() && !s.lacksParts() {
+	if c := s.Counts; 2*(c.Valid+c.Invalid) >= c.Ended() && !s.lacksParts() && s.shortfall() == "" {
 		return checker.Valid
 	}
 	return checker.Unknown

@@ -27,12 +27,15 @@ func statuses(s *Soak) string {
 	return strings.Join(all, ", ")
 }
 
-// shrunkTo returns a soak with one lost write for each class of fault, which it needs.
-func shrunkTo(name string, classes ...string) *Soak {
-	s := failing(name, slices.Repeat([]string{"set (lost)"}, len(classes))...)
-	for i, class := range classes {
-		f := finding.Parse("set (lost)", "", nil)[0]
-		f.Faults, f.Minimal, f.Shrunk = []finding.Fault{{Class: class}}, true, "../small"
+// shrunkTo returns a soak with one lost write for each file, which a power failure must lose. The
+// run with the file "" has not been shrunk.
+func shrunkTo(name string, files ...string) *Soak {
+	s := failing(name, slices.Repeat([]string{"set (lost)"}, len(files))...)
+	for i, file := range files {
+		f := finding.Parse("set (lost)", "", []string{"power"})[0]
+		if file != "" {
+			f.Minimal, f.Shrunk, f.Cause = true, "../small", &finding.Cause{Files: []string{file}}
+		}
 		s.Runs[i].Failures = []finding.Failure{f}
 	}
 	s.Sum()
@@ -40,7 +43,7 @@ func shrunkTo(name string, classes ...string) *Soak {
 }
 
 func TestAnIDHidesOnlyItsOwnCause(t *testing.T) {
-	monday, tuesday := shrunkTo("monday", "power"), shrunkTo("tuesday", "power", "network")
+	monday, tuesday := shrunkTo("monday", "log"), shrunkTo("tuesday", "log", "table")
 	tuesday.Follow(monday)
 	for listed, want := range map[string]string{
 		"":                    "known since monday, new",
@@ -56,6 +59,30 @@ func TestAnIDHidesOnlyItsOwnCause(t *testing.T) {
 	monday.Follow(old)
 	if monday.Sum(); statuses(monday) != "known since "+old.Name {
 		t.Errorf("after a soak without IDs, the finding is %s", statuses(monday))
+	}
+}
+
+func TestAnIDExcusesOnlyWhatIsShownToHaveItsCause(t *testing.T) {
+	s := shrunkTo("night", "log", "")
+	id := s.Failures[0].ID
+	s.Listed = []string{id}
+	if s.Sum(); s.Gate() != checker.Invalid || !slices.Equal(s.Doubtful(), []int{1}) || !strings.Contains(s.extent(s.Failures[0]), "does not excuse run 2") {
+		t.Errorf("the gate is %s, and %v are doubtful: %s", s.Gate(), s.Doubtful(), s.extent(s.Failures[0]))
+	}
+	s.Runs[1].Failures[0].GoneWithout = []string{id}
+	if s.Sum(); s.Gate() != checker.Valid || len(s.Doubtful()) > 0 {
+		t.Errorf("once it is gone without the cause, the gate is %s", s.Gate())
+	}
+}
+
+func TestAReleasedIDMatchesWithAWarning(t *testing.T) {
+	s := shrunkTo("night", "log")
+	for listed, warns := range map[string]bool{"bug-f0673f": true, s.Failures[0].ID: false} {
+		s.Listed = []string{listed}
+		s.Sum()
+		if text := s.extent(s.Failures[0]); s.Gate() != checker.Valid || strings.Contains(text, "List "+s.Failures[0].ID+" instead") != warns {
+			t.Errorf("with %s listed, the gate is %s: %s", listed, s.Gate(), text)
+		}
 	}
 }
 

@@ -32,7 +32,7 @@ func TestAValidSoakNamesAKindThatNeverTookEffect(t *testing.T) {
 		Runs:   []Run{{Number: 1, Outcome: OutcomeValid, Faults: []string{"kill", "pause"}}},
 		Faults: map[string]bool{"kill": true, "pause": false, "clock": false},
 	}
-	if s.Sum(); !strings.HasSuffix(s.Reason, "passed. Planned, but never took effect: pause.") {
+	if s.Sum(); !strings.HasSuffix(s.Reason, "operations. Planned, but never took effect: pause.") {
 		t.Error(s.Reason)
 	}
 }

@@ -61,7 +61,7 @@ type Soak struct {
 	// Resumed counts how often the soak was resumed.
 	Resumed int             `json:"resumed"`
 	State   State           `json:"state"`
-	Verdict checker.Verdict `json:"verdict"` // invalid if a run is, else valid if half are
+	Verdict checker.Verdict `json:"verdict"` // see docs/guides/soak.md
 	Reason  string          `json:"reason"`  // why, in a sentence
 	Counts  Counts          `json:"counts"`
 	// Shrinking is the time spent on shrinking failures, summed over all jobs.
@@ -90,6 +90,10 @@ type Soak struct {
 	Workloads []string `json:"workloads,omitempty"`
 	// Faults records whether each kind of fault that the runs pick from took effect in any.
 	Faults map[string]bool `json:"faults,omitempty"`
+	// Basic lists the kinds of fault that must take effect for a valid verdict.
+	Basic []string `json:"basic,omitempty"`
+	// Requests sums up the requests between nodes that message sweeps have seen and hit.
+	Requests []history.RequestCount `json:"requests,omitempty"`
 	// Previous names the soak of the same system before this one, if there was one.
 	Previous string `json:"previous,omitempty"`
 	// Known has the IDs or symptoms of earlier soaks' findings, each with the first soak that had

@@ -25,8 +25,8 @@ type Group struct {
 	finding.Finding
 	Dir string `json:"dir,omitempty"`
 
-	example int  // the number of the example's run
-	listed  bool // as known
+	example   int   // the number of the example's run
+	unexcused []int // the Members that are not shown to be listed as known
 }
 
 // Sum counts and groups the runs, and sets the overall verdict.
@@ -46,7 +46,7 @@ func (s *Soak) Sum() {
 	}
 	s.Verdict, s.Reason = s.verdict()
 	if s.Gate() != s.Verdict {
-		s.Reason += " Every violation is listed as known."
+		s.Reason += strings.TrimRight(" Every violation is listed as known. "+cmp.Or(s.shortfall(), s.tried()), " ")
 	}
 	if s.lacksParts() {
 		s.Reason += fmt.Sprintf(" The %s was %s.", s.kind(), s.Merged)
@@ -81,8 +81,10 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "finding"))
 	case c.Enough() && s.IsSearch() && c.Valid+c.Unknown < s.Wanted: // such a seed may hide a node that spins
 		return checker.Unknown, fmt.Sprintf("No violations found, but %s did not run to the end.", plural.Count(s.Wanted-c.Valid-c.Unknown, "seed"))
+	case c.Enough() && s.shortfall() != "":
+		return checker.Unknown, fmt.Sprintf("No violations found in %s. %s %s", all, s.shortfall(), s.tried())
 	case c.Enough():
-		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed.", c.Valid, all, 100*c.Valid/c.Ended()) + s.untested()
+		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed. %s", c.Valid, all, 100*c.Valid/c.Ended(), s.tried()) + s.untested()
 	case c.Valid > 0:
 		return checker.Unknown, fmt.Sprintf("No violations found, but only %d of %s (%d%%) passed; at least half must.",
 			c.Valid, all, 100*c.Valid/c.Ended()) + s.mainCause()

@@ -98,18 +98,24 @@ func (s Series) styles(system harness.System) []*style {
 	if !s.variesFaults() {
 		return fixed.cards()
 	}
-	largest := s.Options.WithWorkload(s.Workloads[0])
-	if !s.Given("nodes") {
-		for _, size := range s.Options.Sizes(system) {
-			largest = largest.Resized(strconv.Itoa(max(largest.Nodes, upperBound(size))))
-		}
-	}
+	largest := s.largest(system)
 	c := s.choice(largest)
 	c.random = history.Rand(0, "") // only whether there are faults matters
 	if len(c.candidates) == 0 {
 		return fixed.cards()
 	}
 	return slices.DeleteFunc(varied.cards(), func(st *style) bool { return largest.Nodes < st.minNodes || st.faults(c) == nil })
+}
+
+// largest returns the options of the first workload on the largest cluster.
+func (s Series) largest(system harness.System) runspec.Options {
+	o := s.Options.WithWorkload(s.Workloads[0])
+	if !s.Given("nodes") {
+		for _, size := range s.Options.Sizes(system) {
+			o = o.Resized(strconv.Itoa(max(o.Nodes, upperBound(size))))
+		}
+	}
+	return o
 }
 
 // choice returns the faults that a run with some options can have.

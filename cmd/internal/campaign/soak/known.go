@@ -13,7 +13,13 @@ import (
 )
 
 // knownCause matches a cause as [reports.Causes] writes it.
-var knownCause = regexp.MustCompile(`^[^\s(),"]+( \([^()]+\))?(, ".*")?$`)
+var knownCause = regexp.MustCompile(`^\w[^\s(),"]*( \([^()]+\))?(, ".*")?$`)
+
+// anyID matches an ID within a line, and nearID a mistyped one, which is no checker's name.
+var (
+	anyID  = regexp.MustCompile(`\bbug-[0-9a-f]{6}\b`)
+	nearID = regexp.MustCompile(`(?i)^(bug($|[^a-z]|[0-9a-f]{5})|([a-z]{1,4}-)?[0-9a-f]{5,8}$)`)
+)
 
 // status matches what a summary prints before the name of a finding.
 var status = regexp.MustCompile(`^\[[^\]]*\] *`)
@@ -31,11 +37,14 @@ func ReadKnown(path string) (causes []string, err error) {
 		}
 		line = status.ReplaceAllString(line, "")
 		if id := reports.FindingID(line); id != "" { // the rest of the line is its title
+			if other := anyID.FindString(line[len(id):]); other != "" {
+				return nil, usage.Errorf("--known: %s:%d: invalid line with %s and %s: must have only one ID", path, i+1, id, other)
+			}
 			causes = append(causes, id)
 			continue
 		}
 		for cause := range strings.SplitSeq(line, reports.CauseSeparator) {
-			if !knownCause.MatchString(cause) {
+			if !knownCause.MatchString(cause) || nearID.MatchString(cause) {
 				return nil, usage.Errorf("--known: %s:%d: invalid failure %.80q: must be the ID of a finding, such as bug-3fa9c1, or a symptom, such as: set (lost-on-node)", path, i+1, cause)
 			}
 			causes = append(causes, cause)

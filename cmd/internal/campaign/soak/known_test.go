@@ -32,20 +32,6 @@ func TestFailedAssertionsAreToldApart(t *testing.T) {
 	}
 }
 
-func TestCrashesAreDistinguishedByTheirLogLines(t *testing.T) {
-	for _, c := range []struct{ checker, kind, summary, want string }{
-		{"node-logs", "panic", "Line 7 of n1's log: panic: page 12 is free", `node-logs (panic), "panic: page … is free"`},
-		{"node-logs", "panic", "Line 90 of n2's log: panic: page 4 is free", `node-logs (panic), "panic: page … is free"`},
-		{"recovery", "no-restart", "n1 cannot restart: it exited 3 times in a row with bad magic.", `recovery (no-restart), "bad magic"`},
-		{"recovery", "no-restart", "n1, n2 failed to restart within 20 s.", "recovery (no-restart)"},
-	} {
-		result := checker.Result{Checker: c.checker, Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: c.kind, Summary: c.summary}}}
-		if got := reports.Causes(checker.NewReport([]checker.Result{result}, nil)); got != c.want || !knownCause.MatchString(got) {
-			t.Errorf("got %s, want %s", got, c.want)
-		}
-	}
-}
-
 func TestReadKnown(t *testing.T) {
 	read := func(text string) ([]string, error) {
 		path := filepath.Join(t.TempDir(), "known.txt")
@@ -58,7 +44,11 @@ func TestReadKnown(t *testing.T) {
 	if want := []string{"convergence (diverged)", "set (lost)", `node-logs (panic), "panic: # is free"`, "bug-3fa9c1"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if _, err := read("set\nthe set lost an element\n"); err == nil || !strings.Contains(err.Error(), "known.txt:2: invalid failure") {
-		t.Errorf("got %v", err)
+	for _, line := range []string{
+		"the set lost an element", "bug-f0673", "f0673f", "BUG-F0673F", "bug-f0673fa", "bug_f0673f", "bugf0673f", "bug-f0673f, bug-3fa9c1", "-bug-f0673f",
+	} {
+		if _, err := read("set\n" + line); err == nil || !strings.Contains(err.Error(), "known.txt:2: invalid") {
+			t.Errorf("%s: got %v", line, err)
+		}
 	}
 }

@@ -19,7 +19,7 @@ type Progress struct {
 	all       *reports.Soak
 	live      *terminal.Live
 	now       []reports.SoakRun // under way, the oldest first
-	shrinking int               // the number of the run that is being shrunk, or 0
+	shrinking []int             // the numbers of the runs that are being shrunk
 	soFar     reports.Soak      // as it was when the last run began or ended
 	since     time.Time         // when the last run ended, or the soak started
 }
@@ -34,7 +34,7 @@ func NewProgress(out, w io.Writer, record *reports.Soak) *Progress {
 
 // line is the soak so far and the current runs.
 func (p *Progress) line(now time.Time) string {
-	if len(p.now) == 0 && p.shrinking == 0 {
+	if len(p.now) == 0 && len(p.shrinking) == 0 {
 		return ""
 	}
 	r := p.soFar
@@ -55,8 +55,8 @@ func (p *Progress) line(now time.Time) string {
 	if len(p.now) == 1 {
 		runs = append(runs, "faults: "+cmp.Or(strings.Join(p.now[0].Faults, ", "), "none"))
 	}
-	if p.shrinking > 0 {
-		runs = append(runs, fmt.Sprint("shrinking run ", p.shrinking))
+	for _, number := range p.shrinking {
+		runs = append(runs, fmt.Sprint("shrinking run ", number))
 	}
 	return line + "  now: " + strings.Join(runs, ", ")
 }
@@ -82,14 +82,15 @@ func (p *Progress) Ended(r *reports.SoakRun) {
 
 // Shrinking shows which run is being shrunk.
 func (p *Progress) Shrinking(r *reports.SoakRun) {
-	p.live.Change(func() { p.shrinking, p.soFar = r.Number, *p.all })
+	p.live.Change(func() { p.shrinking, p.soFar = append(p.shrinking, r.Number), *p.all })
 }
 
 // Shrunk prints the finding that a run turned out to show, unless nothing was learned about a
 // finding that is understood.
 func (p *Progress) Shrunk(r *reports.SoakRun, g reports.SoakGroup, minimal bool) {
 	p.live.Print(func() {
-		p.shrinking, p.soFar, p.since = 0, *p.all, time.Now()
+		p.shrinking = slices.DeleteFunc(p.shrinking, func(number int) bool { return number == r.Number })
+		p.soFar, p.since = *p.all, time.Now()
 		if outcome := map[bool]string{true: "shrunk", false: "not shrunk"}[minimal]; minimal || !g.Example.Minimal {
 			fmt.Fprintf(p.out, "run %-4d %-11s %s\n", r.Number, outcome, terminal.Escape(g.Name()))
 		}

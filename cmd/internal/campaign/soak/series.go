@@ -68,15 +68,51 @@ func (s Series) Run(n int) (Run, error) {
 		return Run{}, err
 	}
 	s.Options.Swarm = true
-	return s.run(uint64(n-1), int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32()))
+	return s.run(uint64(n-1), s.seedOf(n))
+}
+
+// Basics returns run number n with only some kinds of fault, on a cluster that they all apply to.
+func (s Series) Basics(n int, kinds []string) (Run, error) {
+	s, err := s.filled()
+	if err != nil {
+		return Run{}, err
+	}
+	s.Options.Swarm = true
+	if s.Series, err = s.Series.Only(kinds); err != nil {
+		return Run{}, err
+	}
+	run, err := s.run(0, s.seedOf(n))
+	run.Style = basicStyle
+	return run, err
+}
+
+// Kinds returns the kinds of fault that the runs of a soak pick from.
+func (s Series) Kinds() ([]string, error) {
+	s, err := s.filled()
+	if err != nil {
+		return nil, err
+	}
+	s.Options.Swarm = true
+	return s.Series.Kinds()
+}
+
+func (s Series) seedOf(n int) int64 {
+	return int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
+}
+
+// filled returns the series with the defaults of the simulation, if it runs there.
+func (s Series) filled() (_ Series, err error) {
+	if s.Cluster == history.Simulated {
+		err = s.Options.FillForSimulation()
+	}
+	return s, err
 }
 
 // run is like [pick.Series.Run].
 func (s Series) run(n uint64, seed int64) (Run, error) {
-	if s.Cluster == history.Simulated {
-		if err := s.Options.FillForSimulation(); err != nil {
-			return Run{}, err
-		}
+	s, err := s.filled()
+	if err != nil {
+		return Run{}, err
 	}
 	o, style, err := s.Series.Run(n, seed)
 	if err != nil {

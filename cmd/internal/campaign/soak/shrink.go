@@ -42,26 +42,69 @@ const (
 	unexplained // it belongs to no finding that has been shrunk
 )
 
-// nextShrink reports whether a failure should be shrunk now, and if so, sets s.shrinking. Only one
-// is shrunk at a time, since the result may explain the others.
-func (s *Soak) nextShrink() bool {
+// nextShrink returns the failure that should be shrunk now, if a slot is free. Usually only one is
+// shrunk at a time, since the result may explain the others.
+func (s *Soak) nextShrink(free bool) (next shrinking, ok bool) {
 	r := s.Record
-	if r.IsSearch() || s.shrinking != nil || r.Counts.Invalid == 0 || s.Wanted() && s.Enumeration.narrowing() {
-		return false
+	if !free || r.IsSearch() || r.Counts.Invalid == 0 {
+		return next, false
+	}
+	if place, ok := s.nextDoubtful(); ok {
+		return shrinking{place, budgetFor(s.run(place.Run), maxBudget), time.Now()}, true
+	}
+	if len(s.shrinking) > 0 || s.Wanted() && s.Enumeration.narrowing() {
+		return next, false
 	}
 	longest := s.longestShrink()
 	place, promise := s.mostPromising(longest / minShrinkRuns)
 	if promise == nothingNew || promise != unexplained && !s.Wanted() {
-		return false
+		return next, false
 	}
-	left := s.shrinkTime(promise == unexplained)
-	run := s.run(place.Run)
-	budget := min(max(shrinkRuns*time.Duration(run.Took), minBudget), longest)
+	left, budget := s.shrinkTime(promise == unexplained), budgetFor(s.run(place.Run), longest)
 	if left < uselessBudget || promise != unexplained && left < budget/2 {
-		return false
+		return next, false
 	}
-	s.shrinking = &shrinking{place, min(budget, left), time.Now()}
-	return true
+	return shrinking{place, min(budget, left), time.Now()}, true
+}
+
+// budgetFor returns how long a failure of a run may be shrunk.
+func budgetFor(run *reports.SoakRun, longest time.Duration) time.Duration {
+	return min(max(shrinkRuns*time.Duration(run.Took), minBudget), longest)
+}
+
+// nextDoubtful returns a failure that may be one of those listed as known. The exit code depends on
+// that, so it gets its time beyond the share for shrinking. Most take a single run, without the
+// cause of the finding that they look like, and those may be tried side by side.
+func (s *Soak) nextDoubtful() (next reports.SoakPlace, ok bool) {
+	doubtful := s.Record.Doubtful()
+	if len(doubtful) == 0 {
+		return next, false
+	}
+	_, places := s.Record.AllFailures()
+	explained := make(map[int]bool)
+	for _, g := range s.Record.Failures {
+		for _, i := range g.Members {
+			explained[i] = g.Example.Minimal
+		}
+	}
+	unsettled := 0
+	for _, i := range doubtful {
+		run := s.run(places[i].Run)
+		tries := len(slices.DeleteFunc(slices.Clone(run.Tried), func(index int) bool { return index != places[i].Index }))
+		switch {
+		case s.shrinkingOf(run.Number) >= 0:
+		case tries > 1, tries == 1 && !explained[i], run.Thinned, run.Dir == "", len(run.Failures) == 0:
+			unsettled++
+		case (explained[i] || len(s.shrinking) == 0) && (!ok || cheaper(run, s.run(next.Run))):
+			next, ok = places[i], true
+		}
+	}
+	return next, ok && unsettled < maxAttempts
+}
+
+// shrinkingOf returns the index of a run's failure in s.shrinking, or -1.
+func (s *Soak) shrinkingOf(run int) int {
+	return slices.IndexFunc(s.shrinking, func(one shrinking) bool { return one.Run == run })
 }
 
 // shrinkShare returns how much of some time is for shrinking: a sixth, since the search needs the
@@ -153,34 +196,35 @@ func cheaper(a, b *reports.SoakRun) bool {
 	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(a.Took, b.Took)) < 0
 }
 
-// shrinkJob returns the job for s.shrinking.
-func (s *Soak) shrinkJob() job {
-	run := s.run(s.shrinking.Run)
-	dir := s.folder(run)
-	j := job{number: run.Number, shrinks: true, maxTime: s.shrinking.budget + s.Limits.Time}
-	j.Args = history.LoadRecords(dir).Test.OnHosts("shrink", dir, "--failure", strconv.Itoa(s.shrinking.Index+1),
-		"--budget", s.shrinking.budget.String(), "--seeds", "2", "--trust", "--store", filepath.Dir(s.Dir), "--"+RecordFlag, s.Dir)
+// shrinkJob returns the job that shrinks a failure.
+func (s *Soak) shrinkJob(one shrinking) job {
+	dir := s.folder(s.run(one.Run))
+	j := job{number: one.Run, shrinks: true, maxTime: 2*one.budget + s.Limits.Time}
+	j.Args = history.LoadRecords(dir).Test.OnHosts("shrink", dir, "--failure", strconv.Itoa(one.Index+1),
+		"--budget", one.budget.String(), "--seeds", "2", "--trust", "--store", filepath.Dir(s.Dir), "--"+RecordFlag, s.Dir)
 	return j
 }
 
-// noteShrink records the result of s.shrinking.
+// noteShrink records the result of shrinking a failure of a run.
 func (s *Soak) noteShrink(ctx context.Context, run *reports.SoakRun, e exit) {
-	s.Record.Shrinking += history.Duration(time.Since(s.shrinking.began))
+	one := s.shrinking[s.shrinkingOf(run.Number)]
+	s.Record.Shrinking += history.Duration(time.Since(one.began))
 	if ctx.Err() == nil { // or it is tried again when the soak is resumed
-		run.Tried = append(run.Tried, s.shrinking.Index)
+		run.Tried = append(run.Tried, one.Index)
 	}
 	if report, err := reports.ReadResults(s.folder(run)); err == nil {
 		run.Failures = reports.Failures(load(s.folder(run)), report)
 	}
-	if run.Failures[s.shrinking.Index].Shrunk == "" {
+	if f := run.Failures[one.Index]; f.Shrunk == "" && len(f.GoneWithout) == 0 {
 		s.Log.Info("could not shrink a failure", "run", run.Number, "error", e.reason)
 	}
 }
 
-// shrunk saves the record after s.shrinking, and reports the result.
+// shrunk saves the record after a failure of a run was shrunk, and reports the result.
 func (s *Soak) shrunk(run *reports.SoakRun, w Watcher) error {
-	place := s.shrinking.SoakPlace
-	s.shrinking = nil
+	done := s.shrinkingOf(run.Number)
+	place := s.shrinking[done].SoakPlace
+	s.shrinking = slices.Delete(s.shrinking, done, done+1)
 	if err := s.Save(); err != nil {
 		return err
 	}

@@ -24,10 +24,11 @@ func TestWhatASoakShrinks(t *testing.T) {
 	expect := func(why string, want int, took time.Duration) {
 		t.Helper()
 		got := 0
-		if s.Record.Sum(); s.nextShrink() {
-			run := s.run(s.shrinking.Run)
+		s.Record.Sum()
+		if next, ok := s.nextShrink(true); ok {
+			run := s.run(next.Run)
 			got, run.Tried, run.Failures[0].Minimal, run.Failures[0].Shrunk = run.Number, []int{0}, true, "small"
-			s.shrinking, s.Record.Shrinking = nil, s.Record.Shrinking+history.Duration(took)
+			s.Record.Shrinking += history.Duration(took)
 		}
 		if got != want {
 			t.Fatalf("%s: it shrinks run %d, want %d", why, got, want)
@@ -47,6 +48,8 @@ func TestWhatASoakShrinks(t *testing.T) {
 	add()
 	s.Record.Runs[42].Failures[0].Checker, s.Record.Shrinking = "changes", history.Duration(20*time.Minute)
 	expect("a sixth of the time is used up", 0, 0)
+	s.Record.Listed = []string{s.Record.Failures[0].ID}
+	expect("the exit code depends on whether it is the listed bug", 4, 0)
 }
 
 func TestASlowFailureDoesNotUseUpTheTimeForShrinking(t *testing.T) {
@@ -59,12 +62,9 @@ func TestASlowFailureDoesNotUseUpTheTimeForShrinking(t *testing.T) {
 			Number: 1, Dir: "run", Outcome: reports.OutcomeInvalid, Took: history.Duration(tt.took),
 			Failures: []reports.Failure{{Symptom: reports.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
 		}}}}
-		var got time.Duration
-		if s.Record.Sum(); s.nextShrink() {
-			got = s.shrinking.budget
-		}
-		if got != tt.want {
-			t.Errorf("a run of %s gets %s after %s, want %s", tt.took, got, tt.worked, tt.want)
+		s.Record.Sum()
+		if got, _ := s.nextShrink(true); got.budget != tt.want {
+			t.Errorf("a run of %s gets %s after %s, want %s", tt.took, got.budget, tt.worked, tt.want)
 		}
 	}
 }

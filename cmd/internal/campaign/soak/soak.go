@@ -17,10 +17,12 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"rift/checker"
 	"rift/cmd/internal/campaign/part"
 	"rift/internal/cli/usage"
 	"rift/reports"
@@ -35,12 +37,15 @@ type Soak struct {
 	Log    *slog.Logger
 	// Draw returns run number n, from 1. The same number gives the same run.
 	Draw func(n int) (Run, error)
+	// Basics returns run number n with only some kinds of fault. It may be nil.
+	Basics func(n int, kinds []string) (Run, error)
 	// Enumeration adds runs between those of Draw. It may be nil.
 	Enumeration *Enumeration
 
 	lock      *os.File
-	shrinking *shrinking // nil unless a failure is being shrunk
-	passed    int        // how many of the part's first runs are known to be in the record
+	shrinking []shrinking // the failures that are being shrunk, of different runs
+	passed    int         // how many of the part's first runs are known to be in the record
+	errors    int         // how many runs in a row could not run, since this process began
 }
 
 // Limits bound what the runs of a soak may take.
@@ -95,8 +100,21 @@ func (s *Soak) Save() error {
 // Wanted reports whether the soak's limits allow a further run.
 func (s *Soak) Wanted() bool {
 	r := s.Record
-	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (r.Time == 0 || r.Worked < r.Time) &&
-		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.hopeless() && !s.Enumeration.exhausted()
+	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (!s.overtime() || s.owesBasics()) &&
+		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.givesUp() && !s.Enumeration.exhausted()
+}
+
+func (s *Soak) overtime() bool { return s.Record.Time > 0 && s.Record.Worked >= s.Record.Time }
+
+// basicStyle is the style of the run that [Soak.Basics] returns.
+const basicStyle = "basic faults"
+
+// owesBasics reports whether a soak whose time is up needs one more run for a valid verdict, with
+// the basic kinds of fault that it has not tried.
+func (s *Soak) owesBasics() bool {
+	r := s.Record
+	return s.Basics != nil && len(r.Untried()) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0 &&
+		!slices.ContainsFunc(r.Runs, func(run reports.SoakRun) bool { return run.Style == basicStyle || !run.Ended() })
 }
 
 // folder is the directory of a run.

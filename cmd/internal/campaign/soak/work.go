@@ -16,8 +16,8 @@ import (
 	"rift/reports"
 )
 
-// maxUnmade is the number of consecutive runs that may fail to run before a soak gives up.
-const maxUnmade = 5
+// maxErrors is the number of consecutive runs that may fail to run before a soak gives up.
+const maxErrors = 5
 
 // Work runs tests until a limit is reached, the context is cancelled, or tests keep failing to run.
 // If the soak was killed during some runs, Work first checks those.
@@ -29,7 +29,7 @@ func (s *Soak) Work(ctx context.Context, w Watcher) error {
 		return err
 	}
 	switch r := s.Record; {
-	case s.hopeless():
+	case s.givesUp():
 		r.State = reports.SoakFailed
 	case s.Wanted():
 		r.State = reports.SoakStopped
@@ -55,10 +55,11 @@ func (s *Soak) runAll(ctx context.Context, w Watcher) error {
 	before, began := time.Duration(s.Record.Worked), time.Now()
 	for busy := 0; ; {
 		free := busy < s.jobs() && ctx.Err() == nil
-		if free && s.nextShrink() {
-			w.Shrinking(s.run(s.shrinking.Run))
+		if next, ok := s.nextShrink(free); ok {
+			s.shrinking = append(s.shrinking, next)
+			w.Shrinking(s.run(next.Run))
 			busy++
-			todo <- s.shrinkJob()
+			todo <- s.shrinkJob(next)
 			continue
 		}
 		if free && s.Wanted() && !s.Enumeration.blocks() {
@@ -104,18 +105,8 @@ func (s *Soak) run(number int) *reports.SoakRun {
 
 func (s *Soak) jobs() int { return max(1, s.Limits.Jobs) }
 
-// hopeless reports whether the last few tests that have ended all failed to run.
-func (s *Soak) hopeless() bool {
-	unmade := 0
-	for _, r := range slices.Backward(s.Record.Runs) {
-		if r.Outcome == reports.OutcomeUnmade {
-			unmade++
-		} else if r.Ended() {
-			break
-		}
-	}
-	return unmade >= maxUnmade
-}
+// givesUp reports whether the last few tests all failed to run. Those before a resume do not count.
+func (s *Soak) givesUp() bool { return s.errors >= maxErrors }
 
 // repeatEvery says which seeds of a search run twice even if they are valid, to check that
 // unmodified programs repeat.
@@ -181,6 +172,8 @@ func (s *Soak) next(number int) (Run, error) {
 	switch {
 	case s.Record.IsSearch():
 		return s.Draw(number)
+	case s.overtime():
+		return s.Basics(number, s.Record.Untried())
 	case s.Enumeration.due(s.Record, s.jobs()):
 		return s.Enumeration.next(number)
 	}
@@ -193,6 +186,9 @@ func (s *Soak) next(number int) (Run, error) {
 
 // ended makes room on the disk after a run, saves the record, and reports the run.
 func (s *Soak) ended(run *reports.SoakRun, w Watcher) error {
+	if s.errors++; run.Outcome != reports.OutcomeUnmade {
+		s.errors = 0
+	}
 	if err := s.keepOrDrop(run); err != nil {
 		return err
 	}

@@ -83,7 +83,8 @@ since the last soak, and what was never reached. For scripts, use
 Exit codes:
   0  no violation was found, and at least half of the runs are valid
   1  a violation was found that --known does not list
-  2  fewer than half of the runs are valid
+  2  fewer than half of the runs are valid, the soak gave up, or it never
+     tried a kill, a power failure or a partition that applies to the store
   3  the tests could not be run`,
 		Example: `  rift soak kv.yaml
   rift soak kv.yaml --time 8h --known known.txt

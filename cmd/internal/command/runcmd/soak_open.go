@@ -101,14 +101,19 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak,
 	if err != nil {
 		return nil, err
 	}
-	if enumeration.Only = o.onlyStates; o.onlyStates {
-		record.Workloads = nil // most are not meant to run
+	kinds, err := series.Kinds()
+	if err != nil {
+		return nil, err
 	}
+	if enumeration.Only = o.onlyStates; o.onlyStates { // the other workloads and faults are not meant to run
+		record.Workloads, kinds = nil, nil
+	}
+	record.Offer(kinds)
 	if o.jobs == 0 && o.cluster == history.Simulated {
 		o.jobs = min(soak.DefaultJobs(), maxJobs)
 	}
 	return &soak.Soak{
-		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run, Enumeration: enumeration,
+		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run, Basics: series.Basics, Enumeration: enumeration,
 		Limits: soak.Limits{Jobs: o.jobs, Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
 	}, nil
 }

@@ -13,8 +13,11 @@ import (
 // heldPlaces returns the places at which a run's threads were held before a violation. First come
 // those that were held for longest while one of its operations was pending, and then those that
 // were held shortly before one. Without operations, the latest come first.
-func heldPlaces(run *history.Run, r checker.Report, v history.Violation) (places []string) {
-	pending := pendingTimes(run, r, v)
+func heldPlaces(run *history.Run, anomalies []checker.Anomaly) (places []string) {
+	var pending []period
+	if len(anomalies) > 0 {
+		pending = pendingTimes(run, anomalies[0])
+	}
 	if len(pending) == 0 {
 		pending = []period{{run.Length(), run.Length()}}
 	}
@@ -41,26 +44,18 @@ func heldPlaces(run *history.Run, r checker.Report, v history.Violation) (places
 
 type period struct{ from, to time.Duration }
 
-// pendingTimes returns when the operations of a violation's first anomaly were pending.
-func pendingTimes(run *history.Run, r checker.Report, v history.Violation) (all []period) {
-	for _, result := range r.Results {
-		at := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool {
-			return alike(history.Violation{Checker: result.Checker, Anomaly: a.Kind}, v)
-		})
-		if at < 0 {
+// pendingTimes returns when the operations of an anomaly were pending.
+func pendingTimes(run *history.Run, a checker.Anomaly) (all []period) {
+	for _, i := range a.Ops {
+		if i >= len(run.History) {
 			continue
 		}
-		for _, i := range result.Anomalies[at].Ops {
-			if i >= len(run.History) {
-				continue
-			}
-			op := run.History[i]
-			p, later := period{op.Time, op.Time}, run.History[i+1:]
-			if end := slices.IndexFunc(later, func(e history.Op) bool { return e.Process == op.Process }); end >= 0 && op.Type == history.Invoke {
-				p.to = later[end].Time
-			}
-			all = append(all, p)
+		op := run.History[i]
+		p, later := period{op.Time, op.Time}, run.History[i+1:]
+		if end := slices.IndexFunc(later, func(e history.Op) bool { return e.Process == op.Process }); end >= 0 && op.Type == history.Invoke {
+			p.to = later[end].Time
 		}
+		all = append(all, p)
 	}
 	return all
 }

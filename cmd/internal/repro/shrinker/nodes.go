@@ -12,6 +12,7 @@ import (
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness"
+	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
@@ -40,10 +41,6 @@ func (s *Shrinker) repeatTime() time.Duration {
 // replayed.
 func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	s.explainTrials()
-	planned, ran, err := s.starts()
-	if err != nil {
-		return checker.Unknown, err
-	}
 	t, err := newTrials(s.Runner.Store)
 	if err != nil {
 		return checker.Unknown, err
@@ -52,16 +49,18 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	trials := s.Runner.Quiet()
 	trials.Store = t.dir
 	s.showed = func(c shrink.Case, made judge.Outcome) { t.showed = append(t.showed, trial{c, made}) }
-	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
-		return s.tryOften(ctx, trials, candidate)
-	}, planned, ran)
+	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) { return s.tryOften(ctx, trials, candidate) }
+	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, try, func(run *history.Run) ([]shrink.Case, error) {
+		planned, ran, err := s.starts(run)
+		return []shrink.Case{planned, ran}, err
+	})
 	if err != nil {
 		return checker.Unknown, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	made, err := t.keep(context.WithoutCancel(ctx), result.Case, s.Runner.KeepLatest)
 	if err == nil {
-		made, err = s.record(context.WithoutCancel(ctx), made)
+		err = s.record(context.WithoutCancel(ctx), s.findCause(ctx, try, result.Case, made))
 	}
 	if err != nil {
 		return checker.Unknown, err

@@ -3,12 +3,10 @@
 package shrinker
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"runtime"
 	"slices"
 	"sync"
@@ -46,13 +44,12 @@ type Shrinker struct {
 	Options
 	run     *history.Run
 	spec    runspec.Spec
-	wanted  history.Violation
-	symptom reports.Symptom // of which wanted is the violation
+	failure reports.Failure
+	symptom reports.Symptom // as the run itself shows it
 	found   shrink.Found    // what the run itself shows of the violation
 
-	// suspects has the IDs of the faults that the soak's findings need. The search leaves them out,
-	// so that it either finds another bug or ends at once.
-	suspects []int
+	suspects reports.Suspects // among the soak's findings
+	hits     rareHits
 
 	progress *progress // of the search
 	settled  bool      // it has found out which faults are needed
@@ -71,10 +68,10 @@ func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shr
 		return nil, usage.Errorf("invalid --failure %d: %s has only %s", o.Failure, run.Dir, plural.Count(len(symptoms), "failure"))
 	}
 	symptom := symptoms[max(0, o.Failure-1)]
-	shrinker := &Shrinker{Options: o, run: run, spec: s, wanted: symptom.Violation, symptom: symptom, found: evidence(run, report, symptom.Violation)}
 	failure := reports.Failures(run, report)[max(0, o.Failure-1)]
+	shrinker := &Shrinker{Options: o, run: run, spec: s, failure: failure, symptom: symptom, found: evidence(run, report, symptom)}
 	if o.Soak != nil {
-		shrinker.suspects = reports.SuspectFaults(run, failure, o.Soak)
+		shrinker.suspects = reports.Suspect(run, failure, o.Soak)
 	}
 	shrinker.settled = failure.Minimal && failure.Shrunk == "." // an earlier search has done that
 	return shrinker, nil
@@ -82,25 +79,28 @@ func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shr
 
 // record notes in the directories of the run and of its smallest form what the failure needs, and
 // updates their reports.
-func (s *Shrinker) record(ctx context.Context, made judge.Outcome) (judge.Outcome, error) {
-	err := reports.RecordShrinking(reports.Shrinking{Symptom: s.symptom, From: s.run, To: made.Run, Report: made.Report, Minimal: s.settled})
+func (s *Shrinker) record(ctx context.Context, result reports.Shrinking) error {
+	err := reports.RecordShrinking(result)
 	if err == nil {
 		err = judge.Refresh(ctx, s.run)
 	}
 	if err != nil { // such as a run of another user
 		fmt.Fprintf(s.Runner.Err, "rift: warning: cannot note the result in %s: %v\n", s.run.Dir, err)
 	}
-	return made, judge.Refresh(ctx, made.Run)
+	return judge.Refresh(ctx, result.To)
 }
 
-// search looks for the smallest case within the budget. All starts describe the original run, in
-// different ways. try runs a candidate, once or several times. If the context is cancelled, the
-// result is the smallest case so far.
-func (s *Shrinker) search(
-	ctx context.Context, how shrink.Search,
-	try func(context.Context, runspec.Spec) (judge.Outcome, error), starts ...shrink.Case,
-) (shrink.Result, error) {
-	fmt.Fprintf(s.Runner.Out, "shrinking %s, looking for %s\n", s.run.Dir, s.wanted)
+// A tryFunc runs a candidate, once or several times.
+type tryFunc func(context.Context, runspec.Spec) (judge.Outcome, error)
+
+// search looks for the smallest case within the budget. If the context is cancelled, the result is
+// the smallest case so far.
+func (s *Shrinker) search(ctx context.Context, how shrink.Search, try tryFunc, startsOf startsFunc) (shrink.Result, error) {
+	starts, err := startsOf(s.run)
+	if err != nil {
+		return shrink.Result{}, err
+	}
+	fmt.Fprintf(s.Runner.Out, "shrinking %s, looking for %s\n", s.run.Dir, s.symptom.Violation)
 	s.progress = newProgress(s.Runner, s.Budget)
 	defer s.progress.end()
 	s.progress.begin(starts[0])
@@ -122,13 +122,17 @@ func (s *Shrinker) search(
 		if err != nil || !s.shows(made) {
 			return shrink.Found{}, err
 		}
-		if s.showed != nil {
+		if s.noteHits(c.Faults, made.Run); s.showed != nil {
 			s.showed(c, made)
 		}
-		return evidence(made.Run, made.Report, s.wanted), nil
+		return evidence(made.Run, made.Report, s.symptom), nil
 	}
-	result, err := s.smallest(limited, how, starts)
+	var result shrink.Result
+	if starts, err = s.ruleOutSuspects(limited, how.Try, startsOf); err == nil {
+		result, err = s.smallest(limited, how, starts)
+	}
 	switch {
+	case errors.Is(err, errExplained):
 	case ctx.Err() != nil && err != nil:
 		return result, fmt.Errorf("interrupted before any run smaller than %s reproduced the violation", s.run.Dir)
 	case errors.Is(err, shrink.ErrNotReproduced):
@@ -142,13 +146,6 @@ func (s *Shrinker) search(
 // smallest runs a search. If unmodified programs are simulated with many faults, it first finds the
 // faults under the workload's own load, which takes few runs, and only then lists the operations.
 func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shrink.Case) (shrink.Result, error) {
-	if len(s.suspects) > 0 {
-		found, err := how.Try(ctx, starts[0])
-		if err != nil || !found.Fails {
-			return shrink.Result{Runs: 1}, cmp.Or(err, shrink.ErrNotReproduced)
-		}
-		s.found, starts = found, starts[:1]
-	}
 	if s.run.Test.Engine != history.Native || how.OnlyNeeds || starts[0].Ops != nil {
 		result, err := how.Smallest(ctx, s.found, starts...)
 		s.settled = s.settled || result.Minimal
@@ -172,7 +169,7 @@ func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shr
 		return first, err
 	}
 	how.OnlyNeeds = false
-	result, err := how.Smallest(ctx, evidence(made.Run, made.Report, s.wanted), listed)
+	result, err := how.Smallest(ctx, evidence(made.Run, made.Report, s.symptom), listed)
 	if err != nil && (ctx.Err() != nil || errors.Is(err, shrink.ErrNotReproduced)) {
 		first.Minimal = false
 		return first, nil
@@ -185,25 +182,8 @@ func caseKey(c shrink.Case) string {
 	return string(key)
 }
 
-// shows reports whether a run shows the violation that is wanted. A crash must be the same crash.
-func (s *Shrinker) shows(made judge.Outcome) bool {
-	if (s.symptom.Detail != "" || s.symptom.Function != "") && !slices.ContainsFunc(reports.Symptoms(made.Report), s.symptom.Like) {
-		return false
-	}
-	return slices.ContainsFunc(store.Violations(made.Report), func(v history.Violation) bool { return alike(v, s.wanted) })
-}
-
-// variant matches what the name of a cycle of transactions says about the order that closes it.
-var variant = regexp.MustCompile(`^(G.+)-(?:process|realtime)$`)
-
-// alike reports whether a violation is of the kind that is wanted. Whether a cycle of transactions
-// needs the order of a process or of real time depends on the other operations that happen to see
-// it, so insisting on that would keep those operations. Likewise, a history that is merely not
-// linearizable often has a simpler proof, such as a stale read, once it is smaller.
-func alike(v, wanted history.Violation) bool {
-	return v.Checker == wanted.Checker &&
-		(wanted.Anomaly == "nonlinearizable" || variant.ReplaceAllString(v.Anomaly, "$1") == variant.ReplaceAllString(wanted.Anomaly, "$1"))
-}
+// shows reports whether a run shows the failure that is being shrunk.
+func (s *Shrinker) shows(made judge.Outcome) bool { return reports.Shows(made.Report, s.symptom) }
 
 // specOf is the run that a case stands for.
 func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
@@ -222,22 +202,9 @@ func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
 	return spec, err
 }
 
-// withoutSuspects returns the run with a plan that lacks the suspects, and the faults that follow
-// them.
-func (s *Shrinker) withoutSuspects() *history.Run {
-	run := *s.run
-	dropped := make(map[string]bool) // whether the last fault of each lane was
-	run.Plan.Faults = slices.DeleteFunc(slices.Clone(run.Plan.Faults), func(f history.PlannedFault) bool {
-		dropped[f.Lane] = slices.Contains(s.suspects, f.ID) || f.Trigger.Follows() && dropped[f.Lane]
-		return dropped[f.Lane]
-	})
-	return &run
-}
-
 // starts returns the run as two cases: with its faults as they were planned, and as they ran.
 // In both, a fault that fell on an event waits for it.
-func (s *Shrinker) starts() (planned, ran shrink.Case, err error) {
-	run := s.withoutSuspects()
+func (s *Shrinker) starts(run *history.Run) (planned, ran shrink.Case, err error) {
 	t := run.Test
 	planned = shrink.Case{
 		Faults: runspec.PlannedFaults(run), Ops: t.Ops, Time: time.Duration(t.Time), Nodes: t.Nodes, Clients: t.Concurrency, Seed: t.Seed,
@@ -261,28 +228,24 @@ func (s *Shrinker) starts() (planned, ran shrink.Case, err error) {
 // evidence returns the first occurrence of a violation in a report: its key, the main-phase
 // operations that it involves, and when the last of them began. Each is empty if the report does
 // not say.
-func evidence(run *history.Run, r checker.Report, v history.Violation) (first shrink.Found) {
+func evidence(run *history.Run, r checker.Report, s reports.Symptom) (first shrink.Found) {
 	start, end := store.MainPhase(run)
-	for _, result := range r.Results {
-		for _, anomaly := range result.Anomalies {
-			if !alike(history.Violation{Checker: result.Checker, Anomaly: anomaly.Kind}, v) {
+	anomalies := reports.Anomalies(r, s)
+	for _, anomaly := range anomalies {
+		found := shrink.Found{Fails: true, Key: anomaly.Key}
+		for _, i := range anomaly.Ops {
+			if i >= len(run.History) || run.History[i].Time >= end {
 				continue
 			}
-			found := shrink.Found{Fails: true, Key: anomaly.Key}
-			for _, i := range anomaly.Ops {
-				if i >= len(run.History) || run.History[i].Time >= end {
-					continue
-				}
-				e := run.History[i]
-				found.Named = append(found.Named, history.TimedOp{At: history.Duration(e.Time - start), F: e.F, Key: e.Key, Value: e.Value})
-				found.Witness = max(found.Witness, e.Time-start)
-			}
-			if len(anomaly.Ops) == 0 && anomaly.Node != "" && v.Checker == "recovery" {
-				found.Witness = lastServed(run, anomaly.Node)
-			}
-			if found.Witness > 0 && (first.Witness == 0 || found.Witness < first.Witness) {
-				first = found
-			}
+			e := run.History[i]
+			found.Named = append(found.Named, history.TimedOp{At: history.Duration(e.Time - start), F: e.F, Key: e.Key, Value: e.Value})
+			found.Witness = max(found.Witness, e.Time-start)
+		}
+		if len(anomaly.Ops) == 0 && anomaly.Node != "" && s.Checker == "recovery" {
+			found.Witness = lastServed(run, anomaly.Node)
+		}
+		if found.Witness > 0 && (first.Witness == 0 || found.Witness < first.Witness) {
+			first = found
 		}
 	}
 	if !run.Test.OnWasm() { // a crash may lose a write long after it began
@@ -293,7 +256,7 @@ func evidence(run *history.Run, r checker.Report, v history.Violation) (first sh
 			first.Passed++
 		}
 	}
-	first.Fails, first.Held = true, heldPlaces(run, r, v)
+	first.Fails, first.Held = true, heldPlaces(run, anomalies)
 	return first
 }
 

@@ -20,9 +20,10 @@ import (
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/harness/shrink"
+	"rift/reports"
 )
 
-var lost = history.Violation{Checker: "set", Anomaly: "lost"}
+var lost = reports.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}
 
 // report is that of a run which has lost an element, or has not.
 func report(isLost bool) checker.Report {
@@ -45,21 +46,25 @@ func newShrinker(t *testing.T, out io.Writer) *Shrinker {
 	run := &history.Run{Dir: "dir", Test: spec.Test, Plan: spec.Plan()}
 	return &Shrinker{
 		Options: Options{Runner: runner.Runner{Out: out, Progress: io.Discard}, Budget: time.Hour, Trials: 3},
-		run:     run, spec: spec, wanted: lost, found: shrink.Found{Fails: true},
+		run:     run, spec: spec, symptom: lost, found: shrink.Found{Fails: true},
 	}
+}
+
+func only(c shrink.Case) startsFunc {
+	return func(*history.Run) ([]shrink.Case, error) { return []shrink.Case{c}, nil }
 }
 
 // TestSearch has a violation that needs three nodes and nothing else.
 func TestSearch(t *testing.T) {
 	var out bytes.Buffer
 	s := newShrinker(t, &out)
-	planned, ran, err := s.starts()
+	planned, ran, err := s.starts(s.run)
 	if err != nil || len(planned.Faults) == 0 || len(ran.Faults) > 0 {
 		t.Fatalf("%d faults were planned, and %d ran: %v", len(planned.Faults), len(ran.Faults), err)
 	}
 	result, err := s.search(t.Context(), shrink.Search{Seeds: 1}, func(_ context.Context, c runspec.Spec) (judge.Outcome, error) {
 		return judge.Outcome{Run: &history.Run{}, Report: report(c.Test.Nodes >= 3)}, nil
-	}, planned)
+	}, only(planned))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +85,7 @@ func TestSearch(t *testing.T) {
 func TestTheSmallestSoFarIsKept(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	s := newShrinker(t, io.Discard)
-	planned, _, err := s.starts()
+	planned, _, err := s.starts(s.run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,11 +96,11 @@ func TestTheSmallestSoFarIsKept(t *testing.T) {
 			stop()
 		}
 		return judge.Outcome{Run: &history.Run{}, Report: report(c.Test.Nodes >= 3)}, nil
-	}, planned)
+	}, only(planned))
 	if err != nil || result.Minimal || result.Nodes != 3 || !reflect.DeepEqual(result.Case, showed[len(showed)-1]) {
 		t.Errorf("%v: the result is %+v, and the last that showed the violation %+v", err, result, showed)
 	}
-	if _, err = s.search(ctx, shrink.Search{Seeds: 1}, nil, planned); err == nil || !strings.Contains(err.Error(), "interrupted before") {
+	if _, err = s.search(ctx, shrink.Search{Seeds: 1}, nil, only(planned)); err == nil || !strings.Contains(err.Error(), "interrupted before") {
 		t.Errorf("interrupted at once: %v", err)
 	}
 }
@@ -145,13 +150,13 @@ func TestOneTrialIsKept(t *testing.T) {
 
 func TestSearchOfWhatDoesNotShowAgain(t *testing.T) {
 	s := newShrinker(t, io.Discard)
-	planned, _, err := s.starts()
+	planned, _, err := s.starts(s.run)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = s.search(t.Context(), shrink.Search{Seeds: 1}, func(context.Context, runspec.Spec) (judge.Outcome, error) {
 		return judge.Outcome{Run: &history.Run{}, Report: report(false)}, nil
-	}, planned)
+	}, only(planned))
 	if !errors.Is(err, shrink.ErrNotReproduced) || !strings.Contains(err.Error(), "cannot shrink dir") {
 		t.Errorf("got %v", err)
 	}
@@ -164,7 +169,7 @@ func TestANativeRunCanBeShrunkFromItself(t *testing.T) {
 		s.run.Test.Engine, s.run.Test.Plan = history.Native, "at 1s kill one for 1s"
 		s.run.Plan.Faults = slices.Repeat(s.run.Plan.Faults[:1], faults)
 		s.run.Phases = []history.Phase{{Name: history.MainPhase, End: time.Second}}
-		starts, err := s.simulatedStarts()
+		starts, err := s.simulatedStarts(s.run)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -192,7 +197,7 @@ func TestEvidence(t *testing.T) {
 		History: history.History{op(2*s, "1"), op(3*s, "2"), op(5*s, "3"), op(12*s, "4")},
 		Phases:  []history.Phase{{Name: history.MainPhase, Start: s, End: 10 * s}},
 	}
-	r := checker.Report{Results: []checker.Result{{Checker: "set", Anomalies: []checker.Anomaly{
+	r := checker.Report{Results: []checker.Result{{Checker: "set", Verdict: checker.Invalid, Anomalies: []checker.Anomaly{
 		{Kind: "lost", Key: "late", Ops: []int{2}}, {Kind: "lost", Key: "k", Ops: []int{0, 1, 3}}, {Kind: "other", Ops: []int{0}},
 	}}}}
 	got := evidence(run, r, lost)
@@ -226,8 +231,8 @@ func TestANodeThatStaysDownBrokeAfterItsLastSuccess(t *testing.T) {
 			{Type: history.OK, Node: "n2", Time: 30 * time.Second},
 		},
 	}
-	report := checker.Report{Results: []checker.Result{{Checker: "recovery", Anomalies: []checker.Anomaly{{Kind: "no-restart", Node: "n1"}}}}}
-	if got := evidence(run, report, history.Violation{Checker: "recovery", Anomaly: "no-restart"}).Witness; got != 4200*time.Millisecond {
+	report := checker.Report{Results: []checker.Result{{Checker: "recovery", Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "no-restart", Node: "n1"}}}}}
+	if got := evidence(run, report, reports.Symptoms(report)[0]).Witness; got != 4200*time.Millisecond {
 		t.Errorf("got %s, want 4.2s", got)
 	}
 }
@@ -239,21 +244,3 @@ func TestIdleClientsAreNotCounted(t *testing.T) {
 	}
 }
 
-func TestVariantsOfACycleAreAlike(t *testing.T) {
-	wanted := history.Violation{Checker: "list-append", Anomaly: "G-single"}
-	for kind, want := range map[string]bool{"G-single": true, "G-single-realtime": true, "G-single-process": true, "G0-process": false, "G2-item": false} {
-		if got := alike(history.Violation{Checker: wanted.Checker, Anomaly: kind}, wanted); got != want {
-			t.Errorf("%s is like %s: %t", kind, wanted.Anomaly, got)
-		}
-	}
-	if alike(history.Violation{Checker: "rw-register", Anomaly: wanted.Anomaly}, wanted) {
-		t.Error("the violations of two checkers are alike")
-	}
-}
-
-func TestASimplerProofMayReplaceAGeneralOne(t *testing.T) {
-	general, simple := history.Violation{Checker: "linearizable", Anomaly: "nonlinearizable"}, history.Violation{Checker: "linearizable", Anomaly: "stale-read"}
-	if !alike(simple, general) || alike(general, simple) {
-		t.Errorf("a stale read for the general anomaly: %t; the reverse: %t", alike(simple, general), alike(general, simple))
-	}
-}

@@ -27,14 +27,11 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 		return checker.Unknown, err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	starts, err := s.simulatedStarts()
-	if err != nil {
-		return checker.Unknown, err
-	}
-	result, err := s.search(ctx, shrink.Search{Seeds: s.Seeds}, func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
+	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
 		run, report, err := s.Runner.TrySimulated(ctx, candidate, program)
 		return judge.Outcome{Run: run, Report: report}, err
-	}, starts...)
+	}
+	result, err := s.search(ctx, shrink.Search{Seeds: s.Seeds}, try, s.simulatedStarts)
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -49,9 +46,9 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 	}
 	if !s.shows(made) {
 		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",
-			made.Dir, store.Violations(made.Report), s.wanted)
+			made.Dir, store.Violations(made.Report), s.symptom)
 	}
-	if made, err = s.record(context.WithoutCancel(ctx), made); err != nil {
+	if err := s.record(context.WithoutCancel(ctx), s.findCause(ctx, try, result.Case, made)); err != nil {
 		return checker.Unknown, err
 	}
 	s.print(result, made, shell.Rift("adopt", made.Dir))
@@ -61,8 +58,8 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 // simulatedStarts returns the forms of a simulated run from which a search may begin. They list the
 // operations, unless the faults of unmodified programs are shrunk first. A list changes the timing
 // of such programs, so their last form is the run as it was, which always fails again.
-func (s *Shrinker) simulatedStarts() ([]shrink.Case, error) {
-	planned, ran, err := s.starts()
+func (s *Shrinker) simulatedStarts(run *history.Run) ([]shrink.Case, error) {
+	planned, ran, err := s.starts(run)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +67,7 @@ func (s *Shrinker) simulatedStarts() ([]shrink.Case, error) {
 	t := s.run.Test
 	generated := t.Engine == history.Native && t.Ops == nil
 	original := planned
-	original.Faults, original.Time = runspec.PlannedFaults(s.withoutSuspects()), time.Duration(t.Time)
+	original.Faults, original.Time = runspec.PlannedFaults(run), time.Duration(t.Time)
 	if generated && (s.Soak != nil || len(planned.Faults) > few) {
 		if t.Plan == "" { // generated faults pick their events as they go
 			return []shrink.Case{planned, ran, original}, nil

@@ -1,0 +1,79 @@
+package riftcmd
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rift/harness/built"
+	"rift/harness/need"
+	"rift/reports"
+)
+
+// TestAListedIDHidesNoOtherLostWrite has two bugs that both lose acknowledged writes in a power
+// failure: one syncs its log too early, and the other its table too late.
+func TestAListedIDHidesNoOtherLostWrite(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	night := func(mistake, runs string, more ...string) (string, int, *reports.Soak) {
+		file := crashStore(t, "log", mistake)
+		args := []string{"soak", file, "--store", filepath.Dir(file), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", runs}
+		return soaked(t, built.Program(t, "rift"), slices.Concat(args, []string{"-w", "durability", "--nemesis", "power", "--run-time", "3s", "--rate", "50"}, more))
+	}
+	out, exit, first := night("sync-first", "1")
+	if exit != exitInvalid || first.Failures[0].ID == "" {
+		t.Fatalf("exit %d\n%s", exit, out)
+	}
+	known := filepath.Join(t.TempDir(), "known.txt")
+	if err := os.WriteFile(known, []byte(first.Failures[0].Name()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	out, exit, again := night("sync-first", "2", "--known", known)
+	confirmed := func(r reports.SoakRun) bool { return len(r.Failures) > 0 && len(r.Failures[0].GoneWithout) > 0 }
+	if exit != exitValid || !slices.ContainsFunc(again.Runs, confirmed) {
+		t.Errorf("the same bug: exit %d\n%s", exit, out)
+	}
+	if out, exit, other := night("one-sync", "1", "--known", known); exit != exitInvalid || other.Failures[0].ID == "" {
+		t.Errorf("another bug: exit %d\n%s", exit, out)
+	}
+}
+
+func TestASoakThatGaveUpIsNotValidAndResumes(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := crashStore(t, "log", "none")
+	rift, program := built.Program(t, "rift"), filepath.Join(filepath.Dir(file), "kv")
+	resume := func(runs string, more ...string) (string, int, *reports.Soak) {
+		return soaked(t, rift, append([]string{"soak", "--resume", "--store", filepath.Dir(file), "--name", "night", "--runs", runs}, more...))
+	}
+	if out, exit, _ := resume("6", file, "--seed", "1", "--jobs", "1", "-w", "durability", "--nemesis", "kill", "--disk", "host", "--run-time", "3s", "--rate", "60"); exit != exitValid {
+		t.Fatalf("exit %d\n%s", exit, out)
+	}
+	rebuild(t, program, "mistake = argv[3];", `fail("start", "broken");`)
+	if out, exit, record := resume("40"); exit != exitUnknown || len(record.Runs) != 11 || !strings.Contains(out, "gave up") {
+		t.Fatalf("exit %d\n%s", exit, out)
+	}
+	rebuild(t, program, "", "")
+	if out, exit, record := resume("13"); exit != exitValid || record.Counts.Valid != 8 {
+		t.Errorf("exit %d\n%s", exit, out)
+	}
+}
+
+func TestASoakTriesTheBasicFaultsBeforeItEnds(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	args := []string{
+		"soak", "--cluster", "sim", "--bin", built.Program(t, "node.wasm"), "--name", "night", "--seed", "1", "--jobs", "1", "--nodes", "3",
+		"--run-time", "6s", "-w", "register", "--nemesis", "kill,partition,pause,clock",
+	}
+	out, exit, record := soaked(t, built.Program(t, "rift"), append(args, "--store", t.TempDir(), "--runs", "1"))
+	if exit != exitUnknown || len(record.Untried()) == 0 {
+		t.Fatalf("one run: exit %d\n%s", exit, out)
+	}
+	out, exit, record = soaked(t, built.Program(t, "rift"), append(args, "--store", t.TempDir(), "--time", "1ms"))
+	if exit != exitValid || len(record.Runs) != 2 {
+		t.Errorf("no time: exit %d\n%s", exit, out)
+	}
+}

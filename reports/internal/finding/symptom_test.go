@@ -1,0 +1,51 @@
+package finding
+
+import (
+	"testing"
+
+	"rift/checker"
+)
+
+func TestLike(t *testing.T) {
+	for _, c := range []struct {
+		a, b string
+		want bool
+	}{
+		{lost, stale, true},
+		{lost, "linearizable (nonlinearizable)", true},
+		{lost, "set (unexpected)", false},
+		{lost, "convergence (diverged)", false},
+		{"list-append (G-single)", "list-append (G-single-realtime)", true},
+		{"list-append (G-single)", "list-append (G2-item)", false},
+		{"recovery (no-recovery)", "availability (slow-recovery)", true},
+		{"recovery (no-recovery)", "recovery (no-restart)", false},
+		{corrupt, missing, false},
+	} {
+		if a, b := failure(c.a), failure(c.b); a.Like(b.Symptom) != c.want || b.Like(a.Symptom) != c.want {
+			t.Errorf("%s is like %s: want %t", c.a, c.b, c.want)
+		}
+	}
+}
+
+func TestASymptomDoesNotDependOnWording(t *testing.T) {
+	for want, a := range map[string]checker.Anomaly{
+		`recovery (no-restart), "page … is free"`: {Kind: noRestart, Summary: "n1's log: other words", Quote: "page 7 is free.", Exited: true},
+		`recovery (no-restart), "no output"`:      {Kind: noRestart, Exited: true},
+		"recovery (no-restart)":                   {Kind: noRestart, Summary: "it exited 3 times in a row with bad magic."},
+	} {
+		if got := Causes(checker.NewReport([]checker.Result{invalid(recovery, a)}, nil)); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestResultsOfEarlierReleasesKeepTheirSymptoms(t *testing.T) {
+	report := checker.NewReport([]checker.Result{
+		invalid(nodeLogs, checker.Anomaly{Kind: "panic", Summary: "Line 7 of n1's log: panic: page 12 is free"}),
+		invalid(recovery, checker.Anomaly{Kind: noRestart, Summary: "n1 cannot restart: it exited 3 times in a row with no output."}),
+	}, nil)
+	AddQuotes(report)
+	if got, want := Causes(report), `node-logs (panic), "panic: page … is free" + recovery (no-restart), "no output"`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -1,0 +1,85 @@
+package soak
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"rift/internal/cli/plural"
+	"rift/reports/internal/prose"
+)
+
+// basicKinds are the kinds of fault without which a soak says little about a store that they apply
+// to.
+var basicKinds = []string{"kill", "power", "partition"}
+
+// Offer records the kinds of fault that a soak's runs pick from.
+func (s *Soak) Offer(kinds []string) {
+	for _, kind := range kinds {
+		s.AddFault(kind, false)
+	}
+	s.Basic = slices.DeleteFunc(slices.Clone(basicKinds), func(kind string) bool { return !slices.Contains(kinds, kind) })
+}
+
+// Untried returns the basic kinds of fault that have not taken effect in any run. A power failure
+// does all that a kill does.
+func (s *Soak) Untried() []string {
+	return slices.DeleteFunc(slices.Clone(s.Basic), func(kind string) bool { return s.Faults[kind] || kind == "kill" && s.Faults["power"] })
+}
+
+// shortfall says why a soak has tested too little to be valid, or returns "". What one part lacks,
+// another may have.
+func (s *Soak) shortfall() string {
+	untried := s.Untried()
+	switch {
+	case s.State == Failed && len(s.Runs) > 0:
+		return fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(s.lastError()))
+	case len(untried) == 0 || s.Flags["part"] != "":
+		return ""
+	case slices.ContainsFunc(untried, func(kind string) bool { return !slices.Contains(s.ineffective(), kind) }):
+		return fmt.Sprintf("That proves little, since no run had a %s fault; run longer.", strings.Join(untried, " or "))
+	}
+	return fmt.Sprintf("That proves little, since no %s fault took effect; the runs' reports say why.", strings.Join(untried, " or "))
+}
+
+// lastError returns the reason of the last run that could not run.
+func (s *Soak) lastError() string {
+	for _, r := range slices.Backward(s.Runs) {
+		if r.Outcome == OutcomeUnmade {
+			return r.Reason
+		}
+	}
+	return ""
+}
+
+// sentence shortens an error, and ends it with a full stop.
+func sentence(text string) string {
+	const limit = 200
+	return strings.TrimSuffix(prose.Clip(text, limit), ".") + "."
+}
+
+// tried says in a sentence how much the runs have tried, of what there is to try.
+func (s *Soak) tried() string {
+	var parts []string
+	of := func(tried, all int, unit string) {
+		if all > 0 {
+			parts = append(parts, fmt.Sprintf("%s of %s", plural.Thousands(tried), unit))
+		}
+	}
+	kinds, operations := 0, 0
+	for _, proven := range s.Faults {
+		if proven {
+			kinds++
+		}
+	}
+	for _, r := range s.Runs {
+		operations += r.Succeeded
+	}
+	states := s.Enumeration.Counts()
+	of(kinds, len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
+	of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
+	if len(parts) == 0 {
+		parts = []string{"no faults"}
+	}
+	return fmt.Sprintf("Tried %s, with %s.", prose.List(parts), plural.Count(operations, "successful operation"))
+}

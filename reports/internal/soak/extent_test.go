@@ -1,0 +1,46 @@
+package soak
+
+import (
+	"strings"
+	"testing"
+
+	"rift/checker"
+)
+
+func TestASoakIsValidOnlyIfItHasTestedEnough(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(*Soak)
+		want   checker.Verdict
+		says   string
+	}{
+		{"all basic kinds", func(*Soak) {}, checker.Valid, "Tried 2 of 4 kinds of fault, with 1,200 successful operations."},
+		{"no partition", func(s *Soak) { s.Faults["partition"] = false }, checker.Unknown, "no run had a partition fault"},
+		{
+			"no effect", func(s *Soak) { s.Faults["partition"], s.Runs[0].Faults = false, []string{"partition"} },
+			checker.Unknown, "no partition fault took effect",
+		},
+		{"one node", func(s *Soak) { s.Faults["partition"] = false; s.Offer([]string{"kill", "power"}) }, checker.Valid, "Tried 1 of"},
+		{"one part", func(s *Soak) { s.Faults["partition"], s.Flags = false, map[string]string{"part": "1/9"} }, checker.Valid, "Tried 1 of"},
+		{
+			"gave up", func(s *Soak) { s.State, s.Runs[2] = Failed, Run{Number: 3, Outcome: OutcomeUnmade, Reason: "n1 exited"} },
+			checker.Unknown, "gave up, since its last tests could not run: n1 exited.",
+		},
+	} {
+		s := &Soak{}
+		for i := range 3 {
+			s.Runs = append(s.Runs, Run{Number: i + 1, Outcome: OutcomeValid, Succeeded: 400})
+		}
+		s.Offer([]string{"kill", "power", "partition", "clock"})
+		s.AddFault("power", true)
+		s.AddFault("partition", true)
+		c.change(s)
+		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {
+			t.Errorf("%s: %s: %s", c.name, s.Verdict, s.Reason)
+		}
+		s.Runs[1].Outcome, s.Runs[1].Alike, s.Listed = OutcomeInvalid, "a", []string{"a"}
+		if s.Sum(); s.Gate() != c.want {
+			t.Errorf("%s, with a known finding: the gate is %s", c.name, s.Gate())
+		}
+	}
+}
