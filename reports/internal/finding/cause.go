@@ -106,6 +106,19 @@ func (c *Cause) String() string {
 	return ""
 }
 
+// place names the cause in a few words, or returns "".
+func (c *Cause) place() string {
+	switch {
+	case c == nil:
+		return ""
+	case c.Call.Call != "":
+		return c.Call.Call + " of " + pathName(c.Call.Path)
+	case len(c.Window) > 0:
+		return c.Window[0].String()
+	}
+	return strings.Join(slices.Concat(c.Files, c.Names), ", ")
+}
+
 func pathName(path string) string {
 	if path == "." {
 		return "the data directory"
@@ -182,6 +195,9 @@ func (f Failure) where() (words []string) {
 		return append([]string{"names"}, c.Names...)
 	case len(c.Window) > 0:
 		first := c.Window[0]
+		if f.stops() { // the error tells apart what the stage would
+			first.Stage = ""
+		}
 		return []string{"window", first.When, first.Call, first.Path, first.Stage}
 	case len(needs) == 0:
 		return append([]string{"held"}, f.heldFunctions()...)

@@ -8,7 +8,7 @@ import (
 	"rift/reports/internal/prose"
 )
 
-// title describes the failure in a few words: "Lost write after a power failure".
+// title describes the failure in a few words: "Lost write after a power failure (log)".
 func (f Failure) title() string {
 	title := cmp.Or(f.Anomaly, f.Checker)
 	if slices.Contains([]string{"lost", "stale", "unexpected", "duplicated", "resurrected"}, title) {
@@ -39,6 +39,9 @@ func (f Failure) title() string {
 		title += " from a race"
 	default:
 		title += " without any fault"
+	}
+	if place := f.Cause.place(); place != "" {
+		title += " (" + place + ")"
 	}
 	if f.Detail != "" {
 		title += ": " + f.Detail

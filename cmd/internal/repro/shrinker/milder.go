@@ -58,7 +58,21 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 	case diskError, diskFull:
 		all = append(all, s.singleCalls(f)...)
 	}
-	return all
+	return append(all, s.whileServing(f)...)
+}
+
+// whileServing returns a fault at the same call while the node serves, for one in its first start
+// or its shutdown. Those often run the same code, such as a compaction.
+func (s *Shrinker) whileServing(f history.PlannedFault) []history.PlannedFault {
+	t := keyOf(f).trigger
+	served := func(p history.PointCount) bool {
+		return p.Stage == history.StageServing && p.When == t.On && p.Call == t.Call && nemesis.Literal(p.Path) == t.Match
+	}
+	if t.Stage != history.StageStart && t.Stage != history.StageShutdown || !slices.ContainsFunc(s.run.Points, served) {
+		return nil
+	}
+	f.Trigger = &history.Trigger{On: t.On, Call: t.Call, Match: t.Match, Stage: history.StageServing, Optional: true}
+	return []history.PlannedFault{f}
 }
 
 // moved returns a crash during ordinary work for one at a rare point. If a crash needs a rare point
