@@ -24,6 +24,9 @@ type Failure struct {
 	Symptom
 	// Also lists the run's other violations that probably show the same failure.
 	Also []history.Violation `json:"also,omitempty"`
+	// Follows is the run's most severe violation of the same checker, if that is another failure.
+	// This one may be only its consequence.
+	Follows history.Violation `json:"follows,omitzero"`
 	// Faults lists the faults that came before it, or if it is Minimal, those that it needs.
 	Faults []Fault `json:"faults,omitempty"`
 	// Held lists the functions in which it needs threads to be held.
@@ -103,6 +106,9 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 			if f.Also = s.also; f.Like(s.Symptom) {
 				f.Symptom = s.Symptom
 			}
+		}
+		if first := slices.IndexFunc(all, func(other Failure) bool { return other.Checker == f.Checker }); first >= 0 {
+			f.Follows = all[first].Violation
 		}
 		all = append(all, f)
 	}

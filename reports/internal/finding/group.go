@@ -40,20 +40,21 @@ func Group(failures []Failure) []Finding {
 	var examples []Failure
 	seen := make(map[string]bool)
 	for _, f := range failures {
-		if text := fmt.Sprint(f.id(), f.Symptom, f.Function, f.Faults); f.Minimal && !seen[text] {
+		if text := fmt.Sprint(f.id(), f.Symptom, f.Function, f.Follows, f.Faults); f.Minimal && !seen[text] {
 			examples, seen[text] = append(examples, f), true
 		}
 	}
 	type key struct {
 		id      string
 		symptom Symptom
+		follows history.Violation
 	}
 	var all []Finding
 	places := make(map[key]int)
 	for i, f := range failures {
 		k := key{id: cmp.Or(f.id(), explanation(f, examples))}
 		if k.id == "" {
-			k.symptom = f.Symptom
+			k.symptom, k.follows = f.Symptom, f.Follows
 		}
 		if _, known := places[k]; !known {
 			places[k], all = len(all), append(all, Finding{ID: k.id})
@@ -123,7 +124,10 @@ func (f Failure) obscurity() int {
 func explanation(f Failure, examples []Failure) (id string) {
 	most := -1
 	for _, e := range examples {
-		if e.Symptom != f.Symptom || !e.mayExplain(f) || len(f.GoneWithout) > 0 && !slices.Contains(f.GoneWithout, e.id()) {
+		if len(f.GoneWithout) > 0 && !slices.Contains(f.GoneWithout, e.id()) || len(f.GoneWithout) == 0 && e.Follows != f.Follows {
+			continue
+		}
+		if e.Symptom != f.Symptom || !e.mayExplain(f) {
 			continue
 		}
 		if n := len(e.needs()); n > most {

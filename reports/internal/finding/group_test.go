@@ -103,6 +103,13 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 			},
 			"[0 1][2][3]",
 		},
+		"a symptom that may follow from another failure": {
+			[]Failure{
+				failure("changes (missed)"), failure("changes (missed)"),
+				with(failure("changes (missed)"), func(f *Failure) { f.Follows = history.Violation{Checker: "changes", Anomaly: "moved"} }),
+			},
+			"[0 1][2]",
+		},
 		"races":  {[]Failure{heldIn("get"), heldIn("put"), heldIn("get")}, "[0 2][1]"},
 		"stacks": {[]Failure{in("get", failure(panics, crash)), in("put", failure(panics, crash)), in("get", shrunk(panics, none))}, "[2 0][1]"},
 		"errors": {[]Failure{shrunk(corrupt, none, crash), shrunk(missing, none, crash)}, "[0][1]"},
