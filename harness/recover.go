@@ -107,6 +107,8 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 	recovery.Able = max(0, recovery.Able-paused)
 	if recovery.Served = recovery.Served || r.awaitBacklog(ctx, &backlog); recovery.Served {
 		recovery.Missing = ""
+	} else {
+		recovery.Hung = r.cluster.hung()
 	}
 	recovery.Took, recovery.Backlog = r.record.Now()-begun, backlog.total
 	recovery.Restarted, recovery.Spare = r.restarted, r.spare

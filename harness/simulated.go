@@ -27,6 +27,20 @@ func (c *Cluster) allowHolds() (stop func()) {
 	return func() {}
 }
 
+// hung returns the nodes in which a simulation sees an endless loop or a deadlock.
+func (c *Cluster) hung() (all []history.Hang) {
+	h, ok := c.hosts.(interface{ Hang(node string) string })
+	if !ok {
+		return nil
+	}
+	for _, node := range namesOf(c.Belonging()) {
+		if how := h.Hang(node); how != "" {
+			all = append(all, history.Hang{Node: node, How: how})
+		}
+	}
+	return all
+}
+
 // virtual reports whether the cluster's machines are simulated.
 func (c *Cluster) virtual() bool {
 	_, ok := c.hosts.(virtualHosts)

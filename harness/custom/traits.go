@@ -58,7 +58,7 @@ func (s *System) supports(disk string) bool {
 }
 
 // Restarts returns the kinds of fault after which the nodes must be able to restart. By default
-// these are power failures and the faults that damage no files.
+// these are power failures and the faults that can damage no files. A failed write can.
 func (s *System) Restarts(t history.Test) []string {
 	_, kinds := s.Survives(t)
 	if len(s.file.Survives) == 0 || slices.Equal(s.file.Survives, nemesis.Harmless()) {
@@ -72,7 +72,7 @@ func (s *System) Restarts(t history.Test) []string {
 }
 
 // hindering lists faults that may keep a store from recovering in time, but damage no files.
-var hindering = []string{"corrupt", "cpu", "memory", "files", "disk-slow"}
+var hindering = []string{"corrupt", "clock", "cpu", "memory", "files", "disk-slow"}
 
 // Isolation returns the isolation level that the system file guarantees.
 func (s *System) Isolation(history.Test) string { return s.file.Promises }

@@ -51,6 +51,8 @@ type Recovery struct {
 	Down    []string `json:"down,omitempty"`    // nodes that exited each time they were started
 	// those in Down that exited with the same error so often that the harness gave up
 	Exits []Exit `json:"exits,omitempty"`
+	// simulated nodes that were in an endless loop or a deadlock when the harness gave up
+	Hung []Hang `json:"hung,omitempty"`
 	// nodes that exited by themselves at any point in the run, and were restarted
 	Restarted []Restart `json:"restarted,omitempty"`
 	// times in the main phase, at least SpareInterval apart, at which no operation succeeded
@@ -74,4 +76,10 @@ type Exit struct {
 	Node  string `json:"node"`
 	Count int    `json:"count"` // consecutive starts that ended this way
 	Line  string `json:"line"`  // from its output; empty if it printed nothing
+}
+
+// A Hang is an endless loop or a deadlock that the simulation has seen in a node.
+type Hang struct {
+	Node string `json:"node"`
+	How  string `json:"how"` // what its program does, in words
 }

@@ -23,11 +23,11 @@ func (c Recovery) failedStart(h history.History) (verdict.Anomaly, bool) {
 		before.Evidence = append(before.Evidence, c.adminEndedBy(heal.Time)...)
 		switch since := (interval{heal.Time, exit.Time}); {
 		case !c.Alone, !ok, exit.Code == 0, exit.Code >= signalled:
-		case before.excuseFaults(slices.Concat(c.Survives, c.Restarts)).why != "":
+		case before.withoutPast(lastServed(until(h, exit.Time)), exit.Time).excuseFaults(slices.Concat(c.Survives, c.Restarts)).why != "":
 		case strainDuring(stressed, exit.Node, since) != unstrained, c.responded(h, since):
 		default:
 			return verdict.Anomaly{
-				Kind: noRestart, Node: exit.Node, Rule: "A node can restart from the files that it left behind.", Quote: exit.LastLine(c.Logs),
+				Kind: noRestart, Node: exit.Node, Rule: restartRule, Quote: exit.LastLine(c.Logs),
 				Summary: fmt.Sprintf("%s failed to start after a %s fault, and exited with %s %s. A later start succeeded. %[1]s's log: %[5]s",
 					exit.Node, heal.Kind, exit.Status(), words.At(exit.Time), cmp.Or(exit.LastLine(c.Logs), "empty")),
 			}, true

@@ -68,6 +68,9 @@ func (c Recovery) checkHangs(r *verdict.Result, h history.History, back *history
 	var worst *hang
 	hung, longest := 0, time.Duration(0)
 	for _, g := range c.hangs(ops, len(back.Restarted) == 0) {
+		if from := g.ops[0].Invoked; c.excusesOutage(h, interval{from, from + max(g.took(), c.Within)}) {
+			continue
+		}
 		if g.took() > c.Within && (worst == nil || g.able > worst.able) {
 			worst = g
 		}
@@ -100,9 +103,8 @@ func (c Recovery) explainHang(g *hang) verdict.Anomaly {
 	return a
 }
 
-// hangs returns the hangs after faults that the system claims to survive. If all nodes were
-// running, the quick success of the same function shows that the machine did not stall, as a probe
-// does.
+// hangs returns the hangs of a run. If all nodes were running, the quick success of the same
+// function shows that the machine did not stall, as a probe does.
 func (c Recovery) hangs(ops []history.Operation, running bool) []*hang {
 	all := c.series(ops)
 	if len(all) == 0 {
@@ -150,9 +152,7 @@ func (c Recovery) series(ops []history.Operation) (all []*hang) {
 	for _, o := range ops {
 		for o.Invoked > faults[0].to {
 			calm, faults = faults[0].to, faults[1:]
-			if clear(open); c.before(calm).excuseFaults(c.Survives).why != "" {
-				return all
-			}
+			clear(open)
 		}
 		key := [2]string{o.Node, o.F}
 		switch {

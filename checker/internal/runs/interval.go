@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"rift/harness/history"
@@ -91,6 +92,11 @@ func events(h history.History, of history.Type, within []interval) int {
 		}
 	}
 	return n
+}
+
+// until returns the events of a history up to a time.
+func until(h history.History, t time.Duration) history.History {
+	return h[:sort.Search(len(h), func(i int) bool { return h[i].Time > t })]
 }
 
 // length returns the total time that the intervals cover.

@@ -18,11 +18,13 @@ import (
 
 // Recovery checks that the system recovers once every fault is healed: all nodes run, and serve
 // again within the declared time. Only faults that the system claims to survive count against it.
-// While no fault is active, requests to a node must not hang for longer than that time either.
+// While no fault is active, no outage may last longer than that time either, and no request to a
+// node may hang for longer.
 //
 // A slow machine is not the system's fault, so time counts only while the machine has spare
-// capacity. A node that exits with the same error at every start is a violation however busy the
-// machine is. Any other failure to recover gives an unknown verdict.
+// capacity. A node that exits with the same error at every start, or that a simulation sees hang,
+// is a violation however busy the machine is. Any other failure to recover gives an unknown
+// verdict.
 type Recovery struct {
 	Phases   []history.Phase
 	Evidence []history.Evidence
@@ -49,10 +51,6 @@ const (
 // longerTry is the multiple of the declared time after which a system counts as not recovering.
 const longerTry = 3
 
-// An excuse is a reason why a failure to recover may not be a violation, with advice on how to find
-// out. The zero value is no excuse.
-type excuse struct{ why, advice string }
-
 // Check implements Checker.
 func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "recovery", Method: "whether nodes start and serve after the last fault is healed"}
@@ -74,6 +72,49 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 		}
 		return r
 	}
+	switch {
+	case len(back.Exits) > 0:
+		c.checkExits(&r, h, back)
+	case len(back.Hung) > 0 && len(back.Down) == 0:
+		c.checkHung(&r, h, c.Phases[at])
+	default:
+		c.checkOutage(&r, h, c.Phases[at])
+	}
+	return r
+}
+
+const restartRule = "A node can restart from the files that it left behind."
+
+// checkExits explains a node that exits at every start.
+func (c Recovery) checkExits(r *verdict.Result, h history.History, back *history.Recovery) {
+	exit := back.Exits[0]
+	a := verdict.Anomaly{Kind: noRecovery, Node: exit.Node, Rule: restartRule, Quote: exit.Line, Steps: c.quote(back.Down)}
+	if len(back.Down) > 0 {
+		a.Kind = noRestart
+	}
+	a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
+		exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
+	e := c.excuseRestart(h, exit.Node, c.failingSince(h, exit.Node))
+	if e.why == "" && exit.Line == "" {
+		e = c.excuseTime(back.Short, 0, 0) // the kernel may have killed it
+	}
+	conclude(r, a, e)
+}
+
+// checkHung explains a node that is in an endless loop or a deadlock. Waiting longer would not
+// help, so it needs no declared recovery time.
+func (c Recovery) checkHung(r *verdict.Result, h history.History, end history.Phase) {
+	hung := end.Recovery.Hung[0]
+	conclude(r, verdict.Anomaly{
+		Kind: noRecovery, Node: hung.Node, Rule: c.rule(), Steps: c.quote([]string{hung.Node}),
+		Summary: fmt.Sprintf("%s hangs, and did not recover within %s after the last fault was healed: %s.",
+			hung.Node, words.Lasting(end.Recovery.Took), hung.How),
+	}, c.excuseRestart(h, hung.Node, history.Never))
+}
+
+// checkOutage explains a system that never served again.
+func (c Recovery) checkOutage(r *verdict.Result, h history.History, end history.Phase) {
+	back := end.Recovery
 	a := verdict.Anomaly{Kind: noRecovery, Steps: c.quote(back.Down), Rule: c.rule()}
 	a.Summary = fmt.Sprintf("The cluster did not recover within %s after the last fault was healed: %s.",
 		words.Lasting(back.Took), strings.TrimSuffix(back.Missing, "."))
@@ -81,6 +122,7 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 		a.Kind, a.Node = noRestart, back.Down[0]
 		a.Summary = fmt.Sprintf("%s failed to restart within %s.", strings.Join(back.Down, ", "), words.Lasting(back.Took))
 	}
+	c = c.withoutPast(lastServed(h), end.Start+back.Took-c.Within)
 	e := c.excuseFaults(c.Survives)
 	if c.Within == 0 && c.excuseFaults(slices.Concat(c.Survives, c.Restarts)).why == "" {
 		e = excuse{
@@ -92,18 +134,7 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 	if back.Backlog > 0 && len(back.Down) == 0 && back.Took-back.Backlog < longerTry*c.Within {
 		e = cmp.Or(e, excuseBacklog(back.Backlog))
 	}
-	if len(back.Exits) > 0 {
-		exit := back.Exits[0]
-		a.Node, a.Rule, a.Quote = exit.Node, "A node can restart from the files that it left behind.", exit.Line
-		a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
-			exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
-		c.Evidence = withoutOvercome(c.Evidence, h, exit.Node)
-		if e = c.excuseFaults(slices.Concat(c.Survives, c.Restarts)); e.why == "" && exit.Line == "" {
-			e = c.excuseTime(back.Short, 0, 0) // the kernel may have killed it
-		}
-	}
-	conclude(&r, a, e)
-	return r
+	conclude(r, a, e)
 }
 
 // conclude sets the result to the anomaly. It is invalid, or unknown if there is an excuse.
@@ -130,7 +161,7 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 		return
 	}
 	late := slices.DeleteFunc(c.times(h, end), func(t recoveryTime) bool {
-		return t.took <= c.Within || c.before(t.from).excuseFaults(c.Survives).why != ""
+		return t.took <= c.Within || c.excusesOutage(h, interval{t.from, t.from + t.took})
 	})
 	if len(late) == 0 {
 		return
@@ -141,109 +172,16 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 		Summary: fmt.Sprintf("The cluster was unavailable for %s after all faults were healed %s; its declared recovery time is %s.",
 			words.Lasting(worst.took), words.At(worst.from), words.Lasting(c.Within)),
 	}
+	if worst.unprovoked {
+		a.Rule = fmt.Sprintf("While no fault is active, the cluster is never unavailable for longer than %s.", words.Lasting(c.Within))
+		a.Summary = fmt.Sprintf("The cluster was unavailable for %s, starting %s, although no fault was active; its declared recovery time is %s.",
+			words.Lasting(worst.took), words.At(worst.from), words.Lasting(c.Within))
+	}
 	e := c.excuseTime(end.Recovery.Short, worst.able, c.Within+history.SpareInterval)
 	if worst.took-worst.backlog <= c.Within {
 		e = excuseBacklog(worst.backlog)
 	}
 	conclude(r, a, e)
-}
-
-// before returns the checker with only the evidence up to a time.
-func (c Recovery) before(t time.Duration) Recovery {
-	c.Evidence = slices.DeleteFunc(slices.Clone(c.Evidence), func(e history.Evidence) bool { return e.Time > t })
-	return c
-}
-
-// excuseFaults returns an excuse if a fault is not of a promised kind, or was not healed.
-func (c Recovery) excuseFaults(promised []string) excuse {
-	healed := make(map[int]bool)
-	for _, e := range c.Evidence {
-		if e.Step == history.StepHeal && e.Error == "" && (e.Proven || e.Skipped) {
-			healed[e.Fault] = true
-		}
-	}
-	for _, e := range c.Evidence {
-		switch {
-		case e.Step != history.StepInject || e.Skipped:
-		case !slices.Contains(promised, e.Kind):
-			advice := fmt.Sprintf("If it should, set `recovery:` in the system file and list %s in `survives:`; otherwise remove %[1]s from --nemesis.", e.Kind)
-			if e.Kind == "power" {
-				advice = "If it should, set `recovery:` and `durable: true` in the system file; otherwise remove power from --nemesis."
-			}
-			return excuse{fmt.Sprintf("the system does not claim to survive %s faults", e.Kind), advice}
-		case !healed[e.Fault]:
-			return excuse{fmt.Sprintf("fault %d (%s) was not confirmed to be healed", e.Fault, e.Kind), "Run `rift doctor`, which tests that fault on its own."}
-		}
-	}
-	return excuse{}
-}
-
-// withoutOvercome returns the evidence without the faults that cannot explain why a node does not
-// start: it and the nodes that they hit have been restarted since, and have served. Corruption may
-// go unnoticed for any number of starts, so it is never overcome.
-func withoutOvercome(evidence []history.Evidence, h history.History, node string) []history.Evidence {
-	served := lastServed(h)
-	spans := faultSpans(evidence)
-	overcome := make(map[int]bool)
-	for _, f := range spans {
-		overcome[f.id] = f.strain != corrupted && !slices.ContainsFunc(append([]string{node}, f.nodes...), func(node string) bool {
-			return served[node] <= testedBy(f, spans, node)
-		})
-	}
-	return slices.DeleteFunc(slices.Clone(evidence), func(e history.Evidence) bool { return overcome[e.Fault] })
-}
-
-// testedBy returns when a node was started with the files that a fault left behind, or Never. What
-// a failed sync has lost stays in the page cache, so the first power failure tests them anew.
-func testedBy(f faultSpan, spans []faultSpan, node string) time.Duration {
-	tested := time.Duration(history.Never)
-	for _, later := range spans {
-		switch {
-		case later.from < f.to || !later.restarts || !slices.Contains(later.nodes, node):
-		case later.kind == "power":
-			return later.to
-		default:
-			tested = min(tested, later.to)
-		}
-	}
-	return tested
-}
-
-// lastServed returns when each node's last successful operation began.
-func lastServed(h history.History) map[string]time.Duration {
-	began, served := make(map[int]time.Duration), make(map[string]time.Duration)
-	for _, op := range h {
-		switch op.Type {
-		case history.Invoke:
-			began[op.Process] = op.Time
-		case history.OK:
-			served[op.Node] = max(served[op.Node], began[op.Process])
-		}
-	}
-	return served
-}
-
-// excuseTime returns an excuse if the machine ran low on a resource, or had too little spare
-// capacity to blame the system.
-func (c Recovery) excuseTime(short string, able, needed time.Duration) excuse {
-	switch {
-	case short != "":
-		return excuse{"the machine ran low on " + short, "Run the test again with more memory or fewer nodes."}
-	case able < needed:
-		return excuse{
-			fmt.Sprintf("the machine was busy, and had spare capacity for only %s of the required %s", words.Lasting(able), words.Lasting(needed)),
-			"Run the test again on an idle machine, or with a lower --rate.",
-		}
-	}
-	return excuse{}
-}
-
-// excuseBacklog returns the excuse for a recovery that spent some time catching up.
-func excuseBacklog(spent time.Duration) excuse {
-	return excuse{
-		fmt.Sprintf("for %s of that time, the nodes were catching up on writes", words.Lasting(spent)),
-		"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
-	}
 }
 
 // quoted is how many lines from the end of a log are considered.

@@ -1,26 +1,29 @@
 package runs
 
 import (
+	"slices"
 	"time"
 
 	"rift/harness/history"
 	"rift/internal/history/backlog"
 )
 
-// recoveryTime is how long a system stayed unavailable after faults were healed.
+// recoveryTime is how long a system stayed unavailable while no fault was active.
 type recoveryTime struct {
-	from time.Duration // when the last of them was healed
+	from time.Duration // when the last fault was healed, unless it is unprovoked
 	took time.Duration
 	able time.Duration // the part of took in which the machine had spare capacity
 	// the part of took in which nodes were catching up; see [history.Recovery]
 	backlog time.Duration
+	// the system had served since the last fault, and stopped by itself
+	unprovoked bool
 }
 
-// times returns the recoveries of a run that ended with the system serving: one for each fault-free
-// interval of the main phase, and the final one.
+// times returns the recoveries of a run that ended with the system serving: those in the fault-free
+// intervals of the main phase, and the final one.
 func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 	back := end.Recovery
-	last := recoveryTime{end.Start, back.Took, back.Able, back.Backlog}
+	last := recoveryTime{from: end.Start, took: back.Took, able: back.Able, backlog: back.Backlog}
 	var main interval
 	for _, p := range c.Phases {
 		if p.Name == history.MainPhase {
@@ -37,17 +40,24 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 		return c.withBacklog([]recoveryTime{last})
 	}
 	var all []recoveryTime
-	for i, span := range spans {
-		quiet := interval{span.to, main.to}
-		if i+1 < len(spans) {
-			quiet.to = min(quiet.to, spans[i+1].from)
+	for i := range len(spans) + 1 {
+		quiet := main
+		if i > 0 {
+			quiet.from = spans[i-1].to
 		}
-		t, served := outageIn(ops, quiet, back.Spare)
-		if !served && i+1 == len(spans) && t.took > 0 { // it lasted beyond the main phase
-			last = recoveryTime{t.from, t.took + last.took, t.able + last.able, last.backlog}
-		} else {
-			all = append(all, t)
+		if i < len(spans) {
+			quiet.to = min(quiet.to, spans[i].from)
 		}
+		outages, open := c.outagesIn(ops, quiet, i > 0)
+		for j := range outages {
+			outages[j].able = spareIn(back.Spare, outages[j])
+		}
+		if open && i == len(spans) { // it lasted beyond the main phase
+			t := outages[len(outages)-1]
+			t.took, t.able, t.backlog = t.took+last.took, t.able+last.able, last.backlog
+			last, outages = t, outages[:len(outages)-1]
+		}
+		all = append(all, outages...)
 	}
 	return c.withBacklog(append(all, last))
 }
@@ -85,23 +95,48 @@ func everyNodeAsked(h history.History, nodes int) bool {
 	return len(asked) >= nodes
 }
 
-// outageIn returns for how long operations are known to have failed from the start of an interval:
-// until the invocation of the last one before the first success.
-func outageIn(ops []history.Operation, in interval, spare []time.Duration) (t recoveryTime, served bool) {
-	t.from = in.from
+// outagesIn returns the times in a fault-free interval in which operations are known to have failed:
+// each until the invocation of the last one before a success. If the interval follows a heal, the
+// first begins with it. open reports whether no success ends the last.
+func (c Recovery) outagesIn(ops []history.Operation, in interval, healed bool) (all []recoveryTime, open bool) {
+	t, begun, counts := recoveryTime{from: in.from}, healed, healed
+	served := in.from // when the latest success ended
+	end := func() bool {
+		// An exit has its own rules, and nothing restarts the node before the next fault.
+		counts = counts && t.took > 0 && !(t.unprovoked && slices.ContainsFunc(c.Exits, func(e history.NodeExit) bool {
+			return in.from < e.Time && e.Time <= t.from+t.took
+		}))
+		if counts {
+			all = append(all, t)
+		}
+		return counts
+	}
 	for _, o := range ops {
 		if o.Invoked >= in.to {
 			break
 		}
-		if served = o.Type == history.OK && o.Completed > in.from; served {
-			break
+		switch {
+		case answered(o) && o.Completed > in.from:
+			end()
+			served, begun, counts = max(served, o.Completed), false, false
+		case o.Invoked >= served:
+			if !begun {
+				t, begun = recoveryTime{from: o.Invoked, unprovoked: true}, true
+			}
+			// A lock that is taken, or an application that is sold out, rightly refuses requests.
+			t.took, counts = o.Invoked-t.from, counts || o.Type != history.Fail || slices.Contains(prompt, o.F)
 		}
-		t.took = max(t.took, o.Invoked-in.from)
 	}
+	open = end()
+	return all, open
+}
+
+// spareIn returns for how long the machine had spare capacity during an outage.
+func spareIn(spare []time.Duration, t recoveryTime) (able time.Duration) {
 	for _, at := range spare {
 		if at > t.from && at <= t.from+t.took {
-			t.able += history.SpareInterval
+			able += history.SpareInterval
 		}
 	}
-	return t, served
+	return able
 }

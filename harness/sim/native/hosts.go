@@ -133,6 +133,9 @@ func (h *hosts) RemoteDisk(node string) (remote.Ref[*lossyfs.FS], bool) {
 // Syncs returns how many syncs a node has begun, with or without a lossy disk.
 func (h *hosts) Syncs(node string) int { return countSyncs.get(node, none{}) }
 
+// Hang describes how a node's program hangs, or returns "" if it is not known to.
+func (h *hosts) Hang(node string) string { return describeHang.get(node, none{}) }
+
 // Attach makes the runner's faults act on the simulated machines.
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
 	simulated := &cluster{Cluster: c}

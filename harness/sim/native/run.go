@@ -32,6 +32,7 @@ const supervisorName = "rift-simulation"
 type attempt struct {
 	Job
 	Loops      []kernel.Loop // in which the earlier attempts got stuck
+	Patient    bool          // see kernel.World.NeedsPatience
 	CopyImages bool          // see rootfs.ErrOverlay
 }
 
@@ -39,6 +40,7 @@ type attempt struct {
 type report struct {
 	Stuck       *kernel.Loop  `json:",omitempty"` // another attempt may get further
 	NeedsCopy   bool          `json:",omitempty"` // so may one with CopyImages
+	NeedsPatience bool `json:",omitempty"` // or one with Patient
 	Time        time.Duration `json:",omitempty"` // that has been simulated
 	Outcome     *Outcome      `json:",omitempty"`
 	Error       string        `json:",omitempty"`
@@ -58,9 +60,13 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 	if a.CopyImages = last.NeedsCopy; a.CopyImages {
 		last, err = a.run(ctx, progress, warnings)
 	}
-	for stuck := err; last.Stuck != nil && len(a.Loops) < attempts; {
-		a.Loops = append(a.Loops, *last.Stuck)
-		if last, err = a.run(ctx, progress, warnings); last.Failed {
+	for stuck := err; last.NeedsPatience || last.Stuck != nil && len(a.Loops) < attempts; {
+		if last.NeedsPatience {
+			a.Loops, a.Patient = nil, true
+		} else {
+			a.Loops = append(a.Loops, *last.Stuck)
+		}
+		if last, err = a.run(ctx, progress, warnings); last.Failed && !a.Patient {
 			err = stuck // it was computing after all
 		}
 	}

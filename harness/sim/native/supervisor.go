@@ -89,7 +89,7 @@ func supervise(job io.Reader, reports *json.Encoder) {
 		errors.As(err, &last.Errno)
 	}
 	if s.world != nil {
-		last.Stuck = s.world.Stuck()
+		last.Stuck, last.NeedsPatience = s.world.Stuck(), s.world.NeedsPatience()
 	}
 	_ = reports.Encode(last) // nobody else could be told
 }
@@ -129,6 +129,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
 		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
+		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery),
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
 		},

@@ -13,6 +13,10 @@ import (
 // A thread may wait for another in a loop that counts, or changes other state. It can be stopped at
 // the same iteration in every run only by a breakpoint in that loop. So a run that meets such a
 // loop ends, and begins again with the breakpoint.
+//
+// The breakpoint would make a long computation look like a hang. So if a node's thread is not
+// released soon, the run begins again without it, and with the patience to wait for the result.
+// Only a loop that outlasts that too gets its breakpoint back.
 
 // A Loop is an instruction in a loop without a system call.
 type Loop struct {
@@ -23,6 +27,10 @@ type Loop struct {
 // Stuck returns the loop in which a thread has computed for too long, or nil. The run may get past
 // it if Config.Loops has it.
 func (w *World) Stuck() *Loop { return w.stuck }
+
+// NeedsPatience reports whether the run has ended at what may be a long computation. It may get
+// past that with Config.Patient, and without Config.Loops.
+func (w *World) NeedsPatience() bool { return w.needsPatience }
 
 func (t *thread) trapKnownLoops(m tracee.Mapping, sum string) {
 	for _, l := range t.world.Loops {

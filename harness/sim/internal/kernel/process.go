@@ -36,6 +36,8 @@ type Process struct {
 	text        *text
 	visitor     bool // it runs beside the node's program, such as an admin command
 	monitor     monitor
+	spin        spin
+	halted      bool // its only thread computes without end
 	offering    offering
 	shared      []tracee.Mapping // its shared memory; nil if that must be read again
 	used        time.Duration    // processor time

@@ -26,6 +26,7 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
+	untimed  bool  // it is blocked without a deadline
 	urgent   bool  // it keeps its turn after this call, as it must to take a signal
 	signaled bool  // a signal may be pending
 	idle     int   // calls in a row that have achieved nothing
@@ -117,30 +118,22 @@ func (t *thread) runToCall() bool {
 				return false
 			}
 			continue
+		case tracee.Halted:
+			if !t.halt() {
+				return false
+			}
+			continue
 		}
 		if sig = t.take(stop.Status.StopSignal()); sig != 0 {
+			if sig == unix.SIGURG && spun > 0 && t.process.monitor.exists {
+				t.process.spin.preempted = true
+			}
 			continue
 		}
 		if traps++; traps%maxTraps == 0 && t.sleep(timerSlack) != 0 { // it may be waiting for the time stamp counter
 			return false
 		}
 	}
-}
-
-// spin lets the others run while the thread waits for them in a loop, and adds that time to spun.
-// It reports whether the thread still exists.
-func (t *thread) spin(spun *time.Duration) bool {
-	const maxPause = 250 * time.Millisecond
-	if *spun > maxSpinning {
-		tracee.Failf("%s has waited for %s in a loop without a system call, at %s; its last call was %s. "+
-			"It may be deadlocked; if not, configure it not to spin, or use `rift run`", t, maxSpinning, t.place(), callName(t.nr))
-	}
-	if t.laps == 0 {
-		t.machine.noteSpin()
-	}
-	pause := min(max(*spun, timerSlack), maxPause)
-	*spun += pause
-	return t.sleep(pause) == 0
 }
 
 // serve handles the call at which the thread has stopped.
@@ -313,7 +306,9 @@ func (t *thread) watch(deadline time.Duration, queues []*queue) (stop func()) {
 	t.idle = 0
 	t.process.blocked(t)
 	began := t.world.now
+	t.untimed = deadline == never
 	return func() {
+		t.untimed = false
 		t.busy.blocked(t.world.now - began)
 		t.world.cancel(alarm)
 		for _, q := range queues {

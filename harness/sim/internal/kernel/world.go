@@ -50,6 +50,9 @@ type Config struct {
 	Holds      []string  // see history.Test
 	Functions  []string  // that faults will wait for
 	Loops      []Loop    // in which earlier attempts at this run got stuck
+	Patient    bool      // see [World.NeedsPatience]
+	// Recovery is the system's declared recovery time. A thread may compute for at least that long.
+	Recovery time.Duration
 	// Serve handles a request that the harness has made with [Exchange]. It may block through
 	// package sched.
 	Serve func(ctx context.Context, request []byte) (response []byte)
@@ -81,13 +84,15 @@ type World struct {
 	known     map[string]*knownFile // by their sums
 	gaps      history.Gaps          // see Gaps
 	holds     holdLog
-	stuck     *Loop
 	ids       ids
 	journal   *journal.Writer
 	requests  map[uint64]*request
 	refused   []string // see Refused
 	watchdog  watchdog
 	failure   error
+
+	stuck         *Loop
+	needsPatience bool
 }
 
 // temper is how erratically a seed schedules the nodes' threads.

@@ -29,16 +29,27 @@ func (t *Thread) Probe() {
 	}
 }
 
+// Halt is like Probe, but makes Run return whatever the thread is doing. The place differs from run
+// to run, so nothing may depend on the thread's registers or memory afterwards.
+func (t *Thread) Halt() {
+	t.Probe()
+	t.halting = t.probed
+}
+
 // await waits for the next stop of a running thread that is not due to a probe.
 func (t *Thread) await(id int) Stop {
 	const instruction = 2 // the length of SYSCALL
+	defer func() { t.halting = false }()
 	for rewound := false; ; {
 		t.running = true
 		s := Wait(id)
 		t.running = false
 		switch {
 		case t.probed && s.Event == Signaled && s.Status.StopSignal() == unix.SIGSTOP:
-			t.probed, rewound = false, false
+			if t.probed = false; t.halting && !rewound {
+				return Stop{ID: t.ID, Event: Halted}
+			}
+			rewound = false
 			if s, stopped := t.findLoop(); stopped {
 				return s
 			}

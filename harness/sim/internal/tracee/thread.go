@@ -29,6 +29,7 @@ type Thread struct {
 
 	running bool // Run is waiting for it
 	probed  bool // the signal of a Probe is on its way
+	halting bool // that signal is of a Halt
 	spun    bool // its last stop was Spinning
 }
 
@@ -52,6 +53,7 @@ const (
 	Executed              // it has replaced its program
 	Exited                // it, or another thread, is gone
 	Spinning              // it is in a loop that only another thread can end; see Probe
+	Halted                // it has been stopped at an arbitrary instruction; see Halt
 	returned              // a system call has begun or ended
 )
 

@@ -1,0 +1,138 @@
+//go:build linux && amd64
+
+package kernel
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/tracee"
+)
+
+// A node's thread that never leaves a loop is no error of the simulation. As on a real machine, it
+// makes no progress while everything else continues, until its process is killed.
+
+// The virtual time for which a thread spins.
+const (
+	longSpin = time.Second // until it is probably not a short wait for another thread
+	hungSpin = 10 * time.Second
+	maxSpin  = time.Minute // until the harness fails, and a node's thread is seldom looked at
+)
+
+// A spin is the latest wait of a process in a loop without a system call.
+type spin struct {
+	at        uint64        // the instruction at which the thread stands
+	place     string        // that instruction in its file; set once the wait is long
+	length    time.Duration // of all pauses so far
+	until     time.Duration // the end of the latest pause
+	preempted bool          // the Go runtime has interrupted it, and will probably resume it
+}
+
+// spin lets the others run while the thread waits for them in a loop, and adds that time to spun.
+// It reports whether the thread still exists.
+func (t *thread) spin(spun *time.Duration) bool {
+	const maxPause = 250 * time.Millisecond
+	if t.laps == 0 {
+		t.machine.noteSpin()
+	}
+	t.LoadRegs()
+	s := &t.process.spin
+	if *spun == 0 && s.preempted && s.at == t.Regs.Rip && t.world.now-s.until < idleNap {
+		*spun = s.length
+	} else if *spun == 0 {
+		*s = spin{}
+	}
+	pause := min(max(*spun, timerSlack), maxPause)
+	switch {
+	case *spun > maxSpin && t.machine.Harness:
+		tracee.Failf("%s has waited for %s in a loop without a system call, at %s; its last call was %s. "+
+			"It may be deadlocked; if not, configure it not to spin, or use `rift run`", t, maxSpin, t.place(), callName(t.nr))
+	case s.preempted: // other goroutines wait for the processor
+		pause = min(pause, idleNap)
+	case *spun > maxSpin:
+		pause = *spun / 8
+	}
+	if *spun > longSpin && s.place == "" {
+		s.place = t.place()
+		t.noteLongSpin()
+	}
+	*spun += pause
+	s.at, s.length, s.until = t.Regs.Rip, *spun, t.world.now+pause
+	return t.sleep(pause) == 0
+}
+
+// noteLongSpin is called when a thread has been in its loop for longSpin.
+func (t *thread) noteLongSpin() {
+	switch w := t.world; {
+	case t.machine.Harness:
+	case t.laps > 0 && len(w.Loops) > 0 && !w.Patient:
+		w.needsPatience = true
+		tracee.Failf("%s may be computing at %s, rather than waiting", t, t.place())
+	case t.laps == 0 && t.process.spin.preempted: // a probe after each preemption would take minutes
+		t.trapLoop(t.Regs.Rip)
+	}
+}
+
+// mayWait reports whether something else may end a loop of the thread, or see its memory: another
+// thread, a process, or a timer. The harness never counts as hung.
+func (t *thread) mayWait() bool {
+	p := t.process
+	return t.machine.Harness || len(p.threads) > 1 || p.alarm != nil || p.lender != nil ||
+		slices.ContainsFunc(t.machine.processes, func(child *Process) bool { return child.parent == p }) ||
+		slices.ContainsFunc(t.Mappings(), func(m tracee.Mapping) bool {
+			return m.Mode[1] == 'w' && m.Mode[3] == 's' && !strings.HasSuffix(m.Path, "/"+path.Base(t.world.Pages))
+		})
+}
+
+// halt keeps a thread that computes without end from running again, so that it makes no difference
+// where it was stopped. Only a signal that ends the process releases it. halt reports whether the
+// thread still exists.
+func (t *thread) halt() bool {
+	fatal := func() bool {
+		_, handled := t.Actions()
+		return t.pending()&^(t.Mask()|t.ignored()|handled) != 0
+	}
+	for t.process.halted = true; !t.dead && !fatal(); {
+		t.block()
+	}
+	return !t.dead
+}
+
+// Hang describes how the machine's program hangs: a thread has long been in a loop without a system
+// call, or all are deadlocked. It returns "" if neither is so.
+func (m *Machine) Hang() string {
+	var locked *Process // one that waits for a lock
+	alive := false
+	for _, p := range m.processes {
+		switch s := p.spin; {
+		case p.visitor:
+			continue
+		case p.halted:
+			return p.program + " computes without end, and makes no system call"
+		case s.length > hungSpin && m.world.now < s.until+longSpin:
+			return fmt.Sprintf("%s spins in a loop without a system call, at %s", p.program, s.place)
+		}
+		for _, t := range p.threads {
+			switch {
+			case !t.untimed || t.runnable || p.alarm != nil:
+				alive = true
+			case t.nr == unix.SYS_FUTEX || t.nr == unix.SYS_FLOCK || t.nr == unix.SYS_FCNTL:
+				locked = p
+			case !slices.Contains(awaitsOwnMachine, t.nr):
+				alive = true
+			}
+		}
+	}
+	if alive || locked == nil {
+		return ""
+	}
+	return locked.program + " is deadlocked: it waits for a lock, and no thread or timer can release it"
+}
+
+// awaitsOwnMachine lists the calls, besides those for locks, that no other machine can end.
+var awaitsOwnMachine = []int{unix.SYS_WAIT4, unix.SYS_WAITID, unix.SYS_PAUSE, unix.SYS_RT_SIGSUSPEND, unix.SYS_RT_SIGTIMEDWAIT}
