@@ -9,6 +9,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -60,7 +61,7 @@ func drawMessageSweep(seed int64, length time.Duration, choices []Choice) (plan 
 		gap := fault.LogUniform(r, 100*time.Millisecond, time.Second)
 		for at := first + fault.Between(r, 0, min(gap, length/8)); at < last; {
 			f := history.PlannedFault{Lane: name, Kind: kinds[r.IntN(len(kinds))], Target: One, At: history.Duration(at), Seed: int64(r.Uint64() >> 12)}
-			f.Trigger = &history.Trigger{On: []string{history.OnRequest, history.OnResponse}[r.IntN(2)], Within: history.Duration(requestWait)}
+			f.Trigger = &history.Trigger{On: requestEvents[r.IntN(len(requestEvents))], Within: history.Duration(requestWait)}
 			if !exclusive(f) {
 				f.Args = map[string]string{"mode": "message"}
 			}
@@ -76,13 +77,44 @@ func drawMessageSweep(seed int64, length time.Duration, choices []Choice) (plan 
 	}
 	// Half of the seeds leave the callers running, so that faults find more requests in flight.
 	if r.IntN(2) == 0 {
-		kinds := []string{processes.Pause.Name}
-		if s := choices[slices.IndexFunc(choices, func(c Choice) bool { return c.Kind.Name == MessageSweep })]; !slices.Contains(s.Targets, WithoutKills) {
-			kinds = append(kinds, processes.Kill.Name)
-		}
-		lane("messages-caller", long, kinds...)
+		s := choices[slices.IndexFunc(choices, func(c Choice) bool { return c.Kind.Name == MessageSweep })]
+		lane("messages-caller", long, callerKinds(s.Targets)...)
 	}
 	return plan, others
+}
+
+// requestEvents lists the events at which a sweep injects its faults.
+var requestEvents = [...]string{history.OnRequest, history.OnResponse}
+
+// callerKinds returns the kinds of fault with which a sweep hits the callers.
+func callerKinds(targets []string) []string {
+	if slices.Contains(targets, WithoutKills) {
+		return []string{processes.Pause.Name}
+	}
+	return []string{processes.Pause.Name, processes.Kill.Name}
+}
+
+// SweepExtent returns how many combinations of a request and a fault a [MessageSweep] has tried, and
+// how many there are. Each fault may hit the request or its response. It returns zeros unless the
+// sweep is among the choices, which are values of --nemesis.
+func SweepExtent(choices []string, seen []history.RequestCount) (tried, all int) {
+	for _, choice := range choices {
+		name, targets, _ := strings.Cut(choice, ":")
+		if name != MessageSweep {
+			continue
+		}
+		kinds := append([]string{network.Close.Name, network.Hold.Name}, callerKinds(strings.Split(targets, "+"))...)
+		for _, request := range seen {
+			for _, kind := range kinds {
+				for _, on := range requestEvents {
+					tried += min(1, request.Tried[tryOf(history.PlannedFault{Kind: kind, Trigger: &history.Trigger{On: on}})])
+					all++
+				}
+			}
+		}
+		break
+	}
+	return tried, all
 }
 
 // requests is what a runner knows of the requests between nodes.

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/netip"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -205,8 +206,25 @@ func (a *actor) command(ctx context.Context, n harness.Node, action systemfile.A
 	output, complaints, err := process.Command{Args: args, Dir: filepath.Dir(a.file.Path), Env: environment(variables), Input: a.input}.Run(ctx)
 	if err != nil {
 		err = host.Output(err, slices.Concat(output, complaints))
+	} else if a.check && len(bytes.TrimSpace(output)) == 0 && reportsError(complaints) {
+		// A pipeline exits with the code of its last command. What it reads may not exist yet.
+		err = ops.Misconfigured{Err: host.Output(errors.New("its command printed only an error"), complaints), Fix: "correct the command", Doubtful: true}
 	}
 	return output, err
+}
+
+var (
+	errorWords = regexp.MustCompile(`(?i)\b(errors?|fatal|failed|failure|cannot|can't|could ?not|couldn't|unable to|no such|not found|not exist|` +
+		`denied|refused|timed out|invalid|unknown|unrecognized|unexpected|is a directory|not a directory|usage:|traceback|\w*exception\b)`)
+	harmlessWords = regexp.MustCompile(`(?i)warn|deprecat|\b(notice|info|debug)\b|\b(0|no|without) (errors?|fail)`)
+)
+
+// reportsError reports whether a command's standard error has an error, and not only warnings or
+// reports of progress.
+func reportsError(complaints []byte) bool {
+	return slices.ContainsFunc(slices.Collect(bytes.Lines(complaints)), func(line []byte) bool {
+		return errorWords.Match(line) && !harmlessWords.Match(line)
+	})
 }
 
 // localVariables returns the variables of a command that runs beside the clients of a node: those

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/internal/ops"
@@ -182,7 +183,7 @@ func (c *checks) observe(ctx context.Context, check systemfile.Check, phase stri
 		var result json.RawMessage
 		result, err = a.perform(limited, check.Name, check.Action, nil)
 		if o.Values = valuesOf(result, check.Kind); err != nil && !check.Run.IsZero() {
-			err = ops.Misconfigured{Err: err, Fix: "correct the command"}
+			err = brokenCommand(err)
 		}
 	}
 	if !check.Run.IsZero() && err != nil && limited.Err() != nil {
@@ -192,6 +193,35 @@ func (c *checks) observe(ctx context.Context, check systemfile.Check, phase stri
 		o.Values, o.Error = nil, withoutOutcome(err)
 	}
 	return o, err
+}
+
+// brokenCommand returns the error of a check's command as an error of the test.
+func brokenCommand(err error) error {
+	if _, is := errors.AsType[ops.Misconfigured](err); is {
+		return err
+	}
+	return ops.Misconfigured{Err: err, Fix: "correct the command"}
+}
+
+// TryChecks performs the action of each of the file's checks once, outside of a run, and calls each
+// with its error. It does not evaluate what they read. If Rift has not started the nodes, it skips
+// the checks that need more than n's address.
+func (s *System) TryChecks(ctx context.Context, n harness.Node, t history.Test, each func(name string, err error)) {
+	c := &checks{System: s, Run: script.Run{
+		Test: t, Nodes: []harness.Node{n},
+		Now: func() time.Duration { return 0 }, History: func() (history.History, error) { return nil, nil },
+	}}
+	for _, check := range s.file.Checks {
+		if check.Kind == history.CheckModel || s.now().hosts == nil && check.OnNode && (!check.Run.IsZero() || check.Role != s.file.Clients) {
+			continue
+		}
+		o, err := c.observe(ctx, check, history.SetUpPhase, 0)
+		if _, broken := errors.AsType[ops.Misconfigured](err); err == nil || check.Kind == history.CheckCommand && !broken {
+			each(check.Name, nil) // a command may be unable to decide without a history
+		} else {
+			each(check.Name, errors.New(o.Error))
+		}
+	}
 }
 
 // historyAsInput returns the clients' events so far, as in history.jsonl.
@@ -217,7 +247,7 @@ func commandVerdict(output []byte, failed error) (violation string, err error) {
 	case word == "unknown":
 		return "", fmt.Errorf("its command could not decide: %.1000s", text)
 	case failed != nil:
-		return "", ops.Misconfigured{Err: failed, Fix: "correct the command"}
+		return "", brokenCommand(failed)
 	case word == "ok":
 		return "", nil
 	}

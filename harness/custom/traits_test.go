@@ -3,9 +3,11 @@ package custom
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
+	"rift/harness/history"
 	"rift/internal/systemfile"
 )
 
@@ -21,6 +23,15 @@ func TestDatabasesHaveTimeToMakeTheirFiles(t *testing.T) {
 	} {
 		if got := (&System{file: c.file}).SetupTime(); got != c.want {
 			t.Errorf("%+v: got %s, want %s", c.file, got, c.want)
+		}
+	}
+}
+
+func TestNodesMustRestartAfterFaultsThatDamageNoFiles(t *testing.T) {
+	kinds := new(System).Restarts(history.Test{})
+	for kind, want := range map[string]bool{"kill": true, "clock": true, "memory": true, "disk-error": false, "bit-flip": false} {
+		if slices.Contains(kinds, kind) != want {
+			t.Errorf("%s: listed is %t, want %t", kind, !want, want)
 		}
 	}
 }

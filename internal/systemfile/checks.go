@@ -70,7 +70,7 @@ func effectField(kind history.CheckKind, doc string) yamlconf.Field[history.Chec
 // expectations are the fields that say what a check expects.
 var expectations = []string{"once", "at-least-once", "at-most-once", "total", "empty", "model"}
 
-var check = yamlconf.Object("a mapping, such as {once: pay, get: /charges}", slices.Concat(
+var check = actionObject("a mapping, such as {once: pay, get: /charges}", slices.Concat(
 	yamlconf.Embed(actionFields, func(c *Check) *Action { return &c.Action }),
 	yamlconf.Embed(expectationFields, func(c *Check) *history.Check { return &c.Check })))
 

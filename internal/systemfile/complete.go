@@ -42,6 +42,7 @@ func (r *reader) complete(d *document) File {
 	r.admin(&f)
 	r.operations(&f)
 	r.checks(&f)
+	r.unusedArguments(&f)
 	r.testTemplates(&f)
 	r.vary(&f)
 	r.variables(&f)

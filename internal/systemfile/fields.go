@@ -85,7 +85,7 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("recovery", yamlconf.Duration, func(d *document, v time.Duration) { d.Recovery = v },
 		"how soon the cluster must serve again after the faults in survives are healed; default: no guarantee"),
 	yamlconf.NewField("survives", yamlconf.List("a list of fault kinds", faultName), func(d *document, v []string) { d.Survives = v },
-		"the faults from which all nodes must recover; default: those that do not damage files"),
+		"the faults from which all nodes must recover; it replaces the default, which is faults that only stop processes or hold up messages"),
 	yamlconf.NewField("durable", durability, func(d *document, v string) { d.Durable = v },
 		"whether the system also survives power failures (except with --disk strict), or the option with which it does; "+
 			"default: nodes must restart, but with no time limit"),

@@ -1,6 +1,7 @@
 package systemfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"regexp"
@@ -101,6 +102,26 @@ var actionFields = slices.Concat(
 	}), func(a *Action) *Request { return &a.HTTP }),
 	ownActionFields)
 
+// actionObject is like yamlconf.Object, for fields that include an action. It explains how to write
+// a request that is given as in other tools, with a method and a path.
+func actionObject[S any](what string, fields []yamlconf.Field[S]) yamlconf.Type[S] {
+	t := yamlconf.Object(what, fields)
+	read := t.Read
+	t.Read = func(r *yamlconf.Reader, field string, n *yamlconf.Node) (zero S) {
+		given := make(map[string]string)
+		for pair := range slices.Chunk(yamlconf.Resolve(n).Content, 2) {
+			given[pair[0].Value] = pair[len(pair)-1].Value
+		}
+		path := cmp.Or(given["path"], given["url"])
+		if !yamlconf.IsMapping(n) || path == "" {
+			return read(r, field, n)
+		}
+		r.ErrorAt(n.Line, field, "the method is the field, and the path its value: write `%s: %s`", strings.ToLower(cmp.Or(given["method"], "get")), path)
+		return zero
+	}
+	return t
+}
+
 // commandOf returns the command for a value of the type program.
 func commandOf(args []string) Command {
 	if len(args) == 3 && args[0] == "sh" && args[1] == "-c" {
@@ -125,7 +146,7 @@ var ownOperation = yamlconf.Nullable(yamlconf.Either(
 			return OwnOperation{Action: Action{HTTP: shortRequest.Read(r, field, n)}}
 		},
 	},
-	yamlconf.Object("a mapping, such as {post: /orders/$ID, args: {id: unique}}", slices.Concat(
+	actionObject("a mapping, such as {post: /orders/$ID, args: {id: unique}}", slices.Concat(
 		yamlconf.Embed(actionFields, func(o *OwnOperation) *Action { return &o.Action }),
 		yamlconf.Embed(generationFields, func(o *OwnOperation) *history.OwnOperation { return &o.OwnOperation })))))
 

@@ -27,6 +27,8 @@ func TestErrorsInOperationsAndChecksNameTheFix(t *testing.T) {
 		pay + `checks: {c: {model: "def pay(s, a)\n"}}`:                  "model:2",
 		"operations: {pay: POST /pay}\nchecks: {c: {once: pay, get: /}}": "args: {id: unique}",
 		pay + "exempt: [db]":                                             "the file has no roles",
+		"operations: {pay: {method: PUT, path: /x}}":                     "write `put: /x`",
+		pay + "checks: {c: {empty: true, run: echo a, b c}}":             "in quotes",
 		"templates: missing":                                             "must be a directory",
 		"templates: images":                                              "no node runs an image",
 	} {

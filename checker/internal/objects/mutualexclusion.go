@@ -73,7 +73,10 @@ func (c MutualExclusion) Check(_ context.Context, h history.History) verdict.Res
 		r.Summary = "No lock was acquired more than once, so nothing was tested."
 	default:
 		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s acquired %s, never by two holders at once", words.Were(len(locks), "lock"), words.Times(holds))
+		r.Summary = fmt.Sprintf("%s acquired %s", words.Were(len(locks), "lock"), words.Times(holds))
+		if !c.Leased {
+			r.Summary += ", never by two holders at once"
+		}
 		if c.Fenced {
 			r.Summary += "; fencing tokens always increased"
 		}

@@ -58,7 +58,7 @@ func (c Convergence) Check(_ context.Context, h history.History) verdict.Result 
 		r.Summary = behind
 	default:
 		r.Verdict = verdict.Valid
-		switch r.Summary = fmt.Sprintf("The replicas converged: their state hashes matched at %s and at the end.", words.Count(compared, "revision")); {
+		switch r.Summary = fmt.Sprintf("The replicas converged: their state hashes matched at %s, and none lagged at the end.", words.Count(compared, "revision")); {
 		case compared == 0 && members > 0:
 			r.Summary = fmt.Sprintf("All %d nodes ended at the same revision; none reported a state hash.", members)
 		case compared == 0:

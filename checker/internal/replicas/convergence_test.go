@@ -42,7 +42,7 @@ func TestConvergence(t *testing.T) {
 		{"nothing", nil, "", verdict.Unknown, "convergence was not tested"},
 		{"one node", []history.View{viewAt(21, "n1", 9, "c")}, "", verdict.Unknown, "convergence was not tested"},
 		{"no hashes", []history.View{viewAt(21, "n1", 9, ""), viewAt(21, "n2", 9, "")}, "", verdict.Unknown, "convergence was not tested"},
-		{"converged", end, "", verdict.Valid, "their state hashes matched at 1 revision and at the end"},
+		{"converged", end, "", verdict.Valid, "their state hashes matched at 1 revision, and none lagged at the end"},
 		{"converged late", append([]history.View{viewAt(2, "n1", 5, "a"), viewAt(3, "n2", 4, "b")}, end...), "", verdict.Valid, "1 revision"},
 		{
 			"diverged", append([]history.View{viewAt(2, "n1", 5, "a"), viewAt(3, "n2", 5, "b"), viewAt(3, "n3", 5, "a")}, end...), "", verdict.Invalid,
@@ -81,6 +81,17 @@ func TestConvergence(t *testing.T) {
 		}
 		if r.Verdict == verdict.Invalid && (r.Anomalies[0].Rule == "" || len(r.Anomalies[0].Steps) == 0) {
 			t.Errorf("%s: not explained: %+v", c.name, r.Anomalies)
+		}
+	}
+}
+
+func TestAStuckLeaderIsNotBlamed(t *testing.T) {
+	for state, want := range map[string]string{"follower": "n1", "leader": ""} {
+		views := []history.View{viewAt(31, "n1", 8, ""), viewAt(51, "n1", 8, ""), viewAt(51, "n2", 9, "")}
+		views[1].State = state
+		r := Convergence{Views: views, Phases: []history.Phase{{Name: history.FinalPhase, End: 30 * time.Second}}}.Check(t.Context(), nil)
+		if len(r.Anomalies) != 1 || r.Anomalies[0].Node != want || strings.Contains(r.Anomalies[0].Steps[0], "applied index") {
+			t.Errorf("%s: got %+v, want the node %q and no applied index", state, r.Anomalies, want)
 		}
 	}
 }

@@ -61,13 +61,22 @@ func (c Convergence) members(b *breach.List) (compared int) {
 			continue
 		}
 		if stood := stoodFor(views); stood >= history.CatchUpTime {
-			b.Merge(leftBehind, 1, func() verdict.Anomaly {
-				return disagreement(leftBehind, v, newest, "%s was stuck at revision %d for %s with no faults and no writes, while %s was at %d.",
-					v.Node, v.Revision, words.Lasting(stood), newest.Node, newest.Revision)
-			})
+			b.Merge(leftBehind, 1, func() verdict.Anomaly { return stuck(v, newest, stood) })
 		}
 	}
 	return len(nodes)
+}
+
+// stuck describes a node that has not caught up. A leader is not blamed, since it cannot commit
+// anything while its followers refuse it.
+func stuck(v, newest history.View, stood time.Duration) verdict.Anomaly {
+	a := disagreement(leftBehind, v, newest, "%s was stuck at revision %d for %s with no faults and no writes, while %s was at %d.",
+		v.Node, v.Revision, words.Lasting(stood), newest.Node, newest.Revision)
+	if v.State == "leader" {
+		a.Node = ""
+		a.Steps = append(a.Steps, fmt.Sprintf("%s claimed to be the leader, so the cause may be in the other nodes; see their logs.", v.Node))
+	}
+	return a
 }
 
 func lastOf(views []history.View) history.View { return views[len(views)-1] }
@@ -88,7 +97,11 @@ func stoodFor(views []history.View) (stood time.Duration) {
 func disagreement(kind string, v, newest history.View, format string, args ...any) verdict.Anomaly {
 	var steps []string
 	for _, v := range []history.View{newest, v} {
-		step := fmt.Sprintf("%s reported revision %d and applied index %d %s", v.Node, v.Revision, v.Applied, words.At(v.Time))
+		step := fmt.Sprintf("%s reported revision %d", v.Node, v.Revision)
+		if v.Applied != 0 {
+			step += fmt.Sprintf(" and applied index %d", v.Applied)
+		}
+		step += " " + words.At(v.Time)
 		if v.StateHash != "" {
 			step += ", with state hash " + v.StateHash
 		}

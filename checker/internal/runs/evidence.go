@@ -137,7 +137,7 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	r.Summary = fmt.Sprintf("%s took effect (%d of %s), and %s succeeded %s.",
 		which, r.Counts["faults_proven"], words.Count(r.Counts["faults_planned"], "fault"), words.Count(under, "operation"), when)
 	if slices.ContainsFunc(kinds, faultKind.lostNothing) {
-		r.Summary += " No power failure lost any data: everything had been synced."
+		r.Summary += " No power failure happened to lose any data."
 	}
 	return r
 }

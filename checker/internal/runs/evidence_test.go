@@ -44,7 +44,7 @@ func TestEvidence(t *testing.T) {
 		{"it bit", []history.PlannedFault{kill}, []history.Evidence{bit, healed}, 500, verdict.Valid, "91 operations succeeded while faults were active"},
 		{"a power failure that took nothing", []history.PlannedFault{{ID: 1, Kind: "power"}}, []history.Evidence{
 			{Fault: 1, Kind: "power", Step: history.StepInject, Time: 100 * ms, Proven: true, Measures: map[string]float64{"lost_names": 0}}, healed,
-		}, 500, verdict.Valid, "No power failure lost any data: everything had been synced."},
+		}, 500, verdict.Valid, "No power failure happened to lose any data."},
 		{"nothing after it", []history.PlannedFault{kill}, []history.Evidence{bit, healed}, 120, verdict.Unknown, "no operation succeeded after any kill fault"},
 		{"nothing to be lost", []history.PlannedFault{kill}, []history.Evidence{early, healed}, 500, verdict.Unknown, "only 11 operations succeeded before the last kill"},
 		{"little meanwhile, and enough around it", []history.PlannedFault{kill}, []history.Evidence{bit, soon}, 500, verdict.Valid, "500 operations succeeded in the whole run"},

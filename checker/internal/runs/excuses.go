@@ -218,4 +218,3 @@ func excuseBacklog(spent time.Duration) excuse {
 		"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
 	}
 }
-

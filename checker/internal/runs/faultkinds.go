@@ -25,7 +25,7 @@ type faultKind struct {
 	unmet int
 	// failed power failures of disks that the nodes do not use
 	unused int
-	// power failures that took effect but lost nothing, since everything had been synced
+	// power failures that took effect but lost nothing; they may have kept data that was not synced
 	harmless int
 	on       []interval
 	// operations invoked, and operations that succeeded, while a fault was active
@@ -57,7 +57,7 @@ func (k faultKind) row() []string {
 	case k.neverTried():
 		note = "never attempted"
 	case k.lostNothing():
-		note = "no data lost: everything had been synced"
+		note = "no data was lost"
 	}
 	return []string{
 		k.name, strconv.Itoa(k.planned), strconv.Itoa(k.proven), strconv.Itoa(k.skipped), strconv.Itoa(k.failed),

@@ -76,6 +76,8 @@ func (s *store) check(k *key) (present int) {
 				s.misses = append(s.misses, miss{w, other, r, lastRead[other.value] > r.End, replaced(other)})
 			case other.value == absent && s.Outcome(w.Span) == history.OK && sources.of(other).done < w.Start:
 				// Nothing deleted the key: other is a read that missed w, and is reported as such.
+			case other.value == absent && !slices.Contains(k.writes, other):
+				s.reportReturn(w, sources.of(other), other, r)
 			default:
 				s.reportStale(w, other, r)
 			}
@@ -133,6 +135,18 @@ func (s *store) reportStale(w, other, r *access) {
 	} else {
 		s.reportConflict(breach.StaleRead, "had the newer value "+other.value, w, other, r)
 	}
+}
+
+// reportReturn reports that r returned the value of w, although an earlier read had missed the key.
+// The deletion that explains that read need not have been acknowledged.
+func (s *store) reportReturn(w, deletion, missed, r *access) {
+	if deletion != nil && deletion != initial && s.Outcome(deletion.Span) != history.OK {
+		proof := slices.DeleteFunc([]*access{w, w.shown, deletion, missed, r}, func(a *access) bool { return a == nil || a == initial })
+		s.report(resurrected, proof, "%s, although %s a read had found the key missing, after a deletion that was never acknowledged.",
+			s.returned(r), words.At(s.Events[missed.End].Time))
+		return
+	}
+	s.reportStale(w, missed, r)
 }
 
 // reportConflict reports that r returned what w left, although the key was in another state since.

@@ -48,7 +48,7 @@ func (t *TestFlags) Add(c *cobra.Command) {
 	f.DurationVar(&t.OpTimeout, "op-timeout", time.Second, "time after which an operation is indeterminate; a workload or system file may change the default")
 	f.IntVarP(&t.Nodes, "nodes", "n", 5, "number of nodes, 1 to 9 (default: 5 for the reference node; for a system file, its nodes field, or 3)")
 	f.IntVar(&t.Spares, "spares", 0, "number of extra nodes that membership faults can add to the cluster")
-	f.StringVarP(&t.Concurrency, "concurrency", "c", "2n", "number of clients, or clients per node such as 3n")
+	f.StringVarP(&t.Concurrency, "concurrency", "c", "2n", "number of clients, or clients per node such as 3n; without --plan, a single node gets 4")
 	f.Float64Var(&t.Rate, "rate", 0, "total operations per second (0: unlimited)")
 	f.DurationVar(&t.Clump, "clump", 0, "with --rate, issue the operations of each such period together, so that they overlap")
 	f.Int64Var(&t.Seed, "seed", 0, "seed for faults and operations (default: random, printed at the start)")

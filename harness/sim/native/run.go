@@ -38,16 +38,16 @@ type attempt struct {
 
 // A report is a line of the supervisor's output. The last one has an outcome.
 type report struct {
-	Stuck       *kernel.Loop  `json:",omitempty"` // another attempt may get further
-	NeedsCopy   bool          `json:",omitempty"` // so may one with CopyImages
-	NeedsPatience bool `json:",omitempty"` // or one with Patient
-	Time        time.Duration `json:",omitempty"` // that has been simulated
-	Outcome     *Outcome      `json:",omitempty"`
-	Error       string        `json:",omitempty"`
-	Failed      bool          `json:",omitempty"` // the simulation itself has stopped
-	Unavailable bool          `json:",omitempty"` // the error is this machine's
-	Errno       syscall.Errno `json:",omitempty"` // that has caused the error
-	Interrupted bool          `json:",omitempty"`
+	Stuck         *kernel.Loop  `json:",omitempty"` // another attempt may get further
+	NeedsCopy     bool          `json:",omitempty"` // so may one with CopyImages
+	NeedsPatience bool          `json:",omitempty"` // or one with Patient
+	Time          time.Duration `json:",omitempty"` // that has been simulated
+	Outcome       *Outcome      `json:",omitempty"`
+	Error         string        `json:",omitempty"`
+	Failed        bool          `json:",omitempty"` // the simulation itself has stopped
+	Unavailable   bool          `json:",omitempty"` // the error is this machine's
+	Errno         syscall.Errno `json:",omitempty"` // that has caused the error
+	Interrupted   bool          `json:",omitempty"`
 }
 
 // Run runs a job. It calls progress, unless that is nil, a few times a second with the virtual

@@ -115,6 +115,8 @@ func (r *Reader) unknown(path string, e Entry, names []string) {
 	hint := Hint(e.Name, names)
 	if strings.Contains(e.Name, nbsp) {
 		hint = ": " + nbspProblem
+	} else if e.Value.ShortTag() == "!!null" && e.Value.Value == "" && nearest.Name(e.Name, names) == "" {
+		hint = ": inside { }, a comma ends a value; put a value that has one in quotes"
 	}
 	r.ErrorAt(e.Key.Line, path, "unknown field %s%s", quote(e.Name), hint)
 	if meant := nearest.Name(e.Name, names); meant != "" && !r.Has(Join(path, meant)) {

@@ -131,7 +131,7 @@ func TestMalfunctionThatNobodyMeetsIsNotProven(t *testing.T) {
 	f := faulttest.MakeFault(t, Error, history.PlannedFault{
 		Target: fault.All, Args: map[string]string{argNth: "1", argPath: "no-such-file"}, For: history.Duration(20 * time.Millisecond),
 	})
-	const want = "faulty disk on n1: 0 of 0 fsyncs failed with EIO on n1"
+	const want = "faulty disk on n1: so far, 0 of 0 fsyncs failed with EIO on n1"
 	if e := faulttest.Inject(t, f, c); e.Proven || e.Summary != want {
 		t.Errorf("inject: %+v, want not proven, and %q", e, want)
 	}

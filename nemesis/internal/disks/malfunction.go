@@ -128,7 +128,7 @@ func (f *malfunction) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 	f.awaitHits(ctx)
 	e.Proven = f.count(&e) > 0
 	e.Unmet = !e.Proven
-	e.Summary = fmt.Sprintf("faulty disk on %s: %s", fault.Named(f.planned.Target, nodes), e.Summary)
+	e.Summary = fmt.Sprintf("faulty disk on %s: so far, %s", fault.Named(f.planned.Target, nodes), e.Summary)
 	return e, nil
 }
 

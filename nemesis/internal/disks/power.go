@@ -350,7 +350,7 @@ func (o outage) describe(atCall bool) string {
 func whatIsLost(l lossyfs.Lost) string {
 	const limit = 3
 	if len(l.Files) == 0 && len(l.Names) == 0 {
-		return "nothing, because everything was synced"
+		return "nothing"
 	}
 	var said []string
 	if len(l.Files) > 0 {

@@ -41,6 +41,9 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 		checkers = append(checkers, checker.Named{Name: "final-reads", Checker: c})
 	}
 	results := checker.Run(ctx, h, append(checkers, checkersOf(r)...))
+	if note := requireOverlap(r, checkers, results); note != "" && checker.NewReport(results, nil).Verdict == checker.Valid {
+		notes = append(notes, note)
+	}
 	addContext(r, results)
 	if err := addExchanges(r.Dir, results); err != nil {
 		notes = append(notes, fmt.Sprintf("Cannot show requests and responses: %v.", err))
@@ -73,6 +76,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	}
 	report := checker.NewReport(results, append(notes, r.Problems...))
 	explainUnknown(r, &report)
+	addSweepExtent(r, &report)
 	return report
 }
 

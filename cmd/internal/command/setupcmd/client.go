@@ -203,7 +203,7 @@ func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlag
 func (a app) checkClient(ctx context.Context, s *clientcheck.Session, limit time.Duration) error {
 	subject := clientcheck.Subject{
 		Functions: s.Nodes[0].System.Functions(), Timeout: limit, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test),
-		Own: s.File.OperationSpecs(),
+		Own: s.File.OperationSpecs(), TryChecks: func(each func(string, error)) { s.TryChecks(ctx, each) },
 	}
 	subject.Binder, _ = s.Nodes[0].System.(clientcheck.Binder)
 	defer func() {

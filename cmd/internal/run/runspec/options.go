@@ -60,6 +60,8 @@ type Options struct {
 
 	// DefaultOpTimeout means that OpTimeout was not set explicitly, so a workload may raise it.
 	DefaultOpTimeout bool
+	// clientsUnset means that Concurrency was not set explicitly, so a single node may get more.
+	clientsUnset bool
 }
 
 // FillForSystem applies the system's defaults to the options whose flags were not given. If the
@@ -79,6 +81,8 @@ func (o *Options) FillForSystem(given func(flag string) bool) error {
 		o.Workload = able[0]
 	}
 	o.DefaultOpTimeout = !given("op-timeout")
+	// A plan or a list of operations was written for a run, which other clients would change.
+	o.clientsUnset = !given("concurrency") && !given("plan") && !given("ops") && variationsOf(s).Vary.Clients == nil
 	c, ok := s.(*custom.System)
 	if !ok {
 		return nil
@@ -201,6 +205,9 @@ func (o Options) checkNumbers() (clients int, err error) {
 	clients, err = strconv.Atoi(number)
 	if perNode {
 		clients *= o.Nodes
+	}
+	if perNode && o.Nodes == 1 && o.clientsUnset {
+		clients = max(clients, minClients)
 	}
 	if err != nil || clients < 1 || clients > MaxClients {
 		return 0, usage.Errorf("invalid --concurrency %q: must be 1 to %d clients, as a number or per node, such as 3n", o.Concurrency, MaxClients)

@@ -100,3 +100,19 @@ func TestWorkloadsThatNeedOneShardAreRefusedOnARing(t *testing.T) {
 		}
 	}
 }
+
+func TestASingleNodeGetsSeveralClients(t *testing.T) {
+	for _, c := range []struct {
+		nodes int
+		given string
+		want  int
+	}{{1, "", minClients}, {3, "", 3}, {1, "concurrency", 1}, {1, "plan", 1}} {
+		o := Options{System: "node", Workload: "register", Nodes: c.nodes, Concurrency: SimConcurrency, Time: time.Second, OpTimeout: time.Second}
+		if err := o.FillForSystem(func(flag string) bool { return flag == "nodes" || flag == c.given }); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := o.checkNumbers(); got != c.want {
+			t.Errorf("%d nodes with --%s: %d clients, %v; want %d", c.nodes, c.given, got, err, c.want)
+		}
+	}
+}

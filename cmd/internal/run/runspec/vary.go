@@ -19,8 +19,8 @@ var (
 	defaultDurableAfter = systemfile.Values{"1s..30s"}
 )
 
-// minVariedClients keeps operations concurrent in a small cluster.
-const minVariedClients = 4
+// minClients keeps operations concurrent in a small cluster.
+const minClients = 4
 
 // pick returns a value of a setting for a seed. Half of all seeds keep each setting's default. Each
 // setting has its own random stream, so fixing one does not change the others.
@@ -116,8 +116,8 @@ func (o Options) Vary(given func(flag string) bool) Options {
 	if value, ok := picked("concurrency", from.Clients, defaultClients); ok {
 		o.Concurrency = value + "n"
 	}
-	if clients, err := o.checkNumbers(); err == nil && clients < minVariedClients && from.Clients == nil && !given("concurrency") {
-		o.Concurrency = strconv.Itoa(minVariedClients)
+	if clients, err := o.checkNumbers(); err == nil && clients < minClients && from.Clients == nil && !given("concurrency") {
+		o.Concurrency = strconv.Itoa(minClients)
 	}
 	if value, ok := picked("rate", from.Rate, defaultRate); ok && o.Engine == "" {
 		o.Rate, _ = strconv.ParseFloat(value, 64)

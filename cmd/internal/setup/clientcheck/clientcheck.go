@@ -30,6 +30,9 @@ type Subject struct {
 	// Own describes the system file's own operations, which need a Binder.
 	Own    []history.OwnOperation
 	Binder Binder
+	// TryChecks tries the system file's own checks, and calls each with the error of each. It may
+	// be nil.
+	TryChecks func(each func(name string, err error))
 }
 
 // A Result is the outcome of one check.
@@ -62,7 +65,7 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 			serves = slices.DeleteFunc(serves, c.concerns)
 		}
 	}
-	for _, r := range t.tryOwn() {
+	for _, r := range append(t.tryOwn(), t.tryChecks()...) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}

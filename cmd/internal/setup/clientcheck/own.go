@@ -61,3 +61,13 @@ func (t *trial) tryOwn() (all []Result) {
 	}
 	return all
 }
+
+// tryChecks tries the file's own checks. It is called after tryOwn, so that they find some data.
+func (t *trial) tryChecks() (all []Result) {
+	if t.TryChecks != nil {
+		t.TryChecks(func(name string, err error) {
+			all = append(all, Result{What: "the check " + name + " works", Wrong: err})
+		})
+	}
+	return all
+}

@@ -43,6 +43,13 @@ func (s *Session) Open(ctx context.Context, node int) (harness.Client, error) {
 	return n.System.Open(ctx, n.Node, s.Test)
 }
 
+// TryChecks tries the system file's own checks on the first node; see [custom.System.TryChecks].
+func (s *Session) TryChecks(ctx context.Context, each func(name string, err error)) {
+	if system, ok := s.Nodes[0].System.(*custom.System); ok {
+		system.TryChecks(ctx, s.Nodes[0].Node, s.Test, each)
+	}
+}
+
 // Add adds a node that is already running at the given address.
 func (s *Session) Add(name string, at netip.AddrPort) error {
 	f := s.File

@@ -33,6 +33,11 @@ type spin struct {
 	preempted bool          // the Go runtime has interrupted it, and will probably resume it
 }
 
+// resumes reports whether a thread is back in the loop in which it has just been preempted.
+func (s spin) resumes(t *thread) bool {
+	return s.preempted && s.at == t.Regs.Rip && t.world.now-s.until < idleNap
+}
+
 // spin lets the others run while the thread waits for them in a loop, and adds that time to spun.
 // It reports whether the thread still exists.
 func (t *thread) spin(spun *time.Duration) bool {
@@ -42,7 +47,7 @@ func (t *thread) spin(spun *time.Duration) bool {
 	}
 	t.LoadRegs()
 	s := &t.process.spin
-	if *spun == 0 && s.preempted && s.at == t.Regs.Rip && t.world.now-s.until < idleNap {
+	if *spun == 0 && s.resumes(t) {
 		*spun = s.length
 	} else if *spun == 0 {
 		*s = spin{}

@@ -58,11 +58,13 @@ func (t *thread) trapLoop(at uint64) {
 	}
 }
 
-// lap counts an iteration of a loop, and reports whether the thread must let the others run.
+// lap counts an iteration of a loop, and reports whether the thread must let the others run. One
+// that Go has preempted in a long spin does so at once.
 func (t *thread) lap() bool {
 	const patience = 100
 	t.laps++
-	return t.laps%patience == 0
+	s := t.process.spin
+	return t.laps%patience == 0 || s.length > longSpin && s.resumes(t)
 }
 
 // findLoop steps through the loop in which a stopped thread computes. It returns the first of its
