@@ -32,7 +32,7 @@ func TestASimulatedNodeThatHangsIsAViolation(t *testing.T) {
 		if results := read(t, filepath.Join(run, history.ResultsFile)); !strings.Contains(results, want) {
 			t.Errorf("%s: the results are\n%s", how, results)
 		}
-		// Another kill ends the hang, even after more than a minute.
-		simulatePlan(t, exitValid, kill+"at 65s kill one for 100ms\n", file, "--time", "70s", "--rate", "25")
 	}
+	// Another kill ends the hang, even after more than a minute.
+	simulatePlan(t, exitValid, kill+"at 65s kill one for 100ms\n", filepath.Join(dir, "spin.yaml"), "--time", "70s", "--rate", "25")
 }

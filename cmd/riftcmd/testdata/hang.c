@@ -1,5 +1,5 @@
-// A register that hangs in its second start, in the way that its second argument names. It keeps its
-// value in a file of the directory that the first one names.
+// A store that hangs in its second start, in the way that its second argument names. It keeps a file
+// for each key, in the directory that the first one names.
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
@@ -16,25 +16,28 @@ static void hang(const char *how) {
 }
 
 // serve handles a request, and waits until all of it has arrived.
-static void serve(int client, int file) {
-	char request[1024] = "", value[64] = "", *body;
+static void serve(int client) {
+	char request[1024] = "", key[64] = "", value[64] = "", *body;
 	for (int size = 0; !(body = strstr(request, "\r\n\r\n")) || (request[0] == 'P' && !body[4]);) {
 		int n = read(client, request + size, sizeof request - size - 1);
 		if (n <= 0)
 			return;
 		size += n;
 	}
+	sscanf(request, "%*s /%63s", key);
+	int file = open(key, O_RDWR | O_CREAT, 0600);
 	if (request[0] == 'P')
 		pwrite(file, strncpy(value, body + 4, sizeof value - 1), sizeof value, 0);
 	else
 		pread(file, value, sizeof value, 0);
+	close(file);
 	dprintf(client, "HTTP/1.1 %s\r\nConnection: close\r\n\r\n%s", value[0] ? "200 OK" : "404 Not Found", value);
 }
 
 int main(int argc, char **argv) {
 	if (argc != 3 || chdir(argv[1]) != 0)
 		return 1;
-	int starts = open("starts", O_WRONLY | O_CREAT | O_APPEND, 0600), file = open("value", O_RDWR | O_CREAT, 0600);
+	int starts = open("starts", O_WRONLY | O_CREAT | O_APPEND, 0600);
 	if (write(starts, "+", 1) == 1 && lseek(starts, 0, SEEK_CUR) == 2)
 		hang(argv[2]);
 	struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(8080)};
@@ -43,6 +46,6 @@ int main(int argc, char **argv) {
 	if (bind(listener, (struct sockaddr *)&address, sizeof address) != 0 || listen(listener, 16) != 0)
 		return 1;
 	for (int client; (client = accept(listener, NULL, NULL)) >= 0; close(client))
-		serve(client, file);
+		serve(client);
 	return 1;
 }

@@ -26,6 +26,7 @@ const (
 
 // A spin is the latest wait of a process in a loop without a system call.
 type spin struct {
+	thread    *thread
 	at        uint64        // the instruction at which the thread stands
 	place     string        // that instruction in its file; set once the wait is long
 	length    time.Duration // of all pauses so far
@@ -36,6 +37,12 @@ type spin struct {
 // resumes reports whether a thread is back in the loop in which it has just been preempted.
 func (s spin) resumes(t *thread) bool {
 	return s.preempted && s.at == t.Regs.Rip && t.world.now-s.until < idleNap
+}
+
+// spinsLong reports whether the thread has just come from a pause of a long spin.
+func (t *thread) spinsLong() bool {
+	s := t.process.spin
+	return s.thread == t && s.length > longSpin && t.world.now-s.until < idleNap
 }
 
 // spin lets the others run while the thread waits for them in a loop, and adds that time to spun.
@@ -67,7 +74,7 @@ func (t *thread) spin(spun *time.Duration) bool {
 		t.noteLongSpin()
 	}
 	*spun += pause
-	s.at, s.length, s.until = t.Regs.Rip, *spun, t.world.now+pause
+	s.thread, s.at, s.length, s.until = t, t.Regs.Rip, *spun, t.world.now+pause
 	return t.sleep(pause) == 0
 }
 

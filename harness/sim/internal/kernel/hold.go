@@ -272,6 +272,10 @@ func (t *thread) passPlace(p *place) (wait func()) {
 	if !w.holds.on || h.spins >= maxSpins {
 		return nil
 	}
+	if t.spinsLong() { // after each breakpoint, its loop would have to be noticed again
+		p.retired = true
+		return nil
+	}
 	style := w.temper.holds
 	named := len(w.Holds) > 0
 	rare := h.calls-p.since > rareWait && !named
