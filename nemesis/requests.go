@@ -94,9 +94,9 @@ func callerKinds(targets []string) []string {
 	return []string{processes.Pause.Name, processes.Kill.Name}
 }
 
-// SweepExtent returns how many combinations of a request and a fault a [MessageSweep] has tried, and
-// how many there are. Each fault may hit the request or its response. It returns zeros unless the
-// sweep is among the choices, which are values of --nemesis.
+// SweepExtent returns how many combinations of a request and a fault a [MessageSweep] has tried,
+// and how many there are. Each fault may hit the request or its response. It returns zeros unless
+// the sweep is among the choices, which are values of --nemesis.
 func SweepExtent(choices []string, seen []history.RequestCount) (tried, all int) {
 	for _, choice := range choices {
 		name, targets, _ := strings.Cut(choice, ":")

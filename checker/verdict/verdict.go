@@ -116,7 +116,7 @@ type Anomaly struct {
 	// what happened, in a sentence with values, nodes and times
 	Summary string   `json:"summary"`
 	Steps   []string `json:"steps,omitempty"` // the proof, one sentence per step
-	// the system's own words, if the summary has any: a logged error, or the message of an assertion
+	// the system's own words, if the summary has any: a logged error, or an assertion's message
 	Quote string `json:"quote,omitempty"`
 	// concurrent events that may have caused it, in sentences; added after the check
 	Meanwhile []string `json:"meanwhile,omitempty"`

@@ -136,8 +136,8 @@ func passes(f faultSpan, inject history.Evidence) bool {
 	return f.kind == "clock" || f.strain != unstrained || inject.Has(history.EffectPause) || len(inject.Links) > 0
 }
 
-// clockOffset returns the largest offset that a clock fault is known to have caused, and 0 for other
-// faults. A timer or a lease that was set on that clock may be late by as much.
+// clockOffset returns the largest offset that a clock fault is known to have caused, and 0 for
+// other faults. A timer or a lease that was set on that clock may be late by as much.
 func clockOffset(steps []history.Evidence) (offset time.Duration) {
 	for _, s := range steps {
 		for name, value := range s.Measures {

@@ -95,9 +95,9 @@ func everyNodeAsked(h history.History, nodes int) bool {
 	return len(asked) >= nodes
 }
 
-// outagesIn returns the times in a fault-free interval in which operations are known to have failed:
-// each until the invocation of the last one before a success. If the interval follows a heal, the
-// first begins with it. open reports whether no success ends the last.
+// outagesIn returns the times in a fault-free interval in which operations are known to have
+// failed: each until the invocation of the last one before a success. If the interval follows a
+// heal, the first begins with it. open reports whether no success ends the last.
 func (c Recovery) outagesIn(ops []history.Operation, in interval, healed bool) (all []recoveryTime, open bool) {
 	t, begun, counts := recoveryTime{from: in.from}, healed, healed
 	served := in.from // when the latest success ended
