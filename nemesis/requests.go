@@ -94,10 +94,11 @@ func callerKinds(targets []string) []string {
 	return []string{processes.Pause.Name, processes.Kill.Name}
 }
 
-// SweepExtent returns how many combinations of a request and a fault a [MessageSweep] has tried,
-// and how many there are. Each fault may hit the request or its response. It returns zeros unless
-// the sweep is among the choices, which are values of --nemesis.
-func SweepExtent(choices []string, seen []history.RequestCount) (tried, all int) {
+// SweepExtent returns the combinations of a request and a fault that a [MessageSweep] can try, each
+// with whether it has. A fault may hit the request or its response. There are none unless the sweep
+// is among the choices, which are values of --nemesis.
+func SweepExtent(choices []string, seen []history.RequestCount) map[string]bool {
+	tried := make(map[string]bool)
 	for _, choice := range choices {
 		name, targets, _ := strings.Cut(choice, ":")
 		if name != MessageSweep {
@@ -107,14 +108,13 @@ func SweepExtent(choices []string, seen []history.RequestCount) (tried, all int)
 		for _, request := range seen {
 			for _, kind := range kinds {
 				for _, on := range requestEvents {
-					tried += min(1, request.Tried[tryOf(history.PlannedFault{Kind: kind, Trigger: &history.Trigger{On: on}})])
-					all++
+					try := tryOf(history.PlannedFault{Kind: kind, Trigger: &history.Trigger{On: on}})
+					tried[try+" "+request.Name] = request.Tried[try] > 0
 				}
 			}
 		}
-		break
 	}
-	return tried, all
+	return tried
 }
 
 // requests is what a runner knows of the requests between nodes.

@@ -21,6 +21,18 @@ func (s *Soak) Offer(kinds []string) {
 	s.Basic = slices.DeleteFunc(slices.Clone(basicKinds), func(kind string) bool { return !slices.Contains(kinds, kind) })
 }
 
+// AddRequests records some combinations of request and fault, each with whether a run has tried it.
+func (s *Soak) AddRequests(tried map[string]bool) {
+	for combination, was := range tried {
+		if s.Requests == nil {
+			s.Requests = make(map[string]bool)
+		}
+		if _, known := s.Requests[combination]; known || len(s.Requests) < maxBehaviours {
+			s.Requests[combination] = s.Requests[combination] || was
+		}
+	}
+}
+
 // Untried returns the basic kinds of fault that have not taken effect in any run. A power failure
 // does all that a kill does.
 func (s *Soak) Untried() []string {
@@ -66,20 +78,25 @@ func (s *Soak) tried() string {
 			parts = append(parts, fmt.Sprintf("%s of %s", plural.Thousands(tried), unit))
 		}
 	}
-	kinds, operations := 0, 0
-	for _, proven := range s.Faults {
-		if proven {
-			kinds++
-		}
-	}
+	operations := 0
 	for _, r := range s.Runs {
 		operations += r.Succeeded
 	}
 	states := s.Enumeration.Counts()
-	of(kinds, len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
+	of(countTrue(s.Faults), len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
 	of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
+	of(countTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
 	if len(parts) == 0 {
 		parts = []string{"no faults"}
 	}
 	return fmt.Sprintf("Tried %s, with %s.", prose.List(parts), plural.Count(operations, "successful operation"))
+}
+
+func countTrue(all map[string]bool) (n int) {
+	for _, is := range all {
+		if is {
+			n++
+		}
+	}
+	return n
 }

@@ -15,6 +15,10 @@ func TestASoakIsValidOnlyIfItHasTestedEnough(t *testing.T) {
 		says   string
 	}{
 		{"all basic kinds", func(*Soak) {}, checker.Valid, "Tried 2 of 4 kinds of fault, with 1,200 successful operations."},
+		{
+			"requests", func(s *Soak) { s.AddRequests(map[string]bool{"a": true, "b": false}); s.AddRequests(map[string]bool{"a": false}) },
+			checker.Valid, "1 of 2 combinations of request and fault",
+		},
 		{"no partition", func(s *Soak) { s.Faults["partition"] = false }, checker.Unknown, "no run had a partition fault"},
 		{
 			"no effect", func(s *Soak) { s.Faults["partition"], s.Runs[0].Faults = false, []string{"partition"} },

@@ -92,8 +92,8 @@ type Soak struct {
 	Faults map[string]bool `json:"faults,omitempty"`
 	// Basic lists the kinds of fault that must take effect for a valid verdict.
 	Basic []string `json:"basic,omitempty"`
-	// Requests sums up the requests between nodes that message sweeps have seen and hit.
-	Requests []history.RequestCount `json:"requests,omitempty"`
+	// Requests records whether message sweeps have tried each combination of request and fault.
+	Requests map[string]bool `json:"requests,omitempty"`
 	// Previous names the soak of the same system before this one, if there was one.
 	Previous string `json:"previous,omitempty"`
 	// Known has the IDs or symptoms of earlier soaks' findings, each with the first soak that had

@@ -107,7 +107,7 @@ func (m *merger) soakRecord() *reports.Soak {
 	all.Runs, all.Wanted, all.Worked, all.Shrinking, all.Resumed, all.Points = nil, 0, 0, 0, 0, nil
 	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
 	all.Behaviours, all.Faults, all.Situations, all.Avoided, all.Enumeration = nil, nil, nil, nil, crashstate.Enumeration{}
-	all.Flags = maps.Clone(all.Flags)
+	all.Flags, all.Requests = maps.Clone(all.Flags), nil
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
 		if i == 0 || s.part != m.sources[i-1].part {
@@ -135,6 +135,7 @@ func (m *merger) soakRecord() *reports.Soak {
 		for behaviour, run := range s.soak.Behaviours {
 			all.AddBehaviour(behaviour, run)
 		}
+		all.AddRequests(s.soak.Requests)
 		for kind, proven := range s.soak.Faults {
 			all.AddFault(kind, proven)
 		}

@@ -37,6 +37,7 @@ func (s *Soak) addReach(number int, run *history.Run) {
 			s.Record.AddSituation(name, min(met[name], 1))
 		}
 	}
+	s.Record.AddRequests(nemesis.SweepExtent(run.Test.Nemesis, run.Requests))
 	for _, offered := range run.Test.Nemesis {
 		if kind, _, _ := strings.Cut(offered, ":"); !nemesis.Composite(kind) {
 			s.Record.AddFault(kind, false)

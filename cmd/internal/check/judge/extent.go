@@ -58,7 +58,13 @@ func overlaps(r *history.Run) bool {
 // addSweepExtent adds to the reason of a report without a violation how much of a message sweep
 // was done.
 func addSweepExtent(r *history.Run, report *checker.Report) {
-	if tried, all := nemesis.SweepExtent(r.Test.Nemesis, r.Requests); all > 0 && report.Verdict != checker.Invalid {
-		report.Reason += fmt.Sprintf(" The message sweep tried %d of %d combinations of request and fault.", tried, all)
+	all, tried := nemesis.SweepExtent(r.Test.Nemesis, r.Requests), 0
+	for _, was := range all {
+		if was {
+			tried++
+		}
+	}
+	if len(all) > 0 && report.Verdict != checker.Invalid {
+		report.Reason += fmt.Sprintf(" The message sweep tried %d of %d combinations of request and fault.", tried, len(all))
 	}
 }

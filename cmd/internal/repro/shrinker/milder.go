@@ -58,17 +58,14 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 	case diskError, diskFull:
 		all = append(all, s.singleCalls(f)...)
 	}
-	return append(all, s.whileServing(f)...)
+	return append(all, whileServing(f)...)
 }
 
 // whileServing returns a fault at the same call while the node serves, for one in its first start
 // or its shutdown. Those often run the same code, such as a compaction.
-func (s *Shrinker) whileServing(f history.PlannedFault) []history.PlannedFault {
+func whileServing(f history.PlannedFault) []history.PlannedFault {
 	t := keyOf(f).trigger
-	served := func(p history.PointCount) bool {
-		return p.Stage == history.StageServing && p.When == t.On && p.Call == t.Call && nemesis.Literal(p.Path) == t.Match
-	}
-	if t.Stage != history.StageStart && t.Stage != history.StageShutdown || !slices.ContainsFunc(s.run.Points, served) {
+	if t.Stage != history.StageStart && t.Stage != history.StageShutdown || t.Match == "" {
 		return nil
 	}
 	f.Trigger = &history.Trigger{On: t.On, Call: t.Call, Match: t.Match, Stage: history.StageServing, Optional: true}
