@@ -51,7 +51,7 @@ func TestASoakThatGaveUpIsNotValidAndResumes(t *testing.T) {
 	if out, exit, _ := resume("6", file, "--seed", "1", "--jobs", "1", "-w", "durability", "--nemesis", "kill", "--disk", "host", "--run-time", "3s", "--rate", "60"); exit != exitValid {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
-	rebuild(t, program, "mistake = argv[3];", `fail("start", "broken");`)
+	rebuild(t, program, "mistake = argv[3];", "return 1;")
 	if out, exit, record := resume("40"); exit != exitUnknown || len(record.Runs) != 11 || !strings.Contains(out, "gave up") {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
@@ -65,7 +65,7 @@ func TestASoakTriesTheBasicFaultsBeforeItEnds(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	args := []string{
-		"soak", "--cluster", "sim", "--bin", built.Program(t, "node.wasm"), "--name", "night", "--seed", "1", "--jobs", "1", "--nodes", "3",
+		"soak", "--cluster", "sim", "--bin", built.Program(t, "node.wasm"), "--name", "night", "--seed", "3", "--jobs", "1", "--nodes", "3",
 		"--run-time", "6s", "-w", "register", "--nemesis", "kill,partition,pause,clock",
 	}
 	out, exit, record := soaked(t, built.Program(t, "rift"), append(args, "--store", t.TempDir(), "--runs", "1"))

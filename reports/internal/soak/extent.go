@@ -87,7 +87,7 @@ func (s *Soak) tried() string {
 	of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
 	of(countTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
 	if len(parts) == 0 {
-		parts = []string{"no faults"}
+		return fmt.Sprintf("The runs had %s.", plural.Count(operations, "successful operation"))
 	}
 	return fmt.Sprintf("Tried %s, with %s.", prose.List(parts), plural.Count(operations, "successful operation"))
 }

@@ -101,14 +101,15 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak,
 	if err != nil {
 		return nil, err
 	}
-	kinds, err := series.Kinds()
-	if err != nil {
-		return nil, err
+	if enumeration.Only = o.onlyStates; o.onlyStates {
+		record.Workloads = nil // most are not meant to run
+	} else if len(record.Runs) == 0 { // an earlier release may not have recorded what its runs tried
+		kinds, err := series.Kinds()
+		if err != nil {
+			return nil, err
+		}
+		record.Offer(kinds)
 	}
-	if enumeration.Only = o.onlyStates; o.onlyStates { // the other workloads and faults are not meant to run
-		record.Workloads, kinds = nil, nil
-	}
-	record.Offer(kinds)
 	if o.jobs == 0 && o.cluster == history.Simulated {
 		o.jobs = min(soak.DefaultJobs(), maxJobs)
 	}
