@@ -1,5 +1,22 @@
 package riftcmd
 
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rift/harness/built"
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+var allFixes = flag.Bool("fixes", false, "test every wrong and right fix of testdata/fixes/store.c")
+
 // A storeBug is a bug of testdata/fixes/store.c, with a test that shows it and attempts to fix it.
 type storeBug struct {
 	name         string
@@ -53,4 +70,97 @@ var storeBugs = []storeBug{
 		wrong: []string{"wait-longer", "try-again"},
 		right: []string{"report-timeout", "try-for-ever"},
 	},
+}
+
+// A project is a user's directory with the store that has a bug, and a run that shows it.
+type project struct {
+	t        *testing.T
+	bug      string
+	dir, run string
+}
+
+// newProject builds the store with a bug, and runs the test that shows it.
+func newProject(t *testing.T, name string) project {
+	t.Helper()
+	need.Machine(t, native.Able(t.Context()))
+	bug := storeBugs[slices.IndexFunc(storeBugs, func(b storeBug) bool { return b.name == name })]
+	p := project{t: t, bug: name, dir: t.TempDir()}
+	p.build("kv", "")
+	p.write("kv.yaml", "program: ./kv\nrun: [$DATA, $INDEX, $PEERS]\nport: 8080\nnodes: 1\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n")
+	faults := "--nemesis none"
+	if bug.plan != "" {
+		faults = "--plan plan"
+		p.write("plan", bug.plan+"\n")
+	}
+	p.expect(exitInvalid, "", strings.Fields("sim kv.yaml --seed 1 --rate 100 -c 4 "+faults+" "+bug.flags)...)
+	p.run = "store/latest"
+	return p
+}
+
+func (p project) write(name, text string) {
+	p.t.Helper()
+	if err := os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o644); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// build builds the store with its bug and some changes.
+func (p project) build(program, changes string) {
+	p.t.Helper()
+	define := fmt.Sprintf("-DCHANGES=%q", p.bug+" "+changes)
+	cc := exec.CommandContext(p.t.Context(), need.Program(p.t, "cc"), "-O1", "-pthread", define, "-o", filepath.Join(p.dir, program), "testdata/fixes/store.c")
+	if out, err := cc.CombinedOutput(); err != nil {
+		p.t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+// rift runs a command in the project's directory.
+func (p project) rift(args ...string) (code int, out string) {
+	p.t.Helper()
+	cmd := exec.CommandContext(p.t.Context(), built.Program(p.t, "rift"), args...)
+	cmd.Dir = p.dir
+	b, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		p.t.Fatal(err)
+	}
+	return cmd.ProcessState.ExitCode(), string(b)
+}
+
+// expect runs a command, and checks its exit code and a part of its output.
+func (p project) expect(want int, mention string, args ...string) string {
+	p.t.Helper()
+	code, out := p.rift(args...)
+	if code != want || !strings.Contains(out, mention) {
+		p.t.Fatalf("rift %s: exit %d, want %d and %q\n%s", strings.Join(args, " "), code, want, mention, out)
+	}
+	return out
+}
+
+// TestEveryFix shrinks the run of each bug, and tests each attempt to fix it with replay and with
+// regress. It takes about ten minutes.
+func TestEveryFix(t *testing.T) {
+	if !*allFixes {
+		t.Skip("needs -fixes")
+	}
+	for _, bug := range storeBugs {
+		t.Run(bug.name, func(t *testing.T) {
+			p := newProject(t, bug.name)
+			p.expect(exitInvalid, "", "shrink", p.run, "--seeds", "1", "--budget", "1h")
+			check := func(changes string, args ...string) {
+				p.build("new", changes)
+				code, out := p.rift(append(args, "--bin", "./new")...)
+				t.Logf("%s, %s: exit %d\n%s", changes, args[0], code, out)
+				if right := slices.Contains(bug.right, changes); right != (code == exitValid) || code > exitUnknown {
+					t.Errorf("%s, %s: exit %d, but whether the fix is right is %t", changes, args[0], code, right)
+				}
+			}
+			for _, changes := range slices.Concat(bug.wrong, bug.right) {
+				check(changes, "replay", p.run)
+			}
+			p.expect(exitValid, "", "adopt", p.run, "--mended", "--bin", "./new")
+			for _, changes := range slices.Concat(bug.wrong, bug.right) {
+				check(changes, "regress", "regressions")
+			}
+		})
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/repro/regression"
+	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 )
@@ -25,10 +26,11 @@ func (a app) adoptCommand() *cobra.Command {
 system file, so it tests the store as it is then. Shrink the run first, to keep
 the case short.
 
-Adopt the run after you have fixed the bug. The case must then have no violation,
-with the run's seed or with other timing. Rift tries the old build to see how
-many tries it takes to notice the bug, so the case survives rebuilds. Rift sees
-the fix by the changed program; for an image, pass --mended.
+Adopt the run after you have fixed the bug. The build must then pass the same test
+as with 'rift replay --bin'. Rift tries the old build to see what the bug needs,
+and how many tries it takes to notice it, so the case survives rebuilds. It reuses
+what 'rift replay' has measured. Rift sees the fix by the changed program; for an
+image or a changed setting, pass --mended.
 
 Before a fix, the case expects the violation. A case with a planted bug must show
 it with the bug, and none without it.
@@ -38,7 +40,7 @@ Cases go into ./regressions. In a checkout of Rift, they go where
 		Example: "  rift adopt store/latest\n  rift adopt store/latest --as lost-ack-at-isolated-leader",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {
-			return regression.Adopt(c.Context(), a.Runner("", ""), args[0], o)
+			return regression.Adopt(c.Context(), a.Runner("", caseStore), args[0], o)
 		},
 	}
 	f := c.Flags()
@@ -50,6 +52,9 @@ Cases go into ./regressions. In a checkout of Rift, they go where
 	return c
 }
 
+// caseStore is the results directory for the runs in which a case fails.
+const caseStore = "store"
+
 const programHelp = "node program to use; for WebAssembly nodes, instead of node.wasm"
 
 func (a app) regressCommand() *cobra.Command {
@@ -57,9 +62,15 @@ func (a app) regressCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "regress CASE...",
 		Short: "Run the regression tests that 'rift adopt' has saved",
-		Long: `Simulates each case, or each one in a directory. It exits with 1 if a fixed bug
-has come back, and with 3 if a case cannot run or lacks a violation that it
-expects. A case with a planted bug also runs without the bug.`,
+		Long: `Simulates each case, or each one in a directory. The case of a fixed bug puts the
+build to the same test as 'rift replay --bin'. If it fails, Rift keeps that run
+in ./store. A case with a planted bug also runs without the bug.
+
+Exit codes:
+  0  all cases passed
+  1  a fixed bug has come back, or the build has another violation
+  2  inconclusive: the build did not reach the work that the bug was in
+  3  a case could not be run, or lacks a violation that it expects`,
 		Example: "  rift regress regressions\n  rift regress regressions/set-7.json",
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(c *cobra.Command, args []string) error { return a.regress(c.Context(), args, program) },
@@ -90,14 +101,14 @@ func (a app) regress(ctx context.Context, paths []string, program string) error 
 		c, err := regression.Read(path)
 		shown := ""
 		if err == nil {
-			if shown, err = regression.Check(ctx, a.Runner("", ""), c, program); err != nil {
+			if shown, err = regression.Check(ctx, a.Runner("", caseStore), c, program); err != nil {
 				err = fmt.Errorf("%s: %w", path, err)
 			}
 		}
-		switch {
-		case errors.Is(err, regression.ErrViolated):
-			fmt.Fprintln(a.Out, "✗", terminal.Escape(err.Error()))
-			a.Conclude(checker.Invalid)
+		switch failure := new(regression.Failure); {
+		case errors.As(err, &failure):
+			a.printFailure(err, failure)
+			a.Conclude(failure.Verdict)
 		case err != nil:
 			failed = errors.Join(failed, err)
 		default:
@@ -108,4 +119,17 @@ func (a app) regress(ctx context.Context, paths []string, program string) error 
 		}
 	}
 	return failed
+}
+
+// printFailure prints the error of a case that has not passed, which wraps failure.
+func (a app) printFailure(err error, failure *regression.Failure) {
+	mark := "?"
+	if failure.Verdict == checker.Invalid {
+		mark = "✗"
+	}
+	fmt.Fprintln(a.Out, mark, terminal.Escape(err.Error()))
+	if failure.Dir != "" {
+		fmt.Fprintln(a.Out, "  directory", failure.Dir)
+		_ = terminal.PrintCommand(a.Out, "  ", shell.Rift("report", failure.Dir, "--format", "summary"))
+	}
 }

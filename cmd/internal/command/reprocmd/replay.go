@@ -8,11 +8,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/checker"
+	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/command"
+	"rift/cmd/internal/repro/fix"
+	"rift/cmd/internal/repro/regression"
 	"rift/cmd/internal/repro/replay"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
+	"rift/reports"
 )
 
 // replayFlags are the flags of rift replay.
@@ -41,10 +45,11 @@ A simulated run repeats byte for byte. If it does not, Rift names what differs o
 this machine, or else the first system call that differs. On real nodes the
 timing varies, so Rift reports how often the violation recurs.
 
---bin tests a fix. Rift runs the new program with the same seed, and then both
-programs with other timing, until the old one has failed too often for chance to
-explain that the new one has not. --system does the same for a system file as it
-is now, which suits images and changed settings.
+--bin tests a fix. Rift runs the new program with the same seed, and with faults
+around those of the run. Then it runs both programs with other timing, until the
+old one has failed too often for chance to explain that the new one has not. A try
+counts only if it reaches the work in which the old program failed. --system does
+the same for a system file as it is now, which suits images and changed settings.
 
 A replay executes the programs that are saved in DIR. If DIR was copied or
 unpacked, Rift lists them, and asks first unless the simulation confines them.
@@ -52,7 +57,8 @@ unpacked, Rift lists them, and asks first unless the simulation confines them.
 Exit codes:
   0  with --bin or --system: the violation is fixed
   1  the violation was reproduced, or the new build has any violation
-  2  inconclusive: it was not reproduced, which may be chance
+  2  inconclusive: it was not reproduced, which may be chance, or the new build
+     was not put to the same test
   3  a replay could not be run, or a simulated replay diverged`,
 		Example: "  rift replay store/latest\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
 		Args:    command.OneRun,
@@ -90,7 +96,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err := usage.OneOf("--as", o.as, []string{replay.AsPlanned, replay.AsRan}); err != nil {
 		return err
 	}
-	run, spec, fix, err := a.loadReplay(ctx, dir, o)
+	run, spec, change, err := a.loadReplay(ctx, dir, o)
 	if err != nil {
 		return err
 	}
@@ -119,12 +125,13 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	} else if done, err := a.ReachNodes(ctx, run.Test.Cluster); done || err != nil {
 		return err
 	}
-	if fix != nil {
-		if fix.Runner, fix.As = r.Runner, o.as; o.timesGiven {
-			fix.Tries = o.times
+	if change != nil {
+		if change.As, change.Adopt = o.as, regression.AdoptArgs(run, o.program); o.timesGiven {
+			change.Tries = o.times
 		}
 		again = func(ctx context.Context, _ *history.Run, s runspec.Spec) (checker.Verdict, error) {
-			return fix.Test(ctx, s)
+			change.Symptoms = reports.Symptoms(judge.Run(ctx, run, s.Workload))
+			return fix.Confirm(ctx, r.Runner, *change)
 		}
 	}
 	verdict, err := again(ctx, run, spec)
@@ -137,7 +144,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 
 // loadReplay reads a run in order to replay it. If the flags name another build than the run
 // tested, it also returns the test of that fix.
-func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*history.Run, runspec.Spec, *replay.Fix, error) {
+func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*history.Run, runspec.Spec, *fix.Comparison, error) {
 	if o.program == "" && o.system == "" || o.stopAt != "" || o.branches > 0 {
 		run, spec, err := a.load(ctx, dir, o.repeatFlags)
 		return run, spec, nil, err
@@ -151,17 +158,17 @@ func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*histor
 	if err != nil || o.system == "" && runspec.IsSameBuild(run, o.program) {
 		return run, spec, nil, err
 	}
-	fix := &replay.Fix{Run: run, New: replay.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
-	fix.New.Origin = runspec.OriginOf(run).ForOtherBuild()
+	change := &fix.Comparison{Run: run, New: replay.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
+	change.New.Origin = runspec.OriginOf(run).ForOtherBuild()
 	changed := run.Test
-	changed.SystemFile = fix.New.SystemFile
+	changed.SystemFile = change.New.SystemFile
 	if _, err := runspec.FromTest(changed, o.program); err != nil {
 		return nil, spec, nil, usage.Wrap(err)
 	}
 	if gone != nil {
 		fmt.Fprintf(a.Err, "rift: warning: there is no old build to compare with: %v\n", gone)
 	} else {
-		fix.Old = &replay.Build{SystemFile: run.Test.SystemFile, Program: spec.Program, Origin: spec.Origin}
+		change.Old = &replay.Build{SystemFile: run.Test.SystemFile, Program: spec.Program, Origin: spec.Origin}
 	}
-	return run, spec, fix, nil
+	return run, spec, change, nil
 }

@@ -2,15 +2,18 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"rift/cmd/internal/dev/soakuntil"
+	"rift/cmd/internal/repro/fix"
 	"rift/harness/history"
 	"rift/reports"
 )
@@ -41,11 +44,11 @@ func findDefect(ctx context.Context, b bug) (r result, err error) {
 		if b.Fix == "" {
 			return result{found: true, took: r.took, checked: "no release has a fix"}, nil
 		}
-		printed, err := testFix(ctx, b, soakDir, run)
+		tested, err := testFix(ctx, b, soakDir, run)
 		if err != nil {
 			return r, err
 		}
-		if checked, same := describeFix(b, printed); !same {
+		if checked, same := describeFix(b, tested); !same {
 			return result{found: true, took: r.took, checked: checked}, nil
 		}
 		rejected = append(rejected, run.Number)
@@ -56,29 +59,44 @@ func findDefect(ctx context.Context, b bug) (r result, err error) {
 	return r, nil
 }
 
-// testFix tests a bug's fix on a run that has its symptom. It returns what rift printed, and saves
-// that for a gallery that is resumed.
-func testFix(ctx context.Context, b bug, soakDir string, run reports.SoakRun) (string, error) {
-	saved := filepath.Join(soakDir, fmt.Sprintf("fix-%s-%d.txt", b.Name, run.Number))
-	if printed, err := os.ReadFile(saved); err == nil {
-		return string(printed), nil
+// testFix tests a bug's fix on a run that has its symptom. It saves the result for a gallery that
+// is resumed.
+func testFix(ctx context.Context, b bug, soakDir string, run reports.SoakRun) (tested fix.Result, err error) {
+	saved := filepath.Join(soakDir, fmt.Sprintf("fix-%s-%d.json", b.Name, run.Number))
+	if text, err := os.ReadFile(saved); err == nil && json.Unmarshal(text, &tested) == nil {
+		return tested, nil
 	}
 	store, runDir := filepath.Join(*dir, "fixes", b.Name), filepath.Join(soakDir, run.Dir)
-	printed, err := runRift(ctx, store, "replay", runDir, "--bin", b.Fix, "--times", "1")
-	if err == nil && !strings.Contains(printed, "fails with the same seed") { // or it is not worth shrinking
+	tested, err = replayFix(ctx, store, runDir, "--bin", b.Fix, "--times", "1")
+	if err == nil && !tested.SameSeed { // or it is not worth shrinking
 		if _, err := runRift(ctx, store, "shrink", runDir, "--failure", fmt.Sprint(b.failureOf(run)), "--budget", "1m"); err == nil {
 			runDir = filepath.Join(store, "latest") // a slow run may not shrink in that time
 		}
-		limited, cancel := context.WithTimeout(ctx, fixTime)
-		defer cancel()
-		if printed, err = runRift(limited, store, "replay", runDir, "--bin", b.Fix); limited.Err() != nil {
-			err = ctx.Err()
-		}
+		tested, err = replayFix(ctx, store, runDir, "--bin", b.Fix)
 	}
 	if err != nil {
-		return "", err
+		return tested, err
 	}
-	return printed, os.WriteFile(saved, []byte(printed), 0o644)
+	return tested, history.WriteJSON(saved, tested)
+}
+
+// replayFix runs rift replay with the flags that name a fix, and returns the result that it has
+// recorded. That is empty if the time ran out before there was any.
+func replayFix(ctx context.Context, store, runDir string, flags ...string) (fix.Result, error) {
+	if err := os.RemoveAll(filepath.Join(runDir, fix.RecordFile)); err != nil {
+		return fix.Result{}, err
+	}
+	limited, cancel := context.WithTimeout(ctx, fixTime)
+	defer cancel()
+	_, err := runRift(limited, store, append([]string{"replay", runDir}, flags...)...)
+	if limited.Err() != nil {
+		err = ctx.Err()
+	}
+	record, unread := fix.ReadRecord(runDir)
+	if errors.Is(unread, fs.ErrNotExist) {
+		unread = nil
+	}
+	return record.Result, errors.Join(err, unread)
 }
 
 // failureOf returns the number of a run's first failure with the bug's symptom, or else 1.
@@ -89,27 +107,26 @@ func (b bug) failureOf(run reports.SoakRun) int {
 	}))
 }
 
-var (
-	fixVerdict = regexp.MustCompile(`(?m)^[✓✗?] (FIXED, BUT|FIXED|NOT FIXED|UNKNOWN)  (.*)`)
-	fixTally   = regexp.MustCompile(`old build fails (\d+ of \d+) tr\w+, the new one (\d+ of \d+)`)
-)
-
-// describeFix condenses what the test of a fix has printed. It also reports whether the release
-// with the fix has the same failure.
-func describeFix(b bug, printed string) (cell string, same bool) {
-	release := b.Fix[strings.LastIndexByte(b.Fix, '-')+1:]
-	verdict := fixVerdict.FindStringSubmatch(printed)
-	switch {
-	case verdict == nil:
-		return release + ": no verdict", false
-	case verdict[1] == "NOT FIXED" && strings.Contains(verdict[2], "another violation"):
-		return release + ": has another violation instead", false
-	case verdict[1] == "NOT FIXED":
+// describeFix condenses the result of the test of a fix. It also reports whether the release with
+// the fix has the same failure.
+func describeFix(b bug, tested fix.Result) (cell string, same bool) {
+	cell = b.Fix[strings.LastIndexByte(b.Fix, '-')+1:] + ": "
+	switch tested.Outcome {
+	case fix.NotFixed:
 		return "", true
+	case fix.OtherViolation:
+		return cell + "has another violation instead", false
+	case fix.Fixed:
+		cell += "fixed"
+	case fix.FixedBut:
+		cell += "fixed, with another violation"
+	case fix.Unknown:
+		cell += "unknown"
+	default:
+		cell += "no verdict"
 	}
-	cell = release + ": " + strings.NewReplacer("FIXED, BUT", "fixed, with another violation", "FIXED", "fixed", "UNKNOWN", "unknown").Replace(verdict[1])
-	if tally := fixTally.FindStringSubmatch(verdict[2]); tally != nil {
-		cell += fmt.Sprintf(" (%s, then %s)", tally[1], tally[2])
+	if tested.Old.Tries > 0 {
+		cell += fmt.Sprintf(" (%d of %d, then %d of %d)", tested.Old.Failed, tested.Old.Tries, tested.New.Failed, tested.New.Tries)
 	}
 	return cell, false
 }

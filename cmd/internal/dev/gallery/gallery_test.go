@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/cmd/internal/repro/fix"
 	"rift/internal/systemfile"
 	"rift/reports"
 )
@@ -46,17 +47,17 @@ func TestAnOutsideEntryNamesTheFileThatItLacks(t *testing.T) {
 }
 
 func TestOnlyTheSameFailureRejectsAFind(t *testing.T) {
-	const tally = "With other timing, the old build fails 10 of 14 tries, the new one 0 of 20."
-	for printed, want := range map[string]string{
-		"directory x\n✓ FIXED  " + tally + " The odds":                           "1.2.3: fixed (10 of 14, then 0 of 20)",
-		"✗ FIXED, BUT  The new build has another violation in 2 tries. " + tally: "1.2.3: fixed, with another violation (10 of 14, then 0 of 20)",
-		"? UNKNOWN  The new build has no verdict in any of 60 tries.":            "1.2.3: unknown",
-		"✗ NOT FIXED  The new build has another violation in 3 of 60 tries.":     "1.2.3: has another violation instead",
-		"✗ NOT FIXED  The new build fails with the same seed, 7.":                "",
-		"": "1.2.3: no verdict",
+	before, after := fix.Rate{Failed: 10, Tries: 14}, fix.Rate{Tries: 20}
+	for want, tested := range map[string]fix.Result{
+		"1.2.3: fixed (10 of 14, then 0 of 20)":                         {Outcome: fix.Fixed, Old: before, New: after},
+		"1.2.3: fixed, with another violation (10 of 14, then 0 of 20)": {Outcome: fix.FixedBut, Old: before, New: after},
+		"1.2.3: unknown":                       {Outcome: fix.Unknown},
+		"1.2.3: has another violation instead": {Outcome: fix.OtherViolation},
+		"":                                     {Outcome: fix.NotFixed},
+		"1.2.3: no verdict":                    {},
 	} {
-		if got, same := describeFix(bug{Fix: "bin/my-kv-1.2.3"}, printed); got != want || same != (want == "") {
-			t.Errorf("%q: got %q, %t; want %q", printed, got, same, want)
+		if got, same := describeFix(bug{Fix: "bin/my-kv-1.2.3"}, tested); got != want || same != (want == "") {
+			t.Errorf("%+v: got %q, %t; want %q", tested, got, same, want)
 		}
 	}
 }

@@ -11,11 +11,11 @@ import (
 	"slices"
 
 	"rift/checker"
+	"rift/cmd/internal/repro/fix"
 	"rift/cmd/internal/repro/replay"
 	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
-	"rift/harness/sim"
 	"rift/reports"
 	"rift/reports/store"
 )
@@ -38,10 +38,13 @@ type Case struct {
 	Test history.Test `json:"test"`
 	// Violation is what the run must reproduce. If it is zero, the run must have no violation.
 	Violation history.Violation `json:"violation,omitzero"`
+	// Symptom is how that violation shows. Cases of earlier releases lack it.
+	Symptom reports.Symptom `json:"symptom,omitzero"`
 	// Fixed has the symptoms of the bug that a case without a Violation guards against. Such a case
-	// also runs Tries neighbours of its test, with which the bug is unlikely to hide.
+	// is a [fix.Guard], with Tries and Bug. Cases of earlier releases lack the Bug.
 	Fixed []reports.Symptom `json:"fixed,omitempty"`
 	Tries int               `json:"tries,omitempty"`
+	Bug   *fix.Bug          `json:"bug,omitempty"`
 }
 
 // Read reads a case. Errors name the file and the field.
@@ -63,27 +66,14 @@ func Read(path string) (Case, error) {
 	return c, err
 }
 
-// Check reruns a case with the node binary at path, or with node.wasm if path is empty. The case
-// must reproduce its violation with its planted bugs, and have none without them. Check returns a
-// description of the violation.
+// Check reruns a case with the node binary at path, or with the system's own if path is empty. The
+// case must reproduce its violation with its planted bugs, and have none without them. Check
+// returns a description of the result. The error is a [*Failure] if the case ran, but did not pass.
 func Check(ctx context.Context, r runner.Runner, c Case, path string) (shown string, err error) {
-	return c.check(ctx, r, path, len(c.Test.Bugs) > 0)
-}
-
-// check reruns the case, and if twice is set, also reruns it without its planted bugs.
-func (c Case) check(ctx context.Context, r runner.Runner, path string, twice bool) (shown string, err error) {
-	program, err := runner.LoadProgram(ctx, c.Test.Engine, path)
-	if err != nil {
-		return "", err
-	}
-	defer program.Close(context.WithoutCancel(ctx))
-	if shown, err = c.run(ctx, r, program, path); err == nil && c.Tries > 0 {
-		return c.runNeighbours(ctx, r, path)
-	}
-	if err != nil || !twice {
+	if shown, err = c.check(ctx, r, path); err != nil || len(c.Test.Bugs) == 0 || c.Tries > 0 {
 		return shown, err
 	}
-	if _, err := c.withoutBugs().run(ctx, r, program, path); err != nil {
+	if _, err := c.withoutBugs().check(ctx, r, path); err != nil {
 		return shown, fmt.Errorf("without %v: %w", c.Test.Bugs, err)
 	}
 	return shown, nil
@@ -91,51 +81,95 @@ func (c Case) check(ctx context.Context, r runner.Runner, path string, twice boo
 
 // withoutBugs is the case without its planted bugs, which must show no violation.
 func (c Case) withoutBugs() Case {
-	c.Test.Bugs, c.Violation = nil, history.Violation{}
+	c.Test.Bugs, c.Violation, c.Symptom = nil, history.Violation{}, reports.Symptom{}
 	return c
+}
+
+// check reruns the case as it is.
+func (c Case) check(ctx context.Context, r runner.Runner, path string) (shown string, err error) {
+	c.Test.Cluster = history.Simulated
+	b := &replay.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
+	if c.Tries > 0 {
+		return c.guard(ctx, r, b)
+	}
+	if err := b.Load(ctx, c.Test); err != nil {
+		return "", err
+	}
+	defer b.Close(ctx)
+	if c.Violation != (history.Violation{}) {
+		return c.reproduce(ctx, r, b)
+	}
+	made, err := b.Try(ctx, r, c.Test)
+	if err != nil || made.Report.Verdict != checker.Invalid {
+		return made.Report.Reason, err
+	}
+	saved, err := b.Save(ctx, r, c.Test)
+	if err != nil {
+		fmt.Fprintf(r.Err, "rift: warning: cannot keep the run: %v\n", err)
+	}
+	return "", violated(made.Report, saved.Dir)
+}
+
+// guard checks that a fixed bug has not come back.
+func (c Case) guard(ctx context.Context, r runner.Runner, b *replay.Build) (shown string, err error) {
+	result, err := fix.Guard{Test: c.Test, Symptoms: c.Fixed, Bug: c.Bug, Tries: c.Tries}.Check(ctx, r, b)
+	switch verdict := result.Outcome.Verdict(); {
+	case err != nil:
+		return "", err
+	case verdict == checker.Invalid:
+		return "", violated(result.Report, result.Dir)
+	case verdict == checker.Unknown:
+		return "", &Failure{Verdict: verdict, Reason: result.Reason, Dir: result.Dir}
+	}
+	return result.Reason, nil
 }
 
 // maxSeeds is how many consecutive seeds to try before concluding that a case does not reproduce
 // its violation. A different build of the node makes different random choices.
 const maxSeeds = 5
 
-// run simulates the case with a program that was loaded from path, and returns the verdict's
-// reason. It returns an error if the result is not the expected one.
-func (c Case) run(ctx context.Context, r runner.Runner, program *sim.Program, path string) (string, error) {
+// errNotReproduced is wrapped by the error of a case that lacks the violation that it expects.
+var errNotReproduced = errors.New("not reproduced")
+
+// reproduce looks for the violation that the case expects, and returns the verdict's reason.
+func (c Case) reproduce(ctx context.Context, r runner.Runner, b *replay.Build) (string, error) {
 	var found []history.Violation
 	for i := range int64(maxSeeds) {
 		t := c.Test
 		t.Seed += i
-		s, err := runspec.FromTest(t, path)
+		made, err := b.Try(ctx, r, t)
 		if err != nil {
 			return "", err
 		}
-		s.Origin = c.origin(path)
-		_, report, err := r.TrySimulated(ctx, s, program)
-		if err != nil {
-			return "", err
-		}
-		found = store.Violations(report)
-		switch none := c.Violation == (history.Violation{}); {
-		case none && len(found) > 0:
-			return "", violated(report)
-		case none || slices.Contains(found, c.Violation):
-			return report.Reason, nil
+		if found = store.Violations(made.Report); c.shownBy(made.Report) {
+			return made.Report.Reason, nil
 		}
 	}
-	return "", fmt.Errorf("%v was not reproduced with any of %d seeds; the last one found %v", c.Violation, maxSeeds, found)
+	return "", fmt.Errorf("%v was %w with any of %d seeds; the last one found %v", c.Violation, errNotReproduced, maxSeeds, found)
 }
 
-// ErrViolated is wrapped by the error of a case that must have no violation, and has one.
-var ErrViolated = errors.New("expected no violation")
-
-func violated(report checker.Report) error {
-	return fmt.Errorf("%w, but found %v: %s", ErrViolated, store.Violations(report), report.Reason)
+// shownBy reports whether a report has the failure that the case expects.
+func (c Case) shownBy(report checker.Report) bool {
+	if c.Symptom.Checker == "" { // an earlier release saved too little to compare symptoms
+		return slices.Contains(store.Violations(report), c.Violation)
+	}
+	return slices.ContainsFunc(reports.Symptoms(report), c.Symptom.Like)
 }
 
-// neighbours returns the variations of the case's test, and the build with the program at path.
-func (c Case) neighbours(r runner.Runner, path string) (replay.Neighbours, *replay.Build) {
-	return replay.Neighbours{Runner: r, Test: c.Test}, &replay.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
+// A Failure is the error of a case that must have no violation, and has not passed.
+type Failure struct {
+	// Verdict is invalid if it had a violation, and unknown if the build was not put to the test.
+	Verdict checker.Verdict
+	Reason  string
+	Dir     string // a run that shows it; may be empty
+}
+
+// Error returns the reason.
+func (f *Failure) Error() string { return f.Reason }
+
+func violated(report checker.Report, dir string) error {
+	reason := fmt.Sprintf("expected no violation, but found %v: %s", store.Violations(report), report.Reason)
+	return &Failure{Verdict: checker.Invalid, Reason: reason, Dir: dir}
 }
 
 // origin returns the files that a case has brought along, for the program at path. It is zero
@@ -146,33 +180,4 @@ func (c Case) origin(path string) runspec.Origin {
 		return o.ForOtherBuild()
 	}
 	return o
-}
-
-// runNeighbours returns an error if one of the case's tries has a violation, or if fewer than half
-// of them have a verdict.
-func (c Case) runNeighbours(ctx context.Context, r runner.Runner, path string) (string, error) {
-	neighbours, build := c.neighbours(r, path)
-	if err := build.Load(ctx, c.Test); err != nil {
-		return "", err
-	}
-	defer build.Close(ctx)
-	tries, err := neighbours.Try(ctx, build, 1, c.Tries)
-	if err != nil {
-		return "", err
-	}
-	passed, unknown := 0, ""
-	for _, made := range tries {
-		switch replay.Classify(made.Report, c.Fixed) {
-		case replay.Passed:
-			passed++
-		case replay.Inconclusive:
-			unknown = made.Report.Reason
-		default:
-			return "", violated(made.Report)
-		}
-	}
-	if 2*passed < c.Tries {
-		return "", fmt.Errorf("only %d of %d tries have a verdict: %s", passed, c.Tries, unknown)
-	}
-	return fmt.Sprintf("No violation with the seed, or in %d tries with other timing.", passed), nil
 }

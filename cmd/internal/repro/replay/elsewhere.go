@@ -41,23 +41,30 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, s runspec.Spec,
 	return checker.Invalid, nil
 }
 
+// maxNeighbours is how many neighbours of a run are tried if its seed misses the violation.
+const maxNeighbours = 20
+
 // failingNeighbour returns the first of a run's neighbours that has one of some symptoms.
 func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, s runspec.Spec, wanted []reports.Symptom) (judge.Outcome, error) {
 	t, err := Pattern(run)
 	if err != nil {
 		return judge.Outcome{}, err
 	}
-	neighbours, b, number := Neighbours{Runner: r.Runner, Test: t}, &Build{SystemFile: t.SystemFile, Program: s.Program, Origin: s.Origin}, 0
-	live := terminal.NewLive(r.Runner.Progress, terminal.PlainEvery, func() string { return fmt.Sprintf("try %d of at most %d", number, simulatedTries) })
+	b, number := &Build{SystemFile: t.SystemFile, Program: s.Program, Origin: s.Origin}, 0
+	live := terminal.NewLive(r.Runner.Progress, terminal.PlainEvery, func() string { return fmt.Sprintf("try %d of at most %d", number, maxNeighbours) })
 	defer live.End()
-	for number < simulatedTries {
+	for number < maxNeighbours {
 		live.Change(func() { number++ })
-		tried, err := neighbours.Try(ctx, b, number, 1)
+		neighbour, err := Neighbour(t, number)
 		if err != nil {
 			return judge.Outcome{}, err
 		}
-		if Classify(tried[0].Report, wanted) == Failed {
-			return neighbours.Save(ctx, b, number)
+		tried, err := b.Try(ctx, r.Runner, neighbour)
+		if err != nil {
+			return judge.Outcome{}, err
+		}
+		if Classify(tried.Report, wanted) == Failed {
+			return b.Save(ctx, r.Runner, neighbour)
 		}
 	}
 	return judge.Outcome{}, fmt.Errorf("the violation did not occur in %d further tries; replay the run where those files are as it had them, such as in the CI job's image", number)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 	"rift/nemesis"
+	"rift/reports"
 	"rift/reports/store"
 )
 
@@ -46,7 +46,8 @@ type Replay struct {
 // OnNodes repeats a run on real nodes, on the same kind of cluster. The verdict is invalid if a
 // replay reproduces the violation, and unknown otherwise.
 func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
-	wanted := store.Violations(judge.Run(ctx, run, s.Workload))
+	report := judge.Run(ctx, run, s.Workload)
+	wanted := reports.Symptoms(report)
 	if len(wanted) == 0 {
 		return checker.Unknown, usage.Errorf("%s: the run has no violation to reproduce", run.Dir)
 	}
@@ -58,8 +59,8 @@ func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (
 	r.warnOfOtherOperations(run, s)
 	defer r.announceProgram(run)()
 	fmt.Fprintf(r.Runner.Out, "replaying %s %s on %s (--as %s), looking for %s\n",
-		run.Dir, plural.Count(r.Times, "time"), run.Test.Cluster, r.As, wanted[0])
-	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: wanted}
+		run.Dir, plural.Count(r.Times, "time"), run.Test.Cluster, r.As, wanted[0].Violation)
+	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(report)}
 	s.Test.Name = Name
 	p := newProgress(r, run)
 	defer p.end()
@@ -94,7 +95,8 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 	r.noteUnsaved(run)
 	defer r.announceProgram(run)()
 	began := time.Now()
-	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(judge.Run(ctx, run, s.Workload))}
+	report := judge.Run(ctx, run, s.Workload)
+	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(report)}
 	s.Test.Name = Name
 	s.Replayed = true
 	p := newProgress(r, run)
@@ -112,7 +114,7 @@ func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec)
 		if ctx.Err() != nil {
 			break // an interrupted replay cannot be compared
 		}
-		one := compare(made, all.Wanted)
+		one := compare(made, reports.Symptoms(report))
 		all.Replays = append(all.Replays, one)
 		changed := native.Changed(run.Simulation.Depends, history.LoadSimulation(made.Dir).Depends)
 		if err := checkIdentical(run, one, build.Version()); err != nil {
@@ -228,11 +230,12 @@ func (r Replay) warnOfOtherOperations(run *history.Run, s runspec.Spec) {
 	}
 }
 
-// compare checks whether a run reproduced one of the wanted violations.
-func compare(made judge.Outcome, wanted []history.Violation) history.Replay {
-	r := history.Replay{Dir: made.Dir, Verdict: made.Report.Verdict.String(), Violations: store.Violations(made.Report)}
-	r.Reproduced = slices.ContainsFunc(r.Violations, func(v history.Violation) bool { return slices.Contains(wanted, v) })
-	return r
+// compare checks whether a run reproduced one of the wanted symptoms.
+func compare(made judge.Outcome, wanted []reports.Symptom) history.Replay {
+	return history.Replay{
+		Dir: made.Dir, Verdict: made.Report.Verdict.String(), Violations: store.Violations(made.Report),
+		Reproduced: Classify(made.Report, wanted) == Failed,
+	}
 }
 
 // describe is the outcome of a replay in a sentence.

@@ -16,7 +16,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
-	"rift/reports/store"
+	"rift/reports"
 )
 
 // maxSeeds is how many seeds the simulation tries in order to reproduce a run on real nodes.
@@ -33,7 +33,7 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 	if run.Test.Cluster == history.Simulated {
 		return checker.Unknown, usage.Errorf("--from: %s is already a simulated run; repeat it with `rift replay %s`", dir, shell.Quote(dir))
 	}
-	wanted := store.Violations(judge.Run(ctx, run, s.Workload))
+	wanted := reports.Symptoms(judge.Run(ctx, run, s.Workload))
 	o.System, o.Workload = cmp.Or(run.Test.SystemFile, run.Test.System), run.Test.Workload
 	if err := o.FillForSimulation(); err != nil {
 		return checker.Unknown, err
