@@ -26,7 +26,7 @@ func TestAReplayTestsAFix(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, exitValid, "✓ FIXED", "replay", dir, "--bin", relative, "--store", store)
+	expect(t, exitValid, "✓ FIXED", "replay", dir, "--bin", relative, "--store", store, "--times", "7")
 	if latest, _ := filepath.EvalSymlinks(filepath.Join(store, "latest")); latest != dir {
 		t.Errorf("the latest run is %s, want %s", latest, dir)
 	}
@@ -79,7 +79,7 @@ func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
 	expect(t, exitValid, "so the case has", "adopt", dir, "--as", "lost", "--into", cases, "--force")
 	expect(t, exitValid, "tries with other timing", "regress", cases)
 	rebuild(t, program, "records++;", "records++, usleep(700);")
-	expect(t, exitInvalid, "expected no violation", "regress", filepath.Join(cases, "lost.json"))
+	riftIn(t, t.TempDir(), exitInvalid, "expected no violation", "regress", filepath.Join(cases, "lost.json"))
 }
 
 // TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The
@@ -92,7 +92,7 @@ func TestABugThatHasOnlyMovedIsNotFixed(t *testing.T) {
 	dir := simulatePlan(t, exitInvalid, plan, file, "-w", "durability", "--time", "3s", "--rate", "100", "-c", "4")
 	moved := filepath.Join(filepath.Dir(file), "moved")
 	rebuild(t, moved, "static void roll(void) {", `static void roll(void) { close(open_file("next.tmp", O_CREAT));`)
-	expect(t, exitInvalid, "fails if that comes at a crash point nearby", "replay", dir, "--bin", moved, "--store", t.TempDir())
+	expect(t, exitInvalid, "The new build fails with the kill fault", "replay", dir, "--bin", moved, "--store", t.TempDir())
 }
 
 // TestASoakListsEachBugOnce has a store that loses data in a crash while it rolls its log, and does

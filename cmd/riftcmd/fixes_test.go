@@ -35,13 +35,13 @@ var storeBugs = []storeBug{
 	{
 		name: "unsynced-checkpoint", plan: "at 500ms optional before any nth 10 during serving latest 1s power one loss=all for 20ms",
 		flags: "-w durability --time 2s --holds none",
-		wrong: []string{"sync-after-rename", "seldom", "sync-most"},
+		wrong: []string{"sync-after-rename", "seldom", "sync-most", "ignore-damage"},
 		right: []string{"sync-before-rename", "sync-on-write", "sync-before-rename other-names"},
 	},
 	{
 		name: "delete-first", plan: "at 500ms optional after unlink:checkpoint during serving within 2s kill one for 20ms",
 		flags: "-w durability --time 3s --holds none",
-		wrong: []string{"keep-backup", "other-names", "seldom"},
+		wrong: []string{"keep-backup", "other-names", "seldom", "delete-seldom", "keep-backup less-often", "refuse"},
 		right: []string{"only-rename", "keep-backup read-backup"},
 	},
 	{
@@ -137,7 +137,9 @@ func (p project) expect(want int, mention string, args ...string) string {
 }
 
 // TestEveryFix shrinks the run of each bug, and tests each attempt to fix it with replay and with
-// regress. It takes about ten minutes.
+// regress. It takes about 20 minutes of CPU time:
+//
+//	go test ./cmd/riftcmd -run TestEveryFix -fixes -timeout 1h
 func TestEveryFix(t *testing.T) {
 	if !*allFixes {
 		t.Skip("needs -fixes")

@@ -75,10 +75,7 @@ func TestFromARunToATest(t *testing.T) {
 	if code, _, errOut := process(t, args...); code != exitUsage || !strings.Contains(errOut, "already exists") {
 		t.Errorf("adopting twice: exit %d, %s", code, errOut)
 	}
-	if code, _, errOut := process(t, "adopt", "--bin", wasm, "--into", cases, "--as", "mended", "--mended", small.Dir); code != exitFailed ||
-		!strings.Contains(errOut, "expected no violation") {
-		t.Errorf("adopting as mended what still fails: exit %d, %s", code, errOut)
-	}
+	riftIn(t, t.TempDir(), exitFailed, "expected no violation", "adopt", "--bin", wasm, "--into", cases, "--as", "mended", "--mended", small.Dir)
 }
 
 // TestReplaySaysWhereASimulationParts changes one byte of the recorded history.

@@ -60,7 +60,7 @@ func (t *test) tryAround(ctx context.Context, work survey) error {
 			}
 		}
 	}
-	t.tally.untried, t.tally.spared = len(s.queue), s.spared(workAt(work.calm.Points))
+	t.tally.untried, t.tally.spared = len(s.queue), s.spared(workAt(work.calm))
 	return nil
 }
 

@@ -147,11 +147,10 @@ type goal struct {
 // run tests the new build after its run with the same seed, which did not have the bug's violation.
 func (t *test) run(ctx context.Context, own judge.Outcome, g goal) error {
 	t.show("looking at the new build's file calls")
-	work, err := t.survey(ctx, t.new, own.Run)
+	work, err := t.surveyNew(ctx, own.Run)
 	if err != nil {
 		return fmt.Errorf("run the new build: %w", err)
 	}
-	t.change = change{t.bug.Work, workAt(work.points())}
 	if err := t.tryAround(ctx, work); err != nil {
 		return err
 	}

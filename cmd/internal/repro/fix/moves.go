@@ -28,7 +28,7 @@ func (t *test) firstMoves(s survey) []move {
 	for _, m := range t.movables() {
 		f := m.plan[m.index]
 		hit := t.bug.hit(f)
-		m.as, m.nth = atCall(f), 1
+		m.as, m.nth, m.span = atCall(f), 1, s.span
 		for _, m.point = range points {
 			rank := t.change.rank(stepAt(m.point.CrashPoint), f, hit)
 			if rank == unrelated || !distinct(m.point, points) || !crashes(f) && m.point.When != history.OnBefore {

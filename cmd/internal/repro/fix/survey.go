@@ -15,39 +15,85 @@ import (
 	"rift/reports/store"
 )
 
-// A survey has the two runs that show a build's work. Both are empty without a lossy disk.
+// A survey holds what some runs have shown of a build's work. It is empty without a lossy disk.
 type survey struct {
 	own *history.Run // of the test itself
-	// calm has the workload's own load, and nothing that interrupts a step.
-	calm *history.Run
+	// calm has the points of a run with the workload's own load, in which nothing interrupts a
+	// step. It has passed them within span.
+	calm history.CrashPoints
+	span history.Duration
 }
 
-func (s survey) points() history.CrashPoints { return s.own.Points.Merge(s.calm.Points) }
+func (s survey) points() history.CrashPoints { return s.own.Points.Merge(s.calm) }
 
 // survey runs a build to see its work. own is its run of the test, if there is one already.
 func (t *test) survey(ctx context.Context, b *replay.Build, own *history.Run) (survey, error) {
-	plain := t.plain()
-	if plain.Disk == "" {
-		return survey{new(history.Run), new(history.Run)}, nil
+	s := survey{own: new(history.Run), span: t.bug.Length + history.Duration(time.Second)}
+	if t.plain().Disk == "" {
+		return s, nil
 	}
+	if s.own = own; own == nil || own.Test.Disk == "" {
+		made, err := b.Try(ctx, t.runner, t.plain())
+		if err != nil {
+			return s, err
+		}
+		s.own = made.Run
+	}
+	calm, err := t.runCalm(ctx, b, s.span)
+	if err != nil {
+		return s, err
+	}
+	s.calm = calm.Points
+	return s, nil
+}
+
+// runCalm runs a build for some time under the workload's own load, without crashes or disk errors.
+func (t *test) runCalm(ctx context.Context, b *replay.Build, length history.Duration) (*history.Run, error) {
 	calm := t.with(slices.DeleteFunc(slices.Clone(t.faults), movable))
-	calm.Time = t.bug.Length + history.Duration(time.Second)
+	calm.Time = length
 	calm, err := replay.Neighbour(calm, ownLoad(0))
 	if err != nil {
-		return survey{}, err
+		return nil, err
 	}
-	tests := []history.Test{calm}
-	if own == nil || own.Test.Disk == "" {
-		tests = append(tests, plain)
-	}
-	made, err := t.tryAll(ctx, b, tests)
+	made, err := b.Try(ctx, t.runner, calm)
+	return made.Run, cmp.Or(err, ctx.Err())
+}
+
+// longSurvey is how long a build runs to show that it has dropped a step, and not put it off.
+const longSurvey = history.Duration(30 * time.Second)
+
+// surveyNew runs the new build to see its work, and compares that with the old build's. If a step
+// that the bug needs is missing, it looks for that in a longer run.
+func (t *test) surveyNew(ctx context.Context, own *history.Run) (survey, error) {
+	s, err := t.survey(ctx, t.new, own)
 	if err != nil {
-		return survey{}, err
+		return s, err
 	}
-	if len(made) > 1 {
-		own = made[1].Run
+	t.change = change{old: t.bug.Work, new: workAt(s.points())}
+	// A try may wait for its faults for this long.
+	reach := max(s.span, min(t.pattern.Time, longSurvey)+history.Duration(time.Second))
+	length, calm := s.span, workAt(s.calm)
+	for _, need := range t.bug.Needs {
+		if need.Step.Stage != history.StageServing || calm.has(need.Step) {
+			continue
+		}
+		if length = max(length, reach); !t.change.new.has(need.Step) && len(t.change.counterparts(need.Step)) > 0 {
+			length = max(length, longSurvey)
+		}
 	}
-	return survey{own, made[0].Run}, nil
+	if length == s.span {
+		return s, nil
+	}
+	long, err := t.runCalm(ctx, t.new, length)
+	if err != nil {
+		return s, err
+	}
+	start, _ := store.MainPhase(long)
+	s.span, s.calm = reach, slices.DeleteFunc(slices.Clone(long.Points), func(p history.PointCount) bool {
+		return p.First > start+time.Duration(reach)
+	})
+	t.change.new, t.change.eventually = workAt(s.points()), workAt(long.Points)
+	return s, nil
 }
 
 // ownLoad returns the number of the nth neighbour, from 0, that has the workload's own load.

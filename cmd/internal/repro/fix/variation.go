@@ -124,6 +124,7 @@ type move struct {
 	index int // of the fault
 	point history.PointCount
 	nth   int
+	span  history.Duration // within which the build has passed the point
 	// as has the kind, the arguments and the duration that the fault gets.
 	as history.PlannedFault
 	// early means that the fault waits from the beginning, for a step that is taken only then.
@@ -152,7 +153,7 @@ func (t *test) moved(m move) (variation, error) {
 	changed, err := t.with(faults), error(nil)
 	if !m.exact {
 		// A plan ends soon after its optional faults, so this time passes only if the step is missed.
-		changed.Time = max(changed.Time, f.At+f.For+(t.bug.Length+history.Duration(2*time.Second))*history.Duration(min(m.nth, occurrences)))
+		changed.Time = max(changed.Time, f.At+f.For+(m.span+history.Duration(time.Second))*history.Duration(min(m.nth, occurrences)))
 		changed, err = replay.Neighbour(changed, ownLoad(m.nth))
 	}
 	if m.early {

@@ -3,6 +3,7 @@ package fix
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"rift/harness/history"
@@ -20,11 +21,8 @@ func stepAt(p history.CrashPoint) Step { return Step{p.Call, p.Path, p.Stage} }
 
 // String describes the step: `renaming "snap/#.tmp" during recovery`.
 func (s Step) String() string {
-	return s.point(history.OnBefore).String()[len(history.OnBefore+" "):]
-}
-
-func (s Step) point(when string) history.CrashPoint {
-	return history.CrashPoint{When: when, Call: s.Call, Path: s.Path, Stage: s.Stage}
+	before := history.CrashPoint{When: history.OnBefore, Call: s.Call, Path: s.Path, Stage: s.Stage}
+	return strings.TrimPrefix(before.String(), history.OnBefore+" ")
 }
 
 // A StepCount says how often a build took a step.
@@ -52,7 +50,7 @@ func workAt(points history.CrashPoints) (w Work) {
 			w = append(w, StepCount{stepAt(p.CrashPoint), float64(p.Count) / float64(most[p.Stage]), history.Duration(p.First)})
 		}
 	}
-	slices.SortStableFunc(w, func(a, b StepCount) int { return cmp.Compare(a.Share, b.Share) })
+	slices.SortStableFunc(w, func(a, b StepCount) int { return cmp.Or(cmp.Compare(a.Share, b.Share), cmp.Compare(a.First, b.First)) })
 	return w
 }
 
@@ -72,6 +70,8 @@ func (w Work) has(s Step) bool {
 type change struct {
 	old Work // nil if it is not known
 	new Work
+	// eventually is the new build's work in a longer run than any try, if there was such a run.
+	eventually Work
 }
 
 // added reports whether only the new build takes a step.
@@ -83,10 +83,13 @@ func (c change) added(s Step) bool { return c.old != nil && !c.old.has(s) }
 //   - steps that the old build took together with it: as often, and first at about the same time;
 //   - steps that only the new build takes, roughly as often.
 //
-// A build that merely puts the work off has neither. If the old build's work is not known, any rare
-// step of the same stage may be a counterpart.
+// A step that the new build merely puts off has none. If the old build's work is not known, any
+// rare step of the same stage may be a counterpart.
 func (c change) counterparts(s Step) (all []Step) {
 	const together, asOften, roughly = 250 * time.Millisecond, 1.5, 4
+	if !c.new.has(s) && c.eventually.has(s) {
+		return nil
+	}
 	own, known := c.old.find(s)
 	within := func(ratio float64, other StepCount) bool {
 		return max(own.Share, other.Share) <= ratio*min(own.Share, other.Share)

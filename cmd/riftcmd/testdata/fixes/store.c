@@ -128,7 +128,7 @@ static void recover(void) {
 	if (fd >= 0) {
 		load(fd, &ended);
 		errno = EBADMSG;
-		check(ended, "load the checkpoint");
+		check(ended || has("ignore-damage"), "load the checkpoint");
 		close(fd);
 	}
 	open_journal();
@@ -162,7 +162,7 @@ static void checkpoint(void) {
 		check(fsync(fd) == 0, "sync the checkpoint");
 	if (has("keep-backup"))
 		rename(CHECKPOINT, BACKUP);
-	else if (has("delete-first") && !has("only-rename"))
+	else if (has("delete-first") && !has("only-rename") && (!has("delete-seldom") || checkpoints % 40 == 0))
 		unlink(CHECKPOINT);
 	check(rename(DRAFT, CHECKPOINT) == 0, "rename the checkpoint");
 	if (has("sync-after-rename"))
@@ -196,7 +196,7 @@ static void sync_journal(void) { check(fdatasync(journal) == 0, "sync the journa
 static int append(const char *key, const char *value) {
 	char *data = NULL;
 	size_t size = 0;
-	if (appended >= (has("seldom") ? 2000 : 20))
+	if (appended >= (has("seldom") ? 2000 : has("less-often") ? 150 : 20))
 		checkpoint();
 	encode(&data, &size, key, value);
 	int ok = write_record(data, size);
@@ -218,6 +218,8 @@ __attribute__((noinline)) static void replace(const char *key, const char *value
 }
 
 __attribute__((noinline)) static int put(const char *key, const char *value) {
+	if (has("refuse"))
+		return 503;
 	char *copy = has("copy-first") ? strdup(value) : NULL;
 	pthread_mutex_lock(&mutex);
 	int ok = append(key, value);
