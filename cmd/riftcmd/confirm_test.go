@@ -1,15 +1,18 @@
 package riftcmd
 
 import (
-	"encoding/json"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/check/judge"
+	"rift/cmd/internal/repro/fix"
 	"rift/cmd/internal/repro/regression"
+	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/reports"
 )
 
 func TestAWrongFixIsNotConfirmed(t *testing.T) {
@@ -21,12 +24,17 @@ func TestAWrongFixIsNotConfirmed(t *testing.T) {
 		want             int
 	}{
 		{"sync-after-rename", `loss=data before syncing "checkpoint"`, exitInvalid},
-		{"seldom", "In 6 of 6 tries, the new build never got as far as", exitUnknown},
 		{"ignore-damage", "another violation in 6 of 6 tries", exitInvalid},
+		{"seldom", "In 6 of 6 tries, the new build never got as far as", exitUnknown},
 	} {
 		p.build("new", c.changes)
 		p.expect(c.want, c.mention, "replay", p.run, "--bin", "./new")
 	}
+	record, err := fix.ReadRecord(filepath.Join(p.dir, p.run))
+	if err != nil || record.Old == nil || record.Result.Outcome != fix.Unknown {
+		t.Fatalf("the record is %+v: %v", record, err)
+	}
+	p.expect(exitUnknown, "the new build never got as far as", "regress", p.saveCase(&record.Old.Bug), "--bin", "./new")
 }
 
 func TestALongerTimeoutIsNoFix(t *testing.T) {
@@ -37,35 +45,41 @@ func TestALongerTimeoutIsNoFix(t *testing.T) {
 	p.expect(exitInvalid, "fails with faults that last 1s longer", "replay", p.run, "--bin", "./new")
 }
 
-// TestAConfirmedFixBecomesARegressionTest fixes the bug in another system file, and runs the
-// commands that Rift prints.
-func TestAConfirmedFixBecomesARegressionTest(t *testing.T) {
+// TestACaseOfAnEarlierReleaseFindsAMovedBug has builds in which the case's own fault never fires.
+func TestACaseOfAnEarlierReleaseFindsAMovedBug(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	p := newProject(t, "delete-first")
-	printed := func(out, command string) []string {
-		return strings.Fields(regexp.MustCompile(`rift (` + command + ` .*)`).FindStringSubmatch(out)[1])
+	path := p.saveCase(nil)
+	for _, changes := range []string{"other-names", "keep-backup"} {
+		p.build("kv", changes)
+		p.expect(exitValid, "INVALID", printedArgs(t, p.expect(exitInvalid, "directory store/", "regress", path), "report")...)
 	}
-	p.build("new", "only-rename")
-	p.write("new.yaml", strings.Replace(read(t, filepath.Join(p.dir, "kv.yaml")), "./kv", "./new", 1))
-	out := p.expect(exitValid, "✓ FIXED", "replay", p.run, "--system", "new.yaml", "--times", "7")
-	regress := printed(p.expect(exitValid, "the one that `rift replay` has confirmed", printed(out, "adopt")...), "regress")
+}
 
-	p.build("new", "seldom")
-	p.expect(exitUnknown, "the new build never got as far as", regress...)
-	p.build("new", "keep-backup")
-	p.expect(exitValid, "INVALID", printed(p.expect(exitInvalid, "directory store/", regress...), "report")...)
-
-	// An earlier release saved no description of the bug.
-	path := filepath.Join(p.dir, regress[1])
-	var c regression.Case
-	if err := json.Unmarshal([]byte(read(t, path)), &c); err != nil || c.Bug == nil {
-		t.Fatalf("the case is %+v: %v", c, err)
+// saveCase saves the case that guards against the project's bug, without the runs that rift adopt
+// takes to confirm a fix. It returns the case's path.
+func (p project) saveCase(bug *fix.Bug) string {
+	p.t.Helper()
+	run, s, err := runspec.Load(filepath.Join(p.dir, p.run), "")
+	if err != nil {
+		p.t.Fatal(err)
 	}
-	c.Bug = nil
+	c := regression.Case{Test: run.Test, Fixed: reports.Symptoms(judge.Run(p.t.Context(), run, s.Workload)), Tries: 6, Bug: bug}
+	c.Test.SystemFile = "kv.yaml"
+	path := filepath.Join(p.dir, "case.json")
 	if err := history.WriteJSON(path, c); err != nil {
-		t.Fatal(err)
+		p.t.Fatal(err)
 	}
-	p.build("new", "other-names")
-	p.expect(exitInvalid, "expected no violation", regress...)
+	return path
+}
+
+// printedArgs returns the arguments of a command that rift has printed.
+func printedArgs(t *testing.T, out, command string) []string {
+	t.Helper()
+	found := regexp.MustCompile(`rift (` + command + ` .*)`).FindStringSubmatch(out)
+	if found == nil {
+		t.Fatalf("no rift %s in\n%s", command, out)
+	}
+	return strings.Fields(found[1])
 }

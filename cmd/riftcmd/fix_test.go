@@ -69,17 +69,22 @@ func TestALogLineNeitherFixesABugNorChangesTheHistory(t *testing.T) {
 	}
 }
 
+// TestAFailureBecomesATestThatSurvivesRebuilds fixes the bug in the system file, and runs the
+// commands that Rift prints.
 func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	file, cases := crashStore(t, "log", "sync-first"), t.TempDir()
-	dir, program := lostWrite(t, file), filepath.Join(filepath.Dir(file), "kv")
-	expect(t, exitValid, "The case expects this violation", "adopt", dir, "--as", "lost", "--into", cases)
-	rebuild(t, program, "return strstr(mistake, name) != NULL;", "return 0;")
-	expect(t, exitValid, "so the case has", "adopt", dir, "--as", "lost", "--into", cases, "--force")
-	expect(t, exitValid, "tries with other timing", "regress", cases)
-	rebuild(t, program, "records++;", "records++, usleep(700);")
-	riftIn(t, t.TempDir(), exitInvalid, "expected no violation", "regress", filepath.Join(cases, "lost.json"))
+	file := crashStore(t, "log", "sync-first")
+	p := project{t: t, dir: filepath.Dir(file), run: lostWrite(t, file)}
+	p.expect(exitValid, "The case expects this violation", "adopt", p.run)
+	p.write("kv.yaml", strings.Replace(read(t, file), "sync-first", "none", 1))
+	adopt := printedArgs(t, p.expect(exitValid, "✓ FIXED", "replay", p.run, "--system", "kv.yaml", "--times", "10"), "adopt")
+	regress := printedArgs(t, p.expect(exitValid, "the one that `rift replay` has confirmed", adopt...), "regress")
+	p.expect(exitValid, "tries with other timing", regress...)
+	p.write("kv.yaml", strings.Replace(read(t, file), "none", "sync-first", 1))
+	rebuild(t, filepath.Join(p.dir, "kv"), "records++;", "records++, usleep(700);")
+	p.expect(exitInvalid, "expected no violation", regress...)
+	p.expect(exitFailed, "expected no violation", adopt...)
 }
 
 // TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The

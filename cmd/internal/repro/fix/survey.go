@@ -26,6 +26,19 @@ type survey struct {
 
 func (s survey) points() history.CrashPoints { return s.own.Points.Merge(s.calm) }
 
+// cleansUp reports whether a step deals with what the last fault has left behind: the build took it
+// only after that fault, on a file that is part of its usual work. The bug does not need it.
+func (s survey) cleansUp(step Step) bool {
+	var last time.Duration
+	for _, e := range effective(s.own) {
+		last = max(last, e.Time)
+	}
+	calm := workAt(s.calm)
+	taken, _ := workAt(s.own.Points).find(step)
+	return step.Stage == history.StageServing && time.Duration(taken.First) > last && !calm.has(step) &&
+		slices.ContainsFunc(calm, func(usual StepCount) bool { return usual.Path == step.Path })
+}
+
 // survey runs a build to see its work. own is its run of the test, if there is one already.
 func (t *test) survey(ctx context.Context, b *replay.Build, own *history.Run) (survey, error) {
 	s := survey{own: new(history.Run), span: t.bug.Length + history.Duration(time.Second)}
@@ -145,6 +158,7 @@ func (t *test) describe(ctx context.Context, run *history.Run, old *replay.Build
 		steps := conditionsOf(&history.Run{Points: s.points()})
 		t.bug.Needs = append(steps, t.bug.Needs...)
 	}
+	t.bug.Needs = slices.DeleteFunc(t.bug.Needs, func(c Condition) bool { return c.Fault == "" && s.cleansUp(c.Step) })
 	return nil
 }
 

@@ -152,7 +152,7 @@ func (t *test) moved(m move) (variation, error) {
 	f.Trigger, f.Kind, f.Args, f.For = &trigger, m.as.Kind, m.as.Args, m.as.For
 	changed, err := t.with(faults), error(nil)
 	if !m.exact {
-		// A plan ends soon after its optional faults, so this time passes only if the step is missed.
+		// A plan ends soon after its optional faults, so this is only a limit.
 		changed.Time = max(changed.Time, f.At+f.For+(m.span+history.Duration(time.Second))*history.Duration(min(m.nth, occurrences)))
 		changed, err = replay.Neighbour(changed, ownLoad(m.nth))
 	}

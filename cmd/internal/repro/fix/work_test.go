@@ -15,17 +15,19 @@ func step(text string) Step {
 	return Step{call, path, history.StageServing}
 }
 
+// passed returns the count of the crash point before a step.
+func passed(text string, count int, first time.Duration) history.PointCount {
+	s := step(text)
+	return history.PointCount{CrashPoint: history.CrashPoint{When: history.OnBefore, Call: s.Call, Path: s.Path, Stage: s.Stage}, Count: count, First: first}
+}
+
 // work returns the work of a store that takes some steps for each write, and others for every
 // fortieth. Commas separate the steps.
 func work(each, seldom string) Work {
 	var points history.CrashPoints
 	for every, steps := range map[int]string{1: each, 40: seldom} {
 		for text := range strings.FieldsFuncSeq(steps, func(r rune) bool { return r == ',' }) {
-			s := step(text)
-			points = append(points, history.PointCount{
-				CrashPoint: history.CrashPoint{When: history.OnBefore, Call: s.Call, Path: s.Path, Stage: s.Stage},
-				Count:      400 / every, First: time.Duration(every) * 10 * time.Millisecond,
-			})
+			points = append(points, passed(text, 400/every, time.Duration(every)*10*time.Millisecond))
 		}
 	}
 	return workAt(points)
