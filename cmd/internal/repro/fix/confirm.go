@@ -159,7 +159,7 @@ func (c *Comparison) print(r runner.Runner, n counts, result Result) {
 	if n.around > 0 && !n.violated() {
 		line := fmt.Sprintf("with other faults around the run's: The violation does not occur in %s", tries(n.around))
 		if n.untried > 0 {
-			line += fmt.Sprintf("; %d more were left out", n.untried)
+			line += fmt.Sprintf("; the limit left out at least %d more", n.untried)
 		}
 		fmt.Fprintln(r.Out, line+".")
 	}
