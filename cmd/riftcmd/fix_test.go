@@ -26,7 +26,7 @@ func TestAReplayTestsAFix(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, exitValid, "✓ FIXED", "replay", dir, "--bin", relative, "--store", store)
+	expect(t, exitValid, "✓ FIXED", "replay", dir, "--bin", relative, "--store", store, "--times", "7")
 	if latest, _ := filepath.EvalSymlinks(filepath.Join(store, "latest")); latest != dir {
 		t.Errorf("the latest run is %s, want %s", latest, dir)
 	}
@@ -69,17 +69,22 @@ func TestALogLineNeitherFixesABugNorChangesTheHistory(t *testing.T) {
 	}
 }
 
+// TestAFailureBecomesATestThatSurvivesRebuilds fixes the bug in the system file, and runs the
+// commands that Rift prints.
 func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	file, cases := crashStore(t, "log", "sync-first"), t.TempDir()
-	dir, program := lostWrite(t, file), filepath.Join(filepath.Dir(file), "kv")
-	expect(t, exitValid, "The case expects this violation", "adopt", dir, "--as", "lost", "--into", cases)
-	rebuild(t, program, "return strstr(mistake, name) != NULL;", "return 0;")
-	expect(t, exitValid, "so the case has", "adopt", dir, "--as", "lost", "--into", cases, "--force")
-	expect(t, exitValid, "tries with other timing", "regress", cases)
-	rebuild(t, program, "records++;", "records++, usleep(700);")
-	expect(t, exitInvalid, "expected no violation", "regress", filepath.Join(cases, "lost.json"))
+	file := crashStore(t, "log", "sync-first")
+	p := project{t: t, dir: filepath.Dir(file), run: lostWrite(t, file)}
+	p.expect(exitValid, "The case expects this violation", "adopt", p.run)
+	p.write("kv.yaml", strings.Replace(read(t, file), "sync-first", "none", 1))
+	adopt := printedArgs(t, p.expect(exitValid, "✓ FIXED", "replay", p.run, "--system", "kv.yaml", "--times", "10"), "adopt")
+	regress := printedArgs(t, p.expect(exitValid, "the one that `rift replay` has confirmed", adopt...), "regress")
+	p.expect(exitValid, "tries with other timing", regress...)
+	p.write("kv.yaml", strings.Replace(read(t, file), "none", "sync-first", 1))
+	rebuild(t, filepath.Join(p.dir, "kv"), "records++;", "records++, usleep(700);")
+	p.expect(exitInvalid, "expected no violation", regress...)
+	p.expect(exitFailed, "expected no violation", adopt...)
 }
 
 // TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The
@@ -92,7 +97,7 @@ func TestABugThatHasOnlyMovedIsNotFixed(t *testing.T) {
 	dir := simulatePlan(t, exitInvalid, plan, file, "-w", "durability", "--time", "3s", "--rate", "100", "-c", "4")
 	moved := filepath.Join(filepath.Dir(file), "moved")
 	rebuild(t, moved, "static void roll(void) {", `static void roll(void) { close(open_file("next.tmp", O_CREAT));`)
-	expect(t, exitInvalid, "fails if that comes at a crash point nearby", "replay", dir, "--bin", moved, "--store", t.TempDir())
+	expect(t, exitInvalid, "The new build fails with the kill fault", "replay", dir, "--bin", moved, "--store", t.TempDir())
 }
 
 // TestASoakListsEachBugOnce has a store that loses data in a crash while it rolls its log, and does
