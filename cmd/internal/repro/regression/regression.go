@@ -153,7 +153,7 @@ func (c Case) shownBy(report checker.Report) bool {
 	if c.Symptom.Checker == "" { // an earlier release saved too little to compare symptoms
 		return slices.Contains(store.Violations(report), c.Violation)
 	}
-	return slices.ContainsFunc(reports.Symptoms(report), c.Symptom.Like)
+	return reports.Shows(report, c.Symptom)
 }
 
 // A Failure is the error of a case that must have no violation, and has not passed.

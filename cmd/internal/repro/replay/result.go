@@ -21,10 +21,8 @@ const (
 // Classify returns what a report shows about some symptoms. A shrunk run has too few operations for
 // a valid verdict, so only the checkers that had found the symptoms count.
 func Classify(report checker.Report, wanted []reports.Symptom) Result {
-	for _, s := range reports.Symptoms(report) {
-		if slices.ContainsFunc(wanted, s.Like) {
-			return Failed
-		}
+	if slices.ContainsFunc(wanted, func(s reports.Symptom) bool { return reports.Shows(report, s) }) {
+		return Failed
 	}
 	if report.Verdict == checker.Invalid {
 		return FailedOtherwise
