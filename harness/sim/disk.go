@@ -250,7 +250,7 @@ func (d *disk) powerFail(how diskmodel.Loss, r *rand.Rand) (lost loss) {
 		}
 	}
 	for _, f := range slices.SortedFunc(maps.Keys(d.dirty), func(a, b *file) int { return cmp.Compare(a.number, b.number) }) {
-		if bytes, _ := f.Content.Restore(f, f.Size(), how, r); bytes > 0 {
+		if bytes, _ := d.pending.Restore(&f.Inode, f, how, r); bytes > 0 {
 			lost.bytes, lost.files = lost.bytes+bytes, lost.files+1
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"slices"
 	"time"
 )
 
@@ -37,6 +38,7 @@ var zeros page
 type Content struct {
 	size    int64           // the durable length, in bytes
 	set     *lengths        // lengths set since the journal's last commit; nil: none
+	passed  []int64         // the lengths through which it has grown to the live one, ascending
 	resized time.Time       // when the live length began to differ from size; zero: it does not differ
 	pages   map[int64]dirty // by the page's number
 	doomed  bool            // whether any of the pages may be doomed
@@ -57,6 +59,7 @@ type dirty struct {
 	// an fsync of the page failed, so the kernel will not write it unless it changes again
 	doomed bool
 	direct bool // its last write bypassed the cache, so a failed fsync does not drop it
+	fresh  bool // it had no block, and one call has written it
 }
 
 // preserve saves the durable content of pages before the n bytes at off change.
@@ -85,6 +88,22 @@ func (c *Content) preserve(file io.ReaderAt, off, n int64, now time.Time) error 
 	}
 	return nil
 }
+
+// markFresh records which pages get their first block from a write of n bytes at off, which
+// preserve has seen. holes says whether the write may touch any such page.
+func (c *Content) markFresh(file File, live, off, n int64, holes bool) {
+	for i := off / PageSize; i*PageSize < off+n; i++ {
+		d := c.pages[i]
+		if fresh := holes && (i*PageSize >= live || d.before == &zeros && file.HasHole(i*PageSize, 1)); fresh != d.fresh {
+			d.fresh = fresh
+			c.pages[i] = d
+		}
+	}
+}
+
+// Mapped records that the page at an offset has just changed through a mapping. That may have taken
+// many stores, between which the kernel may have given it a block.
+func (c *Content) Mapped(off int64) { c.markFresh(nil, 0, off, 1, false) }
 
 // hasData reports whether the n bytes at off, which preserve has seen, are known to lie in no hole.
 // Asking the file takes time in proportion to its length.
@@ -144,6 +163,8 @@ func (c *Content) setLength(size int64) {
 		c.set = &lengths{shortest: c.size}
 	}
 	c.set.shortest, c.set.last = min(c.set.shortest, size), size
+	shorter, _ := slices.BinarySearch(c.passed, size)
+	c.passed = append(c.passed[:shorter], size)
 }
 
 // commitLength makes the last set length durable. Where the file was shorter in between, it has
@@ -172,7 +193,7 @@ func (c *Content) commit(live int64) {
 	c.commitLength(live)
 	c.forget(func(_ int64, d dirty) bool { return !d.doomed })
 	c.Cut(live)
-	c.size, c.resized = live, time.Time{}
+	c.size, c.passed, c.resized = live, nil, time.Time{}
 }
 
 // forget removes the pages for which del returns true. A map never shrinks, and each fsync walks
@@ -189,7 +210,7 @@ func (c *Content) expire(before time.Time, live int64) {
 	if !c.resized.IsZero() && c.resized.Before(before) {
 		c.commitLength(live)
 		c.Cut(live)
-		c.size, c.resized = live, time.Time{}
+		c.size, c.passed, c.resized = live, nil, time.Time{}
 	}
 }
 
@@ -222,6 +243,8 @@ func (c *Content) Cut(size int64) {
 	c.forget(func(i int64, _ dirty) bool { return i*PageSize >= size })
 	c.damage(size/PageSize, func(before *page) { clear(before[size%PageSize:]) })
 	c.size = min(c.size, size)
+	longer, _ := slices.BinarySearch(c.passed, size+1)
+	c.passed = c.passed[:longer]
 }
 
 // Clean reports whether the live content is durable.

@@ -105,11 +105,14 @@ func (d *Disk) Write(n *Inode, f File, off, length int64) error {
 	if err := n.Content.resize(f, live, max(live, off+length), now); err != nil {
 		return err
 	}
+	holes := off+length > live || !n.Content.hasData(off, length) && f.HasHole(off, length)
+	n.Content.markFresh(f, live, off, length, holes)
+	n.Content.extend(live, off, off+length)
 	// A write that needs no new space changes only the file's times, and not even those within the
 	// tick of the previous write.
 	tick := d.clock.Tick()
 	switch {
-	case off+length > live || !n.Content.hasData(off, length) && f.HasHole(off, length):
+	case holes:
 		d.touchLocked(n, newExtents)
 	case tick != n.written:
 		d.touchLocked(n, newTimes)

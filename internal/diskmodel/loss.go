@@ -13,12 +13,13 @@ const (
 	TornSectors Loss = "torn-sectors" // each sector with probability 1/2
 )
 
-// The kinds of loss that leave one particular state. Whatever they do not name survives.
+// The kinds of loss that leave one particular state. Whatever they do not name survives. Each loses
+// a page whole where the model cannot tear it, and leaves only a length that the model can record.
 const (
 	Data       Loss = "data"        // all changes of the files' contents and lengths
 	FirstHalf  Loss = "first-half"  // of each file's changed sectors, rounded up
 	SecondHalf Loss = "second-half" // likewise
-	Length     Loss = "length"      // half of what each file has grown by, rounded up
+	Length     Loss = "length"      // about half of what each file has grown by
 	Names      Loss = "names"       // all directory changes
 	// OlderNames loses all directory changes but the latest. Only Strict may reorder them; the
 	// other models lose the latest too.
@@ -33,6 +34,18 @@ func (l Loss) random() bool { return l == RandomPages || l == TornSectors }
 // TakesNames decides whether a power failure undoes the directory changes that are not durable.
 func (l Loss) TakesNames(r *rand.Rand) bool {
 	return l == All || l == Names || l == OlderNames || l.random() && r.IntN(2) == 0
+}
+
+// takesUnit decides whether a power failure loses a page or sector, which is at index i of a file's
+// n changed ones.
+func (l Loss) takesUnit(i, n int, r *rand.Rand) bool {
+	switch l {
+	case FirstHalf:
+		return i < (n+1)/2
+	case SecondHalf:
+		return i >= n/2
+	}
+	return l == All || l == Data || l.random() && r.IntN(2) == 0
 }
 
 // BeginLoss makes durable the directory change that a loss spares. The caller calls it before it

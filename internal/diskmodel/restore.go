@@ -10,92 +10,115 @@ import (
 	"slices"
 )
 
-// Restore changes a file of the given live length as a power failure may. It returns how many bytes
-// it changed, cut off or brought back. The Content must not be used afterwards.
-func (c *Content) Restore(file File, live int64, how Loss, r *rand.Rand) (lost int64, err error) {
-	size := c.survivingSize(live, how, r)
-	if size != live {
+// Restore changes a file as a power failure may. It returns how many bytes it changed, cut off or
+// brought back. The inode's Content must not be used afterwards.
+func (d *Disk) Restore(n *Inode, file File, how Loss, r *rand.Rand) (lost int64, err error) {
+	c, live, ofLength := &n.Content, n.Owner.Size(), how
+	if d.model != Strict {
+		ofLength = c.settleTruncation(live, how, r)
+	}
+	size := c.survivingSize(d.model, live, ofLength, r)
+	tears, err := c.changes(file, size)
+	if err != nil {
+		return 0, err
+	}
+	c.lose(d.model, tears, live, how, r)
+	if size = c.recordedSize(d.model, size, tears); size != live {
 		if err := file.Truncate(size); err != nil {
 			return 0, fmt.Errorf("truncate to %d bytes: %w", size, err)
 		}
 		lost = max(live-size, size-live)
 	}
-	pages := slices.DeleteFunc(slices.Sorted(maps.Keys(c.pages)), func(i int64) bool { return i*PageSize >= size })
-	loses, err := c.lostSectors(file, pages, how, r)
-	if err != nil {
-		return lost, err
-	}
-	for _, i := range pages {
-		start := i * PageSize
-		now, err := readPage(file, i)
+	for _, t := range tears {
+		start := t.page * PageSize
+		if t.lost == 0 || start >= size {
+			continue
+		}
+		now, err := readPage(file, t.page)
 		if err != nil {
 			return lost, err
 		}
-		after := now
-		c.pages[i].mix(&after, start, how, start >= live, loses)
-		if after == now {
-			continue
-		}
+		after := now.mixed(c.pages[t.page].before, t.lost)
 		if _, err := file.WriteAt(after[:min(PageSize, size-start)], start); err != nil {
 			return lost, err
 		}
 		// Bytes that had been cut off and came back are already counted.
-		lost += now.differences(&after, min(live-start, PageSize))
+		lost += now.differences(&after, min(live-start, size-start, PageSize))
 	}
 	return lost, nil
 }
 
-// survivingSize picks the length after a power failure. A growing file may have any length between
-// the durable and the live one, even if more of its pages were written.
-func (c *Content) survivingSize(live int64, how Loss, r *rand.Rand) int64 {
-	if c.resized.IsZero() {
-		return live
-	}
-	switch {
-	case how == All || how == Data:
-		return c.size
-	case how == Length && live > c.size:
-		return c.size + (live-c.size)/2
-	case !how.random():
-		return live
-	}
-	switch r.IntN(3) {
-	case 0:
-		return c.size
-	case 1:
-		if live > c.size {
-			return c.size + r.Int64N(live-c.size)
-		}
-	}
-	return live
+// sectors is a set of the sectors of a page, with a bit for each.
+type sectors uint8
+
+const wholePage = ^sectors(0)
+
+// A tear says what a power failure does to a page that is not durable.
+type tear struct {
+	page    int64
+	changed sectors // where the live content differs from the durable one
+	lost    sectors // those of them that get their durable content back
 }
 
-// lostSectors returns a function that decides whether a loss takes the page or sector at an offset.
-// pages are the numbers of the pages that are not durable, in order.
-func (c *Content) lostSectors(file File, pages []int64, how Loss, r *rand.Rand) (func(off int64) bool, error) {
-	switch {
-	case how.random():
-		return func(int64) bool { return r.IntN(2) == 0 }, nil
-	case how != FirstHalf && how != SecondHalf:
-		return func(int64) bool { return how == All || how == Data }, nil
-	}
-	var changed []int64
-	for _, i := range pages {
+// changes returns a tear without any loss for each page below a length that is not durable, in
+// order.
+func (c *Content) changes(file File, size int64) (tears []tear, err error) {
+	for _, i := range slices.Sorted(maps.Keys(c.pages)) {
+		if i*PageSize >= size {
+			break
+		}
 		now, err := readPage(file, i)
 		if err != nil {
 			return nil, err
 		}
-		for at := int64(0); at < PageSize; at += SectorSize {
+		t := tear{page: i}
+		for at := 0; at < PageSize; at += SectorSize {
 			if !bytes.Equal(now[at:at+SectorSize], c.pages[i].before[at:at+SectorSize]) {
-				changed = append(changed, i*PageSize+at)
+				t.changed |= 1 << (at / SectorSize)
+			}
+		}
+		tears = append(tears, t)
+	}
+	return tears, nil
+}
+
+// The ways to divide a page into parts that are each kept or lost.
+var (
+	byPage   = []sectors{wholePage}
+	bySector = []sectors{1, 2, 4, 8, 16, 32, 64, 128}
+)
+
+// units returns the parts of a page that reach the disk whole. A file system points to a new block
+// only once that is written, so only a block that is overwritten can be torn. btrfs overwrites none.
+func (d dirty) units(m Model, how Loss) []sectors {
+	if how == RandomPages || m == Btrfs || d.fresh && m != Strict {
+		return byPage
+	}
+	return bySector
+}
+
+// lose picks the lost sectors of some pages. live is the length of the file.
+func (c *Content) lose(m Model, tears []tear, live int64, how Loss, r *rand.Rand) {
+	total := 0
+	for _, t := range tears {
+		for _, unit := range c.pages[t.page].units(m, how) {
+			if t.changed&unit != 0 {
+				total++
 			}
 		}
 	}
-	half := changed[len(changed)/2:]
-	if how == FirstHalf {
-		half = changed[:(len(changed)+1)/2]
+	earlier := 0 // changed units before this one
+	for i, t := range tears {
+		d := c.pages[t.page]
+		for _, unit := range d.units(m, how) {
+			if t.page*PageSize >= live || d.doomed || how.takesUnit(earlier, total, r) {
+				tears[i].lost |= t.changed & unit
+			}
+			if t.changed&unit != 0 {
+				earlier++
+			}
+		}
 	}
-	return func(off int64) bool { return len(half) > 0 && half[0] <= off && off <= half[len(half)-1] }, nil
 }
 
 func readPage(file File, i int64) (p page, err error) {
@@ -105,18 +128,15 @@ func readPage(file File, i int64) (p page, err error) {
 	return p, err
 }
 
-// mix replaces the parts of the live page at an offset that the power failure loses by their
-// durable content. If the page had been cut off, all of it comes back.
-func (d dirty) mix(p *page, off int64, how Loss, cut bool, loses func(off int64) bool) {
-	unit := SectorSize
-	if how == RandomPages {
-		unit = PageSize
-	}
-	for at := 0; at < PageSize; at += unit {
-		if cut || d.doomed || loses(off+int64(at)) {
-			copy(p[at:at+unit], d.before[at:])
+// mixed returns the page with some sectors of another.
+func (p *page) mixed(other *page, taken sectors) page {
+	mix := *p
+	for at := 0; at < PageSize; at += SectorSize {
+		if taken&(1<<(at/SectorSize)) != 0 {
+			copy(mix[at:at+SectorSize], other[at:])
 		}
 	}
+	return mix
 }
 
 // differences returns how many of the first n bytes differ between two pages.

@@ -28,8 +28,10 @@ func TestLossesThatLeaveOneState(t *testing.T) {
 		{Ext4, All, "o", missing},
 		{Ext4, Data, "", ""},
 		{Ext4, Names, "o", missing},
-		{Ext4, FirstHalf, "00cd", "0"},
-		{Ext4, SecondHalf, "ab00", "0"},
+		{Ext4, FirstHalf, "0000", "0"},
+		{XFS, SecondHalf, "", ""},
+		{Strict, FirstHalf, "00cd", "0"},
+		{Strict, SecondHalf, "ab00", "0"},
 		{Ext4, OlderNames, "o", missing},
 		{Strict, OlderNames, "o", "n"},
 	} {
@@ -59,7 +61,7 @@ func TestLossesThatLeaveOneState(t *testing.T) {
 }
 
 func TestLosingHalfOfWhatAFileHasGrown(t *testing.T) {
-	f := mount(t, Options{})
+	f := mount(t, Options{Model: Strict})
 	log := file(t, f, "log", []byte("kept"))
 	if _, err := log.WriteAt([]byte("halflost"), 4); err != nil {
 		t.Fatal(err)

@@ -371,12 +371,25 @@ func (n *modelNode) checkContent(got []byte, how *Loss) error {
 	if *how == All {
 		return same(got, n.durable)
 	}
+	err := n.checkMixture(got, *how)
+	if err != nil && len(n.set) > 0 { // the truncations may have survived
+		truncated := *n
+		truncated.durable = bytes.Clone(n.durable)
+		if truncated.persistLength(); truncated.checkMixture(got, *how) == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// checkMixture returns an error unless a file consists of durable and live parts.
+func (n *modelNode) checkMixture(got []byte, how Loss) error {
 	if len(got) != len(n.durable) && (len(got) > len(n.live) || len(got) < min(len(n.live), len(n.durable))) ||
 		len(n.live) < len(n.durable) && len(got) != len(n.live) && len(got) != len(n.durable) {
 		return fmt.Errorf("%d bytes, but the durable length is %d and the live one %d", len(got), len(n.durable), len(n.live))
 	}
 	size := pageSize
-	if *how == TornSectors {
+	if how == TornSectors {
 		size = sectorSize
 	}
 	for i := 0; i*size < len(got); i++ {

@@ -126,7 +126,7 @@ func (n *node) restore(how Loss, r *rand.Rand, kept bool) (int64, error) {
 	if kept {
 		content = unchangedFile{content}
 	}
-	lost, err := n.Content.Restore(content, n.Size(), diskmodel.Loss(how), r)
+	lost, err := n.volume.disk.Restore(n.inode(), content, diskmodel.Loss(how), r)
 	return lost, errors.Join(err, file.Close())
 }
 

@@ -62,7 +62,9 @@ func (n *node) notePage(file backingFile, off int64) error {
 	n.volume.faults.usage.writes.Add(1)
 	n.Lock()
 	defer n.Unlock()
-	return n.volume.disk.Write(n.inode(), shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
+	err := n.volume.disk.Write(n.inode(), shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
+	n.Content.Mapped(off)
+	return err
 }
 
 // changeMapped calls change, which modifies a part of the file and reports that to the disk model
