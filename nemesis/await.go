@@ -111,7 +111,7 @@ func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, e
 	f := lossyfs.Filter{
 		Stages: []string{history.StageRecovery, history.StageServing, history.StageShutdown}, Path: trigger.Match, Nth: trigger.Nth,
 		Before: trigger.On == history.OnBefore || onlyBefore(t.planned), After: trigger.On == history.OnAfter, Stall: trigger.Stall,
-		Failure: disks.FailureOf(t.planned),
+		Failure: disks.FailureOf(t.planned), Straddle: trigger.Straddle,
 	}
 	if trigger.Stage != "" {
 		f.Stages, f.OneStay = []string{trigger.Stage}, trigger.Then && trigger.Stage != history.StageServing

@@ -24,7 +24,7 @@ import (
 // The words that begin the fields of a trigger. One of eventFields names the event.
 var (
 	eventFields   = []string{history.OnBefore, history.OnAfter, "on"}
-	triggerFields = slices.Concat(eventFields, []string{"nth", "by", "to", "from", "during", "plus", "stall", "within", "latest"})
+	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "by", "to", "from", "during", "plus", "stall", "within", "latest"})
 )
 
 // The words of a trigger that take no value.
@@ -66,6 +66,10 @@ func (l *line) setTrigger(field, value string) (err error) {
 	case "nth":
 		if t.Nth, err = strconv.Atoi(value); err != nil || t.Nth < 1 {
 			return fmt.Errorf("invalid nth %q: must be an integer of at least 1", value)
+		}
+	case "straddle":
+		if t.Straddle, err = strconv.Atoi(value); err != nil || t.Straddle < 1 {
+			return fmt.Errorf("invalid straddle %q: must be an integer of at least 1", value)
 		}
 	case "by":
 		if t.Node = value; len(fault.NamedNodes(value)) != 1 {
@@ -152,6 +156,8 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`"during" needs a file call or a crash point, not %s`, t.On)
 	case t.Stall && !t.AtCall():
 		return fmt.Errorf(`"stall" needs a file call or a crash point, not %s; use "plus"`, t.On)
+	case t.Straddle > 0 && t.Call == "":
+		return fmt.Errorf(`"straddle" needs a file call, not %s`, t.On)
 	case t.Node != "" && !t.AtNode():
 		return fmt.Errorf(`"by" needs a file call, a crash point, a message, a request, a function or a log line, not %s`, t.On)
 	case slices.Contains(l.given, "to") && t.On != history.OnSend:
@@ -193,6 +199,9 @@ func triggerText(t history.Trigger) string {
 	}
 	if t.Nth > 1 {
 		text += fmt.Sprintf(" nth %d", t.Nth)
+	}
+	if t.Straddle > 0 {
+		text += fmt.Sprintf(" straddle %d", t.Straddle)
 	}
 	if t.Node != "" {
 		text += " by " + t.Node

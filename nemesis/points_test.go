@@ -21,6 +21,7 @@ at 2s on fault:power pause one for 1s
 at 3s on crash-point disk-error one op=call for 1s
 at 4s after any disk-error one nth=2 for 1s
 at 5s before sync stall 80ms kill one for 1s
+at 5s before sync:log nth 2 straddle 400 power one loss=length for 1s
 at 5s on send:"a vote" nth 2 by n1 to n2 hold-traffic one mode=message for 1s
 at 6s on receive:0x00ff from clients kill leader for 1s
 `
@@ -65,6 +66,8 @@ func TestAWrongTriggerNamesItsLine(t *testing.T) {
 		"after sync plus 1s stall 1s kill":          "only one of",
 		"on leader-change stall 1s kill":            `"stall" needs a file call`,
 		"nth 2 kill":                                `"nth" needs an event`,
+		"before sync straddle 0 power":              "invalid straddle",
+		"on leader-change straddle 9 power":         `"straddle" needs a file call`,
 		"after sync nth 0 kill":                     "invalid nth",
 		"after sync by leader kill":                 "must be one node",
 		"after sync during boot kill":               `invalid during "boot"`,

@@ -49,6 +49,8 @@ type Trigger struct {
 	// the stage that the node must be in; empty: any but start
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
+	// how many writes or syncs it may then skip, until their file is unsynced in several pages
+	Straddle int `json:"straddle,omitempty"`
 	// the time from the event to the injection, during which a call, message or thread stays
 	// blocked
 	Delay Duration `json:"delay,omitempty"`

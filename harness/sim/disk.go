@@ -243,7 +243,7 @@ func (d *disk) powerFail(how diskmodel.Loss, r *rand.Rand) (lost loss) {
 			}
 		}
 	}
-	if len(undo) > 0 && how.TakesNames(r) {
+	if len(undo) > 0 && d.pending.TakesNames(how, r) {
 		lost.names = len(undo)
 		for _, restore := range undo {
 			restore()

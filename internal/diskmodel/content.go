@@ -36,9 +36,10 @@ var zeros page
 // Content holds the durable content of a file where it differs from the live content. The zero
 // value is an empty file.
 type Content struct {
-	size    int64           // the durable length, in bytes
-	set     *lengths        // lengths set since the journal's last commit; nil: none
-	passed  []int64         // the lengths through which it has grown to the live one, ascending
+	size    int64    // the durable length, in bytes
+	set     *lengths // lengths set since the journal's last commit; nil: none
+	passed  []int64  // the lengths through which it has grown to the live one, ascending
+	early   earlyLength
 	resized time.Time       // when the live length began to differ from size; zero: it does not differ
 	pages   map[int64]dirty // by the page's number
 	doomed  bool            // whether any of the pages may be doomed
@@ -50,7 +51,16 @@ func Durable(size int64) Content { return Content{size: size} }
 
 // lengths holds the lengths that truncate and fallocate gave a file. The journal records them. A
 // file that grows by writes is as long as the data that were written back.
-type lengths struct{ shortest, last int64 }
+type lengths struct {
+	shortest, last int64
+	first, latest  moment // of the calls
+}
+
+// earlyLength is the length that a file had before its first write after a directory change.
+type earlyLength struct {
+	oldest moment // that change, which was then the oldest that was not durable
+	size   int64
+}
 
 // dirty is a page whose live content is not durable.
 type dirty struct {
@@ -58,8 +68,9 @@ type dirty struct {
 	since  time.Time // of the first change
 	// an fsync of the page failed, so the kernel will not write it unless it changes again
 	doomed bool
-	direct bool // its last write bypassed the cache, so a failed fsync does not drop it
-	fresh  bool // it had no block, and one call has written it
+	direct bool   // its last write bypassed the cache, so a failed fsync does not drop it
+	fresh  bool   // it had no block, and one call has written it
+	placed moment // when it last needed a new block
 }
 
 // preserve saves the durable content of pages before the n bytes at off change.
@@ -84,26 +95,32 @@ func (c *Content) preserve(file io.ReaderAt, off, n int64, now time.Time) error 
 		if c.pages == nil {
 			c.pages = make(map[int64]dirty)
 		}
-		c.pages[i] = dirty{before: d.before, since: now}
+		c.pages[i] = dirty{before: d.before, since: now, placed: d.placed}
 	}
 	return nil
 }
 
-// markFresh records which pages get their first block from a write of n bytes at off, which
-// preserve has seen. holes says whether the write may touch any such page.
-func (c *Content) markFresh(file File, live, off, n int64, holes bool) {
+// place records which pages get a new block from a write of n bytes at off, which preserve has
+// seen. needs reports whether a page does, and whether that is its first.
+func (c *Content) place(off, n int64, now moment, needs func(start int64, before *page) (block, first bool)) {
 	for i := off / PageSize; i*PageSize < off+n; i++ {
 		d := c.pages[i]
-		if fresh := holes && (i*PageSize >= live || d.before == &zeros && file.HasHole(i*PageSize, 1)); fresh != d.fresh {
-			d.fresh = fresh
-			c.pages[i] = d
+		block, first := needs(i*PageSize, d.before)
+		if d.fresh = first; block {
+			d.placed = now
 		}
+		c.pages[i] = d
 	}
 }
 
 // Mapped records that the page at an offset has just changed through a mapping. That may have taken
 // many stores, between which the kernel may have given it a block.
-func (c *Content) Mapped(off int64) { c.markFresh(nil, 0, off, 1, false) }
+func (c *Content) Mapped(off int64) {
+	if d, ok := c.pages[off/PageSize]; ok {
+		d.fresh = false
+		c.pages[off/PageSize] = d
+	}
+}
 
 // hasData reports whether the n bytes at off, which preserve has seen, are known to lie in no hole.
 // Asking the file takes time in proportion to its length.
@@ -158,11 +175,11 @@ func (c *Content) resize(file File, live, size int64, now time.Time) error {
 }
 
 // setLength records a length that truncate or fallocate gave the file.
-func (c *Content) setLength(size int64) {
+func (c *Content) setLength(size int64, now moment) {
 	if c.set == nil {
-		c.set = &lengths{shortest: c.size}
+		c.set = &lengths{shortest: c.size, first: now}
 	}
-	c.set.shortest, c.set.last = min(c.set.shortest, size), size
+	c.set.shortest, c.set.last, c.set.latest = min(c.set.shortest, size), size, now
 	shorter, _ := slices.BinarySearch(c.passed, size)
 	c.passed = append(c.passed[:shorter], size)
 }
@@ -249,6 +266,9 @@ func (c *Content) Cut(size int64) {
 
 // Clean reports whether the live content is durable.
 func (c *Content) Clean() bool { return len(c.pages) == 0 && c.resized.IsZero() }
+
+// Straddles reports whether several pages are not durable.
+func (c *Content) Straddles() bool { return len(c.pages) > 1 }
 
 // Pages returns the number of pages that are not durable, and for how many of them it holds a copy.
 func (c *Content) Pages() (dirty, copied int) {

@@ -41,6 +41,7 @@ type Disk struct {
 	committed uint64              // the last transaction that committed everything
 	relogged  []*Inode            // btrfs: files that were renamed after they had been logged
 	newest    []Entry             // those of the latest directory change, unless it was of a directory
+	order     order
 }
 
 // Clock is the time of a file system.
@@ -64,6 +65,7 @@ type Inode struct {
 	Owner Owner
 	Dir   bool
 
+	created moment
 	refs    int                 // saved entries that refer to it
 	removed bool                // it is a directory that was removed from the live tree
 	saved   map[string]*Inode   // the durable targets of changed entries; nil: no such entry
@@ -106,7 +108,13 @@ func (d *Disk) Write(n *Inode, f File, off, length int64) error {
 		return err
 	}
 	holes := off+length > live || !n.Content.hasData(off, length) && f.HasHole(off, length)
-	n.Content.markFresh(f, live, off, length, holes)
+	n.Content.place(off, length, d.order.latest.Load(), func(start int64, before *page) (block, first bool) {
+		first = holes && (start >= live || before == &zeros && f.HasHole(start, 1))
+		return first || d.model == Btrfs, first
+	})
+	if oldest := d.order.oldest.Load(); n.Content.early.oldest != oldest {
+		n.Content.early = earlyLength{oldest, live}
+	}
 	n.Content.extend(live, off, off+length)
 	// A write that needs no new space changes only the file's times, and not even those within the
 	// tick of the previous write.
@@ -127,7 +135,7 @@ func (d *Disk) Truncate(n *Inode, f File, size int64) error {
 	if err := n.Content.resize(f, n.Owner.Size(), size, d.clock.Now()); err != nil {
 		return err
 	}
-	n.Content.setLength(size)
+	n.Content.setLength(size, d.order.latest.Load())
 	return nil
 }
 

@@ -90,22 +90,3 @@ func (c *Content) recordedSize(m Model, size int64, tears []tear) int64 {
 	}
 	return c.size
 }
-
-// settleTruncation decides whether a pending truncation survives. What is written afterwards gets
-// new blocks, so it never mixes with what was cut off. It returns the loss that picks the length.
-func (c *Content) settleTruncation(live int64, how Loss, r *rand.Rand) Loss {
-	if c.set == nil || c.set.shortest >= c.size || how == All || how == Data {
-		return how
-	}
-	if !how.random() || r.IntN(3) > 0 {
-		c.commitLength(live)
-		return how
-	}
-	for i, d := range c.pages {
-		if (i+1)*PageSize > c.set.shortest {
-			d.doomed = true
-			c.pages[i] = d
-		}
-	}
-	return All
-}

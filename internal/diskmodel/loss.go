@@ -31,11 +31,6 @@ var Losses = []Loss{All, RandomPages, TornSectors, Data, FirstHalf, SecondHalf, 
 
 func (l Loss) random() bool { return l == RandomPages || l == TornSectors }
 
-// TakesNames decides whether a power failure undoes the directory changes that are not durable.
-func (l Loss) TakesNames(r *rand.Rand) bool {
-	return l == All || l == Names || l == OlderNames || l.random() && r.IntN(2) == 0
-}
-
 // takesUnit decides whether a power failure loses a page or sector, which is at index i of a file's
 // n changed ones.
 func (l Loss) takesUnit(i, n int, r *rand.Rand) bool {

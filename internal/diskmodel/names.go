@@ -15,6 +15,9 @@ type Entry struct {
 // caller reports it with Created, Linked, Unlinked or Renamed.
 func (d *Disk) Save(e Entry, target *Inode) {
 	d.touch(e.Dir, newAttributes)
+	if now := d.order.latest.Add(1); len(d.changed) == 0 {
+		d.order.oldest.Store(now)
+	}
 	if _, known := e.Dir.saved[e.Name]; known {
 		return // the durable target is saved already
 	}
@@ -30,6 +33,7 @@ func (d *Disk) Save(e Entry, target *Inode) {
 
 // Created records a new file or directory.
 func (d *Disk) Created(n *Inode, e Entry) {
+	n.created = d.order.latest.Load()
 	d.touch(n, newExtents)
 	d.gained(n, e)
 	d.changedLast(n, e)

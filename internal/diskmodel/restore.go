@@ -13,11 +13,9 @@ import (
 // Restore changes a file as a power failure may. It returns how many bytes it changed, cut off or
 // brought back. The inode's Content must not be used afterwards.
 func (d *Disk) Restore(n *Inode, file File, how Loss, r *rand.Rand) (lost int64, err error) {
-	c, live, ofLength := &n.Content, n.Owner.Size(), how
-	if d.model != Strict {
-		ofLength = c.settleTruncation(live, how, r)
-	}
-	size := c.survivingSize(d.model, live, ofLength, r)
+	c, live := &n.Content, n.Owner.Size()
+	ofLength, longest := d.keepOrder(n, how, r)
+	size := min(c.survivingSize(d.model, live, ofLength, r), longest)
 	tears, err := c.changes(file, size)
 	if err != nil {
 		return 0, err

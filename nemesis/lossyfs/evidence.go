@@ -25,7 +25,7 @@ const (
 	Data       Loss = "data"        // all changes of the files' contents and lengths
 	FirstHalf  Loss = "first-half"  // of each file's changed sectors
 	SecondHalf Loss = "second-half" // likewise
-	Length     Loss = "length"      // half of what each file has grown by
+	Length     Loss = "length"      // about half of what each file has grown by
 	Names      Loss = "names"       // all directory changes
 	OlderNames Loss = "older-names" // like Names, but the Strict model keeps the latest
 )

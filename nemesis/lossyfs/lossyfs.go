@@ -26,6 +26,10 @@
 // An overwrite does not even change a file's times if the one before it was in the same tick of the
 // kernel's clock, 1 to 10 ms. An fsync then commits no more than an fdatasync.
 //
+// Only Strict cuts a file at any byte. The other models leave a length that the file has had, or a
+// page boundary inside a write. They tear no page that gets a new block, and keep lengths in order
+// with directory changes.
+//
 // Modes, owners and times are durable at once. O_SYNC and O_DSYNC work, but sync(2) and syncfs(2)
 // need [FS.FilterCalls]. After a failed fsync, the pages count as clean though they were not
 // written, as on Linux. A later fsync succeeds, but the pages are still lost unless they were

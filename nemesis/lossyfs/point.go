@@ -121,6 +121,9 @@ type Filter struct {
 	// of a rename.
 	Path string
 	Nth  int // which of the matching calls; 0 means the first
+	// Straddle is how many writes or syncs the trap may then skip, until their file has unsynced
+	// changes in several pages. A small record can be torn only if it crosses a boundary.
+	Straddle int
 	// Skip lists points that do not match, or not yet.
 	Skip []Skip
 	// OnlyListed means that points which are not in Skip never match.

@@ -56,7 +56,7 @@ func (v *volume) lose(keep []string, how Loss, r *rand.Rand) (Lost, error) {
 	var lost Lost
 	v.disk.BeginLoss(diskmodel.Loss(how))
 	names, where := v.lostNames()
-	if len(names) > 0 && diskmodel.Loss(how).TakesNames(r) {
+	if len(names) > 0 && v.disk.TakesNames(diskmodel.Loss(how), r) {
 		lost.Names = names
 	}
 	if err := v.loseContent(keep, how, r, where, &lost); err != nil {

@@ -3,6 +3,7 @@
 package lossyfs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -68,7 +69,7 @@ func TestAgainstRealDisks(t *testing.T) {
 			// to. So the scene is played up to three times.
 			for try := 1; len(left) > 0; try++ {
 				var differ []string
-				for scene, got := range playOnDisk(t, string(model), left) {
+				for scene, got := range newRealDisk(t, model).crash(durable, left) {
 					if got == modelled[scene] {
 						continue
 					}
@@ -109,58 +110,6 @@ func playOnModel(t *testing.T, model Model, scenes []string) map[string]string {
 	return left
 }
 
-// playOnDisk is like playOnModel, but uses a real file system in a disk image. A copy of the image
-// is the disk after a power failure.
-func playOnDisk(t *testing.T, kind string, scenes []string) map[string]string {
-	mkfs, work := need.Program(t, "mkfs."+kind), t.TempDir()
-	disk, mountpoint := filepath.Join(work, "disk"), filepath.Join(work, "mnt")
-	size, options := "64M", "loop,commit=300"
-	again := "loop"
-	switch kind { // the min size for mkfs
-	case "xfs":
-		size, options, again = "300M", "loop", "loop,nouuid"
-	case "btrfs":
-		size = "128M"
-	}
-	mkdir(t, mountpoint)
-	shell(t, "truncate", "-s", size, disk)
-	shell(t, mkfs, "-q", disk)
-	if out, err := exec.CommandContext(t.Context(), "mount", "-o", options, disk, mountpoint).CombinedOutput(); err != nil {
-		if known, _ := os.ReadFile("/proc/filesystems"); !strings.Contains(string(known), "\t"+kind+"\n") {
-			need.Kernel(t, fmt.Errorf("this kernel has no %s", kind))
-		}
-		need.Machine(t, fmt.Errorf("mount a file as a disk: %s", out))
-	}
-	mounted := true
-	t.Cleanup(func() {
-		if mounted {
-			exec.Command("umount", mountpoint).Run()
-		}
-	})
-	copied := func(i int) string { return fmt.Sprint(disk, i) }
-	for i, scene := range scenes {
-		dir := filepath.Join(mountpoint, strconv.Itoa(i))
-		mkdir(t, dir)
-		endSetup := play(t, dir, durable)
-		if err := syncfs(mountpoint); err != nil {
-			t.Fatal(err)
-		}
-		endSetup()
-		end := play(t, dir, scene)
-		shell(t, "cp", "--sparse=always", disk, copied(i))
-		end()
-	}
-	shell(t, "umount", mountpoint)
-	left := make(map[string]string)
-	for i, scene := range scenes {
-		shell(t, "mount", "-o", again, copied(i), mountpoint)
-		left[scene] = tree(t, filepath.Join(mountpoint, strconv.Itoa(i)))
-		shell(t, "umount", mountpoint)
-	}
-	mounted = false
-	return left
-}
-
 func shell(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput(); err != nil {
@@ -197,6 +146,8 @@ func play(t *testing.T, dir, text string) (end func()) {
 func (s *script) step(command, name string, args []string) error {
 	path := filepath.Join(s.dir, name)
 	switch command {
+	case "commit":
+		return commit(path)
 	case "mv":
 		s.open[args[0]] = s.open[name]
 		delete(s.open, name)
@@ -232,6 +183,8 @@ func (s *script) step(command, name string, args []string) error {
 		}
 		_, err := f.WriteAt([]byte(strings.Repeat(args[2], int(numbers[1]))), numbers[0])
 		return err
+	case "flush": // arguments: offset, number of bytes; 0 means all
+		return flush(f, numbers[0], numbers[1])
 	case "truncate":
 		return f.Truncate(numbers[0])
 	case "fallocate":
@@ -275,17 +228,22 @@ func tree(t *testing.T, dir string) string {
 			return err
 		}
 		b, err := os.ReadFile(path)
-		text := strings.ReplaceAll(string(b), "\x00", "0")
-		name += ":"
-		for text != "" {
-			rest := strings.TrimLeft(text, text[:1])
-			name += fmt.Sprint(text[:1], len(text)-len(rest))
-			text = rest
-		}
-		entries = append(entries, name)
+		entries = append(entries, name+":"+runs(b))
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
 	return strings.Join(entries, " ")
+}
+
+// runs returns each repeated byte with its count, as in "o160z16". A z stands for zeros.
+func runs(b []byte) (text string) {
+	for len(b) > 0 {
+		n := 1
+		for n < len(b) && b[n] == b[0] {
+			n++
+		}
+		text, b = text+fmt.Sprintf("%c%d", cmp.Or(b[0], 'z'), n), b[n:]
+	}
+	return text
 }

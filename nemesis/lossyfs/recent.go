@@ -99,7 +99,7 @@ func (r recentCalls) fateOfContent(file string, how Loss, lost Lost) Fate {
 		return ""
 	case synced || !slices.ContainsFunc(lost.Files, func(f LostFile) bool { return f.Path == file }):
 		return FateKept
-	case how == All || how == Data:
+	case how == All || how == Data || how == Names || how == OlderNames:
 		return FateLost
 	}
 	return FateTorn

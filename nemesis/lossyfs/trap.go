@@ -133,7 +133,8 @@ func (t *Trap) catches(c *fileCall, at passed) bool {
 	case f.Path != "" && !matchesFile(f.Path, c.file, c.general) && (c.to == "" || !matchesFile(f.Path, c.to, c.toGeneral)):
 		return false
 	}
-	if t.matched++; t.matched < f.Nth {
+	narrow := !c.straddles && (c.name == CallWrite || c.name == CallSync)
+	if t.matched++; t.matched < f.Nth || narrow && t.matched < max(f.Nth, 1)+f.Straddle {
 		return false
 	}
 	t.call, t.outcome.Caught = at, true

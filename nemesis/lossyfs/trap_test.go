@@ -68,6 +68,18 @@ func await(t *testing.T, trap *Trap) Passage {
 	return p
 }
 
+func TestATrapWaitsForAWriteThatStraddlesPages(t *testing.T) {
+	for straddle, want := range map[int]int{0: 2, 10: 12, 100: pageSize/100 + 1} {
+		f, trap := trapped(t, Filter{Before: true, Call: CallSync, Nth: 2, Straddle: straddle})
+		c := start(t, "appends", f.at("log"), "50")
+		if p := await(t, trap); p.InStage != want {
+			t.Errorf("with Straddle %d, it caught sync %d, want %d", straddle, p.InStage, want)
+		}
+		c.kill(t)
+		trap.Release(false)
+	}
+}
+
 func TestAKillAtATrapFindsTheCallUndoneOrDone(t *testing.T) {
 	for _, after := range []bool{false, true} {
 		f, trap := trapped(t, Filter{Before: !after, After: after, Call: CallRename, Path: "snap/#.tmp"})

@@ -38,6 +38,7 @@ type fileCall struct {
 
 	cancel                       <-chan struct{}
 	file, general, to, toGeneral string // set by pass
+	straddles                    bool   // likewise: the file has unsynced changes in several pages
 }
 
 // killed reports whether the thread that makes the call has been killed.
@@ -59,6 +60,7 @@ func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
 	if c.toNode != 0 {
 		c.to, c.toGeneral = w.locate(c.toNode, c.toEntry)
 	}
+	c.straddles = w.straddles(c.node)
 	if status := w.points.pass(&c, false, w.gone); status != fuse.OK {
 		if status != fuse.EINTR {
 			w.faults.countError(c.name)
@@ -70,10 +72,19 @@ func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
 	}
 	status := do()
 	if status == fuse.OK {
+		c.straddles = w.straddles(c.node)
 		// Whatever happens there, the kernel must learn of the change, or its cache would be wrong.
 		w.points.pass(&c, true, w.gone)
 	}
 	return status
+}
+
+// straddles reports whether a node has unsynced changes in several pages.
+func (w *watched) straddles(id uint64) bool {
+	n := w.node(id)
+	n.Lock()
+	defer n.Unlock()
+	return n.Content.Straddles()
 }
 
 // locate returns the path of a node, or of an entry in it, and the generalized path.

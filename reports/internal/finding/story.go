@@ -220,16 +220,6 @@ func outcome(e history.Evidence) string {
 	return prose.Clip(strings.TrimSuffix(text, "."), limit)
 }
 
-// possibleOn says which file systems can leave the states of the unusual kinds of loss.
-var possibleOn = map[string]string{
-	"data":        "XFS may commit directory changes before data like this; ext4 does too, unless a rename replaces a file.",
-	"first-half":  tornOn,
-	"second-half": tornOn,
-	"older-names": "POSIX allows this state, but ext4 and XFS keep directory changes in order.",
-}
-
-const tornOn = "Any file system may tear an overwrite like this; at the end of a growing file, it takes one such as ext4 with data=writeback."
-
 // diskDetails returns sentences on the file calls before a crash.
 func diskDetails(run *history.Run, e history.Evidence) (sentences []string) {
 	var calls, unsynced []string
@@ -251,7 +241,7 @@ func diskDetails(run *history.Run, e history.Evidence) (sentences []string) {
 	if len(unsynced) > 0 {
 		sentences = append(sentences, fmt.Sprintf("No node synced %s while serving, in the whole run.", prose.List(unsynced)))
 	}
-	if note := possibleOn[argsOf(run, e)["loss"]]; note != "" && len(calls) > 0 {
+	if note := realStates(run.Test.Disk, argsOf(run, e)["loss"], e.Calls); note != "" {
 		sentences = append(sentences, note)
 	}
 	return sentences

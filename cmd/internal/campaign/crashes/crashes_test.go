@@ -151,6 +151,25 @@ func TestEveryStateIsTriedOnce(t *testing.T) {
 	}
 }
 
+func TestOnlyATearAtASteadySyncWaitsForAPageBoundary(t *testing.T) {
+	s, steady := setupsOf(t, "")[0], crashstate.Point{CrashPoint: fakePoints[0].CrashPoint, Steady: true, Wait: history.Duration(50 * time.Millisecond)}
+	for _, tt := range []struct {
+		point crashstate.Point
+		state crashstate.State
+		want  int
+	}{
+		{steady, crashstate.State{Fault: tearing[0]}, 100},
+		{steady, crashstate.State{Fault: tearing[0], Later: true}, 0},
+		{steady, crashstate.State{Fault: s.crash()}, 0},
+		{crashstate.Point{CrashPoint: steady.CrashPoint}, crashstate.State{Fault: tearing[0]}, 0},
+	} {
+		faults, own := s.faultsFor(task{point: &tt.point, state: &tt.state}, 0)
+		if got := faults[own].Trigger; got.Straddle != tt.want || got.Within < history.Duration(got.Straddle)*tt.point.Wait {
+			t.Errorf("%+v has the trigger %+v, want Straddle %d", tt.state, got, tt.want)
+		}
+	}
+}
+
 func TestAViolationIsTracedToItsState(t *testing.T) {
 	f := fake{verdict: ifLosing("names", checker.Invalid)}
 	record := f.enumerate(t)

@@ -155,6 +155,7 @@ func (s Setup) faultsFor(t task, outage time.Duration) (faults []history.Planned
 		if f.Kind != diskError && (p.Call == lossyfs.CallWrite || p.Call == lossyfs.CallSync) {
 			trigger.Stall, trigger.Delay = true, history.Duration(stallTime)
 		}
+		trigger.Straddle = straddle(p, state)
 		if !p.Steady && state.Later { // the calls may be spread over several rounds of the work
 			trigger.Within *= 2
 		}

@@ -34,6 +34,19 @@ func powerLosing(l lossyfs.Loss) crashstate.Fault {
 	return crashstate.Fault{Kind: power, Target: nemesis.One, Loss: string(l)}
 }
 
+// tearing lists the faults that keep a part of a file's unsynced data.
+var tearing = []crashstate.Fault{powerLosing(lossyfs.SecondHalf), powerLosing(lossyfs.FirstHalf), powerLosing(lossyfs.Length)}
+
+// straddle returns how many calls a state may skip to find a write that it can tear. Few of a log's
+// small records cross a page boundary, so the first occurrence of a steady sync waits for one.
+func straddle(p *crashstate.Point, s *crashstate.State) int {
+	const most, longest = 400, 5 * time.Second
+	if !p.Steady || p.Call != lossyfs.CallSync || s.Later || !slices.Contains(tearing, s.Fault) {
+		return 0
+	}
+	return min(most, int(longest/max(1, time.Duration(p.Wait))))
+}
+
 // distinct reports whether a point can have states that no other has. After a write or a sync, the
 // disk is as it is before the next call, unless a shutdown ends there. After a new name or length,
 // that next call is often a frequent one, whose own states would seldom fall just there.
@@ -78,7 +91,7 @@ func (s Setup) following(p *crashstate.Point, first crashstate.State, bytes, nam
 	add(first.Kind == power && bytes+names > 0 && (own || s.differs == inSize), crashstate.Fault{Kind: kill, Target: nemesis.One})
 	add(bytes > 0 && names > 0 && (own || s.differs == inDisk), powerLosing(lossyfs.Data), powerLosing(lossyfs.Names))
 	add(names > 1 && s.options.Disk == "strict", powerLosing(lossyfs.OlderNames))
-	add(bytes > 0 && own, powerLosing(lossyfs.SecondHalf), powerLosing(lossyfs.FirstHalf), powerLosing(lossyfs.Length))
+	add(bytes > 0 && own, tearing...)
 	for _, target := range s.roles {
 		f := first.Fault
 		f.Target = target
@@ -158,7 +171,7 @@ func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
 	case p.Stage == history.StageServing && len(p.Cause) > 0:
 		return time.Duration(p.Wait) + timeOf(p.Cause) + recovery
 	case p.Steady:
-		return time.Duration(s.Nth)*time.Duration(p.Wait) + recovery
+		return time.Duration(s.Nth+straddle(p, s))*time.Duration(p.Wait) + recovery
 	}
 	return time.Duration(p.Wait) + recovery
 }

@@ -1,6 +1,6 @@
 // Package docsgen generates the parts of the manual that come from the code: commands, faults,
-// workloads, checkers, guarantees and system file fields. Each part stands between a pair of
-// marker comments in a Markdown file.
+// workloads, checkers, guarantees, disk states and system file fields. Each part stands between a
+// pair of marker comments in a Markdown file.
 package docsgen
 
 import (
@@ -29,6 +29,7 @@ func (d Docs) parts() map[string]map[string]func() (string, error) {
 	return map[string]map[string]func() (string, error){
 		"reference/histories.md":   {"example": d.example, "values": guarantees},
 		"reference/faults.md":      {"faults": faultSections(slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds))},
+		"reference/disks.md":       {"states": diskStates},
 		"reference/commands.md":    {"commands": d.commands},
 		"internals/benchmarks.md":  {"faults": d.faultTimes},
 		"guides/kubernetes.md":     {"faults": faultSections(nemesis.KubernetesKinds)},
