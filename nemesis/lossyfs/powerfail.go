@@ -56,7 +56,7 @@ func (v *volume) lose(keep []string, how Loss, r *rand.Rand) (Lost, error) {
 	var lost Lost
 	v.disk.BeginLoss(diskmodel.Loss(how))
 	names, where := v.lostNames()
-	if len(names) > 0 && diskmodel.Loss(how).TakesNames(r) {
+	if len(names) > 0 && v.disk.TakesNames(diskmodel.Loss(how), r) {
 		lost.Names = names
 	}
 	if err := v.loseContent(keep, how, r, where, &lost); err != nil {
@@ -126,7 +126,7 @@ func (n *node) restore(how Loss, r *rand.Rand, kept bool) (int64, error) {
 	if kept {
 		content = unchangedFile{content}
 	}
-	lost, err := n.Content.Restore(content, n.Size(), diskmodel.Loss(how), r)
+	lost, err := n.volume.disk.Restore(n.inode(), content, diskmodel.Loss(how), r)
 	return lost, errors.Join(err, file.Close())
 }
 
