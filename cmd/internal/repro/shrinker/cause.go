@@ -135,10 +135,10 @@ func (p *prober) window(c shrink.Case, run *history.Run) []history.CrashPoint {
 }
 
 // workBefore returns the rare points that a run passed without a pause before some point, in order.
-func (p *prober) workBefore(run *history.Run, own history.CrashPoint) (work []history.CrashPoint) {
+func (s *Shrinker) workBefore(run *history.Run, own history.CrashPoint) (work []history.CrashPoint) {
 	const pause = 250 * time.Millisecond
 	points := slices.DeleteFunc(slices.Clone(run.Points), func(c history.PointCount) bool {
-		return c.Stage != own.Stage || reports.OrdinaryPoint(p.run, c.CrashPoint)
+		return c.Stage != own.Stage || reports.OrdinaryPoint(s.run, c.CrashPoint)
 	})
 	slices.SortStableFunc(points, func(a, b history.PointCount) int {
 		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(b.When, a.When)) // before, then after

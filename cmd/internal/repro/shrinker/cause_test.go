@@ -83,3 +83,15 @@ func TestOnlyTheFileThatMattersIsLost(t *testing.T) {
 		t.Errorf("got %+v", result.Narrowed)
 	}
 }
+
+func TestAKillBeforeTheLostCallsIsMilderThanAPowerFailure(t *testing.T) {
+	s := newShrinker(t, io.Discard)
+	s.run.Points = compaction()
+	c, _ := planned(t, "at 1s after rename:next during serving power one for 20ms", history.CrashPoint{})
+	for detail, want := range map[string]bool{"": false, "next exists": true} {
+		s.symptom.Detail = detail
+		if got := nemesis.Text(s.milder(c.Faults[0])); strings.Contains(got, "before rename:next during serving kill") != want {
+			t.Errorf("with the error %q, got\n%s", detail, got)
+		}
+	}
+}

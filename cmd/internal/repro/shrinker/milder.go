@@ -46,7 +46,9 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 	if f.Kind == power || f.Kind == diskError && f.Trigger.AtCall() { // many stores just exit then
 		killed := f
 		killed.Kind, killed.Args, killed.For = kill, nil, max(f.For, downTime)
-		all = append(all, killed)
+		if all = append(all, killed); f.Kind == power && s.symptom.Detail != "" {
+			all = append(all, s.earlier(killed)...)
+		}
 	}
 	switch f.Kind {
 	case power, kill:
@@ -59,6 +61,32 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 		all = append(all, s.singleCalls(f)...)
 	}
 	return append(all, whileServing(f)...)
+}
+
+// earlier returns a kill at each of the last few calls before that of a crash in rare work. A power
+// failure that undoes those calls leaves the same files. Only an error message is specific enough
+// to show that such a kill does not find another bug.
+func (s *Shrinker) earlier(f history.PlannedFault) (all []history.PlannedFault) {
+	const most = 3
+	t := keyOf(f).trigger
+	own := slices.IndexFunc(s.run.Points, func(p history.PointCount) bool { return waitsFor(t, p.CrashPoint) })
+	if own < 0 {
+		return nil
+	}
+	for _, p := range slices.Backward(s.workBefore(s.run, s.run.Points[own].CrashPoint)) {
+		if p.When == history.OnBefore && len(all) < most {
+			before := t
+			before.On, before.Call, before.Match, before.Nth = p.When, p.Call, nemesis.Literal(p.Path), 0
+			f.Trigger = &before
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// waitsFor reports whether a trigger is aimed at a crash point.
+func waitsFor(t history.Trigger, p history.CrashPoint) bool {
+	return p.When == t.On && p.Call == t.Call && p.Stage == t.Stage && nemesis.Literal(p.Path) == t.Match
 }
 
 // whileServing returns a fault at the same call while the node serves, for one in its first start
@@ -87,11 +115,9 @@ func (s *Shrinker) moved(f history.PlannedFault) []history.PlannedFault {
 		}
 		return []history.PlannedFault{f}
 	}
-	waitsFor := func(p history.CrashPoint) bool {
-		return p.When == t.On && p.Call == t.Call && p.Stage == t.Stage && nemesis.Literal(p.Path) == t.Match
-	}
-	ordinary := func(p history.PointCount) bool { return waitsFor(p.CrashPoint) && reports.OrdinaryPoint(s.run, p.CrashPoint) }
-	if !t.AtCall() || t.Match == "" || slices.ContainsFunc(s.hits.aimed, waitsFor) || slices.ContainsFunc(s.run.Points, ordinary) {
+	own := func(p history.CrashPoint) bool { return waitsFor(t, p) }
+	ordinary := func(p history.PointCount) bool { return own(p.CrashPoint) && reports.OrdinaryPoint(s.run, p.CrashPoint) }
+	if !t.AtCall() || t.Match == "" || slices.ContainsFunc(s.hits.aimed, own) || slices.ContainsFunc(s.run.Points, ordinary) {
 		return nil
 	}
 	f.Trigger = &history.Trigger{
