@@ -36,10 +36,10 @@ var zeros page
 // Content holds the durable content of a file where it differs from the live content. The zero
 // value is an empty file.
 type Content struct {
-	size    int64    // the durable length, in bytes
-	set     *lengths // lengths set since the journal's last commit; nil: none
-	passed  []int64  // the lengths through which it has grown to the live one, ascending
-	early   earlyLength
+	size    int64           // the durable length, in bytes
+	set     *lengths        // lengths set since the journal's last commit; nil: none
+	passed  []int64         // the lengths through which it has grown to the live one, ascending
+	early   earlyLength     // what is left of it if the directory changes are lost
 	resized time.Time       // when the live length began to differ from size; zero: it does not differ
 	pages   map[int64]dirty // by the page's number
 	doomed  bool            // whether any of the pages may be doomed

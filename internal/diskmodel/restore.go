@@ -87,7 +87,7 @@ var (
 )
 
 // units returns the parts of a page that reach the disk whole. A file system points to a new block
-// only once that is written, so only a block that is overwritten can be torn. btrfs overwrites none.
+// only once that is written, so only an overwritten block can be torn. btrfs overwrites none.
 func (d dirty) units(m Model, how Loss) []sectors {
 	if how == RandomPages || m == Btrfs || d.fresh && m != Strict {
 		return byPage

@@ -155,7 +155,9 @@ func (s Setup) faultsFor(t task, outage time.Duration) (faults []history.Planned
 		if f.Kind != diskError && (p.Call == lossyfs.CallWrite || p.Call == lossyfs.CallSync) {
 			trigger.Stall, trigger.Delay = true, history.Duration(stallTime)
 		}
-		trigger.Straddle = straddle(p, state)
+		if trigger.Straddle = straddle(p, state); trigger.Straddle > 0 {
+			trigger.Within = patience(costOf(p, state)+time.Duration(trigger.Straddle)*time.Duration(p.Wait), outage)
+		}
 		if !p.Steady && state.Later { // the calls may be spread over several rounds of the work
 			trigger.Within *= 2
 		}

@@ -39,6 +39,7 @@ var tearing = []crashstate.Fault{powerLosing(lossyfs.SecondHalf), powerLosing(lo
 
 // straddle returns how many calls a state may skip to find a write that it can tear. Few of a log's
 // small records cross a page boundary, so the first occurrence of a steady sync waits for one.
+// That wait is usually short, so it does not count towards the cost by which states are ordered.
 func straddle(p *crashstate.Point, s *crashstate.State) int {
 	const most, longest = 400, 5 * time.Second
 	if !p.Steady || p.Call != lossyfs.CallSync || s.Later || !slices.Contains(tearing, s.Fault) {
@@ -171,7 +172,7 @@ func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
 	case p.Stage == history.StageServing && len(p.Cause) > 0:
 		return time.Duration(p.Wait) + timeOf(p.Cause) + recovery
 	case p.Steady:
-		return time.Duration(s.Nth+straddle(p, s))*time.Duration(p.Wait) + recovery
+		return time.Duration(s.Nth)*time.Duration(p.Wait) + recovery
 	}
 	return time.Duration(p.Wait) + recovery
 }
