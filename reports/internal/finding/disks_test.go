@@ -12,7 +12,7 @@ func TestTheNoteOnRealFileSystemsFitsTheDiskModel(t *testing.T) {
 		{"", "second-half", "write", "real ext4 has left zeros at the end of a growing file", "rename"},
 		{"", "second-half", "write", "have not seen ext4 leave an existing page torn between sectors, but it", "new page"},
 		{"ext4", "first-half", "rename", "real ext4 has left a file of zeros after a rename over another.", "not seen"},
-		{"ext4", "data", "rename", "have not seen ext4 leave an empty file after a rename", "has left"},
+		{"ext4", "data", "rename", "have not seen ext4 leave an empty file after a rename", "real ext4"},
 		{"xfs", "data", "rename", "real XFS has left an empty file after a rename", "ext4"},
 		{"xfs", "second-half", "write", "real XFS has left an overwrite without", "zeros"},
 		{"btrfs", "first-half", "write", "real btrfs has left", "torn"},
