@@ -25,8 +25,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/finding"
 	"rift/internal/cli/plural"
+	"rift/reports/internal/finding"
 	"rift/reports/internal/page"
 	"rift/reports/internal/prose"
 	"rift/reports/internal/render"

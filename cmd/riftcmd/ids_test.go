@@ -41,8 +41,11 @@ func findingsOf(t *testing.T, mistakes string, seed int) (ids []string) {
 func TestTenBugsHaveTheirOwnIDs(t *testing.T) {
 	need.Asked(t, *allIDs, "make ids")
 	pairs := [][2]string{
-		{"sync-first", "marker-first"}, {"rename-first", "empty-log-first"}, {"late-table-sync", "exclusive-temporary"},
-		{"pointer-in-place", "ignore-fsync-error"}, {"hasty-shutdown", "empty-log-fatal"},
+		{"sync-first", "marker-first"},
+		{"rename-first", "empty-log-first"},
+		{"late-table-sync", "exclusive-temporary"},
+		{"pointer-in-place", "ignore-fsync-error"},
+		{"hasty-shutdown", "empty-log-fatal"},
 	}
 	owners := make(map[string]string) // of the IDs
 	for seed := 1; seed <= 3; seed++ {

@@ -137,8 +137,8 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 // Users keep IDs in their lists of known findings.
 func TestIDsDoNotChange(t *testing.T) {
 	for want, f := range map[string]Failure{
-		"bug-c34ec7 [bug-f0673f] Lost data after a power failure (log)": shrunk(lost, Cause{Files: []string{"log"}, Steady: []string{"write"}}, power),
-		`bug-0349f6 [bug-e1d917] Lost write after a crash (after truncating "log")`:        shrunk("values (lost-write)", window("truncate", "log"), restart, "crash@rare"),
+		"bug-c34ec7 [bug-f0673f] Lost data after a power failure (log)":             shrunk(lost, Cause{Files: []string{"log"}, Steady: []string{"write"}}, power),
+		`bug-0349f6 [bug-e1d917] Lost write after a crash (after truncating "log")`: shrunk("values (lost-write)", window("truncate", "log"), restart, "crash@rare"),
 		"bug-a7f967 [bug-e62b63] No restart after a power failure (CURRENT): cannot continue: CURRENT: corrupt": shrunk(
 			`recovery (no-restart), "cannot continue: CURRENT: corrupt"`, files("CURRENT"), "power@start"),
 		"bug-f0673f [] Lost data after a power failure": with(shrunk(lost, Cause{}, power), func(f *Failure) { f.Cause = nil }),

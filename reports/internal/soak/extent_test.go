@@ -16,7 +16,10 @@ func TestASoakIsValidOnlyIfItHasTestedEnough(t *testing.T) {
 	}{
 		{"all basic kinds", func(*Soak) {}, checker.Valid, "Tried 2 of 4 kinds of fault, with 1,200 successful operations."},
 		{
-			"requests", func(s *Soak) { s.AddRequests(map[string]bool{"a": true, "b": false}); s.AddRequests(map[string]bool{"a": false}) },
+			"requests", func(s *Soak) {
+				s.AddRequests(map[string]bool{"a": true, "b": false})
+				s.AddRequests(map[string]bool{"a": false})
+			},
 			checker.Valid, "1 of 2 combinations of request and fault",
 		},
 		{"no partition", func(s *Soak) { s.Faults["partition"] = false }, checker.Unknown, "no run had a partition fault"},
@@ -27,7 +30,9 @@ func TestASoakIsValidOnlyIfItHasTestedEnough(t *testing.T) {
 		{"one node", func(s *Soak) { s.Faults["partition"] = false; s.Offer([]string{"kill", "power"}) }, checker.Valid, "Tried 1 of"},
 		{"one part", func(s *Soak) { s.Faults["partition"], s.Flags = false, map[string]string{"part": "1/9"} }, checker.Valid, "Tried 1 of"},
 		{
-			"gave up", func(s *Soak) { s.State, s.Runs[2] = Failed, Run{Number: 3, Outcome: OutcomeUnmade, Reason: "n1 exited"} },
+			"gave up", func(s *Soak) {
+				s.State, s.Runs[2] = Failed, Run{Number: 3, Outcome: OutcomeUnmade, Reason: "n1 exited"}
+			},
 			checker.Unknown, "gave up, since its last tests could not run: n1 exited.",
 		},
 	} {

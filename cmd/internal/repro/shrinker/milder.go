@@ -116,7 +116,9 @@ func (s *Shrinker) moved(f history.PlannedFault) []history.PlannedFault {
 		return []history.PlannedFault{f}
 	}
 	own := func(p history.CrashPoint) bool { return waitsFor(t, p) }
-	ordinary := func(p history.PointCount) bool { return own(p.CrashPoint) && reports.OrdinaryPoint(s.run, p.CrashPoint) }
+	ordinary := func(p history.PointCount) bool {
+		return own(p.CrashPoint) && reports.OrdinaryPoint(s.run, p.CrashPoint)
+	}
 	if !t.AtCall() || t.Match == "" || slices.ContainsFunc(s.hits.aimed, own) || slices.ContainsFunc(s.run.Points, ordinary) {
 		return nil
 	}

@@ -49,7 +49,9 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	trials := s.Runner.Quiet()
 	trials.Store = t.dir
 	s.showed = func(c shrink.Case, made judge.Outcome) { t.showed = append(t.showed, trial{c, made}) }
-	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) { return s.tryOften(ctx, trials, candidate) }
+	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
+		return s.tryOften(ctx, trials, candidate)
+	}
 	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, try, func(run *history.Run) ([]shrink.Case, error) {
 		planned, ran, err := s.starts(run)
 		return []shrink.Case{planned, ran}, err

@@ -243,4 +243,3 @@ func TestIdleClientsAreNotCounted(t *testing.T) {
 		t.Error(got)
 	}
 }
-
