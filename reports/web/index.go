@@ -205,7 +205,8 @@ func findings(runs []store.Run) (all []failure) {
 			}
 		}
 		for _, f := range finding.Group(failures) {
-			g := failure{Finding: f, Best: owners[f.Members[0]], key: system + "/" + cmp.Or(f.ID, f.Symptoms[0]), dirs: make(map[string]bool)}
+			symptom := strings.TrimSpace(strings.Join([]string{f.Symptoms[0], f.Example.Function, f.Example.Follows.Anomaly}, " "))
+			g := failure{Finding: f, Best: owners[f.Members[0]], key: system + "/" + cmp.Or(f.ID, symptom), dirs: make(map[string]bool)}
 			g.Latest, g.First = g.Best, g.Best.Started
 			for _, i := range f.Members {
 				g.dirs[owners[i].Dir] = true

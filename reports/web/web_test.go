@@ -85,7 +85,7 @@ func TestFindingsKeepSystemsApartAndLeaveOutReplays(t *testing.T) {
 	run := func(dir, name, system string) store.Run {
 		return store.Run{Dir: dir, State: store.Judged, Summary: store.Summary{
 			Name: name, System: system, Verdict: checker.Invalid, Started: time.Unix(1e9, 0), Faults: []store.FaultKind{{Kind: "power"}},
-			Violations: []history.Violation{{Checker: map[bool]string{true: "set", false: "durability"}[dir < "b"], Anomaly: "lost"}},
+			Violations: []history.Violation{{Checker: "set", Anomaly: "lost"}},
 		}}
 	}
 	n, late, _ := query{}.failures([]store.Run{
