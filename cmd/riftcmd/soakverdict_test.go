@@ -20,7 +20,7 @@ func TestAListedIDHidesNoOtherLostWrite(t *testing.T) {
 	night := func(mistake, runs string, more ...string) (string, int, *reports.Soak) {
 		file := crashStore(t, "log", mistake)
 		args := []string{"soak", file, "--store", filepath.Dir(file), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", runs}
-		return soaked(t, built.Program(t, "rift"), slices.Concat(args, []string{"-w", "durability", "--nemesis", "power", "--run-time", "3s", "--rate", "50"}, more))
+		return soaked(t, built.Program(t, "rift"), slices.Concat(args, []string{"-w", "durability", "--nemesis", "power:one", "--run-time", "4s", "--rate", "60", "-c", "2"}, more))
 	}
 	out, exit, first := night("sync-first", "1")
 	if exit != exitInvalid || first.Failures[0].ID == "" {
