@@ -43,7 +43,7 @@ without_patch = if [ $(PATCHES) = required ]; then echo "make: a patch no longer
 # What `rift version` prints. VERSION is the number of a release.
 COMMIT       = $(shell git log -1 --format='%H %cI' 2>/dev/null)
 COMMIT_TIME  = $(or $(shell git log -1 --format=%ct 2>/dev/null),0)
-LDFLAGS      = $(STRIP) -X 'rift/cmd/internal/program/build.stamp=$(COMMIT)' $(if $(VERSION),-X main.version=$(VERSION))
+LDFLAGS      = $(STRIP) -X 'rift/internal/base/build.stamp=$(COMMIT)' $(if $(VERSION),-X main.version=$(VERSION))
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
@@ -65,7 +65,7 @@ wasm:
 	  GOOS=wasip1 GOARCH=wasm $(GO) build -buildvcs=false $$args || exit 1; \
 	  $(call without_patch,internal/scheduler,node.wasm is built without seeded scheduling; its goroutines run in FIFO order); }
 	@gzip -dc $(BIN)/overlay/node.wasm.gz 2>/dev/null | cmp -s - $(BIN)/node.wasm || gzip -nc $(BIN)/node.wasm >$(BIN)/overlay/node.wasm.gz
-	@echo '{"Replace": {"$(CURDIR)/cmd/internal/run/wasmnode/node.wasm.gz": "$(abspath $(BIN))/overlay/node.wasm.gz"}}' >$(BIN)/overlay/rift.json
+	@echo '{"Replace": {"$(CURDIR)/cmd/internal/program/wasmnode/node.wasm.gz": "$(abspath $(BIN))/overlay/node.wasm.gz"}}' >$(BIN)/overlay/rift.json
 
 # Builds PROGRAMS for a PLATFORM such as linux/arm64, with the simulated node if `wasm` has prepared it. In a fresh clone, the standard
 # library compiles while the modules download.

@@ -9,7 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
 	"rift/reports/internal/page"
 )
 
@@ -36,13 +36,6 @@ func Failures(run *history.Run, rep checker.Report) []Failure { return finding.O
 // Symptoms returns the symptoms of the [Failures] in a report.
 func Symptoms(rep checker.Report) []Symptom { return finding.Symptoms(rep) }
 
-// Anomalies returns the anomalies of a report whose symptoms are like s.
-func Anomalies(rep checker.Report, s Symptom) []checker.Anomaly { return finding.Anomalies(rep, s) }
-
-// Shows reports whether a report has a failure like one with the symptom s. That may be among the
-// violations that go with one of its [Symptoms].
-func Shows(rep checker.Report, s Symptom) bool { return len(Anomalies(rep, s)) > 0 }
-
 // Causes names the violations in a report as the Alike of a [SoakRun] does.
 func Causes(rep checker.Report) string { return finding.Causes(rep) }
 
@@ -55,31 +48,11 @@ func OrdinaryPoint(run *history.Run, p history.CrashPoint) bool {
 	return finding.Ordinary(p, run.Points)
 }
 
-// Suspects says how to take the causes of some Findings out of a run: each of its Faults gets other
-// arguments, or is left out if those are nil. If the run still fails, it shows another bug.
-type Suspects = finding.Suspects
-
-// Suspect returns the suspects for a run's failure, among a soak's findings.
-func Suspect(run *history.Run, f Failure, s *Soak) Suspects {
-	var known []Finding
-	for _, g := range s.Failures {
-		known = append(known, g.Finding)
-	}
-	return finding.Suspect(run, f, known)
-}
-
-// SuspectFaults returns the IDs of the faults among the [Suspects] for a run's failure.
+// SuspectFaults returns the IDs of a run's faults that have the cause of one of a soak's findings.
+// If the run has a failure without them too, that is another bug.
 func SuspectFaults(run *history.Run, f Failure, s *Soak) []int {
-	return slices.Sorted(maps.Keys(Suspect(run, f, s).Faults))
+	return slices.Sorted(maps.Keys(finding.Suspect(run, f, s.Findings()).Faults))
 }
-
-// RecordGone saves in a run's directory that its failure went away without some suspects.
-func RecordGone(run *history.Run, f Failure, s Suspects) error {
-	return finding.RecordGone(run, f, s.Findings)
-}
-
-// KeepPatterns adds some files to the keep argument of a power failure.
-func KeepPatterns(keep string, files ...string) string { return finding.KeepPatterns(keep, files...) }
 
 // FindingID returns the ID of a finding with which a line begins, or "".
 func FindingID(line string) string { return finding.IDPattern.FindString(line) }

@@ -16,8 +16,8 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/internal/browsertest"
+	"rift/internal/prose"
 	"rift/reports/internal/page"
-	"rift/reports/internal/prose"
 )
 
 // logged writes the report of a run with several violations into a run's folder, with logs of all

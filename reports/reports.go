@@ -26,9 +26,9 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
+	"rift/internal/prose"
 	"rift/reports/internal/page"
-	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
 )
 

@@ -17,8 +17,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/terminal"
+	"rift/internal/prose"
 	"rift/reports/internal/page"
-	"rift/reports/internal/prose"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

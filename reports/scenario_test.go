@@ -12,7 +12,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // scenario makes up a run of a register on five nodes from a seed, with faults, views and verdict.

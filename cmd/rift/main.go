@@ -3,10 +3,10 @@
 package main
 
 import (
-	"rift/cmd/internal/program/build"
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/wasmnode"
+	"rift/cmd/internal/program/wasmnode"
 	"rift/cmd/riftcmd"
+	"rift/internal/base/build"
+	"rift/internal/harness/runner"
 )
 
 // version is set when a release is built: -ldflags "-X main.version=1.2.3".

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"rift/cmd/internal/repro/regression"
 	"rift/harness/built"
 	"rift/harness/need"
+	"rift/internal/harness/repro/regression"
 )
 
 func TestMain(m *testing.M) { os.Exit(built.Main(m)) }

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"rift/checker"
-	"rift/cmd/internal/check/judge"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/harness/judge"
 	"rift/nemesis"
 	"rift/workloads"
 )

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"rift/checker"
-	"rift/cmd/internal/check/judge"
 	"rift/harness"
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/harness/judge"
 	"rift/nemesis"
 	"rift/workloads"
 )

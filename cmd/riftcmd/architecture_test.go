@@ -32,11 +32,13 @@ var layers = []layer{
 	{"nemesis", []string{"nemesis"}, []string{"helpers", "history"}},
 	{"system files", []string{"internal/systemfile"}, []string{"helpers", "history", "checker", "workloads", "nemesis"}},
 	{"harness", []string{"harness"}, []string{"helpers", "history", "checker", "workloads", "nemesis", "system files"}},
-	{"reports", []string{"reports"}, []string{"helpers", "history", "checker"}},
-	{"commands", []string{"cmd"}, []string{
-		"helpers", "node", "history", "checker", "workloads", "nemesis", "system files", "harness", "reports",
-	}},
+	{"findings", []string{"internal/harness/finding", "internal/harness/search/record", "internal/prose"}, []string{"helpers", "history", "checker"}},
+	{"reports", []string{"reports"}, []string{"helpers", "history", "checker", "findings"}},
+	{"trials", []string{"internal/harness"}, belowTrials},
+	{"commands", []string{"cmd"}, append(belowTrials, "trials")},
 }
+
+var belowTrials = []string{"helpers", "node", "history", "checker", "workloads", "nemesis", "system files", "harness", "findings", "reports"}
 
 // testSupport are the packages that only tests may import. They belong to no layer.
 var testSupport = []string{

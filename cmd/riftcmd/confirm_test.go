@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"rift/cmd/internal/check/judge"
-	"rift/cmd/internal/repro/fix"
-	"rift/cmd/internal/repro/regression"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/repro/fix"
+	"rift/internal/harness/repro/regression"
+	"rift/internal/harness/runspec"
 	"rift/reports"
 )
 

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"rift/checker"
-	"rift/cmd/internal/check/judge"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runspec"
 )
 
 // TestACoreThatCannotServeIsCaught runs a liveness phase whose core is not a majority, as if no

@@ -28,13 +28,13 @@ import (
 	"rift/cmd/internal/command/resultcmd"
 	"rift/cmd/internal/command/root"
 	"rift/cmd/internal/program/reexec"
-	"rift/cmd/internal/run/runner"
 	"rift/cmd/nodecmd"
 	"rift/harness"
 	"rift/harness/system"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 	"rift/internal/gitsync/corenode"
+	"rift/internal/harness/runner"
 	"rift/internal/remote/sidecar"
 )
 

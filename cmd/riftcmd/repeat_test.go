@@ -14,8 +14,8 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
+	"rift/internal/harness/runspec"
 )
 
 // keptFlags lists the flags of `rift run`, each with a non-default value and the other flags that

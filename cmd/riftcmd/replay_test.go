@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"rift/cmd/internal/repro/regression"
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/harness/repro/regression"
 )
 
 // simRun returns the directory of a short simulated run with a stale read. Most seeds produce one,

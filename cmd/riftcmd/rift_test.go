@@ -12,10 +12,10 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/internal/harness/runspec"
 )
 
 // The documented exit codes.

@@ -9,7 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
 )
 
 // summaryVersion is the format version of summary.json. Summaries of other versions are rebuilt

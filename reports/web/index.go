@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/internal/harness/finding"
 	"rift/reports"
-	"rift/reports/internal/finding"
 	"rift/reports/store"
 )
 

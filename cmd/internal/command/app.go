@@ -13,8 +13,8 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/program/reexec"
-	"rift/cmd/internal/run/runner"
 	"rift/harness/history"
+	"rift/internal/harness/runner"
 )
 
 // The exit codes of every command.

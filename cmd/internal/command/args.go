@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/system"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 	"rift/internal/systemfile"
 )
 

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/run/runner"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
 	"rift/internal/container/kubectl"
+	"rift/internal/harness/runner"
 	"rift/internal/remote/sshconn"
 )
 

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/check/promise"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/base/textfile"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 )
 
 // TestFlags are the flags that describe a test. The commands run, sim, soak and plan share them.
@@ -92,19 +93,29 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 	if err := TakeSystem(c, &t.System); err != nil {
 		return runspec.Spec{}, err
 	}
-	if err := t.FillForSystem(c.Flags().Changed); err != nil {
+	t.Fixed = Fixed(c.Flags())
+	if err := t.FillForSystem(); err != nil {
 		return runspec.Spec{}, err
 	}
-	if !c.Flags().Changed("time") {
+	if !t.Fixed.Time {
 		t.Time = max(t.Time, t.FittingTime())
 	}
-	t.FillForBug(c.Flags().Changed("workload"))
+	t.FillForBug()
 	// The command that a run records names its faults, so it picks nothing anew.
 	if t.Swarm && len(t.Nemesis) == 0 {
 		cluster, _ := c.Flags().GetString("cluster") // empty for a command without the flag
-		return runspec.New(t.Vary(c.Flags().Changed).WithoutUnfit(t.Set, cluster))
+		return runspec.New(t.Vary().WithoutUnfit(t.Set, cluster))
 	}
 	return runspec.New(t.Options)
+}
+
+// Fixed returns the options of a test that some flags have set.
+func Fixed(flags *pflag.FlagSet) runspec.Fixed {
+	set := flags.Changed
+	return runspec.Fixed{
+		Workload: set("workload"), Time: set("time"), Nodes: set("nodes"), Spares: set("spares"), Clients: set("concurrency"),
+		Rate: set("rate"), Clump: set("clump"), OpTimeout: set("op-timeout"), Disk: set("disk"), DurableAfter: set("durable-after"),
+	}
 }
 
 // StoreFlag adds --store to c.

@@ -13,7 +13,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // An Analysis is the diagnosis of a run's violations.

@@ -9,7 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // staleRead is a read (or a cas) of a register that returned a value which had certainly been

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 )
 
 // Recent is how long after a fault or an election a node's responses may still be affected by it.

@@ -11,7 +11,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // A Suspect is the node that probably caused a violation.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 )
 
 func TestClocksAreDrawnWhereTheyTurn(t *testing.T) {

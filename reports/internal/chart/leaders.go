@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 )
 
 // lane is what one node reported about itself over time.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // A Fault is a planned fault and what became of it.

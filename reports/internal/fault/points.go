@@ -10,7 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 	"rift/reports/internal/render"
 )
 

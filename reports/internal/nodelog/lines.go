@@ -10,8 +10,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/history/behaviour"
+	"rift/internal/prose"
 	"rift/reports/internal/blame"
-	"rift/reports/internal/prose"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 const maxLogFile = 64 << 20 // bytes read from one log

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/nodelog"
-	"rift/reports/internal/prose"
 )
 
 // The size of the plot's area, and how many events are listed.

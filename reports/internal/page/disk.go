@@ -6,7 +6,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // maxOutages is the most power failures that a page draws. With more, it draws none: the run must

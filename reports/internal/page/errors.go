@@ -11,7 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/history/effects"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // Limits on the kinds of error that a report lists. The others are only counted.

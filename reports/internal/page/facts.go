@@ -12,7 +12,7 @@ import (
 	"rift/checker/txn"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 	"rift/reports/internal/render"
 	"rift/reports/store"
 )

@@ -8,7 +8,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
 	"rift/reports/internal/render"
 )
 

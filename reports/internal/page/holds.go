@@ -8,8 +8,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/finding"
-	"rift/reports/internal/prose"
+	"rift/internal/harness/finding"
+	"rift/internal/prose"
 )
 
 // HeldThreads describes the holds that may explain the first violation of a run; see

@@ -15,7 +15,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 	"rift/reports/internal/render"
 )
 

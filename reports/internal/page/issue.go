@@ -13,8 +13,8 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
+	"rift/internal/prose"
 	"rift/reports/internal/nodelog"
-	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
 )
 

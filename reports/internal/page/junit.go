@@ -7,7 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 	"rift/reports/internal/render"
 )
 

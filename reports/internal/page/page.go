@@ -13,11 +13,11 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/prose"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/nodelog"
-	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/reports/internal/blame"
-	"rift/reports/internal/prose"
 )
 
 // Limits on the operations in a page. A history of up to allOps operations is included whole. From

@@ -9,7 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // Limits of the timeline in text.

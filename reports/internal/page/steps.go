@@ -9,8 +9,8 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 )
 
 // steps says in words what a run did to the store, up to the time of its violation. A fault that

@@ -8,11 +8,11 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/harness/finding"
+	"rift/internal/prose"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/finding"
 	"rift/reports/internal/nodelog"
-	"rift/reports/internal/prose"
 )
 
 // headlined moves the violation that the reason quotes to the front, and keeps the order of the

@@ -11,9 +11,9 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
+	"rift/internal/prose"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
 )
 

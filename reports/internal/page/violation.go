@@ -8,8 +8,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/reports/internal/blame"
-	"rift/reports/internal/prose"
 )
 
 // Violation is an anomaly with its suspect and the operations that prove it.

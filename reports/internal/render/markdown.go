@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // MarkdownList returns a bulleted list, or "" if there are no lines.

@@ -7,7 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/cli/terminal"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // Printer writes lines to a terminal, and stops at the first error. It escapes control characters

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"rift/internal/cli/plural"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
 )
 

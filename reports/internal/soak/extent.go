@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // basicKinds are the kinds of fault without which a soak says little about a store that they apply

@@ -8,13 +8,21 @@ import (
 	"strings"
 
 	"rift/internal/cli/shell"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
 )
 
 // A Place identifies a failure in a soak.
 type Place struct {
 	Run   int // its number
 	Index int // among the run's failures
+}
+
+// Findings returns the findings among the soak's groups of failures.
+func (s *Soak) Findings() (all []finding.Finding) {
+	for _, g := range s.Failures {
+		all = append(all, g.Finding)
+	}
+	return all
 }
 
 // AllFailures returns the failures of all runs, and their places. The Members of the soak's

@@ -10,8 +10,8 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/prose"
 	"rift/reports/internal/fault"
-	"rift/reports/internal/prose"
 	"rift/reports/internal/render"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"rift/checker"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
 )
 
 // CauseSeparator separates the symptoms in [Run.Alike], and in the What of a finding.

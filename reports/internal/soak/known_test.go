@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"rift/checker"
-	"rift/reports/internal/finding"
+	"rift/internal/harness/finding"
 )
 
 // failing returns a soak with one invalid run for each failure.

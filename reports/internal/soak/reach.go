@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"rift/internal/cli/plural"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // reachHeading is the heading above what a soak has reached, and what it has not.

@@ -16,9 +16,9 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/harness/finding"
 	"rift/internal/history/crashstate"
-	"rift/reports/internal/finding"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // File is the name of the record, in the directory that holds the soak's runs.
@@ -144,6 +144,9 @@ type Run struct {
 	Took      history.Duration `json:"took,omitempty"`   // including the check
 	Length    history.Duration `json:"length,omitempty"` // by the run's own clock
 	Succeeded int              `json:"succeeded"`        // operations
+	// Disk and Options are those of the run's [history.Test]. Earlier releases did not record them.
+	Disk    string            `json:"disk,omitempty"`
+	Options map[string]string `json:"options,omitempty"`
 	// Reason explains the verdict, or why the test could not run.
 	Reason     string              `json:"reason,omitempty"`
 	Violations []history.Violation `json:"violations,omitempty"` // the most severe first

@@ -8,7 +8,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/history/crashstate"
-	"rift/reports/internal/prose"
+	"rift/internal/prose"
 )
 
 // statesHeading is the heading above the result of the enumeration.

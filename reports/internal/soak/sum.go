@@ -9,8 +9,8 @@ import (
 
 	"rift/checker"
 	"rift/internal/cli/plural"
-	"rift/reports/internal/finding"
-	"rift/reports/internal/prose"
+	"rift/internal/harness/finding"
+	"rift/internal/prose"
 )
 
 // Group is a group of runs that ended the same way.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rift/checker/txn"
-	"rift/cmd/internal/run/runspec"
 	"rift/internal/cli/nearest"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 )
 
 // arguments holds the values of a promise's settings by name. Its methods parse them, and keep the

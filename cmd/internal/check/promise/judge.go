@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"rift/checker"
-	"rift/cmd/internal/check/judge"
 	"rift/harness/history"
 	"rift/harness/history/foreign"
+	"rift/internal/harness/judge"
 	"rift/reports"
 )
 

@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/cmd/internal/setup/faulttrial"
 	"rift/harness"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 	"rift/nemesis"
 )
 
@@ -50,7 +50,9 @@ active.`,
 			if err := command.TakeSystem(c, &o.test.System); err != nil {
 				return err
 			}
-			if err := o.test.FillForSystem(func(flag string) bool { return flag == "op-timeout" || c.Flags().Changed(flag) }); err != nil {
+			o.test.Fixed = command.Fixed(c.Flags())
+			o.test.Fixed.OpTimeout = true
+			if err := o.test.FillForSystem(); err != nil {
 				return err
 			}
 			if done, err := a.ReachNodes(c.Context(), o.cluster); done || err != nil {

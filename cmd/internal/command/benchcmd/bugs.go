@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/bughunt"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/bughunt"
 )
 
 // bugsFlags are the flags of rift bugs.
@@ -34,7 +34,8 @@ without a bug was valid.`,
   rift bugs --only stale-read,lost-ack --seeds 1 --time 20s`,
 		Args: command.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := o.test.FillForSystem(c.Flags().Changed); err != nil {
+			o.test.Fixed.Nodes = c.Flags().Changed("nodes")
+			if err := o.test.FillForSystem(); err != nil {
 				return err
 			}
 			return a.bugs(c.Context(), o)

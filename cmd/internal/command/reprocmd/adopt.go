@@ -11,10 +11,10 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/repro/regression"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/repro/regression"
 )
 
 func (a app) adoptCommand() *cobra.Command {

@@ -8,15 +8,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/checker"
-	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/repro/fix"
-	"rift/cmd/internal/repro/regression"
-	"rift/cmd/internal/repro/replay"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
-	"rift/reports"
+	"rift/internal/harness/finding"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/repro/fix"
+	"rift/internal/harness/repro/regression"
+	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/runspec"
 )
 
 // replayFlags are the flags of rift replay.
@@ -130,7 +130,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 			change.Tries = o.times
 		}
 		again = func(ctx context.Context, _ *history.Run, s runspec.Spec) (checker.Verdict, error) {
-			change.Symptoms = reports.Symptoms(judge.Run(ctx, run, s.Workload))
+			change.Symptoms = finding.Symptoms(judge.Run(ctx, run, s.Workload))
 			return fix.Confirm(ctx, r.Runner, *change)
 		}
 	}

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/repro/shrinker"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/repro/shrinker"
+	"rift/internal/harness/search/soak"
 	"rift/reports"
 )
 

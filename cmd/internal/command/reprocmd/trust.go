@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 )
 
 // load reads a run in order to repeat it. If the run comes from elsewhere, it says what will be

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
+	"rift/internal/harness/runspec"
 )
 
 func TestOnlyARunThatBeganHereIsOurOwn(t *testing.T) {

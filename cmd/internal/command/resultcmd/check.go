@@ -14,14 +14,14 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/check/historyfile"
-	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/check/promise"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runspec"
 	"rift/internal/systemfile/modelarg"
 )
 

@@ -13,10 +13,10 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 	"rift/reports"
 )
 

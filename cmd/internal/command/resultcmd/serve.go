@@ -17,13 +17,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/checker"
-	"rift/cmd/internal/check/judge"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runspec"
 	"rift/reports/store"
 	"rift/reports/web"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/program/build"
 	"rift/cmd/internal/program/docsgen"
+	"rift/internal/base/build"
 	"rift/internal/cli/usage"
 )
 

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/system"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
 	"rift/nemesis"
 	"rift/reports"
 	"rift/workloads"

@@ -10,13 +10,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"rift/cmd/internal/campaign/part"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/internal/cli/nearest"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/part"
 )
 
 // fail prints the error of command c and returns the exit code for it.

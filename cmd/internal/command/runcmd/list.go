@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/run/runspec"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 )
 
 func (a app) listCommand() *cobra.Command {

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"rift/cmd/internal/check/promise"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/harness/runspec"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 	"rift/workloads"

@@ -3,9 +3,9 @@ package runcmd
 import (
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/merge"
 	"rift/cmd/internal/command"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/search/merge"
 )
 
 func (a app) mergeCommand() *cobra.Command {

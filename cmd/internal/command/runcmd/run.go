@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/program/reexec"
-	"rift/cmd/internal/run/runspec"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/soak"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 	"rift/reports"

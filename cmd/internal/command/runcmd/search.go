@@ -17,15 +17,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/campaign/pick"
-	"rift/cmd/internal/campaign/soak"
-	"rift/cmd/internal/program/build"
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/build"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/pick"
+	"rift/internal/harness/search/soak"
 	"rift/reports"
 )
 
@@ -128,7 +128,6 @@ func (a app) newSearch(c *cobra.Command, o *simFlags, spec runspec.Spec) (*soak.
 	}
 	series := soak.Series{Seeds: &seeds, Schedule: o.schedule, Series: pick.Series{
 		Options: o.test.Options, Workloads: []string{o.test.Workload}, Cluster: history.Simulated,
-		Given: func(flag string) bool { return given(flag) || flag == "run-time" && given("time") },
 	}}
 	if series.Options.Name = spec.Test.Name; !slices.ContainsFunc(workloadFlags, given) {
 		series.Options.Name, series.Workloads = cmp.Or(o.test.Name, "search"), o.workloadsOf(spec.System)

@@ -13,15 +13,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/repro/replay"
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/soak"
 )
 
 // engineHelp describes --engine.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/bughunt"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness/sim"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/bughunt"
 )
 
 // simBugsFlags are the flags of rift sim bugs.

@@ -12,15 +12,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"rift/cmd/internal/campaign/part"
-	"rift/cmd/internal/campaign/pick"
-	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/pick"
+	"rift/internal/harness/search/soak"
 	"rift/internal/systemfile/modelarg"
 	"rift/reports"
 	"rift/workloads"
@@ -47,7 +47,7 @@ type soakFlags struct {
 	onlyStates bool
 	known      string   // the path of a file
 	listed     []string // its failures
-	given      func(flag string) bool
+	plain      bool     // one of plainFlags is set
 }
 
 // defaultSoakTime is the --time of a soak that has no other limit.
@@ -60,6 +60,11 @@ const defaultKeep = 20
 var sharedFlags = []string{
 	"name", "system", "bin", "nemesis", "keep-quorum", "upgrade", "liveness", "consistency-model", "model-arg",
 	"pace", "disk", "durable-after", "bug", "op-timeout", "nodes", "spares", "concurrency", "rate", "clump", "seed", "set",
+}
+
+// plainFlags may not fit the reference node's other deployments. Any of them keeps a soak to one.
+var plainFlags = []string{
+	"system", "workloads", "nemesis", "nodes", "spares", "set", "bug", "upgrade", "liveness", "consistency-model", "model-arg",
 }
 
 func (a app) soakCommand() *cobra.Command {
@@ -154,7 +159,8 @@ func (o *soakFlags) runsOn(workload string) error {
 
 // check validates the flags before anything starts, including a trial spec for each workload.
 func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
-	o.given = given.Changed
+	o.test.Fixed, o.plain = command.Fixed(given), slices.ContainsFunc(plainFlags, given.Changed)
+	o.test.Fixed.Workload, o.test.Fixed.Time = given.Changed("workloads"), given.Changed("run-time")
 	if err := usage.OneOf("--cluster", o.cluster, append(slices.Clone(runner.Clusters), history.Simulated)); err != nil {
 		return err
 	}
@@ -188,7 +194,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 			return err
 		}
 	}
-	if err := o.test.FillForSystem(func(flag string) bool { return flag == "workload" || given.Changed(flag) }); err != nil {
+	if err := o.test.FillForSystem(); err != nil {
 		return err
 	}
 	if err := o.chooseEngine(); err != nil {
@@ -253,8 +259,8 @@ func exportSecrets(s harness.System, set map[string]string) error {
 // series returns the generator of the soak's runs.
 func (o *soakFlags) series() soak.Series {
 	return soak.Series{
-		Series: pick.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster, Given: o.given},
-		Hosts:  o.hosts, Namespace: o.namespace,
+		Series: pick.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster},
+		Hosts:  o.hosts, Namespace: o.namespace, OnlyStates: o.onlyStates, Deployments: !o.plain,
 	}
 }
 

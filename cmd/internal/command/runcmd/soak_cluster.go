@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/cli/terminal"
+	"rift/internal/harness/runspec"
 )
 
 // chooseCluster moves a soak into the simulation if no cluster is given and its system runs there.

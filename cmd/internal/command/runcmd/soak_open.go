@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/program/build"
 	"rift/harness/history"
+	"rift/internal/base/build"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/search/soak"
 	"rift/reports"
 )
 
@@ -101,7 +101,7 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak,
 	if err != nil {
 		return nil, err
 	}
-	if enumeration.Only = o.onlyStates; o.onlyStates {
+	if o.onlyStates {
 		record.Workloads = nil // most are not meant to run
 	} else if len(record.Runs) == 0 { // an earlier release may not have recorded what its runs tried
 		kinds, err := series.Kinds()

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/cmd/internal/setup/clientcheck"
 	"rift/harness"
 	"rift/harness/history"
@@ -23,6 +22,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 	"rift/internal/history/exchange"
 	"rift/internal/systemfile"
 	"rift/workloads"
@@ -99,7 +99,8 @@ func (a app) clientOfNodes(c *cobra.Command, o clientFlags) error {
 	if done, err := a.ReachNodes(c.Context(), o.cluster); done || err != nil {
 		return err
 	}
-	if err := o.test.FillForSystem(c.Flags().Changed); err != nil {
+	o.test.Fixed = command.Fixed(c.Flags())
+	if err := o.test.FillForSystem(); err != nil {
 		return err
 	}
 	return a.clientOfCluster(c.Context(), o)

@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/cmd/internal/setup/doctor"
 	"rift/harness"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
 	"rift/internal/remote/sidecar"
 )
 

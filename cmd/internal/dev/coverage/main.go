@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"rift/cmd/internal/campaign/soak"
+	"rift/internal/harness/search/soak"
 )
 
 var (

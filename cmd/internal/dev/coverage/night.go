@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/cmd/internal/campaign/pick"
-	"rift/cmd/internal/campaign/soak"
 	"rift/cmd/internal/command"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/pick"
+	"rift/internal/harness/search/soak"
 )
 
 // nightRuns is about how many runs `rift soak --time 8h` has.
@@ -23,16 +23,15 @@ const nightRuns = 600
 func night(seed int64, length time.Duration) ([]soak.Run, error) {
 	var flags command.TestFlags
 	flags.Add(&cobra.Command{})
-	flags.Seed, flags.Time = seed, length
-	given := func(flag string) bool { return flag == "run-time" }
-	if err := flags.FillForSystem(given); err != nil {
+	flags.Seed, flags.Time, flags.Fixed.Time = seed, length, true
+	if err := flags.FillForSystem(); err != nil {
 		return nil, err
 	}
 	system, err := runspec.FindSystem(flags.System, "")
 	if err != nil {
 		return nil, err
 	}
-	series := soak.Series{Series: pick.Series{Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local", Given: given}}
+	series := soak.Series{Series: pick.Series{Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local"}, Deployments: true}
 	runs := make([]soak.Run, nightRuns)
 	for i := range runs {
 		if runs[i], err = series.Run(i + 1); err != nil {

@@ -13,8 +13,9 @@ import (
 	"time"
 
 	"rift/cmd/internal/dev/soakuntil"
-	"rift/cmd/internal/repro/fix"
 	"rift/harness/history"
+	"rift/internal/harness/finding"
+	"rift/internal/harness/repro/fix"
 	"rift/reports"
 )
 
@@ -101,7 +102,7 @@ func replayFix(ctx context.Context, store, runDir string, flags ...string) (fix.
 
 // failureOf returns the number of a run's first failure with the bug's symptom, or else 1.
 func (b bug) failureOf(run reports.SoakRun) int {
-	return 1 + max(0, slices.IndexFunc(run.Failures, func(f reports.Failure) bool {
+	return 1 + max(0, slices.IndexFunc(run.Failures, func(f finding.Failure) bool {
 		run.Alike = f.Symptom.String()
 		return b.shownBy(run)
 	}))

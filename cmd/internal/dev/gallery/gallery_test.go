@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"rift/cmd/internal/repro/fix"
+	"rift/internal/harness/repro/fix"
 	"rift/internal/systemfile"
 	"rift/reports"
 )

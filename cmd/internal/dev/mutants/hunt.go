@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"rift/cmd/internal/campaign/part"
 	"rift/cmd/internal/dev/soakuntil"
+	"rift/internal/harness/search/part"
 	"rift/reports"
 )
 

@@ -271,8 +271,8 @@ var checkerRows = []checkerRow{
 		code: "replicas.EachGroup", name: "convergence, invariants",
 		guarantee: "both, within each group of a sharded system",
 		cost:      "O(n)",
-		rejects:   "cmd/internal/check/judge/groups_test.go",
-		accepts:   "cmd/internal/check/judge/groups_test.go",
+		rejects:   "internal/harness/judge/groups_test.go",
+		accepts:   "internal/harness/judge/groups_test.go",
 	},
 	{
 		code: "runs.Availability", name: "availability",

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 
-	"rift/cmd/internal/program/build"
+	"rift/internal/base/build"
 )
 
 // Command returns the hidden subcommand that writes the files for the named program.

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"rift/cmd/internal/program/reexec"
-	"rift/cmd/internal/run/runner"
 	"rift/cmd/internal/setup/faulttrial"
 	"rift/harness"
+	"rift/internal/harness/runner"
 	"rift/internal/remote"
 )
 

@@ -12,12 +12,12 @@ import (
 	"slices"
 	"time"
 
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/runspec"
 	"rift/cmd/internal/setup/echo"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
 	"rift/nemesis"
 )
 

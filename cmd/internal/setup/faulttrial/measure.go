@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"rift/cmd/internal/program/build"
-	"rift/cmd/internal/run/runner"
 	"rift/harness/history"
+	"rift/internal/base/build"
+	"rift/internal/harness/runner"
 )
 
 // Measurements are the results of `rift bench --faults`, shown in docs/internals/benchmarks.md.

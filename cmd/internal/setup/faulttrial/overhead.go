@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"rift/cmd/internal/run/runner"
-	"rift/cmd/internal/run/runspec"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
 	"rift/nemesis"
 )
 

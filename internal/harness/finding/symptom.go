@@ -1,0 +1,198 @@
+package finding
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/history/behaviour"
+)
+
+// A Symptom is how a failure shows.
+type Symptom struct {
+	history.Violation
+	// Detail is the assertion that failed, or the constant part of the error that a node logged.
+	Detail string `json:"detail,omitempty"`
+	// Function is the innermost function of the store in the stack of a crash.
+	Function string `json:"function,omitempty"`
+}
+
+// CauseSeparator separates the symptoms of a run in the result of [Causes].
+const CauseSeparator = " + "
+
+// String names the symptom as a list of known failures does: `node-logs (panic), "panic: oops"`.
+func (s Symptom) String() string {
+	if s.Detail == "" {
+		return s.Violation.String()
+	}
+	return fmt.Sprintf("%s, %q", s.Violation, strings.ReplaceAll(s.Detail, CauseSeparator, "+"))
+}
+
+// Like reports whether two symptoms show the same failure. It is the comparison that replays,
+// shrinking, findings, tests of fixes and regression cases share. Crashes are alike if they have
+// the same error and function, and other violations if the same thing went wrong, such as a write
+// that is missing from a read.
+func (s Symptom) Like(other Symptom) bool { return s.effect() == other.effect() }
+
+// The effects and families of symptoms that stand for more than one kind of violation. They are
+// part of the IDs of findings, and must not change.
+const (
+	missingWrite = "missing-write"
+	wrongValue   = "wrong-value"
+	duplicate    = "duplicate"
+	wrongData    = "data"
+	outage       = "outage"
+)
+
+// effects has the kinds of wrong data that differ only in the workload or the proof.
+var effects = map[string]string{
+	"lost": missingWrite, "lost-write": missingWrite, "lost-on-node": missingWrite, "stale": missingWrite, "stale-read": missingWrite,
+	"nonlinearizable": missingWrite, "too-stale": missingWrite, "too-low": missingWrite, "gap": missingWrite, "read-your-writes": missingWrite,
+	"unexpected": wrongValue, "phantom-value": wrongValue, "dirty-read": wrongValue, "damaged-value": wrongValue, "foreign-value": wrongValue,
+	"duplicated": duplicate, "duplicate-elements": duplicate,
+}
+
+// cycle matches a cycle of transactions that needs the order of a process or of real time. Whether
+// it does depends on the other operations that happen to see it.
+var cycle = regexp.MustCompile(`^(G.+)-(?:process|realtime)$`)
+
+// effect returns a string that is equal for the symptoms that are alike.
+func (s Symptom) effect() string {
+	switch family := s.family(); {
+	case family == wrongData && effects[s.Anomaly] != "":
+		return effects[s.Anomaly]
+	case family == wrongData:
+		return s.Checker + "\n" + cycle.ReplaceAllString(s.Anomaly, "$1")
+	case family == outage && s.Anomaly == noRestart:
+		return noRestart
+	default:
+		return family
+	}
+}
+
+// dataCheckers are the checkers that any lost, stale or misordered write may trip. Which of them
+// does depends on the workload.
+var dataCheckers = []string{
+	"linearizable", "set", "set-full", "durability", "values", "sequential", "causal", "sessions", "prefix", "stale-bound",
+	"list-append", "rw-register", "replica-reads", "bank", "counter-bounds", "eventual-counter", "total-queue", "unique-ids",
+	"convergence", "invariants",
+}
+
+var outageCheckers = []string{recovery, "availability", "liveness", "key-service"}
+
+// The checkers whose symptoms have details.
+const (
+	nodeLogs   = "node-logs"
+	recovery   = "recovery"
+	assertions = "assertions"
+)
+
+// Kinds of anomaly.
+const (
+	plainExit = "unexpected-exit" // a node exited without a fault to explain it
+	noRestart = "no-restart"
+)
+
+// family returns a string that is equal for the symptoms that count as one failure if a run has
+// several of them. One lost write may trip many checkers.
+func (s Symptom) family() string {
+	switch {
+	case s.stops():
+		return strings.Join([]string{s.Checker, s.Anomaly, s.Function, s.Detail}, "\n")
+	case slices.Contains(dataCheckers, s.Checker):
+		return wrongData
+	case slices.Contains(outageCheckers, s.Checker):
+		return outage
+	}
+	return s.Checker + "\n" + s.Anomaly
+}
+
+// stops reports whether the store itself has noticed the failure: it crashed, or logged why it
+// cannot start, or an assertion failed.
+func (s Symptom) stops() bool { return s.Detail != "" || s.Checker == nodeLogs }
+
+// located reports whether the symptom names the place in the store's code that failed.
+func (s Symptom) located() bool { return s.Function != "" || s.Checker == assertions && s.Detail != "" }
+
+// A sighting is a symptom with the anomaly that shows it, and with the violations that go with it.
+type sighting struct {
+	Symptom
+	anomaly checker.Anomaly
+	also    []history.Violation
+}
+
+// noOutput is the Detail of a node that keeps exiting without a word.
+const noOutput = "no output"
+
+// sightings returns the symptoms in some results, with repetitions.
+func sightings(results ...checker.Result) (all []sighting) {
+	for _, r := range results {
+		if r.Verdict != checker.Invalid {
+			continue
+		}
+		anomalies := r.Anomalies
+		if len(anomalies) == 0 {
+			anomalies = []checker.Anomaly{{Summary: r.Summary}}
+		}
+		if broken := checker.Broken(r); len(broken) > 0 {
+			for _, message := range broken {
+				a := anomalies[max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Quote == message }))]
+				all = append(all, sighting{Symptom: Symptom{history.Violation{Checker: r.Checker, Anomaly: a.Kind}, message, ""}, anomaly: a})
+			}
+			continue
+		}
+		for _, a := range anomalies {
+			all = append(all, sighting{Symptom: symptomOf(r.Checker, a), anomaly: a})
+		}
+	}
+	return all
+}
+
+func symptomOf(checkerName string, a checker.Anomaly) Symptom {
+	s := Symptom{Violation: history.Violation{Checker: checkerName, Anomaly: a.Kind}}
+	if checkerName == nodeLogs || checkerName == recovery {
+		s.Detail = strings.TrimSuffix(behaviour.Template(a.Quote), ".")
+	}
+	if checkerName == nodeLogs {
+		s.Function = innermost(a.Steps)
+	} else if a.Exited && a.Quote == "" {
+		s.Detail = noOutput
+	}
+	return s
+}
+
+// Shows reports whether a report has a failure like one with the symptom s. That may be among the
+// violations that go with one of its [Symptoms].
+func Shows(rep checker.Report, s Symptom) bool { return len(Anomalies(rep, s)) > 0 }
+
+// Anomalies returns the anomalies of a report that are like a symptom. A run shows a failure if it
+// has any.
+func Anomalies(report checker.Report, s Symptom) (all []checker.Anomaly) {
+	for _, seen := range sightings(report.Results...) {
+		if seen.Like(s) {
+			all = append(all, seen.anomaly)
+		}
+	}
+	return all
+}
+
+// Causes names the violations of a report in one string, as lists of known failures do: each
+// checker with the kind of its first violation, and with its details.
+func Causes(report checker.Report) string {
+	var causes []string
+	for _, r := range report.Results {
+		all := sightings(r)
+		if len(checker.Broken(r)) == 0 {
+			all = all[:min(1, len(all))]
+		}
+		for _, s := range all {
+			s.Violation = all[0].Violation
+			causes = append(causes, s.String())
+		}
+	}
+	slices.Sort(causes)
+	return strings.Join(causes, CauseSeparator)
+}

@@ -1,0 +1,202 @@
+// Package fix finds out whether a new build still has a bug that an old one had.
+//
+// A build that passes the failing run proves little: any change moves the timing, and a change may
+// avoid the work in which the bug lay. So a fix is confirmed only if the new build was put to the
+// same test:
+//
+//  1. It runs with the seed of the failing run.
+//  2. It runs with the faults around those of that run: at its own crash points nearby, with other
+//     kinds of loss, for longer, or with threads held elsewhere.
+//  3. It runs with other timing. Such a try counts only if it has met each [Condition] that every
+//     failure of the old build has met, or its counterpart.
+//
+// [Confirm] compares the new build with the old one in this way. [Measure] describes the old build
+// as a [Bug], with which [Guard.Check] does the same for later builds.
+package fix
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"rift/harness/history"
+	"rift/internal/cli/terminal"
+	"rift/internal/harness/finding"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/runner"
+	"rift/nemesis"
+)
+
+// A test puts a new build to the test that an old one failed.
+type test struct {
+	runner   runner.Runner
+	pattern  history.Test // see replay.Pattern
+	faults   []history.PlannedFault
+	symptoms []finding.Symptom
+	bug      *Bug
+	new      *replay.Build
+	old      *replay.Build // nil if there is none to compare with
+	tries    int           // how many were asked for; 0: as many as it takes
+	// repeat runs a try on real nodes, where each has other timing by itself.
+	repeat func(context.Context, *replay.Build) (judge.Outcome, error)
+
+	change       change
+	tally        tally
+	failedAtOnce bool                            // the new build had the bug's violation with the same seed
+	examples     map[replay.Result]judge.Outcome // the new build's first run with each result but a pass
+
+	live  *terminal.Live
+	shown string
+	end   func() // ends the live line; may be called several times
+}
+
+// newTest returns a test without builds. Its end must be called.
+func newTest(r runner.Runner, pattern history.Test, symptoms []finding.Symptom) (*test, error) {
+	faults, err := nemesis.Expand(pattern.Plan, pattern.Seed, time.Duration(pattern.Time))
+	if err != nil {
+		return nil, err
+	}
+	t := &test{runner: r, pattern: pattern, faults: faults, symptoms: symptoms, bug: new(Bug), examples: make(map[replay.Result]judge.Outcome)}
+	t.live = terminal.NewLive(r.Progress, terminal.PlainEvery, func() string { return t.shown })
+	t.end = sync.OnceFunc(t.live.End)
+	return t, nil
+}
+
+// show sets the live line.
+func (t *test) show(line string) { t.live.Change(func() { t.shown = line }) }
+
+func (t *test) simulated() bool { return t.pattern.Cluster == history.Simulated }
+
+// batch returns how many runs to start at once.
+func (t *test) batch() int {
+	if t.simulated() {
+		return runtime.GOMAXPROCS(0)
+	}
+	return 1
+}
+
+func (t *test) count() counts { return t.tally.count(t.bug.Needs, t.change) }
+
+// tryAll runs some tests on a build, and returns their outcomes in order.
+func (t *test) tryAll(ctx context.Context, b *replay.Build, tests []history.Test) ([]judge.Outcome, error) {
+	outcomes := make([]judge.Outcome, len(tests))
+	all, running := errgroup.WithContext(ctx)
+	all.SetLimit(t.batch())
+	for i, one := range tests {
+		all.Go(func() (err error) {
+			outcomes[i], err = b.Try(running, t.runner, one)
+			return err
+		})
+	}
+	return outcomes, cmp.Or(all.Wait(), ctx.Err())
+}
+
+// tryTiming runs some tries with other timing on a build. first is the number of the first, from 1.
+func (t *test) tryTiming(ctx context.Context, b *replay.Build, first, count int) (tests []history.Test, _ []judge.Outcome, err error) {
+	tests = make([]history.Test, count)
+	if !t.simulated() {
+		made, err := t.repeat(ctx, b)
+		return tests, []judge.Outcome{made}, cmp.Or(err, ctx.Err())
+	}
+	for i := range tests {
+		if b == t.new {
+			tests[i], err = t.neighbour(first + i)
+		} else {
+			tests[i], err = replay.Neighbour(t.plain(), first+i)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	outcomes, err := t.tryAll(ctx, b, tests)
+	return tests, outcomes, err
+}
+
+// tryOld runs the old build until it has had a number of tries.
+func (t *test) tryOld(ctx context.Context, upTo int) error {
+	for done := len(t.tally.old); done < upTo; done = len(t.tally.old) {
+		_, outcomes, err := t.tryTiming(ctx, t.old, done+1, min(t.batch(), upTo-done))
+		if err != nil {
+			return fmt.Errorf("run the old build: %w", err)
+		}
+		for _, made := range outcomes {
+			failed := replay.Classify(made.Report, t.symptoms) == replay.Failed
+			if t.tally.old = append(t.tally.old, failed); failed {
+				t.bug.narrow(made.Run)
+			}
+		}
+	}
+	return nil
+}
+
+// A goal says how long a test tries other timing.
+type goal struct {
+	limit int // of tries
+	// compares reports whether the old build should run the next tries too.
+	compares func(counts) bool
+	// reached reports whether further tries are needless.
+	reached func(counts) bool
+}
+
+// run tests the new build after its run with the same seed, which did not have the bug's violation.
+func (t *test) run(ctx context.Context, own judge.Outcome, g goal) error {
+	t.show("looking at the new build's file calls")
+	work, err := t.surveyNew(ctx, own.Run)
+	if err != nil {
+		return fmt.Errorf("run the new build: %w", err)
+	}
+	if err := t.tryAround(ctx, work); err != nil {
+		return err
+	}
+	for first := 1; first <= g.limit && !g.reached(t.count()); first = len(t.tally.new) + 1 {
+		t.show(fmt.Sprintf("other timing: try %d of at most %d; so far, %s", first, g.limit, t.count()))
+		if err := t.tryNext(ctx, min(t.batch(), g.limit-first+1), g); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tryNext runs the next tries with other timing, and counts them until the goal is reached.
+func (t *test) tryNext(ctx context.Context, count int, g goal) error {
+	done := len(t.tally.new)
+	tests, outcomes, err := t.tryTiming(ctx, t.new, done+1, count)
+	if err != nil {
+		return fmt.Errorf("run the new build: %w", err)
+	}
+	if g.compares(t.count()) {
+		if err := t.tryOld(ctx, done+count); err != nil {
+			return err
+		}
+	}
+	for i, made := range outcomes {
+		result := replay.Classify(made.Report, t.symptoms)
+		t.tally.new = append(t.tally.new, try{result, conditionsOf(made.Run)})
+		if err := t.keep(ctx, result, made, tests[i]); err != nil || g.reached(t.count()) {
+			return err
+		}
+	}
+	return nil
+}
+
+// keep saves a run of the new build, if it is the first with its result, and that is not a pass.
+func (t *test) keep(ctx context.Context, result replay.Result, made judge.Outcome, tried history.Test) error {
+	if _, kept := t.examples[result]; kept || result == replay.Passed {
+		return nil
+	}
+	if made.Dir == "" {
+		saved, err := t.new.Save(ctx, t.runner, tried)
+		if err != nil && ctx.Err() == nil { // the result stands all the same
+			t.live.Print(func() { fmt.Fprintf(t.runner.Err, "rift: warning: cannot keep the run: %v\n", err) })
+		}
+		made.Dir = saved.Dir
+	}
+	t.examples[result] = made
+	return ctx.Err()
+}

@@ -1,0 +1,143 @@
+package replay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/harness/sim"
+	"rift/internal/cli/shell"
+	"rift/internal/cli/usage"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
+	"rift/reports/store"
+)
+
+// The times at which a run is branched: a few at even distances, and then bisections.
+const (
+	evenPoints = 5
+	maxPoints  = 12
+	finestStep = 20 * time.Millisecond
+)
+
+// Branch finds when the violation of a simulated run became likely. It repeats the run up to
+// several times, continues from each with tries other seeds, and saves how often the violation
+// recurred in the run's directory and report.
+func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tries int) error {
+	if run.Test.Cluster != history.Simulated {
+		return usage.Errorf("--branches needs a simulated run; for this one, try `%s` first", shell.Rift("sim", "--from", run.Dir))
+	}
+	report := judge.Run(ctx, run, s.Workload)
+	if report.Verdict != checker.Invalid {
+		return usage.Errorf("%s: the run has no violation to reproduce", run.Dir)
+	}
+	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
+	if err != nil {
+		return err
+	}
+	defer program.Close(context.WithoutCancel(ctx))
+	r.noteOtherBuild(run)
+	b := brancher{r.Runner, run, s, program, store.Violations(report), tries}
+	start, _ := store.MainPhase(run)
+	_, end, found := runner.FirstViolation(run, report)
+	if !found {
+		end = run.Length()
+	}
+	var all history.Branches
+	for at, more := start, true; more; at, more = nextPoint(all, start, end) {
+		p, err := b.try(ctx, at)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(r.Runner.Out, "branched at %7.3f s: %d of %d show the violation\n", at.Seconds(), p.Hits, p.Tries)
+		all = append(all, p)
+		slices.SortFunc(all, func(a, b history.BranchPoint) int { return cmp.Compare(a.At, b.At) })
+	}
+	if err := history.WriteJSON(filepath.Join(run.Dir, history.BranchesFile), all); err != nil {
+		return err
+	}
+	if _, err := judge.Folder(ctx, run.Dir, false); err != nil {
+		return err
+	}
+	fmt.Fprintf(r.Runner.Out, "%s\nreport %s\n", all.Summary(), filepath.Join(run.Dir, history.ReportFile))
+	return nil
+}
+
+// nextPoint returns the next time to branch at, given the results so far.
+func nextPoint(all history.Branches, start, end time.Duration) (at time.Duration, more bool) {
+	if n := len(all); n < evenPoints { // the last is just after the end
+		return start + (end+time.Millisecond-start)*time.Duration(n)/(evenPoints-1), end > start
+	}
+	i := all.Decided()
+	if i == 0 || i == len(all) || len(all) == maxPoints {
+		return 0, false
+	}
+	from, to := time.Duration(all[i-1].At), time.Duration(all[i].At)
+	return (from + to) / 2, to-from > finestStep
+}
+
+// A brancher runs the branches of one run.
+type brancher struct {
+	runner  runner.Runner
+	run     *history.Run
+	spec    runspec.Spec
+	program *sim.Program
+	wanted  []history.Violation
+	tries   int
+}
+
+// try runs the branches from one time, on all processors.
+func (b brancher) try(ctx context.Context, at time.Duration) (history.BranchPoint, error) {
+	var hits atomic.Int64
+	all, ctx := errgroup.WithContext(ctx)
+	if all.SetLimit(runtime.GOMAXPROCS(0)); b.spec.Test.Engine == history.Native {
+		all.SetLimit(1) // its runs share the system's state
+	}
+	for i := range b.tries {
+		all.Go(func() error {
+			s := b.spec
+			s.Test.Branch = &history.Branch{At: history.Duration(at), Seed: history.Rand(s.Test.Seed, fmt.Sprint("branch/", at, "/", i)).Int64()}
+			branch, report, err := b.runner.TrySimulated(ctx, s, b.program)
+			if err != nil {
+				return fmt.Errorf("branch at %s: %w", at, err)
+			}
+			if !sameBefore(b.run.History, branch, at) {
+				return fmt.Errorf("a branch differs from the run before %s, where it should leave it; `%s` shows why", at, shell.Rift("replay", b.run.Dir))
+			}
+			if slices.ContainsFunc(store.Violations(report), func(v history.Violation) bool { return slices.Contains(b.wanted, v) }) {
+				hits.Add(1)
+			}
+			return nil
+		})
+	}
+	err := all.Wait()
+	return history.BranchPoint{At: history.Duration(at), Tries: b.tries, Hits: int(hits.Load())}, err
+}
+
+// sameBefore reports whether a branch has the events of its run before a time, or before it ended.
+func sameBefore(run history.History, branch *history.Run, at time.Duration) bool {
+	for _, p := range branch.Phases {
+		if p.EndedEarly {
+			at = min(at, p.End)
+		}
+	}
+	for i, a := range run {
+		if a.Time >= at {
+			break
+		}
+		if i >= len(branch.History) || a.Time != branch.History[i].Time || a.Process != branch.History[i].Process {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,40 @@
+package replay
+
+import (
+	"fmt"
+
+	"rift/harness/history"
+	"rift/internal/cli/plural"
+	"rift/internal/cli/shell"
+	"rift/internal/cli/terminal"
+	"rift/internal/harness/runspec"
+)
+
+// Tested names the node program that a run tested.
+func Tested(run *history.Run) string {
+	p := runspec.NodeProgram(run)
+	if p == nil {
+		return "that of " + terminal.Escape(run.Test.System)
+	}
+	return fmt.Sprintf("%s as it was in the run (SHA-256 %.12s)", terminal.Escape(p.Path), p.SHA256)
+}
+
+// announceProgram prints which program the replays of a run execute. The function that it returns
+// prints how to test the user's copy, if that has changed.
+func (r Replay) announceProgram(run *history.Run) (remind func()) {
+	if runspec.NodeProgram(run) != nil {
+		fmt.Fprintln(r.Runner.Out, "program", Tested(run))
+	}
+	return func() {
+		program, edited := runspec.NodeProgram(run), runspec.EditedProgram(run)
+		if edited != "" {
+			fmt.Fprintf(r.Runner.Err, "rift: note: %s has changed since the run, and this replay ran the old version. To test the new one:\n", terminal.Escape(edited))
+		} else if files := runspec.EditedFiles(run); len(files) > 0 && program != nil && runspec.IsTested(run, program.Path) {
+			fmt.Fprintf(r.Runner.Err, "rift: note: %s that the run read changed since, such as %s, and this replay used the saved copies. To test the new ones:\n",
+				plural.Count(len(files), "file"), terminal.Escape(files[0]))
+		} else {
+			return
+		}
+		_ = terminal.PrintCommand(r.Runner.Err, "  ", shell.Rift(run.Test.OnHosts("replay", run.Dir, "--bin", program.Path)...))
+	}
+}

@@ -1,0 +1,97 @@
+package shrinker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/harness/shrink"
+	"rift/harness/sim"
+	"rift/internal/cli/interrupt"
+	"rift/internal/cli/shell"
+	"rift/internal/cli/usage"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
+	"rift/reports/store"
+)
+
+// InSimulation shrinks a simulated run, down to individual operations, then saves the smallest run
+// and returns its verdict. If the context is cancelled, it uses the smallest run so far.
+func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
+	program, err := runner.LoadProgram(ctx, s.spec.Test.Engine, s.spec.Program)
+	if err != nil {
+		return checker.Unknown, err
+	}
+	defer program.Close(context.WithoutCancel(ctx))
+	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
+		run, report, err := s.Runner.TrySimulated(ctx, candidate, program)
+		return judge.Outcome{Run: run, Report: report}, err
+	}
+	result, err := s.search(ctx, shrink.Search{Seeds: s.Seeds}, try, s.simulatedStarts)
+	if err != nil {
+		return checker.Unknown, err
+	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
+	smallest, err := s.specOf(result.Case)
+	if err != nil {
+		return checker.Unknown, err
+	}
+	made, err := s.Runner.Quiet().Simulate(context.WithoutCancel(ctx), smallest, program, sim.Early{})
+	if err != nil {
+		return checker.Unknown, err
+	}
+	if !s.shows(made) {
+		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",
+			made.Dir, store.Violations(made.Report), s.symptom)
+	}
+	if err := s.record(context.WithoutCancel(ctx), s.findCause(ctx, try, result.Case, made)); err != nil {
+		return checker.Unknown, err
+	}
+	s.print(result, made, shell.Rift("adopt", made.Dir))
+	return made.Report.Verdict, nil
+}
+
+// simulatedStarts returns the forms of a simulated run from which a search may begin. They list the
+// operations, unless the faults of unmodified programs are shrunk first. A list changes the timing
+// of such programs, so their last form is the run as it was, which always fails again.
+func (s *Shrinker) simulatedStarts(run *history.Run) ([]shrink.Case, error) {
+	planned, ran, err := s.starts(run)
+	if err != nil {
+		return nil, err
+	}
+	const few = 2
+	t := s.run.Test
+	generated := t.Engine == history.Native && t.Ops == nil
+	original := planned
+	original.Faults, original.Time = runspec.PlannedFaults(run), time.Duration(t.Time)
+	if generated && (s.Soak != nil || len(planned.Faults) > few) {
+		if t.Plan == "" { // generated faults pick their events as they go
+			return []shrink.Case{planned, ran, original}, nil
+		}
+		injected := original
+		injected.Faults = slices.DeleteFunc(slices.Clone(original.Faults), func(f history.PlannedFault) bool {
+			return !slices.ContainsFunc(s.run.Evidence, func(e history.Evidence) bool { return e.Fault == f.ID && !e.Skipped })
+		})
+		return []shrink.Case{s.brief(injected), s.brief(original), original}, nil
+	}
+	if planned.Ops, err = s.run.Invoked(); err != nil {
+		return nil, usage.Wrap(err)
+	}
+	if ran.Ops = planned.Ops; generated {
+		return []shrink.Case{planned, ran, original}, nil
+	}
+	return []shrink.Case{planned, ran}, nil
+}
+
+// brief returns a case that is not much longer than the run. A plan with optional faults has far
+// more time than it uses.
+func (s *Shrinker) brief(c shrink.Case) shrink.Case {
+	const spare = 5 * time.Second
+	start, end := store.MainPhase(s.run)
+	c.Time = min(c.Time, (2*(end-start) + spare).Truncate(time.Second))
+	return c
+}

@@ -1,0 +1,147 @@
+package runspec
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/systemfile"
+	"rift/nemesis"
+)
+
+// The values that Vary picks from if the system states none.
+var (
+	defaultClients      = systemfile.Values{"1..4"}
+	defaultRate         = systemfile.Values{"100..2000"}
+	defaultDurableAfter = systemfile.Values{"1s..30s"}
+)
+
+// minClients keeps operations concurrent in a small cluster.
+const minClients = 4
+
+// pick returns a value of a setting for a seed. Half of all seeds keep each setting's default. Each
+// setting has its own random stream, so fixing one does not change the others.
+func pick(seed int64, setting string, from systemfile.Values) (value string, picked bool) {
+	r := history.Rand(seed, "vary/"+setting)
+	if len(from) == 0 || r.IntN(2) == 0 {
+		return "", false
+	}
+	return from.Pick(r), true
+}
+
+// VarySet returns set with random values added for one seed, of the system's options that may vary.
+func VarySet(seed int64, s harness.System, set map[string]string) map[string]string {
+	varied := make(map[string]string)
+	options := variationsOf(s).Options
+	if !slices.ContainsFunc(options, func(o systemfile.Option) bool { return o.Vary != nil }) {
+		return DrawSet(seed, s, set)
+	}
+	for _, o := range options {
+		if value, ok := pick(seed, "set/"+o.Name, o.Vary); ok {
+			varied[o.Name] = value
+		}
+	}
+	maps.Copy(varied, set)
+	return varied
+}
+
+// WithExtremes returns the options with a random value for each of the system's options that has a
+// range, where [Options.Vary] leaves half of them alone. Each is its lower bound with a chance. It
+// keeps the options in given.
+func (o Options) WithExtremes(s harness.System, given map[string]string, lowestChance float64) Options {
+	set := make(map[string]string)
+	maps.Copy(set, o.Set)
+	for _, option := range variationsOf(s).Options {
+		if lowest, ranged := option.Vary.Lowest(); ranged {
+			r := history.Rand(o.Seed, "vary/extremes/"+option.Name)
+			if set[option.Name] = option.Vary.Pick(r); r.Float64() < lowestChance {
+				set[option.Name] = lowest[0]
+			}
+		}
+	}
+	maps.Copy(set, given)
+	o.Set = set
+	return o
+}
+
+// Sizes returns the cluster sizes that may be picked for a system: those that it states, and that
+// of the options.
+func (o Options) Sizes(s harness.System) systemfile.Values {
+	sizes := slices.Clone(variationsOf(s).Vary.Nodes)
+	if own := strconv.Itoa(o.Nodes); !slices.Contains(sizes, own) {
+		sizes = append(sizes, own)
+	}
+	return sizes
+}
+
+// Resized returns the options with another number of nodes, unless the faults or the workload need
+// more.
+func (o Options) Resized(nodes string) Options {
+	resized := o
+	resized.Nodes, _ = strconv.Atoi(nodes) // New rejects 0
+	if _, err := New(resized); err != nil {
+		return o
+	}
+	return resized
+}
+
+// Vary returns the options with random settings for their seed, of the system and of Rift itself.
+// It keeps those that are fixed. The picks are ordinary options, so [Args] states them all.
+// [New] reports any error in the result.
+func (o Options) Vary() Options {
+	s, err := FindSystem(o.System, o.Program)
+	if err != nil {
+		return o
+	}
+	from := variationsOf(s).Vary
+	picked := func(setting string, fixed bool, values, otherwise systemfile.Values) (string, bool) {
+		if values == nil {
+			values = otherwise
+		}
+		value, ok := pick(o.Seed, setting, values)
+		return value, ok && !fixed
+	}
+	// The values below are valid: the system file's reader has checked them.
+	o.Set = VarySet(o.Seed, s, o.Set)
+	if value, ok := picked("nodes", o.Fixed.Nodes, from.Nodes, nil); ok {
+		o = o.Resized(value)
+	}
+	if _, ok := picked("spares", o.Fixed.Spares, systemfile.Values{"1"}, nil); ok && o.Nodes > 1 && o.Nodes < harness.TraitsOf(s).MaxNodes && o.Nodes < MaxNodes &&
+		slices.Contains(harness.Abilities(s), nemesis.AbilityReplace) {
+		o.Spares = 1
+	}
+	if value, ok := picked("concurrency", o.Fixed.Clients, from.Clients, defaultClients); ok {
+		o.Concurrency = value + "n"
+	}
+	if clients, err := o.checkNumbers(); err == nil && clients < minClients && from.Clients == nil && !o.Fixed.Clients {
+		o.Concurrency = strconv.Itoa(minClients)
+	}
+	if value, ok := picked("rate", o.Fixed.Rate, from.Rate, defaultRate); ok && o.Engine == "" {
+		o.Rate, _ = strconv.ParseFloat(value, 64)
+	}
+	spec, err := New(o)
+	if err != nil {
+		return o
+	}
+	usual := time.Duration(spec.Test.OpTimeout)
+	if value, ok := picked("op-timeout", o.Fixed.OpTimeout, from.OpTimeout, systemfile.Values{(2 * usual).String(), (3 * usual).String()}); ok {
+		o.OpTimeout, _ = time.ParseDuration(value)
+		o.DefaultOpTimeout = false
+	}
+	if spec.Test.Disk == "" { // no fault needs a lossy disk
+		return o
+	}
+	if value, ok := picked("disk", o.Fixed.Disk, from.Disk, nil); ok {
+		o.Disk = value
+	}
+	if len(from.Disk) > 0 && !o.Fixed.Disk && o.Disk == AutoDisk && !slices.Contains(from.Disk, DefaultDisk) {
+		o.Disk = from.Disk[0]
+	}
+	if value, ok := picked("durable-after", o.Fixed.DurableAfter, from.DurableAfter, defaultDurableAfter); ok {
+		o.DurableAfter, _ = time.ParseDuration(value)
+	}
+	return o
+}

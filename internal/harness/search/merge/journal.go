@@ -1,0 +1,102 @@
+package merge
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/soak"
+	"rift/reports"
+)
+
+// journalFile is the record of a part of a search by earlier releases. Its first line is a
+// journalHeader, and each further one a journalEntry.
+const journalFile = "search.jsonl"
+
+type journalHeader struct {
+	Version  int
+	Name     string
+	Seeds    soak.Seeds
+	Part     part.Part
+	Settings part.Settings
+}
+
+type journalEntry struct {
+	Seed                 int64
+	Verdict              checker.Verdict
+	Broke                []string // the violations, or why the seed could not run
+	Aborted              bool
+	Reason, Dir, Command string
+	Virtual, Wall        time.Duration
+}
+
+// readJournal converts the journal in dir to a record. It ignores a last line that a crash has
+// truncated. If a seed has several entries, the last one counts.
+func readJournal(dir string) (*reports.Soak, error) {
+	path := filepath.Join(dir, journalFile)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	first, rest, _ := bytes.Cut(text[:bytes.LastIndexByte(text, '\n')+1], []byte("\n"))
+	var h journalHeader
+	if json.Unmarshal(first, &h) != nil || h.Version != 1 || h.Part.Whole() {
+		return nil, fmt.Errorf("%s:1: invalid header: the file is damaged", path)
+	}
+	s := h.record()
+	runs := make(map[int]reports.SoakRun)
+	for i, line := range slices.Collect(bytes.Lines(rest)) {
+		var e journalEntry
+		if json.Unmarshal(line, &e) != nil || e.Seed > h.Seeds.Last || !h.Part.Has(int(e.Seed-h.Seeds.First)+1) {
+			return nil, fmt.Errorf("%s:%d: not a result for a seed in part %s", path, i+2, h.Part)
+		}
+		r := e.run(h.Seeds)
+		runs[r.Number], s.Worked = r, s.Worked+r.Took
+	}
+	for _, number := range slices.Sorted(maps.Keys(runs)) {
+		s.Runs = append(s.Runs, runs[number])
+	}
+	if s.Sum(); len(s.Runs) == s.Wanted {
+		s.State = reports.SoakDone
+	}
+	return s, nil
+}
+
+// record returns the record of the part before its first run.
+func (h journalHeader) record() *reports.Soak {
+	s := &reports.Soak{
+		Version: reports.SoakVersion, Name: h.Name, Seeds: h.Seeds.String(), System: h.Settings["--system"], Rift: h.Settings["rift"],
+		Wanted: h.Part.Share(h.Seeds.Len()), Flags: map[string]string{"part": h.Part.String()}, State: reports.SoakRunning,
+	}
+	for name, value := range h.Settings {
+		if flag, ok := strings.CutPrefix(name, "--"); ok {
+			s.Flags[flag] = value
+		}
+	}
+	return s
+}
+
+func (e journalEntry) run(seeds soak.Seeds) reports.SoakRun {
+	r := reports.SoakRun{
+		Number: int(e.Seed-seeds.First) + 1, Seed: e.Seed, Outcome: reports.OutcomeUnknown, Reason: e.Reason, Dir: e.Dir, Command: e.Command,
+		Took: history.Duration(e.Wall), Length: history.Duration(e.Virtual),
+	}
+	switch {
+	case e.Verdict == checker.Invalid:
+		r.Outcome, r.Alike = reports.OutcomeInvalid, strings.Join(e.Broke, reports.CauseSeparator)
+	case e.Aborted || len(e.Broke) > 0:
+		r.Outcome = reports.OutcomeUnmade
+	case e.Verdict == checker.Valid:
+		r.Outcome = reports.OutcomeValid
+	}
+	return r
+}

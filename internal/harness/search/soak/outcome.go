@@ -1,0 +1,150 @@
+package soak
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/harness/finding"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runspec"
+	"rift/reports"
+	"rift/reports/store"
+)
+
+// note records the outcome of a run that has exited. If it did so before it was checked, note
+// checks the history up to that point.
+func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
+	run.Outcome, run.Reason, run.Took = reports.OutcomeUnmade, e.reason, history.Duration(time.Since(run.Started))
+	dir, loaded := e.dir, new(history.Run)
+	if dir == "" {
+		dir = s.find(run)
+	}
+	defer func() { s.Enumeration.learn(run, loaded) }()
+	if errors.Is(e.err, errKilled) {
+		run.Outcome, run.Reason = reports.OutcomeInterrupted, e.err.Error()
+		run.Took = history.Duration(lastWrite(dir, run.Started).Sub(run.Started))
+	}
+	stopped := e.err != nil && ctx.Err() != nil
+	if stopped {
+		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the run was stopped as it was starting"
+	}
+	if dir == "" {
+		return
+	}
+	run.Dir, loaded = filepath.Base(dir), load(dir)
+	if loaded.Test.Command != "" && strings.Contains(run.Command, inputsPrefix) {
+		run.Command = loaded.Test.Command
+		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
+	}
+	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
+	s.addReach(run.Number, loaded)
+	report, err := reports.ReadResults(dir)
+	if errors.Is(err, fs.ErrNotExist) && e.err != nil {
+		report, err = judgeKilled(context.WithoutCancel(ctx), dir)
+	}
+	switch {
+	case err != nil && !stopped:
+		run.Reason = strings.TrimPrefix(run.Reason+"; cannot check its history: "+err.Error(), "; ")
+	case err != nil:
+	case report.Verdict != checker.Invalid && (errors.Is(e.err, errUnmade) || errors.Is(e.err, errTimeout)):
+		// The error is more useful than the verdict. Hide the path, so that equal errors group.
+		run.Reason = strings.ReplaceAll(run.Reason, dir, "RUN_DIR")
+	default:
+		s.noteVerdict(run, report)
+		run.Failures = finding.Of(loaded, report)
+	}
+}
+
+// noteVerdict records the results of a run.
+func (s *Soak) noteVerdict(run *reports.SoakRun, report checker.Report) {
+	run.Outcome, run.Reason, run.Violations, run.Alike = outcome(report), report.Reason, store.Violations(report), finding.Causes(report)
+	for _, r := range report.Results {
+		if r.Checker == "stats" {
+			run.Succeeded = r.Counts["ok"]
+		}
+		s.Record.AddAssertions(checker.Held(r), checker.NeverHeld(r))
+	}
+}
+
+// judgeKilled checks a run whose process died before doing so itself.
+func judgeKilled(ctx context.Context, dir string) (checker.Report, error) {
+	run, err := history.Load(dir)
+	if err != nil {
+		return checker.Report{}, err
+	}
+	w, err := runspec.FindWorkload(run.Test.Workload)
+	if err != nil {
+		return checker.Report{}, err
+	}
+	complete := slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase })
+	judged, err := judge.Write(ctx, run, w, !complete)
+	return judged.Report, err
+}
+
+func outcome(r checker.Report) reports.SoakOutcome {
+	switch {
+	case r.Verdict == checker.Invalid:
+		return reports.OutcomeInvalid
+	case reports.Interrupted(r):
+		return reports.OutcomeInterrupted
+	case r.Verdict == checker.Valid:
+		return reports.OutcomeValid
+	}
+	return reports.OutcomeUnknown
+}
+
+// advice matches the lines that follow an error, such as a pointer to the help.
+var advice = regexp.MustCompile(`(?m)^rift: (see .* and .* list.|free some space, .*)$`)
+
+// unmadeReason returns the error that a run's process reported.
+func unmadeReason(stderr string, failed error) string {
+	stderr = advice.ReplaceAllString(stderr, "")
+	if at := strings.LastIndex(stderr, "rift: "); at >= 0 {
+		return strings.Join(strings.Fields(stderr[at+len("rift: "):]), " ")
+	}
+	if failed != nil {
+		return failed.Error()
+	}
+	return "the run exited without an error message"
+}
+
+// find returns a run's directory, or "" if it has created none.
+func (s *Soak) find(run *reports.SoakRun) string {
+	found, _ := filepath.Glob(filepath.Join(escapeGlob(s.Dir), fmt.Sprintf("*-%d", run.Seed)))
+	slices.Sort(found)
+	for _, dir := range found {
+		began, _, _ := strings.Cut(filepath.Base(dir), "-")
+		at, err := time.Parse(history.FolderTime, began)
+		if err != nil || at.Before(run.Started.Truncate(time.Second)) {
+			continue // an earlier run with the same seed
+		}
+		return dir
+	}
+	return ""
+}
+
+// lastWrite is when a file in the directory was last changed, and no earlier than the time given.
+func lastWrite(dir string, last time.Time) time.Time {
+	entries, _ := os.ReadDir(dir) // one that is gone has no files
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && info.ModTime().After(last) {
+			last = info.ModTime()
+		}
+	}
+	return last
+}
+
+// escapeGlob is a pattern that matches nothing but the path.
+func escapeGlob(path string) string {
+	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
+}

@@ -1,0 +1,152 @@
+package soak
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"rift/harness/history"
+	"rift/internal/cli/shell"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/pick"
+	"rift/reports"
+)
+
+// Generation is recorded in soaks, so that no earlier release resumes one that it does not
+// understand.
+const Generation = 5
+
+// RecordFlag is the hidden flag of rift run and rift shrink that names the directory of their soak.
+// With it, a run prefers the crash points that the soak has not tried yet, and shrinking stops once
+// it knows which faults are needed.
+const RecordFlag = "of-soak"
+
+// Series generates the runs of a soak or a search.
+type Series struct {
+	pick.Series
+	// Seeds, if not nil, holds the seeds of a search. Otherwise they follow from the soak's seed.
+	Seeds *Seeds
+	// OnlyStates means that a soak tries only crash states, and ends when it has tried them all.
+	OnlyStates bool
+	// Deployments lets a soak of the reference node also run its other deployments.
+	Deployments bool
+
+	Schedule  string            // of goroutines on WebAssembly nodes; empty for the default
+	Hosts     []string          // the machines of the cluster ssh
+	Namespace history.Namespace // of the cluster kubernetes
+}
+
+// Run describes a run that has yet to start.
+type Run struct {
+	Test    history.Test
+	Program string   // --bin
+	Style   string   // how its faults were picked; may be empty
+	Faults  []string // kinds that are planned
+	States  int      // how many crash states it is meant to try
+	// PicksPoints means that some of its faults pick a crash point while it runs.
+	PicksPoints bool
+}
+
+// Args returns the run's arguments, given the directory of the files that they may name.
+func (r Run) Args(inputs string) []string {
+	return runspec.Args(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
+}
+
+// Command is like Args, but returns a command line for users.
+func (r Run) Command(inputs string) string {
+	return shell.Line(append([]string{"rift"}, r.Args(inputs)...))
+}
+
+// record returns the entry for the run, with a number, in the record of its soak.
+func (r Run) record(number int) reports.SoakRun {
+	t := r.Test
+	return reports.SoakRun{
+		Number: number, Workload: t.Workload, Seed: t.Seed, Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
+		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States,
+	}
+}
+
+// hasInputs reports whether the run's arguments name such files.
+func (r Run) hasInputs() bool {
+	return r.Test.Plan != "" || len(r.Test.Ops) > 0 || len(r.Test.KnownPoints) > 0
+}
+
+// Run returns run number n, from 1. In a soak it depends only on the soak's seed and n, and in a
+// search only on its own seed.
+func (s Series) Run(n int) (Run, error) {
+	if s.Seeds != nil {
+		seed := s.Seeds.First + int64(n-1)
+		s.Options.Seed = 0
+		return s.run(uint64(seed-1), seed)
+	}
+	s, n, err := s.deployment(n)
+	if err != nil {
+		return Run{}, err
+	}
+	s.Options.Swarm = true
+	return s.run(uint64(n-1), s.seedOf(n))
+}
+
+// Basics returns run number n with only some kinds of fault, on a cluster that they all apply to.
+func (s Series) Basics(n int, kinds []string) (Run, error) {
+	s, err := s.filled()
+	if err != nil {
+		return Run{}, err
+	}
+	s.Options.Swarm = true
+	if s.Series, err = s.Series.Only(kinds); err != nil {
+		return Run{}, err
+	}
+	run, err := s.run(0, s.seedOf(n))
+	run.Style = basicStyle
+	return run, err
+}
+
+// Kinds returns the kinds of fault that the runs of a soak pick from.
+func (s Series) Kinds() ([]string, error) {
+	s, err := s.filled()
+	if err != nil {
+		return nil, err
+	}
+	s.Options.Swarm = true
+	return s.Series.Kinds()
+}
+
+func (s Series) seedOf(n int) int64 {
+	return int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
+}
+
+// filled returns the series with the defaults of the simulation, if it runs there.
+func (s Series) filled() (_ Series, err error) {
+	if s.Cluster == history.Simulated {
+		err = s.Options.FillForSimulation()
+	}
+	return s, err
+}
+
+// run is like [pick.Series.Run].
+func (s Series) run(n uint64, seed int64) (Run, error) {
+	s, err := s.filled()
+	if err != nil {
+		return Run{}, err
+	}
+	o, style, err := s.Series.Run(n, seed)
+	if err != nil {
+		return Run{}, err
+	}
+	run, err := s.describe(o)
+	run.Style = style
+	return run, err
+}
+
+// describe returns the run with some options.
+func (s Series) describe(o runspec.Options) (Run, error) {
+	spec, err := runspec.New(o)
+	if err != nil {
+		return Run{}, err
+	}
+	t := spec.Test
+	if t.Cluster, t.Hosts, t.Namespace = s.Cluster, s.Hosts, s.Namespace; t.OnWasm() {
+		t.Schedule = s.Schedule
+	}
+	return Run{Test: t, Program: spec.Program, Faults: runspec.FaultKinds(spec.Faults()), PicksPoints: spec.PicksPoints()}, nil
+}

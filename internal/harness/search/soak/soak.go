@@ -1,0 +1,148 @@
+// Package soak runs many tests, and keeps a record of them. It is the engine of soaks, and of
+// searches, which are soaks with a given seed for each run.
+//
+// A soak has a directory for its runs and its record. The record is saved before and after each
+// run, so that a soak can be resumed no matter when it was killed:
+//
+//	s := &soak.Soak{Dir: dir, Record: record, Limits: limits, Draw: series.Run, Log: log}
+//	err := s.Lock()
+//	defer s.Unlock()
+//	err = s.Work(ctx, watcher)
+package soak
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"rift/checker"
+	"rift/internal/cli/usage"
+	"rift/internal/harness/search/part"
+	"rift/reports"
+)
+
+// Soak is a directory of runs, and what is needed to add more.
+type Soak struct {
+	Dir    string
+	Record *reports.Soak
+	Part   part.Part // the runs that this machine is responsible for
+	Limits Limits
+	Log    *slog.Logger
+	// Draw returns run number n, from 1. The same number gives the same run.
+	Draw func(n int) (Run, error)
+	// Basics returns run number n with only some kinds of fault. It may be nil.
+	Basics func(n int, kinds []string) (Run, error)
+	// Enumeration adds runs between those of Draw. It may be nil.
+	Enumeration *Enumeration
+
+	lock      *os.File
+	shrinking []shrinking // the failures that are being shrunk, of different runs
+	passed    int         // how many of the part's first runs are known to be in the record
+	errors    int         // how many runs in a row could not run, since this process began
+}
+
+// Limits bound what the runs of a soak may take.
+type Limits struct {
+	Jobs int           // how many may run at once; 0 means 1
+	Keep int           // how many of the newest runs without a violation to keep in full
+	Size int64         // max bytes of all runs together
+	Time time.Duration // max time of one run, from its start to its verdict
+	// DropValid removes the directories of valid runs at once.
+	DropValid bool
+	// UntilFailure starts no run after an invalid one.
+	UntilFailure bool
+}
+
+// Watcher follows the runs of a soak.
+type Watcher interface {
+	Began(r *reports.SoakRun)
+	Ended(r *reports.SoakRun)
+	// Shrinking and Shrunk are called before and after a failure of a run is shrunk. g is the
+	// finding that it belongs to then.
+	Shrinking(r *reports.SoakRun)
+	Shrunk(r *reports.SoakRun, g reports.SoakGroup, minimal bool)
+}
+
+// Lock keeps other processes out of the soak's directory, until Unlock is called or this process
+// exits. It fails if another process holds the lock.
+func (s *Soak) Lock() error {
+	f, err := os.Open(s.Dir)
+	if err != nil {
+		return fmt.Errorf("lock the soak's directory: %w", err)
+	}
+	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		f.Close()
+		return fmt.Errorf("%s is in use by another rift process: %w", s.Dir, err)
+	}
+	s.lock = f
+	return nil
+}
+
+// Unlock releases the lock on the soak's directory.
+func (s *Soak) Unlock() { s.lock.Close() }
+
+// Save sums up the record. It writes that and its summaries, unless the record is not kept.
+func (s *Soak) Save() error {
+	s.Record.Updated = time.Now()
+	if s.Record.Sum(); !s.Record.Kept() {
+		return nil
+	}
+	return reports.WriteSoak(s.Dir, s.Record)
+}
+
+// Wanted reports whether the soak's limits allow a further run.
+func (s *Soak) Wanted() bool {
+	r := s.Record
+	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (!s.overtime() || s.owesBasics()) &&
+		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.givesUp() && !s.Enumeration.exhausted()
+}
+
+func (s *Soak) overtime() bool { return s.Record.Time > 0 && s.Record.Worked >= s.Record.Time }
+
+// basicStyle is the style of the run that [Soak.Basics] returns.
+const basicStyle = "basic faults"
+
+// owesBasics reports whether a soak whose time is up needs one more run for a valid verdict, with
+// the basic kinds of fault that it has not tried.
+func (s *Soak) owesBasics() bool {
+	r := s.Record
+	return s.Basics != nil && len(r.Untried()) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0 &&
+		!slices.ContainsFunc(r.Runs, func(run reports.SoakRun) bool { return run.Style == basicStyle || !run.Ended() })
+}
+
+// folder is the directory of a run.
+func (s *Soak) folder(r *reports.SoakRun) string { return filepath.Join(s.Dir, r.Dir) }
+
+// Find returns the directory and the record of the named soak, or a nil record if it does not
+// exist. If name is empty, it returns the newest unfinished soak in the results directory.
+func Find(store, name string) (dir string, record *reports.Soak, err error) {
+	if name != "" {
+		dir = filepath.Join(store, name)
+		record, err = reports.ReadSoak(dir)
+		if errors.Is(err, fs.ErrNotExist) {
+			return "", nil, nil
+		}
+		return dir, record, err
+	}
+	paths, err := filepath.Glob(filepath.Join(escapeGlob(store), "*", reports.SoakFile))
+	if err != nil {
+		return "", nil, fmt.Errorf("look for soaks: %w", err)
+	}
+	for _, path := range paths {
+		r, err := reports.ReadSoak(filepath.Dir(path))
+		if err == nil && !r.IsSearch() && r.State != reports.SoakDone && (record == nil || r.Started.After(record.Started)) {
+			dir, record = filepath.Dir(path), r
+		}
+	}
+	if record == nil {
+		return "", nil, usage.Errorf("--resume: no soak to resume in %s; start one with `rift soak --time 8h`", store)
+	}
+	return dir, record, nil
+}
