@@ -217,8 +217,8 @@ gallery: build ## measure how soon a soak finds documented bugs of other stores:
 	$(GO) run ./cmd/internal/dev/gallery -rift $(RIFT) -dir $(BIN)/gallery $(GALLERY_FLAGS)
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
-	$(RIFT) bugs --seeds $(BUG_SEEDS) --time $(BUG_TIME)
-	$(RIFT) bugs --system sharded --seeds $(BUG_SEEDS) --time $(BUG_TIME)
+	$(RIFT) bugs --trials $(BUG_SEEDS) --run-time $(BUG_TIME)
+	$(RIFT) bugs --system sharded --trials $(BUG_SEEDS) --run-time $(BUG_TIME)
 
 etcd: build systems ## show that etcd keeps acknowledged writes through kills and power failures
 	$(RIFT) run --name etcd --system etcd --nodes 3 --workload durability --nemesis kill,power --time $(SYSTEMS_TIME) --seed 1

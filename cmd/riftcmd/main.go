@@ -35,6 +35,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/gitsync/corenode"
 	"rift/internal/harness/runner"
+	"rift/internal/harness/trial"
 	"rift/internal/remote/sidecar"
 )
 
@@ -86,6 +87,6 @@ func announceStop(limit time.Duration) {
 // and a re-executed rift leaves that to its parent.
 func hasRun(args []string) bool {
 	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.HasPrefix(arg, "-") })
-	quiet := []string{reexec.EnclosedCommand, resultcmd.ServeName, harness.AgentCommand}
+	quiet := []string{reexec.EnclosedCommand, resultcmd.ServeName, harness.AgentCommand, trial.WorkerCommand}
 	return !sidecar.Inside() && (len(words) == 0 || !slices.Contains(quiet, words[0]))
 }

@@ -27,7 +27,7 @@ func (h *shrinker) luckySeed(c Case) bool {
 	const further = 8
 	c.Seed += int64(h.Seeds)
 	for i := 0; i < further && h.err == nil && h.Late == 0; i, c.Seed = i+1, c.Seed+1 {
-		if h.acceptAny([]Case{c}) {
+		if h.acceptSeed(c) {
 			return true
 		}
 	}

@@ -1,10 +1,8 @@
 package shrink
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"sync"
 )
 
 // Most candidates lack something that the violation needs, and no seed makes them fail. So a
@@ -36,7 +34,7 @@ func (l *luck) withAllSeeds(f func() bool) bool {
 // accept tries a candidate that is smaller than the best case. If it fails, it becomes the best
 // case.
 func (h *shrinker) accept(c Case) bool {
-	seeds, jobs := min(1, h.Seeds), max(1, h.Jobs)
+	seeds := min(1, h.Seeds)
 	if h.worthRetrying() {
 		seeds = h.Seeds
 	}
@@ -50,8 +48,8 @@ func (h *shrinker) accept(c Case) bool {
 	if len(untried) == 0 {
 		return false
 	}
-	for ; len(untried) > 0 && h.err == nil; untried = untried[min(jobs, len(untried)):] {
-		if h.acceptAny(untried[:min(jobs, len(untried))]) {
+	for _, one := range untried {
+		if h.err == nil && h.acceptSeed(one) {
 			if h.best.Seed != c.Seed {
 				h.retries += retryAward
 			}
@@ -62,41 +60,25 @@ func (h *shrinker) accept(c Case) bool {
 	return false
 }
 
-// acceptAny runs some cases in parallel. If several fail, the first wins, even if it finishes last.
-func (h *shrinker) acceptAny(cases []Case) bool {
+// acceptSeed is like accept, but tries only the case's own seed.
+func (h *shrinker) acceptSeed(c Case) bool {
 	if h.err = h.ctx.Err(); h.err != nil {
 		return false
 	}
-	ctx, cancel := context.WithCancel(h.ctx)
-	var trying sync.WaitGroup
-	defer trying.Wait()
-	defer cancel()
-	type result struct {
-		found Found
-		err   error
+	found, err := h.Try(h.ctx, c)
+	if h.runs, h.err = h.runs+1, err; err != nil {
+		return false
 	}
-	results := make([]chan result, len(cases))
-	for i, c := range cases {
-		results[i] = make(chan result, 1)
-		trying.Go(func() {
-			found, err := h.Try(ctx, c)
-			results[i] <- result{found, err}
-		})
+	if found.Use != nil {
+		found.Use()
 	}
-	for i, c := range cases {
-		r := <-results[i]
-		h.runs++
-		if h.err = r.err; h.err != nil {
-			return false
-		}
-		// so close to the end, the next run might miss it
-		tooLate := c.Rounds == 0 && c.Time < h.best.Time && r.found.Witness+h.Late > c.Time
-		if r.found.Fails && !tooLate {
-			h.best, h.found, h.accepted = c, r.found, true
-			return true
-		}
-		h.passed[c.digest()] = !r.found.Fails
+	// so close to the end, the next run might miss it
+	tooLate := c.Rounds == 0 && c.Time < h.best.Time && found.Witness+h.Late > c.Time
+	if found.Fails && !tooLate {
+		h.best, h.found, h.accepted = c, found, true
+		return true
 	}
+	h.passed[c.digest()] = !found.Fails
 	return false
 }
 

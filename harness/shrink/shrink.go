@@ -48,6 +48,9 @@ type Found struct {
 	Held []string
 	// how many faults had hit their events by the time of Witness
 	Passed int
+	// Use, if not nil, is called when the search takes this result into account. With several jobs,
+	// it tries cases ahead of time, and drops some of the results.
+	Use func()
 }
 
 // Search searches for a smaller case.
@@ -89,6 +92,11 @@ var ErrNotReproduced = errors.New("the violation did not occur again")
 // Smallest shrinks a failing case, whose violation found describes. starts holds one or more forms
 // of the case; the search begins with the first that it can make smaller.
 func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Result, error) {
+	if s.Jobs > 1 {
+		ahead := &lookahead{search: s, found: found, starts: starts}
+		defer ahead.end()
+		s = ahead.sequential()
+	}
 	h := &shrinker{Search: s, ctx: ctx, passed: make(map[digest]bool)}
 	begin := func() bool {
 		if s.OnlyNeeds && s.Repeat == 0 && slices.ContainsFunc(starts[0].Faults, waits) {

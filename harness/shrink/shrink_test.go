@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -110,25 +111,35 @@ func TestSmallestTriesFurtherSeeds(t *testing.T) {
 	}
 }
 
-// TestSmallestIsTheSameWithAnyNumberOfJobs has seeds tried side by side, in a system that shows its
-// bug under some only.
+// TestSmallestIsTheSameWithAnyNumberOfJobs has a system that shows its bug under some seeds only,
+// and milder faults that depend on how often they were asked for.
 func TestSmallestIsTheSameWithAnyNumberOfJobs(t *testing.T) {
-	for seed := range uint64(10) {
-		var results []shrink.Case
-		for _, jobs := range []int{1, 2, 3, 5} {
-			search := shrink.Search{Seeds: 4, Jobs: jobs, Try: func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
+	for seed := range uint64(2) {
+		var first []shrink.Case
+		for _, jobs := range []int{1, 2, 5} {
+			var used []shrink.Case
+			var tried atomic.Int64
+			search, asked := shrink.Search{Seeds: 4, Jobs: jobs}, 0
+			search.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
 				w := world{unlucky: func(seed int64) bool { return seed%3 != 0 }}
-				return w.try(ctx, c)
-			}}
-			got, err := search.Smallest(t.Context(), (&world{}).found(t, drawn(seed)), drawn(seed))
-			if err != nil || !got.Minimal {
-				t.Fatalf("%d jobs: %v, minimal: %v", jobs, err, got.Minimal)
+				found, err := w.try(ctx, c)
+				found.Use = func() { used = append(used, c) }
+				tried.Add(1)
+				return found, err
 			}
-			results = append(results, got.Case)
-		}
-		for _, r := range results[1:] {
-			if !reflect.DeepEqual(r, results[0]) {
-				t.Errorf("seed %d: %+v with several jobs, %+v with one", seed, r, results[0])
+			search.Milder = func(f history.PlannedFault) []history.PlannedFault {
+				asked++
+				f.Kind = fmt.Sprint("harmless-", asked)
+				return []history.PlannedFault{f}[:min(1, 3/asked)]
+			}
+			got, err := search.Smallest(t.Context(), (&world{}).found(t, drawn(seed)), drawn(seed))
+			if err != nil || !got.Minimal || got.Runs != len(used) {
+				t.Fatalf("%d jobs: %v, minimal: %v, %d of %d runs were used", jobs, err, got.Minimal, len(used), got.Runs)
+			}
+			if jobs == 1 {
+				first = used
+			} else if extra := int(tried.Load()) - len(used); !reflect.DeepEqual(used, first) || extra == 0 || extra > (jobs-1)*len(used)/2 {
+				t.Errorf("seed %d, %d jobs: it used %d runs and dropped %d; one job used %d", seed, jobs, len(used), extra, len(first))
 			}
 		}
 	}

@@ -2,8 +2,8 @@
 // codes, and common flags and argument checks.
 //
 // The subcommands are in the packages below this one, one package for each area,
-// and package root assembles them. They only parse flags and print. The work is done elsewhere in
-// cmd/internal.
+// and package root assembles them. They only parse flags and print. Most of the work is done below
+// internal/harness.
 package command
 
 import (
@@ -15,6 +15,7 @@ import (
 	"rift/cmd/internal/program/reexec"
 	"rift/harness/history"
 	"rift/internal/harness/runner"
+	"rift/internal/harness/trial"
 )
 
 // The exit codes of every command.
@@ -57,6 +58,11 @@ func (a *App) Runner(cluster, store string) runner.Runner {
 		Cluster: cluster, Hosts: a.Hosts, Namespace: a.Namespace, Store: store,
 		Out: a.Out, Err: a.Err, Progress: a.Err, Log: a.Logger(),
 	}
+}
+
+// Pool returns a pool for trials on a kind of cluster, which the caller must close.
+func (a *App) Pool(cluster, store string, l trial.Limits) *trial.Pool {
+	return trial.NewPool(a.Runner(cluster, store), l)
 }
 
 // Reexec returns this invocation as a command that another rift process can run.

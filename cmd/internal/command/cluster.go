@@ -21,7 +21,7 @@ import (
 // together before the command runs.
 func (a *App) AddHostsFlags(root *cobra.Command) {
 	for _, c := range root.Commands() {
-		if c.Flags().Lookup("cluster") == nil {
+		if c.Flags().Lookup("cluster") == nil || c.Hidden {
 			continue
 		}
 		if c.Flags().Lookup("hosts") == nil {

@@ -118,6 +118,17 @@ func Fixed(flags *pflag.FlagSet) runspec.Fixed {
 	}
 }
 
+// Alias makes a flag of c also work under another name, such as the one that it was released with.
+func Alias(c *cobra.Command, alias, name string) {
+	earlier := c.Flags().GetNormalizeFunc()
+	c.Flags().SetNormalizeFunc(func(f *pflag.FlagSet, given string) pflag.NormalizedName {
+		if given == alias {
+			given = name
+		}
+		return earlier(f, given)
+	})
+}
+
 // StoreFlag adds --store to c.
 func StoreFlag(c *cobra.Command, store *string) {
 	c.Flags().StringVar(store, "store", "store", "results directory")

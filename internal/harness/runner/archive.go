@@ -12,12 +12,12 @@ import (
 
 // saveFiles keeps the files of this machine that a failed run has used in its directory, so that it
 // replays anywhere.
-func (made Simulated) saveFiles() error {
+func (made unchecked) saveFiles() error {
 	if made.files == nil {
 		return nil
 	}
 	known := secret.Of(made.secrets...)
-	if err := native.SaveFiles(made.Dir, made.files, func(path, real string) bool { return isPrivate(known, path, real) }); err != nil {
+	if err := native.SaveFiles(made.dir, made.files, func(path, real string) bool { return isPrivate(known, path, real) }); err != nil {
 		return fmt.Errorf("save the files that the run has used: %w", err)
 	}
 	return nil

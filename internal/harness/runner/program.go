@@ -59,11 +59,3 @@ func ReadProgram(path string) ([]byte, error) {
 	return nil, errors.New("this rift was built without the reference node for the simulation: add it with `make build`, " +
 		"or run `GOOS=wasip1 GOARCH=wasm go build -o node.wasm rift/cmd/node` and put the result next to rift")
 }
-
-// NoteOtherProgram warns if a run tested a custom program but no program is given now, so that
-// instead is tested in its place.
-func (r Runner) NoteOtherProgram(run *history.Run, given, instead string) {
-	if run.Test.Program != nil && given == "" {
-		fmt.Fprintf(r.Err, "rift: the run tested %s, but this one tests %s; use --bin to choose another program\n", run.Test.Program.Path, instead)
-	}
-}

@@ -24,7 +24,7 @@ import (
 // both were the same. It also records the messages before the report's first violation, if there is
 // one. It returns the difference, or "".
 func (r Runner) Repeat(ctx context.Context, s runspec.Spec, run *history.Run, report checker.Report) (difference string, err error) {
-	dir, err := trialDir()
+	dir, err := ScratchDir()
 	if err != nil {
 		return "", err
 	}

@@ -41,11 +41,9 @@ type Runner struct {
 	OnStatus func(harness.Status)
 	// Known holds the crash points that earlier runs of the same system have seen and tried.
 	Known history.CrashPoints
-	// Seen, if not nil, reports whether earlier runs had the same violations. A simulated run with
-	// those is not repeated.
-	Seen func(checker.Report) bool
-	// AlwaysRepeat repeats every simulated run of unmodified programs, to check that it repeats.
-	AlwaysRepeat bool
+	// Repeats reports whether a simulation of unmodified programs with some report runs a second
+	// time, to check that it repeats. If it is nil, those with a violation do.
+	Repeats func(checker.Report) bool
 	// KeepLatest leaves the results directory's "latest" link where it is.
 	KeepLatest bool
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -25,21 +26,21 @@ import (
 func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Program, early sim.Early) (judge.Outcome, error) {
 	fmt.Fprintf(r.Out, "seed %d\n", s.Test.Seed)
 	began := time.Now()
-	made, err := r.SimulateOnly(ctx, s, program, early)
+	made, err := r.simulateOnly(ctx, s, program, early)
 	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
-		if made.Dir != "" {
-			err = r.reportFailure(ctx, made.Dir, err)
+		if made.dir != "" {
+			err = r.reportFailure(ctx, made.dir, err)
 		}
-		return judge.Outcome{Dir: made.Dir}, err
+		return judge.Outcome{Dir: made.dir}, err
 	}
-	if err := r.pointLatest(made.Dir); err != nil {
+	if err := r.pointLatest(made.dir); err != nil {
 		return judge.Outcome{}, err
 	}
-	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.Dir, s.Test.Workload, s.Test.System,
-		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.Faults, "fault"),
+	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.dir, s.Test.Workload, s.Test.System,
+		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.faults, "fault"),
 		time.Duration(s.Test.Time), time.Since(began).Seconds())
 	interrupted := err != nil
-	outcome, err := checkSimulated(ctx, made.Dir, interrupted)
+	outcome, err := checkSimulated(ctx, made.dir, interrupted)
 	if err == nil && outcome.Report.Verdict == checker.Invalid {
 		err = made.saveFiles()
 	}
@@ -47,7 +48,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 		outcome, err = r.confirm(ctx, s, outcome)
 	}
 	if err != nil {
-		return judge.Outcome{Dir: made.Dir}, err
+		return judge.Outcome{Dir: made.dir}, err
 	}
 	return outcome, outcome.PrintBriefly(r.Out)
 }
@@ -60,8 +61,10 @@ func checkSimulated(ctx context.Context, dir string, interrupted bool) (judge.Ou
 
 // repeats reports whether a run is repeated before its verdict is printed.
 func (r Runner) repeats(s runspec.Spec, report checker.Report) bool {
-	isNew := report.Verdict == checker.Invalid && (r.Seen == nil || !r.Seen(report))
-	return s.Test.Engine == history.Native && !s.Replayed && (isNew || r.AlwaysRepeat)
+	if s.Test.Engine != history.Native {
+		return false
+	}
+	return r.Repeats == nil && report.Verdict == checker.Invalid || r.Repeats != nil && r.Repeats(report)
 }
 
 // confirm repeats a run of unmodified programs, and adds the result to its reports.
@@ -77,29 +80,27 @@ func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome
 	return checkSimulated(ctx, first.Dir, false)
 }
 
-// Simulated is a simulated run that has not been checked yet.
-type Simulated struct {
-	Dir     string
-	Command string // reruns it
-	Faults  int    // planned
-
+// An unchecked run has been simulated, but not checked yet.
+type unchecked struct {
+	dir     string
+	faults  int          // planned
 	files   native.Files // of this machine, which it has used
 	secrets []string
 }
 
-// SimulateOnly runs one simulated test without checking it.
-func (r Runner) SimulateOnly(ctx context.Context, s runspec.Spec, program *sim.Program, early sim.Early) (made Simulated, err error) {
+// simulateOnly runs one simulated test without checking it.
+func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.Program, early sim.Early) (made unchecked, err error) {
 	if err := r.prepareSimulation(ctx, s); err != nil {
 		return made, err
 	}
 	if err := harness.CheckStore(r.Store); err != nil {
 		return made, err
 	}
-	s.Test.Started, s.Test.Cluster = time.Now(), history.Simulated
-	if made.Dir, err = history.Create(r.Store, s.Test); err != nil {
+	s.Test.Cluster = history.Simulated
+	if made.dir, err = createDir(r.Store, &s.Test); err != nil {
 		return made, err
 	}
-	release, err := store.Hold(made.Dir)
+	release, err := store.Hold(made.dir)
 	if err != nil {
 		return made, err
 	}
@@ -109,16 +110,30 @@ func (r Runner) SimulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	p := prepared{s, shown}
-	if err := keepInputs(made.Dir, &p); err != nil {
+	if err := keepInputs(made.dir, &p); err != nil {
 		return made, err
 	}
-	made.Command, made.Faults = p.Test.Command, len(s.Plan().Faults)
-	made.secrets = secretsOf(p.Spec)
-	made.files, err = r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.Dir, Early: early})
-	if _, missing := os.Stat(filepath.Join(made.Dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
+	made.faults, made.secrets = len(s.Plan().Faults), secretsOf(p.Spec)
+	made.files, err = r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early})
+	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
 	}
 	return made, err
+}
+
+// createDir sets the start of a test, and creates a run directory that no other run has. Replays
+// share their seed, and may start in the same millisecond.
+func createDir(store string, t *history.Test) (string, error) {
+	for t.Started = time.Now(); ; t.Started = t.Started.Add(time.Millisecond) {
+		dir, err := history.Create(store, *t)
+		if err != nil {
+			return "", err
+		}
+		claim, err := os.OpenFile(filepath.Join(dir, history.PlanTextFile), os.O_CREATE|os.O_EXCL, 0o644)
+		if !errors.Is(err, fs.ErrExist) {
+			return dir, errors.Join(err, claim.Close())
+		}
+	}
 }
 
 // prepareSimulation returns an error if a test cannot be simulated, and obtains its images.
@@ -132,35 +147,25 @@ func (r Runner) prepareSimulation(ctx context.Context, s runspec.Spec) error {
 	return nil
 }
 
-// TrySimulated runs and checks a simulated test in a temporary directory. A branch ends at its
-// first violation.
-func (r Runner) TrySimulated(ctx context.Context, s runspec.Spec, program *sim.Program) (*history.Run, checker.Report, error) {
-	r = r.Quiet()
+// Try runs and checks a simulated test without keeping it. The directory of world must come from
+// [ScratchDir].
+func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checker.Report, error) {
 	if err := r.prepareSimulation(ctx, s); err != nil {
-		return nil, checker.Report{}, err
+		return checker.Report{}, err
 	}
-	dir, err := trialDir()
-	if err != nil {
-		return nil, checker.Report{}, err
-	}
-	defer os.RemoveAll(dir)
 	s.Test.Cluster = history.Simulated
-	world := sim.Spec{Program: program, Dir: dir}
-	if s.Test.Branch != nil {
-		world.Early = EarlyEnd(s)
-	}
 	if _, err := r.simulateIn(ctx, s, world); err != nil {
-		return nil, checker.Report{}, err
+		return checker.Report{}, err
 	}
-	run, err := history.Load(dir)
+	run, err := history.Load(world.Dir)
 	if err != nil {
-		return nil, checker.Report{}, err
+		return checker.Report{}, err
 	}
-	return run, judge.Run(ctx, run, s.Workload), nil
+	return judge.Run(ctx, run, s.Workload), nil
 }
 
-// trialDir creates a temporary run directory, which the caller must remove.
-func trialDir() (string, error) {
+// ScratchDir creates a temporary run directory, which the caller must remove.
+func ScratchDir() (string, error) {
 	dir, err := os.MkdirTemp("", "rift-trial-")
 	if err != nil {
 		return "", fmt.Errorf("create a temporary run directory: %w", err)

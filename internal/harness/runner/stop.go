@@ -22,7 +22,7 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, at t
 	if at > run.Length() {
 		return usage.Errorf("invalid --stop-at %s: the run ended after %s", at, run.Length().Round(time.Millisecond))
 	}
-	dir, err := trialDir()
+	dir, err := ScratchDir()
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,6 @@ type Spec struct {
 	// Recorded, if not nil, holds the faults of an earlier run, which replace the generated ones.
 	Recorded []history.PlannedFault
 	Origin   Origin
-	Replayed bool // the run repeats an earlier one
 
 	faults   []nemesis.Choice // candidates for generated faults
 	hostDisk bool             // --disk host

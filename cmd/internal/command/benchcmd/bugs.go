@@ -11,6 +11,7 @@ import (
 	"rift/internal/cli/usage"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/bughunt"
+	"rift/internal/harness/trial"
 )
 
 // bugsFlags are the flags of rift bugs.
@@ -31,7 +32,7 @@ should expose it, and runs the same tests without the bug. It prints a table,
 and exits with 0 only if the expected checker found every bug and every run
 without a bug was valid.`,
 		Example: `  rift bugs
-  rift bugs --only stale-read,lost-ack --seeds 1 --time 20s`,
+  rift bugs --only stale-read,lost-ack --trials 1 --run-time 20s`,
 		Args: command.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			o.test.Fixed.Nodes = c.Flags().Changed("nodes")
@@ -44,12 +45,14 @@ without a bug was valid.`,
 	f := c.Flags()
 	f.StringVar(&o.test.System, "system", "node", "system under test")
 	f.StringVar(&o.test.Program, "bin", "", "node program to use instead of the system's own")
-	f.IntVar(&o.seeds, "seeds", 3, "runs per bug, with consecutive seeds starting at --seed")
+	f.IntVar(&o.seeds, "trials", 3, "runs per bug, with consecutive seeds starting at --seed")
 	f.Int64Var(&o.test.Seed, "seed", 1, "first seed")
-	f.DurationVarP(&o.test.Time, "time", "t", 45*time.Second, "duration of the main phase")
+	f.DurationVarP(&o.test.Time, "run-time", "t", 45*time.Second, "duration of each run's main phase")
 	f.IntVarP(&o.test.Nodes, "nodes", "n", 5, "number of nodes, unless the system has a fixed size")
 	f.Float64Var(&o.test.Rate, "rate", 0, "total operations per second (0: unlimited)")
 	f.StringSliceVar(&o.only, "only", nil, "run only these bugs")
+	command.Alias(c, "seeds", "trials")
+	command.Alias(c, "time", "run-time")
 	command.ClusterFlag(c, &o.cluster)
 	command.NamespaceFlags(c, &a.Namespace)
 	command.StoreFlag(c, &o.store)
@@ -58,7 +61,7 @@ without a bug was valid.`,
 
 func (a app) bugs(ctx context.Context, o bugsFlags) error {
 	if o.seeds < 1 {
-		return usage.Errorf("invalid --seeds %d: must be at least 1", o.seeds)
+		return usage.Errorf("invalid --trials %d: must be at least 1", o.seeds)
 	}
 	if err := command.CheckCluster(o.cluster); err != nil {
 		return err
@@ -71,17 +74,16 @@ func (a app) bugs(ctx context.Context, o bugsFlags) error {
 	if err != nil {
 		return err
 	}
-	o.cluster = command.ClusterFor(o.cluster, system)
-	if done, err := a.ReachNodes(ctx, o.cluster); done || err != nil {
-		return err
-	}
+	pool := a.Pool(command.ClusterFor(o.cluster, system), o.store, trial.Limits{})
+	defer pool.Close()
 	var results []bughunt.Result
 	for i, test := range tests {
-		fmt.Fprintf(a.Out, "\n[%d/%d] ", i+1, len(tests))
-		results = append(results, test.Run(ctx, a.Runner(o.cluster, o.store), o.test))
+		pool.Showf("run %d of %d", i+1, len(tests))
+		result := test.Run(ctx, pool, o.test)
 		if ctx.Err() != nil {
 			break
 		}
+		results = append(results, result)
 	}
 	switch {
 	case !bughunt.Print(a.Out, results):

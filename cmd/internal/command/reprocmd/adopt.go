@@ -11,14 +11,17 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/command"
+	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/repro/regression"
+	"rift/internal/harness/trial"
 )
 
 func (a app) adoptCommand() *cobra.Command {
 	var o regression.AdoptOptions
+	var store string
 	c := &cobra.Command{
 		Use:   "adopt DIR",
 		Short: "Keep a simulated failure as a regression test",
@@ -40,7 +43,9 @@ Cases go into ./regressions. In a checkout of Rift, they go where
 		Example: "  rift adopt store/latest\n  rift adopt store/latest --as lost-ack-at-isolated-leader",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {
-			return regression.Adopt(c.Context(), a.Runner("", caseStore), args[0], o)
+			pool := a.Pool(history.Simulated, store, trial.Limits{})
+			defer pool.Close()
+			return regression.Adopt(c.Context(), pool, args[0], o)
 		},
 	}
 	f := c.Flags()
@@ -49,22 +54,20 @@ Cases go into ./regressions. In a checkout of Rift, they go where
 	f.StringVar(&o.Program, "bin", "", programHelp)
 	f.BoolVar(&o.Mended, "mended", false, "the bug is fixed: require that the case shows no violation")
 	f.BoolVar(&o.Force, "force", false, "overwrite a test case with the same name")
+	command.StoreFlag(c, &store)
 	return c
 }
-
-// caseStore is the results directory for the runs in which a case fails.
-const caseStore = "store"
 
 const programHelp = "node program to use; for WebAssembly nodes, instead of node.wasm"
 
 func (a app) regressCommand() *cobra.Command {
-	var program string
+	var program, store string
 	c := &cobra.Command{
 		Use:   "regress CASE...",
 		Short: "Run the regression tests that 'rift adopt' has saved",
 		Long: `Simulates each case, or each one in a directory. The case of a fixed bug puts the
 build to the same test as 'rift replay --bin'. If it fails, Rift keeps that run
-in ./store. A case with a planted bug also runs without the bug.
+under --store. A case with a planted bug also runs without the bug.
 
 Exit codes:
   0  all cases passed
@@ -73,14 +76,19 @@ Exit codes:
   3  a case could not be run, or lacks a violation that it expects`,
 		Example: "  rift regress regressions\n  rift regress regressions/set-7.json",
 		Args:    cobra.MinimumNArgs(1),
-		RunE:    func(c *cobra.Command, args []string) error { return a.regress(c.Context(), args, program) },
+		RunE: func(c *cobra.Command, args []string) error {
+			pool := a.Pool(history.Simulated, store, trial.Limits{})
+			defer pool.Close()
+			return a.regress(c.Context(), pool, args, program)
+		},
 	}
 	c.Flags().StringVar(&program, "bin", "", programHelp)
+	command.StoreFlag(c, &store)
 	return c
 }
 
 // regress runs the cases at some paths. It continues after a failure.
-func (a app) regress(ctx context.Context, paths []string, program string) error {
+func (a app) regress(ctx context.Context, pool *trial.Pool, paths []string, program string) error {
 	var cases []string
 	for _, path := range paths {
 		entries, err := os.ReadDir(path)
@@ -101,7 +109,7 @@ func (a app) regress(ctx context.Context, paths []string, program string) error 
 		c, err := regression.Read(path)
 		shown := ""
 		if err == nil {
-			if shown, err = regression.Check(ctx, a.Runner("", caseStore), c, program); err != nil {
+			if shown, err = regression.Check(ctx, pool, c, program); err != nil {
 				err = fmt.Errorf("%s: %w", path, err)
 			}
 		}

@@ -17,6 +17,7 @@ import (
 	"rift/internal/harness/repro/regression"
 	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 )
 
 // replayFlags are the flags of rift replay.
@@ -100,46 +101,27 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := a.CheckNamespaceFor(run.Test); err != nil {
-		return err
-	}
-	if err := a.CheckHostsFor(run.Test); err != nil {
-		return err
-	}
-	r := replay.Replay{Runner: a.Runner(run.Test.Cluster, o.store), Times: o.times, As: o.as}
-	if o.stopAt != "" {
-		return r.Stop(ctx, run, spec, o.stopAt)
-	}
-	if o.branches > 0 {
-		if err = r.Branch(ctx, run, spec, o.branches); err == nil {
-			a.Conclude(checker.Invalid)
-		}
-		return err
-	}
-	again := r.OnNodes
-	if run.Test.Cluster == history.Simulated {
-		if o.as != replay.AsPlanned {
-			return usage.Errorf("invalid --as %s: a simulated run can only be replayed as planned", o.as)
-		}
-		again = r.Simulated
-	} else if done, err := a.ReachNodes(ctx, run.Test.Cluster); done || err != nil {
-		return err
-	}
-	if change != nil {
-		if change.As, change.Adopt = o.as, regression.AdoptArgs(run, o.program); o.timesGiven {
-			change.Tries = o.times
-		}
-		again = func(ctx context.Context, _ *history.Run, s runspec.Spec) (checker.Verdict, error) {
-			change.Symptoms = finding.Symptoms(judge.Run(ctx, run, s.Workload))
-			return fix.Confirm(ctx, r.Runner, *change)
-		}
-	}
-	verdict, err := again(ctx, run, spec)
+	pool, err := a.poolFor(run, o.store)
 	if err != nil {
 		return err
 	}
-	a.Conclude(verdict)
-	return nil
+	defer pool.Close()
+	r := replay.Replay{Pool: pool, Times: o.times, As: o.as}
+	switch {
+	case o.stopAt != "":
+		return replay.Stop(ctx, a.Runner(run.Test.Cluster, o.store), run, spec, o.stopAt)
+	case o.branches > 0:
+		return a.conclude(checker.Invalid, r.Branch(ctx, run, spec, o.branches))
+	case run.Test.Cluster == history.Simulated && o.as != replay.AsPlanned:
+		return usage.Errorf("invalid --as %s: a simulated run can only be replayed as planned", o.as)
+	case change == nil:
+		return a.conclude(r.Run(ctx, run, spec))
+	}
+	if change.As, change.Adopt = o.as, regression.AdoptArgs(run, o.program); o.timesGiven {
+		change.Tries = o.times
+	}
+	change.Symptoms = finding.Symptoms(judge.Run(ctx, run, spec.Workload))
+	return a.conclude(fix.Confirm(ctx, pool, *change))
 }
 
 // loadReplay reads a run in order to replay it. If the flags name another build than the run
@@ -158,17 +140,15 @@ func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*histor
 	if err != nil || o.system == "" && runspec.IsSameBuild(run, o.program) {
 		return run, spec, nil, err
 	}
-	change := &fix.Comparison{Run: run, New: replay.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
+	change := &fix.Comparison{Run: run, New: trial.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
 	change.New.Origin = runspec.OriginOf(run).ForOtherBuild()
-	changed := run.Test
-	changed.SystemFile = change.New.SystemFile
-	if _, err := runspec.FromTest(changed, o.program); err != nil {
+	if _, err := replay.Of(run.Test, change.New).Spec(); err != nil {
 		return nil, spec, nil, usage.Wrap(err)
 	}
 	if gone != nil {
 		fmt.Fprintf(a.Err, "rift: warning: there is no old build to compare with: %v\n", gone)
 	} else {
-		change.Old = &replay.Build{SystemFile: run.Test.SystemFile, Program: spec.Program, Origin: spec.Origin}
+		change.Old = new(trial.BuildOf(spec))
 	}
 	return run, spec, change, nil
 }

@@ -2,9 +2,14 @@
 package reprocmd
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
+	"rift/checker"
 	"rift/cmd/internal/command"
+	"rift/harness/history"
+	"rift/internal/harness/trial"
 )
 
 type app struct{ *command.App }
@@ -25,4 +30,20 @@ func (r *repeatFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&r.program, "bin", "", "node program to use instead of the one that the run tested")
 	c.Flags().BoolVar(&r.trust, "trust", false, "run the programs of a copied or unpacked run without asking")
 	command.StoreFlag(c, &r.store)
+}
+
+// poolFor returns the pool that repeats a run, on the machines that the flags name.
+func (a app) poolFor(run *history.Run, store string) (*trial.Pool, error) {
+	if err := cmp.Or(a.CheckNamespaceFor(run.Test), a.CheckHostsFor(run.Test)); err != nil {
+		return nil, err
+	}
+	return a.Pool(run.Test.Cluster, store, trial.Limits{}), nil
+}
+
+// conclude sets the exit code from a verdict, unless there is an error.
+func (a app) conclude(v checker.Verdict, err error) error {
+	if err == nil {
+		a.Conclude(v)
+	}
+	return err
 }

@@ -30,7 +30,6 @@ func (a app) load(ctx context.Context, dir string, o repeatFlags) (*history.Run,
 	if err := a.consent(ctx, run, spec, o.program, user); err != nil {
 		return nil, spec, err
 	}
-	a.Args = append(slices.Clip(a.Args), "--trust") // another process may take the command over
 	return run, spec, nil
 }
 

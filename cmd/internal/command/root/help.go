@@ -2,6 +2,7 @@ package root
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -26,14 +27,21 @@ var sections = []section{
 
 const mainSections = 3
 
-// commonFlags has the flags that most users of a command need, for the commands that have many.
+// commonFlags has the flags that most users of a command need, for the commands whose whole help
+// does not fit a screen.
 var commonFlags = map[string]string{
 	"soak":   "time cluster known resume name",
-	"run":    "workload nemesis time nodes seed cluster",
-	"sim":    "workload nemesis time nodes seed seeds",
+	"run":    "workload nemesis time seed cluster",
+	"sim":    "workload nemesis time seed seeds",
 	"plan":   "nemesis time seed json",
 	"replay": "bin system times",
 	"shrink": "budget failure",
+	"init": "program args port client compose",
+	"report": "format out",
+	"adopt": "as bin mended force",
+	"regress": "bin store",
+	"serve": "store listen",
+	"doctor": "cluster json",
 }
 
 // flagSections group the other flags of those commands.
@@ -45,18 +53,31 @@ var flagSections = []section{
 	{"Simulation", "engine schedule holds from stop-at branches"},
 	{"Many runs", "runs seed seeds trials jobs part keep-going give-up"},
 	{"Other machines", "cluster hosts namespace context image trust"},
-	{"Results", "name store keep disk-budget"},
+	{"Results", "name store keep keep-all disk-budget"},
 }
 
-// allFlag is the flag of rift help that lists every command.
+// allFlag asks for the whole help: every command, or all about one command.
 const allFlag = "all"
 
 // arrangeHelp makes the help begin with the commands and flags that most users need.
 func arrangeHelp(root *cobra.Command) {
-	defaultUsage := root.UsageFunc()
+	defaultUsage, defaultHelp := root.UsageFunc(), root.HelpFunc()
 	root.InitDefaultHelpCmd()
-	help, _, _ := root.Find([]string{"help"}) // it has just been added
-	all := help.Flags().Bool(allFlag, false, "list every command")
+	all := root.PersistentFlags().Bool(allFlag, false, "show the whole help")
+	_ = root.PersistentFlags().MarkHidden(allFlag) // the flag exists
+	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
+		if *all && c.Name() != "help" {
+			return pflag.ErrHelp
+		}
+		return nil
+	}
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		if c.Parent() == root && commonFlags[c.Name()] != "" && !*all {
+			writeBriefly(c.OutOrStdout(), c)
+		} else {
+			defaultHelp(c, args)
+		}
+	})
 	root.SetUsageFunc(func(c *cobra.Command) error {
 		var b strings.Builder
 		switch {
@@ -91,6 +112,21 @@ func writeCommands(b *strings.Builder, root *cobra.Command, all bool) {
 		}
 	}
 	fmt.Fprintf(b, "\n'rift help COMMAND' describes a command, and 'rift help --%s' lists them all.\n", allFlag)
+}
+
+// writeBriefly writes the help of a command that fits a screen: the first paragraph, the first
+// examples and the common flags.
+func writeBriefly(w io.Writer, c *cobra.Command) {
+	const examples = 3
+	about, _, _ := strings.Cut(c.Long, "\n\n")
+	lines := strings.Split(c.Example, "\n")
+	c.Example = strings.Join(lines[:min(examples, len(lines))], "\n")
+	common := &pflag.FlagSet{}
+	for name := range strings.FieldsSeq(commonFlags[c.Name()]) {
+		common.AddFlag(c.Flags().Lookup(name))
+	}
+	fmt.Fprintf(w, "%s\n\nUsage: %s\n%s\n\nCommon flags:\n%s\n'rift help %s --%s' has the details and all flags.\n",
+		about, c.UseLine(), c.Example, common.FlagUsages(), c.Name(), allFlag)
 }
 
 func writeFlags(b *strings.Builder, c *cobra.Command) {

@@ -8,93 +8,104 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/program/reexec"
+	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
+	"rift/internal/cli/usage"
+	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/soak"
 	"rift/internal/systemfile"
 	"rift/nemesis"
-	"rift/reports"
 )
 
-// runFlags are the flags of rift run.
-type runFlags struct {
-	test           command.TestFlags
-	cluster, store string
-	soak           string // the directory of the soak that the run belongs to
-}
-
 func (a app) runCommand() *cobra.Command {
-	var o runFlags
+	var o simFlags
+	var cluster string
 	c := &cobra.Command{
 		Use:   "run [SYSTEM]",
-		Short: "Run one test of your choice on real nodes",
+		Short: "Run one test of your choice",
 		Long: `Starts a cluster, runs a workload against it while injecting faults, and checks
 the history. SYSTEM is a name from 'rift list' or a system file. The default is
-Rift's reference node. To look for bugs without choosing the test, use 'rift soak'.
+Rift's reference node. 'rift soak' chooses the tests for you.
 
 The plan, history, fault evidence, results, report and node logs are saved in
 the run directory, store/<name>/<time>-<seed>. store/latest links to it.
 
-If this machine can run nodes neither in Docker nor in network namespaces, the
-test runs in the simulation instead, unless --cluster is set.`,
-		Example: `  rift run --nemesis kill,partition,pause,clock --time 60s --seed 42
+The nodes run in Docker, or else in network namespaces. If this machine can do
+neither, the reference node runs in the simulation. --cluster sim does that for
+any store, with the defaults of 'rift sim'.`,
+		Example: `  rift run kv.yaml --nemesis kill,partition
+  rift run kv.yaml --nemesis power --cluster sim
+  rift run --nemesis kill,partition,pause,clock --time 60s --seed 42
   rift run --workload set --nemesis kill:leader --nodes 3 --concurrency 10
-  rift run --bug stale-read --time 20s
-  rift run kv.yaml --nemesis kill,partition`,
+  rift run --bug stale-read --time 20s`,
 		Args: command.OptionalSystem,
 		RunE: func(c *cobra.Command, _ []string) error {
-			spec, err := o.test.Spec(c)
-			if systemfile.Incomplete(err) && terminal.Is(os.Stdin) {
-				return a.askForTheRest(c.Context(), o.test.System)
+			if cluster != history.Simulated {
+				return a.run(c, &o, cluster)
 			}
-			if err != nil {
-				return err
-			}
-			if err := command.CheckCluster(o.cluster); err != nil {
-				return err
-			}
-			o.cluster = command.ClusterFor(o.cluster, spec.System)
-			done, err := a.ReachNodes(c.Context(), o.cluster)
-			switch {
-			case errors.Is(err, reexec.ErrNowhere) && o.cluster == "auto":
-				return a.simulateInstead(c.Context(), o, err)
-			case done || err != nil:
-				return err
-			}
-			r := a.Runner(o.cluster, o.store)
-			if o.soak != "" {
-				record, err := reports.ReadSoak(o.soak)
-				if err != nil {
-					return err
-				}
-				r.Known = record.Points
-			}
-			made, err := r.Make(c.Context(), spec)
-			if err != nil {
-				return err
-			}
-			a.Conclude(made.Report.Verdict)
-			return nil
+			useSimDefaults(c.Flags())
+			return a.sim(c, &o)
 		},
 	}
-	o.test.Add(c)
-	command.ClusterFlag(c, &o.cluster)
+	o.addTest(c)
+	c.Flags().StringVar(&cluster, "cluster", "auto", clusterHelp)
 	command.NamespaceFlags(c, &a.Namespace)
-	command.StoreFlag(c, &o.store)
-	c.Flags().StringVar(&o.soak, soak.RecordFlag, "", "directory of the soak whose crash points to continue with")
-	_ = c.Flags().MarkHidden(soak.RecordFlag) // the flag exists
 	return c
 }
 
+// clusterHelp describes --cluster for the commands that can also simulate.
+const clusterHelp = "where to run the nodes: sim, docker, local, ssh, kubernetes, or auto for any real nodes"
+
+// checkCluster validates --cluster for such a command, and rejects flags that need another one.
+func checkCluster(flags *pflag.FlagSet, cluster string) error {
+	for _, name := range []string{"engine", "schedule", "holds", runspec.KnownPointsFlag} {
+		if f := flags.Lookup(name); f != nil && f.Value.String() != f.DefValue && cluster != history.Simulated {
+			return usage.Errorf("--%s needs --cluster sim", name)
+		}
+	}
+	return usage.OneOf("--cluster", cluster, append(slices.Clone(runner.Clusters), history.Simulated))
+}
+
+// run runs a test on real nodes.
+func (a app) run(c *cobra.Command, o *simFlags, cluster string) error {
+	ctx := c.Context()
+	if err := checkCluster(c.Flags(), cluster); err != nil {
+		return err
+	}
+	o.test.Engine = ""
+	spec, err := o.test.Spec(c)
+	if systemfile.Incomplete(err) && terminal.Is(os.Stdin) {
+		return a.askForTheRest(ctx, o.test.System)
+	}
+	if err != nil {
+		return err
+	}
+	cluster = command.ClusterFor(cluster, spec.System)
+	done, err := a.ReachNodes(ctx, cluster)
+	switch {
+	case errors.Is(err, reexec.ErrNowhere) && cluster == "auto":
+		return a.simulateInstead(ctx, o, err)
+	case done || err != nil:
+		return err
+	}
+	made, err := a.Runner(cluster, o.store).Make(ctx, spec)
+	if err == nil {
+		a.Conclude(made.Report.Verdict)
+	}
+	return err
+}
+
 // simulateInstead runs the test in the simulation, because this machine cannot run real nodes.
-func (a app) simulateInstead(ctx context.Context, o runFlags, noNodes error) error {
+func (a app) simulateInstead(ctx context.Context, o *simFlags, noNodes error) error {
 	options, missing, err := o.test.Simulable()
 	if err != nil {
 		return fmt.Errorf("%w; falling back to the simulation failed too: %w", noNodes, err)

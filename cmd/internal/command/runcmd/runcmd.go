@@ -13,5 +13,5 @@ type app struct{ *command.App }
 // Commands returns this package's commands, in the order in which help lists them.
 func Commands(shared *command.App) []*cobra.Command {
 	a := app{shared}
-	return []*cobra.Command{a.runCommand(), a.simCommand(), a.soakCommand(), a.mergeCommand(), a.planCommand(), a.listCommand()}
+	return []*cobra.Command{a.runCommand(), a.simCommand(), a.soakCommand(), a.mergeCommand(), a.planCommand(), a.listCommand(), a.workerCommand()}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
 	"rift/harness/history"
@@ -21,13 +22,13 @@ import (
 	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/soak"
+	"rift/internal/harness/trial"
 )
 
 // engineHelp describes --engine.
 const engineHelp = "how simulated nodes run: native (unmodified programs), wasm (the reference node as WebAssembly), or auto"
 
-// simFlags are the flags of rift sim.
+// simFlags are the flags of rift sim. rift run has all but from and search.
 type simFlags struct {
 	test     command.TestFlags
 	schedule string
@@ -35,7 +36,6 @@ type simFlags struct {
 	points   string // a file with the test's known crash points
 	store    string
 	search   searchFlags
-	worker   bool
 }
 
 func (a app) simCommand() *cobra.Command {
@@ -43,9 +43,9 @@ func (a app) simCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sim [SYSTEM]",
 		Short: "Run one test of your choice in the simulation, where it repeats exactly",
-		Long: `Runs a test like 'rift run', with the same workloads, faults and checkers, but
-in a simulation: in virtual time, with a simulated network and disks. The same
-seed produces the same bytes under any load. It does not need root.
+		Long: `Runs a test like 'rift run --cluster sim': in virtual time, with a simulated
+network and disks. The same seed produces the same bytes under any load. It does
+not need root.
 
 --seeds repeats a test until it fails, which suits a bug that you suspect. To look
 for bugs that you do not know of, use 'rift soak'.
@@ -62,7 +62,15 @@ Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
   rift sim --bug stale-read --time 20s --seed 1
   rift sim --seeds 1..100000 --part 3/100`,
 		Args: command.OptionalSystem,
-		RunE: func(c *cobra.Command, _ []string) error { return a.sim(c, &o) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			if o.from != "" && !o.search.part.Whole() {
+				return usage.Errorf("--from and --part cannot be used together")
+			}
+			if err := o.search.check(c.Flags().Changed("jobs")); err != nil {
+				return err
+			}
+			return a.sim(c, &o)
+		},
 	}
 	o.add(c)
 	c.AddCommand(a.simBugsCommand())
@@ -70,42 +78,43 @@ Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 }
 
 func (o *simFlags) add(c *cobra.Command) {
-	o.test.Add(c)
+	o.addTest(c)
 	o.search.add(c)
+	c.Flags().StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
+	command.Alias(c, "run-time", "time")
+	c.Flags().Lookup("time").Usage += "; with --seeds, also called --run-time"
+	useSimDefaults(c.Flags())
+}
+
+// addTest adds the flags of a single test.
+func (o *simFlags) addTest(c *cobra.Command) {
+	o.test.Add(c)
 	f := c.Flags()
 	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling of WebAssembly nodes: seeded (random, from the seed) or fifo")
 	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
 	f.StringSliceVar(&o.test.Holds, "holds", nil, "`functions` in which unmodified programs' threads are held to expose races, or all, or none (default: the seed decides)")
-	f.StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
 	f.StringVar(&o.points, runspec.KnownPointsFlag, "", "file with the crash points that a soak had tried before this run")
-	f.BoolVar(&o.worker, soak.WorkerFlag, false, "simulate the runs that are requested on standard input")
-	_ = errors.Join(f.MarkHidden(runspec.KnownPointsFlag), f.MarkHidden(soak.WorkerFlag)) // the flags exist
+	_ = f.MarkHidden(runspec.KnownPointsFlag) // the flag exists
+	f.Lookup("bin").Usage = "node program to use instead of the system's own; for WebAssembly nodes, instead of node.wasm"
 	command.StoreFlag(c, &o.store)
-	for name, value := range simDefaults {
-		f.Lookup(name).DefValue = value
-		_ = f.Set(name, value) // the value is valid
-		f.Lookup(name).Changed = false
+}
+
+// useSimDefaults changes the defaults that differ for simulated runs.
+func useSimDefaults(flags *pflag.FlagSet) {
+	for name, value := range map[string]string{
+		"time": runspec.SimTime.String(), "rate": fmt.Sprint(runspec.SimRate), "concurrency": runspec.SimConcurrency,
+	} {
+		if f := flags.Lookup(name); !f.Changed {
+			f.DefValue = value
+			_ = f.Value.Set(value) // the value is valid
+		}
 	}
-	f.Lookup("bin").Usage = "node program to use; for WebAssembly nodes, instead of node.wasm"
 }
 
 func (a app) sim(c *cobra.Command, o *simFlags) error {
-	ctx, r := c.Context(), a.Runner("", o.store)
-	if o.worker {
-		return a.serveRuns(ctx)
-	}
+	ctx := c.Context()
 	if o.from != "" {
-		if !o.search.part.Whole() {
-			return usage.Errorf("--from and --part cannot be used together")
-		}
-		if err := command.CheckRunDir(o.from); err != nil {
-			return err
-		}
-		verdict, err := replay.InSimulation(ctx, r, o.from, o.test.Options)
-		if err == nil {
-			a.Conclude(verdict)
-		}
-		return err
+		return a.simulateFrom(ctx, o)
 	}
 	spec, err := o.spec(c)
 	switch err := cmp.Or(err, checkPlatform(ctx, spec.Test.Engine)); {
@@ -114,7 +123,21 @@ func (a app) sim(c *cobra.Command, o *simFlags) error {
 	case o.search.seeds != "":
 		return a.search(c, o, spec)
 	}
-	return a.simulate(ctx, r, spec)
+	return a.simulate(ctx, a.Runner(history.Simulated, o.store), spec)
+}
+
+// simulateFrom tries to reproduce a run on real nodes.
+func (a app) simulateFrom(ctx context.Context, o *simFlags) error {
+	if err := command.CheckRunDir(o.from); err != nil {
+		return err
+	}
+	pool := a.Pool(history.Simulated, o.store, trial.Limits{Jobs: o.search.jobs})
+	defer pool.Close()
+	verdict, err := replay.InSimulation(ctx, pool, o.from, o.test.Options)
+	if err == nil {
+		a.Conclude(verdict)
+	}
+	return err
 }
 
 // checkPlatform returns an error if this platform lacks an engine. Otherwise, a search or a soak
@@ -132,10 +155,10 @@ func (o *simFlags) spec(c *cobra.Command) (spec runspec.Spec, err error) {
 	if err := command.TakeSystem(c, &o.test.System); err != nil {
 		return spec, err
 	}
-	if o.search.seeds != "" && len(o.test.Nemesis) == 0 && o.test.PlanFile == "" {
+	if o.search.seeds != "" && len(o.test.Nemesis) == 0 && o.test.PlanFile == "" && o.test.Plan == "" {
 		o.test.Swarm = true
 	}
-	err = errors.Join(o.search.check(c.Flags().Changed("jobs")), usage.OneOf("--schedule", o.schedule, sim.Schedules), o.readPoints())
+	err = errors.Join(usage.OneOf("--schedule", o.schedule, sim.Schedules), o.readPoints())
 	if err := cmp.Or(err, o.test.FillForSimulation()); err != nil {
 		return spec, err
 	}
@@ -160,39 +183,6 @@ func (o *simFlags) readPoints() error {
 	return nil
 }
 
-// parseSim parses the flags of another rift sim than this one, and returns their test.
-func parseSim(args []string) (*cobra.Command, *simFlags, runspec.Spec, error) {
-	c, o := &cobra.Command{}, new(simFlags)
-	o.add(c)
-	if err := c.Flags().Parse(args); err != nil {
-		return nil, nil, runspec.Spec{}, usage.Wrap(err)
-	}
-	spec, err := o.spec(c)
-	return c, o, spec, err
-}
-
-// serveRuns simulates the runs of the soak or search that has started this process. They all have
-// the same program.
-func (a app) serveRuns(ctx context.Context) error {
-	var program *sim.Program
-	defer func() { program.Close(context.WithoutCancel(ctx)) }()
-	return soak.Serve(ctx, os.Stdin, a.Out, func(request soak.Request) (dir string, err error) {
-		_, o, spec, err := parseSim(request.Args[1:])
-		if err == nil && program == nil {
-			program, err = runner.LoadProgram(ctx, spec.Test.Engine, spec.Program)
-		}
-		if err != nil {
-			return "", err
-		}
-		r, early := a.Runner("", o.store).Quiet(), sim.Early{}
-		if r.Seen, r.AlwaysRepeat, r.KeepLatest = request.Has, request.Repeat, true; request.EndEarly {
-			early = runner.EarlyEnd(spec)
-		}
-		made, err := r.Simulate(ctx, spec, program, early)
-		return made.Dir, err
-	})
-}
-
 // simulate runs one simulated test. It prints a notice if loading the node program takes long.
 func (a app) simulate(ctx context.Context, r runner.Runner, s runspec.Spec) error {
 	printed := make(chan struct{})
@@ -214,9 +204,4 @@ func (a app) simulate(ctx context.Context, r runner.Runner, s runspec.Spec) erro
 	}
 	a.Conclude(made.Report.Verdict)
 	return nil
-}
-
-// simDefaults are the flag defaults that differ for simulated runs.
-var simDefaults = map[string]string{
-	"time": runspec.SimTime.String(), "rate": fmt.Sprint(runspec.SimRate), "concurrency": runspec.SimConcurrency, "bin": "",
 }

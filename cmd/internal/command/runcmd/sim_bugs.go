@@ -8,10 +8,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
+	"rift/harness"
+	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/bughunt"
+	"rift/internal/harness/search/soak"
+	"rift/internal/harness/trial"
 )
 
 // simBugsFlags are the flags of rift sim bugs.
@@ -47,11 +51,11 @@ progress is saved to a file, and the same command resumes from there.
 
 Flags after -- are passed to 'rift sim'.`,
 		Example: `  rift sim bugs --jobs 2 --within 15m --results store/bugs.jsonl
-  rift sim bugs --only stale-read --starts 3 -- --time 10s`,
+  rift sim bugs --only stale-read --starts 3 -- --rate 200`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
 			o.args = args
-			if err := o.check(c.ArgsLenAtDash()); err != nil {
+			if err := o.check(c.ArgsLenAtDash(), c.Flags().Changed("jobs")); err != nil {
 				return err
 			}
 			return a.simBugs(c.Context(), o)
@@ -64,15 +68,16 @@ Flags after -- are passed to 'rift sim'.`,
 	f.StringSliceVar(&o.schedules, "schedule", sim.Schedules, "goroutine schedules to try; each gets its own row")
 	f.IntVar(&o.starts, "starts", 10, "number of starting seeds (1, 1001, 2001, ...)")
 	f.Int64Var(&o.bound, "bound", 30, "max seeds to try from each starting seed, 1 to 1000")
-	f.IntVar(&o.jobs, "jobs", 1, "number of searches to run in parallel")
-	f.DurationVarP(&o.time, "time", "t", 20*time.Second, "duration of the main phase")
+	f.IntVar(&o.jobs, "jobs", 0, "number of searches to run in parallel (default: one for each core)")
+	f.DurationVarP(&o.time, "run-time", "t", runspec.SimTime, "duration of each run's main phase")
+	command.Alias(c, "time", "run-time")
 	f.DurationVar(&o.within, "within", 0, "stop after this much wall time (0: no limit)")
 	f.DurationVar(&o.giveUp, "give-up", 5*time.Minute, "wall time after which a run is considered hung")
 	f.StringVar(&o.results, "results", "", "file to save progress to and resume from")
 	return c
 }
 
-func (o simBugsFlags) check(atDash int) error {
+func (o simBugsFlags) check(atDash int, jobsGiven bool) error {
 	for _, name := range o.schedules {
 		if err := usage.OneOf("--schedule", name, sim.Schedules); err != nil {
 			return err
@@ -86,11 +91,11 @@ func (o simBugsFlags) check(atDash int) error {
 	case o.bound < 1 || o.bound > bughunt.MaxTries:
 		return usage.Errorf("invalid --bound %d: must be 1 to %d", o.bound, bughunt.MaxTries)
 	case o.time <= 0:
-		return usage.Errorf("invalid --time %s: must be positive", o.time)
+		return usage.Errorf("invalid --run-time %s: must be positive", o.time)
 	case o.within < 0:
 		return usage.Errorf("invalid --within %s: must be positive, or 0 for no limit", o.within)
 	}
-	return searchFlags{jobs: o.jobs, giveUp: o.giveUp}.check(true)
+	return searchFlags{jobs: o.jobs, giveUp: o.giveUp}.check(jobsGiven)
 }
 
 func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
@@ -107,10 +112,13 @@ func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
 		ctx, cancel = context.WithTimeout(ctx, o.within)
 		defer cancel()
 	}
+	pool := a.Pool(history.Simulated, o.store, trial.Limits{Jobs: o.jobs, Time: o.giveUp, Steady: true})
+	defer pool.Close()
 	hunt := bughunt.Hunt{
-		System: o.system, Bugs: bugs, Schedules: o.schedules, Starts: o.starts, Tries: o.bound, Length: o.time,
-		Jobs: o.jobs, File: o.results, Store: o.store, Args: append([]string{"--give-up", o.giveUp.String()}, o.args...),
-		Progress: a.Err, Search: a.searchQuietly,
+		Bugs: bugs, Schedules: o.schedules, Starts: o.starts, Tries: o.bound, Length: o.time, File: o.results, Pool: pool,
+		Search: func(b harness.Bug, schedule string, seeds soak.Seeds) (*soak.Soak, error) {
+			return a.searchFor(o, b, schedule, seeds)
+		},
 	}
 	attempts, err := hunt.Run(ctx)
 	if errors.Is(err, bughunt.ErrFile) {
@@ -123,4 +131,22 @@ func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
 		a.Exit = command.ExitUnknown
 	}
 	return nil
+}
+
+// searchFor returns the search for a planted bug, as changed by the flags for rift sim.
+func (a app) searchFor(hunt simBugsFlags, b harness.Bug, schedule string, seeds soak.Seeds) (*soak.Soak, error) {
+	c, o := &cobra.Command{}, new(simFlags)
+	o.add(c)
+	t := &o.test
+	t.System, t.Name, t.Nemesis, t.Plan = hunt.system, b.Name, b.Nemesis, b.Plan
+	o.store, o.schedule, o.search.seeds = hunt.store, schedule, seeds.String()
+	f := c.Flags() // a search varies what its flags leave open
+	if err := errors.Join(f.Set("bug", b.Name), f.Set("workload", b.Workload), f.Set("time", hunt.time.String()), f.Parse(hunt.args)); err != nil {
+		return nil, usage.Wrap(err)
+	}
+	spec, err := o.spec(c)
+	if err != nil {
+		return nil, err
+	}
+	return a.newSearch(c, o, spec)
 }

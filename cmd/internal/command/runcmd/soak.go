@@ -1,11 +1,9 @@
 package runcmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/docker/go-units"
@@ -16,14 +14,12 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/pick"
 	"rift/internal/harness/search/soak"
-	"rift/internal/systemfile/modelarg"
+	"rift/internal/harness/trial"
 	"rift/reports"
-	"rift/workloads"
 )
 
 // soakFlags are the flags of rift soak.
@@ -45,9 +41,9 @@ type soakFlags struct {
 	giveUp     time.Duration
 	resume     bool
 	onlyStates bool
-	known      string   // the path of a file
-	listed     []string // its failures
-	plain      bool     // one of plainFlags is set
+	known      string      // the path of a file
+	listed     []string    // its failures
+	series     soak.Series // what check has made of the flags
 }
 
 // defaultSoakTime is the --time of a soak that has no other limit.
@@ -93,11 +89,11 @@ Exit codes:
   3  the tests could not be run`,
 		Example: `  rift soak kv.yaml
   rift soak kv.yaml --time 8h --known known.txt
+  rift soak --resume
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
   rift soak --time 8h --seed 7 --part 3/100
-  rift soak kv.yaml --crash-states
-  rift soak --resume`,
+  rift soak kv.yaml --crash-states`,
 		Args: command.OptionalSystem,
 		RunE: func(c *cobra.Command, _ []string) error { return a.soak(c, &o) },
 	}
@@ -123,45 +119,23 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 12s or 20s")
-	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: sim, docker, local, ssh, kubernetes, or auto for any real nodes (default: sim if it can run your store, else auto)")
+	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto)")
 	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
 	command.HostsFlag(c, &o.hosts)
 	command.NamespaceFlags(c, &o.namespace)
 	f.IntVar(&o.keep, "keep", defaultKeep, "number of recent runs without a violation to keep in full")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
-	f.DurationVar(&o.giveUp, "give-up", 15*time.Minute, "kill a run that takes this much longer than its main phase")
+	f.DurationVar(&o.giveUp, "give-up", trial.Overtime, "kill a run that takes this much longer than its main phase")
 	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")
 	command.StoreFlag(c, &o.store)
 }
 
-// chooseEngine sets the engine of a simulated soak.
-func (o *soakFlags) chooseEngine() error {
-	if o.cluster != history.Simulated {
-		if o.engine != runspec.Engines[0] {
-			return usage.Errorf("--engine needs --cluster sim")
-		}
-		return nil
-	}
-	o.test.Engine = o.engine
-	return o.test.ChooseEngine()
-}
-
-// runsOn returns an error if a workload cannot run on the soak's kind of cluster.
-func (o *soakFlags) runsOn(workload string) error {
-	if o.cluster == history.Simulated {
-		return runspec.RunsOnEngine(workload, o.test.Engine)
-	}
-	return runspec.RunsOn(workload, o.cluster)
-}
-
-// check validates the flags before anything starts, including a trial spec for each workload.
+// check validates the flags before anything starts, and prepares the series of runs.
 func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
-	o.test.Fixed, o.plain = command.Fixed(given), slices.ContainsFunc(plainFlags, given.Changed)
-	o.test.Fixed.Workload, o.test.Fixed.Time = given.Changed("workloads"), given.Changed("run-time")
-	if err := usage.OneOf("--cluster", o.cluster, append(slices.Clone(runner.Clusters), history.Simulated)); err != nil {
+	if err := checkCluster(given, o.cluster); err != nil {
 		return err
 	}
 	switch {
@@ -177,8 +151,8 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("--crash-states and --run-time cannot be used together: each run lasts until it has tried its states")
 	case o.test.Time <= 0:
 		return usage.Errorf("invalid --run-time %s: must be positive", o.test.Time)
-	case given.Changed("jobs") && (o.jobs < 1 || o.jobs > maxJobs):
-		return usage.Errorf("invalid --jobs %d: must be 1 to %d", o.jobs, maxJobs)
+	case given.Changed("jobs") && (o.jobs < 1 || o.jobs > trial.MaxJobs):
+		return usage.Errorf("invalid --jobs %d: must be 1 to %d", o.jobs, trial.MaxJobs)
 	case o.jobs > 1 && o.cluster != history.Simulated:
 		return usage.Errorf("--jobs %d needs --cluster sim: runs on real nodes would disturb each other's timing", o.jobs)
 	case o.keep < 0:
@@ -194,74 +168,16 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 			return err
 		}
 	}
-	if err := o.test.FillForSystem(); err != nil {
-		return err
+	test := o.test.Options
+	if test.Fixed = command.Fixed(given); o.cluster == history.Simulated {
+		test.Engine = o.engine
 	}
-	if err := o.chooseEngine(); err != nil {
-		return err
+	test.Fixed.Workload, test.Fixed.Time = given.Changed("workloads"), given.Changed("run-time")
+	o.series = soak.Series{
+		Series: pick.Series{Options: test, Workloads: o.workloads, Cluster: o.cluster}, Hosts: o.hosts, Namespace: o.namespace,
+		OnlyStates: o.onlyStates, Deployments: !slices.ContainsFunc(plainFlags, given.Changed),
 	}
-	s, err := runspec.FindSystem(o.test.System, o.test.Program)
-	if err != nil {
-		return err
-	}
-	if err := exportSecrets(s, o.test.Set); err != nil {
-		return err
-	}
-	if len(o.workloads) == 0 {
-		o.workloads = slices.DeleteFunc(runspec.WorkloadsOf(s), func(w string) bool {
-			return o.test.Fits(w, s) != nil || o.runsOn(w) != nil
-		})
-		if o.workloads = o.test.WithoutKeyless(o.workloads); len(o.workloads) == 0 {
-			able := runspec.WorkloadsOf(s)[0]
-			return usage.Errorf("no workload of %s can run with these flags: %w", s.Name(), cmp.Or(o.test.Fits(able, s), o.runsOn(able)))
-		}
-	}
-	for _, w := range o.workloads {
-		if _, err := usage.Find("--workloads", w, workloads.All, func(w workloads.Workload) string { return w.Name }); err != nil {
-			return err
-		}
-	}
-	if o.test.Promises != "" && !slices.ContainsFunc(o.workloads, runspec.HasTransactions) {
-		return usage.Errorf("--consistency-model %s needs a transactional workload, and none of these is one: %s", o.test.Promises, strings.Join(o.workloads, ", "))
-	}
-	for name, value := range o.test.Model {
-		if err := modelarg.CheckValue(name, value); err != nil {
-			return usage.Errorf("--model-arg: %w", err)
-		}
-		if !slices.ContainsFunc(o.workloads, func(w string) bool { return runspec.ModelOf(w, o.test.Model)[name] != "" }) {
-			return usage.Errorf("--model-arg %s applies to none of the workloads: %s", name, strings.Join(o.workloads, ", "))
-		}
-	}
-	for _, w := range o.workloads {
-		trial := o.series()
-		trial.Workloads = []string{w}
-		if _, err := trial.Run(1); err != nil {
-			return err
-		}
-	}
-	setups, err := o.series().Setups()
-	if err == nil && o.onlyStates && len(setups) == 0 {
-		return usage.Errorf("--crash-states needs kill or power faults on a lossy disk, which --nemesis, --disk host, " +
-			"--cluster kubernetes and WebAssembly nodes rule out; for the reference node in the simulation, add --engine native")
-	}
-	return err
-}
-
-// exportSecrets moves the secrets among some options to the environment, so that records get
-// placeholders.
-func exportSecrets(s harness.System, set map[string]string) error {
-	if s, ok := s.(interface{ ExportSecrets(map[string]string) error }); ok {
-		return s.ExportSecrets(set)
-	}
-	return nil
-}
-
-// series returns the generator of the soak's runs.
-func (o *soakFlags) series() soak.Series {
-	return soak.Series{
-		Series: pick.Series{Options: o.test.Options, Workloads: o.workloads, Cluster: o.cluster},
-		Hosts:  o.hosts, Namespace: o.namespace, OnlyStates: o.onlyStates, Deployments: !o.plain,
-	}
+	return o.series.Prepare()
 }
 
 // soak starts or resumes a soak.
@@ -274,6 +190,7 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 		return err
 	}
 	defer s.Unlock()
+	defer s.Pool.Close()
 	fmt.Fprintf(a.Out, "seed %d\ndirectory %s\n", s.Record.Seed, s.Dir)
 	a.Runner(o.cluster, o.store).Sweep(c.Context())
 	return a.work(c.Context(), s)
@@ -281,10 +198,7 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 
 // work runs a soak or a search, prints its summary, and sets the exit code.
 func (a app) work(ctx context.Context, s *soak.Soak) error {
-	progress := soak.NewProgress(a.Out, a.Err, s.Record)
-	err := s.Work(ctx, progress)
-	progress.End()
-	if err != nil {
+	if err := s.Work(ctx); err != nil {
 		return err
 	}
 	if err := reports.WriteSoakText(a.Out, s.Dir, s.Record); err != nil {

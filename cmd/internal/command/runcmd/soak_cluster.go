@@ -1,18 +1,18 @@
 package runcmd
 
 import (
-	"context"
 	"maps"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"rift/cmd/internal/program/reexec"
 	"rift/harness"
 	"rift/harness/history"
-	"rift/harness/sim/native"
+	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 )
 
 // chooseCluster moves a soak into the simulation if no cluster is given and its system runs there.
@@ -20,13 +20,22 @@ import (
 // runs, or "" if there was no choice.
 func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 	s, err := runspec.FindSystem(o.test.System, o.test.Program)
-	if _, reference := s.(harness.Simulated); err != nil || reference || c.Flags().Changed("cluster") || harness.TraitsOf(s).Cluster == history.Kubernetes {
+	_, reference := s.(harness.Simulated)
+	switch {
+	case err != nil || c.Flags().Changed("cluster") || harness.TraitsOf(s).Cluster == history.Kubernetes:
 		return ""
+	case reference && !reexec.Nowhere(c.Context()):
+		return ""
+	case reference:
+		_ = c.Flags().Set("cluster", history.Simulated) // as below
+		return shell.Advice("running in the simulation, because this machine cannot run real nodes (`rift doctor` explains why)")
 	}
-	trial := *o
-	trial.cluster, trial.test.Set = history.Simulated, maps.Clone(o.test.Set)
-	if err = trial.check(c.Flags()); err == nil {
-		err = a.trySimulation(c.Context(), trial)
+	simulated := *o
+	simulated.cluster, simulated.test.Set = history.Simulated, maps.Clone(o.test.Set)
+	if err = simulated.check(c.Flags()); err == nil {
+		pool := a.Pool(history.Simulated, o.store, trial.Limits{})
+		defer pool.Close()
+		err = simulated.series.Starts(c.Context(), pool)
 	}
 	if err != nil {
 		reason, _, _ := strings.Cut(err.Error(), "\n")
@@ -34,25 +43,4 @@ func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 	}
 	_ = c.Flags().Set("cluster", history.Simulated) // so that it is recorded for --resume
 	return "running in the simulation (--cluster auto uses real nodes)"
-}
-
-// trySimulation returns an error unless the soak's system starts in the simulation.
-func (a app) trySimulation(ctx context.Context, o soakFlags) error {
-	if err := native.Able(ctx); err != nil {
-		return err
-	}
-	test := o.test.Options
-	test.Workload, test.Nemesis, test.Time, test.Rate = o.workloads[0], nil, time.Second, 20
-	test.Promises, test.Model, test.Clump, test.Liveness = "", nil, 0, 0
-	if err := test.FillForSimulation(); err != nil {
-		return err
-	}
-	spec, err := runspec.New(test)
-	if err != nil {
-		return err
-	}
-	live := terminal.NewLive(a.Err, terminal.PlainEvery, func() string { return "checking that the store runs in the simulation" })
-	defer live.End()
-	_, _, err = a.Runner("", o.store).TrySimulated(ctx, spec, nil)
-	return err
 }

@@ -19,6 +19,7 @@ import (
 	"rift/internal/base/build"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
@@ -60,7 +61,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if err := o.check(c.Flags()); err != nil {
 		return nil, err
 	}
-	if err := checkPlatform(c.Context(), o.test.Engine); err != nil {
+	if err := checkPlatform(c.Context(), o.series.Options.Engine); err != nil {
 		return nil, err
 	}
 	dir := filepath.Join(o.store, o.test.Name)
@@ -81,9 +82,6 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if previous := soak.Previous(o.store, o.test.System); previous != nil {
 		s.Record.Follow(previous)
 	}
-	if err := s.Lock(); err != nil {
-		return nil, err
-	}
 	if where != "" {
 		fmt.Fprintln(a.Out, where)
 	}
@@ -93,30 +91,20 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	return s, s.Save()
 }
 
-// newSoak returns the soak in dir, configured by o.
+// newSoak returns the soak in dir, configured by o, and locks it.
 func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak, error) {
-	series := o.series()
-	record.Workloads, record.Listed = o.workloads, o.listed
-	enumeration, err := series.Enumeration(&record.Enumeration, o.part)
+	s, err := soak.New(o.series, dir, record, o.part)
+	if err == nil {
+		err = s.Lock()
+	}
 	if err != nil {
 		return nil, err
 	}
-	if o.onlyStates {
-		record.Workloads = nil // most are not meant to run
-	} else if len(record.Runs) == 0 { // an earlier release may not have recorded what its runs tried
-		kinds, err := series.Kinds()
-		if err != nil {
-			return nil, err
-		}
-		record.Offer(kinds)
-	}
-	if o.jobs == 0 && o.cluster == history.Simulated {
-		o.jobs = min(soak.DefaultJobs(), maxJobs)
-	}
-	return &soak.Soak{
-		Dir: dir, Record: record, Part: o.part, Log: a.Logger(), Draw: series.Run, Basics: series.Basics, Enumeration: enumeration,
-		Limits: soak.Limits{Jobs: o.jobs, Keep: o.keep, Size: o.maxBytes, Time: o.test.Time + o.giveUp},
-	}, nil
+	r := a.Runner(o.cluster, o.store)
+	r.Hosts, r.Namespace = o.hosts, o.namespace
+	s.Pool = trial.NewPool(r, trial.Limits{Jobs: o.jobs, Time: o.test.Time + o.giveUp, Steady: true})
+	s.Log, s.Limits, record.Listed = r.Log, soak.Limits{Keep: o.keep, Size: o.maxBytes}, o.listed
+	return s, nil
 }
 
 // changeableFlags are the flags that may change when a soak is resumed.
@@ -154,9 +142,6 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	}
 	s, err := a.newSoak(o, dir, record)
 	if err != nil {
-		return nil, err
-	}
-	if err := s.Lock(); err != nil {
 		return nil, err
 	}
 	record.Flags = givenFlags(begun.Flags())

@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/soak"
 )
 
@@ -86,7 +87,7 @@ func measure(ctx context.Context) error {
 // perform performs a run, and prints its verdict. It returns an error unless that is valid or
 // unknown.
 func perform(ctx context.Context, r soak.Run, counters, store string) error {
-	cmd := exec.CommandContext(ctx, filepath.Join(*dir, "rift"), append(r.Args(""), "--store", store)...)
+	cmd := exec.CommandContext(ctx, filepath.Join(*dir, "rift"), append(runspec.Args(r.Test, r.Program, ""), "--store", store)...)
 	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it cleans up
 	began := time.Now()
@@ -99,7 +100,7 @@ func perform(ctx context.Context, r soak.Run, counters, store string) error {
 	if !known {
 		verdict = "failed"
 	}
-	fmt.Printf("%-8s %-13s %-14s %4.0fs  %s\n", verdict, systemOf(r), r.Test.Workload, time.Since(began).Seconds(), strings.Join(r.Faults, ", "))
+	fmt.Printf("%-8s %-13s %-14s %4.0fs  %s\n", verdict, r.Test.System, r.Test.Workload, time.Since(began).Seconds(), strings.Join(r.Faults, ", "))
 	if code == 0 {
 		return nil
 	}

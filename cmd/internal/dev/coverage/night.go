@@ -1,10 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,20 +39,6 @@ func night(seed int64, length time.Duration) ([]soak.Run, error) {
 	return runs, nil
 }
 
-// flagOf returns the values of a flag of a run, separated by commas.
-func flagOf(r soak.Run, flag string) string {
-	var values []string
-	args := r.Args("")
-	for i, arg := range args {
-		if arg == "--"+flag {
-			values = append(values, args[i+1])
-		}
-	}
-	return strings.Join(values, ",")
-}
-
-func systemOf(r soak.Run) string { return cmp.Or(flagOf(r, "system"), runspec.ReferenceSystems[0]) }
-
 // broad lists the workloads that use much of an API, or reach code of their own in a gateway.
 var broad = map[string][]string{
 	"node":         {"scenarios", "changes", "values", "backup"},
@@ -70,23 +54,23 @@ var broad = map[string][]string{
 func features(r soak.Run) []string {
 	w, _ := runspec.FindWorkload(r.Test.Workload)
 	all := slices.Concat(r.Faults, w.Needs, w.Optional)
-	if slices.Contains(broad[systemOf(r)], r.Test.Workload) {
-		all = append(all, systemOf(r)+" "+r.Test.Workload)
+	if slices.Contains(broad[r.Test.System], r.Test.Workload) {
+		all = append(all, r.Test.System+" "+r.Test.Workload)
 	}
-	system, _ := runspec.FindSystem(systemOf(r), "")
+	system, _ := runspec.FindSystem(r.Test.System, "")
 	for _, o := range harness.TraitsOf(system).Options {
 		for _, value := range o.Allowed {
 			set := o.Name + "=" + value
-			if !slices.Contains(strings.Split(flagOf(r, "set"), ","), set) {
+			if r.Test.Options[o.Name] != value {
 				continue
 			}
 			if o.Name == "balance" && slices.Contains(r.Faults, "reshard") { // the balancer waits for the map to rest
 				continue
 			}
-			if all = append(all, set); systemOf(r) == "node" && slices.Contains(broad["node"], r.Test.Workload) {
+			if all = append(all, set); r.Test.System == "node" && slices.Contains(broad["node"], r.Test.Workload) {
 				all = append(all, r.Test.Workload+" "+set)
 			}
-			if systemOf(r) == "node-go" && (o.Name == "auth" || o.Name == "sessions") { // these change the client
+			if r.Test.System == "node-go" && (o.Name == "auth" || o.Name == "sessions") { // these change the client
 				all = append(all, "node-go "+set)
 			}
 		}

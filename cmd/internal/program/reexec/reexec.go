@@ -62,6 +62,19 @@ func (c Command) Do(ctx context.Context, cluster string) (exit int, done bool, e
 	return c.inUserNamespace(ctx, cluster)
 }
 
+// Nowhere reports whether [Command.Do] would return [ErrNowhere] for the cluster auto.
+func Nowhere(ctx context.Context) bool {
+	if harness.LocalAble() == nil {
+		return false
+	}
+	if engine, err := harness.DockerEngine(ctx); err == nil {
+		engine.Close()
+		return false
+	}
+	_, err := FindEnclosure(ctx)
+	return err != nil
+}
+
 // on returns the command with --cluster appended, which overrides any earlier one.
 func (c Command) on(cluster string) Command {
 	c.Args = slices.Concat(c.Args, []string{"--cluster", cluster})

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"rift/harness/history"
-	"rift/internal/harness/judge"
 	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/trial"
 )
 
 // The most variations that a fix gets.
@@ -43,8 +43,8 @@ func (t *test) tryAround(ctx context.Context, work survey) error {
 	}
 	s.add(t.firstMoves(work)...)
 	for tried := 0; len(s.queue) > 0 && tried < limit && !t.tally.violated() && (t.tally.around > 0 || tried < alike); {
-		t.show(fmt.Sprintf("other faults: try %d of at most %d", tried+1, limit))
-		tests := make([]history.Test, min(t.batch(), len(s.queue), limit-tried))
+		t.pool.Showf("other faults: try %d of at most %d", tried+1, limit)
+		tests := make([]history.Test, min(t.pool.Jobs, len(s.queue), limit-tried))
 		for i := range tests {
 			tests[i] = s.queue[i].test
 		}
@@ -69,7 +69,7 @@ func (s *search) add(moves ...move) {
 	for _, m := range moves {
 		v, err := s.moved(m)
 		if err == nil {
-			_, err = s.new.Spec(v.test)
+			_, err = replay.Of(v.test, *s.new).Spec()
 		}
 		key := derivedMove{m.plan[m.index].ID, v.what}
 		if err != nil || m.derived && s.derived[key] {
@@ -80,16 +80,16 @@ func (s *search) add(moves ...move) {
 }
 
 // learn counts the outcome of a variation, and queues those that follow from it.
-func (s *search) learn(ctx context.Context, v variation, made judge.Outcome) error {
-	result := replay.Classify(made.Report, s.symptoms)
+func (s *search) learn(ctx context.Context, v variation, made trial.Outcome) error {
+	result := trial.Classify(made.Report, s.symptoms)
 	switch result {
-	case replay.Failed:
+	case trial.Failed:
 		s.tally.failedWith = v.what
 		return s.keep(ctx, result, made, v.test)
-	case replay.FailedOtherwise:
+	case trial.FailedOtherwise:
 		s.tally.otherWith = v.what
 		return s.keep(ctx, result, made, v.test)
-	case replay.Passed:
+	case trial.Passed:
 		s.tally.around++
 	}
 	if v.move == nil {
@@ -97,7 +97,7 @@ func (s *search) learn(ctx context.Context, v variation, made judge.Outcome) err
 	}
 	m, step := *v.move, stepAt(v.move.point.CrashPoint)
 	e, reached := m.reached(made.Run)
-	s.survived[step] = s.survived[step] || reached && result == replay.Passed
+	s.survived[step] = s.survived[step] || reached && result == trial.Passed
 	switch {
 	case m.derived:
 	case reached:

@@ -15,94 +15,79 @@
 package fix
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"runtime"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"rift/harness/history"
-	"rift/internal/cli/terminal"
 	"rift/internal/harness/finding"
-	"rift/internal/harness/judge"
 	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
+	"rift/internal/harness/trial"
 	"rift/nemesis"
 )
 
 // A test puts a new build to the test that an old one failed.
 type test struct {
-	runner   runner.Runner
+	pool     *trial.Pool
 	pattern  history.Test // see replay.Pattern
 	faults   []history.PlannedFault
 	symptoms []finding.Symptom
 	bug      *Bug
-	new      *replay.Build
-	old      *replay.Build // nil if there is none to compare with
-	tries    int           // how many were asked for; 0: as many as it takes
-	// repeat runs a try on real nodes, where each has other timing by itself.
-	repeat func(context.Context, *replay.Build) (judge.Outcome, error)
+	new      *trial.Build
+	old      *trial.Build // nil if there is none to compare with
+	tries    int          // how many were asked for; 0: as many as it takes
+	// recorded is the run that a try on real nodes repeats, with its faults as given by as. Each
+	// such try has other timing by itself.
+	recorded *history.Run
+	as       string
 
 	change       change
 	tally        tally
-	failedAtOnce bool                            // the new build had the bug's violation with the same seed
-	examples     map[replay.Result]judge.Outcome // the new build's first run with each result but a pass
-
-	live  *terminal.Live
-	shown string
-	end   func() // ends the live line; may be called several times
+	failedAtOnce bool                           // the new build had the bug's violation with the same seed
+	examples     map[trial.Result]trial.Outcome // the new build's first run with each result but a pass
 }
 
-// newTest returns a test without builds. Its end must be called.
-func newTest(r runner.Runner, pattern history.Test, symptoms []finding.Symptom) (*test, error) {
+// newTest returns a test without builds.
+func newTest(p *trial.Pool, pattern history.Test, symptoms []finding.Symptom) (*test, error) {
 	faults, err := nemesis.Expand(pattern.Plan, pattern.Seed, time.Duration(pattern.Time))
-	if err != nil {
-		return nil, err
-	}
-	t := &test{runner: r, pattern: pattern, faults: faults, symptoms: symptoms, bug: new(Bug), examples: make(map[replay.Result]judge.Outcome)}
-	t.live = terminal.NewLive(r.Progress, terminal.PlainEvery, func() string { return t.shown })
-	t.end = sync.OnceFunc(t.live.End)
-	return t, nil
+	return &test{pool: p, pattern: pattern, faults: faults, symptoms: symptoms, bug: new(Bug), examples: make(map[trial.Result]trial.Outcome)}, err
 }
-
-// show sets the live line.
-func (t *test) show(line string) { t.live.Change(func() { t.shown = line }) }
 
 func (t *test) simulated() bool { return t.pattern.Cluster == history.Simulated }
 
-// batch returns how many runs to start at once.
-func (t *test) batch() int {
-	if t.simulated() {
-		return runtime.GOMAXPROCS(0)
-	}
-	return 1
-}
-
 func (t *test) count() counts { return t.tally.count(t.bug.Needs, t.change) }
 
+// try runs a test on a build.
+func (t *test) try(ctx context.Context, b *trial.Build, one history.Test) (trial.Outcome, error) {
+	return t.pool.Run(ctx, replay.Of(one, *b))
+}
+
 // tryAll runs some tests on a build, and returns their outcomes in order.
-func (t *test) tryAll(ctx context.Context, b *replay.Build, tests []history.Test) ([]judge.Outcome, error) {
-	outcomes := make([]judge.Outcome, len(tests))
-	all, running := errgroup.WithContext(ctx)
-	all.SetLimit(t.batch())
-	for i, one := range tests {
-		all.Go(func() (err error) {
-			outcomes[i], err = b.Try(running, t.runner, one)
-			return err
-		})
+func (t *test) tryAll(ctx context.Context, b *trial.Build, tests []history.Test) (outcomes []trial.Outcome, _ error) {
+	for made, err := range t.pool.All(ctx, len(tests), func(i int) trial.Trial { return replay.Of(tests[i], *b) }) {
+		if err != nil {
+			return nil, fmt.Errorf("seed %d: %w", tests[len(outcomes)].Seed, err)
+		}
+		outcomes = append(outcomes, made)
 	}
-	return outcomes, cmp.Or(all.Wait(), ctx.Err())
+	return outcomes, nil
+}
+
+// repeat replays a run on a build, and keeps its directory.
+func repeat(ctx context.Context, p *trial.Pool, run *history.Run, b trial.Build, as string) (trial.Outcome, error) {
+	t, err := replay.Repetition(run, b, as)
+	if err != nil {
+		return trial.Outcome{}, err
+	}
+	return p.Keep(ctx, t)
 }
 
 // tryTiming runs some tries with other timing on a build. first is the number of the first, from 1.
-func (t *test) tryTiming(ctx context.Context, b *replay.Build, first, count int) (tests []history.Test, _ []judge.Outcome, err error) {
+func (t *test) tryTiming(ctx context.Context, b *trial.Build, first, count int) (tests []history.Test, _ []trial.Outcome, err error) {
 	tests = make([]history.Test, count)
 	if !t.simulated() {
-		made, err := t.repeat(ctx, b)
-		return tests, []judge.Outcome{made}, cmp.Or(err, ctx.Err())
+		made, err := repeat(ctx, t.pool, t.recorded, *b, t.as)
+		return tests, []trial.Outcome{made}, err
 	}
 	for i := range tests {
 		if b == t.new {
@@ -121,12 +106,12 @@ func (t *test) tryTiming(ctx context.Context, b *replay.Build, first, count int)
 // tryOld runs the old build until it has had a number of tries.
 func (t *test) tryOld(ctx context.Context, upTo int) error {
 	for done := len(t.tally.old); done < upTo; done = len(t.tally.old) {
-		_, outcomes, err := t.tryTiming(ctx, t.old, done+1, min(t.batch(), upTo-done))
+		_, outcomes, err := t.tryTiming(ctx, t.old, done+1, min(t.pool.Jobs, upTo-done))
 		if err != nil {
 			return fmt.Errorf("run the old build: %w", err)
 		}
 		for _, made := range outcomes {
-			failed := replay.Classify(made.Report, t.symptoms) == replay.Failed
+			failed := trial.Classify(made.Report, t.symptoms) == trial.Failed
 			if t.tally.old = append(t.tally.old, failed); failed {
 				t.bug.narrow(made.Run)
 			}
@@ -145,8 +130,8 @@ type goal struct {
 }
 
 // run tests the new build after its run with the same seed, which did not have the bug's violation.
-func (t *test) run(ctx context.Context, own judge.Outcome, g goal) error {
-	t.show("looking at the new build's file calls")
+func (t *test) run(ctx context.Context, own trial.Outcome, g goal) error {
+	t.pool.Showf("looking at the new build's file calls")
 	work, err := t.surveyNew(ctx, own.Run)
 	if err != nil {
 		return fmt.Errorf("run the new build: %w", err)
@@ -155,8 +140,8 @@ func (t *test) run(ctx context.Context, own judge.Outcome, g goal) error {
 		return err
 	}
 	for first := 1; first <= g.limit && !g.reached(t.count()); first = len(t.tally.new) + 1 {
-		t.show(fmt.Sprintf("other timing: try %d of at most %d; so far, %s", first, g.limit, t.count()))
-		if err := t.tryNext(ctx, min(t.batch(), g.limit-first+1), g); err != nil {
+		t.pool.Showf("other timing: try %d of at most %d; so far, %s", first, g.limit, t.count())
+		if err := t.tryNext(ctx, min(t.pool.Jobs, g.limit-first+1), g); err != nil {
 			return err
 		}
 	}
@@ -176,7 +161,7 @@ func (t *test) tryNext(ctx context.Context, count int, g goal) error {
 		}
 	}
 	for i, made := range outcomes {
-		result := replay.Classify(made.Report, t.symptoms)
+		result := trial.Classify(made.Report, t.symptoms)
 		t.tally.new = append(t.tally.new, try{result, conditionsOf(made.Run)})
 		if err := t.keep(ctx, result, made, tests[i]); err != nil || g.reached(t.count()) {
 			return err
@@ -186,14 +171,14 @@ func (t *test) tryNext(ctx context.Context, count int, g goal) error {
 }
 
 // keep saves a run of the new build, if it is the first with its result, and that is not a pass.
-func (t *test) keep(ctx context.Context, result replay.Result, made judge.Outcome, tried history.Test) error {
-	if _, kept := t.examples[result]; kept || result == replay.Passed {
+func (t *test) keep(ctx context.Context, result trial.Result, made trial.Outcome, tried history.Test) error {
+	if _, kept := t.examples[result]; kept || result == trial.Passed {
 		return nil
 	}
 	if made.Dir == "" {
-		saved, err := t.new.Save(ctx, t.runner, tried)
+		saved, err := t.pool.Keep(ctx, replay.Of(tried, *t.new))
 		if err != nil && ctx.Err() == nil { // the result stands all the same
-			t.live.Print(func() { fmt.Fprintf(t.runner.Err, "rift: warning: cannot keep the run: %v\n", err) })
+			fmt.Fprintf(t.pool.Err, "rift: warning: cannot keep the run: %v\n", err)
 		}
 		made.Dir = saved.Dir
 	}

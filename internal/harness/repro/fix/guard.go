@@ -5,8 +5,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/harness/finding"
-	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
+	"rift/internal/harness/trial"
 )
 
 // A Guard is a simulated test that fails if a fixed bug comes back.
@@ -18,22 +17,17 @@ type Guard struct {
 }
 
 // Check puts a build to the test. It stops at the first violation, and keeps that run.
-func (g Guard) Check(ctx context.Context, r runner.Runner, b *replay.Build) (Result, error) {
-	t, err := newTest(r, g.Test, g.Symptoms)
+func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result, error) {
+	t, err := newTest(p, g.Test, g.Symptoms)
 	if err != nil {
 		return Result{}, err
 	}
-	defer t.end()
-	if err := b.Load(ctx, g.Test); err != nil {
-		return Result{}, err
-	}
-	defer b.Close(ctx)
 	t.new = b
-	own, err := b.Try(ctx, r, g.Test)
+	own, err := t.try(ctx, b, g.Test)
 	if err != nil {
 		return Result{}, err
 	}
-	if result := replay.Classify(own.Report, g.Symptoms); result == replay.Failed || result == replay.FailedOtherwise {
+	if result := trial.Classify(own.Report, g.Symptoms); result == trial.Failed || result == trial.FailedOtherwise {
 		err = t.keep(ctx, result, own, g.Test)
 		t.noteSameSeed(t.examples[result])
 		return t.result(t.count().against(g.Tries)), err

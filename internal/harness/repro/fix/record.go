@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,7 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/build"
 	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
+	"rift/internal/harness/trial"
 )
 
 // RecordFile is the file in a run directory that holds its [Record].
@@ -65,9 +66,9 @@ func (r *Record) setResult(result Result, c Comparison, own *history.Run) {
 }
 
 // save writes the record. Nothing depends on that, so a failure is only a warning.
-func (r *Record) save(to runner.Runner, run *history.Run) {
+func (r *Record) save(warnings io.Writer, run *history.Run) {
 	if err := history.WriteJSON(filepath.Join(run.Dir, RecordFile), r); err != nil {
-		fmt.Fprintf(to.Err, "rift: warning: cannot save the measurement: %v\n", err)
+		fmt.Fprintf(warnings, "rift: warning: cannot save the measurement: %v\n", err)
 	}
 }
 
@@ -83,11 +84,11 @@ func digestOf(run *history.Run) string {
 
 // Confirmed reports whether a build is the one that [Confirm] has last found to fix a simulated
 // run. It runs the build once to see that.
-func Confirmed(ctx context.Context, r runner.Runner, run *history.Run, b *replay.Build) (bool, error) {
+func Confirmed(ctx context.Context, p *trial.Pool, run *history.Run, b *trial.Build) (bool, error) {
 	record := recordOf(run)
 	if record.Result.Outcome != Fixed || run.Test.Engine != history.Native {
 		return false, nil
 	}
-	own, err := b.Try(ctx, r, run.Test)
+	own, err := p.Run(ctx, replay.Of(run.Test, *b))
 	return err == nil && digestOf(own.Run) == record.Digest, err
 }

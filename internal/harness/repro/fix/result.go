@@ -2,7 +2,7 @@ package fix
 
 import (
 	"rift/checker"
-	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/trial"
 )
 
 // An Outcome says whether a new build has fixed a bug.
@@ -66,11 +66,11 @@ func (t *test) result(outcome Outcome, reason string) Result {
 	c := t.count()
 	r := Result{Outcome: outcome, Reason: reason, Old: Rate{c.oldFailed, c.oldTries}, New: Rate{c.failed, c.failed + c.passed}}
 	r.SameSeed = t.failedAtOnce
-	example := t.examples[replay.FailedOtherwise]
+	example := t.examples[trial.FailedOtherwise]
 	if outcome == NotFixed {
-		example = t.examples[replay.Failed]
+		example = t.examples[trial.Failed]
 	} else if outcome == Unknown && c.inconclusive > c.passed {
-		example = t.examples[replay.Inconclusive]
+		example = t.examples[trial.Inconclusive]
 	}
 	r.Dir, r.Report = example.Dir, example.Report
 	return r

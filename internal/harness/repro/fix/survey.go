@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/harness/judge"
 	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/nemesis"
 	"rift/reports/store"
 )
@@ -40,13 +40,13 @@ func (s survey) cleansUp(step Step) bool {
 }
 
 // survey runs a build to see its work. own is its run of the test, if there is one already.
-func (t *test) survey(ctx context.Context, b *replay.Build, own *history.Run) (survey, error) {
+func (t *test) survey(ctx context.Context, b *trial.Build, own *history.Run) (survey, error) {
 	s := survey{own: new(history.Run), span: t.bug.Length + history.Duration(time.Second)}
 	if t.plain().Disk == "" {
 		return s, nil
 	}
 	if s.own = own; own == nil || own.Test.Disk == "" {
-		made, err := b.Try(ctx, t.runner, t.plain())
+		made, err := t.try(ctx, b, t.plain())
 		if err != nil {
 			return s, err
 		}
@@ -61,15 +61,15 @@ func (t *test) survey(ctx context.Context, b *replay.Build, own *history.Run) (s
 }
 
 // runCalm runs a build for some time under the workload's own load, without crashes or disk errors.
-func (t *test) runCalm(ctx context.Context, b *replay.Build, length history.Duration) (*history.Run, error) {
+func (t *test) runCalm(ctx context.Context, b *trial.Build, length history.Duration) (*history.Run, error) {
 	calm := t.with(slices.DeleteFunc(slices.Clone(t.faults), movable))
 	calm.Time = length
 	calm, err := replay.Neighbour(calm, ownLoad(0))
 	if err != nil {
 		return nil, err
 	}
-	made, err := b.Try(ctx, t.runner, calm)
-	return made.Run, cmp.Or(err, ctx.Err())
+	made, err := t.try(ctx, b, calm)
+	return made.Run, err
 }
 
 // longSurvey is how long a build runs to show that it has dropped a step, and not put it off.
@@ -127,7 +127,7 @@ func (t *test) with(faults []history.PlannedFault) history.Test {
 }
 
 // describe fills in the bug from a failing run. old is the build that it tested, or nil.
-func (t *test) describe(ctx context.Context, run *history.Run, old *replay.Build) error {
+func (t *test) describe(ctx context.Context, run *history.Run, old *trial.Build) error {
 	start, end := store.MainPhase(run)
 	*t.bug = Bug{Length: history.Duration((end - start).Round(time.Millisecond)), Needs: conditionsOf(run)}
 	own := run
@@ -163,7 +163,7 @@ func (t *test) describe(ctx context.Context, run *history.Run, old *replay.Build
 }
 
 // assume fills in the bug of a case that has not stored one, from a run of the new build.
-func (t *test) assume(own judge.Outcome) {
+func (t *test) assume(own trial.Outcome) {
 	start, end := store.MainPhase(own.Run)
 	*t.bug = Bug{Length: history.Duration((end - start).Round(time.Millisecond)), Hits: hitsOf(own.Run)}
 	for i := range t.bug.Hits {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"rift/internal/cli/plural"
-	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/trial"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 
 // A try is what a run of the new build with other timing has shown.
 type try struct {
-	result replay.Result
+	result trial.Result
 	met    []Condition
 }
 
@@ -44,7 +44,7 @@ type tally struct {
 // violated reports whether the new build has had any violation.
 func (t *tally) violated() bool {
 	return t.failedWith != "" || t.otherWith != "" || slices.ContainsFunc(t.new, func(one try) bool {
-		return one.result == replay.Failed || one.result == replay.FailedOtherwise
+		return one.result == trial.Failed || one.result == trial.FailedOtherwise
 	})
 }
 
@@ -69,13 +69,13 @@ func (t *tally) count(needs []Condition, builds change) counts {
 	for i, one := range t.new {
 		unmet := slices.DeleteFunc(slices.Clone(needs), func(need Condition) bool { return builds.meets(one.met, need) })
 		switch {
-		case one.result == replay.FailedOtherwise:
+		case one.result == trial.FailedOtherwise:
 			c.other++
 			continue
-		case one.result == replay.Inconclusive:
+		case one.result == trial.Inconclusive:
 			c.inconclusive++
 			continue
-		case one.result == replay.Failed:
+		case one.result == trial.Failed:
 			c.failed++
 		case len(unmet) > 0:
 			c.untested++

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
-	"rift/internal/harness/repro/replay"
+	"rift/internal/harness/trial"
 )
 
 // compare returns a comparison once it has reached its goal. Each letter of old and new is the
@@ -13,12 +13,12 @@ import (
 func compare(cluster, old, new string) counts {
 	need := Condition{Fault: kill, Step: step("sync log")}
 	tries := map[byte]try{
-		'p': {replay.Passed, []Condition{need}}, 'f': {result: replay.Failed}, 'o': {result: replay.FailedOtherwise},
-		'?': {result: replay.Inconclusive}, 'u': {replay.Passed, []Condition{{Fault: kill}}},
+		'p': {trial.Passed, []Condition{need}}, 'f': {result: trial.Failed}, 'o': {result: trial.FailedOtherwise},
+		'?': {result: trial.Inconclusive}, 'u': {trial.Passed, []Condition{{Fault: kill}}},
 	}
 	t := &test{pattern: history.Test{Cluster: cluster}, bug: &Bug{Needs: []Condition{need}}}
 	if old != "" {
-		t.old = &replay.Build{}
+		t.old = &trial.Build{}
 	}
 	for g, i := t.comparing(), 0; i < g.limit && !g.reached(t.count()); i++ {
 		if g.compares(t.count()) {

@@ -1,23 +1,20 @@
 package fix
 
 import (
-	"io"
 	"testing"
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/harness/runner"
 	"rift/nemesis"
 )
 
 // testWith returns the test of a plan on three nodes.
 func testWith(t *testing.T, plan string) *test {
 	t.Helper()
-	made, err := newTest(runner.Runner{Progress: io.Discard}, history.Test{Plan: plan, Nodes: 3, Time: history.Duration(time.Minute)}, nil)
+	made, err := newTest(nil, history.Test{Plan: plan, Nodes: 3, Time: history.Duration(time.Minute)}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(made.end)
 	return made
 }
 

@@ -21,8 +21,8 @@ import (
 	"rift/internal/harness/judge"
 	"rift/internal/harness/repro/fix"
 	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/internal/prose"
 )
 
@@ -41,7 +41,7 @@ const userDir = "regressions"
 // An adoption turns a run into a case.
 type adoption struct {
 	AdoptOptions
-	runner runner.Runner
+	pool   *trial.Pool
 	run    *history.Run
 	report checker.Report
 	// alone means that the run's system file is not here, so the case gets a copy of the saved one.
@@ -50,7 +50,7 @@ type adoption struct {
 
 // Adopt turns the simulated run in dir into a regression case, and writes it to a file. It first
 // confirms that the case passes.
-func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) error {
+func Adopt(ctx context.Context, p *trial.Pool, dir string, o AdoptOptions) error {
 	run, s, err := runspec.Load(dir, o.Program)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func Adopt(ctx context.Context, r runner.Runner, dir string, o AdoptOptions) err
 	if err != nil {
 		return err
 	}
-	a := adoption{AdoptOptions: o, runner: r, run: run, report: judge.Run(ctx, run, s.Workload)}
+	a := adoption{AdoptOptions: o, pool: p, run: run, report: judge.Run(ctx, run, s.Workload)}
 	if a.report.Verdict != checker.Invalid && !o.Mended {
 		return usage.Errorf("%s: the run has no violation; use --mended to adopt it as a case that must pass", dir)
 	}
@@ -118,7 +118,7 @@ func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 	if err != nil {
 		return c, err
 	}
-	a.runner.NoteOtherProgram(a.run, a.Program, "the system's own program, as the case will")
+	replay.NoteOtherProgram(a.pool.Err, a.run, a.Program, "the system's own program, as the case will")
 	c = Case{Test: plain(a.run.Test)}
 	c.Test.SystemFile = file
 	switch symptoms := finding.Symptoms(a.report); {
@@ -127,7 +127,7 @@ func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 	case len(symptoms) > 0 && a.run.Test.Engine == history.Native:
 		return a.guard(ctx, file, symptoms)
 	}
-	c.Doc, err = c.check(ctx, a.runner, a.Program)
+	c.Doc, err = c.check(ctx, a.pool, a.Program)
 	return c, err
 }
 
@@ -143,7 +143,7 @@ func (a *adoption) system() (file string, mended bool, err error) {
 	record, _ := fix.ReadRecord(a.run.Dir) // most runs have none
 	if _, gone := os.Stat(record.SystemFile); gone == nil && record.Result.Outcome == fix.Fixed && (a.Mended || record.SystemFile == file) {
 		if record.SystemFile != file {
-			fmt.Fprintf(a.runner.Err, "rift: note: the case tests %s, with which the fix was confirmed\n", terminal.Escape(record.SystemFile))
+			fmt.Fprintf(a.pool.Err, "rift: note: the case tests %s, with which the fix was confirmed\n", terminal.Escape(record.SystemFile))
 		}
 		return record.SystemFile, true, nil
 	}
@@ -157,18 +157,18 @@ func (a *adoption) system() (file string, mended bool, err error) {
 // it. It has as many tries as the old build would pass by a chance of 1 in 100.
 func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Symptom) (c Case, err error) {
 	const minTries, maxTries = 6, 60
-	r, run := a.runner, a.run
+	p, run := a.pool, a.run
 	t, err := replay.Pattern(run)
 	if err != nil {
 		return c, err
 	}
-	var old *replay.Build
+	var old *trial.Build
 	if _, s, err := runspec.LoadSame(run.Dir, ""); err != nil {
-		fmt.Fprintf(r.Err, "rift: warning: cannot run the old build: %v\n", err)
+		fmt.Fprintf(p.Err, "rift: warning: cannot run the old build: %v\n", err)
 	} else {
-		old = &replay.Build{SystemFile: run.Test.SystemFile, Program: s.Program, Origin: s.Origin}
+		old = new(trial.BuildOf(s))
 	}
-	m, err := fix.Measure(ctx, r, run, symptoms, old)
+	m, err := fix.Measure(ctx, p, run, symptoms, old)
 	if err != nil {
 		return c, err
 	}
@@ -176,15 +176,15 @@ func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Sy
 	c.Test.SystemFile = file
 	if rate := m.Rate(); rate.Failed > 0 {
 		c.Tries = min(max(shrink.CleanRuns(rate.Failed, rate.Tries), minTries), maxTries)
-		fmt.Fprintf(r.Out, "the old build fails %d of %d tries with other timing, so the case has %d\n", rate.Failed, rate.Tries, c.Tries)
+		fmt.Fprintf(p.Out, "the old build fails %d of %d tries with other timing, so the case has %d\n", rate.Failed, rate.Tries, c.Tries)
 	} else if rate.Tries > 0 {
 		return c, fmt.Errorf("the old build passes all %d tries, so the case would not notice if the bug came back; shrink the run first", rate.Tries)
 	}
-	confirmed, err := fix.Confirmed(ctx, r, run, &replay.Build{SystemFile: file, Program: a.Program, Origin: runspec.OriginOf(run).ForOtherBuild()})
+	confirmed, err := fix.Confirmed(ctx, p, run, &trial.Build{SystemFile: file, Program: a.Program, Origin: runspec.OriginOf(run).ForOtherBuild()})
 	if confirmed {
-		fmt.Fprintln(r.Out, "the new build is the one that `rift replay` has confirmed")
+		fmt.Fprintln(p.Out, "the new build is the one that `rift replay` has confirmed")
 	} else if err == nil {
-		_, err = c.check(ctx, r, a.Program)
+		_, err = c.check(ctx, p, a.Program)
 	}
 	return c, err
 }
@@ -196,7 +196,7 @@ func (a *adoption) write(c Case, path string) (err error) {
 		if c.Test.SystemFile, err = copySystem(a.run.Dir, kept); err != nil {
 			return fmt.Errorf("save the system of %s: %w", a.run.Dir, err)
 		}
-		fmt.Fprintf(a.runner.Err, "rift: note: the run's system file is not here, so the case tests the saved build in %s, unless you pass --bin. "+
+		fmt.Fprintf(a.pool.Err, "rift: note: the run's system file is not here, so the case tests the saved build in %s, unless you pass --bin. "+
 			"To follow your source instead, adopt the run in the directory that has the file.\n", kept)
 	}
 	if into, err := filepath.Abs(a.Into); err == nil && c.Test.SystemFile != "" {
@@ -207,7 +207,7 @@ func (a *adoption) write(c Case, path string) (err error) {
 
 // print describes a saved case, and says how to run it.
 func (a *adoption) print(c Case, path string) {
-	out := a.runner.Out
+	out := a.pool.Out
 	fmt.Fprintf(out, "%s\n  %s\n", path, terminal.Escape(c.Doc))
 	if c.Violation != (history.Violation{}) && len(c.Test.Bugs) == 0 {
 		fmt.Fprintln(out, "The case expects this violation. Once it is fixed, adopt the run again with --force.")

@@ -15,8 +15,8 @@ import (
 	"rift/internal/harness/finding"
 	"rift/internal/harness/repro/fix"
 	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/reports/store"
 )
 
@@ -69,11 +69,11 @@ func Read(path string) (Case, error) {
 // Check reruns a case with the node binary at path, or with the system's own if path is empty. The
 // case must reproduce its violation with its planted bugs, and have none without them. Check
 // returns a description of the result. The error is a [*Failure] if the case ran, but did not pass.
-func Check(ctx context.Context, r runner.Runner, c Case, path string) (shown string, err error) {
-	if shown, err = c.check(ctx, r, path); err != nil || len(c.Test.Bugs) == 0 || c.Tries > 0 {
+func Check(ctx context.Context, p *trial.Pool, c Case, path string) (shown string, err error) {
+	if shown, err = c.check(ctx, p, path); err != nil || len(c.Test.Bugs) == 0 || c.Tries > 0 {
 		return shown, err
 	}
-	if _, err := c.withoutBugs().check(ctx, r, path); err != nil {
+	if _, err := c.withoutBugs().check(ctx, p, path); err != nil {
 		return shown, fmt.Errorf("without %v: %w", c.Test.Bugs, err)
 	}
 	return shown, nil
@@ -86,33 +86,29 @@ func (c Case) withoutBugs() Case {
 }
 
 // check reruns the case as it is.
-func (c Case) check(ctx context.Context, r runner.Runner, path string) (shown string, err error) {
+func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown string, err error) {
 	c.Test.Cluster = history.Simulated
-	b := &replay.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
+	b := &trial.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
 	if c.Tries > 0 {
-		return c.guard(ctx, r, b)
+		return c.guard(ctx, p, b)
 	}
-	if err := b.Load(ctx, c.Test); err != nil {
-		return "", err
-	}
-	defer b.Close(ctx)
 	if c.Violation != (history.Violation{}) {
-		return c.reproduce(ctx, r, b)
+		return c.reproduce(ctx, p, b)
 	}
-	made, err := b.Try(ctx, r, c.Test)
+	made, err := p.Run(ctx, replay.Of(c.Test, *b))
 	if err != nil || made.Report.Verdict != checker.Invalid {
 		return made.Report.Reason, err
 	}
-	saved, err := b.Save(ctx, r, c.Test)
+	saved, err := p.Keep(ctx, replay.Of(c.Test, *b))
 	if err != nil {
-		fmt.Fprintf(r.Err, "rift: warning: cannot keep the run: %v\n", err)
+		fmt.Fprintf(p.Err, "rift: warning: cannot keep the run: %v\n", err)
 	}
 	return "", violated(made.Report, saved.Dir)
 }
 
 // guard checks that a fixed bug has not come back.
-func (c Case) guard(ctx context.Context, r runner.Runner, b *replay.Build) (shown string, err error) {
-	result, err := fix.Guard{Test: c.Test, Symptoms: c.Fixed, Bug: c.Bug, Tries: c.Tries}.Check(ctx, r, b)
+func (c Case) guard(ctx context.Context, p *trial.Pool, b *trial.Build) (shown string, err error) {
+	result, err := fix.Guard{Test: c.Test, Symptoms: c.Fixed, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
 	switch verdict := result.Outcome.Verdict(); {
 	case err != nil:
 		return "", err
@@ -132,12 +128,9 @@ const maxSeeds = 5
 var errNotReproduced = errors.New("not reproduced")
 
 // reproduce looks for the violation that the case expects, and returns the verdict's reason.
-func (c Case) reproduce(ctx context.Context, r runner.Runner, b *replay.Build) (string, error) {
+func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (string, error) {
 	var found []history.Violation
-	for i := range int64(maxSeeds) {
-		t := c.Test
-		t.Seed += i
-		made, err := b.Try(ctx, r, t)
+	for made, err := range p.All(ctx, maxSeeds, replay.Of(c.Test, *b).WithLaterSeed) {
 		if err != nil {
 			return "", err
 		}

@@ -5,21 +5,18 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"slices"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/harness/sim"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/reports/store"
 )
 
@@ -41,13 +38,8 @@ func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tr
 	if report.Verdict != checker.Invalid {
 		return usage.Errorf("%s: the run has no violation to reproduce", run.Dir)
 	}
-	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
-	if err != nil {
-		return err
-	}
-	defer program.Close(context.WithoutCancel(ctx))
-	r.noteOtherBuild(run)
-	b := brancher{r.Runner, run, s, program, store.Violations(report), tries}
+	noteOtherBuild(r.Pool.Err, run)
+	b := brancher{r.Pool, run, trial.BuildOf(s), finding.Symptoms(report), tries}
 	start, _ := store.MainPhase(run)
 	_, end, found := runner.FirstViolation(run, report)
 	if !found {
@@ -59,7 +51,7 @@ func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tr
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(r.Runner.Out, "branched at %7.3f s: %d of %d show the violation\n", at.Seconds(), p.Hits, p.Tries)
+		fmt.Fprintf(r.Pool.Out, "branched at %7.3f s: %d of %d show the violation\n", at.Seconds(), p.Hits, p.Tries)
 		all = append(all, p)
 		slices.SortFunc(all, func(a, b history.BranchPoint) int { return cmp.Compare(a.At, b.At) })
 	}
@@ -69,7 +61,7 @@ func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tr
 	if _, err := judge.Folder(ctx, run.Dir, false); err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Runner.Out, "%s\nreport %s\n", all.Summary(), filepath.Join(run.Dir, history.ReportFile))
+	fmt.Fprintf(r.Pool.Out, "%s\nreport %s\n", all.Summary(), filepath.Join(run.Dir, history.ReportFile))
 	return nil
 }
 
@@ -88,40 +80,33 @@ func nextPoint(all history.Branches, start, end time.Duration) (at time.Duration
 
 // A brancher runs the branches of one run.
 type brancher struct {
-	runner  runner.Runner
-	run     *history.Run
-	spec    runspec.Spec
-	program *sim.Program
-	wanted  []history.Violation
-	tries   int
+	pool   *trial.Pool
+	run    *history.Run
+	build  trial.Build
+	wanted []finding.Symptom
+	tries  int
 }
 
-// try runs the branches from one time, on all processors.
+// try runs the branches from one time. Each ends at its first violation.
 func (b brancher) try(ctx context.Context, at time.Duration) (history.BranchPoint, error) {
-	var hits atomic.Int64
-	all, ctx := errgroup.WithContext(ctx)
-	if all.SetLimit(runtime.GOMAXPROCS(0)); b.spec.Test.Engine == history.Native {
-		all.SetLimit(1) // its runs share the system's state
+	p := history.BranchPoint{At: history.Duration(at), Tries: b.tries}
+	b.pool.Showf("branching at %.3f s", at.Seconds())
+	branch := func(i int) trial.Trial {
+		t := trial.Trial{Test: b.run.Test, Build: b.build, EndEarly: true}
+		t.Test.Branch = &history.Branch{At: p.At, Seed: history.Rand(t.Test.Seed, fmt.Sprint("branch/", at, "/", i)).Int64()}
+		return t
 	}
-	for i := range b.tries {
-		all.Go(func() error {
-			s := b.spec
-			s.Test.Branch = &history.Branch{At: history.Duration(at), Seed: history.Rand(s.Test.Seed, fmt.Sprint("branch/", at, "/", i)).Int64()}
-			branch, report, err := b.runner.TrySimulated(ctx, s, b.program)
-			if err != nil {
-				return fmt.Errorf("branch at %s: %w", at, err)
-			}
-			if !sameBefore(b.run.History, branch, at) {
-				return fmt.Errorf("a branch differs from the run before %s, where it should leave it; `%s` shows why", at, shell.Rift("replay", b.run.Dir))
-			}
-			if slices.ContainsFunc(store.Violations(report), func(v history.Violation) bool { return slices.Contains(b.wanted, v) }) {
-				hits.Add(1)
-			}
-			return nil
-		})
+	for made, err := range b.pool.All(ctx, b.tries, branch) {
+		switch {
+		case err != nil:
+			return p, fmt.Errorf("branch at %s: %w", at, err)
+		case !sameBefore(b.run.History, made.Run, at):
+			return p, fmt.Errorf("a branch differs from the run before %s, where it should leave it; `%s` shows why", at, shell.Rift("replay", b.run.Dir))
+		case trial.Classify(made.Report, b.wanted) == trial.Failed:
+			p.Hits++
+		}
 	}
-	err := all.Wait()
-	return history.BranchPoint{At: history.Duration(at), Tries: b.tries, Hits: int(hits.Load())}, err
+	return p, nil
 }
 
 // sameBefore reports whether a branch has the events of its run before a time, or before it ended.

@@ -9,17 +9,22 @@ import (
 	"rift/harness/sim/native"
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/finding"
-	"rift/internal/harness/judge"
 	"rift/internal/harness/runner"
-	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/internal/prose"
 )
 
-// elsewhere concludes the replay of a failing run whose system calls were not the same. changed
-// says how the machine differs, if that is known. If the replay has missed the violation, it tries
-// the run's neighbours.
-func (r Replay) elsewhere(ctx context.Context, run *history.Run, s runspec.Spec, made judge.Outcome, changed string) (checker.Verdict, error) {
-	out, wanted := r.Runner.Out, finding.Symptoms(judge.Run(ctx, run, s.Workload))
+// isExplained reports whether this machine's files explain why the replay of a simulated run is not
+// identical, or the difference is only in its system calls.
+func isExplained(run *history.Run, made trial.Outcome) bool {
+	harmless := run.Test.Engine == history.Native && runner.SameRecords(run, made.Dir)
+	return len(run.Problems) == 0 && (harmless || native.Changed(run.Simulation.Depends, made.Run.Simulation.Depends) != "")
+}
+
+// elsewhere concludes such a replay of a failing run. If it has missed the violation, elsewhere
+// tries the run's neighbours.
+func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, made trial.Outcome, wanted []finding.Symptom) (checker.Verdict, error) {
+	out, changed := r.Pool.Out, native.Changed(run.Simulation.Depends, made.Run.Simulation.Depends)
 	if changed != "" {
 		fmt.Fprintf(out, "not byte-identical, and these differ from the run: %s\n", terminal.Escape(changed))
 	}
@@ -30,10 +35,10 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, s runspec.Spec,
 	if runner.SameRecords(run, made.Dir) {
 		how = "with the same history, faults and logs"
 	}
-	if Classify(made.Report, wanted) != Failed {
+	if trial.Classify(made.Report, wanted) != trial.Failed {
 		fmt.Fprintln(out, "the same seed misses the violation here; trying other timing")
 		var err error
-		if made, err = r.failingNeighbour(ctx, run, s, wanted); err != nil {
+		if made, err = r.failingNeighbour(ctx, run, b, wanted); err != nil {
 			return checker.Unknown, err
 		}
 		how = fmt.Sprint("with seed ", made.Run.Test.Seed)
@@ -46,27 +51,25 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, s runspec.Spec,
 const maxNeighbours = 20
 
 // failingNeighbour returns the first of a run's neighbours that has one of some symptoms.
-func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, s runspec.Spec, wanted []finding.Symptom) (judge.Outcome, error) {
-	t, err := Pattern(run)
+func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.Build, wanted []finding.Symptom) (trial.Outcome, error) {
+	pattern, err := Pattern(run)
+	neighbours := make([]history.Test, maxNeighbours)
+	for i := 0; i < len(neighbours) && err == nil; i++ {
+		neighbours[i], err = Neighbour(pattern, i+1)
+	}
 	if err != nil {
-		return judge.Outcome{}, err
+		return trial.Outcome{}, err
 	}
-	b, number := &Build{SystemFile: t.SystemFile, Program: s.Program, Origin: s.Origin}, 0
-	live := terminal.NewLive(r.Runner.Progress, terminal.PlainEvery, func() string { return fmt.Sprintf("try %d of at most %d", number, maxNeighbours) })
-	defer live.End()
-	for number < maxNeighbours {
-		live.Change(func() { number++ })
-		neighbour, err := Neighbour(t, number)
+	r.Pool.Showf("at most %d tries", maxNeighbours)
+	number := 0
+	for made, err := range r.Pool.All(ctx, maxNeighbours, func(i int) trial.Trial { return Of(neighbours[i], b) }) {
 		if err != nil {
-			return judge.Outcome{}, err
+			return made, err
 		}
-		tried, err := b.Try(ctx, r.Runner, neighbour)
-		if err != nil {
-			return judge.Outcome{}, err
+		if trial.Classify(made.Report, wanted) == trial.Failed {
+			return r.Pool.Keep(ctx, Of(neighbours[number], b))
 		}
-		if Classify(tried.Report, wanted) == Failed {
-			return b.Save(ctx, r.Runner, neighbour)
-		}
+		number++
 	}
-	return judge.Outcome{}, fmt.Errorf("the violation did not occur in %d further tries; replay the run where those files are as it had them, such as in the CI job's image", number)
+	return trial.Outcome{}, fmt.Errorf("the violation did not occur in %d further tries; replay the run where those files are as it had them, such as in the CI job's image", number)
 }

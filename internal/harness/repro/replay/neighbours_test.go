@@ -5,9 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/harness/finding"
 	"rift/nemesis"
 )
 
@@ -27,21 +25,5 @@ func TestEverySecondNeighbourDoesWithoutExactTimes(t *testing.T) {
 	faults, err := nemesis.Expand(loose.Plan, loose.Seed, time.Duration(loose.Time))
 	if err != nil || len(faults) != 1 || time.Duration(faults[0].At) <= time.Millisecond {
 		t.Errorf("its faults are %v: %v", faults, err)
-	}
-}
-
-func TestATryPassesOnlyIfTheCheckerThatFailedIsValid(t *testing.T) {
-	result := func(name string, v checker.Verdict) checker.Result { return checker.Result{Checker: name, Verdict: v} }
-	wanted := []finding.Symptom{{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}
-	stale := checker.Result{Checker: "linearizable", Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "stale-read"}}}
-	for want, results := range map[Result][]checker.Result{
-		Passed:          {result("set", checker.Valid), result("evidence", checker.Unknown)},
-		Inconclusive:    {result("set", checker.Unknown), result("evidence", checker.Valid)},
-		Failed:          {result("set", checker.Valid), stale},
-		FailedOtherwise: {result("set", checker.Valid), result("convergence", checker.Invalid)},
-	} {
-		if got := Classify(checker.NewReport(results, nil), wanted); got != want {
-			t.Errorf("%+v: got %d, want %d", results, got, want)
-		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/build"
-	"rift/internal/harness/runner"
 )
 
 func TestADifferenceIsExplained(t *testing.T) {
@@ -57,7 +56,7 @@ func TestAnotherBuildIsNoted(t *testing.T) {
 		"v0.0.1":        `rift: note: this run was recorded by another build of rift, version "v0.0.1"; this is "` + build.Version() + "\"\n",
 	} {
 		var stderr strings.Builder
-		Replay{Runner: runner.Runner{Err: &stderr}}.noteOtherBuild(&history.Run{Test: history.Test{Version: version}})
+		noteOtherBuild(&stderr, &history.Run{Test: history.Test{Version: version}})
 		if stderr.String() != want {
 			t.Errorf("version %q: got %q, want %q", version, stderr.String(), want)
 		}

@@ -2,8 +2,10 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"path/filepath"
 	"strings"
 	"time"
@@ -23,6 +25,7 @@ import (
 	"rift/internal/harness/judge"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/nemesis"
 	"rift/reports/store"
 )
@@ -36,115 +39,112 @@ const (
 // Name is the name of the tests that repeat another.
 const Name = store.ReplayName
 
+// Of returns the trial of a test that repeats another, on a build.
+func Of(t history.Test, b trial.Build) trial.Trial {
+	t.Name = Name
+	return trial.Trial{Test: t, Build: b}
+}
+
+// Repetition returns the trial that repeats a run on a build. On real nodes, as is [AsPlanned] or
+// [AsRan].
+func Repetition(run *history.Run, b trial.Build, as string) (trial.Trial, error) {
+	t := Of(run.Test, b)
+	plan, length := runspec.RanPlan(run), Length(run)
+	switch {
+	case run.Test.Cluster == history.Simulated:
+		return t, nil
+	case as == AsRan:
+	case len(run.Plan.Streams) == 0:
+		return t, usage.Errorf("%s: %s has no plan%s", run.Dir, history.PlanFile, runspec.FirstProblem(run))
+	default:
+		faults, err := ByEvents(run)
+		if faults == nil {
+			t.Faults = runspec.PlannedFaults(run)
+			return t, err
+		}
+		c := inRounds(faults, run)
+		t.Faults = c.AllFaults() // the text lacks their seeds
+		plan, length = nemesis.Text(t.Faults), c.Time
+	}
+	t.Test.Nemesis, t.Test.Swarm, t.Test.Plan, t.Test.Time = nil, false, plan, history.Duration(length)
+	return t, nil
+}
+
 // Replay repeats a run several times.
 type Replay struct {
-	Runner runner.Runner // on the run's kind of cluster; the replays themselves are quiet
-	Times  int
-	As     string // AsPlanned or AsRan
+	Pool  *trial.Pool // on the run's kind of cluster
+	Times int
+	As    string // AsPlanned or AsRan
 }
 
-// OnNodes repeats a run on real nodes, on the same kind of cluster. The verdict is invalid if a
-// replay reproduces the violation, and unknown otherwise.
-func (r Replay) OnNodes(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
-	report := judge.Run(ctx, run, s.Workload)
+// Run repeats a run on the same kind of cluster. The verdict is invalid if a replay reproduces the
+// violation, and unknown otherwise. A simulated run must repeat byte for byte, unless this
+// machine's differences explain that it does not.
+func (r Replay) Run(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
+	report, simulated := judge.Run(ctx, run, s.Workload), run.Test.Cluster == history.Simulated
 	wanted := finding.Symptoms(report)
-	if len(wanted) == 0 {
+	if len(wanted) == 0 && !simulated {
 		return checker.Unknown, usage.Errorf("%s: the run has no violation to reproduce", run.Dir)
 	}
-	s, err := withFaults(s, run, r.As)
+	t, err := Repetition(run, trial.BuildOf(s), r.As)
 	if err != nil {
 		return checker.Unknown, err
 	}
-	r.noteOtherBuild(run)
-	r.warnOfOtherOperations(run, s)
+	t.Store, t.EndEarly = r.Pool.Store, sim.EndedEarly(run.Phases) // as in a search
+	noteOtherBuild(r.Pool.Err, run)
 	defer r.announceProgram(run)()
-	fmt.Fprintf(r.Runner.Out, "replaying %s %s on %s (--as %s), looking for %s\n",
-		run.Dir, plural.Count(r.Times, "time"), run.Test.Cluster, r.As, wanted[0].Violation)
+	if simulated {
+		r.noteUnsaved(run)
+	} else {
+		r.warnOfOtherOperations(run, t)
+		fmt.Fprintf(r.Pool.Out, "replaying %s %s on %s (--as %s), looking for %s\n",
+			run.Dir, plural.Count(r.Times, "time"), run.Test.Cluster, r.As, wanted[0].Violation)
+	}
+	began := time.Now()
 	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(report)}
-	s.Test.Name = Name
-	p := newProgress(r, run)
-	defer p.end()
-	for i := 1; i <= r.Times && ctx.Err() == nil; i++ {
-		p.begin(i)
-		quiet := quiet(r.Runner)
-		quiet.OnStatus = p.observe
-		made, err := quiet.Make(ctx, s)
-		if err != nil {
-			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
-		}
+	different, err := r.repeat(ctx, run, t, wanted, &all)
+	switch {
+	case err != nil:
+		return checker.Unknown, fmt.Errorf("replay %d of %d: %w", len(all.Replays)+1, r.Times, err)
+	case different != nil:
+		return r.elsewhere(ctx, run, t.Build, *different, wanted)
+	case simulated:
+		fmt.Fprintf(r.Pool.Out, "%s in %.1f s\n", plural.Count(len(all.Replays), "replay"), time.Since(began).Seconds())
+	}
+	return r.write(context.WithoutCancel(ctx), run, all)
+}
+
+// repeat runs the replays, and adds them to all. It stops at a simulated one that differs from the
+// run, and returns that if there is an explanation.
+func (r Replay) repeat(ctx context.Context, run *history.Run, t trial.Trial, wanted []finding.Symptom, all *history.Replays) (different *trial.Outcome, _ error) {
+	r.Pool.Showf("replay 1 of %d", r.Times)
+	for made, err := range r.Pool.All(ctx, r.Times, func(int) trial.Trial { return t }) {
 		if ctx.Err() != nil {
 			break // an interrupted replay does not count
+		} else if err != nil {
+			return nil, err
 		}
 		one := compare(made, wanted)
-		all.Replays = append(all.Replays, one)
-		p.ended(one, r.line(i, one, made.Run))
-	}
-	p.end()
-	return r.write(context.WithoutCancel(ctx), run, all)
-}
-
-// Simulated repeats a simulated run, and compares the records byte for byte. A difference is an
-// error, unless this machine's differences explain it. The verdict is as for OnNodes.
-func (r Replay) Simulated(ctx context.Context, run *history.Run, s runspec.Spec) (checker.Verdict, error) {
-	program, err := runner.LoadProgram(ctx, s.Test.Engine, s.Program)
-	if err != nil {
-		return checker.Unknown, err
-	}
-	defer program.Close(context.WithoutCancel(ctx))
-	r.noteOtherBuild(run)
-	r.noteUnsaved(run)
-	defer r.announceProgram(run)()
-	began := time.Now()
-	report := judge.Run(ctx, run, s.Workload)
-	all := history.Replays{As: r.As, Cluster: run.Test.Cluster, Wanted: store.Violations(report)}
-	s.Test.Name = Name
-	s.Replayed = true
-	p := newProgress(r, run)
-	defer p.end()
-	for i := 1; i <= r.Times && ctx.Err() == nil; i++ {
-		p.begin(i)
-		var early sim.Early
-		if sim.EndedEarly(run.Phases) { // the run was part of a search
-			early = runner.EarlyEnd(s)
-		}
-		made, err := quiet(r.Runner).Simulate(ctx, s, program, early)
-		if err != nil {
-			return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
-		}
-		if ctx.Err() != nil {
-			break // an interrupted replay cannot be compared
-		}
-		one := compare(made, finding.Symptoms(report))
-		all.Replays = append(all.Replays, one)
-		changed := native.Changed(run.Simulation.Depends, history.LoadSimulation(made.Dir).Depends)
-		if err := checkIdentical(run, one, build.Version()); err != nil {
-			harmless := run.Test.Engine == history.Native && runner.SameRecords(run, made.Dir)
-			if changed == "" && !harmless || len(all.Wanted) == 0 || len(run.Problems) > 0 {
-				return checker.Unknown, fmt.Errorf("replay %d of %d: %w", i, r.Times, err)
+		line := describe(one)
+		if n := unfired(made.Run); run.Test.Cluster == history.Simulated {
+			if err := checkIdentical(run, one, build.Version()); err != nil {
+				if len(wanted) > 0 && isExplained(run, made) {
+					return &made, nil
+				}
+				return nil, err
 			}
-			p.end()
-			return r.elsewhere(ctx, run, s, made, changed)
+			line = "byte-identical; " + line
+		} else if n > 0 && !one.Reproduced {
+			line += fmt.Sprintf(" (%s never fired)", plural.Count(n, "trigger"))
 		}
-		p.ended(one, fmt.Sprintf("replay %d of %d: byte-identical; %s", i, r.Times, describe(one)))
+		if all.Replays = append(all.Replays, one); one.Reproduced {
+			all.Hits++
+		}
+		done := len(all.Replays)
+		r.Pool.Print(func() { fmt.Fprintf(r.Pool.Out, "replay %d of %d: %s\n", done, r.Times, line) })
+		r.Pool.Showf("replay %d of %d; %d reproduced", done+1, r.Times, all.Hits)
 	}
-	p.end()
-	fmt.Fprintf(r.Runner.Out, "%s in %.1f s\n", plural.Count(len(all.Replays), "replay"), time.Since(began).Seconds())
-	return r.write(context.WithoutCancel(ctx), run, all)
-}
-
-// quiet returns the runner for the replays. The "latest" link stays on the run that they repeat.
-func quiet(r runner.Runner) runner.Runner {
-	r.KeepLatest = true
-	return r.Quiet()
-}
-
-// line describes the replay with the given number, which was recorded as made.
-func (r Replay) line(number int, one history.Replay, made *history.Run) string {
-	line := fmt.Sprintf("replay %d of %d: %s", number, r.Times, describe(one))
-	if n := unfired(made); n > 0 && !one.Reproduced {
-		line += fmt.Sprintf(" (%s never fired)", plural.Count(n, "trigger"))
-	}
-	return line
+	return nil, nil
 }
 
 // AtViolation is the value of --stop-at that stands for the moment just before the first violation.
@@ -152,7 +152,7 @@ const AtViolation = "violation"
 
 // Stop repeats a run of unmodified programs up to a time or [AtViolation], and saves the state of
 // its nodes.
-func (r Replay) Stop(ctx context.Context, run *history.Run, s runspec.Spec, when string) error {
+func Stop(ctx context.Context, r runner.Runner, run *history.Run, s runspec.Spec, when string) error {
 	if run.Test.Engine != history.Native {
 		return usage.Errorf("--stop-at needs a run of `rift sim` with a system file or with --engine native; for this one, try `%s`",
 			shell.Rift("sim", "--engine", history.Native, "--from", run.Dir))
@@ -166,41 +166,14 @@ func (r Replay) Stop(ctx context.Context, run *history.Run, s runspec.Spec, when
 	} else if err != nil || at <= 0 {
 		return usage.Errorf("invalid --stop-at %q: must be %s, or a time of the run such as 12.5s", when, AtViolation)
 	}
-	r.noteOtherBuild(run)
-	return r.Runner.Stop(ctx, s, run, at)
-}
-
-// withFaults returns the spec with the faults of a run, as they were planned or as they ran.
-func withFaults(s runspec.Spec, run *history.Run, as string) (runspec.Spec, error) {
-	if as == AsPlanned {
-		if len(run.Plan.Streams) == 0 {
-			return s, usage.Errorf("%s: %s has no plan%s", run.Dir, history.PlanFile, runspec.FirstProblem(run))
-		}
-		faults, err := ByEvents(run)
-		if faults == nil {
-			s.Recorded = runspec.PlannedFaults(run)
-			return s, err
-		}
-		c := inRounds(faults, run)
-		faults = c.AllFaults()
-		s, err = withPlan(s, run, nemesis.Text(faults), c.Time)
-		s.Recorded = faults // the text lacks their seeds
-		return s, err
-	}
-	return withPlan(s, run, runspec.RanPlan(run), Length(run))
-}
-
-// withPlan returns the spec of a run whose faults are replaced by a plan with their recorded times.
-func withPlan(s runspec.Spec, run *history.Run, plan string, length time.Duration) (runspec.Spec, error) {
-	t := run.Test
-	t.Nemesis, t.Swarm, t.Plan, t.Time = nil, false, plan, history.Duration(length)
-	return runspec.FromTest(t, s.Program)
+	noteOtherBuild(r.Err, run)
+	return r.Stop(ctx, s, run, at)
 }
 
 // noteOtherBuild prints a note if another build of rift recorded the run.
-func (r Replay) noteOtherBuild(run *history.Run) {
+func noteOtherBuild(w io.Writer, run *history.Run) {
 	if run.Test.Version != build.Version() {
-		fmt.Fprintf(r.Runner.Err, "rift: note: %s\n", otherBuild(run, build.Version()))
+		fmt.Fprintf(w, "rift: note: %s\n", otherBuild(run, build.Version()))
 	}
 }
 
@@ -209,32 +182,32 @@ func (r Replay) noteUnsaved(run *history.Run) {
 	const few = 6
 	saved, _ := native.SavedFiles(run.Dir) // the simulation reports a damaged record
 	if paths := saved.Unsaved(); len(paths) > 0 && !runspec.MadeHere(run) {
-		fmt.Fprintf(r.Runner.Err, "rift: note: the run did not save %s because of secrets or size, so the replay uses this machine's, such as %s\n",
+		fmt.Fprintf(r.Pool.Err, "rift: note: the run did not save %s because of secrets or size, so the replay uses this machine's, such as %s\n",
 			plural.Count(len(paths), "file"), terminal.Escape(strings.Join(paths[:min(few, len(paths))], ", ")))
 	}
 }
 
 // warnOfOtherOperations prints a warning if this build generates different operations from the
 // run's seed.
-func (r Replay) warnOfOtherOperations(run *history.Run, s runspec.Spec) {
-	version := run.Test.Version
-	if version == "" {
-		version = "an unknown build"
+func (r Replay) warnOfOtherOperations(run *history.Run, t trial.Trial) {
+	s, err := t.Spec()
+	if err != nil {
+		return // the replay reports it
 	}
 	now := s.Plan().Streams
 	for i, stream := range run.Plan.Streams {
 		if i < len(now) && now[i].Digest != stream.Digest {
-			fmt.Fprintf(r.Runner.Err, "rift: this build (%s) generates different operations for the %s phase than %s did\n",
-				build.Version(), stream.Phase, version)
+			fmt.Fprintf(r.Pool.Err, "rift: this build (%s) generates different operations for the %s phase than %s did\n",
+				build.Version(), stream.Phase, cmp.Or(run.Test.Version, "an unknown build"))
 		}
 	}
 }
 
 // compare checks whether a run reproduced one of the wanted symptoms.
-func compare(made judge.Outcome, wanted []finding.Symptom) history.Replay {
+func compare(made trial.Outcome, wanted []finding.Symptom) history.Replay {
 	return history.Replay{
 		Dir: made.Dir, Verdict: made.Report.Verdict.String(), Violations: store.Violations(made.Report),
-		Reproduced: Classify(made.Report, wanted) == Failed,
+		Reproduced: trial.Classify(made.Report, wanted) == trial.Failed,
 	}
 }
 
@@ -256,11 +229,6 @@ func describe(r history.Replay) string {
 // write computes the reproduction rate, and saves it in the original run's directory and report.
 func (r Replay) write(ctx context.Context, run *history.Run, all history.Replays) (checker.Verdict, error) {
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	for _, one := range all.Replays {
-		if one.Reproduced {
-			all.Hits++
-		}
-	}
 	all.RateLow, all.RateHigh = shrink.Wilson(all.Hits, len(all.Replays))
 	if err := history.WriteJSON(filepath.Join(run.Dir, history.ReplaysFile), all); err != nil {
 		return checker.Unknown, err
@@ -268,8 +236,8 @@ func (r Replay) write(ctx context.Context, run *history.Run, all history.Replays
 	if _, err := judge.Folder(ctx, run.Dir, false); err != nil {
 		return checker.Unknown, err
 	}
-	fmt.Fprintln(r.Runner.Out, all.Summary())
-	fmt.Fprintln(r.Runner.Out, "report", filepath.Join(run.Dir, history.ReportFile))
+	fmt.Fprintln(r.Pool.Out, all.Summary())
+	fmt.Fprintln(r.Pool.Out, "report", filepath.Join(run.Dir, history.ReportFile))
 	if all.Hits == 0 {
 		return checker.Unknown, nil
 	}

@@ -5,7 +5,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/harness/finding"
-	"rift/internal/harness/judge"
+	"rift/internal/harness/trial"
 )
 
 // reportOf returns a report in which a checker has found some kinds of anomaly.
@@ -34,7 +34,7 @@ func TestCompare(t *testing.T) {
 			"not reproduced, but found a different violation: recovery; dir",
 		},
 	} {
-		r := compare(judge.Outcome{Dir: "dir", Report: tc.report}, wanted)
+		r := compare(trial.Outcome{Dir: "dir", Report: tc.report}, wanted)
 		if r.Reproduced != tc.reproduced || describe(r) != tc.says {
 			t.Errorf("%s: %v, %q; want %v, %q", name, r.Reproduced, describe(r), tc.reproduced, tc.says)
 		}
@@ -42,7 +42,7 @@ func TestCompare(t *testing.T) {
 }
 
 func TestAnotherPanicIsNotReproduced(t *testing.T) {
-	made := judge.Outcome{Report: reportOf("node-logs", "panic")}
+	made := trial.Outcome{Report: reportOf("node-logs", "panic")}
 	wanted := finding.Symptoms(made.Report)
 	if !compare(made, wanted).Reproduced {
 		t.Error("the same panic is not reproduced")

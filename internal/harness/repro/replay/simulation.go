@@ -4,19 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/harness/sim"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 )
 
 // maxSeeds is how many seeds the simulation tries in order to reproduce a run on real nodes.
@@ -25,7 +25,7 @@ const maxSeeds = 5
 // InSimulation repeats a run from real nodes in the simulation, with the faults as recorded, to see
 // whether it reproduces the same violation. If the run had no rate limit, o.Rate is used. The
 // verdict covers all seeds tried.
-func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Options) (checker.Verdict, error) {
+func InSimulation(ctx context.Context, p *trial.Pool, dir string, o runspec.Options) (checker.Verdict, error) {
 	run, s, err := runspec.Load(dir, o.Program)
 	if err != nil {
 		return checker.Unknown, err
@@ -39,46 +39,56 @@ func InSimulation(ctx context.Context, r runner.Runner, dir string, o runspec.Op
 		return checker.Unknown, err
 	}
 	if o.Engine != history.Native {
-		r.NoteOtherProgram(run, o.Program, "node.wasm")
+		NoteOtherProgram(p.Err, run, o.Program, "node.wasm")
 	} else if _, s, err = runspec.LoadSame(dir, o.Program); err != nil {
 		return checker.Unknown, err
 	}
-	if s, err = runspec.FromTest(simulable(r, run, o), s.Program); err != nil {
+	first := trial.Trial{Test: simulable(p.Err, run, o), Build: trial.Build{Program: s.Program}, Store: p.Store, Repeat: trial.Repeat{IfNew: true}}
+	if _, err := first.Spec(); err != nil {
 		return checker.Unknown, usage.Errorf("--from: %s: %w", dir, err)
 	}
-	program, err := runner.LoadProgram(ctx, o.Engine, o.Program)
-	if err != nil {
+	verdict, found, err := trySeeds(ctx, p, first, wanted)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		fmt.Fprintln(p.Out, "interrupted")
+		return checker.Unknown, nil
+	case err != nil:
 		return checker.Unknown, err
+	case found != "":
+		fmt.Fprintf(p.Out, "the simulation reproduced the violation in %s\n", dir)
+		for _, command := range []string{"replay", "shrink"} {
+			_ = terminal.PrintCommand(p.Out, "  ", shell.Rift(command, found))
+		}
+	case len(wanted) == 0 && verdict != checker.Invalid:
+		fmt.Fprintf(p.Out, "neither %s nor the simulation has a violation\n", dir)
+	case len(wanted) > 0:
+		fmt.Fprintf(p.Out, "the simulation did not reproduce %s in %d seeds\n", dir, maxSeeds)
 	}
-	defer program.Close(context.WithoutCancel(ctx))
+	return verdict, nil
+}
+
+// trySeeds runs a trial with consecutive seeds, until it has one of some symptoms. It returns the
+// verdict of all of them, and the directory of that run. Without symptoms, one seed is enough.
+func trySeeds(ctx context.Context, p *trial.Pool, first trial.Trial, wanted []finding.Symptom) (_ checker.Verdict, found string, _ error) {
 	var verdicts []checker.Verdict
-	for range maxSeeds {
-		made, err := r.Quiet().Simulate(ctx, s, program, sim.Early{})
+	seeds := maxSeeds
+	if len(wanted) == 0 {
+		seeds = 1
+	}
+	for made, err := range p.All(ctx, seeds, first.WithLaterSeed) {
+		if err == nil {
+			err = history.PointLatest(p.Store, made.Dir)
+		}
 		if err != nil {
-			return checker.Unknown, err
+			return checker.Unknown, "", err
 		}
 		one := compare(made, wanted)
-		if ctx.Err() != nil && !one.Reproduced {
-			fmt.Fprintf(r.Out, "seed %d: interrupted\n", s.Test.Seed)
-			return checker.Unknown, nil
+		p.Print(func() { fmt.Fprintf(p.Out, "seed %d: %s\n", made.Run.Test.Seed, describe(one)) })
+		if verdicts = append(verdicts, made.Report.Verdict); one.Reproduced {
+			return checker.Invalid, made.Dir, nil
 		}
-		fmt.Fprintf(r.Out, "seed %d: %s\n", s.Test.Seed, describe(one))
-		verdicts = append(verdicts, made.Report.Verdict)
-		if one.Reproduced {
-			fmt.Fprintf(r.Out, "the simulation reproduced the violation in %s\n", dir)
-			for _, command := range []string{"replay", "shrink"} {
-				_ = terminal.PrintCommand(r.Out, "  ", shell.Rift(command, made.Dir))
-			}
-			return checker.Merge(verdicts...), nil
-		}
-		if made.Report.Verdict != checker.Invalid && len(wanted) == 0 {
-			fmt.Fprintf(r.Out, "neither %s nor the simulation has a violation\n", dir)
-			return checker.Merge(verdicts...), nil
-		}
-		s.Test.Seed++
 	}
-	fmt.Fprintf(r.Out, "the simulation did not reproduce %s in %d seeds\n", dir, maxSeeds)
-	return checker.Merge(verdicts...), nil
+	return checker.Merge(verdicts...), "", nil
 }
 
 // byTime returns a run whose faults did not wait for events, since WebAssembly nodes have no file
@@ -97,17 +107,17 @@ func byTime(run *history.Run) *history.Run {
 
 // simulable adapts the test of a run on real nodes to the simulation. It drops the kinds of fault
 // that the simulation lacks, and prints which.
-func simulable(r runner.Runner, run *history.Run, o runspec.Options) history.Test {
+func simulable(warnings io.Writer, run *history.Run, o runspec.Options) history.Test {
 	ran := runspec.RanPlan(run)
 	if o.Engine != history.Native {
 		ran = runspec.RanPlan(byTime(run))
 	}
 	plan, missing := runspec.SimulablePlan(ran, o.Engine)
 	if len(missing) > 0 {
-		fmt.Fprintf(r.Err, "rift: skipping faults that the simulation does not support: %s\n", strings.Join(missing, ", "))
+		fmt.Fprintf(warnings, "rift: skipping faults that the simulation does not support: %s\n", strings.Join(missing, ", "))
 	}
 	t := run.Test
-	t.Nemesis, t.Swarm, t.Plan, t.Engine = nil, false, plan, o.Engine
+	t.Nemesis, t.Swarm, t.Plan, t.Cluster, t.Engine = nil, false, plan, history.Simulated, o.Engine
 	t.Liveness = 0 // the simulation has no liveness phase
 	if t.Rate == 0 {
 		t.Rate = o.Rate

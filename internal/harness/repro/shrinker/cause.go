@@ -10,7 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/internal/harness/finding"
-	"rift/internal/harness/judge"
+	"rift/internal/harness/trial"
 	"rift/nemesis"
 )
 
@@ -30,7 +30,7 @@ type prober struct {
 }
 
 // findCause describes the result of shrinking, which ended with a case and its run.
-func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, made judge.Outcome) finding.Shrinking {
+func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, made trial.Outcome) finding.Shrinking {
 	const minTime = 20 * time.Second
 	result := finding.Shrinking{Symptom: s.symptom, From: s.run, To: made.Run, Report: made.Report, Minimal: s.settled}
 	if !s.settled || s.failure.Shrunk == "." && s.failure.Cause != nil || s.run.Test.OnWasm() {
@@ -38,6 +38,7 @@ func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, ma
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(s.Budget, minTime))
 	defer cancel()
+	s.Pool.Showf("looking for the cause")
 	p := &prober{Shrinker: s, ctx: ctx, try: try}
 	switch files, names := losses(made.Run); {
 	case slices.ContainsFunc(c.Faults, func(f history.PlannedFault) bool { return f.Kind == diskError }):
@@ -52,11 +53,11 @@ func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, ma
 
 // fails returns the run of a case if it has the failure, and otherwise nil.
 func (p *prober) fails(c shrink.Case) *history.Run {
-	spec, err := p.specOf(c)
+	t, err := p.trialOf(c)
 	if err != nil || p.err != nil {
 		return nil
 	}
-	made, err := p.try(p.ctx, spec)
+	made, err := p.try(p.ctx, t)
 	if p.err = cmp.Or(err, p.ctx.Err()); p.err != nil || !p.shows(made) {
 		return nil
 	}

@@ -11,8 +11,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/shrink"
-	"rift/internal/harness/judge"
-	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/nemesis"
 )
 
@@ -61,9 +60,9 @@ func TestTheWindowBeginsWithTheCallThatDoesTheHarm(t *testing.T) {
 	s := newShrinker(t, io.Discard)
 	s.run.Points, s.settled = compaction(), true
 	c, run := planned(t, "at 1s before rename:next during serving kill one for 20ms", s.run.Points[8].CrashPoint)
-	result := s.findCause(t.Context(), func(_ context.Context, spec runspec.Spec) (judge.Outcome, error) {
-		return judge.Outcome{Run: &history.Run{}, Report: report(!strings.Contains(spec.Test.Plan, "create:next"))}, nil
-	}, c, judge.Outcome{Run: run})
+	result := s.findCause(t.Context(), func(_ context.Context, spec trial.Trial) (trial.Outcome, error) {
+		return trial.Outcome{Run: &history.Run{}, Report: report(!strings.Contains(spec.Test.Plan, "create:next"))}, nil
+	}, c, trial.Outcome{Run: run})
 	if got := fmt.Sprint(result.Window); !result.Minimal || len(result.Window) != 4 || !strings.HasPrefix(got, `[after truncating "log"`) {
 		t.Errorf("got %s", got)
 	}
@@ -75,10 +74,10 @@ func TestOnlyTheFileThatMattersIsLost(t *testing.T) {
 	c, run := planned(t, "at 1s power one for 20ms", history.CrashPoint{})
 	files := []string{"debug.txt", "log-#", "pid"}
 	run.Evidence[0].LostFiles = files
-	result := s.findCause(t.Context(), func(_ context.Context, spec runspec.Spec) (judge.Outcome, error) {
+	result := s.findCause(t.Context(), func(_ context.Context, spec trial.Trial) (trial.Outcome, error) {
 		left := slices.DeleteFunc(slices.Clone(files), func(file string) bool { return strings.Contains(spec.Test.Plan, file) })
-		return judge.Outcome{Run: &history.Run{Evidence: []history.Evidence{{LostFiles: left}}}, Report: report(slices.Contains(left, "log-#"))}, nil
-	}, c, judge.Outcome{Run: run})
+		return trial.Outcome{Run: &history.Run{Evidence: []history.Evidence{{LostFiles: left}}}, Report: report(slices.Contains(left, "log-#"))}, nil
+	}, c, trial.Outcome{Run: run})
 	if result.Narrowed == nil || !slices.Equal(result.Narrowed.Evidence[0].LostFiles, files[1:2]) {
 		t.Errorf("got %+v", result.Narrowed)
 	}

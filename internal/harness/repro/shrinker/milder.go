@@ -2,7 +2,6 @@ package shrinker
 
 import (
 	"slices"
-	"sync"
 	"time"
 
 	"rift/harness/history"
@@ -19,15 +18,12 @@ const (
 // rareHits remembers the faults that fell on a rare crash point without being aimed at it, in the
 // runs that failed.
 type rareHits struct {
-	sync.Mutex
 	points map[faultKey]history.CrashPoint
 	aimed  []history.CrashPoint // at which such a fault has been aimed since
 }
 
 // noteHits records the rare hits of a run that has failed.
 func (s *Shrinker) noteHits(faults []history.PlannedFault, run *history.Run) {
-	s.hits.Lock()
-	defer s.hits.Unlock()
 	if s.hits.points == nil {
 		s.hits.points = make(map[faultKey]history.CrashPoint)
 	}
@@ -105,8 +101,6 @@ func whileServing(f history.PlannedFault) []history.PlannedFault {
 // counts of calls, which other faults may shift.
 func (s *Shrinker) moved(f history.PlannedFault) []history.PlannedFault {
 	const someCalls, wait = 30, history.Duration(3 * time.Second)
-	s.hits.Lock()
-	defer s.hits.Unlock()
 	t := keyOf(f).trigger
 	if p, hit := s.hits.points[keyOf(f)]; hit {
 		s.hits.aimed = append(s.hits.aimed, p)

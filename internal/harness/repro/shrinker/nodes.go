@@ -12,10 +12,9 @@ import (
 	"rift/harness/shrink"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
-	"rift/internal/harness/judge"
 	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 )
 
 // NodesBudget is the default time budget on real nodes, where each run is slow.
@@ -35,22 +34,19 @@ func (s *Shrinker) repeatTime() time.Duration {
 	return length
 }
 
-// OnNodes shrinks a run by repeated trials on the same kind of cluster, and keeps the smallest run.
-// The operations remain those that the workload generates from the seed. The verdict is that of
-// replaying the smallest run. If the context is cancelled, the smallest run so far is kept, but not
-// replayed.
-func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
+// onNodes shrinks a run by repeated trials. The operations remain those that the workload generates
+// from the seed. The verdict is that of replaying the smallest run, unless the context is cancelled.
+func (s *Shrinker) onNodes(ctx context.Context) (_ checker.Verdict, err error) {
 	s.explainTrials()
-	t, err := newTrials(s.Runner.Store)
+	t, err := newTrials(s.Pool.Store)
 	if err != nil {
 		return checker.Unknown, err
 	}
 	defer func() { err = errors.Join(err, t.end()) }()
-	trials := s.Runner.Quiet()
-	trials.Store = t.dir
-	s.showed = func(c shrink.Case, made judge.Outcome) { t.showed = append(t.showed, trial{c, made}) }
-	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
-		return s.tryOften(ctx, trials, candidate)
+	s.showed = func(c shrink.Case, made trial.Outcome) { t.showed = append(t.showed, shown{c, made}) }
+	try := func(ctx context.Context, candidate trial.Trial) (trial.Outcome, error) {
+		candidate.Store = t.dir
+		return s.tryOften(ctx, candidate)
 	}
 	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, try, func(run *history.Run) ([]shrink.Case, error) {
 		planned, ran, err := s.starts(run)
@@ -60,7 +56,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 		return checker.Unknown, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	made, err := t.keep(context.WithoutCancel(ctx), result.Case, s.Runner.KeepLatest)
+	made, err := t.keep(context.WithoutCancel(ctx), result.Case, s.Soak != "")
 	if err == nil {
 		err = s.record(context.WithoutCancel(ctx), s.findCause(ctx, try, result.Case, made))
 	}
@@ -72,7 +68,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 		next = shell.Rift("sim", "--from", made.Dir)
 	}
 	s.print(result, made, next)
-	if ctx.Err() != nil || s.Soak != nil {
+	if ctx.Err() != nil || s.Soak != "" {
 		return made.Report.Verdict, nil
 	}
 	return s.replay(ctx, made.Dir)
@@ -81,7 +77,7 @@ func (s *Shrinker) OnNodes(ctx context.Context) (_ checker.Verdict, err error) {
 // explainTrials prints how reliable the decision about a candidate is.
 func (s *Shrinker) explainTrials() {
 	const often, seldom = 0.9, 0.2
-	fmt.Fprintf(s.Runner.Out, "a candidate is accepted if %d of %d runs reproduce the violation; "+
+	fmt.Fprintf(s.Pool.Out, "a candidate is accepted if %d of %d runs reproduce the violation; "+
 		"one that reproduces it %.0f%% of the time is rejected with probability %.0f%%, "+
 		"and one that reproduces it %.0f%% of the time is accepted with probability %.0f%%\n", shrink.Needed(s.Trials), s.Trials,
 		100*often, 100*(1-shrink.Taken(s.Trials, often)), 100*seldom, 100*shrink.Taken(s.Trials, seldom))
@@ -89,14 +85,10 @@ func (s *Shrinker) explainTrials() {
 
 // tryOften runs a candidate until it is clear whether enough runs reproduce the violation. It
 // returns the last run, without its results if the candidate is rejected.
-func (s *Shrinker) tryOften(ctx context.Context, r runner.Runner, candidate runspec.Spec) (judge.Outcome, error) {
-	r.OnStatus = s.progress.observe
+func (s *Shrinker) tryOften(ctx context.Context, candidate trial.Trial) (trial.Outcome, error) {
 	needed, left := shrink.Needed(s.Trials), s.Trials
 	for {
-		made, err := r.Make(ctx, candidate)
-		if err == nil {
-			err = ctx.Err() // a run that was cut short does not count
-		}
+		made, err := s.Pool.Run(ctx, candidate)
 		if err != nil {
 			return made, err
 		}
@@ -120,5 +112,5 @@ func (s *Shrinker) replay(ctx context.Context, dir string) (checker.Verdict, err
 	if err != nil {
 		return checker.Unknown, err
 	}
-	return replay.Replay{Runner: s.Runner, Times: s.Trials, As: replay.AsPlanned}.OnNodes(ctx, run, spec)
+	return replay.Replay{Pool: s.Pool, Times: s.Trials, As: replay.AsPlanned}.Run(ctx, run, spec)
 }

@@ -12,22 +12,47 @@ import (
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
-	"rift/internal/harness/judge"
+	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
 // maxListed is how many operations are printed with the smallest run.
 const maxListed = 50
 
+// stepRow is the format of the row for a step that has made the run smaller. It fits 80 columns.
+const stepRow = "%7s %6s %10s %7s %5s %7s  %s\n"
+
+// begin prints the heads of the rows, and the run to be shrunk.
+func (s *Shrinker) begin(c shrink.Case) {
+	s.began = time.Now()
+	s.Pool.Show(func() string {
+		return fmt.Sprintf("shrinking for %s of at most %s", time.Since(s.began).Round(time.Second), s.Budget)
+	})
+	fmt.Fprintf(s.Pool.Out, stepRow, "elapsed", "faults", "operations", "clients", "nodes", "length", "step")
+	s.step("original run", c, 0)
+}
+
+// step prints what a step has left.
+func (s *Shrinker) step(name string, c shrink.Case, _ int) {
+	ops := "generated"
+	if c.Ops != nil {
+		ops = plural.Thousands(len(c.Ops))
+	}
+	s.Pool.Print(func() {
+		fmt.Fprintf(s.Pool.Out, stepRow, fmt.Sprintf("%.1f s", time.Since(s.began).Seconds()), plural.Thousands(len(c.Faults)), ops,
+			fmt.Sprint(activeClients(c)), fmt.Sprint(c.Nodes), c.Time.Round(time.Millisecond), name)
+	})
+}
+
 // print prints the smallest run, the command that replays it, and the suggested next command.
-func (s *Shrinker) print(result shrink.Result, made judge.Outcome, next string) {
-	out := s.Runner.Out
+func (s *Shrinker) print(result shrink.Result, made trial.Outcome, next string) {
+	out := s.Pool.Out
 	how := "minimal: removing any one part loses the violation"
 	if !result.Minimal {
 		how = "stopped early, so it may shrink further"
 	}
 	fmt.Fprintf(out, "\n%s, in %s and %.1f s; %s\n",
-		describe(result.Case), plural.Count(s.progress.runs, "run"), time.Since(s.progress.began).Seconds(), how)
+		describe(result.Case), plural.Count(result.Runs, "run"), time.Since(s.began).Seconds(), how)
 	_ = reports.WriteFinding(out, made.Run, made.Report, s.symptom) // like the other lines
 	fmt.Fprintf(out, "\n%s:\n%s", filepath.Join(made.Dir, history.PlanTextFile), indent(made.Run.Test.Plan))
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {

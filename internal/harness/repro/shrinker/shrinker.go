@@ -3,13 +3,12 @@
 package shrinker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
-	"sync"
 	"time"
 
 	"rift/checker"
@@ -20,24 +19,26 @@ import (
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
 	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/nemesis"
-	"rift/reports"
 	"rift/reports/store"
 )
 
+// DefaultTrials is the usual value of [Options.Trials].
+const DefaultTrials = 3
+
 // Options say how long to look, and how.
 type Options struct {
-	Runner runner.Runner // on the run's kind of cluster; the runs themselves are quiet
+	Pool   *trial.Pool   // on the run's kind of cluster
 	Budget time.Duration // time limit, after which the smallest run so far is used
-	Seeds  int           // seeds per candidate in the simulation
-	Trials int           // runs of a candidate on real nodes
+	Trials int           // the most runs of a candidate; in the simulation, each has another seed
 	// Failure is the number of the run's failure to shrink, from 1; 0 means the first.
 	Failure int
-	// Soak is the record of the soak that asks, if one does. The result is then saved among its
-	// runs, and only what tells one finding from another is shrunk.
-	Soak *reports.Soak
+	// Soak is the name of the soak that asks, if one does, and Findings are those that it has. The
+	// result is then saved among its runs, and only what tells findings apart is shrunk.
+	Soak     string
+	Findings []finding.Finding
 }
 
 // Shrinker shrinks one run.
@@ -52,10 +53,10 @@ type Shrinker struct {
 	suspects finding.Suspects // among the soak's findings
 	hits     rareHits
 
-	progress *progress // of the search
-	settled  bool      // it has found out which faults are needed
+	began   time.Time // when the search did
+	settled bool      // it has found out which faults are needed
 	// showed is called with each candidate that shows the violation, and its run; nil: it is not
-	showed func(c shrink.Case, made judge.Outcome)
+	showed func(c shrink.Case, made trial.Outcome)
 }
 
 // New returns a Shrinker for a run. It fails if the run has no violation.
@@ -71,11 +72,20 @@ func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shr
 	symptom := symptoms[max(0, o.Failure-1)]
 	failure := finding.Of(run, report)[max(0, o.Failure-1)]
 	shrinker := &Shrinker{Options: o, run: run, spec: s, failure: failure, symptom: symptom, found: evidence(run, report, symptom)}
-	if o.Soak != nil {
-		shrinker.suspects = finding.Suspect(run, failure, o.Soak.Findings())
+	if o.Soak != "" {
+		shrinker.suspects = finding.Suspect(run, failure, o.Findings)
 	}
 	shrinker.settled = failure.Minimal && failure.Shrunk == "." // an earlier search has done that
 	return shrinker, nil
+}
+
+// Run shrinks the run on its kind of cluster, and saves the smallest run. If the context is
+// cancelled, that is the smallest so far.
+func (s *Shrinker) Run(ctx context.Context) (checker.Verdict, error) {
+	if s.run.Test.Cluster == history.Simulated {
+		return s.inSimulation(ctx)
+	}
+	return s.onNodes(ctx)
 }
 
 // record notes in the directories of the run and of its smallest form what the failure needs, and
@@ -86,13 +96,13 @@ func (s *Shrinker) record(ctx context.Context, result finding.Shrinking) error {
 		err = judge.Refresh(ctx, s.run)
 	}
 	if err != nil { // such as a run of another user
-		fmt.Fprintf(s.Runner.Err, "rift: warning: cannot note the result in %s: %v\n", s.run.Dir, err)
+		fmt.Fprintf(s.Pool.Err, "rift: warning: cannot note the result in %s: %v\n", s.run.Dir, err)
 	}
 	return judge.Refresh(ctx, result.To)
 }
 
 // A tryFunc runs a candidate, once or several times.
-type tryFunc func(context.Context, runspec.Spec) (judge.Outcome, error)
+type tryFunc func(context.Context, trial.Trial) (trial.Outcome, error)
 
 // search looks for the smallest case within the budget. If the context is cancelled, the result is
 // the smallest case so far.
@@ -101,33 +111,12 @@ func (s *Shrinker) search(ctx context.Context, how shrink.Search, try tryFunc, s
 	if err != nil {
 		return shrink.Result{}, err
 	}
-	fmt.Fprintf(s.Runner.Out, "shrinking %s, looking for %s\n", s.run.Dir, s.symptom.Violation)
-	s.progress = newProgress(s.Runner, s.Budget)
-	defer s.progress.end()
-	s.progress.begin(starts[0])
+	fmt.Fprintf(s.Pool.Out, "shrinking %s, looking for %s\n", s.run.Dir, s.symptom.Violation)
+	s.begin(starts[0])
 	limited, cancel := context.WithTimeout(ctx, s.Budget)
 	defer cancel()
-	how.Jobs = min(how.Seeds, runtime.GOMAXPROCS(0))
-	how.Milder, how.OnlyNeeds = s.milder, s.Soak != nil
-	how.Tell = func(step string, c shrink.Case, _ int) { s.progress.step(step, c) }
-	how.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
-		spec, err := s.specOf(c)
-		if err != nil {
-			return shrink.Found{}, nil // an invalid candidate reproduces nothing
-		}
-		s.progress.try(c)
-		made, err := try(ctx, spec)
-		if err != nil && ctx.Err() == nil && c.Nodes < s.run.Test.Nodes {
-			return shrink.Found{}, nil // not every system can be started with fewer nodes
-		}
-		if err != nil || !s.shows(made) {
-			return shrink.Found{}, err
-		}
-		if s.noteHits(c.Faults, made.Run); s.showed != nil {
-			s.showed(c, made)
-		}
-		return evidence(made.Run, made.Report, s.symptom), nil
-	}
+	how.Jobs, how.Milder, how.OnlyNeeds, how.Tell = s.Pool.Jobs, s.milder, s.Soak != "", s.step
+	how.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) { return s.tryCase(ctx, try, c) }
 	var result shrink.Result
 	if starts, err = s.ruleOutSuspects(limited, how.Try, startsOf); err == nil {
 		result, err = s.smallest(limited, how, starts)
@@ -144,6 +133,28 @@ func (s *Shrinker) search(ctx context.Context, how shrink.Search, try tryFunc, s
 	return result, err
 }
 
+// tryCase runs a candidate, and returns what it shows of the violation.
+func (s *Shrinker) tryCase(ctx context.Context, try tryFunc, c shrink.Case) (shrink.Found, error) {
+	t, err := s.trialOf(c)
+	if err != nil {
+		return shrink.Found{}, nil // an invalid candidate reproduces nothing
+	}
+	made, err := try(ctx, t)
+	if err != nil && ctx.Err() == nil && c.Nodes < s.run.Test.Nodes {
+		return shrink.Found{}, nil // not every system can be started with fewer nodes
+	}
+	if err != nil || !s.shows(made) {
+		return shrink.Found{}, err
+	}
+	found := evidence(made.Run, made.Report, s.symptom)
+	found.Use = func() {
+		if s.noteHits(c.Faults, made.Run); s.showed != nil {
+			s.showed(c, made)
+		}
+	}
+	return found, nil
+}
+
 // smallest runs a search. If unmodified programs are simulated with many faults, it first finds the
 // faults under the workload's own load, which takes few runs, and only then lists the operations.
 func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shrink.Case) (shrink.Result, error) {
@@ -152,13 +163,8 @@ func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shr
 		s.settled = s.settled || result.Minimal
 		return result, err
 	}
-	var mu sync.Mutex
-	shown := make(map[string]judge.Outcome)
-	s.showed = func(c shrink.Case, made judge.Outcome) {
-		mu.Lock()
-		defer mu.Unlock()
-		shown[caseKey(c)] = made
-	}
+	shown := make(map[string]trial.Outcome)
+	s.showed = func(c shrink.Case, made trial.Outcome) { shown[caseKey(c)] = made }
 	how.OnlyNeeds = true
 	first, err := how.Smallest(ctx, s.found, starts...)
 	if s.settled, s.showed = s.settled || first.Minimal, nil; err != nil || !first.Minimal {
@@ -171,8 +177,9 @@ func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shr
 	}
 	how.OnlyNeeds = false
 	result, err := how.Smallest(ctx, evidence(made.Run, made.Report, s.symptom), listed)
+	result.Runs += first.Runs
 	if err != nil && (ctx.Err() != nil || errors.Is(err, shrink.ErrNotReproduced)) {
-		first.Minimal = false
+		first.Minimal, first.Runs = false, result.Runs
 		return first, nil
 	}
 	return result, err
@@ -184,23 +191,21 @@ func caseKey(c shrink.Case) string {
 }
 
 // shows reports whether a run shows the failure that is being shrunk.
-func (s *Shrinker) shows(made judge.Outcome) bool { return finding.Shows(made.Report, s.symptom) }
+func (s *Shrinker) shows(made trial.Outcome) bool { return finding.Shows(made.Report, s.symptom) }
 
-// specOf is the run that a case stands for.
-func (s *Shrinker) specOf(c shrink.Case) (runspec.Spec, error) {
+// trialOf returns the trial that a case stands for, or an error if that is invalid.
+func (s *Shrinker) trialOf(c shrink.Case) (trial.Trial, error) {
 	t := s.run.Test
-	if t.Name = store.ShrunkName; s.Soak != nil {
-		t.Name = s.Soak.Name
-	}
+	t.Name = cmp.Or(s.Soak, store.ShrunkName)
 	t.Nemesis, t.Swarm, t.Plan = nil, false, nemesis.Text(c.Faults)
 	if c.Rounds > 1 {
 		t.Plan = nemesis.RepeatedText(c.Faults, c.Period, c.Rounds)
 	}
 	t.Ops, t.Time, t.Nodes, t.Concurrency, t.Seed = c.Ops, history.Duration(c.Time), c.Nodes, c.Clients, c.Seed
 	t.Holds = c.Holds
-	spec, err := runspec.FromTest(t, s.spec.Program)
-	spec.Origin = s.spec.Origin
-	return spec, err
+	candidate := trial.Trial{Test: t, Build: trial.BuildOf(s.spec)}
+	_, err := candidate.Spec()
+	return candidate, err
 }
 
 // starts returns the run as two cases: with its faults as they were planned, and as they ran.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -18,9 +19,9 @@ import (
 	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/internal/harness/finding"
-	"rift/internal/harness/judge"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 )
 
 var lost = finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}
@@ -44,8 +45,10 @@ func newShrinker(t *testing.T, out io.Writer) *Shrinker {
 		t.Fatal(err)
 	}
 	run := &history.Run{Dir: "dir", Test: spec.Test, Plan: spec.Plan()}
+	pool := trial.NewPool(runner.Runner{Out: out, Progress: io.Discard, Log: slog.Default()}, trial.Limits{})
+	t.Cleanup(pool.Close)
 	return &Shrinker{
-		Options: Options{Runner: runner.Runner{Out: out, Progress: io.Discard}, Budget: time.Hour, Trials: 3},
+		Options: Options{Pool: pool, Budget: time.Hour, Trials: 3},
 		run:     run, spec: spec, symptom: lost, found: shrink.Found{Fails: true},
 	}
 }
@@ -62,8 +65,8 @@ func TestSearch(t *testing.T) {
 	if err != nil || len(planned.Faults) == 0 || len(ran.Faults) > 0 {
 		t.Fatalf("%d faults were planned, and %d ran: %v", len(planned.Faults), len(ran.Faults), err)
 	}
-	result, err := s.search(t.Context(), shrink.Search{Seeds: 1}, func(_ context.Context, c runspec.Spec) (judge.Outcome, error) {
-		return judge.Outcome{Run: &history.Run{}, Report: report(c.Test.Nodes >= 3)}, nil
+	result, err := s.search(t.Context(), shrink.Search{Seeds: 1}, func(_ context.Context, c trial.Trial) (trial.Outcome, error) {
+		return trial.Outcome{Run: &history.Run{}, Report: report(c.Test.Nodes >= 3)}, nil
 	}, only(planned))
 	if err != nil {
 		t.Fatal(err)
@@ -90,12 +93,12 @@ func TestTheSmallestSoFarIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	var showed []shrink.Case
-	s.showed = func(c shrink.Case, _ judge.Outcome) { showed = append(showed, c) }
-	result, err := s.search(ctx, shrink.Search{Seeds: 1}, func(ctx context.Context, c runspec.Spec) (judge.Outcome, error) {
+	s.showed = func(c shrink.Case, _ trial.Outcome) { showed = append(showed, c) }
+	result, err := s.search(ctx, shrink.Search{Seeds: 1}, func(ctx context.Context, c trial.Trial) (trial.Outcome, error) {
 		if c.Test.Nodes == 3 {
 			stop()
 		}
-		return judge.Outcome{Run: &history.Run{}, Report: report(c.Test.Nodes >= 3)}, nil
+		return trial.Outcome{Run: &history.Run{}, Report: report(c.Test.Nodes >= 3)}, nil
 	}, only(planned))
 	if err != nil || result.Minimal || result.Nodes != 3 || !reflect.DeepEqual(result.Case, showed[len(showed)-1]) {
 		t.Errorf("%v: the result is %+v, and the last that showed the violation %+v", err, result, showed)
@@ -131,7 +134,7 @@ func TestOneTrialIsKept(t *testing.T) {
 		if err := errors.Join(runspec.Write(dir, run.Test, run.Plan), history.WriteFile(filepath.Join(dir, history.HistoryFile), nil)); err != nil {
 			t.Fatal(err)
 		}
-		all.showed = append(all.showed, trial{shrink.Case{Nodes: nodes}, judge.Outcome{Dir: dir, Run: run}})
+		all.showed = append(all.showed, shown{shrink.Case{Nodes: nodes}, trial.Outcome{Dir: dir, Run: run}})
 	}
 	made, err := all.keep(t.Context(), shrink.Case{Nodes: 1}, false)
 	if err != nil {
@@ -154,8 +157,8 @@ func TestSearchOfWhatDoesNotShowAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = s.search(t.Context(), shrink.Search{Seeds: 1}, func(context.Context, runspec.Spec) (judge.Outcome, error) {
-		return judge.Outcome{Run: &history.Run{}, Report: report(false)}, nil
+	_, err = s.search(t.Context(), shrink.Search{Seeds: 1}, func(context.Context, trial.Trial) (trial.Outcome, error) {
+		return trial.Outcome{Run: &history.Run{}, Report: report(false)}, nil
 	}, only(planned))
 	if !errors.Is(err, shrink.ErrNotReproduced) || !strings.Contains(err.Error(), "cannot shrink dir") {
 		t.Errorf("got %v", err)

@@ -9,38 +9,27 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/shrink"
-	"rift/harness/sim"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
-	"rift/internal/harness/judge"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/reports/store"
 )
 
-// InSimulation shrinks a simulated run, down to individual operations, then saves the smallest run
-// and returns its verdict. If the context is cancelled, it uses the smallest run so far.
-func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
-	program, err := runner.LoadProgram(ctx, s.spec.Test.Engine, s.spec.Program)
-	if err != nil {
-		return checker.Unknown, err
-	}
-	defer program.Close(context.WithoutCancel(ctx))
-	try := func(ctx context.Context, candidate runspec.Spec) (judge.Outcome, error) {
-		run, report, err := s.Runner.TrySimulated(ctx, candidate, program)
-		return judge.Outcome{Run: run, Report: report}, err
-	}
-	result, err := s.search(ctx, shrink.Search{Seeds: s.Seeds}, try, s.simulatedStarts)
+// inSimulation shrinks a simulated run, down to individual operations. It returns the verdict of
+// the smallest run.
+func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
+	result, err := s.search(ctx, shrink.Search{Seeds: s.Trials}, s.Pool.Run, s.simulatedStarts)
 	if err != nil {
 		return checker.Unknown, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	smallest, err := s.specOf(result.Case)
-	if err != nil {
-		return checker.Unknown, err
+	smallest, _ := s.trialOf(result.Case) // it has run
+	smallest.Repeat.IfNew = true
+	made, err := s.Pool.Keep(context.WithoutCancel(ctx), smallest)
+	if err == nil && s.Soak == "" {
+		err = history.PointLatest(s.Pool.Store, made.Dir)
 	}
-	made, err := s.Runner.Quiet().Simulate(context.WithoutCancel(ctx), smallest, program, sim.Early{})
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -48,7 +37,7 @@ func (s *Shrinker) InSimulation(ctx context.Context) (checker.Verdict, error) {
 		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",
 			made.Dir, store.Violations(made.Report), s.symptom)
 	}
-	if err := s.record(context.WithoutCancel(ctx), s.findCause(ctx, try, result.Case, made)); err != nil {
+	if err := s.record(context.WithoutCancel(ctx), s.findCause(ctx, s.Pool.Run, result.Case, made)); err != nil {
 		return checker.Unknown, err
 	}
 	s.print(result, made, shell.Rift("adopt", made.Dir))
@@ -68,7 +57,7 @@ func (s *Shrinker) simulatedStarts(run *history.Run) ([]shrink.Case, error) {
 	generated := t.Engine == history.Native && t.Ops == nil
 	original := planned
 	original.Faults, original.Time = runspec.PlannedFaults(run), time.Duration(t.Time)
-	if generated && (s.Soak != nil || len(planned.Faults) > few) {
+	if generated && (s.Soak != "" || len(planned.Faults) > few) {
 		if t.Plan == "" { // generated faults pick their events as they go
 			return []shrink.Case{planned, ran, original}, nil
 		}

@@ -35,6 +35,7 @@ func (s *Shrinker) ruleOutSuspects(ctx context.Context, try func(context.Context
 	case err != nil:
 		return nil, err
 	case found.Fails:
+		found.Use()
 		s.found = found
 		return starts, nil
 	case !s.suspects.SameSymptom:

@@ -14,6 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/internal/harness/judge"
+	"rift/internal/harness/trial"
 )
 
 // trials holds the runs on real nodes that reproduced the violation. They stay in a hidden
@@ -22,13 +23,13 @@ type trials struct {
 	store  string
 	dir    string
 	lock   *os.File
-	showed []trial
+	showed []shown
 }
 
-// trial is a case with the run that showed the violation.
-type trial struct {
+// shown is a case with the run that showed the violation.
+type shown struct {
 	of   shrink.Case
-	made judge.Outcome
+	made trial.Outcome
 }
 
 // hidden is the name prefix of trial directories.
@@ -81,7 +82,7 @@ func (t *trials) end() error { return errors.Join(os.RemoveAll(t.dir), t.lock.Cl
 
 // keep moves the run of a case into the results directory, and checks it there. It becomes the
 // latest run, unless keepLatest is set.
-func (t *trials) keep(ctx context.Context, c shrink.Case, keepLatest bool) (judge.Outcome, error) {
+func (t *trials) keep(ctx context.Context, c shrink.Case, keepLatest bool) (trial.Outcome, error) {
 	for _, one := range t.showed {
 		if !reflect.DeepEqual(one.of, c) {
 			continue
@@ -89,24 +90,24 @@ func (t *trials) keep(ctx context.Context, c shrink.Case, keepLatest bool) (judg
 		from := one.made.Dir
 		to := filepath.Join(t.store, filepath.Base(filepath.Dir(from)), filepath.Base(from))
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-			return judge.Outcome{}, fmt.Errorf("keep the smallest run: %w", err)
+			return trial.Outcome{}, fmt.Errorf("keep the smallest run: %w", err)
 		}
 		if err := os.Rename(from, to); err != nil {
-			return judge.Outcome{}, fmt.Errorf("keep the smallest run: %w", err)
+			return trial.Outcome{}, fmt.Errorf("keep the smallest run: %w", err)
 		}
 		test := one.made.Run.Test
 		for _, path := range []*string{&test.Command, &test.Replay, &test.SystemFile} {
 			*path = strings.ReplaceAll(*path, from, to)
 		}
 		if err := history.WriteJSON(filepath.Join(to, history.TestFile), test); err != nil {
-			return judge.Outcome{}, err
+			return trial.Outcome{}, err
 		}
 		if !keepLatest {
 			if err := history.PointLatest(t.store, to); err != nil {
-				return judge.Outcome{}, err
+				return trial.Outcome{}, err
 			}
 		}
 		return judge.Folder(ctx, to, false)
 	}
-	return judge.Outcome{}, errors.New("the smallest run is missing") // unreachable: it was recorded when accepted
+	return trial.Outcome{}, errors.New("the smallest run is missing") // unreachable: it was recorded when accepted
 }

@@ -15,9 +15,8 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/terminal"
-	"rift/internal/harness/judge"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 )
 
 // Test is one run of a hunt: the test for one bug, on a system with that bug or on a healthy one.
@@ -65,16 +64,17 @@ type Result struct {
 	why     string
 }
 
-// Run runs the test. o holds the options that all runs share.
-func (t Test) Run(ctx context.Context, r runner.Runner, o runspec.Options) Result {
-	made, err := t.run(ctx, r, o)
+// Run runs the test, and prints its verdict. o holds the options that all runs share.
+func (t Test) Run(ctx context.Context, p *trial.Pool, o runspec.Options) Result {
+	made, err := t.run(ctx, p, o)
 	if err != nil {
 		return Result{Test: t, witness: -1, why: "the test could not run: " + err.Error()}
 	}
+	fmt.Fprintf(p.Out, "%s, seed %d: %s; %s\n", made.Run.Test.Name, t.seed, made.Report.Verdict, made.Dir)
 	return t.result(made)
 }
 
-func (t Test) run(ctx context.Context, r runner.Runner, o runspec.Options) (judge.Outcome, error) {
+func (t Test) run(ctx context.Context, p *trial.Pool, o runspec.Options) (trial.Outcome, error) {
 	o.Workload, o.Nemesis, o.Plan, o.Set, o.Seed = t.bug.Workload, t.bug.Nemesis, t.bug.Plan, t.bug.Options, t.seed
 	o.Name = "healthy-" + t.bug.Name
 	if !t.healthy {
@@ -82,14 +82,19 @@ func (t Test) run(ctx context.Context, r runner.Runner, o runspec.Options) (judg
 	}
 	spec, err := runspec.New(o)
 	if err != nil {
-		return judge.Outcome{}, err
+		return trial.Outcome{}, err
 	}
-	return r.Make(ctx, spec)
+	spec.Test.Cluster = p.Cluster
+	made, err := p.Keep(ctx, trial.Trial{Test: spec.Test, Build: trial.BuildOf(spec)})
+	if err == nil {
+		err = history.PointLatest(p.Store, made.Dir)
+	}
+	return made, err
 }
 
 // result compares the outcome with what is expected: a violation found by the checker that the bug
 // names, or a valid verdict if the system is healthy.
-func (t Test) result(made judge.Outcome) Result {
+func (t Test) result(made trial.Outcome) Result {
 	r := Result{Test: t, verdict: made.Report.Verdict, witness: -1}
 	for _, c := range made.Report.Results {
 		if c.Verdict == checker.Invalid && r.checker == "" {

@@ -8,17 +8,18 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"rift/harness"
 	"rift/internal/base/build"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/soak"
+	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
@@ -34,19 +35,15 @@ var ErrFile = errors.New("cannot append to the results file")
 // Hunt looks for planted bugs in the simulation. From each of several starting seeds, it tries
 // consecutive seeds until a run fails.
 type Hunt struct {
-	System    string
-	Bugs      []harness.Bug // of the system
+	Bugs      []harness.Bug
 	Schedules []string      // goroutine schedulers; each gets its own attempt
 	Starts    int           // number of starting points: the seeds 1, 1001, 2001, ...
 	Tries     int64         // max seeds from one starting point
 	Length    time.Duration // of each run's main phase
-	Jobs      int           // parallel attempts
 	File      string        // records attempts, so that a hunt can resume; may be empty
-	Store     string        // results directory for failing runs
-	Args      []string      // extra arguments for `rift sim`
-	Progress  io.Writer
-	// Search runs `rift sim` with the flags of a search, and returns its record.
-	Search func(ctx context.Context, args []string) (*reports.Soak, error)
+	Pool      *trial.Pool   // each of its jobs makes one attempt at a time
+	// Search returns the search for a bug with a schedule and some seeds, without its pool.
+	Search func(b harness.Bug, schedule string, seeds soak.Seeds) (*soak.Soak, error)
 }
 
 // Attempt is the search for one bug from one starting seed. A hunt's file has one per line.
@@ -96,20 +93,28 @@ func (h *Hunt) Run(ctx context.Context) ([]Attempt, error) {
 		return nil, err
 	}
 	defer file.Close()
-	plans, err := os.MkdirTemp("", "rift-plans-")
-	if err != nil {
-		return nil, fmt.Errorf("create a directory for plans: %w", err)
-	}
-	defer os.RemoveAll(plans)
 	todo := slices.DeleteFunc(h.attempts(), func(a Attempt) bool { return slices.ContainsFunc(done, a.same) })
-	w := &hunters{Hunt: h, plans: plans, todo: todo, done: done, file: json.NewEncoder(file)}
-	failed := make([]error, h.Jobs)
-	var working sync.WaitGroup
-	for i := range failed {
-		working.Go(func() { failed[i] = w.work(ctx) })
+	left := len(todo)
+	h.Pool.Show(func() string { return fmt.Sprint(left, " searches left") })
+	all, running := errgroup.WithContext(ctx)
+	all.SetLimit(h.Pool.Jobs)
+	for _, a := range todo {
+		all.Go(func() (err error) {
+			if err := h.attempt(running, &a); err != nil {
+				return fmt.Errorf("search for %s: %w", a.Bug, err)
+			}
+			if running.Err() == nil || a.Found != nil { // an interrupted attempt is inconclusive
+				h.Pool.Print(func() {
+					done, left = append(done, a), left-1
+					fmt.Fprintf(h.Pool.Err, "%s; %d searches left\n", a, left)
+					err = json.NewEncoder(file).Encode(a)
+				})
+			}
+			return err
+		})
 	}
-	working.Wait()
-	return w.done, errors.Join(failed...)
+	err = all.Wait()
+	return done, err
 }
 
 // openAttempts reads a hunt's file, if it exists, and opens it for appending. If name is empty,
@@ -141,96 +146,37 @@ type discard struct{ io.Writer }
 // Close does nothing.
 func (discard) Close() error { return nil }
 
-// hunters are the workers of a hunt, and what they share.
-type hunters struct {
-	*Hunt
-	plans string // directory for the bugs' plans
-
-	mu   sync.Mutex
-	todo []Attempt
-	done []Attempt
-	file *json.Encoder
-}
-
-func (h *hunters) next() (c Attempt, ok bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if len(h.todo) == 0 {
-		return c, false
+// String describes a finished attempt in a line.
+func (a Attempt) String() string {
+	outcome := fmt.Sprintf("not found in %d seeds", a.Seeds)
+	if a.Found != nil {
+		outcome = fmt.Sprintf("seed %d: %s", a.Found.Seed, strings.Join(a.Found.Broke, ", "))
 	}
-	c, h.todo = h.todo[0], h.todo[1:]
-	return c, true
-}
-
-// work performs attempts until none is left or the context is cancelled.
-func (h *hunters) work(ctx context.Context) error {
-	for ctx.Err() == nil {
-		c, ok := h.next()
-		if !ok {
-			break
-		}
-		if err := h.attempt(ctx, &c); err != nil {
-			return fmt.Errorf("search for %s: %w", c.Bug, err)
-		}
-		if ctx.Err() != nil && c.Found == nil { // an interrupted attempt is inconclusive
-			break
-		}
-		if err := h.finished(c); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// searchArgs returns the flags of a search for a bug, without its seeds.
-func (h *hunters) searchArgs(bug, schedule string) ([]string, error) {
-	b := h.Bugs[slices.IndexFunc(h.Bugs, func(b harness.Bug) bool { return b.Name == bug })]
-	args := []string{
-		"--jobs", "1", "--store", h.Store, "--system", h.System, "--name", b.Name, "--bug", b.Name, "--workload", b.Workload,
-		"--time", h.Length.String(), "--schedule", schedule,
-	}
-	for _, name := range slices.Sorted(maps.Keys(b.Options)) {
-		args = append(args, "--set", name+"="+b.Options[name])
-	}
-	if b.Plan == "" {
-		return append(append(args, "--nemesis", strings.Join(b.Nemesis, ",")), h.Args...), nil
-	}
-	plan := filepath.Join(h.plans, b.Name+".plan")
-	if err := os.WriteFile(plan, []byte(b.Plan), 0o600); err != nil {
-		return nil, fmt.Errorf("write the plan for %s: %w", b.Name, err)
-	}
-	return append(append(args, "--plan", plan), h.Args...), nil
-}
-
-func (h *hunters) finished(c Attempt) error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.done = append(h.done, c)
-	outcome := fmt.Sprintf("not found in %d seeds", c.Seeds)
-	if c.Found != nil {
-		outcome = fmt.Sprintf("seed %d: %s", c.Found.Seed, strings.Join(c.Found.Broke, ", "))
-	}
-	fmt.Fprintf(h.Progress, "%s (%s) from %d: %s, %.0f s; %d searches left\n", c.Bug, c.Schedule, c.Start, outcome, c.Wall.Seconds(), len(h.todo))
-	if err := h.file.Encode(c); err != nil {
-		return fmt.Errorf("save the results: %w", err)
-	}
-	return nil
+	return fmt.Sprintf("%s (%s) from %d: %s, %.0f s", a.Bug, a.Schedule, a.Start, outcome, a.Wall.Seconds())
 }
 
 // attempt tries seeds, one after the other, until one fails.
-func (h *hunters) attempt(ctx context.Context, c *Attempt) error {
-	args, err := h.searchArgs(c.Bug, c.Schedule)
+func (h *Hunt) attempt(ctx context.Context, c *Attempt) error {
+	if ctx.Err() != nil {
+		return nil
+	}
+	b := h.Bugs[slices.IndexFunc(h.Bugs, func(b harness.Bug) bool { return b.Name == c.Bug })]
+	search, err := h.Search(b, c.Schedule, soak.Seeds{First: c.Start, Last: c.Start + h.Tries - 1})
 	if err != nil {
 		return err
 	}
-	record, err := h.Search(ctx, append(args, "--seeds", fmt.Sprintf("%d..%d", c.Start, c.Start+h.Tries-1)))
-	if err != nil {
+	search.Pool = h.Pool.Share()
+	if err := search.Work(ctx); err != nil {
 		return err
 	}
+	record := search.Record
 	for _, r := range record.Runs {
 		c.Seeds, c.Virtual, c.Wall = c.Seeds+1, c.Virtual+time.Duration(r.Length), c.Wall+time.Duration(r.Took)
 		if r.Outcome == reports.OutcomeInvalid {
-			c.Found = &Failure{r.Seed, strings.Split(r.Alike, reports.CauseSeparator)}
+			c.Found = &Failure{Seed: r.Seed}
+			for _, f := range r.Failures {
+				c.Found.Broke = append(c.Found.Broke, f.Symptom.String())
+			}
 		}
 	}
 	if record.State == reports.SoakFailed {

@@ -3,7 +3,6 @@ package bughunt
 import (
 	"bytes"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -59,28 +58,5 @@ func TestHuntFile(t *testing.T) {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("it lacks %q:\n%s", want, out.String())
 		}
-	}
-}
-
-// TestSearchArgs has a bug that is shown by faults, and one that is shown by a plan.
-func TestSearchArgs(t *testing.T) {
-	h := &hunters{plans: t.TempDir(), Hunt: &Hunt{
-		System: "node", Store: "store", Length: time.Second, Args: []string{"--rate", "5"},
-		Bugs: []harness.Bug{
-			{Name: "one", Workload: "set", Nemesis: []string{"kill", "pause"}, Options: map[string]string{"b": "2", "a": "1"}},
-			{Name: "two", Workload: "bank", Plan: "at 1s kill for 1s\n"},
-		},
-	}}
-	plan := filepath.Join(h.plans, "two.plan")
-	for bug, want := range map[string]string{
-		"one": "--jobs 1 --store store --system node --name one --bug one --workload set --time 1s --schedule fifo --set a=1 --set b=2 --nemesis kill,pause --rate 5",
-		"two": "--jobs 1 --store store --system node --name two --bug two --workload bank --time 1s --schedule fifo --plan " + plan + " --rate 5",
-	} {
-		if args, err := h.searchArgs(bug, "fifo"); err != nil || strings.Join(args, " ") != want {
-			t.Errorf("got  %s, %v\nwant %s", strings.Join(args, " "), err, want)
-		}
-	}
-	if text, err := os.ReadFile(plan); err != nil || string(text) != "at 1s kill for 1s\n" {
-		t.Errorf("the plan is %q, %v", text, err)
 	}
 }

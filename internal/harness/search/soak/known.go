@@ -3,10 +3,8 @@ package soak
 import (
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
-	"rift/checker"
 	"rift/internal/base/textfile"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/finding"
@@ -64,9 +62,4 @@ func Previous(results, system string) (newest *reports.Soak) {
 		}
 	}
 	return newest
-}
-
-// Has reports whether the soak that made a request has had a run with the violations in a report.
-func (r Request) Has(report checker.Report) bool {
-	return slices.Contains(r.Failures, finding.Causes(report))
 }

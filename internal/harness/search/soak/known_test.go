@@ -27,8 +27,8 @@ func TestFailedAssertionsAreToldApart(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	if r := (Request{Failures: []string{finding.Causes(failed("one leader"))}}); !r.Has(failed("one leader")) || r.Has(failed("no gap")) {
-		t.Error("the soak should have seen only the first failure")
+	if one, other := finding.Symptoms(failed("one leader"))[0], finding.Symptoms(failed("no gap"))[0]; one.Like(other) {
+		t.Errorf("%s is like %s", one, other)
 	}
 }
 

@@ -1,13 +1,13 @@
 package soak
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,31 +17,41 @@ import (
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/reports"
 	"rift/reports/store"
 )
 
-// note records the outcome of a run that has exited. If it did so before it was checked, note
-// checks the history up to that point.
+// errKilled is the error of a run that was in progress when its soak was killed.
+var errKilled = errors.New("the run was killed along with the soak")
+
+// note records the outcome of a run that has ended. If it did so before it was checked, note checks
+// the history up to that point.
 func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
-	run.Outcome, run.Reason, run.Took = reports.OutcomeUnmade, e.reason, history.Duration(time.Since(run.Started))
-	dir, loaded := e.dir, new(history.Run)
+	run.Outcome, run.Took = reports.OutcomeUnmade, history.Duration(time.Since(run.Started))
+	dir, loaded := e.made.Dir, cmp.Or(e.made.Run, new(history.Run))
 	if dir == "" {
 		dir = s.find(run)
 	}
 	defer func() { s.Enumeration.learn(run, loaded) }()
-	if errors.Is(e.err, errKilled) {
+	stopped := e.err != nil && ctx.Err() != nil
+	switch {
+	case stopped:
+		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the run was stopped as it was starting"
+	case errors.Is(e.err, errKilled):
 		run.Outcome, run.Reason = reports.OutcomeInterrupted, e.err.Error()
 		run.Took = history.Duration(lastWrite(dir, run.Started).Sub(run.Started))
-	}
-	stopped := e.err != nil && ctx.Err() != nil
-	if stopped {
-		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the run was stopped as it was starting"
+	case errors.Is(e.err, trial.ErrTimeout):
+		run.Reason = "the run took longer than --give-up allows, and was stopped"
+	case e.err != nil:
+		run.Reason = strings.Join(strings.Fields(e.err.Error()), " ")
 	}
 	if dir == "" {
 		return
 	}
-	run.Dir, loaded = filepath.Base(dir), load(dir)
+	if run.Dir = filepath.Base(dir); e.made.Run == nil {
+		loaded = load(dir)
+	}
 	if loaded.Test.Command != "" && strings.Contains(run.Command, inputsPrefix) {
 		run.Command = loaded.Test.Command
 		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
@@ -56,7 +66,7 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
 	case err != nil && !stopped:
 		run.Reason = strings.TrimPrefix(run.Reason+"; cannot check its history: "+err.Error(), "; ")
 	case err != nil:
-	case report.Verdict != checker.Invalid && (errors.Is(e.err, errUnmade) || errors.Is(e.err, errTimeout)):
+	case report.Verdict != checker.Invalid && e.err != nil && run.Outcome == reports.OutcomeUnmade:
 		// The error is more useful than the verdict. Hide the path, so that equal errors group.
 		run.Reason = strings.ReplaceAll(run.Reason, dir, "RUN_DIR")
 	default:
@@ -101,21 +111,6 @@ func outcome(r checker.Report) reports.SoakOutcome {
 		return reports.OutcomeValid
 	}
 	return reports.OutcomeUnknown
-}
-
-// advice matches the lines that follow an error, such as a pointer to the help.
-var advice = regexp.MustCompile(`(?m)^rift: (see .* and .* list.|free some space, .*)$`)
-
-// unmadeReason returns the error that a run's process reported.
-func unmadeReason(stderr string, failed error) string {
-	stderr = advice.ReplaceAllString(stderr, "")
-	if at := strings.LastIndex(stderr, "rift: "); at >= 0 {
-		return strings.Join(strings.Fields(stderr[at+len("rift: "):]), " ")
-	}
-	if failed != nil {
-		return failed.Error()
-	}
-	return "the run exited without an error message"
 }
 
 // find returns a run's directory, or "" if it has created none.

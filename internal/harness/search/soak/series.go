@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
-	"rift/internal/cli/shell"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/pick"
 	"rift/reports"
@@ -14,11 +13,6 @@ import (
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
 const Generation = 5
-
-// RecordFlag is the hidden flag of rift run and rift shrink that names the directory of their soak.
-// With it, a run prefers the crash points that the soak has not tried yet, and shrinking stops once
-// it knows which faults are needed.
-const RecordFlag = "of-soak"
 
 // Series generates the runs of a soak or a search.
 type Series struct {
@@ -46,14 +40,9 @@ type Run struct {
 	PicksPoints bool
 }
 
-// Args returns the run's arguments, given the directory of the files that they may name.
-func (r Run) Args(inputs string) []string {
-	return runspec.Args(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
-}
-
-// Command is like Args, but returns a command line for users.
+// Command returns the run's command line, given the directory of the files that it may name.
 func (r Run) Command(inputs string) string {
-	return shell.Line(append([]string{"rift"}, r.Args(inputs)...))
+	return runspec.Command(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
 }
 
 // record returns the entry for the run, with a number, in the record of its soak.
@@ -65,7 +54,7 @@ func (r Run) record(number int) reports.SoakRun {
 	}
 }
 
-// hasInputs reports whether the run's arguments name such files.
+// hasInputs reports whether the run's command line names any files.
 func (r Run) hasInputs() bool {
 	return r.Test.Plan != "" || len(r.Test.Ops) > 0 || len(r.Test.KnownPoints) > 0
 }

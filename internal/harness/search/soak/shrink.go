@@ -5,11 +5,12 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"time"
 
 	"rift/harness/history"
 	"rift/internal/harness/finding"
+	"rift/internal/harness/repro/shrinker"
+	"rift/internal/harness/runspec"
 	"rift/reports"
 )
 
@@ -43,7 +44,7 @@ const (
 	unexplained // it belongs to no finding that has been shrunk
 )
 
-// nextShrink returns the failure that should be shrunk now, if a slot is free. Usually only one is
+// nextShrink returns the failure that should be shrunk now, if a job is free. Usually only one is
 // shrunk at a time, since the result may explain the others.
 func (s *Soak) nextShrink(free bool) (next shrinking, ok bool) {
 	r := s.Record
@@ -122,7 +123,7 @@ func (s *Soak) longestShrink() time.Duration {
 	if limit == 0 || !s.Wanted() {
 		return maxBudget
 	}
-	return min(max(shrinkShare(time.Duration(s.jobs())*limit)/failureShare, minBudget), maxBudget)
+	return min(max(shrinkShare(time.Duration(s.Pool.Jobs)*limit)/failureShare, minBudget), maxBudget)
 }
 
 // shrinkTime returns how much time is left for shrinking, with or without an advance.
@@ -136,7 +137,7 @@ func (s *Soak) shrinkTime(advance bool) time.Duration {
 	left := shrinkShare(spent) - used
 	if limit > 0 && advance {
 		overtime := limit + shrinkShare(limit) - time.Duration(r.Worked)
-		left = min(shrinkShare(time.Duration(s.jobs())*limit)-used, overtime)
+		left = min(shrinkShare(time.Duration(s.Pool.Jobs)*limit)-used, overtime)
 	}
 	if advance {
 		return max(left, minShrinkTime-used)
@@ -197,13 +198,29 @@ func cheaper(a, b *reports.SoakRun) bool {
 	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(a.Took, b.Took)) < 0
 }
 
-// shrinkJob returns the job that shrinks a failure.
-func (s *Soak) shrinkJob(one shrinking) job {
-	dir := s.folder(s.run(one.Run))
-	j := job{number: one.Run, shrinks: true, maxTime: 2*one.budget + s.Limits.Time}
-	j.Args = history.LoadRecords(dir).Test.OnHosts("shrink", dir, "--failure", strconv.Itoa(one.Index+1),
-		"--budget", one.budget.String(), "--seeds", "2", "--trust", "--store", filepath.Dir(s.Dir), "--"+RecordFlag, s.Dir)
-	return j
+// shrinkOptions returns the options with which a failure is shrunk.
+func (s *Soak) shrinkOptions(one shrinking) shrinker.Options {
+	o := shrinker.Options{
+		Pool: s.Pool.Share(), Budget: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
+		Soak: filepath.Base(s.Dir), Findings: s.Record.Findings(),
+	}
+	if s.Pool.Cluster == history.Simulated {
+		o.Trials = 2 // further seeds seldom change which faults are needed
+	}
+	return o
+}
+
+// shrink shrinks a failure of the run in a directory, which then has the result.
+func shrink(ctx context.Context, dir string, o shrinker.Options) error {
+	run, spec, err := runspec.LoadSame(dir, "")
+	if err != nil {
+		return err
+	}
+	s, err := shrinker.New(ctx, run, spec, o)
+	if err == nil {
+		_, err = s.Run(ctx)
+	}
+	return err
 }
 
 // noteShrink records the result of shrinking a failure of a run.
@@ -217,12 +234,12 @@ func (s *Soak) noteShrink(ctx context.Context, run *reports.SoakRun, e exit) {
 		run.Failures = finding.Of(load(s.folder(run)), report)
 	}
 	if f := run.Failures[one.Index]; f.Shrunk == "" && len(f.GoneWithout) == 0 {
-		s.Log.Info("could not shrink a failure", "run", run.Number, "error", e.reason)
+		s.Log.Info("could not shrink a failure", "run", run.Number, "error", e.err)
 	}
 }
 
 // shrunk saves the record after a failure of a run was shrunk, and reports the result.
-func (s *Soak) shrunk(run *reports.SoakRun, w Watcher) error {
+func (s *Soak) shrunk(run *reports.SoakRun) error {
 	done := s.shrinkingOf(run.Number)
 	place := s.shrinking[done].SoakPlace
 	s.shrinking = slices.Delete(s.shrinking, done, done+1)
@@ -232,6 +249,6 @@ func (s *Soak) shrunk(run *reports.SoakRun, w Watcher) error {
 	failures, places := s.Record.AllFailures()
 	i := slices.Index(places, place)
 	at := slices.IndexFunc(s.Record.Failures, func(g reports.SoakGroup) bool { return slices.Contains(g.Members, i) })
-	w.Shrunk(run, s.Record.Failures[at], failures[i].Minimal)
+	s.printShrunk(run, s.Record.Failures[at], failures[i].Minimal)
 	return nil
 }

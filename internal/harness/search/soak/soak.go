@@ -4,10 +4,12 @@
 // A soak has a directory for its runs and its record. The record is saved before and after each
 // run, so that a soak can be resumed no matter when it was killed:
 //
-//	s := &soak.Soak{Dir: dir, Record: record, Limits: limits, Draw: series.Run, Log: log}
-//	err := s.Lock()
+//	err := series.Prepare()
+//	s, err := soak.New(series, dir, record, part)
+//	s.Pool, s.Limits, s.Log = pool, limits, log
+//	err = s.Lock()
 //	defer s.Unlock()
-//	err = s.Work(ctx, watcher)
+//	err = s.Work(ctx)
 package soak
 
 import (
@@ -25,6 +27,7 @@ import (
 	"rift/checker"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
@@ -32,7 +35,8 @@ import (
 type Soak struct {
 	Dir    string
 	Record *reports.Soak
-	Part   part.Part // the runs that this machine is responsible for
+	Part   part.Part   // the runs that this machine is responsible for
+	Pool   *trial.Pool // runs the tests, and gets a line for each
 	Limits Limits
 	Log    *slog.Logger
 	// Draw returns run number n, from 1. The same number gives the same run.
@@ -48,26 +52,14 @@ type Soak struct {
 	errors    int         // how many runs in a row could not run, since this process began
 }
 
-// Limits bound what the runs of a soak may take.
+// Limits bound how many runs a soak has and keeps.
 type Limits struct {
-	Jobs int           // how many may run at once; 0 means 1
-	Keep int           // how many of the newest runs without a violation to keep in full
-	Size int64         // max bytes of all runs together
-	Time time.Duration // max time of one run, from its start to its verdict
+	Keep int   // how many of the newest runs without a violation to keep in full
+	Size int64 // max bytes of all runs together
 	// DropValid removes the directories of valid runs at once.
 	DropValid bool
 	// UntilFailure starts no run after an invalid one.
 	UntilFailure bool
-}
-
-// Watcher follows the runs of a soak.
-type Watcher interface {
-	Began(r *reports.SoakRun)
-	Ended(r *reports.SoakRun)
-	// Shrinking and Shrunk are called before and after a failure of a run is shrunk. g is the
-	// finding that it belongs to then.
-	Shrinking(r *reports.SoakRun)
-	Shrunk(r *reports.SoakRun, g reports.SoakGroup, minimal bool)
 }
 
 // Lock keeps other processes out of the soak's directory, until Unlock is called or this process

@@ -12,7 +12,9 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/interrupt"
+	"rift/internal/harness/finding"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
@@ -21,11 +23,11 @@ const maxErrors = 5
 
 // Work runs tests until a limit is reached, the context is cancelled, or tests keep failing to run.
 // If the soak was killed during some runs, Work first checks those.
-func (s *Soak) Work(ctx context.Context, w Watcher) error {
-	if err := s.recover(ctx, w); err != nil {
+func (s *Soak) Work(ctx context.Context) error {
+	if err := s.recover(ctx); err != nil {
 		return err
 	}
-	if err := s.runAll(ctx, w); err != nil {
+	if err := s.runAll(ctx); err != nil {
 		return err
 	}
 	switch r := s.Record; {
@@ -39,37 +41,43 @@ func (s *Soak) Work(ctx context.Context, w Watcher) error {
 	return s.Save()
 }
 
-// runAll keeps each slot busy for as long as there are failures to shrink, or further runs are
-// wanted. It returns when all have exited. Only the processes run in parallel, so the record needs
-// no lock.
-func (s *Soak) runAll(ctx context.Context, w Watcher) error {
+// An exit is the end of a run, or of shrinking one of its failures.
+type exit struct {
+	number  int
+	shrinks bool
+	made    trial.Outcome
+	err     error // why the run may lack a verdict
+}
+
+// runAll keeps each job busy for as long as there are failures to shrink, or further runs are
+// wanted. It returns when all have ended. Only this goroutine uses the record, so that needs no
+// lock.
+func (s *Soak) runAll(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
-	todo, exits := make(chan job), make(chan exit, s.jobs())
-	var slots sync.WaitGroup
-	for i := range s.jobs() {
-		slots.Go(func() { serveSlot(running, coreOf(i, s.jobs()), todo, exits) })
-	}
-	defer slots.Wait()
+	exits := make(chan exit, s.Pool.Jobs)
+	var jobs sync.WaitGroup
+	defer jobs.Wait()
 	defer stop() // after an error, some runs are still in progress
-	defer close(todo)
 	before, began := time.Duration(s.Record.Worked), time.Now()
 	for busy := 0; ; {
-		free := busy < s.jobs() && ctx.Err() == nil
+		s.showProgress()
+		free := busy < s.Pool.Jobs && ctx.Err() == nil
 		if next, ok := s.nextShrink(free); ok {
-			s.shrinking = append(s.shrinking, next)
-			w.Shrinking(s.run(next.Run))
-			busy++
-			todo <- s.shrinkJob(next)
+			s.shrinking, busy = append(s.shrinking, next), busy+1
+			dir, o := s.folder(s.run(next.Run)), s.shrinkOptions(next)
+			jobs.Go(func() { exits <- exit{number: next.Run, shrinks: true, err: shrink(running, dir, o)} })
 			continue
 		}
 		if free && s.Wanted() && !s.Enumeration.blocks() {
-			j, err := s.begin()
+			number, t, err := s.begin()
 			if err != nil {
 				return err
 			}
-			w.Began(s.run(j.number))
 			busy++
-			todo <- j
+			jobs.Go(func() {
+				made, err := s.Pool.Run(running, t)
+				exits <- exit{number: number, made: made, err: err}
+			})
 			continue
 		}
 		if busy == 0 {
@@ -86,7 +94,7 @@ func (s *Soak) runAll(ctx context.Context, w Watcher) error {
 		run := s.run(e.number)
 		note(ctx, run, e)
 		s.Record.Worked = history.Duration(before + time.Since(began))
-		if err := finish(run, w); err != nil {
+		if err := finish(run); err != nil {
 			return err
 		}
 	}
@@ -103,8 +111,6 @@ func (s *Soak) run(number int) *reports.SoakRun {
 	return &s.Record.Runs[index]
 }
 
-func (s *Soak) jobs() int { return max(1, s.Limits.Jobs) }
-
 // givesUp reports whether the last few tests all failed to run. Those before a resume do not count.
 func (s *Soak) givesUp() bool { return s.errors >= maxErrors }
 
@@ -113,35 +119,41 @@ func (s *Soak) givesUp() bool { return s.errors >= maxErrors }
 const repeatEvery = 20
 
 // begin generates the first run that the record lacks, and records it before it starts.
-func (s *Soak) begin() (job, error) {
+func (s *Soak) begin() (number int, t trial.Trial, err error) {
 	number, index := s.firstMissing()
 	run, err := s.next(number)
 	if err != nil {
-		return job{}, err
+		return 0, t, err
 	}
-	inputs, search := s.inputs(number), s.Record.IsSearch()
-	j := job{number: number, maxTime: s.Limits.Time, simulated: run.Test.Cluster == history.Simulated}
-	if j.simulated && run.PicksPoints && !search {
-		run.Test.KnownPoints = s.Record.Points
+	inputs, search, known := s.inputs(number), s.Record.IsSearch(), slices.Clone(s.Record.Points)
+	if run.Test.Cluster != history.Simulated {
+		t.Known = known
+	} else if run.PicksPoints && !search {
+		run.Test.KnownPoints = known
 	}
 	if run.hasInputs() {
 		if err := errors.Join(os.MkdirAll(inputs, 0o755), runspec.WriteInputs(inputs, run.Test)); err != nil {
-			return job{}, fmt.Errorf("save the inputs of run %d: %w", number, err)
+			return 0, t, fmt.Errorf("save the inputs of run %d: %w", number, err)
 		}
 	}
-	j.Args, j.EndEarly, j.Repeat = append(run.Args(inputs), "--store", filepath.Dir(s.Dir)), search, search && run.Test.Seed%repeatEvery == 1
-	if !j.simulated {
-		j.Args = append(j.Args, "--"+RecordFlag, s.Dir)
-	}
-	for _, r := range s.Record.Runs {
-		if r.Alike != "" && !slices.Contains(j.Failures, r.Alike) {
-			j.Failures = append(j.Failures, r.Alike)
-		}
-	}
+	t.Test, t.Build.Program, t.Store, t.EndEarly = run.Test, run.Program, filepath.Dir(s.Dir), search
+	t.Repeat = trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1, IfNew: true, Seen: s.symptoms()}
 	begun := run.record(number)
 	begun.Command, begun.Started = run.Command(inputs), time.Now()
 	s.Record.Runs = slices.Insert(s.Record.Runs, index, begun)
-	return j, s.saveOften()
+	return number, t, s.saveOften()
+}
+
+// symptoms returns one of each symptom that the soak's runs have had.
+func (s *Soak) symptoms() (all []finding.Symptom) {
+	for _, r := range s.Record.Runs {
+		for _, f := range r.Failures {
+			if !slices.Contains(all, f.Symptom) {
+				all = append(all, f.Symptom)
+			}
+		}
+	}
+	return all
 }
 
 // firstMissing returns the number of the first run that the record lacks, and its place there.
@@ -172,7 +184,7 @@ func (s *Soak) next(number int) (Run, error) {
 		return s.Draw(number)
 	case s.overtime():
 		return s.Basics(number, s.Record.Untried())
-	case s.Enumeration.due(s.Record, s.jobs()):
+	case s.Enumeration.due(s.Record, s.Pool.Jobs):
 		return s.Enumeration.next(number)
 	}
 	others := len(s.Record.Runs) - s.Record.Enumeration.Runs
@@ -183,7 +195,7 @@ func (s *Soak) next(number int) (Run, error) {
 }
 
 // ended makes room on the disk after a run, saves the record, and reports the run.
-func (s *Soak) ended(run *reports.SoakRun, w Watcher) error {
+func (s *Soak) ended(run *reports.SoakRun) error {
 	if s.errors++; run.Outcome != reports.OutcomeUnmade {
 		s.errors = 0
 	}
@@ -198,7 +210,7 @@ func (s *Soak) ended(run *reports.SoakRun, w Watcher) error {
 	if err := save(); err != nil {
 		return err
 	}
-	w.Ended(run)
+	s.printRun(run)
 	return nil
 }
 
@@ -212,7 +224,7 @@ func (s *Soak) saveOften() error {
 }
 
 // recover checks the histories of the runs that were killed along with the soak.
-func (s *Soak) recover(ctx context.Context, w Watcher) error {
+func (s *Soak) recover(ctx context.Context) error {
 	before := s.Record.Worked
 	for i := range s.Record.Runs {
 		run := &s.Record.Runs[i]
@@ -221,7 +233,7 @@ func (s *Soak) recover(ctx context.Context, w Watcher) error {
 		}
 		s.note(ctx, run, exit{err: errKilled})
 		s.Record.Worked = max(s.Record.Worked, before+run.Took) // they ran at the same time
-		if err := s.ended(run, w); err != nil {
+		if err := s.ended(run); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package soak
+package trial
 
 import (
 	"runtime"
@@ -13,9 +13,9 @@ func detached() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// DefaultJobs returns how many simulations this machine can run at once: one for each core, if it
+// defaultJobs returns how many simulations this machine can run at once: one for each core, if it
 // has the memory for them.
-func DefaultJobs() int {
+func defaultJobs() int {
 	const each = 2 << 30 // bytes; enough for a cluster of JVMs
 	var machine unix.Sysinfo_t
 	if unix.Sysinfo(&machine) != nil {

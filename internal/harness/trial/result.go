@@ -1,4 +1,4 @@
-package replay
+package trial
 
 import (
 	"slices"
@@ -7,10 +7,10 @@ import (
 	"rift/internal/harness/finding"
 )
 
-// A Result says what a try shows about some symptoms.
+// A Result says what a trial shows about some symptoms.
 type Result int
 
-// The results of a try.
+// The results of a trial.
 const (
 	Inconclusive Result = iota // a checker that had found one of them has no verdict
 	Passed

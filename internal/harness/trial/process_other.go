@@ -1,6 +1,6 @@
 //go:build !linux
 
-package soak
+package trial
 
 import (
 	"runtime"
@@ -11,8 +11,8 @@ import (
 // with this program.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-// DefaultJobs returns how many simulations this machine can run at once: one for each core.
-func DefaultJobs() int { return runtime.GOMAXPROCS(0) }
+// defaultJobs returns how many simulations this machine can run at once: one for each core.
+func defaultJobs() int { return runtime.GOMAXPROCS(0) }
 
 // bindThread does nothing, since only Linux can choose a core.
 func bindThread(int) {}
