@@ -163,7 +163,18 @@ test test-all race: build
 	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(SLOW_TESTS) ./... $(LEAVE_OUT)) || exit 1; \
 	  $(GO_TEST) $(ENGINE) -vet=off -ldflags "-s $(LINK)" -timeout 50m $(TEST_FLAGS) $$packages; exit=$$?; \
 	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) || exit=1; \
+	  (cd harness/rifttest && PATH=$(abspath $(BIN)):$$PATH $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) .) || exit=1; \
+	  [ "$$RIFT_FULL" = 1 ] || find */ -name '*_test.go' -not -path '*/testdata/*' -exec awk -v long='$(LONG_ONLY)' "$$COUNT_LONG" {} +; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
+
+# Counts the tests that call need.Full, and those of the packages in LONG_ONLY. It reads the source, since Go's cache hides skips.
+define COUNT_LONG
+FNR == 1 { pkg = "rift/" FILENAME; sub("/[^/]*$$", "", pkg) }
+/^func / { test = /^func Test/ && !/^func TestMain/ }
+test && (pkg ~ long || /need\.Full\(/) { count++; test = 0 }
+END { print "Left out " count " long tests, wholly or in part; `make test-all` runs them." }
+endef
+export COUNT_LONG
 
 suites: ## run Go's and CPython's own tests on Linux and in the simulation, and compare: docs/reference/system-calls.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
@@ -181,8 +192,8 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 	GOOS=darwin GOARCH=arm64 $(GO) build ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
 	$(GO) tool staticcheck ./...
-	$(GO) vet -C internal/stores ./...
-	staticcheck=$$($(GO) tool -n staticcheck) && cd internal/stores && $$staticcheck ./...
+	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest; do \
+	  (cd $$module && $(GO) vet ./... && $$staticcheck ./...) || exit 1; done
 	@unformatted=$$($(GO) tool gofumpt -l $$(git ls-files -co --exclude-standard '*.go')); \
 	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi
 	$(GO) run ./cmd/internal/dev/style

@@ -46,7 +46,7 @@ func TestCommonTyposGetAdvice(t *testing.T) {
 		"run --faults kill":               "did you mean --nemesis?",
 		"run --seeds 1..9":                "did you mean --seed?",
 		"run --jobs 2":                    "--jobs is a flag of `rift sim`",
-		"run -s 1":                        "did you mean --seed or --set or --spares or --store or --swarm or --system?",
+		"run -s 1":                        "did you mean --schedule or --seed or --set or --spares or --store or --swarm or --system?",
 		"run kv":                          "did you mean kv.yaml?",
 		"run kv.yml":                      "system file kv.yml does not exist (did you mean kv.yaml?); `rift init` creates one",
 		"kv.yaml":                         "did you mean `rift run kv.yaml`?",

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
@@ -39,12 +40,20 @@ func TestTheMainHelpIsShortAndTheFullOneHasEveryCommand(t *testing.T) {
 	}
 }
 
-func TestTheCommonFlagsComeFirst(t *testing.T) {
-	_, help, _ := rift(t, "soak", "--help")
-	_, flags, _ := strings.Cut(help, "\nCommon flags:\n")
-	common, _, _ := strings.Cut(flags, "\n\n")
-	if !strings.Contains(common, "--time") || strings.Count(common, "\n") > 6 || strings.Count(help, " --time duration") != 1 {
-		t.Error(help)
+func TestTheHelpOfAMainCommandFitsAScreen(t *testing.T) {
+	for name := range strings.FieldsSeq("init soak run sim report shrink replay adopt regress serve list doctor") {
+		var short strings.Builder
+		root.Run(t.Context(), []string{name, "--help"}, terminal.NewWriter(&short, 80), io.Discard)
+		if lines := strings.Count(short.String(), "\n"); lines > 24 || lines < 10 {
+			t.Errorf("%d lines:\n%s", lines, &short)
+		}
+		_, all, _ := rift(t, name, "--help", "--all")
+		c, _, _ := root.New(&command.App{}).Find([]string{name})
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !strings.Contains(all, " --"+f.Name+" ") {
+				t.Errorf("the whole help of %s lacks --%s", name, f.Name)
+			}
+		})
 	}
 }
 
@@ -79,7 +88,7 @@ func TestExamplesSurviveANarrowTerminal(t *testing.T) {
 	continuation, emptyDefault := regexp.MustCompile(` \\\n +`), regexp.MustCompile(`\(default\s*(\[\])?\)`)
 	eachCommand(root.New(&command.App{}), func(c *cobra.Command) {
 		var out strings.Builder
-		args := append([]string{"help"}, strings.Fields(c.CommandPath())[1:]...)
+		args := append([]string{"help", "--all"}, strings.Fields(c.CommandPath())[1:]...)
 		root.Run(t.Context(), args, terminal.NewWriter(&out, columns), io.Discard)
 		if help := continuation.ReplaceAllString(out.String(), " "); !strings.Contains(help, "\n"+c.Example+"\n") || emptyDefault.MatchString(help) {
 			t.Errorf("%s has broken examples or an empty default:\n%s", c.CommandPath(), &out)
@@ -89,7 +98,7 @@ func TestExamplesSurviveANarrowTerminal(t *testing.T) {
 
 func TestHelpShowsOneDefaultForEachFlag(t *testing.T) {
 	eachCommand(root.New(&command.App{}), func(c *cobra.Command) {
-		_, help, _ := rift(t, append([]string{"help"}, strings.Fields(c.CommandPath())[1:]...)...)
+		_, help, _ := rift(t, append([]string{"help", "--all"}, strings.Fields(c.CommandPath())[1:]...)...)
 		for line := range strings.Lines(help) {
 			if strings.Count(line, "(default") > 1 || strings.Contains(line, "--nodes") && strings.Contains(line, "1 to 9 (default 5)") {
 				t.Errorf("%s: %s", c.CommandPath(), line)

@@ -50,6 +50,9 @@ func TestReleasedFlags(t *testing.T) {
 func helpOf(t *testing.T, command []string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), built.Program(t, command[0]), append(command[1:], "--help")...)
+	if command[0] == "rift" {
+		cmd.Args = append(cmd.Args, "--all")
+	}
 	out, err := cmd.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)

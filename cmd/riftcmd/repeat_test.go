@@ -42,7 +42,10 @@ var keptFlags = map[string]struct {
 	"nemesis":           {value: "kill:leader,power"},
 	"nodes":             {value: "4"},
 	"op-timeout":        {value: "3s"},
-	"of-soak":           {}, // a replay uses the crash points that the run hit
+	"engine":            {}, // these four need the simulation, whose replays are compared byte for byte
+	"schedule":          {},
+	"holds":             {},
+	"known-points":      {},
 	"ops":               {value: "ops.jsonl"},
 	"plan":              {value: "faults.plan"},
 	"rate":              {value: "12.5"},

@@ -67,7 +67,7 @@ func TestBadUsageNamesTheFieldAndWhatIsAllowed(t *testing.T) {
 		"rnu":                                  `did you mean "run"?`,
 		"check":                                "DIR",
 		"bugs --only stale":                    "--only",
-		"bugs --seeds 0":                       "--seeds",
+		"bugs --seeds 0":                       "--trials",
 		"bench --each 0s":                      "--each",
 		"bench --faults -1":                    "--faults",
 		"bench --faults 1 --kinds kil":         `--kinds: invalid fault "kil"`,

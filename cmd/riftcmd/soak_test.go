@@ -43,9 +43,13 @@ func soaked(t *testing.T, rift string, args []string) (out string, exit int, rec
 	return string(b), cmd.ProcessState.ExitCode(), record
 }
 
-func TestASoakFindsAPlantedBug(t *testing.T) {
-	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
-	out, exit, record := soaked(t, rift, soakArgs(wasm, t.TempDir(), "--runs", "3", "--keep", "0", "--bug", "stale-read"))
+func TestAResumedSoakFindsAPlantedBug(t *testing.T) {
+	rift, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
+	_, _, first := soaked(t, rift, soakArgs(wasm, store, "--runs", "1", "--keep", "0", "--bug", "stale-read"))
+	out, exit, record := soaked(t, rift, soakArgs(wasm, store, "--runs", "3", "--resume"))
+	if len(first.Runs) != 1 || record.Resumed != 1 || record.Runs[0].Dir != first.Runs[0].Dir {
+		t.Errorf("the soak had the runs %+v, and after resuming %+v", first.Runs, record.Runs)
+	}
 	if exit != exitInvalid || record.Counts.Invalid == 0 || len(record.Failures) == 0 || !strings.Contains(out, record.Failures[0].What) || len(record.Runs) != 3 {
 		t.Fatalf("exit %d, %+v\n%s", exit, record.Counts, out)
 	}
@@ -56,6 +60,11 @@ func TestASoakFindsAPlantedBug(t *testing.T) {
 	}
 	if len(record.Behaviours) == 0 || !strings.Contains(out, "The store showed") {
 		t.Errorf("it has no behaviours:\n%s", out)
+	}
+	found := record.Failures[0]
+	list, _ := exec.Command(rift, "report", filepath.Join(store, record.Name), "--format", "findings").Output()
+	if !found.Example.Minimal || !strings.Contains(string(list), `"id": "`+found.ID) || !strings.Contains(string(list), found.Dir) {
+		t.Errorf("the finding is %+v, and is listed as %s", found, list)
 	}
 }
 

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -120,6 +121,7 @@ func Fixed(flags *pflag.FlagSet) runspec.Fixed {
 
 // Alias makes a flag of c also work under another name, such as the one that it was released with.
 func Alias(c *cobra.Command, alias, name string) {
+	c.Long += fmt.Sprintf("\n\n  --%s is another name for --%s.", alias, name)
 	earlier := c.Flags().GetNormalizeFunc()
 	c.Flags().SetNormalizeFunc(func(f *pflag.FlagSet, given string) pflag.NormalizedName {
 		if given == alias {

@@ -54,8 +54,7 @@ operations that are short enough for a bug report. It becomes store/latest.`,
 	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far (default: 10m, or 1m for WebAssembly nodes)")
 	command.HideDefault(c, "budget")
 	f.IntVar(&o.Trials, "trials", shrinker.DefaultTrials, "the most runs per candidate; on real nodes, more than half must show the violation")
-	f.IntVar(&o.seeds, "seeds", 0, "the released name of --trials for a simulated run")
-	_ = f.MarkHidden("seeds") // the flag exists
+	f.IntVar(&o.seeds, "seeds", 0, "for a simulated run, another name for --trials")
 	f.IntVar(&o.Failure, "failure", 1, "which failure to shrink, if the run's report lists several")
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)

@@ -44,7 +44,7 @@ func (a app) reportCommand() *cobra.Command {
 		},
 		RunE: func(c *cobra.Command, args []string) error { return a.report(c.Context(), args[0], format, out) },
 	}
-	c.Flags().StringVarP(&format, "format", "f", "text", "output format; see the list above")
+	c.Flags().StringVarP(&format, "format", "f", "text", "output format, such as summary, html, findings, markdown or issue")
 	c.Flags().StringVarP(&out, "out", "o", "", "output file (default: standard output)")
 	return c
 }

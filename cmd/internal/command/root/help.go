@@ -30,18 +30,18 @@ const mainSections = 3
 // commonFlags has the flags that most users of a command need, for the commands whose whole help
 // does not fit a screen.
 var commonFlags = map[string]string{
-	"soak":   "time cluster known resume name",
-	"run":    "workload nemesis time seed cluster",
-	"sim":    "workload nemesis time seed seeds",
-	"plan":   "nemesis time seed json",
-	"replay": "bin system times",
-	"shrink": "budget failure",
-	"init": "program args port client compose",
-	"report": "format out",
-	"adopt": "as bin mended force",
+	"soak":    "time cluster known resume name",
+	"run":     "workload nemesis time seed cluster",
+	"sim":     "workload nemesis time seed seeds",
+	"plan":    "nemesis time seed json",
+	"replay":  "bin system times",
+	"shrink":  "budget failure",
+	"init":    "program args port client compose",
+	"report":  "format out",
+	"adopt":   "as bin mended force",
 	"regress": "bin store",
-	"serve": "store listen",
-	"doctor": "cluster json",
+	"serve":   "store listen",
+	"doctor":  "cluster json",
 }
 
 // flagSections group the other flags of those commands.
@@ -125,8 +125,8 @@ func writeBriefly(w io.Writer, c *cobra.Command) {
 	for name := range strings.FieldsSeq(commonFlags[c.Name()]) {
 		common.AddFlag(c.Flags().Lookup(name))
 	}
-	fmt.Fprintf(w, "%s\n\nUsage: %s\n%s\n\nCommon flags:\n%s\n'rift help %s --%s' has the details and all flags.\n",
-		about, c.UseLine(), c.Example, common.FlagUsages(), c.Name(), allFlag)
+	fmt.Fprintf(w, "%s\n\nExamples:\n%s\n\nCommon flags:\n%s\n'rift help %s --%s' has the details and all flags.\n",
+		about, c.Example, common.FlagUsages(), c.Name(), allFlag)
 }
 
 func writeFlags(b *strings.Builder, c *cobra.Command) {

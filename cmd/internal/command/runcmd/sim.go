@@ -82,7 +82,6 @@ func (o *simFlags) add(c *cobra.Command) {
 	o.search.add(c)
 	c.Flags().StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
 	command.Alias(c, "run-time", "time")
-	c.Flags().Lookup("time").Usage += "; with --seeds, also called --run-time"
 	useSimDefaults(c.Flags())
 }
 

@@ -1,0 +1,3 @@
+module rift/harness/rifttest
+
+go 1.22
