@@ -52,7 +52,7 @@ func (s *Shrinker) print(result shrink.Result, made trial.Outcome, next string) 
 		how = "stopped early, so it may shrink further"
 	}
 	fmt.Fprintf(out, "\n%s, in %s and %.1f s; %s\n",
-		describe(result.Case), plural.Count(result.Runs, "run"), time.Since(s.began).Seconds(), how)
+		describe(result.Case), plural.Count(s.runs, "run"), time.Since(s.began).Seconds(), how)
 	_ = reports.WriteFinding(out, made.Run, made.Report, s.symptom) // like the other lines
 	fmt.Fprintf(out, "\n%s:\n%s", filepath.Join(made.Dir, history.PlanTextFile), indent(made.Run.Test.Plan))
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {

@@ -54,6 +54,7 @@ type Shrinker struct {
 	hits     rareHits
 
 	began   time.Time // when the search did
+	runs    int       // that it has used
 	settled bool      // it has found out which faults are needed
 	// showed is called with each candidate that shows the violation, and its run; nil: it is not
 	showed func(c shrink.Case, made trial.Outcome)
@@ -140,19 +141,20 @@ func (s *Shrinker) tryCase(ctx context.Context, try tryFunc, c shrink.Case) (shr
 		return shrink.Found{}, nil // an invalid candidate reproduces nothing
 	}
 	made, err := try(ctx, t)
-	if err != nil && ctx.Err() == nil && c.Nodes < s.run.Test.Nodes {
-		return shrink.Found{}, nil // not every system can be started with fewer nodes
+	found, fails := shrink.Found{}, err == nil && s.shows(made)
+	if fails {
+		found = evidence(made.Run, made.Report, s.symptom)
+	} else if ctx.Err() == nil && c.Nodes < s.run.Test.Nodes {
+		err = nil // not every system can be started with fewer nodes
 	}
-	if err != nil || !s.shows(made) {
-		return shrink.Found{}, err
-	}
-	found := evidence(made.Run, made.Report, s.symptom)
 	found.Use = func() {
-		if s.noteHits(c.Faults, made.Run); s.showed != nil {
-			s.showed(c, made)
+		if s.runs++; fails {
+			if s.noteHits(c.Faults, made.Run); s.showed != nil {
+				s.showed(c, made)
+			}
 		}
 	}
-	return found, nil
+	return found, err
 }
 
 // smallest runs a search. If unmodified programs are simulated with many faults, it first finds the
@@ -177,9 +179,8 @@ func (s *Shrinker) smallest(ctx context.Context, how shrink.Search, starts []shr
 	}
 	how.OnlyNeeds = false
 	result, err := how.Smallest(ctx, evidence(made.Run, made.Report, s.symptom), listed)
-	result.Runs += first.Runs
 	if err != nil && (ctx.Err() != nil || errors.Is(err, shrink.ErrNotReproduced)) {
-		first.Minimal, first.Runs = false, result.Runs
+		first.Minimal = false
 		return first, nil
 	}
 	return result, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"rift/internal/cli/plural"
 	"rift/internal/cli/terminal"
 	"rift/reports"
 )
@@ -16,7 +17,7 @@ func (s *Soak) showProgress() {
 		line += fmt.Sprintf("  %.0f runs/h", float64(ended)/time.Duration(r.Worked).Hours())
 	}
 	if r.Wanted > 0 {
-		line += fmt.Sprintf("  %d runs left", r.Wanted-r.Counts.Ended())
+		line += "  " + plural.Count(r.Wanted-r.Counts.Ended(), "run") + " left"
 	}
 	for _, one := range s.shrinking {
 		line += fmt.Sprint("  shrinking run ", one.Run)
