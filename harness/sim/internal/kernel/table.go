@@ -5,7 +5,7 @@ package kernel
 import "golang.org/x/sys/unix"
 
 // table lists every system call of Linux, with its level of support and how it deviates.
-// docs/reference/system-calls.md is generated from it, and the scripts in
+// The table in README.md is generated from it, and the scripts in
 // harness/sim/native/testdata/calls compare it with Linux.
 func table() []section {
 	return []section{

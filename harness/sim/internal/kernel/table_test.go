@@ -63,7 +63,7 @@ func markdown() string {
 }
 
 func TestTheManualHasTheTable(t *testing.T) {
-	const page, marker = "../../../../docs/reference/system-calls.md", "<!-- The rest of this page is generated: make docs -->\n"
+	const page, marker = "README.md", "<!-- The rest of this page is generated: make docs -->\n"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
