@@ -1,7 +1,7 @@
 package docsgen
 
-// A checkerRow describes a checker, or one of its methods, in docs/reference/checkers.md. Paths are
-// relative to the repository's root.
+// A checkerRow describes a checker, or one of its methods, for docs/reference/checkers.md and
+// checker/README.md. Paths are relative to the repository's root.
 type checkerRow struct {
 	code      string // the Go type that has the Check method
 	name      string // its name in results
@@ -262,7 +262,7 @@ var checkerRows = []checkerRow{
 	},
 	{
 		code: "replicas.Invariants", name: "invariants",
-		guarantee: "[Raft's safety properties](../guides/search.md#invariants)",
+		guarantee: "[Raft's safety properties](../node/testing.md#invariants)",
 		cost:      "O(n)", source: "Ongaro & Ousterhout, 2014",
 		rejects: "checker/internal/replicas/invariants_test.go",
 		accepts: "checker/internal/replicas/invariants_test.go",

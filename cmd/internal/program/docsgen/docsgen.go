@@ -1,6 +1,6 @@
 // Package docsgen generates the parts of the manual that come from the code: commands, faults,
 // workloads, checkers, guarantees, disk states and system file fields. Each part stands between a
-// pair of marker comments in a Markdown file.
+// pair of marker comments in a Markdown file. Details for developers go beside their code.
 package docsgen
 
 import (
@@ -26,24 +26,33 @@ type Docs struct {
 
 // parts maps each file to its generators, by the name of their markers.
 func (d Docs) parts() map[string]map[string]func() (string, error) {
+	kinds := slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds)
 	return map[string]map[string]func() (string, error){
 		"reference/histories.md":   {"example": d.example, "values": guarantees},
-		"reference/faults.md":      {"faults": faultSections(slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds))},
+		"reference/faults.md":      {"faults": faultSections(kinds, faultUse)},
 		"reference/disks.md":       {"states": diskStates},
 		"reference/commands.md":    {"commands": d.commands},
 		"internals/benchmarks.md":  {"faults": d.faultTimes},
-		"guides/kubernetes.md":     {"faults": faultSections(nemesis.KubernetesKinds)},
+		"guides/kubernetes.md":     {"faults": faultSections(nemesis.KubernetesKinds, faultUse)},
 		"reference/system-file.md": systemFileParts(),
-		"reference/checkers.md":    {"checkers": checkers, "models": models, "workloads": workloadTable},
+		"reference/checkers.md":    {"checkers": checkers, "workloads": workloadTable},
+
+		"../checker/README.md": {"methods": checkerMethods, "models": models},
+		"../nemesis/README.md": {"methods": faultSections(slices.Concat(kinds, nemesis.KubernetesKinds), faultMethod)},
 	}
 }
 
 // schemaFile is the JSON schema of system files. All of it is generated.
 const schemaFile = "schema/system.schema.json"
 
-// Files lists the files that are generated, or have generated parts.
+// Files lists the files that are generated, or have generated parts. A copy of the manual outside
+// the repository lacks those beside the code.
 func (d Docs) Files() []string {
-	return append(slices.Sorted(maps.Keys(d.parts())), schemaFile)
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(d.parts())), func(name string) bool {
+		_, err := os.Stat(filepath.Join(d.Dir, name))
+		return err != nil && !filepath.IsLocal(name)
+	})
+	return append(names, schemaFile)
 }
 
 // Write updates the generated parts of all files.
@@ -108,5 +117,7 @@ func (d Docs) commands() (string, error) {
 	return "```text\n" + out + "```", err
 }
 
-// link returns a link from a reference page to a file in the repository.
-func link(text, file string) string { return fmt.Sprintf("[%s](../../%s)", text, file) }
+// link returns a link from checker/README.md to a file in the repository.
+func link(text, file string) string {
+	return fmt.Sprintf("[%s](%s)", text, strings.TrimPrefix("../"+file, "../checker/"))
+}

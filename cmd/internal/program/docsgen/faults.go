@@ -16,34 +16,46 @@ import (
 // usualTargets are the targets that docs/reference/faults.md names once for all faults.
 const usualTargets = "leader, one, minority, majority, all, random"
 
+// A fact is one line about a kind of fault. It is left out if its text is empty.
+type fact struct{ label, text string }
+
+// faultUse returns what a user must know to inject a kind of fault.
+func faultUse(k nemesis.Kind) []fact {
+	return []fact{
+		{"Targets", strings.Join(slices.Concat(k.Targets, k.Named), ", ")},
+		{"Arguments", strings.Join(arguments(k), ", ")},
+		{"Requires", k.Needs},
+	}
+}
+
+// faultMethod returns how a kind of fault is injected and proven.
+func faultMethod(k nemesis.Kind) []fact {
+	return []fact{{"Method", k.How}, {"Evidence", k.Proof}}
+}
+
 // faultSections returns a generator that writes a section for each kind. A long line that an
 // earlier kind has too becomes a reference to that kind.
-func faultSections(kinds []nemesis.Kind) func() (string, error) {
+func faultSections(kinds []nemesis.Kind, facts func(nemesis.Kind) []fact) func() (string, error) {
 	const longLine = 40
 	return func() (string, error) {
-		var b strings.Builder
+		var sections []string
 		first := make(map[string]string) // line -> the first kind that has it
 		for _, k := range kinds {
-			fmt.Fprintf(&b, "### %s\n\n%s\n\n", k.Name, k.Doc)
-			item := func(label, text string) {
-				if text == "" || text == usualTargets {
-					return
+			section := fmt.Sprintf("### %s\n\n%s\n\n", k.Name, k.Doc)
+			for _, f := range facts(k) {
+				if f.text == "" || f.text == usualTargets {
+					continue
 				}
-				if earlier, seen := first[text]; seen && len(text) > longLine {
-					text = fmt.Sprintf("as for [%s](#%[1]s)", earlier)
+				if earlier, seen := first[f.text]; seen && len(f.text) > longLine {
+					f.text = fmt.Sprintf("as for [%s](#%[1]s)", earlier)
 				} else {
-					first[text] = k.Name
+					first[f.text] = k.Name
 				}
-				fmt.Fprintf(&b, "- **%s:** %s\n", label, text)
+				section += fmt.Sprintf("- **%s:** %s\n", f.label, f.text)
 			}
-			item("Targets", strings.Join(slices.Concat(k.Targets, k.Named), ", "))
-			item("Arguments", strings.Join(arguments(k), ", "))
-			item("Method", k.How)
-			item("Evidence", k.Proof)
-			item("Requires", k.Needs)
-			b.WriteString("\n")
+			sections = append(sections, strings.TrimSpace(section))
 		}
-		return b.String(), nil
+		return strings.Join(sections, "\n\n"), nil
 	}
 }
 

@@ -14,8 +14,20 @@ import (
 	"rift/workloads"
 )
 
-// checkers returns the table of checkers.
+// checkers lists what each checker verifies. The several methods of one checker are left out.
 func checkers() (string, error) {
+	var b strings.Builder
+	for _, r := range checkerRows {
+		if !strings.Contains(r.name, ": ") {
+			fmt.Fprintf(&b, "- `%s`: %s\n", r.name, r.guarantee)
+		}
+	}
+	return b.String(), nil
+}
+
+// checkerMethods returns the table of the checkers' costs, sources and tests.
+func checkerMethods() (string, error) {
+	links := strings.NewReplacer("](../", "](../docs/", "](", "](../docs/reference/")
 	rows := [][]string{{"Checker", "Checks", "Cost, source and tests"}}
 	for _, r := range checkerRows {
 		details := r.cost
@@ -26,7 +38,7 @@ func checkers() (string, error) {
 		if bugs := plantedBugs(r.name); bugs != "" {
 			details += ". Finds " + bugs
 		}
-		rows = append(rows, []string{"`" + r.name + "`", r.guarantee, details})
+		rows = append(rows, []string{"`" + r.name + "`", links.Replace(r.guarantee), details})
 	}
 	return table(rows), nil
 }
@@ -120,20 +132,26 @@ func (d Docs) example() (string, error) {
 // systemFileParts returns the generators for docs/reference/system-file.md.
 func systemFileParts() map[string]func() (string, error) {
 	parts := map[string]func() (string, error){"variables": variables}
-	for _, name := range []string{
-		"system", "node", "ports", "client", "request", "sql", "redis", "tls", "option", "fault", "kubernetes",
-		"step", "admin", "members", "list", "backup", "vary",
-	} {
+	for name := range systemfile.Fields() {
 		parts[name] = func() (string, error) { return fields(name), nil }
 	}
 	return parts
 }
 
+// shortTypes has the names that the reference defines for the most frequent types of value.
+var shortTypes = strings.NewReplacer(
+	"list of arguments, or a string for sh to run", "command",
+	"request such as POST /compact, a command, or a mapping", "step",
+	"duration, such as 30s or 2m", "duration",
+	"JSON path, such as .id", "JSON path",
+	"path that starts with /", "path",
+)
+
 // fields lists the fields of one part of a system file.
 func fields(part string) string {
 	var b strings.Builder
 	for _, f := range systemfile.Fields()[part] {
-		fmt.Fprintf(&b, "- **`%s`** (%s): %s\n", f.Name, strings.TrimPrefix(f.Value, "a "), f.Doc)
+		fmt.Fprintf(&b, "- **`%s`** (%s): %s\n", f.Name, shortTypes.Replace(strings.TrimPrefix(f.Value, "a ")), f.Doc)
 	}
 	return b.String()
 }
