@@ -112,11 +112,15 @@ func TestCheckNodesNamesWhoIsNotThere(t *testing.T) {
 	}
 }
 
-// TestTheManualsExamplesAreRead reads every example in docs/guides/plans.md.
+// TestTheManualsExamplesAreRead reads every example in the guides for plans and triggers.
 func TestTheManualsExamplesAreRead(t *testing.T) {
-	b, err := os.ReadFile("../docs/guides/plans.md")
-	if err != nil {
-		t.Fatal(err)
+	var b []byte
+	for _, page := range []string{"../docs/guides/plans.md", "../docs/guides/triggers.md"} {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b = append(b, text...)
 	}
 	examples := 0
 	for _, part := range strings.Split(string(b), "```plan\n")[1:] {

@@ -1,6 +1,6 @@
 // Package manual holds the tests that run the manual's commands as a reader would: pasted into a
 // shell, in order, in a scratch directory for each page. `make test` runs the README and
-// docs/start. With RIFT_FULL=1 the other pages run too, and so do commands that compile.
+// docs/start. With RIFT_FULL=1 the other pages run too, and so do commands that compile or soak.
 //
 // A page is read as follows.
 //

@@ -51,19 +51,20 @@ END`},
 	"docs/guides/ci.md":           {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
 	"docs/guides/crash-states.md": {before: yourStore},
 	"docs/guides/databases.md":    {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
+	"docs/guides/fixes.md":        {before: failedRun + `sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`},
 	"docs/guides/loop.md":         {programs: []string{"jq"}, before: yourStore},
 	"docs/guides/reproduce.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.
-		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR
-			sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`,
+		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR`,
 	},
-	"docs/guides/search.md": {before: yourStore},
-	"docs/guides/soak.md":   {before: yourStore},
-	"docs/guides/ssh.md":    {programs: []string{"openssl"}},
+	"docs/guides/search.md":  {before: yourStore},
+	"docs/guides/sharing.md": {before: failedRun},
+	"docs/guides/soak.md":    {before: yourStore},
+	"docs/guides/ssh.md":     {programs: []string{"openssl"}},
 
 	"docs/reference/export.md":     {programs: []string{"jq"}, before: failedRun},
 	"docs/reference/faults.md":     {before: "cp bin/node kv-v2"},
-	"docs/reference/simulation.md": {before: failedRun},
+	"docs/reference/simulation.md": {before: yourStore},
 
 	"docs/node/README.md":     {isolated: true},
 	"docs/node/clusterctl.md": {isolated: true, after: stopCluster},
@@ -88,7 +89,8 @@ END`},
 	},
 
 	"docs/internals/benchmarks.md": {programs: []string{"jq"}},
-	"docs/internals/gallery.md":    {before: "make stores STORES='badger bbolt pebble'"},
+
+	"cmd/internal/dev/gallery/findings.md": {before: "make stores STORES='badger bbolt pebble'"},
 }
 
 func (s setting) prepare(t *testing.T, sh *shell) {

@@ -30,6 +30,8 @@ var ranByCI = []string{"make build", "make chaos", "make test", "rift doctor"}
 // Kinds of commands.
 var (
 	compiles = regexp.MustCompile(`(^|\s)(make|go test) `)
+	// soak takes half a minute at least, since it shrinks what it finds.
+	soak = regexp.MustCompile(`^(bin/)?rift soak `)
 	// server runs until it is stopped, so the reader continues in another terminal.
 	server = regexp.MustCompile(`^node (gateway )?-`)
 	// experiment may take hours, and its exit code is a verdict.
@@ -128,6 +130,9 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 	if compiles.MatchString(command) {
 		need.Full(t)
 		sh.clone(t)
+	}
+	if soak.MatchString(command) {
+		need.Full(t)
 	}
 	want, stated := s.exit()
 	allowed := []int{want}

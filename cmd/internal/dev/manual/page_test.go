@@ -36,9 +36,15 @@ var (
 	fileName = regexp.MustCompile(`^(?:#|---) ([\w-]+\.\w+)$`)
 )
 
-// pages returns the names of the README and of all pages below docs.
+// besideTheCode lists the pages outside docs that have commands for a reader.
+var besideTheCode = []string{
+	"cmd/internal/dev/gallery/findings.md", "cmd/internal/dev/kubelab/README.md",
+	"cmd/internal/dev/machines/README.md", "nemesis/lossyfs/README.md",
+}
+
+// pages returns the names of the README, of those pages, and of all pages below docs.
 func pages(t *testing.T) []string {
-	names := []string{"README.md"}
+	names := append([]string{"README.md"}, besideTheCode...)
 	err := fs.WalkDir(os.DirFS(repository), "docs", func(name string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(name, ".md") {
 			names = append(names, name)
