@@ -96,7 +96,10 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 		fmt.Fprintln(r.Err, "rift:", failed)
 		fmt.Fprintln(r.Err, shell.Advice("rift: run `rift sweep` to remove the remaining faults"))
 	case failed != nil && !errors.Is(failed, harness.ErrInterrupted):
-		return judge.Outcome{}, r.reportFailure(ctx, dir, failed)
+		if _, err := os.Stat(dir); err != nil { // the run did not begin
+			return judge.Outcome{}, failed
+		}
+		return judge.Outcome{Dir: dir}, r.reportFailure(ctx, dir, failed)
 	}
 	// Check the history even after Ctrl-C.
 	return r.judge(context.WithoutCancel(ctx), dir, errors.Is(failed, harness.ErrInterrupted))

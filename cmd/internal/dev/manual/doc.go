@@ -10,8 +10,8 @@
 //     comment names ("# exits with 1"), or else with 0.
 //   - Numbers in the output may differ on real nodes, and for the store in Python, whose timing
 //     depends on the interpreter.
-//   - A YAML block that begins with a comment such as "# kv.yaml" is saved under that name. A diff
-//     block is applied to the file that its "--- NAME" line names.
+//   - A YAML or Go block that begins with a comment such as "# kv.yaml" is saved under that name. A
+//     diff block is applied to the file that its "--- NAME" line names.
 //   - A block after the comment "<!-- not run: REASON -->" is left out. That is for a synopsis, or
 //     for commands that need a special machine.
 //   - A command within a sentence is not run. A test in cmd/riftcmd checks that its flags exist.

@@ -52,7 +52,9 @@ END`},
 	"docs/guides/crash-states.md": {before: yourStore},
 	"docs/guides/databases.md":    {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
 	"docs/guides/fixes.md":        {before: failedRun + `sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`},
-	"docs/guides/loop.md":         {programs: []string{"jq"}, before: yourStore},
+	"docs/guides/go.md": {before: `GOFLAGS= # the reader runs go test in a module beside the clone
+		mkdir ../rift && mv * ../rift && cp ../rift/docs/examples/store/* . && go mod init example.com/kv`},
+	"docs/guides/loop.md": {programs: []string{"jq"}, before: yourStore},
 	"docs/guides/reproduce.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.
 		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR`,

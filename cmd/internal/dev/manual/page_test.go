@@ -33,7 +33,7 @@ type step struct {
 
 var (
 	notRun   = regexp.MustCompile(`^<!-- not run: \S.* -->$`)
-	fileName = regexp.MustCompile(`^(?:#|---) ([\w-]+\.\w+)$`)
+	fileName = regexp.MustCompile(`^(?:#|//|---) ([\w-]+\.\w+)$`)
 )
 
 // besideTheCode lists the pages outside docs that have commands for a reader.

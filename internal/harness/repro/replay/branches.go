@@ -28,8 +28,8 @@ const (
 )
 
 // Branch finds when the violation of a simulated run became likely. It repeats the run up to
-// several times, continues from each with tries other seeds, and saves how often the violation
-// recurred in the run's directory and report.
+// several times, and continues from each with tries other seeds, which change the timing and leave
+// out half of the remaining faults. It saves how often the violation recurred in the run's report.
 func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tries int) error {
 	if run.Test.Cluster != history.Simulated {
 		return usage.Errorf("--branches needs a simulated run; for this one, try `%s` first", shell.Rift("sim", "--from", run.Dir))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"rift/checker"
@@ -35,20 +36,21 @@ func (s *Shrinker) repeatTime() time.Duration {
 }
 
 // onNodes shrinks a run by repeated trials. The operations remain those that the workload generates
-// from the seed. The verdict is that of replaying the smallest run, unless the context is cancelled.
-func (s *Shrinker) onNodes(ctx context.Context) (_ checker.Verdict, err error) {
+// from the seed, and the result keeps its rounds, so that it fails reliably. The verdict is that
+// of replaying the smallest run, unless the context is cancelled.
+func (s *Shrinker) onNodes(ctx context.Context) (checker.Verdict, error) {
 	s.explainTrials()
-	t, err := newTrials(s.Pool.Store)
-	if err != nil {
-		return checker.Unknown, err
+	failed := make(map[string]trial.Outcome) // the runs with the violation, by their cases
+	defer func() {
+		for _, made := range failed {
+			_ = os.RemoveAll(made.Dir) // it does no harm
+		}
+	}()
+	s.showed = func(c shrink.Case, made trial.Outcome) {
+		_ = os.RemoveAll(failed[caseKey(c)].Dir)
+		failed[caseKey(c)] = made
 	}
-	defer func() { err = errors.Join(err, t.end()) }()
-	s.showed = func(c shrink.Case, made trial.Outcome) { t.showed = append(t.showed, shown{c, made}) }
-	try := func(ctx context.Context, candidate trial.Trial) (trial.Outcome, error) {
-		candidate.Store = t.dir
-		return s.tryOften(ctx, candidate)
-	}
-	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, try, func(run *history.Run) ([]shrink.Case, error) {
+	result, err := s.search(ctx, shrink.Search{Seeds: 1, Late: maxLate, Repeat: s.repeatTime()}, s.tryOften, func(run *history.Run) ([]shrink.Case, error) {
 		planned, ran, err := s.starts(run)
 		return []shrink.Case{planned, ran}, err
 	})
@@ -56,10 +58,13 @@ func (s *Shrinker) onNodes(ctx context.Context) (_ checker.Verdict, err error) {
 		return checker.Unknown, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	made, err := t.keep(context.WithoutCancel(ctx), result.Case, s.Soak != "")
-	if err == nil {
-		err = s.record(context.WithoutCancel(ctx), s.findCause(ctx, try, result.Case, made))
+	made := failed[caseKey(result.Case)]
+	delete(failed, caseKey(result.Case))
+	probe := func(ctx context.Context, t trial.Trial) (trial.Outcome, error) {
+		probed, err := s.tryOften(ctx, t)
+		return probed, errors.Join(err, os.RemoveAll(probed.Dir))
 	}
+	err = s.record(context.WithoutCancel(ctx), s.findCause(ctx, probe, result.Case, made))
 	if err != nil {
 		return checker.Unknown, err
 	}
@@ -83,27 +88,24 @@ func (s *Shrinker) explainTrials() {
 		100*often, 100*(1-shrink.Taken(s.Trials, often)), 100*seldom, 100*shrink.Taken(s.Trials, seldom))
 }
 
-// tryOften runs a candidate until it is clear whether enough runs reproduce the violation. It
-// returns the last run, without its results if the candidate is rejected.
+// tryOften runs a candidate until it is clear whether enough runs reproduce the violation. If so,
+// it returns the last of them, whose directory it keeps, and otherwise an empty outcome.
 func (s *Shrinker) tryOften(ctx context.Context, candidate trial.Trial) (trial.Outcome, error) {
-	needed, left := shrink.Needed(s.Trials), s.Trials
-	for {
+	for needed, left := shrink.Needed(s.Trials), s.Trials; needed <= left; left-- {
 		made, err := s.Pool.Run(ctx, candidate)
-		if err != nil {
-			return made, err
+		if err != nil && ctx.Err() == nil && candidate.Test.Nodes == s.run.Test.Nodes {
+			return trial.Outcome{}, err // which may refer to the run's logs
 		}
-		left--
-		if s.shows(made) {
-			needed--
+		if err == nil && s.shows(made) {
+			if needed--; needed == 0 {
+				return made, nil
+			}
 		}
-		switch {
-		case needed == 0:
-			return made, nil
-		case needed > left:
-			made.Report.Results = nil // not reproduced often enough
-			return made, nil
+		if err := errors.Join(err, os.RemoveAll(made.Dir)); err != nil {
+			return trial.Outcome{}, err
 		}
 	}
+	return trial.Outcome{}, nil
 }
 
 // replay measures how often the smallest run reproduces its violation.

@@ -90,8 +90,13 @@ func (s *Shrinker) Run(ctx context.Context) (checker.Verdict, error) {
 }
 
 // record notes in the directories of the run and of its smallest form what the failure needs, and
-// updates their reports.
+// updates their reports. Outside a soak, the smallest becomes the latest run.
 func (s *Shrinker) record(ctx context.Context, result finding.Shrinking) error {
+	if s.Soak == "" {
+		if err := history.PointLatest(s.Pool.Store, result.To.Dir); err != nil {
+			return err
+		}
+	}
 	err := finding.Record(result)
 	if err == nil {
 		err = judge.Refresh(ctx, s.run)

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -105,49 +103,6 @@ func TestTheSmallestSoFarIsKept(t *testing.T) {
 	}
 	if _, err = s.search(ctx, shrink.Search{Seeds: 1}, nil, only(planned)); err == nil || !strings.Contains(err.Error(), "interrupted before") {
 		t.Errorf("interrupted at once: %v", err)
-	}
-}
-
-// TestOneTrialIsKept has a directory of two trials, and what a killed search has left.
-func TestOneTrialIsKept(t *testing.T) {
-	store := t.TempDir()
-	left := filepath.Join(store, hidden+"1")
-	if err := os.Mkdir(left, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	all, err := newTrials(store)
-	if err != nil {
-		t.Fatal(err)
-	}
-	other, err := newTrials(store)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for nodes := range 2 {
-		run := newShrinker(t, io.Discard).run
-		run.Test.Started = time.Unix(int64(nodes), 0)
-		dir, err := history.Create(all.dir, run.Test)
-		if err != nil {
-			t.Fatal(err)
-		}
-		run.Test.Command = "rift run --plan " + dir + "/plan.txt"
-		if err := errors.Join(runspec.Write(dir, run.Test, run.Plan), history.WriteFile(filepath.Join(dir, history.HistoryFile), nil)); err != nil {
-			t.Fatal(err)
-		}
-		all.showed = append(all.showed, shown{shrink.Case{Nodes: nodes}, trial.Outcome{Dir: dir, Run: run}})
-	}
-	made, err := all.keep(t.Context(), shrink.Case{Nodes: 1}, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(all.end(), other.end()); err != nil {
-		t.Fatal(err)
-	}
-	if entries, _ := os.ReadDir(store); len(entries) != 2 { // the run, and the link latest
-		t.Errorf("the store has %v", entries)
-	}
-	if want := "rift run --plan " + made.Dir + "/plan.txt"; made.Run.Test.Command != want || filepath.Dir(filepath.Dir(made.Dir)) != store {
-		t.Errorf("%s is made again by %s", made.Dir, made.Run.Test.Command)
 	}
 }
 

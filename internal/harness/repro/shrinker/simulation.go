@@ -27,9 +27,6 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 	smallest, _ := s.trialOf(result.Case) // it has run
 	smallest.Repeat.IfNew = true
 	made, err := s.Pool.Keep(context.WithoutCancel(ctx), smallest)
-	if err == nil && s.Soak == "" {
-		err = history.PointLatest(s.Pool.Store, made.Dir)
-	}
 	if err != nil {
 		return checker.Unknown, err
 	}
