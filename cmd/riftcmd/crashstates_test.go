@@ -44,7 +44,7 @@ func enumerateStore(t *testing.T, engine, mistake string, done func(*reports.Soa
 		if runs == 1 {
 			args = append(args, file, "--cluster", "sim", "--seed", "1", "--crash-states")
 		}
-		out, _, record := soaked(t, built.Program(t, "rift"), args)
+		out, _, record := soaked(t, args)
 		if done(record) || record.Enumeration.Finished() {
 			return out, record
 		}
@@ -67,7 +67,7 @@ func TestJobsDoNotChangeTheRunsOfASoak(t *testing.T) {
 	// series returns the seeds and faults of the enumeration's runs and of the others.
 	series := func(jobs string) (byKind map[bool][]string, overlap bool) {
 		args := []string{"soak", file, "--cluster", "sim", "--seed", "1", "--store", t.TempDir(), "--name", "night", "--runs", "4", "--rate", "100", "--jobs", jobs}
-		out, exit, record := soaked(t, built.Program(t, "rift"), args)
+		out, exit, record := soaked(t, args)
 		if exit != exitValid || record.Counts.Valid != 4 {
 			t.Fatalf("exit %d\n%s", exit, out)
 		}

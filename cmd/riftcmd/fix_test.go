@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/reports"
@@ -114,7 +113,7 @@ func TestASoakListsEachBugOnce(t *testing.T) {
 		if runs == 1 {
 			args = append(args, file, "--seed", "1", "--crash-states", "--time", "1h")
 		}
-		out, _, now := soaked(t, built.Program(t, "rift"), args)
+		out, _, now := soaked(t, args)
 		if record = now; record.Enumeration.Finished() || record.Flags["cluster"] != history.Simulated {
 			t.Fatal(out)
 		}

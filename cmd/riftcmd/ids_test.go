@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"rift/harness/built"
 	"rift/harness/need"
 	"rift/reports"
 )
@@ -25,7 +24,7 @@ func findingsOf(t *testing.T, mistakes string, seed int) (ids []string) {
 		if runs == 1 { // with an hour to run, the soak may shrink for ten minutes
 			args = append(args, file, "--cluster", "sim", "--seed", fmt.Sprint(seed), "--crash-states", "--time", "1h")
 		}
-		_, _, record := soaked(t, built.Program(t, "rift"), args)
+		_, _, record := soaked(t, args)
 		found := slices.DeleteFunc(record.Failures, func(g reports.SoakGroup) bool { return g.ID == "" })
 		if len(found) <= strings.Count(mistakes, "+") && !record.Enumeration.Finished() {
 			continue

@@ -36,11 +36,10 @@ func TestSearchInParts(t *testing.T) {
 func TestSoakInParts(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	program, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
-	_, _, whole := soaked(t, program, soakArgs(wasm, t.TempDir(), "--runs", "3"))
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
+	_, _, whole := soaked(t, soakArgs(wasm, t.TempDir(), "--runs", "3"))
 	for _, p := range []string{"0/2", "1/2", "1/2"} {
-		out, _ := exec.CommandContext(t.Context(), program, soakArgs(wasm, store, "--runs", "3", "--part", p, "--resume")...).CombinedOutput()
-		t.Logf("%s", out)
+		t.Log(builtRift(t, soakArgs(wasm, store, "--runs", "3", "--part", p, "--resume")...))
 	}
 	_, out, errOut := rift(t, "merge", store, "--store", store)
 	merged, err := reports.ReadSoak(filepath.Join(store, "night"))

@@ -33,6 +33,24 @@ func start(t *testing.T, args ...string) *program {
 	return p
 }
 
+// startRift starts the rift from `make build`, which is killed at the end of the test.
+func startRift(t *testing.T, args ...string) *program {
+	t.Helper()
+	p := start(t, append([]string{built.Program(t, "rift")}, args...)...)
+	t.Cleanup(func() { _ = p.cmd.Process.Kill() }) // it has usually exited
+	return p
+}
+
+// signal sends the program a signal, and returns its exit code.
+func (p *program) signal(t *testing.T, s syscall.Signal) int {
+	t.Helper()
+	if err := p.cmd.Process.Signal(s); err != nil {
+		t.Fatal(err)
+	}
+	_ = p.wait() // the exit code is the result
+	return p.cmd.ProcessState.ExitCode()
+}
+
 // process runs the rift from `make build` in a separate process. Without the race detector,
 // simulations and long histories are much faster.
 func process(t *testing.T, args ...string) (code int, out, errOut string) {

@@ -12,8 +12,7 @@ import (
 // simulateSharded runs simulated tests of the sharded system.
 func simulateSharded(t *testing.T, args ...string) (code int, out string) {
 	t.Helper()
-	code, out, errOut := process(t, append([]string{"sim", "--system", "sharded", "--store", t.TempDir()}, args...)...)
-	return code, out + errOut
+	return builtRift(t, append([]string{"sim", "--system", "sharded", "--store", t.TempDir()}, args...)...)
 }
 
 func TestShardsSurviveAPowerFailureDuringAMove(t *testing.T) {

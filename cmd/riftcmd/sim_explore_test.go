@@ -24,30 +24,18 @@ func builtRift(t *testing.T, args ...string) (code int, out string) {
 	return cmd.ProcessState.ExitCode(), string(printed)
 }
 
+// The system node-etcd is checked against the model of etcd.
 func TestRandomRequestsPassTheNodeAndCatchItsBugs(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	for bug, want := range map[string]int{"": exitValid, "dirty-abort": exitInvalid, "sticky-lease": exitInvalid, "watch-gap": exitInvalid} {
-		args := []string{"sim", "-w", "random-requests", "-n", "3", "--nemesis", "kill:leader", "--time", "5s", "--rate", "200", "--seed", "1", "--store", t.TempDir()}
-		if bug != "" {
-			args = append(args, "--bug", bug)
-		}
-		if code, out := builtRift(t, args...); code != want || bug != "" && !strings.Contains(out, "returned a wrong response") {
-			t.Errorf("bug %q: exit code %d\n%s", bug, code, out)
-		}
-	}
-}
-
-func TestEtcdsModelPassesTheNodeAndCatchesItsBugs(t *testing.T) {
-	need.Full(t)
-	t.Parallel()
-	for bug, want := range map[string]int{"": exitValid, "sticky-lease": exitInvalid} {
-		args := []string{"sim", "node-etcd", "-w", "random-requests", "-n", "3", "--nemesis", "kill:leader", "--time", "5s", "--rate", "200", "--seed", "1", "--store", t.TempDir()}
-		if bug != "" {
-			args = append(args, "--bug", bug)
-		}
-		if code, out := builtRift(t, args...); code != want || bug != "" && !strings.Contains(out, "returned a wrong response") {
-			t.Errorf("bug %q: exit code %d\n%s", bug, code, out)
+	for system, bugs := range map[string][]string{"node": {"", "dirty-abort", "sticky-lease", "watch-gap"}, "node-etcd": {"", "sticky-lease"}} {
+		for _, bug := range bugs {
+			args := []string{"sim", system, "-w", "random-requests", "-n", "3", "--nemesis", "kill:leader", "--time", "5s", "--rate", "200", "--seed", "1", "--store", t.TempDir()}
+			if bug == "" {
+				expect(t, exitValid, "VALID", args...)
+			} else {
+				expect(t, exitInvalid, "returned a wrong response", append(args, "--bug", bug)...)
+			}
 		}
 	}
 }

@@ -1,12 +1,10 @@
 package riftcmd
 
 import (
-	"bytes"
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,18 +22,13 @@ func searchArgs(wasm, store string, more ...string) []string {
 
 func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
 	t.Parallel()
-	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
-	store := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--bug", "stale-read", "--seeds", "1..30", "--jobs", "1")...).CombinedOutput()
-	failed := new(exec.ExitError)
-	if !errors.As(err, &failed) || failed.ExitCode() != exitInvalid {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	if text := string(out); !strings.Contains(text, " 1 invalid") || !regexp.MustCompile(`Seen in seed \d+, as linearizable \(`).MatchString(text) {
-		t.Errorf("it prints:\n%s", text)
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
+	exit, out := builtRift(t, searchArgs(wasm, store, "--bug", "stale-read", "--seeds", "1..30", "--jobs", "1")...)
+	if exit != exitInvalid || !strings.Contains(out, " 1 invalid") || !regexp.MustCompile(`Seen in seed \d+, as linearizable \(`).MatchString(out) {
+		t.Fatalf("exit %d\n%s", exit, out)
 	}
 	folders, err := filepath.Glob(filepath.Join(store, "register", "*"))
-	if err != nil || len(folders) != 1+strings.Count(string(out), " unknown     ") {
+	if err != nil || len(folders) != 1+strings.Count(out, " unknown     ") {
 		t.Fatalf("only the directories of runs that are not valid should be kept: %v, %v", folders, err)
 	}
 	checkComplete(t, filepath.Join(store, "latest"))
@@ -44,66 +37,38 @@ func TestSearchFindsAPlantedBugAndStops(t *testing.T) {
 func TestSearchOfAHealthyNodeLeavesNothing(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
-	store := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--seeds", "1..2", "--jobs", "2", "--keep-going")...)
-	out, err := cmd.CombinedOutput()
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
+	code, out := builtRift(t, searchArgs(wasm, store, "--seeds", "1..2", "--jobs", "2", "--keep-going")...)
 	// Such a short run may be inconclusive, if its faults find no target.
-	if code := cmd.ProcessState.ExitCode(); code != exitValid && code != exitUnknown || !strings.Contains(string(out), "Rare situations that were never reached") {
-		t.Fatalf("%v\n%s", err, out)
+	if code != exitValid && code != exitUnknown || !strings.Contains(out, "Rare situations that were never reached") {
+		t.Fatalf("exit %d\n%s", code, out)
 	}
-	if folders, err := filepath.Glob(filepath.Join(store, "register", "*")); err != nil || len(folders) != strings.Count(string(out), " unknown     ") {
+	if folders, err := filepath.Glob(filepath.Join(store, "register", "*")); err != nil || len(folders) != strings.Count(out, " unknown     ") {
 		t.Errorf("left: %v, %v\n%s", folders, err, out)
 	}
 }
 
 func TestCtrlCLeavesCompleteFolders(t *testing.T) {
-	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
-	store := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), rift, searchArgs(wasm, store, "--seeds", "1..1000", "--time", "10m", "--jobs", "1")...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	dir := firstRecord(t, store)
-	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != exitUnknown {
-		t.Errorf("%v\n%s", err, said.String())
-	}
-	if !strings.Contains(said.String(), "1 interrupted") {
-		t.Errorf("it tells:\n%s", said.String())
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
+	p := startRift(t, searchArgs(wasm, store, "--seeds", "1..1000", "--time", "10m", "--jobs", "1")...)
+	dir := recorded(t, filepath.Join(store, "register"), 1)
+	if exit := p.signal(t, syscall.SIGINT); exit != exitUnknown || !strings.Contains(p.output(), "1 interrupted") {
+		t.Errorf("exit %d\n%s", exit, p.output())
 	}
 	checkComplete(t, dir)
 }
 
-// firstRecord waits until a run has recorded something, and returns its directory.
-func firstRecord(t *testing.T, store string) string {
+// recorded waits until n of the runs in a directory have a history, and returns the first of them.
+func recorded(t *testing.T, runs string, n int) string {
 	t.Helper()
-	return firstRecordIn(t, filepath.Join(store, "register"))
-}
-
-func firstRecordIn(t *testing.T, runs string) string {
-	t.Helper()
-	every := time.NewTicker(20 * time.Millisecond)
-	defer every.Stop()
-	for {
-		select {
-		case <-t.Context().Done():
-			t.Fatal("no run has recorded anything")
-		case <-every.C:
-		}
-		files, err := filepath.Glob(filepath.Join(runs, "*", history.HistoryFile))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range files {
-			if info, err := os.Stat(file); err == nil && info.Size() > 0 {
-				return filepath.Dir(file)
-			}
+	for every := time.Tick(20 * time.Millisecond); ; <-every {
+		files, _ := filepath.Glob(filepath.Join(runs, "*", history.HistoryFile)) // the pattern is valid
+		files = slices.DeleteFunc(files, func(file string) bool {
+			info, err := os.Stat(file)
+			return err != nil || info.Size() == 0
+		})
+		if len(files) >= n {
+			return filepath.Dir(files[0])
 		}
 	}
 }

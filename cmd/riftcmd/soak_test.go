@@ -1,18 +1,15 @@
 package riftcmd
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"rift/harness/built"
 	"rift/harness/history"
@@ -29,24 +26,26 @@ func soakArgs(wasm, store string, more ...string) []string {
 }
 
 // soaked runs a soak to its end.
-func soaked(t *testing.T, rift string, args []string) (out string, exit int, record *reports.Soak) {
+func soaked(t *testing.T, args []string) (out string, exit int, record *reports.Soak) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), rift, args...)
-	b, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil {
-		t.Fatal(err)
-	}
-	record, err = reports.ReadSoak(filepath.Join(args[slices.Index(args, "--store")+1], "night"))
+	exit, out = builtRift(t, args...)
+	return out, exit, recordOf(t, args, out)
+}
+
+// recordOf returns the record of the soak that has been run with some arguments.
+func recordOf(t *testing.T, args []string, out string) *reports.Soak {
+	t.Helper()
+	record, err := reports.ReadSoak(filepath.Join(args[slices.Index(args, "--store")+1], "night"))
 	if err != nil {
-		t.Fatalf("%v\n%s", err, b)
+		t.Fatalf("%v\n%s", err, out)
 	}
-	return string(b), cmd.ProcessState.ExitCode(), record
+	return record
 }
 
 func TestAResumedSoakFindsAPlantedBug(t *testing.T) {
-	rift, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
-	_, _, first := soaked(t, rift, soakArgs(wasm, store, "--runs", "1", "--keep", "0", "--bug", "stale-read"))
-	out, exit, record := soaked(t, rift, soakArgs(wasm, store, "--runs", "3", "--resume"))
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
+	_, _, first := soaked(t, soakArgs(wasm, store, "--runs", "1", "--keep", "0", "--bug", "stale-read"))
+	out, exit, record := soaked(t, soakArgs(wasm, store, "--runs", "3", "--resume"))
 	if len(first.Runs) != 1 || record.Resumed != 1 || record.Runs[0].Dir != first.Runs[0].Dir {
 		t.Errorf("the soak had the runs %+v, and after resuming %+v", first.Runs, record.Runs)
 	}
@@ -62,20 +61,19 @@ func TestAResumedSoakFindsAPlantedBug(t *testing.T) {
 		t.Errorf("it has no behaviours:\n%s", out)
 	}
 	found := record.Failures[0]
-	list, _ := exec.Command(rift, "report", filepath.Join(store, record.Name), "--format", "findings").Output()
-	if !found.Example.Minimal || !strings.Contains(string(list), `"id": "`+found.ID) || !strings.Contains(string(list), found.Dir) {
+	_, list, _ := rift(t, "report", filepath.Join(store, record.Name), "--format", "findings")
+	if !found.Example.Minimal || !strings.Contains(list, `"id": "`+found.ID) || !strings.Contains(list, found.Dir) {
 		t.Errorf("the finding is %+v, and is listed as %s", found, list)
 	}
 }
 
 func TestAListedFailureKeepsItsVerdictButNotItsExitCode(t *testing.T) {
 	need.Full(t)
-	rift, wasm, store := built.Program(t, "rift"), built.Program(t, "node.wasm"), t.TempDir()
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	args := []string{"soak", "--cluster", "sim", "--bin", wasm, "--store", store, "--bug", "watch-gap", "-w", "watch", "--nemesis", "clock", "--runs", "1", "--run-time", "3s", "--seed", "1"}
 	night := func(name string, more ...string) (string, int) {
-		cmd := exec.Command(rift, slices.Concat(args, []string{"--name", name}, more)...)
-		out, _ := cmd.CombinedOutput()
-		return string(out), cmd.ProcessState.ExitCode()
+		exit, out := builtRift(t, slices.Concat(args, []string{"--name", name}, more)...)
+		return out, exit
 	}
 	if out, exit := night("monday"); exit != exitInvalid || strings.Contains(out, "[new]") {
 		t.Fatalf("exit %d\n%s", exit, out)
@@ -115,30 +113,19 @@ func TestASoakIsRefusedBeforeItBegins(t *testing.T) {
 // TestAKilledSoakGoesOn kills a soak with SIGKILL in the middle of a run.
 func TestAKilledSoakGoesOn(t *testing.T) {
 	need.Full(t)
-	rift, wasm := built.Program(t, "rift"), built.Program(t, "node.wasm")
-	store := t.TempDir()
+	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	args := soakArgs(wasm, store, "--runs", "2", "--run-time", "30m", "--jobs", "1")
-	cmd := exec.CommandContext(t.Context(), rift, args...)
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	dir := firstRecordIn(t, filepath.Join(store, "night"))
-	if _, exit, _ := soaked(t, rift, append(args, "--resume")); exit != exitFailed {
+	first := startRift(t, args...)
+	dir := recorded(t, filepath.Join(store, "night"), 1)
+	if _, exit, _ := soaked(t, append(args, "--resume")); exit != exitFailed {
 		t.Errorf("a second rift worked in the same folder: exit %d", exit)
 	}
-	if err := cmd.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = cmd.Wait() // it was killed
+	first.signal(t, syscall.SIGKILL)
 	if _, err := os.Stat(filepath.Join(dir, history.ResultsFile)); !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("the run had ended before the soak was killed: %v", err)
 	}
-	if out, err := exec.Command(rift, append(args, "--resume", "--rate", "5")...).CombinedOutput(); err == nil || !strings.Contains(string(out), "cannot change --rate to 5") {
-		t.Errorf("another soak went on in its place: %v\n%s", err, out)
-	}
-	out, exit, record := signalSecondRun(t, rift, append(args, "--resume"), store, syscall.SIGINT)
+	expect(t, exitUsage, "cannot change --rate to 5", append(args, "--resume", "--rate", "5")...)
+	out, exit, record := signalSecondRun(t, append(args, "--resume"), store, syscall.SIGINT)
 	if exit != exitUnknown || record.State != reports.SoakStopped && record.State != reports.SoakDone || record.Resumed != 1 || len(record.Runs) != 2 {
 		t.Fatalf("exit %d, %+v\n%s", exit, record, out)
 	}
@@ -152,10 +139,10 @@ func TestAKilledSoakGoesOn(t *testing.T) {
 
 func TestAllRunsOfAKilledSoakAreChecked(t *testing.T) {
 	need.Full(t)
-	rift, store := built.Program(t, "rift"), t.TempDir()
+	store := t.TempDir()
 	args := soakArgs(built.Program(t, "node.wasm"), store, "--runs", "2", "--run-time", "30m", "--jobs", "2")
-	signalSecondRun(t, rift, args, store, syscall.SIGKILL)
-	out, _, record := soaked(t, rift, append(args, "--resume"))
+	signalSecondRun(t, args, store, syscall.SIGKILL)
+	out, _, record := soaked(t, append(args, "--resume"))
 	if record.Counts.Interrupted != 2 || len(record.Runs) != 2 || record.State != reports.SoakDone {
 		t.Fatalf("%s: %+v\n%s", record.State, record.Counts, out)
 	}
@@ -165,41 +152,12 @@ func TestAllRunsOfAKilledSoakAreChecked(t *testing.T) {
 }
 
 // signalSecondRun starts a soak, and sends it a signal once two runs have a history.
-func signalSecondRun(t *testing.T, rift string, args []string, store string, sig syscall.Signal) (out string, exit int, record *reports.Soak) {
+func signalSecondRun(t *testing.T, args []string, store string, sig syscall.Signal) (out string, exit int, record *reports.Soak) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), rift, args...)
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	every := time.NewTicker(20 * time.Millisecond)
-	defer every.Stop()
-	for range every.C {
-		if t.Context().Err() != nil {
-			t.Fatal("there is no second run")
-		}
-		if found, _ := filepath.Glob(filepath.Join(store, "night", "*", history.HistoryFile)); len(found) == 2 && min(bytesIn(found[0]), bytesIn(found[1])) > 0 {
-			break
-		}
-	}
-	if err := cmd.Process.Signal(sig); err != nil {
-		t.Fatal(err)
-	}
-	_ = cmd.Wait() // the exit code tells
-	record, err := reports.ReadSoak(filepath.Join(store, "night"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return said.String(), cmd.ProcessState.ExitCode(), record
-}
-
-func bytesIn(path string) int64 {
-	info, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	return info.Size()
+	p := startRift(t, args...)
+	recorded(t, filepath.Join(store, "night"), 2)
+	exit = p.signal(t, sig)
+	return p.output(), exit, recordOf(t, args, p.output())
 }
 
 func TestASoakGivesUpIfNodesDoNotStart(t *testing.T) {
@@ -210,7 +168,7 @@ func TestASoakGivesUpIfNodesDoNotStart(t *testing.T) {
 		"soak", "--system", kvFile(t, ", -no-such-flag"), "--cluster", "local", "--store", store, "--name", "night", "--runs", "9",
 		"--run-time", "2s", "--nemesis", "kill",
 	}
-	out, exit, record := soaked(t, built.Program(t, "rift"), args)
+	out, exit, record := soaked(t, args)
 	if exit != exitFailed || len(record.Runs) != 5 || !strings.Contains(out, "No test could be run.") {
 		t.Errorf("exit %d after %d runs, want %d after 5\n%s", exit, len(record.Runs), exitFailed, out)
 	}

@@ -20,7 +20,7 @@ func TestAListedIDHidesNoOtherLostWrite(t *testing.T) {
 	night := func(mistake, runs string, more ...string) (string, int, *reports.Soak) {
 		file := crashStore(t, "log", mistake)
 		args := []string{"soak", file, "--store", filepath.Dir(file), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", runs}
-		return soaked(t, built.Program(t, "rift"), slices.Concat(args, []string{"-w", "durability", "--nemesis", "power:one", "--run-time", "4s", "--rate", "60", "-c", "2"}, more))
+		return soaked(t, slices.Concat(args, []string{"-w", "durability", "--nemesis", "power:one", "--run-time", "4s", "--rate", "60", "-c", "2"}, more))
 	}
 	out, exit, first := night("sync-first", "1")
 	if exit != exitInvalid || first.Failures[0].ID == "" {
@@ -44,9 +44,9 @@ func TestASoakThatGaveUpIsNotValidAndResumes(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	file := crashStore(t, "log", "none")
-	rift, program := built.Program(t, "rift"), filepath.Join(filepath.Dir(file), "kv")
+	program := filepath.Join(filepath.Dir(file), "kv")
 	resume := func(runs string, more ...string) (string, int, *reports.Soak) {
-		return soaked(t, rift, append([]string{"soak", "--resume", "--store", filepath.Dir(file), "--name", "night", "--runs", runs}, more...))
+		return soaked(t, append([]string{"soak", "--resume", "--store", filepath.Dir(file), "--name", "night", "--runs", runs}, more...))
 	}
 	if out, exit, _ := resume("6", file, "--seed", "1", "--jobs", "1", "-w", "durability", "--nemesis", "kill", "--disk", "host", "--run-time", "3s", "--rate", "60"); exit != exitValid {
 		t.Fatalf("exit %d\n%s", exit, out)
@@ -68,11 +68,11 @@ func TestASoakTriesTheBasicFaultsBeforeItEnds(t *testing.T) {
 		"soak", "--cluster", "sim", "--bin", built.Program(t, "node.wasm"), "--name", "night", "--seed", "3", "--jobs", "1", "--nodes", "3",
 		"--run-time", "6s", "-w", "register", "--nemesis", "kill,partition,pause,clock",
 	}
-	out, exit, record := soaked(t, built.Program(t, "rift"), append(args, "--store", t.TempDir(), "--runs", "1"))
+	out, exit, record := soaked(t, append(args, "--store", t.TempDir(), "--runs", "1"))
 	if exit != exitUnknown || len(record.Untried()) == 0 {
 		t.Fatalf("one run: exit %d\n%s", exit, out)
 	}
-	out, exit, record = soaked(t, built.Program(t, "rift"), append(args, "--store", t.TempDir(), "--time", "1ms"))
+	out, exit, record = soaked(t, append(args, "--store", t.TempDir(), "--time", "1ms"))
 	if exit != exitValid || len(record.Runs) != 2 {
 		t.Errorf("no time: exit %d\n%s", exit, out)
 	}

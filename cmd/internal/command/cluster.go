@@ -134,12 +134,3 @@ func ClusterFlag(c *cobra.Command, cluster *string) {
 
 // CheckCluster returns a usage error unless cluster is a valid value of --cluster.
 func CheckCluster(cluster string) error { return usage.OneOf("--cluster", cluster, runner.Clusters) }
-
-// ClusterFor resolves --cluster auto for a system that runs on only one kind of cluster. Otherwise
-// it returns cluster unchanged.
-func ClusterFor(cluster string, s harness.System) string {
-	if cluster == "auto" {
-		return cmp.Or(harness.TraitsOf(s).Cluster, cluster)
-	}
-	return cluster
-}

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,15 @@ import (
 // Clusters lists the values of --cluster. auto means docker if it is available, and otherwise
 // local.
 var Clusters = []string{"auto", "docker", "local", harness.SSH, history.Kubernetes}
+
+// ClusterFor resolves --cluster auto for a system that runs on only one kind of cluster. Otherwise
+// it returns cluster unchanged.
+func ClusterFor(cluster string, s harness.System) string {
+	if cluster == "auto" {
+		return cmp.Or(harness.TraitsOf(s).Cluster, cluster)
+	}
+	return cluster
+}
 
 // StartDocker is the advice for when Docker does not respond.
 const StartDocker = "start Docker (`systemctl start docker`) and join the docker group, or omit --cluster to use whatever works here"

@@ -9,6 +9,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/bughunt"
 	"rift/internal/harness/trial"
@@ -74,7 +75,7 @@ func (a app) bugs(ctx context.Context, o bugsFlags) error {
 	if err != nil {
 		return err
 	}
-	pool := a.Pool(command.ClusterFor(o.cluster, system), o.store, trial.Limits{})
+	pool := a.Pool(runner.ClusterFor(o.cluster, system), o.store, trial.Limits{})
 	defer pool.Close()
 	var results []bughunt.Result
 	for i, test := range tests {

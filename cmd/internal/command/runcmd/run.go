@@ -89,7 +89,7 @@ func (a app) run(c *cobra.Command, o *simFlags, cluster string) error {
 	if err != nil {
 		return err
 	}
-	cluster = command.ClusterFor(cluster, spec.System)
+	cluster = runner.ClusterFor(cluster, spec.System)
 	done, err := a.ReachNodes(ctx, cluster)
 	switch {
 	case errors.Is(err, reexec.ErrNowhere) && cluster == "auto":

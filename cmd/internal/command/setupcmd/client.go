@@ -22,6 +22,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/history/exchange"
 	"rift/internal/systemfile"
@@ -95,7 +96,7 @@ func (a app) clientOfNodes(c *cobra.Command, o clientFlags) error {
 	if _, ok := s.(described); !ok {
 		return usage.Errorf("%s is not defined by a system file; expected a file such as kv.yaml", s.Name())
 	}
-	o.cluster = command.ClusterFor(o.cluster, s)
+	o.cluster = runner.ClusterFor(o.cluster, s)
 	if done, err := a.ReachNodes(c.Context(), o.cluster); done || err != nil {
 		return err
 	}

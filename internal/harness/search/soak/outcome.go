@@ -52,7 +52,7 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
 	if run.Dir = filepath.Base(dir); e.made.Run == nil {
 		loaded = load(dir)
 	}
-	if loaded.Test.Command != "" && strings.Contains(run.Command, inputsPrefix) {
+	if _, err := os.Stat(s.inputs(run.Number)); err == nil && loaded.Test.Command != "" {
 		run.Command = loaded.Test.Command
 		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
 	}

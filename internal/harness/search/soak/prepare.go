@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/trial"
@@ -32,9 +33,11 @@ func (s *Series) Prepare() error {
 		}
 	}
 	system, err := runspec.FindSystem(o.System, o.Program)
-	if err == nil {
-		err = exportSecrets(system, o.Set)
+	if err != nil {
+		return err
 	}
+	s.Cluster = runner.ClusterFor(s.Cluster, system)
+	err = exportSecrets(system, o.Set)
 	if err == nil && len(s.Workloads) == 0 {
 		err = s.pickWorkloads(system)
 	}

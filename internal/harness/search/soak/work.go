@@ -125,7 +125,7 @@ func (s *Soak) begin() (number int, t trial.Trial, err error) {
 	if err != nil {
 		return 0, t, err
 	}
-	inputs, search, known := s.inputs(number), s.Record.IsSearch(), slices.Clone(s.Record.Points)
+	inputs, search, known := s.inputs(number), s.Record.IsSearch(), s.Record.Points
 	if run.Test.Cluster != history.Simulated {
 		t.Known = known
 	} else if run.PicksPoints && !search {
@@ -165,12 +165,10 @@ func (s *Soak) firstMissing() (number, index int) {
 	}
 }
 
-const inputsPrefix = ".inputs-"
-
 // inputs returns the directory with the files that a run's command names, until the run has its own
 // copies.
 func (s *Soak) inputs(number int) string {
-	name := fmt.Sprint(inputsPrefix, number)
+	name := fmt.Sprint(".inputs-", number)
 	if !s.Record.Kept() { // other searches may share its directory
 		name += fmt.Sprint("-", s.Record.Started.UnixNano())
 	}
