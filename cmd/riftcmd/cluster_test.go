@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/harness/trial"
 )
 
 // needCluster marks a test that needs real nodes. Such tests mostly wait, so they run in parallel.
@@ -26,7 +28,12 @@ func needCluster(t *testing.T) {
 	t.Parallel()
 }
 
-func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
+func TestMain(m *testing.M) {
+	if slices.Contains(os.Args, trial.WorkerCommand) { // a command in a test's process has started it
+		Main()
+	}
+	os.Exit(built.Main(m))
+}
 
 // checkKept requires a run without violations in which every kind of fault took effect. It
 // tolerates too few successful operations, which can happen on a busy machine. The evidence checker

@@ -39,7 +39,13 @@ func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tr
 		return usage.Errorf("%s: the run has no violation to reproduce", run.Dir)
 	}
 	noteOtherBuild(r.Pool.Err, run)
-	b := brancher{r.Pool, run, trial.BuildOf(s), finding.Symptoms(report), tries}
+	b := brancher{pool: r.Pool, run: run, build: trial.BuildOf(s), tries: tries}
+	for _, f := range finding.Of(run, report) {
+		b.wanted = append(b.wanted, f.Symptom)
+		for _, also := range f.Also { // a branch may end before the failure's main symptom
+			b.wanted = append(b.wanted, finding.Symptom{Violation: also})
+		}
+	}
 	start, _ := store.MainPhase(run)
 	_, end, found := runner.FirstViolation(run, report)
 	if !found {
