@@ -71,7 +71,7 @@ func (s scenario) run() (*history.Run, checker.Report) {
 	}}
 	calls := s.calls(run, r)
 	victims := s.apply(calls)
-	run.History = record(calls)
+	run.History = historyOf(calls)
 	return run, s.judge(run, victims)
 }
 
@@ -302,8 +302,8 @@ func (s scenario) apply(calls []*call) []victim {
 	return victims
 }
 
-// record turns the calls into events and gives the calls their indexes.
-func record(calls []*call) history.History {
+// historyOf turns the calls into events and gives the calls their indexes.
+func historyOf(calls []*call) history.History {
 	type end struct {
 		c    *call
 		at   time.Duration

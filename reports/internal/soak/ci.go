@@ -3,35 +3,38 @@ package soak
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"rift/internal/cli/plural"
+	"rift/internal/harness/search/record"
 	"rift/internal/prose"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
 )
 
 // WriteMarkdown writes soak.md, a summary for a CI job's page.
-func WriteMarkdown(w io.Writer, s *Soak) error {
+func WriteMarkdown(w io.Writer, soak *record.Soak) error {
+	s := summary{soak}
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s %s: %s\n\n%s\n\n%s.\n\n",
 		prose.Mark(s.Verdict), s.Verdict, render.MarkdownText(s.Name), render.MarkdownText(s.Reason), render.MarkdownText(s.Counts.String()))
 	for _, part := range []struct {
 		head   string
-		groups []Group
+		groups []record.Group
 	}{{failuresHeading, s.Failures}, {unprovenHeading, s.Unproven}} {
 		if len(part.groups) == 0 {
 			continue
 		}
 		fmt.Fprintf(&b, "### %s\n\n", part.head)
 		for _, g := range part.groups {
-			first := s.example(g)
+			first := record.Example(s.Soak, g)
 			if g.Title == "" {
-				fmt.Fprintf(&b, "**%s** in %s. %s\n\n", render.MarkdownText(g.title()), s.numbers(g), render.MarkdownText(first.Reason))
+				fmt.Fprintf(&b, "**%s** in %s. %s\n\n", render.MarkdownText(title(g)), s.numbers(g), render.MarkdownText(first.Reason))
 			} else {
 				fmt.Fprintf(&b, "#### %s\n\n%s%s\n\n",
-					render.MarkdownText(g.title()), render.MarkdownSteps(s.story(g)), render.MarkdownText(g.Basis+" "+s.extent(g)))
+					render.MarkdownText(title(g)), render.MarkdownSteps(s.story(g)), render.MarkdownText(g.Basis+" "+s.extent(g)))
 			}
 			b.WriteString(render.MarkdownCode("sh", s.commandLines(first)) + "\n")
 		}
@@ -47,7 +50,7 @@ func WriteMarkdown(w io.Writer, s *Soak) error {
 	rows := [][]string{{"run", "outcome", "workload", "faults", "seed", "operations", "duration"}}
 	for _, r := range s.Runs {
 		rows = append(rows, []string{
-			fmt.Sprint(r.Number), r.Outcome.Sign() + " " + r.Outcome.text(), r.Workload, strings.Join(r.Faults, ", "), fmt.Sprint(r.Seed),
+			fmt.Sprint(r.Number), r.Outcome.Sign() + " " + record.Word(r.Outcome), r.Workload, strings.Join(r.Faults, ", "), fmt.Sprint(r.Seed),
 			plural.Thousands(r.Succeeded),
 			time.Duration(r.Took).Round(time.Second).String(),
 		})
@@ -61,13 +64,14 @@ func WriteMarkdown(w io.Writer, s *Soak) error {
 }
 
 // WriteJUnit writes soak.xml, with a test case for each finished run.
-func WriteJUnit(w io.Writer, s *Soak) error {
+func WriteJUnit(w io.Writer, soak *record.Soak) error {
+	s := summary{soak}
 	suite := render.JUnitSuite{
 		Name:       "rift." + s.Name,
 		Time:       render.JUnitTime(time.Duration(s.Worked)),
 		Properties: render.JUnitProperties(s.Verdict, s.Reason, s.facts()),
 	}
-	excused := s.excusedRuns()
+	unexcused := record.UnexcusedRuns(s.Soak, s.Failures...)
 	for _, r := range s.Runs {
 		if !r.Ended() {
 			continue
@@ -79,15 +83,15 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 		}
 		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(s.commandLines(r), "\n"))
 		switch {
-		case r.Outcome == OutcomeValid:
+		case r.Outcome == record.OutcomeValid:
 			c.Out = r.Reason
-		case r.Outcome == OutcomeInvalid && excused(r):
+		case r.Outcome == record.OutcomeInvalid && !slices.Contains(unexcused, r.Number):
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: "listed as known: " + r.Alike, Type: string(r.Outcome), Body: body}
-		case r.Outcome == OutcomeInvalid:
+		case r.Outcome == record.OutcomeInvalid:
 			suite.Failures++
 			c.Failure = &render.JUnitProblem{Message: r.Alike, Type: string(r.Outcome), Body: body}
-		case r.Outcome == OutcomeInterrupted:
+		case r.Outcome == record.OutcomeInterrupted:
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: r.Reason, Type: string(r.Outcome)}
 		default:
@@ -96,14 +100,14 @@ func WriteJUnit(w io.Writer, s *Soak) error {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
-	if s.lacksParts() {
+	if record.LacksParts(s.Soak) {
 		suite.Errors++
-		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
+		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(record.OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "all parts", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
-	if why := s.shortfall(); why != "" {
+	if why := record.Shortfall(s.Soak); why != "" {
 		suite.Errors++
-		problem := &render.JUnitProblem{Message: why, Type: string(OutcomeUnknown)}
+		problem := &render.JUnitProblem{Message: why, Type: string(record.OutcomeUnknown)}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
 	suite.Tests = len(suite.Cases)

@@ -1,114 +1,92 @@
 package soak
 
 import (
-	"path"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/harness/finding"
+	"rift/internal/harness/search/record"
+	"rift/internal/prose"
+	"rift/reports/internal/render"
 )
 
-// A Place identifies a failure in a soak.
-type Place struct {
-	Run   int // its number
-	Index int // among the run's failures
-}
-
-// Findings returns the findings among the soak's groups of failures.
-func (s *Soak) Findings() (all []finding.Finding) {
-	for _, g := range s.Failures {
-		all = append(all, g.Finding)
+// title returns a group's name, with its status if it has one.
+func title(g record.Group) string {
+	if g.Status == "" {
+		return g.Name()
 	}
-	return all
-}
-
-// AllFailures returns the failures of all runs, and their places. The Members of the soak's
-// findings are indexes into both.
-func (s *Soak) AllFailures() (all []finding.Failure, places []Place) {
-	for _, r := range s.Runs {
-		if r.Outcome != OutcomeInvalid {
-			continue
-		}
-		failures := r.Failures
-		if len(failures) == 0 {
-			failures = finding.Parse(r.symptoms(), r.Reason, r.Faults)
-		}
-		for i, f := range failures {
-			all, places = append(all, f), append(places, Place{r.Number, i})
-		}
-	}
-	return all, places
-}
-
-// symptoms returns the run's Alike, which has each checker's first kind of violation, with the
-// other kinds.
-func (r Run) symptoms() string {
-	all := r.Alike
-	for _, v := range r.Violations {
-		if !strings.Contains(all, v.String()) {
-			all += CauseSeparator + v.String()
-		}
-	}
-	return all
-}
-
-// findings groups the failures of all runs by cause.
-func (s *Soak) findings() []Group {
-	groups := []Group{}
-	failures, places := s.AllFailures()
-	for _, f := range finding.Group(failures) {
-		first := s.run(places[f.Members[0]].Run)
-		g := Group{What: strings.Join(f.Symptoms, CauseSeparator), Reason: first.Reason, Finding: f, example: first.Number}
-		if first.Dir != "" {
-			g.Dir = path.Join(first.Dir, f.Example.Shrunk)
-		}
-		for _, i := range f.Members {
-			g.Runs = append(g.Runs, places[i].Run)
-		}
-		slices.Sort(g.Runs)
-		g.Runs = slices.Compact(g.Runs)
-		groups = append(groups, g)
-	}
-	s.excuse(groups, failures, places)
-	return groups
-}
-
-// example returns the run that shows a group best. For a finding that has been shrunk, its Dir is
-// that of the smaller run.
-func (s *Soak) example(g Group) Run {
-	r := s.run(g.example)
-	if g.Example.Shrunk != "" && g.Dir != "" {
-		r.Dir, r.Thinned = g.Dir, false
-	}
-	return r
+	return "[" + g.Status + "] " + g.Name()
 }
 
 // story returns the sentences that describe a group.
-func (s *Soak) story(g Group) []string {
+func (s summary) story(g record.Group) []string {
 	if len(g.Example.Story) == 0 {
-		return []string{s.example(g).Reason}
+		return []string{record.Example(s.Soak, g).Reason}
 	}
 	return g.Example.Story
 }
 
 // extent says in which runs a finding showed, and how.
-func (s *Soak) extent(g Group) string {
+func (s summary) extent(g record.Group) string {
 	const most = 5
-	symptoms := strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], CauseSeparator)
+	symptoms := strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], record.CauseSeparator)
 	if len(g.Symptoms) > most {
 		symptoms += " and others"
 	}
 	return "Seen in " + s.numbers(g) + ", as " + symptoms + "." + s.listingNotes(g)
 }
 
+// listingNotes returns sentences on how the list of known findings matches a finding, if that needs
+// the user's attention.
+func (s summary) listingNotes(g record.Group) (notes string) {
+	listed := func(id string) bool { return slices.Contains(s.Listed, id) }
+	if at := slices.IndexFunc(g.OtherIDs, listed); at >= 0 && g.ID != "" && !listed(g.ID) {
+		notes = fmt.Sprintf(" Warning: %s is an ID of an earlier release, which may hide other bugs. List %s instead.", g.OtherIDs[at], g.ID)
+	}
+	if g.Status == record.PartlyListed {
+		notes += fmt.Sprintf(" Its ID is listed as known, but does not excuse %s, where the cause was not confirmed.", numbered("run", record.UnexcusedRuns(s.Soak, g)))
+	}
+	return notes
+}
+
+// numbers lists a group's runs, or in a search their seeds.
+func (s summary) numbers(g record.Group) string {
+	if !s.IsSearch() {
+		return numbered("run", g.Runs)
+	}
+	var seeds []int64
+	for _, number := range g.Runs {
+		seeds = append(seeds, record.RunOf(s.Soak, number).Seed)
+	}
+	return numbered("seed", seeds)
+}
+
+// numbered lists the first few of some numbers: "run 3", "runs 1, 2".
+func numbered[T int | int64](unit string, numbers []T) string {
+	var names []string
+	for _, n := range numbers[:min(len(numbers), record.MaxShown)] {
+		names = append(names, fmt.Sprint(n))
+	}
+	text := strings.Join(names, ", ")
+	if more := len(numbers) - record.MaxShown; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	if len(numbers) > 1 {
+		unit += "s"
+	}
+	return unit + " " + text
+}
+
 // shrinkCommand returns the command line that shrinks a finding of the soak in dir, or "" if that
 // has been done or cannot be.
-func (s *Soak) shrinkCommand(g Group, dir string) string {
-	r := s.example(g)
-	if g.Title == "" || g.Example.Minimal || !r.replayable() {
+func (s summary) shrinkCommand(g record.Group, dir string) string {
+	r := record.Example(s.Soak, g)
+	if g.Title == "" || g.Example.Minimal || !replayable(r) {
 		return ""
 	}
 	args := []string{"shrink", filepath.Join(dir, r.Dir)}
@@ -116,4 +94,50 @@ func (s *Soak) shrinkCommand(g Group, dir string) string {
 		args = append(args, "--failure", strconv.Itoa(at+1))
 	}
 	return shell.Rift(args...)
+}
+
+// replayable reports whether `rift replay` accepts the run directory without further flags.
+func replayable(r record.Run) bool {
+	if strings.Contains(r.Command, " --hosts ") {
+		return false
+	}
+	simulated := strings.HasPrefix(r.Command, "rift sim ")
+	return r.Report() != "" && (r.Outcome == record.OutcomeInvalid || simulated && r.Outcome == record.OutcomeUnknown)
+}
+
+// again returns the command line that reproduces a run of the soak in dir. It works in the current
+// directory.
+func again(r record.Run, dir string) string {
+	if replayable(r) {
+		return shell.Rift("replay", filepath.Join(dir, r.Dir))
+	}
+	return shell.Typed(r.Command)
+}
+
+// commands returns the command lines that reproduce a run, the shortest first. Summaries may be
+// read on another machine, so each says where it works.
+func (s summary) commands(r record.Run) (list []render.Command) {
+	if replayable(r) {
+		list = append(list, render.Command{Name: "Replay", Doc: "in the soak’s directory", Value: shell.Line([]string{"rift", "replay", r.Dir})})
+	}
+	switch {
+	case s.standsAlone() && !strings.Contains(r.Command, " --plan ") && !strings.Contains(r.Command, history.KnownPointsFile):
+		list = append(list, render.Command{Name: "Rerun anywhere", Value: r.Command})
+	case len(list) == 0:
+		list = append(list, render.Command{Name: "Rerun, in the directory where the soak was started", Value: r.Command})
+	}
+	return list
+}
+
+// commandLines returns a run's commands as a shell script, with their names as comments.
+func (s summary) commandLines(r record.Run) (lines []string) {
+	for _, c := range s.commands(r) {
+		lines = append(lines, "# "+strings.TrimSuffix(c.Name+", "+c.Doc, ", "), prose.Visible(c.Value))
+	}
+	return lines
+}
+
+// standsAlone reports whether the recorded command lines name no file, such as a system file.
+func (s summary) standsAlone() bool {
+	return !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"] == ""
 }

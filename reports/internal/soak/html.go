@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/harness/search/record"
 	"rift/internal/prose"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
@@ -24,25 +25,25 @@ var pageTemplate = template.Must(template.New("soak.tmpl").Funcs(template.FuncMa
 	"minutes": func(d history.Duration) string { return time.Duration(d).Round(time.Second).String() },
 	"join":    strings.Join,
 	"line":    render.CommandHTML,
-	"outcome": Outcome.text,
+	"outcome": record.Word,
 	"sign":    prose.Mark,
 }).ParseFS(assets, "assets/soak.tmpl"))
 
 // WriteHTML writes soak.html, which has no scripts. Its links to the runs' reports are relative to
 // the soak's directory.
-func WriteHTML(w io.Writer, s *Soak) error {
+func WriteHTML(w io.Writer, s *record.Soak) error {
 	css, err := assets.ReadFile("assets/soak.css")
 	if err != nil {
 		return err
 	}
-	p := newPage(s)
+	p := newPage(summary{s})
 	p.Style = template.CSS(render.Style + string(css))
 	return pageTemplate.Execute(w, p)
 }
 
 // page is the data for the template of soak.html.
 type page struct {
-	*Soak
+	summary
 	Facts  []render.Fact
 	Groups []section
 	Reach  []string
@@ -56,18 +57,18 @@ type page struct {
 // section is a list of groups with a heading.
 type section struct {
 	Head, ID string
-	Groups   []Group
+	Groups   []record.Group
 }
 
 // heatRow is a row of the table of workloads and faults.
 type heatRow struct {
 	Workload string
-	Cells    []Counts
+	Cells    []record.Counts
 }
 
 // newPage returns the data for the page, with the runs counted by workload and kind of fault.
-func newPage(s *Soak) page {
-	p := page{Soak: s, Facts: s.facts(), Groups: []section{{failuresHeading, "broken", s.Failures}, {unprovenHeading, "unproven", s.Unproven}}}
+func newPage(s summary) page {
+	p := page{summary: s, Facts: s.facts(), Groups: []section{{failuresHeading, "broken", s.Failures}, {unprovenHeading, "unproven", s.Unproven}}}
 	p.Reach, p.States, p.Swept = s.reach(), s.states(), fault.Points(s.Points)
 	var names []string
 	for _, r := range s.Runs {
@@ -76,17 +77,17 @@ func newPage(s *Soak) page {
 	slices.Sort(names)
 	slices.Sort(p.Kinds)
 	p.Kinds = slices.Compact(p.Kinds)
-	ineffective := s.ineffective()
+	ineffective := record.Ineffective(s.Soak)
 	for _, name := range slices.Compact(names) {
-		row := heatRow{Workload: name, Cells: make([]Counts, len(p.Kinds))}
+		row := heatRow{Workload: name, Cells: make([]record.Counts, len(p.Kinds))}
 		for _, r := range s.Runs {
 			for _, kind := range r.Faults {
 				switch at, _ := slices.BinarySearch(p.Kinds, kind); {
 				case r.Workload != name:
-				case r.Outcome == OutcomeValid && slices.Contains(ineffective, kind):
-					row.Cells[at].add(OutcomeUnknown)
+				case r.Outcome == record.OutcomeValid && slices.Contains(ineffective, kind):
+					record.Count(&row.Cells[at], record.OutcomeUnknown)
 				default:
-					row.Cells[at].add(r.Outcome)
+					record.Count(&row.Cells[at], r.Outcome)
 				}
 			}
 		}
@@ -96,26 +97,23 @@ func newPage(s *Soak) page {
 }
 
 // Run returns a run of the soak by its number.
-func (p page) Run(number int) Run { return p.run(number) }
+func (p page) Run(number int) record.Run { return record.RunOf(p.Soak, number) }
 
 // Example returns the run that shows a group best.
-func (p page) Example(g Group) Run { return p.example(g) }
+func (p page) Example(g record.Group) record.Run { return record.Example(p.Soak, g) }
 
 // Story returns the sentences that describe a group.
-func (p page) Story(g Group) []string { return p.story(g) }
+func (p page) Story(g record.Group) []string { return p.story(g) }
 
 // Again returns the shortest command that reproduces that run.
-func (p page) Again(g Group) render.Command { return p.commands(p.example(g))[0] }
+func (p page) Again(g record.Group) render.Command { return p.commands(record.Example(p.Soak, g))[0] }
 
 // Workloads returns the workloads of a group's runs.
-func (p page) Workloads(g Group) (names []string) {
+func (p page) Workloads(g record.Group) (names []string) {
 	for _, number := range g.Runs {
-		if name := p.run(number).Workload; !slices.Contains(names, name) {
+		if name := record.RunOf(p.Soak, number).Workload; !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
-
-// Shown returns the first runs of a group, which are those that summaries list.
-func (g Group) Shown() []int { return g.Runs[:min(len(g.Runs), numbersShown)] }

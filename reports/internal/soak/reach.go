@@ -8,43 +8,15 @@ import (
 	"strings"
 
 	"rift/internal/cli/plural"
+	"rift/internal/harness/search/record"
 	"rift/internal/prose"
 )
 
 // reachHeading is the heading above what a soak has reached, and what it has not.
 const reachHeading = "Coverage"
 
-// maxBehaviours limits the size of the record.
-const maxBehaviours = 10_000
-
-// AddBehaviour records that a run has shown a behaviour.
-func (s *Soak) AddBehaviour(behaviour string, run int) {
-	if s.Behaviours == nil {
-		s.Behaviours = make(map[string]int)
-	}
-	if first, seen := s.Behaviours[behaviour]; seen && run < first || !seen && len(s.Behaviours) < maxBehaviours {
-		s.Behaviours[behaviour] = run
-	}
-}
-
-// AddFault records that a run could have injected a kind of fault, and whether one took effect.
-func (s *Soak) AddFault(kind string, proven bool) {
-	if s.Faults == nil {
-		s.Faults = make(map[string]bool)
-	}
-	s.Faults[kind] = s.Faults[kind] || proven
-}
-
-// AddSituation records that some runs have reached a rare situation, or could have.
-func (s *Soak) AddSituation(name string, runs int) {
-	if s.Situations == nil {
-		s.Situations = make(map[string]int)
-	}
-	s.Situations[name] += runs
-}
-
 // discoveries returns how many new behaviours each finished run has shown.
-func (s *Soak) discoveries() (counts []int) {
+func (s summary) discoveries() (counts []int) {
 	byRun := make(map[int]int)
 	for _, run := range s.Behaviours {
 		byRun[run]++
@@ -65,7 +37,7 @@ const (
 )
 
 // reach says what the runs have tested and what they have not, and what to change.
-func (s *Soak) reach() []string {
+func (s summary) reach() []string {
 	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
 		return nil
 	}
@@ -73,9 +45,9 @@ func (s *Soak) reach() []string {
 }
 
 // repeats says whether the simulated runs that ran twice repeated exactly.
-func (s *Soak) repeats() (lines []string) {
-	twice := slices.DeleteFunc(slices.Clone(s.Runs), func(r Run) bool { return !r.Repeated })
-	differing := slices.DeleteFunc(slices.Clone(twice), func(r Run) bool { return r.Difference == "" })
+func (s summary) repeats() (lines []string) {
+	twice := slices.DeleteFunc(slices.Clone(s.Runs), func(r record.Run) bool { return !r.Repeated })
+	differing := slices.DeleteFunc(slices.Clone(twice), func(r record.Run) bool { return r.Difference == "" })
 	if len(twice) > 0 {
 		lines = append(lines, fmt.Sprintf("Of %s that ran twice, %d repeated exactly.", plural.Count(len(twice), "run"), len(twice)-len(differing)))
 	}
@@ -86,7 +58,7 @@ func (s *Soak) repeats() (lines []string) {
 }
 
 // trend says whether the soak is still finding new behaviour.
-func (s *Soak) trend() []string {
+func (s summary) trend() []string {
 	counts := s.discoveries()
 	if len(s.Behaviours) == 0 || len(counts) == 0 {
 		return nil
@@ -96,7 +68,7 @@ func (s *Soak) trend() []string {
 	line := fmt.Sprintf("The store showed %s (kinds of log line, error, role change and crash point).", plural.Count(len(s.Behaviours), "behaviour"))
 	trend := fmt.Sprintf("%d of the last %d runs showed a new one", fruitful, len(recent))
 	switch {
-	case len(s.Behaviours) >= maxBehaviours:
+	case len(s.Behaviours) >= record.MaxBehaviours:
 		line += " That is the limit, so later runs were not compared."
 	case len(counts) < minRuns:
 		line += fmt.Sprintf(" It takes %d runs to see whether that has levelled off.", minRuns)
@@ -110,19 +82,21 @@ func (s *Soak) trend() []string {
 }
 
 // unreached lists the workloads and faults that have not been tested.
-func (s *Soak) unreached() (lines []string) {
+func (s summary) unreached() (lines []string) {
 	add := func(what string, names []string, advice string) {
 		if len(names) > 0 {
 			lines = append(lines, fmt.Sprintf("%s: %s. %s", what, prose.List(names), advice))
 		}
 	}
 	var unrun, undecided, unplanned []string
-	ineffective := s.ineffective()
+	ineffective := record.Ineffective(s.Soak)
 	for _, w := range s.Workloads {
 		switch {
-		case !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Workload == w && r.Ended() }):
+		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool { return r.Workload == w && r.Ended() }):
 			unrun = append(unrun, w)
-		case !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Workload == w && (r.Outcome == OutcomeValid || r.Outcome == OutcomeInvalid) }):
+		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool {
+			return r.Workload == w && (r.Outcome == record.OutcomeValid || r.Outcome == record.OutcomeInvalid)
+		}):
 			undecided = append(undecided, w)
 		}
 	}
@@ -147,13 +121,6 @@ func (s *Soak) unreached() (lines []string) {
 	return lines
 }
 
-// ineffective returns the kinds of fault that some run planned, and that took effect in none.
-func (s *Soak) ineffective() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool {
-		return s.Faults[kind] || !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && slices.Contains(r.Faults, kind) })
-	})
-}
-
 // The size of the plot of behaviours, in the units of its viewBox.
 const plotWidth, plotHeight = 600, 100
 
@@ -166,4 +133,55 @@ func (p page) Curve() string {
 		points = append(points, fmt.Sprintf("%d,%d", plotWidth*(i+1)/len(counts), plotHeight-plotHeight*total/max(1, len(p.Behaviours))))
 	}
 	return strings.Join(points, " ")
+}
+
+// functions says how much of the store's code has run, and names the most that has not.
+func (s summary) functions() (lines []string) {
+	const packages, names = 4, 3
+	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
+		return nil
+	}
+	var shares []string
+	for _, p := range s.Functions {
+		shares = append(shares, fmt.Sprintf("%s of %s in %s", plural.Thousands(p.Ran()), plural.Thousands(p.Functions), p.Program))
+	}
+	if len(shares) == 0 {
+		return nil
+	}
+	line, all, total := fmt.Sprintf("Functions that ran: %s.", strings.Join(shares, ", ")), s.Missed(), 0
+	for _, m := range all {
+		total += len(m.Functions)
+	}
+	if total > 0 {
+		line += fmt.Sprintf(" By their names, %s of the others are for recovery, replication or errors:", plural.Thousands(total))
+	}
+	lines = append(lines, line)
+	for _, m := range all[:min(len(all), packages)] {
+		line := fmt.Sprintf("Never ran in %s: %s", m.Package, strings.Join(m.Functions[:min(len(m.Functions), names)], ", "))
+		if more := len(m.Functions) - names; more > 0 {
+			line += fmt.Sprintf(" and %d more", more)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// gaps says which programs got no holds or no coverage, and why.
+func (s summary) gaps() (lines []string) {
+	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
+		return nil
+	}
+	for _, g := range s.Gaps {
+		lines = append(lines, g.String()+".")
+	}
+	return lines
+}
+
+// avoided returns a sentence for each failure that the soak has avoided.
+func (s summary) avoided() (lines []string) {
+	for _, a := range s.Avoided {
+		lines = append(lines, fmt.Sprintf("Skipped %s with %s, since such runs kept having this violation: %s",
+			plural.Count(a.Skipped, "run"), strings.Join(a.Conditions, ", "), a.What))
+	}
+	return lines
 }

@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"fmt"
 	"io"
 	"regexp"
 	"slices"
@@ -9,50 +10,92 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/harness/finding"
+	"rift/internal/harness/search/record"
+	"rift/internal/history/crashstate"
 )
 
 // TestASoakTellsWhatNeverHeld has an assertion that holds in one of two runs, and one in none.
 func TestASoakTellsWhatNeverHeld(t *testing.T) {
-	var s Soak
+	var s record.Soak
 	s.AddAssertions([]string{"one leader"}, []string{"it changes", "a snapshot is sent"})
 	s.AddAssertions([]string{"it changes"}, []string{"a snapshot is sent"})
 	s.AddAssertions(nil, []string{"it changes"})
-	if got := s.neverHeld(); !slices.Equal(got, []string{`"a snapshot is sent"`}) {
+	if got := (summary{&s}).neverHeld(); !slices.Equal(got, []string{`"a snapshot is sent"`}) {
 		t.Errorf("never held: %v", got)
-	}
-}
-
-func TestASoakNeedsHalfOfItsRunsValid(t *testing.T) {
-	for _, c := range []struct {
-		valid, others int
-		other         Outcome
-		want          checker.Verdict
-		says          string
-	}{
-		{5, 5, OutcomeUnknown, checker.Valid, "5 of 10 runs (50%)"},
-		{5, 10, OutcomeUnknown, checker.Unknown, "only 5 of 15 runs (33%)"},
-		{2, 3, OutcomeUnmade, checker.Unknown, "Most common cause: no port"},
-	} {
-		s := Soak{Runs: slices.Concat(slices.Repeat([]Run{{Outcome: OutcomeValid}}, c.valid), slices.Repeat([]Run{{Outcome: c.other, Reason: "no port"}}, c.others))}
-		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {
-			t.Errorf("%+v: %s: %s", c, s.Verdict, s.Reason)
-		}
 	}
 }
 
 func TestAFrequentViolationDoesNotHideAnotherInItsRuns(t *testing.T) {
 	first, rare := history.Violation{Checker: "changes", Anomaly: "missed-event"}, history.Violation{Checker: "changes", Anomaly: "repeated-event"}
-	s := &Soak{Runs: []Run{
-		{Number: 1, Outcome: OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first}},
-		{Number: 2, Outcome: OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first, rare}},
+	s := &record.Soak{Runs: []record.Run{
+		{Number: 1, Outcome: record.OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first}},
+		{Number: 2, Outcome: record.OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first, rare}},
 	}}
 	s.Sum()
-	for name, write := range map[string]func(io.Writer, *Soak) error{
-		"text": func(w io.Writer, s *Soak) error { return WriteText(w, "", s) }, "HTML": WriteHTML, "Markdown": WriteMarkdown,
+	for name, write := range map[string]func(io.Writer, *record.Soak) error{
+		"text": func(w io.Writer, s *record.Soak) error { return WriteText(w, "", s) }, "HTML": WriteHTML, "Markdown": WriteMarkdown,
 	} {
 		var out strings.Builder
 		if err := write(&out, s); err != nil || !regexp.MustCompile(`(?s)Missed event.*Repeated event`).MatchString(out.String()) || len(s.Failures[1].Runs) != 1 {
 			t.Errorf("%s: %v\n%.2000s", name, err, &out)
+		}
+	}
+}
+
+func TestAdviceDependsOnTheLastQuarter(t *testing.T) {
+	for _, c := range []struct {
+		runs, lastNew int
+		want          string
+	}{
+		{40, 30, "0 of the last 10 runs showed a new one, so more time would add little"},
+		{40, 31, "1 of the last 10 runs showed a new one, so a longer soak would find more"},
+		{19, 1, "It takes 20 runs"},
+	} {
+		var s record.Soak
+		for number := 1; number <= c.runs; number++ {
+			s.Runs = append(s.Runs, record.Run{Number: number, Outcome: record.OutcomeValid})
+			s.AddBehaviour(fmt.Sprint("log: ", min(number, c.lastNew)), number)
+		}
+		got := strings.Join(summary{&s}.reach(), "\n")
+		if !strings.Contains(got, c.want) || !strings.Contains(got, fmt.Sprintf("came in run %d:", c.lastNew)) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestAllStatesAreClaimedOnlyIfNothingIsMissing(t *testing.T) {
+	with := func(o crashstate.Outcome) crashstate.Setup {
+		return crashstate.Setup{Recorded: true, Points: []crashstate.Point{{States: []crashstate.State{{Outcome: o}}}}}
+	}
+	for name, other := range map[string]crashstate.Setup{
+		"valid":        with(crashstate.Valid),
+		"untried":      with(crashstate.Untried),
+		"unreached":    with(crashstate.Unreached),
+		"unknown":      with(crashstate.Unknown),
+		"not recorded": {},
+		"given up":     {Recorded: true, Problem: "run 2 had no verdict"},
+	} {
+		s := record.Soak{Enumeration: crashstate.Enumeration{Setups: []crashstate.Setup{with(crashstate.Valid), other}}}
+		if line := (summary{&s}).states()[0]; strings.Contains(line, "recovered from all") != (name == "valid") {
+			t.Errorf("%s: %s", name, line)
+		}
+	}
+}
+
+func TestASummarySaysHowAListedIDMatches(t *testing.T) {
+	whole := finding.Parse("set (lost)", "", []string{"power"})[0]
+	shrunk := whole
+	shrunk.Minimal, shrunk.Shrunk, shrunk.Cause = true, "../small", &finding.Cause{Files: []string{"log"}}
+	for listed, warns := range map[string]bool{"bug-f0673f": true, shrunk.IDs()[0]: false} { // the first is a released ID
+		s := summary{&record.Soak{Listed: []string{listed}}}
+		for i, f := range []finding.Failure{shrunk, whole} {
+			s.Runs = append(s.Runs, record.Run{Number: i + 1, Outcome: record.OutcomeInvalid, Failures: []finding.Failure{f}})
+			s.Sum()
+			text, excused := s.extent(s.Failures[0]), s.Gate() == checker.Valid
+			if excused != f.Minimal || excused == strings.Contains(text, "does not excuse run 2") || strings.Contains(text, "List "+s.Failures[0].ID+" instead") != warns {
+				t.Errorf("with %s listed, the gate is %s: %s", listed, s.Gate(), text)
+			}
 		}
 	}
 }

@@ -18,7 +18,7 @@ const statesHeading = "Crash states"
 const statesNamed = 3
 
 // states says how many crash states the soak has tried, and what it has left out.
-func (s *Soak) states() (lines []string) {
+func (s summary) states() (lines []string) {
 	e := &s.Enumeration
 	counts, points := e.Counts(), make(map[history.CrashPoint]bool)
 	for _, p := range e.Points() {
@@ -49,7 +49,7 @@ func (s *Soak) states() (lines []string) {
 }
 
 // progress counts the states and their points. points says whether each has been tried.
-func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
+func (s summary) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
 	whole := !slices.ContainsFunc(s.Enumeration.Setups, func(setup crashstate.Setup) bool { return setup.Problem != "" || setup.KillsOnly })
 	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() && whole {
 		return fmt.Sprintf("The store recovered from all %s, at %s.", plural.Count(counts.Total(), "crash state"), plural.Count(len(points), "crash point"))
@@ -75,7 +75,7 @@ func (s *Soak) progress(counts crashstate.Counts, points map[history.CrashPoint]
 }
 
 // named lists the first few points that have states with an outcome.
-func (s *Soak) named(outcome crashstate.Outcome, label string) (lines []string) {
+func (s summary) named(outcome crashstate.Outcome, label string) (lines []string) {
 	more := 0
 	for _, p := range s.Enumeration.Points() {
 		switch at := slices.IndexFunc(p.States, func(s crashstate.State) bool { return s.Outcome == outcome }); {
@@ -137,15 +137,14 @@ func noteOn(p crashstate.Point) string {
 		{crashstate.Unknown, "no verdict in "},
 		{crashstate.Unreached, "not reached again in "},
 	} {
-		var g Group
+		var runs []int
 		for _, s := range p.States {
 			if s.Outcome == o.outcome {
-				g.Runs = append(g.Runs, s.Run)
+				runs = append(runs, s.Run)
 			}
 		}
-		if slices.Sort(g.Runs); len(g.Runs) > 0 {
-			g.Runs = slices.Compact(g.Runs)
-			notes = append(notes, o.text+numbered("run", g.Runs))
+		if slices.Sort(runs); len(runs) > 0 {
+			notes = append(notes, o.text+numbered("run", slices.Compact(runs)))
 		}
 	}
 	return prose.Visible(strings.Join(notes, "; "))

@@ -1,16 +1,21 @@
+// Package soak renders the record of a soak as text, HTML, Markdown and JUnit XML.
 package soak
 
 import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
+	"rift/internal/harness/search/record"
 	"rift/internal/prose"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
@@ -29,13 +34,16 @@ const (
 	unprovenHeading = "Inconclusive runs"
 )
 
+// A summary is a soak's record, with the methods that describe it in any format.
+type summary struct{ *record.Soak }
+
 // Write saves a soak's record and its summaries in dir. The record comes first, since the summaries
 // can be regenerated from it.
-func Write(dir string, s *Soak) error {
-	if err := history.WriteJSON(filepath.Join(dir, File), s); err != nil {
+func Write(dir string, s *record.Soak) error {
+	if err := history.WriteJSON(filepath.Join(dir, record.File), s); err != nil {
 		return err
 	}
-	for name, write := range map[string]func(io.Writer, *Soak) error{
+	for name, write := range map[string]func(io.Writer, *record.Soak) error{
 		HTMLFile: WriteHTML, junitFile: WriteJUnit, markdownFile: WriteMarkdown,
 	} {
 		var b bytes.Buffer
@@ -50,7 +58,7 @@ func Write(dir string, s *Soak) error {
 }
 
 // facts returns the soak's settings and progress.
-func (s *Soak) facts() []render.Fact {
+func (s summary) facts() []render.Fact {
 	var list []render.Fact
 	add := func(id, name, value string) { list = append(list, render.Fact{ID: id, Name: name, Value: value}) }
 	add("system", "System", s.System)
@@ -87,7 +95,17 @@ func (s *Soak) facts() []render.Fact {
 	return list
 }
 
-func (s *Soak) pace() string {
+// neverHeld returns the assertions that should have held at least once, and did in no run.
+func (s summary) neverHeld() (never []string) {
+	for _, a := range slices.Sorted(maps.Keys(s.Assertions)) {
+		if !s.Assertions[a] {
+			never = append(never, strconv.Quote(a))
+		}
+	}
+	return never
+}
+
+func (s summary) pace() string {
 	worked := time.Duration(s.Worked).Round(time.Second)
 	if n := s.Counts.Ended(); n > 0 && worked > 0 {
 		return fmt.Sprintf("%s, %.1f runs/hour", worked, float64(n)/worked.Hours())
@@ -95,7 +113,7 @@ func (s *Soak) pace() string {
 	return worked.String()
 }
 
-func (s *Soak) state() string {
+func (s summary) state() string {
 	if s.Merged != nil {
 		return s.Merged.String()
 	}
@@ -104,49 +122,19 @@ func (s *Soak) state() string {
 		resumable = ""
 	}
 	switch s.State {
-	case Done:
+	case record.Done:
 		return "done"
-	case Failed:
+	case record.Failed:
 		return "gave up after repeated errors" + resumable
-	case Stopped:
+	case record.Stopped:
 		return "stopped early" + resumable
 	}
 	return "running, or killed (if so, it can be resumed)"
 }
 
-// numbersShown is how many runs of a group are named. The others are only counted.
-const numbersShown = 10
-
-// numbers lists a group's runs, or in a search their seeds.
-func (s *Soak) numbers(g Group) string {
-	if !s.IsSearch() {
-		return numbered("run", g.Runs)
-	}
-	var seeds []int64
-	for _, number := range g.Runs {
-		seeds = append(seeds, s.run(number).Seed)
-	}
-	return numbered("seed", seeds)
-}
-
-// numbered lists the first few of some numbers: "run 3", "runs 1, 2".
-func numbered[T int | int64](unit string, numbers []T) string {
-	var names []string
-	for _, n := range numbers[:min(len(numbers), numbersShown)] {
-		names = append(names, fmt.Sprint(n))
-	}
-	text := strings.Join(names, ", ")
-	if more := len(numbers) - numbersShown; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	if len(numbers) > 1 {
-		unit += "s"
-	}
-	return unit + " " + text
-}
-
 // WriteText writes the summary for a terminal. Findings come last.
-func WriteText(w io.Writer, dir string, s *Soak) error {
+func WriteText(w io.Writer, dir string, soak *record.Soak) error {
+	s := summary{soak}
 	p := render.NewPrinter(w)
 	p.Line("")
 	p.Verdict(s.Verdict, s.Reason)
@@ -163,110 +151,39 @@ func WriteText(w io.Writer, dir string, s *Soak) error {
 	if p.Line(""); s.Kept() {
 		p.Line("summary %s", filepath.Join(dir, HTMLFile))
 	}
-	if s.State != Done && !s.IsSearch() {
+	if s.State != record.Done && !s.IsSearch() {
 		p.Command("resume  ", resumeCommand(dir))
 	}
 	p.Verdict(s.Verdict, s.Reason)
 	return p.Err
 }
 
-func printGroups(p *render.Printer, head, dir string, s *Soak, groups []Group) {
+func printGroups(p *render.Printer, head, dir string, s summary, groups []record.Group) {
 	if len(groups) == 0 {
 		return
 	}
 	p.Heading(head)
 	for i, g := range groups {
-		first := s.example(g)
+		first := record.Example(s.Soak, g)
 		if g.Title == "" {
-			p.Line("  %s: %s", p.Style("1", g.title()), s.numbers(g))
+			p.Line("  %s: %s", p.Style("1", title(g)), s.numbers(g))
 			p.Line("    %s", first.Reason)
 		} else {
 			if i > 0 {
 				p.Line("")
 			}
-			p.Line("  %s", p.Style("1", g.title()))
+			p.Line("  %s", p.Style("1", title(g)))
 			p.Steps(4, s.story(g))
 			p.Line("    %s %s", g.Basis, s.extent(g))
 		}
 		if report := first.Report(); report != "" {
 			p.Line("    report     %s", filepath.Join(dir, report))
 		}
-		p.Command("    reproduce  ", first.again(dir))
+		p.Command("    reproduce  ", again(first, dir))
 		if command := s.shrinkCommand(g, dir); command != "" {
 			p.Command("    shrink     ", command)
 		}
 	}
-}
-
-// Line describes a finished run in one line.
-func (r Run) Line() string {
-	run, more := r.Parts()
-	return strings.TrimRight(run+"  "+more, " ")
-}
-
-// Parts describes a finished run in two lines, for a narrow terminal: the run itself, and then its
-// size, faults and reason.
-func (r Run) Parts() (run, more string) {
-	run = fmt.Sprintf("run %-4d %-11s %-12s %5s  seed %-10d", r.Number, r.Outcome.text(), r.Workload, time.Duration(r.Took).Round(time.Second), r.Seed)
-	switch more = strings.Join(r.Faults, ", "); {
-	case r.States > 0:
-		more = fmt.Sprintf("%s (%s)", more, plural.Count(r.States, "crash state"))
-	case r.Style != "":
-		more = fmt.Sprintf("%s (%s)", r.Style, more)
-	}
-	if r.Nodes > 0 {
-		more = strings.TrimSuffix(fmt.Sprintf("%s, %s, %s", plural.Count(r.Nodes, "node"), plural.Count(r.Clients, "client"), more), ", ")
-	}
-	if r.Outcome != OutcomeValid {
-		more = strings.TrimPrefix(more+": "+prose.Clip(r.Reason, 160), ": ")
-	}
-	return prose.Visible(run), prose.Visible(more)
-}
-
-// replayable reports whether `rift replay` accepts the run directory without further flags.
-func (r Run) replayable() bool {
-	if strings.Contains(r.Command, " --hosts ") {
-		return false
-	}
-	simulated := strings.HasPrefix(r.Command, "rift sim ")
-	return r.Report() != "" && (r.Outcome == OutcomeInvalid || simulated && r.Outcome == OutcomeUnknown)
-}
-
-// again returns the command line that reproduces a run of the soak in dir. It works in the current
-// directory.
-func (r Run) again(dir string) string {
-	if r.replayable() {
-		return shell.Rift("replay", filepath.Join(dir, r.Dir))
-	}
-	return shell.Typed(r.Command)
-}
-
-// commands returns the command lines that reproduce a run, the shortest first. Summaries may be
-// read on another machine, so each says where it works.
-func (s *Soak) commands(r Run) (list []render.Command) {
-	if r.replayable() {
-		list = append(list, render.Command{Name: "Replay", Doc: "in the soak’s directory", Value: shell.Line([]string{"rift", "replay", r.Dir})})
-	}
-	switch {
-	case s.standsAlone() && !strings.Contains(r.Command, " --plan ") && !strings.Contains(r.Command, history.KnownPointsFile):
-		list = append(list, render.Command{Name: "Rerun anywhere", Value: r.Command})
-	case len(list) == 0:
-		list = append(list, render.Command{Name: "Rerun, in the directory where the soak was started", Value: r.Command})
-	}
-	return list
-}
-
-// commandLines returns a run's commands as a shell script, with their names as comments.
-func (s *Soak) commandLines(r Run) (lines []string) {
-	for _, c := range s.commands(r) {
-		lines = append(lines, "# "+strings.TrimSuffix(c.Name+", "+c.Doc, ", "), prose.Visible(c.Value))
-	}
-	return lines
-}
-
-// standsAlone reports whether the recorded command lines name no file, such as a system file.
-func (s *Soak) standsAlone() bool {
-	return !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"] == ""
 }
 
 // resumeCommand returns the command line that resumes the soak in dir.

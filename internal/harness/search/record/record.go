@@ -1,16 +1,17 @@
-// Package soak defines the record of a soak, soak.json, and writes its summaries. Package reports
-// exports the types under aliases.
-package soak
+// Package record defines the record of a soak, soak.json, and what follows from it: the findings,
+// which of them are known, and the verdict.
+//
+// Package reports exports the types under aliases, so their methods are public. What only the
+// summaries need is therefore a function.
+package record
 
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
-	"strconv"
+	"strings"
 	"time"
 
 	"rift/checker"
@@ -178,32 +179,6 @@ func (s *Soak) kind() string {
 	return "soak"
 }
 
-// AddAssertions records the assertions that held in a run, and those that should have held at least
-// once but never did.
-func (s *Soak) AddAssertions(held, never []string) {
-	if s.Assertions == nil && len(held)+len(never) > 0 {
-		s.Assertions = make(map[string]bool)
-	}
-	for _, a := range never {
-		if _, known := s.Assertions[a]; !known { // it may have held in another run
-			s.Assertions[a] = false
-		}
-	}
-	for _, a := range held {
-		s.Assertions[a] = true
-	}
-}
-
-// neverHeld returns the assertions that should have held at least once, and did in no run.
-func (s *Soak) neverHeld() (never []string) {
-	for _, a := range slices.Sorted(maps.Keys(s.Assertions)) {
-		if !s.Assertions[a] {
-			never = append(never, strconv.Quote(a))
-		}
-	}
-	return never
-}
-
 // Ended reports whether the run has an outcome.
 func (r Run) Ended() bool { return r.Outcome != "" }
 
@@ -246,20 +221,6 @@ func (m Merged) String() string {
 	return fmt.Sprintf("merged with only %d of %s finished", m.Finished, plural.Count(m.Parts, "part"))
 }
 
-// lacksParts reports whether the soak was merged from parts that were not complete.
-func (s *Soak) lacksParts() bool { return s.Merged != nil && !s.Merged.Complete() }
-
-// text describes the outcome in a word.
-func (o Outcome) text() string {
-	switch o {
-	case OutcomeUnmade:
-		return "error"
-	case "":
-		return "running"
-	}
-	return string(o)
-}
-
 // Sign returns a symbol for the outcome, so that colour is not the only cue.
 func (o Outcome) Sign() string {
 	switch o {
@@ -283,3 +244,42 @@ func (r Run) Report() string {
 	}
 	return path.Join(r.Dir, history.ReportFile)
 }
+
+// Line describes a finished run in one line.
+func (r Run) Line() string {
+	run, more := r.Parts()
+	return strings.TrimRight(run+"  "+more, " ")
+}
+
+// Parts describes a finished run in two lines, for a narrow terminal: the run itself, and then its
+// size, faults and reason.
+func (r Run) Parts() (run, more string) {
+	run = fmt.Sprintf("run %-4d %-11s %-12s %5s  seed %-10d", r.Number, Word(r.Outcome), r.Workload, time.Duration(r.Took).Round(time.Second), r.Seed)
+	switch more = strings.Join(r.Faults, ", "); {
+	case r.States > 0:
+		more = fmt.Sprintf("%s (%s)", more, plural.Count(r.States, "crash state"))
+	case r.Style != "":
+		more = fmt.Sprintf("%s (%s)", r.Style, more)
+	}
+	if r.Nodes > 0 {
+		more = strings.TrimSuffix(fmt.Sprintf("%s, %s, %s", plural.Count(r.Nodes, "node"), plural.Count(r.Clients, "client"), more), ", ")
+	}
+	if r.Outcome != OutcomeValid {
+		more = strings.TrimPrefix(more+": "+prose.Clip(r.Reason, 160), ": ")
+	}
+	return prose.Visible(run), prose.Visible(more)
+}
+
+// Word describes an outcome in a word.
+func Word(o Outcome) string {
+	switch o {
+	case OutcomeUnmade:
+		return "error"
+	case "":
+		return "running"
+	}
+	return string(o)
+}
+
+// LacksParts reports whether a soak was merged from parts that were not complete.
+func LacksParts(s *Soak) bool { return s.Merged != nil && !s.Merged.Complete() }

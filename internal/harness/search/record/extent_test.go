@@ -1,6 +1,7 @@
-package soak
+package record
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,5 +52,33 @@ func TestASoakIsValidOnlyIfItHasTestedEnough(t *testing.T) {
 		if s.Sum(); s.Gate() != c.want {
 			t.Errorf("%s, with a known finding: the gate is %s", c.name, s.Gate())
 		}
+	}
+}
+
+func TestASoakNeedsHalfOfItsRunsValid(t *testing.T) {
+	for _, c := range []struct {
+		valid, others int
+		other         Outcome
+		want          checker.Verdict
+		says          string
+	}{
+		{5, 5, OutcomeUnknown, checker.Valid, "5 of 10 runs (50%)"},
+		{5, 10, OutcomeUnknown, checker.Unknown, "only 5 of 15 runs (33%)"},
+		{2, 3, OutcomeUnmade, checker.Unknown, "Most common cause: no port"},
+	} {
+		s := Soak{Runs: slices.Concat(slices.Repeat([]Run{{Outcome: OutcomeValid}}, c.valid), slices.Repeat([]Run{{Outcome: c.other, Reason: "no port"}}, c.others))}
+		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {
+			t.Errorf("%+v: %s: %s", c, s.Verdict, s.Reason)
+		}
+	}
+}
+
+func TestAValidSoakNamesAKindThatNeverTookEffect(t *testing.T) {
+	s := Soak{
+		Runs:   []Run{{Number: 1, Outcome: OutcomeValid, Faults: []string{"kill", "pause"}}},
+		Faults: map[string]bool{"kill": true, "pause": false, "clock": false},
+	}
+	if s.Sum(); !strings.HasSuffix(s.Reason, "operations. Planned, but never took effect: pause.") {
+		t.Error(s.Reason)
 	}
 }

@@ -1,4 +1,4 @@
-package soak
+package record
 
 import (
 	"cmp"
@@ -29,11 +29,17 @@ type Group struct {
 	unexcused []int // the Members that are not shown to be listed as known
 }
 
+// MaxShown is how many runs of a group a summary names. The others are only counted.
+const MaxShown = 10
+
+// Shown returns the first runs of a group, which are those that summaries list.
+func (g Group) Shown() []int { return g.Runs[:min(len(g.Runs), MaxShown)] }
+
 // Sum counts and groups the runs, and sets the overall verdict.
 func (s *Soak) Sum() {
 	s.Counts, s.Failures, s.Unproven = Counts{}, s.findings(), []Group{}
 	for _, r := range s.Runs {
-		s.Counts.add(r.Outcome)
+		Count(&s.Counts, r.Outcome)
 		switch r.Outcome {
 		case OutcomeUnknown:
 			s.Unproven = join(s.Unproven, "unknown verdict", r)
@@ -46,9 +52,9 @@ func (s *Soak) Sum() {
 	}
 	s.Verdict, s.Reason = s.verdict()
 	if s.Gate() != s.Verdict {
-		s.Reason += strings.TrimRight(" Every violation is listed as known. "+cmp.Or(s.shortfall(), s.tried()), " ")
+		s.Reason += strings.TrimRight(" Every violation is listed as known. "+cmp.Or(Shortfall(s), s.tried()), " ")
 	}
-	if s.lacksParts() {
+	if LacksParts(s) {
 		s.Reason += fmt.Sprintf(" The %s was %s.", s.kind(), s.Merged)
 		if s.Verdict == checker.Valid {
 			s.Verdict = checker.Unknown
@@ -56,7 +62,8 @@ func (s *Soak) Sum() {
 	}
 }
 
-func (c *Counts) add(o Outcome) {
+// Count adds a run with some outcome to c.
+func Count(c *Counts, o Outcome) {
 	switch o {
 	case OutcomeValid:
 		c.Valid++
@@ -81,8 +88,8 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "finding"))
 	case c.Enough() && s.IsSearch() && c.Valid+c.Unknown < s.Wanted: // such a seed may hide a node that spins
 		return checker.Unknown, fmt.Sprintf("No violations found, but %s did not run to the end.", plural.Count(s.Wanted-c.Valid-c.Unknown, "seed"))
-	case c.Enough() && s.shortfall() != "":
-		return checker.Unknown, fmt.Sprintf("No violations found in %s. %s %s", all, s.shortfall(), s.tried())
+	case c.Enough() && Shortfall(s) != "":
+		return checker.Unknown, fmt.Sprintf("No violations found in %s. %s %s", all, Shortfall(s), s.tried())
 	case c.Enough():
 		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed. %s", c.Valid, all, 100*c.Valid/c.Ended(), s.tried()) + s.untested()
 	case c.Valid > 0:
@@ -97,7 +104,7 @@ func (s *Soak) verdict() (checker.Verdict, string) {
 // untested returns a sentence with the kinds of fault that never took effect, or "". A single run
 // may pass without one of its kinds.
 func (s *Soak) untested() string {
-	if kinds := s.ineffective(); len(kinds) > 0 {
+	if kinds := Ineffective(s); len(kinds) > 0 {
 		return fmt.Sprintf(" Planned, but never took effect: %s.", prose.List(kinds))
 	}
 	return ""
@@ -152,8 +159,8 @@ func (c Counts) String() string {
 	return plural.Count(c.Ended(), "run") + ": " + strings.Join(parts, ", ")
 }
 
-// run returns a run by its number. One part of a soak has only some of the numbers.
-func (s *Soak) run(number int) Run {
+// RunOf returns a run by its number. One part of a soak has only some of the numbers.
+func RunOf(s *Soak, number int) Run {
 	i, _ := slices.BinarySearchFunc(s.Runs, number, func(r Run, n int) int { return r.Number - n })
 	return s.Runs[i]
 }

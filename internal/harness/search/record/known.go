@@ -1,8 +1,7 @@
-package soak
+package record
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -58,7 +57,7 @@ func (s *Soak) excuse(groups []Group, failures []finding.Failure, places []Place
 		g := &groups[at]
 		for _, i := range g.Members {
 			switch f := failures[i]; {
-			case s.listed(s.run(places[i].Run).Alike), s.listed(f.Symptom.String()), slices.ContainsFunc(f.IDs(), s.listed):
+			case s.listed(RunOf(s, places[i].Run).Alike), s.listed(f.Symptom.String()), slices.ContainsFunc(f.IDs(), s.listed):
 			case s.listedByID(*g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted):
 			default:
 				g.unexcused = append(g.unexcused, i)
@@ -83,40 +82,21 @@ func (s *Soak) Doubtful() (failures []int) {
 	return failures
 }
 
-// unexcusedRuns returns the numbers of a finding's runs that the list of known findings does not
-// excuse.
-func (g Group) unexcusedRuns(places []Place) (runs []int) {
-	for _, i := range g.unexcused {
-		runs = append(runs, places[i].Run)
+// UnexcusedRuns returns the numbers of the runs with a failure, among some groups, that the list of
+// known findings does not excuse.
+func UnexcusedRuns(s *Soak, groups ...Group) (runs []int) {
+	_, places := s.AllFailures()
+	for _, g := range groups {
+		for _, i := range g.unexcused {
+			runs = append(runs, places[i].Run)
+		}
 	}
 	slices.Sort(runs)
 	return slices.Compact(runs)
 }
 
-// excusedRuns returns a function that reports whether all failures of a run are listed as known.
-func (s *Soak) excusedRuns() func(r Run) bool {
-	_, places := s.AllFailures()
-	unexcused := make(map[int]bool)
-	for _, g := range s.Failures {
-		for _, number := range g.unexcusedRuns(places) {
-			unexcused[number] = true
-		}
-	}
-	return func(r Run) bool { return !unexcused[r.Number] }
-}
-
-// listingNotes returns sentences on how the list of known findings matches a finding, if that needs
-// the user's attention.
-func (s *Soak) listingNotes(g Group) (notes string) {
-	if at := slices.IndexFunc(g.OtherIDs, s.listed); at >= 0 && g.ID != "" && !s.listed(g.ID) {
-		notes = fmt.Sprintf(" Warning: %s is an ID of an earlier release, which may hide other bugs. List %s instead.", g.OtherIDs[at], g.ID)
-	}
-	if s.listedByID(g) && len(g.unexcused) > 0 {
-		_, places := s.AllFailures()
-		notes += fmt.Sprintf(" Its ID is listed as known, but does not excuse %s, where the cause was not confirmed.", numbered("run", g.unexcusedRuns(places)))
-	}
-	return notes
-}
+// PartlyListed is the status of a finding whose ID is listed, but does not excuse all of its runs.
+const PartlyListed = "partly listed as known"
 
 // status says whether a finding is new. It is empty if there is nothing to compare with. Symptoms
 // count only where either side lacks IDs.
@@ -130,7 +110,7 @@ func (s *Soak) status(g Group) string {
 		return "listed as known"
 	}
 	if s.listedByID(g) {
-		return "partly listed as known"
+		return PartlyListed
 	}
 	since := ""
 	for _, name := range names {
@@ -150,21 +130,13 @@ func (s *Soak) status(g Group) string {
 // Name returns a group's ID and title, or else what happened in its runs.
 func (g Group) Name() string { return strings.TrimSpace(g.ID + " " + cmp.Or(g.Title, g.What)) }
 
-// title returns a group's name, with its status if it has one.
-func (g Group) title() string {
-	if g.Status == "" {
-		return g.Name()
-	}
-	return "[" + g.Status + "] " + g.Name()
-}
-
 // Gate returns the verdict that decides the exit code. It is the soak's verdict, except that a run
 // whose failures are all listed counts as valid.
 func (s *Soak) Gate() checker.Verdict {
 	if s.Verdict != checker.Invalid || slices.ContainsFunc(s.Failures, func(g Group) bool { return len(g.unexcused) > 0 }) {
 		return s.Verdict
 	}
-	if c := s.Counts; 2*(c.Valid+c.Invalid) >= c.Ended() && !s.lacksParts() && s.shortfall() == "" {
+	if c := s.Counts; 2*(c.Valid+c.Invalid) >= c.Ended() && !LacksParts(s) && Shortfall(s) == "" {
 		return checker.Valid
 	}
 	return checker.Unknown

@@ -1,4 +1,4 @@
-package soak
+package record
 
 import (
 	"slices"
@@ -66,23 +66,12 @@ func TestAnIDExcusesOnlyWhatIsShownToHaveItsCause(t *testing.T) {
 	s := shrunkTo("night", "log", "")
 	id := s.Failures[0].ID
 	s.Listed = []string{id}
-	if s.Sum(); s.Gate() != checker.Invalid || !slices.Equal(s.Doubtful(), []int{1}) || !strings.Contains(s.extent(s.Failures[0]), "does not excuse run 2") {
-		t.Errorf("the gate is %s, and %v are doubtful: %s", s.Gate(), s.Doubtful(), s.extent(s.Failures[0]))
+	if s.Sum(); s.Gate() != checker.Invalid || !slices.Equal(s.Doubtful(), []int{1}) || statuses(s) != PartlyListed {
+		t.Errorf("the gate is %s, %v are doubtful, and the finding is %s", s.Gate(), s.Doubtful(), statuses(s))
 	}
 	s.Runs[1].Failures[0].GoneWithout = []string{id}
 	if s.Sum(); s.Gate() != checker.Valid || len(s.Doubtful()) > 0 {
 		t.Errorf("once it is gone without the cause, the gate is %s", s.Gate())
-	}
-}
-
-func TestAReleasedIDMatchesWithAWarning(t *testing.T) {
-	s := shrunkTo("night", "log")
-	for listed, warns := range map[string]bool{"bug-f0673f": true, s.Failures[0].ID: false} {
-		s.Listed = []string{listed}
-		s.Sum()
-		if text := s.extent(s.Failures[0]); s.Gate() != checker.Valid || strings.Contains(text, "List "+s.Failures[0].ID+" instead") != warns {
-			t.Errorf("with %s listed, the gate is %s: %s", listed, s.Gate(), text)
-		}
 	}
 }
 

@@ -1,7 +1,8 @@
-package soak
+package record
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,34 +22,22 @@ func (s *Soak) Offer(kinds []string) {
 	s.Basic = slices.DeleteFunc(slices.Clone(basicKinds), func(kind string) bool { return !slices.Contains(kinds, kind) })
 }
 
-// AddRequests records some combinations of request and fault, each with whether a run has tried it.
-func (s *Soak) AddRequests(tried map[string]bool) {
-	for combination, was := range tried {
-		if s.Requests == nil {
-			s.Requests = make(map[string]bool)
-		}
-		if _, known := s.Requests[combination]; known || len(s.Requests) < maxBehaviours {
-			s.Requests[combination] = s.Requests[combination] || was
-		}
-	}
-}
-
 // Untried returns the basic kinds of fault that have not taken effect in any run. A power failure
 // does all that a kill does.
 func (s *Soak) Untried() []string {
 	return slices.DeleteFunc(slices.Clone(s.Basic), func(kind string) bool { return s.Faults[kind] || kind == "kill" && s.Faults["power"] })
 }
 
-// shortfall says why a soak has tested too little to be valid, or returns "". What one part lacks,
+// Shortfall says why a soak has tested too little to be valid, or returns "". What one part lacks,
 // another may have.
-func (s *Soak) shortfall() string {
+func Shortfall(s *Soak) string {
 	untried := s.Untried()
 	switch {
 	case s.State == Failed && len(s.Runs) > 0:
 		return fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(s.lastError()))
 	case len(untried) == 0 || s.Flags["part"] != "":
 		return ""
-	case slices.ContainsFunc(untried, func(kind string) bool { return !slices.Contains(s.ineffective(), kind) }):
+	case slices.ContainsFunc(untried, func(kind string) bool { return !slices.Contains(Ineffective(s), kind) }):
 		return fmt.Sprintf("That proves little, since no run had a %s fault; run longer.", strings.Join(untried, " or "))
 	}
 	return fmt.Sprintf("That proves little, since no %s fault took effect; the runs' reports say why.", strings.Join(untried, " or "))
@@ -99,4 +88,11 @@ func countTrue(all map[string]bool) (n int) {
 		}
 	}
 	return n
+}
+
+// Ineffective returns the kinds of fault that some run planned, and that took effect in none.
+func Ineffective(s *Soak) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool {
+		return s.Faults[kind] || !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && slices.Contains(r.Faults, kind) })
+	})
 }
