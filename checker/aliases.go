@@ -37,7 +37,7 @@ type Checker = verdict.Checker
 type Named = verdict.Named
 
 // Result is the outcome of one checker: a Verdict, a one-sentence Summary, and the Anomalies found.
-// [verdict.Result] documents its fields.
+// [verdict.Result] documents its fields. A checker should also set its [verdict.Category].
 type Result = verdict.Result
 
 // Keys of Result.Counts that most checkers set.

@@ -45,6 +45,9 @@ type Workload struct {
 	// Optional functions are used if the client has them. Otherwise they are listed in
 	// Params.Without, and the workload runs without them.
 	Optional []string
+	// Reads lists the functions that only read, if they are not standard ones such as "read". The
+	// story of a failure then does not take their responses for acknowledged writes.
+	Reads []string
 	// Options declares the workload's options. Main and Final receive their values in Params.
 	Options []history.Option
 	// Main returns the generator for the main phase, which may be infinite.

@@ -72,7 +72,7 @@ type keyResult struct {
 
 // Check implements Checker.
 func (l Linearizable) Check(ctx context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "linearizable", Counts: map[string]int{}}
+	r := verdict.Result{Checker: "linearizable", Category: verdict.Data, Counts: map[string]int{}}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

@@ -138,7 +138,7 @@ func (c Checker) Check(ctx context.Context, h history.History) verdict.Result {
 	if c.Replicas {
 		return c.checkReplicas(ctx, h)
 	}
-	result := verdict.Result{Checker: c.Kind.String(), Method: c.method()}
+	result := verdict.Result{Checker: c.Kind.String(), Category: verdict.Data, Method: c.method()}
 	a, err := c.check(ctx, h)
 	if err != nil {
 		result.Summary = fmt.Sprintf("Cannot check the transactions: %v.", err)

@@ -81,11 +81,25 @@ type Checker interface {
 	Check(ctx context.Context, h history.History) Result
 }
 
+// A Category says what a checker's violations show. Findings use it to tell whether the violations
+// of several checkers are one failure. Without one, each kind of anomaly is a failure of its own.
+type Category string
+
+// The categories.
+const (
+	Data      Category = "data"      // clients saw a lost, stale or misordered write
+	Replicas  Category = "replicas"  // the nodes' own states show such a write
+	Outage    Category = "outage"    // the system did not serve when it should have
+	Crash     Category = "crash"     // a node exited, or logged a fatal error
+	Assertion Category = "assertion" // an assertion in the system's code failed
+)
+
 // Result is the outcome of one checker, as stored in results.json.
 type Result struct {
 	// the checker's name: "linearizable", "set", "stats", ...
-	Checker string  `json:"checker"`
-	Verdict Verdict `json:"verdict"`
+	Checker  string   `json:"checker"`
+	Category Category `json:"category,omitempty"`
+	Verdict  Verdict  `json:"verdict"`
 	// the verdict, explained in a sentence
 	Summary string `json:"summary"`
 	// for an unknown verdict, the change most likely to give a definite one

@@ -90,6 +90,8 @@ type Test struct {
 	Fatal []string `json:"fatal,omitzero"`
 	// the system file's own invariants
 	Checks []Check `json:"checks,omitempty"`
+	// the workload's own functions that only read; see IsRead
+	Reads []string `json:"reads,omitempty"`
 	// the roles that no fault hits
 	Exempt []string `json:"exempt,omitempty"`
 	// every assertion in the system that must hold at least once has to do so in this run
@@ -125,6 +127,15 @@ type Test struct {
 
 // OnWasm reports whether the test's nodes are simulated as WebAssembly.
 func (t Test) OnWasm() bool { return t.Cluster == Simulated && t.Engine != Native }
+
+// standardReads lists the functions of the client protocol whose responses are observations. The
+// IDs of findings depend on it.
+var standardReads = []string{"read", "get", "list", "scan", "dequeue", "poll", "watch"}
+
+// IsRead reports whether a function observes the system, rather than storing something in it.
+func (t Test) IsRead(function string) bool {
+	return slices.Contains(t.Reads, function) || slices.Contains(standardReads, function)
+}
 
 // Role returns a node's role, or "" if it has none.
 func (t Test) Role(node string) string {

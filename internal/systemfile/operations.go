@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/yamlconf"
+	"rift/internal/wire"
 )
 
 // An Action is how to perform one of the file's own operations, or how a check reads. Exactly one
@@ -48,6 +50,18 @@ func (f File) OperationNames() (all []string) {
 		all = append(all, o.Name)
 	}
 	return all
+}
+
+// Reads returns the names of a workload's own operations that only read: GET requests, and queries
+// that change nothing. What a command or a function does is not known.
+func (f File) Reads(workload string) (names []string) {
+	for _, o := range f.Operations {
+		changes := func(query string) bool { return !wire.Reads(query, f.Store(o.Role).Redis != nil) }
+		if workload == history.OwnWorkload && (o.HTTP.Method == http.MethodGet || o.Query != nil && !slices.ContainsFunc(o.Query, changes)) {
+			names = append(names, o.Name)
+		}
+	}
+	return names
 }
 
 // Actions returns those of the file's operations and checks.

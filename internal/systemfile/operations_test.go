@@ -1,8 +1,11 @@
 package systemfile
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"rift/harness/history"
 )
 
 func TestErrorsInOperationsAndChecksNameTheFix(t *testing.T) {
@@ -56,5 +59,18 @@ func TestTemplatesInImagesAreRecognized(t *testing.T) {
 		"Dockerfile", "FROM python\nCOPY suite /opt/antithesis/test/v1/suite\n")
 	if f.Templates != InImages || len(f.Roles) != 2 {
 		t.Errorf("templates: %q, %d roles", f.Templates, len(f.Roles))
+	}
+}
+
+func TestAnOperationReadsIfItsRequestDoes(t *testing.T) {
+	for _, text := range []string{
+		"operations: {balance: GET /balance, pay: POST /pay, audit: {run: ./kv}}",
+		"sql: {protocol: postgres}\noperations: {balance: {query: select 1}, pay: {query: [SELECT 1, DELETE FROM t]}}",
+		"redis: {}\noperations: {balance: {query: hget a b}, pay: {query: INCR a}}",
+	} {
+		f, err := Read(write(t, "s.yaml", "program: ./kv\nport: 80\n"+text+"\n", "kv", ""))
+		if got := f.Reads(history.OwnWorkload); err != nil || !slices.Equal(got, []string{"balance"}) || f.Reads("bank") != nil {
+			t.Errorf("%s\nthe reads are %v: %v", text, got, err)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -47,6 +48,15 @@ func parseStatement(text []byte) statement {
 	})
 	name = rows.ReplaceAllString(lists.ReplaceAllString(strings.Join(strings.Fields(name), " "), "?"), "(?)")
 	return statement{name, query.MatchString(name) && !changes.MatchString(name)}
+}
+
+// Reads reports whether an SQL statement, or else a Redis command, seems to change nothing.
+func Reads(query string, redis bool) bool {
+	if redis {
+		command, _, _ := strings.Cut(strings.TrimSpace(query), " ")
+		return slices.Contains(redisReads, strings.ToUpper(command))
+	}
+	return parseStatement([]byte(query)).reads
 }
 
 func (s *session) prepare(name string, st statement) {

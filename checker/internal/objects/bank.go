@@ -40,7 +40,7 @@ type transfer struct {
 
 // Check implements Checker.
 func (c Bank) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "bank", Method: "sums the balances in every read"}
+	r := verdict.Result{Checker: "bank", Category: verdict.Data, Method: "sums the balances in every read"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

@@ -52,7 +52,7 @@ type counterRead struct {
 
 // Check implements Checker.
 func (CounterBounds) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "counter-bounds", Method: "compares each read with the counter's lower and upper bounds"}
+	r := verdict.Result{Checker: "counter-bounds", Category: verdict.Data, Method: "compares each read with the counter's lower and upper bounds"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

@@ -26,7 +26,7 @@ const wrongFinalSum = "wrong-final-sum"
 
 // Check implements Checker.
 func (EventualCounter) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "eventual-counter", Method: "compares the final reads with all possible sums"}
+	r := verdict.Result{Checker: "eventual-counter", Category: verdict.Data, Method: "compares the final reads with all possible sums"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

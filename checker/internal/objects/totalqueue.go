@@ -69,7 +69,7 @@ type queueHistory struct {
 
 // Check implements Checker.
 func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "total-queue", Method: "compares enqueued with dequeued values"}
+	r := verdict.Result{Checker: "total-queue", Category: verdict.Data, Method: "compares enqueued with dequeued values"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

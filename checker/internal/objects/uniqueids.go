@@ -20,7 +20,7 @@ const duplicateID = "duplicate-id"
 
 // Check implements Checker.
 func (UniqueIDs) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "unique-ids", Method: "looks for duplicates among all responses"}
+	r := verdict.Result{Checker: "unique-ids", Category: verdict.Data, Method: "looks for duplicates among all responses"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

@@ -213,7 +213,7 @@ func (c Invariant) checkModel(ctx context.Context, h history.History) (r verdict
 	if err != nil {
 		r = verdict.Result{Summary: fmt.Sprintf("The model %s has an error: %v.", c.Spec.Name, err), Advice: "Correct the model."}
 	}
-	r.Checker = c.Name()
+	r.Checker, r.Category = c.Name(), "" // the checks of a system file fail independently
 	return r
 }
 

@@ -35,7 +35,7 @@ var causalGuarantees = append([]breach.Guarantee{
 
 // Check implements Checker.
 func (c Causal) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "causal", Method: "searches for the bad patterns of causal consistency, using vector clocks"}
+	r := verdict.Result{Checker: "causal", Category: verdict.Data, Method: "searches for the bad patterns of causal consistency, using vector clocks"}
 	b := breach.New(causalGuarantees...)
 	a, p, ok := readPrecedence(h, b, &r)
 	if !ok {

@@ -31,7 +31,7 @@ type Durability struct {
 
 // Check implements Checker.
 func (d Durability) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "durability", Method: "compares final reads with acknowledged writes"}
+	r := verdict.Result{Checker: "durability", Category: verdict.Data, Method: "compares final reads with acknowledged writes"}
 	for i := range h {
 		if !h[i].Nemesis() && (h[i].F == "add" || h[i].F == "list") {
 			return d.sets(r, h)

@@ -74,7 +74,7 @@ type interleaving struct {
 
 // search is Check for a history with cas or repeated values.
 func (s Sequential) search(ctx context.Context, h history.History, b *breach.List) verdict.Result {
-	r := verdict.Result{Checker: "sequential", Method: "searches for a total order"}
+	r := verdict.Result{Checker: "sequential", Category: verdict.Data, Method: "searches for a total order"}
 	in := &interleaving{View: timeline.View{Events: h}, dead: make(map[timeline.Fingerprint]bool)}
 	spans, err := in.Spans()
 	if err == nil {

@@ -41,7 +41,7 @@ const maxRounds = 100
 
 // Check implements Checker.
 func (s Sequential) Check(ctx context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "sequential", Method: "derives the ordering constraints that reads imply, then searches for a total order"}
+	r := verdict.Result{Checker: "sequential", Category: verdict.Data, Method: "derives the ordering constraints that reads imply, then searches for a total order"}
 	b := breach.New(sequentialGuarantees...)
 	if ambiguous(h) {
 		return s.search(ctx, h, b)

@@ -63,7 +63,7 @@ type session struct {
 
 // Check implements Checker.
 func (c Sessions) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "sessions", Method: "compares versions of keys that have a single writer"}
+	r := verdict.Result{Checker: "sessions", Category: verdict.Data, Method: "compares versions of keys that have a single writer"}
 	s := &sessions{only: c.Only, tested: make(map[string]int), b: breach.New(append(slices.Clone(sessionGuarantees), breach.SoundReads...)...)}
 	var err error
 	if s.accesses, err = readAccesses(h, s.b); err == nil {

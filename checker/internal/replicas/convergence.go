@@ -37,7 +37,7 @@ const (
 
 // Check implements Checker.
 func (c Convergence) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "convergence", Method: "state hashes at equal revisions, revisions at the end, and final lists"}
+	r := verdict.Result{Checker: "convergence", Category: verdict.Replicas, Method: "state hashes at equal revisions, revisions at the end, and final lists"}
 	b := breach.New(
 		breach.Guarantee{Kind: diverged, Rule: "Replicas that have applied the same changes have the same state."},
 		breach.Guarantee{Kind: leftBehind, Rule: "Once faults are healed and writes have stopped, every replica catches up."},

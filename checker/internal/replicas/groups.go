@@ -24,7 +24,7 @@ func (c EachGroup) Check(ctx context.Context, _ history.History) verdict.Result 
 	summaries := make(map[verdict.Verdict][]string)
 	for _, group := range c.Groups {
 		part := c.Of(group).Check(ctx, nil)
-		r.Checker, r.Method = part.Checker, part.Method+", in each group"
+		r.Checker, r.Category, r.Method = part.Checker, part.Category, part.Method+", in each group"
 		r.Anomalies = append(r.Anomalies, part.Anomalies...)
 		r.Table.Rows = append(r.Table.Rows, []string{group, part.Verdict.String(), part.Summary})
 		for name, n := range part.Counts {

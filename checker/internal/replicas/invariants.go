@@ -70,7 +70,7 @@ func (i Invariants) Check(_ context.Context, _ history.History) verdict.Result {
 			s.assert(stopsClean, false, Transition{}, Transition{}, "Shutdown was not clean: %s.", p.Note)
 		}
 	}
-	r := verdict.Result{Checker: "invariants", Method: "assertions over the nodes' state transitions", Counts: map[string]int{"transitions": len(i.Trace)}}
+	r := verdict.Result{Checker: "invariants", Category: verdict.Replicas, Method: "assertions over the nodes' state transitions", Counts: map[string]int{"transitions": len(i.Trace)}}
 	r.Table = &verdict.Table{Columns: []string{"assertion", "checked", "violated"}}
 	never, checked := []string{}, 0
 	for _, p := range assertions {

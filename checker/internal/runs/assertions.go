@@ -57,13 +57,13 @@ var assertionColumns = []string{"assertion", "kind", "finding"}
 
 // Check implements Checker. It ignores the history.
 func (c Assertions) Check(ctx context.Context, _ history.History) verdict.Result {
-	r := verdict.Result{Checker: "assertions", Verdict: verdict.Valid, Counts: make(map[string]int)}
+	r := verdict.Result{Checker: "assertions", Category: verdict.Assertion, Verdict: verdict.Valid, Counts: make(map[string]int)}
 	all := make(map[string]*assertion)
 	for _, file := range c.Files {
 		node := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 		unread, err := readAssertions(ctx, file, func(l assertionLine) { c.add(all, l, node, &r) })
 		if err != nil {
-			return verdict.Result{Checker: r.Checker, Summary: fmt.Sprintf("Cannot read the assertions: %v.", err)}
+			return verdict.Result{Checker: r.Checker, Category: r.Category, Summary: fmt.Sprintf("Cannot read the assertions: %v.", err)}
 		}
 		r.Counts["lines that cannot be read"] += unread
 	}

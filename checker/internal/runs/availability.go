@@ -57,7 +57,7 @@ type injectedFault struct {
 
 // Check implements Checker.
 func (c Availability) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "availability", Method: "gaps between successful operations"}
+	r := verdict.Result{Checker: "availability", Category: verdict.Outage, Method: "gaps between successful operations"}
 	s, total, err := c.successes(h)
 	if err != nil {
 		return breach.Unreadable(r, err)

@@ -48,7 +48,7 @@ type keyOutage struct {
 
 // Check implements Checker.
 func (c KeyService) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "key-service", Method: "time from a request for a key to the next response for that key"}
+	r := verdict.Result{Checker: "key-service", Category: verdict.Outage, Method: "time from a request for a key to the next response for that key"}
 	ops, err := h.Operations()
 	if err != nil {
 		return breach.Unreadable(r, err)

@@ -60,7 +60,7 @@ func answered(o history.Operation) bool { return o.Type == history.OK || decode.
 
 // Check implements Checker.
 func (c Liveness) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "liveness", Method: "operations on the healthy majority while the minority is faulty"}
+	r := verdict.Result{Checker: "liveness", Category: verdict.Outage, Method: "operations on the healthy majority while the minority is faulty"}
 	from, ended, gone, problem := c.broken()
 	if problem != "" {
 		r.Summary = fmt.Sprintf("Liveness was not tested: %s.", problem)

@@ -76,7 +76,7 @@ type logRules struct {
 
 // Check implements Checker. It ignores the history.
 func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
-	r := verdict.Result{Checker: "node-logs", Counts: map[string]int{"files": len(n.Files)}}
+	r := verdict.Result{Checker: "node-logs", Category: verdict.Crash, Counts: map[string]int{"files": len(n.Files)}}
 	rules, err := n.compile()
 	if err != nil {
 		r.Summary = fmt.Sprintf("Cannot search the logs: %v.", err)

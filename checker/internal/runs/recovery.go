@@ -53,7 +53,7 @@ const longerTry = 3
 
 // Check implements Checker.
 func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "recovery", Method: "whether nodes start and serve after the last fault is healed"}
+	r := verdict.Result{Checker: "recovery", Category: verdict.Outage, Method: "whether nodes start and serve after the last fault is healed"}
 	at := slices.IndexFunc(c.Phases, func(p history.Phase) bool { return p.Recovery != nil })
 	if at < 0 {
 		r.Summary = "The run ended before the recovery phase, so recovery was not tested."

@@ -38,7 +38,7 @@ type fates struct {
 
 // Check implements Checker.
 func (c SetFull) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "set-full", Method: "tracks each element through all reads"}
+	r := verdict.Result{Checker: "set-full", Category: verdict.Data, Method: "tracks each element through all reads"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

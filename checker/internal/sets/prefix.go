@@ -41,7 +41,7 @@ type prefixes struct {
 
 // Check implements Checker.
 func (c Prefix) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "prefix", Method: "sorts reads by size, and compares each with the next smaller one"}
+	r := verdict.Result{Checker: "prefix", Category: verdict.Data, Method: "sorts reads by size, and compares each with the next smaller one"}
 	v := timeline.View{Events: h}
 	all, err := v.Spans()
 	if err != nil {

@@ -45,7 +45,7 @@ var setRules = map[string]string{
 
 // Check implements Checker.
 func (c Set) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "set", Method: "compares each node's final read with all adds"}
+	r := verdict.Result{Checker: "set", Category: verdict.Data, Method: "compares each node's final read with all adds"}
 	s, err := readSet(h)
 	if err != nil {
 		return breach.Unreadable(r, err)

@@ -58,7 +58,7 @@ type store struct {
 
 // Check implements Checker.
 func (Values) Check(_ context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "values", Method: "compares each read with the writes that could explain it"}
+	r := verdict.Result{Checker: "values", Category: verdict.Data, Method: "compares each read with the writes that could explain it"}
 	s := &store{View: timeline.View{Events: h}, found: breach.New(guarantees...), keys: make(map[string]*key), unique: make(map[string]*access)}
 	all, err := s.Spans()
 	if err == nil {

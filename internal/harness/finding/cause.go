@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/prose"
 )
@@ -143,7 +144,7 @@ func (f Failure) IDs() []string {
 func (f Failure) id() string {
 	needs := f.needs()
 	switch harmed := slices.ContainsFunc(needs, Fault.harmsFiles); {
-	case f.Checker == assertions && f.located():
+	case f.is(verdict.Assertion) && f.located():
 		return idOf(f.family())
 	case f.Minimal && f.Cause == nil: // an earlier release has shrunk it
 		return f.releasedID()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 )
 
@@ -55,15 +56,15 @@ func distinct(report checker.Report) (all []sighting) {
 	hosts := make([]int, len(every)) // the first sighting that each goes with
 	for i, s := range every {
 		hosts[i] = slices.IndexFunc(every, func(other sighting) bool { return other.family() == s.family() })
-		crash := slices.IndexFunc(every, func(other sighting) bool { return other.Checker == nodeLogs })
+		crash := slices.IndexFunc(every, func(other sighting) bool { return other.is(verdict.Crash) })
 		if crash < 0 && !s.stops() {
-			crash = slices.IndexFunc(every, func(other sighting) bool { return other.Checker == recovery && other.stops() })
+			crash = slices.IndexFunc(every, func(other sighting) bool { return other.is(verdict.Outage) && other.stops() })
 		}
-		if crash >= 0 && slices.Contains(outageCheckers, s.Checker) {
+		if crash >= 0 && s.is(verdict.Outage) {
 			hosts[i] = crash
 		}
 		logged := slices.IndexFunc(every, func(other sighting) bool {
-			return other.Checker == nodeLogs && other.Detail != "" && other.anomaly.Node == s.anomaly.Node
+			return other.is(verdict.Crash) && other.Detail != "" && other.anomaly.Node == s.anomaly.Node
 		})
 		if logged >= 0 && s.Anomaly == plainExit {
 			hosts[i] = logged
@@ -128,7 +129,7 @@ func describe(run *history.Run, s sighting, points history.CrashPoints) Failure 
 // any change to a plan changes the run's random choices.
 func seenAt(run *history.Run, a checker.Anomaly) (at time.Duration) {
 	ops := operations(run.History, a.Ops)
-	if len(ops) == 0 || !slices.Contains(reads, ops[len(ops)-1].F) {
+	if len(ops) == 0 || !run.Test.IsRead(ops[len(ops)-1].F) {
 		return history.Never
 	}
 	for _, o := range ops {

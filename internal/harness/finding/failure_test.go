@@ -158,6 +158,14 @@ func TestAFaultAfterTheWrongReadIsNotItsCause(t *testing.T) {
 	}
 }
 
+func TestAWorkloadsOwnReadIsNoAcknowledgedWrite(t *testing.T) {
+	run, _ := powerFailures(1)
+	run.History[0].F, run.Test.Reads = "balance", []string{"balance"}
+	if story := LeadUp(run, checker.Anomaly{Ops: []int{0, 2}}); len(story) != 1 {
+		t.Errorf("got %q, want only the power failure", story)
+	}
+}
+
 func TestARunRemembersWhatItWasShrunkTo(t *testing.T) {
 	from, report := powerFailures(9)
 	to, _ := powerFailures(1)

@@ -1,11 +1,13 @@
 package finding
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
 
 	"rift/checker"
+	"rift/checker/verdict"
 )
 
 // This file keeps what earlier releases have stored or printed working. It must not change.
@@ -41,6 +43,25 @@ func (f Failure) releasedID() string {
 	}
 	slices.Sort(words)
 	return idOf(words...)
+}
+
+// The checkers whose summaries quoted a node's log.
+const nodeLogs, recovery = "node-logs", "recovery"
+
+// releasedCategories has the categories of the checkers in release 590ca806 and earlier, whose
+// results do not state them.
+var releasedCategories = map[string]verdict.Category{
+	"linearizable": verdict.Data, "set": verdict.Data, "set-full": verdict.Data, "durability": verdict.Data, "values": verdict.Data,
+	"sequential": verdict.Data, "causal": verdict.Data, "sessions": verdict.Data, "prefix": verdict.Data, "stale-bound": verdict.Data,
+	"list-append": verdict.Data, "rw-register": verdict.Data, "replica-reads": verdict.Data, "bank": verdict.Data,
+	"counter-bounds": verdict.Data, "eventual-counter": verdict.Data, "total-queue": verdict.Data, "unique-ids": verdict.Data,
+	"convergence": verdict.Replicas, "invariants": verdict.Replicas, nodeLogs: verdict.Crash, "assertions": verdict.Assertion,
+	recovery: verdict.Outage, "availability": verdict.Outage, "liveness": verdict.Outage, "key-service": verdict.Outage,
+}
+
+// CategoryOf returns the category of a result, even if an earlier release has stored it.
+func CategoryOf(r checker.Result) verdict.Category {
+	return cmp.Or(r.Category, releasedCategories[r.Checker])
 }
 
 // releasedQuote matches a line of a node's log in the results of release 590ca806 and earlier.

@@ -40,7 +40,7 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 	if ops := operations(run.History, a.Ops); len(ops) > 0 {
 		last := slices.MaxFunc(ops, func(a, b history.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
 		from, to = ops[0].Invoked-leadTime, last.Completed
-		if ack, ok := acknowledged(ops, last); ok {
+		if ack, ok := acknowledged(run.Test, ops, last); ok {
 			from, acks = ack.Invoked, []event{{ack.Completed, acknowledgement(ack)}}
 			events = firstExit(run, ack.Completed, last.Invoked)
 			if len(faultEvents(run, from, to, nil)) == 0 { // a fault may have hit an earlier operation
@@ -88,14 +88,11 @@ func operations(h history.History, indexes []int) (ops []history.Operation) {
 	return ops
 }
 
-// reads lists the functions that change nothing.
-var reads = []string{"read", "get", "list", "scan", "dequeue", "poll", "watch"}
-
 // acknowledged returns the last change among some operations that had succeeded before another
 // began.
-func acknowledged(ops []history.Operation, before history.Operation) (history.Operation, bool) {
+func acknowledged(t history.Test, ops []history.Operation, before history.Operation) (history.Operation, bool) {
 	for _, o := range slices.Backward(ops) {
-		if o.Type == history.OK && o.Completed <= before.Invoked && !slices.Contains(reads, o.F) {
+		if o.Type == history.OK && o.Completed <= before.Invoked && !t.IsRead(o.F) {
 			return o, true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/history/behaviour"
 )
@@ -18,6 +19,9 @@ type Symptom struct {
 	Detail string `json:"detail,omitempty"`
 	// Function is the innermost function of the store in the stack of a crash.
 	Function string `json:"function,omitempty"`
+	// Category is that of the checker. It is left out if earlier releases knew it by the checker's
+	// name, so that the symptom equals the one that they have stored.
+	Category verdict.Category `json:"category,omitempty"`
 }
 
 // CauseSeparator separates the symptoms of a run in the result of [Causes].
@@ -73,23 +77,6 @@ func (s Symptom) effect() string {
 	}
 }
 
-// dataCheckers are the checkers that any lost, stale or misordered write may trip. Which of them
-// does depends on the workload.
-var dataCheckers = []string{
-	"linearizable", "set", "set-full", "durability", "values", "sequential", "causal", "sessions", "prefix", "stale-bound",
-	"list-append", "rw-register", "replica-reads", "bank", "counter-bounds", "eventual-counter", "total-queue", "unique-ids",
-	"convergence", "invariants",
-}
-
-var outageCheckers = []string{recovery, "availability", "liveness", "key-service"}
-
-// The checkers whose symptoms have details.
-const (
-	nodeLogs   = "node-logs"
-	recovery   = "recovery"
-	assertions = "assertions"
-)
-
 // Kinds of anomaly.
 const (
 	plainExit = "unexpected-exit" // a node exited without a fault to explain it
@@ -102,20 +89,25 @@ func (s Symptom) family() string {
 	switch {
 	case s.stops():
 		return strings.Join([]string{s.Checker, s.Anomaly, s.Function, s.Detail}, "\n")
-	case slices.Contains(dataCheckers, s.Checker):
+	case s.is(verdict.Data), s.is(verdict.Replicas):
 		return wrongData
-	case slices.Contains(outageCheckers, s.Checker):
+	case s.is(verdict.Outage):
 		return outage
 	}
 	return s.Checker + "\n" + s.Anomaly
 }
 
+// is reports whether the symptom's checker has a category.
+func (s Symptom) is(c verdict.Category) bool {
+	return CategoryOf(checker.Result{Checker: s.Checker, Category: s.Category}) == c
+}
+
 // stops reports whether the store itself has noticed the failure: it crashed, or logged why it
 // cannot start, or an assertion failed.
-func (s Symptom) stops() bool { return s.Detail != "" || s.Checker == nodeLogs }
+func (s Symptom) stops() bool { return s.Detail != "" || s.is(verdict.Crash) }
 
 // located reports whether the symptom names the place in the store's code that failed.
-func (s Symptom) located() bool { return s.Function != "" || s.Checker == assertions && s.Detail != "" }
+func (s Symptom) located() bool { return s.Function != "" || s.is(verdict.Assertion) && s.Detail != "" }
 
 // A sighting is a symptom with the anomaly that shows it, and with the violations that go with it.
 type sighting struct {
@@ -140,23 +132,28 @@ func sightings(results ...checker.Result) (all []sighting) {
 		if broken := checker.Broken(r); len(broken) > 0 {
 			for _, message := range broken {
 				a := anomalies[max(0, slices.IndexFunc(anomalies, func(a checker.Anomaly) bool { return a.Quote == message }))]
-				all = append(all, sighting{Symptom: Symptom{history.Violation{Checker: r.Checker, Anomaly: a.Kind}, message, ""}, anomaly: a})
+				s := symptomOf(r, a)
+				s.Detail = message
+				all = append(all, sighting{Symptom: s, anomaly: a})
 			}
 			continue
 		}
 		for _, a := range anomalies {
-			all = append(all, sighting{Symptom: symptomOf(r.Checker, a), anomaly: a})
+			all = append(all, sighting{Symptom: symptomOf(r, a), anomaly: a})
 		}
 	}
 	return all
 }
 
-func symptomOf(checkerName string, a checker.Anomaly) Symptom {
-	s := Symptom{Violation: history.Violation{Checker: checkerName, Anomaly: a.Kind}}
-	if checkerName == nodeLogs || checkerName == recovery {
+func symptomOf(r checker.Result, a checker.Anomaly) Symptom {
+	s := Symptom{Violation: history.Violation{Checker: r.Checker, Anomaly: a.Kind}}
+	if r.Category != releasedCategories[r.Checker] {
+		s.Category = r.Category
+	}
+	if s.is(verdict.Crash) || s.is(verdict.Outage) {
 		s.Detail = strings.TrimSuffix(behaviour.Template(a.Quote), ".")
 	}
-	if checkerName == nodeLogs {
+	if s.is(verdict.Crash) {
 		s.Function = innermost(a.Steps)
 	} else if a.Exited && a.Quote == "" {
 		s.Detail = noOutput

@@ -4,6 +4,9 @@ import (
 	"testing"
 
 	"rift/checker"
+	"rift/checker/verdict"
+	"rift/harness/history"
+	"rift/workloads"
 )
 
 func TestLike(t *testing.T) {
@@ -47,5 +50,42 @@ func TestResultsOfEarlierReleasesKeepTheirSymptoms(t *testing.T) {
 	AddQuotes(report)
 	if got, want := Causes(report), `node-logs (panic), "panic: page … is free" + recovery (no-restart), "no output"`; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestACheckersCategoryDecidesWhatIsOneFailure(t *testing.T) {
+	for category, want := range map[verdict.Category]int{"": 3, verdict.Data: 2, verdict.Outage: 2} {
+		own := invalid("ledger", checker.Anomaly{Kind: "lost"})
+		own.Category = category
+		if got := Symptoms(checker.Report{Results: []checker.Result{own, invalid("set"), invalid(nodeLogs)}}); len(got) != want {
+			t.Errorf("with the category %q, the failures are %v", category, got)
+		}
+	}
+}
+
+// Another category would change the IDs of findings.
+func TestCheckersStateTheirReleasedCategories(t *testing.T) {
+	all := []checker.Checker{
+		checker.EventualCounter{},
+		checker.Convergence{},
+		checker.Invariants{},
+		checker.Recovery{},
+		checker.Availability{},
+		checker.Liveness{},
+		checker.KeyService{},
+		checker.NodeLogs{},
+		checker.CodeAssertions{},
+		checker.OwnCheck{Spec: history.Check{Kind: history.CheckModel, Model: "def pay(s, a):\n  return s, 1\n"}},
+		checker.EachGroup{Groups: []string{"a"}, Of: func(string) checker.Checker { return checker.Convergence{} }},
+	}
+	for _, w := range workloads.All {
+		for _, named := range w.Checkers() {
+			all = append(all, named.Checker)
+		}
+	}
+	for _, c := range all {
+		if r := c.Check(t.Context(), nil); r.Category != releasedCategories[r.Checker] {
+			t.Errorf("%s has the category %q", r.Checker, r.Category)
+		}
 	}
 }

@@ -155,6 +155,7 @@ func (o Options) setGuarantees(s *Spec) error {
 	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
 	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Exempt
+	s.Test.Reads = slices.Concat(s.Workload.Reads, file.Reads(s.Workload.Name))
 	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum
 	return nil
 }

@@ -220,14 +220,14 @@ type readCount struct {
 func countReads(ops []history.Operation, stale []staleRead) map[string]readCount {
 	nodes := make(map[string]readCount)
 	for at := range ops {
-		if o := &ops[at]; isRead(o) && o.Type == history.OK {
+		if o := &ops[at]; o.F == "read" && o.Type == history.OK {
 			n := nodes[o.Node]
 			n.total++
 			nodes[o.Node] = n
 		}
 	}
 	for _, s := range stale {
-		if o := &ops[s.read]; isRead(o) && !s.lost {
+		if o := &ops[s.read]; o.F == "read" && !s.lost {
 			n := nodes[o.Node]
 			n.stale++
 			nodes[o.Node] = n

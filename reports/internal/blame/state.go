@@ -17,6 +17,7 @@ const Recent = 2 * time.Second
 
 // cluster holds what is known about the nodes of a run: their faults and their reported state.
 type cluster struct {
+	test       history.Test
 	faults     []fault.Fault // those that were injected
 	cuts       []fault.Cut
 	views      map[string][]history.View // by node, in time order
@@ -29,6 +30,7 @@ type cluster struct {
 
 func newCluster(run *history.Run) *cluster {
 	c := &cluster{
+		test:     run.Test,
 		cuts:     fault.Cuts(run),
 		views:    make(map[string][]history.View),
 		alone:    run.Test.Nodes == 1,

@@ -81,18 +81,18 @@ func (c *cluster) suspect(ops []history.Operation, a checker.Anomaly) Suspect {
 	if response == nil || a.Node == "" {
 		return Suspect{Node: a.Node, Story: c.damage(a.Node), state: kindName(a.Kind)}
 	}
-	if early := uncommittedRead(proof, response); a.Kind == "dirty-read" && early != nil {
+	if early := c.uncommittedRead(proof, response); a.Kind == "dirty-read" && early != nil {
 		s := c.accuse(early, "returned an uncommitted value", a.Kind)
 		s.mistake = earlyResponse
 		return s
 	}
 	ack := lastOf(proof, func(o *history.Operation) bool {
-		return o != response && o.Type == history.OK && o.Completed <= response.Invoked && !isRead(o)
+		return o != response && o.Type == history.OK && o.Completed <= response.Invoked && !c.test.IsRead(o.F)
 	})
 	if a.Kind == LostOnNode {
 		return c.lacking(a.Node, ack)
 	}
-	if early := concurrentRead(proof, response); a.Kind == "stale-read" && early != nil {
+	if early := c.concurrentRead(proof, response); a.Kind == "stale-read" && early != nil {
 		return c.earlyOrLate(early, response, a.Kind)
 	}
 	return c.writerOrReader(ack, response, a.Kind)
@@ -326,23 +326,19 @@ func (c *cluster) cutAfter(node string, ack, by time.Duration) *condition {
 	return nil
 }
 
-func isRead(o *history.Operation) bool {
-	return slices.Contains([]string{"read", "get", "list", "dequeue"}, o.F)
-}
-
 // uncommittedRead returns the read that saw a value whose write was never acknowledged, or nil.
-func uncommittedRead(proof []*history.Operation, response *history.Operation) *history.Operation {
+func (c *cluster) uncommittedRead(proof []*history.Operation, response *history.Operation) *history.Operation {
 	return lastOf(proof, func(r *history.Operation) bool {
-		return r != response && isRead(r) && r.Type == history.OK &&
+		return r != response && c.test.IsRead(r.F) && r.Type == history.OK &&
 			slices.ContainsFunc(proof, func(w *history.Operation) bool { return w.Type != history.OK && writes(w, r.Output) })
 	})
 }
 
 // concurrentRead returns the read that saw a value whose write was still in flight when the wrong
 // read began, or nil.
-func concurrentRead(proof []*history.Operation, response *history.Operation) *history.Operation {
+func (c *cluster) concurrentRead(proof []*history.Operation, response *history.Operation) *history.Operation {
 	return lastOf(proof, func(r *history.Operation) bool {
-		return r != response && isRead(r) && r.Type == history.OK && r.Completed <= response.Invoked &&
+		return r != response && c.test.IsRead(r.F) && r.Type == history.OK && r.Completed <= response.Invoked &&
 			slices.ContainsFunc(proof, func(w *history.Operation) bool { return w.Completed > response.Invoked && writes(w, r.Output) })
 	})
 }

@@ -78,8 +78,9 @@ func (k errorKind) Meaning() string {
 	return fmt.Sprintf("%s; %s, of which %s", plural.Count(k.Reads, "read"), plural.Count(k.Count-k.Reads, "update"), strings.Join(parts, ", "))
 }
 
-// newErrorOutcomes compares the errors of a history with what its operations saw.
-func newErrorOutcomes(ops []history.Operation) errorOutcomes {
+// newErrorOutcomes compares the errors of a history with what its operations saw. reads lists
+// the workload's own functions that only read.
+func newErrorOutcomes(ops []history.Operation, reads ...string) errorOutcomes {
 	found := effects.Find(len(ops), func(i int) history.Operation { return ops[i] })
 	kinds := make(map[[2]string]*errorKind)
 	short := make(map[string]string) // errors repeat themselves
@@ -99,7 +100,9 @@ func newErrorOutcomes(ops []history.Operation) errorOutcomes {
 			k = &errorKind{Type: id[0], Error: id[1]}
 			kinds[id] = k
 		}
-		k.Count++
+		if k.Count++; slices.Contains(reads, o.F) {
+			f.Effect = effects.Nothing
+		}
 		switch f.Effect {
 		case effects.Nothing:
 			k.Reads++

@@ -79,6 +79,9 @@ func TestWhatErrorsMeant(t *testing.T) {
 	if o.Wrong != 1 || len(o.Kinds[0].Proof) != 1 || o.Kinds[0].Proof[0] != (sighting{0, 2, "x", "1"}) {
 		t.Errorf("want one wrongly reported failure, which operation 2 saw: %+v", o)
 	}
+	if own := newErrorOutcomes([]history.Operation{{F: "balance", Type: history.Info}}, "balance"); own.Kinds[0].Reads != 1 {
+		t.Errorf("a workload's own read counts as %+v", own.Kinds[0])
+	}
 	if none := newErrorOutcomes(nil); len(none.Lines()) > 0 {
 		t.Errorf("a run without errors says %q", none.Lines())
 	}

@@ -10,8 +10,10 @@ import (
 
 	"rift/checker"
 	"rift/checker/txn"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/harness/finding"
 	"rift/internal/prose"
 	"rift/reports/internal/render"
 	"rift/reports/store"
@@ -251,9 +253,9 @@ func staysDown(results []checker.Result) bool {
 
 // seenByClients reports whether clients saw a violation. Some checkers only look at the nodes.
 func seenByClients(results []checker.Result) bool {
-	inside := []string{"node-logs", "assertions", "invariants", "convergence", "members", "availability", "liveness", "recovery"}
 	return slices.ContainsFunc(results, func(r checker.Result) bool {
-		return r.Verdict == checker.Invalid && !slices.Contains(inside, r.Checker)
+		category := finding.CategoryOf(r)
+		return r.Verdict == checker.Invalid && (category == verdict.Data || category == "")
 	})
 }
 

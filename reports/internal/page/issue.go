@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
+	"rift/internal/harness/finding"
 	"rift/internal/prose"
 	"rift/reports/internal/nodelog"
 	"rift/reports/internal/render"
@@ -134,7 +136,7 @@ func (b *issue) crashes(p Page) {
 	for _, r := range p.Results {
 		for _, a := range r.Anomalies {
 			first := len(p.Anomalies) > 0 && a.Summary == p.Anomalies[0].Summary
-			if r.Checker != "node-logs" || r.Verdict != checker.Invalid || first || slices.Contains(kinds, a.Kind) || len(kinds) == most {
+			if finding.CategoryOf(r.Result) != verdict.Crash || r.Verdict != checker.Invalid || first || slices.Contains(kinds, a.Kind) || len(kinds) == most {
 				continue
 			}
 			kinds = append(kinds, a.Kind)

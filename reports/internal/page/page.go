@@ -86,7 +86,7 @@ func New(run *history.Run, rep checker.Report) Page {
 		Name: run.Test.Name, Store: storeText(run.Test),
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
 		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Failures: failures(run, rep),
-		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops),
+		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops, run.Test.Reads...),
 		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
 	}
