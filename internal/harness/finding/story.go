@@ -170,8 +170,9 @@ func faultEvents(run *history.Run, from, to time.Duration, hits []history.Reques
 		if i == 1 && len(between) > 0 {
 			events = append(events, event{between[0].Time, fmt.Sprintf("From %s on, there were %s.", prose.Moment(between[0].Time), count(between))})
 		}
-		text := fmt.Sprintf("At %s, %s.", prose.Moment(e.Time), outcome(e))
-		for _, detail := range diskDetails(run, e) {
+		sentences := FaultStory(run, e)
+		text := sentences[0]
+		for _, detail := range sentences[1:] {
 			if len(between) == 0 && !said[detail] { // among many, the details of one would mislead
 				text, said[detail] = text+" "+detail, true
 			}
@@ -217,8 +218,10 @@ func outcome(e history.Evidence) string {
 	return prose.Clip(strings.TrimSuffix(text, "."), limit)
 }
 
-// diskDetails returns sentences on the file calls before a crash.
-func diskDetails(run *history.Run, e history.Evidence) (sentences []string) {
+// FaultStory returns a sentence on what an injected fault did, and then any on the file calls
+// before it.
+func FaultStory(run *history.Run, e history.Evidence) []string {
+	sentences := []string{fmt.Sprintf("At %s, %s.", prose.Moment(e.Time), outcome(e))}
 	var calls, unsynced []string
 	for _, c := range e.Calls {
 		if c.Node != e.Calls[0].Node {

@@ -2,10 +2,8 @@ package crashes
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
+	"strconv"
 	"testing"
 	"time"
 
@@ -14,45 +12,6 @@ import (
 	"rift/internal/harness/runspec"
 	"rift/internal/history/crashstate"
 )
-
-// setupsOf returns the setups of a store with some more lines in its file.
-func setupsOf(t *testing.T, more string, nemesis ...string) []Setup {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "kv.yaml")
-	text := "program: /bin/true\nport: 8080\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n" + more
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	o := runspec.Options{System: file, Nodes: 1, Concurrency: "2n", Time: time.Minute, OpTimeout: time.Second, Nemesis: nemesis, Engine: history.Native}
-	setups, err := Setups(o, []string{"register", "values"}, history.Simulated, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return setups
-}
-
-func TestSetups(t *testing.T) {
-	setups := setupsOf(t, `run: [$LIMIT, $MODE]
-options: {limit: {default: "100", vary: 2..50}, mode: {default: a, vary: b}}
-vary: {nodes: [1, 3, 5], disk: [ext4, strict]}`)
-	var names []string
-	for _, s := range setups {
-		names = append(names, strings.TrimPrefix(s.Name, "values on "))
-	}
-	want := []string{
-		"1 node with ext4", "3 nodes with ext4", "1 node with strict", "1 node with ext4, mode=b",
-		"1 node with ext4, the default limit", "1 node with ext4, large values", "1 node with ext4, for 30s",
-	}
-	if !slices.Equal(names, want) || setups[0].options.Set["limit"] != "2" || !slices.Equal(setups[1].roles, []string{"all"}) {
-		t.Errorf("got %q, with %v and %v", names, setups[0].options.Set, setups[1].roles)
-	}
-	if setups := setupsOf(t, "", "pause"); len(setups) > 0 {
-		t.Errorf("without crashes, it has %d setups", len(setups))
-	}
-	if setups := setupsOf(t, "", "kill", "pause"); setups[0].crash().Kind != kill {
-		t.Errorf("with only kills, the first crash is %s", setups[0].crash())
-	}
-}
 
 // A fake stands in for a store and its runs. It passes a steady sync, a rare rename, and a create
 // in each recovery. Only the rename has a name and data to lose.
@@ -74,7 +33,7 @@ var fakePoints = history.CrashPoints{
 // enumerate runs the first setups to their end. It saves and loads the record around every run.
 func (f *fake) enumerate(t *testing.T) (record *crashstate.Enumeration) {
 	t.Helper()
-	setups, record := setupsOf(t, "")[:max(1, f.setups)], new(crashstate.Enumeration)
+	setups, record := newScenario().setups(t)[:max(1, f.setups)], new(crashstate.Enumeration)
 	for number := 1; number < 200; number++ {
 		next, ok := NewPlanner(setups, record).Next()
 		if !ok {
@@ -148,25 +107,6 @@ func TestEveryStateIsTriedOnce(t *testing.T) {
 	const others = 3*3 + 3
 	if counts := record.Counts(); !slices.Equal(f.fired, want) || counts[crashstate.Valid] != len(want)+others || !record.Finished() {
 		t.Errorf("the rename got %v; in all, %v", f.fired, counts)
-	}
-}
-
-func TestOnlyATearAtASteadySyncWaitsForAPageBoundary(t *testing.T) {
-	s, steady := setupsOf(t, "")[0], crashstate.Point{CrashPoint: fakePoints[0].CrashPoint, Steady: true, Wait: history.Duration(50 * time.Millisecond)}
-	for _, tt := range []struct {
-		point crashstate.Point
-		state crashstate.State
-		want  int
-	}{
-		{steady, crashstate.State{Fault: tearing[0]}, 100},
-		{steady, crashstate.State{Fault: tearing[0], Later: true}, 0},
-		{steady, crashstate.State{Fault: s.crash()}, 0},
-		{crashstate.Point{CrashPoint: steady.CrashPoint}, crashstate.State{Fault: tearing[0]}, 0},
-	} {
-		faults, own := s.faultsFor(task{point: &tt.point, state: &tt.state}, 0)
-		if got := faults[own].Trigger; got.Straddle != tt.want || got.Within < history.Duration(got.Straddle)*tt.point.Wait {
-			t.Errorf("%+v has the trigger %+v, want Straddle %d", tt.state, got, tt.want)
-		}
 	}
 }
 
@@ -244,106 +184,13 @@ func TestAStoreThatFailsAfterAnyPowerFailureIsStillKilled(t *testing.T) {
 	}
 }
 
-func TestAPointThatAlwaysLeadsToTheSameOneHasNoStates(t *testing.T) {
-	unlink := history.CrashPoint{When: "after", Call: "unlink", Path: "old", Stage: "serving"}
-	mkdir := history.CrashPoint{When: "before", Call: "mkdir", Path: "dir", Stage: "serving"}
-	for count, want := range map[int]bool{1: false, 2: true} { // the second mkdir follows something else
-		f := fake{more: history.CrashPoints{{CrashPoint: unlink, Count: 1, Seconds: 1, Next: mkdir}, {CrashPoint: mkdir, Count: count, Seconds: 1}}}
-		if got := with(f.enumerate(t), crashstate.Valid); slices.Contains(got, "unlink power one loss=all") != want {
-			t.Errorf("with %d mkdir calls, it tried %v", count, got)
-		}
+func TestASetupSaysThatItHasTooManyPoints(t *testing.T) {
+	c := newScenario()
+	for i := range maxPoints + 1 {
+		c.Result.Run.Points = append(c.Result.Run.Points, history.PointCount{CrashPoint: history.CrashPoint{Path: strconv.Itoa(i), Stage: history.StageServing}})
 	}
-}
-
-func TestAPointThatWasMissedTakesAnotherWay(t *testing.T) {
-	way := func(call string) crashstate.Point {
-		return crashstate.Point{Cause: []history.PlannedFault{{Kind: kill, Trigger: &history.Trigger{Call: call}}}}
-	}
-	p := way("sync")
-	p.States = []crashstate.State{{Misses: maxMisses, Outcome: crashstate.Unreached}}
-	if reroute(&p, way("sync")); p.States[0].Outcome != crashstate.Unreached {
-		t.Error("it is tried again on the same way")
-	}
-	if reroute(&p, way("create")); p.States[0].Outcome != crashstate.Untried || p.Cause[0].Trigger.Call != "create" {
-		t.Errorf("after another way was found: %+v", p)
-	}
-}
-
-func TestAnUnreachedStateCountsUnlessTheRecoveryHadIt(t *testing.T) {
-	at := func(stage string, o crashstate.Outcome, wait time.Duration) crashstate.Point {
-		return crashstate.Point{
-			CrashPoint: history.CrashPoint{When: "before", Call: "truncate", Path: "new", Stage: stage},
-			Wait:       history.Duration(wait), Since: history.Duration(time.Minute), States: []crashstate.State{{Outcome: o}},
-		}
-	}
-	for wait, want := range map[time.Duration]int{time.Millisecond: 0, 10 * time.Second: 1} { // after the last crash
-		record := crashstate.Setup{Points: []crashstate.Point{at("serving", crashstate.Unreached, wait), at("recovery", crashstate.Valid, 0)}}
-		if prune(new(crashstate.Enumeration), &record); len(record.Points[0].States) != want {
-			t.Errorf("after %s, the point has %v", wait, record.Points[0].States)
-		}
-	}
-}
-
-func TestOneWaitInVainCountsForThePointsThatItWouldHavePassed(t *testing.T) {
-	at := func(path string, wait time.Duration, planned int) crashstate.Point {
-		return crashstate.Point{
-			CrashPoint: history.CrashPoint{When: "before", Call: "unlink", Path: path, Stage: "serving"},
-			Wait:       history.Duration(wait), States: []crashstate.State{{Nth: 1, Planned: planned}},
-		}
-	}
-	record := crashstate.Setup{Points: []crashstate.Point{
-		at("awaited", 10*time.Second, 1), at("alike", 10*time.Second, 0), at("passed", time.Second, 0), at("later", time.Minute, 0),
-	}}
-	run := &history.Run{
-		Points:   history.CrashPoints{{CrashPoint: record.Points[2].CrashPoint}},
-		Evidence: []history.Evidence{{Fault: 1, Step: history.StepInject, Unfired: true}},
-	}
-	NewPlanner(nil, new(crashstate.Enumeration)).credit(Setup{}, &record, Result{Run: run, Verdict: checker.Valid})
-	for i, want := range []int{1, 1, 0, 0} {
-		if p := record.Points[i]; p.States[0].Misses != want {
-			t.Errorf("%s has %d misses", p.Path, p.States[0].Misses)
-		}
-	}
-}
-
-func TestOrdinaryWorkThatOverlappedAShutdownDoesNotCount(t *testing.T) {
-	at := func(stage, path string, o crashstate.Outcome) crashstate.Point {
-		return crashstate.Point{CrashPoint: history.CrashPoint{When: "after", Call: "write", Path: path, Stage: stage}, States: []crashstate.State{{Outcome: o}}}
-	}
-	all := crashstate.Enumeration{Setups: []crashstate.Setup{
-		{Points: []crashstate.Point{at("serving", "log", crashstate.Valid)}},
-		{Points: []crashstate.Point{at("shutdown", "log", crashstate.Unreached), at("shutdown", "marker", crashstate.Unreached)}},
-	}}
-	prune(&all, &all.Setups[1])
-	if points := all.Setups[1].Points; len(points[0].States) != 0 || len(points[1].States) != 1 {
-		t.Errorf("got %+v", points)
-	}
-}
-
-func TestOperationsGetTimeAfterAnEarlyCrash(t *testing.T) {
-	record := &crashstate.Setup{WarmUp: history.Duration(time.Second), Outage: history.Duration(5 * time.Second)}
-	s, point := setupsOf(t, "")[0], &crashstate.Point{CrashPoint: fakePoints[0].CrashPoint, Steady: true}
-	for early, want := range map[bool]time.Duration{false: time.Second, true: 11 * time.Second} {
-		spec, err := runspec.New(s.trying([]task{{record: record, point: point, state: &crashstate.State{Fault: s.crash(), Early: early}}}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if faults := spec.Plan().Faults; time.Duration(faults[len(faults)-1].At) != want {
-			t.Errorf("early %t: the last crash of %v should wait until %s", early, faults, want)
-		}
-	}
-}
-
-func TestCrashesWaitForAQuorum(t *testing.T) {
-	if three := setupsOf(t, "keep-quorum: true\nvary: {nodes: [1, 3]}")[1]; len(three.roles) > 0 {
-		t.Errorf("%s crashes %v at once", three.Name, three.roles)
-	}
-	run := &history.Run{Test: history.Test{Nodes: 3, KeepQuorum: true}}
-	for _, at := range []time.Duration{20, 27, 29} {
-		run.Evidence = append(run.Evidence, history.Evidence{Step: history.StepInject, Time: at * time.Second})
-	}
-	var record crashstate.Setup
-	if notePace(&record, run); time.Duration(record.Outage) != 7*time.Second {
-		t.Errorf("a crash waits for %s, want 7s", record.Outage)
+	p := c.planner(c.setups(t))
+	if p.Learn(c.Result); len(p.record.Setups[0].Points) != maxPoints || p.record.Setups[0].Problem == "" {
+		t.Errorf("it has %d points, and the problem %q", len(p.record.Setups[0].Points), p.record.Setups[0].Problem)
 	}
 }

@@ -38,33 +38,13 @@ func (s Setup) downTime() history.Duration {
 	return history.Duration(20 * time.Millisecond)
 }
 
-// recording returns the options of the run that looks for crash points. It leaves the store alone,
-// runs each admin operation, and then crashes a node. If clean is set, it also shuts one down
-// cleanly, and crashes one again.
-func (s Setup) recording(clean bool) runspec.Options {
-	var plan []history.PlannedFault
-	at := s.quiet
-	for _, op := range s.admin {
-		plan, at = append(plan, operation(op, at)), at+adminEvery
-	}
-	faults := []history.PlannedFault{s.anyCrash(0)}
-	if clean && slices.Contains(s.kinds, restart) {
-		const outage = spareTime / 4 // it is not known yet
-		faults = append(faults, s.cleanRestart(outage), s.anyCrash(outage))
-	}
-	length := at + spareTime
-	for _, f := range faults {
-		f.At, length = history.Duration(at), length+time.Duration(f.Trigger.Within)
-		plan = append(plan, f)
-	}
-	return s.with(plan, length)
-}
-
+// operation places an admin operation in a plan. It ends well before the next one is due.
 func operation(op history.PlannedFault, at time.Duration) history.PlannedFault {
 	op.Lane, op.At, op.For = adminLane, history.Duration(at), history.Duration(adminEvery/5)
 	return op
 }
 
+// with returns the options of a run with a plan.
 func (s Setup) with(plan []history.PlannedFault, length time.Duration) runspec.Options {
 	o := s.options
 	o.Plan, o.Time = nemesis.Text(plan), length.Round(time.Second)
@@ -75,47 +55,42 @@ func (s Setup) with(plan []history.PlannedFault, length time.Duration) runspec.O
 func (s Setup) trying(batch []task) runspec.Options {
 	var plan []history.PlannedFault
 	record := batch[0].record
-	length, admin := time.Duration(record.WarmUp)+spareTime, ""
-	// A node without power closes no connection, so all clients may wait until they time out. The
-	// recording need not have shown that.
-	outage := max(time.Duration(record.Outage), s.options.OpTimeout/2-time.Second/4)
+	length, outage, admin := time.Duration(record.WarmUp)+spareTime, s.outage(record), ""
 	// If a crash comes before the first operations, those must wait for the recovery from it.
 	warmUp := record.WarmUp
-	if slices.ContainsFunc(batch, func(t task) bool { return t.state.Early }) {
+	if slices.ContainsFunc(batch, task.early) {
 		warmUp += history.Duration(2 * time.Duration(record.Outage).Round(10*time.Millisecond))
 		length += time.Duration(warmUp)
 	}
-	add := func(early bool, faults ...history.PlannedFault) {
+	add := func(at history.Duration, faults ...history.PlannedFault) {
 		for _, f := range faults {
-			if f.At = warmUp; early {
-				f.At = 0
-			}
+			f.At = at
 			plan = append(plan, f)
 		}
 	}
-	crashed := false
-	early := func(t task) bool { return t.state.Early || t.point.Stage == history.StageStart }
-	for _, first := range []bool{true, false} { // IDs are in the order of the times
-		for _, t := range batch {
-			if early(t) != first {
-				continue
-			}
-			// Rare work often replaces what an earlier recovery has written.
-			if !first && !crashed && !t.point.Steady {
-				add(false, s.anyCrash(outage))
-			}
-			faults, own := s.faultsFor(t, outage)
-			t.state.Planned, admin, crashed = len(plan)+own+1, cmp.Or(t.point.Admin, admin), !first
-			add(first, faults...)
+	try := func(at history.Duration, t task) {
+		faults, own := s.faultsFor(t, outage)
+		t.state.Planned, admin = len(plan)+own+1, cmp.Or(t.point.Admin, admin)
+		add(at, faults...)
+	}
+	var later []task // IDs are in the order of the times
+	for _, t := range batch {
+		if t.early() || t.atStart() {
+			try(0, t)
+		} else {
+			later = append(later, t)
 		}
 	}
-	// What an earlier fault has left unsynced shows only if the power fails later. A short plan
-	// also needs that crash for a verdict. It counts calls, since some seeds have slower nodes.
-	const short, slowest = 8, 10
-	if plan[len(plan)-1].Kind != s.crash().Kind || len(plan) < short+2*record.Calls/someCalls {
-		last := s.anyCrash(outage)
-		last.Trigger.Nth, last.Trigger.Within = max(last.Trigger.Nth, record.Calls), patience(slowest*time.Duration(record.WarmUp)/2, outage)
-		add(false, last)
+	// Rare work often replaces what an earlier recovery has written.
+	if len(later) > 0 && !later[0].point.Steady {
+		add(warmUp, s.anyCrash(outage))
+	}
+	for _, t := range later {
+		try(warmUp, t)
+	}
+	// What an earlier fault has left unsynced shows only if the power fails later.
+	if plan[len(plan)-1].Kind != s.crash().Kind || tooShort(plan, record) {
+		add(warmUp, s.lastCrash(record))
 	}
 	for _, f := range plan {
 		length += time.Duration(f.Trigger.Within + f.Trigger.Delay + f.For)
@@ -125,6 +100,29 @@ func (s Setup) trying(batch []task) runspec.Options {
 		o.Plan += nemesis.RepeatedText([]history.PlannedFault{operation(s.admin[at], time.Duration(warmUp)+adminEvery/2)}, adminEvery, int(length/adminEvery))
 	}
 	return o
+}
+
+// outage returns how long a store may not serve after a crash. A node without power closes no
+// connection, so all clients may wait until they time out. The recording need not have shown that.
+func (s Setup) outage(record *crashstate.Setup) time.Duration {
+	const margin = time.Second / 2 // by which patience then outlasts the timeout
+	return max(time.Duration(record.Outage), (s.options.OpTimeout+margin-minPatience)/2)
+}
+
+// tooShort reports whether a plan may end before the store has had enough operations for a verdict.
+// Its faults, apart from a few that come at once, should span twice the calls of the warm-up.
+func tooShort(plan []history.PlannedFault, record *crashstate.Setup) bool {
+	const few = 8
+	return len(plan) < few+2*record.Calls/someCalls
+}
+
+// lastCrash returns a crash that comes once the node has done the work of a warm-up. It counts
+// calls rather than time, since some seeds have nodes that are many times slower.
+func (s Setup) lastCrash(record *crashstate.Setup) history.PlannedFault {
+	const slowdown = 5 // patience doubles it
+	f := s.anyCrash(0)
+	f.Trigger.Nth, f.Trigger.Within = max(someCalls, record.Calls), patience(slowdown*time.Duration(record.WarmUp), s.outage(record))
+	return f
 }
 
 // faultsFor returns the faults that lead to a state, and which of them is at its point.
@@ -172,10 +170,13 @@ func (s Setup) faultsFor(t task, outage time.Duration) (faults []history.Planned
 	return faults, own
 }
 
+// minPatience is the wait for something that usually comes at once.
+const minPatience = time.Second
+
 // patience returns how long to wait for something that usually takes some time, and may come after
-// an outage.
+// an outage. Either may take twice as long.
 func patience(usual, outage time.Duration) history.Duration {
-	return history.Duration((2*usual + 2*outage + time.Second).Round(100 * time.Millisecond))
+	return history.Duration((2*usual + 2*outage + minPatience).Round(100 * time.Millisecond))
 }
 
 // someCalls is how many file calls a node makes before a crash that is aimed at no point.
@@ -194,6 +195,7 @@ func (s Setup) cleanRestart(outage time.Duration) history.PlannedFault {
 	return s.planned(crashstate.Fault{Kind: restart, Target: nemesis.One}, s.anyCrash(outage).Trigger)
 }
 
+// planned returns a fault that waits for a trigger.
 func (s Setup) planned(f crashstate.Fault, t *history.Trigger) history.PlannedFault {
 	p := history.PlannedFault{Lane: crashLane, Kind: f.Kind, Target: f.Target, For: s.downTime(), Trigger: t}
 	switch f.Kind {

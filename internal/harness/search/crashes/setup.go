@@ -53,7 +53,7 @@ var detectors = []string{"values", "set", "queue", "list-append", "durability"}
 // of the soak include no crash on a lossy disk.
 func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]Setup, error) {
 	system, err := runspec.FindSystem(o.System, o.Program)
-	if err != nil || o.Disk == runspec.HostDisk || len(allowed) == 0 {
+	if err != nil {
 		return nil, err
 	}
 	if allowed = withoutApplications(allowed, system, o, only); len(allowed) == 0 {

@@ -48,38 +48,6 @@ func straddle(p *crashstate.Point, s *crashstate.State) int {
 	return min(most, int(longest/max(1, time.Duration(p.Wait))))
 }
 
-// distinct reports whether a point can have states that no other has. After a write or a sync, the
-// disk is as it is before the next call, unless a shutdown ends there. After a new name or length,
-// that next call is often a frequent one, whose own states would seldom fall just there.
-func distinct(p history.PointCount) bool {
-	return p.When == history.OnBefore || p.Call != lossyfs.CallWrite && p.Call != lossyfs.CallSync || endsShutdown(p)
-}
-
-// endsShutdown reports whether a point may come after the last call of a shutdown.
-func endsShutdown(p history.PointCount) bool {
-	return p.Stage == history.StageShutdown && p.When == history.OnAfter && p.Next.Stage != p.Stage
-}
-
-// sameAsNext reports whether a point and the next one are only ever passed together. The disk is
-// then the same at both, and the store may have acknowledged more at the second.
-func sameAsNext(p history.PointCount, all history.CrashPoints) bool {
-	return p.Next.When == history.OnBefore && p.Next.Stage == p.Stage &&
-		slices.ContainsFunc(all, func(next history.PointCount) bool { return next.CrashPoint == p.Next && next.Count == p.Count })
-}
-
-// occurrences returns the calls at a point that get states. A store often makes the same call
-// several times for one step, such as a sync of its data and then one of its header.
-func occurrences(p history.PointCount, steady bool) []int {
-	if steady { // a tenth of a second in, so that there is something to lose
-		first := max(1, min(p.Count/p.Seconds/10, 20))
-		return []int{first, first + 1, first + 2}
-	}
-	if endsShutdown(p) {
-		return []int{max(1, p.Burst)}
-	}
-	return slices.Compact([]int{1, min(2, max(1, p.Burst)), max(1, p.Burst)})
-}
-
 // following returns the faults that are worth trying where the first crash has lost some bytes and
 // some directory changes. It leaves out those that would leave the same state.
 func (s Setup) following(p *crashstate.Point, first crashstate.State, bytes, names float64) (faults []crashstate.Fault) {
@@ -124,60 +92,9 @@ func failures(p history.CrashPoint) []crashstate.Fault {
 	return all
 }
 
-// failsCall reports whether a state, or the way to its point, has a failed call.
-func failsCall(p *crashstate.Point, s *crashstate.State) bool {
-	return s.Kind == diskError || slices.ContainsFunc(p.Cause, func(f history.PlannedFault) bool { return f.Kind == diskError })
-}
-
-// lastRank is that of the states that are least likely to differ from the others.
-const lastRank = 3
-
-// rankOf orders the states of a setup: every point once, then the other crashes there and failed
-// syncs, then other failed calls and later occurrences. A kill is the opposite extreme of the first
-// crash, so it comes with that where a node is serving. A first start takes a run for each state,
-// so its states come a rank later, apart from the one that each run can take along. Those at a sync
-// come first, since most others find the disk still empty.
-func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) (rank int) {
-	switch {
-	case p.Stage == history.StageStart && p.Call != lossyfs.CallSync:
-		rank = 1
-		if state.Fault != s.crash() {
-			rank = 2
-		}
-	case p.Stage == history.StageStart && state.Kind == power:
-	case state.Kind == diskError && p.Call != lossyfs.CallSync:
-		rank = 2
-	case s.differs == inDisk && state.Kind == power: // the setup exists for these
-	case state.Kind == kill && state.Target == nemesis.One && p.Stage == history.StageServing:
-	case state.Fault != s.crash():
-		rank = 1
+// expand adds the states that follow from the evidence of the first crash at an occurrence.
+func (s Setup) expand(p *crashstate.Point, first crashstate.State, e history.Evidence) {
+	for _, f := range s.following(p, first, e.Measures["lost_bytes"], e.Measures["lost_names"]) {
+		p.States = append(p.States, crashstate.State{Fault: f, Nth: first.Nth, Later: first.Later, Early: first.Early})
 	}
-	if state.Later {
-		rank++
-	}
-	if p.Stage == history.StageStart {
-		rank++
-	}
-	return min(rank, lastRank)
-}
-
-// costOf estimates how much load it takes to reach a state.
-func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
-	const recovery, newRun = 100 * time.Millisecond, slow
-	switch {
-	case p.Stage == history.StageStart:
-		return newRun
-	case s.Early:
-		return time.Duration(p.Since) + recovery
-	case p.Stage == history.StageServing && len(p.Cause) > 0:
-		return time.Duration(p.Wait) + timeOf(p.Cause) + recovery
-	case p.Steady:
-		return time.Duration(s.Nth)*time.Duration(p.Wait) + recovery
-	}
-	return time.Duration(p.Wait) + recovery
-}
-
-// timeOf estimates how long a series of faults waits for its first event, from its patience.
-func timeOf(faults []history.PlannedFault) time.Duration {
-	return time.Duration(faults[0].Trigger.Within / 4)
 }

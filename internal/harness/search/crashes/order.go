@@ -1,0 +1,165 @@
+package crashes
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// A task is a state to try, or a setup to record.
+type task struct {
+	setup  int
+	record *crashstate.Setup
+	point  *crashstate.Point // nil: the task is to record the setup
+	state  *crashstate.State
+	rank   int           // lower ranks go first
+	cost   time.Duration // of load; within a rank, cheaper tasks go first
+}
+
+// atStart reports whether the task is a state of a first start.
+func (t task) atStart() bool { return t.point != nil && t.point.Stage == history.StageStart }
+
+// The ranks of tasks. Each setup adds its own to the last four.
+const (
+	// The states that may have caused a violation go before all others. Those that take no other
+	// crash come first, since that other crash may be the cause.
+	servingSuspectRank = iota - 2
+	suspectRank
+
+	firstRank  // every point once
+	secondRank // the other crashes there, and failed syncs
+	thirdRank  // other failed calls
+	lastRank   // the states that are least likely to differ from the others
+)
+
+// narrows reports whether the task looks for the state behind a violation.
+func (t task) narrows() bool { return t.rank < firstRank }
+
+// slow is the cost from which a task waits for the next rank.
+const slow = time.Second
+
+// tasks returns what is left to do, in order.
+func (p *Planner) tasks() (all []task) {
+	led := false
+	for i := range p.setups {
+		s := p.setup(i)
+		record, behind := p.recordOf(s), s.rank
+		if !led && len(record.Points) > 0 { // it stands in for the first setup if that has failed
+			behind, led = 0, true
+		}
+		if !record.Recorded {
+			all = append(all, task{setup: i, record: record, rank: behind, cost: s.quiet})
+		}
+		for j := range record.Points {
+			point := &record.Points[j]
+			for k := range point.States {
+				state := &point.States[k]
+				t := task{i, record, point, state, behind + s.rankOf(point, state), costOf(point, state)}
+				switch {
+				case state.Narrowing && point.Stage == history.StageServing:
+					t.rank = servingSuspectRank
+				case state.Narrowing:
+					t.rank = suspectRank
+				case state.Retry:
+					t.rank = lastRank
+				case state.Outcome != crashstate.Untried:
+					continue
+				case t.cost > slow:
+					t.rank++
+				}
+				all = append(all, t)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b task) int {
+		return cmp.Or(a.rank-b.rank, cmp.Compare(a.usage(), b.usage()), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
+	})
+	return all
+}
+
+// usage makes the setups take turns within a rank. The nth gets an nth of the time of the first.
+func (t task) usage() time.Duration {
+	return (time.Duration(t.record.Spent) + usualQuiet) * time.Duration(t.setup+1)
+}
+
+// rarity puts the points that a node passes all the time first, since most real crashes fall there.
+func (t task) rarity() int {
+	if t.point != nil && t.point.Steady {
+		return 0
+	}
+	return 1
+}
+
+// rankOf orders the states of a setup. A later occurrence of a call comes a rank after the first.
+func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) int {
+	rank := s.faultRank(p, state.Fault)
+	if state.Later {
+		rank++
+	}
+	return min(rank, lastRank)
+}
+
+// faultRank returns the rank of a fault at the first occurrence of a point.
+func (s Setup) faultRank(p *crashstate.Point, f crashstate.Fault) int {
+	atSync := p.Call == lossyfs.CallSync
+	if p.Stage == history.StageStart {
+		return startRank(atSync, f == s.crash() || atSync && f.Kind == power)
+	}
+	// A kill is the opposite extreme of the first crash, and a setup with another disk exists for
+	// its power failures.
+	opposite := f.Kind == kill && f.Target == nemesis.One && p.Stage == history.StageServing
+	switch {
+	case f == s.crash(), opposite, s.differs == inDisk && f.Kind == power:
+		return firstRank
+	case f.Kind == diskError && !atSync:
+		return thirdRank
+	}
+	return secondRank
+}
+
+// startRank ranks a state of a first start. Each takes a run of its own, so none has the first
+// rank. Basic crashes at a sync come first, since most other calls find the disk still empty.
+func startRank(atSync, basic bool) int {
+	switch {
+	case atSync && basic:
+		return secondRank
+	case atSync, basic:
+		return thirdRank
+	}
+	return lastRank
+}
+
+// avoidsStarts reports whether the next run should leave the first start alone. A failure there
+// ends a run before its other states, so a frequent one gets only every fourth run.
+func (p *Planner) avoidsStarts() bool {
+	const frequent, keepOneIn = 3, 4
+	return p.record.Runs%keepOneIn != 0 && slices.ContainsFunc(slices.Collect(maps.Values(p.record.FailedStarts)), func(n int) bool { return n >= frequent })
+}
+
+// costOf estimates how much load it takes to reach a state.
+func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
+	const recovery, newRun = 100 * time.Millisecond, slow
+	switch {
+	case p.Stage == history.StageStart:
+		return newRun
+	case s.Early:
+		return time.Duration(p.Since) + recovery
+	case p.Stage == history.StageServing && len(p.Cause) > 0:
+		return time.Duration(p.Wait) + timeOf(p.Cause) + recovery
+	case p.Steady:
+		return time.Duration(s.Nth)*time.Duration(p.Wait) + recovery
+	}
+	return time.Duration(p.Wait) + recovery
+}
+
+// timeOf estimates how long a series of faults waits for its first event, from its patience.
+// That is twice the usual time, and about as much again for outages.
+func timeOf(faults []history.PlannedFault) time.Duration {
+	return time.Duration(faults[0].Trigger.Within / 4)
+}
