@@ -5,35 +5,18 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/systemfile"
 )
 
 // composeSystem returns the system of a Compose file whose service db speaks HTTP, and its nodes.
 func composeSystem(t *testing.T, services string) (*System, []harness.Node, history.Test) {
 	t.Helper()
-	dir := t.TempDir()
-	for name, text := range map[string]string{"s.yaml": "compose: c.yaml\nclients: db\nhttp: {read: GET /$KEY}\n", "c.yaml": "services:" + services} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	f, err := systemfile.Read(filepath.Join(dir, "s.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	made, err := New(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := made.(*System)
+	s := systemOf(t, map[string]string{"kv.yaml": "compose: c.yaml\nclients: db\nhttp: {read: GET /$KEY}\n", "c.yaml": "services:" + services})
 	var nodes []harness.Node
 	for i, name := range harness.NodeNames(s.Nodes()) {
 		nodes = append(nodes, harness.Node{Name: name, IP: netip.AddrFrom4([4]byte{198, 18, 0, byte(11 + i)})})

@@ -17,7 +17,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,7 +51,7 @@ type Preparer interface {
 type System struct {
 	file   systemfile.File
 	driver Driver
-	fail   []*regexp.Regexp // see failPatterns
+	fail   systemfile.Patterns // for the drivers that do not read the system file themselves
 
 	retryTime time.Duration // the constant, except in tests
 
@@ -104,9 +103,11 @@ func New(f systemfile.File) (harness.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	fail, err := failPatterns(f)
-	if err != nil {
-		return nil, err
+	var fail systemfile.Patterns
+	if f.Client.Redis != nil || f.Client.Etcd != nil {
+		if fail, err = systemfile.Compile(f.Client.Fail); err != nil {
+			return nil, fmt.Errorf("%s: fail: %w", f.Path, err)
+		}
 	}
 	if err := checkPaths(f); err != nil {
 		return nil, err

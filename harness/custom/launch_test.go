@@ -13,11 +13,11 @@ import (
 	"rift/internal/systemfile"
 )
 
-// read returns the system of a file's text, and three nodes. The file's folder has a program.
-func read(t *testing.T, text string) (*System, []harness.Node) {
+// systemOf returns the system of kv.yaml, which is among some files.
+func systemOf(t *testing.T, files map[string]string) *System {
 	t.Helper()
 	dir := t.TempDir()
-	for name, content := range map[string]string{"kv.yaml": text, "kv": "#!/bin/sh\n"} {
+	for name, content := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -30,11 +30,16 @@ func read(t *testing.T, text string) (*System, []harness.Node) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var nodes []harness.Node
+	return s.(*System)
+}
+
+// read returns the system of a file's text, and three nodes. The file's folder has a program.
+func read(t *testing.T, text string) (s *System, nodes []harness.Node) {
+	t.Helper()
 	for i, name := range harness.NodeNames(3) {
 		nodes = append(nodes, harness.Node{Name: name, IP: netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 2)}), Data: "/data"})
 	}
-	return s.(*System), nodes
+	return systemOf(t, map[string]string{"kv.yaml": text, "kv": "#!/bin/sh\n"}), nodes
 }
 
 func TestTheFirstNodeStartsInAWayOfItsOwn(t *testing.T) {

@@ -148,3 +148,11 @@ func List(items []string) string {
 	last := len(items) - 1
 	return strings.Join(items[:last], ", ") + ", and " + items[last]
 }
+
+// FirstFew joins the first n elements of a list, and says how many more there are.
+func FirstFew(list []string, n int) string {
+	if len(list) > n {
+		return strings.Join(list[:n], ", ") + fmt.Sprintf(" and %d more", len(list)-n)
+	}
+	return strings.Join(list, ", ")
+}

@@ -245,3 +245,23 @@ func (r *reader) clientProgram(f *File) {
 		r.FindFile("client", f.Client.Command[1])
 	}
 }
+
+// Patterns are regular expressions, of which any may match.
+type Patterns []*regexp.Regexp
+
+// Compile compiles a list of regular expressions, such as a client's Fail.
+func Compile(texts []string) (all Patterns, err error) {
+	for _, text := range texts {
+		p, err := regexp.Compile(text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// Match reports whether a pattern matches one of the texts.
+func (all Patterns) Match(texts ...string) bool {
+	return slices.ContainsFunc(all, func(p *regexp.Regexp) bool { return slices.ContainsFunc(texts, p.MatchString) })
+}

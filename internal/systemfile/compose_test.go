@@ -2,7 +2,6 @@ package systemfile
 
 import (
 	"maps"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -134,11 +133,7 @@ func TestAnIncompleteComposeFileIsToldFromAWrongOne(t *testing.T) {
 		"services: {kv: {imaeg: kv}}":                                  false,
 		"image: have rift init ask\nredis: {}\nnodes: run `rift init`": false,
 	} {
-		path := filepath.Join(t.TempDir(), "compose.yaml")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := Read(path); Incomplete(err) != want {
+		if _, err := Read(write(t, "compose.yaml", text)); Incomplete(err) != want {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

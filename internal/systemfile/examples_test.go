@@ -29,9 +29,7 @@ func fakeServers(t *testing.T) {
 	servers, _ := filepath.Glob("../stores/rift-*")
 	dir := t.TempDir()
 	for _, server := range servers {
-		if err := os.WriteFile(filepath.Join(dir, filepath.Base(server)), nil, 0o755); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, filepath.Join(dir, filepath.Base(server)), "")
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
@@ -61,9 +59,7 @@ func TestKnownSystemsNeedNoFile(t *testing.T) {
 	if _, err := Read("./nothing/etcd.yaml"); err == nil {
 		t.Error("a file in a folder that does not exist was read")
 	}
-	if err := os.WriteFile("etcd.yaml", []byte("image: own\nport: 1\nhttp: {read: GET /$KEY}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, "etcd.yaml", "image: own\nport: 1\nhttp: {read: GET /$KEY}\n")
 	if f, err = Read("etcd.yaml"); err != nil || f.Client.Etcd != nil {
 		t.Errorf("in place of the folder's own: %+v, %v", f, err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/harness/finding"
+	"rift/internal/prose"
 	"rift/reports"
 	"rift/reports/store"
 )
@@ -272,7 +273,7 @@ func (g *failure) count(runs []store.Run, n night) {
 			g.First = r.Started
 		}
 	}
-	g.New, g.Where = n.has(g.First), firstFew(slices.Sorted(maps.Keys(workloads)), 3)+" on "+g.Best.System
+	g.New, g.Where = n.has(g.First), prose.FirstFew(slices.Sorted(maps.Keys(workloads)), 3)+" on "+g.Best.System
 }
 
 // has reports whether a time is in the last day, or after it.
@@ -321,12 +322,4 @@ func (n night) Verdict() checker.Verdict {
 		return checker.Unknown
 	}
 	return checker.Valid
-}
-
-// firstFew joins the first n elements of a list, and says how many more there are.
-func firstFew(list []string, n int) string {
-	if len(list) > n {
-		return strings.Join(list[:n], ", ") + fmt.Sprintf(" and %d more", len(list)-n)
-	}
-	return strings.Join(list, ", ")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,4 +52,14 @@ func Forget(r *rand.Rand, h history.History) (history.History, int) {
 		}
 	}
 	return h, at
+}
+
+// Log writes a log of n1 to a temporary directory, and returns its path.
+func Log(t testing.TB, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "n1.log")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }

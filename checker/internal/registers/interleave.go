@@ -56,16 +56,15 @@ const none int32 = -1
 // was invoked after the step had completed.
 type interleaving struct {
 	timeline.View
+	position
 	steps     []step
 	sequences [][]int32 // process -> its steps
 	next      []int     // process -> how many of them are placed
 	nulls     []int32   // key -> its initial value
-	holds     []int32   // key -> the write that was placed last, or initial
 	// value -> how many steps that are not placed must see it, and how many may write it
 	demand, supply []int
 	left           int // steps that must still be placed
 	trail          []placed
-	state          timeline.Fingerprint
 	dead           map[timeline.Fingerprint]bool
 	budget         int
 	fewest         int     // the least that left has been at a dead end
@@ -270,16 +269,6 @@ func (in *interleaving) takeBack() {
 	in.count(s, 1)
 	in.state = in.state.Toggle(last.access)
 	in.hold(s.key, last.held)
-}
-
-// hold sets the key's current write, or initial.
-func (in *interleaving) hold(key, write int32) {
-	for _, w := range []int32{in.holds[key], write} {
-		if w != initial {
-			in.state = in.state.Toggle(-2 - w)
-		}
-	}
-	in.holds[key] = write
 }
 
 // shared reports whether a step in the order saw the write of another process.

@@ -15,7 +15,7 @@ import (
 // first. The search backtracks, and remembers dead ends. Invalid means that every choice was tried.
 func (p *precedence) schedule(ctx context.Context, budget int) (*scheduler, verdict.Verdict) {
 	s := &scheduler{
-		precedence: p, next: make([]int32, len(p.sequences)), holds: make([]int32, len(p.keys)), left: make([]int32, len(p.all)),
+		precedence: p, next: make([]int32, len(p.sequences)), position: position{holds: make([]int32, len(p.keys))}, left: make([]int32, len(p.all)),
 		early: make([]int32, len(p.keys)), waits: make([]int32, len(p.all)), dead: make(map[timeline.Fingerprint]bool), longest: -1,
 	}
 	for k := range s.holds {
@@ -39,18 +39,23 @@ func (p *precedence) schedule(ctx context.Context, budget int) (*scheduler, verd
 // scheduler is an order that is being built.
 type scheduler struct {
 	*precedence
+	position
 	next    []int32 // process -> how many of its accesses are placed
-	holds   []int32 // key -> the write that was placed last, or initial
 	left    []int32 // write -> how many of its reads are not placed
 	early   []int32 // key -> how many reads of the initial value are not placed
 	waits   []int32 // access -> how many links to it come from accesses that are not placed
 	trail   []placed
-	state   timeline.Fingerprint          // of what is placed and what the keys hold
 	dead    map[timeline.Fingerprint]bool // states from which the order cannot be completed
 	choice  []choice
 	steps   int
 	longest int     // the length of the longest order so far
 	stuck   []int32 // the candidates that could not extend it
+}
+
+// position is how far a search for an order has come.
+type position struct {
+	holds []int32              // key -> the write that was placed last, or initial
+	state timeline.Fingerprint // of what is placed and what the keys hold
 }
 
 // placed is an access in the order, with what its key held before.
@@ -199,7 +204,7 @@ func (s *scheduler) count(x access, by int32) {
 }
 
 // hold sets the key's current write, or initial.
-func (s *scheduler) hold(key, write int32) {
+func (s *position) hold(key, write int32) {
 	for _, w := range []int32{s.holds[key], write} {
 		if w != initial {
 			s.state = s.state.Toggle(-2 - w)

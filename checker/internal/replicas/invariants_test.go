@@ -2,11 +2,10 @@ package replicas
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -39,10 +38,7 @@ time=2026-01-01T00:00:06.000Z level=INFO msg=trace node=n1 event=stop left=0
 // readTrace reads a trace from a text, by way of a file.
 func readTrace(t *testing.T, text string) []Transition {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "nodes.log")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := checkertest.Log(t, text)
 	trace, err := ReadTrace([]string{file})
 	if err != nil {
 		t.Fatal(err)

@@ -1,12 +1,11 @@
 package runs
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -14,10 +13,7 @@ import (
 // checkLog checks one log of n1.
 func checkLog(t *testing.T, n NodeLogs, log string) verdict.Result {
 	t.Helper()
-	n.Files = []string{filepath.Join(t.TempDir(), "n1.log")}
-	if err := os.WriteFile(n.Files[0], []byte(log+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	n.Files = []string{checkertest.Log(t, log+"\n")}
 	return n.Check(t.Context(), nil)
 }
 

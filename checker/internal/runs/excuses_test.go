@@ -1,13 +1,12 @@
 package runs
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -79,10 +78,7 @@ func TestAnExitIsNoOutage(t *testing.T) {
 // 20 s.
 func TestAFaultExcusesOnlyTheRestartsThatItCanPrevent(t *testing.T) {
 	const line = "the lock is taken\n"
-	log := filepath.Join(t.TempDir(), "n1.log")
-	if err := os.WriteFile(log, []byte(line+line), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	log := checkertest.Log(t, line+line)
 	for _, c := range []struct {
 		kind string
 		at   time.Duration

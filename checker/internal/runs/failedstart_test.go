@@ -1,21 +1,17 @@
 package runs
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
 
 func TestANodeWithoutPeersMustStartAtTheFirstAttempt(t *testing.T) {
-	log := filepath.Join(t.TempDir(), "n1.log")
-	if err := os.WriteFile(log, []byte("starting\nthe log is empty\nstarting\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	log := checkertest.Log(t, "starting\nthe log is empty\nstarting\n")
 	fault := func(id int, kind string, at time.Duration) []history.Evidence {
 		return []history.Evidence{
 			{Fault: id, Kind: kind, Step: history.StepInject, Time: at, Nodes: []string{"n1"}, Proven: true},
@@ -50,10 +46,7 @@ func TestANodeWithoutPeersMustStartAtTheFirstAttempt(t *testing.T) {
 
 func TestAnExitQuotesWhatTheNodeLoggedBeforeIt(t *testing.T) {
 	const before = "a\nb\nc\ncannot commit\n"
-	log := filepath.Join(t.TempDir(), "n1.log")
-	if err := os.WriteFile(log, []byte(before+"starting\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	log := checkertest.Log(t, before+"starting\n")
 	r := NodeLogs{
 		Files: []string{log}, Exits: []history.NodeExit{{Node: "n1", Time: time.Second, Code: 1, Logged: int64(len(before))}},
 		Phases: []history.Phase{

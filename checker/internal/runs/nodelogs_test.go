@@ -2,11 +2,11 @@ package runs
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -51,11 +51,8 @@ func TestNodeLogsQuotes(t *testing.T) {
 }
 
 func TestNodeLogsPatterns(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "n1.log")
 	long := strings.Repeat("x", 1<<20)
-	if err := os.WriteFile(file, []byte(long+"\nassertion failed: a\n"+long+"\xff"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := checkertest.Log(t, long+"\nassertion failed: a\n"+long+"\xff")
 	n := NodeLogs{Files: []string{file}, Patterns: []LogPattern{{Kind: "assertion", Regexp: "^assertion failed", Verdict: verdict.Invalid, Lines: 1}}}
 	if r := n.Check(context.Background(), nil); r.Verdict != verdict.Invalid || r.Counts["assertion"] != 1 || r.Counts["lines"] != 3 {
 		t.Errorf("%s %v %s", r.Verdict, r.Counts, r.Summary)
@@ -71,10 +68,7 @@ func TestNodeLogsPatterns(t *testing.T) {
 }
 
 func TestSystemsSayWhatIsFatal(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "n1.log")
-	if err := os.WriteFile(file, []byte("FATAL: cannot finish starting up\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := checkertest.Log(t, "FATAL: cannot finish starting up\n")
 	for _, c := range []struct {
 		fatal []string
 		want  verdict.Verdict
@@ -88,10 +82,7 @@ func TestSystemsSayWhatIsFatal(t *testing.T) {
 // TestDamagedNodes holds that a node which gives up over files that Rift has damaged, or a disk
 // that Rift has failed, breaks no promise, and any other that does is broken.
 func TestDamagedNodes(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "n1.log")
-	if err := os.WriteFile(file, []byte("panic: the log is damaged\n\ngoroutine 1 [running]:\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	file := checkertest.Log(t, "panic: the log is damaged\n\ngoroutine 1 [running]:\n")
 	plan := history.Plan{Faults: []history.PlannedFault{{ID: 1, Kind: "kill"}, {ID: 2, Kind: "bit-flip"}, {ID: 3, Kind: "disk-error"}}}
 	for fault, want := range map[int]verdict.Verdict{1: verdict.Invalid, 2: verdict.Unknown, 3: verdict.Unknown} {
 		damaged := DamagedNodes(plan, []history.Evidence{{Fault: fault, Nodes: []string{"n1"}}})

@@ -3,11 +3,11 @@ package runs
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -86,10 +86,7 @@ func TestCrashSignals(t *testing.T) {
 		{name: "a child that was killed", early: "LOG:  server process (PID 7) was terminated by signal 9: Killed\n", want: verdict.Valid},
 		{name: "the first output comes long after a fault", code: 2, last: "panic: no\n", stops: "no", evidence: before("disk-error"), want: verdict.Invalid, anomalies: 1},
 	} {
-		path := filepath.Join(t.TempDir(), "n1.log")
-		if err := os.WriteFile(path, []byte(c.early+c.last), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		path := checkertest.Log(t, c.early+c.last)
 		n := NodeLogs{Files: []string{path}, Evidence: c.evidence, Exits: []history.NodeExit{
 			{Node: "n1", Time: 30 * time.Second, Code: c.code, Logged: int64(len(c.early + c.last)), Init: c.init},
 		}}

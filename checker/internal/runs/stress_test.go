@@ -1,12 +1,11 @@
 package runs
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/checker/internal/checkertest"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -56,10 +55,7 @@ func TestANodeMayStopItselfUnderAFault(t *testing.T) {
 		{name: "a defect on an error path", line: defect, evidence: during("disk-error"), want: verdict.Invalid},
 		{name: "a defect on damaged data", line: defect, evidence: during("bit-flip"), want: verdict.Unknown},
 	} {
-		path := filepath.Join(t.TempDir(), "n1.log")
-		if err := os.WriteFile(path, []byte(before+c.line+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		path := checkertest.Log(t, before+c.line+"\n")
 		var views []history.View
 		for at := time.Duration(0); at < time.Minute; at += time.Second {
 			v := history.View{Time: at, Node: "n1", Logged: int64(len(before))}
@@ -117,11 +113,8 @@ func withEffects(evidence []history.Evidence, effects ...history.Effect) []histo
 
 // TestEffectsExcuseAFatalLine uses kinds that the checker knows only by their effects.
 func TestEffectsExcuseAFatalLine(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "n1.log")
 	const before = "starting\n"
-	if err := os.WriteFile(path, []byte(before+"FATAL: cannot sync\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	path := checkertest.Log(t, before+"FATAL: cannot sync\n")
 	views := []history.View{{Time: 27 * time.Second, Node: "n1", Logged: int64(len(before))}, {Time: 20 * time.Second, Node: "n1", Logged: 1}}
 	diskError := faultOn(1, "disk-error", "n1", 1, 2)
 	for name, c := range map[string]struct {

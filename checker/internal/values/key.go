@@ -36,7 +36,6 @@ type access struct {
 
 // A key holds the writes that did not fail, in order of invocation, and the successful reads.
 type key struct {
-	name          string
 	writes, reads []*access
 }
 

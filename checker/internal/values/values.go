@@ -87,7 +87,7 @@ func (Values) Check(_ context.Context, h history.History) verdict.Result {
 
 func (s *store) key(name string) *key {
 	if s.keys[name] == nil {
-		s.keys[name] = &key{name: name}
+		s.keys[name] = &key{}
 	}
 	return s.keys[name]
 }

@@ -43,9 +43,9 @@ const (
 // Driver runs the processes of a client program.
 type Driver struct {
 	file    systemfile.File
-	program string // the path of the first word of the command
-	port    uint16 // of the nodes, for clients
-	refuses patterns
+	program string              // the path of the first word of the command
+	port    uint16              // of the nodes, for clients
+	refuses systemfile.Patterns // errors after which an operation definitely had no effect
 	// the constants of the same names, except in tests
 	patience, stopTime, probeTime time.Duration
 
@@ -71,9 +71,9 @@ func New(f systemfile.File) (*Driver, error) {
 	if err != nil && !f.Client.Saved {
 		return nil, fmt.Errorf("client: %w", err)
 	}
-	refuses, err := compile(f.Client.Fail)
+	refuses, err := systemfile.Compile(f.Client.Fail)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("fail: %w", err)
 	}
 	d := &Driver{file: f, program: cmp.Or(program, f.Client.Command[0]), refuses: refuses, patience: patience, stopTime: stopTime, probeTime: probeTime}
 	d.trouble.client = strings.Join(f.Client.Command, " ")

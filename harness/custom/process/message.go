@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/systemfile"
 )
 
 // appendRequest appends an operation as a line for the client.
@@ -73,7 +73,7 @@ func parse(line []byte, f string) (a answer, err error) {
 }
 
 // outcome converts a response into the result of Invoke.
-func (a answer) outcome(op history.Op, refuses patterns) (json.RawMessage, error) {
+func (a answer) outcome(op history.Op, refuses systemfile.Patterns) (json.RawMessage, error) {
 	text := a.Error
 	if text == "" {
 		text = "the client gave no reason"
@@ -85,28 +85,10 @@ func (a answer) outcome(op history.Op, refuses patterns) (json.RawMessage, error
 		return a.Value, nil
 	case a.Type == "mismatch":
 		return op.Value, harness.ErrMismatch
-	case a.Type == "fail" || refuses.match(a.Error):
+	case a.Type == "fail" || refuses.Match(a.Error):
 		return nil, fmt.Errorf("%s (%w)", text, harness.ErrDidNotHappen)
 	}
 	return nil, errors.New(text)
-}
-
-// patterns match errors after which an operation definitely had no effect.
-type patterns []*regexp.Regexp
-
-func compile(texts []string) (all patterns, err error) {
-	for _, text := range texts {
-		p, err := regexp.Compile(text)
-		if err != nil {
-			return nil, fmt.Errorf("fail: %w", err)
-		}
-		all = append(all, p)
-	}
-	return all, nil
-}
-
-func (all patterns) match(text string) bool {
-	return slices.ContainsFunc(all, func(p *regexp.Regexp) bool { return p.MatchString(text) })
 }
 
 // quote quotes the beginning of what a client wrote.

@@ -3,7 +3,6 @@ package sql
 import (
 	"database/sql/driver"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -29,9 +28,7 @@ func certain(err error) bool {
 }
 
 // refused reports whether the system file lists err as a definite failure.
-func (d *Driver) refused(err error) bool {
-	return slices.ContainsFunc(d.refuses, func(p *regexp.Regexp) bool { return p.MatchString(err.Error()) })
-}
+func (d *Driver) refused(err error) bool { return d.refuses.Match(err.Error()) }
 
 // certainClasses are the classes of PostgreSQL's errors after which a transaction has been rolled
 // back. Others, such as connection exceptions (08), operator intervention (57) and internal errors

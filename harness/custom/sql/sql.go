@@ -11,7 +11,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -33,7 +32,7 @@ type Driver struct {
 	systemfile.SQL
 	port     uint16
 	options  []systemfile.Option
-	refuses  []*regexp.Regexp // definite failures listed in the system file
+	refuses  systemfile.Patterns // definite failures listed in the system file
 	tls      *tls.Config
 	nodes    directory.Directory // that replicas may follow
 	refusals refusals
@@ -74,12 +73,9 @@ func New(f systemfile.File) (*Driver, error) {
 	default:
 		return nil, fmt.Errorf("%s: invalid sql.protocol %q: must be postgres or mysql", f.Path, d.Protocol)
 	}
-	for _, text := range f.Client.Fail {
-		pattern, err := regexp.Compile(text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: fail: %w", f.Path, err)
-		}
-		d.refuses = append(d.refuses, pattern)
+	var err error
+	if d.refuses, err = systemfile.Compile(f.Client.Fail); err != nil {
+		return nil, fmt.Errorf("%s: fail: %w", f.Path, err)
 	}
 	if d.Route == routeLeader && d.leader == nil {
 		return nil, fmt.Errorf("%s: invalid sql.route %q: requires protocol postgres", f.Path, d.Route)
@@ -89,7 +85,6 @@ func New(f systemfile.File) (*Driver, error) {
 			d.port = r.Ports.Client
 		}
 	}
-	var err error
 	d.tls, err = f.Client.TLS.Config()
 	return d, err
 }

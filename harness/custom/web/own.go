@@ -110,7 +110,7 @@ func (r *request) classifyOwn(a *response, values map[string]string) error {
 	switch {
 	case r.ok(*a) && len(inBody) == 0:
 		return nil
-	case slices.Contains(r.Missing, a.status) || r.missing.match(string(a.body)):
+	case slices.Contains(r.Missing, a.status) || r.missing.Match(string(a.body)):
 		a.negative = true
 		return nil
 	case r.failed(*a, inBody) && (!r.ok(*a) || r.Error != nil):

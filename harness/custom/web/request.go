@@ -25,7 +25,7 @@ type request struct {
 	versionHeader string
 	errors        []place
 
-	fail, missing, mismatch patterns
+	fail, missing, mismatch systemfile.Patterns
 }
 
 func newRequest(function string, from systemfile.Request, options map[string]string) (*request, error) {
@@ -63,9 +63,9 @@ func newRequest(function string, from systemfile.Request, options map[string]str
 	}
 	wrong = append(wrong, CheckPath(from.Term), CheckPath(from.Revision), CheckPath(from.Hash))
 	var invalid [3]error
-	r.fail, invalid[0] = compile(from.FailText)
-	r.missing, invalid[1] = compile(from.MissingText)
-	r.mismatch, invalid[2] = compile(from.MismatchText)
+	r.fail, invalid[0] = systemfile.Compile(from.FailText)
+	r.missing, invalid[1] = systemfile.Compile(from.MissingText)
+	r.mismatch, invalid[2] = systemfile.Compile(from.MismatchText)
 	wrong = append(wrong, invalid[:]...)
 	r.Missing, r.Mismatch = orDefault(r.Missing, http.StatusNotFound), orDefault(r.Mismatch, http.StatusPreconditionFailed)
 	return r, errors.Join(wrong...)
@@ -111,7 +111,7 @@ func (r *request) read(a response, values map[string]string) (json.RawMessage, e
 	if r.function == "list" || r.function == "drain" {
 		none = json.RawMessage("[]")
 	}
-	if a.negative || r.missing.match(string(a.body)) {
+	if a.negative || r.missing.Match(string(a.body)) {
 		return none, nil
 	}
 	if r.Value == "" && r.Encoding == "" {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"rift/harness/internal/ops"
+	"rift/internal/systemfile"
 )
 
 // response is what a node returned.
@@ -27,28 +28,9 @@ func (a response) String() string {
 	return fmt.Sprintf("HTTP %d %s: %s", a.status, http.StatusText(a.status), quote(a.body))
 }
 
-// patterns are regular expressions, of which any may match.
-type patterns []*regexp.Regexp
-
-func compile(texts []string) (all patterns, err error) {
-	for _, text := range texts {
-		p, err := regexp.Compile(text)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, p)
-	}
-	return all, nil
-}
-
-// match reports whether a pattern matches one of the texts.
-func (all patterns) match(texts ...string) bool {
-	return slices.ContainsFunc(all, func(p *regexp.Regexp) bool { return slices.ContainsFunc(texts, p.MatchString) })
-}
-
 // keyNotFound matches the usual errors for a key that does not exist. It must not match "leader not
 // found", or a missing table.
-var keyNotFound = patterns{regexp.MustCompile(`(?i)^(?:not[ _-]?found|no such key)\b|\bkey[ _-]?(?:not[ _-]?found|does not exist)|\bno rows in result set`)}
+var keyNotFound = systemfile.Patterns{regexp.MustCompile(`(?i)^(?:not[ _-]?found|no such key)\b|\bkey[ _-]?(?:not[ _-]?found|does not exist)|\bno rows in result set`)}
 
 // classify returns an error unless the response is a success or negative. The error wraps
 // harness.ErrDidNotHappen only if the system file lists it as a definite failure.
@@ -65,11 +47,11 @@ func (r *request) classify(a *response, values map[string]string) error {
 	}
 	texts := append([]string{a.String(), string(a.body)}, inBody...)
 	switch {
-	case r.function == "delete" && (slices.Contains(r.Missing, a.status) || r.missing.match(texts...)):
+	case r.function == "delete" && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...)):
 		return nil // the key is absent, as requested
-	case r.tells() && (slices.Contains(r.Missing, a.status) || r.missing.match(texts...)),
-		r.tells() && r.ok(*a) && r.MissingText == nil && keyNotFound.match(inBody...),
-		r.compares() && (slices.Contains(r.Mismatch, a.status) || r.mismatch.match(texts...)):
+	case r.tells() && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...)),
+		r.tells() && r.ok(*a) && r.MissingText == nil && keyNotFound.Match(inBody...),
+		r.compares() && (slices.Contains(r.Mismatch, a.status) || r.mismatch.Match(texts...)):
 		a.negative = true
 		return nil
 	}
@@ -93,7 +75,7 @@ func (r *request) classify(a *response, values map[string]string) error {
 
 // failed reports whether the system file lists an error response as a definite failure.
 func (r *request) failed(a response, inBody []string) bool {
-	return slices.Contains(r.Fail, a.status) || r.fail.match(append(inBody, a.String())...)
+	return slices.Contains(r.Fail, a.status) || r.fail.Match(append(inBody, a.String())...)
 }
 
 // errorHint names the fields that classify an error in a response with a success status.
@@ -139,7 +121,7 @@ func (r *request) errorsIn(body []byte, values map[string]string) (found []strin
 		return found, true
 	}
 	for _, s := range stringsIn(v) {
-		if !json.Valid([]byte(s)) && s != values["KEY"] && r.fail.match(s) { // workloads write JSON
+		if !json.Valid([]byte(s)) && s != values["KEY"] && r.fail.Match(s) { // workloads write JSON
 			found = append(found, s)
 		}
 	}
@@ -235,7 +217,7 @@ func stringsIn(v any) (found []string) {
 // error if the response is ambiguous.
 func (r *request) tookEffect(a response, values map[string]string) (bool, error) {
 	if a.negative || r.Value == "" && r.Success == "" {
-		return !a.negative && !(r.compares() && r.mismatch.match(string(a.body))), nil
+		return !a.negative && !(r.compares() && r.mismatch.Match(string(a.body))), nil
 	}
 	found, err := r.value.find(stored(a.body), values)
 	if errors.Is(err, errNowhere) { // many encoders leave out false and 0
@@ -251,12 +233,12 @@ func (r *request) tookEffect(a response, values map[string]string) (bool, error)
 	switch {
 	case r.Success != "" && equal(found, stored([]byte(r.Success))), r.Success == "" && (v == true || count > 0):
 		return true, nil
-	case v == nil || v == false || v == 0.0 || r.mismatch.match(string(a.body)):
+	case v == nil || v == false || v == 0.0 || r.mismatch.Match(string(a.body)):
 		return false, nil
 	}
 	err = fmt.Errorf("the response %s contains %s, which is neither a success nor a mismatch; set `success:` or `mismatch:` in http.%s",
 		quote(a.body), found, r.function)
-	if r.fail.match(string(a.body)) && r.Success != "" {
+	if r.fail.Match(string(a.body)) && r.Success != "" {
 		err = ops.ChangedNothing(errors.New(a.String()))
 	}
 	return false, err

@@ -118,7 +118,7 @@ func (s *search) look(i int, o history.Operation) {
 		}
 		b.read = o.Index
 		see := func(value []byte) {
-			if w := b.writes[string(canonical(value))]; w != nil && w.by < 0 {
+			if w := b.writes[string(history.Canonical(value))]; w != nil && w.by < 0 {
 				w.by = i
 			}
 		}

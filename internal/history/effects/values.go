@@ -23,7 +23,7 @@ const (
 // docs/reference/histories.md for the functions and their values.
 func written(o history.Operation, yield func(key string, value []byte, l life)) {
 	put := func(key string, value []byte, l life) {
-		if value = canonical(value); len(value) > 0 && string(value) != "null" {
+		if value = history.Canonical(value); len(value) > 0 && string(value) != "null" {
 			yield(key, value, l)
 		}
 	}
@@ -42,9 +42,9 @@ func written(o history.Operation, yield func(key string, value []byte, l life)) 
 		for op := range elements(o.Input) {
 			switch string(element(op, 0)) {
 			case `"append"`:
-				put(string(canonical(element(op, 1))), element(op, 2), kept)
+				put(string(history.Canonical(element(op, 1))), element(op, 2), kept)
 			case `"w"`:
-				put(string(canonical(element(op, 1))), element(op, 2), replaced)
+				put(string(history.Canonical(element(op, 1))), element(op, 2), replaced)
 			}
 		}
 	case "change":
@@ -80,10 +80,10 @@ func shown(o history.Operation, yield func(key string, value []byte)) {
 		for op := range elements(o.Output) {
 			switch string(element(op, 0)) {
 			case `"r"`:
-				yield(string(canonical(element(op, 1))), element(op, 2))
+				yield(string(history.Canonical(element(op, 1))), element(op, 2))
 			case `"select"`:
 				for row := range elements(element(op, 2)) {
-					yield(string(canonical(element(row, 0))), element(row, 1))
+					yield(string(history.Canonical(element(row, 0))), element(row, 1))
 				}
 			}
 		}
@@ -128,8 +128,6 @@ func onlyReads(o history.Operation) bool {
 	}
 	return true
 }
-
-func canonical(value []byte) []byte { return history.Canonical(value) }
 
 // element returns the i-th element of a JSON array, or nil.
 func element(array []byte, i int) []byte {

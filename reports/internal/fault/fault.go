@@ -234,8 +234,8 @@ func Bands(list []Fault, ops []history.Operation) []Band {
 
 // Tally counts the faults of one kind.
 type Tally struct {
-	Kind                    string
-	Planned, Proven, Others int
+	Kind            string
+	Planned, Proven int
 }
 
 // Tallies counts faults by kind, in order of first appearance.
@@ -250,8 +250,6 @@ func Tallies(list []Fault) []Tally {
 		out[at].Planned++
 		if f.State == Proven {
 			out[at].Proven++
-		} else {
-			out[at].Others++
 		}
 	}
 	return out

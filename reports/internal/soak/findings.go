@@ -69,17 +69,13 @@ func (s summary) numbers(g record.Group) string {
 // numbered lists the first few of some numbers: "run 3", "runs 1, 2".
 func numbered[T int | int64](unit string, numbers []T) string {
 	var names []string
-	for _, n := range numbers[:min(len(numbers), record.MaxShown)] {
+	for _, n := range numbers {
 		names = append(names, fmt.Sprint(n))
-	}
-	text := strings.Join(names, ", ")
-	if more := len(numbers) - record.MaxShown; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
 	}
 	if len(numbers) > 1 {
 		unit += "s"
 	}
-	return unit + " " + text
+	return unit + " " + prose.FirstFew(names, record.MaxShown)
 }
 
 // shrinkCommand returns the command line that shrinks a finding of the soak in dir, or "" if that

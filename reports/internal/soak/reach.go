@@ -41,6 +41,9 @@ func (s summary) reach() []string {
 	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
 		return nil
 	}
+	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
+		return slices.Concat(s.trend(), s.avoided(), s.repeats())
+	}
 	return slices.Concat(s.trend(), s.unreached(), s.functions(), s.gaps(), s.avoided(), s.repeats())
 }
 
@@ -105,9 +108,6 @@ func (s summary) unreached() (lines []string) {
 			unplanned = append(unplanned, kind)
 		}
 	}
-	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
-		return nil
-	}
 	flag := "--workloads"
 	if s.IsSearch() {
 		flag = "--workload"
@@ -138,9 +138,6 @@ func (p page) Curve() string {
 // functions says how much of the store's code has run, and names the most that has not.
 func (s summary) functions() (lines []string) {
 	const packages, names = 4, 3
-	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
-		return nil
-	}
 	var shares []string
 	for _, p := range s.Functions {
 		shares = append(shares, fmt.Sprintf("%s of %s in %s", plural.Thousands(p.Ran()), plural.Thousands(p.Functions), p.Program))
@@ -157,20 +154,13 @@ func (s summary) functions() (lines []string) {
 	}
 	lines = append(lines, line)
 	for _, m := range all[:min(len(all), packages)] {
-		line := fmt.Sprintf("Never ran in %s: %s", m.Package, strings.Join(m.Functions[:min(len(m.Functions), names)], ", "))
-		if more := len(m.Functions) - names; more > 0 {
-			line += fmt.Sprintf(" and %d more", more)
-		}
-		lines = append(lines, line)
+		lines = append(lines, fmt.Sprintf("Never ran in %s: %s", m.Package, prose.FirstFew(m.Functions, names)))
 	}
 	return lines
 }
 
 // gaps says which programs got no holds or no coverage, and why.
 func (s summary) gaps() (lines []string) {
-	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
-		return nil
-	}
 	for _, g := range s.Gaps {
 		lines = append(lines, g.String()+".")
 	}
