@@ -40,7 +40,7 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 	if ops := operations(run.History, a.Ops); len(ops) > 0 {
 		last := slices.MaxFunc(ops, func(a, b history.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
 		from, to = ops[0].Invoked-leadTime, last.Completed
-		if ack, ok := acknowledged(ops, last); ok {
+		if ack, ok := acknowledged(run.Test, ops, last); ok {
 			from, acks = ack.Invoked, []event{{ack.Completed, acknowledgement(ack)}}
 			events = firstExit(run, ack.Completed, last.Invoked)
 			if len(faultEvents(run, from, to, nil)) == 0 { // a fault may have hit an earlier operation
@@ -88,14 +88,11 @@ func operations(h history.History, indexes []int) (ops []history.Operation) {
 	return ops
 }
 
-// reads lists the functions that change nothing.
-var reads = []string{"read", "get", "list", "scan", "dequeue", "poll", "watch"}
-
 // acknowledged returns the last change among some operations that had succeeded before another
 // began.
-func acknowledged(ops []history.Operation, before history.Operation) (history.Operation, bool) {
+func acknowledged(t history.Test, ops []history.Operation, before history.Operation) (history.Operation, bool) {
 	for _, o := range slices.Backward(ops) {
-		if o.Type == history.OK && o.Completed <= before.Invoked && !slices.Contains(reads, o.F) {
+		if o.Type == history.OK && o.Completed <= before.Invoked && !t.IsRead(o.F) {
 			return o, true
 		}
 	}
@@ -173,8 +170,9 @@ func faultEvents(run *history.Run, from, to time.Duration, hits []history.Reques
 		if i == 1 && len(between) > 0 {
 			events = append(events, event{between[0].Time, fmt.Sprintf("From %s on, there were %s.", prose.Moment(between[0].Time), count(between))})
 		}
-		text := fmt.Sprintf("At %s, %s.", prose.Moment(e.Time), outcome(e))
-		for _, detail := range diskDetails(run, e) {
+		sentences := FaultStory(run, e)
+		text := sentences[0]
+		for _, detail := range sentences[1:] {
 			if len(between) == 0 && !said[detail] { // among many, the details of one would mislead
 				text, said[detail] = text+" "+detail, true
 			}
@@ -220,8 +218,10 @@ func outcome(e history.Evidence) string {
 	return prose.Clip(strings.TrimSuffix(text, "."), limit)
 }
 
-// diskDetails returns sentences on the file calls before a crash.
-func diskDetails(run *history.Run, e history.Evidence) (sentences []string) {
+// FaultStory returns a sentence on what an injected fault did, and then any on the file calls
+// before it.
+func FaultStory(run *history.Run, e history.Evidence) []string {
+	sentences := []string{fmt.Sprintf("At %s, %s.", prose.Moment(e.Time), outcome(e))}
 	var calls, unsynced []string
 	for _, c := range e.Calls {
 		if c.Node != e.Calls[0].Node {
