@@ -27,37 +27,23 @@ Add a user with the root role first.`,
 			use: "status", short: "Show whether authentication is on",
 			long:    "Status shows whether requests need a token.",
 			example: "  clusterctl auth status",
-			request: fixedRequest(http.MethodGet, "/v1/auth"), text: "authentication is {{if .enabled}}on{{else}}off{{end}}\n",
+			request: route(http.MethodGet, "/v1/auth"), text: "authentication is {{if .enabled}}on{{else}}off{{end}}\n",
 		}),
 		a.remote(remote{
 			use: "enable", short: "Turn authentication on",
 			long:    "Enable turns authentication on, so that every request needs a token. Existing tokens become invalid." + needsRoot,
 			example: "  clusterctl auth enable",
-			request: fixedRequest(http.MethodPost, "/v1/auth/enable"), text: authDone,
+			request: route(http.MethodPost, "/v1/auth/enable"), text: authDone,
 		}),
 		a.remote(remote{
 			use: "disable", short: "Turn authentication off",
 			long:    "Disable turns authentication off, so that requests no longer need a token." + needsRoot,
 			example: "  clusterctl auth disable",
-			request: fixedRequest(http.MethodPost, "/v1/auth/disable"), text: authDone,
+			request: route(http.MethodPost, "/v1/auth/disable"), text: authDone,
 		}))
 }
 
-// userPath returns the path of a user, or of something below it.
-func userPath(name string, more ...string) string {
-	path := "/v1/auth/users/" + url.PathEscape(name)
-	for _, part := range more {
-		path += "/" + url.PathEscape(part)
-	}
-	return path
-}
-
 func (a *app) userCommand() *cobra.Command {
-	on := func(method string, more ...string) func([]string) (request, error) {
-		return func(args []string) (request, error) {
-			return request{method: method, path: userPath(args[0], append(more, args[1:]...)...)}, nil
-		}
-	}
 	return group(&cobra.Command{
 		Use: "user", Short: "List, add, change and delete users",
 		Long: "A user has a password for logging in, and roles that grant permissions. See docs/node/security.md.",
@@ -68,32 +54,32 @@ func (a *app) userCommand() *cobra.Command {
 			use: "list", short: "List the users and their roles",
 			long:    "List shows the users and their roles." + needsRoot,
 			example: "  clusterctl user list",
-			request: fixedRequest(http.MethodGet, "/v1/auth/users"), text: "USER\tROLES\n{{range .users}}{{.user}}\t{{join .roles}}\n{{end}}",
+			request: route(http.MethodGet, "/v1/auth/users"), text: "USER\tROLES\n{{range .users}}{{.user}}\t{{join .roles}}\n{{end}}",
 		}),
 		a.addUserCommand(), a.passwordCommand(),
 		a.remote(remote{
 			use: "delete USER", short: "Delete a user",
 			long:      "Delete removes a user and invalidates the user's tokens." + needsRoot,
 			example:   "  clusterctl user delete ann",
-			arguments: []string{"USER"}, request: on(http.MethodDelete), text: authDone,
+			arguments: []string{"USER"}, request: route(http.MethodDelete, "/v1/auth/users/%s"), text: authDone,
 		}),
 		a.remote(remote{
 			use: "grant USER ROLE", short: "Grant a role to a user",
 			long:      "Grant gives a user a role. This also applies to tokens already issued." + needsRoot,
 			example:   "  clusterctl user grant ann entry",
-			arguments: []string{"USER", "ROLE"}, request: on(http.MethodPut, "roles"), text: authDone,
+			arguments: []string{"USER", "ROLE"}, request: route(http.MethodPut, "/v1/auth/users/%s/roles/%s"), text: authDone,
 		}),
 		a.remote(remote{
 			use: "revoke USER ROLE", short: "Revoke a role from a user",
 			long:      "Revoke removes a role from a user. This also applies to tokens already issued." + needsRoot,
 			example:   "  clusterctl user revoke ann entry",
-			arguments: []string{"USER", "ROLE"}, request: on(http.MethodDelete, "roles"), text: authDone,
+			arguments: []string{"USER", "ROLE"}, request: route(http.MethodDelete, "/v1/auth/users/%s/roles/%s"), text: authDone,
 		}),
 		a.remote(remote{
 			use: "sign-out USER", short: "Invalidate all of a user's tokens",
 			long:      "Sign-out invalidates all of a user's tokens." + needsRoot,
 			example:   "  clusterctl user sign-out ann",
-			arguments: []string{"USER"}, request: on(http.MethodPost, "sign-out"), text: authDone,
+			arguments: []string{"USER"}, request: route(http.MethodPost, "/v1/auth/users/%s/sign-out"), text: authDone,
 		}))
 }
 
@@ -133,7 +119,7 @@ func (a *app) userRequest(name string, body map[string]any) (request, error) {
 	}
 	body["password"] = password
 	b, err := json.Marshal(body)
-	return request{method: http.MethodPut, path: userPath(name), body: string(b)}, err
+	return request{method: http.MethodPut, path: "/v1/auth/users/" + url.PathEscape(name), body: string(b)}, err
 }
 
 func (a *app) roleCommand() *cobra.Command {
@@ -148,7 +134,7 @@ The root role is built in and has all permissions.`,
 			use: "list", short: "List the roles and their permissions",
 			long:    "List shows the roles and their permissions." + needsRoot,
 			example: "  clusterctl role list",
-			request: fixedRequest(http.MethodGet, "/v1/auth/roles"),
+			request: route(http.MethodGet, "/v1/auth/roles"),
 			text: `ROLE	MAY	KEYS
 {{range .roles}}{{$role := .role}}{{range .permissions}}{{$role}}	{{.access}}	{{if .key}}{{.key}}{{else if .from}}{{.from}} to {{.to}}{{else}}{{.prefix}}*{{end}}
 {{else}}{{$role}}	nothing	-
@@ -159,10 +145,7 @@ The root role is built in and has all permissions.`,
 			use: "delete ROLE", short: "Delete a role",
 			long:      "Delete removes a role, and revokes it from all users." + needsRoot,
 			example:   "  clusterctl role delete entry",
-			arguments: []string{"ROLE"}, text: authDone,
-			request: func(args []string) (request, error) {
-				return request{method: http.MethodDelete, path: "/v1/auth/roles/" + url.PathEscape(args[0])}, nil
-			},
+			arguments: []string{"ROLE"}, request: route(http.MethodDelete, "/v1/auth/roles/%s"), text: authDone,
 		}))
 }
 

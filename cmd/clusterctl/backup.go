@@ -18,7 +18,6 @@ import (
 )
 
 func (a *app) backupCommand() *cobra.Command {
-	var o keyOptions
 	var stale bool
 	c := &cobra.Command{
 		Use:   "backup FILE",
@@ -33,7 +32,7 @@ root role.`,
   clusterctl backup kv.backup --node node3 --stale`,
 		Args: exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
-			config, nodes, err := a.targets(c, o)
+			config, nodes, err := a.targets(c)
 			if err == nil {
 				err = config.requireOneCluster()
 			}
@@ -44,20 +43,15 @@ root role.`,
 			if stale {
 				r.query = url.Values{"consistency": {"stale"}}
 			}
-			about, err := config.client(o.timeout).backup(c.Context(), nodes, r, args[0])
+			about, err := config.client(a.timeout).backup(c.Context(), nodes, r, args[0])
 			if err != nil {
 				return fmt.Errorf("backup: %w", err)
 			}
-			if o.json {
-				return printJSON(a.out, about)
-			}
-			_, err = fmt.Fprintf(a.out, "%s: %d keys at revision %d, from %s\n", args[0], about.Keys, about.Revision, about.Node)
-			return err
+			return a.print(about, "%s: %d keys at revision %d, from %s\n", args[0], about.Keys, about.Revision, about.Node)
 		},
 	}
-	a.keyFlags(c, &o)
 	c.Flags().BoolVar(&stale, "stale", false, "use the node's local data, without contacting the leader")
-	return c
+	return a.keyFlags(c)
 }
 
 // backup writes the backup of the first node that can make one to a file.

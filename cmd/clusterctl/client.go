@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -139,9 +140,7 @@ func (c *client) send(ctx context.Context, to replica, r request) (*http.Respons
 		return &requestError{alias: to.alias, status: status, sent: sent.Load(), cause: cause}
 	}
 	query := url.Values{"timeout": {c.timeout.String()}}
-	for name, values := range r.query {
-		query[name] = values
-	}
+	maps.Copy(query, r.query)
 	target := c.scheme + "://" + to.http + r.path + "?" + query.Encode()
 	outgoing, err := http.NewRequestWithContext(ctx, r.method, target, strings.NewReader(r.body))
 	if err != nil {

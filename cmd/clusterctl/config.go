@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"rift/internal/base/textfile"
 	"rift/internal/cli/nearest"
 )
@@ -120,6 +122,17 @@ func (a *app) load() (*config, error) {
 		return nil, usagef("--cluster is required, since %s has several clusters: %s", a.config, strings.Join(names, ", "))
 	}
 	return nil, usagef("invalid --cluster %q%s", a.cluster, nearest.Hint(a.cluster, names))
+}
+
+// withConfig returns the function of a command that begins by loading the configuration.
+func (a *app) withConfig(run func(*cobra.Command, *config, []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		config, err := a.load()
+		if err != nil {
+			return err
+		}
+		return run(c, config, args)
+	}
 }
 
 // locate makes all paths absolute, since each node runs in its own directory.

@@ -104,11 +104,6 @@ func (a *app) compactCommand() *cobra.Command {
 }
 
 func (a *app) leaseCommand() *cobra.Command {
-	on := func(method, more string) func([]string) (request, error) {
-		return func(args []string) (request, error) {
-			return request{method: method, path: "/v1/leases/" + url.PathEscape(args[0]) + more}, nil
-		}
-	}
 	id := []string{"LEASE"}
 	return group(&cobra.Command{
 		Use: "lease", Short: "Grant, renew, show and revoke leases",
@@ -132,19 +127,20 @@ func (a *app) leaseCommand() *cobra.Command {
 			long:      "Keep-alive renews a lease for its full time to live." + changeHelp,
 			example:   "  clusterctl lease keep-alive 5f0c61e2a9b34d78",
 			arguments: id,
-			text:      "{{.lease}} renewed\n", request: on(http.MethodPost, "/keepalive"),
+			text:      "{{.lease}} renewed\n", request: route(http.MethodPost, "/v1/leases/%s/keepalive"),
 		}),
 		a.remote(remote{
 			use: "show LEASE", short: "Show the remaining time and the keys of a lease",
 			long:      "Show prints a lower bound on a lease's remaining time, and its keys.",
 			example:   "  clusterctl lease show 5f0c61e2a9b34d78",
-			arguments: id, text: "{{.lease}} has {{.left}} of {{.ttl}} left\n{{range .keys}}{{.}}\n{{end}}", request: on(http.MethodGet, ""),
+			arguments: id, text: "{{.lease}} has {{.left}} of {{.ttl}} left\n{{range .keys}}{{.}}\n{{end}}",
+			request: route(http.MethodGet, "/v1/leases/%s"),
 		}),
 		a.remote(remote{
 			use: "revoke LEASE", short: "Revoke a lease and delete its keys",
 			long:      "Revoke ends a lease immediately and deletes its keys." + changeHelp,
 			example:   "  clusterctl lease revoke 5f0c61e2a9b34d78",
-			arguments: id, text: "{{.lease}} revoked\n", request: on(http.MethodDelete, ""),
+			arguments: id, text: "{{.lease}} revoked\n", request: route(http.MethodDelete, "/v1/leases/%s"),
 		}))
 }
 
@@ -152,7 +148,7 @@ func (a *app) leaderCommand() *cobra.Command {
 	c := a.remote(remote{
 		use: "leader", short: "Show the leader, or transfer leadership",
 		long: "Leader shows the leader according to the first node that responds.", example: "  clusterctl leader\n  clusterctl leader transfer node2",
-		request: fixedRequest(http.MethodGet, "/v1/status"), text: "{{if .leader.id}}{{.leader.id}} is the leader in term {{.term}}{{else}}no leader is known{{end}}\n",
+		request: route(http.MethodGet, "/v1/status"), text: "{{if .leader.id}}{{.leader.id}} is the leader in term {{.term}}{{else}}no leader is known{{end}}\n",
 	})
 	transfer := a.remote(remote{
 		use: "transfer [ALIAS]", short: "Transfer leadership",
@@ -164,6 +160,6 @@ func (a *app) leaderCommand() *cobra.Command {
 	})
 	transfer.Args, transfer.ValidArgsFunction = atMostOne, a.aliases
 	c.AddCommand(transfer)
-	c.Args = subcommandOf(c)
+	c.Args = subcommand
 	return c
 }

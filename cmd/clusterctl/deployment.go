@@ -84,7 +84,7 @@ func (a *app) stopParts(ctx context.Context, c *config, names []string, timeout 
 }
 
 // deploymentStatus is status for a sharded deployment: a table for each part.
-func (a *app) deploymentStatus(ctx context.Context, c *config, asJSON bool) error {
+func (a *app) deploymentStatus(ctx context.Context, c *config) error {
 	var problems []error
 	groups := map[string]clusterStatus{}
 	for _, group := range c.clusters {
@@ -93,7 +93,7 @@ func (a *app) deploymentStatus(ctx context.Context, c *config, asJSON bool) erro
 	}
 	gateways, err := c.status(ctx)
 	err = errors.Join(append(problems, err)...)
-	if asJSON {
+	if a.json {
 		return errors.Join(err, printJSON(a.out, map[string]any{"healthy": err == nil, "groups": groups, "gateways": gateways.Nodes}))
 	}
 	for _, group := range c.clusters {

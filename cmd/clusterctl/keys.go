@@ -12,24 +12,19 @@ import (
 	"rift/node"
 )
 
-// keyOptions has the flags of all commands that send requests to the cluster.
-type keyOptions struct {
-	node    string
-	timeout time.Duration
-	json    bool
-}
-
-func (a *app) keyFlags(c *cobra.Command, o *keyOptions) {
-	c.Flags().StringVar(&o.node, "node", "", "alias of the node to contact (default: try each until one responds)")
-	c.Flags().DurationVar(&o.timeout, "timeout", 5*time.Second, "how long to wait for each node's response, up to 1m")
-	c.Flags().BoolVar(&o.json, "json", false, "print the node's response as JSON")
+// keyFlags adds the flags of all commands that send requests to the cluster, and returns c.
+func (a *app) keyFlags(c *cobra.Command) *cobra.Command {
+	c.Flags().StringVar(&a.node, "node", "", "alias of the node to contact (default: try each until one responds)")
+	c.Flags().DurationVar(&a.timeout, "timeout", 5*time.Second, "how long to wait for each node's response, up to 1m")
+	c.Flags().BoolVar(&a.json, "json", false, "print the node's response as JSON")
 	_ = c.RegisterFlagCompletionFunc("node", a.aliases) // fails only if the flag does not exist
+	return c
 }
 
 // targets returns the nodes to which a command may send its request.
-func (a *app) targets(c *cobra.Command, o keyOptions) (*config, []replica, error) {
-	if o.timeout < time.Millisecond || o.timeout > maxRequestTimeout {
-		return nil, nil, usagef("invalid --timeout %s: must be 1ms to %s", o.timeout, maxRequestTimeout)
+func (a *app) targets(c *cobra.Command) (*config, []replica, error) {
+	if a.timeout < time.Millisecond || a.timeout > maxRequestTimeout {
+		return nil, nil, usagef("invalid --timeout %s: must be 1ms to %s", a.timeout, maxRequestTimeout)
 	}
 	config, err := a.load()
 	if err != nil {
@@ -37,19 +32,19 @@ func (a *app) targets(c *cobra.Command, o keyOptions) (*config, []replica, error
 	}
 	var names []string
 	if c.Flags().Changed("node") {
-		names = []string{o.node}
+		names = []string{a.node}
 	}
 	nodes, err := config.choose(names)
 	return config, nodes, err
 }
 
 // ask sends a request to the cluster, and decodes the response into out.
-func (a *app) ask(c *cobra.Command, o keyOptions, r request, out any) error {
-	config, nodes, err := a.targets(c, o)
+func (a *app) ask(c *cobra.Command, r request, out any) error {
+	config, nodes, err := a.targets(c)
 	if err != nil {
 		return err
 	}
-	answer, err := config.client(o.timeout).ask(c.Context(), nodes, r)
+	answer, err := config.client(a.timeout).ask(c.Context(), nodes, r)
 	if err != nil {
 		return err
 	}
@@ -63,8 +58,16 @@ func (a *app) ask(c *cobra.Command, o keyOptions, r request, out any) error {
 	return nil
 }
 
+// print prints an answer as JSON if --json is set, and otherwise the formatted text.
+func (a *app) print(answer any, format string, args ...any) error {
+	if a.json {
+		return printJSON(a.out, answer)
+	}
+	_, err := fmt.Fprintf(a.out, format, args...)
+	return err
+}
+
 func (a *app) getCommand() *cobra.Command {
-	var o keyOptions
 	var stale bool
 	c := &cobra.Command{
 		Use:   "get KEY",
@@ -85,20 +88,15 @@ It is an error if the key does not exist.`,
 				node.Item
 				ClusterRevision uint64 `json:"cluster_revision"`
 			}
-			err := a.ask(c, o, request{method: http.MethodGet, path: keyPath(args[0]), query: query}, &answer)
+			err := a.ask(c, request{method: http.MethodGet, path: keyPath(args[0]), query: query}, &answer)
 			if err != nil {
 				return err
 			}
-			if o.json {
-				return printJSON(a.out, answer)
-			}
-			_, err = fmt.Fprintln(a.out, answer.Value)
-			return err
+			return a.print(answer, "%s\n", answer.Value)
 		},
 	}
-	a.keyFlags(c, &o)
 	c.Flags().BoolVar(&stale, "stale", false, "read the node's local data, without contacting the leader")
-	return c
+	return a.keyFlags(c)
 }
 
 // changeResponse is the response to a put or a delete.
@@ -116,7 +114,6 @@ The change is retried on the next node only if it definitely failed. Exit code 1
 exit code 2 means that it may have.`
 
 func (a *app) putCommand() *cobra.Command {
-	var o keyOptions
 	var lease, ttl string
 	c := &cobra.Command{
 		Use:   "put KEY VALUE",
@@ -133,17 +130,15 @@ func (a *app) putCommand() *cobra.Command {
 					query.Set(name, given)
 				}
 			}
-			return a.change(c, o, request{method: http.MethodPut, path: keyPath(args[0]), query: query, body: args[1]})
+			return a.change(c, request{method: http.MethodPut, path: keyPath(args[0]), query: query, body: args[1]})
 		},
 	}
-	a.keyFlags(c, &o)
 	c.Flags().StringVar(&lease, "lease", "", "delete the key when this lease expires or is revoked")
 	c.Flags().StringVar(&ttl, "ttl", "", "delete the key after this time, such as 10s")
-	return c
+	return a.keyFlags(c)
 }
 
 func (a *app) deleteCommand() *cobra.Command {
-	var o keyOptions
 	var prefix bool
 	c := &cobra.Command{
 		Use:     "delete KEY",
@@ -153,47 +148,37 @@ func (a *app) deleteCommand() *cobra.Command {
 		Args:    exactly("KEY"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if prefix {
-				return a.deletePrefix(c, o, args[0])
+				return a.deletePrefix(c, args[0])
 			}
-			return a.change(c, o, request{method: http.MethodDelete, path: keyPath(args[0])})
+			return a.change(c, request{method: http.MethodDelete, path: keyPath(args[0])})
 		},
 	}
-	a.keyFlags(c, &o)
 	c.Flags().BoolVar(&prefix, "prefix", false, "atomically delete all keys that start with KEY")
-	return c
+	return a.keyFlags(c)
 }
 
 // deletePrefix deletes the keys with a prefix, and prints how many there were.
-func (a *app) deletePrefix(c *cobra.Command, o keyOptions, prefix string) error {
+func (a *app) deletePrefix(c *cobra.Command, prefix string) error {
 	var answer struct {
 		Count    int    `json:"count"`
 		Revision uint64 `json:"revision"`
 	}
 	r := request{method: http.MethodDelete, path: "/v1/kv", query: url.Values{"prefix": {prefix}}, changes: true}
-	if err := a.ask(c, o, r, &answer); err != nil {
+	if err := a.ask(c, r, &answer); err != nil {
 		return fmt.Errorf("delete: %w", err)
 	}
-	if o.json {
-		return printJSON(a.out, answer)
-	}
-	_, err := fmt.Fprintf(a.out, "deleted %d; revision %d\n", answer.Count, answer.Revision)
-	return err
+	return a.print(answer, "deleted %d; revision %d\n", answer.Count, answer.Revision)
 }
 
 // change sends a put or a delete, and prints the response.
-func (a *app) change(c *cobra.Command, o keyOptions, r request) error {
+func (a *app) change(c *cobra.Command, r request) error {
 	r.changes = true
 	var answer changeResponse
-	if err := a.ask(c, o, r, &answer); err != nil {
+	if err := a.ask(c, r, &answer); err != nil {
 		return fmt.Errorf("%s: %w", c.Name(), err)
 	}
-	if o.json {
-		return printJSON(a.out, answer)
-	}
 	if r.method == http.MethodDelete && !answer.Existed {
-		_, err := fmt.Fprintf(a.out, "there was no such key; revision %d\n", answer.ClusterRevision)
-		return err
+		return a.print(answer, "there was no such key; revision %d\n", answer.ClusterRevision)
 	}
-	_, err := fmt.Fprintf(a.out, "revision %d\n", answer.ClusterRevision)
-	return err
+	return a.print(answer, "revision %d\n", answer.ClusterRevision)
 }

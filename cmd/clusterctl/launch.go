@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"rift/internal/base/atomicfile"
+	"rift/internal/base/sched"
 )
 
 // readyPause is how often a starting node is asked whether it is ready.
@@ -79,8 +80,6 @@ func (r replica) start(program string, flags []string) (*launch, error) {
 // log.
 func (l *launch) awaitReady(ctx context.Context, c *client) error {
 	defer l.process.close()
-	tick := time.NewTicker(readyPause)
-	defer tick.Stop()
 	reason := errors.New("the node has not been probed yet")
 	for {
 		if l.process.ended() {
@@ -100,10 +99,7 @@ func (l *launch) awaitReady(ctx context.Context, c *client) error {
 			return fmt.Errorf("%s: not ready %s, but process %d is still running: %w%s", l.alias, when, l.process.pid, reason, l.logExcerpt())
 		}
 		reason = err
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-		}
+		sched.Sleep(ctx, readyPause)
 	}
 }
 

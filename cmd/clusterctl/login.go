@@ -32,7 +32,6 @@ func (c *config) token() string {
 }
 
 func (a *app) loginCommand() *cobra.Command {
-	var o keyOptions
 	var lifetime string
 	c := &cobra.Command{
 		Use:   "login USER",
@@ -42,11 +41,7 @@ token until it expires or "clusterctl logout" removes it.` + passwordHelp,
 		Example: `  clusterctl login root
   clusterctl login ann --lifetime 15m < password.txt`,
 		Args: exactly("USER"), ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(c *cobra.Command, args []string) error {
-			config, err := a.load()
-			if err != nil {
-				return err
-			}
+		RunE: a.withConfig(func(c *cobra.Command, config *config, args []string) error {
 			password, err := a.password("Password for " + args[0])
 			if err != nil {
 				return err
@@ -59,27 +54,19 @@ token until it expires or "clusterctl logout" removes it.` + passwordHelp,
 				Token   string `json:"token"`
 				Expires string `json:"expires_in"`
 			}
-			if err := a.ask(c, o, request{method: http.MethodPost, path: loginPath, body: string(body)}, &answer); err != nil {
+			if err := a.ask(c, request{method: http.MethodPost, path: loginPath, body: string(body)}, &answer); err != nil {
 				return err
 			}
-			if err := storeToken(config.tokenFile(), answer.Token); err != nil {
-				return err
+			// Replace the file with one that only this user can read.
+			if err := atomicfile.WriteFile(config.tokenFile(), []byte(answer.Token+"\n"), 0o600); err != nil {
+				return fmt.Errorf("store the token: %w", err)
 			}
 			_, err = fmt.Fprintf(a.out, "logged in as %s for %s\n", args[0], answer.Expires)
 			return err
-		},
+		}),
 	}
-	a.keyFlags(c, &o)
 	c.Flags().StringVar(&lifetime, "lifetime", "1h", "how long the token is valid, from 1s to 720h")
-	return c
-}
-
-// storeToken replaces the file at path with one that only this user can read.
-func storeToken(path, token string) error {
-	if err := atomicfile.WriteFile(path, []byte(token+"\n"), 0o600); err != nil {
-		return fmt.Errorf("store the token: %w", err)
-	}
-	return nil
+	return a.keyFlags(c)
 }
 
 // password asks for a password, without showing it. If standard input is not a terminal, it
@@ -113,19 +100,15 @@ func (a *app) logoutCommand() *cobra.Command {
 run "clusterctl user sign-out USER".`,
 		Example: "  clusterctl logout",
 		Args:    exactly(),
-		RunE: func(*cobra.Command, []string) error {
-			config, err := a.load()
-			if err != nil {
-				return err
-			}
+		RunE: a.withConfig(func(_ *cobra.Command, config *config, _ []string) error {
 			if err := os.Remove(config.tokenFile()); errors.Is(err, os.ErrNotExist) {
 				_, err = fmt.Fprintln(a.out, "not logged in")
 				return err
 			} else if err != nil {
 				return fmt.Errorf("remove the token: %w", err)
 			}
-			_, err = fmt.Fprintln(a.out, "logged out")
+			_, err := fmt.Fprintln(a.out, "logged out")
 			return err
-		},
+		}),
 	}
 }

@@ -39,6 +39,10 @@ type app struct {
 	out, err io.Writer
 	config   string // path of the configuration
 	cluster  string // name of the cluster, in a configuration with several
+	json     bool   // whether to print JSON
+	// The flags of all commands that send requests to the cluster.
+	node    string
+	timeout time.Duration
 	// onSignal calls f if the command is interrupted before stop is called.
 	onSignal func(f func()) (stop func() bool)
 }
@@ -69,12 +73,17 @@ func (a *app) run(ctx context.Context, args []string) int {
 	root.SetOut(a.out)
 	root.SetErr(a.err)
 	err := root.ExecuteContext(ctx)
+	if err != nil {
+		fmt.Fprintln(a.err, "clusterctl:", err)
+	}
+	return exitCode(err)
+}
+
+func exitCode(err error) int {
 	if err == nil {
 		return exitDone
 	}
-	fmt.Fprintln(a.err, "clusterctl:", err)
-	var coded codedError
-	if errors.As(err, &coded) {
+	if coded, ok := errors.AsType[codedError](err); ok {
 		return coded.code
 	}
 	return exitFailed
@@ -95,7 +104,7 @@ arguments or configuration. "clusterctl status" exits with 0 only if all nodes r
   clusterctl top
   clusterctl backup kv.backup
   clusterctl stop`,
-		SilenceUsage: true, SilenceErrors: true,
+		Args: subcommand, SilenceUsage: true, SilenceErrors: true,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.PersistentFlags().StringVarP(&a.config, "config", "c", "config.yaml", "path of the configuration file")
@@ -108,25 +117,22 @@ arguments or configuration. "clusterctl status" exits with 0 only if all nodes r
 		a.membersCommand(), a.leaderCommand(), a.compactCommand(), a.backupCommand(), a.restoreCommand(), a.topCommand(),
 		a.loginCommand(), a.logoutCommand(), a.authCommand(), a.userCommand(), a.roleCommand(),
 		a.syncCommand(), a.shardsCommand(), manual.Command("clusterctl"))
-	root.Args = subcommandOf(root)
 	return root
 }
 
-// subcommandOf returns an argument check for a command that only has subcommands. For an unknown
-// one, the error suggests the nearest.
-func subcommandOf(parent *cobra.Command) cobra.PositionalArgs {
-	return func(_ *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return nil
-		}
-		var names []string
-		for _, c := range parent.Commands() {
-			if c.IsAvailableCommand() {
-				names = append(names, c.Name())
-			}
-		}
-		return usagef("unknown command %q%s", args[0], nearest.Hint(args[0], names))
+// subcommand is the argument check of a command that only has subcommands. For an unknown one, the
+// error suggests the nearest.
+func subcommand(parent *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
 	}
+	var names []string
+	for _, c := range parent.Commands() {
+		if c.IsAvailableCommand() {
+			names = append(names, c.Name())
+		}
+	}
+	return usagef("unknown command %q%s", args[0], nearest.Hint(args[0], names))
 }
 
 // exactly returns an argument check that requires one argument for each name.

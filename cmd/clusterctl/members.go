@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -29,7 +30,6 @@ func (l memberList) sort() {
 }
 
 func (a *app) membersCommand() *cobra.Command {
-	var o keyOptions
 	c := &cobra.Command{
 		Use:   "members",
 		Short: "List the members of the cluster, or remove one",
@@ -38,23 +38,21 @@ catching up. A node becomes a member once it has started and asked to join.`,
 		Example: `  clusterctl members
   clusterctl members --json
   clusterctl members remove node5`,
+		Args: subcommand,
 		RunE: func(c *cobra.Command, _ []string) error {
-			list, err := a.members(c, o)
+			list, err := a.members(c)
 			if err != nil {
 				return err
 			}
-			return a.printMembers(list, o.json)
+			return a.printMembers(list)
 		},
 	}
-	a.keyFlags(c, &o)
 	c.AddCommand(a.removeMemberCommand(), a.promoteMemberCommand())
-	c.Args = subcommandOf(c)
-	return c
+	return a.keyFlags(c)
 }
 
 func (a *app) removeMemberCommand() *cobra.Command {
-	var o keyOptions
-	c := &cobra.Command{
+	return a.keyFlags(&cobra.Command{
 		Use:   "remove ALIAS",
 		Short: "Remove a node from the cluster",
 		Long: `Remove takes a member out of the cluster, whether or not it is running. It fails if the remaining members would not
@@ -64,7 +62,7 @@ have a live majority. A removed node exits, either now or when it next starts. T
   clusterctl members remove node5`,
 		Args: exactly("ALIAS"), ValidArgsFunction: a.aliases,
 		RunE: func(c *cobra.Command, args []string) error {
-			list, err := a.members(c, o)
+			list, err := a.members(c)
 			if err != nil {
 				return err
 			}
@@ -76,15 +74,13 @@ have a live majority. A removed node exits, either now or when it next starts. T
 				return usagef("unknown member %q%s", args[0], nearest.Hint(args[0], ids))
 			}
 			r := request{method: http.MethodDelete, path: "/v1/members/" + url.PathEscape(args[0]), changes: true}
-			if err := a.ask(c, o, r, &list); err != nil {
+			if err := a.ask(c, r, &list); err != nil {
 				return fmt.Errorf("remove %s: %w", args[0], err)
 			}
 			list.sort()
-			return a.printMembers(list, o.json)
+			return a.printMembers(list)
 		},
-	}
-	a.keyFlags(c, &o)
-	return c
+	})
 }
 
 func (a *app) promoteMemberCommand() *cobra.Command {
@@ -93,24 +89,22 @@ func (a *app) promoteMemberCommand() *cobra.Command {
 		long: "Promote turns a node that was started with -learner into a voter. It fails if the node has not caught up yet,\n" +
 			"and does nothing if the node is already a voter." + needsRoot,
 		example: "  clusterctl members promote node4", arguments: []string{"ALIAS"},
-		text: "ID\tROLE\n{{range .members}}{{.id}}\t{{if .voter}}voter{{else}}nonvoter{{end}}\n{{end}}",
-		request: func(args []string) (request, error) {
-			return request{method: http.MethodPost, path: "/v1/members/" + url.PathEscape(args[0]) + "/promote"}, nil
-		},
+		text:    "ID\tROLE\n{{range .members}}{{.id}}\t{{if .voter}}voter{{else}}nonvoter{{end}}\n{{end}}",
+		request: route(http.MethodPost, "/v1/members/%s/promote"),
 	})
 	c.ValidArgsFunction = a.aliases
 	return c
 }
 
 // members returns the members of the cluster, sorted.
-func (a *app) members(c *cobra.Command, o keyOptions) (list memberList, err error) {
-	err = a.ask(c, o, request{method: http.MethodGet, path: "/v1/members"}, &list)
+func (a *app) members(c *cobra.Command) (list memberList, err error) {
+	err = a.ask(c, request{method: http.MethodGet, path: "/v1/members"}, &list)
 	list.sort()
 	return list, err
 }
 
-func (a *app) printMembers(list memberList, asJSON bool) error {
-	if asJSON {
+func (a *app) printMembers(list memberList) error {
+	if a.json {
 		return printJSON(a.out, list)
 	}
 	rows := [][]string{{"ID", "ROLE", "HTTP", "RAFT"}}
@@ -119,12 +113,7 @@ func (a *app) printMembers(list memberList, asJSON bool) error {
 		if m.Voter {
 			role = "voter"
 		}
-		rows = append(rows, []string{m.ID, role, orDash(m.HTTP), m.Raft})
+		rows = append(rows, []string{m.ID, role, cmp.Or(m.HTTP, "-"), m.Raft})
 	}
-	return printTable(a.out, rows, func(row int) string {
-		if row == 0 {
-			return "1"
-		}
-		return ""
-	})
+	return printTable(a.out, rows, nil)
 }

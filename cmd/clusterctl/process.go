@@ -31,6 +31,16 @@ func findProcess(r replica) (*process, error) {
 	return nil, nil
 }
 
+// pid returns the ID of the node's process, or 0 if it is not running.
+func (r replica) pid() (int, error) {
+	p, err := findProcess(r)
+	if p == nil {
+		return 0, err
+	}
+	defer p.close()
+	return p.pid, nil
+}
+
 // isNode reports whether a process is the given node. It must have the node's alias and data
 // directory on its command line. The path of the program and the user do not matter.
 func isNode(pid int, r replica) bool {

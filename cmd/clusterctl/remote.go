@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"text/tabwriter"
 	"text/template"
@@ -22,8 +23,7 @@ type remote struct {
 
 // remote returns the command. All requests except GET are changes.
 func (a *app) remote(r remote) *cobra.Command {
-	var o keyOptions
-	c := &cobra.Command{
+	return a.keyFlags(&cobra.Command{
 		Use: r.use, Short: r.short, Long: r.long, Example: r.example,
 		Args: exactly(r.arguments...), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -33,22 +33,26 @@ func (a *app) remote(r remote) *cobra.Command {
 			}
 			request.changes = request.method != http.MethodGet
 			var answer json.RawMessage
-			if err := a.ask(c, o, request, &answer); err != nil {
+			if err := a.ask(c, request, &answer); err != nil {
 				return fmt.Errorf("%s: %w", strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" "), err)
 			}
-			if o.json {
+			if a.json {
 				return printJSON(a.out, answer)
 			}
 			return a.printResponse(r.text, answer)
 		},
-	}
-	a.keyFlags(c, &o)
-	return c
+	})
 }
 
-// fixedRequest returns the request function for a command without arguments.
-func fixedRequest(method, path string) func([]string) (request, error) {
-	return func([]string) (request, error) { return request{method: method, path: path}, nil }
+// route returns the request function of a command whose arguments replace each %s in the path.
+func route(method, pattern string) func([]string) (request, error) {
+	return func(args []string) (request, error) {
+		var escaped []any
+		for _, arg := range args {
+			escaped = append(escaped, url.PathEscape(arg))
+		}
+		return request{method: method, path: fmt.Sprintf(pattern, escaped...)}, nil
+	}
 }
 
 var templateFuncs = template.FuncMap{
@@ -58,12 +62,6 @@ var templateFuncs = template.FuncMap{
 			texts[i] = fmt.Sprint(v)
 		}
 		return strings.Join(texts, ", ")
-	},
-	"orDash": func(v any) any {
-		if v == nil || v == "" {
-			return "-"
-		}
-		return v
 	},
 }
 
@@ -90,6 +88,6 @@ func (a *app) printResponse(text string, answer []byte) error {
 func group(c *cobra.Command, subcommands ...*cobra.Command) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
 	c.AddCommand(subcommands...)
-	c.Args = subcommandOf(c)
+	c.Args = subcommand
 	return c
 }

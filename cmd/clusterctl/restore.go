@@ -22,16 +22,12 @@ data_dir/ALIAS/data away. Old tokens are not valid in the new cluster; see docs/
 		Example: `  clusterctl restore kv.backup
   clusterctl start`,
 		Args: exactly("FILE"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			config, err := a.load()
-			if err == nil {
-				err = config.requireOneCluster()
-			}
-			if err != nil {
+		RunE: a.withConfig(func(_ *cobra.Command, config *config, args []string) error {
+			if err := config.requireOneCluster(); err != nil {
 				return err
 			}
 			return a.restore(config, node.Restoration{From: args[0], SkipRevisions: skip})
-		},
+		}),
 	}
 	c.Flags().Uint64Var(&skip, "skip-revisions", 0, "number of revisions to skip; use more than the old cluster has written since the backup")
 	return c

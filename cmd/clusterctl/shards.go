@@ -75,7 +75,7 @@ func (a *app) shardsCommand() *cobra.Command {
 			Long:    "Cancel aborts a move that is still copying. The shard stays where it is.",
 			Example: "  clusterctl shards cancel 2",
 		}, ""))
-	c.Args = subcommandOf(c)
+	c.Args = subcommand
 	c.PersistentPreRunE = func(*cobra.Command, []string) error {
 		config, err := a.load()
 		if err == nil && !config.sharded() {
@@ -88,20 +88,18 @@ func (a *app) shardsCommand() *cobra.Command {
 
 // listShardsCommand makes c list the shards.
 func (a *app) listShardsCommand(c *cobra.Command) *cobra.Command {
-	var o keyOptions
-	a.keyFlags(c, &o)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var m shardMap
-		if err := a.ask(c, o, request{method: http.MethodGet, path: "/v1/shards/usage"}, &m); err != nil {
+		if err := a.ask(c, request{method: http.MethodGet, path: "/v1/shards/usage"}, &m); err != nil {
 			return err
 		}
-		return a.printShards(&m, o.json)
+		return a.printShards(&m)
 	}
-	return c
+	return a.keyFlags(c)
 }
 
-func (a *app) printShards(m *shardMap, asJSON bool) error {
-	if asJSON {
+func (a *app) printShards(m *shardMap) error {
+	if a.json {
 		return printJSON(a.out, m)
 	}
 	rows := [][]string{{"SHARD", "FROM", "TO", "GROUP", "KEYS", "SIZE", "OPS/S", "MOVE"}}
@@ -120,12 +118,7 @@ func (a *app) printShards(m *shardMap, asJSON bool) error {
 			rows[i] = slices.Delete(rows[i], 4, 7)
 		}
 	}
-	return printTable(a.out, rows, func(row int) string {
-		if row == 0 {
-			return "1" // bold
-		}
-		return ""
-	})
+	return printTable(a.out, rows, nil)
 }
 
 func (v shardMove) String() string { return fmt.Sprintf("%s to %s: %s", v.Source, v.Target, v.Step) }

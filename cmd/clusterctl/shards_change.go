@@ -28,9 +28,7 @@ type shardRequest struct {
 
 // changeShardCommand makes c send the change with its name. It gets --to if toUsage is not empty.
 func (a *app) changeShardCommand(c *cobra.Command, toUsage string) *cobra.Command {
-	var o keyOptions
 	var r shardRequest
-	a.keyFlags(c, &o)
 	c.Flags().StringVar(&r.Key, "key", "", "select the shard by one of its keys, instead of by SHARD")
 	if toUsage != "" {
 		c.Flags().StringVar(&r.To, "to", "", toUsage)
@@ -50,26 +48,26 @@ func (a *app) changeShardCommand(c *cobra.Command, toUsage string) *cobra.Comman
 				return usagef(`invalid SHARD %q: must be a number from "clusterctl shards"; for a key, use --key`, args[0])
 			}
 		}
-		return a.changeShard(c, o, r)
+		return a.changeShard(c, r)
 	}
-	return c
+	return a.keyFlags(c)
 }
 
 // changeShard sends a change, waits for the move that it begins, if any, and prints the map.
-func (a *app) changeShard(c *cobra.Command, o keyOptions, r shardRequest) error {
+func (a *app) changeShard(c *cobra.Command, r shardRequest) error {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
 	m := new(shardMap)
-	err = a.ask(c, o, request{method: http.MethodPost, path: "/v1/shards/" + c.Name(), body: string(body), changes: true}, m)
+	err = a.ask(c, request{method: http.MethodPost, path: "/v1/shards/" + c.Name(), body: string(body), changes: true}, m)
 	if v, begun := m.move(m.Version); err == nil && begun {
-		m, err = a.awaitMove(c, o, v)
+		m, err = a.awaitMove(c, v)
 	}
 	if err != nil {
 		return fmt.Errorf("shards %s: %w", c.Name(), err)
 	}
-	return a.printShards(m, o.json)
+	return a.printShards(m)
 }
 
 // move returns the move with an ID, and whether it is listed.
@@ -81,7 +79,7 @@ func (m *shardMap) move(id uint64) (shardMove, bool) {
 }
 
 // awaitMove reports on a move until it ends, and returns the map after it.
-func (a *app) awaitMove(c *cobra.Command, o keyOptions, v shardMove) (*shardMap, error) {
+func (a *app) awaitMove(c *cobra.Command, v shardMove) (*shardMap, error) {
 	m, began := new(shardMap), time.Now()
 	shown, shownAt := "", began
 	for now, listed := v, true; listed; now, listed = m.move(v.ID) {
@@ -90,7 +88,7 @@ func (a *app) awaitMove(c *cobra.Command, o keyOptions, v shardMove) (*shardMap,
 			shown, shownAt = now.Step, time.Now()
 		}
 		sched.Sleep(c.Context(), movePoll)
-		if err := a.ask(c, o, request{method: http.MethodGet, path: "/v1/shards"}, m); err != nil {
+		if err := a.ask(c, request{method: http.MethodGet, path: "/v1/shards"}, m); err != nil {
 			return nil, codedError{fmt.Errorf(`the move continues; check it with "clusterctl shards": %w`, err), exitUnknown}
 		}
 	}

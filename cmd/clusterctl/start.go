@@ -37,11 +37,7 @@ half a second and doubles each time, up to a minute. An interrupt stops the supe
   clusterctl start node3
   clusterctl start --supervise`,
 		ValidArgsFunction: a.aliases,
-		RunE: func(c *cobra.Command, names []string) error {
-			config, err := a.load()
-			if err != nil {
-				return err
-			}
+		RunE: a.withConfig(func(c *cobra.Command, config *config, names []string) error {
 			ctx, cancel := context.WithTimeout(c.Context(), timeout)
 			defer cancel()
 			if !supervise && config.sharded() {
@@ -54,7 +50,7 @@ half a second and doubles each time, up to a minute. An interrupt stops the supe
 				return err
 			}
 			return a.supervise(c.Context(), config, names)
-		},
+		}),
 	}
 	timeoutFlag(c, &timeout, 30*time.Second, "how long to wait for the nodes to become ready")
 	c.Flags().BoolVar(&supervise, "supervise", false, "keep running, and restart nodes that exit")
@@ -69,15 +65,13 @@ func (a *app) startMissing(ctx context.Context, c *config, names []string) error
 	}
 	var missing []string
 	for _, r := range chosen {
-		p, err := findProcess(r)
+		pid, err := r.pid()
 		if err != nil {
 			return err
 		}
-		if p == nil {
+		if pid == 0 {
 			missing = append(missing, r.alias)
-			continue
 		}
-		p.close()
 	}
 	if len(missing) == 0 {
 		return nil
@@ -151,17 +145,16 @@ func (a *app) notRunning(c *config, names []string) ([]replica, error) {
 	var missing []replica
 	var running []error
 	for _, r := range chosen {
-		p, err := findProcess(r)
+		pid, err := r.pid()
 		switch {
 		case err != nil:
 			return nil, err
-		case p == nil && r.alias == c.leader:
+		case pid == 0 && r.alias == c.leader:
 			missing = slices.Insert(missing, 0, r)
-		case p == nil:
+		case pid == 0:
 			missing = append(missing, r)
 		default:
-			running = append(running, fmt.Errorf("%s: already running as process %d", r.alias, p.pid))
-			p.close()
+			running = append(running, fmt.Errorf("%s: already running as process %d", r.alias, pid))
 		}
 	}
 	if len(running) > 0 && (len(names) > 0 || len(missing) == 0) {

@@ -1,19 +1,20 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"text/tabwriter"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
+
+	"rift/internal/cli/terminal"
 )
 
 // A nodeStatus is the status of one node.
@@ -35,7 +36,6 @@ type nodeStatus struct {
 func (s nodeStatus) answers() bool { return s.Problem == "" }
 
 func (a *app) statusCommand() *cobra.Command {
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the nodes and the leader",
@@ -45,24 +45,20 @@ respond and one is the leader.`,
 		Example: `  clusterctl status
   clusterctl status --json | jq -r .leader`,
 		Args: exactly(),
-		RunE: func(c *cobra.Command, _ []string) error {
-			config, err := a.load()
-			if err != nil {
-				return err
-			}
-			return a.status(c.Context(), config, asJSON)
-		},
+		RunE: a.withConfig(func(c *cobra.Command, config *config, _ []string) error {
+			return a.status(c.Context(), config)
+		}),
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	c.Flags().BoolVar(&a.json, "json", false, "print JSON")
 	return c
 }
 
-func (a *app) status(ctx context.Context, c *config, asJSON bool) error {
+func (a *app) status(ctx context.Context, c *config) error {
 	if c.sharded() {
-		return a.deploymentStatus(ctx, c, asJSON)
+		return a.deploymentStatus(ctx, c)
 	}
 	s, problems := c.status(ctx)
-	if asJSON {
+	if a.json {
 		return errors.Join(problems, printJSON(a.out, s))
 	}
 	return errors.Join(problems, a.printStatus(s))
@@ -106,6 +102,7 @@ func (a *app) printStatus(s clusterStatus) error {
 
 func (a *app) statusTable(nodes []nodeStatus) error {
 	rows := [][]string{{"ALIAS", "PID", "HTTP", "RPC", "STATE", "LEADER", "TERM", "APPLIED"}}
+	var colors []string
 	for _, n := range nodes {
 		term, applied := "-", "-"
 		if n.answers() && n.RPC != "" {
@@ -115,20 +112,21 @@ func (a *app) statusTable(nodes []nodeStatus) error {
 		if n.PID > 0 {
 			pid = strconv.Itoa(n.PID)
 		}
-		rows = append(rows, []string{n.Alias, pid, n.HTTP, orDash(n.RPC), n.State, orDash(n.Leader), term, applied})
+		rows = append(rows, []string{n.Alias, pid, n.HTTP, cmp.Or(n.RPC, "-"), n.State, cmp.Or(n.Leader, "-"), term, applied})
+		colors = append(colors, nodeColor(n.answers(), n.State))
 	}
-	color := func(row int) string {
-		switch {
-		case row == 0:
-			return "1" // bold
-		case !nodes[row-1].answers():
-			return "31" // red
-		case nodes[row-1].State == "leader":
-			return "32" // green
-		}
-		return ""
+	return printTable(a.out, rows, colors)
+}
+
+// nodeColor returns the color of a node's row, or "" for none.
+func nodeColor(answers bool, state string) string {
+	switch {
+	case !answers:
+		return "31" // red
+	case state == "leader":
+		return "32" // green
 	}
-	return printTable(a.out, rows, color)
+	return ""
 }
 
 // survey returns the status of all nodes. It asks them concurrently.
@@ -145,10 +143,9 @@ func (c *config) survey(ctx context.Context) []nodeStatus {
 
 func (r replica) status(ctx context.Context, c *client) nodeStatus {
 	s := nodeStatus{Alias: r.alias, HTTP: r.http, RPC: r.rpc, State: "down"}
-	p, errProcess := findProcess(r)
-	if p != nil {
-		s.PID, s.State = p.pid, "silent"
-		p.close()
+	pid, errProcess := r.pid()
+	if pid != 0 {
+		s.PID, s.State = pid, "silent"
 	}
 	answer, err := c.status(ctx, r)
 	if err != nil {
@@ -171,8 +168,10 @@ func currentLeader(nodes []nodeStatus) string {
 	return leader
 }
 
-// printTable prints rows in aligned columns. On a terminal, it colors them.
-func printTable(w io.Writer, rows [][]string, color func(row int) string) error {
+// printTable prints rows in aligned columns. On a terminal, the first row is bold, and the others
+// have the given colors, if any.
+func printTable(w io.Writer, rows [][]string, colors []string) error {
+	colors = append([]string{"1"}, colors...)
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
@@ -180,20 +179,14 @@ func printTable(w io.Writer, rows [][]string, color func(row int) string) error 
 	}
 	table.Flush() // cannot fail: it writes to memory
 	for i, line := range strings.SplitAfter(strings.TrimSuffix(text.String(), "\n"), "\n") {
-		if code := color(i); code != "" && onTerminal(w) {
-			line = "\x1b[" + code + "m" + strings.TrimSuffix(line, "\n") + "\x1b[0m"
+		if i < len(colors) && colors[i] != "" && terminal.CanRedraw(w) {
+			line = "\x1b[" + colors[i] + "m" + strings.TrimSuffix(line, "\n") + "\x1b[0m"
 		}
 		if _, err := fmt.Fprintln(w, strings.TrimRight(line, " \n")); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// onTerminal reports whether w is a terminal that should get colors.
-func onTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && isatty.IsTerminal(f.Fd()) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
 // printJSON prints a value as indented JSON.
@@ -205,10 +198,3 @@ func printJSON(w io.Writer, v any) error {
 
 // printLine prints a value as JSON on one line.
 func printLine(w io.Writer, v any) error { return json.NewEncoder(w).Encode(v) }
-
-func orDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,13 +29,9 @@ are kept.`,
   clusterctl stop node2 node3
   clusterctl stop --timeout 5s`,
 		ValidArgsFunction: a.aliases,
-		RunE: func(c *cobra.Command, names []string) error {
-			config, err := a.load()
-			if err != nil {
-				return err
-			}
+		RunE: a.withConfig(func(c *cobra.Command, config *config, names []string) error {
 			return a.stopParts(c.Context(), config, names, timeout)
-		},
+		}),
 	}
 	timeoutFlag(c, &timeout, 20*time.Second, "how long to wait for the followers, and then for the leader, to shut down")
 	return c
@@ -54,10 +51,7 @@ func (a *app) stop(ctx context.Context, c *config, names []string, timeout time.
 		return err
 	}
 	defer unlock()
-	leader := currentLeader(c.survey(ctx))
-	if leader == "" {
-		leader = c.leader
-	}
+	leader := cmp.Or(currentLeader(c.survey(ctx)), c.leader)
 	isLeader := func(r replica) bool { return r.alias == leader }
 	followers := slices.DeleteFunc(slices.Clone(chosen), isLeader)
 	leaders := slices.DeleteFunc(chosen, func(r replica) bool { return !isLeader(r) })

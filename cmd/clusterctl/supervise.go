@@ -45,13 +45,7 @@ func (a *app) supervise(ctx context.Context, c *config, names []string) error {
 	}
 	s := &supervisor{app: a, config: c}
 	s.printf("supervising %d nodes; they keep running after clusterctl exits", len(nodes))
-	errs := make([]error, len(nodes))
-	var supervising sync.WaitGroup
-	for i, r := range nodes {
-		supervising.Go(func() { errs[i] = s.superviseNode(ctx, r) })
-	}
-	supervising.Wait()
-	return errors.Join(errs...)
+	return sched.Each(ctx, len(nodes), func(i int) error { return s.superviseNode(ctx, nodes[i]) })
 }
 
 func (s *supervisor) printf(format string, args ...any) {
@@ -139,10 +133,7 @@ func (s *supervisor) restart(ctx context.Context, r replica, ended *launch, paus
 		s.printf("%s: stopped", r.alias)
 		return false, nil
 	}
-	if p, err := findProcess(r); p != nil || err != nil { // another program has started it
-		if p != nil {
-			p.close()
-		}
+	if pid, err := r.pid(); pid != 0 || err != nil { // another program has started it
 		return true, err
 	}
 	program, err := c.program()

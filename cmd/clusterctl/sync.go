@@ -21,7 +21,6 @@ import (
 type syncOptions struct {
 	gitsync.Options
 	file, user, passwordFile string
-	json                     bool
 	log                      *slog.Logger // set for a command that keeps running
 }
 
@@ -132,7 +131,7 @@ A commit with the line "Sync-Atomic: true" in its message is applied in one tran
 				return err
 			case err != nil:
 				return unfinishedSync(r, err)
-			case o.json:
+			case a.json:
 				r.Applied = append([]*gitsync.Change{}, r.Applied...) // [] rather than null
 				return printLine(a.out, r)
 			}
@@ -143,7 +142,7 @@ A commit with the line "Sync-Atomic: true" in its message is applied in one tran
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the changes without applying them")
 	c.Flags().BoolVar(&o.AcceptRewrite, "accept-rewrite", false, "continue after a force push; keys that differ count as conflicts")
 	c.Flags().BoolVar(&o.Split, "split", false, "allow atomic commits to span several transactions")
-	c.Flags().BoolVar(&o.json, "json", false, "print all changes as JSON")
+	c.Flags().BoolVar(&a.json, "json", false, "print all changes as JSON")
 	return c
 }
 
@@ -211,7 +210,7 @@ func (a *app) syncStatusCommand(o *syncOptions) *cobra.Command {
 				return a.serveSyncMetrics(ctx, listen, s)
 			}
 			status := s.Status(ctx)
-			switch err := a.printSyncStatus(status, o.json); {
+			switch err := a.printSyncStatus(status); {
 			case err != nil || status.Same():
 				return err
 			case status.Error != "":
@@ -221,7 +220,7 @@ func (a *app) syncStatusCommand(o *syncOptions) *cobra.Command {
 		}),
 	}
 	c.Flags().StringVar(&listen, "listen", "", "keep running, and serve the status to Prometheus at this HOST:PORT")
-	c.Flags().BoolVar(&o.json, "json", false, "print JSON, with all keys that differ")
+	c.Flags().BoolVar(&a.json, "json", false, "print JSON, with all keys that differ")
 	return c
 }
 
@@ -257,13 +256,13 @@ func (a *app) syncConflictsCommand(o *syncOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := a.printConflicts(log, o.json); err != nil || !forget {
+			if err := a.printConflicts(log); err != nil || !forget {
 				return err
 			}
 			return s.Forget(ctx, log)
 		}),
 	}
 	c.Flags().BoolVar(&forget, "clear", false, "remove the printed entries from the log")
-	c.Flags().BoolVar(&o.json, "json", false, "print JSON, with full values")
+	c.Flags().BoolVar(&a.json, "json", false, "print JSON, with full values")
 	return c
 }

@@ -36,8 +36,8 @@ func escapeKey(key string) string {
 	return quoted[1 : len(quoted)-1]
 }
 
-func (a *app) printSyncStatus(s gitsync.Status, asJSON bool) error {
-	if asJSON {
+func (a *app) printSyncStatus(s gitsync.Status) error {
+	if a.json {
 		return printLine(a.out, s)
 	}
 	if len(s.Areas) == 0 {
@@ -65,8 +65,8 @@ func (a *app) printSyncStatus(s gitsync.Status, asJSON bool) error {
 	return table.Flush()
 }
 
-func (a *app) printConflicts(log []gitsync.Conflict, asJSON bool) error {
-	if asJSON {
+func (a *app) printConflicts(log []gitsync.Conflict) error {
+	if a.json {
 		return printLine(a.out, log)
 	}
 	table := tabwriter.NewWriter(a.out, 0, 0, 2, ' ', 0)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -18,6 +19,7 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/spf13/cobra"
 
+	"rift/internal/cli/terminal"
 	"rift/node"
 )
 
@@ -64,12 +66,11 @@ type sample struct {
 }
 
 func (a *app) top(ctx context.Context, c *config, interval time.Duration, count int) error {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
+	tick := time.Tick(interval)
 	before := c.sample(ctx)
 	for shown := 0; count == 0 || shown < count; shown++ {
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return nil
 		}
@@ -78,33 +79,23 @@ func (a *app) top(ctx context.Context, c *config, interval time.Duration, count 
 			return nil
 		}
 		switch {
-		case onTerminal(a.out):
+		case terminal.CanRedraw(a.out):
 			fmt.Fprint(a.out, "\x1b[H\x1b[J") // move the cursor to the top left, and clear the screen
 		case shown > 0:
 			fmt.Fprintln(a.out)
 		}
 		rows := [][]string{{"ALIAS", "STATE", "TERM", "APPLIED", "OPS/S", "P50", "P99", "DATA", "ALARMS"}}
-		for i := range now {
-			rows = append(rows, now[i].row(&before[i]))
+		var colors []string
+		for i, s := range now {
+			rows = append(rows, s.row(&before[i]))
+			colors = append(colors, nodeColor(s.err == nil, s.status.State))
 		}
-		if err := printTable(a.out, rows, func(row int) string { return colorOf(row, now) }); err != nil {
+		if err := printTable(a.out, rows, colors); err != nil {
 			return err
 		}
 		before = now
 	}
 	return nil
-}
-
-func colorOf(row int, nodes []sample) string {
-	switch {
-	case row == 0:
-		return "1" // bold
-	case nodes[row-1].err != nil:
-		return "31" // red
-	case nodes[row-1].status.State == "leader":
-		return "32" // green
-	}
-	return ""
 }
 
 // sample returns a sample of each node. It asks them concurrently.
@@ -139,7 +130,7 @@ func (s *sample) row(previous *sample) []string {
 	}
 	return []string{
 		s.alias, s.status.State, strconv.FormatUint(s.status.Term, 10), strconv.FormatUint(s.status.AppliedIndex, 10),
-		ops, p50, p99, units.BytesSize(float64(s.status.StateBytes)), orDash(strings.Join(s.status.Alarms, ",")),
+		ops, p50, p99, units.BytesSize(float64(s.status.StateBytes)), cmp.Or(strings.Join(s.status.Alarms, ","), "-"),
 	}
 }
 

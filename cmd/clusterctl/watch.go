@@ -22,7 +22,6 @@ const codeCompacted = "revision_compacted"
 func (a *app) watchCommand() *cobra.Command {
 	var revision uint64
 	var key string
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "watch [PREFIX]",
 		Short: "Print changes to keys as they happen",
@@ -42,16 +41,16 @@ the watch resumes on another without missing a change. It runs until it is inter
 				keys := nodeclient.Prefix(strings.Join(args, ""))
 				request.Key, request.RangeEnd = keys.Key, keys.RangeEnd
 			}
-			return a.watch(c.Context(), request, asJSON)
+			return a.watch(c.Context(), request)
 		},
 	}
 	c.Flags().StringVar(&key, "key", "", "watch only this key, instead of a prefix")
 	c.Flags().Uint64Var(&revision, "revision", 0, "start at this revision; 0 means the next change")
-	c.Flags().BoolVar(&asJSON, "json", false, "print a JSON object for each change")
+	c.Flags().BoolVar(&a.json, "json", false, "print a JSON object for each change")
 	return c
 }
 
-func (a *app) watch(ctx context.Context, request *rpc.WatchRequest, asJSON bool) error {
+func (a *app) watch(ctx context.Context, request *rpc.WatchRequest) error {
 	config, err := a.load()
 	if err != nil {
 		return err
@@ -61,7 +60,7 @@ func (a *app) watch(ctx context.Context, request *rpc.WatchRequest, asJSON bool)
 		return err
 	}
 	defer k.Close()
-	err = k.Watch(ctx, request, nil, func(e *rpc.Event) error { return a.printEvent(e, asJSON) })
+	err = k.Watch(ctx, request, nil, a.printEvent)
 	failed := new(nodeclient.Error)
 	switch {
 	case ctx.Err() != nil:
@@ -95,7 +94,7 @@ type change struct {
 }
 
 // printEvent prints a change.
-func (a *app) printEvent(e *rpc.Event, asJSON bool) error {
+func (a *app) printEvent(e *rpc.Event) error {
 	c := change{Revision: e.Kv.ModRevision, Type: "put", Key: e.Kv.Key, Value: string(e.Kv.Value)}
 	if e.Deleted {
 		c.Type = "delete"
@@ -106,7 +105,7 @@ func (a *app) printEvent(e *rpc.Event, asJSON bool) error {
 	if len(e.Kv.RawKey) > 0 {
 		c.Key, c.KeyEncoding = base64.StdEncoding.EncodeToString(e.Kv.RawKey), "base64"
 	}
-	if asJSON {
+	if a.json {
 		return printLine(a.out, c)
 	}
 	_, err := fmt.Fprintln(a.out, strings.TrimSpace(strings.Join([]string{strconv.FormatUint(c.Revision, 10), c.Type, c.Key, c.Value}, " ")))
