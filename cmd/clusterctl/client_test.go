@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -83,7 +82,7 @@ func TestAskNextNode(t *testing.T) {
 					want, sentToSecond = test.write, test.writesSecond
 				}
 				_, err := newClient(50*time.Millisecond).ask(t.Context(), []replica{{alias: "n1", http: first}, {alias: "n2", http: second}}, r)
-				if got := codeOf(err); got != want {
+				if got := exitCode(err); got != want {
 					t.Errorf("exit code %d, want %d: %v", got, want, err)
 				}
 				if got := asked[1].Load() == 1; got != sentToSecond {
@@ -100,19 +99,6 @@ func TestAskNextNode(t *testing.T) {
 	}
 }
 
-// codeOf returns the exit code for an error, as run does.
-func codeOf(err error) int {
-	var coded codedError
-	switch {
-	case err == nil:
-		return exitDone
-	case errors.As(err, &coded):
-		return coded.code
-	default:
-		return exitFailed
-	}
-}
-
 // serve starts a server that counts its requests.
 func serve(t *testing.T, asked *atomic.Int32, h http.HandlerFunc) (address string) {
 	t.Helper()
@@ -124,13 +110,26 @@ func serve(t *testing.T, asked *atomic.Int32, h http.HandlerFunc) (address strin
 	return s.Listener.Addr().String()
 }
 
+// serveAt starts a server at an address that always has the same answer.
+func serveAt(t *testing.T, address, answer string) {
+	t.Helper()
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	respond := func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }
+	s := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(respond)}}
+	s.Start()
+	t.Cleanup(s.Close)
+}
+
 // If no node can be reached, the change did not happen, and the error has the reasons for all
 // nodes.
 func TestAskUnreachableNodes(t *testing.T) {
 	nodes := []replica{{alias: "n1", http: "127.0.0.1:1"}, {alias: "n2", http: "127.0.0.1:1"}}
 	_, err := newClient(time.Second).ask(t.Context(), nodes, request{method: http.MethodPut, path: "/v1/kv/k", changes: true})
-	if codeOf(err) != exitFailed {
-		t.Errorf("exit code %d", codeOf(err))
+	if exitCode(err) != exitFailed {
+		t.Errorf("exit code %d", exitCode(err))
 	}
 	for _, want := range []string{"definitely did not happen", "n1: ", "n2: ", "connection refused"} {
 		if err == nil || !strings.Contains(err.Error(), want) {

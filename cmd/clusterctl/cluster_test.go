@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"net"
 	"net/http"
@@ -47,7 +46,7 @@ func TestCluster(t *testing.T) {
 
 // testTutorial follows the tutorial in the original store's paper, with five real nodes.
 func testTutorial(t *testing.T, c testCluster) {
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone, "node1: ready at http://", "node5: ready at http://")
+	c.start(t).want(t, exitDone, "node1: ready at http://", "node5: ready at http://")
 	for _, r := range c.replicas {
 		pid, err := readPID(r.pidFile())
 		if err != nil {
@@ -65,16 +64,12 @@ func testTutorial(t *testing.T, c testCluster) {
 	// Write on one node, read on every node.
 	post(t, c.replicas[2], map[string]string{"user1": "batman", "user2": "robin"})
 	for _, r := range c.replicas {
-		if got := value(t, r, "user1"); got != "batman" {
-			t.Errorf("%s: user1 is %q", r.alias, got)
-		}
+		wantValue(t, r, "user1", "batman")
 		c.await(t, exitDone, "robin\n", "get", "user2", "--node", r.alias)
 	}
 	roundTrip(t, http.MethodDelete, c.replicas[3], "/key/user1", nil)
 	for _, r := range c.replicas {
-		if got := value(t, r, "user1"); got != "" {
-			t.Errorf("%s: user1 is still %q", r.alias, got)
-		}
+		wantValue(t, r, "user1", "")
 	}
 	c.await(t, exitFailed, `there is no key "user1"`, "get", "user1")
 
@@ -89,16 +84,12 @@ func testTutorial(t *testing.T, c testCluster) {
 	post(t, alive[0], map[string]string{"user1": "joker"})
 	c.await(t, exitDone, "revision ", "put", "user3", "alfred")
 	for _, r := range alive {
-		if got := value(t, r, "user1"); got != "joker" {
-			t.Errorf("%s: user1 is %q", r.alias, got)
-		}
+		wantValue(t, r, "user1", "joker")
 	}
 
 	// The killed node comes back, and gets all data.
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone, alive[0].alias+": already running as process", killed.alias+": ready at http://")
-	if got := value(t, killed, "user1"); got != "joker" {
-		t.Errorf("%s: user1 is %q", killed.alias, got)
-	}
+	c.start(t).want(t, exitDone, alive[0].alias+": already running as process", killed.alias+": ready at http://")
+	wantValue(t, killed, "user1", "joker")
 	c.await(t, exitDone, "leader", "status")
 	c.await(t, exitDone, "revision ", "delete", "user3")
 	c.await(t, exitDone, "there was no such key", "delete", "user3")
@@ -130,6 +121,16 @@ func (c testCluster) checkStopped(t *testing.T) {
 	}
 }
 
+// removeData removes the data of nodes.
+func removeData(t *testing.T, nodes ...replica) {
+	t.Helper()
+	for _, r := range nodes {
+		if err := os.RemoveAll(r.data()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // kill kills a node with SIGKILL.
 func kill(t *testing.T, r replica) {
 	t.Helper()
@@ -150,10 +151,10 @@ func kill(t *testing.T, r replica) {
 // node that has lost its data.
 func testMembers(t *testing.T, c testCluster) {
 	c.call(t, "start", "node2").want(t, exitFailed, "there is no cluster to join yet: also start node1")
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone)
+	c.start(t).want(t, exitDone)
 	c.await(t, exitDone, "revision ", "put", "k", "v")
 	c.call(t, "stop").want(t, exitDone)
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone)
+	c.start(t).want(t, exitDone)
 	c.await(t, exitDone, "v\n", "get", "k")
 	c.await(t, exitDone, `"value": "v"`, "get", "k", "--stale", "--json", "--node", "node3")
 
@@ -164,17 +165,13 @@ func testMembers(t *testing.T, c testCluster) {
 	if got := c.call(t, "members", "--json").out; strings.Contains(got, "node3") {
 		t.Error("node3 is still a member")
 	}
-	if err := os.RemoveAll(c.node("node3").data()); err != nil {
-		t.Fatal(err)
-	}
-	ctlProcess(t, "start", "-c", c.path, "node3").want(t, exitDone, "node3: ready")
+	removeData(t, c.node("node3"))
+	c.start(t, "node3").want(t, exitDone, "node3: ready")
 
 	// The leader of the configuration loses its data: it must not found a second cluster.
 	c.call(t, "stop", "node1").want(t, exitDone)
-	if err := os.RemoveAll(c.node("node1").data()); err != nil {
-		t.Fatal(err)
-	}
-	ctlProcess(t, "start", "-c", c.path, "node1").want(t, exitDone, "node1: ready")
+	removeData(t, c.node("node1"))
+	c.start(t, "node1").want(t, exitDone, "node1: ready")
 	c.await(t, exitDone, "v\n", "get", "k", "--node", "node1")
 	c.await(t, exitDone, "leader", "status")
 	c.call(t, "stop").want(t, exitDone)
@@ -191,22 +188,17 @@ func testFailedStart(t *testing.T, c testCluster) {
 	c.checkStopped(t)
 	listener.Close()
 
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone)
+	c.start(t).want(t, exitDone)
 	c.call(t, "stop").want(t, exitDone)
 	file := filepath.Join(c.replicas[1].data(), "wal", "00000001.wal")
-	if err := os.WriteFile(file, bytes.Repeat([]byte("damage"), 4096), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	log, err := os.ReadFile(c.replicas[1].logFile())
-	if err != nil {
-		t.Fatal(err)
-	}
-	failed := ctlProcess(t, "start", "-c", c.path, "node2")
-	failed.want(t, exitFailed, "node2: the node exited (exit status 1)", fmt.Sprintf("node.log:%d: node: ", bytes.Count(log, []byte("\n"))+1), "00000001.wal")
+	write(t, file, strings.Repeat("damage", 4096))
+	log := read(t, c.replicas[1].logFile())
+	failed := c.start(t, "node2")
+	failed.want(t, exitFailed, "node2: the node exited (exit status 1)", fmt.Sprintf("node.log:%d: node: ", strings.Count(log, "\n")+1), "00000001.wal")
 	c.checkStopped(t)
 
 	// One of two nodes is not a majority. It runs, but never becomes ready.
-	ctlProcess(t, "start", "-c", c.path, "node1", "--timeout", "1s").want(t, exitFailed,
+	c.start(t, "node1", "--timeout", "1s").want(t, exitFailed,
 		"node1: not ready in time, but process ", "is still running: ")
 	c.await(t, exitFailed, "definitely did not happen", "put", "k", "v", "--timeout", "100ms")
 	c.call(t, "stop").want(t, exitDone, "node1: stopped", "node2: was not running")

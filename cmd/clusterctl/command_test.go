@@ -1,10 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"net"
-	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -55,15 +51,7 @@ func TestWithoutRunningNodes(t *testing.T) {
 // If the answer to a change is not valid, the change may have happened.
 func TestInvalidAnswer(t *testing.T) {
 	path, c := writeConfig(t, 1, t.TempDir())
-	listener, err := net.Listen("tcp", c.replicas[0].http)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }))
-	server.Listener.Close()
-	server.Listener = listener
-	server.Start()
-	defer server.Close()
+	serveAt(t, c.replicas[0].http, "<html>")
 	ctl(t, "put", "-c", path, "k", "v").want(t, exitUnknown, "put: outcome unknown", `read the response "<html>"`)
 	ctl(t, "get", "-c", path, "k").want(t, exitFailed, `read the response "<html>"`)
 	ctl(t, "status", "-c", path).want(t, exitFailed, "node1: read its status", "no node is the leader")

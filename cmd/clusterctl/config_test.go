@@ -23,15 +23,8 @@ leader: node1
 `
 
 func TestConfigOfTheOriginalStore(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "config.yml")
-	if err := os.WriteFile(path, []byte(paperConfig), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	t.Chdir(filepath.Dir(path))
-	c, err := loadConfig("config.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Chdir(t.TempDir())
+	c := saveConfig(t, "config.yml", paperConfig)
 	here, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
@@ -55,9 +48,7 @@ func TestConfigFormats(t *testing.T) {
 		"windows": "\ufeff" + strings.ReplaceAll(paperConfig, "\n", "\r\n"),
 	} {
 		path := filepath.Join(t.TempDir(), "config.yml")
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		write(t, path, text)
 		c, err := loadConfig(path)
 		if err != nil || c.leader != "node1" || len(c.replicas) != 2 {
 			t.Errorf("%s: %+v, %v", name, c, err)
@@ -67,9 +58,7 @@ func TestConfigFormats(t *testing.T) {
 
 func TestConfigIsAnArchive(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.zip")
-	if err := os.WriteFile(path, []byte("PK\x03\x04...."), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	write(t, path, "PK\x03\x04....")
 	if _, err := loadConfig(path); err == nil || !strings.Contains(err.Error(), path+": it is a zip archive") {
 		t.Errorf("got %v", err)
 	}

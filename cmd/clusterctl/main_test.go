@@ -95,14 +95,34 @@ func writeConfig(t testing.TB, nodes int, binPath string) (path string, c *confi
 		text += fmt.Sprintf("  - alias: node%d\n    http_address: %q\n    rpc_address: %q\n", i+1, fmt.Sprintf("%s:%d", ip, 8080+i), fmt.Sprintf("%s:%d", ip, 9000+i))
 	}
 	path = filepath.Join(dir, "config.yaml")
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	return path, saveConfig(t, path, text)
+}
+
+// saveConfig writes a configuration, and loads it.
+func saveConfig(t testing.TB, path, text string) *config {
+	t.Helper()
+	write(t, path, text)
 	c, err := loadConfig(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return path, c
+	return c
+}
+
+func write(t testing.TB, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t testing.TB, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
 
 // clusters is the number of clusters that this test process has configured.

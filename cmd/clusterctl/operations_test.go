@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,10 +10,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"rift/internal/base/sched"
 	"rift/node"
-	"rift/node/certs"
 )
 
 // awaitWithInput is like await, for a command that reads its standard input.
@@ -31,7 +29,7 @@ func (c testCluster) awaitWithInput(t *testing.T, in string, code int, text stri
 // testEveryOperation uses each command for data, first without and then with authentication.
 func testEveryOperation(t *testing.T, c testCluster) {
 	c.addJoinToken(t)
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone)
+	c.start(t).want(t, exitDone)
 	c.await(t, exitDone, "revision ", "put", "a/1", "one")
 	c.await(t, exitDone, "revision ", "put", "b", "two")
 	c.await(t, exitDone, "  one\n", "list", "a/")
@@ -66,13 +64,9 @@ func testEveryOperation(t *testing.T, c testCluster) {
 	backup := c.testAuthentication(t)
 	c.call(t, "stop").want(t, exitDone)
 	c.call(t, "restore", backup).want(t, exitFailed, "node1: ", "node3: ", "is not empty; move it away")
-	for _, r := range c.replicas {
-		if err := os.RemoveAll(r.data()); err != nil {
-			t.Fatal(err)
-		}
-	}
+	removeData(t, c.replicas...)
 	c.call(t, "restore", backup).want(t, exitDone, "in the new cluster ")
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone, "node3: ready")
+	c.start(t).want(t, exitDone, "node3: ready")
 	c.awaitWithInput(t, "secret2", exitDone, "logged in as ann", "login", "ann")
 	c.await(t, exitDone, "one\n", "get", "a/1", "--node", "node3")
 	c.call(t, "stop").want(t, exitDone)
@@ -83,13 +77,8 @@ func testEveryOperation(t *testing.T, c testCluster) {
 func (c testCluster) addJoinToken(t *testing.T) {
 	t.Helper()
 	token := filepath.Join(filepath.Dir(c.path), "join")
-	text, err := os.ReadFile(c.path)
-	if err == nil {
-		err = errors.Join(os.WriteFile(token, []byte("secret"), 0o600), os.WriteFile(c.path, append(text, "flags: [-join-token-file, "+token+"]\n"...), 0o600))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	write(t, token, "secret")
+	c.configure(t, "flags: [-join-token-file, %s]\n", token)
 }
 
 // testWatch checks that watch refuses compacted revisions, and prints old and new changes until it
@@ -97,20 +86,13 @@ func (c testCluster) addJoinToken(t *testing.T) {
 func (c testCluster) testWatch(t *testing.T) {
 	t.Helper()
 	c.await(t, exitFailed, "list the keys, then watch from", "watch", "--revision", "1")
-	ctx, interrupt := context.WithCancel(t.Context())
-	out := &output{}
-	a := &app{out: out, err: out}
-	ended := make(chan int, 1)
-	go func() { ended <- a.run(ctx, []string{"-c", c.path, "watch", "--revision", "3"}) }()
+	out, interrupt := c.background(t, "watch", "--revision", "3")
+	defer interrupt()
 	waitUntil(t, "old changes", func() bool {
 		return regexp.MustCompile(`(?s)^3 .*\d put w busy\n\d+ delete w\n`).MatchString(out.String())
 	})
 	c.await(t, exitDone, "revision ", "put", "new", "there")
 	waitUntil(t, "the new change", func() bool { return strings.Contains(out.String(), " put new there\n") })
-	interrupt()
-	if code := <-ended; code != exitDone {
-		t.Errorf("exit code %d of an interrupted watch: %s", code, out)
-	}
 }
 
 // testAuthentication turns authentication on, and makes a backup with the role root.
@@ -158,14 +140,21 @@ func (o *output) Write(b []byte) (int, error) { o.mu.Lock(); defer o.mu.Unlock()
 
 func (o *output) String() string { o.mu.Lock(); defer o.mu.Unlock(); return o.b.String() }
 
+// background starts a command that runs until it is interrupted. It must then succeed.
+func (c testCluster) background(t *testing.T, args ...string) (out *output, interrupt func()) {
+	out = &output{}
+	return out, sched.Start(t.Context(), func(ctx context.Context) {
+		if code := run(ctx, append([]string{"-c", c.path}, args...), out, out); code != exitDone {
+			t.Errorf("%q: exit code %d: %s", args, code, out)
+		}
+	})
+}
+
 // testSupervise kills two nodes of a supervised cluster, and stops one. Only the killed ones are
 // restarted.
 func testSupervise(t *testing.T, c testCluster) {
-	ctx, interrupt := context.WithCancel(t.Context())
-	out := &output{}
-	a := &app{out: out, err: out}
-	ended := make(chan int, 1)
-	go func() { ended <- a.run(ctx, []string{"-c", c.path, "start", "--supervise"}) }()
+	out, interrupt := c.background(t, "start", "--supervise")
+	defer interrupt()
 	waitUntil(t, "supervision", func() bool { return strings.Contains(out.String(), "supervising 3 nodes") })
 	for _, alias := range []string{"node1", "node3"} {
 		kill(t, c.node(alias))
@@ -174,9 +163,6 @@ func testSupervise(t *testing.T, c testCluster) {
 	c.call(t, "stop", "node2").want(t, exitDone, "node2: stopped")
 	waitUntil(t, "the stopped node is noticed", func() bool { return strings.Contains(out.String(), "node2: stopped") })
 	interrupt()
-	if code := <-ended; code != exitDone {
-		t.Errorf("exit code %d", code)
-	}
 	if text := out.String(); strings.Count(text, "restarting in 500ms") != 2 || strings.Count(text, "started as process") != 5 {
 		t.Errorf("output:\n%s", text)
 	}
@@ -187,35 +173,19 @@ func testSupervise(t *testing.T, c testCluster) {
 
 // testTLS runs two clusters from one configuration. One of them uses TLS.
 func testTLS(t *testing.T, c testCluster) {
-	dir := filepath.Dir(c.path)
-	ca, err := certs.NewAuthority("test")
-	if err != nil {
-		t.Fatal(err)
-	}
 	ip, _, _ := strings.Cut(c.replicas[0].http, ":")
-	files, err := ca.Issue(dir, certs.Holder{Name: "nodes", Hosts: []string{ip}, Until: time.Now().Add(time.Hour)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := issue(t, "nodes", ip)
 	var text strings.Builder
 	fmt.Fprintf(&text, "data_dir: %s\nbin_path: %s\nclusters:\n", c.dataDir, c.binPath)
 	for i, r := range c.replicas {
 		fmt.Fprintf(&text, "  c%d:\n    leader: %s\n    cluster: [{alias: %s, http_address: %q, rpc_address: %q}]\n", i, r.alias, r.alias, r.http, r.rpc)
 	}
 	fmt.Fprintf(&text, "    flags: [-quota-bytes, 1MiB]\n    ca_file: %s\n    cert_file: %s\n    key_file: %s\n", files.CA, files.Cert, files.Key)
-	if err := os.WriteFile(c.path, []byte(text.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	both, err := loadConfig(c.path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range both.clusters {
-		one := testCluster{both.clusters[i], c.path}
-		t.Cleanup(func() { one.killAll(t) })
+	for _, one := range saveConfig(t, c.path, text.String()).clusters {
+		adopt(t, c.path, one)
 	}
 	for _, name := range []string{"c0", "c1"} {
-		ctlProcess(t, "start", "-c", c.path, "--cluster", name).want(t, exitDone, "ready at http")
+		c.start(t, "--cluster", name).want(t, exitDone, "ready at http")
 		c.await(t, exitDone, "revision ", "put", "name", name, "--cluster", name)
 	}
 	c.await(t, exitDone, "  c1\n", "list", "--cluster", "c1")

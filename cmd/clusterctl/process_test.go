@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -109,9 +107,7 @@ func TestFindProcessWithInvalidPIDFile(t *testing.T) {
 			if p, err := findProcess(r); p != nil || err != nil {
 				t.Fatalf("found %v without a PID file, %v", p, err)
 			}
-			if err := os.WriteFile(r.pidFile(), []byte(test.file), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			write(t, r.pidFile(), test.file)
 			p, err := findProcess(r)
 			if p != nil {
 				t.Fatalf("found process %d", p.pid)
@@ -214,16 +210,7 @@ func TestStopsLeaderLast(t *testing.T) {
 	path, c := writeConfig(t, 3, t.TempDir())
 	for i, state := range []string{"follower", "leader", "follower"} {
 		r := c.replicas[i]
-		listener, err := net.Listen("tcp", r.http)
-		if err != nil {
-			t.Fatal(err)
-		}
-		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{"id":%q,"state":%q,"term":2}`, r.alias, state)
-		})}
-		served := make(chan error, 1)
-		go func() { served <- server.Serve(listener) }()
-		t.Cleanup(func() { server.Close(); <-served })
+		serveAt(t, r.http, fmt.Sprintf(`{"id":%q,"state":%q,"term":2}`, r.alias, state))
 		startFake(t, "obedient", r, "-id", r.alias, "-haddr", r.http, r.data())
 	}
 	got := ctl(t, "stop", "-c", path)

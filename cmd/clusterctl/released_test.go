@@ -25,13 +25,13 @@ func TestReleasedData(t *testing.T) {
 			dir := need.Unpack(t, archive)
 			t.Chdir(dir) // the configuration has relative paths
 			cluster := releasedCluster(t, dir)
-			want := readListing(t, onlyFile(t, dir, "*listing.json"))
+			want := parseListing(t, read(t, onlyFile(t, dir, "*listing.json")))
 			check := func() {
 				t.Helper()
 				cluster.call(t, "start").want(t, 0, "ready")
 				got := cluster.call(t, "list", "--json")
 				got.want(t, 0)
-				parseListing(t, []byte(got.out)).compare(t, want)
+				parseListing(t, got.out).compare(t, want)
 				cluster.call(t, "put", "written", "by this version").want(t, 0)
 				cluster.call(t, "stop").want(t, 0)
 			}
@@ -56,22 +56,9 @@ func TestReleasedData(t *testing.T) {
 func releasedCluster(t *testing.T, dir string) testCluster {
 	t.Helper()
 	path := onlyFile(t, dir, "*.yaml")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
 	bin := regexp.MustCompile(`(?m)^bin_path: .*$`)
-	text = bin.ReplaceAllLiteral(text, []byte("bin_path: "+built.Dir(t)))
-	if err := os.WriteFile(path, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c, err := loadConfig(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cluster := testCluster{c, path}
-	t.Cleanup(func() { cluster.killAll(t) })
-	return cluster
+	text := bin.ReplaceAllLiteralString(read(t, path), "bin_path: "+built.Dir(t))
+	return adopt(t, path, saveConfig(t, path, text))
 }
 
 // onlyFile returns the file in a directory that matches a pattern. There must be exactly one.
@@ -91,19 +78,10 @@ type listing struct {
 	Revision uint64
 }
 
-func readListing(t *testing.T, path string) listing {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parseListing(t, text)
-}
-
-func parseListing(t *testing.T, text []byte) listing {
+func parseListing(t *testing.T, text string) listing {
 	t.Helper()
 	var l listing
-	if err := json.Unmarshal(text, &l); err != nil {
+	if err := json.Unmarshal([]byte(text), &l); err != nil {
 		t.Fatal(err)
 	}
 	return l

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -30,16 +29,8 @@ func shardedConfig(nodes int, flags string) string {
 func newDeployment(t testing.TB, text string) testCluster {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "config.yaml")
-	if err := os.WriteFile(path, fmt.Appendf(nil, "data_dir: %s\nbin_path: %s\n%s", dir, built.Dir(t), text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	c, err := loadConfig(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cluster := testCluster{c.whole(), path}
-	t.Cleanup(func() { cluster.killAll(t) })
-	return cluster
+	c := saveConfig(t, path, fmt.Sprintf("data_dir: %s\nbin_path: %s\n%s", dir, built.Dir(t), text))
+	return adopt(t, path, c.whole())
 }
 
 func TestShardingMistakes(t *testing.T) {

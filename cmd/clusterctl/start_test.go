@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,13 +15,7 @@ import (
 // configure appends lines to the configuration.
 func (c testCluster) configure(t *testing.T, format string, args ...any) {
 	t.Helper()
-	text, err := os.ReadFile(c.path)
-	if err == nil {
-		err = os.WriteFile(c.path, fmt.Appendf(text, format, args...), 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	write(t, c.path, read(t, c.path)+fmt.Sprintf(format, args...))
 }
 
 // issue returns a certificate of a new CA.
@@ -49,7 +41,7 @@ func testClientCertificate(t *testing.T, c testCluster) {
 	c.configure(t, "client_cert_file: %s\n", own.Cert)
 	c.call(t, "start").want(t, exitUsage, "client_key_file: missing")
 	c.configure(t, "client_key_file: %s\n", own.Key)
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone, "node2: ready at https://")
+	c.start(t).want(t, exitDone, "node2: ready at https://")
 	c.await(t, exitDone, "revision ", "put", "k", "v")
 
 	config, err := loadConfig(c.path)
@@ -75,20 +67,16 @@ func testClientCertificate(t *testing.T, c testCluster) {
 
 // testMissingJoinToken starts a node without the token that the cluster asks for.
 func testMissingJoinToken(t *testing.T, c testCluster) {
-	dir := t.TempDir()
-	token, without := filepath.Join(dir, "token"), filepath.Join(dir, "without.yaml")
-	text, err := os.ReadFile(c.path)
-	if err := errors.Join(err, os.WriteFile(without, text, 0o600), os.WriteFile(token, []byte("a secret of the cluster"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	c.configure(t, "flags: [-join-token-file, %s]\n", token)
-	ctlProcess(t, "start", "-c", c.path, "node1").want(t, exitDone)
+	without := filepath.Join(t.TempDir(), "without.yaml")
+	write(t, without, read(t, c.path))
+	c.addJoinToken(t)
+	c.start(t, "node1").want(t, exitDone)
 	ctlProcess(t, "start", "-c", without, "node2").want(t, exitFailed, "a join token is needed")
 }
 
 // testRemovedNode removes a node while it is supervised.
 func testRemovedNode(t *testing.T, c testCluster) {
-	ctlProcess(t, "start", "-c", c.path).want(t, exitDone)
+	c.start(t).want(t, exitDone)
 	ctx, cancel := context.WithTimeout(t.Context(), maxWait)
 	defer cancel()
 	var out strings.Builder
@@ -98,7 +86,7 @@ func testRemovedNode(t *testing.T, c testCluster) {
 	if err := <-ended; err != nil || !strings.Contains(out.String(), "node3: removed from the cluster") {
 		t.Errorf("supervise: %v\n%s", err, &out)
 	}
-	ctlProcess(t, "start", "-c", c.path, "node3").want(t, exitFailed, "this node was removed from its cluster")
+	c.start(t, "node3").want(t, exitFailed, "this node was removed from its cluster")
 }
 
 func TestLogExcerpt(t *testing.T) {
@@ -109,9 +97,7 @@ func TestLogExcerpt(t *testing.T) {
 		"level=INFO msg=\"could not join yet\"\nlevel=WARN no known peers": ":1: level=INFO",
 	} {
 		l := launch{replica: replica{dir: t.TempDir()}}
-		if err := os.WriteFile(l.logFile(), []byte(log), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		write(t, l.logFile(), log)
 		if got := l.logExcerpt(); !strings.Contains(got, want) {
 			t.Errorf("%q: got %q, want %q", log, got, want)
 		}

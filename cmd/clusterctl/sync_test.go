@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -26,10 +25,8 @@ func TestSyncInterruptedWhileItWaits(t *testing.T) {
 			}
 		}()
 		file := filepath.Join(t.TempDir(), "sync.yaml")
-		text := fmt.Appendf(nil, "{repository: r.git, endpoints: [%q], areas: [{folder: r, owner: r}]}", store.Addr())
-		if err := os.WriteFile(file, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		text := fmt.Sprintf("{repository: r.git, endpoints: [%q], areas: [{folder: r, owner: r}]}", store.Addr())
+		write(t, file, text)
 		var out bytes.Buffer
 		args := append(strings.Fields("sync "+command), "-f", file, "--user", "ann", "--password-file", file)
 		if code := run(ctx, args, &out, &out); code != want {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/sched"
 )
 
 // A testCluster is a cluster of real nodes, with the path of its configuration.
@@ -26,6 +28,11 @@ type testCluster struct {
 func newTestCluster(t testing.TB, nodes int, bin string) testCluster {
 	t.Helper()
 	path, c := writeConfig(t, nodes, bin)
+	return adopt(t, path, c)
+}
+
+// adopt returns the cluster of a configuration, and kills its nodes after the test.
+func adopt(t testing.TB, path string, c *config) testCluster {
 	cluster := testCluster{c, path}
 	t.Cleanup(func() { cluster.killAll(t) })
 	return cluster
@@ -71,6 +78,12 @@ func (c testCluster) call(t *testing.T, args ...string) call {
 	return ctl(t, append([]string{"-c", c.path}, args...)...)
 }
 
+// start runs start in a new process, which the nodes must outlive.
+func (c testCluster) start(t *testing.T, args ...string) call {
+	t.Helper()
+	return ctlProcess(t, append([]string{"start", "-c", c.path}, args...)...)
+}
+
 // await runs a command on the cluster until it has the given exit code and prints the text. A
 // single try may fail, since leaders can change at any time on a busy machine.
 func (c testCluster) await(t *testing.T, code int, text string, args ...string) {
@@ -101,15 +114,17 @@ func post(t *testing.T, r replica, pairs map[string]string) {
 	roundTrip(t, http.MethodPost, r, "/key", body)
 }
 
-// value reads a key with the API of the original store.
-func value(t *testing.T, r replica, key string) string {
+// wantValue reads a key with the API of the original store, and checks its value.
+func wantValue(t *testing.T, r replica, key, want string) {
 	t.Helper()
 	answer := roundTrip(t, http.MethodGet, r, "/key/"+key, nil)
 	var pairs map[string]string
 	if err := json.Unmarshal(answer, &pairs); err != nil || len(pairs) != 1 {
 		t.Fatalf("GET /key/%s at %s: %s", key, r.alias, answer)
 	}
-	return pairs[key]
+	if got := pairs[key]; got != want {
+		t.Errorf("%s: %s is %q, want %q", r.alias, key, got, want)
+	}
 }
 
 // roundTrip sends a request to a node, and repeats it after server errors.
@@ -142,13 +157,10 @@ func roundTrip(t *testing.T, method string, r replica, path string, body []byte)
 // waitUntil waits until a condition is true.
 func waitUntil(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	timeout := time.After(maxWait)
+	ctx, cancel := context.WithTimeout(t.Context(), maxWait)
+	defer cancel()
 	for !condition() {
-		select {
-		case <-tick.C:
-		case <-timeout:
+		if !sched.Sleep(ctx, 50*time.Millisecond) {
 			t.Fatalf("%s: not within %s", what, maxWait)
 		}
 	}
