@@ -13,14 +13,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"rift/cmd/internal/dev/tool"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/soak"
 )
@@ -32,15 +31,7 @@ var (
 	jobs   = flag.Int("jobs", 2, "how many runs to perform at once")
 )
 
-func main() {
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "coverage:", err)
-		os.Exit(1)
-	}
-}
+func main() { tool.Main("coverage", measure) }
 
 func measure(ctx context.Context) error {
 	base, err := filepath.Abs(*dir)
@@ -87,9 +78,8 @@ func measure(ctx context.Context) error {
 // perform performs a run, and prints its verdict. It returns an error unless that is valid or
 // unknown.
 func perform(ctx context.Context, r soak.Run, counters, store string) error {
-	cmd := exec.CommandContext(ctx, filepath.Join(*dir, "rift"), append(runspec.Args(r.Test, r.Program, ""), "--store", store)...)
+	cmd := tool.Command(ctx, filepath.Join(*dir, "rift"), append(runspec.Args(r.Test, r.Program, ""), "--store", store)...)
 	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it cleans up
 	began := time.Now()
 	printed, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {

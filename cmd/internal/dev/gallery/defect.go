@@ -70,7 +70,7 @@ func testFix(ctx context.Context, b bug, soakDir string, run reports.SoakRun) (t
 	store, runDir := filepath.Join(*dir, "fixes", b.Name), filepath.Join(soakDir, run.Dir)
 	tested, err = replayFix(ctx, store, runDir, "--bin", b.Fix, "--times", "1")
 	if err == nil && !tested.SameSeed { // or it is not worth shrinking
-		if _, err := runRift(ctx, store, "shrink", runDir, "--failure", fmt.Sprint(b.failureOf(run)), "--budget", "1m"); err == nil {
+		if err := runRift(ctx, store, "shrink", runDir, "--failure", fmt.Sprint(b.failureOf(run)), "--budget", "1m"); err == nil {
 			runDir = filepath.Join(store, "latest") // a slow run may not shrink in that time
 		}
 		tested, err = replayFix(ctx, store, runDir, "--bin", b.Fix)
@@ -89,7 +89,7 @@ func replayFix(ctx context.Context, store, runDir string, flags ...string) (fix.
 	}
 	limited, cancel := context.WithTimeout(ctx, fixTime)
 	defer cancel()
-	_, err := runRift(limited, store, append([]string{"replay", runDir}, flags...)...)
+	err := runRift(limited, store, append([]string{"replay", runDir}, flags...)...)
 	if limited.Err() != nil {
 		err = ctx.Err()
 	}

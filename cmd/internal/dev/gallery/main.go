@@ -13,13 +13,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/signal"
 	"regexp"
 	"sync"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"rift/cmd/internal/dev/tool"
 )
 
 var (
@@ -36,15 +36,7 @@ var (
 	require = flag.Bool("require", false, "fail if a bug is missed, or a fixed version has a finding or no valid run")
 )
 
-func main() {
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := measureAll(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "gallery:", err)
-		os.Exit(1)
-	}
-}
+func main() { tool.Main("gallery", measureAll) }
 
 func measureAll(ctx context.Context) error {
 	all, err := parse(list)

@@ -10,10 +10,10 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"rift/cmd/internal/dev/soakuntil"
+	"rift/cmd/internal/dev/tool"
 	"rift/harness/history"
 	"rift/reports"
 )
@@ -109,7 +109,7 @@ func soak(ctx context.Context, flags, cluster string, wanted func(reports.SoakRu
 func replay(ctx context.Context, run string) (hits, total int, err error) {
 	defer lock(run)()
 	if done := replaysOf(run); *replays > 0 && (done == nil || len(done.Replays) < *replays) {
-		if _, err := runRift(ctx, filepath.Join(*dir, "replays"), "replay", run, "--times", fmt.Sprint(*replays)); err != nil {
+		if err := runRift(ctx, filepath.Join(*dir, "replays"), "replay", run, "--times", fmt.Sprint(*replays)); err != nil {
 			return 0, 0, err
 		}
 	}
@@ -119,17 +119,16 @@ func replay(ctx context.Context, run string) (hits, total int, err error) {
 	return 0, 0, ctx.Err()
 }
 
-// runRift runs a command of rift that has a verdict, and returns its standard output.
-func runRift(ctx context.Context, store string, args ...string) (string, error) {
+// runRift runs a command of rift that has a verdict.
+func runRift(ctx context.Context, store string, args ...string) error {
 	var stderr strings.Builder
-	cmd := exec.CommandContext(ctx, *rift, append(args, "--store", store)...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it removes its nodes
+	cmd := tool.Command(ctx, *rift, append(args, "--store", store)...)
 	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	err := cmd.Run()
 	if code := cmd.ProcessState.ExitCode(); err != nil && code != 1 && code != 2 { // those are verdicts
-		return string(out), fmt.Errorf("rift %s: %w\n%s", strings.Join(args, " "), err, &stderr)
+		return fmt.Errorf("rift %s: %w\n%s", strings.Join(args, " "), err, &stderr)
 	}
-	return string(out), ctx.Err()
+	return ctx.Err()
 }
 
 // replaysOf returns the record of a run's replays, or nil.

@@ -24,16 +24,14 @@ const (
 	stageRoot  = "-stage-root"  // starts an engine with its own programs and libraries
 )
 
-var stages map[string]func(args []string) (exit int, err error)
-
-func init() {
-	stages = map[string]func([]string) (int, error){stageEnter: enter, stageBoot: boot, stageTend: tend, stageRoot: enterRoot}
+var stages = map[string]func(args []string) (exit int, err error){
+	stageEnter: enter, stageBoot: boot, stageTend: tend, stageRoot: enterRoot,
 }
 
 // enter creates the machine's control groups. A namespace of control groups belongs to a thread, so
 // the next stage is a new program.
 func enter(args []string) (exit int, err error) {
-	o, err := readOrder(args)
+	o, err := readArgument[order](args)
 	if err != nil {
 		return 0, err
 	}
@@ -47,17 +45,18 @@ func enter(args []string) (exit int, err error) {
 	return 0, unix.Exec(self, []string{os.Args[0], stageBoot, args[0]}, os.Environ())
 }
 
-func readOrder(args []string) (o order, err error) {
+// readArgument decodes the only argument of a stage.
+func readArgument[T any](args []string) (v T, err error) {
 	if len(args) != 1 {
-		return o, errors.New("this flag is only for internal use")
+		return v, errors.New("this flag is only for internal use")
 	}
-	err = json.Unmarshal([]byte(args[0]), &o)
-	return o, err
+	err = json.Unmarshal([]byte(args[0]), &v)
+	return v, err
 }
 
 // boot prepares the machine, starts its engine, and runs the command.
 func boot(args []string) (exit int, err error) {
-	o, err := readOrder(args)
+	o, err := readArgument[order](args)
 	if err != nil {
 		return 0, err
 	}

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"rift/checker"
 	"rift/harness/history"
+	"rift/reports"
 	"rift/reports/store"
 )
 
@@ -106,11 +106,7 @@ func verifyNoRuns(dir string) error {
 // found returns a function that requires a violation of a checker in the last run.
 func found(name string) func(dir string) error {
 	return func(dir string) error {
-		b, err := os.ReadFile(filepath.Join(dir, latest, history.ResultsFile))
-		if err != nil {
-			return err
-		}
-		report, err := checker.ParseReport(b)
+		report, err := reports.ReadResults(filepath.Join(dir, latest))
 		if err != nil {
 			return err
 		}

@@ -67,8 +67,7 @@ func (m *machine) run(ctx context.Context, o order, out io.Writer) (exit int, er
 		Pdeathsig:  syscall.SIGKILL,
 	}
 	err = cmd.Run()
-	var ended *exec.ExitError
-	if errors.As(err, &ended) && ended.Exited() && ctx.Err() == nil {
+	if ended, ok := errors.AsType[*exec.ExitError](err); ok && ended.Exited() && ctx.Err() == nil {
 		return ended.ExitCode(), nil
 	}
 	return 0, errors.Join(err, ctx.Err())

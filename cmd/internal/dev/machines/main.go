@@ -22,25 +22,21 @@ import (
 )
 
 func main() {
-	if len(os.Args) > 1 {
-		if stage, ok := stages[os.Args[1]]; ok {
-			exit, err := stage(os.Args[2:])
-			if err != nil {
-				fmt.Fprintln(os.Stderr, "machines:", err)
-				exit = exitError
-			}
-			os.Exit(exit)
-		}
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	exit, err := command(ctx, os.Args[1:])
+	exit, err := stageOrCommand(os.Args[1:])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "machines:", err)
 		exit = exitError
 	}
-	stop()
 	os.Exit(exit)
+}
+
+func stageOrCommand(args []string) (exit int, err error) {
+	if len(args) > 0 && stages[args[0]] != nil {
+		return stages[args[0]](args[1:])
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	return command(ctx, args)
 }
 
 // Exit codes: all results were the expected ones, some were not, or the test failed.

@@ -38,8 +38,7 @@ func tendApart(w watch) (exit int, err error) {
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	err = cmd.Run()
-	var ended *exec.ExitError
-	if errors.As(err, &ended) && ended.Exited() {
+	if ended, ok := errors.AsType[*exec.ExitError](err); ok && ended.Exited() {
 		return ended.ExitCode(), nil
 	}
 	return 0, err
@@ -57,11 +56,8 @@ func tendCommand(w watch) (*exec.Cmd, error) {
 
 // tend is the first process of a PID namespace, whose /proc it mounts.
 func tend(args []string) (exit int, err error) {
-	if len(args) != 1 {
-		return 0, errors.New("this flag is only for internal use")
-	}
-	var w watch
-	if err := json.Unmarshal([]byte(args[0]), &w); err != nil {
+	w, err := readArgument[watch](args)
+	if err != nil {
 		return 0, err
 	}
 	if err := errors.Join(mount("", "/proc", "", unix.MS_PRIVATE), mount("proc", "/proc", "proc", 0)); err != nil {

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os/exec"
 	"path/filepath"
-	"syscall"
 
 	"rift/cmd/internal/dev/soakuntil"
+	"rift/cmd/internal/dev/tool"
 	"rift/internal/harness/search/part"
 	"rift/reports"
 )
@@ -52,11 +51,10 @@ func simulate(ctx context.Context, m mutant, build func() (string, error)) (*fin
 	}
 	first, name, whole := (*seed-1)*seedsApart+1, fmt.Sprint("search-", *seeds), part.Part{Index: 1, Count: 1}
 	store := filepath.Join(*dir, m.name)
-	cmd := exec.CommandContext(ctx, *rift, append([]string{
+	cmd := tool.Command(ctx, *rift, append([]string{
 		"sim", "--seeds", fmt.Sprintf("%d..%d", first, first+int64(*seeds)-1), "--part", whole.String(), "--keep-going=false", "--jobs", "1",
 		"--name", name, "--time", length.String(), "--store", store,
 	}, testArgs(m, program)...)...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	out, _ := cmd.CombinedOutput() // the record says how it has ended
 	runs := filepath.Join(whole.Store(store), name)
 	record, err := reports.ReadSoak(runs)

@@ -12,15 +12,15 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"rift/cmd/internal/dev/tool"
 )
 
 var (
@@ -38,15 +38,7 @@ var (
 // healthy is the control.
 var healthy = mutant{name: "healthy"}
 
-func main() {
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "mutants:", err)
-		os.Exit(1)
-	}
-}
+func main() { tool.Main("mutants", measure) }
 
 func measure(ctx context.Context) error {
 	all, err := parse(list)

@@ -7,12 +7,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
+
+	"rift/cmd/internal/dev/tool"
 )
 
 var (
@@ -23,15 +22,7 @@ var (
 	soakTime = flag.Duration("time", 3*time.Minute, "the length of each soak")
 )
 
-func main() {
-	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := compare(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "searchbench:", err)
-		os.Exit(1)
-	}
-}
+func main() { tool.Main("searchbench", compare) }
 
 // compare prints a Markdown table with a row for each system.
 func compare(ctx context.Context) error {

@@ -4,11 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"syscall"
 
+	"rift/cmd/internal/dev/tool"
 	"rift/harness/history"
 )
 
@@ -54,8 +53,7 @@ func (b build) measure(ctx context.Context, soakFlags ...string) (f figures, err
 func (b build) run(ctx context.Context, name string, args ...string) (cpu float64, runs []*history.Run, err error) {
 	const exitFailed = 3 // the lower ones are verdicts
 	fmt.Fprintf(os.Stderr, "%s %s: %s\n", b.rift, b.system, name)
-	cmd := exec.CommandContext(ctx, b.rift, append(args, "--system", b.system, "--name", name, "--store", b.store)...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd := tool.Command(ctx, b.rift, append(args, "--system", b.system, "--name", name, "--store", b.store)...)
 	out, err := cmd.CombinedOutput()
 	tests, _ := filepath.Glob(filepath.Join(b.store, name, "*", history.TestFile)) // without any, the command has failed
 	if code := cmd.ProcessState.ExitCode(); code < 0 || code >= exitFailed || len(tests) == 0 || ctx.Err() != nil {

@@ -6,12 +6,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 
+	"rift/cmd/internal/dev/tool"
 	"rift/reports"
 )
 
@@ -35,8 +34,7 @@ func Run(ctx context.Context, rift, dir string, args []string, wanted func(repor
 	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	cmd := exec.CommandContext(running, rift, append([]string{"soak", "--resume", "--jobs", "1", "--store", filepath.Dir(dir), "--name", filepath.Base(dir)}, args...)...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd := tool.Command(running, rift, append([]string{"soak", "--resume", "--jobs", "1", "--store", filepath.Dir(dir), "--name", filepath.Base(dir)}, args...)...)
 	out, err := cmd.StdoutPipe()
 	if cmd.Stderr = cmd.Stdout; err != nil {
 		return nil, false, err
