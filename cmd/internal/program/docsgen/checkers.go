@@ -1,5 +1,10 @@
 package docsgen
 
+import (
+	"cmp"
+	"strings"
+)
+
 // A checkerRow describes a checker, or one of its methods, for docs/reference/checkers.md and
 // checker/README.md. Paths are relative to the repository's root.
 type checkerRow struct {
@@ -9,7 +14,13 @@ type checkerRow struct {
 	cost      string // time complexity; n counts operations, p processes and f faults
 	source    string // where the method comes from; empty if it is Rift's own
 	rejects   string // a history that it finds invalid or, if it never does that, unknown
-	accepts   string // a near miss that it finds valid
+	accepts   string // a near miss that it finds valid; empty if it is named after rejects
+}
+
+// nearMiss returns the path of the history that the checker accepts. A test file has both.
+func (r checkerRow) nearMiss() string {
+	twin := strings.NewReplacer("/invalid-", "/valid-near-", ".rejected.", ".accepted.")
+	return cmp.Or(r.accepts, twin.Replace(r.rejects))
 }
 
 // checkerRows has at least one row for each checker. A test compares it with the sources.
@@ -19,35 +30,30 @@ var checkerRows = []checkerRow{
 		guarantee: "linearizability of registers with unique values",
 		cost:      "O(n log n) per key", source: "Gibbons & Korach, Testing Shared Memories, 1997",
 		rejects: "checker/linear/testdata/register/invalid-stale-read",
-		accepts: "checker/linear/testdata/register/valid-near-stale-read",
 	},
 	{
 		code: "linear.Linearizable", name: "linearizable: zones on chains",
 		guarantee: "the same with compare-and-swap",
 		cost:      "O(n log n) per key, if the values determine the order",
 		rejects:   "checker/linear/testdata/register/invalid-two-cas",
-		accepts:   "checker/linear/testdata/register/valid-near-two-cas",
 	},
 	{
 		code: "linear.Linearizable", name: "linearizable: nesting",
 		guarantee: "linearizability of stacks with unique values",
 		cost:      "O(n log n) per key", source: "Abdulla et al., Efficient Linearizability Monitoring, 2025",
 		rejects: "checker/linear/testdata/models/stack/invalid-order",
-		accepts: "checker/linear/testdata/models/stack/valid-near-order",
 	},
 	{
 		code: "linear.Linearizable", name: "linearizable: priorities",
 		guarantee: "the same for priority queues",
 		cost:      "O(n log n) per key", source: "Lee & Mathur, 2025",
 		rejects: "checker/linear/testdata/models/priority-queue/invalid-order",
-		accepts: "checker/linear/testdata/models/priority-queue/valid-near-order",
 	},
 	{
 		code: "linear.Linearizable", name: "linearizable: zones on appends",
 		guarantee: "the same for puts and appends, if each get shows which writes it saw",
 		cost:      "O(n log n) per key, plus O(log n) per append in a get",
 		rejects:   "checker/linear/testdata/models/key-value/invalid-append-lost",
-		accepts:   "checker/linear/testdata/models/key-value/valid-near-append-lost",
 	},
 	{
 		code: "linear.Linearizable", name: "linearizable: search of registers",
@@ -61,14 +67,12 @@ var checkerRows = []checkerRow{
 		guarantee: "linearizability of any model",
 		cost:      "exponential in concurrency", source: "Wing & Gong, 1993; Lowe, Testing for Linearizability, 2017",
 		rejects: "checker/linear/testdata/models/queue/invalid-order",
-		accepts: "checker/linear/testdata/models/queue/valid-near-order",
 	},
 	{
 		code: "txn.Checker", name: "list-append",
 		guarantee: "isolation of transactions on lists, up to strict serializability",
 		cost:      "O(n), plus a bounded cycle search", source: "Kingsbury & Alvaro, Elle, 2020; Adya, Weak Consistency, 1999",
 		rejects: "checker/txn/testdata/list-append/G-single.rejected.jsonl",
-		accepts: "checker/txn/testdata/list-append/G-single.accepted.jsonl",
 	},
 	{
 		code: "txn.Checker", name: "rw-register",
@@ -76,63 +80,54 @@ var checkerRows = []checkerRow{
 		cost:      "the same, plus a bounded search of the write orders",
 		source:    "Cerone & Gotsman, Analysing Snapshot Isolation, 2016; Biswas & Enea, On the Complexity of Checking Transactional Consistency, 2019",
 		rejects:   "checker/txn/testdata/rw-register/lost-update.rejected.jsonl",
-		accepts:   "checker/txn/testdata/rw-register/lost-update.accepted.jsonl",
 	},
 	{
 		code: "sets.Set", name: "set",
 		guarantee: "every node finally lists all acknowledged elements, and none that was never added",
 		cost:      "O(n)", source: "Jepsen",
 		rejects: "checker/internal/sets/testdata/set/invalid-lost",
-		accepts: "checker/internal/sets/testdata/set/valid-near-lost",
 	},
 	{
 		code: "sets.SetFull", name: "set-full",
 		guarantee: "every element is in every read after its acknowledgement",
 		cost:      "O(n)", source: "Jepsen",
 		rejects: "checker/internal/sets/testdata/set-full/invalid-stale",
-		accepts: "checker/internal/sets/testdata/set-full/valid-near-stale",
 	},
 	{
 		code: "registers.Sequential", name: "sequential",
 		guarantee: "sequential consistency of registers",
 		cost:      "NP-complete in general", source: "Lamport, 1979",
 		rejects: "checker/internal/registers/testdata/sequential/invalid-store-buffers",
-		accepts: "checker/internal/registers/testdata/sequential/valid-near-store-buffers",
 	},
 	{
 		code: "registers.Causal", name: "causal",
 		guarantee: "causal consistency with convergence",
 		cost:      "O(n·p)", source: "Bouajjani et al., On Verifying Causal Consistency, 2017",
 		rejects: "checker/internal/registers/testdata/causal/invalid-missed",
-		accepts: "checker/internal/registers/testdata/causal/valid-near-missed",
 	},
 	{
 		code: "registers.Sessions", name: "sessions",
 		guarantee: "read your writes, monotonic reads and writes, writes follow reads",
 		cost:      "O(n·p)", source: "Terry et al., Session Guarantees, 1994",
 		rejects: "checker/internal/registers/testdata/sessions/invalid-read-your-writes",
-		accepts: "checker/internal/registers/testdata/sessions/valid-near-read-your-writes",
 	},
 	{
 		code: "sets.Prefix", name: "prefix",
 		guarantee: "consistent prefix of a growing set",
 		cost:      "O(n log n)", source: "Terry, Replicated Data Consistency Explained Through Baseball, 2013",
 		rejects: "checker/internal/sets/testdata/prefix/invalid-gap",
-		accepts: "checker/internal/sets/testdata/prefix/valid-near-gap",
 	},
 	{
 		code: "registers.StaleBound", name: "stale-bound",
 		guarantee: "bounded staleness",
 		cost:      "O(n log n)", source: "Golab, Li & Shah, Analyzing Consistency Properties for Fun and Profit, 2011",
 		rejects: "checker/internal/registers/testdata/stale-bound/invalid-too-stale",
-		accepts: "checker/internal/registers/testdata/stale-bound/valid-near-too-stale",
 	},
 	{
 		code: "objects.TTL", name: "ttl",
 		guarantee: "keys expire on time, and stay expired",
 		cost:      "O(n) per put of a key",
 		rejects:   "checker/internal/objects/testdata/ttl/invalid-expired-early",
-		accepts:   "checker/internal/objects/testdata/ttl/valid-near-expired-early",
 	},
 	{
 		code: "objects.Revisions", name: "revisions",
@@ -146,147 +141,126 @@ var checkerRows = []checkerRow{
 		guarantee: "scans and long-lived watches agree on one log of puts and deletions, and keys end exactly with their leases",
 		cost:      "O(n log n), plus O(n) per watch", source: "etcd's API guarantees",
 		rejects: "checker/internal/changes/testdata/changes/invalid-missed-event",
-		accepts: "checker/internal/changes/testdata/changes/valid-near-missed-event",
 	},
 	{
 		code: "values.Values", name: "values",
 		guarantee: "reads and scans return no damaged, foreign or stale value, and no deleted key",
 		cost:      "O(n log n)",
 		rejects:   "checker/internal/values/testdata/values/invalid-resurrected",
-		accepts:   "checker/internal/values/testdata/values/valid-near-resurrected",
 	},
 	{
 		code: "values.Permissions", name: "permissions",
 		guarantee: "permissions are linearizable, and denied writes have no effect",
 		cost:      "O(n), plus the model `right`",
 		rejects:   "checker/internal/values/testdata/permissions/invalid-forbidden-write",
-		accepts:   "checker/internal/values/testdata/permissions/valid-near-forbidden-write",
 	},
 	{
 		code: "objects.Bank", name: "bank",
 		guarantee: "the total balance never changes",
 		cost:      "O(n)", source: "Jepsen",
 		rejects: "checker/internal/objects/testdata/bank/invalid-total",
-		accepts: "checker/internal/objects/testdata/bank/valid-near-total",
 	},
 	{
 		code: "objects.CounterBounds", name: "counter-bounds",
 		guarantee: "a counter stays within its possible bounds",
 		cost:      "O(n log n)", source: "Jepsen",
 		rejects: "checker/internal/objects/testdata/counter-bounds/invalid-too-high",
-		accepts: "checker/internal/objects/testdata/counter-bounds/valid-near-too-high",
 	},
 	{
 		code: "objects.EventualCounter", name: "eventual-counter",
 		guarantee: "a counter's final reads are possible sums of its adds",
 		cost:      "O(n), times the number of possible sums", source: "Maelstrom",
 		rejects: "checker/internal/objects/testdata/eventual-counter/invalid-gap",
-		accepts: "checker/internal/objects/testdata/eventual-counter/valid-near-gap",
 	},
 	{
 		code: "logs.Kafka", name: "kafka",
 		guarantee: "no record of a log is lost, duplicated, reordered or skipped",
 		cost:      "O(n log n)", source: "Jepsen",
 		rejects: "checker/internal/logs/testdata/kafka/invalid-lost-write",
-		accepts: "checker/internal/logs/testdata/kafka/valid-near-lost-write",
 	},
 	{
 		code: "objects.Echo", name: "echo",
 		guarantee: "every response repeats its request",
 		cost:      "O(n)", source: "Maelstrom",
 		rejects: "checker/internal/objects/testdata/echo/invalid-other",
-		accepts: "checker/internal/objects/testdata/echo/valid-near-other",
 	},
 	{
 		code: "objects.TotalQueue", name: "total-queue",
 		guarantee: "no value is lost, duplicated, invented or reordered",
 		cost:      "O(n log n)", source: "Henzinger et al., Aspect-Oriented Linearizability Proofs, 2013",
 		rejects: "checker/internal/objects/testdata/total-queue/invalid-reordered",
-		accepts: "checker/internal/objects/testdata/total-queue/valid-near-reordered",
 	},
 	{
 		code: "objects.MutualExclusion", name: "mutual-exclusion",
 		guarantee: "one lock holder at a time, with increasing fencing tokens",
 		cost:      "O(n log n)", source: "Kleppmann, How to Do Distributed Locking, 2016",
 		rejects: "checker/internal/objects/testdata/mutual-exclusion/invalid-two-holders",
-		accepts: "checker/internal/objects/testdata/mutual-exclusion/valid-near-two-holders",
 	},
 	{
 		code: "objects.Election", name: "election",
 		guarantee: "one leader at a time, seen by all, with increasing terms",
 		cost:      "O(n)",
 		rejects:   "checker/internal/objects/testdata/election/invalid-two-leaders",
-		accepts:   "checker/internal/objects/testdata/election/valid-near-two-leaders",
 	},
 	{
 		code: "objects.Sync", name: "sync",
 		guarantee: "Git and the store converge, with no lost value, forbidden write or leaked secret",
 		cost:      "O(n log n)",
 		rejects:   "checker/internal/objects/testdata/sync/invalid-lost",
-		accepts:   "checker/internal/objects/testdata/sync/valid-near-lost",
 	},
 	{
 		code: "objects.UniqueIDs", name: "unique-ids",
 		guarantee: "no ID is issued twice",
 		cost:      "O(n)", source: "Maelstrom",
 		rejects: "checker/internal/objects/testdata/unique-ids/invalid-duplicate",
-		accepts: "checker/internal/objects/testdata/unique-ids/valid-near-duplicate",
 	},
 	{
 		code: "registers.Durability", name: "durability",
 		guarantee: "every acknowledged write survives on every node",
 		cost:      "O(n log n)",
 		rejects:   "checker/internal/registers/testdata/durability/invalid-lost-write",
-		accepts:   "checker/internal/registers/testdata/durability/valid-near-lost-write",
 	},
 	{
 		code: "registers.Backup", name: "backup",
 		guarantee: "a restored [backup](../guides/admin.md#backups) is one point in time, with all earlier writes",
 		cost:      "O(n) per restore",
 		rejects:   "checker/internal/registers/testdata/backup/invalid-inconsistent",
-		accepts:   "checker/internal/registers/testdata/backup/valid-near-inconsistent",
 	},
 	{
 		code: "objects.Scenarios", name: "scenarios",
 		guarantee: "the reference node's [scenarios](../node/testing.md#scenarios) get the expected responses",
 		cost:      "O(n)",
 		rejects:   "checker/internal/objects/testdata/scenarios/invalid-wrong-response",
-		accepts:   "checker/internal/objects/testdata/scenarios/valid-near-wrong-response",
 	},
 	{
 		code: "replicas.Convergence", name: "convergence",
 		guarantee: "all replicas agree after healing",
 		cost:      "O(n)",
 		rejects:   "checker/internal/replicas/convergence_test.go",
-		accepts:   "checker/internal/replicas/convergence_test.go",
 	},
 	{
 		code: "replicas.Invariants", name: "invariants",
 		guarantee: "[Raft's safety properties](../node/testing.md#invariants)",
 		cost:      "O(n)", source: "Ongaro & Ousterhout, 2014",
 		rejects: "checker/internal/replicas/invariants_test.go",
-		accepts: "checker/internal/replicas/invariants_test.go",
 	},
 	{
 		code: "replicas.EachGroup", name: "convergence, invariants",
 		guarantee: "both, within each group of a sharded system",
 		cost:      "O(n)",
 		rejects:   "internal/harness/judge/groups_test.go",
-		accepts:   "internal/harness/judge/groups_test.go",
 	},
 	{
 		code: "runs.Availability", name: "availability",
 		guarantee: "outage and recovery times, with an optional bound",
 		cost:      "O(n log n + n·f)",
 		rejects:   "checker/internal/runs/availability_test.go",
-		accepts:   "checker/internal/runs/availability_test.go",
 	},
 	{
 		code: "runs.KeyService", name: "key-service",
 		guarantee: "the same for each key of a sharded system",
 		cost:      "O(n log n + n·f)",
 		rejects:   "checker/internal/runs/testdata/key-service/invalid-one-key",
-		accepts:   "checker/internal/runs/testdata/key-service/valid-near-one-key",
 	},
 	{
 		code: "runs.Recovery", name: "recovery",
@@ -307,21 +281,18 @@ var checkerRows = []checkerRow{
 		guarantee: "a healthy majority serves while the other nodes stay faulty",
 		cost:      "O(n log n)", source: "TigerBeetle",
 		rejects: "checker/internal/runs/testdata/liveness/invalid-nothing",
-		accepts: "checker/internal/runs/testdata/liveness/valid-near-nothing",
 	},
 	{
 		code: "runs.FinalReads", name: "final-reads",
 		guarantee: "every final read succeeded, or the run is unknown",
 		cost:      "O(n)",
 		rejects:   "checker/internal/runs/finalreads_test.go",
-		accepts:   "checker/internal/runs/finalreads_test.go",
 	},
 	{
 		code: "runs.NodeLogs", name: "node-logs",
 		guarantee: "no [crash](verdicts.md#nodes-that-stop), data race or unexplained fatal line",
 		cost:      "O(bytes)",
 		rejects:   "checker/internal/runs/nodelogs_test.go",
-		accepts:   "checker/internal/runs/nodelogs_test.go",
 	},
 	{
 		code: "runs.Assertions", name: "assertions",
@@ -335,14 +306,12 @@ var checkerRows = []checkerRow{
 		guarantee: "one of the system file's own checks holds",
 		cost:      "O(n) per observation; with a model, that of the search for a linearization",
 		rejects:   "checker/internal/own/own_test.go",
-		accepts:   "checker/internal/own/own_test.go",
 	},
 	{
 		code: "own.Commands", name: "commands",
 		guarantee: "no command of a test template exits with an error",
 		cost:      "O(n)",
 		rejects:   "checker/internal/own/own_test.go",
-		accepts:   "checker/internal/own/own_test.go",
 	},
 	{
 		code: "runs.Stats", name: "stats",
@@ -356,7 +325,6 @@ var checkerRows = []checkerRow{
 		guarantee: "faults took effect under load and were healed, or the run is unknown",
 		cost:      "O(n log n)",
 		rejects:   "checker/internal/runs/evidence_test.go",
-		accepts:   "checker/internal/runs/evidence_test.go",
 	},
 }
 

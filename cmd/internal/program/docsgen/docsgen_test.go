@@ -30,7 +30,7 @@ func TestEveryCheckerIsInTheTable(t *testing.T) {
 	var accounted []string
 	for _, a := range checkerRows {
 		accounted = append(accounted, a.code)
-		for _, file := range []string{a.rejects, a.accepts} {
+		for _, file := range []string{a.rejects, a.nearMiss()} {
 			if _, err := os.Stat(filepath.Join(repository, file)); err != nil {
 				t.Errorf("%s: %v", a.name, err)
 			}

@@ -34,7 +34,7 @@ func checkerMethods() (string, error) {
 		if r.source != "" {
 			details += ". " + r.source
 		}
-		details += ". " + link("Rejects", r.rejects) + ", " + link("accepts", r.accepts)
+		details += ". " + link("Rejects", r.rejects) + ", " + link("accepts", r.nearMiss())
 		if bugs := plantedBugs(r.name); bugs != "" {
 			details += ". Finds " + bugs
 		}
