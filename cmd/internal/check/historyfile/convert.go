@@ -1,6 +1,7 @@
 package historyfile
 
 import (
+	"bufio"
 	"io"
 	"maps"
 	"slices"
@@ -35,13 +36,13 @@ func CheckFormat(flag, format string) error {
 // everything else to JSON Lines. It returns the number of events written, and the damage at which
 // it stopped, if any.
 func Convert(out io.Writer, s Source, format string) (events int, damage history.Damage, err error) {
-	var write func(history.Op) error
-	damage, err = s.Each(func(from foreign.Format, op history.Op) error {
-		if write == nil {
-			write = writers[target(format, from)](out)
-		}
-		events++
-		return write(op)
+	err = s.read(func(in *bufio.Reader, from foreign.Format) (err error) {
+		write := writers[target(format, from)](out)
+		damage, err = from.Read(in, s.Options, func(e foreign.Event) error {
+			events++
+			return write(e.Op)
+		})
+		return err
 	})
 	return events, damage, err
 }

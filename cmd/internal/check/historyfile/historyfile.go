@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -43,8 +42,9 @@ func inFolder(dir string) (path string, ok bool) {
 	return "", false
 }
 
-// open opens the file and determines its format.
-func (s Source) open() (in *bufio.Reader, f foreign.Format, file io.Closer, err error) {
+// read opens the file, determines its format, and calls use. It adds the path to errors. Input that
+// exceeds a limit is a usage error.
+func (s Source) read(use func(*bufio.Reader, foreign.Format) error) (err error) {
 	opened := os.Stdin
 	if s.Path != standardInput {
 		path := s.Path
@@ -52,20 +52,28 @@ func (s Source) open() (in *bufio.Reader, f foreign.Format, file io.Closer, err 
 			path = inside
 		}
 		if opened, err = os.Open(path); err != nil {
-			return nil, f, nil, usage.Wrap(err)
+			return usage.Wrap(err)
 		}
 	}
-	if in, err = foreign.Open(opened); err == nil {
+	defer opened.Close()
+	in, err := foreign.Open(opened)
+	var f foreign.Format
+	if err == nil {
 		f, err = s.format(in)
 	}
-	if err == nil {
-		return in, f, opened, nil
+	switch {
+	case usage.Is(err):
+		return err
+	case err != nil:
+		return usage.Errorf("read %s: %w", s.Path, err)
 	}
-	opened.Close()
-	if !usage.Is(err) {
-		err = usage.Errorf("read %s: %w", s.Path, err)
+	switch err := use(in, f); {
+	case errors.Is(err, textfile.ErrTooLarge):
+		return usage.Errorf("read %s: %w", s.Path, err)
+	case err != nil:
+		return fmt.Errorf("read %s: %w", s.Path, err)
 	}
-	return nil, f, nil, err
+	return nil
 }
 
 // format returns the requested format, or else detects it.
@@ -76,41 +84,15 @@ func (s Source) format(in *bufio.Reader) (foreign.Format, error) {
 	return usage.Find(s.FormatFlag, s.Format, foreign.Formats, func(f foreign.Format) string { return f.Name })
 }
 
-// Each calls take for each event, along with the file's format. It stops at the first damaged line.
-func (s Source) Each(take func(f foreign.Format, op history.Op) error) (history.Damage, error) {
-	in, f, file, err := s.open()
-	if err != nil {
-		return history.Damage{}, err
-	}
-	defer file.Close()
-	damage, err := f.Read(in, s.Options, func(e foreign.Event) error { return take(f, e.Op) })
-	if err != nil {
-		return damage, s.readError(err)
-	}
-	return damage, nil
-}
-
 // Load reads the whole history.
-func (s Source) Load() (foreign.Loaded, error) {
-	in, f, file, err := s.open()
-	if err != nil {
-		return foreign.Loaded{}, err
-	}
-	defer file.Close()
-	got, err := f.Load(in, s.Options)
-	if err != nil {
-		return got, s.readError(err)
-	}
-	startAtZero(got.History)
-	return got, nil
-}
-
-// readError adds the path to an error. Input that exceeds a limit is a usage error.
-func (s Source) readError(err error) error {
-	if errors.Is(err, textfile.ErrTooLarge) {
-		return usage.Errorf("read %s: %w", s.Path, err)
-	}
-	return fmt.Errorf("read %s: %w", s.Path, err)
+func (s Source) Load() (got foreign.Loaded, err error) {
+	err = s.read(func(in *bufio.Reader, f foreign.Format) (err error) {
+		if got, err = f.Load(in, s.Options); err == nil {
+			startAtZero(got.History)
+		}
+		return err
+	})
+	return got, err
 }
 
 // maxStart is the latest first timestamp that is taken as relative to the start of the test. Later
