@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/sched"
 	"rift/nemesis/netspace"
 	"rift/nemesis/vdso"
 )
@@ -74,17 +75,7 @@ func (l *Hosts) start(namespace string, n *node, launch host.Launch) (*process, 
 }
 
 // runs reports whether the process is still running.
-func (p *process) runs() bool {
-	if p == nil {
-		return false
-	}
-	select {
-	case <-p.ended:
-		return false
-	default:
-		return true
-	}
-}
+func (p *process) runs() bool { return p != nil && !sched.Closed(p.ended) }
 
 // terminate asks the process to shut down.
 func (p *process) terminate(signal syscall.Signal) {

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/sched"
 	"rift/internal/remote"
 	"rift/internal/remote/sshconn"
 )
@@ -66,13 +67,7 @@ func New(ctx context.Context, o host.Options, agents []sshconn.Agent) (host.Host
 
 // each calls do for all machines concurrently.
 func (h *hosts) each(do func(i int, m *machine) error) error {
-	errs := make([]error, len(h.machines))
-	var wg sync.WaitGroup
-	for i, m := range h.machines {
-		wg.Go(func() { errs[i] = do(i, m) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	return sched.Each(context.Background(), len(h.machines), func(i int) error { return do(i, h.machines[i]) })
 }
 
 func (h *hosts) Kind() string { return Kind }

@@ -1,24 +1,25 @@
 package terminal
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"sync"
 	"time"
+
+	"rift/internal/base/sched"
 )
 
 // Live is a progress line. On a terminal it is updated in place; elsewhere it is printed
 // periodically.
 type Live struct {
 	w      io.Writer
-	every  time.Duration
 	redraw bool
 
 	mu   sync.Mutex
 	line func() string // returns "" if there is nothing to show
 
-	stop    chan struct{}
-	stopped chan struct{}
+	stop func() // waits until the line is no longer updated
 }
 
 // drawEvery is how often a line is redrawn.
@@ -27,30 +28,17 @@ const drawEvery = 500 * time.Millisecond
 // NewLive shows the result of line on w until End is called. If w cannot be redrawn, the line is
 // printed at intervals of plain, or never if plain is 0.
 func NewLive(w io.Writer, plain time.Duration, line func() string) *Live {
-	l := &Live{w: w, every: plain, redraw: CanRedraw(w), line: line, stop: make(chan struct{}), stopped: make(chan struct{})}
+	l := &Live{w: w, redraw: CanRedraw(w), line: line}
+	every := plain
 	if l.redraw {
-		l.every = drawEvery
+		every = drawEvery
 	}
-	if l.every == 0 {
-		close(l.stopped)
-		return l
-	}
-	go l.run()
-	return l
-}
-
-func (l *Live) run() {
-	defer close(l.stopped)
-	tick := time.NewTicker(l.every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
+	l.stop = sched.Start(context.Background(), func(ctx context.Context) {
+		for every > 0 && sched.Sleep(ctx, every) {
 			l.show()
-		case <-l.stop:
-			return
 		}
-	}
+	})
+	return l
 }
 
 // show writes the line as it is now.
@@ -90,8 +78,7 @@ func (l *Live) Print(what func()) {
 
 // End removes the line. It may be called once.
 func (l *Live) End() {
-	close(l.stop)
-	<-l.stopped
+	l.stop()
 	if l.redraw {
 		Clear(l.w)
 	}

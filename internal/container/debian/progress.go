@@ -1,11 +1,13 @@
 package debian
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"sync"
 	"time"
 
+	"rift/internal/base/sched"
 	"rift/internal/cli/terminal"
 )
 
@@ -46,24 +48,12 @@ func (p *progress) show(how string) {
 
 // every shows how far the work is until the returned function is called.
 func (p *progress) every(how func() string) (stop func()) {
-	done, ended := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(ended)
-		tick := time.NewTicker(time.Second)
-		defer tick.Stop()
-		for {
+	return sched.Start(context.Background(), func(ctx context.Context) {
+		p.show(how())
+		for sched.Sleep(ctx, time.Second) {
 			p.show(how())
-			select {
-			case <-done:
-				return
-			case <-tick.C:
-			}
 		}
-	}()
-	return func() {
-		close(done)
-		<-ended
-	}
+	})
 }
 
 // end removes the line that was drawn in place.
