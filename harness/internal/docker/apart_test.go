@@ -43,9 +43,7 @@ func TestABridgeIsKnownByItsAddress(t *testing.T) {
 func TestAListenerIsKnownByItsProcess(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "socket")
 	l, err := net.Listen("unix", path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer l.Close()
 	if peer, err := socketPeer(path); err != nil || peer != unix.Getpid() {
 		t.Errorf("the listener is process %d, error %v; want this one, %d", peer, err, unix.Getpid())

@@ -38,9 +38,7 @@ func newTag(t *testing.T) string {
 func newHosts(t *testing.T, tag, dir string) *Hosts {
 	t.Helper()
 	d, err := New(t.Context(), hosttest.Options(t, tag, dir))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return d
 }
 
@@ -52,9 +50,7 @@ func TestNodesRun(t *testing.T) {
 	hosttest.CheckCPUWeight(t, before.Cgroup)
 	hosttest.Freeze(t, before) // a frozen node can be killed all the same
 	hosttest.CheckRestart(t, d, nodes[1])
-	if err := d.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, d.Close(t.Context()))
 	hosttest.CheckTwoLives(t, dir, "n2")
 	hosttest.CheckNothingLeft(t, tag)
 }
@@ -69,23 +65,15 @@ func TestVolumesAreBelowTheDataDirectory(t *testing.T) {
 		}
 	}()
 	nodes, err := d.Create(t.Context(), []string{"n1"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	launch := host.Launch{Program: hosttest.Echo(t), Args: []string{"n1"}, Volumes: []string{"/data/", "/data/db", "/var/lib/store"}}
-	if err := d.Prepare(t.Context(), map[string]host.Launch{"n1": launch}); err != nil {
-		t.Fatal(err)
-	}
-	if err := d.Start(t.Context(), "n1"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, d.Prepare(t.Context(), map[string]host.Launch{"n1": launch}))
+	must(t, d.Start(t.Context(), "n1"))
 	hosttest.Await(t, nodes[0])
 	h, _ := d.Host("n1")
 	inside := fmt.Sprintf("/proc/%d/root", h.PID)
 	for volume, folder := range map[string]string{"/data": "data", "/data/db": "data-db", "/var/lib/store": "var-lib-store"} {
-		if err := os.WriteFile(filepath.Join(inside, volume, "kept"), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(filepath.Join(inside, volume, "kept"), nil, 0o600))
 		if _, err := os.Stat(filepath.Join(d.dataDir("n1"), folder, "kept")); err != nil {
 			t.Errorf("what is written to %s is not in the data directory: %v", volume, err)
 		}
@@ -105,9 +93,7 @@ func TestWhatWasClaimedElsewhereIsLeftAlone(t *testing.T) {
 // needs.
 func TestADynamicProgramRunsFromScratch(t *testing.T) {
 	program, err := filepath.EvalSymlinks(need.Program(t, "sleep"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if libs, err := libraries.Find(program, ""); err != nil || len(libs) == 0 || filepath.Base(program) != "sleep" {
 		need.Machine(t, fmt.Errorf("%s is no dynamic program called sleep (%v)", program, err))
 	}
@@ -116,12 +102,8 @@ func TestADynamicProgramRunsFromScratch(t *testing.T) {
 	if _, err := d.Create(t.Context(), []string{"n1"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Prepare(t.Context(), map[string]host.Launch{"n1": {Program: program, Args: []string{"600"}}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := d.Start(t.Context(), "n1"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, d.Prepare(t.Context(), map[string]host.Launch{"n1": {Program: program, Args: []string{"600"}}}))
+	must(t, d.Start(t.Context(), "n1"))
 	h, up := d.Host("n1")
 	name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", h.PID))
 	if !up || err != nil || string(name) != "sleep\n" {

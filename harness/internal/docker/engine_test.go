@@ -22,9 +22,7 @@ import (
 func TestSettingsForOtherTestsAreForgotten(t *testing.T) {
 	const inner = "SETTINGS_TEST"
 	if os.Getenv(inner) != "" {
-		if err := forgetSettings(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, forgetSettings())
 		c := testcontainers.ReadConfig()
 		if c.Config.HubImageNamePrefix != "" || c.Config.TestcontainersHost != "" || !c.Config.RyukDisabled || os.Getenv("HOME") == os.DevNull {
 			t.Errorf("settings %+v, home %s", c.Config, os.Getenv("HOME"))
@@ -32,9 +30,7 @@ func TestSettingsForOtherTestsAreForgotten(t *testing.T) {
 		return
 	}
 	home := t.TempDir()
-	if err := os.WriteFile(filepath.Join(home, ".testcontainers.properties"), []byte("tc.host=unix:///elsewhere\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(filepath.Join(home, ".testcontainers.properties"), []byte("tc.host=unix:///elsewhere\n"), 0o644))
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	cmd.Env = append(os.Environ(), inner+"=1", "HOME="+home, "TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX=mirror", "TESTCONTAINERS_RYUK_DISABLED=false")
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS") {

@@ -21,24 +21,16 @@ func TestLogsAreReadWithEveryDriver(t *testing.T) {
 	defer d.Close(context.Background())
 	hosttest.Start(t, d, "n1")
 	seen, err := d.engine.ContainerInspect(t.Context(), d.nodes["n1"].container.GetContainerID())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for _, driver := range []string{"none", "local", "json-file"} {
 		made, err := d.engine.ContainerCreate(t.Context(),
 			&container.Config{Image: seen.Config.Image, Entrypoint: seen.Config.Entrypoint, Labels: seen.Config.Labels},
 			&container.HostConfig{LogConfig: container.LogConfig{Type: driver}}, nil, nil, tag+"-"+driver)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		path := filepath.Join(dir, driver)
 		logs, err := d.followLog(t.Context(), made.ID, path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := d.engine.ContainerStart(t.Context(), made.ID, container.StartOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		must(t, d.engine.ContainerStart(t.Context(), made.ID, container.StartOptions{}))
 		logs.wait()
 		if b, err := os.ReadFile(path); err != nil || !strings.Contains(string(b), "index out of range") {
 			t.Errorf("%s: the log is %q, %v; want why the program ended", driver, b, err)

@@ -25,9 +25,7 @@ func TestExitIsReportedEvenIfTheEngineNoticesItLate(t *testing.T) {
 	}))
 	defer server.Close()
 	engine, err := dockerclient.NewClientWithOpts(dockerclient.WithHost("tcp://" + server.Listener.Addr().String()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer engine.Close()
 	d := &Hosts{engine: engine}
 	_, err = d.firstProcess(t.Context(), &node{container: &testcontainers.DockerContainer{ID: "c1"}})

@@ -19,9 +19,7 @@ import (
 // compile builds a C program or library.
 func compile(t *testing.T, source, to string, args ...string) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.MkdirAll(filepath.Dir(to), 0o755))
 	cmd := exec.Command(need.Program(t, "gcc"), append([]string{"-x", "c", "-", "-x", "none", "-o", to}, args...)...)
 	cmd.Stdin = strings.NewReader(source)
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -42,9 +40,7 @@ func installed(t *testing.T) string {
 int near(void); int main(void) { return printf("near says %d\n", near()) < 0; }`,
 		program, "-L"+lib, "-lnear", "-Wl,--disable-new-dtags,-rpath,$ORIGIN/../lib,-rpath-link,"+lib)
 	link := filepath.Join(top, "seven")
-	if err := os.Symlink(program, link); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Symlink(program, link))
 	return link
 }
 
@@ -59,9 +55,7 @@ static void *end(void *x) { pthread_exit(x); }
 int main(void) { pthread_t t; pthread_create(&t, 0, end, 0); pthread_join(t, 0); return puts("the thread has ended") < 0; }`, thread, "-pthread")
 	script, env := filepath.Join(dir, "script"), filepath.Join(dir, "env")
 	for path, text := range map[string]string{script: "#!/bin/sh -e\necho the script has run\n", env: "#!/usr/bin/env sh\necho env has found it\n"} {
-		if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(path, []byte(text), 0o755))
 	}
 	d := newHosts(t, newTag(t), dir)
 	defer d.Close(context.Background())
@@ -73,9 +67,7 @@ int main(void) { pthread_t t; pthread_create(&t, 0, end, 0); pthread_join(t, 0);
 	for node, program := range programs {
 		launches[node] = host.Launch{Program: program}
 	}
-	if err := d.Prepare(t.Context(), launches); err != nil {
-		t.Fatal(err)
-	}
+	must(t, d.Prepare(t.Context(), launches))
 	for node, want := range map[string]string{"n1": "near says 7", "n2": "the thread has ended", "n3": "the script has run", "n4": "env has found it"} {
 		ended, failed := d.engine.ContainerWait(t.Context(), d.nodes[node].container.GetContainerID(), container.WaitConditionNextExit)
 		_ = d.Start(t.Context(), node) // an error if it has ended already

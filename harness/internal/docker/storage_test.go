@@ -16,9 +16,7 @@ func TestMountsThatContainersSee(t *testing.T) {
 	need.Root(t, "mounting")
 	dir := need.Disk(t, 1<<16)
 	for flag, shared := range map[uintptr]bool{unix.MS_PRIVATE: false, unix.MS_SHARED: true} {
-		if err := unix.Mount("", dir, "", flag, ""); err != nil {
-			t.Fatal(err)
-		}
+		must(t, unix.Mount("", dir, "", flag, ""))
 		if err := sharesMounts(filepath.Join(dir, "data")); (err == nil) != shared {
 			t.Errorf("shared %t: %v", shared, err)
 		}

@@ -1,7 +1,6 @@
 package runspec
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -16,17 +15,12 @@ func TestCommonParentOfARelativePath(t *testing.T) {
 
 func TestAProgramChangesWithItsImports(t *testing.T) {
 	t.Chdir(t.TempDir())
-	put := func(name, text string) {
-		if err := os.WriteFile(name, []byte(text), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
 	const program = "#!/usr/bin/python3\nimport disk\n"
-	put("kv.yaml", "program: ./kv.py\nport: 80\nredis: {}\n")
-	put("kv.py", program)
-	put("copy.py", program)
-	put("other.py", program+"disk.sync()\n")
-	put("disk.py", "")
+	write(t, ".", "kv.yaml", "program: ./kv.py\nport: 80\nredis: {}\n")
+	write(t, ".", "kv.py", program)
+	write(t, ".", "copy.py", program)
+	write(t, ".", "other.py", program+"disk.sync()\n")
+	write(t, ".", "disk.py", "")
 	run := &history.Run{Dir: t.TempDir()}
 	s, err := FindSystem("kv.yaml", "")
 	if err == nil {
@@ -43,7 +37,7 @@ func TestAProgramChangesWithItsImports(t *testing.T) {
 	if edited := EditedProgram(run); edited != "" {
 		t.Errorf("%s counts as edited", edited)
 	}
-	put("disk.py", "import os\n")
+	write(t, ".", "disk.py", "import os\n")
 	if IsTested(run, "kv.py") || filepath.Base(EditedProgram(run)) != "kv.py" {
 		t.Error("a change in an imported file goes unnoticed")
 	}

@@ -18,9 +18,6 @@ func keptRun(t *testing.T, files map[string]string) (project, run string) {
 	t.Helper()
 	project, run = filepath.Join(t.TempDir(), "project"), t.TempDir()
 	for name, text := range files {
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(project, name)), 0o755); err != nil {
-			t.Fatal(err)
-		}
 		write(t, project, name, text)
 	}
 	s, err := FindSystem(filepath.Join(project, "kv.yaml"), "")

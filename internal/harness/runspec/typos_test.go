@@ -1,7 +1,6 @@
 package runspec
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -28,11 +27,8 @@ func TestTyposInASystemFile(t *testing.T) {
 		{"#!/usr/bin/env python3\r\n", http, "register", "CRLF"},
 		{"#!/usr/bin/perl -w\r\n", http, "register", ""},
 	} {
-		for name, text := range map[string]string{"kv": c.script, "kv.yaml": "program: ./kv\nport: 80\n" + c.file} {
-			if err := os.WriteFile(name, []byte(text), 0o755); err != nil {
-				t.Fatal(err)
-			}
-		}
+		write(t, ".", "kv", c.script)
+		write(t, ".", "kv.yaml", "program: ./kv\nport: 80\n"+c.file)
 		_, err := New(Options{System: "kv.yaml", Workload: c.workload, Nodes: 1, Concurrency: "2", Time: time.Second, OpTimeout: time.Second, Disk: AutoDisk})
 		if (err == nil) != (c.mention == "") || err != nil && (!usage.Is(err) || !strings.Contains(err.Error(), c.mention)) {
 			t.Errorf("%q with\n%s: %v, want %q", c.script, c.file, err, c.mention)

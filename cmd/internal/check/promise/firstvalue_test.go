@@ -10,10 +10,7 @@ import (
 
 // TestHintFirstValue wants a hint only where one first value explains what nobody wrote.
 func TestHintFirstValue(t *testing.T) {
-	p, err := Find("register")
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := find(t, "register")
 	for calls, want := range map[string]string{
 		"read 0, write 1, read 1":     "initial=0",
 		"cas [0,1], read 1":           "initial=0",

@@ -8,6 +8,15 @@ import (
 	"rift/harness/history"
 )
 
+func find(t *testing.T, name string) Promise {
+	t.Helper()
+	p, err := Find(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
 func TestSettingsAreChecked(t *testing.T) {
 	for _, c := range []struct {
 		promise, name, value string
@@ -24,10 +33,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		{"stale-bound", "bound", "1s", ""},
 		{"stale-bound", "bound", "-1s", "must be a duration such as 1.5s"},
 	} {
-		p, err := Find(c.promise)
-		if err != nil {
-			t.Fatal(err)
-		}
+		p := find(t, c.promise)
 		checkers, err := p.checkersFor(map[string]string{c.name: c.value})
 		if c.refused == "" && (err != nil || len(checkers) == 0) {
 			t.Errorf("%s, %s=%s: %d checkers, %v", c.promise, c.name, c.value, len(checkers), err)
@@ -56,10 +62,7 @@ func TestMaelstromNames(t *testing.T) {
 }
 
 func TestTheFirstReadShowsTheTotalOfABank(t *testing.T) {
-	p, err := Find("bank")
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := find(t, "bank")
 	h := history.History{
 		{Type: history.OK, F: "transfer", Value: json.RawMessage(`{"from":1,"to":2,"amount":5}`)},
 		{Type: history.OK, F: "read", Value: json.RawMessage(`{"a":60,"b":40}`)},
@@ -75,10 +78,7 @@ func TestTheFirstReadShowsTheTotalOfABank(t *testing.T) {
 
 // TestTranslate has operations that look like transactions, and a fault, whose name stays.
 func TestTranslate(t *testing.T) {
-	p, err := Find("list-append")
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := find(t, "list-append")
 	h := p.translate(history.History{
 		{Process: 0, Type: history.Invoke, F: "run", Value: json.RawMessage(`[["append",1,2]]`)},
 		{Process: 1, Type: history.Invoke, F: "run", Value: json.RawMessage(`7`)},
@@ -87,10 +87,7 @@ func TestTranslate(t *testing.T) {
 	if h[0].F != transaction || h[1].F != "run" || h[2].F != transaction {
 		t.Errorf("got %s, %s, %s", h[0].F, h[1].F, h[2].F)
 	}
-	if p, err = Find("register"); err != nil {
-		t.Fatal(err)
-	}
-	h = p.translate(history.History{{F: "get"}, {F: "put"}, {F: "cas"}, {Process: -1, F: "get"}})
+	h = find(t, "register").translate(history.History{{F: "get"}, {F: "put"}, {F: "cas"}, {Process: -1, F: "get"}})
 	if h[0].F != "read" || h[1].F != "write" || h[2].F != "cas" || h[3].F != "get" {
 		t.Errorf("got %s, %s, %s, %s", h[0].F, h[1].F, h[2].F, h[3].F)
 	}
