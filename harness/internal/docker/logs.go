@@ -3,6 +3,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,10 +51,7 @@ func (d *Hosts) followLog(ctx context.Context, id, path string) (*logFollower, e
 
 func copyLog(file *os.File, output io.Reader) error {
 	_, err := stdcopy.StdCopy(file, file, output)
-	if closed := file.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
+	if err := cmp.Or(err, file.Close()); err != nil {
 		return fmt.Errorf("copy log: %w", err)
 	}
 	return nil

@@ -9,6 +9,7 @@
 package secret
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"regexp"
@@ -47,10 +48,7 @@ func (s *Set) Add(name, value string) {
 	if value == "" || placeholder.MatchString(value) || slices.ContainsFunc(*s, func(o Secret) bool { return o.Value == value }) {
 		return
 	}
-	stem := normalize(name)
-	if stem == "" {
-		stem = "SECRET"
-	}
+	stem := cmp.Or(normalize(name), "SECRET")
 	name = stem
 	for n := 2; slices.ContainsFunc(*s, func(o Secret) bool { return o.Name == name }); n++ {
 		name = fmt.Sprint(stem, "_", n)

@@ -197,8 +197,7 @@ func Either[T any](short, long Type[T]) Type[T] {
 // Pointer returns a type that reads the same values as t, and returns a pointer.
 func Pointer[T any](t Type[T]) Type[*T] {
 	return Type[*T]{t.What, t.Schema, func(r *Reader, field string, n *Node) *T {
-		v := t.Read(r, field, n)
-		return &v
+		return new(t.Read(r, field, n))
 	}}
 }
 

@@ -77,22 +77,22 @@ func groupPath(apiVersion string) string {
 
 // Get reads what is at a path into result, which may be nil.
 func (c *Client) Get(ctx context.Context, path string, result any) error {
-	return decode(result)(c.send(ctx, http.MethodGet, path, nil))
+	return c.do(ctx, http.MethodGet, path, nil, result)
 }
 
 // Post sends body to a path, and decodes the response into result, which may be nil.
 func (c *Client) Post(ctx context.Context, path string, body, result any) error {
-	return decode(result)(c.send(ctx, http.MethodPost, path, body))
+	return c.do(ctx, http.MethodPost, path, body, result)
 }
 
 // Patch merges fields into the object at a path.
 func (c *Client) Patch(ctx context.Context, path string, fields Object) error {
-	return decode(nil)(c.send(ctx, http.MethodPatch, path, fields))
+	return c.do(ctx, http.MethodPatch, path, fields, nil)
 }
 
 // Delete deletes the object at a path, if it exists.
 func (c *Client) Delete(ctx context.Context, path string, options Object) error {
-	err := decode(nil)(c.send(ctx, http.MethodDelete, path, options))
+	err := c.do(ctx, http.MethodDelete, path, options, nil)
 	if Code(err) == http.StatusNotFound {
 		return nil
 	}
@@ -110,19 +110,18 @@ func (c *Client) Copy(ctx context.Context, to io.Writer, path string) error {
 	return err
 }
 
-// decode returns a function that decodes the response from send into result.
-func decode(result any) func(io.ReadCloser, error) error {
-	return func(body io.ReadCloser, err error) error {
-		if err != nil {
-			return err
-		}
-		defer body.Close()
-		text, err := io.ReadAll(body)
-		if err != nil || result == nil {
-			return err
-		}
-		return json.Unmarshal(text, result)
+// do sends a request, and decodes the response into result, which may be nil.
+func (c *Client) do(ctx context.Context, method, path string, body, result any) error {
+	answer, err := c.send(ctx, method, path, body)
+	if err != nil {
+		return err
 	}
+	defer answer.Close()
+	text, err := io.ReadAll(answer)
+	if err != nil || result == nil {
+		return err
+	}
+	return json.Unmarshal(text, result)
 }
 
 // send sends a request, and returns the body of a successful response.

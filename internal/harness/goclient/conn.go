@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -41,8 +39,6 @@ var functions = map[string]function{
 	"acquire": (*conn).acquire, "release": (*conn).release,
 	"revise": (*conn).revise, "read-at": (*conn).readAt, "compact": (*conn).compact, "watch": (*conn).watch,
 }
-
-func functionNames() []string { return slices.Sorted(maps.Keys(functions)) }
 
 // Invoke executes one operation. It believes the client whenever that calls a failure definite, so
 // a wrong claim shows as a violation.

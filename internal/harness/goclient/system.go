@@ -5,6 +5,7 @@ package goclient
 
 import (
 	"context"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -45,7 +46,7 @@ func (nodeGo) Name() string { return "node-go" }
 func (nodeGo) Doc() string { return "Rift's reference node, through its Go client" }
 
 // Functions returns the operations that the client supports.
-func (nodeGo) Functions() []string { return functionNames() }
+func (nodeGo) Functions() []string { return slices.Sorted(maps.Keys(functions)) }
 
 // Traits returns the node's traits, without the options that only its HTTP client has.
 func (s nodeGo) Traits() harness.Traits {

@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -22,10 +23,7 @@ const DefaultDisk = "ext4"
 // setDisk validates the disk options, resolves AutoDisk for the planned faults, and records the
 // result in t.
 func (o Options) setDisk(t *history.Test, plan []history.PlannedFault) error {
-	disk := o.Disk
-	if disk == "" {
-		disk = AutoDisk
-	}
+	disk := cmp.Or(o.Disk, AutoDisk)
 	if err := usage.OneOf("--disk", disk, slices.Concat([]string{AutoDisk, HostDisk}, harness.DiskModels)); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -134,10 +135,7 @@ func (a app) check(c *cobra.Command, path string, o checkFlags) error {
 		}
 		return a.checkHistory(c.Context(), run, dir, o.json)
 	}
-	if o.workload == "" {
-		o.workload = run.Test.Workload
-	}
-	w, err := runspec.FindWorkload(o.workload)
+	w, err := runspec.FindWorkload(cmp.Or(o.workload, run.Test.Workload))
 	if err != nil {
 		return err
 	}

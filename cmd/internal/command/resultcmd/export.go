@@ -58,11 +58,7 @@ func loadAll(dirs []string) iter.Seq2[*history.Run, error] {
 	return func(yield func(*history.Run, error) bool) {
 		for _, dir := range dirs {
 			run, err := command.LoadRun(dir)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			if !yield(run, nil) {
+			if !yield(run, err) || err != nil {
 				return
 			}
 		}

@@ -227,18 +227,14 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, limit time
 	}
 	wrong, unsure := 0, false
 	fit, err := clientcheck.Run(ctx, subject, func(r clientcheck.Result) {
-		sign := "✓"
-		if r.Wrong != nil && r.Optional {
+		switch {
+		case r.Wrong == nil:
+			fmt.Fprintln(a.Out, "✓", r.What)
+		case r.Optional:
 			fmt.Fprintf(a.Out, "- not supported: %s\n    %v\n", r.What, r.Wrong)
-			return
-		}
-		if r.Wrong != nil {
-			sign = "✗"
+		default:
 			wrong++
-		}
-		fmt.Fprintln(a.Out, sign, r.What)
-		if r.Wrong != nil {
-			fmt.Fprintln(a.Out, "   ", r.Wrong)
+			fmt.Fprintf(a.Out, "✗ %s\n    %v\n", r.What, r.Wrong)
 			printCalls(a.Out, r.Calls)
 			unsure = unsure || clientcheck.Indeterminate(r.Wrong) && !errors.Is(r.Wrong, clientcheck.ErrTimeout)
 			s.ShowErrors(a.Err)

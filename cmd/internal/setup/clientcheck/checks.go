@@ -185,11 +185,11 @@ func tryLog(t *trial) error {
 func trySet(t *trial) error {
 	list := func() (elements []json.RawMessage, err error) {
 		got, err := t.call(step{f: "list"})
-		if err == nil && json.Unmarshal(got, &elements) != nil || err == nil && elements == nil {
-			return nil, fmt.Errorf("list returned %s; expected an array, or [] for an empty set", got)
-		}
 		if err != nil {
 			return nil, &outcomeError{"list", err, "ok"}
+		}
+		if json.Unmarshal(got, &elements) != nil || elements == nil {
+			return nil, fmt.Errorf("list returned %s; expected an array, or [] for an empty set", got)
 		}
 		return elements, nil
 	}

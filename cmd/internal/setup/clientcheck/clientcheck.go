@@ -3,6 +3,7 @@
 package clientcheck
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -126,10 +127,7 @@ func (t *trial) play(steps ...step) error {
 		if s.want == "" && err == nil || s.want != "" && same(outcome, s.want) {
 			continue
 		}
-		want := s.want
-		if want == "" {
-			want = "ok"
-		}
+		want := cmp.Or(s.want, "ok")
 		if err != nil {
 			return &outcomeError{s.String(), err, want}
 		}

@@ -145,11 +145,7 @@ func (m Measurements) Replace(older Measurements) Measurements {
 // Write saves the measurements to a file.
 func (m Measurements) Write(path string) error {
 	slices.SortFunc(m.Faults, func(a, b Fault) int { return cmp.Compare(a.Kind, b.Kind) })
-	b, err := json.MarshalIndent(m, "", "  ")
-	if err != nil {
-		return err
-	}
-	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), history.WriteFile(path, append(b, '\n')))
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), history.WriteJSON(path, m))
 }
 
 // Read reads measurements from a file. A missing file is not an error.

@@ -2,6 +2,7 @@ package starter
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -47,11 +48,7 @@ func (q Questions) ask(question, proposal string, accept func(answer string) err
 			fmt.Fprintln(q.Out)
 			return errNoAnswer
 		}
-		answer := strings.TrimSpace(line)
-		if answer == "" {
-			answer = proposal
-		}
-		if err = accept(answer); err == nil {
+		if err = accept(cmp.Or(strings.TrimSpace(line), proposal)); err == nil {
 			return nil
 		}
 		fmt.Fprintln(q.Out, "  "+err.Error())

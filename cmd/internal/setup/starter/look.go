@@ -22,7 +22,7 @@ func Look(dir string) Plan {
 		p.Workflow = !isFile(filepath.Join(dir, workflowFile))
 	}
 	compose, all := composeFile(dir)
-	_, program := goProgram(dir)
+	main, program := goProgram(dir)
 	own := program != "" || isFile(filepath.Join(dir, "Dockerfile"))
 	// A file that builds nothing and has no known store has only sidecars.
 	if compose != "" && (!own || len(all) == 0 || slices.ContainsFunc(all, func(s systemfile.Service) bool { return s.Built || s.Client != "" })) {
@@ -31,9 +31,9 @@ func Look(dir string) Plan {
 		}
 		return p
 	}
-	if main, name := goProgram(dir); name != "" {
-		p.Field, p.Value, p.Name = "program", "./"+name, name
-		p.Build = "go build -o " + name + " " + main
+	if program != "" {
+		p.Field, p.Value, p.Name = "program", "./"+program, program
+		p.Build = "go build -o " + program + " " + main
 		p.guessArguments(filepath.Join(dir, main))
 		return p
 	}
