@@ -57,5 +57,6 @@ func (b bug) shownBy(r reports.SoakRun) bool {
 	if slices.ContainsFunc(r.Faults, func(kind string) bool { return slices.Contains(damaging, kind) }) {
 		return false
 	}
-	return b.Symptom.MatchString(fmt.Sprintf("%s; faults: %s; %s; %s", r.Alike, strings.Join(r.Faults, ","), r.Command, r.Reason))
+	return b.Symptom.MatchString(fmt.Sprintf("%s; faults: %s; workload: %s; nodes: %d; options: %v; %s",
+		r.Alike, strings.Join(r.Faults, ","), r.Workload, r.Nodes, r.Options, r.Reason))
 }

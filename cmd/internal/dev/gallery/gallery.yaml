@@ -7,7 +7,8 @@
 #   flags    the system and the flags of its soak. They select a version or a setting, never a workload or a fault.
 #   fix      the program of a release that has the fix, which must pass where the affected one fails
 #   fixed    the flags of the current release or the safe setting, which gets a soak of its own
-#   symptom  a regular expression for "CAUSES; faults: KINDS; COMMAND; REASON" of a run that shows the bug
+#   symptom  a regular expression for this text about a run that shows the bug:
+#            "CAUSES; faults: KINDS; workload: NAME; nodes: N; options: map[NAME:VALUE ...]; REASON"
 
 - name: etcd-13766
   system: etcd 3.5.2
@@ -18,7 +19,7 @@
   flags: etcd --bin bin/etcd-3.5.2
   fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
-  symptom: diverged.*faults:.*(kill|power|crash-loop).*--nodes
+  symptom: diverged.*faults:.*(kill|power|crash-loop).*; workload
 
 - name: etcd-14370
   system: etcd 3.5.4
@@ -29,7 +30,7 @@
   flags: etcd --bin bin/etcd-3.5.4
   fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
-  symptom: \(lost.*--nodes 1
+  symptom: '\(lost.*nodes: 1;'
 
 - name: etcd-14685
   system: etcd 3.5.4
@@ -40,7 +41,7 @@
   flags: etcd --bin bin/etcd-3.5.4
   fix: bin/etcd-3.5.37
   fixed: etcd --bin bin/etcd-3.7.5
-  symptom: diverged.*faults:.*defragment.*--nodes
+  symptom: diverged.*faults:.*defragment.*; workload
 
 - name: etcd-15220
   system: etcd 3.5.4
@@ -146,7 +147,7 @@
   make: bin/bbolt-1.3.2 bin/bbolt-1.3.3
   flags: bbolt --bin bin/bbolt-1.3.2
   fix: bin/bbolt-1.3.3
-  symptom: 'panic.*sync-freelist=false'
+  symptom: 'panic.*sync-freelist:false'
 
 - name: nats-6888
   system: NATS 2.10.20
@@ -157,7 +158,7 @@
   make: bin/nats-2.10.20 bin/nats-2.10.24
   flags: nats --bin bin/nats-2.10.20 --set sync-interval=always
   fix: bin/nats-2.10.24
-  symptom: 'recovery.*faults:.*(kill|crash-loop).*--nodes [35]|no responders'
+  symptom: 'recovery.*faults:.*(kill|crash-loop).*nodes: [35]|no responders'
 
 - name: buntdb-71
   system: BuntDB 1.2.0

@@ -73,6 +73,10 @@ func TestASymptomNeedsItsFaults(t *testing.T) {
 	if b.shownBy(reports.SoakRun{Alike: "set (lost)", Faults: []string{"pause"}}) {
 		t.Error("another failure was taken for it")
 	}
+	b.Symptom = regexp.MustCompile("nodes: 1;.*sync-freelist:false")
+	if !b.shownBy(reports.SoakRun{Nodes: 1, Options: map[string]string{"sync-freelist": "false"}}) {
+		t.Error("the nodes and options were not recognized")
+	}
 }
 
 // updated returns a page after each of the changes has been written to it.
