@@ -299,6 +299,9 @@ func FindSystem(name, program string) (harness.System, error) {
 		return nil, err
 	}
 	program = absolute(program) // nodes have another working directory
+	if IsSystemFile(name) {
+		return readSystem(name, program)
+	}
 	var names []string
 	for _, make := range system.All {
 		s := make(program)

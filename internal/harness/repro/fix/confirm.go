@@ -16,7 +16,7 @@ import (
 )
 
 // How many tries a fix gets by default. In the simulation they are cheap, so it gets more than a
-// proof takes: until the new build has passed simulatedTries, and the old has failed simulatedProof.
+// proof takes: the new build must pass simulatedTries, and the old one fail simulatedProof.
 const (
 	maxTries       = 60
 	simulatedTries = 20

@@ -18,9 +18,9 @@ import (
 	"rift/harness"
 	"rift/internal/base/build"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/search/soak"
 	"rift/internal/harness/trial"
-	"rift/reports"
 )
 
 // startsApart is the distance between the starting seeds of a hunt.
@@ -169,18 +169,18 @@ func (h *Hunt) attempt(ctx context.Context, c *Attempt) error {
 	if err := search.Work(ctx); err != nil {
 		return err
 	}
-	record := search.Record
-	for _, r := range record.Runs {
+	done := search.Record
+	for _, r := range done.Runs {
 		c.Seeds, c.Virtual, c.Wall = c.Seeds+1, c.Virtual+time.Duration(r.Length), c.Wall+time.Duration(r.Took)
-		if r.Outcome == reports.OutcomeInvalid {
+		if r.Outcome == record.OutcomeInvalid {
 			c.Found = &Failure{Seed: r.Seed}
 			for _, f := range r.Failures {
 				c.Found.Broke = append(c.Found.Broke, f.Symptom.String())
 			}
 		}
 	}
-	if record.State == reports.SoakFailed {
-		return errors.New(record.Runs[len(record.Runs)-1].Reason)
+	if done.State == record.Failed {
+		return errors.New(done.Runs[len(done.Runs)-1].Reason)
 	}
 	return nil
 }

@@ -72,7 +72,8 @@ func (s Setup) following(p *crashstate.Point, first crashstate.State, bytes, nam
 	return faults
 }
 
-// failures returns the ways in which the call at a point can fail.
+// failures returns the ways in which the call at a point can fail. The power then fails at one of
+// the next two syncs, which shows what the failure has left unsynced.
 func failures(p history.CrashPoint) []crashstate.Fault {
 	failing := func(how lossyfs.Failure, syncs int) crashstate.Fault {
 		return crashstate.Fault{Kind: diskError, Target: nemesis.One, Error: string(how), Syncs: syncs}

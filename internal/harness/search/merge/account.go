@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // checkMatch returns an error that names the sources whose settings differ from the most common.
@@ -30,8 +30,8 @@ func checkMatch(sources []source) error {
 }
 
 // account reports which parts are missing, unfinished or duplicated.
-func account(sources []source) reports.Merged {
-	a := reports.Merged{Parts: sources[0].part.Count}
+func account(sources []source) record.Merged {
+	a := record.Merged{Parts: sources[0].part.Count}
 	byIndex := make(map[int][]source)
 	for _, s := range sources {
 		byIndex[s.part.Index] = append(byIndex[s.part.Index], s)

@@ -14,8 +14,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/search/soak"
-	"rift/reports"
 )
 
 // journalFile is the record of a part of a search by earlier releases. Its first line is a
@@ -41,7 +41,7 @@ type journalEntry struct {
 
 // readJournal converts the journal in dir to a record. It ignores a last line that a crash has
 // truncated. If a seed has several entries, the last one counts.
-func readJournal(dir string) (*reports.Soak, error) {
+func readJournal(dir string) (*record.Soak, error) {
 	path := filepath.Join(dir, journalFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -53,7 +53,7 @@ func readJournal(dir string) (*reports.Soak, error) {
 		return nil, fmt.Errorf("%s:1: invalid header: the file is damaged", path)
 	}
 	s := h.record()
-	runs := make(map[int]reports.SoakRun)
+	runs := make(map[int]record.Run)
 	for i, line := range slices.Collect(bytes.Lines(rest)) {
 		var e journalEntry
 		if json.Unmarshal(line, &e) != nil || e.Seed > h.Seeds.Last || !h.Part.Has(int(e.Seed-h.Seeds.First)+1) {
@@ -66,16 +66,16 @@ func readJournal(dir string) (*reports.Soak, error) {
 		s.Runs = append(s.Runs, runs[number])
 	}
 	if s.Sum(); len(s.Runs) == s.Wanted {
-		s.State = reports.SoakDone
+		s.State = record.Done
 	}
 	return s, nil
 }
 
 // record returns the record of the part before its first run.
-func (h journalHeader) record() *reports.Soak {
-	s := &reports.Soak{
-		Version: reports.SoakVersion, Name: h.Name, Seeds: h.Seeds.String(), System: h.Settings["--system"], Rift: h.Settings["rift"],
-		Wanted: h.Part.Share(h.Seeds.Len()), Flags: map[string]string{"part": h.Part.String()}, State: reports.SoakRunning,
+func (h journalHeader) record() *record.Soak {
+	s := &record.Soak{
+		Version: record.Version, Name: h.Name, Seeds: h.Seeds.String(), System: h.Settings["--system"], Rift: h.Settings["rift"],
+		Wanted: h.Part.Share(h.Seeds.Len()), Flags: map[string]string{"part": h.Part.String()}, State: record.Running,
 	}
 	for name, value := range h.Settings {
 		if flag, ok := strings.CutPrefix(name, "--"); ok {
@@ -85,18 +85,18 @@ func (h journalHeader) record() *reports.Soak {
 	return s
 }
 
-func (e journalEntry) run(seeds soak.Seeds) reports.SoakRun {
-	r := reports.SoakRun{
-		Number: int(e.Seed-seeds.First) + 1, Seed: e.Seed, Outcome: reports.OutcomeUnknown, Reason: e.Reason, Dir: e.Dir, Command: e.Command,
+func (e journalEntry) run(seeds soak.Seeds) record.Run {
+	r := record.Run{
+		Number: int(e.Seed-seeds.First) + 1, Seed: e.Seed, Outcome: record.OutcomeUnknown, Reason: e.Reason, Dir: e.Dir, Command: e.Command,
 		Took: history.Duration(e.Wall), Length: history.Duration(e.Virtual),
 	}
 	switch {
 	case e.Verdict == checker.Invalid:
-		r.Outcome, r.Alike = reports.OutcomeInvalid, strings.Join(e.Broke, reports.CauseSeparator)
+		r.Outcome, r.Alike = record.OutcomeInvalid, strings.Join(e.Broke, record.CauseSeparator)
 	case e.Aborted || len(e.Broke) > 0:
-		r.Outcome = reports.OutcomeUnmade
+		r.Outcome = record.OutcomeUnmade
 	case e.Verdict == checker.Valid:
-		r.Outcome = reports.OutcomeValid
+		r.Outcome = record.OutcomeValid
 	}
 	return r
 }

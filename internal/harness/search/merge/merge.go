@@ -17,7 +17,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/search/part"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // Options say what is merged, and where to.
@@ -34,7 +34,7 @@ type merger struct {
 	Options
 	sources []source // sorted by part
 	dir     string   // in the results directory
-	account reports.Merged
+	account record.Merged
 }
 
 // Run merges the parts, prints the summary, and returns the overall verdict, which cannot be valid
@@ -97,7 +97,7 @@ func (m *merger) claim() error {
 		}
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("--store: %w", err)
-	case exists(m.dir, reports.SoakFile) || exists(m.dir, journalFile):
+	case exists(m.dir, record.File) || exists(m.dir, journalFile):
 		return usage.Errorf("--store: %s already holds a soak or a search; choose another results directory", m.dir)
 	}
 	if err := os.MkdirAll(m.dir, 0o755); err != nil {

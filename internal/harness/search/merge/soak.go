@@ -12,12 +12,13 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/record"
 	"rift/internal/history/crashstate"
 	"rift/reports"
 )
 
 // readSource reads the record in a directory. It returns the zero source if that is not a part.
-func readSource(dir string, read func(dir string) (*reports.Soak, error)) (source, error) {
+func readSource(dir string, read func(dir string) (*record.Soak, error)) (source, error) {
 	r, err := read(dir)
 	if err != nil || r.Flags["part"] == "" {
 		return source{}, err
@@ -30,9 +31,9 @@ func readSource(dir string, read func(dir string) (*reports.Soak, error)) (sourc
 		s.settings["command"], s.settings["--seed"] = "soak", fmt.Sprint(r.Seed)
 		delete(s.settings, "--time") // it may differ between machines
 	}
-	if r.State != reports.SoakDone {
+	if r.State != record.Done {
 		state := string(r.State)
-		if r.State == reports.SoakRunning {
+		if r.State == record.Running {
 			state += " or killed"
 		}
 		s.unfinished = state + " after " + plural.Count(r.Counts.Ended(), "run")
@@ -42,15 +43,15 @@ func readSource(dir string, read func(dir string) (*reports.Soak, error)) (sourc
 
 // outcomeRank decides which outcome of a duplicate run counts: the most conclusive one. A run
 // that has not ended has no rank.
-var outcomeRank = map[reports.SoakOutcome]int{
-	reports.OutcomeUnmade: 1, reports.OutcomeInterrupted: 2, reports.OutcomeUnknown: 3,
-	reports.OutcomeValid: 4, reports.OutcomeInvalid: 5,
+var outcomeRank = map[record.Outcome]int{
+	record.OutcomeUnmade: 1, record.OutcomeInterrupted: 2, record.OutcomeUnknown: 3,
+	record.OutcomeValid: 4, record.OutcomeInvalid: 5,
 }
 
 // merge writes the record of all parts, and copies their runs.
 func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 	all := m.soakRecord()
-	runs, dirs := make(map[int]reports.SoakRun), []string{}
+	runs, dirs := make(map[int]record.Run), []string{}
 	for _, s := range m.sources {
 		for _, r := range s.soak.Runs {
 			if r.Dir != "" {
@@ -86,7 +87,7 @@ func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 }
 
 // shrunkDirs returns the directories of the smaller runs that were made from failed runs.
-func shrunkDirs(runs []reports.SoakRun) (dirs []string) {
+func shrunkDirs(runs []record.Run) (dirs []string) {
 	for _, r := range runs {
 		for _, f := range r.Failures {
 			dir := filepath.Join(r.Dir, f.Shrunk)
@@ -102,10 +103,10 @@ func shrunkDirs(runs []reports.SoakRun) (dirs []string) {
 const summaryFile = "search.txt"
 
 // soakRecord returns the record of all parts, without runs.
-func (m *merger) soakRecord() *reports.Soak {
+func (m *merger) soakRecord() *record.Soak {
 	all := *m.sources[0].soak
 	all.Runs, all.Wanted, all.Worked, all.Shrinking, all.Resumed, all.Points = nil, 0, 0, 0, 0, nil
-	all.State, all.Merged, all.Assertions = reports.SoakDone, &m.account, make(map[string]bool)
+	all.State, all.Merged, all.Assertions = record.Done, &m.account, make(map[string]bool)
 	all.Behaviours, all.Faults, all.Situations, all.Avoided, all.Enumeration = nil, nil, nil, nil, crashstate.Enumeration{}
 	all.Flags, all.Requests = maps.Clone(all.Flags), nil
 	delete(all.Flags, "part")

@@ -12,7 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/search/part"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // source is a directory that holds a part of a soak or a search.
@@ -21,7 +21,7 @@ type source struct {
 	part       part.Part
 	settings   part.Settings
 	unfinished string // its progress; empty if it has finished
-	soak       *reports.Soak
+	soak       *record.Soak
 }
 
 // A finder collects sources.
@@ -68,8 +68,8 @@ func (f *finder) visit(path string, d fs.DirEntry, err error) error {
 		return err
 	case d.Name() == journalFile:
 		s, err = readSource(filepath.Dir(path), readJournal)
-	case d.Name() == reports.SoakFile:
-		s, err = readSource(filepath.Dir(path), reports.ReadSoak)
+	case d.Name() == record.File:
+		s, err = readSource(filepath.Dir(path), record.Read)
 	}
 	switch {
 	case err != nil:

@@ -10,8 +10,8 @@ import (
 	"rift/harness/history"
 	"rift/internal/harness/search/crashes"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/record"
 	"rift/internal/history/crashstate"
-	"rift/reports"
 )
 
 // An Enumeration generates the runs of a soak that try each crash state once.
@@ -39,11 +39,11 @@ func (s Series) Setups() ([]crashes.Setup, error) {
 
 // Enumeration returns the enumeration that continues a record. The parts of a soak take turns at
 // its setups.
-func (s Series) Enumeration(record *crashstate.Enumeration, p part.Part) (*Enumeration, error) {
+func (s Series) Enumeration(states *crashstate.Enumeration, p part.Part) (*Enumeration, error) {
 	setups, err := s.Setups()
 	number := 0
 	setups = slices.DeleteFunc(setups, func(crashes.Setup) bool { number++; return !p.Has(number) })
-	return &Enumeration{series: s, part: p, record: record, planner: crashes.NewPlanner(setups, record)}, err
+	return &Enumeration{series: s, part: p, record: states, planner: crashes.NewPlanner(setups, states)}, err
 }
 
 // headStart is how long the enumeration has a soak to itself. Then it gets a third of the time.
@@ -51,7 +51,7 @@ const headStart = 3 * time.Minute
 
 // due reports whether the next run of a soak with some jobs belongs to the enumeration. A short
 // soak keeps some of its runs or its time for other faults.
-func (e *Enumeration) due(s *reports.Soak, jobs int) bool {
+func (e *Enumeration) due(s *record.Soak, jobs int) bool {
 	switch {
 	case e == nil || e.running() || e.planner.Finished():
 		return false
@@ -98,19 +98,19 @@ func (e *Enumeration) next(number int) (Run, error) {
 }
 
 // learn records the outcome of a run, if it belongs to the enumeration. loaded is its directory.
-func (e *Enumeration) learn(run *reports.SoakRun, loaded *history.Run) {
+func (e *Enumeration) learn(run *record.Run, loaded *history.Run) {
 	if !e.running() || cmp.Or(e.record.Latest, run.Number) != run.Number {
 		return
 	}
 	e.record.Took += run.Took
 	result := crashes.Result{Number: run.Number, Run: loaded, Reason: run.Reason, Failure: run.Alike}
 	switch run.Outcome {
-	case reports.OutcomeInterrupted:
+	case record.OutcomeInterrupted:
 		e.planner.Interrupt()
 		return
-	case reports.OutcomeValid:
+	case record.OutcomeValid:
 		result.Verdict = checker.Valid
-	case reports.OutcomeInvalid:
+	case record.OutcomeInvalid:
 		result.Verdict = checker.Invalid
 	}
 	e.planner.Learn(result)

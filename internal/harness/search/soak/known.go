@@ -8,7 +8,7 @@ import (
 	"rift/internal/base/textfile"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/finding"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // knownCause matches a cause as [finding.Causes] writes it.
@@ -42,7 +42,7 @@ func ReadKnown(path string) (causes []string, err error) {
 			causes = append(causes, id)
 			continue
 		}
-		for cause := range strings.SplitSeq(line, reports.CauseSeparator) {
+		for cause := range strings.SplitSeq(line, record.CauseSeparator) {
 			if !knownCause.MatchString(cause) || nearID.MatchString(cause) {
 				return nil, usage.Errorf("--known: %s:%d: invalid failure %.80q: must be the ID of a finding, such as bug-3fa9c1, or a symptom, such as: set (lost-on-node)", path, i+1, cause)
 			}
@@ -53,10 +53,10 @@ func ReadKnown(path string) (causes []string, err error) {
 }
 
 // Previous returns the record of the newest soak of a system in a results directory, or nil.
-func Previous(results, system string) (newest *reports.Soak) {
-	paths, _ := filepath.Glob(filepath.Join(escapeGlob(results), "*", reports.SoakFile)) // the pattern is valid
+func Previous(results, system string) (newest *record.Soak) {
+	paths, _ := filepath.Glob(filepath.Join(escapeGlob(results), "*", record.File)) // the pattern is valid
 	for _, path := range paths {
-		r, err := reports.ReadSoak(filepath.Dir(path))
+		r, err := record.Read(filepath.Dir(path))
 		if err == nil && !r.IsSearch() && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
 			newest = r
 		}

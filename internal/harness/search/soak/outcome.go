@@ -17,6 +17,7 @@ import (
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
 	"rift/reports"
 	"rift/reports/store"
@@ -27,8 +28,8 @@ var errKilled = errors.New("the run was killed along with the soak")
 
 // note records the outcome of a run that has ended. If it did so before it was checked, note checks
 // the history up to that point.
-func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
-	run.Outcome, run.Took = reports.OutcomeUnmade, history.Duration(time.Since(run.Started))
+func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
+	run.Outcome, run.Took = record.OutcomeUnmade, history.Duration(time.Since(run.Started))
 	dir, loaded := e.made.Dir, cmp.Or(e.made.Run, new(history.Run))
 	if dir == "" {
 		dir = s.find(run)
@@ -37,9 +38,9 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
 	stopped := e.err != nil && ctx.Err() != nil
 	switch {
 	case stopped:
-		run.Outcome, run.Reason = reports.OutcomeInterrupted, "the run was stopped as it was starting"
+		run.Outcome, run.Reason = record.OutcomeInterrupted, "the run was stopped as it was starting"
 	case errors.Is(e.err, errKilled):
-		run.Outcome, run.Reason = reports.OutcomeInterrupted, e.err.Error()
+		run.Outcome, run.Reason = record.OutcomeInterrupted, e.err.Error()
 		run.Took = history.Duration(lastWrite(dir, run.Started).Sub(run.Started))
 	case errors.Is(e.err, trial.ErrTimeout):
 		run.Reason = "the run took longer than --give-up allows, and was stopped"
@@ -66,7 +67,7 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
 	case err != nil && !stopped:
 		run.Reason = strings.TrimPrefix(run.Reason+"; cannot check its history: "+err.Error(), "; ")
 	case err != nil:
-	case report.Verdict != checker.Invalid && e.err != nil && run.Outcome == reports.OutcomeUnmade:
+	case report.Verdict != checker.Invalid && e.err != nil && run.Outcome == record.OutcomeUnmade:
 		// The error is more useful than the verdict. Hide the path, so that equal errors group.
 		run.Reason = strings.ReplaceAll(run.Reason, dir, "RUN_DIR")
 	default:
@@ -76,7 +77,7 @@ func (s *Soak) note(ctx context.Context, run *reports.SoakRun, e exit) {
 }
 
 // noteVerdict records the results of a run.
-func (s *Soak) noteVerdict(run *reports.SoakRun, report checker.Report) {
+func (s *Soak) noteVerdict(run *record.Run, report checker.Report) {
 	run.Outcome, run.Reason, run.Violations, run.Alike = outcome(report), report.Reason, store.Violations(report), finding.Causes(report)
 	for _, r := range report.Results {
 		if r.Checker == "stats" {
@@ -101,20 +102,20 @@ func judgeKilled(ctx context.Context, dir string) (checker.Report, error) {
 	return judged.Report, err
 }
 
-func outcome(r checker.Report) reports.SoakOutcome {
+func outcome(r checker.Report) record.Outcome {
 	switch {
 	case r.Verdict == checker.Invalid:
-		return reports.OutcomeInvalid
+		return record.OutcomeInvalid
 	case reports.Interrupted(r):
-		return reports.OutcomeInterrupted
+		return record.OutcomeInterrupted
 	case r.Verdict == checker.Valid:
-		return reports.OutcomeValid
+		return record.OutcomeValid
 	}
-	return reports.OutcomeUnknown
+	return record.OutcomeUnknown
 }
 
 // find returns a run's directory, or "" if it has created none.
-func (s *Soak) find(run *reports.SoakRun) string {
+func (s *Soak) find(run *record.Run) string {
 	found, _ := filepath.Glob(filepath.Join(escapeGlob(s.Dir), fmt.Sprintf("*-%d", run.Seed)))
 	slices.Sort(found)
 	for _, dir := range found {

@@ -14,9 +14,9 @@ import (
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
 	"rift/internal/systemfile/modelarg"
-	"rift/reports"
 	"rift/workloads"
 )
 
@@ -145,23 +145,23 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 
 // New returns the soak of a prepared series in a directory, which continues a record. It still
 // needs its pool, log and limits.
-func New(series Series, dir string, record *reports.Soak, p part.Part) (*Soak, error) {
-	s := &Soak{Dir: dir, Record: record, Part: p, Draw: series.Run}
-	if record.Workloads = series.Workloads; record.IsSearch() {
+func New(series Series, dir string, r *record.Soak, p part.Part) (*Soak, error) {
+	s := &Soak{Dir: dir, Record: r, Part: p, Draw: series.Run}
+	if r.Workloads = series.Workloads; r.IsSearch() {
 		return s, nil
 	}
 	var err error
-	if s.Enumeration, err = series.Enumeration(&record.Enumeration, p); err != nil {
+	if s.Enumeration, err = series.Enumeration(&r.Enumeration, p); err != nil {
 		return nil, err
 	}
 	if s.Basics = series.Basics; series.OnlyStates {
-		record.Workloads = nil // most are not meant to run
-	} else if len(record.Runs) == 0 { // an earlier release may not have recorded what its runs tried
+		r.Workloads = nil // most are not meant to run
+	} else if len(r.Runs) == 0 { // an earlier release may not have recorded what its runs tried
 		kinds, err := series.Kinds()
 		if err != nil {
 			return nil, err
 		}
-		record.Offer(kinds)
+		r.Offer(kinds)
 	}
 	return s, nil
 }

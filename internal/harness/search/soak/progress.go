@@ -6,7 +6,7 @@ import (
 
 	"rift/internal/cli/plural"
 	"rift/internal/cli/terminal"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // showProgress updates the progress line from the record.
@@ -31,7 +31,7 @@ func (s *Soak) showProgress() {
 }
 
 // printRun prints a run that has ended.
-func (s *Soak) printRun(r *reports.SoakRun) {
+func (s *Soak) printRun(r *record.Run) {
 	line := r.Line()
 	if columns := terminal.Columns(s.Pool.Out); columns > 0 && terminal.Width(line) > columns {
 		run, more := r.Parts()
@@ -42,7 +42,7 @@ func (s *Soak) printRun(r *reports.SoakRun) {
 
 // printShrunk prints the finding that a run turned out to show, unless nothing was learned about a
 // finding that is understood.
-func (s *Soak) printShrunk(r *reports.SoakRun, g reports.SoakGroup, minimal bool) {
+func (s *Soak) printShrunk(r *record.Run, g record.Group, minimal bool) {
 	if outcome := map[bool]string{true: "shrunk", false: "not shrunk"}[minimal]; minimal || !g.Example.Minimal {
 		s.Pool.Print(func() { fmt.Fprintf(s.Pool.Out, "run %-4d %-11s %s\n", r.Number, outcome, terminal.Escape(g.Name())) })
 	}

@@ -7,7 +7,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/pick"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
@@ -46,9 +46,9 @@ func (r Run) Command(inputs string) string {
 }
 
 // record returns the entry for the run, with a number, in the record of its soak.
-func (r Run) record(number int) reports.SoakRun {
+func (r Run) record(number int) record.Run {
 	t := r.Test
-	return reports.SoakRun{
+	return record.Run{
 		Number: number, Workload: t.Workload, Seed: t.Seed, Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
 		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States,
 	}

@@ -12,7 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/pick"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // newSeries returns a series of the reference node on real nodes.
@@ -52,9 +52,9 @@ func TestParseSeeds(t *testing.T) {
 }
 
 func TestASoakSumsUpCrashPoints(t *testing.T) {
-	s := &Soak{Dir: t.TempDir(), Record: &reports.Soak{}}
+	s := &Soak{Dir: t.TempDir(), Record: &record.Soak{}}
 	for seed := range int64(2) {
-		run := reports.SoakRun{Seed: seed, Started: time.Now().UTC()}
+		run := record.Run{Seed: seed, Started: time.Now().UTC()}
 		dir := filepath.Join(s.Dir, fmt.Sprintf("%s-%d", run.Started.Format(history.FolderTime), seed))
 		points := history.CrashPoints{{CrashPoint: history.CrashPoint{Call: "sync"}, Count: 3, Tried: map[string]int{"kill": 1}}}
 		if err := errors.Join(os.Mkdir(dir, 0o755), history.WriteJSON(filepath.Join(dir, history.PointsFile), points)); err != nil {

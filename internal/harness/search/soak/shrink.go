@@ -11,6 +11,7 @@ import (
 	"rift/internal/harness/finding"
 	"rift/internal/harness/repro/shrinker"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/record"
 	"rift/reports"
 )
 
@@ -31,7 +32,7 @@ const (
 
 // shrinking is the shrinking of a failure.
 type shrinking struct {
-	reports.SoakPlace
+	record.Place
 	budget time.Duration
 	began  time.Time
 }
@@ -70,14 +71,14 @@ func (s *Soak) nextShrink(free bool) (next shrinking, ok bool) {
 }
 
 // budgetFor returns how long a failure of a run may be shrunk.
-func budgetFor(run *reports.SoakRun, longest time.Duration) time.Duration {
+func budgetFor(run *record.Run, longest time.Duration) time.Duration {
 	return min(max(shrinkRuns*time.Duration(run.Took), minBudget), longest)
 }
 
 // nextDoubtful returns a failure that may be one of those listed as known. The exit code depends on
 // that, so it gets its time beyond the share for shrinking. Most take a single run, without the
 // cause of the finding that they look like, and those may be tried side by side.
-func (s *Soak) nextDoubtful() (next reports.SoakPlace, ok bool) {
+func (s *Soak) nextDoubtful() (next record.Place, ok bool) {
 	doubtful := s.Record.Doubtful()
 	if len(doubtful) == 0 {
 		return next, false
@@ -147,7 +148,7 @@ func (s *Soak) shrinkTime(advance bool) time.Duration {
 
 // mostPromising returns the failure that is most worth shrinking. Among equals, that is the one
 // whose run was the quickest. While runs remain, it skips those that took longer than slowest.
-func (s *Soak) mostPromising(slowest time.Duration) (best reports.SoakPlace, promise int) {
+func (s *Soak) mostPromising(slowest time.Duration) (best record.Place, promise int) {
 	failures, places := s.Record.AllFailures()
 	tried := func(i int) bool { return slices.Contains(s.run(places[i].Run).Tried, places[i].Index) }
 	type pair struct {
@@ -194,7 +195,7 @@ func (s *Soak) mostPromising(slowest time.Duration) (best reports.SoakPlace, pro
 }
 
 // cheaper reports whether a run is probably quicker to shrink than another.
-func cheaper(a, b *reports.SoakRun) bool {
+func cheaper(a, b *record.Run) bool {
 	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(a.Took, b.Took)) < 0
 }
 
@@ -224,7 +225,7 @@ func shrink(ctx context.Context, dir string, o shrinker.Options) error {
 }
 
 // noteShrink records the result of shrinking a failure of a run.
-func (s *Soak) noteShrink(ctx context.Context, run *reports.SoakRun, e exit) {
+func (s *Soak) noteShrink(ctx context.Context, run *record.Run, e exit) {
 	one := s.shrinking[s.shrinkingOf(run.Number)]
 	s.Record.Shrinking += history.Duration(time.Since(one.began))
 	if ctx.Err() == nil { // or it is tried again when the soak is resumed
@@ -239,16 +240,16 @@ func (s *Soak) noteShrink(ctx context.Context, run *reports.SoakRun, e exit) {
 }
 
 // shrunk saves the record after a failure of a run was shrunk, and reports the result.
-func (s *Soak) shrunk(run *reports.SoakRun) error {
+func (s *Soak) shrunk(run *record.Run) error {
 	done := s.shrinkingOf(run.Number)
-	place := s.shrinking[done].SoakPlace
+	place := s.shrinking[done].Place
 	s.shrinking = slices.Delete(s.shrinking, done, done+1)
 	if err := s.Save(); err != nil {
 		return err
 	}
 	failures, places := s.Record.AllFailures()
 	i := slices.Index(places, place)
-	at := slices.IndexFunc(s.Record.Failures, func(g reports.SoakGroup) bool { return slices.Contains(g.Members, i) })
+	at := slices.IndexFunc(s.Record.Failures, func(g record.Group) bool { return slices.Contains(g.Members, i) })
 	s.printShrunk(run, s.Record.Failures[at], failures[i].Minimal)
 	return nil
 }

@@ -6,18 +6,18 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/harness/finding"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
-	"rift/reports"
 )
 
 // TestWhatASoakShrinks adds runs of a minute to a soak of two hours. Each loses a write without any
 // fault that the failure records.
 func TestWhatASoakShrinks(t *testing.T) {
-	s := &Soak{Pool: &trial.Pool{Jobs: 1}, Record: &reports.Soak{Time: history.Duration(2 * time.Hour)}}
+	s := &Soak{Pool: &trial.Pool{Jobs: 1}, Record: &record.Soak{Time: history.Duration(2 * time.Hour)}}
 	add := func(kinds ...string) {
 		r := s.Record
-		r.Runs = append(r.Runs, reports.SoakRun{
-			Number: len(r.Runs) + 1, Dir: "run", Outcome: reports.OutcomeInvalid, Took: history.Duration(time.Minute), Faults: kinds,
+		r.Runs = append(r.Runs, record.Run{
+			Number: len(r.Runs) + 1, Dir: "run", Outcome: record.OutcomeInvalid, Took: history.Duration(time.Minute), Faults: kinds,
 			Failures: []finding.Failure{{Symptom: finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
 		})
 		r.Worked += history.Duration(time.Minute)
@@ -60,8 +60,8 @@ func TestASlowFailureDoesNotUseUpTheTimeForShrinking(t *testing.T) {
 		{took: time.Minute, worked: time.Minute}, // it waits
 		{took: time.Minute, worked: 30 * time.Minute, want: 5 * time.Minute},
 	} {
-		s := &Soak{Pool: &trial.Pool{Jobs: 1}, Record: &reports.Soak{Time: history.Duration(30 * time.Minute), Worked: history.Duration(tt.worked), Runs: []reports.SoakRun{{
-			Number: 1, Dir: "run", Outcome: reports.OutcomeInvalid, Took: history.Duration(tt.took),
+		s := &Soak{Pool: &trial.Pool{Jobs: 1}, Record: &record.Soak{Time: history.Duration(30 * time.Minute), Worked: history.Duration(tt.worked), Runs: []record.Run{{
+			Number: 1, Dir: "run", Outcome: record.OutcomeInvalid, Took: history.Duration(tt.took),
 			Failures: []finding.Failure{{Symptom: finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
 		}}}}
 		s.Record.Sum()

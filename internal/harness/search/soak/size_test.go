@@ -8,12 +8,12 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 func TestSavedFilesCountTowardsTheDiskBudget(t *testing.T) {
 	const size = 100_000
-	s, run := &Soak{Dir: t.TempDir()}, &reports.SoakRun{Dir: "run"}
+	s, run := &Soak{Dir: t.TempDir()}, &record.Run{Dir: "run"}
 	programs := filepath.Join(s.folder(run), history.ProgramsDir)
 	if err := errors.Join(os.MkdirAll(programs, 0o755), os.WriteFile(filepath.Join(programs, "library"), make([]byte, size), 0o644)); err != nil {
 		t.Fatal(err)

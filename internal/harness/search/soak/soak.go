@@ -27,6 +27,7 @@ import (
 	"rift/checker"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
 	"rift/reports"
 )
@@ -34,7 +35,7 @@ import (
 // Soak is a directory of runs, and what is needed to add more.
 type Soak struct {
 	Dir    string
-	Record *reports.Soak
+	Record *record.Soak
 	Part   part.Part   // the runs that this machine is responsible for
 	Pool   *trial.Pool // runs the tests, and gets a line for each
 	Limits Limits
@@ -48,7 +49,7 @@ type Soak struct {
 
 	lock      *os.File
 	shrinking []shrinking // the failures that are being shrunk, of different runs
-	passed    int         // how many of the part's first runs are known to be in the record
+	passed    int         // how many of the part's first runs are known to be in the found
 	errors    int         // how many runs in a row could not run, since this process began
 }
 
@@ -106,35 +107,35 @@ const basicStyle = "basic faults"
 func (s *Soak) owesBasics() bool {
 	r := s.Record
 	return s.Basics != nil && len(r.Untried()) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0 &&
-		!slices.ContainsFunc(r.Runs, func(run reports.SoakRun) bool { return run.Style == basicStyle || !run.Ended() })
+		!slices.ContainsFunc(r.Runs, func(run record.Run) bool { return run.Style == basicStyle || !run.Ended() })
 }
 
 // folder is the directory of a run.
-func (s *Soak) folder(r *reports.SoakRun) string { return filepath.Join(s.Dir, r.Dir) }
+func (s *Soak) folder(r *record.Run) string { return filepath.Join(s.Dir, r.Dir) }
 
 // Find returns the directory and the record of the named soak, or a nil record if it does not
 // exist. If name is empty, it returns the newest unfinished soak in the results directory.
-func Find(store, name string) (dir string, record *reports.Soak, err error) {
+func Find(store, name string) (dir string, found *record.Soak, err error) {
 	if name != "" {
 		dir = filepath.Join(store, name)
-		record, err = reports.ReadSoak(dir)
+		found, err = record.Read(dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			return "", nil, nil
 		}
-		return dir, record, err
+		return dir, found, err
 	}
-	paths, err := filepath.Glob(filepath.Join(escapeGlob(store), "*", reports.SoakFile))
+	paths, err := filepath.Glob(filepath.Join(escapeGlob(store), "*", record.File))
 	if err != nil {
 		return "", nil, fmt.Errorf("look for soaks: %w", err)
 	}
 	for _, path := range paths {
-		r, err := reports.ReadSoak(filepath.Dir(path))
-		if err == nil && !r.IsSearch() && r.State != reports.SoakDone && (record == nil || r.Started.After(record.Started)) {
-			dir, record = filepath.Dir(path), r
+		r, err := record.Read(filepath.Dir(path))
+		if err == nil && !r.IsSearch() && r.State != record.Done && (found == nil || r.Started.After(found.Started)) {
+			dir, found = filepath.Dir(path), r
 		}
 	}
-	if record == nil {
+	if found == nil {
 		return "", nil, usage.Errorf("--resume: no soak to resume in %s; start one with `rift soak --time 8h`", store)
 	}
-	return dir, record, nil
+	return dir, found, nil
 }

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // A frequent failure wastes runs, and ends many before they can show a rarer one. So a soak skips
@@ -23,7 +23,7 @@ func (s *Soak) draw(drawn int) (Run, error) {
 	for skips := 0; ; skips++ {
 		run, err := s.Draw(s.Part.Number(drawn + s.Record.Skipped()))
 		has := conditionsOf(run.record(0))
-		at := slices.IndexFunc(avoid, func(a reports.SoakAvoidance) bool { return includes(has, a.Conditions) })
+		at := slices.IndexFunc(avoid, func(a record.Avoidance) bool { return includes(has, a.Conditions) })
 		if err != nil || at < 0 || run.Test.Seed%keepOneIn == 0 || skips == maxSkips {
 			return run, err
 		}
@@ -34,15 +34,15 @@ func (s *Soak) draw(drawn int) (Run, error) {
 // avoidable returns the failures that the soak should avoid, each with one skipped run. A failure's
 // conditions are what all of its runs had, and some other run had not. They count only if at least
 // half of the runs with those conditions failed in that way.
-func (s *Soak) avoidable() (all []reports.SoakAvoidance) {
+func (s *Soak) avoidable() (all []record.Avoidance) {
 	var checked [][]string // the conditions of each run with a verdict
 	failed := make(map[string][][]string)
 	for _, r := range s.Record.Runs[max(0, len(s.Record.Runs)-recentRuns):] {
-		if r.Outcome != reports.OutcomeValid && r.Outcome != reports.OutcomeInvalid {
+		if r.Outcome != record.OutcomeValid && r.Outcome != record.OutcomeInvalid {
 			continue
 		}
 		has := conditionsOf(r)
-		if checked = append(checked, has); r.Outcome == reports.OutcomeInvalid {
+		if checked = append(checked, has); r.Outcome == record.OutcomeInvalid {
 			failed[r.Alike] = append(failed[r.Alike], has)
 		}
 	}
@@ -57,7 +57,7 @@ func (s *Soak) avoidable() (all []reports.SoakAvoidance) {
 			}
 		}
 		if len(runs) >= minFailures && len(conditions) > 0 && 2*len(runs) >= matching {
-			all = append(all, reports.SoakAvoidance{What: what, Conditions: conditions, Skipped: 1})
+			all = append(all, record.Avoidance{What: what, Conditions: conditions, Skipped: 1})
 		}
 	}
 	return all
@@ -65,7 +65,7 @@ func (s *Soak) avoidable() (all []reports.SoakAvoidance) {
 
 // conditionsOf returns the settings of a run that a failure may depend on, named as flags, and its
 // kinds of fault. The other settings, such as its rate, seldom have the same value twice.
-func conditionsOf(r reports.SoakRun) []string {
+func conditionsOf(r record.Run) []string {
 	conditions := []string{"--workload " + r.Workload}
 	if r.Disk != "" {
 		conditions = append(conditions, "--disk "+r.Disk)

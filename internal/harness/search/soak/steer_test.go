@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"rift/harness/history"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // steered returns the record of 200 runs, of which half have one node and half have kills.
-func steered(t *testing.T, fails func(Run) bool) *reports.Soak {
+func steered(t *testing.T, fails func(Run) bool) *record.Soak {
 	t.Helper()
-	s := &Soak{Record: &reports.Soak{}, Draw: func(n int) (Run, error) {
+	s := &Soak{Record: &record.Soak{}, Draw: func(n int) (Run, error) {
 		r := history.Rand(int64(n), "test")
 		return Run{
 			Test:   history.Test{Workload: "set", Seed: int64(n), Nodes: 1 + 2*r.IntN(2), Rate: float64(r.IntN(100))},
@@ -27,8 +27,8 @@ func steered(t *testing.T, fails func(Run) bool) *reports.Soak {
 			t.Fatalf("seed %d follows seed %d", run.Test.Seed, s.Record.Runs[i-1].Seed)
 		}
 		ended := run.record(i + 1)
-		if ended.Outcome = reports.OutcomeValid; fails(run) {
-			ended.Outcome, ended.Alike = reports.OutcomeInvalid, "set (lost)"
+		if ended.Outcome = record.OutcomeValid; fails(run) {
+			ended.Outcome, ended.Alike = record.OutcomeInvalid, "set (lost)"
 		}
 		s.Record.Runs = append(s.Record.Runs, ended)
 		s.Record.Sum()

@@ -7,7 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // maxAlike is how many runs with the same violation are kept whole if the disk budget does not
@@ -21,7 +21,7 @@ func (s *Soak) limitSize() {
 	runs := s.Record.Runs
 	kept := 0
 	for i := len(runs) - 1; i >= 0; i-- {
-		if r := &runs[i]; r.Ended() && r.Outcome != reports.OutcomeInvalid && r.Dir != "" && !r.Thinned {
+		if r := &runs[i]; r.Ended() && r.Outcome != record.OutcomeInvalid && r.Dir != "" && !r.Thinned {
 			if kept++; kept > s.Limits.Keep {
 				s.thin(r, "a soak keeps only its newest runs without a violation in full")
 			}
@@ -43,12 +43,12 @@ func (s *Soak) limitSize() {
 
 // keepOrDrop removes the directory of a run that has ended, if the soak does not keep such runs.
 // Otherwise that becomes the latest run of the results directory.
-func (s *Soak) keepOrDrop(r *reports.SoakRun) error {
+func (s *Soak) keepOrDrop(r *record.Run) error {
 	dir := s.folder(r)
 	switch {
 	case r.Dir == "":
 		return nil
-	case s.Limits.DropValid && r.Outcome == reports.OutcomeValid && r.Difference == "":
+	case s.Limits.DropValid && r.Outcome == record.OutcomeValid && r.Difference == "":
 		r.Dir = ""
 		return os.RemoveAll(dir)
 	}
@@ -59,19 +59,19 @@ func (s *Soak) keepOrDrop(r *reports.SoakRun) error {
 // thinnable returns the runs that can be thinned, the least useful first: valid runs, other runs
 // without a violation, and then runs that repeat an earlier violation. Within each class, the
 // oldest come first.
-func thinnable(runs []reports.SoakRun) []*reports.SoakRun {
-	var valid, others, repeated []*reports.SoakRun
+func thinnable(runs []record.Run) []*record.Run {
+	var valid, others, repeated []*record.Run
 	seen := make(map[string]int)
 	for i := range runs {
 		r := &runs[i]
-		if r.Outcome == reports.OutcomeInvalid {
+		if r.Outcome == record.OutcomeInvalid {
 			seen[r.Alike]++
 		}
 		switch {
 		case r.Thinned || r.Dir == "":
-		case r.Outcome == reports.OutcomeValid:
+		case r.Outcome == record.OutcomeValid:
 			valid = append(valid, r)
-		case r.Outcome != reports.OutcomeInvalid:
+		case r.Outcome != record.OutcomeInvalid:
 			others = append(others, r)
 		case seen[r.Alike] > maxAlike:
 			repeated = append(repeated, r)
@@ -81,7 +81,7 @@ func thinnable(runs []reports.SoakRun) []*reports.SoakRun {
 }
 
 // thin thins a run directory, unless it is pinned.
-func (s *Soak) thin(r *reports.SoakRun, why string) {
+func (s *Soak) thin(r *record.Run, why string) {
 	if _, err := os.Stat(filepath.Join(s.folder(r), history.PinFile)); err == nil {
 		return
 	}
@@ -93,7 +93,7 @@ func (s *Soak) thin(r *reports.SoakRun, why string) {
 
 // size is what a run directory takes, in bytes. The saved files of a failed simulation count in
 // full, since a CI artifact does not keep hard links.
-func (s *Soak) size(r *reports.SoakRun) (total int64) {
+func (s *Soak) size(r *record.Run) (total int64) {
 	if r.Dir == "" {
 		return 0
 	}

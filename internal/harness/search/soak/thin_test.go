@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"rift/harness/history"
-	"rift/reports"
+	"rift/internal/harness/search/record"
 )
 
 // TestLimitSize has runs of a megabyte each, and limits their size after each one.
 func TestLimitSize(t *testing.T) {
 	const megabyte = 1_000_000
-	outcomes := map[rune]reports.SoakOutcome{'v': reports.OutcomeValid, '?': reports.OutcomeUnknown, 'x': reports.OutcomeInvalid, 'p': reports.OutcomeValid}
+	outcomes := map[rune]record.Outcome{'v': record.OutcomeValid, '?': record.OutcomeUnknown, 'x': record.OutcomeInvalid, 'p': record.OutcomeValid}
 	for _, c := range []struct {
 		name, runs string // valid, unknown, invalid, valid and pinned
 		keep       int
@@ -30,11 +30,11 @@ func TestLimitSize(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		s := &Soak{
-			Dir: dir, Record: &reports.Soak{}, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+			Dir: dir, Record: &record.Soak{}, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 			Limits: Limits{Keep: c.keep, Size: c.size*megabyte + megabyte/2},
 		}
 		for i, kind := range c.runs {
-			run := reports.SoakRun{Number: i + 1, Dir: strconv.Itoa(i + 1), Outcome: outcomes[kind], Alike: "lost"}
+			run := record.Run{Number: i + 1, Dir: strconv.Itoa(i + 1), Outcome: outcomes[kind], Alike: "lost"}
 			if err := os.Mkdir(filepath.Join(dir, run.Dir), 0o755); err != nil {
 				t.Fatal(err)
 			}

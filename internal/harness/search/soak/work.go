@@ -14,8 +14,8 @@ import (
 	"rift/internal/cli/interrupt"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
-	"rift/reports"
 )
 
 // maxErrors is the number of consecutive runs that may fail to run before a soak gives up.
@@ -32,11 +32,11 @@ func (s *Soak) Work(ctx context.Context) error {
 	}
 	switch r := s.Record; {
 	case s.givesUp():
-		r.State = reports.SoakFailed
+		r.State = record.Failed
 	case s.Wanted():
-		r.State = reports.SoakStopped
+		r.State = record.Stopped
 	default:
-		r.State = reports.SoakDone
+		r.State = record.Done
 	}
 	return s.Save()
 }
@@ -102,11 +102,11 @@ func (s *Soak) runAll(ctx context.Context) error {
 
 // place returns where the run with a number is in the record, or belongs.
 func (s *Soak) place(number int) (index int, found bool) {
-	return slices.BinarySearchFunc(s.Record.Runs, number, func(r reports.SoakRun, n int) int { return r.Number - n })
+	return slices.BinarySearchFunc(s.Record.Runs, number, func(r record.Run, n int) int { return r.Number - n })
 }
 
 // run returns the record of a run that has begun.
-func (s *Soak) run(number int) *reports.SoakRun {
+func (s *Soak) run(number int) *record.Run {
 	index, _ := s.place(number)
 	return &s.Record.Runs[index]
 }
@@ -193,8 +193,8 @@ func (s *Soak) next(number int) (Run, error) {
 }
 
 // ended makes room on the disk after a run, saves the record, and reports the run.
-func (s *Soak) ended(run *reports.SoakRun) error {
-	if s.errors++; run.Outcome != reports.OutcomeUnmade {
+func (s *Soak) ended(run *record.Run) error {
+	if s.errors++; run.Outcome != record.OutcomeUnmade {
 		s.errors = 0
 	}
 	if err := s.keepOrDrop(run); err != nil {
@@ -202,7 +202,7 @@ func (s *Soak) ended(run *reports.SoakRun) error {
 	}
 	s.limitSize()
 	save := s.saveOften
-	if run.Outcome == reports.OutcomeInvalid {
+	if run.Outcome == record.OutcomeInvalid {
 		save = s.Save
 	}
 	if err := save(); err != nil {

@@ -12,8 +12,8 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/harness/runner"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
-	"rift/reports"
 )
 
 // TestMain plays a worker if a test has started this program as one.
@@ -33,8 +33,8 @@ func newPool(t *testing.T, jobs int) *trial.Pool {
 func TestARunThatIsStoppedAsItStartsIsInterrupted(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	s, run := &Soak{Dir: t.TempDir(), Record: &reports.Soak{}}, reports.SoakRun{}
-	if s.note(ctx, &run, exit{err: ctx.Err()}); run.Outcome != reports.OutcomeInterrupted {
+	s, run := &Soak{Dir: t.TempDir(), Record: &record.Soak{}}, record.Run{}
+	if s.note(ctx, &run, exit{err: ctx.Err()}); run.Outcome != record.OutcomeInterrupted {
 		t.Errorf("its outcome is %s: %s", run.Outcome, run.Reason)
 	}
 }
@@ -42,8 +42,8 @@ func TestARunThatIsStoppedAsItStartsIsInterrupted(t *testing.T) {
 func TestASearchRunsTheSeedsThatItsRecordLacks(t *testing.T) {
 	s := &Soak{
 		Dir: t.TempDir(), Pool: newPool(t, 2),
-		Record: &reports.Soak{Seeds: "1..5", Wanted: 5, Runs: []reports.SoakRun{
-			{Number: 2, Seed: 2, Outcome: reports.OutcomeValid}, {Number: 3, Seed: 3, Outcome: reports.OutcomeValid}, {Number: 5, Seed: 5, Outcome: reports.OutcomeValid},
+		Record: &record.Soak{Seeds: "1..5", Wanted: 5, Runs: []record.Run{
+			{Number: 2, Seed: 2, Outcome: record.OutcomeValid}, {Number: 3, Seed: 3, Outcome: record.OutcomeValid}, {Number: 5, Seed: 5, Outcome: record.OutcomeValid},
 		}},
 		Draw: func(n int) (Run, error) {
 			return Run{Test: history.Test{Workload: "no-such", Seed: int64(n), Cluster: history.Simulated}}, nil
