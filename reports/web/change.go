@@ -14,35 +14,33 @@ type deletePage struct {
 	Kept []store.Run // that cannot be, because they are pinned or running
 }
 
-// selected returns the runs that the user selected in a form. If there are none, it responds with
-// an error page.
-func (s *Server) selected(w http.ResponseWriter, r *http.Request) ([]store.Run, bool) {
-	if err := r.ParseForm(); err != nil {
-		s.problem(w, http.StatusBadRequest, "Cannot read the form: "+err.Error())
-		return nil, false
-	}
-	var runs []store.Run
-	for _, dir := range r.Form["run"] {
-		run, err := s.Store.Run(dir)
-		if err != nil {
-			s.problem(w, http.StatusNotFound, "Run "+dir+" was not found. It may have been deleted.")
-			return nil, false
-		}
-		runs = append(runs, run)
-	}
-	if len(runs) == 0 {
-		s.problem(w, http.StatusBadRequest, "No runs are selected. Go back and select at least one.")
-		return nil, false
-	}
-	return runs, true
-}
-
-func (s *Server) pin(keep bool) http.HandlerFunc {
+// withSelected passes on the runs that the user selected in a form. If there are none, it responds
+// with an error page.
+func (s *Server) withSelected(next runsHandler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		runs, ok := s.selected(w, r)
-		if !ok {
+		if err := r.ParseForm(); err != nil {
+			s.problem(w, http.StatusBadRequest, "Cannot read the form: "+err.Error())
 			return
 		}
+		var runs []store.Run
+		for _, dir := range r.Form["run"] {
+			run, err := s.Store.Run(dir)
+			if err != nil {
+				s.problem(w, http.StatusNotFound, "Run "+dir+" was not found. It may have been deleted.")
+				return
+			}
+			runs = append(runs, run)
+		}
+		if len(runs) == 0 {
+			s.problem(w, http.StatusBadRequest, "No runs are selected. Go back and select at least one.")
+			return
+		}
+		next(w, r, runs)
+	}
+}
+
+func (s *Server) pin(keep bool) runsHandler {
+	return func(w http.ResponseWriter, r *http.Request, runs []store.Run) {
 		for _, run := range runs {
 			if err := s.Store.Pin(run.Dir, keep); err != nil {
 				s.problem(w, http.StatusInternalServerError, "Cannot pin or unpin the run: "+err.Error())
@@ -53,11 +51,7 @@ func (s *Server) pin(keep bool) http.HandlerFunc {
 	}
 }
 
-func (s *Server) askDelete(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.selected(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) askDelete(w http.ResponseWriter, _ *http.Request, runs []store.Run) {
 	var p deletePage
 	for _, run := range runs {
 		if run.Pinned || run.State == store.Running {
@@ -69,11 +63,7 @@ func (s *Server) askDelete(w http.ResponseWriter, r *http.Request) {
 	s.show(w, "delete.tmpl", frame{Title: "Delete runs", Here: "runs", Going: s.going(), Page: p})
 }
 
-func (s *Server) delete(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.selected(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) delete(w http.ResponseWriter, r *http.Request, runs []store.Run) {
 	for _, run := range runs {
 		switch err := s.Store.Delete(run.Dir); {
 		case errors.Is(err, store.ErrKept):

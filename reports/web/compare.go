@@ -33,11 +33,7 @@ type compared struct {
 // Differs reports whether the runs differ in this fact.
 func (c compared) Differs() bool { return c.A != c.B }
 
-func (s *Server) compare(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.selected(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) compare(w http.ResponseWriter, _ *http.Request, runs []store.Run) {
 	if len(runs) != 2 {
 		s.problem(w, http.StatusBadRequest, fmt.Sprintf("%s selected. Go back and select exactly two to compare.", reports.Counted(len(runs), "run")))
 		return

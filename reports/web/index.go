@@ -113,11 +113,7 @@ type failure struct {
 	Where   string // the workloads and systems in which it was seen
 }
 
-func (s *Server) index(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.runs(w)
-	if !ok {
-		return
-	}
+func (s *Server) index(w http.ResponseWriter, r *http.Request, runs []store.Run) {
 	q := readQuery(r.URL.Query())
 	chosen := q.choose(runs)
 	if q.Finding != "" {

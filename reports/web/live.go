@@ -127,11 +127,7 @@ func (p *livePage) figures(seconds []second) {
 type idlePage struct{ Store, Run string }
 
 // goingOn redirects to the run in progress, or to the newest if there are several.
-func (s *Server) goingOn(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.runs(w)
-	if !ok {
-		return
-	}
+func (s *Server) goingOn(w http.ResponseWriter, r *http.Request, runs []store.Run) {
 	for _, run := range runs {
 		if run.State == store.Running {
 			http.Redirect(w, r, runPath(run.Dir), http.StatusSeeOther)
@@ -143,11 +139,7 @@ func (s *Server) goingOn(w http.ResponseWriter, r *http.Request) {
 
 // events sends the live part of a run's page each second, as HTML. When the run has ended, it sends
 // a last event.
-func (s *Server) events(w http.ResponseWriter, r *http.Request) {
-	run, ok := s.find(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) events(w http.ResponseWriter, r *http.Request, run store.Run) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	out := http.NewResponseController(w)
 	tick := time.NewTicker(time.Second)

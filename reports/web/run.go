@@ -49,22 +49,19 @@ func (s *Server) commands(run store.Run) []reports.Command {
 	return reports.Commands(history.LoadRecords(path), run.Verdict, folder)
 }
 
-// find returns the run that a request names. If there is none, it responds with an error
-// page.
-func (s *Server) find(w http.ResponseWriter, r *http.Request) (store.Run, bool) {
-	run, err := s.Store.Run(r.PathValue("name") + "/" + r.PathValue("run"))
-	if err != nil {
-		s.problem(w, http.StatusNotFound, "Run not found. It may have been deleted.")
-		return run, false
+// withRun passes on the run that a request names. If there is none, it responds with an error page.
+func (s *Server) withRun(next func(http.ResponseWriter, *http.Request, store.Run)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		run, err := s.Store.Run(r.PathValue("name") + "/" + r.PathValue("run"))
+		if err != nil {
+			s.problem(w, http.StatusNotFound, "Run not found. It may have been deleted.")
+			return
+		}
+		next(w, r, run)
 	}
-	return run, true
 }
 
-func (s *Server) run(w http.ResponseWriter, r *http.Request) {
-	run, ok := s.find(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) run(w http.ResponseWriter, _ *http.Request, run store.Run) {
 	p := runPage{Run: run, Path: s.Store.Path(run.Dir), Files: files(s.Store.Path(run.Dir)), Again: s.commands(run)}
 	for _, f := range p.Files {
 		p.Report = p.Report || f.Name == history.ReportFile
@@ -79,11 +76,7 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request) {
 }
 
 // report redirects to a run's report, or to its page if it has none.
-func (s *Server) report(w http.ResponseWriter, r *http.Request) {
-	run, ok := s.find(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) report(w http.ResponseWriter, r *http.Request, run store.Run) {
 	to := runPath(run.Dir)
 	if info, err := os.Stat(filepath.Join(s.Store.Path(run.Dir), history.ReportFile)); err == nil && info.Mode().IsRegular() {
 		to += "/files/" + history.ReportFile
@@ -109,18 +102,10 @@ func files(dir string) (list []entry) {
 	return list
 }
 
-// file serves one file of a run.
-func (s *Server) file(w http.ResponseWriter, r *http.Request) {
-	run, ok := s.find(w, r)
-	if !ok {
-		return
-	}
-	s.serveFile(w, r, s.Store.Path(run.Dir), r.PathValue("file"))
-}
-
-// serveFile serves a file below a directory. It does not follow links out of it.
-func (s *Server) serveFile(w http.ResponseWriter, r *http.Request, dir, name string) {
-	f, info, err := openIn(dir, name)
+// file serves one file of a run. It does not follow links out of the run's directory.
+func (s *Server) file(w http.ResponseWriter, r *http.Request, run store.Run) {
+	name := r.PathValue("file")
+	f, info, err := openIn(s.Store.Path(run.Dir), name)
 	if err != nil {
 		s.problem(w, http.StatusNotFound, "File not found.")
 		return

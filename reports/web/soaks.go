@@ -10,6 +10,7 @@ import (
 
 	"rift/internal/cli/shell"
 	"rift/reports"
+	"rift/reports/store"
 )
 
 // soakSummary is the page that rift soak writes into a soak's directory.
@@ -29,11 +30,7 @@ type soakEntry struct {
 }
 
 // soaks lists the soaks of the store, the newest first.
-func (s *Server) soaks(w http.ResponseWriter, _ *http.Request) {
-	runs, ok := s.runs(w)
-	if !ok {
-		return
-	}
+func (s *Server) soaks(w http.ResponseWriter, _ *http.Request, runs []store.Run) {
 	paths, _ := filepath.Glob(filepath.Join(s.Store.Dir, "*", reports.SoakFile))
 	var all []soakEntry
 	for _, path := range paths {

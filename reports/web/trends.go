@@ -76,11 +76,7 @@ func evening(t time.Time) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day(), 12, 0, 0, 0, t.Location())
 }
 
-func (s *Server) trends(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.runs(w)
-	if !ok {
-		return
-	}
+func (s *Server) trends(w http.ResponseWriter, r *http.Request, runs []store.Run) {
 	q := readQuery(r.URL.Query())
 	q.Sort = newest
 	q.Page = 1

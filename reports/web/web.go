@@ -67,20 +67,20 @@ var pages = template.Must(template.New("").Funcs(template.FuncMap{
 func (s *Server) Handler(ctx context.Context) http.Handler {
 	s.live.start(ctx, s)
 	m := http.NewServeMux()
-	m.HandleFunc("GET /{$}", s.index)
-	m.HandleFunc("GET /live", s.goingOn)
-	m.HandleFunc("GET /trends", s.trends)
-	m.HandleFunc("GET /compare", s.compare)
-	m.HandleFunc("GET /soaks", s.soaks)
+	m.HandleFunc("GET /{$}", s.withRuns(s.index))
+	m.HandleFunc("GET /live", s.withRuns(s.goingOn))
+	m.HandleFunc("GET /trends", s.withRuns(s.trends))
+	m.HandleFunc("GET /compare", s.withSelected(s.compare))
+	m.HandleFunc("GET /soaks", s.withRuns(s.soaks))
 	m.HandleFunc("GET /soaks/{name}/{file...}", s.soakFile)
-	m.HandleFunc("GET /runs/{name}/{run}", s.run)
-	m.HandleFunc("GET /runs/{name}/{run}/events", s.events)
-	m.HandleFunc("GET /runs/{name}/{run}/report", s.report)
-	m.HandleFunc("GET /runs/{name}/{run}/files/{file...}", s.file)
-	m.HandleFunc("GET /delete", s.askDelete)
-	m.HandleFunc("POST /delete", s.delete)
-	m.HandleFunc("POST /pin", s.pin(true))
-	m.HandleFunc("POST /unpin", s.pin(false))
+	m.HandleFunc("GET /runs/{name}/{run}", s.withRun(s.run))
+	m.HandleFunc("GET /runs/{name}/{run}/events", s.withRun(s.events))
+	m.HandleFunc("GET /runs/{name}/{run}/report", s.withRun(s.report))
+	m.HandleFunc("GET /runs/{name}/{run}/files/{file...}", s.withRun(s.file))
+	m.HandleFunc("GET /delete", s.withSelected(s.askDelete))
+	m.HandleFunc("POST /delete", s.withSelected(s.delete))
+	m.HandleFunc("POST /pin", s.withSelected(s.pin(true)))
+	m.HandleFunc("POST /unpin", s.withSelected(s.pin(false)))
 	m.HandleFunc("GET /assets/{file}", s.asset)
 	m.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.problem(w, http.StatusNotFound, "Page not found.")
@@ -130,15 +130,20 @@ func (s *Server) makeRun(args ...string) string {
 	return shell.Rift(args...)
 }
 
-// runs returns the runs in the store. If it fails, it responds with an error page.
-func (s *Server) runs(w http.ResponseWriter) ([]store.Run, bool) {
-	runs, err := s.Store.Runs()
-	if err != nil {
-		s.Log.Error("list runs", "error", err)
-		s.problem(w, http.StatusInternalServerError, "Cannot read the results directory: "+err.Error())
-		return nil, false
+// A runsHandler handles a request about some runs.
+type runsHandler func(http.ResponseWriter, *http.Request, []store.Run)
+
+// withRuns passes on the runs in the store. If it fails, it responds with an error page.
+func (s *Server) withRuns(next runsHandler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		runs, err := s.Store.Runs()
+		if err != nil {
+			s.Log.Error("list runs", "error", err)
+			s.problem(w, http.StatusInternalServerError, "Cannot read the results directory: "+err.Error())
+			return
+		}
+		next(w, r, runs)
 	}
-	return runs, true
 }
 
 // asset serves the script and the style sheet, which begins with that of reports.
