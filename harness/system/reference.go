@@ -194,8 +194,7 @@ func (s Reference) serves(ctx context.Context, n harness.Node) error {
 	c := s.client(n, history.Test{})
 	defer c.Close()
 	_, err := c.read(ctx, "rift-form")
-	var refused *refusal
-	if errors.As(err, &refused) && refused.Code == "unauthenticated" {
+	if refusedWith(err, "unauthenticated") {
 		return nil // any response shows that the node is serving
 	}
 	return err

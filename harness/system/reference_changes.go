@@ -35,18 +35,6 @@ func (k keyAt) item() keyspace.Item {
 	return keyspace.Item{Key: k.Key, Value: ops.AsJSON(k.Value), Revision: k.Revision, Version: k.Version}
 }
 
-// decode sends a request, and decodes the response into out.
-func (c *referenceClient) decode(ctx context.Context, r attempt.Request, out any) error {
-	body, err := c.do(ctx, r)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("invalid JSON in the response: %w", err)
-	}
-	return nil
-}
-
 // change puts and deletes keys. It uses a transaction unless it puts a single key.
 func (c *referenceClient) change(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	want, err := ops.Argument[keyspace.Change](op)
@@ -74,7 +62,7 @@ func (c *referenceClient) change(ctx context.Context, op history.Op) (json.RawMe
 		Revision uint64
 		Results  []struct{ Range struct{ Items []keyAt } }
 	}
-	if err := c.decode(ctx, r, &got); err != nil {
+	if err := c.decode(ctx, r, &got, invalidJSON); err != nil {
 		return nil, err
 	}
 	c.revision = max(c.revision, got.Revision)
@@ -111,7 +99,7 @@ func (c *referenceClient) scan(ctx context.Context, op history.Op) (json.RawMess
 		More     bool
 		Revision uint64
 	}
-	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &got); err != nil {
+	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &got, invalidJSON); err != nil {
 		return nil, ops.ChangedNothing(err)
 	}
 	c.revision = max(c.revision, got.Revision)
@@ -138,7 +126,7 @@ func (c *referenceClient) openWatch(ctx context.Context, op history.Op) (json.Ra
 	}
 	var now struct{ Revision uint64 }
 	query := url.Values{"prefix": {want.From}, "count-only": {"true"}, "consistency": {"serializable"}}
-	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &now); err != nil {
+	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &now, invalidJSON); err != nil {
 		return nil, ops.ChangedNothing(err)
 	}
 	w := &polledWatch{Watch: want, next: keyspace.Revision(want.Back, now.Revision)}
@@ -177,7 +165,7 @@ func (c *referenceClient) pollWatch(ctx context.Context, w *polledWatch, progres
 		}
 		Revision uint64
 	}
-	err = c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/watch", Query: query}, &got)
+	err = c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/watch", Query: query}, &got, invalidJSON)
 	refused, _ := errors.AsType[*refusal](err)
 	compacted := refused != nil && refused.Code == "revision_compacted"
 	if err != nil && !compacted {

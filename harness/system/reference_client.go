@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,8 +148,7 @@ func (c *referenceClient) read(ctx context.Context, key string) (json.RawMessage
 
 // valueIn returns the value in the response to a read, or null if the key does not exist.
 func valueIn(body []byte, err error) (json.RawMessage, error) {
-	var refused *refusal
-	if errors.As(err, &refused) && refused.Code == "key_not_found" {
+	if refusedWith(err, "key_not_found") {
 		return json.RawMessage("null"), nil
 	}
 	if err != nil {
@@ -182,8 +182,7 @@ func (c *referenceClient) cas(ctx context.Context, op history.Op) (json.RawMessa
 		query = url.Values{"prev-revision": {"0"}}
 	}
 	_, err := c.do(ctx, attempt.Request{Method: http.MethodPut, Path: "/v1/kv/" + url.PathEscape(op.Key), Query: query, Body: pair[1]})
-	var refused *refusal
-	if errors.As(err, &refused) && (refused.Code == "compare_failed" || refused.Code == "key_not_found") {
+	if refusedWith(err, "compare_failed", "key_not_found") {
 		return op.Value, harness.ErrMismatch
 	}
 	return op.Value, err
@@ -202,13 +201,9 @@ func (c *referenceClient) putTTL(ctx context.Context, op history.Op) (json.RawMe
 func (c *referenceClient) list(ctx context.Context, set string) (json.RawMessage, error) {
 	query := url.Values{"prefix": {ops.SetPrefix(set)}}
 	maps.Copy(query, c.consistency())
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query})
-	if err != nil {
-		return nil, err
-	}
 	var got struct{ Items []item }
-	if err := json.Unmarshal(body, &got); err != nil {
-		return nil, fmt.Errorf("list: invalid JSON in the response: %w", err)
+	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &got, "list: "+invalidJSON); err != nil {
+		return nil, err
 	}
 	elements := make([]json.RawMessage, len(got.Items))
 	for i, it := range got.Items {
@@ -235,12 +230,34 @@ func (r *refusal) Unwrap() error {
 	return nil
 }
 
+// refusedWith reports whether a node returned an error with one of the codes.
+func refusedWith(err error, codes ...string) bool {
+	refused, ok := errors.AsType[*refusal](err)
+	return ok && slices.Contains(codes, refused.Code)
+}
+
 // do sends one request. It retries a write in a session if the response is lost.
 func (c *referenceClient) do(ctx context.Context, r attempt.Request) ([]byte, error) {
 	if c.session != nil && isWrite(r) {
 		return c.doInSession(ctx, r)
 	}
 	return c.call(ctx, r)
+}
+
+// invalidJSON begins the error for a response that cannot be decoded.
+const invalidJSON = "invalid JSON in the response"
+
+// decode sends a request, and decodes the response into out. If it cannot, the error begins with
+// problem.
+func (c *referenceClient) decode(ctx context.Context, r attempt.Request, out any, problem string) error {
+	body, err := c.do(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(body, out); err != nil {
+		return fmt.Errorf("%s: %w", problem, err)
+	}
+	return nil
 }
 
 // call sends one request, without retries, and returns the response body.
@@ -272,10 +289,6 @@ func (c *referenceClient) call(ctx context.Context, r attempt.Request) ([]byte, 
 func (s Reference) View(ctx context.Context, n harness.Node) (history.View, error) {
 	c := s.client(n, history.Test{})
 	defer c.Close()
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/status"})
-	if err != nil {
-		return history.View{}, err
-	}
 	var status struct {
 		State    string              `json:"state"`
 		Leader   struct{ ID string } `json:"leader"`
@@ -287,8 +300,8 @@ func (s Reference) View(ctx context.Context, n harness.Node) (history.View, erro
 		Hash     string              `json:"state_hash"`
 		Voters   []string            `json:"voters"`
 	}
-	if err := json.Unmarshal(body, &status); err != nil {
-		return history.View{}, fmt.Errorf("status of %s: %w", n.Name, err)
+	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/status"}, &status, "status of "+n.Name); err != nil {
+		return history.View{}, err
 	}
 	return history.View{
 		Node: n.Name, State: status.State, Leader: status.Leader.ID, Term: status.Term, Commit: status.Commit, Applied: status.Applied,

@@ -2,11 +2,11 @@ package system
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 
@@ -50,29 +50,21 @@ func (s Reference) Members(ctx context.Context, nodes []harness.Node) (members [
 // Joined reports whether a node's own log has the member.
 func (s Reference) Joined(ctx context.Context, n harness.Node, identity string) (bool, error) {
 	members, err := s.membersAt(ctx, n, nil)
-	for _, m := range members {
-		if m.Identity == identity {
-			return true, err
-		}
-	}
-	return false, err
+	return slices.ContainsFunc(members, func(m nemesis.Member) bool { return m.Identity == identity }), err
 }
 
 func (s Reference) membersAt(ctx context.Context, n harness.Node, query url.Values) ([]nemesis.Member, error) {
 	c := s.client(n, history.Test{})
 	defer c.Close()
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/members", Query: query})
-	if err != nil {
-		return nil, err
-	}
+	r := attempt.Request{Method: http.MethodGet, Path: "/v1/members", Query: query}
 	var answer struct {
 		Members []struct {
 			ID    string
 			Voter bool
 		}
 	}
-	if err := json.Unmarshal(body, &answer); err != nil {
-		return nil, fmt.Errorf("members, asked of %s: %w", n.Name, err)
+	if err := c.decode(ctx, r, &answer, "members, asked of "+n.Name); err != nil {
+		return nil, err
 	}
 	var members []nemesis.Member
 	for _, m := range answer.Members {
@@ -98,7 +90,7 @@ func (s Reference) Promote(ctx context.Context, via harness.Node, identity strin
 // Remove removes a member, unless that would leave no live majority.
 func (s Reference) Remove(ctx context.Context, via harness.Node, identity string) error {
 	err := s.ask(ctx, via, attempt.Request{Method: http.MethodDelete, Path: "/v1/members/" + url.PathEscape(identity)})
-	if refused := new(refusal); errors.As(err, &refused) && refused.Code == "no_quorum" {
+	if refusedWith(err, "no_quorum") {
 		return fmt.Errorf("%w: %w", nemesis.ErrRejected, err)
 	}
 	return err
@@ -134,7 +126,7 @@ func (s Reference) callAsAdmin(ctx context.Context, n harness.Node, r attempt.Re
 	c := s.client(n, history.Test{})
 	defer c.Close()
 	body, err := c.do(ctx, r)
-	if refused := new(refusal); !errors.As(err, &refused) || refused.Code != "unauthenticated" {
+	if !refusedWith(err, "unauthenticated") {
 		return body, err
 	}
 	if err := c.login(ctx, admin); err != nil {

@@ -3,8 +3,8 @@ package system
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -32,15 +32,15 @@ func (c *referenceClient) dequeue(ctx context.Context, op history.Op) (json.RawM
 
 // drain removes all values of a queue and returns them.
 func (c *referenceClient) drain(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	taken, err := c.take(ctx, op, -1)
+	taken, err := c.take(ctx, op, math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(append([]json.RawMessage{}, taken...))
 }
 
-// take removes the first n values of a queue, or all if n is -1. It reads the queue, and then
-// writes the rest if no other client has changed it meanwhile.
+// take removes up to n values from the front of a queue. It reads the queue, and then writes the
+// rest if no other client has changed it meanwhile.
 func (c *referenceClient) take(ctx context.Context, op history.Op, n int) ([]json.RawMessage, error) {
 	key := ops.QueuePrefix + op.Key
 	now, read, err := c.readKeys(ctx, key)
@@ -50,9 +50,6 @@ func (c *referenceClient) take(ctx context.Context, op history.Op, n int) ([]jso
 	var values []json.RawMessage
 	if err := json.Unmarshal([]byte(now[0].Value), &values); err != nil {
 		return nil, fmt.Errorf("%s: the stored value %.60q is not a queue (%w)", op.F, now[0].Value, harness.ErrDidNotHappen)
-	}
-	if n < 0 {
-		n = len(values)
 	}
 	n = min(n, len(values))
 	if n == 0 {
@@ -86,9 +83,8 @@ func (c *referenceClient) acquire(ctx context.Context, op history.Op) (json.RawM
 		steps = []step{take}
 	}
 	a, err := c.transact(ctx, transaction{Compare: []comparison{{Key: lock, Revision: new(uint64)}}, Then: steps, Else: []step{get(lock)}})
-	var refused *refusal
 	switch {
-	case errors.As(err, &refused) && refused.Code == "lease_not_found":
+	case refusedWith(err, "lease_not_found"):
 		c.lease = ""
 		return nil, err
 	case err != nil:

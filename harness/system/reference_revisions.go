@@ -3,8 +3,6 @@ package system
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -62,16 +60,12 @@ func (c *referenceClient) readAt(ctx context.Context, op history.Op) (json.RawMe
 		query.Set("revision", strconv.FormatUint(revision, 10))
 		query.Set("consistency", "serializable")
 	}
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query})
-	if err != nil {
-		return nil, err
-	}
 	var got struct {
 		Items    []keyAt
 		Revision uint64
 	}
-	if err := json.Unmarshal(body, &got); err != nil {
-		return nil, fmt.Errorf("read-at: invalid JSON in the response: %w", err)
+	if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &got, "read-at: "+invalidJSON); err != nil {
+		return nil, err
 	}
 	c.revision = max(c.revision, got.Revision)
 	return json.Marshal(ops.Changes{To: got.Revision, Told: tellOf(got.Items)})
@@ -91,33 +85,25 @@ func (c *referenceClient) compact(ctx context.Context, op history.Op) (json.RawM
 // after the newest revision.
 func (c *referenceClient) watch(ctx context.Context, _ history.Op) (json.RawMessage, error) {
 	if c.heard == 0 {
-		body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: url.Values{"prefix": {ops.RevisedPrefix}, "count-only": {"true"}}})
-		if err != nil {
-			return nil, err
-		}
 		var now struct{ Revision uint64 }
-		if err := json.Unmarshal(body, &now); err != nil {
-			return nil, fmt.Errorf("watch: invalid JSON in the response: %w", err)
+		query := url.Values{"prefix": {ops.RevisedPrefix}, "count-only": {"true"}}
+		if err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/kv", Query: query}, &now, "watch: "+invalidJSON); err != nil {
+			return nil, err
 		}
 		c.heard = now.Revision
 	}
 	from := c.heard + 1
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/watch", Query: url.Values{
-		"prefix": {ops.RevisedPrefix}, "revision": {strconv.FormatUint(from, 10)}, "timeout": {watchPatience},
-	}})
-	var refused *refusal
-	if errors.As(err, &refused) && refused.Code == "revision_compacted" {
-		c.heard = 0 // the client was too slow, so the next watch starts again
-	}
-	if err != nil {
-		return nil, err
-	}
 	var got struct {
 		Events   []keyAt
 		Revision uint64
 	}
-	if err := json.Unmarshal(body, &got); err != nil {
-		return nil, fmt.Errorf("watch: invalid JSON in the response: %w", err)
+	query := url.Values{"prefix": {ops.RevisedPrefix}, "revision": {strconv.FormatUint(from, 10)}, "timeout": {watchPatience}}
+	err := c.decode(ctx, attempt.Request{Method: http.MethodGet, Path: "/v1/watch", Query: query}, &got, "watch: "+invalidJSON)
+	if refusedWith(err, "revision_compacted") {
+		c.heard = 0 // the client was too slow, so the next watch starts again
+	}
+	if err != nil {
+		return nil, err
 	}
 	c.heard = got.Revision
 	return json.Marshal(ops.Changes{From: from, To: got.Revision, Told: tellOf(got.Events)})

@@ -3,7 +3,6 @@ package system
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 
@@ -76,11 +75,10 @@ func (c *referenceClient) try(ctx context.Context, user string, r attempt.Reques
 		return nil, err
 	}
 	_, err := c.as(ctx, user, r)
-	var refused *refusal
 	switch {
-	case err == nil, errors.As(err, &refused) && refused.Code == "key_not_found":
+	case err == nil, refusedWith(err, "key_not_found"):
 		return json.RawMessage("true"), nil
-	case refused != nil && refused.Code == "permission_denied":
+	case refusedWith(err, "permission_denied"):
 		return json.RawMessage("false"), nil
 	}
 	return nil, err
@@ -91,8 +89,7 @@ func (c *referenceClient) as(ctx context.Context, user string, r attempt.Request
 	c.token = c.tokens[user]
 	defer func() { c.token = "" }()
 	got, err := c.do(ctx, r)
-	var refused *refusal
-	if errors.As(err, &refused) && (refused.Code == "unauthenticated" || refused.Code == "token_expired") {
+	if refusedWith(err, "unauthenticated", "token_expired") {
 		delete(c.tokens, user)
 	}
 	return got, err
@@ -141,13 +138,10 @@ func (c *referenceClient) login(ctx context.Context, user string) error {
 	if c.tokens[user] != "" {
 		return nil
 	}
-	body, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: loginPath, Body: []byte(`{"user":"` + user + `","password":"` + user + `"}`)})
-	if err != nil {
-		return err
-	}
+	r := attempt.Request{Method: http.MethodPost, Path: loginPath, Body: []byte(`{"user":"` + user + `","password":"` + user + `"}`)}
 	var got struct{ Token string }
-	if err := json.Unmarshal(body, &got); err != nil {
-		return fmt.Errorf("invalid JSON in the response: %w", err)
+	if err := c.decode(ctx, r, &got, invalidJSON); err != nil {
+		return err
 	}
 	c.tokens[user] = got.Token
 	return nil

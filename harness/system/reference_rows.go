@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
@@ -23,17 +22,7 @@ func (c *referenceClient) predicateTxn(ctx context.Context, op history.Op) (json
 	if err != nil {
 		return nil, err
 	}
-	steps, writes := make([]step, len(parts)), false
-	for i, o := range parts {
-		switch string(o[0]) {
-		case ops.MicroRead:
-			steps[i] = get(ops.AsKey(o[1]))
-		case ops.MicroWrite:
-			steps[i], writes = set("put", ops.AsKey(o[1]), string(o[2])), true
-		case ops.MicroSelect:
-			steps[i] = step{Op: "get", Key: rowPrefix(op), Prefix: true}
-		}
-	}
+	steps, _, writes := stepsOf(op, parts)
 	results, err := c.commit(ctx, nil, steps)
 	switch {
 	case err != nil && !writes:
@@ -41,22 +30,7 @@ func (c *referenceClient) predicateTxn(ctx context.Context, op history.Op) (json
 	case err != nil:
 		return nil, err
 	}
-	for i, o := range parts {
-		switch string(o[0]) {
-		case ops.MicroRead:
-			parts[i][2] = results[i].json()
-		case ops.MicroSelect:
-			from, to := o.Range()
-			var rows []ops.Row
-			for _, it := range results[i].Range.Items {
-				if n, err := strconv.ParseInt(it.Value, 10, 64); err != nil || from <= n && n <= to {
-					rows = append(rows, ops.Row{Key: it.Key, Value: it.Value})
-				}
-			}
-			parts[i][2] = ops.Rows(rows)
-		}
-	}
-	return json.Marshal(parts)
+	return withResults(parts, results)
 }
 
 // replicaTxn reads keys of one group from the node's own state, in one request.

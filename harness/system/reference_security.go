@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"math/big"
 	"net"
@@ -162,7 +161,7 @@ func (c *referenceClient) callAsUser(ctx context.Context, r attempt.Request) ([]
 	c.token = c.tokens[user]
 	defer func() { c.token = "" }()
 	got, err := c.call(ctx, r)
-	if refused, ok := errors.AsType[*refusal](err); ok && (refused.Code == "unauthenticated" || refused.Code == "token_expired") {
+	if refusedWith(err, "unauthenticated", "token_expired") {
 		delete(c.tokens, user)
 	}
 	return got, err

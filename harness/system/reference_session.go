@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -47,13 +46,12 @@ func (c *referenceClient) doInSession(ctx context.Context, r attempt.Request) ([
 	r.Header = http.Header{"Rift-Session": {c.session.id}, "Rift-Sequence": {strconv.FormatUint(c.session.sequence, 10)}}
 	for try := 1; ; try++ {
 		answer, err := c.attempt(ctx, r)
-		var refused *refusal
-		expired := errors.As(err, &refused) && refused.Code == "session_expired"
+		expired := refusedWith(err, "session_expired")
 		if expired {
 			c.session.id = ""
 		}
 		switch {
-		case err == nil, refused != nil && slices.Contains(decided, refused.Code):
+		case err == nil, refusedWith(err, decided...):
 			return answer, err
 		case try == 1 && errors.Is(err, harness.ErrDidNotHappen): // the only attempt
 			return nil, err

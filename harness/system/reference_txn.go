@@ -95,13 +95,9 @@ func (c *referenceClient) transact(ctx context.Context, t transaction) (txnAnswe
 	if err != nil {
 		return txnAnswer{}, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
 	}
-	got, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/txn", Body: body})
-	if err != nil {
-		return txnAnswer{}, err
-	}
 	var a txnAnswer
-	if err := json.Unmarshal(got, &a); err != nil {
-		return txnAnswer{}, fmt.Errorf("invalid JSON in the response: %w", err)
+	if err := c.decode(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/txn", Body: body}, &a, invalidJSON); err != nil {
+		return txnAnswer{}, err
 	}
 	wanted := t.Then
 	if !a.Succeeded {
@@ -152,21 +148,7 @@ func (c *referenceClient) txn(ctx context.Context, op history.Op) (json.RawMessa
 	if err != nil {
 		return nil, err
 	}
-	steps := make([]step, len(parts))
-	var reads []string
-	writes := false
-	for i, o := range parts {
-		key := ops.AsKey(o[1])
-		switch string(o[0]) {
-		case ops.MicroRead:
-			steps[i] = get(key)
-			reads = append(reads, key)
-		case ops.MicroWrite:
-			steps[i], writes = set("put", key, string(o[2])), true
-		case ops.MicroAppend:
-			steps[i], writes = set("append", key, string(o[2])), true
-		}
-	}
+	steps, reads, writes := stepsOf(op, parts)
 	var read map[string]uint64
 	if c.optimistic && writes && len(reads) > 0 {
 		if _, read, err = c.readKeys(ctx, reads...); err != nil {
@@ -180,9 +162,44 @@ func (c *referenceClient) txn(ctx context.Context, op history.Op) (json.RawMessa
 	case err != nil:
 		return nil, err
 	}
-	for i := range parts {
-		if steps[i].Op == "get" {
+	return withResults(parts, results)
+}
+
+// stepsOf returns a step for each micro-operation, the keys that they read, and whether any writes.
+func stepsOf(op history.Op, parts []ops.Micro) (steps []step, reads []string, writes bool) {
+	steps = make([]step, len(parts))
+	for i, o := range parts {
+		key := ops.AsKey(o[1])
+		switch string(o[0]) {
+		case ops.MicroRead:
+			steps[i] = get(key)
+			reads = append(reads, key)
+		case ops.MicroWrite:
+			steps[i], writes = set("put", key, string(o[2])), true
+		case ops.MicroAppend:
+			steps[i], writes = set("append", key, string(o[2])), true
+		case ops.MicroSelect:
+			steps[i] = step{Op: "get", Key: rowPrefix(op), Prefix: true}
+		}
+	}
+	return steps, reads, writes
+}
+
+// withResults returns micro-operations with what their reads and selects have found.
+func withResults(parts []ops.Micro, results []stepResult) (json.RawMessage, error) {
+	for i, o := range parts {
+		switch string(o[0]) {
+		case ops.MicroRead:
 			parts[i][2] = results[i].json()
+		case ops.MicroSelect:
+			from, to := o.Range()
+			var rows []ops.Row
+			for _, it := range results[i].Range.Items {
+				if n, err := strconv.ParseInt(it.Value, 10, 64); err != nil || from <= n && n <= to {
+					rows = append(rows, ops.Row{Key: it.Key, Value: it.Value})
+				}
+			}
+			parts[i][2] = ops.Rows(rows)
 		}
 	}
 	return json.Marshal(parts)

@@ -2,7 +2,6 @@ package system
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -54,7 +53,7 @@ func (s Sharded) Missing(ctx context.Context, all []harness.Node) string {
 // answers returns nil if a member answers a linearizable read, even if the key is another group's.
 func (s Sharded) answers(ctx context.Context, member harness.Node) error {
 	err := s.Node.serves(ctx, member)
-	if refused := new(refusal); errors.As(err, &refused) && refused.Code == "wrong_shard" {
+	if refusedWith(err, "wrong_shard") {
 		return nil
 	}
 	return err
