@@ -37,7 +37,8 @@ func Analyze(run *history.Run, ops []history.Operation, results []checker.Result
 	var stale []staleRead
 	if len(anomalies) > 0 && brokenRegisters(ops, results) {
 		stale = staleReads(ops)
-		c.reads, c.replicated = countReads(ops, stale), replicatedWrites(ops, stale)
+		c.reads, c.stale = countReads(ops, stale)
+		c.replicated = replicatedWrites(ops, stale)
 	}
 	g := grouping{cluster: c, ops: ops}
 	for i, anomaly := range anomalies {
@@ -73,9 +74,14 @@ func (a Analysis) LogStory(kind, node string, at time.Duration) string {
 	return text
 }
 
-// Position returns the position in ops of the operation that was invoked at an index of the
-// history.
-func Position(ops []history.Operation, index int) (int, bool) {
-	at := sort.Search(len(ops), func(i int) bool { return ops[i].Index >= index })
-	return at, at < len(ops) && ops[at].Index == index
+// Positions returns the positions in ops of the operations that were invoked at some indexes of the
+// history. It skips indexes at which none was.
+func Positions(ops []history.Operation, indexes []int) (positions []int) {
+	for _, index := range indexes {
+		at := sort.Search(len(ops), func(i int) bool { return ops[i].Index >= index })
+		if at < len(ops) && ops[at].Index == index {
+			positions = append(positions, at)
+		}
+	}
+	return positions
 }

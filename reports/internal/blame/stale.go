@@ -210,28 +210,19 @@ func replicatedWrites(ops []history.Operation, stale []staleRead) map[int]bool {
 	return shown
 }
 
-// readCount counts a node's register reads over the whole run.
-type readCount struct {
-	total int
-	stale int // reads that missed an acknowledged write
-}
-
-// countReads returns the counts by node.
-func countReads(ops []history.Operation, stale []staleRead) map[string]readCount {
-	nodes := make(map[string]readCount)
+// countReads returns each node's number of register reads over the whole run, and how many of them
+// missed an acknowledged write.
+func countReads(ops []history.Operation, stale []staleRead) (reads, missed map[string]int) {
+	reads, missed = make(map[string]int), make(map[string]int)
 	for at := range ops {
 		if o := &ops[at]; o.F == "read" && o.Type == history.OK {
-			n := nodes[o.Node]
-			n.total++
-			nodes[o.Node] = n
+			reads[o.Node]++
 		}
 	}
 	for _, s := range stale {
 		if o := &ops[s.read]; o.F == "read" && !s.lost {
-			n := nodes[o.Node]
-			n.stale++
-			nodes[o.Node] = n
+			missed[o.Node]++
 		}
 	}
-	return nodes
+	return reads, missed
 }

@@ -22,10 +22,11 @@ type cluster struct {
 	cuts       []fault.Cut
 	views      map[string][]history.View // by node, in time order
 	nodes      []string
-	alone      bool                 // the system has one node
-	recorded   bool                 // false for an imported history, whose faults are unknown
-	reads      map[string]readCount // by node; nil unless a register is not linearizable
-	replicated map[int]bool         // acknowledged writes that another node returned, by index
+	alone      bool           // the system has one node
+	recorded   bool           // false for an imported history, whose faults are unknown
+	reads      map[string]int // by node; nil unless a register is not linearizable
+	stale      map[string]int // those of them that missed an acknowledged write
+	replicated map[int]bool   // acknowledged writes that another node returned, by index
 }
 
 func newCluster(run *history.Run) *cluster {

@@ -72,10 +72,8 @@ var (
 // suspect finds the node that probably caused an anomaly.
 func (c *cluster) suspect(ops []history.Operation, a checker.Anomaly) Suspect {
 	var proof []*history.Operation
-	for _, index := range slices.Sorted(slices.Values(a.Ops)) {
-		if at, ok := Position(ops, index); ok {
-			proof = append(proof, &ops[at])
-		}
+	for _, at := range Positions(ops, slices.Sorted(slices.Values(a.Ops))) {
+		proof = append(proof, &ops[at])
 	}
 	response := lastOf(proof, func(o *history.Operation) bool { return o.Node == a.Node && o.Type != history.Info })
 	if response == nil || a.Node == "" {
@@ -211,7 +209,7 @@ func (c *cluster) accuse(o *history.Operation, did, kind string) Suspect {
 // onlyWitness reports whether nothing points to the node that gave a response.
 func (c *cluster) onlyWitness(response *history.Operation, kind string) bool {
 	if kind == unclassified {
-		return c.reads[response.Node].stale == 0 && !c.lagged(response)
+		return c.stale[response.Node] == 0 && !c.lagged(response)
 	}
 	return slices.Contains(storedKinds, kind)
 }
@@ -234,18 +232,18 @@ const minReads = 50
 // and the second did not. Each would be legal without the other, so the rest of the run decides: a
 // node that lags also misses acknowledged writes.
 func (c *cluster) earlyOrLate(first, second *history.Operation, kind string) Suspect {
-	n := c.reads[second.Node]
+	reads, stale := c.reads[second.Node], c.stale[second.Node]
 	before, after := c.around(first.Node, first.Completed)
 	switch {
-	case n.stale > 0:
+	case stale > 0:
 		s := c.accuse(second, wrongResult, kind)
-		s.Story += fmt.Sprintf(" It missed acknowledged writes in %s of its %s.", plural.Thousands(n.stale), plural.Count(n.total, "read"))
+		s.Story += fmt.Sprintf(" It missed acknowledged writes in %s of its %s.", plural.Thousands(stale), plural.Count(reads, "read"))
 		return s
 	case first.Node == second.Node:
 		return c.accuse(second, fmt.Sprintf("returned %s, and then an older value", first.Output), kind)
-	case n.total >= minReads && !c.lagged(second) && (before.State == "leader" || after.State == "leader"):
+	case reads >= minReads && !c.lagged(second) && (before.State == "leader" || after.State == "leader"):
 		s := c.accuse(first, fmt.Sprintf("probably returned %s before the write was committed", first.Output), kind)
-		s.Story += fmt.Sprintf(" %s never missed an acknowledged write in %s.", second.Node, plural.Count(n.total, "read"))
+		s.Story += fmt.Sprintf(" %s never missed an acknowledged write in %s.", second.Node, plural.Count(reads, "read"))
 		s.mistake = earlyResponse
 		return s
 	}

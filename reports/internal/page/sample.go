@@ -36,10 +36,8 @@ func choose(ops []history.Operation, list []checker.Anomaly, numbers ...int) sam
 	s := sample{proof: make(map[int]bool), total: len(ops)}
 	near := make(map[int]bool)
 	for i, a := range list {
-		for _, index := range ProofOf(a) {
-			if at, ok := blame.Position(ops, index); ok {
-				s.proof[at] = true
-			}
+		for _, at := range blame.Positions(ops, ProofOf(a)) {
+			s.proof[at] = true
 		}
 		if slices.Contains(numbers, i+1) {
 			around(ops, a, near)
@@ -85,10 +83,8 @@ func around(ops []history.Operation, a checker.Anomaly, near map[int]bool) {
 		from := min(max(0, end-nearOps*3/4), len(named)-nearOps)
 		named = named[from : from+nearOps]
 	}
-	for _, index := range named {
-		if at, ok := blame.Position(ops, index); ok {
-			near[at] = true
-		}
+	for _, at := range blame.Positions(ops, named) {
+		near[at] = true
 	}
 }
 

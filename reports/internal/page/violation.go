@@ -78,26 +78,21 @@ func rows(ops []history.Operation, a checker.Anomaly) []row {
 			order[index] = i + 1
 		}
 	}
-	list := slices.Clone(ProofOf(a))
-	slices.Sort(list)
+	list := slices.Sorted(slices.Values(ProofOf(a)))
 	var out []row
-	for _, index := range slices.Compact(list) {
-		at, ok := blame.Position(ops, index)
-		if !ok {
-			continue
-		}
+	for _, at := range blame.Positions(ops, slices.Compact(list)) {
 		o := &ops[at]
 		took, to := "never returned", o.Invoked
 		if o.Completed != history.Never {
 			took, to = prose.Seconds(o.Completed-o.Invoked), o.Completed
 		}
 		name, text := "", prose.Label(o)
-		if n := slices.IndexFunc(a.Names, func(n checker.OpName) bool { return n.Op == index }); n >= 0 {
+		if n := slices.IndexFunc(a.Names, func(n checker.OpName) bool { return n.Op == o.Index }); n >= 0 {
 			name, text = a.Names[n].Name, a.Names[n].Did
 		}
 		out = append(out, row{
 			Index: o.Index, Process: o.Process, Node: o.Node, Key: o.Key, Name: name, Label: text, Type: o.Type.String(), Error: o.Error,
-			Invoked: prose.Seconds(o.Invoked), Took: took, From: o.Invoked, To: to, Order: order[index], Stuck: slices.Contains(stuck, index),
+			Invoked: prose.Seconds(o.Invoked), Took: took, From: o.Invoked, To: to, Order: order[o.Index], Stuck: slices.Contains(stuck, o.Index),
 		})
 	}
 	return out
@@ -106,18 +101,11 @@ func rows(ops []history.Operation, a checker.Anomaly) []row {
 // newFocus returns the anomaly's part of the run: from the first of its operations to the last,
 // with a margin.
 func newFocus(ops []history.Operation, a checker.Anomaly) focus {
-	f := focus{Kind: a.Kind, Key: a.Key, Ops: orEmpty(a.Ops), Stuck: []int{}, Linearized: []int{}, First: 1, At: -1, From: -1, Arrows: a.Arrows, Names: a.Names}
-	if f.Names == nil {
-		f.Names = []checker.OpName{}
+	f := focus{
+		Kind: a.Kind, Key: a.Key, Ops: orEmpty(a.Ops), Arrows: orEmpty(a.Arrows), Names: orEmpty(a.Names),
+		Stuck: []int{}, Linearized: []int{}, First: 1, At: -1, From: -1,
 	}
-	if f.Arrows == nil {
-		f.Arrows = []checker.Arrow{}
-	}
-	for _, index := range ProofOf(a) {
-		at, ok := blame.Position(ops, index)
-		if !ok {
-			continue
-		}
+	for _, at := range blame.Positions(ops, ProofOf(a)) {
 		o := &ops[at]
 		end := int64(o.Invoked)
 		if o.Completed != history.Never {
@@ -147,9 +135,8 @@ func newFocus(ops []history.Operation, a checker.Anomaly) focus {
 // first of their completions.
 func stop(ops []history.Operation, stuck []int) int64 {
 	first := int64(-1)
-	for _, index := range stuck {
-		at, ok := blame.Position(ops, index)
-		if !ok || ops[at].Completed == history.Never {
+	for _, at := range blame.Positions(ops, stuck) {
+		if ops[at].Completed == history.Never {
 			continue
 		}
 		if end := int64(ops[at].Completed); first < 0 || end < first {
@@ -159,9 +146,9 @@ func stop(ops []history.Operation, stuck []int) int64 {
 	return first
 }
 
-func orEmpty(list []int) []int {
+func orEmpty[T any](list []T) []T {
 	if list == nil {
-		return []int{}
+		return []T{}
 	}
 	return list
 }
