@@ -1,6 +1,8 @@
 package chart
 
 import (
+	"maps"
+	"slices"
 	"sort"
 	"strconv"
 	"time"
@@ -38,14 +40,10 @@ type ClockRange struct {
 func Clocks(samples []history.ClockSample) (lines []ClockLine, ranges []ClockRange) {
 	lines = []ClockLine{}
 	byNode := make(map[string][]history.ClockSample)
-	var nodes []string
 	for _, s := range samples {
-		if byNode[s.Node] == nil {
-			nodes = append(nodes, s.Node)
-		}
 		byNode[s.Node] = append(byNode[s.Node], s)
 	}
-	sort.Slice(nodes, func(i, j int) bool { return naturalLess(nodes[i], nodes[j]) })
+	nodes := slices.SortedFunc(maps.Keys(byNode), compareNames)
 	for _, node := range nodes[:min(len(nodes), maxClocks)] {
 		list := byNode[node]
 		sort.SliceStable(list, func(i, j int) bool { return list[i].Time < list[j].Time })
@@ -107,12 +105,7 @@ func newClockRange(node string, list []history.ClockSample) ClockRange {
 // Skewed reports whether any clock was off by more than the measurement error.
 func Skewed(ranges []ClockRange) bool {
 	const slack = time.Millisecond
-	for _, r := range ranges {
-		if max(r.Ahead, -r.Behind, r.MonotonicAhead, -r.Lost) > slack {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ranges, func(r ClockRange) bool { return max(r.Ahead, -r.Behind, r.MonotonicAhead, -r.Lost) > slack })
 }
 
 // Rates returns the range of the wall clock's rates as text.

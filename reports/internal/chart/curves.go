@@ -2,6 +2,7 @@ package chart
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +50,7 @@ func Curves(run *history.Run) []Curve {
 		{"Log entries in the latest snapshot", func(v history.View) uint64 { return v.Snapshot }},
 		{"Term", func(v history.View) uint64 { return v.Term }},
 	} {
-		points := newPoints()
+		points := points{}
 		for _, v := range run.Views {
 			if v.Term == 0 && v.Commit == 0 { // it did not respond, or does not report these
 				points.add(v.Node, v.Time, -1)
@@ -63,11 +64,11 @@ func Curves(run *history.Run) []Curve {
 }
 
 func metricCurves(samples []history.MetricSample) []Curve {
-	byName := make(map[string]*points)
+	byName := make(map[string]points)
 	for _, s := range samples {
 		for name, v := range s.Values {
 			if byName[name] == nil {
-				byName[name] = newPoints()
+				byName[name] = points{}
 			}
 			byName[name].add(s.Node, s.Time, v)
 		}
@@ -82,11 +83,7 @@ func metricCurves(samples []history.MetricSample) []Curve {
 	order := func(name string) int {
 		return slices.IndexFunc(titles, func(t struct{ name, title string }) bool { return t.name == name })
 	}
-	names := make([]string, 0, len(byName))
-	for name := range byName {
-		names = append(names, name)
-	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(order(a), order(b)), cmp.Compare(a, b)) })
+	names := slices.SortedFunc(maps.Keys(byName), func(a, b string) int { return cmp.Or(cmp.Compare(order(a), order(b)), cmp.Compare(a, b)) })
 	var list []Curve
 	for _, name := range names {
 		title := strings.ReplaceAll(name, "_", " ")
@@ -107,37 +104,25 @@ func unitOf(name string) string {
 	return ""
 }
 
-// points collects the values of one metric for all nodes.
-type points struct{ lines map[string]*line }
+// points collects the values of one metric, by node.
+type points map[string]line
 
-func newPoints() *points { return &points{make(map[string]*line)} }
-
-func (p *points) add(node string, at time.Duration, value float64) {
-	l := p.lines[node]
-	if l == nil {
-		l = &line{Node: node}
-		p.lines[node] = l
-	}
-	l.At, l.Value = append(l.At, int64(at)), append(l.Value, value)
+func (p points) add(node string, at time.Duration, value float64) {
+	p[node] = line{Node: node, At: append(p[node].At, int64(at)), Value: append(p[node].Value, value)}
 }
 
 // curve adds the metric to a list, unless it has no values.
-func (p *points) curve(list []Curve, name, title, unit string) []Curve {
+func (p points) curve(list []Curve, name, title, unit string) []Curve {
 	c := Curve{Name: name, Title: title, Unit: unit, Lines: []line{}}
 	seen := false
-	for _, l := range p.lines {
+	for _, l := range p {
 		seen = seen || slices.Max(l.Value) > 0
 		c.Lines = append(c.Lines, l.thinned())
 	}
 	if !seen {
 		return list
 	}
-	slices.SortFunc(c.Lines, func(a, b line) int {
-		if naturalLess(a.Node, b.Node) {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(c.Lines, func(a, b line) int { return compareNames(a.Node, b.Node) })
 	return append(list, c)
 }
 

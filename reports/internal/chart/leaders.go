@@ -3,6 +3,8 @@
 package chart
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -39,11 +41,11 @@ func lanes(views []history.View) []lane {
 		end = max(end, int64(v.Time))
 	}
 	all := []lane{}
-	for node, list := range byNode {
+	for _, node := range slices.SortedFunc(maps.Keys(byNode), compareNames) {
+		list := byNode[node]
 		sort.SliceStable(list, func(i, j int) bool { return list[i].Time < list[j].Time })
 		all = append(all, lane{node, spans(list, end)})
 	}
-	sort.Slice(all, func(i, j int) bool { return naturalLess(all[i].Node, all[j].Node) })
 	return all
 }
 
@@ -93,13 +95,8 @@ func leaderships(all []lane) []Leadership {
 // Leaderships returns the periods in which client-facing nodes claimed to be the leader.
 func Leaderships(run *history.Run) []Leadership { return leaderships(lanes(clientFacing(run.Views))) }
 
-// naturalLess reports whether a comes before b, with n2 before n10.
-func naturalLess(a, b string) bool {
-	if len(a) != len(b) {
-		return len(a) < len(b)
-	}
-	return a < b
-}
+// compareNames orders the names of nodes, with n2 before n10.
+func compareNames(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }
 
 // Roles is the run as the nodes saw it: who led, who was a member, and which nodes could reach each
 // other.
@@ -131,14 +128,7 @@ func members(views []history.View) []Period {
 			continue
 		}
 		term = v.Term
-		voters := slices.Clone(v.Voters)
-		slices.SortFunc(voters, func(a, b string) int {
-			if naturalLess(a, b) {
-				return -1
-			}
-			return 1
-		})
-		name := strings.Join(voters, " ")
+		name := strings.Join(slices.SortedFunc(slices.Values(v.Voters), compareNames), " ")
 		if n := len(list); n > 0 {
 			if list[n-1].Name == name {
 				continue
