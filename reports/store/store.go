@@ -18,6 +18,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -80,22 +81,18 @@ func (s *Store) Runs() ([]Run, error) {
 		return nil, err
 	}
 	runs := make([]Run, len(dirs))
-	found := make([]bool, len(dirs))
 	var readers errgroup.Group // read never fails
 	readers.SetLimit(2 * runtime.GOMAXPROCS(0))
 	for i, dir := range dirs {
 		readers.Go(func() error {
-			runs[i], found[i] = s.read(dir)
+			if run, ok := s.read(dir); ok {
+				runs[i] = run
+			}
 			return nil
 		})
 	}
 	_ = readers.Wait()
-	listed := runs[:0]
-	for i, run := range runs {
-		if found[i] {
-			listed = append(listed, run)
-		}
-	}
+	listed := slices.DeleteFunc(runs, func(r Run) bool { return r.Dir == "" })
 	s.forget(listed)
 	slices.SortFunc(listed, func(a, b Run) int { return cmp.Or(b.Started.Compare(a.Started), cmp.Compare(b.Dir, a.Dir)) })
 	return listed, nil
@@ -202,11 +199,7 @@ func (s *Store) forget(listed []Run) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for dir := range s.seen {
-		if !there[dir] {
-			delete(s.seen, dir)
-		}
-	}
+	maps.DeleteFunc(s.seen, func(dir string, _ cached) bool { return !there[dir] })
 }
 
 func stamped(path string) stamp {

@@ -43,29 +43,26 @@ func drawnSeconds(seconds []second) ([]second, int) {
 	return whole[first:], first
 }
 
-// newChart returns an empty chart of n seconds, and the width of a second. For a run that has just
-// begun, the chart has more seconds than n.
-func newChart(first, n int) (c chart, w float64) {
-	n = max(window/2, n)
-	return chart{Width: chartWidth, Height: chartHeight, From: fmt.Sprintf("%d s", first), To: fmt.Sprintf("%d s", first+n)}, chartWidth / float64(n)
-}
-
-// shade draws a band behind each period in which a fault was active. A fault that is still active
-// ends with the n seconds that are drawn.
-func (c *chart) shade(faults []faultPeriod, first, n int, w float64) {
+// newChart returns a chart of n seconds, and the width of a second. For a run that has just begun,
+// the chart has more seconds than n. It has a band for each period in which a fault was active. A
+// fault that is still active ends with the n seconds that are drawn.
+func newChart(faults []faultPeriod, first, n int) (c chart, w float64) {
+	shown := max(window/2, n)
+	c = chart{Width: chartWidth, Height: chartHeight, From: fmt.Sprintf("%d s", first), To: fmt.Sprintf("%d s", first+shown)}
+	w = chartWidth / float64(shown)
 	place := func(t time.Duration) float64 { return short(min(float64(n), max(0, t.Seconds()-float64(first))) * w) }
 	for _, f := range faults {
 		if from, to := place(f.from), place(f.to); to > from {
 			c.Bars = append(c.Bars, bar{from, 0, short(to - from), chartHeight, "fault", f.what})
 		}
 	}
+	return c, w
 }
 
 // rates draws the outcomes of operations in each second.
 func rates(all []second, faults []faultPeriod) chart {
 	seconds, first := drawnSeconds(all)
-	c, w := newChart(first, len(seconds))
-	c.shade(faults, first, len(seconds), w)
+	c, w := newChart(faults, first, len(seconds))
 	highest := 1
 	for _, s := range seconds {
 		highest = max(highest, s.count[history.OK]+s.count[history.Fail]+s.count[history.Info])
@@ -91,8 +88,7 @@ func rates(all []second, faults []faultPeriod) chart {
 // delays draws the latencies of successful operations in each second.
 func delays(all []second, faults []faultPeriod) chart {
 	seconds, first := drawnSeconds(all)
-	c, w := newChart(first, len(seconds))
-	c.shade(faults, first, len(seconds), w)
+	c, w := newChart(faults, first, len(seconds))
 	var highest time.Duration
 	for _, s := range seconds {
 		highest = max(highest, s.p99)

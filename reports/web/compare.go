@@ -138,9 +138,7 @@ func change(a, b float64) string {
 func effects(a, b store.Run) []compared {
 	var kinds []string
 	for _, k := range append(slices.Clone(a.Faults), b.Faults...) {
-		if !slices.Contains(kinds, k.Kind) {
-			kinds = append(kinds, k.Kind)
-		}
+		kinds = append(kinds, k.Kind)
 	}
 	slices.Sort(kinds)
 	told := func(r store.Run, kind string) string {
@@ -152,7 +150,7 @@ func effects(a, b store.Run) []compared {
 		return "none"
 	}
 	var all []compared
-	for _, kind := range kinds {
+	for _, kind := range slices.Compact(kinds) {
 		all = append(all, compared{Name: kind, A: told(a, kind), B: told(b, kind)})
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"strings"
 )
 
 // policy allows only the server's own script and style sheet, and forms that are sent to it.
@@ -89,14 +90,7 @@ func (s *Server) remember(w http.ResponseWriter, r *http.Request) {
 	q.Del("token")
 	to := *r.URL
 	to.Scheme, to.Host, to.RawQuery = "", "", q.Encode()
-	to.Path = "/" + trimSlashes(to.Path) // "//other.site" would redirect to that site
+	to.Path = "/" + strings.TrimLeft(to.Path, `/\`) // "//other.site" would redirect to that site
 	to.RawPath = ""
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
-}
-
-func trimSlashes(path string) string {
-	for len(path) > 0 && (path[0] == '/' || path[0] == '\\') {
-		path = path[1:]
-	}
-	return path
 }

@@ -34,7 +34,7 @@ type heatCell struct {
 // do not test the fault.
 func (q query) heatMap(runs []store.Run) heatMap {
 	type pair struct{ workload, fault string }
-	count := make(map[pair]*heatCell)
+	count := make(map[pair]heatCell)
 	workloads, faults := make(map[string]bool), make(map[string]bool)
 	for r := range q.among(runs) {
 		workloads[r.Workload] = true
@@ -44,14 +44,11 @@ func (q query) heatMap(runs []store.Run) heatMap {
 				continue
 			}
 			c := count[pair{r.Workload, k.Kind}]
-			if c == nil {
-				c = &heatCell{}
-				count[pair{r.Workload, k.Kind}] = c
-			}
 			c.Runs++
 			if r.State == store.Judged && r.Verdict == checker.Invalid {
 				c.Failed++
 			}
+			count[pair{r.Workload, k.Kind}] = c
 		}
 	}
 	m := heatMap{Faults: slices.Sorted(maps.Keys(faults))}
@@ -59,9 +56,9 @@ func (q query) heatMap(runs []store.Run) heatMap {
 	for _, workload := range slices.Sorted(maps.Keys(workloads)) {
 		row := heatRow{Workload: workload}
 		for _, fault := range m.Faults {
-			c := heatCell{Text: fmt.Sprintf("%s was never run under %s", workload, fault)}
-			if met := count[pair{workload, fault}]; met != nil {
-				c = *met
+			c := count[pair{workload, fault}]
+			c.Text = fmt.Sprintf("%s was never run under %s", workload, fault)
+			if c.Runs > 0 {
 				c.Level = 1
 				if c.Failed > 0 {
 					c.Level = 2 + min(3, 4*c.Failed/c.Runs)

@@ -69,8 +69,7 @@ func (t trend) measure(f figure) measure {
 		medians[i] = median(n.runs, f.of)
 		highest = max(highest, medians[i])
 	}
-	var before []float64
-	last := 0.0
+	var values []float64
 	for i, v := range medians {
 		if v == 0 {
 			continue
@@ -80,14 +79,12 @@ func (t trend) measure(f figure) measure {
 			float64(i*nightWidth) + 1, nightHeight - h, nightWidth - 2, h, "figure",
 			nightText(t.nights[i].night) + ": " + f.text(v),
 		})
-		if last != 0 {
-			before = append(before, last)
-		}
-		last = v
+		values = append(values, v)
 	}
-	if last == 0 {
+	if len(values) == 0 {
 		return m
 	}
+	before, last := values[:len(values)-1], values[len(values)-1]
 	m.Last = f.text(last)
 	if len(before) > 0 {
 		slices.Sort(before)

@@ -149,10 +149,7 @@ func (q query) Narrow() bool {
 
 // choose returns the runs that match the query, sorted.
 func (q query) choose(runs []store.Run) []store.Run {
-	chosen := make([]store.Run, 0, len(runs))
-	for r := range q.among(runs) {
-		chosen = append(chosen, r)
-	}
+	chosen := slices.AppendSeq(make([]store.Run, 0, len(runs)), q.among(runs))
 	compare := columns[strings.TrimPrefix(q.Sort, "-")]
 	slices.SortStableFunc(chosen, func(a, b store.Run) int {
 		if strings.HasPrefix(q.Sort, "-") {

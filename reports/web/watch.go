@@ -7,6 +7,8 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -44,8 +46,7 @@ type watch struct {
 	mu      sync.Mutex
 	looked  time.Time
 	test    history.Test
-	history tail
-	records []record
+	files   []*tail
 	decode  history.Decoder
 	damaged bool // a line could not be read, so what follows proves nothing
 
@@ -59,12 +60,6 @@ type watch struct {
 	phases  []history.Phase         // phases that have ended
 	early   func(context.Context, history.History) checker.Result
 	checked checkProgress
-}
-
-// record is a file of records, and a function that is called for each.
-type record struct {
-	tail
-	take func(line []byte)
 }
 
 // second is what happened in one second of the run.
@@ -97,11 +92,7 @@ func (w *watches) start(ctx context.Context, s *Server) {
 func (w *watches) follow(run store.Run) *watch {
 	w.mu.Lock()
 	now := time.Now()
-	for dir, old := range w.runs {
-		if now.Sub(old.looked) > forgetAfter {
-			delete(w.runs, dir)
-		}
-	}
+	maps.DeleteFunc(w.runs, func(_ string, old *watch) bool { return now.Sub(old.looked) > forgetAfter })
 	one := w.runs[run.Dir]
 	if one == nil {
 		one = newWatch(w.server.Store.Path(run.Dir))
@@ -114,7 +105,9 @@ func (w *watches) follow(run store.Run) *watch {
 	w.mu.Unlock()
 	one.mu.Lock()
 	defer one.mu.Unlock()
-	one.read()
+	for _, file := range one.files {
+		file.next()
+	}
 	w.check(one, now)
 	return one
 }
@@ -122,12 +115,12 @@ func (w *watches) follow(run store.Run) *watch {
 func newWatch(dir string) *watch {
 	w := &watch{
 		test: history.LoadRecords(dir).Test, invoked: make(map[int]time.Duration), views: make(map[string]history.View),
-		history: tail{path: filepath.Join(dir, history.HistoryFile)},
 	}
-	w.records = []record{
-		{tail{path: filepath.Join(dir, history.EvidenceFile)}, parsed(w.fault)},
-		{tail{path: filepath.Join(dir, history.ViewsFile)}, parsed(func(v history.View) { w.views[v.Node] = v })},
-		{tail{path: filepath.Join(dir, history.PhasesFile)}, parsed(func(p history.Phase) { w.phases = append(w.phases, p) })},
+	w.files = []*tail{
+		{path: filepath.Join(dir, history.HistoryFile), take: w.event},
+		{path: filepath.Join(dir, history.EvidenceFile), take: parsed(w.fault)},
+		{path: filepath.Join(dir, history.ViewsFile), take: parsed(func(v history.View) { w.views[v.Node] = v })},
+		{path: filepath.Join(dir, history.PhasesFile), take: parsed(func(p history.Phase) { w.phases = append(w.phases, p) })},
 	}
 	return w
 }
@@ -140,14 +133,6 @@ func parsed[T any](take func(T)) func([]byte) {
 		if json.Unmarshal(line, &v) == nil {
 			take(v)
 		}
-	}
-}
-
-// read reads what was recorded since the last call.
-func (w *watch) read() {
-	_ = w.history.next(w.event) // on an error, the next call tries again
-	for i := range w.records {
-		_ = w.records[i].next(w.records[i].take)
 	}
 }
 
@@ -241,32 +226,27 @@ func (w *watch) leader() string {
 // tail reads the lines of a growing file, from the beginning.
 type tail struct {
 	path string
+	take func(line []byte)
 	at   int64 // the offset after the last complete line that was read
 }
 
 // next calls take for each new line. An incomplete line is left for the next call. The file need
-// not exist yet.
-func (t *tail) next(take func(line []byte)) error {
+// not exist yet. After an error, the next call tries again.
+func (t *tail) next() {
 	f, err := os.Open(t.path)
 	if err != nil {
-		return nil //nolint:nilerr // it may come later
+		return
 	}
 	defer f.Close()
-	if _, err := f.Seek(t.at, io.SeekStart); err != nil {
-		return err
-	}
-	in := bufio.NewReaderSize(f, 1<<16)
+	in := bufio.NewReaderSize(io.NewSectionReader(f, t.at, math.MaxInt64), 1<<16)
 	for {
 		line, err := in.ReadBytes('\n')
-		if err == io.EOF {
-			return nil
-		}
 		if err != nil {
-			return err
+			return
 		}
 		t.at += int64(len(line))
 		if line = bytes.TrimSpace(line); len(line) > 0 {
-			take(line)
+			t.take(line)
 		}
 	}
 }

@@ -64,14 +64,10 @@ func JUnitTime(d time.Duration) string { return strconv.FormatFloat(d.Seconds(),
 
 // WriteJUnit writes an XML document with one suite.
 func WriteJUnit(w io.Writer, suite JUnitSuite) error {
-	if _, err := io.WriteString(w, xml.Header); err != nil {
+	body, err := xml.MarshalIndent(junitSuites{Suite: suite}, "", "  ")
+	if err != nil {
 		return err
 	}
-	out := xml.NewEncoder(w)
-	out.Indent("", "  ")
-	if err := out.Encode(junitSuites{Suite: suite}); err != nil {
-		return err
-	}
-	_, err := io.WriteString(w, "\n")
+	_, err = io.WriteString(w, xml.Header+string(body)+"\n")
 	return err
 }
