@@ -33,11 +33,7 @@ type compared struct {
 // Differs reports whether the runs differ in this fact.
 func (c compared) Differs() bool { return c.A != c.B }
 
-func (s *Server) compare(w http.ResponseWriter, r *http.Request) {
-	runs, ok := s.selected(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) compare(w http.ResponseWriter, _ *http.Request, runs []store.Run) {
 	if len(runs) != 2 {
 		s.problem(w, http.StatusBadRequest, fmt.Sprintf("%s selected. Go back and select exactly two to compare.", reports.Counted(len(runs), "run")))
 		return
@@ -142,9 +138,7 @@ func change(a, b float64) string {
 func effects(a, b store.Run) []compared {
 	var kinds []string
 	for _, k := range append(slices.Clone(a.Faults), b.Faults...) {
-		if !slices.Contains(kinds, k.Kind) {
-			kinds = append(kinds, k.Kind)
-		}
+		kinds = append(kinds, k.Kind)
 	}
 	slices.Sort(kinds)
 	told := func(r store.Run, kind string) string {
@@ -156,7 +150,7 @@ func effects(a, b store.Run) []compared {
 		return "none"
 	}
 	var all []compared
-	for _, kind := range kinds {
+	for _, kind := range slices.Compact(kinds) {
 		all = append(all, compared{Name: kind, A: told(a, kind), B: told(b, kind)})
 	}
 	return all
