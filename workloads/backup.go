@@ -39,7 +39,5 @@ var backup = Workload{
 	Final: func(Params, []string, int) gen.Generator {
 		return gen.UntilOK(finalAttempts, gen.Op{F: history.BackupFunction, Value: json.RawMessage("0")})
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "backup", Checker: checker.Backup{}}}
-	},
+	Checkers: only("backup", checker.Backup{}),
 }

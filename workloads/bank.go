@@ -24,12 +24,8 @@ var bank = Workload{
 		return gen.Mix(p.Seed, gen.Weighted{Weight: 1, Generator: gen.Func(func(i int) gen.Op { return transfer(p.Seed, i) })},
 			gen.Weighted{Weight: 1, Generator: gen.Func(func(int) gen.Op { return balances() })})
 	},
-	Final: func(_ Params, _ []string, _ int) gen.Generator {
-		return gen.EachNode(gen.UntilOK(finalAttempts, balances()))
-	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "bank", Checker: checker.Bank{Overdraft: true}}}
-	},
+	Final:    onEachNode(balances()),
+	Checkers: only("bank", checker.Bank{Overdraft: true}),
 }
 
 // transfer returns the i-th transfer, between two different accounts.

@@ -8,12 +8,10 @@ import (
 // causal has the same operations as sequential, but a weaker check: a process that sees a write
 // sees everything that precedes it, and all replicas order conflicting writes the same way.
 var causal = Workload{
-	Name:  "causal",
-	Doc:   "reads and writes of unique values on several registers; causal consistency with convergence",
-	Needs: []string{"read", "write"},
-	Main:  func(p Params) gen.Generator { return readsAndWrites(p.Seed, "u") },
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "causal", Checker: checker.Causal{Convergent: true}}}
-	},
+	Name:     "causal",
+	Doc:      "reads and writes of unique values on several registers; causal consistency with convergence",
+	Needs:    []string{"read", "write"},
+	Main:     func(p Params) gen.Generator { return readsAndWrites(p.Seed, "u") },
+	Final:    readKeys,
+	Checkers: only("causal", checker.Causal{Convergent: true}),
 }

@@ -22,10 +22,8 @@ var changes = Workload{
 		m := mixOf(p)
 		return withWatchers(p, m, writer{mix: m})
 	},
-	Final: func(Params, []string, int) gen.Generator {
-		return gen.EachNode(gen.UntilOK(finalAttempts, opOf("scan", keyspace.Scan{Range: allKeys})))
-	},
-	Checkers: func() []checker.Named { return []checker.Named{{Name: "changes", Checker: checker.Changes{}}} },
+	Final:    onEachNode(opOf("scan", keyspace.Scan{Range: allKeys})),
+	Checkers: only("changes", checker.Changes{}),
 }
 
 // The keys of the changes workload. A few hot keys are written constantly. Every few operations

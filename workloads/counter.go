@@ -36,8 +36,6 @@ var counter = Workload{
 			}))
 		})
 	},
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "counter-bounds", Checker: checker.CounterBounds{}}}
-	},
+	Final:    readKeys,
+	Checkers: only("counter-bounds", checker.CounterBounds{}),
 }

@@ -38,8 +38,6 @@ var durability = Workload{
 			return gen.Limit(writesOf(i), gen.Func(func(j int) gen.Op { return gen.Op{F: "write", Key: key, Value: number(j)} }))
 		})
 	},
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "durability", Checker: checker.Durability{EachNode: true}}}
-	},
+	Final:    readKeys,
+	Checkers: only("durability", checker.Durability{EachNode: true}),
 }

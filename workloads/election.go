@@ -26,7 +26,5 @@ var election = Workload{
 			})))
 		})
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "election", Checker: checker.Election{}}}
-	},
+	Checkers: only("election", checker.Election{}),
 }

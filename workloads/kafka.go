@@ -33,7 +33,7 @@ var kafka = Workload{
 		}
 		return gen.EachNode(gen.UntilOK(finalAttempts, reads...))
 	},
-	Checkers: func() []checker.Named { return []checker.Named{{Name: "kafka", Checker: checker.Kafka{}}} },
+	Checkers: only("kafka", checker.Kafka{}),
 }
 
 // logMix is the shape of one seed's load.

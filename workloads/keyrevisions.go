@@ -27,10 +27,6 @@ var keyRevisions = Workload{
 			return gen.Op{F: "watch"}
 		})
 	},
-	Final: func(Params, []string, int) gen.Generator {
-		return gen.EachNode(gen.UntilOK(finalAttempts, gen.Op{F: "read-at"}))
-	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "revisions", Checker: checker.Revisions{Watched: true, PerKey: true}}}
-	},
+	Final:    onEachNode(gen.Op{F: "read-at"}),
+	Checkers: only("revisions", checker.Revisions{Watched: true, PerKey: true}),
 }

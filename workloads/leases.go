@@ -38,9 +38,7 @@ var leases = Workload{
 		scan := opOf("scan", keyspace.Scan{Range: allKeys, Settled: history.Duration(settled)})
 		return gen.After(settled, gen.EachNode(gen.UntilOK(finalAttempts, scan)))
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "changes", Checker: checker.Changes{LeaseBound: ttlBound}}}
-	},
+	Checkers: only("changes", checker.Changes{LeaseBound: ttlBound}),
 }
 
 // A lessor adds operations on leases to those of a writer.

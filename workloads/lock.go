@@ -26,7 +26,5 @@ var lock = Workload{
 			})))
 		})
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "mutual-exclusion", Checker: checker.MutualExclusion{Fenced: true}}}
-	},
+	Checkers: only("mutual-exclusion", checker.MutualExclusion{Fenced: true}),
 }

@@ -3,7 +3,6 @@ package workloads
 import (
 	"fmt"
 
-	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/gen"
 )
@@ -20,9 +19,7 @@ var longFork = Workload{
 		groups := max(1, p.Concurrency/workersPerFork)
 		return gen.PerKey(groups, func(i int) gen.Generator { return fork(fmt.Sprintf("f%d", i)) })
 	},
-	Checkers: func() []checker.Named {
-		return transactions(txn.Checker{Kind: txn.Register, Expect: txn.SnapshotIsolation})
-	},
+	Checkers: transactions(txn.Checker{Kind: txn.Register, Expect: txn.SnapshotIsolation}),
 }
 
 const (

@@ -24,13 +24,11 @@ var operations = Workload{
 
 // templates generates nothing, since the harness schedules the commands itself.
 var templates = Workload{
-	Name:  history.TemplatesWorkload,
-	Doc:   "the commands of Antithesis test templates; each succeeds, and its assertions hold",
-	Needs: []string{history.TemplatesWorkload},
-	Main:  func(Params) gen.Generator { return gen.Phases() },
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "commands", Checker: checker.Commands{}}}
-	},
+	Name:     history.TemplatesWorkload,
+	Doc:      "the commands of Antithesis test templates; each succeeds, and its assertions hold",
+	Needs:    []string{history.TemplatesWorkload},
+	Main:     func(Params) gen.Generator { return gen.Phases() },
+	Checkers: only("commands", checker.Commands{}),
 }
 
 const (

@@ -37,7 +37,5 @@ var permission = Workload{
 			}))
 		})
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "linearizable", Checker: checker.Permissions{}}}
-	},
+	Checkers: only("linearizable", checker.Permissions{}),
 }

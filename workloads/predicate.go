@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/gen"
 )
@@ -41,14 +40,12 @@ var predicate = Workload{
 		})
 	},
 	Final: func(_ Params, groups []string, _ int) gen.Generator {
-		reads := make([]gen.Op, len(groups))
-		for i, name := range groups {
+		return gen.EachNode(eachKey(groups, func(name string) gen.Op {
 			n, _ := strconv.Atoi(name[1:]) // listed operations may have any group, which is then empty
-			reads[i] = named("predicate-txn", micro(name, rowGroup{first: (n + 1) * groupWidth}.selectBands(0, bands)))
-		}
-		return gen.EachNode(gen.UntilOK(finalAttempts, reads...))
+			return named("predicate-txn", micro(name, rowGroup{first: (n + 1) * groupWidth}.selectBands(0, bands)))
+		}))
 	},
-	Checkers: func() []checker.Named { return transactions(txn.Checker{Kind: txn.Register}) },
+	Checkers: transactions(txn.Checker{Kind: txn.Register}),
 }
 
 // rowGroup is a group of rows, each of which has a band for its values.

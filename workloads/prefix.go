@@ -16,13 +16,11 @@ const (
 // prefix adds elements and reads them on all nodes. However stale a read is, it must return a
 // prefix of one order.
 var prefix = Workload{
-	Name:  "prefix",
-	Doc:   "adds elements to sets and reads them on all nodes; consistent prefix",
-	Needs: []string{"add", "list"},
-	Main:  func(p Params) gen.Generator { return growingSets(p, "p") },
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "prefix", Checker: checker.Prefix{}}}
-	},
+	Name:     "prefix",
+	Doc:      "adds elements to sets and reads them on all nodes; consistent prefix",
+	Needs:    []string{"add", "list"},
+	Main:     func(p Params) gen.Generator { return growingSets(p, "p") },
+	Checkers: only("prefix", checker.Prefix{}),
 }
 
 // growingSets generates adds and reads in equal shares.

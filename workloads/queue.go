@@ -37,15 +37,9 @@ var queue = Workload{
 		})
 	},
 	Final: func(_ Params, keys []string, _ int) gen.Generator {
-		drains := make([]gen.Op, len(keys))
-		for i, key := range keys {
-			drains[i] = gen.Op{F: "drain", Key: key}
-		}
-		return gen.UntilOK(finalAttempts, drains...)
+		return eachKey(keys, func(key string) gen.Op { return gen.Op{F: "drain", Key: key} })
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "total-queue", Checker: checker.TotalQueue{FIFO: true}}}
-	},
+	Checkers: only("total-queue", checker.TotalQueue{FIFO: true}),
 }
 
 // enqueues reports whether the nth operation on a queue is an enqueue. A queue that lasts would

@@ -17,7 +17,5 @@ var randomRequests = Workload{
 			return gen.Op{F: history.RandomRequestFunction, Value: number(gen.Below(gen.Draw(p.Seed, i), 1<<30))}
 		})
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "scenarios", Checker: checker.Scenarios{}}}
-	},
+	Checkers: only("scenarios", checker.Scenarios{}),
 }

@@ -29,19 +29,13 @@ var register = Workload{
 		groups := max(1, p.Concurrency/workersPerKey)
 		return gen.PerKey(groups, func(i int) gen.Generator { return registerKey(p, i) })
 	},
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "linearizable", Checker: checker.Linearizable{Model: checker.Register()}}}
-	},
+	Final:    readKeys,
+	Checkers: only("linearizable", checker.Linearizable{Model: checker.Register()}),
 }
 
 // readKeys reads each key on every node, since a node's loss shows only when that node is read.
 func readKeys(_ Params, keys []string, _ int) gen.Generator {
-	reads := make([]gen.Op, len(keys))
-	for i, key := range keys {
-		reads[i] = gen.Op{F: "read", Key: key}
-	}
-	return gen.EachNode(gen.UntilOK(finalAttempts, reads...))
+	return gen.EachNode(eachKey(keys, func(key string) gen.Op { return gen.Op{F: "read", Key: key} }))
 }
 
 // registerKey generates the operations on the i-th register: half reads, a quarter writes and a

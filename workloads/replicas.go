@@ -32,8 +32,10 @@ var replicaReads = Workload{
 	},
 	Final: readGroups,
 	Checkers: func() []checker.Named {
-		return append(transactions(txn.Checker{Kind: txn.ListAppend}),
-			checker.Named{Name: "replica-reads", Checker: txn.Checker{Kind: txn.ListAppend, Replicas: true}})
+		return []checker.Named{
+			{Name: txn.ListAppend.String(), Checker: txn.Checker{Kind: txn.ListAppend}},
+			{Name: "replica-reads", Checker: txn.Checker{Kind: txn.ListAppend, Replicas: true}},
+		}
 	},
 }
 

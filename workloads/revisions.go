@@ -34,12 +34,8 @@ var revisions = Workload{
 			}
 		})
 	},
-	Final: func(_ Params, _ []string, _ int) gen.Generator {
-		return gen.EachNode(gen.UntilOK(finalAttempts, gen.Op{F: "read-at"}))
-	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "revisions", Checker: checker.Revisions{}}}
-	},
+	Final:    onEachNode(gen.Op{F: "read-at"}),
+	Checkers: only("revisions", checker.Revisions{}),
 }
 
 // watch changes keys while other clients watch them. Each client resumes where it left off, on
@@ -56,12 +52,8 @@ var watch = Workload{
 			return gen.Op{F: "watch"}
 		})
 	},
-	Final: func(_ Params, _ []string, _ int) gen.Generator {
-		return gen.EachNode(gen.UntilOK(finalAttempts, gen.Op{F: "watch"}, gen.Op{F: "watch"}))
-	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "revisions", Checker: checker.Revisions{Watched: true}}}
-	},
+	Final:    onEachNode(gen.Op{F: "watch"}, gen.Op{F: "watch"}),
+	Checkers: only("revisions", checker.Revisions{Watched: true}),
 }
 
 // revise writes the value i to one key or, half of the time, to that key and all later ones.

@@ -25,9 +25,7 @@ var scenarios = Workload{
 		}
 		return gen.UntilOK(finalAttempts, all...)
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "scenarios", Checker: checker.Scenarios{}}}
-	},
+	Checkers:  only("scenarios", checker.Scenarios{}),
 	OpTimeout: 5 * time.Second, // for dozens of requests
 }
 

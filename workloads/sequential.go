@@ -16,14 +16,12 @@ const (
 // sequential reads and writes several registers. One order of all operations, not necessarily
 // real-time order, must explain every read.
 var sequential = Workload{
-	Name:  "sequential",
-	Doc:   "reads and writes of unique values on several registers; sequential consistency",
-	Needs: []string{"read", "write"},
-	Main:  func(p Params) gen.Generator { return readsAndWrites(p.Seed, "q") },
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "sequential", Checker: checker.Sequential{}}}
-	},
+	Name:     "sequential",
+	Doc:      "reads and writes of unique values on several registers; sequential consistency",
+	Needs:    []string{"read", "write"},
+	Main:     func(p Params) gen.Generator { return readsAndWrites(p.Seed, "q") },
+	Final:    readKeys,
+	Checkers: only("sequential", checker.Sequential{}),
 }
 
 // readsAndWrites generates reads and writes in equal shares, on a few keys at a time.

@@ -18,10 +18,8 @@ var sessions = Workload{
 	Main: func(p Params) gen.Generator {
 		return ownKeys{seed: p.Seed, lives: make([]int, p.Concurrency)}
 	},
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "sessions", Checker: checker.Sessions{}}}
-	},
+	Final:    readKeys,
+	Checkers: only("sessions", checker.Sessions{}),
 }
 
 // keysPerProcess is two, so that a reader can see a process's write to one key and miss the other.

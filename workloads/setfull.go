@@ -12,13 +12,7 @@ var setFull = Workload{
 	Needs: []string{"add", "list"},
 	Main:  func(p Params) gen.Generator { return growingSets(p, "s") },
 	Final: func(_ Params, keys []string, _ int) gen.Generator {
-		lists := make([]gen.Op, len(keys))
-		for i, key := range keys {
-			lists[i] = gen.Op{F: "list", Key: key}
-		}
-		return gen.EachNode(gen.UntilOK(finalAttempts, lists...))
+		return gen.EachNode(eachKey(keys, func(key string) gen.Op { return gen.Op{F: "list", Key: key} }))
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "set-full", Checker: checker.SetFull{}}}
-	},
+	Checkers: only("set-full", checker.SetFull{}),
 }

@@ -31,8 +31,6 @@ var staleBound = Workload{
 			return op
 		})
 	},
-	Final: readKeys,
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "stale-bound", Checker: checker.StaleBound{Bound: maxStaleness}}}
-	},
+	Final:    readKeys,
+	Checkers: only("stale-bound", checker.StaleBound{Bound: maxStaleness}),
 }

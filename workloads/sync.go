@@ -34,7 +34,7 @@ var gitSync = Workload{
 		steps := slices.Repeat([]gen.Generator{settle}, syncSettleSteps)
 		return gen.Phases(append(steps, gen.UntilOK(finalAttempts, gen.Op{F: "read-both"}))...)
 	},
-	Checkers: func() []checker.Named { return []checker.Named{{Name: "sync", Checker: checker.Sync{}}} },
+	Checkers: only("sync", checker.Sync{}),
 	// Each operation logs in, or runs git.
 	OpTimeout: 3 * time.Second,
 }

@@ -27,7 +27,7 @@ var listAppend = Workload{
 	Needs:    []string{"txn"},
 	Main:     func(p Params) gen.Generator { return groupsOfTxns(p.Seed, "append") },
 	Final:    readGroups,
-	Checkers: func() []checker.Named { return transactions(txn.Checker{Kind: txn.ListAppend}) },
+	Checkers: transactions(txn.Checker{Kind: txn.ListAppend}),
 }
 
 // rwRegister is list-append with registers. Every database has those, but a read shows only the
@@ -38,12 +38,10 @@ var rwRegister = Workload{
 	Needs:    []string{"txn"},
 	Main:     func(p Params) gen.Generator { return groupsOfTxns(p.Seed, "w") },
 	Final:    readGroups,
-	Checkers: func() []checker.Named { return transactions(txn.Checker{Kind: txn.Register}) },
+	Checkers: transactions(txn.Checker{Kind: txn.Register}),
 }
 
-func transactions(c txn.Checker) []checker.Named {
-	return []checker.Named{{Name: c.Kind.String(), Checker: c}}
-}
+func transactions(c txn.Checker) func() []checker.Named { return only(c.Kind.String(), c) }
 
 // groupsOfTxns generates transactions on one group of objects after another. An operation's key is
 // its group, and groups share no objects.
@@ -70,15 +68,13 @@ func randomTxn(group string, seed int64, j int, write string) gen.Op {
 
 // readGroups reads all objects of each group in one transaction, on every node.
 func readGroups(_ Params, groups []string, _ int) gen.Generator {
-	reads := make([]gen.Op, len(groups))
-	for i, group := range groups {
+	return gen.EachNode(eachKey(groups, func(group string) gen.Op {
 		ops := make([]string, objectsPerGroup)
 		for k := range ops {
 			ops[k] = read(fmt.Sprintf("%s.%d", group, k))
 		}
-		reads[i] = micro(group, ops...)
-	}
-	return gen.EachNode(gen.UntilOK(finalAttempts, reads...))
+		return micro(group, ops...)
+	}))
 }
 
 // micro returns a transaction of the given micro-operations.

@@ -41,13 +41,7 @@ var ttl = Workload{
 	Final: func(_ Params, keys []string, _ int) gen.Generator {
 		longest := lifetimes[len(lifetimes)-1] + ttlBound
 		settled, _ := json.Marshal(history.Duration(longest)) // of a duration, which never fails
-		reads := make([]gen.Op, len(keys))
-		for i, key := range keys {
-			reads[i] = gen.Op{F: "read", Key: key, Value: settled}
-		}
-		return gen.After(longest, gen.UntilOK(finalAttempts, reads...))
+		return gen.After(longest, eachKey(keys, func(key string) gen.Op { return gen.Op{F: "read", Key: key, Value: settled} }))
 	},
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "ttl", Checker: checker.TTL{Bound: ttlBound}}}
-	},
+	Checkers: only("ttl", checker.TTL{Bound: ttlBound}),
 }

@@ -7,11 +7,9 @@ import (
 
 // uniqueIDs generates IDs, which must all differ.
 var uniqueIDs = Workload{
-	Name:  "unique-ids",
-	Doc:   "generates IDs; no two are the same",
-	Needs: []string{"generate"},
-	Main:  func(Params) gen.Generator { return gen.Func(func(int) gen.Op { return gen.Op{F: "generate"} }) },
-	Checkers: func() []checker.Named {
-		return []checker.Named{{Name: "unique-ids", Checker: checker.UniqueIDs{}}}
-	},
+	Name:     "unique-ids",
+	Doc:      "generates IDs; no two are the same",
+	Needs:    []string{"generate"},
+	Main:     func(Params) gen.Generator { return gen.Func(func(int) gen.Op { return gen.Op{F: "generate"} }) },
+	Checkers: only("unique-ids", checker.UniqueIDs{}),
 }

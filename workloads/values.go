@@ -52,7 +52,7 @@ var values = Workload{
 		})
 	},
 	Final:    readKeys,
-	Checkers: func() []checker.Named { return []checker.Named{{Name: "values", Checker: checker.Values{}}} },
+	Checkers: only("values", checker.Values{}),
 }
 
 // valueKey returns a key for the i-th operation: a hot one, or else the next cold one or, if old is

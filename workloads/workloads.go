@@ -96,3 +96,22 @@ func missing(wanted, functions []string) (lacking []string) {
 	}
 	return lacking
 }
+
+// only returns the Checkers of a workload that has a single one.
+func only(name string, c checker.Checker) func() []checker.Named {
+	return func() []checker.Named { return []checker.Named{{Name: name, Checker: c}} }
+}
+
+// onEachNode returns the Final of a workload that ends with the same reads on every node.
+func onEachNode(reads ...gen.Op) func(Params, []string, int) gen.Generator {
+	return func(Params, []string, int) gen.Generator { return gen.EachNode(gen.UntilOK(finalAttempts, reads...)) }
+}
+
+// eachKey generates the final read of each key, and retries those that fail.
+func eachKey(keys []string, read func(key string) gen.Op) gen.Generator {
+	reads := make([]gen.Op, len(keys))
+	for i, key := range keys {
+		reads[i] = read(key)
+	}
+	return gen.UntilOK(finalAttempts, reads...)
+}

@@ -3,7 +3,6 @@ package workloads
 import (
 	"fmt"
 
-	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/gen"
 )
@@ -31,7 +30,5 @@ var writeSkew = Workload{
 			}))
 		})
 	},
-	Checkers: func() []checker.Named {
-		return transactions(txn.Checker{Kind: txn.Register, Expect: txn.Serializable})
-	},
+	Checkers: transactions(txn.Checker{Kind: txn.Register, Expect: txn.Serializable}),
 }
