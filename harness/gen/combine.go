@@ -77,21 +77,24 @@ func (u until) Observe(worker int, ended history.Type) Generator {
 }
 
 // After delays a generator's operations until a time in the phase.
-func After(start time.Duration, g Generator) Generator { return after{start, g} }
-
-type after struct {
-	start time.Duration
-	g     Generator
+func After(start time.Duration, g Generator) Generator {
+	return delayed{g, func(s Step) time.Duration { return max(s.At, start) }}
 }
 
-func (a after) Next(c Context) (Step, Generator) {
-	s, rest := a.g.Next(c)
-	s.At = max(s.At, a.start)
-	return s, after{a.start, rest}
+// delayed is a generator whose steps get the times that at returns.
+type delayed struct {
+	g  Generator
+	at func(Step) time.Duration
 }
 
-func (a after) Observe(worker int, ended history.Type) Generator {
-	return after{a.start, Observe(a.g, worker, ended)}
+func (d delayed) Next(c Context) (Step, Generator) {
+	s, rest := d.g.Next(c)
+	s.At = d.at(s)
+	return s, delayed{rest, d.at}
+}
+
+func (d delayed) Observe(worker int, ended history.Type) Generator {
+	return delayed{Observe(d.g, worker, ended), d.at}
 }
 
 // Mix picks each operation at random from one of several generators, in proportion to their
@@ -180,23 +183,13 @@ func (t stagger) Observe(worker int, ended history.Type) Generator {
 
 // Clump postpones each of a generator's operations to the next multiple of a period. Operations
 // then overlap as they do under a high load, without there being more of them.
-func Clump(period time.Duration, g Generator) Generator { return clump{period, g} }
-
-type clump struct {
-	period time.Duration
-	g      Generator
-}
-
-func (t clump) Next(c Context) (s Step, _ Generator) {
-	if s, t.g = t.g.Next(c); s.Status == Ready {
-		s.At = (s.At + t.period - 1).Truncate(t.period)
-	}
-	return s, t
-}
-
-func (t clump) Observe(worker int, ended history.Type) Generator {
-	t.g = Observe(t.g, worker, ended)
-	return t
+func Clump(period time.Duration, g Generator) Generator {
+	return delayed{g, func(s Step) time.Duration {
+		if s.Status != Ready {
+			return s.At
+		}
+		return (s.At + period - 1).Truncate(period)
+	}}
 }
 
 // Phases runs generators in sequence. Each starts once the previous one is done for every worker
@@ -210,10 +203,7 @@ func (q sequence) Next(c Context) (Step, Generator) {
 		return Step{}, q
 	}
 	s, rest := q.phases[0].Next(c)
-	if s.Status != Done {
-		return s, q.with(rest)
-	}
-	if len(q.phases) == 1 {
+	if s.Status != Done || len(q.phases) == 1 {
 		return s, q.with(rest)
 	}
 	if c.Busy > 0 || !doneForAll(rest, c) {
