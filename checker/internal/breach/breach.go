@@ -92,6 +92,11 @@ func (b *List) Settle(r *verdict.Result) bool {
 	return true
 }
 
+// Pass makes a result valid, with a summary of what was tested.
+func Pass(r *verdict.Result, format string, args ...any) {
+	r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf(format, args...)
+}
+
 // Unreadable returns the result for a history that cannot be checked.
 func Unreadable(r verdict.Result, err error) verdict.Result {
 	r.Verdict, r.Summary = verdict.Unknown, fmt.Sprintf("Cannot check the history: %v.", err)

@@ -8,7 +8,6 @@ package changes
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -107,8 +106,7 @@ func (c Changes) Check(_ context.Context, h history.History) verdict.Result {
 	case c.LeaseBound > 0 && !k.leaseEnded:
 		r.Summary = "No lease was seen to end with a key attached, so leases were not tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s and %s agree on one log of %s.",
+		breach.Pass(&r, "%s and %s agree on one log of %s.",
 			words.Count(k.scans, "scan"), words.Count(k.events, "watch event"), words.Count(len(k.revisions), "revision"))
 	}
 	return r

@@ -94,8 +94,7 @@ func (Kafka) Check(_ context.Context, h history.History) verdict.Result {
 			words.Few(len(unseen), func(i int) string { return unseen[i].String() }))
 		r.Advice = "End the test by polling every key until it has caught up."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("No record was lost, duplicated, reordered or skipped (%s acknowledged, %s).",
+		breach.Pass(&r, "No record was lost, duplicated, reordered or skipped (%s acknowledged, %s).",
 			words.Count(acknowledged, "record"), words.Count(len(a.logs), "key"))
 	}
 	return r

@@ -79,8 +79,7 @@ func (c Bank) Check(_ context.Context, h history.History) verdict.Result {
 	case r.Counts["reads"] == 0:
 		r.Summary = "The balances were never read, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("In every read, the balances added up to their initial total, %d (%s, %s).",
+		breach.Pass(&r, "In every read, the balances added up to their initial total, %d (%s, %s).",
 			c.Total, words.Count(r.Counts["reads"], "read"), words.Count(r.Counts["transfers"], "transfer"))
 	}
 	return r

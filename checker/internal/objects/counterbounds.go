@@ -3,7 +3,6 @@ package objects
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sort"
 
@@ -84,8 +83,7 @@ func (CounterBounds) Check(_ context.Context, h history.History) verdict.Result 
 	case reads == 0:
 		r.Summary = "No counter was ever read, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("Every read was within its bounds (%s of %s); the bounds were exact for %s of them.",
+		breach.Pass(&r, "Every read was within its bounds (%s of %s); the bounds were exact for %s of them.",
 			words.Count(reads, "read"), words.Count(len(keys), "counter"), words.Thousands(exact))
 	}
 	return r
@@ -163,10 +161,7 @@ func (c *counterOps) check(key string, r counterRead, b *breach.List) (low, high
 	low = c.ackedUp.before(r.Start) + c.askedDown.before(r.End)
 	high = c.askedUp.before(r.End) + c.ackedDown.before(r.Start)
 	o := c.Operation(r.Span)
-	name := "the counter"
-	if key != "" {
-		name = "counter " + key
-	}
+	name := named("counter", key)
 	switch {
 	case r.sum < low:
 		b.Add(tooLow, []history.Operation{o}, "%s returned %d for %s %s, but it had been at least %d since %s: %d too low.",

@@ -3,7 +3,6 @@ package objects
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 
 	"rift/checker/internal/breach"
 	"rift/checker/internal/decode"
@@ -51,7 +50,7 @@ func (Echo) Check(_ context.Context, h history.History) verdict.Result {
 	case responses == 0:
 		r.Summary = "No echo succeeded, so nothing was tested."
 	default:
-		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("%s correct.", words.All(responses, "response", "was", "were"))
+		breach.Pass(&r, "%s correct.", words.All(responses, "response", "was", "were"))
 	}
 	return r
 }

@@ -84,8 +84,7 @@ func (Election) Check(_ context.Context, h history.History) verdict.Result {
 	case e.handovers == 0 || e.confirmed == 0:
 		r.Summary = "Leadership never changed hands, or no read observed a leader, so too little was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("No election had two leaders at once in %s, and %s confirmed the known leader.",
+		breach.Pass(&r, "No election had two leaders at once in %s, and %s confirmed the known leader.",
 			words.Count(e.handovers, "handover"), words.Count(e.confirmed, "read"))
 	}
 	return r
@@ -204,5 +203,5 @@ func (e *elections) report(kind string, seen, earlier sighting, showed string) {
 		said = "reported no leader"
 	}
 	e.b.Add(kind, []history.Operation{one, two}, "%s %s in %s %s, although process %d %s.",
-		words.Who(two), said, named("election", two), words.At(two.Completed), one.Process, fmt.Sprintf(showed, earlier.term, words.At(one.Completed)))
+		words.Who(two), said, named("election", two.Key), words.At(two.Completed), one.Process, fmt.Sprintf(showed, earlier.term, words.At(one.Completed)))
 }

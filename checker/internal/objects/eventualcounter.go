@@ -50,7 +50,7 @@ func (EventualCounter) Check(_ context.Context, h history.History) verdict.Resul
 	case doubt != "" || reads == 0:
 		r.Summary = cmp.Or(doubt, "No counter was read, so nothing was tested.")
 	default:
-		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("%s a possible sum of the adds.", words.All(reads, "final read", "was", "were"))
+		breach.Pass(&r, "%s a possible sum of the adds.", words.All(reads, "final read", "was", "were"))
 	}
 	return r
 }

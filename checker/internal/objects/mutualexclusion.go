@@ -72,8 +72,7 @@ func (c MutualExclusion) Check(_ context.Context, h history.History) verdict.Res
 	case handed == 0:
 		r.Summary = "No lock was acquired more than once, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s acquired %s", words.Were(len(locks), "lock"), words.Times(holds))
+		breach.Pass(&r, "%s acquired %s", words.Were(len(locks), "lock"), words.Times(holds))
 		if !c.Leased {
 			r.Summary += ", never by two holders at once"
 		}
@@ -159,7 +158,7 @@ func oneHolder(v timeline.View, held []hold, b *breach.List) {
 				again = "it acquired it again"
 			}
 			b.Add(twoHolders, []history.Operation{one, two}, "%s acquired %s on %s %s, %s; meanwhile %s, on %s %s.",
-				words.Capital(decode.Holder(one)), named("lock", one), words.Who(one), words.At(one.Completed),
+				words.Capital(decode.Holder(one)), named("lock", one.Key), words.Who(one), words.At(one.Completed),
 				lasted, again, words.Who(two), words.At(two.Completed))
 		}
 		if held[i].until > held[longest].until {
@@ -190,16 +189,16 @@ func fencesGrow(v timeline.View, held []hold, b *breach.List) {
 		if reused {
 			one, two := v.Operation(rival.acquire), v.Operation(h.acquire)
 			b.Add(fenceReused, []history.Operation{one, two}, "%s got fencing token %d for %s %s, although %s got %d %s.",
-				words.Capital(decode.Holder(two)), h.fence, named("lock", two), words.At(two.Completed),
+				words.Capital(decode.Holder(two)), h.fence, named("lock", two.Key), words.At(two.Completed),
 				decode.Holder(one), rival.fence, words.At(one.Completed))
 		}
 	}
 }
 
-// named returns the name of an operation's object: "lock m", or "the lock" without a key.
-func named(noun string, o history.Operation) string {
-	if o.Key == "" {
+// named returns the name of an object: "lock m", or "the lock" without a key.
+func named(noun, key string) string {
+	if key == "" {
 		return "the " + noun
 	}
-	return noun + " " + o.Key
+	return noun + " " + key
 }

@@ -32,7 +32,7 @@ func (q *queueHistory) lost() (open int) {
 		}
 		a := breach.AnomalyOf(queueLost, []history.Operation{first, empty},
 			"%s lost from %s: %s. %s was acknowledged by %s %s and never dequeued, but %s found the queue empty %s.%s",
-			lostOf(len(missing), excused), queueOf(first), words.Few(len(missing), func(i int) string { return missing[i].value }),
+			lostOf(len(missing), excused), named("queue", first.Key), words.Few(len(missing), func(i int) string { return missing[i].value }),
 			missing[0].value, words.Who(first), words.At(first.Completed), words.Who(empty), words.At(empty.Completed), doubt)
 		a.Key, a.Node = first.Key, empty.Node
 		return a
@@ -119,7 +119,7 @@ func (q *queueHistory) notEmpty() {
 			put, found, got := q.Operation(latest.in), q.Operation(e), q.Operation(latest.out)
 			q.found.Add(queueNotEmpty, []history.Operation{put, got, found},
 				"%s found %s empty %s, although %s had been in it since %s and was dequeued only later, %s.",
-				words.Who(found), queueOf(found), words.At(found.Completed), latest.value, words.Seconds(put.Completed), words.At(got.Completed))
+				words.Who(found), named("queue", found.Key), words.At(found.Completed), latest.value, words.Seconds(put.Completed), words.At(got.Completed))
 		}
 	}
 }
@@ -152,7 +152,7 @@ func (q *queueHistory) reordered() {
 		put, got, late := q.Operation(item.in), q.Operation(latest.out), q.Operation(item.out)
 		q.found.Add(queueReordered, []history.Operation{put, q.Operation(latest.in), got, late},
 			"%s had been added to %s by %s, before the enqueue of %s began. But %s was dequeued first, %s, and %s only %s later.",
-			item.value, queueOf(put), words.Seconds(put.Completed), latest.value, latest.value,
+			item.value, named("queue", put.Key), words.Seconds(put.Completed), latest.value, latest.value,
 			words.At(got.Completed), item.value, words.Lasting(late.Completed-got.Completed))
 	}
 }

@@ -121,8 +121,7 @@ func (c Revisions) Check(_ context.Context, h history.History) verdict.Result {
 	case len(known) == 0 || c.Watched && s.heard == 0 || !c.Watched && len(s.reads) == 0:
 		r.Summary = "No change was observed, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s and %s agree on one sequence of %s.",
+		breach.Pass(&r, "%s and %s agree on one sequence of %s.",
 			words.Count(len(s.reads), "read"), words.Count(s.heard, "watch event"), words.Count(len(known), "change"))
 	}
 	return r

@@ -60,8 +60,7 @@ func (Scenarios) Check(_ context.Context, h history.History) verdict.Result {
 	case responses == 0:
 		r.Summary = "No scenario ran to its end, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s, in %s.", words.All(responses, "response", "was right", "were right"), words.Count(len(names), unit))
+		breach.Pass(&r, "%s, in %s.", words.All(responses, "response", "was right", "were right"), words.Count(len(names), unit))
 	}
 	return r
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -69,8 +68,7 @@ func (Sync) Check(_ context.Context, h history.History) verdict.Result {
 	case git == 0 || store == 0:
 		r.Summary = "At least one side was never changed, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("After %s in Git and %s in the store, both sides match and nothing was lost; the conflict log has %s.",
+		breach.Pass(&r, "After %s in Git and %s in the store, both sides match and nothing was lost; the conflict log has %s.",
 			words.Count(git, "change"), words.Thousands(store), words.Count(len(c.Losers), "value"))
 	}
 	return r

@@ -93,7 +93,7 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 		}
 		put, removed, open = put+len(q.order), removed+q.removed, open+q.lost()
 		if n := q.unaccounted(); n > 0 {
-			unseen = append(unseen, fmt.Sprintf("%s of %s", words.Count(n, "value"), queueOf(history.Operation{Key: q.Events[o.Spans[0].Start].Key})))
+			unseen = append(unseen, fmt.Sprintf("%s of %s", words.Count(n, "value"), named("queue", o.Key)))
 		}
 		q.notEmpty()
 		if c.FIFO {
@@ -110,8 +110,7 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 			words.Few(len(unseen), func(i int) string { return unseen[i] }))
 		r.Advice = "Make sure that each queue is drained at the end, within --op-timeout."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s enqueued in %s and %s dequeued; none was %s.",
+		breach.Pass(&r, "%s enqueued in %s and %s dequeued; none was %s.",
 			words.Were(put, "value"), words.Count(len(queues), "queue"), words.Thousands(removed), c.ruledOut())
 		if open > 0 {
 			r.Summary += fmt.Sprintf(" The fate of %s more is unknown.", words.Thousands(open))
@@ -191,26 +190,18 @@ func (q *queueHistory) remove(value string, o history.Operation, s timeline.Span
 	switch {
 	case item == nil && refused:
 		q.found.Add(queueUnexpected, []history.Operation{q.Operation(failed), o}, "%s dequeued %s from %s %s, although its enqueue failed.",
-			words.Who(o), value, queueOf(o), words.At(o.Completed))
+			words.Who(o), value, named("queue", o.Key), words.At(o.Completed))
 	case item == nil:
 		q.found.Add(queueUnexpected, []history.Operation{o}, "%s dequeued %s from %s %s, although it was never enqueued.",
-			words.Who(o), value, queueOf(o), words.At(o.Completed))
+			words.Who(o), value, named("queue", o.Key), words.At(o.Completed))
 	case item.in.Start > s.End:
 		q.found.Add(queueUnexpected, []history.Operation{o, q.Operation(item.in)}, "%s dequeued %s from %s %s, before its enqueue was invoked.",
-			words.Who(o), value, queueOf(o), words.At(o.Completed))
+			words.Who(o), value, named("queue", o.Key), words.At(o.Completed))
 	case item.out.Start == timeline.Never:
 		item.out = s
 	case !q.asked.AtLeastOnce:
 		first := q.Operation(item.out)
 		q.found.Add(queueDuplicated, []history.Operation{q.Operation(item.in), first, o}, "%s dequeued %s from %s %s, although %s had already dequeued it %s.",
-			words.Who(o), value, queueOf(o), words.At(o.Completed), words.Who(first), words.At(first.Completed))
+			words.Who(o), value, named("queue", o.Key), words.At(o.Completed), words.Who(first), words.At(first.Completed))
 	}
-}
-
-// queueOf returns the name of an operation's queue.
-func queueOf(o history.Operation) string {
-	if o.Key == "" {
-		return "the queue"
-	}
-	return "queue " + o.Key
 }

@@ -63,7 +63,7 @@ func (c TTL) Check(_ context.Context, h history.History) verdict.Result {
 		if err != nil {
 			return breach.Unreadable(r, err)
 		}
-		total.add(k.check(b, c.Bound))
+		k.check(b, c.Bound, &total)
 	}
 	r.Counts = map[string]int{
 		verdict.CountOperations: len(all), verdict.CountKeys: len(objects),
@@ -75,8 +75,7 @@ func (c TTL) Check(_ context.Context, h history.History) verdict.Result {
 		r.Summary = fmt.Sprintf("Too little was tested: keys were read %s before their TTL, %s after expiring, and %s at the end; all three are needed.",
 			words.Count(total.alive, "time"), words.Count(total.gone, "time"), words.Count(total.settled, "time"))
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("No key expired early or late, over %s: %s found a live key, and %s an expired one.",
+		breach.Pass(&r, "No key expired early or late, over %s: %s found a live key, and %s an expired one.",
 			words.Count(total.acked, "put"), words.Count(total.alive, "read"), words.Thousands(total.gone))
 	}
 	return r
@@ -88,13 +87,6 @@ type ttlCounts struct {
 	alive   int // reads of a key before its TTL
 	gone    int // reads of an expired key
 	settled int // reads at the end
-}
-
-func (t *ttlCounts) add(o ttlCounts) {
-	t.acked += o.acked
-	t.alive += o.alive
-	t.gone += o.gone
-	t.settled += o.settled
 }
 
 // ttlPut is one put.
@@ -179,8 +171,8 @@ func (k *ttlKey) addPut(s timeline.Span, seen map[string]bool) error {
 	return nil
 }
 
-// check checks every read against the puts.
-func (k ttlKey) check(b *breach.List, bound time.Duration) (n ttlCounts) {
+// check checks every read against the puts, and adds what it has tested to n.
+func (k ttlKey) check(b *breach.List, bound time.Duration, n *ttlCounts) {
 	for _, p := range k.puts {
 		if p.End != timeline.Never {
 			n.acked++
@@ -201,7 +193,6 @@ func (k ttlKey) check(b *breach.List, bound time.Duration) (n ttlCounts) {
 			n.gone++
 		}
 	}
-	return n
 }
 
 // emptyReads are reads that found nothing, by their completions.

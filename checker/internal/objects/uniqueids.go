@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"fmt"
 
 	"rift/checker/internal/breach"
 	"rift/checker/internal/decode"
@@ -51,8 +50,7 @@ func (UniqueIDs) Check(_ context.Context, h history.History) verdict.Result {
 	case len(first) < 2:
 		r.Summary = "Fewer than two IDs were generated, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("All %s are unique.", words.Count(len(first), "generated ID"))
+		breach.Pass(&r, "All %s are unique.", words.Count(len(first), "generated ID"))
 	}
 	return r
 }

@@ -61,7 +61,7 @@ func (Commands) Check(_ context.Context, h history.History) verdict.Result {
 	case succeeded == 0:
 		r.Summary, r.Advice = "No command succeeded, so nothing was tested.", "Raise --time so that a command can finish."
 	default:
-		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("%s exited with 0, and none with an error.", words.Count(succeeded, "command"))
+		breach.Pass(&r, "%s exited with 0, and none with an error.", words.Count(succeeded, "command"))
 	}
 	return r
 }

@@ -93,8 +93,7 @@ func (c Backup) Check(_ context.Context, h history.History) verdict.Result {
 	case underLoad == 0:
 		r.Summary = "No backup that was taken between acknowledged writes was restored, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("Restored %d of %s; each is one point in time, with all writes that were acknowledged before it.",
+		breach.Pass(&r, "Restored %d of %s; each is one point in time, with all writes that were acknowledged before it.",
 			restored, words.Count(len(b.backups), "backup"))
 	}
 	return r

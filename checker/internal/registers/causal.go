@@ -56,8 +56,7 @@ func (c Causal) Check(_ context.Context, h history.History) verdict.Result {
 	case !a.shared():
 		r.Summary = nothingShared
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("The history is causally consistent: %s of %s by %d processes.",
+		breach.Pass(&r, "The history is causally consistent: %s of %s by %d processes.",
 			words.Count(a.reads, "read"), words.Count(len(a.keys), "key"), len(a.sequences))
 	}
 	return r

@@ -2,6 +2,7 @@ package registers
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"rift/checker/internal/breach"
@@ -42,14 +43,8 @@ func (p *precedence) addCycle(b *breach.List, stuck []int32, kind string) {
 			wrong = i
 		}
 	}
-	places := make([]int32, 0, len(proof.shown))
-	for i := range proof.shown {
-		if i != wrong {
-			places = append(places, i)
-		}
-	}
-	slices.Sort(places)
-	ops := p.operations(append(places, wrong)...)
+	delete(proof.shown, wrong)
+	ops := p.operations(append(slices.Sorted(maps.Keys(proof.shown)), wrong)...)
 	b.Put(kind, ops, proof.steps, p.circular(best))
 }
 

@@ -92,8 +92,7 @@ func (s Sequential) search(ctx context.Context, h history.History, b *breach.Lis
 	case found && !in.shared():
 		r.Summary = nothingShared
 	case found:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("The history is sequentially consistent: one order of %s explains every response.", words.Count(len(in.trail), "operation"))
+		breach.Pass(&r, "The history is sequentially consistent: one order of %s explains every response.", words.Count(len(in.trail), "operation"))
 	case ctx.Err() != nil:
 		r.Summary = "The check was interrupted before it found an order."
 	case in.budget < 0:

@@ -22,13 +22,7 @@ func (p *precedence) schedule(ctx context.Context, budget int) (*scheduler, verd
 		s.holds[k] = initial
 	}
 	for _, x := range p.all {
-		switch {
-		case x.write:
-		case x.source == initial:
-			s.early[x.key]++
-		default:
-			s.left[x.source]++
-		}
+		s.count(x, 1)
 	}
 	for _, l := range p.links {
 		s.waits[l.to]++

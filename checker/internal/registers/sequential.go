@@ -57,8 +57,7 @@ func (s Sequential) Check(ctx context.Context, h history.History) verdict.Result
 	case !a.shared():
 		r.Summary = nothingShared
 	case result == verdict.Valid:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("The history is sequentially consistent: one order of %s explains %s.",
+		breach.Pass(&r, "The history is sequentially consistent: one order of %s explains %s.",
 			words.Count(len(a.all), "operation"), words.Count(a.reads, "read"))
 	case ctx.Err() != nil:
 		r.Summary = "The check was interrupted before it found an order."

@@ -92,8 +92,7 @@ func (c Sessions) Check(_ context.Context, h history.History) verdict.Result {
 	case len(untested) > 0:
 		r.Summary = fmt.Sprintf("No read exercised %s.", strings.Join(untested, " or "))
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("All session guarantees held in %s by %d processes.", words.Count(s.reads, "read"), len(s.sequences))
+		breach.Pass(&r, "All session guarantees held in %s by %d processes.", words.Count(s.reads, "read"), len(s.sequences))
 	}
 	return r
 }

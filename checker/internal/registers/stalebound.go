@@ -72,8 +72,7 @@ func (c StaleBound) Check(_ context.Context, h history.History) verdict.Result {
 	case unseen != "":
 		r.Summary = unseen
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("No stale reads among %s.", words.Count(a.reads, "read"))
+		breach.Pass(&r, "No stale reads among %s.", words.Count(a.reads, "read"))
 		if stale > 0 {
 			r.Summary = fmt.Sprintf("Of %s, %s returned stale data, at most %s old; the limit is %s.",
 				words.Count(a.reads, "read"), words.Thousands(stale), words.Lasting(ages[len(ages)-1]), words.Lasting(c.Bound))

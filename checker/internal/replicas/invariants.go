@@ -88,8 +88,7 @@ func (i Invariants) Check(_ context.Context, _ history.History) verdict.Result {
 	case checked == 0:
 		r.Summary = "No node logged a state transition that an invariant applies to, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("The nodes' internal Raft invariants held (%s of %s).", words.Count(checked, "check"), words.Count(len(assertions)-len(never), "invariant"))
+		breach.Pass(&r, "The nodes' internal Raft invariants held (%s of %s).", words.Count(checked, "check"), words.Count(len(assertions)-len(never), "invariant"))
 	}
 	if len(never) > 0 {
 		r.Summary += " Not exercised: " + strings.Join(never, ", ") + "."

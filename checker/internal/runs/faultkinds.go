@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -177,10 +178,7 @@ func (k *faultKind) follow(steps []history.Evidence, end time.Duration) (on inte
 			} else if s.Error == "" && unusedDisk(s) {
 				k.unused++
 			}
-			k.why = s.Error
-			if k.why == "" {
-				k.why = s.Summary
-			}
+			k.why = cmp.Or(s.Error, s.Summary)
 		case s.Step == history.StepHeal && s.Error == "" && (s.Proven || s.Skipped):
 			healed = true
 			on.to = min(on.to, s.Time)
@@ -236,10 +234,7 @@ func unhealed(planned history.PlannedFault, steps []history.Evidence, healed boo
 	why := "no heal was recorded"
 	for _, s := range steps {
 		if s.Step == history.StepHeal {
-			why = s.Error
-			if why == "" {
-				why = s.Summary
-			}
+			why = cmp.Or(s.Error, s.Summary)
 		}
 	}
 	return fmt.Sprintf("fault %d (%s) was still active at the end (%s)", planned.ID, planned.Kind, why)

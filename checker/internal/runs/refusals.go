@@ -43,7 +43,7 @@ func (c Refusals) Check(context.Context, history.History) verdict.Result {
 	case answered == 0:
 		r.Summary = "No node responded to an operation that must be refused."
 	default:
-		r.Verdict, r.Summary = verdict.Valid, fmt.Sprintf("The nodes refused what they must refuse (%s).", words.Count(answered, "admin operation"))
+		breach.Pass(&r, "The nodes refused what they must refuse (%s).", words.Count(answered, "admin operation"))
 	}
 	return r
 }

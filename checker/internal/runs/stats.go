@@ -97,8 +97,7 @@ func (Stats) Check(_ context.Context, h history.History) verdict.Result {
 			r.Summary += fmt.Sprintf(" Most common error: %s.", e)
 		}
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s: %s ok, %s failed, %s indeterminate.",
+		breach.Pass(&r, "%s: %s ok, %s failed, %s indeterminate.",
 			words.Count(len(all), "operation"), words.Thousands(total.ok), words.Thousands(total.fail), words.Thousands(total.info))
 	}
 	return r

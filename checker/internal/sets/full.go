@@ -74,8 +74,7 @@ func (c SetFull) Check(_ context.Context, h history.History) verdict.Result {
 	case f.stable == 0:
 		r.Summary = "No element became stable, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("No element was lost: %s became stable, the slowest after %s.",
+		breach.Pass(&r, "No element was lost: %s became stable, the slowest after %s.",
 			words.Count(f.stable, "element"), words.Lasting(slices.Max(f.became)))
 		if f.unread > 0 {
 			r.Summary += fmt.Sprintf(" %s never read.", words.Were(f.unread, "other element"))

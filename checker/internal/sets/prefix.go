@@ -3,7 +3,6 @@ package sets
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"rift/checker/internal/breach"
@@ -77,8 +76,7 @@ func (c Prefix) Check(_ context.Context, h history.History) verdict.Result {
 	case tested == 0:
 		r.Summary = "No set was read in two different states, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("Every read returned a prefix of a single order (%s of %s in %s).",
+		breach.Pass(&r, "Every read returned a prefix of a single order (%s of %s in %s).",
 			words.Count(lists, "read"), words.Count(tested, "set"), words.Count(different, "state"))
 	}
 	return r
@@ -176,11 +174,7 @@ func (p *prefixes) lacking(a, b int32) int32 {
 func (p *prefixes) adds(elements ...int32) (ops []history.Operation) {
 	for _, id := range elements {
 		if e := p.elements[id]; e.add != timeline.Never {
-			ret := int32(timeline.Never)
-			if e.acked != timeline.Never {
-				ret = e.acked
-			}
-			ops = append(ops, p.Operation(timeline.Span{Start: e.add, End: ret}))
+			ops = append(ops, p.Operation(timeline.Span{Start: e.add, End: e.acked}))
 		}
 	}
 	return ops

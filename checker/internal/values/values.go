@@ -78,8 +78,7 @@ func (Values) Check(_ context.Context, h history.History) verdict.Result {
 	case present == 0:
 		r.Summary = "No read returned a value, so nothing was tested."
 	default:
-		r.Verdict = verdict.Valid
-		r.Summary = fmt.Sprintf("%s of %s returned no damaged, foreign or stale value, over %s.",
+		breach.Pass(&r, "%s of %s returned no damaged, foreign or stale value, over %s.",
 			words.Count(s.reads, "read"), words.Count(len(s.keys), "key"), words.Count(s.acked, "acknowledged change"))
 	}
 	return r
