@@ -12,21 +12,24 @@ import (
 	"rift/internal/history/exchange"
 )
 
+// function executes one kind of operation.
+type function func(c *client, ctx context.Context, op history.Op) (json.RawMessage, error)
+
 // functions are the operations that clients can do.
-var functions = map[string]func(c *client, ctx context.Context, op history.Op) (json.RawMessage, error){
+var functions = map[string]function{
 	"read":      (*client).read,
-	"write":     (*client).write,
+	"write":     storing(upsert),
 	"delete":    (*client).delete,
 	"cas":       (*client).cas,
-	"add":       (*client).add,
+	"add":       storing(addElement),
 	"list":      (*client).list,
-	"increment": (*client).increment,
-	"txn":       (*client).txn,
+	"increment": storing(addNumber),
+	"txn":       transaction(ops.ParseTxn, rows.put),
 	"transfer":  (*client).transfer,
 	"balances":  (*client).balances,
 
-	"predicate-txn": (*client).predicateTxn,
-	replicaTxn:      (*client).readTxn,
+	"predicate-txn": transaction(ops.ParsePredicateTxn, rows.putIndexed),
+	replicaTxn:      transaction(ops.ParseReplicaTxn, rows.put),
 }
 
 // replicaTxn is the function of read-only transactions on the client's own node.
@@ -193,9 +196,12 @@ func valueIn(got result, key string) (json.RawMessage, error) {
 	return json.RawMessage(got.rows[0][0]), nil
 }
 
-func (c *client) write(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	_, err := c.do(ctx, upsert, op.Key, string(op.Value))
-	return op.Value, err
+// storing returns a function that executes a statement with the operation's key and value.
+func storing(statement string) function {
+	return func(c *client, ctx context.Context, op history.Op) (json.RawMessage, error) {
+		_, err := c.do(ctx, statement, op.Key, string(op.Value))
+		return op.Value, err
+	}
 }
 
 func (c *client) delete(ctx context.Context, op history.Op) (json.RawMessage, error) {
@@ -221,11 +227,6 @@ func (c *client) cas(ctx context.Context, op history.Op) (json.RawMessage, error
 	return op.Value, err
 }
 
-func (c *client) add(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	_, err := c.do(ctx, addElement, op.Key, string(op.Value))
-	return op.Value, err
-}
-
 func (c *client) list(ctx context.Context, op history.Op) (json.RawMessage, error) {
 	got, err := c.do(ctx, listElements, op.Key)
 	if err != nil {
@@ -236,11 +237,6 @@ func (c *client) list(ctx context.Context, op history.Op) (json.RawMessage, erro
 		elements[i] = json.RawMessage(row[0])
 	}
 	return json.Marshal(elements)
-}
-
-func (c *client) increment(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	_, err := c.do(ctx, addNumber, op.Key, string(op.Value))
-	return op.Value, err
 }
 
 // unusable returns the error for an operation whose value has the wrong format.

@@ -36,34 +36,22 @@ func (c *client) transact(ctx context.Context, writes bool, f func() error) erro
 	return err
 }
 
-// txn executes micro-operations: ["r", key, null], ["w", key, value] and ["append", key, value]. In
-// the result, reads carry their value.
-func (c *client) txn(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	micro, err := ops.ParseTxn(op)
-	if err != nil {
-		return nil, err
+// transaction returns a function that executes the micro-operations that parse accepts, such as
+// ["r", key, null], ["w", key, value] and ["append", key, value]. In the result, reads carry their
+// value.
+func transaction(parse func(history.Op) ([]ops.Micro, error), put func(rows, context.Context, string, string) error) function {
+	return func(c *client, ctx context.Context, op history.Op) (json.RawMessage, error) {
+		micro, err := parse(op)
+		if err != nil {
+			return nil, err
+		}
+		return c.rows(op).execute(ctx, micro, put)
 	}
-	return c.rows(op).execute(ctx, micro, rows.put)
 }
 
-// readTxn is txn without writes.
-func (c *client) readTxn(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	micro, err := ops.ParseReplicaTxn(op)
-	if err != nil {
-		return nil, err
-	}
-	return c.rows(op).execute(ctx, micro, rows.put)
-}
-
-// predicateTxn is txn with selects, and with writes that those can find.
-func (c *client) predicateTxn(ctx context.Context, op history.Op) (json.RawMessage, error) {
-	micro, err := ops.ParsePredicateTxn(op)
-	if err != nil {
-		return nil, err
-	}
-	return c.rows(op).execute(ctx, micro, func(r rows, ctx context.Context, key, value string) error {
-		return r.write(ctx, putNumber, numberBySecondaryKey, key, value, value)
-	})
+// putIndexed is put for a number that selects can find.
+func (r rows) putIndexed(ctx context.Context, key, value string) error {
+	return r.write(ctx, putNumber, numberBySecondaryKey, key, value, value)
 }
 
 // execute runs micro-operations in a transaction, and returns them with their results.
