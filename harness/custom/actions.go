@@ -111,7 +111,7 @@ func argumentVariables(object json.RawMessage) (map[string]string, error) {
 	for name, value := range arguments {
 		text := string(value)
 		_ = json.Unmarshal(value, &text) // unless it is a string, it stays JSON
-		variables[systemfile.ArgumentVariable(name)] = text
+		variables[systemfile.VariableFor(name)] = text
 	}
 	return variables, nil
 }
@@ -239,7 +239,7 @@ func (s *System) localVariables(n harness.Node, t history.Test) map[string]strin
 	v["NODE"], v["ADDRESS"], v["NODES"] = n.Name, address(n), strings.Join(nodes, ",")
 	for _, r := range s.file.Roles {
 		if r.Name != "" {
-			v[variableName(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
+			v[systemfile.VariableFor(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
 		}
 	}
 	return v

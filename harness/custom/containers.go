@@ -110,7 +110,7 @@ func (s *System) learn(images map[string]image.InspectResponse) (err error) {
 	if err != nil {
 		return err
 	}
-	if clientPorts(f) == clientPorts(s.file) {
+	if f.ClientPorts() == s.file.ClientPorts() {
 		s.file = f
 		return nil
 	}

@@ -26,9 +26,9 @@ func driverOf(f systemfile.File) (Driver, error) {
 	case c.Redis != nil:
 		config, err := c.TLS.Config()
 		account := redis.Account{User: c.Redis.User, Password: c.Redis.Password, TLS: config}
-		return &redis.Driver{Port: clientPorts(f).Client, Account: account, Master: c.Redis.Master, Stale: c.Redis.Stale}, err
+		return &redis.Driver{Port: f.ClientPorts().Client, Account: account, Master: c.Redis.Master, Stale: c.Redis.Stale}, err
 	case c.Etcd != nil:
-		ports := clientPorts(f)
+		ports := f.ClientPorts()
 		d := etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}
 		if c.Etcd.Users {
 			d.Tokens = new(etcd.Tokens)
@@ -36,16 +36,6 @@ func driverOf(f systemfile.File) (Driver, error) {
 		return d, nil
 	}
 	return nil, fmt.Errorf("%s: no client configured; set one of client, http, sql, redis or etcd", f.Path)
-}
-
-// clientPorts returns the ports of the nodes that clients talk to.
-func clientPorts(f systemfile.File) systemfile.Ports {
-	for _, r := range f.Roles {
-		if r.Name == f.Clients {
-			return r.Ports
-		}
-	}
-	return systemfile.Ports{}
 }
 
 // StateHash returns the hash of a node's data, or [errors.ErrUnsupported].

@@ -40,7 +40,7 @@ func (s *System) Traits() harness.Traits {
 // on the disk models that it supports.
 func (s *System) Survives(t history.Test) (within time.Duration, kinds []string) {
 	option, value, depends := strings.Cut(s.file.Durable, "=")
-	durable := s.file.Durable == "true" || depends && s.options(t)[option] == value
+	durable := s.file.Durable == "true" || depends && s.file.OptionVariables(t.Options)[systemfile.VariableFor(option)] == value
 	kinds = slices.Clone(s.file.Survives)
 	if s.file.Recovery > 0 {
 		kinds = append(kinds, s.adminKinds()...)

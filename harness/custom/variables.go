@@ -32,12 +32,10 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 	v["PEERS"], v["OTHERS"] = strings.Join(peers, ","), strings.Join(others, ",")
 	for _, r := range s.file.Roles {
 		if r.Name != "" {
-			v[variableName(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
+			v[systemfile.VariableFor(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
 		}
 	}
-	for name, value := range s.options(t) {
-		v[variableName(name)] = value
-	}
+	maps.Copy(v, s.file.OptionVariables(t.Options))
 	if s.file.Templates == systemfile.InImages {
 		maps.Copy(v, templates.NodeEnv())
 	}
@@ -50,19 +48,6 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 		v[name] = value
 	}
 	return v, nil
-}
-
-// options returns the value that each of the file's options has in a test.
-func (s *System) options(t history.Test) map[string]string {
-	values := make(map[string]string)
-	for _, o := range s.file.Options {
-		value, given := t.Options[o.Name]
-		if !given {
-			value = o.Default
-		}
-		values[o.Name] = value
-	}
-	return values
 }
 
 // facts returns the built-in variables, which the system file does not define.
@@ -105,9 +90,4 @@ func joinIPs(nodes []harness.Node) string {
 		ips = append(ips, n.IP.String())
 	}
 	return strings.Join(ips, ",")
-}
-
-// variableName returns the name of the variable of an option or a role.
-func variableName(name string) string {
-	return strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 }

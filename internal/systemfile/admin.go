@@ -308,11 +308,7 @@ var actions = slices.Concat(methods, []string{"run", "query"})
 func (r *reader) steps(f *File, at string, steps []Step, known []string) {
 	several := r.Has(yamlconf.Join(at, "steps"))
 	if several {
-		for _, field := range yamlconf.Names(stepFields) {
-			if r.Has(yamlconf.Join(at, field)) {
-				r.Errorf(yamlconf.Join(at, field), "not allowed next to steps; move it into the step that it applies to")
-			}
-		}
+		r.forbid(at, yamlconf.Names(stepFields), "not allowed next to steps; move it into the step that it applies to")
 	}
 	for i, s := range steps {
 		field := at

@@ -22,7 +22,7 @@ func (r *reader) unusedArguments(f *File) {
 		}
 		texts := slices.Concat(o.Run.Args, o.Query, []string{o.Run.Script, o.HTTP.Path, o.HTTP.Body, o.HTTP.Value}, slices.Sorted(maps.Values(o.HTTP.Headers)))
 		for _, a := range o.Arguments {
-			variable, field := variableFor(a.Name), yamlconf.Join(at, "args", a.Name)
+			variable, field := VariableFor(a.Name), yamlconf.Join(at, "args", a.Name)
 			switch found := placeholder(texts, a.Name); {
 			case mentions(texts, variable):
 			case found != "":

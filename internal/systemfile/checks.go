@@ -127,11 +127,7 @@ func (r *reader) identify(f *File, field string, c *Check) {
 
 // model reads and checks a model. A value of one line is the path of its file.
 func (r *reader) model(f *File, at string, c *Check) {
-	for _, name := range append(yamlconf.Names(actionFields), "when", "within") {
-		if r.Has(yamlconf.Join(at, name)) {
-			r.Errorf(yamlconf.Join(at, name), "not allowed with model, which checks the history")
-		}
-	}
+	r.forbid(at, append(yamlconf.Names(actionFields), "when", "within"), "not allowed with model, which checks the history")
 	field := yamlconf.Join(at, "model")
 	if !strings.Contains(c.Model, "\n") {
 		text, err := readText(r.Abs(c.Model))

@@ -131,6 +131,16 @@ func (t *TLS) Config() (*tls.Config, error) {
 	return c, nil
 }
 
+// ClientPorts returns the ports of the nodes that clients talk to.
+func (f File) ClientPorts() Ports {
+	for _, r := range f.Roles {
+		if r.Name == f.Clients {
+			return r.Ports
+		}
+	}
+	return Ports{}
+}
+
 // TellsLeader reports whether the client can ask a node for the leader. A view request with a
 // revision and no value only asks for the node's position.
 func (c Client) TellsLeader() bool {

@@ -46,7 +46,8 @@ func (r *reader) complete(d *document) File {
 	r.testTemplates(&f)
 	r.vary(&f)
 	r.variables(&f)
-	r.warnMisspelled(&f)
+	slices.Sort(f.Warnings)
+	f.Warnings = slices.Compact(f.Warnings)
 	return f
 }
 
@@ -72,11 +73,7 @@ func (r *reader) roles(f *File, only Role) {
 		}
 		return
 	}
-	for _, field := range roleFields {
-		if r.Has(field.Name) {
-			r.Errorf(field.Name, "not allowed next to roles; move it into the role that it applies to")
-		}
-	}
+	r.forbid("", yamlconf.Names(roleFields), "not allowed next to roles; move it into the role that it applies to")
 	if len(f.Roles) == 0 {
 		if !r.Failed("roles") {
 			r.Errorf("roles", "must define at least one role")
@@ -132,15 +129,9 @@ func (r *reader) role(f *File, role *Role) {
 
 // defaults fills in the defaults that do not depend on other fields of the file.
 func (r *Role) defaults() {
-	if r.Nodes == 0 {
-		r.Nodes = 3
-	}
-	if r.Address == "" {
-		r.Address = fmt.Sprintf("$IP:%d", r.Ports.Peer)
-	}
-	if r.Stop == "" {
-		r.Stop = "SIGTERM"
-	}
+	r.Nodes = cmp.Or(r.Nodes, 3)
+	r.Address = cmp.Or(r.Address, fmt.Sprintf("$IP:%d", r.Ports.Peer))
+	r.Stop = cmp.Or(r.Stop, "SIGTERM")
 }
 
 // only returns which of several mutually exclusive fields are set, and reports a second one.
@@ -233,16 +224,12 @@ func (r *reader) ports(f *File, role *Role, at string) {
 	if role.Ports == (Ports{}) {
 		role.Ports = wellKnownPorts(f.Store(role.Name))
 	}
-	if role.Ports.Client == 0 {
-		role.Ports.Client = role.Ports.Peer
-	}
+	role.Ports.Client = cmp.Or(role.Ports.Client, role.Ports.Peer)
 	optional := f.HasOwnWorkload() && role.Name != f.Clients || f.Templates == InImages // a worker may have none
 	if role.Ports.Client == 0 && !optional && !r.Failed(one) && !r.FailedWithin(several) {
 		r.ErrorAt(r.Line(at), one, "missing: must be the TCP port that the nodes listen on, such as port: 8080")
 	}
-	if role.Ports.Peer == 0 {
-		role.Ports.Peer = role.Ports.Client
-	}
+	role.Ports.Peer = cmp.Or(role.Ports.Peer, role.Ports.Client)
 }
 
 // findProgram returns the path of a program. It looks next to the system file and then, if the name
@@ -299,5 +286,14 @@ func (r *reader) templates(role *Role, at string) {
 			r.Errorf(field, "%v", err)
 		}
 		role.Files[to], r.files[field] = string(text), path
+	}
+}
+
+// forbid reports each of the fields that the mapping at a path has.
+func (r *reader) forbid(at string, fields []string, why string) {
+	for _, name := range fields {
+		if field := yamlconf.Join(at, name); r.Has(field) {
+			r.Errorf(field, "%s", why)
+		}
 	}
 }

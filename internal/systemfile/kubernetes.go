@@ -25,11 +25,7 @@ var decidedByManifests = slices.Concat(sources, []string{"compose", "roles", "cl
 
 // kubernetes completes a file whose nodes are pods.
 func (r *reader) kubernetes(f *File, role Role) {
-	for _, name := range decidedByManifests {
-		if r.Has(name) {
-			r.Errorf(name, "not allowed with kubernetes: the manifests define what nodes run")
-		}
-	}
+	r.forbid("", decidedByManifests, "not allowed with kubernetes: the manifests define what nodes run")
 	f.Clients = ""
 	r.client(f)
 	r.ports(f, &role, "")
@@ -54,7 +50,7 @@ func (r *reader) kubernetes(f *File, role Role) {
 	r.findFiles("kubernetes.values", k.Values)
 	known := []string{"NODES"}
 	for _, o := range f.Options {
-		known = append(known, variableFor(o.Name))
+		known = append(known, VariableFor(o.Name))
 	}
 	for _, name := range slices.Sorted(maps.Keys(k.Set)) {
 		r.checkVariables(yamlconf.Join("kubernetes.set", name), known, k.Set[name])

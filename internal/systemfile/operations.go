@@ -94,9 +94,6 @@ func (f File) Store(role string) Client {
 
 func (c Client) takesQueries() bool { return c.SQL != nil || c.Redis != nil }
 
-// ArgumentVariable returns the name of the variable that has an argument of an operation.
-func ArgumentVariable(name string) string { return variableFor(name) }
-
 var operationName = optionName
 
 var ownActionFields = []yamlconf.Field[Action]{
@@ -264,7 +261,7 @@ func (r *reader) operations(f *File) {
 		}
 		var variables []string
 		for _, a := range o.Arguments {
-			variables = append(variables, variableFor(a.Name))
+			variables = append(variables, VariableFor(a.Name))
 			r.earlier(f, yamlconf.Join(at, "args", a.Name), a)
 		}
 		independent = independent || !slices.ContainsFunc(o.Arguments, func(a history.Argument) bool { return a.Kind == history.ArgumentEarlier })
@@ -381,7 +378,7 @@ func (r *reader) roleName(f *File, field, name string) string {
 func (f *File) roleVariables() (all []string) {
 	for _, role := range f.Roles {
 		if role.Name != "" {
-			all = append(all, variableFor(role.Name))
+			all = append(all, VariableFor(role.Name))
 		}
 	}
 	return all

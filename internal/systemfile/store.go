@@ -16,11 +16,8 @@ import (
 // services converts the store in a Docker Compose file, and the services that it depends on, to
 // roles. If the files leave something open, it reports which lines to add.
 func (r *reader) services(f *File, d *document) {
-	for _, name := range append([]string{"roles", "run", "first", "create"}, sources...) {
-		if r.Has(name) {
-			r.Errorf(name, "not allowed with compose: the services are defined in %s", d.compose)
-		}
-	}
+	decidedByCompose := append([]string{"roles", "run", "first", "create"}, sources...)
+	r.forbid("", decidedByCompose, "not allowed with compose: the services are defined in "+d.compose)
 	file := d.compose
 	if file != r.Path && !filepath.IsAbs(file) {
 		file = filepath.Join(filepath.Dir(r.Path), file)
@@ -107,7 +104,7 @@ func (c *composition) composedRole(f *File, d *document, g group, isStore bool) 
 	switch {
 	case len(c.running) == 1:
 		role.rename("")
-	case slices.ContainsFunc(Variables, func(v struct{ Name, Doc string }) bool { return v.Name == variableFor(g.name) && v.Name != "OTHERS" }):
+	case slices.ContainsFunc(Variables, func(v struct{ Name, Doc string }) bool { return v.Name == VariableFor(g.name) && v.Name != "OTHERS" }):
 		role.rename(g.name + "-service") // a role has a variable of its name
 	}
 	return role
@@ -216,18 +213,11 @@ func (r *reader) override(role *Role, with Role) {
 		}
 		role.Nodes = with.Nodes
 	}
-	for name, v := range with.Env {
-		role.Env[name] = v
-	}
-	for name, v := range with.Files {
-		role.Files[name] = v
-	}
+	maps.Copy(role.Env, with.Env)
+	maps.Copy(role.Files, with.Files)
 	role.Volumes = append(role.Volumes, with.Volumes...)
-	for from, to := range map[*string]*string{&with.User: &role.User, &with.Stop: &role.Stop, &with.Address: &role.Address, &with.View: &role.View} {
-		if *from != "" {
-			*to = *from
-		}
-	}
+	role.User, role.Stop = cmp.Or(with.User, role.User), cmp.Or(with.Stop, role.Stop)
+	role.Address, role.View = cmp.Or(with.Address, role.Address), cmp.Or(with.View, role.View)
 	if !with.Ready.IsZero() {
 		role.Ready = with.Ready
 	}

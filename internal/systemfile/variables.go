@@ -50,8 +50,8 @@ func unknownVariables(text string, allowed []string) (found []string, lines []in
 	return found, lines
 }
 
-// variableFor returns the name of the variable for an option or a role.
-func variableFor(name string) string { return strings.ToUpper(strings.ReplaceAll(name, "-", "_")) }
+// VariableFor returns the name of the variable of an option, a role or an argument.
+func VariableFor(name string) string { return strings.ToUpper(strings.ReplaceAll(name, "-", "_")) }
 
 // RequestVariables returns the variables, other than options, that a function's request may use.
 // Each has a base64-encoded counterpart whose name ends in _BASE64.
@@ -86,7 +86,7 @@ func (r Role) JoinsFirst() bool {
 func (r Role) CreateOptions(given map[string]string) map[string]string {
 	texts := slices.Concat([]string{r.Create}, slices.Collect(maps.Values(r.Env)), slices.Collect(maps.Values(r.Files)), slices.Collect(maps.Keys(r.Files)))
 	used := maps.Clone(given)
-	maps.DeleteFunc(used, func(name, _ string) bool { return !strings.Contains(strings.Join(texts, "\n"), variableFor(name)) })
+	maps.DeleteFunc(used, func(name, _ string) bool { return !strings.Contains(strings.Join(texts, "\n"), VariableFor(name)) })
 	return used
 }
 
@@ -105,7 +105,7 @@ func (f File) OptionVariables(given map[string]string) map[string]string {
 		if !ok {
 			value = o.Default
 		}
-		variables[variableFor(o.Name)] = value
+		variables[VariableFor(o.Name)] = value
 	}
 	return variables
 }
@@ -135,6 +135,7 @@ func (r *reader) variables(f *File) {
 			r.checkVariables("setup", known, f.Setup.Args...)
 			r.checkVariables("init", known, f.Init.Args...)
 		}
+		r.warnMisspelled(f, role, at, known)
 	}
 	if f.Client.SQL != nil {
 		r.checkVariables("sql.session", options, f.Client.SQL.Session...)
@@ -153,7 +154,7 @@ func (r *reader) newVariables(f *File) (options []string) {
 		taken[v.Name] = v.Name != "OTHERS" // an option or a role of that name takes its place
 	}
 	take := func(field, name string) {
-		v := variableFor(name)
+		v := VariableFor(name)
 		if taken[v] {
 			r.Errorf(field, "its variable $%s already exists; choose another name", v)
 		}
@@ -166,7 +167,7 @@ func (r *reader) newVariables(f *File) (options []string) {
 	}
 	for _, o := range f.Options {
 		take(yamlconf.Join("options", o.Name), o.Name)
-		options = append(options, variableFor(o.Name))
+		options = append(options, VariableFor(o.Name))
 	}
 	return options
 }
@@ -177,7 +178,7 @@ func (f *File) names(role *Role) (all []string) {
 		all = append(all, v.Name)
 	}
 	for _, o := range f.Options {
-		all = append(all, variableFor(o.Name))
+		all = append(all, VariableFor(o.Name))
 	}
 	return slices.Concat(all, f.roleVariables(), slices.Sorted(maps.Keys(role.Env)))
 }
@@ -215,36 +216,26 @@ func (r *reader) template(field string, allowed []string, text string) {
 	}
 }
 
-// warnMisspelled warns about each variable in a script that is one edit away from one of Rift's.
-// This is not an error, since the image may define such a variable.
-func (r *reader) warnMisspelled(f *File) {
-	for i := range f.Roles {
-		role := &f.Roles[i]
-		at := ""
-		if role.Name != "" && r.Has("roles") {
-			at = "roles." + role.Name
-		}
-		known := f.names(role)
-		r.checkScript(f, yamlconf.Join(at, "run"), role.Run, known)
-		if role.Create != "" {
-			r.checkScript(f, yamlconf.Join(at, "create"), Command{Script: role.Create}, known)
-		} else {
-			r.checkScript(f, yamlconf.Join(at, "first"), role.First, known)
-		}
-		r.checkScript(f, yamlconf.Join(at, "ready"), role.Ready, known)
-		if role.Name != f.Clients {
-			continue
-		}
-		r.checkScript(f, "init", f.Init, known)
-		r.checkScript(f, "setup", f.Setup, known)
-		for _, fault := range f.Faults {
-			for name, c := range map[string]Command{"inject": fault.Inject, "heal": fault.Heal, "prove": fault.Prove} {
-				r.checkScript(f, yamlconf.Join("faults", fault.Name, name), c, known)
-			}
+// warnMisspelled warns about each variable in a role's scripts that is one edit away from one of
+// Rift's. This is not an error, since the image may define such a variable.
+func (r *reader) warnMisspelled(f *File, role *Role, at string, known []string) {
+	r.checkScript(f, yamlconf.Join(at, "run"), role.Run, known)
+	if role.Create != "" {
+		r.checkScript(f, yamlconf.Join(at, "create"), Command{Script: role.Create}, known)
+	} else {
+		r.checkScript(f, yamlconf.Join(at, "first"), role.First, known)
+	}
+	r.checkScript(f, yamlconf.Join(at, "ready"), role.Ready, known)
+	if role.Name != f.Clients {
+		return
+	}
+	r.checkScript(f, "init", f.Init, known)
+	r.checkScript(f, "setup", f.Setup, known)
+	for _, fault := range f.Faults {
+		for name, c := range map[string]Command{"inject": fault.Inject, "heal": fault.Heal, "prove": fault.Prove} {
+			r.checkScript(f, yamlconf.Join("faults", fault.Name, name), c, known)
 		}
 	}
-	slices.Sort(f.Warnings)
-	f.Warnings = slices.Compact(f.Warnings)
 }
 
 // shellVariable matches $NAME and ${NAME}, but not ${NAME:-default}.

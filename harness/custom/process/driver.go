@@ -77,11 +77,7 @@ func New(f systemfile.File) (*Driver, error) {
 	}
 	d := &Driver{file: f, program: cmp.Or(program, f.Client.Command[0]), refuses: refuses, patience: patience, stopTime: stopTime, probeTime: probeTime}
 	d.trouble.client = strings.Join(f.Client.Command, " ")
-	for _, r := range f.Roles {
-		if r.Name == f.Clients {
-			d.port = r.Ports.Client
-		}
-	}
+	d.port = f.ClientPorts().Client
 	return d, nil
 }
 

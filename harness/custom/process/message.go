@@ -1,11 +1,11 @@
 package process
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -15,28 +15,16 @@ import (
 // appendRequest appends an operation as a line for the client.
 func appendRequest(line []byte, op history.Op) []byte {
 	line = append(line, `{"f":`...)
-	line = appendString(line, op.F)
+	line = history.AppendString(line, op.F)
 	if op.Key != "" {
 		line = append(line, `,"key":`...)
-		line = appendString(line, op.Key)
+		line = history.AppendString(line, op.Key)
 	}
 	if op.Value != nil {
 		line = append(line, `,"value":`...)
 		line = append(line, op.Value...)
 	}
 	return append(line, "}\n"...)
-}
-
-// appendString appends a string as JSON.
-func appendString(line []byte, s string) []byte {
-	plain := !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' })
-	if plain {
-		line = append(line, '"')
-		line = append(line, s...)
-		return append(line, '"')
-	}
-	quoted, _ := json.Marshal(s) // cannot fail for a string
-	return append(line, quoted...)
 }
 
 // answer is one response line from the client.
@@ -74,10 +62,7 @@ func parse(line []byte, f string) (a answer, err error) {
 
 // outcome converts a response into the result of Invoke.
 func (a answer) outcome(op history.Op, refuses systemfile.Patterns) (json.RawMessage, error) {
-	text := a.Error
-	if text == "" {
-		text = "the client gave no reason"
-	}
+	text := cmp.Or(a.Error, "the client gave no reason")
 	switch {
 	case a.Type == "ok" && (a.Value == nil || string(a.Value) == "null" && !slices.Contains(telling, op.F)):
 		return op.Value, nil
@@ -94,7 +79,6 @@ func (a answer) outcome(op history.Op, refuses systemfile.Patterns) (json.RawMes
 // quote quotes the beginning of what a client wrote.
 func quote(line []byte) string {
 	const limit = 200
-	line = line[:min(len(line), limit+1)]
 	if len(line) > limit {
 		return fmt.Sprintf("%q...", line[:limit])
 	}

@@ -80,11 +80,7 @@ func New(f systemfile.File) (*Driver, error) {
 	if d.Route == routeLeader && d.leader == nil {
 		return nil, fmt.Errorf("%s: invalid sql.route %q: requires protocol postgres", f.Path, d.Route)
 	}
-	for _, r := range f.Roles {
-		if r.Name == f.Clients && r.Ports.Client != 0 {
-			d.port = r.Ports.Client
-		}
-	}
+	d.port = cmp.Or(f.ClientPorts().Client, d.port)
 	d.tls, err = f.Client.TLS.Config()
 	return d, err
 }
@@ -115,14 +111,7 @@ func (d *Driver) Open(_ context.Context, n harness.Node, t history.Test) (harnes
 
 // session returns the statements with which a connection begins.
 func (d *Driver) session(t history.Test) ([]string, error) {
-	variables := make(map[string]string)
-	for _, o := range d.options {
-		value, given := t.Options[o.Name]
-		if !given {
-			value = o.Default
-		}
-		variables[strings.ToUpper(strings.ReplaceAll(o.Name, "-", "_"))] = value
-	}
+	variables := systemfile.File{Options: d.options}.OptionVariables(t.Options)
 	var all []string
 	if level := cmp.Or(t.Options[OptionIsolation], variables["ISOLATION"], d.Isolation); level != "" {
 		all = append(all, d.statements[setIsolation]+strings.ToUpper(strings.ReplaceAll(level, "-", " ")))

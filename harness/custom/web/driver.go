@@ -37,12 +37,7 @@ type Driver struct {
 
 // New returns the driver for a system file with an http field.
 func New(f systemfile.File) (*Driver, error) {
-	d := &Driver{file: f}
-	for _, r := range f.Roles {
-		if r.Name == f.Clients {
-			d.port = r.Ports.Client
-		}
-	}
+	d := &Driver{file: f, port: f.ClientPorts().Client}
 	var err error
 	if d.tls, err = f.Client.TLS.Config(); err != nil {
 		return nil, err

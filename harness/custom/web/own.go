@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -83,9 +84,7 @@ func (o *Own) request(function, name string, q systemfile.Request, arguments map
 		return r, nil
 	}
 	variables := make(map[string]string)
-	for variable, value := range o.options {
-		variables[variable] = value
-	}
+	maps.Copy(variables, o.options)
 	for variable := range arguments {
 		variables[variable] = mark + variable + mark
 	}

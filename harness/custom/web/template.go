@@ -3,7 +3,9 @@ package web
 import (
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/url"
+	"slices"
 	"strings"
 
 	"rift/internal/systemfile"
@@ -29,9 +31,7 @@ const mark = "\x00"
 // returns the escaping for a variable, given the text before it.
 func parse(text string, options map[string]string, place func(before string) escape) (template, error) {
 	variables := make(map[string]string)
-	for name, value := range options {
-		variables[name] = value
-	}
+	maps.Copy(variables, options)
 	for _, name := range systemfile.RequestVariables("cas") {
 		variables[name] = mark + name + mark
 	}
@@ -54,12 +54,7 @@ func parse(text string, options map[string]string, place func(before string) esc
 
 // uses reports whether a template has a variable.
 func (t template) uses(variable string) bool {
-	for _, p := range t {
-		if p.variable == variable {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t, func(p part) bool { return p.variable == variable })
 }
 
 // fill returns the text with the values of an operation.
