@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/interrupt"
 	"rift/internal/harness/runner"
@@ -97,8 +98,8 @@ func (p *Pool) Close() {
 }
 
 // Run runs a trial as soon as a worker is free. If the context ends or the time is up, the run is
-// interrupted as if by Ctrl-C, and the error is the context's or [ErrTimeout]. The outcome has a
-// Dir whenever the worker has reported one, even with an error.
+// interrupted as if by Ctrl-C, and the error is [harness.ErrInterrupted] or [ErrTimeout]. The
+// outcome has a Dir whenever the worker has reported one, even with an error.
 func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 	r := request{Trial: t, Listed: t.Test.Ops != nil, Hosts: p.runner.Hosts, Namespace: p.runner.Namespace}
 	if !t.simulated() {
@@ -132,7 +133,7 @@ func (c *crew) send(ctx context.Context, r request) (response, error) {
 	case <-ctx.Done():
 	}
 	if ctx.Err() != nil {
-		return response{}, ctx.Err()
+		return response{}, harness.ErrInterrupted
 	}
 	c.mu.Lock()
 	w := c.idle[len(c.idle)-1]
@@ -151,8 +152,10 @@ func (c *crew) send(ctx context.Context, r request) (response, error) {
 	limited, cancel := context.WithTimeout(ctx, cmp.Or(c.limit, time.Duration(r.Test.Time)+Overtime))
 	defer cancel()
 	result, err := w.handle(limited, r)
-	if limited.Err() != nil {
-		err = cmp.Or(ctx.Err(), ErrTimeout)
+	if ctx.Err() != nil {
+		err = harness.ErrInterrupted
+	} else if limited.Err() != nil {
+		err = ErrTimeout
 	}
 	return result, err
 }

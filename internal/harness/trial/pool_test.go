@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/runner"
@@ -71,7 +72,7 @@ func TestAWorkerIsReplacedOnlyIfItCrashes(t *testing.T) {
 	if !usage.Is(first) || !errors.Is(first, syscall.ENOSPC) {
 		t.Errorf("the error has lost its properties: %v", first)
 	}
-	if _, err := p.Run(unwanted, named("wait")); !errors.Is(err, context.Canceled) {
+	if _, err := p.Run(unwanted, named("wait")); !errors.Is(err, harness.ErrInterrupted) {
 		t.Errorf("a discarded trial: %v", err)
 	}
 	if _, again := p.Run(t.Context(), named("refuse")); again.Error() != first.Error() {
