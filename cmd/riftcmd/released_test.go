@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,10 +50,11 @@ func TestReleasedFlags(t *testing.T) {
 
 func helpOf(t *testing.T, command []string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), built.Program(t, command[0]), append(command[1:], "--help")...)
-	if command[0] == "rift" {
-		cmd.Args = append(cmd.Args, "--all")
+	if command[0] == "rift" && !slices.Contains(command, "node") { // that has its own main function
+		_, out, _ := rift(t, append(command[1:], "--help", "--all")...)
+		return out
 	}
+	cmd := exec.CommandContext(t.Context(), built.Program(t, command[0]), append(command[1:], "--help")...)
 	out, err := cmd.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)

@@ -34,6 +34,9 @@ func (l *luck) withAllSeeds(f func() bool) bool {
 // accept tries a candidate that is smaller than the best case. If it fails, it becomes the best
 // case.
 func (h *shrinker) accept(c Case) bool {
+	if h.err != nil {
+		return false
+	}
 	seeds := min(1, h.Seeds)
 	if h.worthRetrying() {
 		seeds = h.Seeds

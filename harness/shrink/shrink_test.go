@@ -114,7 +114,7 @@ func TestSmallestTriesFurtherSeeds(t *testing.T) {
 // TestSmallestIsTheSameWithAnyNumberOfJobs has a system that shows its bug under some seeds only,
 // and milder faults that depend on how often they were asked for.
 func TestSmallestIsTheSameWithAnyNumberOfJobs(t *testing.T) {
-	for seed := range uint64(2) {
+	for seed := range uint64(3) {
 		var first []shrink.Case
 		for _, jobs := range []int{1, 2, 5} {
 			var used []shrink.Case
