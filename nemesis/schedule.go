@@ -58,7 +58,7 @@ func Schedule(seed int64, length time.Duration, choices []Choice) []history.Plan
 }
 
 // drawContinual fills the main phase with the faults of continual kinds, one right after the other.
-// It returns them and those of Lag, MessageSweep and Burst, and the other choices.
+// It returns them and those of Lag, MessageSweep, Scenario and Burst, and the other choices.
 func drawContinual(seed int64, length time.Duration, choices []Choice) (plan []history.PlannedFault, others []Choice) {
 	plan, choices = drawLag(seed, length, choices)
 	swept, choices := drawMessageSweep(seed, length, choices)
@@ -71,8 +71,9 @@ func drawContinual(seed int64, length time.Duration, choices []Choice) (plan []h
 		l := lane{name: c.Kind.Name, choices: []Choice{c}}
 		plan = l.fill(plan, history.Rand(seed, "nemesis/lane/"+l.name), window{min(minLength, length/8), length})
 	}
+	staged, others := drawScenarios(seed, length, others)
 	bursts, others := drawBursts(seed, length, others)
-	return append(plan, bursts...), others
+	return slices.Concat(plan, staged, bursts), others
 }
 
 // numbered sorts faults by start time and assigns their IDs.

@@ -27,9 +27,10 @@ var crashPoints = Kind{
 }
 
 // composites lists the choices that stand for faults of other kinds.
-var composites = []Kind{crashPoints, lag, burst, messageSweep}
+var composites = []Kind{crashPoints, lag, burst, scenario, messageSweep}
 
-// Composite reports whether a choice is [CrashPoints], [Lag], [Burst] or [MessageSweep].
+// Composite reports whether a choice is [CrashPoints], [Lag], [Burst], [Scenario] or
+// [MessageSweep].
 func Composite(name string) bool { return slices.ContainsFunc(composites, named(name)) }
 
 // findChoice is like Find, and also knows the composites.
@@ -39,7 +40,7 @@ func findChoice(name string) (Kind, error) {
 	}
 	kind, err := Find(name)
 	if unknown, ok := err.(UnknownError); ok {
-		unknown.Allowed = append(unknown.Allowed, CrashPoints, Lag, Burst, MessageSweep)
+		unknown.Allowed = append(unknown.Allowed, CrashPoints, Lag, Burst, Scenario, MessageSweep)
 		err = unknown
 	}
 	return kind, err

@@ -27,6 +27,8 @@ type Simulation struct {
 	Coverage Coverage `json:"coverage,omitempty"`
 	// Gaps lists the programs that got no holds or no coverage, and why.
 	Gaps Gaps `json:"gaps,omitempty"`
+	// Work estimates the CPU time of the run from what it did, so it is the same in every replay.
+	Work Duration `json:"work,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`

@@ -59,6 +59,20 @@ func (v Values) Lowest() (all []string, ranged bool) {
 	return all, ranged
 }
 
+// Low returns the values with their first range cut to its lowest third, by orders of magnitude. It
+// returns nil unless that range spans at least one order. A narrower one is usually for a timer or
+// the like, and does not decide whether some work happens at all.
+func (v Values) Low() Values {
+	const wide = 10
+	for _, s := range v[:min(1, len(v))] {
+		if low, high, unit, ok := parseRange(s); ok && high >= wide*max(1, low) {
+			bound := int64(float64(max(1, low)) * math.Cbrt(float64(high)/float64(max(1, low))))
+			return Values{fmt.Sprint(low, unit, "..", bound, unit)}
+		}
+	}
+	return nil
+}
+
 // valuesOf returns the type of Values whose literals and bounds valid accepts.
 func valuesOf(what string, valid func(string) bool) yamlconf.Type[[]string] {
 	return yamlconf.List("a list of values and ranges", yamlconf.Scalar(what, yamlconf.AnyString.Schema, func(s string) (string, bool) {

@@ -87,6 +87,7 @@ type Outcome struct {
 	Processors int               // likewise
 	Coverage   history.Coverage  // likewise
 	Gaps       history.Gaps      // likewise
+	Work       time.Duration     // likewise
 	Files      Files             // of this machine, as far as the run has used them
 	Stopped    bool              // as Job.Stop has asked
 	Cores      []Core            // of a run that was stopped

@@ -103,7 +103,7 @@ func (s *supervisor) runWithJournal() error {
 	err := s.run()
 	s.outcome.Depends, s.outcome.Files, s.outcome.Refused = s.depends(), s.files.Record(), s.world.Refused()
 	delete(s.outcome.Files, s.Harness[0]) // a replay has its own
-	s.outcome.Features = s.world.Processor.Features
+	s.outcome.Features, s.outcome.Work = s.world.Processor.Features, s.world.Work()
 	s.outcome.Processors, s.outcome.Coverage, s.outcome.Gaps = s.world.Processors(), s.world.Coverage(), s.world.Gaps()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }

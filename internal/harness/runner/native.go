@@ -183,6 +183,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
 				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused,
 				Features: out.Features, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
+				Work: history.Duration(out.Work),
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)

@@ -50,11 +50,32 @@ func (s Spec) Faults() []history.PlannedFault {
 	case t.Plan != "":
 		faults, _ := nemesis.Expand(t.Plan, t.Seed, length) // New has checked it
 		return faults
+	case slices.ContainsFunc(s.faults, isScenario):
+		return s.scenarios()
 	case t.Swarm:
 		admin, faults := nemesis.SplitAdmin(s.faults)
 		return nemesis.WithAdmin(t.Seed, length, s.fit(nemesis.Swarm(t.Seed, length, faults)), admin)
 	}
 	return s.fit(nemesis.Schedule(t.Seed, length, s.faults))
+}
+
+func isScenario(c nemesis.Choice) bool { return c.Kind.Name == nemesis.Scenario }
+
+// scenarios returns the faults of a test with [nemesis.Scenario].
+func (s Spec) scenarios() []history.PlannedFault {
+	t, length, factor := s.Test, time.Duration(s.Test.Time), Slowness(s.System)
+	plan := nemesis.Stretch(nemesis.Schedule(t.Seed, time.Duration(float64(length)/factor), s.faults), factor)
+	if admin, _ := nemesis.SplitAdmin(s.faults); t.Swarm {
+		return nemesis.WithAdmin(t.Seed, length, plan, admin)
+	}
+	return plan
+}
+
+// Slowness returns the factor by which scenarios are stretched for a system. A store that may take
+// seconds for an operation takes as long to replace a leader.
+func Slowness(s harness.System) float64 {
+	const usualFailover, most = 2 * time.Second, 4
+	return min(max(1, fileOf(s).OpTimeout.Seconds()/usualFailover.Seconds()), most)
 }
 
 // PicksPoints reports whether some of the test's faults pick a crash point while it runs.

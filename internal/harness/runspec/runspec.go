@@ -175,19 +175,20 @@ func otherVersion(given string, s harness.System) string {
 }
 
 // fitFaults checks that the requested faults apply to this test. A swarm without --nemesis gets all
-// applicable faults. They are recorded by name, so that its plan stays the same when Rift gains new
-// ones.
+// applicable faults, and so do scenarios without any. They are recorded by name, so that the plan
+// stays the same when Rift gains new ones.
 func (s *Spec) fitFaults() error {
 	setting := nemesis.Setting{Test: s.Test, Abilities: harness.Abilities(s.System), OwnDisk: s.hostDisk}
 	targets := slices.DeleteFunc(harness.NodeNames(s.Test.Nodes), s.Test.IsExempt)
 	setting.Test.Nodes = len(targets)
 	setting.Test.Roles = slices.DeleteFunc(slices.Clone(s.Test.Roles), func(role string) bool { return slices.Contains(s.Test.Exempt, role) })
-	if s.Test.Swarm && len(s.faults) == 0 {
-		s.faults = slices.DeleteFunc(nemesis.Fitting(setting), func(c nemesis.Choice) bool {
-			return s.leavesOut(c.Kind.Name) || s.isTooHarsh(c.Kind) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
-		})
-		for _, f := range s.faults {
-			s.Test.Nemesis = append(s.Test.Nemesis, f.Kind.Name)
+	if staged := len(s.faults) == 1 && isScenario(s.faults[0]); staged || s.Test.Swarm && len(s.faults) == 0 {
+		s.Test.Nemesis = slices.Clone(s.Test.Nemesis)
+		for _, c := range nemesis.Fitting(setting) {
+			unfit := s.leavesOut(c.Kind.Name) || s.isTooHarsh(c.Kind) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
+			if !unfit && !(staged && nemesis.Composite(c.Kind.Name)) {
+				s.faults, s.Test.Nemesis = append(s.faults, c), append(s.Test.Nemesis, c.Kind.Name)
+			}
 		}
 	}
 	s.fitTargets(setting)

@@ -67,6 +67,24 @@ func (o Options) WithExtremes(s harness.System, given map[string]string, lowestC
 	return o
 }
 
+// WithLowLimits returns the options with a low value for each of the system's options that has a
+// wide range, and the default for each that has a narrow one. Even a short run then sees the store's
+// rare work, at its usual pace. It keeps the options in given.
+func (o Options) WithLowLimits(s harness.System, given map[string]string) Options {
+	set := make(map[string]string)
+	maps.Copy(set, o.Set)
+	for _, option := range variationsOf(s).Options {
+		if low := option.Vary.Low(); low != nil {
+			set[option.Name] = low.Pick(history.Rand(o.Seed, "vary/low/"+option.Name))
+		} else if _, ranged := option.Vary.Lowest(); ranged {
+			delete(set, option.Name)
+		}
+	}
+	maps.Copy(set, given)
+	o.Set = set
+	return o
+}
+
 // Sizes returns the cluster sizes that may be picked for a system: those that it states, and that
 // of the options.
 func (o Options) Sizes(s harness.System) systemfile.Values {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"rift/harness"
@@ -49,7 +50,8 @@ type Pool struct {
 	Jobs     int       // how many trials its user should run at once
 
 	*crew
-	shared bool // see Share
+	shared bool         // see Share
+	spent  atomic.Int64 // see Spent
 }
 
 // A crew is the workers of a pool.
@@ -115,7 +117,9 @@ func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 		return made, err
 	}
 	made.Report = result.Report
-	made.Run, err = history.Load(cmp.Or(made.Dir, r.Scratch))
+	if made.Run, err = history.Load(cmp.Or(made.Dir, r.Scratch)); err == nil {
+		p.spent.Add(int64(Cost(made.Run)))
+	}
 	return made, err
 }
 

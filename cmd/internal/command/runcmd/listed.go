@@ -73,9 +73,11 @@ func sections() []section {
 	lag := entry{name: nemesis.Lag, doc: "Isolates or pauses one node for about half of the time, so that it falls far behind."}
 	lag.add("targets", nemesis.One)
 	burst := entry{name: nemesis.Burst, doc: "Injects the other faults in bursts: one, and a few more at its start, at its end or at the events that it causes."}
+	scenario := entry{name: nemesis.Scenario, doc: "Injects the other faults, or all, in short scenarios, such as a power failure of the followers while the leader is cut off."}
+	scenario.add("targets", nemesis.ScenarioGroups()...)
 	sweep := entry{name: nemesis.MessageSweep, doc: "Loses and delays each kind of request between nodes and its response, and kills or pauses the caller at either."}
 	sweep.add("targets", nemesis.One, nemesis.WithoutKills)
-	all[1].entries = append(all[1].entries, points, lag, burst, sweep)
+	all[1].entries = append(all[1].entries, points, lag, burst, scenario, sweep)
 	for _, make := range system.All {
 		s := make("")
 		all[2].entries = append(all[2].entries, aboutSystem(s))

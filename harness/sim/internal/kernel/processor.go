@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -24,6 +25,7 @@ func (t *thread) setTraps(file string, m tracee.Mapping) x86.Program {
 	if name, ok := strings.CutPrefix(m.Path, t.machine.root); ok && err == nil {
 		t.world.programs[name] = p.Sum
 	}
+	t.world.work += time.Duration(m.End-m.Start) * codeWork
 	for _, site := range p.Sites {
 		if at := m.Start + uint64(site) - m.Offset; m.Start <= at && at < m.End {
 			t.Patch(at, []byte{x86.Trap})

@@ -219,6 +219,7 @@ func (t *thread) record(result int64) {
 		c.Result = journal.Unseen
 	}
 	t.recent[t.counted%len(t.recent)] = c
+	t.world.work += callWork
 	if t.counted++; !t.machine.Harness {
 		t.world.journal.Call(c)
 	}
@@ -228,6 +229,7 @@ func (t *thread) record(result int64) {
 func (t *thread) moved(data []byte) {
 	if !t.machine.Harness {
 		t.sum = crc32.Update(t.sum, crc32.IEEETable, data)
+		t.world.work += time.Duration(len(data)) * dataWork
 	}
 }
 

@@ -89,6 +89,7 @@ type World struct {
 	requests  map[uint64]*request
 	refused   []string // see Refused
 	watchdog  watchdog
+	work      time.Duration // see Work
 	failure   error
 
 	stuck         *Loop

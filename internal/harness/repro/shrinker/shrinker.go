@@ -32,6 +32,7 @@ const DefaultTrials = 3
 type Options struct {
 	Pool   *trial.Pool   // on the run's kind of cluster
 	Budget time.Duration // time limit, after which the smallest run so far is used
+	Cost   time.Duration // if not 0, a like limit on [trial.Pool.Spent]
 	Trials int           // the most runs of a candidate; in the simulation, each has another seed
 	// Failure is the number of the run's failure to shrink, from 1; 0 means the first.
 	Failure int
@@ -122,7 +123,12 @@ func (s *Shrinker) search(ctx context.Context, how shrink.Search, try tryFunc, s
 	limited, cancel := context.WithTimeout(ctx, s.Budget)
 	defer cancel()
 	how.Jobs, how.Milder, how.OnlyNeeds, how.Tell = s.Pool.Jobs, s.milder, s.Soak != "", s.step
-	how.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) { return s.tryCase(ctx, try, c) }
+	how.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
+		if s.Cost > 0 && s.Pool.Spent() >= s.Cost {
+			cancel()
+		}
+		return s.tryCase(ctx, try, c)
+	}
 	var result shrink.Result
 	if starts, err = s.ruleOutSuspects(limited, how.Try, startsOf); err == nil {
 		result, err = s.smallest(limited, how, starts)

@@ -2,7 +2,9 @@ package shrinker
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -26,9 +28,13 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	smallest, _ := s.trialOf(result.Case) // it has run
 	smallest.Repeat.IfNew = true
-	made, err := s.Pool.Keep(context.WithoutCancel(ctx), smallest)
+	keeping := ctx
+	if s.Soak == "" { // a soak must keep to its time, and can shrink the run again
+		keeping = context.WithoutCancel(ctx)
+	}
+	made, err := s.Pool.Keep(keeping, smallest)
 	if err != nil {
-		return checker.Unknown, err
+		return checker.Unknown, errors.Join(err, os.RemoveAll(made.Dir))
 	}
 	if !s.shows(made) {
 		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",

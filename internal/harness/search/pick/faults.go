@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/harness/history"
 	"rift/nemesis"
 )
 
@@ -128,4 +129,59 @@ func (c choice) bursts() []string {
 // fault is active.
 func (c choice) oneKind() []string {
 	return c.only(kindOf(c.candidates[c.turn%uint64(len(c.candidates))]))
+}
+
+// scenarioGroup returns the faults of a group of [nemesis.Scenario].
+func scenarioGroup(group string) func(choice) []string {
+	return func(c choice) []string {
+		kinds := c.kindsOf(group)
+		if len(kinds) == 0 {
+			return nil
+		}
+		faults := append([]string{nemesis.Scenario + ":" + group}, c.only(kinds...)...)
+		if c.turn == 0 { // the first run is the simplest
+			return faults
+		}
+		return append(faults, c.admin()...)
+	}
+}
+
+// kindsOf returns the kinds of fault that a group of scenarios would have.
+func (c choice) kindsOf(group string) []string {
+	choices, _ := nemesis.ParseChoices(c.candidates) // they are those of a test
+	return nemesis.ScenarioKinds(group, choices)
+}
+
+// eachFault gives each portion of the faults a turn.
+func (c choice) eachFault() []string {
+	portions := c.portions()
+	if len(portions) == 0 {
+		return nil
+	}
+	return append([]string{nemesis.Scenario + ":" + nemesis.EachFault}, portions[c.turn%uint64(len(portions))]...)
+}
+
+// portions divides the candidates that no basic scenario has into as many as fit into a short run.
+// Those that may keep a store from recovering come last, since they would excuse the others.
+func (c choice) portions() [][]string {
+	const most = 10
+	staged := slices.Concat(c.kindsOf("failovers"), c.kindsOf("crashes"), c.kindsOf("disk-errors"))
+	left := c.where(func(candidate string) bool { return !slices.Contains(staged, kindOf(candidate)) })
+	slices.SortStableFunc(left, func(a, b string) int { return harm(a) - harm(b) })
+	if len(left) == 0 {
+		return nil
+	}
+	count := (len(left) + most - 1) / most
+	return slices.Collect(slices.Chunk(left, (len(left)+count-1)/count))
+}
+
+// harm ranks a candidate by how long its effects may last.
+func harm(candidate string) int {
+	switch kind, _ := nemesis.Find(kindOf(candidate)); { // it is that of a test
+	case kind.Harmless:
+		return 0
+	case slices.Contains(kind.Effects, history.EffectDamage):
+		return 2
+	}
+	return 1
 }

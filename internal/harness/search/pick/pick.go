@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -31,22 +32,41 @@ func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err e
 	}
 	styles := deck[*style]{seed: s.Options.Seed, stream: "styles", cards: s.styles(system)}
 	picked := styles.card(n)
-	turn := styles.count(n, func(other *style) bool { return other == picked })
-	r := history.Rand(seed, "soak/style")
+	o, name = s.configure(picked, turn{
+		style:    styles.count(n, func(other *style) bool { return other == picked }),
+		name:     styles.count(n, func(other *style) bool { return other.name == picked.name }),
+		workload: s.workload(styles, n),
+	}, system, seed)
+	return o, name, nil
+}
 
-	o = s.Options.WithWorkload(s.workload(styles, n))
+// A turn is what a run has by its place in the series, rather than by its seed.
+type turn struct {
+	style, name uint64 // how many earlier runs had its style, and any style of that name
+	workload    string
+}
+
+// configure returns the options of a run, and the name of its style. That is empty if the run's
+// other settings rule out the style's faults.
+func (s Series) configure(picked *style, t turn, system harness.System, seed int64) (o runspec.Options, name string) {
+	r := history.Rand(seed, "soak/style")
+	o = s.Options.WithWorkload(t.workload)
 	o.Seed = seed
 	if length := picked.lengths.pick(r); length > 0 && !s.Options.Fixed.Time {
-		o.Time = min(o.Time, max(length, o.FittingTime()))
+		least := o.FittingTime()
+		if picked.scenarios {
+			least = time.Duration(float64(length) * runspec.Slowness(system))
+		}
+		o.Time = min(o.Time, max(length, least))
 	}
 	if sizes := s.sizes(picked, system); len(sizes) > 0 {
-		size := deck[string]{seed: s.Options.Seed, stream: "nodes/" + picked.name, cards: sizes}.card(turn)
+		size := deck[string]{seed: s.Options.Seed, stream: "nodes/" + picked.name, cards: sizes}.card(t.style)
 		o = o.Resized(values{size}.Pick(r))
 	}
 	if s.variesFaults() {
 		// The settings decide which faults fit, and those decide whether there is a disk to vary.
 		c := s.choice(s.vary(o, system))
-		c.turn, c.random = styles.count(n, func(other *style) bool { return other.name == picked.name }), r
+		c.turn, c.random = t.name, r
 		styled := o
 		if styled.Nemesis = picked.faults(c); styled.Nemesis != nil && isValid(s.vary(styled, system)) {
 			o, name = styled, picked.name
@@ -57,6 +77,8 @@ func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err e
 		o = o.WithExtremes(system, s.Options.Set, 0)
 	case manyLowest:
 		o = o.WithExtremes(system, s.Options.Set, 0.5)
+	case lowLimits:
+		o = o.WithLowLimits(system, s.Options.Set)
 	}
 	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
 		o.Holds = []string{history.AllHolds}
@@ -65,7 +87,7 @@ func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err e
 	if s.Cluster == history.Simulated {
 		l.real = l.simulated
 	}
-	return o.WithLoad(system, l.real).WithoutUnfit(s.Options.Set, s.Cluster), name, nil
+	return o.WithLoad(system, l.real).WithoutUnfit(s.Options.Set, s.Cluster), name
 }
 
 // OnWasm reports whether the nodes run as WebAssembly.
@@ -82,27 +104,34 @@ func (s Series) variesFaults() bool {
 	})
 }
 
-// styles returns one round of the styles that fit the series.
-func (s Series) styles(system harness.System) []*style {
-	varied, fixed := unmodified, fixedUnmodified
+// tables returns the styles for the series' kind of system.
+func (s Series) tables(system harness.System) tables {
 	switch own := len(s.Workloads) == 1 && s.Workloads[0] == history.OwnWorkload; {
 	case s.OnWasm():
-		varied, fixed = wasm, fixedWasm
+		return tables{search: wasm, fixed: fixedWasm}
 	case len(s.Workloads) == 1 && s.Workloads[0] == history.TemplatesWorkload:
-		varied, fixed = commands, fixedCommands
+		return tables{commands, slices.Concat(commandScenarios, commands), fixedCommands}
 	case own && hasSeveral(harness.RolesOf(system, history.Test{Nodes: s.Options.Nodes})):
-		varied, fixed = applications, fixedApplications
+		return tables{applications, slices.Concat(applications, applicationScenarios), fixedApplications}
 	}
-	if !s.variesFaults() {
-		return fixed.cards()
+	return tables{unmodified, slices.Concat(scenarios, unmodified), fixedUnmodified}
+}
+
+// styles returns one round of the styles of [Series.Run].
+func (s Series) styles(system harness.System) []*style {
+	t := s.tables(system)
+	if !s.variesFaults() || len(s.choice(s.largest(system)).candidates) == 0 {
+		return t.fixed.cards()
 	}
+	return s.fitting(t.search, system)
+}
+
+// fitting returns those styles of a table that fit the series, each as often as its weight says.
+func (s Series) fitting(table weights[*style], system harness.System) []*style {
 	largest := s.largest(system)
 	c := s.choice(largest)
 	c.random = history.Rand(0, "") // only whether there are faults matters
-	if len(c.candidates) == 0 {
-		return fixed.cards()
-	}
-	return slices.DeleteFunc(varied.cards(), func(st *style) bool { return largest.Nodes < st.minNodes || st.faults(c) == nil })
+	return slices.DeleteFunc(table.cards(), func(st *style) bool { return largest.Nodes < st.minNodes || st.faults(c) == nil })
 }
 
 // largest returns the options of the first workload on the largest cluster.
@@ -161,7 +190,10 @@ func (s Series) sizes(st *style, system harness.System) []string {
 	}
 	all = slices.DeleteFunc(all, func(size string) bool { return upperBound(size) < st.minNodes })
 	if small := slices.DeleteFunc(slices.Clone(all), func(size string) bool { return upperBound(size) > st.maxNodes }); len(small) > 0 {
-		return small
+		all = small
+	}
+	if st.opening == perPortion { // some faults need a cluster
+		return values{strconv.Itoa(upperBound(slices.MaxFunc(all, func(a, b string) int { return upperBound(a) - upperBound(b) })))}
 	}
 	return all
 }
@@ -179,8 +211,12 @@ func (s Series) workload(styles deck[*style], n uint64) string {
 		turn := styles.count(n, func(other *style) bool { return slices.Equal(s.preferred(other), own) })
 		return deck[string]{seed: s.Options.Seed, stream: "preferred", cards: own}.card(turn)
 	}
-	turn := styles.count(n, func(other *style) bool { return s.preferred(other) == nil })
-	return deck[string]{s.Options.Seed, "workloads", byBreadth(s.Workloads), broadestFirst}.card(turn)
+	return s.broadWorkload(styles.count(n, func(other *style) bool { return s.preferred(other) == nil }))
+}
+
+// broadWorkload returns the workload that follows the first n, when all take turns.
+func (s Series) broadWorkload(n uint64) string {
+	return deck[string]{s.Options.Seed, "workloads", byBreadth(s.Workloads), broadestFirst}.card(n)
 }
 
 // preferred returns the workloads that a style uses in place of all, or nil.

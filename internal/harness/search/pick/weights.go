@@ -47,6 +47,24 @@ type style struct {
 	loads      weights[load]
 	thresholds weights[thresholds]
 	holds      bool // a simulation holds threads in every seed
+	scenarios  bool // its lengths are those of scenarios, which are stretched for a slow store
+	opening    opening
+}
+
+// opening says how many runs of a style a soak begins with.
+type opening int
+
+const (
+	never opening = iota
+	once
+	perDisk    // one for each disk model
+	perPortion // one for each portion of the faults
+)
+
+// tables holds the styles for one kind of system.
+type tables struct {
+	search, soak weights[*style]
+	fixed        weights[*style] // for either, if the faults do not vary
 }
 
 // A load is how clients use the store on real nodes, and in the simulation.
@@ -59,6 +77,7 @@ const (
 	someDefault thresholds = iota // half of them keep their default
 	allVaried                     // with its defaults, a store never fills a log in a short run
 	manyLowest                    // half of them are at their lower bound
+	lowLimits                     // see [runspec.Options.WithLowLimits]
 )
 
 type values = systemfile.Values

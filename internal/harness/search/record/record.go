@@ -50,7 +50,7 @@ type Soak struct {
 	Seeds string `json:"seeds,omitempty"`
 	// Generation says how the runs follow from the seed. A release cannot resume a later one.
 	Generation int `json:"generation,omitempty"`
-	// Time is the limit after which no new run starts; 0 means none.
+	// Time is the limit for the whole soak; 0 means none.
 	Time    history.Duration  `json:"time"`
 	Wanted  int               `json:"wanted"` // maximum number of runs; 0 means no limit
 	Flags   map[string]string `json:"flags"`  // the command-line flags, by name
@@ -65,7 +65,7 @@ type Soak struct {
 	Verdict checker.Verdict `json:"verdict"` // see docs/guides/soak.md
 	Reason  string          `json:"reason"`  // why, in a sentence
 	Counts  Counts          `json:"counts"`
-	// Shrinking is the time spent on shrinking failures, summed over all jobs.
+	// Shrinking is the cost of shrinking failures, measured like that of a [Run].
 	Shrinking history.Duration `json:"shrinking,omitempty"`
 	// Failures has the findings, the one with the most runs first.
 	Failures []Group `json:"failures"`
@@ -145,6 +145,13 @@ type Run struct {
 	Took      history.Duration `json:"took,omitempty"`   // including the check
 	Length    history.Duration `json:"length,omitempty"` // by the run's own clock
 	Succeeded int              `json:"succeeded"`        // operations
+	// Source names the sequence of runs that it belongs to, and Turn is its place there, from 0.
+	Source string `json:"source,omitempty"`
+	Turn   int    `json:"turn,omitempty"`
+	// Cost estimates its CPU time in the simulation, and is its length on real nodes.
+	Cost history.Duration `json:"cost,omitempty"`
+	// Discovered counts the behaviours and crash states that no earlier run had shown or tried.
+	Discovered int `json:"discovered,omitempty"`
 	// Disk and Options are those of the run's [history.Test]. Earlier releases did not record them.
 	Disk    string            `json:"disk,omitempty"`
 	Options map[string]string `json:"options,omitempty"`

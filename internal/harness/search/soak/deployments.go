@@ -10,12 +10,16 @@ import (
 // otherEvery is how often a soak of the reference node runs another of its deployments.
 const otherEvery = 5
 
+func (s Series) hasDeployments() bool {
+	return s.Deployments && !s.OnWasm() && s.Cluster != history.Kubernetes && s.Options.System == runspec.ReferenceSystems[0]
+}
+
 // deployment returns the series that has run number n, and the run's number in it. If they may,
 // the reference node's other deployments take turns at every fifth run.
 func (s Series) deployment(n int) (Series, int, error) {
 	others := runspec.ReferenceSystems[1:]
 	switch {
-	case !s.Deployments, s.OnWasm(), s.Cluster == history.Kubernetes, s.Options.System != runspec.ReferenceSystems[0]:
+	case !s.hasDeployments():
 		return s, n, nil
 	case n%otherEvery != 0:
 		return s, n - n/otherEvery, nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -46,27 +45,11 @@ func (s Series) Enumeration(states *crashstate.Enumeration, p part.Part) (*Enume
 	return &Enumeration{series: s, part: p, record: states, planner: crashes.NewPlanner(setups, states)}, err
 }
 
-// headStart is how long the enumeration has a soak to itself. Then it gets a third of the time.
-const headStart = 3 * time.Minute
+// available reports whether the enumeration can start a run now.
+func (e *Enumeration) available() bool { return e != nil && !e.running() && !e.planner.Finished() }
 
-// due reports whether the next run of a soak with some jobs belongs to the enumeration. A short
-// soak keeps some of its runs or its time for other faults.
-func (e *Enumeration) due(s *record.Soak, jobs int) bool {
-	switch {
-	case e == nil || e.running() || e.planner.Finished():
-		return false
-	case e.series.OnlyStates || e.planner.Narrowing():
-		return true
-	case s.Wanted > 0 && e.record.Runs >= s.Wanted/2:
-		return false
-	}
-	start, own := headStart, time.Duration(e.record.Took)
-	if s.Time > 0 {
-		start = min(start, time.Duration(s.Time)/2)
-	}
-	others := time.Duration(jobs)*time.Duration(s.Worked) - own - time.Duration(s.Shrinking)
-	return own < start+others/2
-}
+// only reports whether the soak has no other runs.
+func (e *Enumeration) only() bool { return e != nil && e.series.OnlyStates }
 
 // running reports whether a run of the enumeration is in progress. There is at most one, since its
 // result decides what the next one tries.
@@ -113,5 +96,7 @@ func (e *Enumeration) learn(run *record.Run, loaded *history.Run) {
 	case record.OutcomeInvalid:
 		result.Verdict = checker.Invalid
 	}
+	tried := e.record.Counts().Tried()
 	e.planner.Learn(result)
+	run.Discovered += max(0, e.record.Counts().Tried()-tried)
 }

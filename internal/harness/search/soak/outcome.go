@@ -35,7 +35,7 @@ func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
 		dir = s.find(run)
 	}
 	defer func() { s.Enumeration.learn(run, loaded) }()
-	stopped := e.err != nil && ctx.Err() != nil
+	stopped := e.err != nil && e.stopped != nil
 	switch {
 	case stopped:
 		run.Outcome, run.Reason = record.OutcomeInterrupted, "the run was stopped as it was starting"
@@ -58,7 +58,12 @@ func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
 		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
 	}
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
-	s.addReach(run.Number, loaded)
+	run.Cost = history.Duration(trial.Cost(loaded))
+	defer func() {
+		if run.Outcome != record.OutcomeInterrupted || !errors.Is(e.stopped, errTimeUp) { // or it may be discarded
+			s.addReach(run, loaded)
+		}
+	}()
 	report, err := reports.ReadResults(dir)
 	if errors.Is(err, fs.ErrNotExist) && e.err != nil {
 		report, err = judgeKilled(context.WithoutCancel(ctx), dir)

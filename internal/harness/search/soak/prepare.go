@@ -146,11 +146,14 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 // New returns the soak of a prepared series in a directory, which continues a record. It still
 // needs its pool, log and limits.
 func New(series Series, dir string, r *record.Soak, p part.Part) (*Soak, error) {
-	s := &Soak{Dir: dir, Record: r, Part: p, Draw: series.Run}
+	sources, err := series.sources()
+	if err != nil {
+		return nil, err
+	}
+	s := &Soak{Dir: dir, Record: r, Part: p, Sources: sources}
 	if r.Workloads = series.Workloads; r.IsSearch() {
 		return s, nil
 	}
-	var err error
 	if s.Enumeration, err = series.Enumeration(&r.Enumeration, p); err != nil {
 		return nil, err
 	}

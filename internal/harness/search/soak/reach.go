@@ -5,6 +5,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/harness/search/record"
 	"rift/internal/history/behaviour"
 	"rift/nemesis"
 )
@@ -19,7 +20,7 @@ func load(dir string) *history.Run {
 
 // addReach adds what a run has reached to the record: crash points, behaviours, rare
 // situations and faults.
-func (s *Soak) addReach(number int, run *history.Run) {
+func (s *Soak) addReach(entry *record.Run, run *history.Run) {
 	s.Record.Points = s.Record.Points.Merge(run.Points)
 	for i := range s.Record.Points {
 		s.Record.Points[i].First = 0 // it means nothing across runs
@@ -27,9 +28,11 @@ func (s *Soak) addReach(number int, run *history.Run) {
 	s.Record.Functions = s.Record.Functions.Merge(run.Simulation.Coverage)
 	s.Record.Gaps = s.Record.Gaps.Merge(run.Simulation.Gaps)
 	if !s.Record.IsSearch() { // its length is given
+		known := len(s.Record.Behaviours)
 		for _, b := range behaviour.Of(run) {
-			s.Record.AddBehaviour(b, number)
+			s.Record.AddBehaviour(b, entry.Number)
 		}
+		entry.Discovered = len(s.Record.Behaviours) - known
 	}
 	if trace, err := checker.ReadTrace(run.Logs); err == nil && len(trace) > 0 { // only reference nodes have one
 		met := checker.Met(run, trace)

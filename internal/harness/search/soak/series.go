@@ -12,7 +12,7 @@ import (
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
-const Generation = 5
+const Generation = 6
 
 // Series generates the runs of a soak or a search.
 type Series struct {
@@ -33,6 +33,8 @@ type Series struct {
 type Run struct {
 	Test    history.Test
 	Program string   // --bin
+	Source  string   // see [record.Run]
+	Turn    int      // likewise
 	Style   string   // how its faults were picked; may be empty
 	Faults  []string // kinds that are planned
 	States  int      // how many crash states it is meant to try
@@ -50,7 +52,7 @@ func (r Run) record(number int) record.Run {
 	t := r.Test
 	return record.Run{
 		Number: number, Workload: t.Workload, Seed: t.Seed, Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
-		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States,
+		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States, Source: r.Source, Turn: r.Turn,
 	}
 }
 

@@ -3,6 +3,7 @@ package soak
 import (
 	"cmp"
 	"context"
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
@@ -12,29 +13,31 @@ import (
 	"rift/internal/harness/repro/shrinker"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/record"
+	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
-// A soak shrinks failures to learn which of them are the same bug. That takes a limited share of
-// its time. A failure that no finding explains may use that time in advance, and the others may
-// not.
+// A soak shrinks failures to learn which of them are the same bug. It measures that in costs, as it
+// does runs, and only the end of its time depends on the clock.
 const (
-	minShrinkTime = 30 * time.Second // for a whole soak, however short
-	// One failure gets as long as this many of its runs, within some limits.
-	shrinkRuns               = 30
+	// A failure is shrunk only while all shrinking so far has cost less than a fraction of all
+	// runs: a third for one that no finding explains, and a tenth for any other.
+	newShare, knownShare = 3, 10
+	// One failure gets the cost of this many of its runs, within some limits. Each further attempt
+	// at a finding gets twice as much.
+	shrinkRuns               = 20
 	minBudget, maxBudget     = 30 * time.Second, 10 * time.Minute
-	uselessBudget            = 5 * time.Second
 	maxAttempts, sampleRatio = 3, 4
-	// Until the last run has begun, one failure gets at most a quarter of the time for shrinking,
-	// and waits if that is too short for four of its runs.
-	failureShare, minShrinkRuns = 4, 4
+	// Shrinking usually takes as long as this many of the failure's runs.
+	usualShrinkRuns = 8
 )
 
 // shrinking is the shrinking of a failure.
 type shrinking struct {
 	record.Place
-	budget time.Duration
-	began  time.Time
+	budget  time.Duration // of its cost
+	decides bool          // the soak's exit code depends on it, so it must finish
+	pool    *trial.Pool
 }
 
 // How much shrinking a failure is likely to show.
@@ -42,7 +45,8 @@ const (
 	nothingNew = iota
 	anotherSample
 	newFaults   // its run had a kind of fault that no shrunk run with its violation had
-	unexplained // it belongs to no finding that has been shrunk
+	unfinished  // earlier attempts at its finding have run out of time
+	unexplained // nothing like it has been tried
 )
 
 // nextShrink returns the failure that should be shrunk now, if a job is free. Usually only one is
@@ -53,26 +57,63 @@ func (s *Soak) nextShrink(free bool) (next shrinking, ok bool) {
 		return next, false
 	}
 	if place, ok := s.nextDoubtful(); ok {
-		return shrinking{place, budgetFor(s.run(place.Run), maxBudget), time.Now()}, true
+		return shrinking{Place: place, budget: budgetFor(s.run(place.Run), maxAttempts-1), decides: true}, true
 	}
-	if len(s.shrinking) > 0 || s.Wanted() && s.Enumeration.narrowing() {
+	if len(s.shrinking) > 0 || s.overtime() {
 		return next, false
 	}
-	longest := s.longestShrink()
-	place, promise := s.mostPromising(longest / minShrinkRuns)
-	if promise == nothingNew || promise != unexplained && !s.Wanted() {
+	best := s.mostPromising()
+	if best.promise == nothingNew || !s.affords(best) {
 		return next, false
 	}
-	left, budget := s.shrinkTime(promise == unexplained), budgetFor(s.run(place.Run), longest)
-	if left < uselessBudget || promise != unexplained && left < budget/2 {
-		return next, false
-	}
-	return shrinking{place, min(budget, left), time.Now()}, true
+	return shrinking{Place: best.Place, budget: budgetFor(s.run(best.Run), best.attempts)}, true
 }
 
-// budgetFor returns how long a failure of a run may be shrunk.
-func budgetFor(run *record.Run, longest time.Duration) time.Duration {
-	return min(max(shrinkRuns*time.Duration(run.Took), minBudget), longest)
+// budgetFor returns what shrinking a failure of a run may cost, after some attempts at its finding.
+func budgetFor(run *record.Run, attempts int) time.Duration {
+	return min(max(shrinkRuns*costOf(*run), minBudget)<<min(attempts, maxAttempts), maxBudget)
+}
+
+// costOf returns the cost of a run. Earlier releases recorded only its time.
+func costOf(run record.Run) time.Duration { return time.Duration(cmp.Or(run.Cost, run.Took)) }
+
+// affords reports whether it is time to shrink a failure. A new one waits for the soak's opening
+// runs, unless other jobs continue with those or the soak is about to end.
+func (s *Soak) affords(c candidate) bool {
+	var searched time.Duration
+	for _, run := range s.Record.Runs {
+		searched += costOf(run)
+	}
+	used := time.Duration(s.Record.Shrinking)
+	left, limited := s.timeLeft()
+	opening := s.opening()
+	switch {
+	case !s.Wanted():
+		return c.promise >= unfinished && used < max(searched/newShare, minBudget)
+	case c.promise != unexplained:
+		return !opening && used < searched/knownShare
+	case limited && left <= min(usualShrinkRuns*c.waiting, time.Duration(s.Record.Time)/2):
+		return true
+	case s.Enumeration.narrowing() && s.narrowsNewFailure(): // its result is cheaper to shrink
+		return false
+	}
+	return used < searched/newShare && (!opening || s.Pool.Jobs > 1)
+}
+
+// narrowsNewFailure reports whether the enumeration is looking for the state behind a failure that
+// has not been shrunk. That is part of shrinking it, so it goes before all but the opening runs.
+func (s *Soak) narrowsNewFailure() bool {
+	if !s.Enumeration.narrowing() {
+		return false
+	}
+	for _, run := range slices.Backward(s.Record.Runs) {
+		if run.States > 0 && run.Outcome == record.OutcomeInvalid {
+			return slices.ContainsFunc(s.Record.Failures, func(g record.Group) bool {
+				return g.Example.Shrunk == "" && slices.Contains(g.Runs, run.Number)
+			})
+		}
+	}
+	return false
 }
 
 // nextDoubtful returns a failure that may be one of those listed as known. The exit code depends on
@@ -110,45 +151,17 @@ func (s *Soak) shrinkingOf(run int) int {
 	return slices.IndexFunc(s.shrinking, func(one shrinking) bool { return one.Run == run })
 }
 
-// shrinkShare returns how much of some time is for shrinking: a sixth, since the search needs the
-// rest, but a third of a short time, in which a sixth would explain nothing.
-func shrinkShare(total time.Duration) time.Duration {
-	const short = 9 * time.Minute
-	return max(total/6, min(total, short)/3)
-}
-
-// longestShrink returns the most time that one failure may get now. The limit keeps time for
-// failures that are yet to come, and keeps a slow one from holding up the search.
-func (s *Soak) longestShrink() time.Duration {
-	limit := time.Duration(s.Record.Time)
-	if limit == 0 || !s.Wanted() {
-		return maxBudget
-	}
-	return min(max(shrinkShare(time.Duration(s.Pool.Jobs)*limit)/failureShare, minBudget), maxBudget)
-}
-
-// shrinkTime returns how much time is left for shrinking, with or without an advance.
-func (s *Soak) shrinkTime(advance bool) time.Duration {
-	r := s.Record
-	used, limit := time.Duration(r.Shrinking), time.Duration(r.Time)
-	spent := used
-	for _, run := range r.Runs {
-		spent += time.Duration(run.Took)
-	}
-	left := shrinkShare(spent) - used
-	if limit > 0 && advance {
-		overtime := limit + shrinkShare(limit) - time.Duration(r.Worked)
-		left = min(shrinkShare(time.Duration(s.Pool.Jobs)*limit)-used, overtime)
-	}
-	if advance {
-		return max(left, minShrinkTime-used)
-	}
-	return left
+// A candidate is a failure that may be shrunk.
+type candidate struct {
+	record.Place
+	promise  int
+	attempts int           // at its finding, none of which has finished
+	waiting  time.Duration // the time of one run for each unexplained finding
 }
 
 // mostPromising returns the failure that is most worth shrinking. Among equals, that is the one
-// whose run was the quickest. While runs remain, it skips those that took longer than slowest.
-func (s *Soak) mostPromising(slowest time.Duration) (best record.Place, promise int) {
+// whose run was the cheapest.
+func (s *Soak) mostPromising() (best candidate) {
 	failures, places := s.Record.AllFailures()
 	tried := func(i int) bool { return slices.Contains(s.run(places[i].Run).Tried, places[i].Index) }
 	type pair struct {
@@ -167,6 +180,7 @@ func (s *Soak) mostPromising(slowest time.Duration) (best record.Place, promise 
 			seen[p] = seen[p] || tried(i)
 		}
 	}
+	var waiting time.Duration
 	for _, g := range s.Record.Failures {
 		attempts, sampled := 0, 1 // a finding is sampled again whenever it has grown fourfold
 		for _, i := range g.Members {
@@ -174,35 +188,47 @@ func (s *Soak) mostPromising(slowest time.Duration) (best record.Place, promise 
 				attempts, sampled = attempts+1, min(sampled*sampleRatio, len(failures)+1)
 			}
 		}
+		var own candidate
 		for _, i := range g.Members {
-			run, p := s.run(places[i].Run), nothingNew
+			run, c := s.run(places[i].Run), candidate{Place: places[i]}
 			switch {
 			case tried(i) || run.Thinned || run.Dir == "" || len(run.Failures) == 0:
-			case time.Duration(run.Took) > slowest && s.Wanted() && s.Record.Time > 0:
+			case !g.Example.Minimal && attempts == 0:
+				c.promise = unexplained
 			case !g.Example.Minimal && attempts < maxAttempts:
-				p = unexplained
+				c.promise, c.attempts = unfinished, attempts
 			case slices.ContainsFunc(pairsOf(i), func(p pair) bool { return !seen[p] }):
-				p = newFaults
+				c.promise = newFaults
 			case len(g.Members) >= sampled:
-				p = anotherSample
+				c.promise = anotherSample
 			}
-			if p != nothingNew && (p > promise || p == promise && cheaper(run, s.run(best.Run))) {
-				best, promise = places[i], p
-			}
+			own = s.better(own, c)
+		}
+		if best = s.better(best, own); own.promise == unexplained {
+			waiting += time.Duration(s.run(own.Run).Took)
 		}
 	}
-	return best, promise
+	best.waiting = waiting
+	return best
+}
+
+// better returns the candidate that should be shrunk first.
+func (s *Soak) better(a, b candidate) candidate {
+	if b.promise > a.promise || b.promise == a.promise && b.promise != nothingNew && cheaper(s.run(b.Run), s.run(a.Run)) {
+		return b
+	}
+	return a
 }
 
 // cheaper reports whether a run is probably quicker to shrink than another.
 func cheaper(a, b *record.Run) bool {
-	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(a.Took, b.Took)) < 0
+	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(costOf(*a), costOf(*b))) < 0
 }
 
 // shrinkOptions returns the options with which a failure is shrunk.
 func (s *Soak) shrinkOptions(one shrinking) shrinker.Options {
 	o := shrinker.Options{
-		Pool: s.Pool.Share(), Budget: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
+		Pool: one.pool, Budget: math.MaxInt64, Cost: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
 		Soak: filepath.Base(s.Dir), Findings: s.Record.Findings(),
 	}
 	if s.Pool.Cluster == history.Simulated {
@@ -225,10 +251,10 @@ func shrink(ctx context.Context, dir string, o shrinker.Options) error {
 }
 
 // noteShrink records the result of shrinking a failure of a run.
-func (s *Soak) noteShrink(ctx context.Context, run *record.Run, e exit) {
+func (s *Soak) noteShrink(_ context.Context, run *record.Run, e exit) {
 	one := s.shrinking[s.shrinkingOf(run.Number)]
-	s.Record.Shrinking += history.Duration(time.Since(one.began))
-	if ctx.Err() == nil { // or it is tried again when the soak is resumed
+	s.Record.Shrinking += history.Duration(one.pool.Spent())
+	if e.stopped == nil { // or it is tried again when the soak is resumed
 		run.Tried = append(run.Tried, one.Index)
 	}
 	if report, err := reports.ReadResults(s.folder(run)); err == nil {

@@ -40,11 +40,11 @@ type Soak struct {
 	Pool   *trial.Pool // runs the tests, and gets a line for each
 	Limits Limits
 	Log    *slog.Logger
-	// Draw returns run number n, from 1. The same number gives the same run.
-	Draw func(n int) (Run, error)
+	// Sources generate the runs. A search has one.
+	Sources []Source
 	// Basics returns run number n with only some kinds of fault. It may be nil.
 	Basics func(n int, kinds []string) (Run, error)
-	// Enumeration adds runs between those of Draw. It may be nil.
+	// Enumeration adds runs between those of the sources. It may be nil.
 	Enumeration *Enumeration
 
 	lock      *os.File
@@ -96,8 +96,6 @@ func (s *Soak) Wanted() bool {
 	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (!s.overtime() || s.owesBasics()) &&
 		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.givesUp() && !s.Enumeration.exhausted()
 }
-
-func (s *Soak) overtime() bool { return s.Record.Time > 0 && s.Record.Worked >= s.Record.Time }
 
 // basicStyle is the style of the run that [Soak.Basics] returns.
 const basicStyle = "basic faults"

@@ -17,14 +17,14 @@ const (
 	recentRuns  = 1000 // are looked at
 )
 
-// draw returns the next random run that is worth running. drawn is how many such runs came before.
-func (s *Soak) draw(drawn int) (Run, error) {
-	avoid := s.avoidable()
-	for skips := 0; ; skips++ {
-		run, err := s.Draw(s.Part.Number(drawn + s.Record.Skipped()))
+// draw returns the next run of a source that is worth running.
+func (s *Soak) draw(from Source) (Run, error) {
+	avoid, first := s.avoidable(), nextTurn(s.Record.Runs, from.Name)
+	for turn := first; ; turn++ {
+		run, err := from.Run(s.Part.Number(turn))
 		has := conditionsOf(run.record(0))
 		at := slices.IndexFunc(avoid, func(a record.Avoidance) bool { return includes(has, a.Conditions) })
-		if err != nil || at < 0 || run.Test.Seed%keepOneIn == 0 || skips == maxSkips {
+		if run.Turn = turn; err != nil || at < 0 || run.Test.Seed%keepOneIn == 0 || turn == first+maxSkips {
 			return run, err
 		}
 		s.Record.AddAvoidance(avoid[at])

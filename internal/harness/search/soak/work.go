@@ -47,6 +47,7 @@ type exit struct {
 	shrinks bool
 	made    trial.Outcome
 	err     error // why the run may lack a verdict
+	stopped error // why its context has ended, if it has
 }
 
 // runAll keeps each job busy for as long as there are failures to shrink, or further runs are
@@ -54,18 +55,32 @@ type exit struct {
 // lock.
 func (s *Soak) runAll(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
+	limited, cancel := s.untilTimeUp(running)
+	defer cancel()
 	exits := make(chan exit, s.Pool.Jobs)
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
 	defer stop() // after an error, some runs are still in progress
+	start := func(mustFinish bool, job func(context.Context) exit) {
+		ctx := limited
+		if mustFinish {
+			ctx = running
+		}
+		jobs.Go(func() {
+			e := job(ctx)
+			e.stopped = context.Cause(ctx)
+			exits <- e
+		})
+	}
 	before, began := time.Duration(s.Record.Worked), time.Now()
 	for busy := 0; ; {
 		s.showProgress()
 		free := busy < s.Pool.Jobs && ctx.Err() == nil
 		if next, ok := s.nextShrink(free); ok {
+			next.pool = s.Pool.Share()
 			s.shrinking, busy = append(s.shrinking, next), busy+1
 			dir, o := s.folder(s.run(next.Run)), s.shrinkOptions(next)
-			jobs.Go(func() { exits <- exit{number: next.Run, shrinks: true, err: shrink(running, dir, o)} })
+			start(next.decides, func(ctx context.Context) exit { return exit{number: next.Run, shrinks: true, err: shrink(ctx, dir, o)} })
 			continue
 		}
 		if free && s.Wanted() && !s.Enumeration.blocks() {
@@ -74,9 +89,9 @@ func (s *Soak) runAll(ctx context.Context) error {
 				return err
 			}
 			busy++
-			jobs.Go(func() {
-				made, err := s.Pool.Run(running, t)
-				exits <- exit{number: number, made: made, err: err}
+			start(s.mustFinish(s.run(number)), func(ctx context.Context) exit {
+				made, err := s.Pool.Run(ctx, t)
+				return exit{number: number, made: made, err: err}
 			})
 			continue
 		}
@@ -94,6 +109,9 @@ func (s *Soak) runAll(ctx context.Context) error {
 		run := s.run(e.number)
 		note(ctx, run, e)
 		s.Record.Worked = history.Duration(before + time.Since(began))
+		if !e.shrinks && errors.Is(e.stopped, errTimeUp) && s.expendable(run) {
+			finish = s.discard
+		}
 		if err := finish(run); err != nil {
 			return err
 		}
@@ -173,23 +191,6 @@ func (s *Soak) inputs(number int) string {
 		name += fmt.Sprint("-", s.Record.Started.UnixNano())
 	}
 	return filepath.Join(s.Dir, name)
-}
-
-// next returns the run with a number.
-func (s *Soak) next(number int) (Run, error) {
-	switch {
-	case s.Record.IsSearch():
-		return s.Draw(number)
-	case s.overtime():
-		return s.Basics(number, s.Record.Untried())
-	case s.Enumeration.due(s.Record, s.Pool.Jobs):
-		return s.Enumeration.next(number)
-	}
-	others := len(s.Record.Runs) - s.Record.Enumeration.Runs
-	if s.Enumeration.running() {
-		others--
-	}
-	return s.draw(others)
 }
 
 // ended makes room on the disk after a run, saves the record, and reports the run.

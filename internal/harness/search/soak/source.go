@@ -1,0 +1,107 @@
+package soak
+
+import (
+	"fmt"
+	"slices"
+
+	"rift/harness/history"
+	"rift/internal/harness/search/pick"
+	"rift/internal/harness/search/record"
+)
+
+// A Source is a sequence of runs. A soak divides its time among its sources.
+type Source struct {
+	Name    string
+	Weight  int // see [pick.Style]
+	Opening int // likewise
+	// Run returns its run number n, from 1. The same number gives the same run.
+	Run func(n int) (Run, error)
+}
+
+// statesSource stands for the [Enumeration] among a soak's sources.
+var statesSource = Source{Name: "crash states", Weight: 10, Opening: 1}
+
+// sources returns a source for each style of a soak. A search has a single one without a name, and
+// so does a soak without styles.
+func (s Series) sources() ([]Source, error) {
+	filled, err := s.filled()
+	if err != nil {
+		return nil, err
+	}
+	filled.Options.Swarm = true
+	styles, err := filled.Styles()
+	if s.Seeds != nil || len(styles) == 0 {
+		return []Source{{Weight: 2 * statesSource.Weight, Run: s.Run}}, err
+	}
+	var all []Source
+	total := 0
+	for _, st := range styles {
+		all = append(all, Source{st.Name, st.Weight, st.Opening, func(n int) (Run, error) { return filled.runOf(st, n) }})
+		total += st.Weight
+	}
+	if s.hasDeployments() {
+		all = append(all, Source{Name: "deployments", Weight: total / (otherEvery - 1), Run: func(n int) (Run, error) { return s.Run(n * otherEvery) }})
+	}
+	return all, nil
+}
+
+// runOf returns run number n of a style.
+func (s Series) runOf(st pick.Style, n int) (Run, error) {
+	seed := history.Rand(s.Options.Seed, fmt.Sprintf("soak/%s/%d", st.Name, n)).Uint32()
+	o, err := s.RunOf(st, uint64(n-1), int64(seed))
+	if err != nil {
+		return Run{}, err
+	}
+	run, err := s.describe(o)
+	run.Style = st.Name
+	return run, err
+}
+
+// sources returns those that can start a run now.
+func (s *Soak) sources() []Source {
+	if e := s.Enumeration; e.available() {
+		return slices.Insert(slices.Clone(s.Sources), min(statesPlace, len(s.Sources)-1), statesSource)
+	}
+	return s.Sources
+}
+
+// opening reports whether some of the soak's opening runs have yet to begin.
+func (s *Soak) opening() bool {
+	_, left := nextOpening(s.sources(), s.Record.Runs)
+	return left && !s.Enumeration.only()
+}
+
+// statesPlace is how many sources come before the enumeration in the opening.
+const statesPlace = 3
+
+// next returns the run with a number.
+func (s *Soak) next(number int) (run Run, err error) {
+	var from Source
+	switch {
+	case s.Record.IsSearch():
+		return s.Sources[0].Run(number)
+	case s.overtime() && s.owesBasics():
+		return s.Basics(number, s.Record.Untried())
+	case s.Enumeration.only(), s.Enumeration.available() && s.narrowsNewFailure() && !s.opening():
+		from = statesSource
+	default:
+		from = schedule(s.sources(), s.Record.Runs)
+	}
+	if from.Name == statesSource.Name {
+		run, err = s.Enumeration.next(number)
+	} else {
+		run, err = s.draw(from)
+	}
+	run.Source = from.Name
+	return run, err
+}
+
+// nextTurn returns how many runs of a source have begun or were skipped.
+func nextTurn(runs []record.Run, source string) (turn int) {
+	for _, r := range runs {
+		if r.Source == source {
+			turn = max(turn, r.Turn) + 1
+		}
+	}
+	return turn
+}

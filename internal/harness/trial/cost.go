@@ -1,0 +1,31 @@
+package trial
+
+import (
+	"time"
+
+	"rift/harness/history"
+)
+
+// The CPU time that a simulated run typically takes, apart from [history.Simulation.Work].
+const (
+	runCost   = 300 * time.Millisecond // to start and check it
+	eventCost = 100 * time.Microsecond // to record and check an event of its history
+	wasmCost  = 500 * time.Microsecond // for each event, on WebAssembly nodes
+)
+
+// Cost returns what a run has taken: its length on real nodes, and an estimate of its CPU time in
+// the simulation. Neither depends on how busy the machine is.
+func Cost(run *history.Run) time.Duration {
+	events := time.Duration(len(run.History))
+	switch {
+	case run.Test.Cluster != history.Simulated:
+		return max(run.Length(), time.Second)
+	case run.Test.OnWasm():
+		return runCost + events*wasmCost
+	}
+	return runCost + events*eventCost + time.Duration(run.Simulation.Work)
+}
+
+// Spent returns the [Cost] of the trials that have run through this pool. It leaves out those of
+// the pools that [Pool.Share] has returned.
+func (p *Pool) Spent() time.Duration { return time.Duration(p.spent.Load()) }
