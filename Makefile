@@ -4,8 +4,8 @@ SHELL        := /bin/bash
 GO           ?= go
 BIN          := bin
 RIFT         := $(BIN)/rift
+SCORE        := cmd/internal/dev/score
 SYSTEMS      := etcd-server redis-server
-TOOLS_etcd   := etcd-client
 SYSTEMS_TIME ?= 60s
 CHAOS_TIME   ?= 30s
 CHAOS_SEED   ?=
@@ -19,6 +19,8 @@ ENGINES      ?= trixie forky podman
 RIFT_KUBE_BIN?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/rift/kubernetes
 KUBE_TESTS   ?=
 SUITES       ?=
+EARLIER      ?=
+QUICK        ?=
 FAULT_TRIALS ?= 20
 BUG_TIME     ?= 45s
 FUZZ_TIME    ?= 20s
@@ -47,7 +49,7 @@ LDFLAGS      = $(STRIP) -X 'rift/internal/base/build.stamp=$(COMMIT)' $(if $(VER
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help rift build wasm programs install package systems stores gallery test test-all race suites ids fuzz lint chaos soak coverage mutants searchbench bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
+.PHONY: help rift build wasm programs install package systems stores score test test-all race suites ids fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
@@ -99,14 +101,18 @@ systems: $(SYSTEMS:%-server=$(BIN)/systems/%) ## unpack Debian's etcd and redis 
 
 # Unpacks a server's package and its missing dependencies. Nothing is installed, so no service starts.
 # If the package lists are missing or stale, it updates them, which needs root.
+$(BIN)/systems/%: PACKAGES = $*-server
+$(BIN)/systems/etcd: PACKAGES = etcd-server etcd-client
+$(BIN)/systems/rocksdb: PACKAGES = librocksdb-dev libcpp-httplib-dev nlohmann-json3-dev
+$(BIN)/systems/tarantool: PACKAGES = tarantool
 $(BIN)/systems/%:
 	@command -v apt-get dpkg-deb >/dev/null || { \
-	  echo "make: $* is taken from Debian's package $*-server, and this machine has no apt-get; install $* in another way, or name its program with --bin" >&2; exit 1; }
+	  echo "make: $* is taken from Debian's package $(firstword $(PACKAGES)), and this machine has no apt-get; install $* in another way, or name its program with --bin" >&2; exit 1; }
 	@rm -rf $@.part && mkdir -p $@.part/deb
-	@get() { packages=$$(apt-get -s -qq --no-install-recommends install $*-server $(TOOLS_$*) | awk '/^Inst/ { print $$2 }') && \
-	  apt-get -qq -o APT::Sandbox::User=root download $*-server $(TOOLS_$*) $$packages; }; \
+	@get() { packages=$$(apt-get -s -qq --no-install-recommends install $(PACKAGES) | awk '/^Inst/ { print $$2 }') && \
+	  apt-get -qq -o APT::Sandbox::User=root download $(PACKAGES) $$packages; }; \
 	  cd $@.part/deb && { get 2>/dev/null || { apt-get -qq update && get; }; } || { \
-	  echo "make: Debian's package $*-server is not available; install $* in another way, or name its program with --bin" >&2; exit 1; }
+	  echo "make: Debian's package $(firstword $(PACKAGES)) is not available; install $* in another way, or name its program with --bin" >&2; exit 1; }
 	@for deb in $@.part/deb/*.deb; do dpkg-deb -x $$deb $@.part || exit 1; done
 	@rm -r $@.part/deb && mv $@.part $@ && echo $@
 
@@ -138,7 +144,7 @@ $(foreach library,$(LIBRARIES),$(eval $(call library_release,$(subst =, ,$(libra
 SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 
 # Packages that `test` does not even link: all their tests are long, or they are tools for measuring Rift itself.
-LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|gallery|kubelab|machines|mutants))$$
+LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|kubelab|machines|mutants|score))$$
 
 # Without the race detector, the tests use the simulation engine of `build`. They share its compiled packages and, once they know its
 # version, its compiled node. With the race detector, each process would sleep for a second at its end unless told otherwise.
@@ -192,7 +198,7 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 	GOOS=darwin GOARCH=arm64 $(GO) build ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
 	$(GO) tool staticcheck ./...
-	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest; do \
+	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers; do \
 	  (cd $$module && $(GO) vet ./... && $$staticcheck ./...) || exit 1; done
 	@unformatted=$$($(GO) tool gofumpt -l $$(git ls-files -co --exclude-standard '*.go')); \
 	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi
@@ -215,17 +221,44 @@ coverage: ## measure the share of the node's statements that a night's soak reac
 mutants: build ## measure the share of small mistakes in the node that a search finds: docs/node/testing.md
 	$(GO) run ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants -jobs $(CORES) $(MUTANTS_FLAGS)
 
-searchbench: build systems stores $(BIN)/rift-a4442b2 ## measure the cost and the yield of simulated runs beside an earlier release
-	$(GO) run ./cmd/internal/dev/searchbench -rift $(RIFT) -earlier $(BIN)/rift-a4442b2 -dir $(BIN)/searchbench $(SEARCHBENCH_FLAGS)
-
 # Rift as of a commit, without the WebAssembly node.
 $(BIN)/rift-%:
 	@rm -rf $@.part && mkdir -p $@.part && git archive $* | tar -x -C $@.part
 	cd $@.part && $(GO) build -buildvcs=false -o ../rift-$* ./cmd/rift
 	@rm -r $@.part
 
-gallery: build ## measure how soon a soak finds documented bugs of other stores: docs/internals/gallery.md
-	$(GO) run ./cmd/internal/dev/gallery -rift $(RIFT) -dir $(BIN)/gallery $(GALLERY_FLAGS)
+# EARLIER is a commit to compare with. QUICK=1 takes at most about 30 CPU minutes for each build.
+score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real and planted bugs: docs/internals/score.md
+	$(GO) run ./$(SCORE) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -dir $(BIN)/score/results -jobs $(CORES) \
+	  $(if $(QUICK),-seeds 1 -cpu 1m -controls 30s) $(SCORE_FLAGS)
+
+$(BIN)/score/planted-raft: $(wildcard $(SCORE)/planted/raft/*.[ch])
+	@mkdir -p $(@D)
+	$(CC) -O1 -o $@ $(SCORE)/planted/raft/*.c -lpthread
+
+$(BIN)/score/planted-quorum: $(wildcard $(SCORE)/planted/quorum/*.go)
+	$(GO) build -o $@ ./$(SCORE)/planted/quorum
+
+# The program finds Debian's libraries where they were unpacked.
+$(BIN)/score/rocksdb: USR = $(realpath $(BIN))/systems/rocksdb/usr
+$(BIN)/score/rocksdb: LIBS = $(USR)/lib $(USR)/lib/$(shell $(CXX) -print-multiarch)
+$(BIN)/score/rocksdb: $(SCORE)/servers/rocksdb/server.cc | $(BIN)/systems/rocksdb
+	@mkdir -p $(@D)
+	$(CXX) -std=c++17 -O1 -o $@ $< -I$(USR)/include $$(grep -o -- '-D[A-Z_]*' $(lastword $(LIBS))/pkgconfig/cpp-httplib.pc) \
+	  -Wl,--disable-new-dtags $(foreach dir,$(LIBS),-L$(dir) -Xlinker -rpath=$(dir)) -lrocksdb -lcpp-httplib -lpthread
+
+# One of the score's servers with a release of its library, such as bin/score/buntdb-1.2.0.
+SERVERS := badger2=github.com/dgraph-io/badger/v2 buntdb=github.com/tidwall/buntdb nutsdb0=github.com/xujiajun/nutsdb \
+  nutsdb1=github.com/nutsdb/nutsdb pogreb=github.com/akrylysov/pogreb raft=github.com/hashicorp/raft \
+  raftwal=github.com/hashicorp/raft-wal rosedb=github.com/rosedblabs/rosedb/v2
+$(BIN)/score/%: SERVER = $(firstword $(subst -, ,$*))
+$(BIN)/score/%: RELEASE = $(patsubst $(SERVER)=%,%,$(filter $(SERVER)=%,$(SERVERS)))@v$(patsubst $(SERVER)-%,%,$*)
+$(BIN)/score/%: MODFILE = -C $(SCORE)/servers -modfile=$(abspath $@).part/go.mod
+$(BIN)/score/%:
+	@mkdir -p $@.part && cp $(SCORE)/servers/go.mod $(SCORE)/servers/go.sum $@.part
+	$(GO) get $(MODFILE) $(RELEASE)
+	$(GO) build $(MODFILE) -mod=mod -buildvcs=false -ldflags '-s -w' -o $(abspath $@) ./$(SERVER)
+	@rm -r $@.part
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
 	$(RIFT) bugs --trials $(BUG_SEEDS) --run-time $(BUG_TIME)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"rift/cmd/internal/dev/soakuntil"
 	"rift/cmd/internal/dev/tool"
@@ -77,10 +78,15 @@ func soak(ctx context.Context, m mutant, build func() (string, error)) (*finding
 	}
 	record := filepath.Join(*dir, m.name, "soak")
 	args := append(testArgs(m, program), "--cluster", "local", "--seed", fmt.Sprint(*seed), "--runs", fmt.Sprint(*realRuns), "--run-time", length.String(), "--keep", "0")
-	runs, found, err := soakuntil.Run(ctx, *rift, record, args, func(r reports.SoakRun) bool { return r.Number <= *realRuns })
-	if !found {
-		return nil, err
-	}
-	last := runs[len(runs)-1]
-	return &finding{true, last.Number, last.Alike, filepath.Join(record, last.Dir)}, nil
+	var found *finding
+	err = soakuntil.Soak{Rift: *rift, Dir: record, Args: args}.Run(ctx, func(runs []reports.SoakRun, _ time.Duration) bool {
+		for _, r := range runs {
+			if r.Outcome == reports.OutcomeInvalid && r.Number <= *realRuns {
+				found = &finding{true, r.Number, r.Alike, filepath.Join(record, r.Dir)}
+				break
+			}
+		}
+		return found != nil
+	})
+	return found, err
 }

@@ -6,27 +6,7 @@ import (
 	"strconv"
 	"testing"
 	"time"
-
-	"rift/reports"
 )
-
-func TestARunKeepsTheTotalAtItsEnd(t *testing.T) {
-	dir := t.TempDir()
-	runs := []reports.SoakRun{{Number: 1, Outcome: reports.OutcomeValid}, {Number: 2}}
-	for i, total := range []time.Duration{time.Second, 3 * time.Second, 4 * time.Second} {
-		if i == 1 {
-			runs[1].Outcome = reports.OutcomeInvalid
-		}
-		u := readUsage(dir) // as after a resume
-		if err := u.update(dir, runs, total); err != nil {
-			t.Fatal(err)
-		}
-	}
-	first, _ := CPU(dir, 1)
-	if second, total := CPU(dir, 2); first != time.Second || second != 3*time.Second || total != 4*time.Second {
-		t.Errorf("got %s, %s and a total of %s", first, second, total)
-	}
-}
 
 // A soak's workers outlive its runs, so their time must count before they exit.
 func TestALivingChildCounts(t *testing.T) {

@@ -2,57 +2,92 @@
 package soakuntil
 
 import (
-	"bufio"
-	"cmp"
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
+	"time"
 
 	"rift/cmd/internal/dev/tool"
 	"rift/reports"
 )
 
-// Run starts or resumes the soak in a directory, and stops it as soon as one of its invalid runs is
-// wanted. It returns the soak's runs up to and including that one, or else all of them. The soak
-// has one job, so that their times add up. [CPU] returns what they have cost.
-func Run(ctx context.Context, rift, dir string, args []string, wanted func(reports.SoakRun) bool) (runs []reports.SoakRun, found bool, err error) {
-	state := func() (done bool) {
-		record, err := reports.ReadSoak(dir)
-		if err != nil {
-			return false // it has not begun
-		}
-		at := slices.IndexFunc(record.Runs, func(r reports.SoakRun) bool { return r.Outcome == reports.OutcomeInvalid && wanted(r) })
-		if runs, found = record.Runs, at >= 0; found {
-			runs = runs[:at+1]
-		}
-		return record.State == reports.SoakDone
-	}
-	if state(); found {
-		return runs, true, nil
+const (
+	interval = 200 * time.Millisecond // between two looks at a soak
+	stopTime = time.Minute            // for a soak to remove its nodes, before it is killed
+)
+
+// ErrGaveUp means that a soak ended because several runs in a row could not start.
+var ErrGaveUp = errors.New("the soak gave up")
+
+// A Soak is a `rift soak` with one job.
+type Soak struct {
+	Rift string   // the program
+	Dir  string   // holds its record and its runs
+	Args []string // the system and further flags
+}
+
+// Run starts or resumes the soak, and returns when it has ended or enough has returned true.
+//
+// It calls enough before the start, and then several times a second, with all runs so far and the
+// CPU time since the start. That includes simulated nodes and shrinking, but no containers.
+func (s Soak) Run(ctx context.Context, enough func(runs []reports.SoakRun, cpu time.Duration) bool) error {
+	r := record{dir: s.Dir}
+	if r.refresh(); enough(r.Runs, 0) {
+		return nil
 	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	cmd := tool.Command(running, rift, append([]string{"soak", "--resume", "--jobs", "1", "--store", filepath.Dir(dir), "--name", filepath.Base(dir)}, args...)...)
-	out, err := cmd.StdoutPipe()
-	if cmd.Stderr = cmd.Stdout; err != nil {
-		return nil, false, err
-	}
+	var output bytes.Buffer
+	cmd := tool.Command(running, s.Rift, append([]string{"soak", "--resume", "--jobs", "1", "--store", filepath.Dir(s.Dir), "--name", filepath.Base(s.Dir)}, s.Args...)...)
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, stopTime
 	if err := cmd.Start(); err != nil {
-		return nil, false, err
+		return err
 	}
-	last, used := "", readUsage(dir)
-	before := used.Total
-	for lines := bufio.NewScanner(out); lines.Scan(); last = lines.Text() {
-		if state(); found {
-			stop()
+	exited := make(chan error)
+	go func() { exited <- cmd.Wait() }()
+	for cpu := time.Duration(0); ; {
+		select {
+		case <-time.After(interval):
+			// A process that is being reaped may be missed, so the sum can dip.
+			r.refresh()
+			if cpu = max(cpu, processCPU(strconv.Itoa(cmd.Process.Pid))); enough(r.Runs, cpu) {
+				stop()
+				<-exited
+				return nil
+			}
+		case err := <-exited:
+			r.refresh()
+			switch cpu = max(cpu, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()); {
+			case enough(r.Runs, cpu), r.State == reports.SoakDone:
+				return nil
+			case ctx.Err() != nil:
+				return ctx.Err()
+			case r.State == reports.SoakFailed:
+				err = ErrGaveUp
+			}
+			return fmt.Errorf("the soak in %s ended early: %w\n%s", s.Dir, err, output.Bytes()[max(0, output.Len()-1000):])
 		}
-		_ = used.update(dir, runs, before+processCPU(strconv.Itoa(cmd.Process.Pid))) // the last one reports errors
 	}
-	err = cmd.Wait()
-	if done := state(); done || found {
-		return runs, found, used.update(dir, runs, before+cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+}
+
+// A record is the latest content of a soak's soak.json. It is zero until the soak has begun.
+type record struct {
+	reports.Soak
+	dir  string
+	file os.FileInfo // when it was read
+}
+
+// refresh reads the record again if it has changed.
+func (r *record) refresh() {
+	file, err := os.Stat(filepath.Join(r.dir, reports.SoakFile))
+	if err != nil || r.file != nil && file.ModTime().Equal(r.file.ModTime()) && file.Size() == r.file.Size() {
+		return
 	}
-	return runs, false, cmp.Or(ctx.Err(), fmt.Errorf("the soak in %s ended early: %w: %s", dir, err, last))
+	if soak, err := reports.ReadSoak(r.dir); err == nil {
+		r.Soak, r.file = *soak, file
+	}
 }

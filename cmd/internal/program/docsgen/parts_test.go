@@ -37,7 +37,7 @@ func TestCheckPartsFindsEachProblem(t *testing.T) {
 	}
 	header := []string{"A", "B"}
 	page := part("good", table([][]string{header, {"1", "2"}})) + part("blank", "\n\n") +
-		part("header", table([][]string{header})) + part("orphan", "text\n") + "<!-- begin open: make gallery -->\n"
+		part("header", table([][]string{header})) + part("orphan", "text\n") + "<!-- begin open: make score -->\n"
 	got := checkParts(t, fstest.MapFS{"a.md": {Data: []byte(page)}},
 		map[string]bool{"a.md: good": true, "a.md: blank": true, "a.md: header": true, "b.md: lost": true})
 	want := []string{

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+//go:embed *.yaml
+var lists embed.FS
+
+// A bug is an entry of one of the lists. real.yaml describes its fields.
+type bug struct {
+	Name, System, What, Report  string
+	Make, Flags, Control, Proof string
+	Planted, Aside              bool
+	Symptom, Unless, Log        *regexp.Regexp
+
+	setting bool // it is documented behaviour, and counts in no share
+}
+
+// readBugs returns the entries of all lists.
+func readBugs() (all []bug, err error) {
+	for _, name := range []string{"planted.yaml", "real.yaml", "settings.yaml"} {
+		file, err := lists.Open(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		var bugs []bug
+		d := yaml.NewDecoder(file)
+		d.KnownFields(true)
+		if err := d.Decode(&bugs); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		for i, b := range bugs {
+			if b.Name == "" || b.System == "" || b.What == "" || b.Flags == "" || b.Symptom == nil && !b.Planted {
+				return nil, fmt.Errorf("%s: invalid bug %d: must have name, system, what, flags and, unless it is planted, symptom", name, i+1)
+			}
+			b.setting = name == "settings.yaml"
+			all = append(all, b)
+		}
+	}
+	return all, nil
+}
+
+// pick returns the bugs of a set whose names match a pattern. Settings need one that is not empty.
+func pick(all []bug, set, pattern string) ([]bug, error) {
+	if !slices.Contains([]string{"tune", "aside", "all"}, set) {
+		return nil, fmt.Errorf("invalid -set %q: must be tune, aside or all", set)
+	}
+	names, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, fmt.Errorf("invalid -only: %w", err)
+	}
+	picked := slices.DeleteFunc(slices.Clone(all), func(b bug) bool {
+		return !names.MatchString(b.Name) || b.setting && pattern == "" || set != "all" && b.Aside != (set == "aside")
+	})
+	if len(picked) == 0 {
+		return nil, fmt.Errorf("no bug of -set %s matches -only %q", set, pattern)
+	}
+	return picked, nil
+}
+
+// shownBy reports whether a run shows the bug. Damaged files cause the symptoms of many real bugs
+// by themselves.
+func (b bug) shownBy(r run) bool {
+	if r.Failure == "" || b.Symptom == nil {
+		return r.Failure != ""
+	}
+	return !r.Damaged && b.Symptom.MatchString(r.Failure) &&
+		(b.Unless == nil || !b.Unless.MatchString(r.Failure)) &&
+		(b.Log == nil || slices.ContainsFunc(r.Logged, b.Log.MatchString))
+}
