@@ -110,7 +110,7 @@
   make: bin/score/nutsdb0-0.4.0
   flags: cmd/internal/dev/score/servers/nutsdb.yaml --bin bin/score/nutsdb0-0.4.0
   symptom: '(values|linearizable|set|durability|list-append|rw-register|bank) .*faults:.*compact'
-  unless: 'faults:[^;]*(power|disk-(error|full))'
+  unless: 'faults:[^;]*disk-(error|full)'
 
 - name: raft-wal-31
   system: raft-wal 0.4.0
@@ -127,7 +127,7 @@
   report: https://github.com/hashicorp/raft-wal/pull/32
   make: bin/score/raftwal-0.4.0
   flags: cmd/internal/dev/score/servers/raftwal.yaml --bin bin/score/raftwal-0.4.0
-  symptom: 'recovery|left-behind'
+  symptom: '(recovery|availability|liveness|key-service) \(|left-behind'
   unless: 'panic|no-restart'
   log: non-monotonic append
 
@@ -135,9 +135,10 @@
   system: hashicorp/raft 1.3.10
   what: a non-voter with a higher term deposes every leader
   report: https://github.com/hashicorp/raft/issues/524
-  make: bin/score/raft-1.3.10
+  make: bin/score/raft-1.3.10 bin/score/raft-1.3.11
   flags: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.3.10
-  symptom: 'recovery|left-behind'
+  control: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.3.11
+  symptom: '(recovery|availability|liveness|key-service) \(|left-behind'
   unless: 'panic|no-restart'
   log: peer has newer term.*Nonvoter
 
@@ -226,7 +227,6 @@
   make: bin/score/nutsdb1-1.0.3
   flags: cmd/internal/dev/score/servers/nutsdb.yaml --bin bin/score/nutsdb1-1.0.3
   symptom: 'exit-without-fault|node-logs|nil pointer'
-  unless: 'faults:[^;]*(power|disk-(error|full))'
   log: 'the store panicked'
 
 - name: pogreb-recovery
@@ -246,4 +246,4 @@
   make: bin/score/rosedb-2.3.7
   flags: cmd/internal/dev/score/servers/rosedb.yaml --bin bin/score/rosedb-2.3.7
   symptom: 'exit-without-fault|foreign|damaged|stale|panic'
-  unless: 'faults:[^;]*(power|disk-(error|full)|compact)'
+  unless: 'faults:[^;]*(compact|disk-(error|full))'
