@@ -15,16 +15,16 @@ import (
 
 // Scenario is the name of the [Choice] that injects the other choices in short scenarios, one after
 // another, such as a power failure of the followers while the leader is cut off. Its targets select
-// groups of scenarios. The last, [EachFault], injects each of the other choices alone.
+// groups of scenarios. [EachFault] injects each of the other choices alone.
 const Scenario = "scenario"
 
 // EachFault is a target of [Scenario].
 const EachFault = "each"
 
-var scenario = Kind{Name: Scenario, Targets: ScenarioGroups()}
+var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), EachFault), Named: []string{scenarios.Idle}}
 
 // ScenarioGroups returns the targets of [Scenario].
-func ScenarioGroups() []string { return append(scenarios.Groups(), EachFault) }
+func ScenarioGroups() []string { return slices.Concat(scenario.Targets, scenario.Named) }
 
 var (
 	// The store serves for this long after a scenario, so that the next has something to lose.

@@ -28,7 +28,7 @@ func kindsIn(plan []history.PlannedFault) (kinds []string) {
 
 func TestEveryScenarioFitsAClusterWithAllFaults(t *testing.T) {
 	all := Fitting(Setting{Test: history.Test{Nodes: 3}})
-	for _, group := range scenarios.Groups() {
+	for _, group := range append(scenarios.Groups(), scenarios.Idle) {
 		plans := scenarios.Of([]string{group})
 		if got := drawRound(history.Rand(1, ""), []string{group}, all); len(got) != len(plans) || len(plans) == 0 {
 			t.Errorf("%d of the %d scenarios of %s fit", len(got), len(plans), group)

@@ -55,11 +55,14 @@ func (o Options) WithLoad(s harness.System, l Traffic) Options {
 	return o
 }
 
+// SetsLoad reports whether a system states its own rates, which [Options.WithLoad] keeps to.
+func SetsLoad(s harness.System) bool { return variationsOf(s).Vary.Rate != nil }
+
 // minClumps is the fewest periods into which a picked --clump divides a run.
 const minClumps = 5
 
 // slowed lowers a rate for a store whose long timeouts stretch its runs. Such a run then has as
 // many operations as a short one, since it is longer only to wait for the store.
 func (o Options) slowed(rate float64) float64 {
-	return math.Round(rate * ShortTime.Seconds() / max(ShortTime, o.FittingTime()).Seconds())
+	return max(1, math.Round(rate*ShortTime.Seconds()/max(ShortTime, o.FittingTime()).Seconds()))
 }

@@ -14,6 +14,9 @@ var files embed.FS
 // Groups returns the names of the groups, the most basic first.
 func Groups() []string { return []string{"failovers", "crashes", "elections", "clocks", "disk-errors"} }
 
+// Idle names a further group, whose scenarios take minutes.
+const Idle = "idle"
+
 // Of returns the scenarios of some groups, as the text of plans. It ignores other names.
 func Of(groups []string) (plans []string) {
 	for _, group := range groups {

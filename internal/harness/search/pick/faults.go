@@ -139,7 +139,7 @@ func scenarioGroup(group string) func(choice) []string {
 			return nil
 		}
 		faults := append([]string{nemesis.Scenario + ":" + group}, c.only(kinds...)...)
-		if c.turn == 0 { // the first run is the simplest
+		if c.turn == 0 || group == idleGroup { // the first run is the simplest
 			return faults
 		}
 		return append(faults, c.admin()...)

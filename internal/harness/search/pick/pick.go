@@ -53,11 +53,14 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	o = s.Options.WithWorkload(t.workload)
 	o.Seed = seed
 	if length := picked.lengths.pick(r); length > 0 && !s.Options.Fixed.Time {
-		least := o.FittingTime()
-		if picked.scenarios {
-			least = time.Duration(float64(length) * runspec.Slowness(system))
+		switch {
+		case picked.idle:
+			o.Time = length
+		case picked.scenarios:
+			o.Time = min(o.Time, time.Duration(float64(length)*runspec.Slowness(system)))
+		default:
+			o.Time = min(o.Time, max(length, o.FittingTime()))
 		}
-		o.Time = min(o.Time, max(length, least))
 	}
 	if sizes := s.sizes(picked, system); len(sizes) > 0 {
 		size := deck[string]{seed: s.Options.Seed, stream: "nodes/" + picked.name, cards: sizes}.card(t.style)
@@ -131,7 +134,10 @@ func (s Series) fitting(table weights[*style], system harness.System) []*style {
 	largest := s.largest(system)
 	c := s.choice(largest)
 	c.random = history.Rand(0, "") // only whether there are faults matters
-	return slices.DeleteFunc(table.cards(), func(st *style) bool { return largest.Nodes < st.minNodes || st.faults(c) == nil })
+	mayIdle := s.Cluster == history.Simulated && !largest.Fixed.Time && !largest.Fixed.Rate && !runspec.SetsLoad(system)
+	return slices.DeleteFunc(table.cards(), func(st *style) bool {
+		return largest.Nodes < st.minNodes || st.idle && !mayIdle || st.faults(c) == nil
+	})
 }
 
 // largest returns the options of the first workload on the largest cluster.

@@ -17,6 +17,8 @@ var (
 		real:      crowded.real,
 		simulated: runspec.Traffic{Clients: values{"18..36"}, Rate: values{"60..120"}, Clump: values{"40ms..120ms"}},
 	}
+	// Virtual time costs little while nothing happens, and lets timers of minutes fire.
+	seldom       = load{simulated: runspec.Traffic{Clients: values{"8..16"}, Rate: values{"2"}, Clump: values{"20s..70s"}}}
 	scenarioLoad = weights[load]{{1, few}, {1, fewAtOnce}}
 )
 
@@ -26,6 +28,9 @@ var (
 	// These notice any one lost write.
 	writeDetectors = [][]string{{"values", "set", "list-append"}, {"durability"}}
 )
+
+// idleGroup names the scenarios that leave a store alone for minutes.
+const idleGroup = "idle"
 
 // staged returns a style for scenarios, most of whose runs have some length.
 func staged(st style, length time.Duration) *style {
@@ -50,6 +55,10 @@ var scenarios = weights[*style]{
 	{2, staged(style{name: "each fault", faults: choice.eachFault, workloads: orderDetectors, opening: perPortion}, 22*time.Second)},
 	{4, staged(style{name: "elections", faults: scenarioGroup("elections"), minNodes: 3, workloads: orderDetectors}, 28*time.Second)},
 	{1, staged(style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors}, 12*time.Second)},
+	{1, &style{
+		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
+		lengths: weights[time.Duration]{{3, 6 * time.Minute}, {1, 16 * time.Minute}}, loads: weights[load]{{1, seldom}}, thresholds: anyThresholds,
+	}},
 }
 
 // The same for applications and test templates.

@@ -48,6 +48,7 @@ type style struct {
 	thresholds weights[thresholds]
 	holds      bool // a simulation holds threads in every seed
 	scenarios  bool // its lengths are those of scenarios, which are stretched for a slow store
+	idle       bool // its runs are longer than the options say, and only for the simulation
 	opening    opening
 }
 
