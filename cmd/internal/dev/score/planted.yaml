@@ -79,7 +79,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=accept-below-promise
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/accept-below-promise.plan -w register --time 3s --rate 100 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/accept-below-promise.plan -w register --time 6s --rate 100 --seed 1
 
 - name: quorum-call-leak
   system: planted quorum
