@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/sparetime"
 	"rift/internal/base/sched"
+	"rift/nemesis"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 	// waiting. Faults during a recovery find bugs, but a system that never recovers proves nothing.
 	maxOutage = 5 * time.Second
 	// serveTime is how long a system that was waited for serves before the next fault.
-	serveTime = time.Second
+	serveTime, scenarioServeTime = time.Second, 300 * time.Millisecond
 	// minRestBudget is the least time that a run may spend waiting. A longer run may double.
 	minRestBudget = time.Minute
 )
@@ -38,7 +39,11 @@ func (r *run) rest(ctx context.Context, since time.Duration) {
 		return
 	}
 	healthy := func() time.Duration { return min(r.driver.lastSuccess(), r.watcher.lastComplete()) }
-	if r.stuck > 0 || healthy() > since || r.record.Now()-healthy() < maxOutage {
+	outage, serve := maxOutage, serveTime
+	if nemesis.HasScenarios(r.Test) { // each is meant for a store that serves
+		healthy, outage, serve = r.driver.lastSuccess, 0, scenarioServeTime
+	}
+	if r.stuck > 0 || healthy() > since || r.record.Now()-healthy() < outage {
 		return
 	}
 	const interval = 50 * time.Millisecond
@@ -54,7 +59,7 @@ func (r *run) rest(ctx context.Context, since time.Duration) {
 			return
 		}
 	}
-	sched.Sleep(ctx, serveTime)
+	sched.Sleep(ctx, serve)
 }
 
 // driveAfterFaults continues the load of the main phase for a moment, if nothing has succeeded

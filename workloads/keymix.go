@@ -10,13 +10,15 @@ import (
 	"rift/internal/history/padding"
 )
 
-// largestValue is the option that sets the size of the largest values.
+// The option that sets the size of the largest values, and its lowest value.
+const LargestOption, SmallValues = "largest-value", "100B"
+
 var largestValue = history.Option{
-	Name: "largest-value", Usual: "random", Allowed: []string{"random", "100B", "64kB", "1MB", "8MB"},
+	Name: LargestOption, Usual: "random", Allowed: []string{"random", SmallValues, "64kB", "1MB", "8MB"},
 	Doc: "the size of the largest values; random picks up to 1MB by the seed",
 }
 
-var valueSizes = map[string]int{"100B": smallValue, "64kB": 64_000, "1MB": 1_000_000, "8MB": 8_000_000}
+var valueSizes = map[string]int{SmallValues: smallValue, "64kB": 64_000, "1MB": 1_000_000, "8MB": 8_000_000}
 
 const (
 	smallValue = 100 // bytes; most values are no larger

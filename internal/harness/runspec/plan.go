@@ -50,7 +50,7 @@ func (s Spec) Faults() []history.PlannedFault {
 	case t.Plan != "":
 		faults, _ := nemesis.Expand(t.Plan, t.Seed, length) // New has checked it
 		return faults
-	case slices.ContainsFunc(s.faults, isScenario):
+	case nemesis.HasScenarios(t):
 		return s.scenarios()
 	case t.Swarm:
 		admin, faults := nemesis.SplitAdmin(s.faults)
@@ -58,8 +58,6 @@ func (s Spec) Faults() []history.PlannedFault {
 	}
 	return s.fit(nemesis.Schedule(t.Seed, length, s.faults))
 }
-
-func isScenario(c nemesis.Choice) bool { return c.Kind.Name == nemesis.Scenario }
 
 // scenarios returns the faults of a test with [nemesis.Scenario].
 func (s Spec) scenarios() []history.PlannedFault {

@@ -182,7 +182,7 @@ func (s *Spec) fitFaults() error {
 	targets := slices.DeleteFunc(harness.NodeNames(s.Test.Nodes), s.Test.IsExempt)
 	setting.Test.Nodes = len(targets)
 	setting.Test.Roles = slices.DeleteFunc(slices.Clone(s.Test.Roles), func(role string) bool { return slices.Contains(s.Test.Exempt, role) })
-	if staged := len(s.faults) == 1 && isScenario(s.faults[0]); staged || s.Test.Swarm && len(s.faults) == 0 {
+	if staged := len(s.faults) == 1 && nemesis.HasScenarios(s.Test); staged || s.Test.Swarm && len(s.faults) == 0 {
 		s.Test.Nemesis = slices.Clone(s.Test.Nemesis)
 		for _, c := range nemesis.Fitting(setting) {
 			unfit := s.leavesOut(c.Kind.Name) || s.isTooHarsh(c.Kind) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)

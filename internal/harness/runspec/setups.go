@@ -42,7 +42,7 @@ func (o Options) ForCrashes(s harness.System) Options {
 	case file.Vary.Rate != nil:
 		o = o.WithLoad(s, Traffic{})
 	case o.Engine == history.Native && o.Nodes > 1: // much of the run waits for a failover
-		o.Rate = o.slowed(simulatedCrashRate)
+		o.Rate = o.slowed(simulatedCrashRate / 2)
 	case o.Engine == history.Native:
 		o.Rate = simulatedCrashRate
 	default:

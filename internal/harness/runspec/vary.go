@@ -67,15 +67,15 @@ func (o Options) WithExtremes(s harness.System, given map[string]string, lowestC
 	return o
 }
 
-// WithLowLimits returns the options with a low value for each of the system's options that has a
-// wide range, and the default for each that has a narrow one. Even a short run then sees the store's
-// rare work, at its usual pace. It keeps the options in given.
-func (o Options) WithLowLimits(s harness.System, given map[string]string) Options {
+// WithLimits returns the options with the default for each of the system's options that has a
+// range. If low is set, those with a wide range get a low value instead, so that even a short run
+// sees the store's rare work. It keeps the options in given.
+func (o Options) WithLimits(s harness.System, given map[string]string, low bool) Options {
 	set := make(map[string]string)
 	maps.Copy(set, o.Set)
 	for _, option := range variationsOf(s).Options {
-		if low := option.Vary.Low(); low != nil {
-			set[option.Name] = low.Pick(history.Rand(o.Seed, "vary/low/"+option.Name))
+		if values := option.Vary.Low(); low && values != nil {
+			set[option.Name] = values.Pick(history.Rand(o.Seed, "vary/low/"+option.Name))
 		} else if _, ranged := option.Vary.Lowest(); ranged {
 			delete(set, option.Name)
 		}

@@ -66,13 +66,10 @@ func pick(all []bug, set, pattern string) ([]bug, error) {
 	return picked, nil
 }
 
-// shownBy reports whether a run shows the bug. Damaged files cause the symptoms of many real bugs
-// by themselves.
+// shownBy reports whether a run shows the bug. Damaged files cause the symptoms of many bugs by
+// themselves.
 func (b bug) shownBy(r run) bool {
-	if r.Failure == "" || b.Symptom == nil {
-		return r.Failure != ""
-	}
-	return !r.Damaged && b.Symptom.MatchString(r.Failure) &&
+	return r.Failure != "" && !r.Damaged && (b.Symptom == nil || b.Symptom.MatchString(r.Failure)) &&
 		(b.Unless == nil || !b.Unless.MatchString(r.Failure)) &&
 		(b.Log == nil || slices.ContainsFunc(r.Logged, b.Log.MatchString))
 }

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -50,6 +51,11 @@ func score(ctx context.Context) error {
 	}
 	if *seeds < 1 || *limit <= 0 || *jobs < 1 {
 		return errors.New("invalid -seeds, -cpu or -jobs: must be positive")
+	}
+	// Earlier builds look for a system file's program even if --bin replaces it.
+	programs, err := filepath.Abs("bin/score")
+	if err := errors.Join(err, os.Setenv("PATH", programs+string(filepath.ListSeparator)+os.Getenv("PATH"))); err != nil {
+		return err
 	}
 	var builds []build
 	for _, program := range slices.DeleteFunc([]string{*rift, *earlier}, func(p string) bool { return p == "" }) {

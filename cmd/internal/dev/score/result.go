@@ -93,14 +93,15 @@ func (r result) within(b bug, limit time.Duration) (found, known bool) {
 	return found && cpu <= limit, found || r.Ended || r.CPU >= limit
 }
 
-// outcomes counts the runs that ended within a limit. Those that could not start count as unknown.
+// outcomes counts the runs that ended within a limit. Those that could not start count as unknown,
+// and so do violations after damage to files, which no store here claims to survive.
 func (r result) outcomes(limit time.Duration) (valid, unknown, invalid int) {
 	for _, run := range r.Runs {
 		switch {
 		case run.CPU > limit:
 		case run.Outcome == reports.OutcomeValid:
 			valid++
-		case run.Outcome == reports.OutcomeInvalid:
+		case run.Outcome == reports.OutcomeInvalid && !run.Damaged:
 			invalid++
 		default:
 			unknown++

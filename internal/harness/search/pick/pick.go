@@ -75,13 +75,17 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 			o, name = styled, picked.name
 		}
 	}
-	switch o = s.vary(o, system); picked.thresholds.pick(r) {
+	limits := picked.thresholds.pick(r)
+	switch o = s.vary(o, system); limits {
 	case allVaried:
 		o = o.WithExtremes(system, s.Options.Set, 0)
 	case manyLowest:
 		o = o.WithExtremes(system, s.Options.Set, 0.5)
-	case lowLimits:
-		o = o.WithLowLimits(system, s.Options.Set)
+	case lowLimits, usualLimits:
+		o = o.WithLimits(system, s.Options.Set, limits == lowLimits)
+	}
+	if picked.scenarios && o.Workload == "values" {
+		o = withFewBytes(o, picked, limits)
 	}
 	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
 		o.Holds = []string{history.AllHolds}

@@ -73,7 +73,11 @@ func (s Series) RunOf(st Style, n uint64, seed int64) (runspec.Options, error) {
 		t.workload = own[n%uint64(len(own))]
 	}
 	if n < uint64(max(st.Opening, shortRuns)) {
-		picked.lengths, picked.thresholds = picked.lengths[:1], weights[thresholds]{{1, lowLimits}}
+		limits := lowLimits
+		if picked.scenarios && picked.usualFirst == (n%2 == 0) {
+			limits = usualLimits
+		}
+		picked.lengths, picked.thresholds = picked.lengths[:1], weights[thresholds]{{1, limits}}
 	}
 	if picked.opening == perDisk {
 		s = s.onDisk(system, n)
@@ -82,7 +86,7 @@ func (s Series) RunOf(st Style, n uint64, seed int64) (runspec.Options, error) {
 	return o, nil
 }
 
-// shortRuns is how many of a style's first runs have its shortest length, and low limits.
+// shortRuns is how many of a style's first runs have its shortest length, and low or usual limits.
 const shortRuns = 2
 
 // onDisk returns the series with the nth of the system's disk models, which take turns. The one

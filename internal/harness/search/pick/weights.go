@@ -49,7 +49,9 @@ type style struct {
 	holds      bool // a simulation holds threads in every seed
 	scenarios  bool // its lengths are those of scenarios, which are stretched for a slow store
 	idle       bool // its runs are longer than the options say, and only for the simulation
+	torn       bool // its faults tear writes
 	opening    opening
+	usualFirst bool // its first run has usualLimits and its second lowLimits, and not the reverse
 }
 
 // opening says how many runs of a style a soak begins with.
@@ -78,7 +80,8 @@ const (
 	someDefault thresholds = iota // half of them keep their default
 	allVaried                     // with its defaults, a store never fills a log in a short run
 	manyLowest                    // half of them are at their lower bound
-	lowLimits                     // see [runspec.Options.WithLowLimits]
+	lowLimits                     // see [runspec.Options.WithLimits]
+	usualLimits                   // no compaction or snapshot then hides what a fault did to a log
 )
 
 type values = systemfile.Values
@@ -156,11 +159,11 @@ var unmodified = weights[*style]{
 	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
 	{1, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
 	{2, &style{
-		name: "races", faults: choice.all, maxNodes: 3, workloads: contended, holds: true,
+		name: "races", faults: choice.all, maxNodes: 3, workloads: contended, holds: true, opening: once,
 		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
 	}},
 	{1, &style{name: "swarm and crashes", faults: choice.withCrashPoints, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
-	{3, &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
+	{3, &style{name: "messages", faults: choice.messages, opening: once, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
 }
 
 var (
@@ -177,7 +180,7 @@ var (
 // applications holds the styles for several roles with the system file's own operations. Their
 // mistakes are mostly in what they do between two requests.
 var applications = weights[*style]{
-	{3, &style{name: "messages", faults: choice.messages, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
+	{3, &style{name: "messages", faults: choice.messages, opening: once, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
 	{3, &style{
 		name: "messages at a low rate", faults: choice.messages,
 		lengths: weights[time.Duration]{{1, 30 * time.Second}}, loads: weights[load]{{1, trickle}}, thresholds: anyThresholds,

@@ -10,7 +10,7 @@ import (
 )
 
 // A soak begins with the opening runs of its sources. After that, each run goes to the source that
-// has been charged the least for its weight. A run is charged its cost, times a factor for what it
+// would then have been charged the least for its weight. A run is charged its cost, times a factor for what it
 // has yielded.
 const (
 	// The factors for a run that has shown nothing new, and for one that has shown very much. A run
@@ -27,9 +27,9 @@ func schedule(sources []Source, runs []record.Run) Source {
 	if from, ok := nextOpening(sources, runs); ok {
 		return from
 	}
-	charged := charges(runs[max(0, len(runs)-recentRuns):])
+	charged, usual := charges(runs[max(0, len(runs)-recentRuns):])
 	return slices.MinFunc(sources, func(a, b Source) int {
-		return cmp.Compare(charged[a.Name]/float64(a.Weight), charged[b.Name]/float64(b.Weight))
+		return cmp.Compare((charged[a.Name]+usual)/float64(a.Weight), (charged[b.Name]+usual)/float64(b.Weight))
 	})
 }
 
@@ -46,9 +46,9 @@ func nextOpening(sources []Source, runs []record.Run) (Source, bool) {
 	return sources[at], true
 }
 
-// charges returns what each source is charged for some runs, in seconds. A run in progress is
-// charged the average cost.
-func charges(runs []record.Run) map[string]float64 {
+// charges returns what each source is charged for some runs, and their average cost, in seconds.
+// A run in progress is charged that average.
+func charges(runs []record.Run) (charged map[string]float64, usual float64) {
 	yields, repeats := yieldsOf(runs)
 	cost, yield, ended := 1.0, 1.0, 1.0 // as if there had been one run before
 	for i, r := range runs {
@@ -56,11 +56,11 @@ func charges(runs []record.Run) map[string]float64 {
 			cost, yield, ended = cost+time.Duration(r.Cost).Seconds(), yield+yields[i], ended+1
 		}
 	}
-	charged := make(map[string]float64)
+	charged, usual = make(map[string]float64), cost/ended
 	for i, r := range runs {
 		own := time.Duration(r.Cost).Seconds()
 		if own == 0 {
-			charged[r.Source] += cost / ended
+			charged[r.Source] += usual
 			continue
 		}
 		relative := yields[i] / own / (yield / cost)
@@ -73,7 +73,7 @@ func charges(runs []record.Run) map[string]float64 {
 		}
 		charged[r.Source] += own * factor
 	}
-	return charged
+	return charged, usual
 }
 
 // yieldsOf returns how much each run has shown that none before it had, and whether it has only

@@ -19,7 +19,7 @@ type Source struct {
 }
 
 // statesSource stands for the [Enumeration] among a soak's sources.
-var statesSource = Source{Name: "crash states", Weight: 10, Opening: 1}
+var statesSource = Source{Name: "crash states", Weight: 8, Opening: 1}
 
 // sources returns a source for each style of a soak. A search has a single one without a name, and
 // so does a soak without styles.
@@ -59,8 +59,8 @@ func (s Series) runOf(st pick.Style, n int) (Run, error) {
 
 // sources returns those that can start a run now.
 func (s *Soak) sources() []Source {
-	if e := s.Enumeration; e.available() {
-		return slices.Insert(slices.Clone(s.Sources), min(statesPlace, len(s.Sources)-1), statesSource)
+	if s.Enumeration.available() {
+		return append(slices.Clone(s.Sources), statesSource)
 	}
 	return s.Sources
 }
@@ -70,9 +70,6 @@ func (s *Soak) opening() bool {
 	_, left := nextOpening(s.sources(), s.Record.Runs)
 	return left && !s.Enumeration.only()
 }
-
-// statesPlace is how many sources come before the enumeration in the opening.
-const statesPlace = 3
 
 // next returns the run with a number.
 func (s *Soak) next(number int) (run Run, err error) {
