@@ -33,9 +33,8 @@ func Load(t testing.TB, file string) System {
 	return System{file}
 }
 
-// Soak searches the system for bugs for some time, and returns one finding for each cause. It may
-// take longer in order to shrink the last failure. flags are those of `rift soak`, such as
-// "--known=known.txt".
+// Soak searches the system for bugs for some time, and returns one finding for each cause. flags
+// are those of `rift soak`, such as "--known=known.txt".
 func (s System) Soak(t testing.TB, length time.Duration, flags ...string) []Finding {
 	t.Helper()
 	return run(t, "soak", append(append([]string{"soak", "--system", s.name, "--time", length.String()}, flags...), "--name", "soak"))

@@ -44,6 +44,7 @@ type successes struct {
 	timeline.View
 	spans []timeline.Span
 	main  interval
+	idle  []interval // long times in which no request was pending, in order
 }
 
 // injectedFault describes one injected fault.
@@ -100,10 +101,16 @@ func (c Availability) successes(h history.History) (successes, int, error) {
 	if err != nil {
 		return s, 0, err
 	}
-	for _, x := range all {
+	var busy time.Duration // until then, some request was pending
+	for i, x := range all {
 		if s.Outcome(x) == history.OK {
 			s.spans = append(s.spans, x)
 		}
+		o := s.Operation(x)
+		if i > 0 && o.Invoked-busy > minIdle {
+			s.idle = append(s.idle, interval{busy, o.Invoked})
+		}
+		busy = max(busy, o.Completed)
 	}
 	slices.SortFunc(s.spans, func(a, b timeline.Span) int { return cmp.Compare(a.End, b.End) })
 	if n := len(h); n > 0 {
@@ -115,6 +122,17 @@ func (c Availability) successes(h history.History) (successes, int, error) {
 		}
 	}
 	return s, len(all), nil
+}
+
+// minIdle is how long the clients must send nothing before that no longer counts as an outage.
+const minIdle = 10 * time.Second
+
+// asked returns when the clients next needed the system, from a time on.
+func (s successes) asked(t time.Duration) time.Duration {
+	if i := sort.Search(len(s.idle), func(i int) bool { return s.idle[i].to > t }); i < len(s.idle) && s.idle[i].from <= t {
+		return s.idle[i].to
+	}
+	return t
 }
 
 // done returns the completion time of the i-th success.
@@ -132,7 +150,7 @@ func (s successes) outages() []outage {
 	for i := s.first(s.main.from - 1); i < len(s.spans) && s.done(i) <= s.main.to; i++ {
 		from.to, from.after = s.done(i), i
 		all = append(all, from)
-		from = outage{interval{s.done(i), 0}, i, 0}
+		from = outage{interval{min(s.asked(s.done(i)), s.main.to), 0}, i, 0}
 	}
 	from.to, from.after = s.main.to, len(s.spans)
 	return append(all, from)
@@ -160,7 +178,7 @@ func (c Availability) faults(s successes, outages []outage) []injectedFault {
 		f := &faults[i]
 		if f.healed != history.Never {
 			if next := s.first(f.healed); next < len(s.spans) {
-				f.recovery = s.done(next) - f.healed
+				f.recovery = s.done(next) - s.asked(f.healed)
 			}
 		}
 		for _, o := range outages {

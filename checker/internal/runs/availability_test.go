@@ -21,6 +21,18 @@ func TestAvailability(t *testing.T) {
 	for i := range h {
 		h[i].Index = i
 	}
+	// idle has two writes that succeed a minute apart. Another client sends one beside the first.
+	idle := func(responds bool) (h history.History) {
+		h = history.History{{Type: history.Invoke}, {Time: 5 * ms, Process: 1, Type: history.Invoke}, {Time: 10 * ms, Type: history.OK}}
+		if responds {
+			h = append(h, history.Op{Time: 10 * ms, Process: 1, Type: history.OK})
+		}
+		h = append(h, history.Op{Time: time.Minute, Type: history.Invoke}, history.Op{Time: time.Minute + 10*ms, Type: history.OK})
+		for i := range h {
+			h[i].Index, h[i].F = i, "write"
+		}
+		return h
+	}
 	phases := []history.Phase{{Name: "main", Start: 50 * ms, End: 1000 * ms}}
 	kill := []history.Evidence{
 		{Fault: 1, Kind: "kill", Nodes: []string{"n2"}, Step: history.StepInject, Time: 300 * ms},
@@ -50,6 +62,8 @@ func TestAvailability(t *testing.T) {
 		{"recovery", Availability{Phases: phases, Evidence: kill, MostRecovery: 400 * ms}, h, verdict.Invalid, "After the partition fault was healed at 0.980 s, no operation succeeded for 420 ms", 2},
 		{"near miss of a recovery", Availability{Phases: phases, Evidence: kill[:2], MostRecovery: 300 * ms}, h, verdict.Valid, "within 300 ms of each fault's end; recovery from the kill fault on n2", 1},
 		{"no recovery", Availability{Phases: phases, Evidence: kill, MostRecovery: 400 * ms}, h[:20], verdict.Invalid, "no operation ever succeeded again", 2},
+		{"idle clients", Availability{MostGap: time.Second}, idle(true), verdict.Valid, "10 ms", 0},
+		{"a request that waits", Availability{MostGap: time.Second}, idle(false), verdict.Invalid, "No operation succeeded for", 0},
 		{"no phases", Availability{}, h, verdict.Valid, "650 ms", 0},
 	} {
 		r := c.checker.Check(context.Background(), c.h)

@@ -27,7 +27,7 @@ type soakFlags struct {
 	engine     string
 	test       command.TestFlags // shared by all runs
 	workloads  []string
-	time       time.Duration // no run starts after this
+	time       time.Duration // for the whole soak
 	runs       int
 	jobs       int
 	part       part.Part
@@ -68,10 +68,10 @@ func (a app) soakCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "soak [SYSTEM]",
 		Short: "Search a store for bugs, and list each with its cause",
-		Long: `Runs tests for an hour, or until --time or --runs is reached. It first tries each
-crash state of the store, and then random workloads, faults and settings. It
-shrinks new failures, in a limited share of its time, and lists one finding for each
-cause.
+		Long: `Runs tests for an hour, or until --time or --runs is reached. It begins with short
+scenarios that have every kind of fault. Then it tries crash states, and random
+workloads, faults and settings, and prefers what keeps showing something new. It
+shrinks new failures, and lists one finding for each cause.
 
 Your store runs in the simulation, on all cores, if this machine can do that, and
 otherwise on real nodes. The reference node runs on real nodes by default.
@@ -114,11 +114,11 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("nemesis").Usage = "faults to choose from for each run (default: all applicable faults)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
-	f.DurationVarP(&o.time, "time", "t", 0, "stop starting new runs after this long (default: "+defaultSoakTime+", unless --runs or --crash-states is given)")
+	f.DurationVarP(&o.time, "time", "t", 0, "time limit, including shrinking (default: "+defaultSoakTime+", unless --runs or --crash-states is given)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
-	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 12s or 20s")
+	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 10s to 24s")
 	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto)")
 	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)

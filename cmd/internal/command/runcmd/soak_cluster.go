@@ -5,12 +5,14 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
 
 	"rift/cmd/internal/program/reexec"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
+	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/trial"
 )
@@ -43,4 +45,23 @@ func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 	}
 	_ = c.Flags().Set("cluster", history.Simulated) // so that it is recorded for --resume
 	return "running in the simulation (--cluster auto uses real nodes)"
+}
+
+// chooseDisk leaves out the faults that need a lossy disk if a soak's nodes will be processes of a
+// user who cannot mount one. Most of its first runs would fail otherwise. It returns a line that
+// says so, or "".
+func chooseDisk(c *cobra.Command, o *soakFlags) string {
+	flags := c.Flags()
+	if flags.Changed("disk") || flags.Changed("nemesis") || flags.Changed("durable-after") || o.onlyStates || unix.Access("/dev/fuse", unix.R_OK|unix.W_OK) == nil {
+		return ""
+	}
+	s, err := runspec.FindSystem(o.test.System, o.test.Program)
+	if err != nil {
+		return ""
+	}
+	if cluster := runner.ClusterFor(o.cluster, s); cluster != "local" && (cluster != "auto" || reexec.HasDocker(c.Context())) {
+		return ""
+	}
+	_ = flags.Set("disk", runspec.HostDisk) // so that it is recorded for --resume
+	return shell.Advice("running without power failures and disk errors, because /dev/fuse cannot be opened (`rift doctor` explains why)")
 }

@@ -57,7 +57,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if o.test.Name == "" {
 		o.test.Name = "soak-" + now.UTC().Format("20060102T150405")
 	}
-	where := a.chooseCluster(c, o)
+	notes := []string{a.chooseCluster(c, o), chooseDisk(c, o)}
 	if err := o.check(c.Flags()); err != nil {
 		return nil, err
 	}
@@ -82,8 +82,10 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if previous := soak.Previous(o.store, o.test.System); previous != nil {
 		s.Record.Follow(previous)
 	}
-	if where != "" {
-		fmt.Fprintln(a.Out, where)
+	for _, note := range notes {
+		if note != "" {
+			fmt.Fprintln(a.Out, note)
+		}
 	}
 	if unlimited {
 		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", defaultSoakTime)

@@ -64,15 +64,20 @@ func (c Command) Do(ctx context.Context, cluster string) (exit int, done bool, e
 
 // Nowhere reports whether [Command.Do] would return [ErrNowhere] for the cluster auto.
 func Nowhere(ctx context.Context) bool {
-	if harness.LocalAble() == nil {
-		return false
-	}
-	if engine, err := harness.DockerEngine(ctx); err == nil {
-		engine.Close()
+	if harness.LocalAble() == nil || HasDocker(ctx) {
 		return false
 	}
 	_, err := FindEnclosure(ctx)
 	return err != nil
+}
+
+// HasDocker reports whether a container engine responds.
+func HasDocker(ctx context.Context) bool {
+	engine, err := harness.DockerEngine(ctx)
+	if err == nil {
+		engine.Close()
+	}
+	return err == nil
 }
 
 // on returns the command with --cluster appended, which overrides any earlier one.

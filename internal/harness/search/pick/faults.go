@@ -162,26 +162,27 @@ func (c choice) eachFault() []string {
 }
 
 // portions divides the candidates that no basic scenario has into as many as fit into a short run.
-// Those that may keep a store from recovering come last, since they would excuse the others.
-func (c choice) portions() [][]string {
-	const most = 10
+// Those that may keep a store from recovering come last, and those that damage files stay apart,
+// since they would cast doubt on what the others find.
+func (c choice) portions() (all [][]string) {
+	const most = 11
 	staged := slices.Concat(c.kindsOf("failovers"), c.kindsOf("crashes"), c.kindsOf("disk-errors"))
-	left := c.where(func(candidate string) bool { return !slices.Contains(staged, kindOf(candidate)) })
-	slices.SortStableFunc(left, func(a, b string) int { return harm(a) - harm(b) })
-	if len(left) == 0 {
-		return nil
+	var harmless, others, damaging []string
+	for _, candidate := range c.candidates {
+		switch kind, _ := nemesis.Find(kindOf(candidate)); { // it is that of a test
+		case slices.Contains(staged, kind.Name):
+		case slices.Contains(kind.Effects, history.EffectDamage):
+			damaging = append(damaging, candidate)
+		case kind.Harmless:
+			harmless = append(harmless, candidate)
+		default:
+			others = append(others, candidate)
+		}
 	}
-	count := (len(left) + most - 1) / most
-	return slices.Collect(slices.Chunk(left, (len(left)+count-1)/count))
-}
-
-// harm ranks a candidate by how long its effects may last.
-func harm(candidate string) int {
-	switch kind, _ := nemesis.Find(kindOf(candidate)); { // it is that of a test
-	case kind.Harmless:
-		return 0
-	case slices.Contains(kind.Effects, history.EffectDamage):
-		return 2
+	for _, left := range [][]string{append(harmless, others...), damaging} {
+		if count := (len(left) + most - 1) / most; count > 0 {
+			all = slices.AppendSeq(all, slices.Chunk(left, (len(left)+count-1)/count))
+		}
 	}
-	return 1
+	return all
 }

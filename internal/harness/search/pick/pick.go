@@ -74,6 +74,9 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 		if styled.Nemesis = picked.faults(c); styled.Nemesis != nil && isValid(s.vary(styled, system)) {
 			o, name = styled, picked.name
 		}
+		if picked.opening == perPortion && !s.Options.Fixed.Time {
+			o.Time = min(o.Time, time.Duration(float64(portionLength(len(o.Nemesis)))*runspec.Slowness(system)))
+		}
 	}
 	limits := picked.thresholds.pick(r)
 	switch o = s.vary(o, system); limits {

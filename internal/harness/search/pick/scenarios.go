@@ -13,11 +13,11 @@ import (
 var (
 	few = load{
 		real:      runspec.Traffic{Clients: values{"12..24"}, Rate: values{"200..600"}},
-		simulated: runspec.Traffic{Clients: values{"18..30"}, Rate: values{"40..70"}},
+		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"40..70"}},
 	}
 	fewAtOnce = load{
 		real:      crowded.real,
-		simulated: runspec.Traffic{Clients: values{"18..36"}, Rate: values{"60..120"}, Clump: values{"40ms..120ms"}},
+		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"60..120"}, Clump: values{"40ms..120ms"}},
 	}
 	// Virtual time costs little while nothing happens, and lets timers of minutes fire.
 	seldom       = load{simulated: runspec.Traffic{Clients: values{"8..16"}, Rate: values{"2"}, Clump: values{"20s..70s"}}}
@@ -51,6 +51,9 @@ func withFewBytes(o runspec.Options, st *style, limits thresholds) runspec.Optio
 	return o
 }
 
+// portionLength returns how long it takes to inject so many faults one after another.
+func portionLength(faults int) time.Duration { return max(6, 2*time.Duration(faults)) * time.Second }
+
 // idleGroup names the scenarios that leave a store alone for minutes.
 const idleGroup = "idle"
 
@@ -71,11 +74,11 @@ func staged(length time.Duration, st style) *style {
 // scenarios holds the styles with which a soak begins, in that order. They come before those of
 // [unmodified].
 var scenarios = weights[*style]{
-	{6, staged(24*time.Second, style{name: "failovers", faults: scenarioGroup("failovers"), minNodes: 3, workloads: orderDetectors, usualFirst: true})},
+	{9, staged(24*time.Second, style{name: "failovers", faults: scenarioGroup("failovers"), minNodes: 3, workloads: orderDetectors, usualFirst: true})},
 	{4, staged(14*time.Second, style{name: "crashes", faults: scenarioGroup("crashes"), workloads: writeDetectors, loads: crashLoad, opening: perDisk, torn: true})},
 	{2, staged(10*time.Second, style{name: "disk errors", faults: scenarioGroup("disk-errors"), workloads: tearDetectors, loads: crashLoad, usualFirst: true, torn: true})},
-	{2, staged(20*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: orderDetectors, opening: perPortion})},
-	{4, staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), minNodes: 3, workloads: orderDetectors, usualFirst: true})},
+	{2, staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: orderDetectors, opening: perPortion})},
+	{8, staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), minNodes: 3, workloads: orderDetectors, usualFirst: true})},
 	{1, staged(10*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})},
 	{1, &style{
 		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
@@ -86,9 +89,9 @@ var scenarios = weights[*style]{
 // The same for applications and test templates.
 var (
 	applicationScenarios = weights[*style]{
-		{1, staged(20*time.Second, style{name: "each fault", faults: choice.eachFault, loads: applicationLoad, opening: perPortion})},
+		{1, staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, loads: applicationLoad, opening: perPortion})},
 	}
 	commandScenarios = weights[*style]{
-		{1, staged(20*time.Second, style{name: "each fault", faults: choice.eachFault, loads: commandLoad, opening: perPortion})},
+		{1, staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, loads: commandLoad, opening: perPortion})},
 	}
 )

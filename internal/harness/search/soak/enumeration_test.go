@@ -2,9 +2,7 @@ package soak
 
 import (
 	"testing"
-	"time"
 
-	"rift/harness/history"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/part"
 	"rift/internal/history/crashstate"
@@ -24,35 +22,11 @@ func enumerating(t *testing.T, p part.Part, fixed runspec.Fixed) (*reports.Soak,
 	return record, e
 }
 
-func TestTheEnumerationSharesASoakWithOtherRuns(t *testing.T) {
-	for name, tt := range map[string]struct {
-		own, others, wanted int
-		spent, limit        time.Duration
-		due                 bool
-	}{
-		"at first":               {due: true},
-		"after its head start":   {own: 9, spent: headStart},
-		"after another run":      {own: 9, others: 1, spent: headStart, due: true},
-		"after its third":        {own: 9, others: 2, spent: headStart + time.Minute},
-		"at half of the runs":    {own: 2, wanted: 4},
-		"early in a short one":   {own: 2, spent: 20 * time.Second, limit: time.Minute, due: true},
-		"at half of a short one": {own: 2, spent: 30 * time.Second, limit: time.Minute},
-	} {
-		record, e := enumerating(t, part.Part{}, runspec.Fixed{})
-		record.Runs, record.Wanted, record.Time = make([]reports.SoakRun, tt.own+tt.others), tt.wanted, history.Duration(tt.limit)
-		record.Enumeration.Runs, record.Enumeration.Took = tt.own, history.Duration(tt.spent)
-		record.Worked = history.Duration(tt.spent + time.Duration(tt.others)*time.Minute)
-		if e.due(record, 1) != tt.due {
-			t.Errorf("%s: due is %t", name, !tt.due)
+func TestASoakWithAFixedLengthOfRunsHasNoEnumeration(t *testing.T) {
+	for _, fixed := range []bool{false, true} {
+		if _, e := enumerating(t, part.Part{}, runspec.Fixed{Time: fixed}); e.available() == fixed {
+			t.Errorf("if the length is fixed (%t), its runs are available (%t)", fixed, e.available())
 		}
-	}
-	record, e := enumerating(t, part.Part{}, runspec.Fixed{})
-	record.Worked, record.Enumeration.Took = history.Duration(time.Hour), history.Duration(time.Hour)
-	if e.due(record, 2) || !e.due(record, 3) {
-		t.Error("it should get a core to itself from three jobs on")
-	}
-	if record, e := enumerating(t, part.Part{}, runspec.Fixed{Time: true}); e.due(record, 1) {
-		t.Error("it is due although the length of runs is fixed")
 	}
 }
 

@@ -5,68 +5,102 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/harness/finding"
 	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
 )
 
-// TestWhatASoakShrinks adds runs of a minute to a soak of two hours. Each loses a write without any
-// fault that the failure records.
-func TestWhatASoakShrinks(t *testing.T) {
-	s := &Soak{Pool: &trial.Pool{Jobs: 1}, Record: &record.Soak{Time: history.Duration(2 * time.Hour)}}
-	add := func(kinds ...string) {
-		r := s.Record
-		r.Runs = append(r.Runs, record.Run{
-			Number: len(r.Runs) + 1, Dir: "run", Outcome: record.OutcomeInvalid, Took: history.Duration(time.Minute), Faults: kinds,
-			Failures: []finding.Failure{{Symptom: finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
-		})
-		r.Worked += history.Duration(time.Minute)
-	}
-	// expect checks which run is shrunk next, and lets that succeed after some time.
-	expect := func(why string, want int, took time.Duration) {
-		t.Helper()
-		got := 0
-		s.Record.Sum()
-		if next, ok := s.nextShrink(true); ok {
-			run := s.run(next.Run)
-			got, run.Tried, run.Failures[0].Minimal, run.Failures[0].Shrunk = run.Number, []int{0}, true, "small"
-			s.Record.Shrinking += history.Duration(took)
-		}
-		if got != want {
-			t.Fatalf("%s: it shrinks run %d, want %d", why, got, want)
-		}
-	}
-	expect("nothing has failed", 0, 0)
-	add("kill")
-	expect("the first failure gets an advance", 1, 5*time.Minute)
-	add("kill", "pause")
-	expect("one that is explained does not", 0, 0)
-	for range 40 {
-		add("kill")
-	}
-	expect("now there is time for the one with another fault", 2, time.Second)
-	expect("and for one more sample", 3, time.Second)
-	expect("but not for the rest", 0, 0)
-	add()
-	s.Record.Runs[42].Failures[0].Checker, s.Record.Shrinking = "changes", history.Duration(20*time.Minute)
-	expect("a sixth of the time is used up", 0, 0)
-	s.Record.Listed = []string{s.Record.Failures[0].ID}
-	expect("the exit code depends on whether it is the listed bug", 4, 0)
+// A shrinkingSoak is a soak of two hours with one job, whose runs cost a minute each.
+type shrinkingSoak struct {
+	*Soak
+	t *testing.T
 }
 
-func TestASlowFailureDoesNotUseUpTheTimeForShrinking(t *testing.T) {
-	for _, tt := range []struct{ took, worked, want time.Duration }{
-		{took: 15 * time.Second, worked: time.Minute, want: 75 * time.Second},
-		{took: time.Minute, worked: time.Minute}, // it waits
-		{took: time.Minute, worked: 30 * time.Minute, want: 5 * time.Minute},
-	} {
-		s := &Soak{Pool: &trial.Pool{Jobs: 1}, Record: &record.Soak{Time: history.Duration(30 * time.Minute), Worked: history.Duration(tt.worked), Runs: []record.Run{{
-			Number: 1, Dir: "run", Outcome: record.OutcomeInvalid, Took: history.Duration(tt.took),
-			Failures: []finding.Failure{{Symptom: finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}},
-		}}}}
-		s.Record.Sum()
-		if got, _ := s.nextShrink(true); got.budget != tt.want {
-			t.Errorf("a run of %s gets %s after %s, want %s", tt.took, got.budget, tt.worked, tt.want)
-		}
+func newShrinkingSoak(t *testing.T, opening int) shrinkingSoak {
+	return shrinkingSoak{&Soak{
+		Pool: &trial.Pool{Jobs: 1}, Sources: []Source{{Weight: 1, Opening: opening}},
+		Record: &record.Soak{Time: history.Duration(2 * time.Hour)},
+	}, t}
+}
+
+// add adds a run with some faults. It loses a write, without any fault that the failure records.
+func (s shrinkingSoak) add(kinds ...string) *record.Run {
+	r, minute := s.Record, history.Duration(time.Minute)
+	r.Runs = append(r.Runs, record.Run{Number: len(r.Runs) + 1, Dir: "run", Took: minute, Cost: minute, Faults: kinds})
+	r.Worked += minute
+	lose(&r.Runs[len(r.Runs)-1])
+	return &r.Runs[len(r.Runs)-1]
+}
+
+// expect checks which run is shrunk next, and lets that succeed at some cost.
+func (s shrinkingSoak) expect(why string, want int, cost time.Duration) {
+	s.t.Helper()
+	got := 0
+	s.Record.Sum()
+	if next, ok := s.nextShrink(true); ok {
+		run := s.run(next.Run)
+		got, run.Tried, run.Failures[0].Minimal, run.Failures[0].Shrunk = run.Number, []int{0}, true, "small"
+		s.Record.Shrinking += history.Duration(cost)
+	}
+	if got != want {
+		s.t.Fatalf("%s: it shrinks run %d, want %d", why, got, want)
+	}
+}
+
+func TestWhatASoakShrinks(t *testing.T) {
+	s := newShrinkingSoak(t, 0)
+	s.expect("nothing has failed", 0, 0)
+	s.add("kill")
+	s.expect("the first failure is new", 1, 4*time.Minute)
+	s.add("kill", "pause")
+	s.expect("one that is explained waits", 0, 0)
+	for range 40 {
+		s.add("kill")
+	}
+	s.expect("now there is time for the one with another fault", 2, time.Second)
+	s.expect("and for one more sample", 3, time.Second)
+	s.expect("but not for the rest", 0, 0)
+	s.add().Failures[0].Checker = "changes"
+	s.Record.Shrinking = history.Duration(20 * time.Minute)
+	s.expect("a new one waits while shrinking has had its share", 0, 0)
+	s.Record.Worked = s.Record.Time - history.Duration(5*time.Minute)
+	s.expect("but not at the end of the soak", 43, 0)
+	s.add().Failures[0].Checker = "values"
+	s.Record.Worked = s.Record.Time
+	s.expect("the time is up", 0, 0)
+}
+
+func TestAFailureThatDecidesTheExitCodeIsShrunkAfterTheTimeIsUp(t *testing.T) {
+	s := newShrinkingSoak(t, 0)
+	s.add("kill")
+	s.expect("the first failure is new", 1, time.Hour)
+	s.add("kill")
+	s.Record.Worked = s.Record.Time
+	s.expect("nothing is listed", 0, 0)
+	s.Record.Listed = []string{s.Record.Failures[0].ID}
+	s.expect("it may be the listed bug", 2, 0)
+}
+
+func TestShrinkingWaitsForTheOpeningUnlessAnotherJobContinuesIt(t *testing.T) {
+	s := newShrinkingSoak(t, 2)
+	s.add("kill")
+	s.expect("with one job", 0, 0)
+	s.Pool.Jobs = 2
+	s.expect("with two", 1, 0)
+}
+
+func TestAFindingThatWasNotShrunkInTimeIsTriedAgainLaterAndForLonger(t *testing.T) {
+	s := newShrinkingSoak(t, 0)
+	s.add("kill").Cost = history.Duration(3 * time.Second)
+	s.Record.Sum()
+	first, _ := s.nextShrink(true)
+	s.run(1).Tried, s.Record.Shrinking = []int{0}, history.Duration(first.budget)
+	s.add("kill").Cost = history.Duration(3 * time.Second)
+	s.expect("right after the first attempt", 0, 0)
+	for range 10 {
+		s.add("kill")
+	}
+	s.Record.Sum()
+	if second, ok := s.nextShrink(true); !ok || second.Run != 2 || second.budget != 2*first.budget {
+		t.Errorf("the first attempt got %s, and the second is %+v", first.budget, second)
 	}
 }

@@ -11,7 +11,8 @@ import (
 // steered returns the record of 200 runs, of which half have one node and half have kills.
 func steered(t *testing.T, fails func(Run) bool) *record.Soak {
 	t.Helper()
-	s := &Soak{Record: &record.Soak{}, Draw: func(n int) (Run, error) {
+	s := &Soak{Record: &record.Soak{}}
+	from := Source{Run: func(n int) (Run, error) {
 		r := history.Rand(int64(n), "test")
 		return Run{
 			Test:   history.Test{Workload: "set", Seed: int64(n), Nodes: 1 + 2*r.IntN(2), Rate: float64(r.IntN(100))},
@@ -19,7 +20,7 @@ func steered(t *testing.T, fails func(Run) bool) *record.Soak {
 		}, nil
 	}}
 	for i := range 200 {
-		run, err := s.draw(i)
+		run, err := s.draw(from)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,6 +21,10 @@ func TestMain(m *testing.M) {
 	if !slices.Contains(os.Args, trial.WorkerCommand) {
 		os.Exit(m.Run())
 	}
+	if os.Getenv(hangVariable) != "" {
+		hang()
+		return
+	}
 	_ = trial.Serve(context.Background(), os.Stdin, os.Stdout, runner.Runner{})
 }
 
@@ -34,7 +38,7 @@ func TestARunThatIsStoppedAsItStartsIsInterrupted(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
 	s, run := &Soak{Dir: t.TempDir(), Record: &record.Soak{}}, record.Run{}
-	if s.note(ctx, &run, exit{err: ctx.Err()}); run.Outcome != record.OutcomeInterrupted {
+	if s.note(ctx, &run, exit{err: ctx.Err(), stopped: ctx.Err()}); run.Outcome != record.OutcomeInterrupted {
 		t.Errorf("its outcome is %s: %s", run.Outcome, run.Reason)
 	}
 }
@@ -45,9 +49,9 @@ func TestASearchRunsTheSeedsThatItsRecordLacks(t *testing.T) {
 		Record: &record.Soak{Seeds: "1..5", Wanted: 5, Runs: []record.Run{
 			{Number: 2, Seed: 2, Outcome: record.OutcomeValid}, {Number: 3, Seed: 3, Outcome: record.OutcomeValid}, {Number: 5, Seed: 5, Outcome: record.OutcomeValid},
 		}},
-		Draw: func(n int) (Run, error) {
+		Sources: []Source{{Run: func(n int) (Run, error) {
 			return Run{Test: history.Test{Workload: "no-such", Seed: int64(n), Cluster: history.Simulated}}, nil
-		},
+		}}},
 	}
 	if err := s.Work(t.Context()); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,116 @@
+package soak
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/harness/finding"
+	"rift/internal/harness/search/record"
+)
+
+// scheduled returns the runs of a soak with some sources. end fills in how each has ended.
+func scheduled(sources []Source, count int, end func(*record.Run)) (runs []record.Run) {
+	for range count {
+		run := record.Run{Source: schedule(sources, runs).Name, Outcome: record.OutcomeValid, Cost: history.Duration(time.Second)}
+		end(&run)
+		runs = append(runs, run)
+	}
+	return runs
+}
+
+func lose(run *record.Run) {
+	run.Outcome = record.OutcomeInvalid
+	run.Failures = []finding.Failure{{Symptom: finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}}
+}
+
+func TestASoakBeginsWithTheOpeningRuns(t *testing.T) {
+	sources := []Source{{Name: "a", Weight: 1, Opening: 1}, {Name: "b", Weight: 100}, {Name: "c", Weight: 1, Opening: 2}}
+	var got []string
+	for _, run := range scheduled(sources, 5, func(*record.Run) {}) {
+		got = append(got, run.Source)
+	}
+	if want := []string{"a", "c", "c", "b", "b"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestTheShareOfASourceFollowsItsYield(t *testing.T) {
+	for name, tt := range map[string]struct {
+		weight   int
+		end      func(*record.Run)
+		min, max float64 // its cost, if that of an ordinary source is 1
+	}{
+		"an ordinary one":        {1, func(*record.Run) {}, 0.95, 1.05},
+		"twice the weight":       {2, func(*record.Run) {}, 1.9, 2.1},
+		"expensive runs":         {1, func(r *record.Run) { r.Cost *= 10 }, 0.9, 1.1},
+		"a busy machine":         {1, func(r *record.Run) { r.Took = 10 * r.Cost }, 0.95, 1.05},
+		"new behaviours":         {1, func(r *record.Run) { r.Discovered = 3 }, 1.5, 4},
+		"the same failure again": {1, lose, 0.2, 0.4},
+		"no verdict":             {1, func(r *record.Run) { r.Outcome = record.OutcomeUnknown }, 0.4, 0.6},
+	} {
+		spent := make(map[string]float64)
+		scheduled([]Source{{Name: "it", Weight: tt.weight}, {Name: "other", Weight: 1}}, 400, func(r *record.Run) {
+			if r.Source == "it" {
+				tt.end(r)
+			}
+			spent[r.Source] += float64(r.Cost)
+		})
+		if share := spent["it"] / spent["other"]; share < tt.min || share > tt.max {
+			t.Errorf("%s: its share is %.2f, want %g to %g", name, share, tt.min, tt.max)
+		}
+	}
+}
+
+func TestRunsInProgressAreCharged(t *testing.T) {
+	sources := []Source{{Name: "a", Weight: 1}, {Name: "b", Weight: 1}}
+	if runs := scheduled(sources, 2, func(r *record.Run) { r.Outcome, r.Cost = "", 0 }); runs[0].Source == runs[1].Source {
+		t.Errorf("two jobs both begin with %s", runs[0].Source)
+	}
+}
+
+func TestTheOpeningHasEveryFaultAndDiskModel(t *testing.T) {
+	for _, cluster := range []string{"local", history.Simulated} {
+		for seed := range int64(2) {
+			s := newSeries([]string{"register", "set", "values", "bank"})
+			if s.Cluster, s.Options.Seed, s.Options.Workload = cluster, seed, "register"; cluster == history.Simulated {
+				s.Options.Engine = history.Native
+			}
+			planned, disks := openingOf(t, s)
+			kinds, err := s.Kinds()
+			if missing := slices.DeleteFunc(kinds, func(kind string) bool { return planned[kind] }); err != nil || len(missing) > 0 {
+				t.Errorf("%s, seed %d: the opening lacks %v (%v)", cluster, seed, missing, err)
+			}
+			if got := slices.Sorted(maps.Keys(disks)); !slices.Equal(got, []string{"btrfs", "ext4", "xfs"}) {
+				t.Errorf("%s, seed %d: the power fails on %v", cluster, seed, got)
+			}
+		}
+	}
+}
+
+// openingOf returns the kinds of fault in the opening runs of a series, and the disk models on
+// which those have a power failure.
+func openingOf(t *testing.T, s Series) (kinds, disks map[string]bool) {
+	t.Helper()
+	sources, err := s.sources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	kinds, disks = make(map[string]bool), make(map[string]bool)
+	for _, from := range sources {
+		for n := range from.Opening {
+			run, err := from.Run(n + 1)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, kind := range run.Faults {
+				if kinds[kind] = true; kind == "power" {
+					disks[run.Test.Disk] = true
+				}
+			}
+		}
+	}
+	return kinds, disks
+}
