@@ -44,6 +44,7 @@ type Content struct {
 	pages   map[int64]dirty // by the page's number
 	doomed  bool            // whether any of the pages may be doomed
 	holed   bool            // whether any of them may have become a hole
+	flushes []*Flush        // the syncs in progress, the oldest first
 }
 
 // Durable returns the Content of a file whose live content is durable.
@@ -137,6 +138,7 @@ func (c *Content) hasData(off, n int64) bool {
 // hole. It skips existing holes: they read as zeros afterwards, too. So the cost does not depend on
 // the length of a sparse file.
 func (c *Content) discard(file File, off, n int64, now time.Time) error {
+	c.widen()
 	end := off + n
 	if c.holed = true; c.doomed {
 		for i, d := range c.pages {
@@ -176,7 +178,7 @@ func (c *Content) resize(file File, live, size int64, now time.Time) error {
 
 // setLength records a length that truncate or fallocate gave the file.
 func (c *Content) setLength(size int64, now moment) {
-	if c.set == nil {
+	if c.widen(); c.set == nil {
 		c.set = &lengths{shortest: c.size, first: now}
 	}
 	c.set.shortest, c.set.last, c.set.latest = min(c.set.shortest, size), size, now
@@ -207,9 +209,12 @@ func (c *Content) commitLength(live int64) {
 
 // commit makes the live content durable, as a successful fsync does. live is its length.
 func (c *Content) commit(live int64) {
+	for _, f := range c.flushes {
+		f.stale = true
+	}
 	c.commitLength(live)
 	c.forget(func(_ int64, d dirty) bool { return !d.doomed })
-	c.Cut(live)
+	c.cut(live)
 	c.size, c.passed, c.resized = live, nil, time.Time{}
 }
 
@@ -223,7 +228,11 @@ func (c *Content) forget(del func(i int64, d dirty) bool) {
 
 // expire makes changes durable that are older than before, as the kernel's write-back does.
 func (c *Content) expire(before time.Time, live int64) {
+	dirtyBefore := len(c.pages)
 	c.forget(func(_ int64, d dirty) bool { return !d.doomed && d.since.Before(before) })
+	if len(c.pages) < dirtyBefore {
+		c.widen()
+	}
 	if !c.resized.IsZero() && c.resized.Before(before) {
 		c.commitLength(live)
 		c.Cut(live)
@@ -243,11 +252,13 @@ func (c *Content) damage(i int64, do func(before *page)) {
 
 // Flip flips a bit of the durable content. The caller flips the same bit of the live content.
 func (c *Content) Flip(off int64, bit int) {
+	c.widen()
 	c.damage(off/PageSize, func(before *page) { before[off%PageSize] ^= 1 << bit })
 }
 
 // Overwrite replaces bytes of the durable content. The caller replaces those of the live content.
 func (c *Content) Overwrite(off int64, data []byte) {
+	c.widen()
 	for len(data) > 0 {
 		n := min(int64(len(data)), PageSize-off%PageSize)
 		c.damage(off/PageSize, func(before *page) { copy(before[off%PageSize:], data[:n]) })
@@ -257,6 +268,11 @@ func (c *Content) Overwrite(off int64, data []byte) {
 
 // Cut truncates the durable content. The caller truncates the live content.
 func (c *Content) Cut(size int64) {
+	c.widen()
+	c.cut(size)
+}
+
+func (c *Content) cut(size int64) {
 	c.forget(func(i int64, _ dirty) bool { return i*PageSize >= size })
 	c.damage(size/PageSize, func(before *page) { clear(before[size%PageSize:]) })
 	c.size = min(c.size, size)

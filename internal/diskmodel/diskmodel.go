@@ -101,6 +101,9 @@ func (n *Inode) Saved() map[string]*Inode { return n.saved }
 // the inode's lock until it has written them.
 func (d *Disk) Write(n *Inode, f File, off, length int64) error {
 	now, live := d.clock.Now(), n.Owner.Size()
+	if err := n.Content.miss(f, off, length, now); err != nil {
+		return err
+	}
 	if err := n.Content.preserve(f, off, length, now); err != nil {
 		return err
 	}
@@ -160,6 +163,11 @@ func (d *Disk) Sync(n *Inode, dataOnly bool) {
 		n.Content.commit(n.Owner.Size())
 		n.Unlock()
 	}
+	d.syncNames(n, dataOnly)
+}
+
+// syncNames makes the directory changes durable that a sync of the inode does.
+func (d *Disk) syncNames(n *Inode, dataOnly bool) {
 	switch d.model {
 	case Btrfs:
 		d.syncLog(n)

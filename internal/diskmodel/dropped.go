@@ -10,6 +10,7 @@ import (
 
 // doom marks the pages of a failed fsync.
 func (c *Content) doom() {
+	c.widen()
 	c.doomed = true
 	for i, d := range c.pages {
 		d.doomed = !d.direct

@@ -279,24 +279,24 @@ func (v *volume) Lseek(_ <-chan struct{}, in *fuse.LseekIn, out *fuse.LseekOut) 
 // dataOnly is the flag of an fdatasync.
 const dataOnly = 1
 
-// Fsync makes a file's content durable. Data that are written while it runs may become durable,
-// too.
-func (v *volume) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+// endSync waits for the disk, and makes durable what was written to a file before its sync began.
+// It returns how many writes came too late.
+func (v *volume) endSync(cancel <-chan struct{}, in *fuse.FsyncIn, flush *diskmodel.Flush) (missed int, status fuse.Status) {
 	n := v.node(in.NodeId)
-	status := v.admit(callFsync, n, &in.InHeader, cancel)
+	status = v.admit(callFsync, n, &in.InHeader, cancel)
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	switch status {
 	case fuse.EIO:
 		n.syncFailed(in.Fh)
 	case fuse.OK:
-		v.disk.Sync(n.inode(), in.FsyncFlags&dataOnly != 0)
+		missed = v.disk.EndSync(n.inode(), flush, in.FsyncFlags&dataOnly != 0)
 		n.renamed = ""
 		if n.takeFailure(in.Fh) {
-			return fuse.EIO
+			status = fuse.EIO
 		}
 	}
-	return status
+	return missed, status
 }
 
 // CopyFileRange is not supported. The kernel reads and writes instead.

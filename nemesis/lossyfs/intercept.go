@@ -98,6 +98,8 @@ func (f *FS) Correct(st *unix.Stat_t) {
 type Caller struct {
 	FS     *FS
 	Killed <-chan struct{} // closed when the process is killed, which ends its delayed calls
+	// Latency, if not nil, lets the time pass that a sync takes. An error ends the sync.
+	Latency func() unix.Errno
 }
 
 // at calls do with a request for the node at a path.
@@ -346,12 +348,24 @@ func (c Caller) sync(f File, onlyData bool, mapped span) error {
 		if onlyData {
 			in.FsyncFlags = dataOnly
 		}
+		wait := func() (status fuse.Status) {
+			if c.Latency != nil {
+				status = fuse.Status(c.Latency())
+			}
+			if status == fuse.OK && sched.Closed(w.gone) {
+				return fuse.Status(unix.ENOTCONN)
+			}
+			return status
+		}
 		if f.node.Dir {
+			if status := wait(); status != fuse.OK {
+				return status
+			}
 			return w.FsyncDir(c.Killed, in)
 		}
 		if err := f.node.noteMapped(mapped.from, mapped.to); err != nil {
 			return fuse.ToStatus(err)
 		}
-		return w.Fsync(c.Killed, in)
+		return w.sync(c.Killed, in, wait)
 	})
 }

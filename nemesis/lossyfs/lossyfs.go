@@ -23,6 +23,9 @@
 //   - Strict: names are durable only once their directory was synced, which is all that POSIX
 //     promises. It shows which other guarantees a program relies on.
 //
+// A sync of a file covers only what was written before it began. A sync of a directory, or of the
+// whole file system, covers all changes until it returns.
+//
 // An overwrite does not even change a file's times if the one before it was in the same tick of the
 // kernel's clock, 1 to 10 ms. An fsync then commits no more than an fdatasync.
 //

@@ -48,6 +48,22 @@ func (r *recentCalls) add(call, file, to string) {
 	*r = append(calls, RecentCall{Call: call, File: file, To: to, Count: 1})
 }
 
+// addSync adds a sync of a file, and moves behind it the latest writes, which it has missed.
+func (r *recentCalls) addSync(file string, missed int) {
+	moved := 0
+	for i := len(*r) - 1; i >= 0 && moved < missed; i-- {
+		if c := &(*r)[i]; c.Call == CallWrite && c.File == file {
+			n := min(c.Count, missed-moved)
+			c.Count, moved = c.Count-n, moved+n
+		}
+	}
+	*r = slices.DeleteFunc(*r, func(c RecentCall) bool { return c.Count == 0 })
+	r.add(CallSync, file, "")
+	for range moved {
+		r.add(CallWrite, file, "")
+	}
+}
+
 // String lists the latest calls: "write a.tmp (3 times), rename a.tmp to a".
 func (r recentCalls) String() string {
 	r = r[max(0, len(r)-maxListed):]

@@ -180,7 +180,9 @@ func (p *points) count(c *fileCall, after bool) *Trap {
 	if last := p.tallies[p.last.point]; last != nil && p.last.point.After && (last.followed == 0 || last.next == point) {
 		last.next, last.followed = point, last.followed+1
 	}
-	if after {
+	if after && c.missed != nil {
+		p.recent.addSync(c.file, *c.missed)
+	} else if after {
 		p.recent.add(c.name, c.file, c.to)
 	}
 	p.most = max(p.most, t.seconds)

@@ -35,6 +35,7 @@ type fileCall struct {
 	toEntry string
 	failed  func() // called if a trap makes the call fail; may be nil
 	shorten func() // halves the data of a write; nil if the call cannot be short
+	missed  *int   // of a file's sync, once it is done: how many writes it does not cover
 
 	cancel                       <-chan struct{}
 	file, general, to, toGeneral string // set by pass
@@ -176,13 +177,28 @@ func (w *watched) SetAttr(cancel <-chan struct{}, in *fuse.SetAttrIn, out *fuse.
 }
 
 func (w *watched) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+	return w.sync(cancel, in, func() fuse.Status { return fuse.OK })
+}
+
+// sync syncs a file. It calls wait once the sync has begun, and gives up if that fails.
+func (w *watched) sync(cancel <-chan struct{}, in *fuse.FsyncIn, wait func() fuse.Status) fuse.Status {
+	n := w.node(in.NodeId).inode()
+	flush := w.disk.BeginSync(n)
+	defer w.disk.AbandonSync(n, flush)
+	if status := wait(); status != fuse.OK {
+		return status
+	}
 	c := newCall(CallSync, cancel, &in.InHeader, "")
+	c.missed = new(int)
 	c.failed = func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.byID[in.NodeId].syncFailed(in.Fh)
 	}
-	return w.pass(c, func() fuse.Status { return w.volume.Fsync(cancel, in) })
+	return w.pass(c, func() (status fuse.Status) {
+		*c.missed, status = w.endSync(cancel, in, flush)
+		return status
+	})
 }
 
 func (w *watched) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {

@@ -276,13 +276,24 @@ func (t *thread) awaitDisk() unix.Errno {
 }
 
 func (t *thread) sync(f *diskFile, onlyData bool) error {
-	if errno := t.awaitDisk(); errno != 0 {
-		return errno
-	}
 	if err := t.noticeUnmapped(f); err != nil {
 		return err
 	}
-	return t.guardAfter(t.disk().Sync(f.File, onlyData))
+	return t.guardAfter(t.syncingDisk().Sync(f.File, onlyData))
+}
+
+// syncingDisk is like disk, for a call that syncs. The call awaits the disk once, however many
+// files it syncs.
+func (t *thread) syncingDisk() lossyfs.Caller {
+	disk, waited := t.disk(), false
+	disk.Latency = func() (errno unix.Errno) {
+		if !waited {
+			waited, errno = true, t.awaitDisk()
+			t.world.changed = true
+		}
+		return errno
+	}
+	return disk
 }
 
 func (t *thread) fsync() int64 {

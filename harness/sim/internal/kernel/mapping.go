@@ -119,16 +119,18 @@ func (t *thread) msync() int64 {
 	if result := t.execute(); result != 0 { // the kernel checks the arguments
 		return result
 	}
-	if errno := t.awaitDisk(); errno != 0 {
-		return failure(errno)
+	disk := t.syncingDisk()
+	err := t.eachMapped(t.memory(), func(m mappedPart) error { return t.syncMapped(disk, m) })
+	if err == nil && !t.dead {
+		return failure(disk.Latency()) // no part may have been on the lossy disk
 	}
-	return t.diskResult(0, t.guardAfter(t.eachMapped(t.memory(), t.syncMapped)))
+	return t.diskResult(0, t.guardAfter(err))
 }
 
 // syncMapped syncs a mapped part. It also fails if another sync of the file has failed, unless the
 // process has learned of that here.
-func (t *thread) syncMapped(m mappedPart) error {
-	err := t.disk().SyncMapped(m.File, m.from, m.to)
+func (t *thread) syncMapped(disk lossyfs.Caller, m mappedPart) error {
+	err := disk.SyncMapped(m.File, m.from, m.to)
 	if reported := t.process.mapped.reported; reported[m.Inode] != m.Failures() {
 		reported[m.Inode] = m.Failures()
 		return cmp.Or[error](err, unix.EIO)
