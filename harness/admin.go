@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rift/internal/base/sched"
+	"rift/nemesis"
 )
 
 // An administered system defines admin operations. It lists them in [Breakable.OwnFaults].
@@ -62,4 +63,25 @@ func (e Electorate) Admit(ctx context.Context, node, identity string) error {
 func (e Electorate) Admits() bool {
 	_, ok := e.System.(admitter)
 	return ok
+}
+
+// A demoter is a [Membership] that may be able to make a voter a learner.
+type demoter interface {
+	Demotes() bool
+	Demote(ctx context.Context, leader, n Node, identity string) error
+}
+
+// Demotes reports whether the system supports [Electorate.Demote].
+func (e Electorate) Demotes() bool {
+	d, ok := e.System.(demoter)
+	return ok && d.Demotes()
+}
+
+// Demote makes a voter a learner. Its node keeps running, and keeps its data.
+func (e Electorate) Demote(ctx context.Context, identity string) error {
+	n, known := e.Node(e.owner(identity))
+	if !known || !e.Demotes() {
+		return fmt.Errorf("%w: cannot demote %s", nemesis.ErrRefused, identity)
+	}
+	return e.ask(ctx, func(leader Node) error { return e.System.(demoter).Demote(ctx, leader, n, identity) })
 }

@@ -287,6 +287,8 @@ const (
 	Promote = members.Promote // a learner replaces a voter, and is promoted by the heal
 	Grow    = members.Grow    // a spare node is a voter until the heal
 	Wipe    = members.Wipe    // a voter loses its disk, but keeps its identity
+	Expel   = members.Expel   // a voter is removed while it is cut off, and runs on
+	Demote  = members.Demote  // a voter loses its vote while it is cut off, and runs on
 	Anyone  = members.Anyone  // in a transfer, the leader chooses its successor
 )
 

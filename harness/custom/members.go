@@ -206,6 +206,31 @@ func (s *System) Promote(ctx context.Context, via harness.Node, identity string)
 	}
 }
 
+// Demotes reports whether the file has a way to demote a member.
+func (s *System) Demotes() bool { return s.members().Demotes() }
+
+// Demote takes the vote of the member on a node. Without members.demote, it removes the member and
+// adds it again, and continues where an earlier call has failed.
+func (s *System) Demote(ctx context.Context, via, n harness.Node, identity string) error {
+	m, found, err := s.findMember(ctx, via, identity)
+	switch steps := s.members(); {
+	case err != nil || m.learner:
+		return ops.ChangedNothing(err)
+	case found && steps.Demote != nil:
+		return s.change(ctx, via, "demote", steps.Demote, m)
+	case steps.Demote != nil:
+		return ops.ChangedNothing(fmt.Errorf("%s does not list %s as a member", via.Name, identity))
+	case found:
+		if err := s.change(ctx, via, "remove", steps.Remove, m); err != nil {
+			return err
+		}
+	}
+	if err := s.change(ctx, via, "add", s.members().Add, member{node: n}); err != nil {
+		return errors.New(withoutOutcome(err)) // the removal did happen
+	}
+	return nil
+}
+
 // Remove removes a member.
 func (s *System) Remove(ctx context.Context, via harness.Node, identity string) error {
 	m, err := s.existing(ctx, via, identity)

@@ -93,6 +93,10 @@ const (
 	EffectChange Effect = "change"
 )
 
+// MeasureOutage is a measure of a heal that had nothing left to undo but a change which the system
+// must tolerate, and gave up because the system did not serve. It says for how many milliseconds.
+const MeasureOutage = "outage_ms"
+
 // Has reports whether the fault's kind has the effect. It does not report whether this step took
 // effect; see Proven. For evidence without Effects, which older versions of Rift wrote, Has uses
 // the effects of the built-in kind of that name.

@@ -71,7 +71,8 @@ type cluster struct {
 	hosts *hosts
 }
 
-func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
+// NewFault returns the simulated form of a fault.
+func (c *cluster) NewFault(p history.PlannedFault) (nemesis.Fault, error) {
 	b := fault.Base{Cluster: c, Planned: p}
 	if shared := fault.Kinds[p.Kind]; shared != nil {
 		return shared(b), nil

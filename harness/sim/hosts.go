@@ -185,7 +185,7 @@ func (h *hosts) Connect() harness.Simulated {
 // Attach makes the runner's faults act on the simulated machines, and starts the early checks.
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
 	simulated := &cluster{c, h}
-	faults.Cluster, faults.New = simulated, simulated.newFault
+	faults.Cluster, faults.New = simulated, simulated.NewFault
 	h.stopLook = h.spec.Early.look(h.world, record)
 }
 

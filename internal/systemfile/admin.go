@@ -1,6 +1,8 @@
 package systemfile
 
 import (
+	"bytes"
+	"encoding/json"
 	"maps"
 	"path"
 	"slices"
@@ -40,6 +42,18 @@ type Members struct {
 	Env                            map[string]string // extends the environment of an added node
 	// a regular expression of the error with which Remove refuses to leave no live majority
 	Refused string `json:",omitempty"`
+	Demote  []Step `json:",omitempty"`
+}
+
+// Demotes reports whether a voter can become a learner and keep its data. That takes Demote, or
+// else members that go by their nodes' names or addresses: one that is removed and added again is
+// then the same member.
+func (m Members) Demotes() bool {
+	if m.Demote != nil || m.Add == nil || m.Promote == nil {
+		return m.Demote != nil
+	}
+	text, _ := json.Marshal([][]Step{m.Remove, m.Promote}) // steps always encode
+	return !bytes.Contains(text, []byte(memberID))
 }
 
 // A MemberList describes how to list the members. Each is a path in the last step's response, and
@@ -148,6 +162,8 @@ var memberFields = []yamlconf.Field[Members]{
 		"adds a member, before its node starts without data; default: the node asks to join"),
 	yamlconf.NewField("promote", change, func(m *Members, v procedure) { m.Promote = v.all() },
 		"gives a new member its vote; default: it gets one by itself"),
+	yamlconf.NewField("demote", change, func(m *Members, v procedure) { m.Demote = v.all() },
+		"takes a member's vote; default: remove and then add, if there is promote and no change uses $MEMBER_ID"),
 	yamlconf.NewField("remove", change, func(m *Members, v procedure) { m.Remove = v.all() },
 		"removes a member; enables the membership fault"),
 	yamlconf.NewField("refused", yamlconf.Regexp, func(m *Members, v string) { m.Refused = v },
@@ -203,7 +219,9 @@ func (f File) Procedures() map[string][]Step {
 		all["backup.save"] = f.Backup.Save
 	}
 	if m := f.Members; m != nil {
-		for name, steps := range map[string][]Step{"list": m.List.Steps, "add": m.Add, "promote": m.Promote, "remove": m.Remove, "transfer": m.Transfer} {
+		for name, steps := range map[string][]Step{
+			"list": m.List.Steps, "add": m.Add, "promote": m.Promote, "demote": m.Demote, "remove": m.Remove, "transfer": m.Transfer,
+		} {
 			if steps != nil {
 				all["members."+name] = steps
 			}
@@ -288,6 +306,9 @@ func (r *reader) members(f *File, known []string) {
 		missing("members.list", "Rift must list the members to see that a change was made")
 	case m.Transfer == nil || m.Add != nil || m.Promote != nil || m.Refused != "":
 		missing("members.remove", "members needs remove to replace members, or only transfer")
+	}
+	if m.Demote != nil {
+		missing("members.promote", "Rift must give a demoted member its vote back")
 	}
 	if m.Promote != nil && r.Has("members.list") {
 		missing("members.list.learner", "Rift must see which members have no vote in order to promote them")

@@ -59,6 +59,11 @@ func (c Recovery) Check(_ context.Context, h history.History) verdict.Result {
 		r.Summary = "The run ended before the recovery phase, so recovery was not tested."
 		return r
 	}
+	for _, e := range c.Evidence {
+		if outageIn(e) > 0 && slices.Contains(c.Survives, "partition") { // it has done no more harm than one
+			c.Survives = append(slices.Clip(c.Survives), e.Kind)
+		}
+	}
 	back := c.Phases[at].Recovery
 	r.Counts = map[string]int{"took_ms": int(back.Took.Milliseconds())}
 	if back.Served {

@@ -34,7 +34,9 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 	for _, f := range faultSpans(c.Evidence) {
 		spans = append(spans, f.interval)
 	}
-	spans = merge(spans)
+	if spans = merge(spans); len(spans) > 0 {
+		last = c.withHeal(last, max(main.to, spans[len(spans)-1].to))
+	}
 	ops, err := h.Operations()
 	if err != nil || !everyNodeAsked(h, c.Nodes) {
 		return c.withBacklog([]recoveryTime{last})
@@ -60,6 +62,20 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 		all = append(all, outages...)
 	}
 	return c.withBacklog(append(all, last))
+}
+
+// withHeal extends the final recovery by an outage that the last heal has seen, but not to before
+// some time. The machine is taken to have had as much spare capacity as during the recovery.
+func (c Recovery) withHeal(t recoveryTime, earliest time.Duration) recoveryTime {
+	const gap = time.Second // at most, between that heal and the recovery
+	for _, e := range c.Evidence {
+		if end := e.Time + e.Took; outageIn(e) > 0 && t.from-end < gap && t.took > 0 {
+			more := max(0, t.from-max(earliest, end-outageIn(e)))
+			t.able += time.Duration(float64(more) * float64(t.able) / float64(t.took))
+			t.from, t.took = t.from-more, t.took+more
+		}
+	}
+	return t
 }
 
 // withBacklog adds to recoveries the backlogs that the nodes' views show: the times in which a node

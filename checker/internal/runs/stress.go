@@ -87,7 +87,7 @@ func faultSpans(evidence []history.Evidence) (spans []faultSpan) {
 			at[e.Fault] = len(spans)
 			spans = append(spans, faultSpan{interval{e.Time, history.Never}, e.Fault, e.Kind, e.Nodes, strainOf(e), restarts(e)})
 		case e.Step == history.StepHeal && begun:
-			spans[i].to = e.Time + e.Took
+			spans[i].to = e.Time + e.Took - outageIn(e)
 			if e.Unmet {
 				spans[i].nodes = nil
 			}
@@ -95,6 +95,12 @@ func faultSpans(evidence []history.Evidence) (spans []faultSpan) {
 	}
 	slices.SortStableFunc(spans, func(a, b faultSpan) int { return int(a.from - b.from) })
 	return spans
+}
+
+// outageIn returns for how long a heal has waited in vain for the system to serve. The fault was no
+// longer active then.
+func outageIn(heal history.Evidence) time.Duration {
+	return time.Duration(heal.Measures[history.MeasureOutage] * float64(time.Millisecond))
 }
 
 // logStress is a byte range of a node's log that was written under stress.

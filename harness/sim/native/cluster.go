@@ -36,7 +36,8 @@ var _ interface {
 	nemesis.FunctionTrapper
 } = (*cluster)(nil)
 
-func (c *cluster) newFault(p history.PlannedFault) (nemesis.Fault, error) {
+// NewFault returns the simulated form of a fault.
+func (c *cluster) NewFault(p history.PlannedFault) (nemesis.Fault, error) {
 	kind, err := nemesis.Find(p.Kind)
 	if err != nil {
 		return nil, err

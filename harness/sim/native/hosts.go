@@ -139,7 +139,7 @@ func (h *hosts) Hang(node string) string { return describeHang.get(node, none{})
 // Attach makes the runner's faults act on the simulated machines.
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
 	simulated := &cluster{Cluster: c}
-	faults.Cluster, faults.New = simulated, simulated.newFault
+	faults.Cluster, faults.New = simulated, simulated.NewFault
 	_, _ = setOrigin.Call(context.Background(), world, record.Now()) // it cannot fail
 }
 

@@ -53,7 +53,7 @@ var roleName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 // reserved are the words that are targets of some kind of fault.
 var reserved = append([]string{
 	Followers, Clients, IsolateOne, "isolate-leader", "leader-minority", "majority-minority", "halves", "ring", "bridge", "one-way", "links",
-	"pair", "replace", "shrink", "promote", "grow", "wipe", "anyone",
+	"pair", "replace", "shrink", "promote", "grow", "wipe", "expel", "demote", "anyone",
 }, NodeTargets...)
 
 // splitRole splits a target such as "postgres/all" into the role, if any, and the target within

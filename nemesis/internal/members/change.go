@@ -55,6 +55,7 @@ type changeKind string
 const (
 	addLearner   changeKind = "add"
 	giveVote     changeKind = "promote"
+	takeVote     changeKind = "demote"
 	removeMember changeKind = "remove"
 )
 
@@ -98,6 +99,8 @@ func (c change) doneIn(members []Member) bool {
 		return isMember
 	case giveVote:
 		return isMember && m.Voter
+	case takeVote:
+		return isMember && !m.Voter
 	default:
 		return !isMember
 	}

@@ -18,8 +18,9 @@ import (
 
 // Change is the fault that replaces, adds and removes members.
 var Change = fault.Kind{
-	Name:    "membership",
-	Doc:     "Replaces, removes and adds members, and adds and promotes learners. Every change keeps a live majority.",
+	Name: "membership",
+	Doc: "Replaces, removes and adds members, and adds and promotes learners. The targets expel and demote cut a node off, " +
+		"remove or demote it, and let it run on unaware. Every change keeps a live majority.",
 	Targets: membershipTargets,
 	Effects: []history.Effect{history.EffectChange},
 	How: "the system is asked to remove and promote members; a removed node is killed, and rejoins with an empty disk and a new identity " +
@@ -60,10 +61,14 @@ const (
 	Grow    = "grow"    // a spare node becomes a voter; Heal removes it
 	// a voter loses its disk, but is not removed; Heal starts it with its old identity
 	Wipe = "wipe"
+	// a voter is cut off and removed, and runs on after the cut; Heal replaces it
+	Expel = "expel"
+	// like Expel, but it only loses its vote if the system supports that; Heal promotes it
+	Demote = "demote"
 )
 
 // membershipTargets has all targets, the most common ones first.
-var membershipTargets = []string{Replace, Shrink, Promote, Grow, Wipe}
+var membershipTargets = []string{Replace, Shrink, Promote, Grow, Wipe, Expel, Demote}
 
 // argNode is the argument that selects the node: "one" (the default) for any node, "leader", or a
 // node's name.
@@ -104,6 +109,8 @@ func newMembership(p history.PlannedFault) (fault.Fault, error) {
 type membership struct {
 	planned history.PlannedFault
 	wanted  string // argument node
+	target  string // as planned, unless Expel stands in for Demote
+	random  *rand.Rand
 
 	node        string   // the node that it changes; "": none
 	before      []Member // the configuration at the beginning
@@ -112,6 +119,13 @@ type membership struct {
 	joining     bool     // whether the node was started with that identity
 	healed      bool
 	admits      bool // whether new members are added by a request
+
+	// For Expel and Demote:
+	cut         fault.Fault // nil unless the node may be cut off
+	isolated    bool        // the cut was proven
+	reconnected time.Time
+	awaited     bool          // the demoted node has had its time to follow a leader
+	outage      time.Duration // see awaitLeader
 }
 
 // admitTime limits a heal that adds a member by a request. Many systems refuse that until all
@@ -120,7 +134,7 @@ const admitTime = 2 * time.Minute
 
 // HealTime returns the time limit for Heal, or 0 for the default.
 func (f *membership) HealTime() time.Duration {
-	if f.admits {
+	if f.admits || f.target == Demote {
 		return admitTime
 	}
 	return 0
@@ -138,6 +152,13 @@ var (
 	join    step = (*membership).join
 	promote step = (*membership).promote
 	retire  step = (*membership).retire
+
+	isolate   step = (*membership).isolate
+	reconnect step = (*membership).reconnect
+	linger    step = (*membership).linger
+	evict     step = (*membership).evict
+	demote    step = (*membership).demote
+	restore   step = (*membership).restore
 )
 
 // procedures has the steps for each target. Shrink removes a healthy node, as operators do. Replace
@@ -148,6 +169,8 @@ var procedures = map[string]procedure{
 	Promote: {[]step{kill, remove, join}, []step{remove, join, promote}},
 	Grow:    {[]step{join, promote}, []step{retire}},
 	Wipe:    {nil, []step{join, promote}}, // injected by loseData
+	Expel:   {[]step{isolate, remove, reconnect}, []step{reconnect, linger, evict, join, promote}},
+	Demote:  {[]step{isolate, demote, reconnect}, []step{demote, reconnect, linger, restore}},
 }
 
 // Inject takes the steps for its target.
@@ -163,11 +186,17 @@ func (f *membership) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) 
 		*f = membership{planned: f.planned, wanted: f.wanted}
 		return fault.Skip(err.Error()), nil
 	}
-	f.admits = admitterOf(m) != nil
+	f.admits, f.target, f.random = admitterOf(m) != nil, f.planned.Target, r
+	if f.target == Demote && !demotes(m) {
+		f.target = Expel
+	}
 	if f.planned.Target == Wipe {
 		return f.loseData(ctx, o)
 	}
-	e, err := f.take(ctx, o, procedures[f.planned.Target].inject, f.inForce)
+	e, err := f.take(ctx, o, procedures[f.target].inject, f.inForce)
+	if err == nil && f.isolated {
+		e.Summary += fmt.Sprintf(" while %s was cut off; it is connected again, with its old data", f.node)
+	}
 	return e, final(err)
 }
 
@@ -190,7 +219,12 @@ func (f *membership) Heal(ctx context.Context, c fault.Cluster) (history.Evidenc
 		return history.Evidence{}, err
 	}
 	o := operator{m, c, f.planned.ID}
-	e, err := f.take(ctx, o, procedures[f.planned.Target].heal, f.isHealed)
+	e, err := f.take(ctx, o, procedures[f.target].heal, f.isHealed)
+	if errors.Is(err, errLeaderless) { // it keeps the node, which no longer counts for a quorum
+		f.healed, e.Proven, e.Summary = true, true, fmt.Sprintf("%s stays a learner: %s", f.node, err)
+		e.Measures = map[string]float64{history.MeasureOutage: fault.Milliseconds(f.outage)}
+		return e, nil
+	}
 	if err != nil || !e.Proven {
 		return e, err // Heal will be called again
 	}
@@ -204,10 +238,8 @@ func (f *membership) Heal(ctx context.Context, c fault.Cluster) (history.Evidenc
 func (f *membership) take(ctx context.Context, o operator, steps []step, proven func(c fault.Cluster, now []Member) bool) (history.Evidence, error) {
 	e := history.Evidence{Nodes: []string{f.node}}
 	elapsed := fault.Stopwatch(ctx)
-	for _, step := range steps {
-		if err := step(f, ctx, o); err != nil {
-			return e, err
-		}
+	if err := f.run(ctx, o, steps); err != nil {
+		return e, err
 	}
 	e.Applied = elapsed()
 	var now []Member
@@ -219,15 +251,29 @@ func (f *membership) take(ctx context.Context, o operator, steps []step, proven 
 	}
 	e.Proven = proven(o.cluster, now)
 	e.Measures = map[string]float64{"voters_before": float64(len(votersOf(f.before))), "voters_after": float64(len(votersOf(now)))}
-	e.Summary = fmt.Sprintf("%s %s: members changed from [%s] to [%s]", f.planned.Target, f.node, formatMembers(f.before), formatMembers(now))
+	e.Summary = fmt.Sprintf("%s %s: members changed from [%s] to [%s]", f.target, f.node, formatMembers(f.before), formatMembers(now))
 	return e, nil
+}
+
+// run takes steps until one fails.
+func (f *membership) run(ctx context.Context, o operator, steps []step) error {
+	for _, step := range steps {
+		if err := step(f, ctx, o); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // inForce reports whether the injected fault has the wanted effect.
 func (f *membership) inForce(c fault.Cluster, now []Member) bool {
 	member, isMember := findMember(now, f.newIdentity)
 	_, up := c.Host(f.node)
-	switch f.planned.Target {
+	switch f.target {
+	case Expel:
+		return f.isolated && !slices.ContainsFunc(now, func(m Member) bool { return m.Node == f.node })
+	case Demote:
+		return f.isolated && isMember && !member.Voter
 	case Shrink:
 		return !up && !slices.ContainsFunc(now, func(m Member) bool { return m.Node == f.node })
 	case Promote:

@@ -78,8 +78,11 @@ func (o operator) begin(ctx context.Context, c change) error {
 // change was made. Before each retry, it checks again whether the change is still allowed.
 func (o operator) change(ctx context.Context, c change) error {
 	request := o.Promote
-	if c.kind == removeMember {
+	switch c.kind {
+	case removeMember:
 		request = o.Remove
+	case takeVote:
+		request = o.Membership.(demoter).Demote
 	}
 	return o.retry(ctx, func(ctx context.Context) error {
 		if err := o.begin(ctx, c); err != nil {
