@@ -126,7 +126,7 @@ func (f *membership) restore(ctx context.Context, o operator) error {
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("%s follows no leader: %w", f.node, ctx.Err())
-		case outage > followTime/2 && undisturbed():
+		case outage > 0 && undisturbed():
 			f.outage = outage
 			return errLeaderless
 		case !follows:
@@ -139,23 +139,27 @@ func (f *membership) restore(ctx context.Context, o operator) error {
 
 var errLeaderless = errors.New("the cluster has had no lasting leader since the node was reconnected")
 
-// awaitLeader waits until the node follows a leader, exits, or has had followTime. It also returns
-// for how long the cluster has then been unable to list its members.
+// awaitLeader waits until the node follows a leader, exits, or has had followTime. If the cluster has
+// failed to list its members most of that time, outage is the time since it last succeeded.
 func (f *membership) awaitLeader(ctx context.Context, o operator) (follows bool, outage time.Duration) {
-	served := sched.Now(ctx)
+	served, balance := sched.Now(ctx), 0
 	for elapsed := fault.Stopwatch(ctx); elapsed() < followTime && ctx.Err() == nil; fault.Wait(ctx, followPause) {
 		if _, up := o.cluster.Host(f.node); !up {
 			return false, 0
 		}
 		if _, err := o.askMembers(ctx); err != nil {
+			balance--
 			continue
 		}
-		served = sched.Now(ctx)
+		served, balance = sched.Now(ctx), balance+1
 		asking, cancel := fault.Bound(ctx, answerTime)
 		follows, _ = o.Joined(asking, f.node, f.newIdentity) // a node that does not respond does not follow
 		if cancel(); follows {
 			return true, 0
 		}
+	}
+	if balance >= 0 {
+		return false, 0
 	}
 	return false, sched.Since(ctx, served)
 }

@@ -17,7 +17,7 @@ options:
 admin:
   snapshot: {post: /snapshot, unfinished: snapshots/*.tmp, doc: Takes a snapshot.}
 members:
-  list: {get: /members, node: .address, id: .id, learner: .voter=false}
+  list: {get: /members, follow: true, node: .address, id: .id, learner: .voter=false}
   add: POST /members/$MEMBER/add?ip=$MEMBER_IP
   promote: POST /members/$MEMBER/promote?ip=$MEMBER_IP
   remove: POST /members/$MEMBER/remove
