@@ -104,7 +104,9 @@ func (r *reader) role(f *File, role *Role) {
 	if len(given) == 0 {
 		r.Errorf(at, "nothing to run: set one of %s", strings.Join(sources, ", "))
 	}
-	if role.Program != "" {
+	if role.Program != "" && r.program != "" && role.Name == f.Clients {
+		role.Program = r.program
+	} else if role.Program != "" {
 		role.Program = r.findProgram(yamlconf.Join(at, "program"), role.Program)
 	}
 	if role.Dockerfile != "" {

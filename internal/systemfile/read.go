@@ -26,29 +26,38 @@ const maxSize = 1 << 20
 
 // Read reads a system file or a Docker Compose file, and fills in the defaults. If the file is
 // invalid, the error wraps [yamlconf.Errors], which lists every problem.
-func Read(path string) (File, error) {
+func Read(path string) (File, error) { return ReadWith(path, "") }
+
+// ReadWith is like [Read]. If program is not empty, it replaces the local program of the nodes that
+// serve clients, which then need not exist.
+func ReadWith(path, program string) (File, error) {
 	if name, ok := strings.CutSuffix(path, ".yaml"); ok && IsReady(name) {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-			return Ready(name)
+			return ReadyWith(name, program)
 		}
 	}
 	text, err := readText(path)
 	if err != nil {
 		return File{}, usage.Wrap(err)
 	}
-	return parse(path, text)
+	r := newReader(path)
+	r.program = program
+	return r.parse(path, text)
 }
 
 // IsReady reports whether name is that of a ready system: one whose file is part of Rift.
 func IsReady(name string) bool { return slices.Contains(builtin.Names(), name) }
 
 // Ready reads the file of a ready system, even if the working directory has one of the same name.
-func Ready(name string) (File, error) {
+func Ready(name string) (File, error) { return ReadyWith(name, "") }
+
+// ReadyWith is like [Ready], with a program as in [ReadWith].
+func ReadyWith(name, program string) (File, error) {
 	path, err := builtin.Unpack(name)
 	if err != nil {
 		return File{}, err
 	}
-	return Read(path)
+	return ReadWith(path, program)
 }
 
 // ReadyDoc returns the description of a ready system. Unlike [Ready], it needs no programs.
@@ -91,6 +100,7 @@ type reader struct {
 	*yamlconf.Reader
 	files      map[string]string // the path of each template, by field
 	incomplete bool              // see Incomplete
+	program    string            // see ReadWith
 }
 
 func newReader(path string) *reader {
@@ -98,8 +108,9 @@ func newReader(path string) *reader {
 }
 
 // parse reads the text of a system file.
-func parse(path string, text []byte) (File, error) {
-	r := newReader(path)
+func parse(path string, text []byte) (File, error) { return newReader(path).parse(path, text) }
+
+func (r *reader) parse(path string, text []byte) (File, error) {
 	var f File
 	root, rest := r.Parse(text)
 	switch {

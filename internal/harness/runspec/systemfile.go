@@ -53,9 +53,9 @@ func readSystem(path, program string) (harness.System, error) {
 	case recorded:
 		k, err = readKept(path, program)
 	case IsSystemFile(path):
-		k.File, err = systemfile.Read(path)
+		k.File, err = systemfile.ReadWith(path, program)
 	default:
-		k.File, err = systemfile.Ready(path)
+		k.File, err = systemfile.ReadyWith(path, program)
 	}
 	if err != nil {
 		return nil, usage.Wrap(err)
