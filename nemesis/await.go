@@ -127,7 +127,12 @@ func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, e
 		if len(members) > 1 {
 			known = withPeers(known)
 		}
-		run := t.Points(members)
+		// Reads are many, and matter only if they fail. Most waits leave them to other calls.
+		f.Reads = disks.FailsCall(t.planned) && f.Failure == lossyfs.IOError && t.random.IntN(2) == 0
+		run, reads := t.Points(members).Split()
+		if f.Reads {
+			run = run.Merge(reads)
+		}
 		chooser{t.planned, action(t.planned.Kind, hit, len(members)), run, known.Merge(run)}.choose(t.random, &f)
 	}
 	traps, err := disks.SetTraps(ctx, t.Cluster, nodes, f)

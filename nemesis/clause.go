@@ -109,8 +109,11 @@ func parseEvent(t *history.Trigger, field, value string) (err error) {
 	}
 	if field != "on" {
 		t.On, t.Call = field, name
-		if calls := append(slices.Clone(lossyfs.Calls), anyCall); !slices.Contains(calls, name) {
+		if calls := append(slices.Clone(lossyfs.Calls), lossyfs.CallRead, anyCall); !slices.Contains(calls, name) {
 			return fault.UnknownError{Field: "file call", Given: name, Allowed: calls}
+		}
+		if name == lossyfs.CallRead && field == history.OnAfter {
+			return errors.New(`a read changes nothing, so it has no "after": use "before read"`)
 		}
 		if _, err := path.Match(t.Match, ""); err != nil || path.IsAbs(t.Match) {
 			return fmt.Errorf("invalid path %q: must be a pattern within the data directory, such as *.db or snapshots/*", t.Match)

@@ -91,7 +91,7 @@ func (t *triggered) rareFunction() (f FunctionFilter, ok bool) {
 		return f, true
 	}
 	for _, p := range t.Known.Merge(t.Points(t.Cluster.Nodes())) {
-		if p.Stage == history.StageServing {
+		if p.Stage == history.StageServing && !p.IsRead() {
 			return f, false
 		}
 	}

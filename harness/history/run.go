@@ -115,6 +115,7 @@ type Run struct {
 	Cluster  []ClusterEvent // empty unless the nodes were pods
 	Exits    []NodeExit     // empty for runs from older versions
 	Points   CrashPoints    // empty unless the nodes had lossy disks
+	Reads    CrashPoints    // the points of reads, which Points leaves out
 	Logs     []string       // paths of the nodes' logs, sorted
 	// paths of the files with the nodes' own assertions, sorted; most systems have none
 	Assertions   []string
@@ -172,6 +173,7 @@ func (r *Run) readAsked() {
 	r.Phases = readRecords[Phase](r, PhasesFile)
 	if _, err := os.Stat(filepath.Join(r.Dir, PointsFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(PointsFile, &r.Points)
+		r.Points, r.Reads = r.Points.Split()
 	}
 	if _, err := os.Stat(filepath.Join(r.Dir, RequestsFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(RequestsFile, &r.Requests)

@@ -108,7 +108,7 @@ func (t *Trigger) Aimed() bool { return t != nil && (!t.Anyway || t.Stage == Sta
 var callVerbs = map[string]string{
 	"any": "changing", "write": "writing to", "sync": "syncing", "create": "creating", "rename": "renaming",
 	"unlink": "deleting", "truncate": "truncating", "allocate": "allocating space for", "link": "linking",
-	"mkdir": "creating", "rmdir": "deleting",
+	"mkdir": "creating", "rmdir": "deleting", "read": "reading",
 }
 
 // String describes the event: `after renaming "*.tmp" on n2 during recovery`.
@@ -213,6 +213,10 @@ func (p CrashPoint) String() string {
 	return Trigger{On: p.When, Call: p.Call, Match: p.Path, Stage: p.Stage}.String()
 }
 
+// IsRead reports whether the point is before a read. A call can fail there, but a crash leaves the
+// same files as at the next change.
+func (p CrashPoint) IsRead() bool { return p.Call == "read" }
+
 // A PointCount says how often nodes passed a crash point, and which faults hit them there.
 type PointCount struct {
 	CrashPoint
@@ -253,11 +257,23 @@ type CrashPoints []PointCount
 // as it is restarted.
 func (c CrashPoints) ServingSeconds() (most int) {
 	for _, p := range c {
-		if p.Stage == StageServing {
+		if p.Stage == StageServing && !p.IsRead() {
 			most = max(most, p.Seconds)
 		}
 	}
 	return most
+}
+
+// Split separates the points of calls that change a disk from those of reads.
+func (c CrashPoints) Split() (changes, reads CrashPoints) {
+	for _, p := range c {
+		if p.IsRead() {
+			reads = append(reads, p)
+		} else {
+			changes = append(changes, p)
+		}
+	}
+	return changes, reads
 }
 
 // Merge returns the sum of two lists, and changes neither. Beyond [MaxCrashPoints], it drops the

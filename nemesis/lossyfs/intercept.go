@@ -277,11 +277,25 @@ func (f File) on(do func(w *watched, h fuse.InHeader) fuse.Status) error {
 	return errno(do(n.volume.direct, requestFor(n)))
 }
 
-// FailsReads reports whether an armed fault concerns reads. Otherwise they need not be intercepted.
+// FailsReads reports whether an armed fault or a trap concerns reads. Otherwise the caller may read
+// the backing file itself, and call CountRead.
 func (f File) FailsReads() bool {
-	return !f.node.Dir && slices.ContainsFunc(f.node.volume.faults.armed, func(a *Armed) bool {
+	v := f.node.volume
+	return !f.node.Dir && (v.direct.points.awaitReads() || slices.ContainsFunc(v.faults.armed, func(a *Armed) bool {
 		return cmp.Or(a.faults.ReadError, a.faults.FlipRead) != Chance{}
-	})
+	}))
+}
+
+// CountRead counts the point of a read that cannot fail.
+func (f File) CountRead() {
+	v := f.node.volume
+	if f.node.Dir || sched.Closed(v.gone) || !v.direct.points.watches(interceptedThread) {
+		return
+	}
+	c := fileCall{name: CallRead}
+	if c.file, c.general = v.direct.locate(f.node.id, ""); c.file != "" {
+		v.direct.points.count(&c, false)
+	}
 }
 
 // Read reads from a file, and returns the bytes that were read into buf.

@@ -22,13 +22,17 @@ const (
 	CallRmdir    = "rmdir"
 )
 
+// CallRead is a read that reaches the disk. It changes nothing, so it has only a point before it,
+// and only a [Filter] that asks for reads catches it.
+const CallRead = "read"
+
 // Calls lists the file calls that change a disk.
 var Calls = []string{CallWrite, CallSync, CallCreate, CallRename, CallUnlink, CallTruncate, CallAllocate, CallLink, CallMkdir, CallRmdir}
 
 // A Point is a place in the work of the programs that use a disk.
 type Point struct {
 	After bool   // the call has made its change, but has not returned
-	Call  string // one of Calls
+	Call  string // one of Calls, or CallRead
 	Path  string // relative to the mount point, as Generalize returns it
 	Stage string // as given to SetStage
 }
@@ -116,7 +120,8 @@ type Filter struct {
 	OneStay bool
 	// the call must not have made its change yet, or must have made it; neither: either
 	Before, After bool
-	Call          string // one of Calls; "" matches all
+	Call          string // one of Calls, or CallRead; "" matches all of Calls
+	Reads         bool   // "" matches reads too
 	// Path is a pattern as in Faults.Path. It may also match the generalized path, and the new path
 	// of a rename.
 	Path string

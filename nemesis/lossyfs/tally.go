@@ -147,7 +147,7 @@ func (p *points) pass(c *fileCall, after bool, unmounted <-chan struct{}) fuse.S
 		stalled = p.traps[at].over
 	}
 	p.mu.Unlock()
-	if stalled != nil && !after {
+	if stalled != nil && !after && c.name != CallRead {
 		sched.Join(p.options.context(), stalled) // that ends with the mount, at the latest
 	}
 	// A thread that is killed during one request may still send the next, as from a write-back to
@@ -177,22 +177,36 @@ func (p *points) count(c *fileCall, after bool) *Trap {
 		}
 	}
 	t.add(now)
-	if last := p.tallies[p.last.point]; last != nil && p.last.point.After && (last.followed == 0 || last.next == point) {
-		last.next, last.followed = point, last.followed+1
+	call := passed{point, c.file, c.to, *t, now.Sub(p.entered)}
+	if c.name != CallRead {
+		p.noteChange(c, call)
 	}
-	if after && c.missed != nil {
-		p.recent.addSync(c.file, *c.missed)
-	} else if after {
-		p.recent.add(c.name, c.file, c.to)
-	}
-	p.most = max(p.most, t.seconds)
-	p.last = passed{point, c.file, c.to, *t, now.Sub(p.entered)}
 	for _, trap := range p.traps {
-		if (counted || len(trap.skip) == 0) && trap.catches(c, p.last) {
+		if (counted || len(trap.skip) == 0) && trap.catches(c, call) {
 			return trap
 		}
 	}
 	return nil
+}
+
+// noteChange makes a call the latest of those that change the disk. The points are locked.
+func (p *points) noteChange(c *fileCall, call passed) {
+	if last := p.tallies[p.last.point]; last != nil && p.last.point.After && (last.followed == 0 || last.next == call.point) {
+		last.next, last.followed = call.point, last.followed+1
+	}
+	if call.point.After && c.missed != nil {
+		p.recent.addSync(c.file, *c.missed)
+	} else if call.point.After {
+		p.recent.add(c.name, c.file, c.to)
+	}
+	p.most, p.last = max(p.most, call.tally.seconds), call
+}
+
+// awaitReads reports whether a trap may yet catch a read.
+func (p *points) awaitReads() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.traps, (*Trap).awaitsReads)
 }
 
 // add counts a call.

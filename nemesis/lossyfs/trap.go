@@ -119,12 +119,19 @@ func (t *Trap) sprung() bool { return t.outcome.Caught }
 // locked.
 func (t *Trap) stalls() bool { return t.filter.Stall && t.sprung() }
 
+// awaitsReads reports whether the trap may yet catch a read. The points are locked.
+func (t *Trap) awaitsReads() bool {
+	return !t.sprung() && (t.filter.Call == CallRead || t.filter.Reads)
+}
+
 // catches reports whether the trap catches a call, which must then call hold. The points are
 // locked.
 func (t *Trap) catches(c *fileCall, at passed) bool {
 	f := &t.filter
 	switch {
 	case t.sprung(), sched.Closed(t.missed), f.Call != "" && f.Call != c.name, f.Before && at.point.After, f.After && !at.point.After:
+		return false
+	case c.name == CallRead && !t.awaitsReads():
 		return false
 	case !slices.Contains(f.Stages, at.point.Stage), f.OnlyListed && t.skip[at.point].Point != at.point:
 		return false

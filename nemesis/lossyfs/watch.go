@@ -72,7 +72,7 @@ func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
 		return status
 	}
 	status := do()
-	if status == fuse.OK {
+	if status == fuse.OK && c.name != CallRead {
 		c.straddles = w.straddles(c.node)
 		// Whatever happens there, the kernel must learn of the change, or its cache would be wrong.
 		w.points.pass(&c, true, w.gone)
@@ -114,6 +114,15 @@ func (w *watched) renaming(do func() fuse.Status) func() fuse.Status {
 // newCall returns a call on the node of a request, or on an entry in it.
 func newCall(name string, cancel <-chan struct{}, h *fuse.InHeader, entry string) fileCall {
 	return fileCall{name: name, cancel: cancel, caller: h.Pid, node: h.NodeId, entry: entry}
+}
+
+// Read passes a read to the volume.
+func (w *watched) Read(cancel <-chan struct{}, in *fuse.ReadIn, buf []byte) (result fuse.ReadResult, status fuse.Status) {
+	status = w.pass(newCall(CallRead, cancel, &in.InHeader, ""), func() (status fuse.Status) {
+		result, status = w.volume.Read(cancel, in, buf)
+		return status
+	})
+	return result, status
 }
 
 // The methods below pass the requests that change the disk to the volume.
@@ -209,9 +218,12 @@ func (w *watched) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status
 func (i *injector) countError(call string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if call == CallSync {
+	switch call {
+	case CallSync:
 		i.counts.FsyncErrors++
-	} else {
+	case CallRead:
+		i.counts.ReadErrors++
+	default:
 		i.counts.WriteErrors++
 	}
 }

@@ -73,6 +73,8 @@ func newCallFault(p history.PlannedFault, arg string) (fault.Fault, error) {
 		return nil, fmt.Errorf(`%s %s=%s needs a call to wait for, as in "before sync:*.log", without "latest"`, p.Kind, arg, oneCall)
 	case fail && t.On == history.OnAfter:
 		return nil, fmt.Errorf(`%s %s=%s cannot fail a call that has succeeded: use "before"`, p.Kind, arg, oneCall)
+	case t.Call == lossyfs.CallRead && FailureOf(p) != lossyfs.IOError:
+		return nil, fmt.Errorf("invalid %s argument %s %q: a read can only fail with %s", p.Kind, argError, p.Args[argError], lossyfs.IOError)
 	case FailureOf(p) == lossyfs.ShortWrite && t.Call != lossyfs.CallWrite:
 		return nil, fmt.Errorf(`%s %s=%s needs a write to wait for, as in "before write:*.log"`, p.Kind, argError, lossyfs.ShortWrite)
 	}

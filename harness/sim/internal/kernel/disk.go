@@ -133,8 +133,13 @@ func (t *thread) keepOpen() (release func()) {
 }
 
 func (t *thread) readDisk(f *diskFile) int64 {
-	if f.flags&unix.O_ACCMODE == unix.O_WRONLY || !f.FailsReads() && !f.direct() {
+	if f.flags&unix.O_ACCMODE == unix.O_WRONLY {
 		return pass
+	}
+	if !f.FailsReads() {
+		if f.CountRead(); !f.direct() {
+			return pass
+		}
 	}
 	defer t.keepOpen()()
 	x := t.transfer()

@@ -14,6 +14,9 @@ import (
 // maxPoints limits the points of a setup, and so the size of the record.
 const maxPoints = 400
 
+// Limits on reads: the points of a setup, and the last occurrence at one that is tried.
+const maxReads, deepRead = 8, 20
+
 // discover adds the points that a run has passed for the first time, in the order of that.
 func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) {
 	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
@@ -45,7 +48,7 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		point.Repeated = elsewhere[c.CrashPoint]
 		point.Steady = steady(c, passed)
 		if point.Steady { // it needs nothing to lead there
-			point.Wait, point.Admin, point.Cause = history.Duration(time.Duration(c.Seconds)*time.Second/time.Duration(c.Count)), "", nil
+			point.Wait, point.Admin, point.Cause = interval(c), "", nil
 		}
 		for i, nth := range occurrences(c, point.Steady) {
 			if !sameAsNext(c, passed) {
@@ -54,6 +57,39 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		}
 		record.Points = append(record.Points, point)
 	}
+	if len(record.Points) > 0 && slices.Contains(s.kinds, diskError) {
+		discoverReads(record, run, elsewhere)
+	}
+}
+
+// discoverReads adds the points of reads that no setup has yet, the busiest first. Their only
+// states are failed calls: the first read, and one well into a burst.
+func discoverReads(record *crashstate.Setup, run *history.Run, elsewhere map[history.CrashPoint]bool) {
+	for _, c := range slices.Backward(run.Reads) {
+		reads, known := 0, elsewhere[c.CrashPoint]
+		for _, p := range record.Points {
+			if known = known || p.CrashPoint == c.CrashPoint; p.IsRead() {
+				reads++
+			}
+		}
+		point, ok := wayTo(c, run)
+		if !ok || known || reads == maxReads || len(record.Points) == maxPoints ||
+			c.Stage != history.StageServing && c.Stage != history.StageRecovery {
+			continue
+		}
+		if point.Steady = steady(c, run.Points); point.Steady {
+			point.Wait, point.Admin, point.Cause = interval(c), "", nil
+		}
+		for i, nth := range slices.Compact([]int{1, min(1+c.Burst/2, deepRead)}) {
+			point.States = append(point.States, crashstate.State{Fault: failures(c.CrashPoint)[0], Nth: nth, Later: i > 0})
+		}
+		record.Points = append(record.Points, point)
+	}
+}
+
+// interval returns the mean time between the calls at a steady point.
+func interval(c history.PointCount) history.Duration {
+	return history.Duration(time.Duration(c.Seconds) * time.Second / time.Duration(c.Count))
 }
 
 // steady reports whether a node passes a point all the time: for some seconds, at least twice in
