@@ -20,10 +20,15 @@ import (
 // the same revision.
 const pageSize = 10_000
 
+// smallPage replaces pageSize in some reads, if requests are varied.
+const smallPage = 100
+
 // client is one connection to one etcd node.
 type client struct {
 	attempt.Connection
 	serializable bool // reads are served from the node's local state
+	varied       bool // see single
+	way          int  // for the operation in progress
 
 	revision uint64 // the newest revision that this client knows of
 	// the revision up to which its watches have reported all changes; 0: it has not watched
@@ -100,6 +105,9 @@ type putRequest struct {
 
 // Invoke executes one operation. It sends no request twice.
 func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	if c.varied {
+		c.way = ops.Way(op, ways)
+	}
 	switch op.F {
 	case "read":
 		return c.read(ctx, op.Key)
@@ -124,7 +132,8 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	case "watch":
 		return c.watch(ctx)
 	case "delete":
-		return nil, c.call(ctx, "kv/deleterange", deleteRequest{Key: []byte(op.Key)}, nil)
+		_, err := c.single(ctx, step{Delete: &deleteRequest{Key: []byte(op.Key)}})
+		return nil, err
 	case "change":
 		return c.change(ctx, op)
 	case "scan":
@@ -160,15 +169,16 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 }
 
 func (c *client) read(ctx context.Context, key string) (json.RawMessage, error) {
-	var got rangeAnswer
-	if err := c.call(ctx, "kv/range", rangeRequest{Key: []byte(key), Serializable: c.serializable}, &got); err != nil {
+	got, err := c.single(ctx, step{Range: &rangeRequest{Key: []byte(key), Serializable: c.serializable}})
+	if err != nil {
 		return nil, ops.ChangedNothing(err)
 	}
 	return got.json(), nil
 }
 
 func (c *client) put(ctx context.Context, key string, value []byte) error {
-	return c.call(ctx, "kv/put", putRequest{Key: []byte(key), Value: value}, nil)
+	_, err := c.single(ctx, step{Put: &putRequest{Key: []byte(key), Value: value}})
+	return err
 }
 
 func (c *client) cas(ctx context.Context, op history.Op) (json.RawMessage, error) {
@@ -189,6 +199,9 @@ func (c *client) cas(ctx context.Context, op history.Op) (json.RawMessage, error
 func (c *client) list(ctx context.Context, set string) (json.RawMessage, error) {
 	prefix := []byte(ops.SetPrefix(set))
 	ask := rangeRequest{Key: prefix, End: afterPrefix(prefix), Limit: pageSize, Serializable: c.serializable}
+	if c.way == nested {
+		ask.Limit = smallPage
+	}
 	elements := []json.RawMessage{}
 	for {
 		var got rangeAnswer

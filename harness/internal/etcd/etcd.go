@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/forming"
+	"rift/harness/internal/ops"
 )
 
 // Driver opens clients, and asks nodes about their state.
@@ -44,6 +45,7 @@ func (d Driver) client(n harness.Node, t history.Test) *client {
 	return &client{
 		Connection:   attempt.Connect(n, d.Port),
 		serializable: d.Stale || t.Options["consistency"] == "stale",
+		varied:       ops.Varied(t),
 		tokens:       d.Tokens,
 		dialer:       attempt.Dialer(n),
 		watches:      make(map[int]*watch),

@@ -32,12 +32,14 @@ type step struct {
 	Range  *rangeRequest  `json:"request_range,omitempty"`
 	Put    *putRequest    `json:"request_put,omitempty"`
 	Delete *deleteRequest `json:"request_delete_range,omitempty"`
+	Txn    *txnRequest    `json:"request_txn,omitempty"`
 }
 
-// txnRequest executes its steps if all comparisons hold.
+// txnRequest executes its steps if all comparisons hold, and otherwise those of Else.
 type txnRequest struct {
 	Compare []comparison `json:"compare,omitempty"`
 	Then    []step       `json:"success"`
+	Else    []step       `json:"failure,omitempty"`
 }
 
 type txnAnswer struct {
@@ -46,6 +48,7 @@ type txnAnswer struct {
 	Responses []struct {
 		Range  rangeAnswer  `json:"response_range"`
 		Delete deleteAnswer `json:"response_delete_range"`
+		Txn    txnAnswer    `json:"response_txn"`
 	} `json:"responses"`
 }
 

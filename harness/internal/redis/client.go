@@ -14,7 +14,18 @@ import (
 )
 
 // client executes the operations of one worker.
-type client struct{ router }
+type client struct {
+	router
+	varied bool // it does not always use the usual command
+}
+
+// command returns one of some commands that do the same, of which the first is the usual one.
+func (c *client) command(op history.Op, names ...string) string {
+	if !c.varied {
+		return names[0]
+	}
+	return names[ops.Way(op, len(names))]
+}
 
 // The server executes each script atomically.
 const (
@@ -48,13 +59,16 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	value := string(op.Value)
 	switch op.F {
 	case "read":
-		got, err := c.read(ctx, "GET", op.Key)
+		got, err := c.read(ctx, c.command(op, "GET", "MGET"), op.Key)
+		if list, ok := got.([]any); ok && len(list) == 1 {
+			got = list[0]
+		}
 		return valueOf(got, ops.ChangedNothing(err))
 	case "write":
-		_, err := c.do(ctx, "SET", op.Key, value)
+		_, err := c.do(ctx, c.command(op, "SET", "MSET", "GETSET"), op.Key, value)
 		return op.Value, err
 	case "delete":
-		_, err := c.do(ctx, "DEL", op.Key)
+		_, err := c.do(ctx, c.command(op, "DEL", "UNLINK"), op.Key)
 		return nil, err
 	case "cas":
 		return c.cas(ctx, op)
@@ -62,7 +76,7 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		_, err := c.do(ctx, "SADD", ops.SetPrefix(op.Key), value)
 		return op.Value, err
 	case "list":
-		got, err := c.read(ctx, "SMEMBERS", ops.SetPrefix(op.Key))
+		got, err := c.read(ctx, c.command(op, "SMEMBERS", "SUNION"), ops.SetPrefix(op.Key))
 		return valuesOf(got, ops.ChangedNothing(err))
 	case "txn":
 		return c.txn(ctx, op)

@@ -14,6 +14,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/directory"
+	"rift/harness/internal/ops"
 )
 
 // Account holds a client's credentials.
@@ -44,8 +45,8 @@ func (Driver) Functions() []string {
 }
 
 // Open returns a client. Its first call opens the connection.
-func (d Driver) Open(_ context.Context, n harness.Node, _ history.Test) (harness.Client, error) {
-	return &client{router{driver: d, home: n}}, nil
+func (d Driver) Open(_ context.Context, n harness.Node, t history.Test) (harness.Client, error) {
+	return &client{router{driver: d, home: n}, ops.Varied(t)}, nil
 }
 
 // ask returns the status of a node, and the connection to it, which the caller closes.

@@ -39,6 +39,16 @@ func open() (server.Store, error) {
 			}
 			return err
 		},
+		Writes: []func(string, []byte) error{func(key string, value []byte) (err error) {
+			b := db.NewWriteBatch()
+			defer b.Cancel()
+			if value == nil {
+				err = b.Delete([]byte(key))
+			} else {
+				err = b.Set([]byte(key), value)
+			}
+			return errors.Join(err, b.Flush())
+		}},
 		Admin: map[string]func() error{
 			"compact": func() error { return db.Flatten(1) },
 			"collect": func() error {
@@ -77,4 +87,26 @@ func (t txn) Scan(prefix string) (values [][]byte, err error) {
 		values = append(values, value)
 	}
 	return values, nil
+}
+
+func (t txn) Iterate(r server.Range, visit func(key, value []byte) bool) error {
+	it := t.txn.NewIterator(badger.IteratorOptions{Reverse: r.Reverse})
+	defer it.Close()
+	start := r.From
+	if r.Reverse {
+		start = r.To
+	}
+	for it.Seek([]byte(start)); it.Valid(); it.Next() {
+		item := it.Item()
+		if r.Reverse && string(item.Key()) == r.To {
+			continue
+		}
+		if !r.Has(item.Key()) {
+			break
+		}
+		if value, err := item.ValueCopy(nil); err != nil || !visit(item.Key(), value) {
+			return err
+		}
+	}
+	return nil
 }

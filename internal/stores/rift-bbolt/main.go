@@ -46,6 +46,9 @@ func open() (s server.Store, err error) {
 			}
 			return do(func(tx *bolt.Tx) error { return f(txn{tx.Bucket(bucket)}) })
 		},
+		Writes: []func(string, []byte) error{func(key string, value []byte) error {
+			return db.Update(func(tx *bolt.Tx) error { return txn{tx.Bucket(bucket)}.replace([]byte(key), value) })
+		}},
 		Admin: map[string]func() error{"backup": func() error {
 			return db.View(func(tx *bolt.Tx) error { return tx.CopyFile(os.DevNull, 0o600) })
 		}},
@@ -90,4 +93,36 @@ func (t txn) Scan(prefix string) (values [][]byte, err error) {
 		values = append(values, bytes.Clone(value))
 	}
 	return values, nil
+}
+
+// replace deletes a key through a cursor, and then puts its new value unless that is nil.
+func (t txn) replace(key, value []byte) error {
+	c := t.bucket.Cursor()
+	if found, _ := c.Seek(key); bytes.Equal(found, key) {
+		if err := c.Delete(); err != nil {
+			return err
+		}
+	}
+	if value == nil {
+		return nil
+	}
+	return t.bucket.Put(key, value)
+}
+
+func (t txn) Iterate(r server.Range, visit func(key, value []byte) bool) error {
+	c := t.bucket.Cursor()
+	var key, value []byte
+	next := c.Prev
+	if !r.Reverse {
+		next = c.Next
+		key, value = c.Seek([]byte(r.From))
+	} else if after, _ := c.Seek([]byte(r.To)); after == nil {
+		key, value = c.Last()
+	} else {
+		key, value = c.Prev()
+	}
+	for key != nil && r.Has(key) && visit(key, value) {
+		key, value = next()
+	}
+	return nil
 }

@@ -24,6 +24,7 @@ func main() { server.Main(open) }
 func open() (server.Store, error) {
 	db, err := leveldb.OpenFile(*server.Dir, &opt.Options{WriteBuffer: *memtable << 10, CompactionL0Trigger: *level0})
 	var locks server.Locks
+	options := &opt.WriteOptions{Sync: *sync}
 	return server.Store{
 		Module: "github.com/syndtr/goleveldb",
 		Close:  db.Close,
@@ -33,14 +34,30 @@ func open() (server.Store, error) {
 			if err := f(t); err != nil || !writes {
 				return err
 			}
-			return db.Write(t.batch, &opt.WriteOptions{Sync: *sync})
+			return db.Write(t.batch, options)
 		},
+		Snapshot: func(keys []string, f func(server.Txn) error) error {
+			unlock := locks.Lock(keys, false)
+			s, err := db.GetSnapshot()
+			if unlock(); err != nil {
+				return err
+			}
+			defer s.Release()
+			return f(txn{db: s})
+		},
+		Writes: []func(string, []byte) error{func(key string, value []byte) error {
+			defer locks.Lock([]string{key}, true)()
+			if value == nil {
+				return db.Delete([]byte(key), options)
+			}
+			return db.Put([]byte(key), value, options)
+		}},
 		Admin: map[string]func() error{"compact": func() error { return db.CompactRange(util.Range{}) }},
 	}, err
 }
 
 type txn struct {
-	db      *leveldb.DB
+	db      leveldb.Reader
 	batch   *leveldb.Batch
 	written map[string][]byte
 }
@@ -75,4 +92,23 @@ func (t txn) Scan(prefix string) (values [][]byte, err error) {
 		values = append(values, bytes.Clone(it.Value()))
 	}
 	return values, it.Error()
+}
+
+func (t txn) Iterate(r server.Range, visit func(key, value []byte) bool) error {
+	if value, ok := t.written[r.From]; ok { // a transaction that writes reads only single keys
+		if value != nil {
+			visit([]byte(r.From), value)
+		}
+		return nil
+	}
+	it := t.db.NewIterator(&util.Range{Start: []byte(r.From), Limit: []byte(r.To)}, nil)
+	defer it.Release()
+	first, next := it.First, it.Next
+	if r.Reverse {
+		first, next = it.Last, it.Prev
+	}
+	for ok := first(); ok && visit(it.Key(), it.Value()); {
+		ok = next()
+	}
+	return it.Error()
 }

@@ -33,10 +33,10 @@ func open() (server.Store, error) {
 	db.SetMaxOpenConns(4)
 	db.SetMaxIdleConns(4)
 	var writer sync.Mutex // SQLite has one at a time
-	exec := func(statement string) error {
+	exec := func(statement string, args ...any) error {
 		writer.Lock()
 		defer writer.Unlock()
-		_, err := db.Exec(statement)
+		_, err := db.Exec(statement, args...)
 		return err
 	}
 	return server.Store{
@@ -57,6 +57,12 @@ func open() (server.Store, error) {
 			}
 			return tx.Commit()
 		},
+		Writes: []func(string, []byte) error{func(key string, value []byte) error {
+			if value == nil {
+				return exec("DELETE FROM rift WHERE key BETWEEN ?1 AND ?1", key)
+			}
+			return exec("INSERT INTO rift VALUES (?1, ?2) ON CONFLICT DO UPDATE SET value = ?2", key, value)
+		}},
 		Admin: map[string]func() error{
 			"vacuum":     func() error { return exec("VACUUM") },
 			"checkpoint": func() error { return exec("PRAGMA wal_checkpoint(TRUNCATE)") },
@@ -97,4 +103,23 @@ func (t txn) Scan(prefix string) (values [][]byte, err error) {
 		values = append(values, value)
 	}
 	return values, rows.Err()
+}
+
+func (t txn) Iterate(r server.Range, visit func(key, value []byte) bool) error {
+	query := "SELECT key, value FROM rift WHERE key >= ? AND key < ? ORDER BY key"
+	if r.Reverse {
+		query += " DESC"
+	}
+	rows, err := t.tx.Query(query, r.From, r.To)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var key, value []byte
+		if err := rows.Scan(&key, &value); err != nil || !visit(key, value) {
+			return err
+		}
+	}
+	return rows.Err()
 }

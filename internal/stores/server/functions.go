@@ -11,28 +11,27 @@ type call struct {
 	keys   []string
 	writes bool
 	run    func(Txn) (result []byte, err error)
+
+	blind bool   // it only sets its one key to value
+	value []byte // nil: it deletes the key
 }
 
 func parse(function, key string, value []byte) (call, error) {
-	write := func(key string, f func(Txn) error) (call, error) {
-		return call{[]string{key}, true, func(t Txn) ([]byte, error) { return []byte("true"), f(t) }}, nil
-	}
 	switch function {
 	case "read":
 		return call{keys: []string{key}, run: func(t Txn) ([]byte, error) { return t.Get(key) }}, nil
 	case "write":
-		return write(key, func(t Txn) error { return t.Put(key, value) })
+		return set(key, value), nil
 	case "delete":
-		return write(key, func(t Txn) error { return t.Delete(key) })
+		return set(key, nil), nil
 	case "cas":
 		var pair [2]json.RawMessage
 		if err := json.Unmarshal(value, &pair); err != nil {
 			return call{}, err
 		}
-		return write(key, func(t Txn) error { return swap(t, key, pair[0], pair[1]) })
+		return write(key, func(t Txn) error { return swap(t, key, pair[0], pair[1]) }), nil
 	case "add":
-		key += "/" + string(value)
-		return write(key, func(t Txn) error { return t.Put(key, value) })
+		return set(key+"/"+string(value), value), nil
 	case "list":
 		return call{run: func(t Txn) ([]byte, error) {
 			values, err := t.Scan(key + "/")
@@ -41,10 +40,29 @@ func parse(function, key string, value []byte) (call, error) {
 			}
 			return array(values), err
 		}}, nil
+	case "scan":
+		return parseScan(value)
 	case "txn":
 		return parseTxn(value)
 	}
 	return call{}, fmt.Errorf("unknown function %q", function)
+}
+
+// write returns a call that changes one key.
+func write(key string, f func(Txn) error) call {
+	return call{keys: []string{key}, writes: true, run: func(t Txn) ([]byte, error) { return []byte("true"), f(t) }}
+}
+
+// set returns a call that writes a key, or deletes it if the value is nil.
+func set(key string, value []byte) call {
+	c := write(key, func(t Txn) error {
+		if value == nil {
+			return t.Delete(key)
+		}
+		return t.Put(key, value)
+	})
+	c.blind, c.value = true, value
+	return c
 }
 
 func swap(t Txn, key string, old, value []byte) error {

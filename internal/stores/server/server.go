@@ -12,12 +12,14 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/signal"
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -29,9 +31,14 @@ type Store struct {
 	Do    func(keys []string, writes bool, f func(Txn) error) error
 	Admin map[string]func() error
 	Close func() error // called for a clean shutdown
+
+	// Snapshot, if not nil, is like Do for calls that only read. It serves half of them.
+	Snapshot func(keys []string, f func(Txn) error) error
+	// Writes are other ways than Do to write one key, or to delete it if the value is nil.
+	Writes []func(key string, value []byte) error
 }
 
-// A Txn is a transaction.
+// A Txn is a transaction. It may also be an [Iterator].
 type Txn interface {
 	Get(key string) ([]byte, error) // nil if the key does not exist
 	Put(key string, value []byte) error
@@ -93,6 +100,7 @@ func version(module string) string {
 
 // handler serves the store, and calls fatal with its unexpected errors and panics.
 func (s Store) handler(fatal func(error)) http.Handler {
+	var requests atomic.Uint64
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /admin/{name}", func(w http.ResponseWriter, r *http.Request) {
 		if do := s.Admin[r.PathValue("name")]; do == nil {
@@ -111,8 +119,7 @@ func (s Store) handler(fatal func(error)) http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		var result []byte
-		switch err := s.Do(c.keys, c.writes, func(t Txn) (err error) { result, err = c.run(t); return err }); {
+		switch result, err := s.perform(c, rand.New(rand.NewPCG(requests.Add(1), 0))); {
 		case errors.Is(err, errMismatch):
 			http.Error(w, err.Error(), http.StatusPreconditionFailed)
 		case errors.Is(err, ErrConflict):

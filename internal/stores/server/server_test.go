@@ -32,6 +32,51 @@ func (m memory) Scan(prefix string) (values [][]byte, err error) {
 	return values, nil
 }
 
+func (m memory) Iterate(r Range, visit func(key, value []byte) bool) error {
+	if _, err := m.Get(r.From); err != nil {
+		return err
+	}
+	keys := slices.Sorted(maps.Keys(m))
+	if r.Reverse {
+		slices.Reverse(keys)
+	}
+	for _, key := range keys {
+		if r.Has([]byte(key)) && !visit([]byte(key), m[key]) {
+			break
+		}
+	}
+	return nil
+}
+
+// forgetful is a store whose iterator finds nothing backwards.
+type forgetful struct{ memory }
+
+func (f forgetful) Iterate(r Range, visit func(key, value []byte) bool) error {
+	if r.Reverse {
+		return nil
+	}
+	return f.memory.Iterate(r, visit)
+}
+
+func TestRequestsTakeEveryWay(t *testing.T) {
+	data, seen := memory{"a": []byte("1"), "b": []byte("2"), "c": []byte("3")}, make(map[string]bool)
+	h := Store{
+		Do:       func(_ []string, _ bool, f func(Txn) error) error { return f(data) },
+		Snapshot: func(_ []string, f func(Txn) error) error { return f(forgetful{data}) },
+		Writes:   []func(string, []byte) error{func(key string, _ []byte) error { seen[key] = true; return nil }},
+	}.handler(func(err error) { t.Error(err) })
+	for range 30 {
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, httptest.NewRequest("POST", "/scan", strings.NewReader(`{"from":"a","to":"z","limit":2}`)))
+		seen[w.Body.String()] = true
+		h.ServeHTTP(w, httptest.NewRequest("POST", "/write?key=d", strings.NewReader("4")))
+	}
+	want := []string{"d", `{"value":{"items":[],"more":true}}`, `{"value":{"items":[{"key":"a","value":1},{"key":"b","value":2}],"more":true}}`}
+	if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, want) || data["d"] == nil {
+		t.Errorf("saw %q, and Do wrote %q", got, data["d"])
+	}
+}
+
 func TestFunctions(t *testing.T) {
 	var locks Locks
 	var fatal []error

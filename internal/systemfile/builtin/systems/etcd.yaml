@@ -23,6 +23,7 @@ env: # etcd ignores those that are empty
 etcd: {users: true}
 options:
   consistency: {default: linearizable, allowed: [linearizable, stale], doc: "read consistency; stale reads use the node's local state"}
+  requests: {default: plain, vary: [plain, varied], doc: "varied makes most reads and writes inside transactions, some of them nested"}
   heartbeat-interval: {default: "100", vary: 20..100, doc: "the leader's heartbeat interval, in milliseconds"}
   election-timeout: {default: "1000", vary: 500..1500, doc: "the election timeout, in milliseconds"}
   snapshot-count: {vary: 5..1000, doc: "the number of entries between snapshots; default: etcd's"}

@@ -15,6 +15,7 @@ http:
   create: {post: "/cas?key=$KEY", body: "[null,$NEW]", fail: [409]}
   add:    {post: "/add?key=$KEY", body: $VALUE, fail: [409]}
   list:   {post: "/list?key=$KEY", value: .value}
+  scan:   {post: /scan, body: $VALUE, value: .value}
   txn:    {post: /txn, body: $VALUE, value: .value, fail: [409]}
 options:
   sync: {default: "true", allowed: ["true", "false"], doc: whether a commit waits for the disk}

@@ -11,6 +11,7 @@ run: [
 redis: {}
 options:
   appendfsync: {default: everysec, allowed: [everysec, always, "no"], doc: when acknowledged writes are made durable}
+  requests: {default: plain, vary: [plain, varied], doc: "varied also uses MGET, MSET, GETSET, UNLINK and SUNION"}
   rewrite-size: {default: 64mb, vary: 4kb..1024kb, doc: the size from which the append-only file is rewritten}
   rdb-preamble: {default: "yes", allowed: ["yes", "no"], vary: "no", doc: whether a rewritten file starts with a snapshot}
   rewrite-growth: {default: "100", vary: 10..100, doc: "by how many percent the file must have grown since the last rewrite"}

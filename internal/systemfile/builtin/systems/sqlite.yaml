@@ -15,6 +15,7 @@ http:
   create: {post: "/cas?key=$KEY", body: "[null,$NEW]", fail: [409]}
   add:    {post: "/add?key=$KEY", body: $VALUE, fail: [409]}
   list:   {post: "/list?key=$KEY", value: .value}
+  scan:   {post: /scan, body: $VALUE, value: .value}
   txn:    {post: /txn, body: $VALUE, value: .value, fail: [409]}
 options:
   synchronous: {default: extra, allowed: [extra, full, normal, "off"], doc: only extra keeps every commit in every journal mode}
