@@ -37,7 +37,7 @@ func redisAt(t *testing.T, answers ...string) (*client, *redisServer) {
 		s.serve()
 	}()
 	at := listener.Addr().(*net.TCPAddr).AddrPort()
-	c := &client{router{driver: Driver{Port: at.Port()}, home: harness.Node{IP: at.Addr()}}}
+	c := &client{router: router{driver: Driver{Port: at.Port()}, home: harness.Node{IP: at.Addr()}}}
 	t.Cleanup(func() {
 		c.Close()
 		listener.Close()

@@ -186,7 +186,7 @@ func (f *unsafeRemove) request(ctx context.Context, o operator, before []Member)
 	if outcomeOf(err) != refused {
 		p := f.planned
 		p.Target = Shrink
-		f.repair = &membership{planned: p, node: f.healthy.Node, before: before, admits: admitterOf(o.Membership) != nil}
+		f.repair = &membership{target: Replace, planned: p, node: f.healthy.Node, before: before, admits: admitterOf(o.Membership) != nil}
 		if err != nil { // the repair completes the removal
 			f.repair.oldIdentity = f.healthy.Identity
 		}
