@@ -98,6 +98,8 @@ func (f *FS) Correct(st *unix.Stat_t) {
 type Caller struct {
 	FS     *FS
 	Killed <-chan struct{} // closed when the process is killed, which ends its delayed calls
+	// Latency, if not nil, lets the time pass that a sync takes. An error ends the sync.
+	Latency func() unix.Errno
 }
 
 // at calls do with a request for the node at a path.
@@ -275,11 +277,25 @@ func (f File) on(do func(w *watched, h fuse.InHeader) fuse.Status) error {
 	return errno(do(n.volume.direct, requestFor(n)))
 }
 
-// FailsReads reports whether an armed fault concerns reads. Otherwise they need not be intercepted.
+// FailsReads reports whether an armed fault or a trap concerns reads. Otherwise the caller may read
+// the backing file itself, and call CountRead.
 func (f File) FailsReads() bool {
-	return !f.node.Dir && slices.ContainsFunc(f.node.volume.faults.armed, func(a *Armed) bool {
+	v := f.node.volume
+	return !f.node.Dir && (v.direct.points.awaitReads() || slices.ContainsFunc(v.faults.armed, func(a *Armed) bool {
 		return cmp.Or(a.faults.ReadError, a.faults.FlipRead) != Chance{}
-	})
+	}))
+}
+
+// CountRead counts the point of a read that cannot fail.
+func (f File) CountRead() {
+	v := f.node.volume
+	if f.node.Dir || sched.Closed(v.gone) || !v.direct.points.watches(interceptedThread) {
+		return
+	}
+	c := fileCall{name: CallRead}
+	if c.file, c.general = v.direct.locate(f.node.id, ""); c.file != "" {
+		v.direct.points.count(&c, false)
+	}
 }
 
 // Read reads from a file, and returns the bytes that were read into buf.
@@ -346,12 +362,24 @@ func (c Caller) sync(f File, onlyData bool, mapped span) error {
 		if onlyData {
 			in.FsyncFlags = dataOnly
 		}
+		wait := func() (status fuse.Status) {
+			if c.Latency != nil {
+				status = fuse.Status(c.Latency())
+			}
+			if status == fuse.OK && sched.Closed(w.gone) {
+				return fuse.Status(unix.ENOTCONN)
+			}
+			return status
+		}
 		if f.node.Dir {
+			if status := wait(); status != fuse.OK {
+				return status
+			}
 			return w.FsyncDir(c.Killed, in)
 		}
 		if err := f.node.noteMapped(mapped.from, mapped.to); err != nil {
 			return fuse.ToStatus(err)
 		}
-		return w.Fsync(c.Killed, in)
+		return w.sync(c.Killed, in, wait)
 	})
 }

@@ -35,6 +35,7 @@ type fileCall struct {
 	toEntry string
 	failed  func() // called if a trap makes the call fail; may be nil
 	shorten func() // halves the data of a write; nil if the call cannot be short
+	missed  *int   // of a file's sync, once it is done: how many writes it does not cover
 
 	cancel                       <-chan struct{}
 	file, general, to, toGeneral string // set by pass
@@ -71,7 +72,7 @@ func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
 		return status
 	}
 	status := do()
-	if status == fuse.OK {
+	if status == fuse.OK && c.name != CallRead {
 		c.straddles = w.straddles(c.node)
 		// Whatever happens there, the kernel must learn of the change, or its cache would be wrong.
 		w.points.pass(&c, true, w.gone)
@@ -113,6 +114,15 @@ func (w *watched) renaming(do func() fuse.Status) func() fuse.Status {
 // newCall returns a call on the node of a request, or on an entry in it.
 func newCall(name string, cancel <-chan struct{}, h *fuse.InHeader, entry string) fileCall {
 	return fileCall{name: name, cancel: cancel, caller: h.Pid, node: h.NodeId, entry: entry}
+}
+
+// Read passes a read to the volume.
+func (w *watched) Read(cancel <-chan struct{}, in *fuse.ReadIn, buf []byte) (result fuse.ReadResult, status fuse.Status) {
+	status = w.pass(newCall(CallRead, cancel, &in.InHeader, ""), func() (status fuse.Status) {
+		result, status = w.volume.Read(cancel, in, buf)
+		return status
+	})
+	return result, status
 }
 
 // The methods below pass the requests that change the disk to the volume.
@@ -176,13 +186,28 @@ func (w *watched) SetAttr(cancel <-chan struct{}, in *fuse.SetAttrIn, out *fuse.
 }
 
 func (w *watched) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+	return w.sync(cancel, in, func() fuse.Status { return fuse.OK })
+}
+
+// sync syncs a file. It calls wait once the sync has begun, and gives up if that fails.
+func (w *watched) sync(cancel <-chan struct{}, in *fuse.FsyncIn, wait func() fuse.Status) fuse.Status {
+	n := w.node(in.NodeId).inode()
+	flush := w.disk.BeginSync(n)
+	defer w.disk.AbandonSync(n, flush)
+	if status := wait(); status != fuse.OK {
+		return status
+	}
 	c := newCall(CallSync, cancel, &in.InHeader, "")
+	c.missed = new(int)
 	c.failed = func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.byID[in.NodeId].syncFailed(in.Fh)
 	}
-	return w.pass(c, func() fuse.Status { return w.volume.Fsync(cancel, in) })
+	return w.pass(c, func() (status fuse.Status) {
+		*c.missed, status = w.endSync(cancel, in, flush)
+		return status
+	})
 }
 
 func (w *watched) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
@@ -193,9 +218,12 @@ func (w *watched) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status
 func (i *injector) countError(call string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if call == CallSync {
+	switch call {
+	case CallSync:
 		i.counts.FsyncErrors++
-	} else {
+	case CallRead:
+		i.counts.ReadErrors++
+	default:
 		i.counts.WriteErrors++
 	}
 }
