@@ -63,6 +63,15 @@ type image struct {
 	gone    bool            // it has been unmapped
 }
 
+// mayBreakAt reports whether the code around an address of the process may get breakpoints.
+func (i *image) mayBreakAt(at uint64) bool {
+	if !i.Contains(at - i.shift) {
+		return false
+	}
+	function, ok := i.Enclosing(at - i.shift)
+	return !i.Go || !ok || i.Functions[function].Own
+}
+
 // A text is the code of a process, which a child shares until it has memory of its own.
 type text struct {
 	images    []*image
@@ -70,12 +79,17 @@ type text struct {
 	loader    [2]uint64       // where the dynamic loader's code begins and ends
 	generated generated
 	gaps      history.Gaps // of its files
+
+	sites   map[uint64]int // how often calls that may get offers have stopped at each address
+	detours tracee.Detours
+	accepts bool // offers, at one of those sites
 }
 
-func newText() *text { return &text{loops: make(map[uint64]byte)} }
+func newText() *text { return &text{loops: make(map[uint64]byte), sites: make(map[uint64]int)} }
 
 func (x *text) clone() *text {
 	c := &text{loops: maps.Clone(x.loops), loader: x.loader, generated: x.generated, gaps: x.gaps}
+	c.sites, c.detours, c.accepts = maps.Clone(x.sites), x.detours, x.accepts
 	for _, i := range x.images {
 		c.images = append(c.images, &image{i.module, i.Segment, i.shift, maps.Clone(i.patched), i.applied, i.gone})
 	}

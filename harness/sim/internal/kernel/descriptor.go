@@ -49,6 +49,7 @@ type file struct {
 	object
 	refs        int
 	nonblocking bool
+	round       uint64 // in which it has last had offers
 }
 
 // release ends a reference to the file, and closes it with the last one.
@@ -69,6 +70,14 @@ func (f *file) release() {
 type descriptor struct {
 	*file
 	closeOnExec bool
+}
+
+// objectOrNil returns the object of a descriptor, which may be the zero value.
+func (d descriptor) objectOrNil() object {
+	if d.file == nil {
+		return nil
+	}
+	return d.object
 }
 
 // descriptors returns the process's descriptors that have an object, sorted.
@@ -92,12 +101,7 @@ func (p *Process) forget(fd int) {
 // file returns the file of the descriptor in an argument, or nil if the kernel serves it alone.
 func (t *thread) file(arg int) *file { return t.process.fds[t.int(arg)].file }
 
-func (t *thread) object(arg int) object {
-	if f := t.file(arg); f != nil {
-		return f.object
-	}
-	return nil
-}
+func (t *thread) object(arg int) object { return t.process.fds[t.int(arg)].objectOrNil() }
 
 // isOpen reports whether the thread has a descriptor.
 func (t *thread) isOpen(fd int) bool {

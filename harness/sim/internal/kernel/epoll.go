@@ -5,6 +5,7 @@ package kernel
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -57,20 +58,28 @@ func (t *thread) epollControl() int64 {
 		return failure(unix.ELOOP)
 	case op == unix.EPOLL_CTL_ADD && i != nil:
 		return failure(unix.EEXIST)
-	case op == unix.EPOLL_CTL_ADD:
+	case op != unix.EPOLL_CTL_ADD && i == nil:
+		return failure(unix.ENOENT)
+	}
+	e.control(op, key, load[unix.EpollEvent](t, t.args[3]))
+	return 0
+}
+
+// control carries out a valid operation of epoll_ctl.
+func (e *epoll) control(op int, key interestKey, wanted unix.EpollEvent) {
+	i := e.all[key]
+	switch op {
+	case unix.EPOLL_CTL_DEL:
+		i.remove()
+		return
+	case unix.EPOLL_CTL_ADD:
 		i = &interest{interestKey: key, epoll: e}
 		q := key.file.waiters()
 		e.all[key], q.interests = i, append(q.interests, i)
-	case i == nil:
-		return failure(unix.ENOENT)
-	case op == unix.EPOLL_CTL_DEL:
-		i.remove()
-		return 0
 	}
-	i.wanted = load[unix.EpollEvent](t, t.args[3])
+	i.wanted = wanted
 	i.wanted.Events |= alwaysReported
 	i.trigger(key.file.events())
-	return 0
 }
 
 // pollable reports whether epoll accepts the file. It does not accept a file on a disk.
@@ -150,6 +159,14 @@ func (e *epoll) collect(limit int) (found []unix.EpollEvent) {
 	return found
 }
 
+// pollsForGo reports whether the current call is the one in which Go's scheduler waits. That rounds
+// the time until its next timer down to milliseconds, wakes too early, and waits for one more. A
+// longer first wait has the same effect with one stop fewer.
+func (t *thread) pollsForGo() bool {
+	const batch = 128
+	return t.process.monitor.exists && t.nr == unix.SYS_EPOLL_PWAIT && t.int(2) == batch
+}
+
 func (t *thread) epollWait() int64 {
 	e, ok := t.object(0).(*epoll)
 	if !ok && !t.isOpen(t.int(0)) {
@@ -162,10 +179,16 @@ func (t *thread) epollWait() int64 {
 	if t.nr == unix.SYS_EPOLL_PWAIT2 {
 		d = t.timespec(t.args[3])
 	}
+	if d > time.Millisecond && t.pollsForGo() {
+		d += time.Millisecond
+	}
 	if t.nr != unix.SYS_EPOLL_WAIT {
 		t.useMask(t.args[4])
 	}
 	return t.awaitEvents(d, []*queue{&e.queue}, func() int {
+		for _, i := range e.ready {
+			t.process.expect(i.fd)
+		}
 		found := e.collect(t.int(2))
 		t.Store(t.args[1], tracee.Bytes(found))
 		return len(found)

@@ -151,6 +151,7 @@ func (t *thread) accept(s *socket) int64 {
 	fd := t.attach(t.Inject(unix.SYS_SOCKET, uint64(s.family), uint64(s.kind)|flags), accepted, flags)
 	if fd >= 0 {
 		s.backlog = s.backlog[1:]
+		t.process.expect(int(fd))
 		t.storeAddress(accepted.remote, t.args[1], t.args[2])
 	}
 	if !s.isIP() {

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"math"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -10,98 +11,295 @@ import (
 	"rift/harness/sim/internal/tracee"
 )
 
-// offering is what a process needs to accept [tracee.Offers].
+// This file decides which [tracee.Offers] a thread gets. See settle.go for those that it accepts.
+
+// offering is what a process has done lately, which predicts its next calls.
 type offering struct {
-	enabled bool
-	likely  []int // the descriptors that it has used last, the latest first
+	likely      []int // the descriptors that it has used last, the latest first
+	poller      int   // the last one that was an epoll instance
+	read, write int   // the calls that it has last used for a socket; 0 before the first write
 }
 
-// An offer for a socket takes three entries: data, no more data, and room.
-const maxLikely = tracee.MaxOffers / 3
+// The flags of [tracee.Offers.State].
+const (
+	wokeThread    = 1 << iota // with a futex
+	changedEvents             // of a descriptor of this machine
+	drainedSignal             // see offerer.signal
+)
 
-// expect notes that the process will probably use the descriptor of the current call again.
-func (t *thread) expect() {
-	p, fd := t.process, t.int(0)
-	if !p.monitor.exists || t.nr != unix.SYS_READ && t.nr != unix.SYS_WRITE && t.nr != unix.SYS_EPOLL_PWAIT {
+// expect notes that the process will probably use a descriptor soon.
+func (p *Process) expect(fd int) {
+	const forGo, forOthers = 24, 8 // a thread of a Go program serves all connections
+	o, most := &p.offering, forOthers
+	if p.monitor.exists {
+		most = forGo
+	}
+	switch p.fds[fd].objectOrNil().(type) {
+	case *epoll:
+		o.poller = fd
+	case *socket, readEnd, writeEnd, *eventFile:
+		if len(o.likely) == 0 || o.likely[0] != fd {
+			o.likely = slices.Insert(remove(o.likely, fd), 0, fd)
+			o.likely = o.likely[:min(len(o.likely), most)]
+		}
+	}
+}
+
+// learn notes the current call for later offers, and reports whether there are offers for its kind.
+func (t *thread) learn() bool {
+	o := &t.process.offering
+	s, isSocket := t.object(0).(*socket)
+	switch t.nr {
+	case unix.SYS_FUTEX:
+		return t.int(1) == futexWake|futexPrivate
+	case unix.SYS_READ, unix.SYS_RECVFROM:
+		if isSocket {
+			o.read, s.used = t.nr, true
+		}
+	case unix.SYS_WRITE, unix.SYS_SENDTO:
+		if isSocket {
+			o.write, s.used = t.nr, true
+		}
+	case unix.SYS_CONNECT, unix.SYS_ACCEPT4, unix.SYS_EPOLL_PWAIT, unix.SYS_EPOLL_CTL,
+		unix.SYS_SETSOCKOPT, unix.SYS_GETSOCKOPT, unix.SYS_GETSOCKNAME, unix.SYS_GETPEERNAME:
+	default:
+		return false
+	}
+	t.process.expect(t.int(0))
+	return t.nr != unix.SYS_CONNECT
+}
+
+// divert lets the process accept offers at the place of the current call, once that has proved to
+// be frequent. Code in which a thread may be held stays as it is.
+func (t *thread) divert() {
+	const frequent = 8
+	x, at := t.process.text, t.Regs.Rip
+	if x.sites[at] == frequent {
 		return
 	}
-	if o := &p.offering; len(o.likely) == 0 || o.likely[0] != fd {
-		o.likely = slices.Insert(remove(o.likely, fd), 0, fd)
-		o.likely = o.likely[:min(len(o.likely), maxLikely)]
+	if x.sites[at]++; x.sites[at] < frequent || slices.ContainsFunc(x.images, func(i *image) bool { return i.mayBreakAt(at) }) {
+		return
 	}
+	if t.DivertGo() || t.Divert(&x.detours) {
+		x.accepts = true
+	}
+	t.replaced = t.Injected()
 }
 
-// enableOffers lets the process accept offers from now on, if it can.
-func (t *thread) enableOffers() {
-	if o := &t.process.offering; !o.enabled && t.process.monitor.exists && t.nr == unix.SYS_READ {
-		o.enabled = t.AcceptOffers()
-	}
+// An offerer adds the offers for one turn of a thread.
+type offerer struct {
+	*thread
+	all *tracee.Offers
+	// signal is a pipe or an eventfd that one read drains. Event loops wake each other with those.
+	signal *file
 }
 
-// offer offers the results of the calls that the thread is likely to make next. There are none if
-// one of those calls may have to be delayed.
+// offer offers the results of the calls that the thread is likely to make next. It leaves out the
+// calls that must be delayed, and those after which the scheduler picks a thread anew.
 func (t *thread) offer() {
 	p, m, all := t.process, t.machine, &t.world.Shared.Offers
-	all.Count, all.Accepted = 0, 0
-	if !p.offering.enabled || m.hold != nil || m.undelayed < tracee.MaxOffers {
+	if t.keepsOffers {
+		t.keepsOffers = false
 		return
 	}
-	add := func(call, fd int, result int64) {
-		all.List[all.Count] = tracee.Offer{Call: int32(call), FD: int32(fd), Result: result}
-		all.Count++
+	all.Count, all.Budget, all.Turn, all.Filled, all.State = 0, 0, int64(t.world.streak), 0, 0
+	if !p.text.accepts || m.hold != nil {
+		return
 	}
-	for _, fd := range p.offering.likely {
-		f := p.fds[fd].file
-		if f == nil {
-			continue
-		}
-		switch o := f.object.(type) {
-		case *epoll:
-			if o.events() == 0 {
-				add(unix.SYS_EPOLL_PWAIT, fd, 0)
+	all.Budget = int64(min(m.undelayed, tracee.MaxAccepted))
+	t.world.rounds++
+	o := offerer{thread: t, all: all}
+	o.wakes()
+	for i, fd := range p.offering.likely {
+		if f := p.fds[fd].file; f != nil && f.round != t.world.rounds { // a duplicate gets none
+			f.round = t.world.rounds
+			if s, ok := f.object.(*socket); ok && i == 0 {
+				o.setup(fd, f, s)
 			}
-		case *socket:
-			if !o.isIP() || o.peer == nil || o.failed != 0 || !f.nonblocking {
-				continue
-			}
-			if 0 < o.size && o.size <= tracee.OfferSize {
-				copy(all.Data[all.Count][:], o.stream(o.size, true).data)
-				add(unix.SYS_READ, fd, int64(o.size))
-			}
-			if o.size <= tracee.OfferSize && !o.ended {
-				add(unix.SYS_READ, fd, failure(unix.EAGAIN))
-			}
-			if room, _ := o.room(); room >= tracee.OfferSize {
-				add(unix.SYS_WRITE, fd, 0)
-			}
+			o.transfers(fd, f)
 		}
 	}
-	t.world.offered = append(t.world.offered[:0], all.List[:all.Count]...)
+	o.polls()
 }
 
-// settle carries out the calls for which the thread has accepted offers.
-func (t *thread) settle() {
-	w, all := t.world, &t.world.Shared.Offers
-	if all.Accepted == 0 {
+// add adds an offer for a call whose first arguments have some values. Without room, it returns one
+// that has no effect.
+//
+// An accepted call is no occasion to switch threads. That matters in a Go program only if the call
+// wakes a thread, and in others whenever another thread can run.
+func (o *offerer) add(call int, kind tracee.Kind, args ...int) *tracee.Offer {
+	if o.all.Count == tracee.MaxOffers {
+		return new(tracee.Offer)
+	}
+	offer := &o.all.List[o.all.Count]
+	o.all.Count++
+	*offer = tracee.Offer{Call: int32(call), Kind: kind, Uses: 1, Buffer: 1}
+	for i, arg := range args {
+		offer.Mask[i], offer.Value[i] = math.MaxUint32, uint32(arg)
+	}
+	switch {
+	case o.machine.Harness || o.process.monitor.exists:
+	case len(o.world.ready[1]) > 1:
+		offer.Cost = 1
+	default:
+		offer.Unless = wokeThread | changedEvents
+	}
+	return offer
+}
+
+// waking marks an offer whose call may wake a thread.
+func (o *offerer) waking(offer *tracee.Offer, flag uint32) {
+	if offer.Sets = flag; !o.machine.Harness {
+		offer.Cost = 1
+	}
+}
+
+// give makes an offer return some data, which must fit.
+func (o *offerer) give(offer *tracee.Offer, data []byte) {
+	offer.At, offer.Size = int32(o.all.Filled), int32(len(data))
+	o.all.Filled += int64(copy(o.all.Data[o.all.Filled:], data))
+}
+
+// fits reports whether an offer may return some bytes. Each turn copies them, so they are few.
+func (o *offerer) fits(size int) bool {
+	const most = 4096
+	return size <= most && int(o.all.Filled)+size <= tracee.DataSize/2
+}
+
+// wakes offers to wake the threads that wait for a private futex.
+func (o *offerer) wakes() {
+	if len(o.process.threads) > tracee.MaxWaiters {
 		return
 	}
-	for _, i := range all.Order[:all.Accepted] {
-		result := all.List[i].Result
-		t.nr, t.args, t.sum = int(w.offered[i].Call), [6]uint64{uint64(w.offered[i].FD)}, 0
-		if t.charge(); t.nr != unix.SYS_EPOLL_PWAIT {
-			t.machine.undelayed--
+	waiters := o.all.Waiters[:0]
+	for _, t := range o.process.threads {
+		if t.futex != nil && t.futex.process != nil {
+			waiters = append(waiters, t.futex.offset)
 		}
-		if s, ok := t.object(0).(*socket); ok && result > 0 {
-			data := all.Data[i][:result]
-			if t.moved(data); t.nr == unix.SYS_READ {
-				s.readConnection(len(data), false)
-			} else {
-				s.writeConnection(message{data: slices.Clone(data)})
-			}
-			t.idle = 0
-		}
-		t.expect()
-		t.record(result)
 	}
-	all.Accepted = 0
+	o.all.Waiting = int64(len(waiters))
+	offer := o.add(unix.SYS_FUTEX, tracee.Wakes)
+	offer.Mask[1], offer.Value[1], offer.Buffer = math.MaxUint32, futexWake|futexPrivate, 0
+	offer.Uses, offer.Unless = tracee.MaxAccepted, 0
+	o.waking(offer, wokeThread)
+}
+
+// transfers offers the reads and writes of a descriptor.
+func (o *offerer) transfers(fd int, f *file) {
+	const counterSize, atomicWrite = 8, 4096
+	switch x := f.object.(type) {
+	case *socket:
+		o.socket(fd, f, x)
+	case readEnd:
+		if x.size == 1 {
+			o.drain(o.add(unix.SYS_READ, tracee.Reads, fd), f, x.stream(1, true).data)
+		}
+	case writeEnd:
+		if room, _ := x.room(); room > 0 {
+			write := o.add(unix.SYS_WRITE, tracee.Writes, fd)
+			write.Size = atomicWrite
+			o.waking(write, changedEvents)
+		}
+	case *eventFile:
+		if x.count > 0 && !x.semaphore {
+			read := o.add(unix.SYS_READ, tracee.Reads, fd)
+			read.Mask[2], read.Value[2] = math.MaxUint32, counterSize
+			read.Unless |= changedEvents
+			o.drain(read, f, bytesOf(x.count))
+		}
+		if x.count < math.MaxInt32 { // so no value with a low half of 1 overflows it
+			write := o.add(unix.SYS_WRITE, tracee.Takes, fd)
+			write.Mask[2], write.Value[2] = math.MaxUint32, counterSize
+			write.Size, write.Limit, write.Result = counterSize, 1, counterSize
+			o.waking(write, changedEvents)
+		}
+	}
+}
+
+// drain makes a read return all the data of a file.
+func (o *offerer) drain(read *tracee.Offer, f *file, data []byte) {
+	if o.give(read, data); o.signal == nil {
+		o.signal, read.Sets = f, drainedSignal
+	}
+}
+
+func (o *offerer) socket(fd int, f *file, s *socket) {
+	if s.listening && f.nonblocking && len(s.backlog) == 0 {
+		accept := o.add(unix.SYS_ACCEPT4, tracee.Plain, fd)
+		accept.Mask[3], accept.Result = ^uint32(socketFlags), int32(failure(unix.EAGAIN))
+	}
+	if !s.isIP() || s.peer == nil || s.failed != 0 {
+		return
+	}
+	transfer := func(call int, kind tracee.Kind) *tracee.Offer {
+		offer := o.add(call, kind, fd)
+		if offer.Uses = tracee.MaxAccepted; call == unix.SYS_RECVFROM || call == unix.SYS_SENDTO {
+			offer.Mask[3], offer.Mask[4] = ^uint32(unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL), math.MaxUint32
+		}
+		return offer
+	}
+	if again := f.nonblocking && !s.ended; (again || s.size > 0) && o.fits(s.size) {
+		read := transfer(o.process.offering.read, tracee.Reads)
+		if o.give(read, s.stream(s.size, true).data); again {
+			read.Result = int32(failure(unix.EAGAIN))
+		}
+	}
+	if room, _ := s.room(); room > 0 {
+		transfer(max(o.process.offering.write, unix.SYS_WRITE), tracee.Writes).Size = int32(room)
+	}
+}
+
+// setup offers the calls with which programs begin and end to use a TCP connection.
+func (o *offerer) setup(fd int, f *file, s *socket) {
+	const eventSize, intSize = 12, 4
+	if !s.isIP() || s.datagrams() || s.listening {
+		return
+	}
+	poller := o.process.offering.poller
+	switch e, ok := o.process.fds[poller].objectOrNil().(*epoll); {
+	case !ok:
+	case e.all[interestKey{fd, f}] != nil:
+		o.add(unix.SYS_EPOLL_CTL, tracee.Plain, poller, unix.EPOLL_CTL_DEL, fd)
+	default:
+		add := o.add(unix.SYS_EPOLL_CTL, tracee.Takes, poller, unix.EPOLL_CTL_ADD, fd)
+		add.Buffer, add.Size, add.Sets = 3, eventSize, changedEvents
+	}
+	if s.used {
+		return
+	}
+	for _, usual := range usualOptions {
+		set := o.add(unix.SYS_SETSOCKOPT, tracee.Takes, fd, usual.level, usual.name)
+		set.Mask[4], set.Value[4] = math.MaxUint32, intSize
+		set.Buffer, set.Size, set.Limit = 3, intSize, uint32(usual.largest)
+	}
+	get := o.add(unix.SYS_GETSOCKOPT, tracee.Gives, fd, unix.SOL_SOCKET, unix.SO_ERROR)
+	get.Buffer = 3
+	o.give(get, bytesOf(int32(s.failed)))
+	if s.peer != nil && !s.reset {
+		o.give(o.add(unix.SYS_GETSOCKNAME, tracee.Gives, fd), s.local.bytes())
+		o.give(o.add(unix.SYS_GETPEERNAME, tracee.Gives, fd), s.remote.bytes())
+	}
+}
+
+// polls offers the polls with which Go's scheduler finds nothing to do.
+func (o *offerer) polls() {
+	const inARow = 8
+	fd := o.process.offering.poller
+	e, ok := o.process.fds[fd].objectOrNil().(*epoll)
+	if !ok || !o.process.monitor.exists {
+		return
+	}
+	var after uint32
+	for _, i := range e.ready {
+		switch events := i.events(); {
+		case events == 0:
+		case events == unix.POLLIN && i.file == o.signal:
+			after = drainedSignal
+		default:
+			return
+		}
+	}
+	poll := o.add(unix.SYS_EPOLL_PWAIT, tracee.Plain, fd)
+	poll.Mask[3], poll.Mask[4] = math.MaxUint32, math.MaxUint32 // no timeout, and no signal mask
+	poll.Uses, poll.After, poll.Unless = inARow, after, changedEvents
 }

@@ -69,6 +69,9 @@ func (t *thread) useMask(addr uint64) {
 // take decides on a signal that the thread is about to take. It returns the signal, or 0 to drop
 // it.
 func (t *thread) take(sig unix.Signal) unix.Signal {
+	if (sig == unix.SIGSEGV || sig == unix.SIGBUS) && t.Decline(&t.world.Shared.Offers) {
+		return 0
+	}
 	switch sig {
 	case unix.SIGTRAP, unix.SIGSEGV:
 		info := t.SignalInfo()

@@ -25,6 +25,7 @@ type socket struct {
 	name          socketName // of a Unix socket that is bound
 	owner         unix.Ucred
 	closed        bool
+	used          bool       // a program has tried to read or write it
 	failed        unix.Errno // not yet reported
 }
 

@@ -115,28 +115,39 @@ func (t *thread) setsockopt(s *socket) int64 {
 			return result
 		}
 	}
-	same := func(old setting) bool { return old.option == o }
+	s.set(set, postponed)
+	return 0
+}
+
+// set records and applies a valid setting. If it is postponed, the placeholder does not have it.
+func (s *socket) set(set setting, postponed bool) {
+	same := func(old setting) bool { return old.option == set.option }
 	s.settings = append(slices.DeleteFunc(slices.Clone(s.settings), same), set)
 	if s.missing = slices.DeleteFunc(slices.Clone(s.missing), same); postponed {
 		s.missing = append(s.missing, set)
 	}
-	s.apply(o, value)
-	return 0
+	s.apply(set.option, set.value)
 }
 
-// usualOptions are those that programs set on each TCP connection, with their largest values.
-var usualOptions = map[option]int32{
-	{unix.SOL_SOCKET, unix.SO_KEEPALIVE}:   1,
-	{unix.IPPROTO_TCP, unix.TCP_NODELAY}:   1,
-	{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE}:  math.MaxInt16,
-	{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL}: math.MaxInt16,
-	{unix.IPPROTO_TCP, unix.TCP_KEEPCNT}:   math.MaxInt8,
+// A usualOption is one that programs set on each TCP connection.
+type usualOption struct {
+	option
+	largest int32 // of its values
+}
+
+var usualOptions = []usualOption{
+	{option{unix.SOL_SOCKET, unix.SO_KEEPALIVE}, 1},
+	{option{unix.IPPROTO_TCP, unix.TCP_NODELAY}, 1},
+	{option{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE}, math.MaxInt16},
+	{option{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL}, math.MaxInt16},
+	{option{unix.IPPROTO_TCP, unix.TCP_KEEPCNT}, math.MaxInt8},
 }
 
 // surelyAccepts reports whether a setting is valid, without the stop that asking the kernel costs.
 func (s *socket) surelyAccepts(set setting) bool {
 	n := decode[int32](set.value)
-	return s.isIP() && !s.datagrams() && len(set.value) == 4 && 0 < n && n <= usualOptions[set.option]
+	return s.isIP() && !s.datagrams() && len(set.value) == 4 && 0 < n &&
+		slices.ContainsFunc(usualOptions, func(u usualOption) bool { return u.option == set.option && n <= u.largest })
 }
 
 // decode returns the value that some bytes begin with. Those that are missing are zero.

@@ -16,15 +16,19 @@ import (
 func (t *thread) incidental() bool {
 	const patience = 1000
 	x := t.process.text
-	logs := false
-	if t.nr == unix.SYS_WRITE || t.nr == unix.SYS_WRITEV {
-		_, logs = t.object(0).(*output)
-	}
 	loads := x.loader[0] <= t.Regs.Rip && t.Regs.Rip < x.loader[1]
-	if t.machine.Harness || t.machine.hold != nil || !logs && !loads && !callFor(t.nr).incidental && !t.mapsIncidentally() {
+	if t.machine.Harness || t.machine.hold != nil || !t.logs() && !loads && !callFor(t.nr).incidental && !t.mapsIncidentally() {
 		t.unpaid = 0
 		return false
 	}
 	t.unpaid++
 	return t.unpaid <= patience
+}
+
+// logs reports whether the current call writes to the node's log.
+func (t *thread) logs() (ok bool) {
+	if t.nr == unix.SYS_WRITE || t.nr == unix.SYS_WRITEV {
+		_, ok = t.object(0).(*output)
+	}
+	return ok
 }

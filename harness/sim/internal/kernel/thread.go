@@ -51,7 +51,8 @@ type thread struct {
 	recent  [16]journal.Call
 	counted int // calls so far
 
-	replaced bool // another call has run in its place, so the kernel no longer executes it
+	replaced    bool // another call has run in its place, so the kernel no longer executes it
+	keepsOffers bool // the call only logs, so it must not affect which later calls stop
 }
 
 // What a handler may return instead of a result.
@@ -85,6 +86,7 @@ func (t *thread) awaitTurn() bool {
 }
 
 func (t *thread) yield() {
+	t.keepsOffers = false
 	t.task.yield(struct{}{})
 	t.world.thread = t
 }
@@ -98,9 +100,10 @@ func (t *thread) runToCall() bool {
 		budget := t.showClocks()
 		t.offer()
 		t.machine.rearm()
+		given := t.world.Shared.Offers.Filled
 		stop, wait := t.runPastBreakpoints(sig)
 		t.chargeReadings(budget)
-		t.settle()
+		t.settle(given)
 		if sig = 0; wait != nil {
 			if wait(); t.dead {
 				return false
@@ -142,12 +145,12 @@ func (t *thread) serve() {
 	t.mask, t.sum, t.replaced, t.laps = nil, 0, false, 0
 	c := callFor(t.nr)
 	if t.incidental() {
-		t.urgent, c.waits = true, true
+		t.urgent, c.waits, t.keepsOffers = true, true, t.logs()
 	} else if t.disturb(c); t.dead {
 		return
+	} else if t.learn() {
+		t.divert()
 	}
-	t.enableOffers()
-	t.expect()
 	idle := t.idle
 	t.unguardForCall()
 	t.forgetGenerated()

@@ -273,12 +273,17 @@ const (
 	shortestNap = 20 * time.Microsecond
 	longestNap  = 10 * time.Millisecond
 	idleNap     = 50 * time.Millisecond
+	harnessNap  = 500 * time.Millisecond // its goroutines take no time, so none must be preempted
 )
 
 func (m *monitor) nap(t *thread, d time.Duration) int64 {
 	m.thread, m.place = t, t.Regs.Rip
 	if m.wakeups == 0 {
-		t.await(t.world.now+idleNap, func() bool { return m.wakeups > 0 })
+		idle := idleNap
+		if t.machine.Harness {
+			idle = harnessNap
+		}
+		t.await(t.world.now+idle, func() bool { return m.wakeups > 0 })
 	}
 	m.thread, m.wakeups = nil, max(0, m.wakeups-1)
 	return failure(t.sleep(min(d, shortestNap)))

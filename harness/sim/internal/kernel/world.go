@@ -75,7 +75,8 @@ type World struct {
 	thread   *thread      // the one whose coroutine is running
 	random   *rand.Rand   // picks threads and delays
 	temper   temper
-	offered  []tracee.Offer // to the running thread, as they were before it ran
+	streak   int    // how many more times last keeps its turn, although another thread can run
+	rounds   uint64 // of offers so far
 
 	futexes   map[futexKey][]*thread
 	files     files
@@ -190,8 +191,15 @@ func (w *World) pick() *thread {
 		return nil
 	case len(nodes) == 1:
 		w.last = nodes[0]
-	case w.last == nil || !w.last.queued || w.random.Float64() < w.temper.switches:
+	case w.last == nil || !w.last.queued:
 		w.last = nodes[w.random.IntN(len(nodes))]
+	case w.streak > 0:
+		w.streak--
+	default: // the streak is picked in advance, so that offers can end with it
+		w.last = nodes[w.random.IntN(len(nodes))]
+		for w.random.Float64() >= w.temper.switches {
+			w.streak++
+		}
 	}
 	return w.last
 }

@@ -4,31 +4,88 @@ package tracee
 
 import "time"
 
-// A stop costs as much as twenty system calls, and most calls of a Go server are reads, writes and
-// polls that do not wait. So the tracer offers the results of the likely ones in shared memory
-// before it runs a thread, and code inside the process accepts them without a stop.
+// A stop costs as much as twenty system calls, and most calls of a server do not wait. So the
+// tracer offers the results of the likely ones in shared memory before it runs a thread, and code
+// inside the process accepts them without a stop. The tracer carries them out at the next stop.
 
 // The limits of [Offers].
 const (
-	MaxOffers = 48
-	OfferSize = 2000
+	MaxOffers   = 64
+	MaxAccepted = 48
+	MaxWaiters  = 128
+	DataSize    = 64 << 10
 )
 
 // Offers are the results of calls that the running thread may make next. A call gets the first
-// offer with its number and its descriptor, or else stops the thread.
+// offer that matches it, or else stops the thread.
 type Offers struct {
-	Count    int64
-	Accepted int64            // how many of them the thread has used
-	Order    [MaxOffers]int64 // which, by their indexes
-	List     [MaxOffers]Offer
-	Data     [MaxOffers][OfferSize]byte // of each offer: what is read, or what was written
+	Count    int64  // of the offers in List
+	Budget   int64  // how many more calls the thread may make without a stop
+	Turn     int64  // how much more those may cost
+	Accepted int64  // how many calls are in Log
+	Filled   int64  // how many bytes are in Data
+	Waiting  int64  // how many addresses are in Waiters
+	State    uint32 // the flags that the accepted offers have set
+	current  savedCall
+
+	List    [MaxOffers]Offer
+	Log     [MaxAccepted]AcceptedCall
+	Waiters [MaxWaiters]uint64 // for each waiting thread, the address of its futex
+	Data    [DataSize]byte     // what the offers return, and then what the calls have passed
 }
 
-// An Offer is for a read of at least Result bytes, for a write of at most OfferSize bytes, or for
-// an epoll_pwait that does not wait.
+// An Offer is the result of some calls.
 type Offer struct {
-	Call, FD int32 // accepting the offer sets FD to -1
-	Result   int64 // accepting a write sets it
+	Call int32
+	Uses int32 // how often it may be accepted
+	Cost int32 // see Offers.Turn
+
+	// It matches if the low half of each argument has the Value in the bits of the Mask, and if
+	// Offers.State has all flags of After and none of Unless.
+	Mask, Value   [5]uint32
+	After, Unless uint32
+	Sets          uint32
+
+	Kind   Kind
+	Buffer int32 // which argument is an address
+	At     int32 // where the data that it returns is in Offers.Data
+	Size   int32
+	Limit  uint32
+	Result int32
+}
+
+// A Kind is what an offer does with the memory of its caller.
+type Kind int32
+
+// The kinds of offer.
+const (
+	// Plain returns Result.
+	Plain Kind = iota
+	// Reads returns Size bytes, in parts as long as the next argument allows. Then it returns
+	// Result once, unless that is 0.
+	Reads
+	// Writes takes as many bytes as the next argument says, up to Size in all.
+	Writes
+	// Takes takes Size bytes. Unless Limit is 0, their first 32 bits must be from 1 to Limit.
+	Takes
+	// Gives returns Size bytes. The next argument is the address of the buffer's length.
+	Gives
+	// Wakes removes its address from Offers.Waiters, as often as the third argument allows.
+	Wakes
+)
+
+// An AcceptedCall is a call that has accepted an offer.
+type AcceptedCall struct {
+	Args   [5]uint64
+	Call   int64
+	Result int64
+	Filled int64 // Offers.Filled after it
+}
+
+// A savedCall has the registers with which a thread has entered the code that accepts offers.
+type savedCall struct {
+	args     [5]uint64
+	call, bx uint64
 }
 
 // Shared is the memory that the tracer shares with all traced processes.
@@ -52,24 +109,17 @@ type Clocks struct {
 // acceptCode returns the machine code that accepts offers.
 func acceptCode() *[acceptSize]byte
 
-const acceptSize = 256
+const acceptSize = 1024
 
-// goCall is how Go, from 1.19 on, moves the arguments of its system calls into place.
-const goCall = "" +
-	"\x49\x89\xf2" + // mov r10, rsi
-	"\x48\x89\xfa" + // mov rdx, rdi
-	"\x48\x89\xce" + // mov rsi, rcx
-	"\x48\x89\xdf" + // mov rdi, rbx
-	"\x0f\x05" //       syscall
-
-// AcceptOffers makes the thread's process accept offers, if its current call comes from the
-// function through which Go programs make theirs. It reports whether that is so.
-func (t *Thread) AcceptOffers() bool {
-	start := t.Regs.Rip - uint64(len(goCall))
-	if string(ReadAll[byte](t, start, len(goCall))) != goCall {
+// Decline makes a thread that has faulted while accepting an offer make its system call instead,
+// which can deal with a bad address. It reports whether the thread was accepting one.
+func (t *Thread) Decline(o *Offers) bool {
+	t.LoadRegs()
+	r, c := &t.Regs, o.current
+	if r.Rip-acceptAddress >= acceptSize {
 		return false
 	}
-	const moveToRDX, callRDX = "\x48\xba", "\xff\xd2"
-	t.Patch(start, []byte(moveToRDX+string(Bytes([]uint64{acceptAddress}))+callRDX))
+	r.Rax, r.Rbx, r.Rdi, r.Rsi, r.Rdx, r.R8 = c.call, c.bx, c.args[0], c.args[1], c.args[2], c.args[4]
+	r.Rip, r.Rsp, t.dirty = Read[uint64](t, r.Rsp), r.Rsp+WordSize, true
 	return true
 }

@@ -240,6 +240,9 @@ func (t *Thread) Inject(nr int, args ...uint64) int64 {
 	return result
 }
 
+// Injected reports whether another call has taken the place of the one at which the thread stopped.
+func (t *Thread) Injected() bool { return t.place == afterCall }
+
 // InjectAnywhere is like Inject, for a thread that may have stopped for a signal instead. It drops
 // that signal. Regs must be current.
 func (t *Thread) InjectAnywhere(nr int, args ...uint64) int64 {
