@@ -46,6 +46,16 @@ type Recorder struct {
 // NewRecorder creates the record files in a run directory. They must not exist yet. now returns the
 // time since the start of the run; if it is nil, the run starts now.
 func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
+	return newRecorder(dir, now, nil)
+}
+
+// A directAppender is a Hosts on which it is cheapest to write each record at once.
+type directAppender interface {
+	Append(f *os.File, record []byte) error
+}
+
+// newRecorder is like NewRecorder. It collects records in memory only if direct is nil.
+func newRecorder(dir string, now func() time.Duration, direct directAppender) (*Recorder, error) {
 	if now == nil {
 		start := time.Now()
 		now = func() time.Duration { return time.Since(start) }
@@ -62,9 +72,13 @@ func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
 		if err != nil {
 			return nil, fmt.Errorf("open the run's files: %w", err)
 		}
-		*to = &appender{file: f}
+		*to = &appender{file: f, direct: direct}
 	}
-	go r.flush()
+	if direct == nil {
+		go r.flush()
+	} else {
+		close(r.stopped)
+	}
 	return r, nil
 }
 
@@ -186,11 +200,18 @@ type appender struct {
 	spare   []byte
 	failed  error
 
-	io   sync.Mutex // serialises flushes
-	file *os.File
+	io     sync.Mutex // serialises flushes
+	file   *os.File
+	direct directAppender // if not nil, it gets each line at once instead
 }
 
 func (a *appender) write(line []byte) {
+	if a.direct != nil {
+		if err := a.direct.Append(a.file, line); err != nil {
+			a.fail(err)
+		}
+		return
+	}
 	a.mu.Lock()
 	a.pending = append(a.pending, line...)
 	a.mu.Unlock()

@@ -91,7 +91,8 @@ var ErrInterrupted = errors.New("the run was interrupted")
 // misbehaves is not an error.
 func Run(ctx context.Context, s Spec) (err error) {
 	defer interrupt.Allow(ctx, interrupt.CleanupTime)()
-	record, err := NewRecorder(s.Dir, sched.Stopwatch(ctx))
+	direct, _ := s.Hosts.(directAppender)
+	record, err := newRecorder(s.Dir, sched.Stopwatch(ctx), direct)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"os"
 	"slices"
 
 	"rift/harness"
@@ -142,6 +143,9 @@ func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harne
 	faults.Cluster, faults.New = simulated, simulated.newFault
 	_, _ = setOrigin.Call(context.Background(), world, record.Now()) // it cannot fail
 }
+
+// Append appends a record to one of the run's files. That costs less than a timer to flush them.
+func (h *hosts) Append(f *os.File, record []byte) error { return kernel.Append(f, record) }
 
 // AllowHolds lets the seed hold the nodes' threads, until stop is called.
 func (h *hosts) AllowHolds() (stop func()) {

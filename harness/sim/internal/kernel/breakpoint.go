@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -159,13 +160,83 @@ func (m *Machine) module(b *codeFile) *module {
 
 // updateBreakpoints applies the changes of its machine's breakpoints to the thread's process.
 func (t *thread) updateBreakpoints() {
+	const many = 64
 	for _, i := range t.process.text.images {
-		for _, address := range i.changes[i.applied:] {
-			if wanted := i.wanted[address] > 0; wanted != i.patched[address] && i.Contains(address) {
-				t.patch(i, address, wanted)
+		changes := i.changes[i.applied:]
+		if i.applied = len(i.changes); len(changes) >= many {
+			t.patchPages(i, changes)
+		}
+		for _, address := range changes {
+			if i.isStale(address) {
+				t.patch(i, address, !i.patched[address])
 			}
 		}
-		i.applied = len(i.changes)
+	}
+}
+
+// isStale reports whether a breakpoint must be set or removed at an address.
+func (i *image) isStale(address uint64) bool {
+	return (i.wanted[address] > 0) != i.patched[address] && i.Contains(address)
+}
+
+// patchPages is like patch for the stale ones of many addresses, with one write for each page. It
+// leaves the rest to patch if that fails.
+func (t *thread) patchPages(i *image, addresses []uint64) {
+	memory, err := os.OpenFile(t.Proc("mem"), os.O_WRONLY, 0)
+	if err != nil {
+		return
+	}
+	defer memory.Close()
+	addresses = slices.DeleteFunc(slices.Clone(addresses), func(address uint64) bool {
+		_, taken := t.process.text.loops[address+i.shift]
+		return taken || !i.isStale(address)
+	})
+	slices.Sort(addresses)
+	var page [pageSize + tracee.WordSize]byte
+	for addresses = slices.Compact(addresses); len(addresses) > 0 && !i.gone; {
+		first := addresses[0]
+		n, _ := slices.BinarySearch(addresses, first&^(pageSize-1)+pageSize)
+		length := addresses[n-1] - first + 1
+		code := page[:length-1+tracee.WordSize]
+		if t.Gather(code, tracee.Span{Addr: first + i.shift, Len: uint64(len(code))}) < len(code) {
+			return
+		}
+		for _, address := range addresses[:n] {
+			if !i.toggle(code[address-first:], address, !i.patched[address]) {
+				return
+			}
+		}
+		if _, err := memory.WriteAt(code[:length], int64(first+i.shift)); err != nil {
+			return
+		}
+		for _, address := range addresses[:n] {
+			i.note(address, !i.patched[address])
+		}
+		addresses = addresses[n:]
+	}
+}
+
+// toggle sets or removes a breakpoint in a copy of the code at an address. It returns false if that
+// is not the image's code.
+func (i *image) toggle(code []byte, address uint64, set bool) bool {
+	original := i.Bytes(address, tracee.WordSize)
+	for n, b := range original {
+		if code[n] != b && code[n] != x86.Trap {
+			return false
+		}
+	}
+	if code[0] = original[0]; set {
+		code[0] = x86.Trap
+	}
+	return true
+}
+
+// note records whether the image has a breakpoint at an address.
+func (i *image) note(address uint64, set bool) {
+	if set {
+		i.patched[address] = true
+	} else {
+		delete(i.patched, address)
 	}
 }
 
@@ -176,21 +247,11 @@ func (t *thread) patch(i *image, address uint64, set bool) {
 	if _, taken := t.process.text.loops[at]; taken || i.gone {
 		return
 	}
-	original := i.Bytes(address, tracee.WordSize)
 	word, ok := t.Peek(at)
-	for n, b := range original {
-		ok = ok && (word[n] == b || word[n] == x86.Trap)
+	if i.gone = !ok || !i.toggle(word[:], address, set); !i.gone {
+		i.note(address, set)
+		t.Poke(at, word)
 	}
-	if i.gone = !ok; i.gone {
-		return
-	}
-	if set {
-		word[0], i.patched[address] = x86.Trap, true
-	} else {
-		word[0] = original[0]
-		delete(i.patched, address)
-	}
-	t.Poke(at, word)
 }
 
 // runPastBreakpoints is like Run, but handles the breakpoints on the way. If the thread must wait

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"context"
+	"os"
 	"sync/atomic"
 	"unsafe"
 
@@ -45,6 +46,20 @@ func Exchange(ctx context.Context, request []byte) []byte {
 			buf = make([]byte, n)
 		}
 	}
+}
+
+// Append appends to a file without a stop, and leaves its time of modification. It is for the
+// harness's machine.
+func Append(f *os.File, b []byte) error {
+	for len(b) > 0 {
+		data := unix.Iovec{Base: &b[0], Len: uint64(len(b))}
+		n, _, errno := unix.RawSyscall6(unix.SYS_PWRITEV2, f.Fd(), uintptr(unsafe.Pointer(&data)), 1, 0, 0, unix.RWF_APPEND)
+		if errno != 0 {
+			return errno
+		}
+		b = b[n:]
+	}
+	return nil
 }
 
 // request is a request of the harness that is being served.

@@ -84,10 +84,11 @@ func (t *thread) awaitFutex(key futexKey, bitset bool) int64 {
 	if load[uint32](t, a[0]) != uint32(a[2]) {
 		return failure(unix.EAGAIN)
 	}
-	if t.badTime(a[3]) || bitset && uint32(a[5]) == 0 {
+	d, valid := t.checkedTime(a[3])
+	if !valid || bitset && uint32(a[5]) == 0 {
 		return failure(unix.EINVAL)
 	}
-	d, clock := t.timespec(a[3]), relative
+	clock := relative
 	if t.wakeMask = anyWaiter; bitset {
 		clock, t.wakeMask = t.futexClock(), uint32(a[5])
 	}

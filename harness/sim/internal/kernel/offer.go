@@ -22,9 +22,10 @@ type offering struct {
 
 // The flags of [tracee.Offers.State].
 const (
-	wokeThread    = 1 << iota // with a futex
-	changedEvents             // of a descriptor of this machine
-	drainedSignal             // see offerer.signal
+	always        = 1 << iota
+	othersReady   // another thread may be able to run
+	changedEvents // of a descriptor of this machine
+	drainedSignal // see offerer.signal
 )
 
 // expect notes that the process will probably use a descriptor soon.
@@ -52,6 +53,8 @@ func (t *thread) learn() bool {
 	switch t.nr {
 	case unix.SYS_FUTEX:
 		return t.int(1) == futexWake|futexPrivate
+	case unix.SYS_NANOSLEEP:
+		return t.process.monitor.exists
 	case unix.SYS_READ, unix.SYS_RECVFROM:
 		if isSocket {
 			o.read, s.used = t.nr, true
@@ -102,13 +105,19 @@ func (t *thread) offer() {
 		t.keepsOffers = false
 		return
 	}
-	all.Count, all.Budget, all.Turn, all.Filled, all.State = 0, 0, int64(t.world.streak), 0, 0
+	all.Count, all.Budget, all.Turn, all.Filled, all.State = 0, 0, int64(t.world.streak), 0, always
 	if !p.text.accepts || m.hold != nil {
 		return
 	}
 	all.Budget = int64(min(m.undelayed, tracee.MaxAccepted))
+	if len(t.world.ready[1]) > 1 {
+		all.State |= othersReady
+	}
 	t.world.rounds++
 	o := offerer{thread: t, all: all}
+	if p.monitor.hurries(t) {
+		o.add(unix.SYS_NANOSLEEP, tracee.Plain)
+	}
 	o.wakes()
 	for i, fd := range p.offering.likely {
 		if f := p.fds[fd].file; f != nil && f.round != t.world.rounds { // a duplicate gets none
@@ -137,20 +146,16 @@ func (o *offerer) add(call int, kind tracee.Kind, args ...int) *tracee.Offer {
 	for i, arg := range args {
 		offer.Mask[i], offer.Value[i] = math.MaxUint32, uint32(arg)
 	}
-	switch {
-	case o.machine.Harness || o.process.monitor.exists:
-	case len(o.world.ready[1]) > 1:
-		offer.Cost = 1
-	default:
-		offer.Unless = wokeThread | changedEvents
+	if !o.machine.Harness && !o.process.monitor.exists {
+		offer.Costly = othersReady
 	}
 	return offer
 }
 
 // waking marks an offer whose call may wake a thread.
-func (o *offerer) waking(offer *tracee.Offer, flag uint32) {
-	if offer.Sets = flag; !o.machine.Harness {
-		offer.Cost = 1
+func (o *offerer) waking(offer *tracee.Offer, flags uint32) {
+	if offer.Sets = othersReady | flags; !o.machine.Harness {
+		offer.Costly = always
 	}
 }
 
@@ -180,8 +185,8 @@ func (o *offerer) wakes() {
 	o.all.Waiting = int64(len(waiters))
 	offer := o.add(unix.SYS_FUTEX, tracee.Wakes)
 	offer.Mask[1], offer.Value[1], offer.Buffer = math.MaxUint32, futexWake|futexPrivate, 0
-	offer.Uses, offer.Unless = tracee.MaxAccepted, 0
-	o.waking(offer, wokeThread)
+	offer.Uses = tracee.MaxAccepted
+	o.waking(offer, 0)
 }
 
 // transfers offers the reads and writes of a descriptor.
@@ -204,7 +209,7 @@ func (o *offerer) transfers(fd int, f *file) {
 		if x.count > 0 && !x.semaphore {
 			read := o.add(unix.SYS_READ, tracee.Reads, fd)
 			read.Mask[2], read.Value[2] = math.MaxUint32, counterSize
-			read.Unless |= changedEvents
+			read.Unless = changedEvents
 			o.drain(read, f, bytesOf(x.count))
 		}
 		if x.count < math.MaxInt32 { // so no value with a low half of 1 overflows it
@@ -262,7 +267,9 @@ func (o *offerer) setup(fd int, f *file, s *socket) {
 		o.add(unix.SYS_EPOLL_CTL, tracee.Plain, poller, unix.EPOLL_CTL_DEL, fd)
 	default:
 		add := o.add(unix.SYS_EPOLL_CTL, tracee.Takes, poller, unix.EPOLL_CTL_ADD, fd)
-		add.Buffer, add.Size, add.Sets = 3, eventSize, changedEvents
+		if add.Buffer, add.Size = 3, eventSize; s.events() != 0 {
+			add.Sets = othersReady | changedEvents
+		}
 	}
 	if s.used {
 		return

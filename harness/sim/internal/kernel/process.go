@@ -87,7 +87,11 @@ func (m *Machine) Start(c Command) (*Process, error) {
 	out := &file{object: &output{world: m.world, to: c.Output}}
 	p.install(1, out, 0)
 	p.install(2, out, 0)
-	p.newThread(traced).prepare(filter)
+	if t := p.newThread(traced); m.Harness {
+		t.prepare(slices.Concat(tracee.Appends, filter))
+	} else {
+		t.prepare(filter)
+	}
 	return p, nil
 }
 

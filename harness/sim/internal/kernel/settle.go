@@ -40,6 +40,10 @@ func (t *thread) carryOut(result int, data []byte) {
 	switch t.nr {
 	case unix.SYS_EPOLL_PWAIT:
 		return
+	case unix.SYS_NANOSLEEP:
+		m := &t.process.monitor
+		m.wakeups = max(0, m.wakeups-1)
+		return
 	case unix.SYS_FUTEX:
 		t.world.wakeFutex(futexKey{process: t.process, offset: t.args[0]}, result, anyWaiter)
 		return

@@ -152,19 +152,23 @@ func (t *thread) until(id int, when time.Duration) time.Duration {
 
 // timespec reads a time, or returns -1 if the address is 0.
 func (t *thread) timespec(addr uint64) time.Duration {
+	d, _ := t.checkedTime(addr)
+	return d
+}
+
+// checkedTime is like timespec, and also reports whether the time is valid.
+func (t *thread) checkedTime(addr uint64) (d time.Duration, valid bool) {
 	if addr == 0 {
-		return -1
+		return -1, true
 	}
-	return durationOf(load[unix.Timespec](t, addr))
+	ts := load[unix.Timespec](t, addr)
+	return durationOf(ts), ts.Sec >= 0 && uint64(ts.Nsec) < uint64(time.Second)
 }
 
 // badTime reports whether an address has an invalid timespec.
 func (t *thread) badTime(addr uint64) bool {
-	if addr == 0 {
-		return false
-	}
-	ts := load[unix.Timespec](t, addr)
-	return ts.Sec < 0 || uint64(ts.Nsec) >= uint64(time.Second)
+	_, valid := t.checkedTime(addr)
+	return !valid
 }
 
 func durationOfTimeval(v unix.Timeval) time.Duration {
@@ -221,19 +225,20 @@ func (t *thread) schedYield() int64 {
 }
 
 func (t *thread) nanosleep() int64 {
-	d := t.timespec(t.args[0])
+	d, valid := t.checkedTime(t.args[0])
 	if m := &t.process.monitor; m.exists && d <= longestNap && (d >= shortestNap || t.machine.Harness || t.world.temper.processors == 1) {
 		return m.nap(t, d)
 	}
-	if t.badTime(t.args[0]) {
+	if !valid {
 		return failure(unix.EINVAL)
 	}
 	return t.sleepFor(d, t.args[1])
 }
 
 func (t *thread) clockNanosleep() int64 {
-	switch id, d := t.int(0), t.timespec(t.args[2]); {
-	case !isClock(id) || t.badTime(t.args[2]):
+	d, valid := t.checkedTime(t.args[2])
+	switch id := t.int(0); {
+	case !isClock(id) || !valid:
 		return failure(unix.EINVAL)
 	case t.args[1]&unix.TIMER_ABSTIME == 0:
 		return t.sleepFor(d, t.args[3])
@@ -266,6 +271,7 @@ type monitor struct {
 	exists  bool
 	thread  *thread // while it naps
 	place   uint64  // of its call, next to the runtime's other ones
+	napper  *thread // that has napped last
 	wakeups int     // short naps that are due
 }
 
@@ -277,7 +283,7 @@ const (
 )
 
 func (m *monitor) nap(t *thread, d time.Duration) int64 {
-	m.thread, m.place = t, t.Regs.Rip
+	m.thread, m.napper, m.place = t, t, t.Regs.Rip
 	if m.wakeups == 0 {
 		idle := idleNap
 		if t.machine.Harness {
@@ -287,6 +293,12 @@ func (m *monitor) nap(t *thread, d time.Duration) int64 {
 	}
 	m.thread, m.wakeups = nil, max(0, m.wakeups-1)
 	return failure(t.sleep(min(d, shortestNap)))
+}
+
+// hurries reports whether a thread has come from a nap, and must look again at once. It can skip
+// the next one.
+func (m *monitor) hurries(t *thread) bool {
+	return m.napper == t && t.nr == unix.SYS_NANOSLEEP && m.wakeups > 0
 }
 
 // blocked notes that a thread of the process has begun to wait.

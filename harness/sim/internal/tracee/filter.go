@@ -8,25 +8,40 @@ import "golang.org/x/sys/unix"
 // has reserved before.
 const HeapFlags = unix.MAP_ANONYMOUS | unix.MAP_FIXED
 
+// Appends are instructions to put before a [Filter]. They allow pwritev2 with RWF_APPEND and the
+// offset 0, which fails for anything but a file.
+var Appends = []unix.SockFilter{
+	load(number), skip(unix.BPF_JEQ, unix.SYS_PWRITEV2, 0, 5),
+	load(arguments + 3*8), skip(unix.BPF_JEQ, 0, 0, 3),
+	load(arguments + 5*8), skip(unix.BPF_JEQ, unix.RWF_APPEND, 0, 1), allow,
+}
+
+const number, architecture, arguments = 0, 4, 16 // offsets in a seccomp_data
+
+var (
+	allow = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW}
+	stop  = unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_TRACE}
+)
+
+func load(offset uint32) unix.SockFilter {
+	return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_ABS, K: offset}
+}
+
+func skip(test uint16, k uint32, then, otherwise uint8) unix.SockFilter {
+	return unix.SockFilter{Code: unix.BPF_JMP | test, K: k, Jt: then, Jf: otherwise}
+}
+
+func fail(errno unix.Errno) unix.SockFilter {
+	return unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(errno)}
+}
+
 // Filter returns a seccomp filter that stops a thread at every call but the allowed ones. It also
 // allows the calls that only ask for a descriptor's flags or terminal. It stops at mmap only for
 // shared memory, for code, for a heap, and for a [LargeMapping] without a fixed
 // address. Calls of other architectures fail, and so does advice that Linux 6.1 lacks.
 func Filter(allowed []int) []unix.SockFilter {
-	const number, architecture, arguments = 0, 4, 16                                    // offsets in a seccomp_data
 	const length, protection, flags = arguments + 1*8, arguments + 2*8, arguments + 3*8 // of mmap
 	const advice, highHalf = arguments + 2*8, 4
-	load := func(offset uint32) unix.SockFilter {
-		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_ABS, K: offset}
-	}
-	skip := func(test uint16, k uint32, then, otherwise uint8) unix.SockFilter {
-		return unix.SockFilter{Code: unix.BPF_JMP | test, K: k, Jt: then, Jf: otherwise}
-	}
-	fail := func(errno unix.Errno) unix.SockFilter {
-		return unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(errno)}
-	}
-	allow := unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW}
-	stop := unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_TRACE}
 	f := []unix.SockFilter{
 		load(architecture), skip(unix.BPF_JEQ, unix.AUDIT_ARCH_X86_64, 1, 0), fail(unix.ENOSYS),
 		load(number),

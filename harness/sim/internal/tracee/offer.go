@@ -21,11 +21,11 @@ const (
 type Offers struct {
 	Count    int64  // of the offers in List
 	Budget   int64  // how many more calls the thread may make without a stop
-	Turn     int64  // how much more those may cost
+	Turn     int64  // how many of those may be costly
 	Accepted int64  // how many calls are in Log
 	Filled   int64  // how many bytes are in Data
 	Waiting  int64  // how many addresses are in Waiters
-	State    uint32 // the flags that the accepted offers have set
+	State    uint32 // flags, whose meaning is up to the tracer
 	current  savedCall
 
 	List    [MaxOffers]Offer
@@ -38,13 +38,13 @@ type Offers struct {
 type Offer struct {
 	Call int32
 	Uses int32 // how often it may be accepted
-	Cost int32 // see Offers.Turn
 
 	// It matches if the low half of each argument has the Value in the bits of the Mask, and if
 	// Offers.State has all flags of After and none of Unless.
 	Mask, Value   [5]uint32
 	After, Unless uint32
-	Sets          uint32
+	Sets          uint32 // the flags that accepting it adds to Offers.State
+	Costly        uint32 // it counts against Offers.Turn if Offers.State has one of these flags
 
 	Kind   Kind
 	Buffer int32 // which argument is an address

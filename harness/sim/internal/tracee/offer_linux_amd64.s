@@ -46,9 +46,12 @@ argument:
 	JNE	decline
 	CMPL	Offer_Uses(BX), $0
 	JLE	decline
-	MOVL	Offer_Cost(BX), DX
-	CMPQ	DX, Offers_Turn(R11)
-	JGT	decline
+	NOTL	DX
+	TESTL	DX, Offer_Costly(BX)
+	JEQ	affordable
+	CMPQ	Offers_Turn(R11), $0
+	JLE	decline
+affordable:
 
 	// Each kind gets the buffer in SI, the next argument in DX, Size in CX, and Result in AX.
 	MOVL	Offer_Buffer(BX), AX
@@ -145,8 +148,11 @@ take:
 commit:
 	DECL	Offer_Uses(BX)
 	DECQ	Offers_Budget(R11)
-	MOVL	Offer_Cost(BX), DX
-	SUBQ	DX, Offers_Turn(R11)
+	MOVL	Offers_State(R11), DX
+	TESTL	DX, Offer_Costly(BX)
+	JEQ	paid
+	DECQ	Offers_Turn(R11)
+paid:
 	MOVL	Offer_Sets(BX), DX
 	ORL	DX, Offers_State(R11)
 	IMUL3Q	$AcceptedCall__size, Offers_Accepted(R11), BX
