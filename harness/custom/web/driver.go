@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -33,6 +34,8 @@ type Driver struct {
 	port  uint16
 	tls   *tls.Config         // nil: plain HTTP
 	nodes directory.Directory // to which redirects may lead
+
+	parsed sync.Map // the results of requests, by their options
 }
 
 // New returns the driver for a system file with an http field.
@@ -68,6 +71,10 @@ func (d *Driver) Assist(_ string, all []harness.Node, _ history.Test) (end func(
 // requests reads all requests, with the options of a test in them.
 func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 	options := d.file.OptionVariables(t.Options)
+	key := fmt.Sprintf("%q", options)
+	if all, ok := d.parsed.Load(key); ok {
+		return all.(map[string]*request), nil
+	}
 	all := make(map[string]*request)
 	var wrong []error
 	for _, f := range slices.Sorted(maps.Keys(d.file.Client.HTTP)) {
@@ -85,6 +92,7 @@ func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 	if cas := all["cas"]; cas != nil && cas.uses(version) && (all["read"] == nil || !all["read"].tellsVersion()) {
 		return nil, fmt.Errorf("http.cas uses $%s, but http.read has no `version:`", version)
 	}
+	d.parsed.Store(key, all)
 	return all, nil
 }
 
