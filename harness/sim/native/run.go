@@ -81,7 +81,8 @@ func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings
 	}
 	const grace = 2 * healTime // a program that spins keeps the supervisor from seeing the signal
 	cmd := exec.CommandContext(ctx, "/proc/self/exe")
-	cmd.Args, cmd.Env = []string{supervisorName}, []string{"GOMAXPROCS=2", "GOGC=400"}
+	// HOST_PROC keeps the initializer of Testcontainers from reading about every process.
+	cmd.Args, cmd.Env = []string{supervisorName}, []string{"GOMAXPROCS=2", "GOGC=400", "HOST_PROC=" + os.DevNull}
 	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = bytes.NewReader(job), warnings, namespaces()
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, grace
 	out, err := cmd.StdoutPipe()
