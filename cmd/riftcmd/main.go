@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -65,6 +66,9 @@ func Main(additions ...Addition) {
 		stop()
 		os.Exit(0)
 	}
+	// With a small heap, Go would collect dozens of times for each run. This makes the heap look
+	// larger, and takes no memory, since nothing touches it.
+	defer runtime.KeepAlive(make([]byte, 32<<20))
 	signal.Ignore(syscall.SIGPIPE) // a closed pipe must not prevent healing
 	interrupt.Program{
 		Name: "rift", Signals: []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, Forced: command.ExitFailed, Stopping: announceStop,

@@ -1,11 +1,8 @@
 package runspec
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -69,20 +66,6 @@ func keepFile(path, to string) error {
 		return err
 	}
 	return os.WriteFile(to, b, 0o755)
-}
-
-// digestOf returns the SHA-256 of a file, in hex.
-func digestOf(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	sum := sha256.New()
-	if _, err := io.Copy(sum, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(sum.Sum(nil)), nil
 }
 
 // testedProgram returns the program for rerunning a run: the given one, or else an identical copy

@@ -61,8 +61,11 @@ func NewLatency(ops []history.Operation, length time.Duration) Latency {
 		groups[id] = append(groups[id], &ops[i])
 	}
 	n := int(length/bucket) + 1
+	scratch := [2]*hdrhistogram.Histogram{newHistogram(), newHistogram()} // they are large
 	for id, group := range groups {
-		p.Series = append(p.Series, newSeries(id, group, bucket, n))
+		s := Series{F: id[0], Type: id[1], Completed: make([]int, n)}
+		s.measure(group, bucket, scratch)
+		p.Series = append(p.Series, s)
 	}
 	sort.Slice(p.Series, func(i, j int) bool {
 		a, b := p.Series[i], p.Series[j]
@@ -87,12 +90,13 @@ func outcomeOrder(name string) history.Type {
 	return t
 }
 
-func newSeries(id [2]string, ops []*history.Operation, bucket time.Duration, n int) Series {
-	s := Series{F: id[0], Type: id[1], Completed: make([]int, n)}
+// measure fills in a series from its operations. The histograms are empty before and after.
+func (s *Series) measure(ops []*history.Operation, bucket time.Duration, scratch [2]*hdrhistogram.Histogram) {
+	n := len(s.Completed)
 	for q := range s.Quantiles {
 		s.Quantiles[q] = make([]int64, n)
 	}
-	whole, part := newHistogram(), newHistogram()
+	whole, part := scratch[0], scratch[1]
 	at := 0
 	flush := func() {
 		if part.TotalCount() == 0 {
@@ -126,7 +130,7 @@ func newSeries(id [2]string, ops []*history.Operation, bucket time.Duration, n i
 		P50:   micros(whole.ValueAtQuantile(50)), P90: micros(whole.ValueAtQuantile(90)), P99: micros(whole.ValueAtQuantile(99)),
 		P999: micros(whole.ValueAtQuantile(99.9)), Max: micros(whole.Max()),
 	}
-	return s
+	whole.Reset()
 }
 
 // newHistogram returns a histogram of latencies in microseconds, with three significant digits.
