@@ -274,6 +274,7 @@ func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait fun
 		}
 		t.Regs.Rip = at
 		t.RegsChanged()
+		t.world.work += stopWork
 		if isLoop {
 			if t.stepOver(original); t.lap() {
 				return tracee.Stop{ID: t.ID, Event: tracee.Spinning}, nil

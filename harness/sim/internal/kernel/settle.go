@@ -28,6 +28,7 @@ func (t *thread) settle(given int64) {
 			t.carryOut(int(c.Result), all.Data[given:c.Filled])
 		}
 		t.record(c.Result)
+		w.work += offerWork
 		given = c.Filled
 	}
 	all.Accepted = 0

@@ -85,7 +85,7 @@ func timeCalls() []call {
 		simulate("gettimeofday", (*thread).gettimeofday),
 		simulate("time", (*thread).time),
 		simulate("nanosleep", (*thread).nanosleep).waiting().
-			except("In a Go program, a sleep of up to 10 ms is taken for the runtime's own, and lasts from 20 µs to 50 ms."),
+			except("In a Go program, a sleep of up to 10 ms is taken for the runtime's own, and lasts up to 50 ms."),
 		simulate("clock_nanosleep", (*thread).clockNanosleep).waiting(),
 		simulate("alarm", (*thread).alarm),
 		simulate("setitimer", (*thread).setitimer).except("Timers of processor time are refused."),
@@ -139,7 +139,8 @@ func descriptorCalls() []call {
 		simulate("select pselect6", (*thread).selectCall).except("It reports `EBADF` for any closed descriptor, while Linux ignores very high ones."),
 		simulate("epoll_create epoll_create1", (*thread).epollCreate),
 		simulate("epoll_ctl", (*thread).epollControl).except("`EPOLLEXCLUSIVE` wakes all waiters."),
-		simulate("epoll_wait epoll_pwait epoll_pwait2", (*thread).epollWait).waiting(),
+		simulate("epoll_wait epoll_pwait epoll_pwait2", (*thread).epollWait).waiting().
+			except("In a Go program, the runtime's waits of 2 ms or more last 1 ms longer, since it rounds them down."),
 		simulate("pipe pipe2", (*thread).pipe).except("Packet mode (`O_DIRECT`) is refused."),
 		simulate("eventfd eventfd2", (*thread).eventfd).except("A write that would overflow the counter fails instead of waiting."),
 		simulate("readlink readlinkat", (*thread).readlink).except("`/proc/PID` is a symbolic link."),

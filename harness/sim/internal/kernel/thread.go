@@ -142,6 +142,7 @@ func (t *thread) runToCall() bool {
 // serve handles the call at which the thread has stopped.
 func (t *thread) serve() {
 	t.nr, t.args = t.Args()
+	t.world.work += stopWork
 	t.mask, t.sum, t.replaced, t.laps = nil, 0, false, 0
 	c := callFor(t.nr)
 	if t.incidental() {
@@ -222,7 +223,6 @@ func (t *thread) record(result int64) {
 		c.Result = journal.Unseen
 	}
 	t.recent[t.counted%len(t.recent)] = c
-	t.world.work += callWork
 	if t.counted++; !t.machine.Harness {
 		t.world.journal.Call(c)
 	}

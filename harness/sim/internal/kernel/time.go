@@ -279,7 +279,7 @@ const (
 	shortestNap = 20 * time.Microsecond
 	longestNap  = 10 * time.Millisecond
 	idleNap     = 50 * time.Millisecond
-	harnessNap  = 500 * time.Millisecond // its goroutines take no time, so none must be preempted
+	harnessNap  = 500 * time.Millisecond // its goroutines take no time, so none needs preempting
 )
 
 func (m *monitor) nap(t *thread, d time.Duration) int64 {

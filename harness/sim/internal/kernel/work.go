@@ -7,9 +7,10 @@ import "time"
 // The CPU time that the steps of a simulation typically take, including what programs compute
 // between them. Only their ratios matter.
 const (
-	callWork = 50 * time.Microsecond // a system call that stops its thread
-	dataWork = 20 * time.Nanosecond  // a byte that a node sends or receives
-	codeWork = 10 * time.Nanosecond  // a byte of code that a process loads
+	stopWork  = 55 * time.Microsecond // a system call or a breakpoint that stops its thread
+	offerWork = 10 * time.Microsecond // a system call that does not
+	dataWork  = 20 * time.Nanosecond  // a byte that a node sends or receives
+	codeWork  = 10 * time.Nanosecond  // a byte of code that a process loads
 )
 
 // Work estimates the CPU time that the world has taken, from what it has done. Unlike a
