@@ -8,8 +8,8 @@ import (
 
 // The CPU time that a simulated run typically takes, apart from [history.Simulation.Work].
 const (
-	runCost   = 300 * time.Millisecond // to start and check it
-	eventCost = 100 * time.Microsecond // to record and check an event of its history
+	runCost   = 150 * time.Millisecond // to start and check it
+	eventCost = 50 * time.Microsecond  // to record and check an event of its history
 	wasmCost  = 500 * time.Microsecond // for each event, on WebAssembly nodes
 )
 
