@@ -2,11 +2,15 @@ package riftcmd
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"rift/harness/history"
 	"rift/harness/need"
+	"rift/harness/sim/native"
 )
 
 // takeEffect runs a plan, and checks that its one fault of each kind took effect.
@@ -35,4 +39,19 @@ func TestTheAdminOperationsOfRedis(t *testing.T) {
 	need.Full(t)
 	takeEffect(t, []string{"at 1s snapshot one for 200ms", "at 2s rewrite one for 200ms"},
 		"--system", "redis", "--bin", unpacked(t, "redis", "redis-server"), "--time", "3s")
+}
+
+func TestAMemberOfEtcdIsExpelledWhileItRuns(t *testing.T) {
+	need.Full(t)
+	need.Machine(t, native.Able(t.Context()))
+	t.Parallel()
+	store := t.TempDir()
+	code, out, errOut := process(t, "sim", "etcd", "--bin", unpacked(t, "etcd", "etcd"), "--nodes", "3", "--set", "requests=varied", "-w", "values",
+		"--plan", onePlan(t, "at 6s membership expel for 3s"), "--time", "12s", "--rate", "20", "--seed", "1", "--store", store)
+	unaware := slices.ContainsFunc(history.LoadRecords(filepath.Join(store, "latest")).Evidence, func(e history.Evidence) bool {
+		return e.Step == history.StepInject && e.Proven && e.Measures["voters_after"] == 2
+	})
+	if code != exitValid || !unaware {
+		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
+	}
 }

@@ -132,6 +132,24 @@ func TestAShutdownAndTheRecoveryAfterItCanBeCrashed(t *testing.T) {
 	}
 }
 
+func TestAReadOfARecoveryCanFail(t *testing.T) {
+	t.Parallel()
+	file := crashStore(t, "log", "none")
+	dir := filepath.Dir(file)
+	plan := filepath.Join(dir, "read.plan")
+	text := "at 200ms kill one for 1ms\nthen before read during recovery disk-error one op=call for 1ms"
+	if err := os.WriteFile(plan, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	_, out, _ := process(t, "sim", file, "--plan", plan, "-w", "durability", "--time", "1s", "--rate", "100", "--seed", "1", "--store", dir)
+	failed := slices.ContainsFunc(history.LoadRecords(filepath.Join(dir, "latest")).Evidence, func(e history.Evidence) bool {
+		return e.Kind == "disk-error" && e.Proven && e.Event != nil && e.Event.Point.IsRead()
+	})
+	if log, _ := os.ReadFile(filepath.Join(dir, "latest", history.NodesDir, "n1.log")); !failed || !strings.Contains(string(log), "read") {
+		t.Errorf("the node has logged %q\n%s", log, out)
+	}
+}
+
 func TestCrashMistakesAreFound(t *testing.T) {
 	for i, name := range []string{
 		"header one-sync", "log retry-fsync", "log hasty-shutdown", "log keep-torn-tail", "log short-write", "log marker-first",

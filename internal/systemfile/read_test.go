@@ -203,3 +203,13 @@ func TestCreateRunsBeforeTheFirstStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherProgramReplacesOneThatIsMissing(t *testing.T) {
+	path := write(t, "kv.yaml", kv)
+	if _, err := Read(path); err == nil {
+		t.Error("the file is valid without its program")
+	}
+	if f, err := ReadWith(path, "/opt/kv-2"); err != nil || f.Roles[0].Program != "/opt/kv-2" {
+		t.Errorf("with another program, it has the roles %+v: %v", f.Roles, err)
+	}
+}

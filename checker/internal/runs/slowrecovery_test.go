@@ -115,3 +115,20 @@ func TestANodeThatAlwaysExitsIsAFinding(t *testing.T) {
 		}
 	}
 }
+
+// A demoted member keeps the cluster from serving, so that the heal gives up after 25 s.
+func TestAnOutageThatAHealWaitsForCountsAgainstRecovery(t *testing.T) {
+	const s = time.Second
+	for outage, want := range map[float64]verdict.Verdict{0: verdict.Valid, 25_000: verdict.Invalid} {
+		evidence := faultOn(1, "membership", "n1", 1, 5)
+		evidence[1].Took, evidence[1].Measures = 25*s, map[string]float64{history.MeasureOutage: outage}
+		back := &history.Recovery{Served: true, Took: 2 * s, Able: 2 * s}
+		r := Recovery{
+			Phases:   []history.Phase{{Name: history.MainPhase, End: 5 * s}, {Name: history.QuiescePhase, Start: 30 * s, Recovery: back}},
+			Evidence: evidence, Within: 10 * s, Survives: []string{"partition"},
+		}.Check(t.Context(), nil)
+		if r.Verdict != want {
+			t.Errorf("after an outage of %g ms: %s, want %s: %s", outage, r.Verdict, want, r.Summary)
+		}
+	}
+}
