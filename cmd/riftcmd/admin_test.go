@@ -44,7 +44,6 @@ func TestTheAdminOperationsOfRedis(t *testing.T) {
 func TestAMemberOfEtcdIsExpelledWhileItRuns(t *testing.T) {
 	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
-	t.Parallel()
 	store := t.TempDir()
 	code, out, errOut := process(t, "sim", "etcd", "--bin", unpacked(t, "etcd", "etcd"), "--nodes", "3", "--set", "requests=varied", "-w", "values",
 		"--plan", onePlan(t, "at 6s membership expel for 3s"), "--time", "12s", "--rate", "20", "--seed", "1", "--store", store)

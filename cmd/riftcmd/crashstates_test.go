@@ -64,23 +64,18 @@ func TestJobsDoNotChangeTheRunsOfASoak(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	file := crashStore(t, "log", "none")
-	// series returns the seeds and faults of the enumeration's runs and of the others.
-	series := func(jobs string) (byKind map[bool][]string, overlap bool) {
+	// series describes the runs, and reports whether the first two overlap.
+	series := func(jobs string) (runs []string, overlap bool) {
 		args := []string{"soak", file, "--cluster", "sim", "--seed", "1", "--store", t.TempDir(), "--name", "night", "--runs", "4", "--rate", "100", "--jobs", jobs}
 		out, exit, record := soaked(t, args)
 		if exit != exitValid || record.Counts.Valid != 4 {
 			t.Fatalf("exit %d\n%s", exit, out)
 		}
-		byKind = make(map[bool][]string)
 		for _, r := range record.Runs {
-			enumerates := strings.Contains(r.Command, " --plan ")
-			if r.Style == "crash points" { // its points depend on which runs had finished when it began
-				r.Succeeded = 0
-			}
-			byKind[enumerates] = append(byKind[enumerates], fmt.Sprint(r.Seed, r.Faults, r.States, r.Succeeded))
+			runs = append(runs, fmt.Sprint(r.Source, r.Seed, r.Faults, r.Succeeded, r.Cost))
 		}
 		first := record.Runs[0]
-		return byKind, record.Runs[1].Started.Before(first.Started.Add(time.Duration(first.Took)))
+		return runs, record.Runs[1].Started.Before(first.Started.Add(time.Duration(first.Took)))
 	}
 	serial, overlap := series("1")
 	if overlap {
@@ -90,11 +85,8 @@ func TestJobsDoNotChangeTheRunsOfASoak(t *testing.T) {
 	if !overlap {
 		t.Error("with two jobs, the first two runs do not overlap")
 	}
-	for _, enumerates := range []bool{true, false} {
-		a, b := serial[enumerates], parallel[enumerates]
-		if n := min(len(a), len(b)); n == 0 || !slices.Equal(a[:n], b[:n]) {
-			t.Errorf("one job ran %q, and two ran %q", a, b)
-		}
+	if !slices.Equal(serial, parallel) {
+		t.Errorf("one job ran %q, and two ran %q", serial, parallel)
 	}
 }
 

@@ -48,7 +48,7 @@ func TestASoakThatGaveUpIsNotValidAndResumes(t *testing.T) {
 	resume := func(runs string, more ...string) (string, int, *reports.Soak) {
 		return soaked(t, append([]string{"soak", "--resume", "--store", filepath.Dir(file), "--name", "night", "--runs", runs}, more...))
 	}
-	if out, exit, _ := resume("6", file, "--seed", "1", "--jobs", "1", "-w", "durability", "--nemesis", "kill", "--disk", "host", "--run-time", "3s", "--rate", "60"); exit != exitValid {
+	if out, exit, _ := resume("6", file, "--seed", "1", "--jobs", "1", "-w", "durability", "--nemesis", "kill", "--disk", "host", "--run-time", "3s", "--rate", "150"); exit != exitValid {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
 	rebuild(t, program, "mistake = argv[3];", "return 1;")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -80,8 +81,8 @@ func TestARunMustHaveTheWholeSymptom(t *testing.T) {
 		if b.shownBy(r) {
 			t.Errorf("%+v was taken for the bug", r)
 		}
-		if planted := (bug{Planted: true}); !planted.shownBy(r) || planted.shownBy(run{}) {
-			t.Errorf("a planted bug must be shown by %+v, but not by a valid run", r)
+		if planted := (bug{Planted: true}); planted.shownBy(r) == r.Damaged || planted.shownBy(run{}) {
+			t.Errorf("a planted bug must be shown by %+v unless that has damage, and not by a valid run", r)
 		}
 	}
 }
@@ -100,9 +101,15 @@ func TestEachProofShowsItsBug(t *testing.T) {
 	}
 	for _, b := range bugs {
 		t.Run(b.Name, func(t *testing.T) {
-			cmd := exec.CommandContext(t.Context(), program, append(strings.Fields("sim "+b.Flags+" "+b.Proof), "--store", t.TempDir())...)
-			if output, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 {
-				t.Errorf("%s is not invalid: %v\n%s", cmd, err, output)
+			const seeds = 20 // which ones fail depends on the compiler
+			args := append(strings.Fields("sim "+b.Flags+" "+b.Proof), "--store", t.TempDir(), "--seed")
+			for seed := 1; ; seed++ {
+				cmd := exec.CommandContext(t.Context(), program, append(args, fmt.Sprint(seed))...)
+				if output, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() == 1 {
+					return
+				} else if seed == seeds {
+					t.Fatalf("%s is not invalid, nor is any lower seed: %v\n%s", cmd, err, output)
+				}
 			}
 		})
 	}

@@ -7,7 +7,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=commit-past-match
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/commit-past-match.plan -w durability --time 5s --rate 30 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/commit-past-match.plan -w durability --time 5s --rate 30
 
 - name: raft-follower-no-sync
   system: planted Raft
@@ -16,7 +16,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=follower-no-sync
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/follower-no-sync.plan -w durability --time 4s --rate 30 --seed 2
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/follower-no-sync.plan -w durability --time 4s --rate 30
 
 - name: raft-lease-wall-clock
   system: planted Raft
@@ -25,7 +25,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=lease-wall-clock
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/lease-wall-clock.plan -w register --time 4s --rate 50 -c 2n --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/lease-wall-clock.plan -w register --time 4s --rate 50 -c 2n
 
 - name: raft-read-old-ack
   system: planted Raft
@@ -34,7 +34,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=read-old-ack
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/read-old-ack.plan -w register --time 4s --rate 60 -c 4n --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/read-old-ack.plan -w register --time 4s --rate 60 -c 4n
 
 - name: raft-sync-error-ignored
   system: planted Raft
@@ -43,7 +43,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=sync-error-ignored
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/sync-error-ignored.plan -w durability --time 4s --rate 60 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/sync-error-ignored.plan -w durability --time 4s --rate 60
 
 - name: raft-truncate-in-memory
   system: planted Raft
@@ -52,7 +52,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=truncate-in-memory
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/truncate-in-memory.plan -w durability --time 5s --rate 30 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/truncate-in-memory.plan -w durability --time 5s --rate 30
 
 - name: raft-vote-ignores-index
   system: planted Raft
@@ -61,7 +61,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=vote-ignores-index
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/vote-ignores-index.plan -w durability --time 4s --rate 40 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/vote-ignores-index.plan -w durability --time 4s --rate 40
 
 - name: raft-vote-not-saved
   system: planted Raft
@@ -70,7 +70,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=vote-not-saved
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/vote-not-saved.plan -w durability --time 5s --rate 50 --seed 2
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/vote-not-saved.plan -w durability --time 5s --rate 50
 
 - name: quorum-accept-below-promise
   system: planted quorum
@@ -79,7 +79,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=accept-below-promise
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/accept-below-promise.plan -w register --time 6s --rate 100 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/accept-below-promise.plan -w register --time 6s --rate 100
 
 - name: quorum-call-leak
   system: planted quorum
@@ -88,7 +88,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=call-leak
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/call-leak.plan -w durability --time 7s --rate 50 -c 5n --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/call-leak.plan -w durability --time 7s --rate 50 -c 5n
 
 - name: quorum-compaction-loses-tail
   system: planted quorum
@@ -97,7 +97,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=compaction-loses-tail
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/compaction-loses-tail.plan -w durability --time 4s --rate 50 --set compact-after=30 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/compaction-loses-tail.plan -w durability --time 4s --rate 50 --set compact-after=30
 
 - name: quorum-compaction-no-sync
   system: planted quorum
@@ -106,7 +106,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=compaction-no-sync
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/compaction-no-sync.plan -w durability --time 4s --rate 40 --set compact-after=20 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/compaction-no-sync.plan -w durability --time 4s --rate 40 --set compact-after=20
 
 - name: quorum-retry-applies-twice
   system: planted quorum
@@ -115,7 +115,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=retry-applies-twice
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/retry-applies-twice.plan -w register --time 4s --rate 100 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/retry-applies-twice.plan -w register --time 4s --rate 100
 
 - name: quorum-timeout-as-refusal
   system: planted quorum
@@ -124,7 +124,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=timeout-as-refusal
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/timeout-as-refusal.plan -w durability --time 5s --rate 30 --op-timeout 2s --seed 2
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/timeout-as-refusal.plan -w durability --time 5s --rate 30 --op-timeout 2s
 
 # Set aside
 
@@ -136,7 +136,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=forward-retry
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/forward-retry.plan -w set --time 3s --rate 50 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/forward-retry.plan -w set --time 3s --rate 50
 
 - name: raft-snapshot-merge
   system: planted Raft
@@ -146,7 +146,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=snapshot-merge
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/snapshot-merge.plan -w values --time 4s --rate 50 --set snapshot-every=20 --set largest-value=100B --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/snapshot-merge.plan -w values --time 4s --rate 50 --set snapshot-every=20 --set largest-value=100B
 
 - name: raft-snapshot-race
   system: planted Raft
@@ -156,7 +156,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=snapshot-race
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/snapshot-race.plan -w durability --time 5s --rate 100 --set snapshot-every=20 --holds snapshot_loop --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/snapshot-race.plan -w durability --time 5s --rate 100 --set snapshot-every=20 --holds snapshot_loop
 
 - name: raft-torn-tail
   system: planted Raft
@@ -166,7 +166,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=torn-tail
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/torn-tail.plan -w durability --time 8s --rate 50 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/torn-tail.plan -w durability --time 8s --rate 50
 
 - name: quorum-long-record
   system: planted quorum
@@ -176,7 +176,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=long-record
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/long-record.plan -w values --time 3s --rate 50 --set largest-value=64kB --set value-mix=bulk --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/long-record.plan -w values --time 3s --rate 50 --set largest-value=64kB --set value-mix=bulk
 
 - name: quorum-read-no-repair
   system: planted quorum
@@ -186,7 +186,7 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=read-no-repair
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/read-no-repair.plan -w register --time 6s --rate 100 --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/read-no-repair.plan -w register --time 6s --rate 100
 
 - name: quorum-tombstone-dropped
   system: planted quorum
@@ -196,4 +196,4 @@
   make: bin/score/planted-quorum
   flags: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum --set bug=tombstone-dropped
   control: cmd/internal/dev/score/planted/quorum/store.yaml --bin bin/score/planted-quorum
-  proof: --plan cmd/internal/dev/score/planted/quorum/plans/tombstone-dropped.plan -w values --time 4s --rate 60 --set compact-after=50 --set largest-value=100B --seed 1
+  proof: --plan cmd/internal/dev/score/planted/quorum/plans/tombstone-dropped.plan -w values --time 4s --rate 60 --set compact-after=50 --set largest-value=100B

@@ -6,7 +6,7 @@
 #   make     the arguments of the make that builds its programs
 #   flags    the system and the flags of its soak: a version or a setting, never a workload or fault
 #   control  the flags of a correct version, which gets a soak of its own
-#   proof    for a planted bug: further flags with which `rift sim` shows it
+#   proof    for a planted bug: further flags with which `rift sim` shows it within 20 seeds
 #   symptom  a regular expression for this text about an invalid run; a planted bug needs none:
 #            "CAUSES; faults: KINDS; workload: NAME; nodes: N; options: map[NAME:VALUE ...]; REASON"
 #   unless   one for the same text, which rules out runs that may show another bug of the release

@@ -29,6 +29,9 @@ type Setup struct {
 	starts  bool // its first start can be crashed
 }
 
+// HasPeers reports whether the setup has several nodes.
+func (s Setup) HasPeers() bool { return s.options.Nodes > 1 }
+
 // A difference decides which states a setup has at a point that another setup has too.
 type difference int
 

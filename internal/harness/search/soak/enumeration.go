@@ -19,6 +19,7 @@ type Enumeration struct {
 	part    part.Part
 	record  *crashstate.Enumeration
 	planner *crashes.Planner
+	weight  int // among the sources
 }
 
 // Setups returns the ways in which the soak runs its store to enumerate crash states. It returns
@@ -40,9 +41,12 @@ func (s Series) Setups() ([]crashes.Setup, error) {
 // its setups.
 func (s Series) Enumeration(states *crashstate.Enumeration, p part.Part) (*Enumeration, error) {
 	setups, err := s.Setups()
-	number := 0
+	weight, number := aloneStatesWeight, 0
+	if slices.ContainsFunc(setups, crashes.Setup.HasPeers) {
+		weight = clusterStatesWeight
+	}
 	setups = slices.DeleteFunc(setups, func(crashes.Setup) bool { number++; return !p.Has(number) })
-	return &Enumeration{series: s, part: p, record: states, planner: crashes.NewPlanner(setups, states)}, err
+	return &Enumeration{series: s, part: p, record: states, planner: crashes.NewPlanner(setups, states), weight: weight}, err
 }
 
 // available reports whether the enumeration can start a run now.

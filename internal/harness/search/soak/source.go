@@ -18,8 +18,12 @@ type Source struct {
 	Run func(n int) (Run, error)
 }
 
-// statesSource stands for the [Enumeration] among a soak's sources.
-var statesSource = Source{Name: "crash states", Weight: 8, Opening: 1}
+// statesSource is the name of the [Enumeration] among a soak's sources.
+const statesSource = "crash states"
+
+// The weights of the enumeration. A store that has only one node has most of its bugs in recovery,
+// so the enumeration then gets about as much time as all styles together.
+const clusterStatesWeight, aloneStatesWeight = 8, 24
 
 // sources returns a source for each style of a soak. A search has a single one without a name, and
 // so does a soak without styles.
@@ -31,7 +35,7 @@ func (s Series) sources() ([]Source, error) {
 	filled.Options.Swarm = true
 	styles, err := filled.Styles()
 	if s.Seeds != nil || len(styles) == 0 {
-		return []Source{{Weight: 2 * statesSource.Weight, Run: s.Run}}, err
+		return []Source{{Weight: 2 * clusterStatesWeight, Run: s.Run}}, err
 	}
 	var all []Source
 	total := 0
@@ -60,7 +64,7 @@ func (s Series) runOf(st pick.Style, n int) (Run, error) {
 // sources returns those that can start a run now.
 func (s *Soak) sources() []Source {
 	if s.Enumeration.available() {
-		return append(slices.Clone(s.Sources), statesSource)
+		return append(slices.Clone(s.Sources), Source{Name: statesSource, Weight: s.Enumeration.weight, Opening: 1})
 	}
 	return s.Sources
 }
@@ -80,11 +84,11 @@ func (s *Soak) next(number int) (run Run, err error) {
 	case s.overtime() && s.owesBasics():
 		return s.Basics(number, s.Record.Untried())
 	case s.Enumeration.only(), s.Enumeration.available() && s.narrowsNewFailure() && !s.opening():
-		from = statesSource
+		from.Name = statesSource
 	default:
 		from = schedule(s.sources(), s.Record.Runs)
 	}
-	if from.Name == statesSource.Name {
+	if from.Name == statesSource {
 		run, err = s.Enumeration.next(number)
 	} else {
 		run, err = s.draw(from)
