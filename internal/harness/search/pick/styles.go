@@ -1,10 +1,13 @@
 package pick
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"rift/harness"
+	"rift/harness/history"
 	"rift/internal/harness/runspec"
 )
 
@@ -44,7 +47,15 @@ func (s Series) Styles() (all []Style, err error) {
 	for i := range all {
 		all[i].places = uint64(len(all))
 	}
+	// Real time is scarce, so after the first style come those that get through their faults soonest.
+	if len(all) > 0 && s.Cluster != history.Simulated {
+		slices.SortStableFunc(all[1:], func(a, b Style) int { return cmp.Compare(a.openingTime(), b.openingTime()) })
+	}
 	return all, nil
+}
+
+func (st Style) openingTime() time.Duration {
+	return time.Duration(st.Opening) * st.variants[0].lengths[0].value
 }
 
 // openingRuns returns the [Style.Opening] for a choice of faults, and a number of disk models.

@@ -90,6 +90,23 @@ func TestTheOpeningHasEveryFaultAndDiskModel(t *testing.T) {
 	}
 }
 
+func TestTheFirstRunsOnRealNodesHavePartitionsPausesAndClockFaults(t *testing.T) {
+	sources, err := newSeries([]string{"register"}).sources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var kinds []string
+	for _, r := range scheduled(sources, 3, func(*record.Run) {}) {
+		run, err := sources[slices.IndexFunc(sources, func(s Source) bool { return s.Name == r.Source })].Run(1)
+		if kinds = append(kinds, run.Faults...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !includes(kinds, []string{"partition", "pause", "clock"}) {
+		t.Errorf("they have %v", kinds)
+	}
+}
+
 // openingOf returns the kinds of fault in the opening runs of a series, and the disk models on
 // which those have a power failure.
 func openingOf(t *testing.T, s Series) (kinds, disks map[string]bool) {
