@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -58,8 +59,9 @@ func crowded(file string) []string {
 	return []string{file, "--workload", "register", "--concurrency", "8", "--rate", "500", "--clump", "20ms", "--time", "2s"}
 }
 
-// firstRace returns the directory of the first run that shows a race, and checks that it repeats.
-func firstRace(t *testing.T, file string) string {
+// firstRace returns the directory of the first run that shows a race, and checks that it repeats. It
+// skips runs with some kinds of anomaly.
+func firstRace(t *testing.T, file string, except ...string) string {
 	t.Helper()
 	store := t.TempDir()
 	for seed := 1; seed <= 200; seed++ {
@@ -71,7 +73,10 @@ func firstRace(t *testing.T, file string) string {
 		if s := history.LoadSimulation(dir); err != nil || code != exitInvalid || !s.Repeated || s.Difference != "" {
 			t.Fatalf("seed %d: exit code %d, %v\n%s", seed, code, err, out)
 		}
-		return dir
+		results := read(t, filepath.Join(dir, history.ResultsFile))
+		if !slices.ContainsFunc(except, func(kind string) bool { return strings.Contains(results, strconv.Quote(kind)) }) {
+			return dir
+		}
 	}
 	t.Fatal("no seed shows the race")
 	return ""
@@ -120,12 +125,14 @@ func TestAShrunkRaceNamesItsPlace(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	store := t.TempDir()
-	_, out := builtRift(t, "shrink", firstRace(t, raceStore(t, "stripped Go", "gap")), "--seeds", "8", "--store", store)
+	// Shrinking keeps the symptom, and holds at this race's place seldom give a cas-violation.
+	_, out := builtRift(t, "shrink", firstRace(t, raceStore(t, "stripped Go", "gap"), "cas-violation"), "--seeds", "8", "--store", store)
 	run, err := history.Load(filepath.Join(store, "latest"))
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	sentence := regexp.MustCompile(`waited [\d.]+ ms in main\.\(\*store\)\.swap, (after Unlock|before Lock) \(store\.go:5\d\), while thread \d+ ran main\.`)
+	// A hold with the lock taken exposes the gap too, since Go then hands the lock to a waiter.
+	sentence := regexp.MustCompile(`waited [\d.]+ ms in main\.\(\*store\)\.swap, (after Unlock|before Lock|after Lock) \(store\.go:[45]\d\), while thread \d+ ran main\.`)
 	if len(run.Test.Holds) != 1 || !sentence.MatchString(out) || !sentence.MatchString(read(t, filepath.Join(run.Dir, history.ReportFile))) {
 		t.Errorf("the held places are %q\n%s", run.Test.Holds, out)
 	}

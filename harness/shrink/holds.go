@@ -41,20 +41,19 @@ func (h *shrinker) cutWithHolds() {
 	}
 }
 
-// acceptSuspects tries a case with the places that were held: first with a few of the likeliest at
-// a time, since many would slow the store down too much for a race, and then with ever more.
+// acceptSuspects tries a case with ever more of the places that were held.
 func (h *shrinker) acceptSuspects(c Case) bool {
-	const few, groups, factor = 8, 3, 6
+	const first, factor = 8, 6
 	held := h.found.Held
-	tries := slices.Collect(slices.Chunk(held[:min(few*groups, len(held))], few))
-	for n := few; n < len(held); {
-		n *= factor
-		tries = append(tries, held[:min(n, len(held))])
+	for n := first; len(held) > 0; n *= factor {
+		if c.Holds = held[:min(n, len(held))]; h.accept(c) {
+			return true
+		}
+		if n >= len(held) {
+			break
+		}
 	}
-	return slices.ContainsFunc(tries, func(places []string) bool {
-		c.Holds = places
-		return h.accept(c)
-	})
+	return false
 }
 
 // holdCount returns a measure of the case's holds that falls as they are limited.
