@@ -186,4 +186,3 @@ func Stretch(plan []history.PlannedFault, factor float64) []history.PlannedFault
 	}
 	return plan
 }
-

@@ -59,8 +59,8 @@ func crowded(file string) []string {
 	return []string{file, "--workload", "register", "--concurrency", "8", "--rate", "500", "--clump", "20ms", "--time", "2s"}
 }
 
-// firstRace returns the directory of the first run that shows a race, and checks that it repeats. It
-// skips runs with some kinds of anomaly.
+// firstRace returns the directory of the first run that shows a race, and checks that it repeats.
+// It skips runs with some kinds of anomaly.
 func firstRace(t *testing.T, file string, except ...string) string {
 	t.Helper()
 	store := t.TempDir()

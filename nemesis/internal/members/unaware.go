@@ -139,8 +139,8 @@ func (f *membership) restore(ctx context.Context, o operator) error {
 
 var errLeaderless = errors.New("the cluster has had no lasting leader since the node was reconnected")
 
-// awaitLeader waits until the node follows a leader, exits, or has had followTime. If the cluster has
-// failed to list its members most of that time, outage is the time since it last succeeded.
+// awaitLeader waits until the node follows a leader, exits, or has had followTime. If the cluster
+// has failed to list its members most of that time, outage is the time since it last succeeded.
 func (f *membership) awaitLeader(ctx context.Context, o operator) (follows bool, outage time.Duration) {
 	served, balance := sched.Now(ctx), 0
 	for elapsed := fault.Stopwatch(ctx); elapsed() < followTime && ctx.Err() == nil; fault.Wait(ctx, followPause) {

@@ -38,9 +38,9 @@ var (
 	tearDetectors = [][]string{{"values", "set", "list-append"}, {"durability"}}
 )
 
-// withFewBytes returns the options of a run of scenarios with the values workload. Large values cost
-// most of such a run's time, above all if the store keeps rewriting them. Values that span several
-// sectors are still needed for a torn write.
+// withFewBytes returns the options of a run of scenarios with the values workload. Large values
+// cost most of such a run's time, above all if the store keeps rewriting them. Values that span
+// several sectors are still needed for a torn write.
 func withFewBytes(o runspec.Options, st *style, limits thresholds) runspec.Options {
 	set := map[string]string{workloads.LargestOption: workloads.SmallValues}
 	if st.torn && limits == usualLimits {

@@ -47,7 +47,8 @@ func (s Series) Styles() (all []Style, err error) {
 	for i := range all {
 		all[i].places = uint64(len(all))
 	}
-	// Real time is scarce, so after the first style come those that get through their faults soonest.
+	// Real time is scarce, so after the first style come those that get through their faults
+	// soonest.
 	if len(all) > 0 && s.Cluster != history.Simulated {
 		slices.SortStableFunc(all[1:], func(a, b Style) int { return cmp.Compare(a.openingTime(), b.openingTime()) })
 	}

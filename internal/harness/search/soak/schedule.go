@@ -10,8 +10,8 @@ import (
 )
 
 // A soak begins with the opening runs of its sources. After that, each run goes to the source that
-// would then have been charged the least for its weight. A run is charged its cost, times a factor for what it
-// has yielded.
+// would then have been charged the least for its weight. A run is charged its cost, times a factor
+// for what it has yielded.
 const (
 	// The factors for a run that has shown nothing new, and for one that has shown very much. A run
 	// with the average yield for its cost has the factor 1.
