@@ -2,14 +2,9 @@ package runner
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
-	"maps"
-	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"rift/harness"
@@ -18,127 +13,7 @@ import (
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/runspec"
-	"rift/nemesis"
 )
-
-// GuestWord is the first argument with which rift is the harness inside a simulation of unmodified
-// programs. It then calls [Guest].
-const GuestWord = "simulated-harness"
-
-// Guest runs the test that the simulation has given to this process.
-func Guest(ctx context.Context) {
-	err := runGuest(ctx)
-	if err != nil && !errors.Is(err, harness.ErrInterrupted) && !errors.Is(err, harness.ErrNotHealed) {
-		native.Fail(err) // otherwise the phases record why the run stopped
-	}
-}
-
-func runGuest(ctx context.Context) error {
-	var g runspec.Guest
-	if err := readJSON(native.InputFile, &g); err != nil {
-		return err
-	}
-	s, err := g.Spec()
-	if err != nil {
-		return err
-	}
-	if g.Creates {
-		return native.SaveDisk(ctx, func(n harness.Node) (harness.Launch, error) { return s.System.Launch(n, []harness.Node{n}, s.Test) })
-	}
-	return harness.Run(ctx, harness.Spec{
-		Test: s.Test, Plan: g.Plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: native.Hosts(),
-		Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler), Known: s.Test.KnownPoints,
-	})
-}
-
-func readJSON(path string, v any) error {
-	b, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(b, v)
-	}
-	if err != nil {
-		return fmt.Errorf("read %s: %w", path, err)
-	}
-	return nil
-}
-
-// Where the harness has Rift's own programs, and its working directory.
-const (
-	guestBin  = "/rift/bin"
-	guestWork = "/rift/work"
-)
-
-// inherited lists the environment variables that the harness and its clients get. Any other might
-// make a run differ from its replay.
-var inherited = []string{"PATH", "HOME", "PYTHONPATH", "VIRTUAL_ENV", "NODE_PATH", "CLASSPATH", "JAVA_HOME", "GEM_PATH", "LD_LIBRARY_PATH"}
-
-func guestEnv() (env []string) {
-	for _, name := range inherited {
-		if value, ok := os.LookupEnv(name); ok {
-			env = append(env, name+"="+value)
-		}
-	}
-	return env
-}
-
-// job returns the job that runs a test in a directory, and where that has the system's files. The
-// system's images must have been provided.
-func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.Job, _ history.GuestPaths, err error) {
-	self, err := os.Executable()
-	if err != nil {
-		return j, history.GuestPaths{}, fmt.Errorf("find the rift executable: %w", err)
-	}
-	g, placed, err := s.Guest()
-	if err != nil {
-		return j, placed.Paths, err
-	}
-	j = native.Job{
-		Test: g.Test, Dir: dir, Harness: []string{filepath.Join(guestBin, filepath.Base(self)), GuestWord}, WorkDir: guestWork,
-		// Without collections, the harness's own threads have little to do.
-		Env:     slices.Concat(s.Origin.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
-		Binds:   append(placed.Binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
-		Earlier: s.Origin.FilesAt(placed.Paths), Features: s.Origin.Features,
-		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
-	}
-	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too
-		j.Binds = append(j.Binds, native.Bind{From: built, To: filepath.Join(guestWork, "bin")})
-	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = filepath.Join(os.TempDir(), fmt.Sprint("rift-", os.Geteuid()))
-	}
-	j.Cache = filepath.Join(cache, "rift", "instructions")
-	for _, digest := range slices.Sorted(maps.Values(g.Images)) {
-		if j.Images[digest], err = native.Unpack(ctx, digest, filepath.Join(cache, "rift", "images"), r.Err); err != nil {
-			return j, placed.Paths, err
-		}
-	}
-	if creation, ok := g.Creation(); ok {
-		if j.Disk, err = r.createdDisk(ctx, j, creation, filepath.Join(cache, "rift", "disks")); err != nil {
-			return j, placed.Paths, err
-		}
-	}
-	j.Input, err = json.Marshal(g)
-	return j, placed.Paths, err
-}
-
-// createdDisk returns the disk that a job's node starts with, or "" if creating it has failed. The
-// run then starts with an empty disk, and reports that failure itself.
-func (r Runner) createdDisk(ctx context.Context, j native.Job, creation runspec.Guest, disks string) (disk string, err error) {
-	j.Test = creation.Test
-	if j.Input, err = json.Marshal(creation); err == nil {
-		disk, err = native.SavedDisk(ctx, j, disks, r.Err)
-	}
-	if err != nil {
-		return "", fmt.Errorf("create the node's data: %w", err)
-	}
-	return disk, nil
-}
-
-func isDir(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
-}
 
 // provideImages obtains the images of a system. They are built as for Docker.
 func (r Runner) provideImages(ctx context.Context, s harness.System) error {
