@@ -12,6 +12,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/inode"
 )
 
 // keep links a file into the directory of removed files before it loses a name, if a power failure
@@ -32,12 +34,12 @@ func (v *volume) keep(n *node) error {
 // that would come back.
 func (v *volume) lostNames() (lost []string, where map[*node]string) {
 	where = make(map[*node]string)
-	for inode := range v.disk.Changed() {
-		dir := ownerOf(inode)
+	for changed := range v.disk.Changed() {
+		dir := ownerOf(changed)
 		for name, target := range dir.Saved() {
 			was := ownerOf(target)
 			var st unix.Stat_t
-			err := unix.Fstatat(dir.fd, name, &st, unix.AT_SYMLINK_NOFOLLOW)
+			err := inode.Fstatat(dir.fd, name, &st, unix.AT_SYMLINK_NOFOLLOW)
 			if live := err == nil; live == (was != nil) && (!live || st.Ino == was.ino) {
 				continue
 			}

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/base/inode"
 	"rift/internal/base/sched"
 	"rift/internal/diskmodel"
 )
@@ -141,7 +142,7 @@ func (r *Recording) choose(random *rand.Rand) (string, recordedWrite, error) {
 	byInode := make(map[uint64]string)
 	for _, path := range paths {
 		var st unix.Stat_t
-		if unix.Lstat(filepath.Join(r.fs.options.Backing, path), &st) == nil {
+		if inode.Lstat(filepath.Join(r.fs.options.Backing, path), &st) == nil {
 			byInode[st.Ino] = path
 		}
 	}

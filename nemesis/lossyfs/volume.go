@@ -15,6 +15,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
+	"rift/internal/base/inode"
 	"rift/internal/diskmodel"
 )
 
@@ -166,7 +167,7 @@ func (v *volume) child(dir *node, name string) (*node, error) {
 // descriptor. The volume is locked, or does not serve yet.
 func (v *volume) adopt(fd int) (*node, error) {
 	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
+	if err := inode.Fstat(fd, &st); err != nil {
 		return nil, errors.Join(err, unix.Close(fd))
 	}
 	if v.root == nil {
@@ -285,7 +286,7 @@ func (n *node) open() (*os.File, error) {
 
 // stat returns the node's state in the backing directory. It cannot fail on an open descriptor.
 func (n *node) stat() (st unix.Stat_t) {
-	if err := unix.Fstat(n.fd, &st); err != nil {
+	if err := inode.Fstat(n.fd, &st); err != nil {
 		panic(fmt.Sprintf("stat an open descriptor: %v", err))
 	}
 	return st
@@ -304,7 +305,7 @@ func (v *volume) path(n *node) string {
 		return ""
 	}
 	var st unix.Stat_t
-	if err := unix.Lstat(target, &st); err != nil || st.Ino != n.ino {
+	if err := inode.Lstat(target, &st); err != nil || st.Ino != n.ino {
 		return "" // the name by which it was opened is gone
 	}
 	if target == v.options.Backing {

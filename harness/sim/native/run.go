@@ -121,7 +121,7 @@ func namespaces() *syscall.SysProcAttr {
 		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS,
 		UidMappings: mapIDs(os.Geteuid(), unix.CAP_SETUID, "/proc/self/uid_map"),
 		GidMappings: mapIDs(os.Getegid(), unix.CAP_SETGID, "/proc/self/gid_map"),
-		Setpgid:     true, // so that Ctrl-C reaches it only once
+		Setsid:      true, // so that it has no terminal, and Ctrl-C reaches it only once
 		Pdeathsig:   unix.SIGKILL,
 	}
 }

@@ -191,6 +191,10 @@ func (t *thread) fcntl() int64 {
 		t.process.fds[t.int(0)] = descriptor{f, a[2]&unix.FD_CLOEXEC != 0}
 	case command == unix.F_SETFL:
 		f.nonblocking = a[2]&unix.O_NONBLOCK != 0
+	case command == unix.F_GETPIPE_SZ:
+		if p, ok := f.object.(interface{ capacity() int }); ok {
+			return int64(p.capacity())
+		}
 	case command == unix.F_SETPIPE_SZ:
 		size := t.execute()
 		if p, ok := f.object.(interface{ resize(int) }); ok && size > 0 {

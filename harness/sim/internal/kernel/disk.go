@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/base/inode"
 	"rift/internal/diskmodel"
 	"rift/nemesis/lossyfs"
 )
@@ -91,7 +92,7 @@ func (t *thread) openOnDisk(o opening, p diskPath) int64 {
 	}
 	f := &diskFile{File: opened, flags: o.flags}
 	if f.fd, err = t.share(int(fd)); err == nil {
-		err = unix.Fstat(f.fd, &st)
+		err = inode.Fstat(f.fd, &st)
 	}
 	if err != nil {
 		t.world.Fail(fmt.Errorf("open %s for %s: %w", p.name, t, err))

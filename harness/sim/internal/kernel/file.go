@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/inode"
 )
 
 // files holds the virtual times of files.
@@ -85,7 +87,7 @@ func (t *thread) open() int64 {
 	var st unix.Stat_t
 	isNew := o.flags&unix.O_CREAT != 0 && t.machine.resolve(t.absolute(o.dir, name)) == ""
 	fd := o.execute(t, 0)
-	if fd < 0 || unix.Stat(t.Proc(fmt.Sprint("fd/", fd)), &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFREG {
+	if fd < 0 || inode.Stat(t.Proc(fmt.Sprint("fd/", fd)), &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return fd
 	}
 	id := fileID{st.Dev, st.Ino}
@@ -119,7 +121,7 @@ func (m *Machine) WrittenElsewhere(within time.Duration) (names []string) {
 	_, now := m.clocks()
 	for _, name := range slices.Sorted(maps.Keys(m.written)) {
 		var st unix.Stat_t
-		if unix.Lstat(m.root+name, &st) != nil {
+		if inode.Lstat(m.root+name, &st) != nil {
 			delete(m.written, name)
 		} else if st.Size > 0 && m.world.files.modified[fileID{st.Dev, st.Ino}] >= now-within {
 			names = append(names, name)
@@ -155,6 +157,7 @@ func (t *thread) stat() int64 {
 		return result
 	}
 	st, m := load[unix.Stat_t](t, at), t.machine
+	st.Ino = inode.Of(st.Dev, st.Ino)
 	dated := m.files.Disguise(&st)
 	id := fileID{st.Dev, st.Ino}
 	modified, known := t.world.files.modified[id]
@@ -207,7 +210,7 @@ func (t *thread) setTimes() int64 {
 		real = t.machine.root + t.locate(dir, t.LoadString(name), true)
 	}
 	var st unix.Stat_t
-	if result != 0 || unix.Stat(real, &st) != nil {
+	if result != 0 || inode.Stat(real, &st) != nil {
 		return result
 	}
 	id, given := fileID{st.Dev, st.Ino}, load[[2]unix.Timespec](t, times)

@@ -15,7 +15,7 @@ import (
 // A futexKey is an address in a process, or an offset in shared memory.
 type futexKey struct {
 	process *Process
-	device  string
+	device  uint64
 	inode   uint64
 	offset  uint64
 }
@@ -44,7 +44,12 @@ func (t *thread) futexKey(addr uint64) futexKey {
 			p.shared = slices.DeleteFunc(t.Mappings(), func(m tracee.Mapping) bool { return m.Mode[3] != 's' })
 		}
 		for _, m := range p.shared {
-			if m.Start <= addr && addr < m.End {
+			switch {
+			case addr < m.Start || m.End <= addr:
+			case m.IsSegment(): // its real ID does not survive a snapshot
+				id := t.machine.number<<32 + slices.Index(t.machine.ipc.segments, int(m.Inode))
+				return futexKey{inode: uint64(id), offset: m.Offset + addr - m.Start}
+			default:
 				return futexKey{device: m.Device, inode: m.Inode, offset: m.Offset + addr - m.Start}
 			}
 		}
@@ -196,24 +201,4 @@ func (t *thread) leaveFutex() {
 	if all[key], t.futex = remove(all[key], t), nil; len(all[key]) == 0 {
 		delete(all, key)
 	}
-}
-
-// semop serves the operations on System V semaphores.
-func (t *thread) semop() int64 {
-	type operation struct{ Number, Change, Flags int16 }
-	const mostOperations = 500
-	a, limit := t.args, time.Duration(-1)
-	if t.nr == unix.SYS_SEMTIMEDOP {
-		limit = t.timespec(a[3])
-	}
-	for _, op := range tracee.ReadAll[operation](t.Thread, a[1], int(min(uint32(a[2]), mostOperations))) {
-		if op.Flags&unix.IPC_NOWAIT != 0 {
-			limit = 0
-		}
-	}
-	result := t.repeat(t.deadline(limit), unix.SYS_SEMTIMEDOP, a[0], a[1], a[2], tracee.Zeros)
-	if result == tracee.RestartIfAllowed { // this call is never restarted
-		return failure(unix.EINTR)
-	}
-	return result
 }

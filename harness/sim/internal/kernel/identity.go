@@ -84,6 +84,14 @@ func (t *thread) prctl() int64 {
 		return 0
 	case unix.PR_SET_CHILD_SUBREAPER:
 		t.process.adopts = t.args[1] != 0
+		return 0
+	case unix.PR_GET_CHILD_SUBREAPER:
+		adopts := int32(0)
+		if t.process.adopts {
+			adopts = 1
+		}
+		store(t, t.args[1], adopts)
+		return 0
 	case unix.PR_SET_KEEPCAPS:
 		t.process.keepsCapabilities = t.args[1] != 0 && (t.process.uid == 0 || t.process.keepsCapabilities)
 	case unix.PR_SET_DUMPABLE, unix.PR_SET_TSC, unix.PR_CAPBSET_DROP, unix.PR_SET_SECUREBITS, unix.PR_CAP_AMBIENT:

@@ -102,7 +102,7 @@ func (s *socket) establish(listener *socket) {
 	far := listener.machine.newSocket(listener.family, s.kind)
 	far.local, far.remote, far.peer, far.owner = s.remote, s.local, s, listener.owner
 	far.local.family, far.remote.family, far.keepsPort = far.family, far.family, true
-	far.options, far.missing = listener.options, listener.settings
+	far.options = listener.options
 	s.connecting, s.peer = false, far
 	if s.isIP() {
 		for _, end := range []*socket{s, far} {

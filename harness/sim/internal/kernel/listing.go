@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
+	"rift/internal/base/inode"
 )
 
 // Each file system, and each version of tmpfs, lists a directory in its own order. The simulation
@@ -49,7 +50,7 @@ func offsetOf(name string) uint32 {
 func (t *thread) getdents() int64 {
 	real := t.Proc(fmt.Sprint("fd/", t.int(0)))
 	var dir unix.Stat_t
-	if unix.Stat(real, &dir) != nil || dir.Mode&unix.S_IFMT != unix.S_IFDIR {
+	if inode.Stat(real, &dir) != nil || dir.Mode&unix.S_IFMT != unix.S_IFDIR {
 		return pass // it fails
 	}
 	offset := t.Inject(unix.SYS_LSEEK, t.args[0], 0, unix.SEEK_CUR)
@@ -66,8 +67,11 @@ func (t *thread) getdents() int64 {
 	}
 	var records []byte
 	whole := 0 // names with the same offset go together
+	inImage := t.machine.inImage(dir.Dev)
 	for i, e := range entries {
-		if e.real != 0 {
+		if inImage { // the real number changes when overlayfs copies a file
+			e.shown = uint64(e.offset)
+		} else if e.real != 0 {
 			e.shown = t.machine.inode(fileID{dir.Dev, e.real})
 		}
 		if records = e.appendTo(records, t.nr); len(records) > int(uint32(t.args[2])) {
@@ -89,6 +93,12 @@ func (t *thread) getdents() int64 {
 	return int64(whole)
 }
 
+// inImage reports whether a device is that of the machine's root, and has an image.
+func (m *Machine) inImage(device uint64) bool {
+	var root unix.Stat_t
+	return m.files.Overlays() && unix.Fstat(m.rootFD, &root) == nil && root.Dev == device
+}
+
 // list returns the sorted entries of a real directory.
 func (m *Machine) list(real string, id fileID) (all []dirEntry, errno unix.Errno) {
 	fd, err := unix.Open(real, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
@@ -103,7 +113,7 @@ func (m *Machine) list(real string, id fileID) (all []dirEntry, errno unix.Errno
 		}
 		for e := buffer[:n]; len(e) > 0; e = e[order.Uint16(e[lengthAt:]):] {
 			name, _, _ := bytes.Cut(e[nameAt:], []byte{0})
-			all = append(all, dirEntry{name: string(name), kind: e[typeAt], real: order.Uint64(e)})
+			all = append(all, dirEntry{name: string(name), kind: e[typeAt], real: inode.Of(id.device, order.Uint64(e))})
 		}
 	}
 	kinds := map[fs.FileMode]byte{0: unix.DT_REG, fs.ModeDir: unix.DT_DIR, fs.ModeSymlink: unix.DT_LNK}

@@ -42,7 +42,7 @@ type Machine struct {
 	lastID    int        // of its threads, from the start of its range
 
 	clockSet queue // is notified when a fault changes its clocks
-	ipc      int   // a descriptor of its IPC namespace; 0 until its first Start
+	ipc      ipc
 
 	modules       []*module
 	functionTraps []*FunctionTrap

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/inode"
 )
 
 // A fileID identifies a real file.
@@ -88,7 +90,7 @@ func (t *thread) locate(dir int, name string, follow bool) string {
 // identify returns the ID of the file at a path from locate.
 func (m *Machine) identify(name string) (fileID, bool) {
 	var st unix.Stat_t
-	err := unix.Lstat(m.root+name, &st)
+	err := inode.Lstat(m.root+name, &st)
 	return fileID{st.Dev, st.Ino}, name != "" && err == nil
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"rift/harness/sim/internal/rootfs"
 	"rift/harness/sim/internal/tracee"
+	"rift/internal/base/inode"
 )
 
 // A machine's /proc has a link to the real directory of each of its processes. Programs may open
@@ -174,7 +175,7 @@ func hexAddress(family int, at netip.AddrPort) (text string) {
 // inodeAt returns the inode number that programs see for a real path.
 func (m *Machine) inodeAt(real string) uint64 {
 	var st unix.Stat_t
-	_ = unix.Stat(real, &st) // the callers know that it exists
+	_ = inode.Stat(real, &st) // the callers know that it exists
 	return m.inode(fileID{st.Dev, st.Ino})
 }
 
@@ -189,18 +190,13 @@ func (t *thread) describeProcess(dir, name string) string {
 		}
 		t = t.machine.processes[at].threads[0]
 	}
-	p, state, parent := t.process, "S (sleeping)", 1
+	p, state, parent := t.process, "S (sleeping)", t.process.parentID()
 	if p.stopped {
 		state = "T (stopped)"
 	} else if p == t.world.thread.process {
 		state = "R (running)"
 	}
-	if p.parent != nil {
-		parent = p.parent.id
-	}
 	command, _ := os.ReadFile(fmt.Sprint("/proc/", p.id, "/comm")) // the process exists
-	group, _ := unix.Getpgid(p.id)
-	session, _ := unix.Getsid(p.id)
 	switch name {
 	case "maps":
 		return t.describeMappings()
@@ -208,7 +204,7 @@ func (t *thread) describeProcess(dir, name string) string {
 		return fmt.Sprintf("%d %d 4096 1024 0 %[2]d 0\n", size/page, resident/page)
 	case "stat":
 		return fmt.Sprintf("%d (%s) %c %d %d %d 0 -1 0 0 0 0 0 %d 0 0 0 20 0 %d 0 %d %d %d%s\n",
-			p.id, strings.TrimSpace(string(command)), state[0], parent, group, session, p.used/clockTick, len(p.threads),
+			p.id, strings.TrimSpace(string(command)), state[0], parent, p.group, p.session, p.used/clockTick, len(p.threads),
 			(uptime+p.started)/clockTick, size, resident/page, strings.Repeat(" 0", 28))
 	case "status":
 		return fmt.Sprintf("Name:\t%sUmask:\t%04o\nState:\t%s\nTgid:\t%d\nPid:\t%[4]d\nPPid:\t%d\nTracerPid:\t0\n", command, p.umask, state, p.id, parent) +

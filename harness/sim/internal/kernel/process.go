@@ -24,28 +24,26 @@ type Process struct {
 	machine *Machine
 	id      int
 	program string // the name of its file
-	parent  *Process
 	threads []*thread
 	done    chan struct{}
 	stopped bool    // by SIGSTOP
 	lender  *thread // waits in vfork until this process exits or replaces its program
-	exits   queue   // of its children
 
+	family
 	inherited
-	mapped      mappedFiles
-	text        *text
-	visitor     bool // it runs beside the node's program, such as an admin command
-	monitor     monitor
-	spin        spin
-	halted      bool // its only thread computes without end
-	offering    offering
-	shared      []tracee.Mapping // its shared memory; nil if that must be read again
-	used        time.Duration    // processor time
-	alarm       *timer
-	interval    time.Duration // of the alarm
-	deathSignal unix.Signal   // it gets that when its parent exits
-	adopts      bool          // it is a subreaper; see prctl(2)
-	started     time.Duration // in the world's time
+	mapped   mappedFiles
+	text     *text
+	visitor  bool // it runs beside the node's program, such as an admin command
+	monitor  monitor
+	spin     spin
+	halted   bool // its only thread computes without end
+	offering offering
+	shared   []tracee.Mapping // its shared memory; nil if that must be read again
+	used     time.Duration    // processor time
+	alarm    *timer
+	interval time.Duration // of the alarm
+	undoes   bool          // it has used SEM_UNDO
+	started  time.Duration // in the world's time
 }
 
 // inherited is what a child gets from its parent.
@@ -64,7 +62,7 @@ type Command struct {
 	Output    io.Writer // its standard output and standard error
 }
 
-// Start starts a program. It runs once the caller blocks.
+// Start starts a program in a new session. It runs once the caller blocks.
 func (m *Machine) Start(c Command) (*Process, error) {
 	var traced *tracee.Thread
 	err := m.enterIPC()
@@ -97,6 +95,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 
 func (m *Machine) newProcess(id int, from inherited) *Process {
 	p := &Process{machine: m, id: id, done: make(chan struct{}), inherited: from, started: m.world.now}
+	p.group, p.session = id, id
 	m.processes = append(m.processes, p)
 	m.listProcess(id)
 	return p
@@ -148,12 +147,12 @@ func (t *thread) prepare(filter []unix.SockFilter) {
 
 // clone serves clone, fork and vfork.
 func (t *thread) clone() int64 {
-	flags, p := t.args[0], t.process
+	flags, stack, p := t.args[0], t.args[1], t.process
 	switch t.nr {
 	case unix.SYS_FORK:
-		flags = 0
+		flags, stack = uint64(unix.SIGCHLD), 0
 	case unix.SYS_VFORK:
-		flags = unix.CLONE_VFORK
+		flags, stack = unix.CLONE_VM|unix.CLONE_VFORK|uint64(unix.SIGCHLD), 0
 	}
 	const namespaces = unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS
 	if flags&(namespaces|unix.CLONE_UNTRACED|unix.CLONE_PIDFD|unix.CLONE_PARENT) != 0 {
@@ -167,7 +166,7 @@ func (t *thread) clone() int64 {
 	}
 	var traced *tracee.Thread
 	t.machine.withNextID(func() int {
-		if traced = t.Clone(); traced == nil {
+		if traced = t.Clone(flags, stack); traced == nil {
 			return 0
 		}
 		return traced.ID
@@ -193,6 +192,7 @@ func (t *thread) clone() int64 {
 func (p *Process) fork(id int, sharesMemory bool) *Process {
 	child := p.machine.newProcess(id, p.inherited)
 	child.parent, child.program, child.fds, child.mapped = p, p.program, maps.Clone(p.fds), p.mapped.clone()
+	child.group, child.session, p.children = p.group, p.session, append(p.children, child)
 	if child.text, child.visitor = p.text, p.visitor; !sharesMemory {
 		child.text = p.text.clone()
 	}
@@ -227,6 +227,7 @@ func (t *thread) exec() int64 {
 		}
 	}
 	p.repay()
+	p.executed = true
 	t.prepare(nil)
 	return finished
 }
@@ -276,15 +277,6 @@ func (p *Process) Kill() {
 	}
 }
 
-// KillSession kills the process and its descendants, except for those that have left its session.
-func (p *Process) KillSession() {
-	for _, other := range slices.Clone(p.machine.processes) {
-		if session, _ := unix.Getsid(other.id); session == p.id {
-			other.Kill()
-		}
-	}
-}
-
 // reap waits until the kernel has removed a dying process. One of its threads may have been
 // reported already.
 func (p *Process) reap(seen tracee.Stop) {
@@ -302,7 +294,6 @@ func (p *Process) reap(seen tracee.Stop) {
 		t.die()
 	}
 	p.Status = await(p.id).Status
-	tracee.ReapOrphans()
 	m := p.machine
 	m.processes, m.world.changed = remove(m.processes, p), true
 	m.unlistProcess(p.id)
@@ -312,67 +303,8 @@ func (p *Process) reap(seen tracee.Stop) {
 		p.forget(fd)
 	}
 	p.repay()
-	if p.parent != nil {
-		p.parent.noteSignal()
-		p.parent.exits.notify(0)
-	}
-	p.leaveChildren()
+	p.leaveFamily()
 	if p.OnExit != nil {
 		p.OnExit()
 	}
-}
-
-// leaveChildren passes the children of a process that has exited to its nearest subreaper.
-func (p *Process) leaveChildren() {
-	heir := p.parent
-	for heir != nil && !heir.adopts {
-		heir = heir.parent
-	}
-	if heir != nil { // it may have got a zombie
-		heir.noteSignal()
-	}
-	for _, child := range slices.Clone(p.machine.processes) {
-		if child.parent != p {
-			continue
-		}
-		if child.parent = heir; child.deathSignal != 0 {
-			child.Signal(child.deathSignal)
-		}
-	}
-}
-
-// awaitChild repeats a call that does not wait for a child, until it finds one or fails.
-func (t *thread) awaitChild(options uint64, try func() (result int64, found bool)) (result int64) {
-	deadline := never
-	if options&unix.WNOHANG != 0 {
-		deadline = t.world.now
-	}
-	done := func() (found bool) {
-		result, found = try()
-		return found || result < 0
-	}
-	if t.await(deadline, done, &t.process.exits) == unix.EINTR {
-		return t.restart(tracee.RestartIfAllowed)
-	}
-	return result
-}
-
-func (t *thread) wait4() int64 {
-	a := t.args
-	store(t, a[3], unix.Rusage{})
-	return t.awaitChild(a[2], func() (int64, bool) {
-		result := t.Inject(t.nr, a[0], a[1], a[2]|unix.WNOHANG, 0)
-		return result, result > 0
-	})
-}
-
-func (t *thread) waitid() int64 {
-	a := t.args
-	store(t, a[4], unix.Rusage{})
-	return t.awaitChild(a[3], func() (int64, bool) {
-		result := t.Inject(t.nr, a[0], a[1], tracee.Scratch, a[3]|unix.WNOHANG, 0)
-		info := load[tracee.SignalInfo](t, tracee.Scratch)
-		store(t, a[2], info)
-		return result, info.PID != 0
-	})
 }

@@ -91,9 +91,3 @@ func (t *thread) mmap() int64 {
 	}
 	return start
 }
-
-// shmat notes that the process's shared memory changes.
-func (t *thread) shmat() int64 {
-	t.process.shared = nil
-	return pass
-}

@@ -64,7 +64,7 @@ func (t *thread) carryOut(result int, data []byte) {
 		}
 	case unix.SYS_SETSOCKOPT:
 		if s, ok := o.(*socket); ok {
-			s.set(setting{option{t.int(1), t.int(2)}, slices.Clone(data)}, true)
+			s.set(setting{option{t.int(1), t.int(2)}, slices.Clone(data)})
 		}
 	case unix.SYS_GETSOCKOPT:
 		if s, ok := o.(*socket); ok {

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"slices"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -15,6 +16,8 @@ import (
 
 // fromKernel is the code of a signal that an instruction such as a breakpoint has raised.
 const fromKernel = 0x80
+
+const lastSignal = 64
 
 func bit(sig unix.Signal) uint64 { return 1 << (sig - 1) }
 
@@ -82,9 +85,7 @@ func (t *thread) take(sig unix.Signal) unix.Signal {
 			return instead
 		}
 	case unix.SIGCHLD:
-		info := t.SignalInfo()
-		info.UserTime, info.SystemTime = 0, 0
-		t.SetSignalInfo(info)
+		t.SetSignalInfo(t.process.describeSignal(t.SignalInfo()))
 	case unix.SIGSTOP, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU:
 		return 0
 	}
@@ -133,30 +134,25 @@ func (p *Process) control(sig unix.Signal) (send bool) {
 func (t *thread) kill() int64 {
 	id, sig := t.int(0), unix.Signal(t.int(1))
 	if id == 0 {
-		group, _ := unix.Getpgid(t.process.id) // it exists
-		id = -group
+		id = -t.process.group
 	}
 	if id == -1 {
 		return t.refuse("kill for all processes", unix.EPERM)
 	}
-	targets := slices.DeleteFunc(slices.Clone(t.machine.processes), func(p *Process) bool {
-		if id > 0 {
-			return p.id != id
-		}
-		group, _ := unix.Getpgid(p.id)
-		return group != -id
-	})
-	if len(targets) == 0 && t.machine.hasZombie(id) {
-		return 0
+	named := func(p *Process) bool { return p.id == id || p.group == -id }
+	if t.machine.find(named) == nil {
+		return failure(unix.ESRCH)
 	}
-	return t.send(sig, targets, (*Process).noteSignal)
-}
-
-// hasZombie reports whether a process of the machine has exited, but its parent has not waited for
-// it. A negative ID stands for the leader of a group.
-func (m *Machine) hasZombie(id int) bool {
-	id = max(id, -id)
-	return id/idsPerMachine == m.number+1 && m.thread(id) == nil && unix.Kill(id, 0) == nil
+	if sig < 0 || sig > lastSignal {
+		return failure(unix.EINVAL)
+	}
+	targets := slices.DeleteFunc(slices.Clone(t.machine.processes), func(p *Process) bool { return !named(p) })
+	result := int64(0)
+	for _, p := range slices.DeleteFunc(targets, func(p *Process) bool { return sig == 0 || !p.control(sig) }) {
+		result = t.Inject(t.nr, uint64(p.id), t.args[1], t.args[2])
+		p.noteSignal()
+	}
+	return result
 }
 
 // thread returns the machine's thread with an ID, or nil.
@@ -179,22 +175,11 @@ func (t *thread) killThread() int64 {
 	if target == nil {
 		return failure(unix.ESRCH)
 	}
-	return t.send(sig, []*Process{target.process}, func(*Process) { target.noteSignal() })
-}
-
-// send executes a call that sends a signal.
-func (t *thread) send(sig unix.Signal, targets []*Process, note func(*Process)) int64 {
-	if len(targets) == 0 {
-		return failure(unix.ESRCH)
-	}
-	if targets = slices.DeleteFunc(targets, func(p *Process) bool { return !p.control(sig) }); len(targets) == 0 || sig == 0 {
+	if sig == 0 || !target.process.control(sig) {
 		return 0
 	}
-	result := t.execute()
-	for _, p := range targets {
-		note(p)
-	}
-	return result
+	defer target.noteSignal()
+	return t.execute()
 }
 
 // raise sends a signal to the thread itself.
@@ -222,7 +207,11 @@ func (t *thread) awaitSignal() int64 {
 	case unix.ETIMEDOUT:
 		return failure(unix.EAGAIN)
 	}
-	return t.Inject(t.nr, a[0], a[1], tracee.Zeros, a[3])
+	sig := t.Inject(t.nr, a[0], a[1], tracee.Zeros, a[3])
+	if sig == int64(unix.SIGCHLD) && a[1] != 0 {
+		store(t, a[1], t.process.describeSignal(load[tracee.SignalInfo](t, a[1])))
+	}
+	return sig
 }
 
 // A signalFile is a signalfd. The kernel serves its reads.
@@ -237,6 +226,19 @@ func (s *signalFile) events() uint32 {
 		return unix.POLLIN
 	}
 	return 0
+}
+
+// readSignals reads a signalfd that has a signal.
+func (t *thread) readSignals() int64 {
+	spans, n := t.transfer().spans, t.execute()
+	all := make([]unix.SignalfdSiginfo, max(0, n)/int64(unsafe.Sizeof(unix.SignalfdSiginfo{})))
+	t.Gather(tracee.Bytes(all), spans...)
+	for i, s := range all {
+		shown := t.process.describeSignal(tracee.SignalInfo{Signal: int32(s.Signo), Code: s.Code, PID: int32(s.Pid), Status: s.Status})
+		all[i].Code, all[i].Pid, all[i].Status = shown.Code, uint32(shown.PID), shown.Status
+	}
+	t.Scatter(tracee.Bytes(all), spans...)
+	return n
 }
 
 func (t *thread) signalfd() int64 {

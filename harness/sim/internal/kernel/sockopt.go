@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -26,7 +27,6 @@ type options struct {
 	keepProbes                          int
 
 	settings []setting // all options that have been set
-	missing  []setting // those that the placeholder does not have yet
 }
 
 type option struct{ level, name int }
@@ -109,23 +109,18 @@ func (t *thread) setsockopt(s *socket) int64 {
 		return failure(unix.EINVAL)
 	}
 	set := setting{o, value}
-	postponed := s.surelyAccepts(set)
-	if !postponed {
+	if !s.surelyAccepts(set) {
 		if result := t.execute(); result != 0 {
 			return result
 		}
 	}
-	s.set(set, postponed)
+	s.set(set)
 	return 0
 }
 
-// set records and applies a valid setting. If it is postponed, the placeholder does not have it.
-func (s *socket) set(set setting, postponed bool) {
-	same := func(old setting) bool { return old.option == set.option }
-	s.settings = append(slices.DeleteFunc(slices.Clone(s.settings), same), set)
-	if s.missing = slices.DeleteFunc(slices.Clone(s.missing), same); postponed {
-		s.missing = append(s.missing, set)
-	}
+// set records and applies a valid setting.
+func (s *socket) set(set setting) {
+	s.settings = append(slices.DeleteFunc(slices.Clone(s.settings), func(old setting) bool { return old.option == set.option }), set)
 	s.apply(set.option, set.value)
 }
 
@@ -208,21 +203,45 @@ func (t *thread) getsockopt(s *socket) int64 {
 	if t.int(1) == unix.IPPROTO_UDP && slices.Contains(refusedOptions[unix.IPPROTO_UDP], t.int(2)) { // programs probe them so
 		return failure(unix.ENOPROTOOPT)
 	}
-	if value := s.report(option{t.int(1), t.int(2)}); value != nil {
-		value = value[:min(int(load[uint32](t, t.args[4])), len(value))]
-		t.Store(t.args[3], value)
-		store(t, t.args[4], uint32(len(value)))
-		return 0
+	o, length := option{t.int(1), t.int(2)}, load[int32](t, t.args[4])
+	if length < 0 {
+		return failure(unix.EINVAL)
 	}
-	for _, set := range s.missing {
-		t.Store(tracee.Scratch, set.value)
-		t.Inject(unix.SYS_SETSOCKOPT, t.args[0], uint64(set.level), uint64(set.name), tracee.Scratch, uint64(len(set.value)))
+	value := s.report(o)
+	if value == nil {
+		var errno unix.Errno
+		if value, errno = s.askKernel(o, min(length, pageSize)); errno != 0 {
+			return failure(errno)
+		}
 	}
-	s.missing = nil
-	return t.execute()
+	value = value[:min(int(length), len(value))]
+	t.Store(t.args[3], value)
+	store(t, t.args[4], uint32(len(value)))
+	return 0
 }
 
-// report returns the value of an option that the placeholder does not know, or else nil.
+// askKernel returns the value of an option on a new real socket with the same settings. The
+// placeholder lacks some of them, and restoring a snapshot does not undo the others.
+func (s *socket) askKernel(o option, length int32) ([]byte, unix.Errno) {
+	protocol := 0
+	if s.lite {
+		protocol = unix.IPPROTO_UDPLITE
+	}
+	fd, err := unix.Socket(s.family, s.kind|unix.SOCK_CLOEXEC, protocol)
+	if err != nil {
+		return nil, err.(unix.Errno)
+	}
+	defer unix.Close(fd)
+	for _, set := range s.settings {
+		_ = unix.SetsockoptString(fd, set.level, set.name, string(set.value)) // it is valid
+	}
+	value := make([]byte, length+1)
+	_, _, errno := unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), uintptr(o.level), uintptr(o.name),
+		uintptr(unsafe.Pointer(&value[0])), uintptr(unsafe.Pointer(&length)), 0)
+	return value[:min(int(length), len(value))], errno
+}
+
+// report returns the value of an option that the real kernel does not know, or else nil.
 func (s *socket) report(o option) []byte {
 	const segmentSize = 1448
 	send, receive := s.buffers()

@@ -24,7 +24,8 @@ func processCalls() []call {
 	const usualPriority = 20
 	return []call{
 		simulate("clone fork vfork", (*thread).clone).
-			except("New namespaces, `CLONE_PIDFD`, `CLONE_PARENT` and `CLONE_UNTRACED` are refused. Threads, and only threads, share descriptors."),
+			except("New namespaces, `CLONE_PIDFD`, `CLONE_PARENT` and `CLONE_UNTRACED` are refused. Threads, and only threads, share descriptors. " +
+				"The exit of a child always sends `SIGCHLD`."),
 		simulate("execve execveat", (*thread).exec).except("Set-user-ID bits and file capabilities have no effect."),
 		simulate("exit", (*thread).exitThread).except("If the first thread exits before the others, its robust mutexes stay locked."),
 		simulate("exit_group", (*thread).exit),
@@ -36,7 +37,11 @@ func processCalls() []call {
 		simulate("set_tid_address", (*thread).setTIDAddress),
 		simulate("prctl", (*thread).prctl).
 			except("Changing the dumpable flag, `PR_SET_TSC`, secure bits or capabilities has no effect. Seccomp, named memory and options that Linux 6.1 lacks are refused."),
-		direct("getpid gettid getppid setsid getsid setpgid getpgid getpgrp arch_prctl set_robust_list get_robust_list"),
+		simulate("getppid", (*thread).getppid).asIncidental(),
+		simulate("getpgrp getpgid getsid", (*thread).getGroup).asIncidental(),
+		simulate("setpgid", (*thread).setpgid).asIncidental(),
+		simulate("setsid", (*thread).setsid).asIncidental(),
+		direct("getpid gettid arch_prctl set_robust_list get_robust_list"),
 		simulate("getrlimit setrlimit prlimit64", (*thread).prlimit).asIncidental().
 			except("Only the limits on descriptors, the stack, memory and the size of files apply, and the last not on a lossy disk."),
 		direct("sched_get_priority_max sched_get_priority_min sched_getparam sched_getscheduler"),
@@ -44,7 +49,10 @@ func processCalls() []call {
 		simulate("getcpu", (*thread).getcpu),
 		ignore("getpriority", usualPriority, "The nice value is always 0."),
 		ignore("setpriority sched_setaffinity sched_setscheduler sched_setparam ioprio_set ioprio_get", 0, "The seed alone schedules threads."),
-		direct("shmget shmdt shmctl semget semctl").except("The times and owners that `IPC_STAT` reports are not simulated."),
+		simulate("shmget semget", (*thread).ipcGet).asIncidental(),
+		simulate("shmctl semctl", (*thread).ipcControl).asIncidental().
+			except("The times, owners and process IDs that they report are not simulated, and they cannot list objects."),
+		direct("shmdt"),
 		simulate("shmat", (*thread).shmat),
 		simulate("semop semtimedop", (*thread).semop).except("A waiter notices a change within 1 ms, and `GETNCNT` does not count it."),
 		omit("clone3 rseq"),

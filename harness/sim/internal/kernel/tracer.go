@@ -60,20 +60,6 @@ func limitCapabilities() error {
 	return nil
 }
 
-// enterIPC moves this thread, and so the next program that it starts, to the machine's own
-// namespace for System V IPC.
-func (m *Machine) enterIPC() (err error) {
-	if m.ipc != 0 {
-		err = unix.Setns(m.ipc, unix.CLONE_NEWIPC)
-	} else if err = unix.Unshare(unix.CLONE_NEWIPC); err == nil {
-		m.ipc, err = unix.Open("/proc/thread-self/ns/ipc", unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	}
-	if err != nil {
-		return fmt.Errorf("enter the IPC namespace of %s: %w", m.Name, err)
-	}
-	return nil
-}
-
 // stayOnCore binds this thread, and so all programs, to the core on which it runs now. Only one of
 // them runs at a time, and waking another core costs more than the turn that it is woken for. A
 // failure only costs time.
@@ -134,6 +120,9 @@ func (i *ids) continueAfter(id int) error {
 func (m *Machine) withNextID(create func() int) {
 	const reserve = idsPerMachine / 2 // for skipping the IDs that are in use
 	w, first := m.world, (m.number+1)*idsPerMachine
+	for m.uses(first + m.lastID + 1) {
+		m.lastID++
+	}
 	err := w.ids.continueAfter(first + m.lastID)
 	id := create()
 	if id >= first+idsPerMachine {

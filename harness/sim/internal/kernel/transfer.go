@@ -148,6 +148,7 @@ func (t *thread) receive() int64 {
 		if errno != 0 {
 			return t.outcome(0, errno)
 		}
+		return t.readSignals()
 	}
 	return pass
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/hostfiles"
+	"rift/internal/base/inode"
 )
 
 // The root of a machine without an image begins empty. A directory or a link of this machine is
@@ -71,7 +72,7 @@ func (r *Root) mountMirror(s Spec) error {
 // note remembers the entry at a path of the machine.
 func (r *Root) note(at string, e *entry) error {
 	var st unix.Stat_t
-	err := unix.Lstat(r.Path+at, &st)
+	err := inode.Lstat(r.Path+at, &st)
 	r.entries[fileID{st.Dev, st.Ino}] = e
 	return err
 }
@@ -114,7 +115,7 @@ func (r *Root) Visit(path string, open bool) (string, error) {
 			at = ""
 		}
 	}
-	if !open || unix.Lstat(r.Path+at, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFREG {
+	if !open || inode.Lstat(r.Path+at, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return at, nil
 	}
 	if e := r.entries[fileID{st.Dev, st.Ino}]; e != nil && e.look == nil {
@@ -126,10 +127,10 @@ func (r *Root) Visit(path string, open bool) (string, error) {
 // find describes a name in a directory of the machine, and takes it from the source if necessary.
 func (r *Root) find(dir, name string, st *unix.Stat_t) (found bool, err error) {
 	at := dir + "/" + name
-	if err := unix.Lstat(r.Path+at, st); err != unix.ENOENT {
+	if err := inode.Lstat(r.Path+at, st); err != unix.ENOENT {
 		return err == nil, nil
 	}
-	if unix.Lstat(r.Path+dir, st) != nil {
+	if inode.Lstat(r.Path+dir, st) != nil {
 		return false, nil
 	}
 	parent := r.entries[fileID{st.Dev, st.Ino}]
@@ -148,7 +149,7 @@ func (r *Root) find(dir, name string, st *unix.Stat_t) (found bool, err error) {
 	if err := r.create(at, path, f, parent); err != nil {
 		return false, fmt.Errorf("provide %s: %w", path, err)
 	}
-	return unix.Lstat(r.Path+at, st) == nil, nil
+	return inode.Lstat(r.Path+at, st) == nil, nil
 }
 
 // create creates the entry for a path of the source.
@@ -197,7 +198,7 @@ func (r *Root) mountContent(at string, e *entry) error {
 	}
 	f := *r.source.Find(e.path)
 	f.Size, e.dated, e.look = content.Size(), f.Modified != 0, new(unix.Stat_t)
-	if err := errors.Join(describe(placeholder, &f), unix.Lstat(placeholder, e.look), mount(real, r.Path+at, attributes(true))); err != nil {
+	if err := errors.Join(describe(placeholder, &f), inode.Lstat(placeholder, e.look), mount(real, r.Path+at, attributes(true))); err != nil {
 		return fmt.Errorf("provide %s: %w", e.path, err)
 	}
 	return r.note(at, e)
@@ -206,7 +207,7 @@ func (r *Root) mountContent(at string, e *entry) error {
 // disown makes a placeholder a file of the machine's own.
 func (r *Root) disown(real string) {
 	var st unix.Stat_t
-	if r.mirror != nil && unix.Lstat(real, &st) == nil {
+	if r.mirror != nil && inode.Lstat(real, &st) == nil {
 		if id := (fileID{st.Dev, st.Ino}); r.entries[id] != nil && r.entries[id].look == nil {
 			delete(r.entries, id)
 		}

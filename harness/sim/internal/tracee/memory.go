@@ -12,6 +12,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/inode"
 )
 
 // A Span is a range of a thread's memory, with the layout of an iovec.
@@ -104,9 +106,27 @@ func (t *Thread) Poke(addr uint64, word [WordSize]byte) {
 type Mapping struct {
 	Start, End, Offset uint64
 	Mode               string // such as "r-xp"
-	Device             string
-	Inode              uint64
+	Device, Inode      uint64 // as package inode reports them
 	Path               string // as the tracer sees it; empty or in brackets without a file
+}
+
+// Span returns the mapping's addresses.
+func (m Mapping) Span() Span { return Span{m.Start, m.End - m.Start} }
+
+// IsSegment reports whether the mapping is of System V shared memory. Its Inode is then the ID.
+func (m Mapping) IsSegment() bool { return strings.HasPrefix(m.Path, "/SYSV") }
+
+// IsPages reports whether the mapping is that of [Shared].
+func (m Mapping) IsPages() bool { return m.Start == sharedAddress }
+
+// Protection returns the mapping's mode as an argument for mmap.
+func (m Mapping) Protection() (p uint64) {
+	for i, bit := range [...]uint64{unix.PROT_READ, unix.PROT_WRITE, unix.PROT_EXEC} {
+		if m.Mode[i] != '-' {
+			p |= bit
+		}
+	}
+	return p
 }
 
 // Mappings lists the memory of the thread's process.
@@ -122,8 +142,10 @@ func (t *Thread) Mappings() (all []Mapping) {
 	for line := range strings.Lines(string(text)) {
 		f := append(strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 6), "")
 		start, end, _ := strings.Cut(f[0], "-")
-		inode, _ := strconv.ParseUint(f[4], 10, 64)
-		all = append(all, Mapping{hex(start), hex(end), hex(f[2]), f[1], f[3], inode, strings.TrimLeft(f[5], " ")})
+		major, minor, _ := strings.Cut(f[3], ":")
+		device := unix.Mkdev(uint32(hex(major)), uint32(hex(minor)))
+		number, _ := strconv.ParseUint(f[4], 10, 64)
+		all = append(all, Mapping{hex(start), hex(end), hex(f[2]), f[1], device, inode.Of(device, number), strings.TrimLeft(f[5], " ")})
 	}
 	return all
 }

@@ -19,8 +19,8 @@ type Command struct {
 // MaxFiles is every program's limit on open files. Linux allows at least as many.
 const MaxFiles = 4096
 
-// Start starts a program in a new session, with /dev/null as its standard streams. It stops before
-// its first instruction, and must then be prepared.
+// Start starts a program with /dev/null as its standard streams. It stops before its first
+// instruction, and must then be prepared.
 func Start(c Command) (*Thread, error) {
 	null, err := os.OpenFile(c.Root+os.DevNull, os.O_RDWR, 0) // its own mount is read-only, unlike ours
 	if err != nil {
@@ -29,7 +29,7 @@ func Start(c Command) (*Thread, error) {
 	defer null.Close()
 	id, err := syscall.ForkExec(c.Path, c.Args, &syscall.ProcAttr{
 		Dir: c.Dir, Env: c.Env, Files: []uintptr{null.Fd(), null.Fd(), null.Fd()},
-		Sys: &syscall.SysProcAttr{Chroot: c.Root, Ptrace: true, Setsid: true},
+		Sys: &syscall.SysProcAttr{Chroot: c.Root, Ptrace: true},
 	})
 	if err != nil {
 		return nil, err

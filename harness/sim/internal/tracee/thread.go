@@ -89,14 +89,6 @@ func Wait(id int) (s Stop) {
 	}
 }
 
-// ReapOrphans removes the dead processes that the tracer has inherited from a parent that has
-// exited. A wait for [Any] would report them. All other threads must be stopped.
-func ReapOrphans() {
-	for id := 1; id > 0; {
-		id, _ = unix.Wait4(Any, nil, unix.WALL|unix.WNOHANG, nil) // it fails if there are no children
-	}
-}
-
 func eventOf(s unix.WaitStatus) Event {
 	switch {
 	case !s.Stopped():
@@ -266,16 +258,28 @@ func (t *Thread) step() {
 	}
 }
 
-// Clone lets the kernel execute a call that creates a thread or a process. It returns the new
-// thread, or nil if the call has failed. Either way, the call has its result.
-func (t *Thread) Clone() *Thread {
-	t.resume(unix.PTRACE_SYSCALL, 0)
-	if Wait(t.ID).Event != Cloned {
-		return nil
+// Clone executes clone in place of the call at which the thread has stopped. A new process becomes
+// a child of the tracer. Clone returns the new thread, or nil if the call has failed. Either way,
+// the call has its result.
+func (t *Thread) Clone(flags, stack uint64) (child *Thread) {
+	saved, process := t.Regs, flags&unix.CLONE_THREAD == 0
+	if process {
+		t.Regs.Orig_rax, t.Regs.Rdi, t.Regs.Rsi, t.dirty = unix.SYS_CLONE, flags|unix.CLONE_PARENT, stack, true
 	}
-	var id uint64
-	t.ptrace(unix.PTRACE_GETEVENTMSG, 0, unsafe.Pointer(&id))
-	return Adopt(int(id))
+	t.resume(unix.PTRACE_SYSCALL, 0)
+	if Wait(t.ID).Event == Cloned {
+		var id uint64
+		t.ptrace(unix.PTRACE_GETEVENTMSG, 0, unsafe.Pointer(&id))
+		child = Adopt(int(id))
+	}
+	for _, u := range []*Thread{t, child} {
+		if process && u != nil { // a program may keep values in the registers of unused arguments
+			u.LoadRegs()
+			u.Regs.Orig_rax, u.Regs.Rdi, u.Regs.Rsi = saved.Orig_rax, saved.Rdi, saved.Rsi
+			u.ptrace(unix.PTRACE_SETREGS, 0, unsafe.Pointer(&u.Regs))
+		}
+	}
+	return child
 }
 
 // Exec lets the kernel execute execve, and reports whether that has succeeded. Either way, the call

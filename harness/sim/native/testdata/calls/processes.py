@@ -54,6 +54,46 @@ def zombies_and_orphans():
     yield os.waitstatus_to_exitcode(os.wait()[1])
 
 
+@group
+def groups_and_sessions():
+    def in_child(report):
+        r, w = os.pipe()
+        if os.fork() == 0:
+            os.write(w, repr(report()).encode()), os._exit(0)
+        return os.read(r, 1000), os.wait()[1]
+
+    me = os.getpid()
+    yield in_child(lambda: (os.getppid() == me, os.getpgrp() == os.getpgid(me), os.getsid(0) == os.getsid(me)))
+    yield in_child(lambda: (os.setsid(), os.getsid(0) == os.getpgrp() == os.getpid(), attempt(os.setsid), attempt(os.setpgid, 0, 0)))
+    yield in_child(lambda: (attempt(os.setpgid, me, 0), attempt(os.setpgid, 0, 4000000), os.setpgid(0, 0), attempt(os.setsid)))
+    first = subprocess.Popen(["sleep", "1000"], process_group=0)
+    second = subprocess.Popen(["sleep", "1000"], process_group=first.pid)
+    yield os.getpgid(second.pid) == first.pid, attempt(os.setpgid, second.pid, 0), attempt(os.getpgid, 4000000), attempt(os.waitpid, 0, os.WNOHANG)
+    yield os.waitpid(-first.pid, os.WNOHANG), attempt(os.killpg, first.pid, 99), os.killpg(first.pid, signal.SIGTERM)
+    yield os.waitpid(-first.pid, 0)[1], os.waitid(os.P_PGID, first.pid, os.WEXITED)[2:], attempt(os.killpg, first.pid, 0)
+
+
+@group
+def exits_of_children():
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
+    child = os.fork() or os._exit(3)
+    info = signal.sigwaitinfo([signal.SIGCHLD])
+    yield info.si_pid == child, info.si_code, info.si_status, os.wait()[1]
+    signals = c("signalfd", -1, struct.pack("Q", 1 << signal.SIGCHLD - 1) + bytes(120), 0)
+    child = os.fork() or os.kill(os.getpid(), signal.SIGKILL)
+    _, code, sender, status = struct.unpack_from("I4xiI24xi", os.read(signals, 128))
+    yield sender == child, code, status, os.wait()[1]
+    yield attempt(os.waitpid, -1, 1 << 20), attempt(os.waitid, os.P_ALL, 0, 0)
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    os.fork() or os._exit(0)
+    yield attempt(os.wait)
+    SA_NOCLDWAIT = 2
+    c("sigaction", signal.SIGCHLD, bytes(136) + struct.pack("q", SA_NOCLDWAIT) + bytes(8), None)
+    os.fork() or os._exit(0)
+    yield attempt(os.wait)
+    signal.signal(signal.SIGCHLD, signal.SIG_DFL), signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGCHLD])
+
+
 def shared_mutex(robust, inherits):
     memory, attributes = mmap.mmap(-1, 4096), ctypes.create_string_buffer(8)
     mutex = ctypes.byref(ctypes.c_char.from_buffer(memory))
