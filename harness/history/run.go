@@ -45,6 +45,8 @@ const (
 	ChecksFile      = "checks.jsonl"
 	RequestsFile    = "requests.json"
 	SimulationFile  = "simulation.json"
+	ExecutionsFile  = "executions.jsonl"
+	TestsFile       = "tests.xml" // the JUnit report of a command's own test runner
 	NodesDir        = "nodes"
 	CommandsDir     = "commands"    // the output of the commands of test templates
 	ProgramFile     = "program"     // the program under test, if it is not the system's default
@@ -122,6 +124,7 @@ type Run struct {
 	Simulation   Simulation     // zero unless the engine was Native
 	Messages     []Message      // empty unless such a run has a violation
 	Holds        []Hold         // empty unless such a run has held threads
+	Executions   []Execution    // empty unless the test has an Exec
 	Observations []Observation  // of the system file's checks
 	Requests     []RequestCount // empty unless faults have waited for requests
 	Replays      *Replays       // nil: the run was never replayed
@@ -171,6 +174,7 @@ func (r *Run) readAsked() {
 	r.readJSON(PlanFile, &r.Plan)
 	r.Evidence = readRecords[Evidence](r, EvidenceFile)
 	r.Phases = readRecords[Phase](r, PhasesFile)
+	r.Executions = readNewer[Execution](r, ExecutionsFile)
 	if _, err := os.Stat(filepath.Join(r.Dir, PointsFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(PointsFile, &r.Points)
 		r.Points, r.Reads = r.Points.Split()
@@ -264,7 +268,7 @@ const ThinnedFile = "thinned.txt"
 // bulky lists the large files of a run directory. The test, the plan, the faults that ran and the
 // verdicts are small.
 var bulky = []string{
-	BackupsDir,
+	BackupsDir, TestsFile,
 	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile, HoldsFile, ChecksFile,
 	ReportFile, NodesDir, CommandsDir, AssertionsDir, ProgramFile, ProgramsDir,
 }

@@ -29,8 +29,10 @@ type Test struct {
 	// path of the system file; empty for a built-in system
 	SystemFile string `json:"system_file,omitempty"`
 	Workload   string `json:"workload"`
-	Cluster    string `json:"cluster"` // the value of --cluster, or sim
-	Nodes      int    `json:"nodes"`   // number of nodes, over all roles
+	// the command that runs in place of nodes and clients, if the workload is CommandWorkload
+	Exec    *Exec  `json:"exec,omitempty"`
+	Cluster string `json:"cluster"` // the value of --cluster, or sim
+	Nodes   int    `json:"nodes"`   // number of nodes, over all roles
 	// the machines, with --cluster ssh
 	Hosts []string `json:"hosts,omitempty"`
 	// the namespace, with --cluster kubernetes

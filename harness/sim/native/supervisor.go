@@ -102,7 +102,9 @@ func (s *supervisor) runWithJournal() error {
 	}
 	err := s.run()
 	s.outcome.Depends, s.outcome.Files, s.outcome.Refused = s.depends(), s.files.Record(), s.world.Refused()
-	delete(s.outcome.Files, s.Harness[0]) // a replay has its own
+	if len(s.Harness) > 0 {
+		delete(s.outcome.Files, s.Harness[0]) // a replay has its own
+	}
 	s.outcome.Features, s.outcome.Work = s.world.Processor.Features, s.world.Work()
 	s.outcome.Processors, s.outcome.Coverage, s.outcome.Gaps = s.world.Processors(), s.world.Coverage(), s.world.Gaps()
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
@@ -145,6 +147,9 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 
 // run runs the world until the harness exits, or until the job's stop.
 func (s *supervisor) run() error {
+	if s.Test.Exec != nil {
+		return s.runCommand()
+	}
 	if err := s.startHarness(); err != nil {
 		return err
 	}
@@ -212,11 +217,12 @@ func (s *supervisor) tick() {
 	_ = s.reports.Encode(report{Time: s.world.Now() - s.origin}) // it is killed if the reader exits
 	select {
 	case <-s.signals:
-		s.interrupted = time.Now()
-		s.harness.Signal(unix.SIGTERM)
+		if s.interrupted = time.Now(); s.harness != nil { // a command has none
+			s.harness.Signal(unix.SIGTERM)
+		}
 	default:
 	}
-	if !s.interrupted.IsZero() && time.Since(s.interrupted) > healTime {
+	if s.harness != nil && !s.interrupted.IsZero() && time.Since(s.interrupted) > healTime {
 		s.harness.Kill() // what it has recorded is still saved
 	}
 }

@@ -61,6 +61,9 @@ func sentence(text string) string {
 
 // tried says in a sentence how much the runs have tried, of what there is to try.
 func (s *Soak) tried() string {
+	if s.Command != nil {
+		return s.triedOfCommand()
+	}
 	var parts []string
 	of := func(tried, all int, unit string) {
 		if all > 0 {

@@ -1,0 +1,119 @@
+package history
+
+import (
+	"slices"
+	"time"
+)
+
+// CommandWorkload is the [Test.Workload] of a test with an [Exec].
+const CommandWorkload = "command"
+
+// An Exec is a command that the simulation runs once, in place of a system's nodes and clients.
+type Exec struct {
+	Name string   `json:"name"` // of the package or program
+	Args []string `json:"args"`
+	Dir  string   `json:"dir"`  // the working directory
+	Path string   `json:"path"` // of the program, as the command sees it
+	// the file of this machine that is shown at Path, if that is another one
+	Program string `json:"program,omitempty"`
+	// a script for sh that must succeed after the command, whether or not that has crashed
+	Check string `json:"check,omitempty"`
+	// the test runner that the program is built with: GoTests, RustTests, or empty
+	Runner string   `json:"runner,omitempty"`
+	Env    []string `json:"env,omitempty"`
+	// the names of further variables, whose values are secret and come from Rift's environment
+	Secrets []string `json:"secrets,omitempty"`
+	UID     uint32   `json:"uid,omitempty"`
+	GID     uint32   `json:"gid,omitempty"`
+	// the results directory, which the command does not see
+	Hidden string `json:"hidden,omitempty"`
+	// the tests that are known to fail whatever the schedule, even outside the simulation
+	Broken []string `json:"broken,omitempty"`
+	// the tests whose failures do not count
+	Ignored []string `json:"ignored,omitempty"`
+	// limits the holds, as in a shrunk run; nil: all take effect
+	Delays *Delays `json:"delays,omitempty"`
+}
+
+// The values of [Exec.Runner].
+const (
+	GoTests   = "go"
+	RustTests = "rust"
+)
+
+// Delays limits the holds of a run. Until the limit is reached, the run is the same as without it.
+type Delays struct {
+	Count int `json:"count"` // only so many take effect
+	// if not 0, the last of those takes no longer than this
+	Last Duration `json:"last,omitzero"`
+}
+
+// The logs of a command and of its check, in [NodesDir].
+const (
+	CommandLog = "command.log"
+	CheckLog   = "check.log"
+)
+
+// MaxExecCalls limits [Execution.Calls].
+const MaxExecCalls = 20_000
+
+// An Execution is one start of a command or of its check. It is a line of [ExecutionsFile].
+type Execution struct {
+	Check bool          `json:"check,omitempty"`
+	Start time.Duration `json:"start"` // in nanoseconds since the start of the run
+	End   time.Duration `json:"end"`
+	Code  int           `json:"code"` // as in [NodeExit]
+	// a fault has ended it
+	Crashed bool `json:"crashed,omitempty"`
+	// how it hung, if it had to be stopped for that
+	Hang string `json:"hang,omitempty"`
+	// where its output begins in its log
+	Logged int64 `json:"logged,omitempty"`
+	// the last line that it wrote to its standard output
+	Printed string `json:"printed,omitempty"`
+	// its first calls that change the lossy disk, if it has one
+	Calls []ExecCall `json:"calls,omitempty"`
+	// it made more calls than that
+	More bool `json:"more,omitempty"`
+	// what was not durable at its end
+	Unsynced Unsynced `json:"unsynced,omitzero"`
+}
+
+// Failed reports whether the process has failed by itself.
+func (e Execution) Failed() bool { return e.Hang != "" || e.Code != 0 && !e.Crashed }
+
+// Status says how the process ended: "code 1", "SIGSEGV".
+func (e Execution) Status() string { return NodeExit{Code: e.Code}.Status() }
+
+// An ExecCall is a call that changes a lossy disk.
+type ExecCall struct {
+	Call string `json:"call"` // write, sync, rename, ...
+	// relative to the working directory if it is in there, with a # for each number or ID
+	Path string `json:"path"`
+	// what was not durable before it
+	Unsynced Unsynced `json:"unsynced,omitzero"`
+	// how many syncs had ended before it, including those of a whole file system
+	Syncs int `json:"syncs,omitempty"`
+}
+
+// Point returns the crash point before the call, in a stage.
+func (c ExecCall) Point(stage string) CrashPoint {
+	return CrashPoint{When: OnBefore, Call: c.Call, Path: c.Path, Stage: stage}
+}
+
+// Unsynced says what a power failure could lose.
+type Unsynced struct {
+	Names bool `json:"names,omitempty"` // directory changes
+	Files int  `json:"files,omitempty"` // with changes to their data or their length
+	Pages int  `json:"pages,omitempty"` // of those files
+}
+
+// LastCheck returns the last execution of the run's check, if it has any.
+func (r *Run) LastCheck() (Execution, bool) {
+	for _, e := range slices.Backward(r.Executions) {
+		if e.Check {
+			return e, true
+		}
+	}
+	return Execution{}, false
+}
