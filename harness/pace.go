@@ -2,7 +2,6 @@ package harness
 
 import (
 	"context"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -81,12 +80,12 @@ func (r *run) driveAfterFaults(ctx context.Context) {
 // for a verdict. It is also when nothing succeeds because a node is down, and no fault that is left
 // would restart it.
 func (r *run) optionalOver() func() bool {
-	if !slices.ContainsFunc(r.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.MayMiss() }) {
-		return func() bool { return false }
-	}
 	const since, inAll = 30, 120
 	var enough atomic.Int64
 	return func() bool {
+		if !r.faults.HasOptional() {
+			return false
+		}
 		idle := r.record.Now() - max(r.loaded, r.driver.lastSuccess(), r.faults.LastHeal())
 		exhausted := r.faults.Exhausted()
 		if idle > serveTime && (exhausted || len(r.faults.Active()) == 0) && len(r.cluster.down()) > 0 {

@@ -44,6 +44,8 @@ type Spec struct {
 	// Known holds the crash points that earlier runs have seen and tried. Faults that wait for a
 	// crash point prefer the others. It may be nil.
 	Known history.CrashPoints
+	// Updates, if not nil, completes the spec during the run.
+	Updates Updates
 }
 
 // Status is the progress of a run.
@@ -121,6 +123,9 @@ func Run(ctx context.Context, s Spec) (err error) {
 	} else if err != nil {
 		return r.interrupted(ctx, err)
 	}
+	if err := r.load(ctx); err != nil {
+		return r.interrupted(ctx, err)
+	}
 	return r.interrupted(ctx, r.phases(ctx))
 }
 
@@ -139,18 +144,15 @@ func newRun(s Spec, record *Recorder) *run {
 			record:    record.Append, now: record.Now, exchange: record.exchange, requests: &c.requests,
 			secrets: exchange.RedactorFor(s.System, s.Test),
 		},
-		faults:  &nemesis.Runner{Cluster: c, Record: record, Log: s.Log, HealTime: s.Heal, Known: s.Known, Branch: s.Test.Branch},
+		faults:  &nemesis.Runner{Cluster: c, Record: record, Log: s.Log, HealTime: s.Heal},
 		watcher: &watcher{cluster: c, record: record},
 		phase:   phaseClock{record: record},
 	}
 	c.firstStart = r.startUnderFaults
 	r.driver.binder, _ = s.System.(binder)
-	r.faults.Seed, r.faults.Pausable = s.Test.Seed, s.Test.Workload == history.TemplatesWorkload
+	r.configureFaults()
 	if b, ok := s.System.(Restorable); ok && b.CanRestore() {
 		r.driver.backUp = r.backUp
-	}
-	if paced(s.Test) {
-		r.faults.Rest, r.faults.Serial = r.rest, s.Test.Nodes <= nemesis.SmallCluster
 	}
 	if sim, ok := s.Hosts.(simulator); ok {
 		r.sim, r.phase.endedEarly = sim, sim.EndedEarly
@@ -160,6 +162,15 @@ func newRun(s Spec, record *Recorder) *run {
 		v.Attach(c, r.faults, record)
 	}
 	return r
+}
+
+// configureFaults applies the spec to the fault runner.
+func (r *run) configureFaults() {
+	f, t := r.faults, r.Test
+	f.Seed, f.Branch, f.Known, f.Pausable = t.Seed, t.Branch, r.Known, t.Workload == history.TemplatesWorkload
+	if f.Rest, f.Serial = nil, false; paced(t) {
+		f.Rest, f.Serial = r.rest, t.Nodes <= nemesis.SmallCluster
+	}
 }
 
 // interrupted turns the error of a run whose context has ended into ErrInterrupted, unless
@@ -373,12 +384,8 @@ func (r *run) mainPhase(ctx context.Context) error {
 		defer sched.Start(driving, func(ctx context.Context) { diverged.Store(r.compareRestarted(ctx)) })()
 	}
 	var err error
-	healed := sched.Go(ctx, func() {
-		_, faults := splitAtStart(r.Plan.Faults)
-		if err = r.faults.Run(breaking, faults); err != nil {
-			cancel() // what the clients see now is no longer due to the plan
-		}
-	})
+	// If a heal fails, what the clients see is no longer due to the plan.
+	healed := sched.Go(ctx, func() { err = r.runFaults(breaking, cancel) })
 	stopScripts := r.startScripts(ctx)
 	if len(r.scripts) > 0 {
 		defer sched.Start(driving, r.supervise)()

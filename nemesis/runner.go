@@ -113,6 +113,22 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 	})
 }
 
+// SetBranch sets Branch while faults are running.
+func (r *Runner) SetBranch(b *history.Branch) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.Branch = b
+}
+
+func (r *Runner) branch() *history.Branch {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.Branch
+}
+
+// HasOptional reports whether a plan given to Run has optional faults.
+func (r *Runner) HasOptional() bool { return r.optional.Load() > 0 }
+
 // Exhausted reports whether the plan given to Run has optional faults, and all of them have been
 // healed or have given up.
 func (r *Runner) Exhausted() bool { return r.optional.Load() == 1 }
@@ -173,7 +189,7 @@ func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) e
 	if !r.awaitTurn(ctx, p, start+time.Duration(p.At)) {
 		return nil
 	}
-	if b := r.Branch; b != nil && r.Record.Now() >= time.Duration(b.At) {
+	if b := r.branch(); b != nil && r.Record.Now() >= time.Duration(b.At) {
 		if p.Seed = history.Rand(b.Seed, fmt.Sprint("nemesis/branch/", p.ID)).Int64(); p.Seed%2 == 0 {
 			if p.Trigger == nil {
 				r.endTurn(p)

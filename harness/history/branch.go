@@ -12,6 +12,12 @@ type Branch struct {
 	Seed int64    `json:"seed"`
 }
 
+// A Change is what the harness of a simulation learns in the middle of its main phase.
+type Change struct {
+	Branch *Branch        `json:"branch,omitempty"` // applies from now on
+	Faults []PlannedFault `json:"faults,omitempty"` // with their times counted from now
+}
+
 // Rand is like the function [Rand], but the stream switches to the branch's seed when now reaches
 // the branch's time. A nil branch never switches.
 func (b *Branch) Rand(seed int64, stream string, now func() time.Duration) *rand.Rand {

@@ -29,6 +29,10 @@ type Simulation struct {
 	Gaps Gaps `json:"gaps,omitempty"`
 	// Work estimates the CPU time of the run from what it did, so it is the same in every replay.
 	Work Duration `json:"work,omitempty"`
+	// SetUpWork is the part of Work until the end of the set-up. SharedWork is the part until the
+	// run left those with which it can share a snapshot.
+	SetUpWork  Duration `json:"set_up_work,omitempty"`
+	SharedWork Duration `json:"shared_work,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`

@@ -28,6 +28,7 @@ var scenarios = map[string]func(ctx context.Context, args []string){
 	"loss":    lossScenario,
 	"create":  createScenario,
 	"image":   imageScenario,
+	"updates": updatesScenario,
 }
 
 // scans is shared by all tests, so that each program is disassembled only once.

@@ -40,6 +40,8 @@ type Job struct {
 	Env     []string
 	WorkDir string
 	Input   []byte
+	// Updates are what the harness learns later, through [AwaitUpdate].
+	Updates []Update
 
 	// Binds lists files and directories that programs need at other paths than this machine has
 	// them, or in its temporary directories, which they do not see otherwise.
@@ -65,6 +67,16 @@ type Job struct {
 	Stop *Stop
 }
 
+// An Update is a part of the harness's input that it gets during the run. Until then, the run does
+// not depend on it.
+type Update struct {
+	// It takes effect After the harness has asked for its first update, but not before the time At
+	// of the run.
+	After, At time.Duration
+	Seed      int64 // replaces the world's, unless it is 0
+	Input     []byte
+}
+
 // An Image is an unpacked container image.
 type Image struct {
 	Dir                 string
@@ -88,6 +100,9 @@ type Outcome struct {
 	Coverage   history.Coverage  // likewise
 	Gaps       history.Gaps      // likewise
 	Work       time.Duration     // likewise
+	SetUpWork  time.Duration     // likewise
+	SharedWork time.Duration     // likewise
+	Restored   bool              // it has begun at a snapshot
 	Files      Files             // of this machine, as far as the run has used them
 	Stopped    bool              // as Job.Stop has asked
 	Cores      []Core            // of a run that was stopped

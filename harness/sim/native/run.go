@@ -3,16 +3,12 @@
 package native
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -34,6 +30,7 @@ type attempt struct {
 	Loops      []kernel.Loop // in which the earlier attempts got stuck
 	Patient    bool          // see kernel.World.NeedsPatience
 	CopyImages bool          // see rootfs.ErrOverlay
+	Memory     int64         // for further snapshots, in bytes; 0 means none
 }
 
 // A report is a line of the supervisor's output. The last one has an outcome.
@@ -42,6 +39,9 @@ type report struct {
 	NeedsCopy     bool          `json:",omitempty"` // so may one with CopyImages
 	NeedsPatience bool          `json:",omitempty"` // or one with Patient
 	Time          time.Duration `json:",omitempty"` // that has been simulated
+	Saved         *place        `json:",omitempty"` // it waits for an order
+	Dropped       bool          `json:",omitempty"` // its last snapshot
+	Unsaved       bool          `json:",omitempty"` // the error is that of a snapshot
 	Outcome       *Outcome      `json:",omitempty"`
 	Error         string        `json:",omitempty"`
 	Failed        bool          `json:",omitempty"` // the simulation itself has stopped
@@ -54,11 +54,16 @@ type report struct {
 // time, and copies the harness's warnings to warnings. If the context ends early, the error is
 // [harness.ErrInterrupted], and the recorded part can be checked.
 func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
+	return retry(j, func(a attempt) (report, error) { return a.run(ctx, progress, warnings) })
+}
+
+// retry runs attempts at a job until one needs no other.
+func retry(j Job, run func(attempt) (report, error)) (Outcome, error) {
 	const attempts = 3
 	a := attempt{Job: j}
-	last, err := a.run(ctx, progress, warnings)
+	last, err := run(a)
 	if a.CopyImages = last.NeedsCopy; a.CopyImages {
-		last, err = a.run(ctx, progress, warnings)
+		last, err = run(a)
 	}
 	for stuck := err; last.NeedsPatience || last.Stuck != nil && len(a.Loops) < attempts; {
 		if last.NeedsPatience {
@@ -66,53 +71,43 @@ func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.W
 		} else {
 			a.Loops = append(a.Loops, *last.Stuck)
 		}
-		if last, err = a.run(ctx, progress, warnings); last.Failed && !a.Patient {
+		if last, err = run(a); last.Failed && !a.Patient {
 			err = stuck // it was computing after all
 		}
 	}
 	return *cmp.Or(last.Outcome, new(Outcome)), err
 }
 
-// run starts a supervisor, and returns its last report.
-func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings io.Writer) (last report, err error) {
-	job, err := json.Marshal(a)
+// run runs the attempt from boot, and returns its last report.
+func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings io.Writer) (report, error) {
+	if ctx.Err() != nil {
+		return report{}, harness.ErrInterrupted
+	}
+	p, err := start(a, warnings)
 	if err != nil {
-		return last, err
+		return report{}, err
 	}
-	const grace = 2 * healTime // a program that spins keeps the supervisor from seeing the signal
-	cmd := exec.CommandContext(ctx, "/proc/self/exe")
-	// HOST_PROC keeps the initializer of Testcontainers from reading about every process.
-	cmd.Args, cmd.Env = []string{supervisorName}, []string{"GOMAXPROCS=2", "GOGC=400", "HOST_PROC=" + os.DevNull}
-	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = bytes.NewReader(job), warnings, namespaces()
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, grace
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		return last, err
-	}
-	runtime.LockOSThread() // the supervisor is killed when the thread that has started it exits
-	defer runtime.UnlockOSThread()
-	if err := cmd.Start(); ctx.Err() != nil && err != nil {
-		return last, harness.ErrInterrupted
-	} else if err != nil {
-		return last, unavailable("create a user namespace: "+err.Error(), syscall.EPERM) // also if a limit is 0
-	}
-	for lines := json.NewDecoder(out); lines.Decode(&last) == nil && last.Outcome == nil; {
+	last := p.await(ctx, func(r report) {
 		if progress != nil {
-			progress(last.Time)
+			progress(r.Time)
 		}
-	}
-	err = cmd.Wait()
+	})
+	return last, last.err(ctx, p.close())
+}
+
+// err returns the error of a run with a last report, given that of its supervisor.
+func (r report) err(ctx context.Context, exited error) error {
 	switch {
-	case last.Interrupted || last.Outcome == nil && ctx.Err() != nil:
-		return last, harness.ErrInterrupted
-	case last.Outcome == nil:
-		return last, fmt.Errorf("the simulation crashed: %w", err)
-	case last.Unavailable:
-		return last, unavailable(last.Error, last.Errno)
-	case last.Error != "":
-		return last, errors.New(last.Error)
+	case r.Interrupted || r.Outcome == nil && ctx.Err() != nil:
+		return harness.ErrInterrupted
+	case r.Outcome == nil:
+		return fmt.Errorf("the simulation crashed: %w", exited)
+	case r.Unavailable:
+		return unavailable(r.Error, r.Errno)
+	case r.Error != "":
+		return errors.New(r.Error)
 	}
-	return last, nil
+	return nil
 }
 
 // namespaces returns the attributes of the supervisor, which is root in its user namespace.

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/netip"
 	"os"
 	"os/signal"
@@ -35,7 +34,7 @@ import (
 func init() {
 	if len(os.Args) == 1 && os.Args[0] == supervisorName {
 		runtime.LockOSThread() // to the first thread, which gets the watchdog's signals
-		supervise(os.Stdin, json.NewEncoder(os.Stdout))
+		supervise(json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout))
 		os.Exit(0)
 	}
 }
@@ -57,6 +56,8 @@ const (
 // A supervisor runs one job. It serves the requests of the harness, which are in requests.go.
 type supervisor struct {
 	attempt
+	progress
+	orders  *json.Decoder
 	world   *kernel.World
 	files   *hostfiles.Source
 	server  *remote.Server
@@ -74,24 +75,26 @@ type supervisor struct {
 	outcome     Outcome
 }
 
-// supervise runs the job that it reads, and reports on it.
-func supervise(job io.Reader, reports *json.Encoder) {
-	s := &supervisor{server: remote.NewServer(), reports: reports, signals: make(chan os.Signal, 1)}
+// supervise runs the attempt that it reads, and reports on it. It returns when its input ends,
+// unless its parent rewinds it to a snapshot before that.
+func supervise(orders *json.Decoder, reports *json.Encoder) {
+	s := &supervisor{server: remote.NewServer(), orders: orders, reports: reports, signals: make(chan os.Signal, 1)}
 	signal.Notify(s.signals, unix.SIGTERM)
-	err := json.NewDecoder(job).Decode(&s.attempt)
+	err := orders.Decode(&s.attempt)
 	if err == nil {
 		err = s.runWithJournal()
 	}
 	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.world == nil}
 	if err != nil {
 		last.Error, last.Failed = err.Error(), errors.As(err, new(tracee.Error))
-		last.NeedsCopy = errors.Is(err, rootfs.ErrOverlay)
+		last.NeedsCopy, last.Unsaved = errors.Is(err, rootfs.ErrOverlay), errors.As(err, new(unsavedError))
 		errors.As(err, &last.Errno)
 	}
 	if s.world != nil {
 		last.Stuck, last.NeedsPatience = s.world.Stuck(), s.world.NeedsPatience()
 	}
 	_ = reports.Encode(last) // nobody else could be told
+	orders.More()
 }
 
 func (s *supervisor) runWithJournal() error {
@@ -101,6 +104,9 @@ func (s *supervisor) runWithJournal() error {
 		return err
 	}
 	err := s.run()
+	if errors.As(err, new(unsavedError)) {
+		return err
+	}
 	s.outcome.Depends, s.outcome.Files, s.outcome.Refused = s.depends(), s.files.Record(), s.world.Refused()
 	if len(s.Harness) > 0 {
 		delete(s.outcome.Files, s.Harness[0]) // a replay has its own
@@ -155,11 +161,13 @@ func (s *supervisor) run() error {
 	}
 	exited := false
 	s.harness.OnExit = func() { exited = true }
-	err := s.world.Run(func() bool {
+	err := s.runWorld(func() bool {
 		s.outcome.Stopped = s.Stop != nil && s.world.Now()-s.origin >= s.Stop.At
 		return exited || s.outcome.Stopped
 	})
 	switch {
+	case errors.As(err, new(unsavedError)):
+		return err
 	case err != nil:
 		return fmt.Errorf("the simulation stopped after %s: %w", (s.world.Now() - s.origin).Round(time.Millisecond), err)
 	case s.outcome.Stopped:
@@ -235,14 +243,4 @@ func exitError(status unix.WaitStatus) error {
 		return fmt.Errorf("killed by %s", unix.SignalName(status.Signal()))
 	}
 	return fmt.Errorf("exit code %d", status.ExitStatus())
-}
-
-// rand returns one of the world's random streams.
-func (s *supervisor) rand(stream string) *rand.Rand {
-	return s.Test.Branch.Rand(s.Test.Seed, stream, func() time.Duration {
-		if !s.begun {
-			return 0
-		}
-		return s.world.Now() - s.origin
-	})
 }

@@ -21,6 +21,23 @@ func Run(context.Context, Job, func(time.Duration), io.Writer) (Outcome, error) 
 	return Outcome{}, errPlatform
 }
 
+// Snapshots has none on this platform.
+type Snapshots struct{ Limit int64 }
+
+// Run fails on this platform.
+func (*Snapshots) Run(context.Context, Job, bool, func(time.Duration), io.Writer) (Outcome, error) {
+	return Outcome{}, errPlatform
+}
+
+// Distrust does nothing on this platform.
+func (*Snapshots) Distrust(string, io.Writer) {}
+
+// Close does nothing on this platform.
+func (*Snapshots) Close() {}
+
+// AwaitUpdate is never called here.
+func AwaitUpdate(context.Context, int) ([]byte, error) { return nil, ErrUnavailable }
+
 // Able fails on this platform.
 func Able(context.Context) error { return errPlatform }
 

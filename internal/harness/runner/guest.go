@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"os"
 
 	"rift/harness"
+	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/harness/runspec"
 )
@@ -37,10 +39,46 @@ func runGuest(ctx context.Context) error {
 	if g.Creates {
 		return native.SaveDisk(ctx, func(n harness.Node) (harness.Launch, error) { return s.System.Launch(n, []harness.Node{n}, s.Test) })
 	}
-	return harness.Run(ctx, harness.Spec{
-		Test: s.Test, Plan: g.Plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: native.Hosts(),
-		Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler), Known: s.Test.KnownPoints,
-	})
+	run := harness.Spec{Test: s.Test, Plan: g.Plan, System: s.System, Hosts: native.Hosts(), Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler)}
+	if g.Partial {
+		run.Updates = &updates{spec: s}
+	} else {
+		run.Main, run.Final, run.Known = s.Main(), s.Final(), s.Test.KnownPoints
+	}
+	return harness.Run(ctx, run)
+}
+
+// updates implements [harness.Updates] with those of [runspec.Guest.Split].
+type updates struct {
+	spec runspec.Spec
+	seen int
+}
+
+func (u *updates) next(ctx context.Context, v any) error {
+	input, err := native.AwaitUpdate(ctx, u.seen)
+	if err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	u.seen++
+	return json.Unmarshal(input, v)
+}
+
+func (u *updates) Load(ctx context.Context, run *harness.Spec) error {
+	var load runspec.Remainder
+	if err := u.next(ctx, &load); err != nil {
+		return err
+	}
+	if load.Listed && load.Test.Ops == nil {
+		load.Test.Ops = []history.TimedOp{}
+	}
+	u.spec.Test, run.Test = runspec.WithLoad(u.spec.Test, load.Test), runspec.WithLoad(run.Test, load.Test)
+	run.Plan, run.Main, run.Final, run.Known = load.Plan, u.spec.Main(), u.spec.Final(), load.Test.KnownPoints
+	return nil
+}
+
+func (u *updates) Change(ctx context.Context) (change history.Change, err error) {
+	err = u.next(ctx, &change)
+	return change, err
 }
 
 func readJSON(path string, v any) error {

@@ -71,6 +71,8 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 			return j, placed.Paths, err
 		}
 	}
+	g, j.Updates = g.Split()
+	j.Test = g.Test
 	j.Input, err = json.Marshal(g)
 	return j, placed.Paths, err
 }

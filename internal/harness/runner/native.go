@@ -46,7 +46,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
 	j.Secret = secrets != nil
-	out, failed := native.Run(ctx, j, func(now time.Duration) { live.Change(func() { simulated = now }) }, r.Err)
+	out, failed := r.runJob(ctx, j, func(now time.Duration) { live.Change(func() { simulated = now }) })
 	live.End()
 	if secrets != nil {
 		failed, err = secrets.Error(failed), redact(dir, secrets)
@@ -54,12 +54,20 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	var recorded history.Test
 	if err = errors.Join(err, readJSON(filepath.Join(dir, history.TestFile), &recorded)); err == nil {
 		err = errors.Join(
-			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(recorded, s.Test)),
+			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(runspec.WithLoad(recorded, s.Test), s.Test)),
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
 				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused,
 				Features: out.Features, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
-				Work: history.Duration(out.Work),
+				Work: history.Duration(out.Work), SetUpWork: history.Duration(out.SetUpWork), SharedWork: history.Duration(out.SharedWork),
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)
+}
+
+// runJob runs a job, from a snapshot if there is one.
+func (r Runner) runJob(ctx context.Context, j native.Job, progress func(time.Duration)) (native.Outcome, error) {
+	if r.Snapshots == nil {
+		return native.Run(ctx, j, progress, r.Err)
+	}
+	return r.Snapshots.Run(ctx, j, r.HasSiblings, progress, r.Err)
 }

@@ -20,16 +20,16 @@ import (
 	"rift/internal/harness/runspec"
 )
 
-// Repeat runs a test on unmodified programs a second time, and records in the first run whether
-// both were the same. It also records the messages before the report's first violation, if there is
-// one. It returns the difference, or "".
+// Repeat runs a test on unmodified programs a second time, from boot, and records in the first run
+// whether both were the same. It also records the messages before the report's first violation, if
+// there is one. It returns the difference, or "".
 func (r Runner) Repeat(ctx context.Context, s runspec.Spec, run *history.Run, report checker.Report) (difference string, err error) {
 	dir, err := ScratchDir()
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(dir)
-	s.Test.Cluster = history.Simulated
+	s.Test.Cluster, r.Snapshots = history.Simulated, nil
 	_, err = r.simulateNative(ctx, s, dir, func(j *native.Job) {
 		if began, ended, ok := FirstViolation(run, report); ok {
 			j.Messages = [2]time.Duration{began - time.Second, ended}

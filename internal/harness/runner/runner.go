@@ -19,6 +19,7 @@ import (
 	"rift/checker"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/sim/native"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
@@ -44,6 +45,10 @@ type Runner struct {
 	// Repeats reports whether a simulation of unmodified programs with some report runs a second
 	// time, to check that it repeats. If it is nil, those with a violation do.
 	Repeats func(checker.Report) bool
+	// Snapshots, if not nil, spares simulations what they share with earlier ones. HasSiblings says
+	// that later ones will share something with this one.
+	Snapshots   *native.Snapshots
+	HasSiblings bool
 	// KeepLatest leaves the results directory's "latest" link where it is.
 	KeepLatest bool
 }

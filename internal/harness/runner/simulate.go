@@ -44,8 +44,17 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	if err == nil && outcome.Report.Verdict == checker.Invalid {
 		err = made.saveFiles()
 	}
-	if err == nil && !interrupted && r.repeats(s, outcome.Report) {
-		outcome, err = r.confirm(ctx, s, outcome)
+	doubtful := made.restored && outcome.Report.Verdict == checker.Invalid
+	if err == nil && !interrupted && (doubtful || r.repeats(s, outcome.Report)) {
+		outcome, err = r.confirm(ctx, s, outcome, made.restored)
+	}
+	if differs, ok := errors.AsType[snapshotDiffers](err); ok {
+		r.Snapshots.Distrust(differs.Error(), r.Err)
+		if err := os.RemoveAll(made.dir); err != nil {
+			return judge.Outcome{}, err
+		}
+		r.Snapshots = nil
+		return r.Simulate(ctx, s, program, early)
 	}
 	if err != nil {
 		return judge.Outcome{Dir: made.dir}, err
@@ -67,12 +76,21 @@ func (r Runner) repeats(s runspec.Spec, report checker.Report) bool {
 	return r.Repeats == nil && report.Verdict == checker.Invalid || r.Repeats != nil && r.Repeats(report)
 }
 
-// confirm repeats a run of unmodified programs, and adds the result to its reports.
-func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome) (judge.Outcome, error) {
+// snapshotDiffers reports where a run from a snapshot differs from its repetition from boot.
+type snapshotDiffers string
+
+func (d snapshotDiffers) Error() string { return "a run from one differs at " + string(d) }
+
+// confirm repeats a run of unmodified programs, and adds the result to its reports. restored says
+// whether the run has begun at a snapshot.
+func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome, restored bool) (judge.Outcome, error) {
 	fmt.Fprintln(r.Out, "running the seed again, to check that the violation repeats")
 	difference, err := r.Repeat(ctx, s, first.Run, first.Report)
 	if err != nil {
 		return first, err
+	}
+	if difference != "" && restored {
+		return first, snapshotDiffers(difference)
 	}
 	if difference != "" {
 		fmt.Fprintf(r.Err, "rift: the violation is real, but this seed does not repeat exactly: the runs first differ at %s.\n", difference)
@@ -82,10 +100,11 @@ func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome
 
 // An unchecked run has been simulated, but not checked yet.
 type unchecked struct {
-	dir     string
-	faults  int          // planned
-	files   native.Files // of this machine, which it has used
-	secrets []string
+	dir      string
+	faults   int          // planned
+	files    native.Files // of this machine, which it has used
+	secrets  []string
+	restored bool // it has begun at a snapshot
 }
 
 // simulateOnly runs one simulated test without checking it.
@@ -114,7 +133,8 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	made.faults, made.secrets = len(s.Plan().Faults), secretsOf(p.Spec)
-	made.files, err = r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early})
+	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early})
+	made.files, made.restored = out.Files, out.Restored
 	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
 	}
@@ -173,21 +193,20 @@ func ScratchDir() (string, error) {
 	return dir, os.Mkdir(filepath.Join(dir, history.NodesDir), 0o755)
 }
 
-// simulateIn runs a simulated test with the program and directory in world. It returns the files of
-// this machine that unmodified programs have used.
-func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (native.Files, error) {
+// simulateIn runs a simulated test with the program and directory in world. The outcome is zero for
+// WebAssembly nodes.
+func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (out native.Outcome, err error) {
 	if s.Test.Engine == history.Native {
-		out, err := r.simulateNative(ctx, s, world.Dir, nil)
-		return out.Files, err
+		return r.simulateNative(ctx, s, world.Dir, nil)
 	}
 	plan := s.Plan()
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {
-		return nil, err
+		return out, err
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	defer interrupt.AbortIfFrozen()()
 	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
-	return nil, sim.Run(ctx, world)
+	return out, sim.Run(ctx, world)
 }
 
 // EarlyEnd stops a run at its first violation: immediately if a node's log shows a broken

@@ -26,6 +26,8 @@ type Guest struct {
 	Program string
 	File    *systemfile.File  // nil for a built-in system
 	Images  map[string]string // see custom.System.Images
+	// Partial means that the rest of the test comes in updates; see [Guest.Split].
+	Partial bool `json:",omitempty"`
 	// Creates means that there is no test to run, and that the node's program creates its data.
 	Creates bool `json:",omitempty"`
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/interrupt"
 	"rift/internal/harness/runner"
+	"rift/internal/harness/runspec"
 )
 
 // MaxJobs limits parallel simulations. Each uses several hundred megabytes.
@@ -140,8 +142,7 @@ func (c *crew) send(ctx context.Context, r request) (response, error) {
 		return response{}, harness.ErrInterrupted
 	}
 	c.mu.Lock()
-	w := c.idle[len(c.idle)-1]
-	c.idle = c.idle[:len(c.idle)-1]
+	w := c.takeWorker(runspec.BootSeed(r.Test.Seed))
 	c.mu.Unlock()
 	defer func() {
 		c.mu.Lock()
@@ -162,6 +163,20 @@ func (c *crew) send(ctx context.Context, r request) (response, error) {
 		err = ErrTimeout
 	}
 	return result, err
+}
+
+// takeWorker returns the idle worker that was used last, unless another may have a snapshot for a
+// boot seed. The crew is locked.
+func (c *crew) takeWorker(boot int64) *worker {
+	at := len(c.idle) - 1
+	for i, w := range c.idle {
+		if w.boot == boot {
+			at = i
+		}
+	}
+	w := c.idle[at]
+	w.boot, c.idle = boot, slices.Delete(c.idle, at, at+1)
+	return w
 }
 
 // All runs the trials 0 to n-1, Jobs at a time, and yields their outcomes in order. If the caller

@@ -13,6 +13,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
+	"rift/harness/sim/native"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/runner"
 )
@@ -121,8 +122,9 @@ func readRequests(ctx context.Context, in io.Reader) <-chan pending {
 }
 
 type server struct {
-	runner   runner.Runner
-	programs map[string]*sim.Program // for WebAssembly nodes, by path
+	runner    runner.Runner
+	programs  map[string]*sim.Program // for WebAssembly nodes, by path
+	snapshots native.Snapshots
 
 	mu        sync.Mutex
 	responses *json.Encoder
@@ -148,6 +150,9 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 		r.OnStatus = func(status harness.Status) { _ = s.respond(response{Phase: status.Phase}) } // the last response reports an error
 		return r.Make(ctx, spec)
 	}
+	if r.HasSiblings = t.HasSiblings; !t.FromBoot {
+		r.Snapshots = &s.snapshots
+	}
 	program := s.programs[spec.Program]
 	if program == nil {
 		if program, err = runner.LoadProgram(ctx, spec.Test.Engine, spec.Program); err != nil {
@@ -167,6 +172,7 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 }
 
 func (s *server) close(ctx context.Context) {
+	s.snapshots.Close()
 	for _, program := range s.programs {
 		program.Close(ctx)
 	}

@@ -42,6 +42,11 @@ type Trial struct {
 	// EndEarly lets a simulated run end at its first violation.
 	EndEarly bool
 	Repeat   Repeat
+	// HasSiblings means that later trials will be the same for a while, so that snapshots of this one
+	// pay. Otherwise it is saved only if an earlier one has had the same boot.
+	HasSiblings bool
+	// FromBoot means that it must not use a snapshot.
+	FromBoot bool
 }
 
 // Repeat says when a kept simulation of unmodified programs runs a second time, to check that it

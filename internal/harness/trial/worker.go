@@ -36,6 +36,7 @@ type worker struct {
 	core    int
 	verbose bool
 	display *display
+	boot    int64 // the boot seed of its last trial
 
 	cmd       *exec.Cmd          // nil while there is no process
 	interrupt context.CancelFunc // sends it SIGTERM, and kills it if that does not help

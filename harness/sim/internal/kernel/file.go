@@ -143,6 +143,9 @@ func (m *Machine) inode(id fileID) uint64 {
 	if n, ok := m.files.Inode(id.device, id.inode); ok {
 		return n
 	}
+	if id.device == m.world.procDevice { // the real kernel renumbers these, which must not affect others
+		return 1<<46 + number(m.procInodes, id)
+	}
 	return number(m.inodes, id)
 }
 

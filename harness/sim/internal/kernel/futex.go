@@ -47,7 +47,7 @@ func (t *thread) futexKey(addr uint64) futexKey {
 			switch {
 			case addr < m.Start || m.End <= addr:
 			case m.IsSegment(): // its real ID does not survive a snapshot
-				id := t.machine.number<<32 + slices.Index(t.machine.ipc.segments, int(m.Inode))
+				id := t.machine.number<<32 + slices.Index(t.machine.ipc.Segments, int(m.Inode))
 				return futexKey{inode: uint64(id), offset: m.Offset + addr - m.Start}
 			default:
 				return futexKey{device: m.Device, inode: m.Inode, offset: m.Offset + addr - m.Start}

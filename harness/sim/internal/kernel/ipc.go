@@ -13,22 +13,16 @@ import (
 )
 
 // System V semaphores and shared memory are real. Their IDs are not, since an object that is
-// restored from a snapshot gets a new one.
-
-// ipc is the state of a machine's System V IPC.
-type ipc struct {
-	namespace int // a descriptor; 0 until the machine's first Start
-	// The real IDs of its objects. Programs know them by their indexes.
-	segments, semaphores []int
-}
+// restored from a snapshot gets a new one. Programs know each by its index in a list of the real
+// IDs.
 
 // enterIPC moves this thread, and so the next program that it starts, to the machine's own
 // namespace for System V IPC.
 func (m *Machine) enterIPC() (err error) {
-	if m.ipc.namespace != 0 {
-		err = unix.Setns(m.ipc.namespace, unix.CLONE_NEWIPC)
+	if m.ipc.Namespace != 0 {
+		err = unix.Setns(m.ipc.Namespace, unix.CLONE_NEWIPC)
 	} else if err = unix.Unshare(unix.CLONE_NEWIPC); err == nil {
-		m.ipc.namespace, err = unix.Open("/proc/thread-self/ns/ipc", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		m.ipc.Namespace, err = unix.Open("/proc/thread-self/ns/ipc", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	}
 	if err != nil {
 		return fmt.Errorf("enter the IPC namespace of %s: %w", m.Name, err)
@@ -39,9 +33,9 @@ func (m *Machine) enterIPC() (err error) {
 // ipcObjects returns the real IDs of the kind of object that the current call concerns.
 func (t *thread) ipcObjects() *[]int {
 	if t.nr == unix.SYS_SHMGET || t.nr == unix.SYS_SHMAT || t.nr == unix.SYS_SHMCTL {
-		return &t.machine.ipc.segments
+		return &t.machine.ipc.Segments
 	}
-	return &t.machine.ipc.semaphores
+	return &t.machine.ipc.Semaphores
 }
 
 // ipcGet serves shmget and semget.

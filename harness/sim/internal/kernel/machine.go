@@ -15,6 +15,7 @@ import (
 	"rift/harness/sim/internal/clock"
 	"rift/harness/sim/internal/code"
 	"rift/harness/sim/internal/rootfs"
+	"rift/harness/sim/internal/snapshot"
 	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -41,8 +42,8 @@ type Machine struct {
 	sdkFiles  int        // that keepAssertions has renamed
 	lastID    int        // of its threads, from the start of its range
 
-	clockSet queue // is notified when a fault changes its clocks
-	ipc      ipc
+	clockSet queue        // is notified when a fault changes its clocks
+	ipc      snapshot.IPC // its Namespace is 0 until its first Start
 
 	modules       []*module
 	functionTraps []*FunctionTrap
@@ -57,9 +58,10 @@ type Machine struct {
 	tcpSendBuffer int
 	tap           *wire.Tap // may be nil
 
-	inodes  map[fileID]uint64 // the numbers that its programs see
-	devices map[uint64]uint64
-	written map[string]bool // the paths of its plainFiles
+	inodes     map[fileID]uint64 // the numbers that its programs see
+	procInodes map[fileID]uint64 // likewise, in /proc
+	devices    map[uint64]uint64
+	written    map[string]bool // the paths of its plainFiles
 
 	disk    *lossyfs.FS // may be nil
 	volumes []Volume
@@ -93,7 +95,7 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 		entropy: rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, w.Seed, "/", c.Name))), random: w.Rand("sim/" + c.Name),
 		holding: holding{picks: w.Rand("sim/holds/" + c.Name)},
 		ports:   ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
-		inodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
+		inodes: make(map[fileID]uint64), procInodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
 	}
 	for _, address := range c.Addresses {
 		w.hosts[address] = m

@@ -15,8 +15,9 @@ const never = time.Duration(1 << 62)
 // scheduler holds the virtual time, its timers, and the coroutines. It implements sched.Scheduler.
 type scheduler struct {
 	now     time.Duration
-	timers  []*timer // sorted, the next one last
-	count   uint64   // of timers that have been set
+	look    time.Duration // see LookAt
+	timers  []*timer      // sorted, the next one last
+	count   uint64        // of timers that have been set
 	current *task
 	waiting []*task // in Await, or not yet started
 	changed bool    // one of those may be ready
@@ -66,10 +67,18 @@ func (s *scheduler) After(d time.Duration, f func()) (stop func()) {
 	return func() { s.cancel(t) }
 }
 
+// LookAt makes [World.Run] call done at a time, even if nothing happens then. Unlike a timer, that
+// leaves no trace in the world. It replaces the last such time.
+func (s *scheduler) LookAt(t time.Duration) { s.look = t }
+
 // advance jumps to the next timer, and reports whether there is one.
 func (s *scheduler) advance() bool {
 	if len(s.timers) > 0 {
-		s.now = s.timers[len(s.timers)-1].at
+		next := s.timers[len(s.timers)-1].at
+		if s.now < s.look {
+			next = min(next, s.look)
+		}
+		s.now = next
 	}
 	return len(s.timers) > 0
 }

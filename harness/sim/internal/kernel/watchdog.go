@@ -59,9 +59,19 @@ func (w *World) startWatchdog() error {
 	const restart = 0x10000000 // SA_RESTART
 	signal.Notify(make(chan os.Signal, 1), unix.SIGALRM)
 	setAction(unix.SIGALRM, func(a *action) { a.flags &^= restart })
+	return w.resumeWatchdog()
+}
+
+func (w *World) resumeWatchdog() error {
+	w.watchdog.turns++
 	tracee.Interrupted = func(int) { w.watchdog.interrupted(w) }
 	_, err := unix.Setitimer(unix.ItimerReal, unix.MakeItimerval(tick, tick))
 	return err
+}
+
+func (w *World) stopWatchdog() {
+	tracee.Interrupted = nil
+	_, _ = unix.Setitimer(unix.ItimerReal, unix.Itimerval{}) // the arguments are valid
 }
 
 // look is called in each turn of the main loop.

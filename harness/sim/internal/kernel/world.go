@@ -27,9 +27,12 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"rift/harness/history"
 	"rift/harness/sim/internal/journal"
 	"rift/harness/sim/internal/link"
+	"rift/harness/sim/internal/snapshot"
 	"rift/harness/sim/internal/tracee"
 	"rift/harness/sim/internal/x86"
 	"rift/internal/base/sched"
@@ -78,20 +81,23 @@ type World struct {
 	streak   int    // how many more times last keeps its turn, although another thread can run
 	rounds   uint64 // of offers so far
 
-	futexes   map[futexKey][]*thread
-	files     files
-	programs  map[string]string     // see Programs
-	codeFiles map[string]*codeFile  // by their sums; nil if a file cannot be read
-	known     map[string]*knownFile // by their sums
-	gaps      history.Gaps          // see Gaps
-	holds     holdLog
-	ids       ids
-	journal   *journal.Writer
-	requests  map[uint64]*request
-	refused   []string // see Refused
-	watchdog  watchdog
-	work      time.Duration // see Work
-	failure   error
+	futexes    map[futexKey][]*thread
+	files      files
+	procDevice uint64                // of the real /proc
+	programs   map[string]string     // see Programs
+	codeFiles  map[string]*codeFile  // by their sums; nil if a file cannot be read
+	known      map[string]*knownFile // by their sums
+	gaps       history.Gaps          // see Gaps
+	holds      holdLog
+	ids        ids
+	journal    *journal.Writer
+	requests   map[uint64]*request
+	refused    []string // see Refused
+	watchdog   watchdog
+	work       time.Duration // see Work
+	failure    error
+	snapshots  snapshot.Stack
+	paused     pause
 
 	stuck         *Loop
 	needsPatience bool
@@ -123,7 +129,10 @@ func New(c Config) (*World, error) {
 	if len(c.Functions) > 0 { // the other goroutines must run while one is blocked
 		w.temper.processors = mostProcessors
 	}
-	return w, errors.Join(w.ids.open(), prepareTracer(), w.startWatchdog())
+	var proc unix.Stat_t
+	err := unix.Stat("/proc", &proc)
+	w.procDevice = proc.Dev
+	return w, errors.Join(err, w.ids.open(), prepareTracer(), w.startWatchdog())
 }
 
 // Context returns a context in which package sched uses the world's time.
@@ -154,18 +163,11 @@ func (w *World) Fail(err error) {
 	}
 }
 
-// Run runs the world until done returns true, or until it fails.
+// Run runs the world until done returns true, or until it fails. It calls done whenever all threads
+// are stopped.
 func (w *World) Run(done func() bool) (err error) {
-	defer func() {
-		switch p := recover().(type) {
-		case nil:
-		case tracee.Error:
-			err = p
-		default:
-			panic(p)
-		}
-		err = errors.Join(err, w.journal.Flush())
-	}()
+	defer func() { err = errors.Join(err, w.journal.Flush()) }()
+	defer tracee.Catch(&err)
 	for w.failure == nil && !done() {
 		w.watchdog.look(w)
 		if w.runDue() {

@@ -38,7 +38,6 @@ func (t *Thread) Halt() {
 
 // await waits for the next stop of a running thread that is not due to a probe.
 func (t *Thread) await(id int) Stop {
-	const instruction = 2 // the length of SYSCALL
 	defer func() { t.halting = false }()
 	for rewound := false; ; {
 		t.running = true
@@ -57,7 +56,7 @@ func (t *Thread) await(id int) Stop {
 			rewound = true
 			t.LoadRegs()
 			r := &t.Regs
-			r.Rax, r.Orig_rax, r.Rip, t.dirty = r.Orig_rax, ^uint64(0), r.Rip-instruction, true
+			r.Rax, r.Orig_rax, r.Rip, t.dirty = r.Orig_rax, ^uint64(0), r.Rip-syscallSize, true
 		default:
 			t.probed = t.probed && s.Event != Call // an injected call has taken the signal
 			return s

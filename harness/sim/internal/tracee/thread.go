@@ -20,6 +20,17 @@ type Error struct{ error }
 // Failf panics with an Error.
 func Failf(format string, args ...any) { panic(Error{fmt.Errorf(format, args...)}) }
 
+// Catch turns a panic with an Error into *err. It must be deferred.
+func Catch(err *error) {
+	switch p := recover().(type) {
+	case nil:
+	case Error:
+		*err = p
+	default:
+		panic(p)
+	}
+}
+
 // A Thread is a traced thread. It is stopped, except during the methods that run it.
 type Thread struct {
 	ID    int
@@ -213,7 +224,6 @@ func (t *Thread) Return(result int64) {
 // Inject makes a system call in the thread, in place of the one at which it has stopped, or after
 // it. The call must not block.
 func (t *Thread) Inject(nr int, args ...uint64) int64 {
-	const instruction = 2 // the length of SYSCALL
 	saved, r := t.Regs, &t.Regs
 	var a [6]uint64
 	copy(a[:], args)
@@ -222,7 +232,7 @@ func (t *Thread) Inject(nr int, args ...uint64) int64 {
 	if t.place != beforeCall {
 		defer t.SetMask(t.Mask())
 		t.SetMask(^uint64(0)) // no handler may run in between
-		r.Orig_rax, r.Rax, r.Rip, t.dirty = ^uint64(0), uint64(nr), r.Rip-instruction, true
+		r.Orig_rax, r.Rax, r.Rip, t.dirty = ^uint64(0), uint64(nr), r.Rip-syscallSize, true
 		t.step() // to the start of the call
 	}
 	t.step()
@@ -311,25 +321,29 @@ func (t *Thread) SetMask(mask uint64) {
 
 // Pending returns the signals that wait for the thread or for its process, like [Thread.Mask].
 func (t *Thread) Pending() (set uint64) {
-	var queued [8]SignalInfo
-	for _, queue := range [...]uint32{0, unix.PTRACE_PEEKSIGINFO_SHARED} {
+	for _, info := range append(t.queued(0), t.queued(unix.PTRACE_PEEKSIGINFO_SHARED)...) {
+		set |= 1 << (info.Signal - 1)
+	}
+	return set
+}
+
+// queued returns the signals in one of the thread's queues.
+func (t *Thread) queued(queue uint32) (all []SignalInfo) {
+	for {
+		var next [8]SignalInfo
 		part := struct {
 			offset       uint64
 			queue, count uint32
-		}{0, queue, uint32(len(queued))}
-		for n := uintptr(len(queued)); int(n) == len(queued); part.offset += uint64(n) {
-			var errno unix.Errno
-			n, _, errno = unix.RawSyscall6(unix.SYS_PTRACE, unix.PTRACE_PEEKSIGINFO, uintptr(t.ID),
-				uintptr(unsafe.Pointer(&part)), uintptr(unsafe.Pointer(&queued)), 0, 0)
-			if errno != 0 {
-				Failf("read the signals of thread %d: %w", t.ID, errno)
-			}
-			for _, info := range queued[:n] {
-				set |= 1 << (info.Signal - 1)
-			}
+		}{uint64(len(all)), queue, uint32(len(next))}
+		n, _, errno := unix.RawSyscall6(unix.SYS_PTRACE, unix.PTRACE_PEEKSIGINFO, uintptr(t.ID),
+			uintptr(unsafe.Pointer(&part)), uintptr(unsafe.Pointer(&next)), 0, 0)
+		if errno != 0 {
+			Failf("read the signals of thread %d: %w", t.ID, errno)
+		}
+		if all = append(all, next[:n]...); int(n) < len(next) {
+			return all
 		}
 	}
-	return set
 }
 
 // SignalInfo is a siginfo_t, with the fields of SIGCHLD.

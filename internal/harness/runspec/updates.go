@@ -1,0 +1,106 @@
+package runspec
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/harness/sim/native"
+)
+
+// The harness of a simulation learns each part of its test only when it needs it. Tests that are
+// the same so far then have the same world, and can share a snapshot of it.
+
+// BootSeed returns the seed that decides a simulation of unmodified programs until the end of its
+// set-up: the low 32 bits of its own. Seeds that share those can therefore share a boot.
+func BootSeed(seed int64) int64 {
+	if seed < 0 {
+		return seed
+	}
+	return int64(uint32(seed))
+}
+
+// WithSameBoot returns the nth other seed that has the same [BootSeed], or the seed itself for 0.
+func WithSameBoot(seed int64, n int) int64 { return seed + int64(n)<<32 }
+
+// WithLoad returns a test with those fields of another that matter only after the set-up.
+func WithLoad(t, of history.Test) history.Test {
+	t.Seed, t.Branch, t.Time, t.Liveness = of.Seed, of.Branch, of.Time, of.Liveness
+	t.Concurrency, t.Rate, t.Clump, t.Ops = of.Concurrency, of.Rate, of.Clump, of.Ops
+	t.Nemesis, t.Swarm, t.Pace, t.Plan, t.KnownPoints = of.Nemesis, of.Swarm, of.Pace, of.Plan, of.KnownPoints
+	return t
+}
+
+// A Remainder is what the harness learns at the end of the set-up.
+type Remainder struct {
+	Test   history.Test // see [WithLoad]
+	Listed bool         // the test has a list of operations, which JSON drops if it is empty
+	Plan   history.Plan
+}
+
+// Split returns what the harness starts with, and the updates that complete it: a [Remainder], and
+// then a [history.Change] for a branch, and one for the faults of the plan's last lane.
+func (g Guest) Split() (boot Guest, updates []native.Update) {
+	if slices.ContainsFunc(g.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.AtStart() }) {
+		return g, nil // it has a boot of its own
+	}
+	boot = g
+	boot.Partial, boot.Plan = true, history.Plan{Faults: bootFaults(g.Plan.Faults)}
+	boot.Test = WithLoad(g.Test, history.Test{Seed: BootSeed(g.Test.Seed)})
+	load := Remainder{WithLoad(history.Test{}, g.Test), g.Test.Ops != nil, g.Plan}
+	var late []history.PlannedFault
+	if load.Test.Branch = nil; g.Test.Plan != "" {
+		load.Test.Plan = "written" // the harness needs only its faults
+		load.Plan.Faults, late = splitLastLane(g.Plan.Faults)
+	}
+	updates = []native.Update{{Input: encode(load)}}
+	if g.Test.Seed != boot.Test.Seed {
+		updates[0].Seed = g.Test.Seed
+	}
+	if b := g.Test.Branch; b != nil {
+		updates = append(updates, native.Update{At: time.Duration(b.At), Seed: b.Seed, Input: encode(history.Change{Branch: b})})
+	}
+	if len(late) > 0 {
+		first := late[0].At
+		for i := range late {
+			late[i].At -= first
+		}
+		updates = append(updates, native.Update{After: time.Duration(first), Input: encode(history.Change{Faults: late})})
+	}
+	return boot, updates
+}
+
+func encode(v any) []byte {
+	b, _ := json.Marshal(v) // it has been read from JSON, or has only plain values
+	return b
+}
+
+// bootFaults returns what the set-up needs of a plan: whether to watch the requests between nodes.
+func bootFaults(plan []history.PlannedFault) []history.PlannedFault {
+	if slices.ContainsFunc(plan, func(f history.PlannedFault) bool { return f.Trigger.AtRequest() }) {
+		return []history.PlannedFault{{Trigger: &history.Trigger{On: history.OnRequest}}}
+	}
+	return nil
+}
+
+// splitLastLane separates the lane that ends a run from the others. That is the only lane with
+// optional faults, if it begins with one, and after all other faults have begun.
+func splitLastLane(plan []history.PlannedFault) (others, last []history.PlannedFault) {
+	at := slices.IndexFunc(plan, func(f history.PlannedFault) bool { return f.Trigger.MayMiss() })
+	if at < 0 {
+		return plan, nil
+	}
+	first := plan[at]
+	for _, f := range plan {
+		switch {
+		case f.Lane == first.Lane && f.Phase == "" && f.At >= first.At:
+			last = append(last, f)
+		case f.Lane != first.Lane && f.At < first.At && !f.Trigger.MayMiss():
+			others = append(others, f)
+		default:
+			return plan, nil
+		}
+	}
+	return others, last
+}
