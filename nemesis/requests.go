@@ -108,7 +108,7 @@ func SweepExtent(choices []string, seen []history.RequestCount) map[string]bool 
 		for _, request := range seen {
 			for _, kind := range kinds {
 				for _, on := range requestEvents {
-					try := tryOf(history.PlannedFault{Kind: kind, Trigger: &history.Trigger{On: on}})
+					try := history.RequestTry(on, kind)
 					tried[try+" "+request.Name] = request.Tried[try] > 0
 				}
 			}
@@ -136,8 +136,17 @@ func (r *Runner) Watch(plan []history.PlannedFault) {
 // Unwatch ends what Watch has begun. It returns the requests that were seen, and the faults that
 // were tried at them.
 func (r *Runner) Unwatch() []history.RequestCount {
+	callers := r.requests.taps.Callers()
 	r.requests.taps.Close()
-	return r.requests.list()
+	all := r.requests.list()
+	for _, node := range slices.Sorted(maps.Keys(callers)) {
+		for i := range all {
+			if slices.Contains(callers[node], all[i].Name) {
+				all[i].Callers = append(all[i].Callers, node)
+			}
+		}
+	}
+	return all
 }
 
 func (q *requests) list() []history.RequestCount {
@@ -151,7 +160,7 @@ func (q *requests) list() []history.RequestCount {
 }
 
 // tryOf returns the key of a fault in history.RequestCount.Tried.
-func tryOf(p history.PlannedFault) string { return p.Trigger.On + " " + p.Kind }
+func tryOf(p history.PlannedFault) string { return history.RequestTry(p.Trigger.On, p.Kind) }
 
 func (q *requests) try(name string, p history.PlannedFault) {
 	q.mu.Lock()

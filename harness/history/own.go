@@ -124,5 +124,9 @@ type RequestCount struct {
 	// it seems to change nothing
 	Reads bool `json:"reads,omitempty"`
 	// how many faults took effect at it, by event and kind: "response close-connections"
-	Tried map[string]int `json:"tried,omitempty"`
+	Tried   map[string]int `json:"tried,omitempty"`
+	Callers []string       `json:"callers,omitempty"` // the nodes that have sent it
 }
+
+// RequestTry returns the key in [RequestCount.Tried] for an event and a kind of fault.
+func RequestTry(on, kind string) string { return on + " " + kind }

@@ -127,3 +127,17 @@ func (s Spec) ResumesFirstStart() bool {
 	}
 	return resumes
 }
+
+// BuiltNodes returns the nodes of a test that run the user's own code: those whose images Rift
+// builds from a Dockerfile.
+func BuiltNodes(s Spec) (nodes []string) {
+	names := harness.NodeNames(len(s.Test.Roles))
+	for _, role := range fileOf(s.System).Roles {
+		for i, name := range s.Test.Roles {
+			if name == role.Name && role.Dockerfile != "" {
+				nodes = append(nodes, names[i])
+			}
+		}
+	}
+	return nodes
+}

@@ -2,10 +2,12 @@
 // reach, and which of them have been tried.
 //
 // A crash state is what one fault leaves on the disk at one crash point, such as a power failure
-// that keeps a rename but loses the file's data.
+// that keeps a rename but loses the file's data. The enumeration of an application has the requests
+// between its services as points instead.
 package crashstate
 
 import (
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
@@ -65,6 +67,9 @@ type Point struct {
 	Wait history.Duration `json:"wait,omitempty"`
 	// Since is when it was first passed, from the start of the load.
 	Since history.Duration `json:"since,omitempty"`
+	// At is the time of the main phase at which a simulated run begins to wait for it, or for the
+	// first fault of its Cause. It is 0 on real nodes.
+	At history.Duration `json:"at,omitempty"`
 	// Steady means that the node passes it all the time.
 	Steady bool `json:"steady,omitempty"`
 	// Admin is the admin operation that led there, if any.
@@ -90,7 +95,8 @@ type State struct {
 	Fault
 	Nth   int  `json:"nth"`             // the occurrence, from 1
 	Later bool `json:"later,omitempty"` // the point has states at an earlier one
-	// Early means that it is reached only if no other fault comes before it.
+	// Early means that it is reached only if no other fault comes before it. In the simulation, it
+	// is reached only at the time of its point.
 	Early bool `json:"early,omitempty"`
 	// Misses counts the runs that did not reach it, and Doubts those that did but had no verdict.
 	Misses int `json:"misses,omitempty"`
@@ -115,7 +121,7 @@ const (
 	Untried   Outcome = ""
 	Valid     Outcome = "valid"
 	Invalid   Outcome = "invalid"   // a run with no other state had a violation
-	Suspect   Outcome = "suspect"   // a run with other states had one
+	Suspect   Outcome = "suspect"   // a run with other states had one, or it failed as another state did
 	Unknown   Outcome = "unknown"   // a run with no other state had no verdict
 	Unreached Outcome = "unreached" // the node did not get there again
 )
@@ -141,6 +147,31 @@ func (p *Point) Counts() Counts {
 		c[s.Outcome]++
 	}
 	return c
+}
+
+// AtRequest reports whether the point is a request or a response, whose name is its Path.
+func (p *Point) AtRequest() bool { return p.When == history.OnRequest || p.When == history.OnResponse }
+
+// String describes the point.
+func (p *Point) String() string {
+	if p.AtRequest() {
+		return fmt.Sprintf("at the %s %q", map[string]string{history.OnRequest: "request", history.OnResponse: "response to"}[p.When], p.Path)
+	}
+	return p.CrashPoint.String()
+}
+
+// Requests returns the states at requests, each with whether it has been tried. Their keys are
+// those of a message sweep.
+func (e *Enumeration) Requests() map[string]bool {
+	tried := make(map[string]bool)
+	for _, p := range e.Points() {
+		for _, s := range p.States {
+			if p.AtRequest() {
+				tried[history.RequestTry(p.When, s.Kind)+" "+p.Path] = s.Outcome != Untried && s.Outcome != Unreached
+			}
+		}
+	}
+	return tried
 }
 
 // Points returns the points of all setups.

@@ -11,10 +11,8 @@ import (
 const (
 	maxCost       = 8 * time.Second
 	maxStates     = 30
-	doubtedStates = 4 // of those that had no verdict
-	// After all of its crashes together. In the simulation, an outage costs little.
-	maxOutage          = 15 * time.Second
-	maxSimulatedOutage = time.Minute
+	doubtedStates = 4                // of those that had no verdict
+	maxOutage     = 15 * time.Second // after all of its crashes together
 )
 
 // batchOf returns the first task, and those that can share its run.
@@ -37,17 +35,10 @@ func (s Setup) batchOf(tasks []task) (batch []task) {
 // tried in smaller groups, and then alone.
 func (s Setup) stateLimit(first task) int {
 	limit := []int{maxStates, doubtedStates, 1}[min(first.state.Doubts, maxDoubts-1)]
-	outage, total := time.Duration(first.record.Outage), maxOutage
-	if outage == 0 {
-		return limit
+	if outage := time.Duration(first.record.Outage); outage > 0 {
+		return min(limit, max(1, int(maxOutage/outage)))
 	}
-	if s.options.Engine == history.Native {
-		total = maxSimulatedOutage
-		if s.options.Nodes > 1 { // a store with long timeouts tends to be expensive to restart
-			outage = max(outage, s.options.OpTimeout)
-		}
-	}
-	return min(limit, max(1, int(total/outage)))
+	return limit
 }
 
 // goesWith reports whether a task may share the run of another, which comes first.

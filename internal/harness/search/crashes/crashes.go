@@ -1,17 +1,13 @@
 // Package crashes plans the runs that try each crash state of a store once.
 //
 // A first run records the crash points of a [Setup]. Each point starts with one state, a power
-// failure that loses everything. What that lost shows which other states differ from it. Every
-// later run is an ordinary plan that goes through many states in turn: the node crashes, recovers,
-// takes more writes and crashes again, and the final reads check all of them. The runs find further
-// points as they go, such as those of a recovery. After a violation, the next runs try half as many
-// of the same states, until one is left.
+// failure that loses everything. What that lost shows which other states differ from it. The later
+// runs are ordinary plans, and find further points as they go, such as those of a recovery.
 //
-//	p := crashes.NewPlanner(setups, &record)
-//	for run, ok := p.Next(); ok; run, ok = p.Next() {
-//		// Run the test, and load its directory.
-//		p.Learn(result)
-//	}
+// In the simulation, a [Brancher] gives each state a short run of its own. Real nodes cannot
+// return to a moment, so a [Planner] takes each run through many states in turn: the node crashes,
+// recovers, takes more writes and crashes again, and the final reads check all of them. After a
+// violation, the next runs try half as many of the same states, until one is left.
 package crashes
 
 import (
@@ -24,7 +20,7 @@ import (
 	"rift/internal/history/crashstate"
 )
 
-// A Planner picks the runs of an enumeration, and records their results.
+// A Planner picks the runs of an enumeration on real nodes, and records their results.
 type Planner struct {
 	setups []Setup
 	record *crashstate.Enumeration

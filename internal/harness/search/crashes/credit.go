@@ -37,11 +37,16 @@ func attempts(record *crashstate.Setup, run *history.Run) (all []attempt) {
 		p := &record.Points[i]
 		for j, state := range p.States {
 			if e := injected[state.Planned]; state.Planned > 0 {
-				all = append(all, attempt{p, j, e.Proven && e.Event != nil && !e.Event.Nearest && e.Event.Point == p.CrashPoint, e})
+				all = append(all, attempt{p, j, hit(e, p.CrashPoint), e})
 			}
 		}
 	}
 	return all
+}
+
+// hit reports whether a fault has taken effect at a point.
+func hit(e history.Evidence, p history.CrashPoint) bool {
+	return e.Proven && e.Event != nil && !e.Event.Nearest && (e.Event.Point == p || p.Call == "" && e.Event.Request == p.Path)
 }
 
 // credit gives an outcome to the states that a run has reached, and adds those that follow.

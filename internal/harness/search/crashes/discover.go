@@ -19,6 +19,9 @@ const maxReads, deepRead = 8, 20
 
 // discover adds the points that a run has passed for the first time, in the order of that.
 func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) {
+	if s.requests {
+		return
+	}
 	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
 	for setup, point := range p.record.Points() {
 		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record
@@ -27,15 +30,20 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return cmp.Compare(a.First, b.First) })
 	for _, c := range passed {
 		covered := elsewhere[c.CrashPoint] && s.differs == inOptions // it has the same states there
+		if s.differs == inPast {
+			covered = c.Stage != history.StageServing || steady(c, passed) || !afterPastCrash(c, run)
+		}
 		if !distinct(c) || covered || c.Stage == history.StageStart && !s.starts {
 			continue
 		}
-		point, ok := wayTo(c, run)
+		point, ok := s.wayTo(c, run)
 		if !ok {
 			continue
 		}
 		if at := slices.IndexFunc(record.Points, func(p crashstate.Point) bool { return p.CrashPoint == c.CrashPoint }); at >= 0 {
-			reroute(&record.Points[at], point)
+			if !s.branches() {
+				reroute(&record.Points[at], point)
+			}
 			continue
 		}
 		if c.Stage == history.StageShutdown && !recording && serves(p.record, c.CrashPoint) {
@@ -57,14 +65,14 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		}
 		record.Points = append(record.Points, point)
 	}
-	if len(record.Points) > 0 && slices.Contains(s.kinds, diskError) {
-		discoverReads(record, run, elsewhere)
+	if len(record.Points) > 0 && slices.Contains(s.kinds, diskError) && s.differs != inPast {
+		s.discoverReads(record, run, elsewhere)
 	}
 }
 
 // discoverReads adds the points of reads that no setup has yet, the busiest first. Their only
 // states are failed calls: the first read, and one well into a burst.
-func discoverReads(record *crashstate.Setup, run *history.Run, elsewhere map[history.CrashPoint]bool) {
+func (s Setup) discoverReads(record *crashstate.Setup, run *history.Run, elsewhere map[history.CrashPoint]bool) {
 	for _, c := range slices.Backward(run.Reads) {
 		reads, known := 0, elsewhere[c.CrashPoint]
 		for _, p := range record.Points {
@@ -72,7 +80,7 @@ func discoverReads(record *crashstate.Setup, run *history.Run, elsewhere map[his
 				reads++
 			}
 		}
-		point, ok := wayTo(c, run)
+		point, ok := s.wayTo(c, run)
 		if !ok || known || reads == maxReads || len(record.Points) == maxPoints ||
 			c.Stage != history.StageServing && c.Stage != history.StageRecovery {
 			continue

@@ -98,6 +98,9 @@ func (t task) rarity() int {
 
 // rankOf orders the states of a setup. A later occurrence of a call comes a rank after the first.
 func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) int {
+	if s.requests {
+		return s.requestRank(state)
+	}
 	rank := s.faultRank(p, state.Fault)
 	if state.Later {
 		rank++
@@ -146,6 +149,8 @@ func (p *Planner) avoidsStarts() bool {
 func costOf(p *crashstate.Point, s *crashstate.State) time.Duration {
 	const recovery, newRun = 100 * time.Millisecond, slow
 	switch {
+	case p.AtRequest():
+		return 0
 	case p.Stage == history.StageStart:
 		return newRun
 	case s.Early:

@@ -17,11 +17,14 @@ const (
 	crashLane = "crashes"
 	startLane = "start"
 	adminLane = "admin"
+	pastLane  = "earlier"
 )
 
 // Times in a plan.
 const (
 	adminEvery = time.Second
+	// A setup that differs inPast has a crash at this time.
+	pastCrash = 300 * time.Millisecond
 	// While a call waits, the node's other threads can acknowledge what it has not written yet.
 	stallTime = 50 * time.Millisecond
 	// A clean shutdown may take twice as long.

@@ -16,11 +16,10 @@ import (
 // runs each admin operation, and then crashes a node. If clean is set, it also shuts one down
 // cleanly, and crashes one again.
 func (s Setup) recording(clean bool) runspec.Options {
-	var plan []history.PlannedFault
-	at := s.quiet
-	for _, op := range s.admin {
-		plan, at = append(plan, operation(op, at)), at+adminEvery
+	if s.requests {
+		return s.requestRecording()
 	}
+	plan, at := s.trunk(), s.quiet+time.Duration(len(s.admin))*adminEvery
 	faults := []history.PlannedFault{s.anyCrash(0)}
 	if clean && slices.Contains(s.kinds, restart) {
 		const outage = spareTime / 4 // it is not known yet
@@ -39,9 +38,13 @@ func (s Setup) recording(clean bool) runspec.Options {
 // violation, that would hide all others. It is repeated with kills in place of power failures, and
 // if that does not help, the states are left to another setup.
 func (p *Planner) noteRecording(setup Setup, record *crashstate.Setup, r Result) {
+	if setup.requests {
+		setup.noteRequests(record, r)
+		return
+	}
 	repeated := record.Problem != ""
 	record.Recorded, record.Problem = true, ""
-	notePace(record, r.Run)
+	setup.notePace(record, r.Run)
 	switch {
 	case len(r.Run.Points) == 0 && len(r.Run.History) > 0:
 		record.Problem = "the store changed no file in its data directory"
@@ -70,8 +73,12 @@ func (p *Planner) dropHopeless() {
 
 // notePace records how much time and how many file calls a run's first operations took, and the
 // longest time in its main phase without a successful one.
-func notePace(record *crashstate.Setup, run *history.Run) {
-	const enough = 40 // operations, for a crash to have something to lose
+func (s Setup) notePace(record *crashstate.Setup, run *history.Run) {
+	const someOperations = 40 // for a crash to have something to lose
+	enough, longest := someOperations, usualQuiet/2
+	if s.branches() { // they share these, and need 100 for a verdict
+		enough, longest = 2*enough, usualQuiet*4/5
+	}
 	var warmUp, outage history.Duration
 	start, end := store.MainPhase(run)
 	last, count := start, 0
@@ -80,7 +87,7 @@ func notePace(record *crashstate.Setup, run *history.Run) {
 			continue
 		}
 		if count++; count <= enough {
-			warmUp = history.Duration(min(op.Time-start, usualQuiet/2).Round(10 * time.Millisecond))
+			warmUp = history.Duration(min(op.Time-start, longest).Round(10 * time.Millisecond))
 		}
 		outage, last = max(outage, history.Duration(op.Time-last)), op.Time
 	}
@@ -93,7 +100,7 @@ func notePace(record *crashstate.Setup, run *history.Run) {
 			calls += p.Count
 		}
 	}
-	record.WarmUp, record.Outage, record.Calls = warmUp, outage, calls*enough/max(1, count*run.Test.Nodes)
+	record.WarmUp, record.Outage, record.Calls = warmUp, outage, calls*someOperations/max(1, count*run.Test.Nodes)
 }
 
 // longestWait returns the longest time between two crashes of a run. To keep a quorum, each waits

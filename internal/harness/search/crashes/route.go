@@ -13,7 +13,10 @@ import (
 
 // wayTo works out from a run how to reach a point again. It returns false if that takes too many
 // faults.
-func wayTo(c history.PointCount, run *history.Run) (p crashstate.Point, ok bool) {
+func (s Setup) wayTo(c history.PointCount, run *history.Run) (p crashstate.Point, ok bool) {
+	if s.branches() {
+		return branchTo(c, run)
+	}
 	p.CrashPoint = c.CrashPoint
 	start, _ := store.MainPhase(run)
 	// The latest crash before the point, and the latest at a call on the same file.

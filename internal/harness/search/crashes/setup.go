@@ -27,7 +27,16 @@ type Setup struct {
 	roles   []string      // the targets besides one node
 	admin   []history.PlannedFault
 	starts  bool // its first start can be crashed
+
+	requests bool     // its points are the requests between nodes
+	ownNodes []string // those that run the user's own code
 }
+
+// branches reports whether the setup is for a [Brancher].
+func (s Setup) branches() bool { return s.options.Engine == history.Native }
+
+// HasRequests reports whether the setup's points are requests.
+func (s Setup) HasRequests() bool { return s.requests }
 
 // HasPeers reports whether the setup has several nodes.
 func (s Setup) HasPeers() bool { return s.options.Nodes > 1 }
@@ -39,6 +48,7 @@ const (
 	inOptions difference = iota // none
 	inDisk                      // those that depend on directory changes
 	inSize                      // a crash of a node in each role
+	inPast                      // the first crash at rare work, which may replace what an earlier recovery has written
 )
 
 // How long a recording waits for the store's periodic work. The last one waits longer.
@@ -85,6 +95,9 @@ func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]S
 		if changes := changed(base.Set, other.Set); changes != "" {
 			b.add(other, inOptions, changes, usualQuiet)
 		}
+	}
+	if b.setups[0].branches() { // a run on real nodes has many crashes anyway
+		b.add(base, inPast, ", after a crash", usualQuiet)
 	}
 	// Work that waits for a size, such as a flush, then comes after a tenth of the operations.
 	if base.Workload == "values" && o.Set[workloads.MixOption] == "" {

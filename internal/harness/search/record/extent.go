@@ -76,7 +76,9 @@ func (s *Soak) tried() string {
 	}
 	states := s.Enumeration.Counts()
 	of(countTrue(s.Faults), len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
-	of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
+	if len(s.Enumeration.Requests()) == 0 {
+		of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
+	}
 	of(countTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
 	if len(parts) == 0 {
 		return fmt.Sprintf("The runs had %s.", plural.Count(operations, "successful operation"))

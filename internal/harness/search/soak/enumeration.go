@@ -13,13 +13,18 @@ import (
 	"rift/internal/history/crashstate"
 )
 
-// An Enumeration generates the runs of a soak that try each crash state once.
+// An Enumeration generates the runs of a soak that try each crash state once, or each fault at each
+// request of an application.
 type Enumeration struct {
-	series  Series
-	part    part.Part
-	record  *crashstate.Enumeration
-	planner *crashes.Planner
-	weight  int // among the sources
+	series Series
+	part   part.Part
+	record *crashstate.Enumeration
+	weight int  // among the sources
+	leads  bool // its opening runs come before those of the other sources
+
+	planner  *crashes.Planner  // on real nodes
+	brancher *crashes.Brancher // in the simulation
+	groups   map[int]*group    // of its runs in progress, by their numbers
 }
 
 // Setups returns the ways in which the soak runs its store to enumerate crash states. It returns
@@ -34,49 +39,68 @@ func (s Series) Setups() ([]crashes.Setup, error) {
 			return nil, err
 		}
 	}
-	return crashes.Setups(o, s.Workloads, s.Cluster, s.OnlyStates)
+	setups, err := crashes.Setups(o, s.Workloads, s.Cluster, s.OnlyStates)
+	if len(setups) > 0 || err != nil || s.OnlyStates {
+		return setups, err
+	}
+	return crashes.RequestSetups(o, s.Workloads)
 }
 
 // Enumeration returns the enumeration that continues a record. The parts of a soak take turns at
 // its setups.
 func (s Series) Enumeration(states *crashstate.Enumeration, p part.Part) (*Enumeration, error) {
 	setups, err := s.Setups()
-	weight, number := aloneStatesWeight, 0
-	if slices.ContainsFunc(setups, crashes.Setup.HasPeers) {
-		weight = clusterStatesWeight
+	e := &Enumeration{series: s, part: p, record: states, weight: aloneStatesWeight, groups: make(map[int]*group)}
+	if e.leads = slices.ContainsFunc(setups, crashes.Setup.HasRequests); !e.leads && slices.ContainsFunc(setups, crashes.Setup.HasPeers) {
+		e.weight = clusterStatesWeight
 	}
+	number := 0
 	setups = slices.DeleteFunc(setups, func(crashes.Setup) bool { number++; return !p.Has(number) })
-	return &Enumeration{series: s, part: p, record: states, planner: crashes.NewPlanner(setups, states), weight: weight}, err
+	if s.Cluster == history.Simulated {
+		e.brancher = crashes.NewBrancher(setups, states, s.Options.Seed)
+	} else {
+		e.planner = crashes.NewPlanner(setups, states)
+	}
+	return e, err
 }
 
-// available reports whether the enumeration can start a run now.
-func (e *Enumeration) available() bool { return e != nil && !e.running() && !e.planner.Finished() }
+// available reports whether the enumeration can start a run now. On real nodes it has one at a
+// time, since its result decides what the next one tries.
+func (e *Enumeration) available() bool {
+	if e != nil && e.brancher != nil {
+		return e.brancher.Ready()
+	}
+	return e != nil && !e.planner.Running() && !e.planner.Finished()
+}
 
 // only reports whether the soak has no other runs.
 func (e *Enumeration) only() bool { return e != nil && e.series.OnlyStates }
 
-// running reports whether a run of the enumeration is in progress. There is at most one, since its
-// result decides what the next one tries.
-func (e *Enumeration) running() bool { return e != nil && e.planner.Running() }
-
 // narrowing reports whether the enumeration is looking for the state behind a violation.
-func (e *Enumeration) narrowing() bool { return e != nil && e.planner.Narrowing() }
+func (e *Enumeration) narrowing() bool { return e != nil && e.planner != nil && e.planner.Narrowing() }
 
-// blocks reports whether a soak that only enumerates must wait for its run in progress.
-func (e *Enumeration) blocks() bool { return e.running() && e.series.OnlyStates }
+// blocks reports whether a soak that only enumerates must wait for its runs in progress.
+func (e *Enumeration) blocks() bool { return e.only() && !e.available() }
 
 // exhausted reports whether a soak that only enumerates has nothing left to do.
 func (e *Enumeration) exhausted() bool {
-	return e != nil && e.series.OnlyStates && e.planner.Finished()
+	if e.only() && e.brancher != nil {
+		return e.brancher.Finished()
+	}
+	return e.only() && e.planner.Finished()
 }
 
-// next returns the next run, which has a number in the soak.
-func (e *Enumeration) next(number int) (Run, error) {
-	next, _ := e.planner.Next()
-	e.record.Latest = number
-	o := next.Options
-	o.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.part.Number(e.record.Runs))).Uint32())
-	run, err := e.series.describe(o)
+// next returns the next run, which has a number in a soak with some runs.
+func (e *Enumeration) next(number int, runs []record.Run) (Run, error) {
+	var next crashes.Run
+	if e.record.Latest = number; e.brancher != nil {
+		g := &group{branches: e.brancher.Next(), confirmed: confirmedFailures(runs)}
+		e.groups[number], next.Options = g, g.branches[0].Options
+	} else {
+		next, _ = e.planner.Next()
+		next.Options.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.part.Number(e.record.Runs))).Uint32())
+	}
+	run, err := e.series.describe(next.Options)
 	if err != nil {
 		return Run{}, fmt.Errorf("plan a run for crash states: %w", err)
 	}
@@ -84,23 +108,38 @@ func (e *Enumeration) next(number int) (Run, error) {
 	return run, nil
 }
 
+// groupOf returns the branches of a run in progress, or nil if it has none.
+func (e *Enumeration) groupOf(number int) *group {
+	if e == nil {
+		return nil
+	}
+	return e.groups[number]
+}
+
 // learn records the outcome of a run, if it belongs to the enumeration. loaded is its directory.
-func (e *Enumeration) learn(run *record.Run, loaded *history.Run) {
-	if !e.running() || cmp.Or(e.record.Latest, run.Number) != run.Number {
+func (s *Soak) learn(run *record.Run, loaded *history.Run) {
+	e, g := s.Enumeration, s.Enumeration.groupOf(run.Number)
+	if g == nil && (e == nil || e.planner == nil || !e.planner.Running() || cmp.Or(e.record.Latest, run.Number) != run.Number) {
 		return
 	}
 	e.record.Took += run.Took
 	result := crashes.Result{Number: run.Number, Run: loaded, Reason: run.Reason, Failure: run.Alike}
 	switch run.Outcome {
-	case record.OutcomeInterrupted:
-		e.planner.Interrupt()
-		return
 	case record.OutcomeValid:
 		result.Verdict = checker.Valid
 	case record.OutcomeInvalid:
 		result.Verdict = checker.Invalid
 	}
 	tried := e.record.Counts().Tried()
-	e.planner.Learn(result)
+	switch {
+	case g != nil:
+		delete(e.groups, run.Number)
+		e.record.Runs++
+		s.learnGroup(g, run, result)
+	case run.Outcome == record.OutcomeInterrupted:
+		e.planner.Interrupt()
+	default:
+		e.planner.Learn(result)
+	}
 	run.Discovered += max(0, e.record.Counts().Tried()-tried)
 }

@@ -34,7 +34,7 @@ func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
 	if dir == "" {
 		dir = s.find(run)
 	}
-	defer func() { s.Enumeration.learn(run, loaded) }()
+	defer func() { s.learn(run, loaded) }()
 	stopped := e.err != nil && e.stopped != nil
 	switch {
 	case stopped:
@@ -59,6 +59,9 @@ func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
 	}
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
 	run.Cost = history.Duration(trial.Cost(loaded))
+	if len(loaded.Plan.Faults) > 0 && run.Source == statesSource { // one of its branches
+		run.Faults = runspec.FaultKinds(loaded.Plan.Faults)
+	}
 	defer func() {
 		if run.Outcome != record.OutcomeInterrupted || !errors.Is(e.stopped, errTimeUp) { // or it may be discarded
 			s.addReach(run, loaded)

@@ -46,6 +46,11 @@ func (s *Soak) addReach(entry *record.Run, run *history.Run) {
 			s.Record.AddFault(kind, false)
 		}
 	}
+	s.addFaults(run)
+}
+
+// addFaults adds the kinds of fault that have taken effect in a run to the record.
+func (s *Soak) addFaults(run *history.Run) {
 	for _, e := range run.Evidence {
 		if e.Step == history.StepInject && e.Proven {
 			s.Record.AddFault(e.Kind, true)

@@ -12,7 +12,7 @@ import (
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
-const Generation = 6
+const Generation = 7
 
 // Series generates the runs of a soak or a search.
 type Series struct {

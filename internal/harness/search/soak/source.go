@@ -63,10 +63,14 @@ func (s Series) runOf(st pick.Style, n int) (Run, error) {
 
 // sources returns those that can start a run now.
 func (s *Soak) sources() []Source {
-	if s.Enumeration.available() {
-		return append(slices.Clone(s.Sources), Source{Name: statesSource, Weight: s.Enumeration.weight, Opening: 1})
+	switch e := s.Enumeration; {
+	case !e.available():
+		return s.Sources
+	case e.leads: // its recording, and the first faults at its requests
+		return append([]Source{{Name: statesSource, Weight: e.weight, Opening: 3}}, s.Sources...)
+	default:
+		return append(slices.Clone(s.Sources), Source{Name: statesSource, Weight: e.weight, Opening: 1})
 	}
-	return s.Sources
 }
 
 // opening reports whether some of the soak's opening runs have yet to begin.
@@ -89,7 +93,7 @@ func (s *Soak) next(number int) (run Run, err error) {
 		from = schedule(s.sources(), s.Record.Runs)
 	}
 	if from.Name == statesSource {
-		run, err = s.Enumeration.next(number)
+		run, err = s.Enumeration.next(number, s.Record.Runs)
 	} else {
 		run, err = s.draw(from)
 	}

@@ -88,9 +88,13 @@ func (s *Soak) runAll(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
+			run := s.Pool.Run
+			if g := s.Enumeration.groupOf(number); g != nil {
+				run = func(ctx context.Context, t trial.Trial) (trial.Outcome, error) { return g.run(ctx, s.Pool, t) }
+			}
 			busy++
 			start(s.mustFinish(s.run(number)), func(ctx context.Context) exit {
-				made, err := s.Pool.Run(ctx, t)
+				made, err := run(ctx, t)
 				return exit{number: number, made: made, err: err}
 			})
 			continue

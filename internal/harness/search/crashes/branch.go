@@ -1,0 +1,157 @@
+package crashes
+
+import (
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/history/crashstate"
+	"rift/nemesis"
+	"rift/reports/store"
+)
+
+// Times in the plan of a branch.
+const (
+	// lead is how long before its point a branch leaves the recording.
+	lead = time.Millisecond
+	// branchTime limits the load after the recording's. A branch ends as soon as it has a verdict.
+	branchTime = 2 * time.Minute
+	// maxRepeat limits how long a store runs after a crash in rare work, so that it does that again.
+	maxRepeat = 3 * time.Second
+)
+
+// maxCause limits the faults that lead to a point.
+const maxCause = 3
+
+// branchTo works out from a simulated run how to reach a point again: with the same faults until
+// then. It returns false if those are too many.
+func branchTo(c history.PointCount, run *history.Run) (p crashstate.Point, ok bool) {
+	start, _ := store.MainPhase(run)
+	p.CrashPoint, p.Since = c.CrashPoint, history.Duration(max(0, c.First-start))
+	p.Wait, p.At = p.Since, max(1, p.Since-history.Duration(lead))
+	for _, e := range inOrder(run.Evidence) {
+		at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault })
+		if e.Step != history.StepInject || e.Time > c.First || at < 0 {
+			continue
+		}
+		switch f := run.Plan.Faults[at]; {
+		case f.Lane == startLane:
+			return p, false
+		case f.Lane == crashLane:
+			f.ID, f.Seed = 0, 0
+			p.Cause = append(p.Cause, f)
+			p.At, p.Wait = p.Cause[0].At, history.Duration(c.First-e.Time)
+		}
+	}
+	return p, len(p.Cause) <= maxCause
+}
+
+// hasShortcut reports whether a point is first tried after the warm-up, rather than where it was
+// found. The store then has less data to check. A state that misses it there becomes Early.
+func hasShortcut(p *crashstate.Point) bool {
+	if p.AtRequest() {
+		return true
+	}
+	return p.Stage != history.StageServing && len(p.Cause) > 0 && !slices.ContainsFunc(p.Cause, func(f history.PlannedFault) bool { return !f.Trigger.Anyway })
+}
+
+// leavesAt returns the time of the main phase at which the task's branch leaves the recording.
+func (t task) leavesAt() history.Duration {
+	if t.point.Steady || t.point.At == 0 || hasShortcut(t.point) && !t.state.Early {
+		return t.record.WarmUp
+	}
+	return t.point.At
+}
+
+// branch returns the run for a task.
+func (s Setup) branch(t task) Branch {
+	at := t.leavesAt()
+	plan := slices.DeleteFunc(s.trunk(), func(f history.PlannedFault) bool { return f.At >= at })
+	faults, own := s.branchFaults(t)
+	if t.atStart() {
+		plan = nil
+	}
+	b := Branch{key: t.key(), fault: len(plan) + own + 1}
+	for _, f := range faults {
+		if !f.Trigger.AtStart() {
+			f.At += at
+		}
+		plan = append(plan, f)
+	}
+	b.Options = s.with(plan, s.quiet+branchTime)
+	return b
+}
+
+// branchFaults returns the faults of a task, with times from its branch, and which is at its point.
+func (s Setup) branchFaults(t task) (faults []history.PlannedFault, own int) {
+	if s.requests {
+		return []history.PlannedFault{s.atRequest(t.point, t.state.Fault)}, 0
+	}
+	point, state, outage := *t.point, *t.state, s.outage(t.record)
+	point.Cause = slices.Clone(point.Cause)
+	for i := range point.Cause {
+		point.Cause[i].At = max(0, point.Cause[i].At-point.At)
+	}
+	switch shortcut := hasShortcut(&point) && !state.Early; {
+	case shortcut:
+		point.Cause = nil
+	case point.Stage == history.StageShutdown && len(point.Cause) > 0:
+		faults = point.Cause[:len(point.Cause)-1] // faultsFor adds the restart
+	}
+	state.Early = false
+	rest, own := s.faultsFor(task{point: &point, state: &state}, outage)
+	faults, own = append(slices.Clip(faults), rest...), own+len(faults)
+	for i := 1; i < len(faults); i++ {
+		faults[i].At = max(faults[i].At, faults[i-1].At)
+	}
+	if again, ok := s.secondCrash(t, outage); ok {
+		again.At += faults[len(faults)-1].At
+		faults = append(faults, again)
+	}
+	return faults, own
+}
+
+// secondCrash returns the crash that follows the recovery from a state, if it needs one. It shows
+// what that recovery has left unsynced or unrepaired.
+func (s Setup) secondCrash(t task, outage time.Duration) (f history.PlannedFault, ok bool) {
+	state, whole := t.state, t.state.Fault == s.crash() || t.state.Kind == kill
+	switch f = s.anyCrash(outage); {
+	case t.atStart():
+		return s.lastCrash(t.record), true
+	case state.Kind == diskError: // it has one already
+		return f, false
+	case whole && !state.Later && !t.point.Steady && t.point.Stage == history.StageServing:
+		f.At = min(t.point.Wait, history.Duration(maxRepeat)) // the work may meet its own remains
+	}
+	return f, state.Fault != s.crash() || !state.Later
+}
+
+// spentOn returns what a simulated run counts for in the turns of the setups: its length after it
+// has left the recording, on all nodes.
+func (s Setup) spentOn(run *history.Run) time.Duration {
+	start, _ := store.MainPhase(run)
+	if at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.Lane == crashLane }); at >= 0 {
+		start += time.Duration(run.Plan.Faults[at].At)
+	}
+	return max(time.Second/4, run.Length()-start) * time.Duration(s.options.Nodes)
+}
+
+// trunk returns the faults of a recording before its crashes.
+func (s Setup) trunk() (plan []history.PlannedFault) {
+	if s.differs == inPast {
+		plan = append(plan, history.PlannedFault{
+			Lane: pastLane, Kind: s.crash().Kind, Target: nemesis.One, At: history.Duration(pastCrash), For: s.downTime(),
+			Args: s.planned(s.crash(), nil).Args,
+		})
+	}
+	for i, op := range s.admin {
+		plan = append(plan, operation(op, s.quiet+time.Duration(i)*adminEvery))
+	}
+	return plan
+}
+
+// afterPastCrash reports whether a run has first passed a point after the crash of its trunk.
+func afterPastCrash(c history.PointCount, run *history.Run) bool {
+	start, _ := store.MainPhase(run)
+	return c.First > start+pastCrash
+}
