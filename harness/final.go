@@ -61,7 +61,7 @@ func (r *run) finalReads(ctx context.Context) (note string) {
 	if r.Test.Recovery > 0 {
 		defer sched.Start(final, func(ctx context.Context) { r.watchOutages(ctx) })()
 	}
-	r.driver.drive(final, r.Final(r.driver.keys.list), FinalWorkers(r.Test))
+	r.driver.drive(final, r.Final(r.sample.of(r.driver.keys.list)), FinalWorkers(r.Test))
 	if final.Err() != nil && ctx.Err() == nil {
 		return fmt.Sprintf("no final read succeeded for %s", finalIdle)
 	}

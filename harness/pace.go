@@ -80,7 +80,7 @@ func (r *run) driveAfterFaults(ctx context.Context) {
 // for a verdict. It is also when nothing succeeds because a node is down, and no fault that is left
 // would restart it.
 func (r *run) optionalOver() func() bool {
-	const since, inAll = 30, 120
+	const since, inAll = 24, 120
 	var enough atomic.Int64
 	return func() bool {
 		if !r.faults.HasOptional() {

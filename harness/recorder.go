@@ -38,6 +38,7 @@ type Recorder struct {
 	index int
 	line  []byte
 	last  history.Op // the latest invocation of a client
+	ok    int64      // events of that type
 
 	stop    chan struct{}
 	stopped chan struct{}
@@ -98,12 +99,22 @@ func (r *Recorder) Append(op history.Op) history.Op {
 	if op.Type == history.Invoke && !op.Nemesis() {
 		r.last = op
 	}
+	if op.Type == history.OK {
+		r.ok++
+	}
 	r.line = append(op.AppendJSON(r.line[:0]), '\n')
 	r.history.write(r.line)
 	if r.tap != nil {
 		r.tap(op)
 	}
 	return op
+}
+
+// Acknowledged returns how many operations have succeeded.
+func (r *Recorder) Acknowledged() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.ok
 }
 
 // lastInvoked returns the latest invocation of a client; the zero Op before the first.

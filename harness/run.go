@@ -70,6 +70,7 @@ type run struct {
 	loaded    time.Duration // when the main phase's load began
 	left      gen.Generator // the operations left after the main phase
 	backups   backups
+	sample    *keySample // nil on real nodes
 	scripts   []script.Script
 	recovered bool // the system served again after the faults
 

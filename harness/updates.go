@@ -20,6 +20,10 @@ type Updates interface {
 
 // load completes the spec after the set-up.
 func (r *run) load(ctx context.Context) error {
+	if r.Updates != nil || r.Test.Brief.Sampled {
+		r.sample = &keySample{picked: make(map[string]bool), applies: r.Test.Brief.Sampled}
+		r.record.Tap(r.sample.note)
+	}
 	if r.Updates == nil {
 		return nil
 	}
@@ -52,6 +56,7 @@ func (r *run) runFaults(ctx context.Context, failed func()) error {
 			if change.Branch != nil {
 				r.faults.SetBranch(change.Branch)
 			}
+			r.sample.applies = r.sample.applies || change.Sampled
 			later = follow(change.Faults)
 		}
 		sched.Join(ctx, done)

@@ -12,10 +12,22 @@ type Branch struct {
 	Seed int64    `json:"seed"`
 }
 
+// Brief says what one of many similar runs may leave out.
+type Brief struct {
+	// Sampled means that the final reads cover only the keys that were used just before a fault, and
+	// a few others.
+	Sampled bool `json:"sampled,omitempty"`
+	// PowerFailure, unless it is 0, is the number of one of a single node's power failures, from 1.
+	// The run ends there if that leaves one of the Known states; see [Simulation.CrashState].
+	PowerFailure int      `json:"power_failure,omitempty"`
+	Known        []string `json:"known,omitempty"`
+}
+
 // A Change is what the harness of a simulation learns in the middle of its main phase.
 type Change struct {
-	Branch *Branch        `json:"branch,omitempty"` // applies from now on
-	Faults []PlannedFault `json:"faults,omitempty"` // with their times counted from now
+	Branch  *Branch        `json:"branch,omitempty"`  // applies from now on
+	Faults  []PlannedFault `json:"faults,omitempty"`  // with their times counted from now
+	Sampled bool           `json:"sampled,omitempty"` // as in [Brief]
 }
 
 // Rand is like the function [Rand], but the stream switches to the branch's seed when now reaches

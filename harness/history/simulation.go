@@ -33,6 +33,10 @@ type Simulation struct {
 	// run left those with which it can share a snapshot.
 	SetUpWork  Duration `json:"set_up_work,omitempty"`
 	SharedWork Duration `json:"shared_work,omitempty"`
+	// CrashState is a digest of the disk and the acknowledged operations after the power failure of
+	// a [Brief] run. KnownState means that it was known, so that the run ended there.
+	CrashState string `json:"crash_state,omitempty"`
+	KnownState bool   `json:"known_state,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`

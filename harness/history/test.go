@@ -107,6 +107,8 @@ type Test struct {
 	Seed     int64  `json:"seed"`
 	// in a simulation, from when on another seed applies; such runs are not stored
 	Branch *Branch `json:"branch,omitempty"`
+	// what a simulated branch leaves out; such runs are not stored
+	Brief Brief `json:"brief,omitzero"`
 	// the command line that reproduces the run
 	Command string `json:"command,omitempty"`
 	// the command line that replays the faults as they ran, on the same nodes

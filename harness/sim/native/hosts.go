@@ -3,6 +3,7 @@
 package native
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ func Fail(err error) { _, _ = reportFailure.Call(context.Background(), world, er
 type hosts struct {
 	host.Exits
 
+	record    *harness.Recorder
 	addresses map[string]netip.Addr
 	disks     map[string]remote.Ref[*lossyfs.FS]
 }
@@ -88,7 +90,7 @@ func (h *hosts) Relaunch(ctx context.Context, node string, l harness.Launch) err
 
 // Start starts a node that is down.
 func (h *hosts) Start(ctx context.Context, node string) error {
-	if err := startNode.do(ctx, node, none{}); err != nil {
+	if err := cmp.Or(noteRestart.do(ctx, node, h.record.Acknowledged()), startNode.do(ctx, node, none{})); err != nil {
 		return fmt.Errorf("start %s: %w", node, err)
 	}
 	return nil
@@ -140,6 +142,7 @@ func (h *hosts) Hang(node string) string { return describeHang.get(node, none{})
 // Attach makes the runner's faults act on the simulated machines.
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
 	simulated := &cluster{Cluster: c}
+	h.record = record
 	faults.Cluster, faults.New = simulated, simulated.NewFault
 	_, _ = setOrigin.Call(context.Background(), world, record.Now()) // it cannot fail
 }

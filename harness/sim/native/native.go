@@ -42,6 +42,8 @@ type Job struct {
 	Input   []byte
 	// Updates are what the harness learns later, through [AwaitUpdate].
 	Updates []Update
+	// Brief may end the run early. Like the updates, it does not keep runs from sharing a snapshot.
+	Brief history.Brief
 
 	// Binds lists files and directories that programs need at other paths than this machine has
 	// them, or in its temporary directories, which they do not see otherwise.
@@ -102,6 +104,8 @@ type Outcome struct {
 	Work       time.Duration     // likewise
 	SetUpWork  time.Duration     // likewise
 	SharedWork time.Duration     // likewise
+	CrashState string            // see history.Simulation
+	KnownState bool              // likewise
 	Restored   bool              // it has begun at a snapshot
 	Files      Files             // of this machine, as far as the run has used them
 	Stopped    bool              // as Job.Stop has asked

@@ -18,6 +18,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim/internal/kernel"
+	"rift/harness/sim/internal/link"
 	"rift/internal/host/userns"
 )
 
@@ -166,4 +167,10 @@ func Able(ctx context.Context) error {
 		return unavailable(err.Error(), last.Errno)
 	}
 	return err
+}
+
+// Calm reports whether a seed gives some nodes one processor each, holds no threads, loses no
+// packets, and has no bad disk. About one in nine does.
+func Calm(seed int64, nodes int) bool {
+	return kernel.Calm(seed) && link.RandomConditions(seed, nodes).Calm()
 }

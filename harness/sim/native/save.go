@@ -4,6 +4,7 @@ package native
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -94,16 +95,11 @@ func copyFile(from, to string, mode fs.FileMode) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
-	for start, end := int64(0), int64(0); err == nil; {
-		if start, err = in.Seek(end, unix.SEEK_DATA); errors.Is(err, unix.ENXIO) {
-			size, err := in.Seek(0, io.SeekEnd)
-			return errors.Join(err, out.Truncate(size))
-		}
-		if end, err = in.Seek(start, unix.SEEK_HOLE); err == nil {
-			_, err = io.Copy(io.NewOffsetWriter(out, start), io.NewSectionReader(in, start, end-start))
-		}
-	}
-	return err
+	size, err := eachExtent(in, func(start, end int64) error {
+		_, err := io.Copy(io.NewOffsetWriter(out, start), io.NewSectionReader(in, start, end-start))
+		return err
+	})
+	return cmp.Or(err, out.Truncate(size))
 }
 
 // dump saves each node's data, its core files and the last calls of its threads.

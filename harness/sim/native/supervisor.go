@@ -163,13 +163,15 @@ func (s *supervisor) run() error {
 	s.harness.OnExit = func() { exited = true }
 	err := s.runWorld(func() bool {
 		s.outcome.Stopped = s.Stop != nil && s.world.Now()-s.origin >= s.Stop.At
-		return exited || s.outcome.Stopped
+		return exited || s.outcome.Stopped || s.outcome.KnownState
 	})
 	switch {
 	case errors.As(err, new(unsavedError)):
 		return err
 	case err != nil:
 		return fmt.Errorf("the simulation stopped after %s: %w", (s.world.Now() - s.origin).Round(time.Millisecond), err)
+	case s.outcome.KnownState:
+		return nil
 	case s.outcome.Stopped:
 		return s.dump()
 	case s.failed != nil && len(s.world.Refused()) > 0:

@@ -32,11 +32,17 @@ func (*Snapshots) Run(context.Context, Job, bool, func(time.Duration), io.Writer
 // Distrust does nothing on this platform.
 func (*Snapshots) Distrust(string, io.Writer) {}
 
+// Restores returns 0 on this platform.
+func (*Snapshots) Restores() int { return 0 }
+
 // Close does nothing on this platform.
 func (*Snapshots) Close() {}
 
 // AwaitUpdate is never called here.
 func AwaitUpdate(context.Context, int) ([]byte, error) { return nil, ErrUnavailable }
+
+// Calm is true on this platform, where no seed runs.
+func Calm(int64, int) bool { return true }
 
 // Able fails on this platform.
 func Able(context.Context) error { return errPlatform }

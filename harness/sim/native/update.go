@@ -103,9 +103,10 @@ type unsavedError struct{ error }
 // An order tells a supervisor that has a new snapshot, or has been rewound to one, how to continue.
 type order struct {
 	Rewound bool
-	Dir     string   // replaces the job's
-	Updates []Update // likewise
-	Memory  int64    // replaces the attempt's
+	Dir     string        // replaces the job's
+	Updates []Update      // likewise
+	Brief   history.Brief // likewise
+	Memory  int64         // replaces the attempt's
 }
 
 // save saves the world before the next update, if the attempt wants that. It replaces an earlier
@@ -137,7 +138,7 @@ func (s *supervisor) save() error {
 	if err := cmp.Or(s.reports.Encode(report{Saved: &here}), s.orders.Decode(&o)); err != nil {
 		return err
 	}
-	s.Dir, s.Updates, s.Memory = o.Dir, inOrder(o.Updates, s.readyAt), o.Memory
+	s.Dir, s.Updates, s.Brief, s.Memory = o.Dir, inOrder(o.Updates, s.readyAt), o.Brief, o.Memory
 	s.outcome.Restored = s.outcome.Restored || o.Rewound
 	return s.world.Continue(o.Rewound)
 }

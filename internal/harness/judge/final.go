@@ -19,7 +19,11 @@ func finalReads(r *history.Run, w workloads.Workload) (checker.FinalReads, bool)
 	}
 	c, t := checker.FinalReads{Start: r.Phases[i].Start, Damaged: checker.DamagedNodes(r.Plan, r.Evidence)}, r.Test
 	params := workloads.Params{Seed: t.Seed, Nodes: t.Nodes, Concurrency: t.Concurrency, Options: t.Options, Without: t.Without}
-	g := w.Final(params, keysOf(r.History), harness.FinalWorkers(t))
+	h := r.History
+	if t.Brief.Sampled { // it has picked its own keys
+		h = slices.DeleteFunc(slices.Clone(h), func(op history.Op) bool { return op.Time < c.Start })
+	}
+	g := w.Final(params, keysOf(h), harness.FinalWorkers(t))
 
 	// Let one worker take all reads. If a worker on another node still gets one, every node is
 	// read.

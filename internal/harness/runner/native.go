@@ -48,7 +48,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		return fmt.Sprintf("simulated %s; the main phase takes %s", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
-	j.Secret = secrets != nil
+	j.Secret, j.Brief = secrets != nil, s.Test.Brief
 	out, failed := r.runJob(ctx, j, func(now time.Duration) { live.Change(func() { simulated = now }) })
 	live.End()
 	if secrets != nil {
@@ -62,6 +62,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused,
 				Features: out.Features, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
 				Work: history.Duration(out.Work), SetUpWork: history.Duration(out.SetUpWork), SharedWork: history.Duration(out.SharedWork),
+				CrashState: out.CrashState, KnownState: out.KnownState,
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)

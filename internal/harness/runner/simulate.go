@@ -172,13 +172,13 @@ func (r Runner) prepareSimulation(ctx context.Context, s runspec.Spec) error {
 }
 
 // Try runs and checks a simulated test without keeping it. The directory of world must come from
-// [ScratchDir].
+// [ScratchDir]. A run that ends at a known crash state gets an empty report.
 func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checker.Report, error) {
 	if err := r.prepareSimulation(ctx, s); err != nil {
 		return checker.Report{}, err
 	}
 	s.Test.Cluster = history.Simulated
-	if _, err := r.simulateIn(ctx, s, world); err != nil {
+	if out, err := r.simulateIn(ctx, s, world); err != nil || out.KnownState {
 		return checker.Report{}, err
 	}
 	run, err := history.Load(world.Dir)

@@ -26,7 +26,7 @@ func WithSameBoot(seed int64, n int) int64 { return seed + int64(n)<<32 }
 
 // WithLoad returns a test with those fields of another that matter only after the set-up.
 func WithLoad(t, of history.Test) history.Test {
-	t.Seed, t.Branch, t.Time, t.Liveness = of.Seed, of.Branch, of.Time, of.Liveness
+	t.Seed, t.Branch, t.Brief, t.Time, t.Liveness = of.Seed, of.Branch, of.Brief, of.Time, of.Liveness
 	t.Concurrency, t.Rate, t.Clump, t.Ops = of.Concurrency, of.Rate, of.Clump, of.Ops
 	t.Nemesis, t.Swarm, t.Pace, t.Plan, t.KnownPoints = of.Nemesis, of.Swarm, of.Pace, of.Plan, of.KnownPoints
 	return t
@@ -43,14 +43,15 @@ type Remainder struct {
 // then a [history.Change] for a branch, and one for the faults of the plan's last lane.
 func (g Guest) Split() (boot Guest, updates []native.Update) {
 	if slices.ContainsFunc(g.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.AtStart() }) {
-		return g, nil // it has a boot of its own
+		g.Test.Brief = history.Brief{Sampled: g.Test.Brief.Sampled} // the rest is for the supervisor
+		return g, nil                                               // it has a boot of its own
 	}
 	boot = g
 	boot.Partial, boot.Plan = true, history.Plan{Faults: bootFaults(g.Plan.Faults)}
 	boot.Test = WithLoad(g.Test, history.Test{Seed: BootSeed(g.Test.Seed)})
 	load := Remainder{WithLoad(history.Test{}, g.Test), g.Test.Ops != nil, g.Plan}
 	var late []history.PlannedFault
-	if load.Test.Branch = nil; g.Test.Plan != "" {
+	if load.Test.Branch, load.Test.Brief = nil, (history.Brief{}); g.Test.Plan != "" {
 		load.Test.Plan = "written" // the harness needs only its faults
 		load.Plan.Faults, late = splitLastLane(g.Plan.Faults)
 	}
@@ -66,7 +67,7 @@ func (g Guest) Split() (boot Guest, updates []native.Update) {
 		for i := range late {
 			late[i].At -= first
 		}
-		updates = append(updates, native.Update{After: time.Duration(first), Input: encode(history.Change{Faults: late})})
+		updates = append(updates, native.Update{After: time.Duration(first), Input: encode(history.Change{Faults: late, Sampled: g.Test.Brief.Sampled})})
 	}
 	return boot, updates
 }

@@ -8,9 +8,10 @@ import (
 
 // The CPU time that a simulated run typically takes, apart from [history.Simulation.Work].
 const (
-	runCost   = 150 * time.Millisecond // to start and check it
-	eventCost = 50 * time.Microsecond  // to record and check an event of its history
-	wasmCost  = 500 * time.Microsecond // for each event, on WebAssembly nodes
+	runCost     = 150 * time.Millisecond // to start and check it
+	restoreCost = 40 * time.Millisecond  // likewise, from a snapshot
+	eventCost   = 50 * time.Microsecond  // to record and check an event of its history
+	wasmCost    = 500 * time.Microsecond // for each event, on WebAssembly nodes
 )
 
 // Cost returns what a run has taken: its length on real nodes, and an estimate of its CPU time in
@@ -24,6 +25,14 @@ func Cost(run *history.Run) time.Duration {
 		return runCost + events*wasmCost
 	}
 	return runCost + events*eventCost + time.Duration(run.Simulation.Work)
+}
+
+// SharedCost returns the part of a run's [Cost] that a snapshot before its last update spares.
+func SharedCost(run *history.Run) time.Duration {
+	if run.Simulation.SharedWork == 0 {
+		return 0
+	}
+	return runCost - restoreCost + time.Duration(run.Simulation.SharedWork)
 }
 
 // Spent returns the [Cost] of the trials that have run through this pool. It leaves out those of

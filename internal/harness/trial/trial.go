@@ -70,7 +70,7 @@ type Outcome = judge.Outcome
 func (t Trial) Spec() (runspec.Spec, error) {
 	t.Test.SystemFile = cmp.Or(t.Build.SystemFile, t.Test.SystemFile)
 	s, err := runspec.FromTest(t.Test, t.Build.Program)
-	s.Origin, s.Recorded, s.Test.Branch = t.Build.Origin, t.Faults, t.Test.Branch
+	s.Origin, s.Recorded, s.Test.Branch, s.Test.Brief = t.Build.Origin, t.Faults, t.Test.Branch, t.Test.Brief
 	return s, err
 }
 

@@ -109,7 +109,8 @@ type State struct {
 	Narrowing bool `json:"narrowing,omitempty"`
 	// Retry means that it is Suspect, and is tried again since another state has taken the blame.
 	Retry bool `json:"retry,omitempty"`
-	// Story says what each fault of its run did, if it is Invalid.
+	// Story says what each fault of its run did, if it is Invalid. For a branch that is Unknown,
+	// it has the reason.
 	Story []string `json:"story,omitempty"`
 }
 

@@ -50,6 +50,7 @@ type Machine struct {
 	trapped       *FunctionTrap // the last one that has caught a thread, until that continues
 	holding
 
+	outages int // so far
 	outage
 	ports
 	names         map[socketName]*socket

@@ -24,6 +24,7 @@ type missedPacket struct {
 // connection when something arrives on it.
 func (m *Machine) PowerOff() {
 	m.off = true
+	m.outages++
 	for _, s := range m.streams {
 		s.reset = true
 	}
@@ -32,6 +33,9 @@ func (m *Machine) PowerOff() {
 		s.reset = true
 	}
 }
+
+// Outages returns how often the machine has lost its power.
+func (m *Machine) Outages() int { return m.outages }
 
 // powerOn ends an outage. TCP sends each packet that was missed again, and has backed off the more
 // the longer it has tried.

@@ -122,7 +122,7 @@ func New(c Config) (*World, error) {
 		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
 	w.temper = temper{switches: []float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
-	w.temper.processors, w.temper.holds = pickHolds(c.Rand("sim/holds"), c.Holds)
+	w.temper.processors, w.temper.holds = pickHolds(c.Rand(holdsStream), c.Holds)
 	if !(history.Test{Holds: c.Holds}).NamesHolds() {
 		w.Holds = nil // from here on, it lists only places
 	}
@@ -134,6 +134,14 @@ func New(c Config) (*World, error) {
 	w.procDevice = proc.Dev
 	return w, errors.Join(err, w.ids.open(), prepareTracer(), w.startWatchdog())
 }
+
+// Calm reports whether a seed picks one processor and no holds.
+func Calm(seed int64) bool {
+	processors, holds := pickHolds(history.Rand(seed, holdsStream), nil)
+	return processors == 1 && holds == holdStyle{}
+}
+
+const holdsStream = "sim/holds"
 
 // Context returns a context in which package sched uses the world's time.
 func (w *World) Context() context.Context { return sched.With(context.Background(), w) }

@@ -3,6 +3,7 @@ package link
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"rift/harness/history"
@@ -42,6 +43,9 @@ func RandomConditions(seed int64, nodes int) Conditions {
 	}
 	return c
 }
+
+// Calm reports whether no segment is lost, and no disk is bad.
+func (c Conditions) Calm() bool { return c.Loss == 0 && slices.Max(c.Syncs) <= maxSync }
 
 // RandomTime returns a time in a range, uniform on a logarithmic scale.
 func RandomTime(r *rand.Rand, low, high time.Duration) time.Duration {

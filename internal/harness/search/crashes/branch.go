@@ -72,6 +72,15 @@ func (s Setup) branch(t task) Branch {
 		plan = nil
 	}
 	b := Branch{key: t.key(), fault: len(plan) + own + 1}
+	b.Brief.Sampled = !s.risksOldData(t)
+	b.class = stateClass{s.Name, b.Brief.Sampled, own < len(faults)-1}
+	if s.options.Nodes == 1 && t.state.Kind == power {
+		for _, f := range slices.Concat(plan, faults[:own+1]) {
+			if f.Kind == power {
+				b.Brief.PowerFailure++
+			}
+		}
+	}
 	for _, f := range faults {
 		if !f.Trigger.AtStart() {
 			f.At += at
@@ -80,6 +89,17 @@ func (s Setup) branch(t task) Branch {
 	}
 	b.Options = s.with(plan, s.quiet+branchTime)
 	return b
+}
+
+// inRareWork reports whether the task is at the first call of some rare work while serving.
+func (t task) inRareWork() bool {
+	return t.point.Stage == history.StageServing && !t.point.Steady && !t.state.Later
+}
+
+// risksOldData reports whether a task's state is likely to harm any key, and not just the newest.
+// Those are the states of rare work, such as a compaction, that keep or lose a file as a whole.
+func (s Setup) risksOldData(t task) bool {
+	return s.requests || t.inRareWork() && t.state.Kind != diskError && !slices.Contains(tearing, t.state.Fault)
 }
 
 // branchFaults returns the faults of a task, with times from its branch, and which is at its point.
@@ -116,24 +136,17 @@ func (s Setup) branchFaults(t task) (faults []history.PlannedFault, own int) {
 func (s Setup) secondCrash(t task, outage time.Duration) (f history.PlannedFault, ok bool) {
 	state, whole := t.state, t.state.Fault == s.crash() || t.state.Kind == kill
 	switch f = s.anyCrash(outage); {
-	case t.atStart():
+	case t.atStart(), t.leavesAt() < t.record.WarmUp/2: // the first has had too little to lose for a verdict
 		return s.lastCrash(t.record), true
 	case state.Kind == diskError: // it has one already
 		return f, false
-	case whole && !state.Later && !t.point.Steady && t.point.Stage == history.StageServing:
+	case whole && t.inRareWork():
 		f.At = min(t.point.Wait, history.Duration(maxRepeat)) // the work may meet its own remains
+		return f, true
 	}
-	return f, state.Fault != s.crash() || !state.Later
-}
-
-// spentOn returns what a simulated run counts for in the turns of the setups: its length after it
-// has left the recording, on all nodes.
-func (s Setup) spentOn(run *history.Run) time.Duration {
-	start, _ := store.MainPhase(run)
-	if at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.Lane == crashLane }); at >= 0 {
-		start += time.Duration(run.Plan.Faults[at].At)
-	}
-	return max(time.Second/4, run.Length()-start) * time.Duration(s.options.Nodes)
+	// What the first crash leaves at a frequent point, the recording has recovered from twice. A
+	// crash in a recovery is a second one already.
+	return f, state.Fault != s.crash()
 }
 
 // trunk returns the faults of a recording before its crashes.

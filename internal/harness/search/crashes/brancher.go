@@ -3,9 +3,11 @@ package crashes
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/harness/sim/native"
 	"rift/internal/harness/runspec"
 	"rift/internal/history/crashstate"
 )
@@ -18,7 +20,8 @@ import (
 type Brancher struct {
 	planner *Planner
 	seed    int64
-	claimed map[stateKey]bool // the states and recordings that are in progress
+	claimed map[stateKey]bool       // the states and recordings that are in progress
+	valid   map[stateClass][]string // see [history.Simulation.CrashState]
 }
 
 // A stateKey identifies a state, or the recording of a setup if it has only that.
@@ -38,7 +41,7 @@ func (t task) key() stateKey {
 
 // NewBrancher is like [NewPlanner]. The seeds of the setups follow from seed.
 func NewBrancher(setups []Setup, record *crashstate.Enumeration, seed int64) *Brancher {
-	b := &Brancher{NewPlanner(setups, record), seed, make(map[stateKey]bool)}
+	b := &Brancher{NewPlanner(setups, record), seed, make(map[stateKey]bool), make(map[stateClass][]string)}
 	b.planner.forget()
 	for _, point := range record.Points() { // as a Planner may have left them
 		for i := range point.States {
@@ -52,13 +55,36 @@ func NewBrancher(setups []Setup, record *crashstate.Enumeration, seed int64) *Br
 type Branch struct {
 	Options runspec.Options // with its plan and its seed
 	Records bool
+	// Brief is what it may leave out, unless it is kept.
+	Brief history.Brief
 
 	key   stateKey
 	fault int // the ID of the state's own
+	class stateClass
+}
+
+// The branches of a class do the same after their power failures. If two of them leave the same
+// disk there, only the first needs to continue.
+type stateClass struct {
+	setup   string
+	sampled bool
+	crashes bool // once more
+}
+
+// Share tells later branches of the state that a branch has left, since its run was valid.
+func (b Branch) Share(run *history.Run, later []Branch) {
+	for i := range later {
+		if state := run.Simulation.CrashState; later[i].class == b.class && state != "" && !run.Simulation.KnownState {
+			later[i].Brief.Known = append(slices.Clip(later[i].Brief.Known), state)
+		}
+	}
 }
 
 // maxBranches limits a group.
-const maxBranches = 24
+const maxBranches = 48
+
+// branchLoad is how much of a recording costs as much as a typical branch.
+const branchLoad = 200 * time.Millisecond
 
 // Finished reports whether no branch is left or in progress.
 func (b *Brancher) Finished() bool { return b.planner.Finished() }
@@ -79,7 +105,7 @@ func (b *Brancher) Next() (group []Branch) {
 	}
 	first := tasks[0]
 	setup := b.planner.setup(first.setup)
-	setup.options.Seed = int64(history.Rand(b.seed, "soak/states/"+setup.Name).Uint32())
+	setup.options.Seed = b.seedOf(setup)
 	if b.claimed[first.key()] = true; first.point == nil {
 		return []Branch{{Options: setup.recording(first.record.Problem == ""), Records: true, key: first.key()}}
 	}
@@ -88,9 +114,21 @@ func (b *Brancher) Next() (group []Branch) {
 	slices.SortStableFunc(tasks, func(a, b task) int { return cmp.Compare(a.leavesAt(), b.leavesAt()) })
 	for _, t := range tasks {
 		b.claimed[t.key()] = true
-		group = append(group, setup.branch(t))
+		branch := setup.branch(t)
+		branch.Brief.Known = b.valid[branch.class]
+		group = append(group, branch)
 	}
 	return group
+}
+
+// seedOf returns the seed of a setup. It is a calm one, since all of its branches would pay for a
+// bad disk or for many threads. The soak's other runs have those.
+func (b *Brancher) seedOf(s Setup) int64 {
+	for r := history.Rand(b.seed, "soak/states/"+s.Name); ; {
+		if seed := int64(r.Uint32()); native.Calm(seed, s.options.Nodes+s.options.Spares) {
+			return seed
+		}
+	}
 }
 
 // Release gives back a branch that has not run.
@@ -106,13 +144,17 @@ func (b *Brancher) Learn(branch Branch, r Result, confirmed bool) {
 		return
 	}
 	setup, record := p.setup(at), p.recordOf(p.setups[at])
-	record.Spent += history.Duration(setup.spentOn(r.Run))
 	if branch.Records {
+		record.Spent += history.Duration(max(time.Second, r.Run.Length()) * time.Duration(setup.options.Nodes))
 		p.noteRecording(setup, record, r)
 		return
 	}
+	record.Spent += history.Duration(branchLoad * time.Duration(setup.options.Nodes))
 	if a, ok := branch.attempt(record, r.Run); ok {
 		setup.creditBranch(a, branch, r, confirmed)
+	}
+	if left := r.Run.Simulation; r.Verdict == checker.Valid && left.CrashState != "" && !left.KnownState {
+		b.valid[branch.class] = append(slices.Clip(b.valid[branch.class]), left.CrashState)
 	}
 	prune(p.record, record)
 	if r.Verdict != checker.Invalid { // a store that has failed may pass points that no other run can
@@ -147,7 +189,7 @@ func (s Setup) creditBranch(a attempt, b Branch, r Result, confirmed bool) {
 	case r.Verdict == checker.Valid:
 		state.Outcome = crashstate.Valid
 	case r.Verdict == checker.Unknown:
-		state.Outcome = crashstate.Unknown
+		state.Outcome, state.Story = crashstate.Unknown, []string{r.Reason}
 	case confirmed:
 		state.Outcome, state.Story = crashstate.Invalid, story(r.Run, b.fault)
 	default:

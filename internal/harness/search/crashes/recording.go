@@ -77,7 +77,7 @@ func (s Setup) notePace(record *crashstate.Setup, run *history.Run) {
 	const someOperations = 40 // for a crash to have something to lose
 	enough, longest := someOperations, usualQuiet/2
 	if s.branches() { // they share these, and need 100 for a verdict
-		enough, longest = 2*enough, usualQuiet*4/5
+		enough, longest = 90, usualQuiet*4/5
 	}
 	var warmUp, outage history.Duration
 	start, end := store.MainPhase(run)

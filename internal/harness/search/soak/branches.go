@@ -13,7 +13,8 @@ import (
 )
 
 // In the simulation, a run of the enumeration stands for a group of branches. The soak keeps only
-// one of them: the first with a new failure, or else the last that was valid.
+// one of them: the first with a new failure, or else the last that was valid. That one always
+// reads back all keys.
 
 // groupCost is the cost after which a group begins no further branch, so that other sources get
 // their turns.
@@ -52,11 +53,19 @@ func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial
 	var cost time.Duration
 	for i := 0; len(g.branches) > 1 && i < len(g.branches) && cost < groupCost; i++ {
 		branch := t
-		branch.Test.Plan, branch.Store = g.branches[i].Options.Plan, ""
+		branch.Test.Plan, branch.Test.Brief, branch.Store = g.branches[i].Options.Plan, g.branches[i].Brief, ""
+		began := time.Now()
 		made, err := pool.Run(ctx, branch)
+		debugBranch(began, branch, made) // DEBUG
 		if _, known := g.confirmed[finding.Causes(made.Report)]; err != nil || made.Report.Verdict == checker.Invalid && !known {
 			g.kept = i
 			break
+		}
+		if made.Report.Verdict == checker.Valid {
+			g.branches[i].Share(made.Run, g.branches[i+1:])
+		}
+		if made.Run.Simulation.KnownState {
+			made.Report.Verdict = checker.Valid
 		}
 		if g.tried, cost = append(g.tried, made), cost+branchCost(made.Run); made.Report.Verdict == checker.Valid {
 			g.kept = i
@@ -68,7 +77,7 @@ func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial
 
 // branchCost returns the cost of a run from its snapshot on.
 func branchCost(run *history.Run) time.Duration {
-	return trial.Cost(run) - time.Duration(run.Simulation.SharedWork)
+	return trial.Cost(run) - trial.SharedCost(run)
 }
 
 // learnGroup records the outcomes of a run's branches. kept is the result of the run itself.
@@ -84,7 +93,7 @@ func (s *Soak) learnGroup(g *group, run *record.Run, kept crashes.Result) {
 			continue
 		default:
 			made := g.tried[i]
-			r = crashes.Result{Number: run.Number, Run: made.Run, Verdict: made.Report.Verdict}
+			r = crashes.Result{Number: run.Number, Run: made.Run, Verdict: made.Report.Verdict, Reason: made.Report.Reason}
 			if r.Verdict == checker.Invalid {
 				r.Number = g.confirmed[finding.Causes(made.Report)]
 			}

@@ -1,0 +1,45 @@
+package harness
+
+import (
+	"slices"
+
+	"rift/harness/history"
+)
+
+// How many keys a run with [history.Brief.Sampled] reads back.
+const (
+	keysAtFault = 10 // that were used last before each injection and each heal
+	otherKeys   = 10 // at even distances among all
+)
+
+// A keySample picks the keys that faults are most likely to have harmed.
+type keySample struct {
+	applies bool
+	recent  []string
+	picked  map[string]bool
+}
+
+// note takes the next event of the history.
+func (s *keySample) note(op history.Op) {
+	switch {
+	case op.Type != history.Invoke:
+	case op.Nemesis():
+		for _, key := range s.recent {
+			s.picked[key] = true
+		}
+	case op.Key != "":
+		s.recent = append(s.recent[max(0, len(s.recent)+1-keysAtFault):], op.Key)
+	}
+}
+
+// of returns the sample of all keys, or all of them unless it applies. s may be nil.
+func (s *keySample) of(keys []string) []string {
+	if s == nil || !s.applies {
+		return keys
+	}
+	step := len(keys)/otherKeys + 1
+	for i := len(keys) % step; i < len(keys); i += step { // so that runs differ
+		s.picked[keys[i]] = true
+	}
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !s.picked[key] })
+}

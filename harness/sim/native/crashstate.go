@@ -1,0 +1,77 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+var noteRestart = onNode("restart", func(_ context.Context, n *node, acknowledged int64) (none, error) {
+	return none{}, n.noteRestart(acknowledged)
+})
+
+// noteRestart describes the state that the job's power failure has left, if the node is about to
+// recover from that one. It ends the run if another run has had the same state: the same disk,
+// after as many acknowledged operations.
+func (n *node) noteRestart(acknowledged int64) error {
+	s := n.supervisor
+	if s.Brief.PowerFailure == 0 || n.machine.Outages() != s.Brief.PowerFailure || s.outcome.CrashState != "" {
+		return nil
+	}
+	sum := sha256.New()
+	fmt.Fprintln(sum, acknowledged)
+	if err := hashTree(sum, n.backing()); err != nil {
+		return fmt.Errorf("describe the disk of %s: %w", n.Name, err)
+	}
+	s.outcome.CrashState = fmt.Sprintf("%.12x", sum.Sum(nil))
+	s.outcome.KnownState = slices.Contains(s.Brief.Known, s.outcome.CrashState)
+	return nil
+}
+
+// hashTree writes the names and the content of the files below a directory to w.
+func hashTree(w io.Writer, dir string) error {
+	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		target, _ := os.Readlink(path) // most are no links
+		if fmt.Fprintf(w, "%q %s %q\n", path, e.Type(), target); !e.Type().IsRegular() {
+			return nil
+		}
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		size, err := eachExtent(f, func(start, end int64) error {
+			fmt.Fprintln(w, start, end)
+			_, err := io.Copy(w, io.NewSectionReader(f, start, end-start))
+			return err
+		})
+		fmt.Fprintln(w, size)
+		return err
+	})
+}
+
+// eachExtent calls do for each part of a file that is not a hole, and returns the file's size.
+func eachExtent(f *os.File, do func(start, end int64) error) (size int64, err error) {
+	for start, end := int64(0), int64(0); err == nil; {
+		if start, err = f.Seek(end, unix.SEEK_DATA); errors.Is(err, unix.ENXIO) {
+			return f.Seek(0, io.SeekEnd)
+		}
+		if end, err = f.Seek(start, unix.SEEK_HOLE); err == nil {
+			err = do(start, end)
+		}
+	}
+	return 0, err
+}
