@@ -112,7 +112,9 @@ func (s *supervisor) runWithJournal() error {
 		delete(s.outcome.Files, s.Harness[0]) // a replay has its own
 	}
 	s.outcome.Features, s.outcome.Work = s.world.Processor.Features, s.world.Work()
-	s.outcome.Processors, s.outcome.Coverage, s.outcome.Gaps = s.world.Processors(), s.world.Coverage(), s.world.Gaps()
+	if s.outcome.Processors, s.outcome.Gaps = s.world.Processors(), s.world.Gaps(); !s.outcome.KnownState {
+		s.outcome.Coverage = s.world.Coverage()
+	}
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 

@@ -49,6 +49,8 @@ type Runner struct {
 	// that later ones will share something with this one.
 	Snapshots   *native.Snapshots
 	HasSiblings bool
+	// Confirms makes Try repeat a run from boot if it has a violation after a snapshot.
+	Confirms bool
 	// KeepLatest leaves the results directory's "latest" link where it is.
 	KeepLatest bool
 }

@@ -178,14 +178,23 @@ func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checke
 		return checker.Report{}, err
 	}
 	s.Test.Cluster = history.Simulated
-	if out, err := r.simulateIn(ctx, s, world); err != nil || out.KnownState {
+	out, err := r.simulateIn(ctx, s, world)
+	if err != nil || out.KnownState {
 		return checker.Report{}, err
 	}
 	run, err := history.Load(world.Dir)
 	if err != nil {
 		return checker.Report{}, err
 	}
-	return judge.Run(ctx, run, s.Workload), nil
+	report := judge.Run(ctx, run, s.Workload)
+	if r.Confirms && out.Restored && report.Verdict == checker.Invalid {
+		r.Snapshots = nil
+		if err := errors.Join(os.RemoveAll(world.Dir), os.MkdirAll(filepath.Join(world.Dir, history.NodesDir), 0o700)); err != nil {
+			return checker.Report{}, err
+		}
+		return r.Try(ctx, s, world)
+	}
+	return report, nil
 }
 
 // ScratchDir creates a temporary run directory, which the caller must remove.

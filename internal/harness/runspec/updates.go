@@ -24,6 +24,18 @@ func BootSeed(seed int64) int64 {
 // WithSameBoot returns the nth other seed that has the same [BootSeed], or the seed itself for 0.
 func WithSameBoot(seed int64, n int) int64 { return seed + int64(n)<<32 }
 
+// seedsPerBoot is how many tries with other timing share a boot. The boot decides the speed of
+// disks and links, and the number of processors, so those must vary too.
+const seedsPerBoot = 5
+
+// LaterSeed returns the nth seed after that of a test, for a try with other timing.
+func LaterSeed(t history.Test, n int) int64 {
+	if t.Engine != history.Native || t.Exec != nil || t.Seed < 0 {
+		return t.Seed + int64(n)
+	}
+	return WithSameBoot(t.Seed+int64(n/seedsPerBoot), n%seedsPerBoot)
+}
+
 // WithLoad returns a test with those fields of another that matter only after the set-up.
 func WithLoad(t, of history.Test) history.Test {
 	t.Seed, t.Branch, t.Brief, t.Time, t.Liveness = of.Seed, of.Branch, of.Brief, of.Time, of.Liveness

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/harness/runspec"
 )
 
 // The CPU time that a simulated run typically takes, apart from [history.Simulation.Work].
@@ -38,3 +39,12 @@ func SharedCost(run *history.Run) time.Duration {
 // Spent returns the [Cost] of the trials that have run through this pool. It leaves out those of
 // the pools that [Pool.Share] has returned.
 func (p *Pool) Spent() time.Duration { return time.Duration(p.spent.Load()) }
+
+// spend adds a run to [Pool.Spent]. One that is not kept shares its boot with earlier ones.
+func (p *Pool) spend(run *history.Run, shares bool) {
+	cost := Cost(run)
+	if _, booted := p.booted.LoadOrStore(runspec.BootSeed(run.Test.Seed), true); booted && shares {
+		cost -= time.Duration(run.Simulation.SetUpWork)
+	}
+	p.spent.Add(int64(cost))
+}

@@ -54,6 +54,7 @@ type Pool struct {
 	*crew
 	shared bool         // see Share
 	spent  atomic.Int64 // see Spent
+	booted sync.Map     // has the boot seeds of its trials
 }
 
 // A crew is the workers of a pool.
@@ -120,7 +121,7 @@ func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 	}
 	made.Report = result.Report
 	if made.Run, err = history.Load(cmp.Or(made.Dir, r.Scratch)); err == nil {
-		p.spent.Add(int64(Cost(made.Run)))
+		p.spend(made.Run, t.Store == "")
 	}
 	return made, err
 }

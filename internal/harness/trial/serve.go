@@ -150,9 +150,7 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 		r.OnStatus = func(status harness.Status) { _ = s.respond(response{Phase: status.Phase}) } // the last response reports an error
 		return r.Make(ctx, spec)
 	}
-	if r.HasSiblings = t.HasSiblings; !t.FromBoot {
-		r.Snapshots = &s.snapshots
-	}
+	r.Snapshots, r.HasSiblings, r.Confirms = &s.snapshots, t.HasSiblings || t.Scratch != "" && !t.Alone, t.Confirm
 	program := s.programs[spec.Program]
 	if program == nil {
 		if program, err = runner.LoadProgram(ctx, spec.Test.Engine, spec.Program); err != nil {

@@ -42,11 +42,12 @@ type Trial struct {
 	// EndEarly lets a simulated run end at its first violation.
 	EndEarly bool
 	Repeat   Repeat
-	// HasSiblings means that later trials will be the same for a while, so that snapshots of this one
-	// pay. Otherwise it is saved only if an earlier one has had the same boot.
-	HasSiblings bool
-	// FromBoot means that it must not use a snapshot.
-	FromBoot bool
+	// A simulation of unmodified programs begins at a snapshot if its worker has one. A violation
+	// is then confirmed from boot, if the run is kept or Confirm is set.
+	Confirm bool
+	// The worker saves a run that is not kept, unless it is Alone. It saves a kept one if it
+	// HasSiblings: later trials that are the same for a while.
+	Alone, HasSiblings bool
 }
 
 // Repeat says when a kept simulation of unmodified programs runs a second time, to check that it
@@ -76,7 +77,7 @@ func (t Trial) Spec() (runspec.Spec, error) {
 
 // WithLaterSeed returns the trial with the nth seed after its own.
 func (t Trial) WithLaterSeed(n int) Trial {
-	t.Test.Seed += int64(n)
+	t.Test.Seed = runspec.LaterSeed(t.Test, n)
 	return t
 }
 

@@ -59,12 +59,19 @@ func (t *test) count() counts { return t.tally.count(t.bug.Needs, t.change) }
 
 // try runs a test on a build.
 func (t *test) try(ctx context.Context, b *trial.Build, one history.Test) (trial.Outcome, error) {
-	return t.pool.Run(ctx, replay.Of(one, *b))
+	return t.pool.Run(ctx, t.trialOf(one, b))
+}
+
+// trialOf returns the trial of a test on a build. Only the new build's violations are reported.
+func (t *test) trialOf(one history.Test, b *trial.Build) trial.Trial {
+	tried := replay.Of(one, *b)
+	tried.Confirm = b == t.new
+	return tried
 }
 
 // tryAll runs some tests on a build, and returns their outcomes in order.
 func (t *test) tryAll(ctx context.Context, b *trial.Build, tests []history.Test) (outcomes []trial.Outcome, _ error) {
-	for made, err := range t.pool.All(ctx, len(tests), func(i int) trial.Trial { return replay.Of(tests[i], *b) }) {
+	for made, err := range t.pool.All(ctx, len(tests), func(i int) trial.Trial { return t.trialOf(tests[i], b) }) {
 		if err != nil {
 			return nil, fmt.Errorf("seed %d: %w", tests[len(outcomes)].Seed, err)
 		}
@@ -79,6 +86,7 @@ func repeat(ctx context.Context, p *trial.Pool, run *history.Run, b trial.Build,
 	if err != nil {
 		return trial.Outcome{}, err
 	}
+	t.HasSiblings = true
 	return p.Keep(ctx, t)
 }
 

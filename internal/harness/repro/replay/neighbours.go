@@ -36,7 +36,7 @@ func Pattern(run *history.Run) (history.Test, error) {
 func Neighbour(t history.Test, n int) (history.Test, error) {
 	const maxDelay, minClients = 500, 4 // milliseconds
 	faults, err := nemesis.Expand(t.Plan, t.Seed, time.Duration(t.Time))
-	if t.Seed += int64(n); n%2 == 1 || err != nil {
+	if t.Seed = runspec.LaterSeed(t, n); n%2 == 1 || err != nil {
 		return t, err
 	}
 	delay := history.Duration(time.Duration(1+history.Rand(t.Seed, "neighbour").IntN(maxDelay)) * time.Millisecond)

@@ -99,6 +99,7 @@ func (s *Soak) learnGroup(g *group, run *record.Run, kept crashes.Result) {
 			}
 			run.Cost += history.Duration(branchCost(made.Run))
 			s.addFaults(made.Run)
+			s.Record.Functions = s.Record.Functions.Merge(made.Run.Simulation.Coverage)
 		}
 		if b.Learn(branch, r, isKept); !branch.Records {
 			run.States++

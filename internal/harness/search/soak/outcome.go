@@ -59,7 +59,8 @@ func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
 	}
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
 	run.Cost = history.Duration(trial.Cost(loaded))
-	if len(loaded.Plan.Faults) > 0 && run.Source == statesSource { // one of its branches
+	s.noteBoot(run, loaded)
+	if len(loaded.Plan.Faults) > 0 && (run.Source == statesSource || run.Seed != runspec.BootSeed(run.Seed)) { // they were not known
 		run.Faults = runspec.FaultKinds(loaded.Plan.Faults)
 	}
 	defer func() {

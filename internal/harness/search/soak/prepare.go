@@ -138,7 +138,7 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 	run, err := s.describe(o)
 	if err == nil {
 		p.Showf("checking that the store runs in the simulation")
-		_, err = p.Run(ctx, trial.Trial{Test: run.Test, Build: trial.Build{Program: run.Program}})
+		_, err = p.Run(ctx, trial.Trial{Test: run.Test, Build: trial.Build{Program: run.Program}, Alone: true})
 	}
 	return err
 }

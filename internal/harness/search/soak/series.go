@@ -40,6 +40,7 @@ type Run struct {
 	States  int      // how many crash states it is meant to try
 	// PicksPoints means that some of its faults pick a crash point while it runs.
 	PicksPoints bool
+	HasSiblings bool // see [trial.Trial]
 }
 
 // Command returns the run's command line, given the directory of the files that it may name.

@@ -47,10 +47,12 @@ type Soak struct {
 	// Enumeration adds runs between those of the sources. It may be nil.
 	Enumeration *Enumeration
 
-	lock      *os.File
-	shrinking []shrinking // the failures that are being shrunk, of different runs
-	passed    int         // how many of the part's first runs are known to be in the found
-	errors    int         // how many runs in a row could not run, since this process began
+	lock         *os.File
+	siblings     []Run       // that are yet to begin
+	siblingsEach int         // see siblingsAfter
+	shrinking    []shrinking // the failures that are being shrunk, of different runs
+	passed       int         // how many of the part's first runs are known to be in the found
+	errors       int         // how many runs in a row could not run, since this process began
 }
 
 // Limits bound how many runs a soak has and keeps.

@@ -87,6 +87,9 @@ func (s *Soak) next(number int) (run Run, err error) {
 		return s.Sources[0].Run(number)
 	case s.overtime() && s.owesBasics():
 		return s.Basics(number, s.Record.Untried())
+	case len(s.siblings) > 0:
+		run, s.siblings = s.siblings[0], s.siblings[1:]
+		return run, nil
 	case s.Enumeration.only(), s.Enumeration.available() && s.narrowsNewFailure() && !s.opening():
 		from.Name = statesSource
 	default:
@@ -94,11 +97,12 @@ func (s *Soak) next(number int) (run Run, err error) {
 	}
 	if from.Name == statesSource {
 		run, err = s.Enumeration.next(number, s.Record.Runs)
-	} else {
-		run, err = s.draw(from)
+		run.Source = from.Name
+		return run, err
 	}
+	run, err = s.draw(from)
 	run.Source = from.Name
-	return run, err
+	return s.withSiblings(run), err
 }
 
 // nextTurn returns how many runs of a source have begun or were skipped.

@@ -159,6 +159,7 @@ func (s *Soak) begin() (number int, t trial.Trial, err error) {
 		}
 	}
 	t.Test, t.Build.Program, t.Store, t.EndEarly = run.Test, run.Program, filepath.Dir(s.Dir), search
+	t.HasSiblings = run.HasSiblings
 	t.Repeat = trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1, IfNew: true, Seen: s.symptoms()}
 	begun := run.record(number)
 	begun.Command, begun.Started = run.Command(inputs), time.Now()
