@@ -58,11 +58,11 @@ func (f *fake) run(number int, plan history.Plan) Result {
 	var fired []history.PlannedFault
 	for _, p := range plan.Faults {
 		on := p.Trigger
-		if on.Call == f.never {
+		if on.Call == f.never && f.never != "" {
 			continue
 		}
 		e := history.Evidence{Fault: p.ID, Kind: p.Kind, Step: history.StepInject, Time: time.Duration(p.At), Proven: true, Summary: p.Args["loss"]}
-		e.Event = &history.Event{Point: history.CrashPoint{When: on.On, Call: on.Call, Path: on.Match, Stage: on.Stage}}
+		e.Event = &history.Event{Point: history.CrashPoint{When: on.On, Call: on.Call, Path: on.Match, Stage: on.Stage}, Request: on.Match}
 		if on.Call == "rename" {
 			e.Measures = map[string]float64{"lost_bytes": 1, "lost_names": 2}
 			f.fired = append(f.fired, p.Kind+p.Args["loss"])

@@ -24,7 +24,7 @@ const requestClients, requestRate = 4, 20
 // The kinds of fault at a request, besides a kill of the caller.
 const (
 	lose  = "close-connections"
-	delay = "hold"
+	delay = "hold-traffic"
 	pause = "pause"
 )
 

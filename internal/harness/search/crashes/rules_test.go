@@ -42,7 +42,7 @@ type scenario struct {
 func newScenario() scenario {
 	return scenario{
 		Store:     "program: /bin/true\nport: 8080\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}",
-		Options:   runspec.Options{Nodes: 1, Concurrency: "2n", Time: time.Minute, OpTimeout: time.Second, Engine: history.Native},
+		Options:   runspec.Options{Nodes: 1, Concurrency: "2n", Time: time.Minute, OpTimeout: time.Second},
 		Workloads: []string{"register", "values"}, Use: []int{0}, Setup: crashstate.Setup{Recorded: true, Running: true},
 		Result: Result{Number: 7, Run: &history.Run{}, Verdict: checker.Valid, Failure: "lost"},
 	}
