@@ -54,9 +54,7 @@ func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial
 	for i := 0; len(g.branches) > 1 && i < len(g.branches) && cost < groupCost; i++ {
 		branch := t
 		branch.Test.Plan, branch.Test.Brief, branch.Store = g.branches[i].Options.Plan, g.branches[i].Brief, ""
-		began := time.Now()
 		made, err := pool.Run(ctx, branch)
-		debugBranch(began, branch, made) // DEBUG
 		if _, known := g.confirmed[finding.Causes(made.Report)]; err != nil || made.Report.Verdict == checker.Invalid && !known {
 			g.kept = i
 			break
