@@ -232,6 +232,9 @@ score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real an
 	$(GO) run ./$(SCORE) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -dir $(BIN)/score/results -jobs $(CORES) \
 	  $(if $(QUICK),-seeds 1 -cpu 1m -controls 30s) $(SCORE_FLAGS)
 
+restores: ## check that RESTORES (100) runs from snapshots equal those from boot, for each simulated run in RUNS
+	$(GO) run ./cmd/internal/dev/restores -n $(or $(RESTORES),100) $(RUNS)
+
 $(BIN)/score/planted-raft: $(wildcard $(SCORE)/planted/raft/*.[ch])
 	@mkdir -p $(@D)
 	$(CC) -O1 -o $@ $(SCORE)/planted/raft/*.c -lpthread
