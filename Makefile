@@ -49,7 +49,7 @@ LDFLAGS      = $(STRIP) -X 'rift/internal/base/build.stamp=$(COMMIT)' $(if $(VER
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 .DEFAULT_GOAL := help
-.PHONY: help rift build wasm programs install package systems stores score test test-all race suites ids fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
+.PHONY: help rift build wasm programs install package systems stores score restores test test-all race suites ids fuzz lint chaos soak coverage mutants bugs etcd redis bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test doctor faults docs manual clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'

@@ -43,7 +43,7 @@ func WriteMarkdown(w io.Writer, soak *record.Soak) error {
 		fmt.Fprintf(&b, "### %s\n\n%s", reachHeading, render.MarkdownList(lines))
 	}
 	if lines := s.states(); len(lines) > 0 {
-		fmt.Fprintf(&b, "### %s\n\n%s", statesHeading, render.MarkdownList(lines))
+		fmt.Fprintf(&b, "### %s\n\n%s", s.StatesHeading(), render.MarkdownList(lines))
 	}
 	b.WriteString(fault.Points(s.Points).Markdown())
 	b.WriteString("<details><summary>All runs</summary>\n\n")

@@ -11,8 +11,16 @@ import (
 	"rift/internal/prose"
 )
 
-// statesHeading is the heading above the result of the enumeration.
-const statesHeading = "Crash states"
+// StatesHeading returns the heading above the result of the enumeration.
+func (s summary) StatesHeading() string {
+	if s.AtRequests() {
+		return "Faults at requests"
+	}
+	return "Crash states"
+}
+
+// AtRequests reports whether the soak enumerates the requests of an application, not file calls.
+func (s summary) AtRequests() bool { return len(s.Enumeration.Requests()) > 0 }
 
 // statesNamed is how many states with the same outcome a summary names.
 const statesNamed = 3
@@ -41,7 +49,7 @@ func (s summary) states() (lines []string) {
 	for p := range points {
 		frees = frees || p.Stage == history.StageServing && slices.Contains([]string{"rename", "unlink", "truncate"}, p.Call)
 	}
-	if counts.Total() > 0 && !frees {
+	if counts.Total() > 0 && !frees && !s.AtRequests() {
 		lines = append(lines, "The store never renamed, deleted or truncated a file while serving. If it compacts or rotates "+
 			"files, give its thresholds low `vary:` ranges, or add an `admin:` operation for that.")
 	}
@@ -51,8 +59,12 @@ func (s summary) states() (lines []string) {
 // progress counts the states and their points. points says whether each has been tried.
 func (s summary) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
 	whole := !slices.ContainsFunc(s.Enumeration.Setups, func(setup crashstate.Setup) bool { return setup.Problem != "" || setup.KillsOnly })
+	subject, unit, places := "store", "crash state", plural.Count(len(points), "crash point")
+	if s.AtRequests() {
+		subject, unit, places = "application", "fault", plural.Thousands(len(points))+" requests and responses"
+	}
 	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() && whole {
-		return fmt.Sprintf("The store recovered from all %s, at %s.", plural.Count(counts.Total(), "crash state"), plural.Count(len(points), "crash point"))
+		return fmt.Sprintf("The %s recovered from all %s, at %s.", subject, plural.Count(counts.Total(), unit), places)
 	}
 	tried := 0
 	for _, was := range points {
@@ -60,13 +72,13 @@ func (s summary) progress(counts crashstate.Counts, points map[history.CrashPoin
 			tried++
 		}
 	}
-	line := fmt.Sprintf("Tried %s of %s, at %s of %s.", plural.Thousands(counts.Tried()), plural.Count(counts.Total(), "crash state"),
-		plural.Thousands(tried), plural.Count(len(points), "crash point"))
+	line := fmt.Sprintf("Tried %s of %s, at %s of %s.", plural.Thousands(counts.Tried()), plural.Count(counts.Total(), unit), plural.Thousands(tried), places)
+	unit = strings.TrimPrefix(unit, "crash ")
 	if n := counts[crashstate.Invalid]; n > 0 {
-		line += fmt.Sprintf(" %s caused a violation.", plural.Count(n, "state"))
+		line += fmt.Sprintf(" %s caused a violation.", plural.Count(n, unit))
 	}
 	if n := counts[crashstate.Suspect]; n > 0 {
-		line += fmt.Sprintf(" %s shared a run that had a violation.", plural.Count(n, "state"))
+		line += fmt.Sprintf(" %s may have caused one.", plural.Count(n, unit))
 	}
 	if !s.Enumeration.Finished() {
 		line += " A longer soak would try the rest, and find more."
@@ -81,7 +93,7 @@ func (s summary) named(outcome crashstate.Outcome, label string) (lines []string
 		switch at := slices.IndexFunc(p.States, func(s crashstate.State) bool { return s.Outcome == outcome }); {
 		case at < 0:
 		case len(lines) < statesNamed:
-			lines = append(lines, fmt.Sprintf("%s: %s, %s (run %d)", label, p.States[at].Fault, p.CrashPoint, p.States[at].Run))
+			lines = append(lines, fmt.Sprintf("%s: %s, %s (%s)", label, p.States[at].Fault, p, evidenceOf(p.States[at])))
 			more += p.Counts()[outcome] - 1
 		default:
 			more += p.Counts()[outcome]
@@ -91,6 +103,14 @@ func (s summary) named(outcome crashstate.Outcome, label string) (lines []string
 		lines = append(lines, fmt.Sprintf("%s: %s", label, plural.Count(more, "more state")))
 	}
 	return lines
+}
+
+// evidenceOf says why a state has no verdict, or else names its run. Most branches are not kept.
+func evidenceOf(s crashstate.State) string {
+	if s.Outcome == crashstate.Unknown && len(s.Story) > 0 {
+		return strings.TrimSuffix(s.Story[0], ".")
+	}
+	return fmt.Sprint("run ", s.Run)
 }
 
 // A stateTable lists the crash points of one setup.
@@ -115,7 +135,7 @@ func (p page) StateTables() (tables []stateTable) {
 			if len(counts) == 0 {
 				continue
 			}
-			t.Rows = append(t.Rows, stateRow{point.CrashPoint.String(), counts.Tried(), counts.Total(), noteOn(point)})
+			t.Rows = append(t.Rows, stateRow{point.String(), counts.Tried(), counts.Total(), noteOn(point)})
 			tried, total = tried+counts.Tried(), total+counts.Total()
 		}
 		if t.Summary = fmt.Sprintf("%s: %s of %s tried", setup.Name, plural.Thousands(tried), plural.Thousands(total)); total > 0 {
@@ -133,9 +153,9 @@ func noteOn(p crashstate.Point) string {
 		text    string
 	}{
 		{crashstate.Invalid, "caused a violation in "},
-		{crashstate.Suspect, "may have caused a violation in "},
-		{crashstate.Unknown, "no verdict in "},
-		{crashstate.Unreached, "not reached again in "},
+		{crashstate.Suspect, "may have caused a violation like that in "},
+		{crashstate.Unknown, "no verdict during "},
+		{crashstate.Unreached, "not reached again during "},
 	} {
 		var runs []int
 		for _, s := range p.States {

@@ -142,7 +142,7 @@ func WriteText(w io.Writer, dir string, soak *record.Soak) error {
 	p.Rows(render.FactRows(s.facts()))
 	p.List(reachHeading, s.reach())
 	if lines := s.states(); len(lines) > 0 {
-		p.List(statesHeading, lines)
+		p.List(s.StatesHeading(), lines)
 	} else {
 		p.List("Crash points", fault.Points(s.Points).Lines())
 	}

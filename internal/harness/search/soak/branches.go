@@ -103,5 +103,8 @@ func (s *Soak) learnGroup(g *group, run *record.Run, kept crashes.Result) {
 			run.States++
 		}
 	}
+	if s.Enumeration.leads {
+		run.Style, run.States = "requests", 0
+	}
 	s.Record.AddRequests(s.Record.Enumeration.Requests())
 }
