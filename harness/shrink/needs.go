@@ -25,9 +25,8 @@ func (h *shrinker) needs() (settled bool) {
 // repeat all random choices of the run that it was made from.
 func (h *shrinker) luckySeed(c Case) bool {
 	const further = 8
-	c.Seed += int64(h.Seeds)
-	for i := 0; i < further && h.err == nil && h.Late == 0; i, c.Seed = i+1, c.Seed+1 {
-		if h.acceptSeed(c) {
+	for i, seed := 0, c.Seed; i < further && h.err == nil && h.Late == 0; i++ {
+		if c.Seed = h.laterSeed(seed, h.Seeds+i); h.acceptSeed(c) {
 			return true
 		}
 	}

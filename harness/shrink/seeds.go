@@ -31,6 +31,13 @@ func (l *luck) withAllSeeds(f func() bool) bool {
 	return f()
 }
 
+func (s Search) laterSeed(seed int64, n int) int64 {
+	if s.LaterSeed == nil {
+		return seed + int64(n)
+	}
+	return s.LaterSeed(seed, n)
+}
+
 // accept tries a candidate that is smaller than the best case. If it fails, it becomes the best
 // case.
 func (h *shrinker) accept(c Case) bool {
@@ -44,7 +51,7 @@ func (h *shrinker) accept(c Case) bool {
 	var untried []Case
 	for i := range seeds {
 		one := c
-		if one.Seed += int64(i); !h.passed[one.digest()] {
+		if one.Seed = h.laterSeed(c.Seed, i); !h.passed[one.digest()] {
 			untried = append(untried, one)
 		}
 	}

@@ -59,6 +59,8 @@ type Search struct {
 	// and the result is the best case so far.
 	Try   func(ctx context.Context, c Case) (Found, error)
 	Seeds int // the most seeds tried per candidate: 1 or more
+	// LaterSeed returns the nth seed to try after another, or that one for 0. If nil, it is seed+n.
+	LaterSeed func(seed int64, n int) int64
 	// Jobs is the number of concurrent calls of Try; 0 means 1. The result does not depend on it.
 	Jobs int
 	// Late is how far behind schedule an event may start in real time. The search leaves at least

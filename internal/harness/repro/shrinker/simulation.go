@@ -21,7 +21,10 @@ import (
 // inSimulation shrinks a simulated run, down to individual operations. It returns the verdict of
 // the smallest run.
 func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
-	result, err := s.search(ctx, shrink.Search{Seeds: s.Trials}, s.Pool.Run, s.simulatedStarts)
+	later := func(seed int64, n int) int64 {
+		return runspec.LaterSeed(history.Test{Engine: s.run.Test.Engine, Seed: seed}, n)
+	}
+	result, err := s.search(ctx, shrink.Search{Seeds: s.Trials, LaterSeed: later}, s.Pool.Run, s.simulatedStarts)
 	if err != nil {
 		return checker.Unknown, err
 	}
