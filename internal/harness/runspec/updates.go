@@ -26,7 +26,7 @@ func WithSameBoot(seed int64, n int) int64 { return seed + int64(n)<<32 }
 
 // seedsPerBoot is how many tries with other timing share a boot. The boot decides the speed of
 // disks and links, and the number of processors, so those must vary too.
-const seedsPerBoot = 5
+const seedsPerBoot = 20
 
 // LaterSeed returns the nth seed after that of a test, for a try with other timing.
 func LaterSeed(t history.Test, n int) int64 {
