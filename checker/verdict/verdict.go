@@ -92,6 +92,7 @@ const (
 	Outage    Category = "outage"    // the system did not serve when it should have
 	Crash     Category = "crash"     // a node exited, or logged a fatal error
 	Assertion Category = "assertion" // an assertion in the system's code failed
+	Command   Category = "command"   // a command under test, one of its tests, or its check failed
 )
 
 // Result is the outcome of one checker, as stored in results.json.

@@ -12,6 +12,8 @@ const CommandWorkload = "command"
 type Exec struct {
 	Name string   `json:"name"` // of the package or program
 	Args []string `json:"args"`
+	// the command as the user gave it, which may have built this one among others
+	Typed []string `json:"typed"`
 	Dir  string   `json:"dir"`  // the working directory
 	Path string   `json:"path"` // of the program, as the command sees it
 	// the file of this machine that is shown at Path, if that is another one
@@ -27,7 +29,10 @@ type Exec struct {
 	GID     uint32   `json:"gid,omitempty"`
 	// the results directory, which the command does not see
 	Hidden string `json:"hidden,omitempty"`
-	// the tests that are known to fail whatever the schedule, even outside the simulation
+	// the command is known to pass under some schedule, apart from the tests listed below
+	Passes bool `json:"passes,omitempty"`
+	// the tests that are known to fail whatever the schedule, even outside the simulation; an empty
+	// name stands for the whole command
 	Broken []string `json:"broken,omitempty"`
 	// the tests whose failures do not count
 	Ignored []string `json:"ignored,omitempty"`
@@ -67,11 +72,13 @@ type Execution struct {
 	Crashed bool `json:"crashed,omitempty"`
 	// how it hung, if it had to be stopped for that
 	Hang string `json:"hang,omitempty"`
+	// why the simulation could not continue, if it could not
+	Stopped string `json:"stopped,omitempty"`
 	// where its output begins in its log
 	Logged int64 `json:"logged,omitempty"`
 	// the last line that it wrote to its standard output
 	Printed string `json:"printed,omitempty"`
-	// its first calls that change the lossy disk, if it has one
+	// its first calls that change the lossy disk, if it has one; left out for a command with faults
 	Calls []ExecCall `json:"calls,omitempty"`
 	// it made more calls than that
 	More bool `json:"more,omitempty"`

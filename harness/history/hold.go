@@ -13,6 +13,9 @@ const (
 	WakeUps  = "wake-ups" // threads that have been woken are late
 )
 
+// SlowCall and the name of a system call are the [Hold.Place] of a command's call that was delayed.
+const SlowCall = "slow "
+
 // NamesHolds reports whether the test limits its holds to some places, as a shrunk race does.
 func (t Test) NamesHolds() bool {
 	return len(t.Holds) > 0 && t.Holds[0] != NoHolds && t.Holds[0] != AllHolds
@@ -23,7 +26,7 @@ func (t Test) NamesHolds() bool {
 type Hold struct {
 	Time   time.Duration `json:"time"` // when it began, in nanoseconds since the start of the run
 	For    time.Duration `json:"for"`  // in nanoseconds
-	Node   string        `json:"node"`
+	Node   string        `json:"node"` // or the program, in the run of a command
 	Thread int           `json:"thread"`
 	// a function and an offset in it, as --holds takes them, or wake-ups
 	Place string `json:"place"`
@@ -50,6 +53,11 @@ func (h Hold) String() string {
 		where = " at " + h.Place
 	}
 	did := "waited " + took
+	if call, slow := strings.CutPrefix(h.Place, SlowCall); slow {
+		if did += " for a slow " + call; h.In == "" {
+			where = ""
+		}
+	}
 	if h.Place == WakeUps {
 		did = "woke up " + took + " late"
 	}

@@ -48,6 +48,13 @@ func (p Point) compare(q Point) int {
 	return -1
 }
 
+// Unsynced says what a power failure could lose.
+type Unsynced struct {
+	Names bool // directory changes
+	Files int  // with changes to their data or their length
+	Pages int  // of those files
+}
+
 // A PointCount says how often a point was passed, and in how many different seconds.
 type PointCount struct {
 	Point

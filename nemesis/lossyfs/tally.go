@@ -36,6 +36,7 @@ type points struct {
 	last    passed
 	recent  recentCalls
 	traps   []*Trap
+	observe func(*fileCall) // see FS.Observe; may be nil
 }
 
 // tally is what is known about one point.
@@ -154,6 +155,9 @@ func (p *points) pass(c *fileCall, after bool, unmounted <-chan struct{}) fuse.S
 	// the sync that follows it.
 	if sprung && !after && c.caller != 0 && c.killed() {
 		return fuse.EINTR
+	}
+	if p.observe != nil && !after && c.name != CallRead {
+		p.observe(c)
 	}
 	if t := p.count(c, after); t != nil {
 		return t.hold(c, unmounted)

@@ -98,6 +98,12 @@ func (a *Armed) Counts() Counts { return Counts{} }
 // SetStage does nothing.
 func (f *FS) SetStage(string) {}
 
+// Observe does nothing.
+func (f *FS) Observe(func(call, path string, u Unsynced)) {}
+
+// Unsynced returns the zero value.
+func (f *FS) Unsynced() Unsynced { return Unsynced{} }
+
 // Points returns nil.
 func (f *FS) Points() []PointCount { return nil }
 

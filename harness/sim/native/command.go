@@ -2,7 +2,240 @@
 
 package native
 
-import "errors"
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
 
-// runCommand runs the job's command in place of a harness.
-func (s *supervisor) runCommand() error { return errors.ErrUnsupported }
+	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+	"rift/harness/internal/host"
+	"rift/harness/sim/internal/kernel"
+	"rift/harness/sim/internal/rootfs"
+	"rift/internal/base/sched"
+)
+
+// This file runs a test that has a command. That needs no clients, so the supervisor does it
+// without a harness.
+
+// outputFile is where a check finds what its command has printed.
+const outputFile = "/rift/output"
+
+// maxLog is how much of the output of a command, and of its checks, is kept.
+const maxLog = 64 << 20
+
+// A commandRun is the run of a command in progress.
+type commandRun struct {
+	*node
+	history.Exec
+	printed    bytes.Buffer // the command's standard output
+	running    *history.Execution // nil between two
+	executions []history.Execution
+	evidence   []history.Evidence
+}
+
+// runCommand runs the job's command and its check, or stops early as the job asks.
+func (s *supervisor) runCommand() error {
+	c := &commandRun{Exec: *s.Test.Exec}
+	s.world.HoldCommand(c.Delays, s.Test.Holds)
+	if err := c.createMachine(s); err != nil {
+		return err
+	}
+	s.begun = true
+	var ended bool
+	var failed error
+	s.world.Go(func() { failed, ended = c.runAll(s.world.Context()), true })
+	err := s.world.Run(func() bool {
+		s.outcome.Stopped = s.Stop != nil && s.world.Now() >= s.Stop.At
+		return ended || s.outcome.Stopped || !s.interrupted.IsZero()
+	})
+	if err != nil && c.running != nil { // the other tests of a suite may still be simulated
+		c.running.End, c.running.Stopped = s.world.Now(), "the simulation could not continue: "+err.Error()
+		c.executions = append(c.executions, *c.running)
+	} else if err != nil {
+		failed = err
+	} else if s.outcome.Stopped {
+		failed = errors.Join(c.root.RemovePlaceholders(), s.dump())
+	}
+	return errors.Join(failed, c.save(ended && failed == nil))
+}
+
+func (c *commandRun) createMachine(s *supervisor) (err error) {
+	if err := os.MkdirAll(filepath.Join(runDir, history.NodesDir), 0o755); err != nil {
+		return err
+	}
+	if c.node, err = s.addNode(strings.TrimSuffix(history.CommandLog, ".log")); err != nil {
+		return err
+	}
+	spec := s.rootSpec(c.Node.Name, c.dir())
+	spec.Needs = []string{c.Dir}
+	if c.root, err = rootfs.Build(spec); err != nil {
+		return err
+	}
+	dirs, err := c.root.UseDisk(c.backing(), c.Dir)
+	if err != nil {
+		return fmt.Errorf("create the command's disk: %w", err)
+	}
+	if c.disk != nil {
+		var volumes []kernel.Volume
+		for _, dir := range dirs {
+			volumes = append(volumes, kernel.Volume{Target: dir, Dir: dir[1:]})
+		}
+		c.machine.SetDisk(c.disk, volumes)
+	}
+	return errors.Join(c.root.Write(outputFile, "", 0o644), c.machine.SetRoot(c.root))
+}
+
+// runAll runs the command with its faults. Then it runs the check once for each of that one's
+// faults, and once more without any.
+func (c *commandRun) runAll(ctx context.Context) error {
+	var own, atExit, inCheck []history.PlannedFault
+	for _, f := range c.supervisor.Faults {
+		switch {
+		case f.Trigger == nil:
+			atExit = append(atExit, f)
+		case f.Trigger.Stage == history.StageRecovery:
+			inCheck = append(inCheck, f)
+		default:
+			own = append(own, f)
+		}
+	}
+	log := &limitedWriter{to: c.log}
+	printed := io.MultiWriter(log, &limitedWriter{to: &c.printed})
+	e, err := c.execute(ctx, step{Command: c.command(c.Path, c.Args, nil), out: printed, log: log, stage: history.StageServing, faults: own})
+	for _, f := range atExit {
+		err = errors.Join(err, c.crashAtExit(ctx, f))
+	}
+	if err != nil || c.Check == "" || e.Hang != "" {
+		return err
+	}
+	return c.runChecks(ctx, e, inCheck)
+}
+
+func (c *commandRun) runChecks(ctx context.Context, command history.Execution, faults []history.PlannedFault) error {
+	f, err := os.Create(filepath.Join(runDir, history.NodesDir, history.CheckLog))
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	log, code := &limitedWriter{to: f}, fmt.Sprint(command.Code)
+	if command.Crashed {
+		code = ""
+	}
+	args := []string{"sh", "-c", "exec <" + outputFile + "; " + c.Check}
+	check := c.command("/bin/sh", args, []string{"RIFT_OUTPUT=" + outputFile, "RIFT_EXIT=" + code})
+	for i := 0; err == nil && i <= len(faults); i++ {
+		sched.Sleep(ctx, CheckPause)
+		if err = c.root.Write(outputFile, c.printed.String(), 0o644); err == nil {
+			_, err = c.execute(ctx, step{Command: check, out: log, log: log, stage: history.StageRecovery, faults: faults[i:min(i+1, len(faults))]})
+		}
+	}
+	return err
+}
+
+func (c *commandRun) command(path string, args, env []string) kernel.Command {
+	return kernel.Command{Path: path, Args: args, Env: lastOfEach(slices.Concat(c.Env, env)), Dir: c.Dir, UID: c.UID, GID: c.GID}
+}
+
+// A step is one start of the command or its check.
+type step struct {
+	kernel.Command
+	out    io.Writer      // its standard output
+	log    *limitedWriter // its standard error
+	stage  string
+	faults []history.PlannedFault // that wait for its file calls
+}
+
+// execute runs a step until it exits, crashes or hangs, and then kills what it has left running.
+func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, error) {
+	world := c.supervisor.world
+	e := history.Execution{Check: s.stage == history.StageRecovery, Start: world.Now(), Logged: s.log.written}
+	s.Output = s.out
+	p, err := c.machine.Start(s.Command)
+	if err != nil {
+		return e, err
+	}
+	p.SetErrors(s.log)
+	c.running = &e
+	c.recordCalls(&e, s.stage)
+	var traps []*callTrap
+	for _, f := range s.faults {
+		traps = append(traps, c.setTrap(ctx, f, s.stage))
+	}
+	e.Hang = c.await(ctx, p, e.Start+time.Duration(c.supervisor.Test.Time))
+	c.machine.Kill()
+	e.End, e.Code, e.Unsynced = world.Now(), host.ExitCode(syscall.WaitStatus(p.Status)), c.unsynced()
+	for _, t := range traps {
+		e.Crashed = e.Crashed || t.crashed
+		err = errors.Join(err, c.endTrap(ctx, t))
+	}
+	if !e.Check {
+		e.Printed = lastLine(c.printed.Bytes())
+	}
+	c.running, c.executions = nil, append(c.executions, e)
+	return e, err
+}
+
+// await waits until a process has exited. If it hangs instead, await says how.
+func (c *commandRun) await(ctx context.Context, p *kernel.Process, deadline time.Duration) (hang string) {
+	const interval = time.Second
+	for hang == "" && !sched.WaitFor(ctx, p.Done(), interval) {
+		if hang = c.machine.Hang(); hang == "" && c.supervisor.world.Now() >= deadline {
+			hang = fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time)
+		}
+	}
+	if hang != "" && c.Runner == history.GoTests { // it then prints its goroutines
+		p.Signal(unix.SIGQUIT)
+		sched.WaitFor(ctx, p.Done(), interval)
+	}
+	return hang
+}
+
+func lastLine(output []byte) string {
+	const limit = 200
+	output = bytes.TrimRight(output, "\r\n")
+	line := output[bytes.LastIndexByte(output, '\n')+1:]
+	return strings.ToValidUTF8(string(line[:min(len(line), limit)]), "?")
+}
+
+// save writes the records of the run. Only a complete one has a final phase.
+func (c *commandRun) save(complete bool) error {
+	now := c.supervisor.world.Now()
+	phases := []history.Phase{{Name: history.MainPhase, End: now, Note: "interrupted"}}
+	if complete {
+		end := c.executions[0].End
+		phases = []history.Phase{{Name: history.MainPhase, End: end}, {Name: history.FinalPhase, Start: end, End: now}}
+	}
+	var err error
+	for _, name := range []string{history.HistoryFile, history.EvidenceFile, history.ViewsFile} { // every run has them
+		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, name), nil, 0o644))
+	}
+	if tests := c.root.Read(TestsFile); tests != "" {
+		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, history.TestsFile), []byte(tests), 0o644))
+	}
+	return errors.Join(err,
+		saveLines(filepath.Join(runDir, history.PhasesFile), phases),
+		saveLines(filepath.Join(runDir, history.EvidenceFile), c.evidence),
+		saveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
+}
+
+// A limitedWriter drops what follows the first maxLog bytes.
+type limitedWriter struct {
+	to      io.Writer
+	written int64
+}
+
+func (w *limitedWriter) Write(p []byte) (int, error) {
+	n, err := w.to.Write(p[:min(int64(len(p)), maxLog-w.written)])
+	w.written += int64(n)
+	return len(p), err
+}

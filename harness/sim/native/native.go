@@ -6,6 +6,8 @@
 // harness calls [harness.Run] with [Hosts], which ask the supervisor to start nodes and to inject
 // faults.
 //
+// A test with a [history.Exec] has no harness: the supervisor runs its command itself.
+//
 // The supervisor is the program's own binary, started once more under another name. That process
 // never reaches main.
 package native
@@ -28,6 +30,12 @@ const (
 	RunDir    = "/rift/run"        // the run directory
 	InputFile = "/rift/input.json" // has Job.Input
 )
+
+// TestsFile is where a command may write a JUnit report, which its run then keeps.
+const TestsFile = "/rift/tests.xml"
+
+// CheckPause is the time before each start of a command's check, during which nothing runs.
+const CheckPause = 100 * time.Millisecond
 
 // A Job describes a run.
 type Job struct {
@@ -55,6 +63,8 @@ type Job struct {
 	// Cache is a directory for what is learned about programs. It may be empty.
 	Cache string
 
+	// Faults is the plan of a test that has a command, and therefore no harness.
+	Faults []history.PlannedFault
 	// Functions lists those that the plan's faults wait for.
 	Functions []string
 

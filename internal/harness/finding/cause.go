@@ -14,7 +14,7 @@ import (
 )
 
 // A Cause says where a minimal failure begins, as far as shrinking can tell. It has one of Call,
-// Files, Names, Window and Operation, or none. Paths have a # for each number.
+// Files, Names, Window, Operation and Delay, or none. Paths have a # for each number.
 type Cause struct {
 	// Call is the file call that must fail, with Error unless that is EIO. Exited means that the
 	// node exited because of it.
@@ -32,10 +32,15 @@ type Cause struct {
 	Window []history.CrashPoint `json:"window,omitempty"`
 	// Operation is the client function that got the wrong response, if no node must crash.
 	Operation string `json:"operation,omitempty"`
+	// Delay is that which makes one of a command's tests fail.
+	Delay *Delay `json:"delay,omitempty"`
 }
 
 // causeOf returns the cause of a minimal failure.
 func causeOf(s Shrinking, f Failure, a checker.Anomaly) *Cause {
+	if f.IsTest() {
+		return &Cause{Delay: delayOf(s.To)}
+	}
 	var c Cause
 	run, until := s.To, seenAt(s.To, a)
 	if s.Narrowed != nil {
@@ -144,7 +149,7 @@ func (f Failure) IDs() []string {
 func (f Failure) id() string {
 	needs := f.needs()
 	switch harmed := slices.ContainsFunc(needs, Fault.harmsFiles); {
-	case f.is(verdict.Assertion) && f.located():
+	case f.is(verdict.Assertion) && f.located(), f.IsTest():
 		return idOf(f.family())
 	case f.Minimal && f.Cause == nil: // an earlier release has shrunk it
 		return f.releasedID()

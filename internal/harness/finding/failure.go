@@ -35,6 +35,8 @@ type Failure struct {
 	Nodes int      `json:"nodes,omitempty"`
 	// Story says what happened, one event per sentence. The last sentence is the violation.
 	Story []string `json:"story,omitempty"`
+	// Output is an excerpt of what a failed test or check has printed.
+	Output []string `json:"output,omitempty"`
 	// Shrunk is the directory of a smaller run with this failure, relative to that of its own run.
 	// The other fields then describe the smaller run.
 	Shrunk string `json:"shrunk,omitempty"`
@@ -47,7 +49,8 @@ type Failure struct {
 }
 
 // maxFailures limits the failures of one run. A store that has gone wrong may trip many assertions.
-const maxFailures = 6
+// Each of a command's tests fails by itself, so there may be more of those.
+const maxFailures, maxFailedTests = 6, 100
 
 // distinct returns one sighting for each family of symptoms in a report, the most severe first. An
 // outage goes with a crash, which explains it, and a node's exit with the crash that it has logged.
@@ -86,6 +89,9 @@ func distinct(report checker.Report) (all []sighting) {
 		}
 		all = append(all, s)
 	}
+	if len(all) > 0 && all[0].IsTest() {
+		return all[:min(len(all), maxFailedTests)]
+	}
 	return all[:min(len(all), maxFailures)]
 }
 
@@ -108,7 +114,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 				f.Symptom = s.Symptom
 			}
 		}
-		if first := slices.IndexFunc(all, func(other Failure) bool { return other.Checker == f.Checker }); first >= 0 {
+		if first := slices.IndexFunc(all, func(other Failure) bool { return other.Checker == f.Checker }); first >= 0 && !f.IsTest() {
 			f.Follows = all[first].Violation
 		}
 		all = append(all, f)
@@ -118,10 +124,14 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 
 // describe returns the failure that a run shows. points says which crash points are rare.
 func describe(run *history.Run, s sighting, points history.CrashPoints) Failure {
-	return Failure{
+	f := Failure{
 		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points, seenAt(run, s.anomaly)), Held: heldIn(run.Test),
 		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly), s.anomaly.Summary),
 	}
+	if s.is(verdict.Command) {
+		f.Output = s.anomaly.Steps
+	}
+	return f
 }
 
 // seenAt returns when an anomaly's operations had all completed, if the last to begin is a read,

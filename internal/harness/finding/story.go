@@ -35,6 +35,9 @@ type event struct {
 // what they lost, whether a node exited, and which threads were held. It states only what the run
 // has recorded.
 func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
+	if run.Test.Exec != nil {
+		return execLeadUp(run)
+	}
 	var events, acks []event
 	from, to := time.Duration(0), time.Duration(history.Never)
 	if ops := operations(run.History, a.Ops); len(ops) > 0 {

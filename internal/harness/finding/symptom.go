@@ -87,6 +87,8 @@ const (
 // several of them. One lost write may trip many checkers.
 func (s Symptom) family() string {
 	switch {
+	case s.IsTest(): // how much is known of other schedules does not matter
+		return fmt.Sprint(s.Checker, "\n", s.Anomaly == BrokenTest, "\n", s.Detail)
 	case s.stops():
 		return strings.Join([]string{s.Checker, s.Anomaly, s.Function, s.Detail}, "\n")
 	case s.is(verdict.Data), s.is(verdict.Replicas):
@@ -107,7 +109,9 @@ func (s Symptom) is(c verdict.Category) bool {
 func (s Symptom) stops() bool { return s.Detail != "" || s.is(verdict.Crash) }
 
 // located reports whether the symptom names the place in the store's code that failed.
-func (s Symptom) located() bool { return s.Function != "" || s.is(verdict.Assertion) && s.Detail != "" }
+func (s Symptom) located() bool {
+	return s.Function != "" || s.is(verdict.Assertion) && s.Detail != "" || s.IsTest()
+}
 
 // A sighting is a symptom with the anomaly that shows it, and with the violations that go with it.
 type sighting struct {
@@ -153,7 +157,9 @@ func symptomOf(r checker.Result, a checker.Anomaly) Symptom {
 	if s.is(verdict.Crash) || s.is(verdict.Outage) {
 		s.Detail = strings.TrimSuffix(behaviour.Template(a.Quote), ".")
 	}
-	if s.is(verdict.Crash) {
+	if s.is(verdict.Command) {
+		s.Detail = a.Quote
+	} else if s.is(verdict.Crash) {
 		s.Function = innermost(a.Steps)
 	} else if a.Exited && a.Quote == "" {
 		s.Detail = noOutput

@@ -10,6 +10,9 @@ import (
 
 // title describes the failure in a few words: "Lost write after a power failure (log)".
 func (f Failure) title() string {
+	if f.IsTest() {
+		return f.testTitle()
+	}
 	title := cmp.Or(f.Anomaly, f.Checker)
 	if slices.Contains([]string{"lost", "stale", "unexpected", "duplicated", "resurrected"}, title) {
 		title += " data"
@@ -53,6 +56,9 @@ func (f Failure) title() string {
 // finding in this order.
 func basis(failures []Failure) string {
 	first := failures[0]
+	if first.IsTest() {
+		return first.testBasis()
+	}
 	if !first.Minimal && len(first.Faults) == 0 {
 		return "No fault came before it."
 	}

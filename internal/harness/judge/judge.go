@@ -23,6 +23,9 @@ import (
 // Run checks a run with its workload's checkers and those common to all runs. It adds the notes to
 // the report.
 func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...string) checker.Report {
+	if r.Test.Exec != nil {
+		return checker.NewReport([]checker.Result{execResult(r)}, append(notes, r.Problems...))
+	}
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
 	own := len(checkers)

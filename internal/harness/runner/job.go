@@ -11,6 +11,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/base/usercache"
 	"rift/internal/harness/runspec"
 	"rift/nemesis"
 )
@@ -37,6 +38,9 @@ func guestEnv() (env []string) {
 // job returns the job that runs a test in a directory, and where that has the system's files. The
 // system's images must have been provided.
 func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.Job, _ history.GuestPaths, err error) {
+	if s.Test.Exec != nil {
+		return execJob(s, dir), history.GuestPaths{}, nil
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return j, history.GuestPaths{}, fmt.Errorf("find the rift executable: %w", err)
@@ -56,18 +60,14 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too
 		j.Binds = append(j.Binds, native.Bind{From: built, To: filepath.Join(guestWork, "bin")})
 	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = filepath.Join(os.TempDir(), fmt.Sprint("rift-", os.Geteuid()))
-	}
-	j.Cache = filepath.Join(cache, "rift", "instructions")
+	j.Cache = usercache.Dir("instructions")
 	for _, digest := range slices.Sorted(maps.Values(g.Images)) {
-		if j.Images[digest], err = native.Unpack(ctx, digest, filepath.Join(cache, "rift", "images"), r.Err); err != nil {
+		if j.Images[digest], err = native.Unpack(ctx, digest, usercache.Dir("images"), r.Err); err != nil {
 			return j, placed.Paths, err
 		}
 	}
 	if creation, ok := g.Creation(); ok {
-		if j.Disk, err = r.createdDisk(ctx, j, creation, filepath.Join(cache, "rift", "disks")); err != nil {
+		if j.Disk, err = r.createdDisk(ctx, j, creation, usercache.Dir("disks")); err != nil {
 			return j, placed.Paths, err
 		}
 	}

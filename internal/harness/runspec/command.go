@@ -34,6 +34,9 @@ func RanCommand(t history.Test, program, ranFile string) string {
 // otherwise. program is the value of --bin, if any. If the test has an explicit plan, it is in
 // planFile, and the other files of [WriteInputs] are in the same directory.
 func Args(t history.Test, program, planFile string) []string {
+	if t.Exec != nil {
+		return execArgs(t, planFile)
+	}
 	simulated := t.Cluster == history.Simulated
 	command := "run"
 	if simulated {

@@ -41,6 +41,10 @@ func (s Spec) Executes() (all []string) {
 		}
 	}
 	add("the program", s.Program)
+	if e := s.Test.Exec; e != nil {
+		add("the command", shell.Line(e.Args))
+		add("the check", e.Check)
+	}
 	add("as an upgrade", s.Test.Upgrade)
 	c, ok := s.System.(*custom.System)
 	if !ok {

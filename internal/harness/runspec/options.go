@@ -30,6 +30,7 @@ const (
 type Options struct {
 	Name         string // empty: the workload's
 	System       string
+	Exec         *history.Exec // the command under test, in place of System; may be nil
 	Program      string // --bin
 	Workload     string
 	Nemesis      []string

@@ -34,6 +34,9 @@ func (s Spec) Plan() history.Plan {
 	if faults == nil {
 		faults = []history.PlannedFault{}
 	}
+	if t.Exec != nil {
+		return history.Plan{Version: 1, Seed: t.Seed, Faults: faults, Streams: []history.Stream{}}
+	}
 	return history.Plan{
 		Version: 1, Seed: t.Seed, Faults: faults, Core: core,
 		Streams: []history.Stream{describe("main", s.Workload.Doc, s.Main(), t.Concurrency)},
@@ -47,7 +50,7 @@ func (s Spec) Faults() []history.PlannedFault {
 	switch {
 	case s.Recorded != nil:
 		return slices.Clone(s.Recorded)
-	case t.Plan != "":
+	case t.Plan != "" || t.Exec != nil:
 		faults, _ := nemesis.Expand(t.Plan, t.Seed, length) // New has checked it
 		return faults
 	case nemesis.HasScenarios(t):

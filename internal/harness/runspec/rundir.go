@@ -84,7 +84,7 @@ func LoadSame(dir, program string) (*history.Run, Spec, error) {
 // faults needed one, so AutoDisk gives the same result again.
 func FromTest(t history.Test, program string) (Spec, error) {
 	s, err := New(Options{
-		Name: t.Name, System: cmp.Or(t.SystemFile, t.System), Program: program, Workload: t.Workload,
+		Name: t.Name, System: cmp.Or(t.SystemFile, t.System), Exec: t.Exec, Program: program, Workload: t.Workload,
 		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, KnownPoints: t.KnownPoints, Holds: t.Holds, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum, Upgrade: t.Upgrade,
 		Liveness: time.Duration(t.Liveness), Disk: t.Disk, DurableAfter: time.Duration(t.DurableAfter), Bugs: t.Bugs,
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),

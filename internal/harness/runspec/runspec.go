@@ -40,10 +40,16 @@ type Spec struct {
 
 // New validates the options and resolves the names in them.
 func New(o Options) (Spec, error) {
+	if o.Exec != nil {
+		return newExec(o)
+	}
 	s := Spec{Program: o.Program, hostDisk: o.Disk == HostDisk}
 	var err error
 	if s.Workload, err = FindWorkload(o.Workload); err != nil {
 		return s, err
+	}
+	if o.Workload == execWorkload.Name {
+		return s, usage.Errorf("workload %s needs a command after --", o.Workload)
 	}
 	if s.System, err = FindSystem(o.System, o.Program); err != nil {
 		return s, err
@@ -91,8 +97,8 @@ func New(o Options) (Spec, error) {
 	if o.Name == "" {
 		o.Name = s.Workload.Name
 	}
-	if strings.ContainsAny(o.Name, "/\\\x00") || o.Name == "." || o.Name == ".." || o.Name == "latest" {
-		return s, usage.Errorf(`invalid --name %q: must be a directory name without slashes, other than "latest"`, o.Name)
+	if err := checkName(o.Name); err != nil {
+		return s, err
 	}
 	s.Test = o.test(s, clients)
 	if err := o.setGuarantees(&s); err != nil {
@@ -111,6 +117,13 @@ func New(o Options) (Spec, error) {
 		s.Test.KnownPoints = nil
 	}
 	return s, o.setDisk(&s.Test, s.Faults())
+}
+
+func checkName(name string) error {
+	if strings.ContainsAny(name, "/\\\x00") || name == "." || name == ".." || name == "latest" {
+		return usage.Errorf(`invalid --name %q: must be a directory name without slashes, other than "latest"`, name)
+	}
+	return nil
 }
 
 // checkHolds checks --holds as far as that is possible without the nodes' programs.
@@ -290,6 +303,9 @@ func (s *Spec) fitTargets(setting nemesis.Setting) {
 
 // FindWorkload returns the workload with that name.
 func FindWorkload(name string) (workloads.Workload, error) {
+	if name == execWorkload.Name {
+		return execWorkload, nil
+	}
 	return usage.Find("--workload", name, workloads.All, func(w workloads.Workload) string { return w.Name })
 }
 

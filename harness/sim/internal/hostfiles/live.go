@@ -10,7 +10,11 @@ import (
 
 // A Bind shows a file or directory of this machine at a path of the simulated ones. Such a file is
 // as old as the simulation, so that a copy of it looks the same.
-type Bind struct{ From, To string }
+type Bind struct {
+	From, To string // if From is empty, To is hidden
+	// Shared means that To is one of Config.Own, and has this machine's files all the same.
+	Shared bool `json:",omitempty"`
+}
 
 // live is this machine, as the simulated ones see it.
 type live struct {
@@ -27,6 +31,14 @@ func newLive(c Config) *live {
 		l.lead(dir)
 	}
 	for _, b := range c.Binds {
+		if b.From == "" {
+			l.hidden = append(l.hidden, b.To)
+			continue
+		}
+		if b.Shared {
+			l.hidden = slices.DeleteFunc(l.hidden, func(dir string) bool { return dir == b.To })
+			continue
+		}
 		real, err := filepath.EvalSymlinks(b.From)
 		if err != nil || b.To == "/" || slices.Contains(l.hidden, b.To) {
 			continue

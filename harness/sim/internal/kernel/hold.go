@@ -286,6 +286,8 @@ func (t *thread) passPlace(p *place) (wait func()) {
 	}
 	var d time.Duration
 	switch r := h.picks; {
+	case !named && w.holds.command != nil:
+		d = w.holds.command.holdTime(h, p)
 	case named && r.IntN(4) == 0: // some threads must pass, to overtake the others
 	case rare && r.Float64() < style.rare, named && r.IntN(16) == 0:
 		d = link.RandomTime(r, longestHold/10, longestRare)
@@ -320,7 +322,7 @@ func (t *thread) wakeLate() {
 		return
 	}
 	if h.picks.Float64() < style.late {
-		if d := link.RandomTime(h.picks, timerSlack, longestHold/2); h.afterWake.spend(d, w.now, style.share) {
+		if d := t.lateTime(); h.afterWake.spend(d, w.now, style.share) {
 			t.hold(nil, d)
 		}
 	}

@@ -25,6 +25,8 @@ const maxHolds = 100_000
 type holdLog struct {
 	on   bool // between BeginHolds and EndHolds
 	list []*history.Hold
+	// nil unless the world runs a command
+	command *commandHolds
 }
 
 // An activeHold is a hold that has not ended.
@@ -44,15 +46,25 @@ func (w *World) Held() (all []history.Hold) {
 }
 
 // hold makes the thread wait at a place, or after a wake-up if that is nil.
-func (t *thread) hold(p *place, d time.Duration) {
+func (t *thread) hold(p *place, d time.Duration) { t.holdAs(history.WakeUps, p, d) }
+
+// holdAs is like hold, with the name that the hold has if it has no place.
+func (t *thread) holdAs(name string, p *place, d time.Duration) {
 	w, h := t.world, &t.machine.holding
-	a := &activeHold{Hold: &history.Hold{Time: w.now, For: d, Node: t.machine.Name, Thread: t.ID, Place: history.WakeUps}, place: p}
+	d, last := w.holds.command.allow(d)
+	if d == 0 {
+		return
+	}
+	a := &activeHold{Hold: &history.Hold{Time: w.now, For: d, Node: t.machine.Name, Thread: t.ID, Place: name}, place: p}
+	if w.holds.command != nil {
+		a.Node = t.process.program
+	}
 	if p != nil {
 		a.Place = p.name()
 		t.stopInCode()
 		w.journal.Call(journal.Call{Time: w.now, Thread: t.ID, Name: "hold", Arg: p.Address, Result: int64(d)})
 	}
-	if len(w.Holds) > 0 {
+	if len(w.Holds) > 0 || last {
 		a.watch(cmp.Or(p, t.callingPlace()))
 	}
 	w.holds.list = append(w.holds.list[max(0, len(w.holds.list)+1-maxHolds):], a.Hold)

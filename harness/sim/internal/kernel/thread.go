@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/journal"
-	"rift/harness/sim/internal/link"
 	"rift/harness/sim/internal/tracee"
 )
 
@@ -195,7 +194,7 @@ func (t *thread) disturb(c call) {
 		m.undelayed--
 	default:
 		m.planDelay()
-		t.sleep(link.RandomTime(m.random, timerSlack, maxDelay))
+		t.delayCall()
 	}
 }
 

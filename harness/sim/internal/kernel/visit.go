@@ -25,6 +25,8 @@ const (
 	looks use = iota
 	opens     // or changes it, which must fail as for the real file
 	executes
+	removes // it may be a directory, which must then be known to be empty
+	moves   // it may be a directory, whose files must move with it
 )
 
 // pathArguments says which arguments of a call are paths.
@@ -39,15 +41,15 @@ var pathCalls = map[int]pathArguments{
 	unix.SYS_ACCESS: {false, []int{0}, looks}, unix.SYS_FACCESSAT: {true, []int{1}, looks}, unix.SYS_FACCESSAT2: {true, []int{1}, looks},
 	unix.SYS_READLINK: {false, []int{0}, looks}, unix.SYS_READLINKAT: {true, []int{1}, looks},
 	unix.SYS_STATFS: {false, []int{0}, looks}, unix.SYS_CHDIR: {false, []int{0}, looks},
-	unix.SYS_MKDIR: {false, []int{0}, looks}, unix.SYS_MKDIRAT: {true, []int{1}, looks}, unix.SYS_RMDIR: {false, []int{0}, looks},
+	unix.SYS_MKDIR: {false, []int{0}, looks}, unix.SYS_MKDIRAT: {true, []int{1}, looks}, unix.SYS_RMDIR: {false, []int{0}, removes},
 	unix.SYS_SYMLINK: {false, []int{1}, looks}, unix.SYS_SYMLINKAT: {true, []int{2}, looks},
 	unix.SYS_CHOWN: {false, []int{0}, looks}, unix.SYS_LCHOWN: {false, []int{0}, looks}, unix.SYS_FCHOWNAT: {true, []int{1}, looks},
-	unix.SYS_UNLINK: {false, []int{0}, looks}, unix.SYS_UNLINKAT: {true, []int{1}, looks},
+	unix.SYS_UNLINK: {false, []int{0}, looks}, unix.SYS_UNLINKAT: {true, []int{1}, removes},
 
 	unix.SYS_OPEN: {false, []int{0}, opens}, unix.SYS_CREAT: {false, []int{0}, opens}, unix.SYS_OPENAT: {true, []int{1}, opens},
 	unix.SYS_TRUNCATE: {false, []int{0}, opens}, unix.SYS_CHMOD: {false, []int{0}, opens}, unix.SYS_FCHMODAT: {true, []int{1}, opens},
 	unix.SYS_UTIME: {false, []int{0}, opens}, unix.SYS_UTIMES: {false, []int{0}, opens}, unix.SYS_UTIMENSAT: {true, []int{1}, opens},
-	unix.SYS_RENAME: {false, []int{0, 1}, opens}, unix.SYS_RENAMEAT: {true, []int{1, 3}, opens}, unix.SYS_RENAMEAT2: {true, []int{1, 3}, opens},
+	unix.SYS_RENAME: {false, []int{0, 1}, moves}, unix.SYS_RENAMEAT: {true, []int{1, 3}, moves}, unix.SYS_RENAMEAT2: {true, []int{1, 3}, moves},
 	unix.SYS_LINK: {false, []int{0, 1}, opens}, unix.SYS_LINKAT: {true, []int{1, 3}, opens},
 
 	unix.SYS_EXECVE: {false, []int{0}, executes}, unix.SYS_EXECVEAT: {true, []int{1}, executes},
@@ -88,7 +90,10 @@ func (t *thread) withoutProc(name string) string {
 
 // visit provides the file at an absolute path, and returns its path without links, or "".
 func (m *Machine) visit(name string, u use) string {
-	found, err := m.files.Visit(name, u != looks)
+	found, err := m.files.Visit(name, u != looks && u != removes)
+	if err == nil && (u == removes || u == moves) {
+		err = m.files.VisitNames(found, u == moves)
+	}
 	if err != nil {
 		m.world.Fail(fmt.Errorf("%s: %w", m.Name, err))
 	}

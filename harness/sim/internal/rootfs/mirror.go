@@ -29,6 +29,8 @@ type mirror struct {
 	writable []string // the machine may write in the directories above these paths
 	entries  map[fileID]*entry
 	asked    map[string]bool // the paths that have been looked up in the source
+	disk     string          // see UseDisk; may be empty
+	volumes  []string        // the directories that are on it
 }
 
 type fileID struct{ device, inode uint64 }
@@ -39,6 +41,8 @@ type entry struct {
 	writable bool         // of a directory
 	dated    bool         // it is a file with a time of its own
 	look     *unix.Stat_t // of a file that has been mounted: its placeholder
+	copied   bool         // it is a file on the disk that has its content
+	modified int64        // of such a file, if it is dated
 }
 
 // own lists the directories that each machine has its own of.
@@ -117,7 +121,7 @@ func (r *Root) Visit(path string, open bool) (string, error) {
 	if !open || unix.Lstat(r.Path+at, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFREG {
 		return at, nil
 	}
-	if e := r.entries[fileID{st.Dev, st.Ino}]; e != nil && e.look == nil {
+	if e := r.entries[fileID{st.Dev, st.Ino}]; e != nil && e.look == nil && !e.copied {
 		return at, r.mountContent(at, e)
 	}
 	return at, nil
@@ -153,12 +157,12 @@ func (r *Root) find(dir, name string, st *unix.Stat_t) (found bool, err error) {
 
 // create creates the entry for a path of the source.
 func (r *Root) create(at, path string, f *hostfiles.File, parent *entry) (err error) {
-	e, real := &entry{path: path, dated: f.Modified != 0}, r.back+at
+	e, real := &entry{path: path, dated: f.Modified != 0}, r.behind(at)
 	switch f.Mode.Type() {
 	case fs.ModeSymlink:
 		err = os.Symlink(f.Target, real)
 	case fs.ModeDir:
-		e.writable = f.Writable || slices.ContainsFunc(r.writable, func(needed string) bool { return within(path, needed) })
+		e.writable = f.Writable || r.onDisk(at) || slices.ContainsFunc(r.writable, func(needed string) bool { return within(path, needed) })
 		err = errors.Join(os.Mkdir(real, 0o700), os.Chmod(real, f.Mode.Perm()|0o700))
 		if err == nil && e.writable != parent.writable {
 			err = mount(real, r.Path+at, attributes(!e.writable))
@@ -172,6 +176,14 @@ func (r *Root) create(at, path string, f *hostfiles.File, parent *entry) (err er
 	return r.note(at, e)
 }
 
+// behind returns the real path at which a file of the machine can be written.
+func (r *Root) behind(at string) string {
+	if r.onDisk(at) {
+		return r.disk + at
+	}
+	return r.back + at
+}
+
 // describe makes a placeholder look like a file.
 func describe(placeholder string, f *hostfiles.File) error {
 	err := errors.Join(os.Truncate(placeholder, f.Size), os.Chmod(placeholder, f.Mode.Perm()))
@@ -183,7 +195,7 @@ func describe(placeholder string, f *hostfiles.File) error {
 
 // mountContent mounts a file over its placeholder. It removes the placeholder if there is no file.
 func (r *Root) mountContent(at string, e *entry) error {
-	placeholder := r.back + at
+	placeholder := r.behind(at)
 	real, err := r.source.Open(e.path)
 	var content fs.FileInfo
 	if err == nil {
@@ -194,6 +206,9 @@ func (r *Root) mountContent(at string, e *entry) error {
 	}
 	if err != nil {
 		return err
+	}
+	if r.onDisk(at) {
+		return r.copyInto(placeholder, real, e)
 	}
 	f := *r.source.Find(e.path)
 	f.Size, e.dated, e.look = content.Size(), f.Modified != 0, new(unix.Stat_t)
@@ -226,6 +241,8 @@ func (r *Root) Disguise(st *unix.Stat_t) (dated bool) {
 	e := r.entry(st.Dev, st.Ino)
 	if e != nil && e.look != nil {
 		*st = *e.look
+	} else if e != nil && e.modified != 0 {
+		st.Mtim = unix.NsecToTimespec(e.modified)
 	}
 	return e != nil && e.dated
 }

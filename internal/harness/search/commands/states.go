@@ -1,0 +1,266 @@
+package commands
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/diskmodel"
+	"rift/internal/harness/search/part"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// A command's run is exact, so its nth file call is the same in every run with the same seed. A
+// crash comes right before a call. The files are then as after the call before it, and the command
+// has acknowledged as much as it will by then.
+
+// Limits on the states.
+const (
+	maxAlike      = 2  // failures of one fault at one kind of call; further such states are skipped
+	maxRecoveries = 20 // different series of calls with which the check recovers
+	maxInRecovery = 50 // calls of one of those at which it is crashed
+)
+
+// A state is the faults of one run.
+type state struct {
+	faults []history.PlannedFault
+	call   int    // the index of the call that the last fault waits for
+	kind   string // is the same for the same fault at the same kind of call
+	rank   int    // is lower for a milder fault
+}
+
+// States are the crash states and disk errors of a command, in the order in which to try them.
+// Those that crash the check come last, since they follow from the runs of the others.
+type States struct {
+	Part part.Part // the share of them to try
+
+	test     history.Test
+	calls    []history.ExecCall
+	all      []state
+	first    int // how many of them do not crash the check
+	complete bool
+	skipped  int
+
+	ended    map[int]bool
+	failed   map[string]int            // by the kind of the state
+	killed   map[int]bool              // the calls at which a mere kill fails
+	recovers map[int]history.Execution // the check of each state, if it has changed the command's files
+}
+
+func newStates(t history.Test, command history.Execution) *States {
+	s := &States{
+		test: t, calls: command.Calls,
+		ended: make(map[int]bool), failed: make(map[string]int), killed: make(map[int]bool), recovers: make(map[int]history.Execution),
+	}
+	atExit := history.Duration(command.End.Truncate(time.Millisecond) + time.Millisecond)
+	for i, c := range s.calls {
+		s.addCrashes(i, c)
+		s.addErrors(i, c, atExit)
+	}
+	for rank, loss := range s.losses(command.Unsynced) {
+		s.add(len(s.calls), rank+1, "exit "+loss, afterExit(loss, atExit))
+	}
+	// A short soak should get to every kind of call, so the first and the last of each come first.
+	first, last := make(map[string]int), make(map[string]int)
+	for _, one := range slices.Backward(s.all) {
+		first[one.kind], last[one.kind] = one.call, max(last[one.kind], one.call)
+	}
+	round := func(one state) int { return min(1, one.call-first[one.kind], last[one.kind]-one.call) }
+	slices.SortStableFunc(s.all, func(a, b state) int { return cmp.Or(round(a)-round(b), a.rank-b.rank) })
+	s.first = len(s.all)
+	return s
+}
+
+func (s *States) add(call, rank int, kind string, faults ...history.PlannedFault) {
+	s.all = append(s.all, state{faults, call, kind, rank})
+}
+
+// addCrashes adds the crashes before a call, except for those that leave the same files as another
+// at the next call.
+func (s *States) addCrashes(i int, c history.ExecCall) {
+	isLast := i == len(s.calls)-1
+	if c.Call != lossyfs.CallSync && i > 0 { // the survey has tried the first
+		s.add(i, 0, fmt.Sprint("kill ", c.Call, c.Path), crashAt(i, "", ""))
+	}
+	for rank, loss := range s.losses(c.Unsynced) {
+		if losesWrite := loss == string(diskmodel.All) || loss == string(diskmodel.Data); !losesWrite || c.Call != lossyfs.CallWrite || isLast || s.calls[i+1].Syncs != c.Syncs {
+			s.add(i, rank+1, fmt.Sprint(loss, " ", c.Call, c.Path), crashAt(i, loss, ""))
+		}
+	}
+}
+
+// losses returns the kinds of loss that can leave different files.
+func (s *States) losses(u history.Unsynced) (all []string) {
+	add := func(applies bool, losses ...diskmodel.Loss) {
+		for _, l := range losses {
+			if applies {
+				all = append(all, string(l))
+			}
+		}
+	}
+	add(u.Names || u.Files > 0, diskmodel.All)
+	add(u.Names && u.Files > 0, diskmodel.Data, diskmodel.Names)
+	add(u.Names && s.test.Disk == string(diskmodel.Strict), diskmodel.OlderNames)
+	add(u.Pages > 0, diskmodel.FirstHalf, diskmodel.SecondHalf, diskmodel.Length)
+	add(u.Pages > 2, diskmodel.RandomPages)
+	return all
+}
+
+// addErrors adds the ways in which a call can fail. Only a power failure shows what a failed sync
+// has dropped.
+func (s *States) addErrors(i int, c history.ExecCall, atExit history.Duration) {
+	const rank = 2 // after the loss of everything
+	failures := []lossyfs.Failure{lossyfs.IOError}
+	if c.Call == lossyfs.CallWrite {
+		failures = append(failures, lossyfs.NoSpace, lossyfs.ShortWrite)
+	}
+	for _, how := range failures {
+		faults := []history.PlannedFault{crashAt(i, "", "")}
+		faults[0].Kind, faults[0].Args = "disk-error", map[string]string{"op": "call", "error": string(how)}
+		if c.Call == lossyfs.CallSync {
+			faults = append(faults, afterExit(string(diskmodel.All), atExit))
+		}
+		s.add(i, rank, fmt.Sprint(how, " ", c.Call, c.Path), faults...)
+	}
+}
+
+// crashAt returns a crash before the call with an index, in a stage. It is a power failure with a
+// kind of loss, or a kill if that is empty.
+func crashAt(call int, loss, stage string) history.PlannedFault {
+	f := history.PlannedFault{Kind: "kill", Target: "one", For: history.Duration(time.Millisecond)}
+	if f.Trigger = (&history.Trigger{On: history.OnBefore, Call: "any", Nth: call + 1, Stage: stage}); loss != "" {
+		f.Kind, f.Args = "power", map[string]string{"loss": loss}
+	}
+	return f
+}
+
+// afterExit returns a power failure after the command has exited.
+func afterExit(loss string, at history.Duration) history.PlannedFault {
+	f := crashAt(0, loss, "")
+	f.At, f.Trigger = at, nil
+	return f
+}
+
+func (s *States) with(faults ...history.PlannedFault) history.Test {
+	t := s.test
+	t.Plan = nemesis.Text(faults)
+	return t
+}
+
+// Len returns the number of states that are known so far.
+func (s *States) Len() int { return len(s.all) }
+
+// Test returns the test of the state with an index.
+func (s *States) Test(i int) history.Test { return s.with(s.all[i].faults...) }
+
+// Describe names the state with an index: "loss=all before sync 3".
+func (s *States) Describe(i int) string {
+	one := s.all[i]
+	last := one.faults[len(one.faults)-1]
+	where := "after the exit"
+	switch {
+	case i >= s.first:
+		where = fmt.Sprintf("then at call %d of the check", one.call+1)
+	case one.call < len(s.calls):
+		last, where = one.faults[0], fmt.Sprintf("at call %d: %s %s", one.call+1, s.calls[one.call].Call, s.calls[one.call].Path)
+	}
+	return cmp.Or(last.Args["loss"], last.Args["error"], last.Kind) + " " + where
+}
+
+// Next returns the index of the first state from some index on that is worth a run. It returns
+// false if there is none, or none until the runs in progress have ended.
+func (s *States) Next(from int) (int, bool) {
+	for i := from; ; i++ {
+		if i >= s.first && !s.complete && !s.addRecoveries() || i >= len(s.all) {
+			return 0, false
+		}
+		if s.ended[i] || i < s.first && !s.Part.Has(i+1) {
+			continue
+		}
+		one := s.all[i]
+		if s.failed[one.kind] < maxAlike && !(i < s.first && s.killed[one.call] && one.faults[0].Kind == "power") {
+			return i, true
+		}
+		s.ended[i], s.skipped = true, s.skipped+1
+	}
+}
+
+// Learn records the run of the state with an index.
+func (s *States) Learn(i int, run *history.Run, failed bool) {
+	if i >= s.first && !s.complete { // a soak is being resumed, so the others have ended
+		s.endFirst()
+		s.addRecoveries()
+	}
+	if s.ended[i] = true; i >= len(s.all) {
+		return
+	}
+	one := s.all[i]
+	check, checked := run.LastCheck()
+	switch {
+	case failed:
+		s.failed[one.kind]++
+		s.killed[one.call] = s.killed[one.call] || i < s.first && one.rank == 0
+	case i < s.first && checked && one.faults[0].Kind != "disk-error" && slices.ContainsFunc(check.Calls, s.concerns):
+		s.recovers[i] = check
+	}
+}
+
+// Resume notes that the states before an index are over, even if they have had no run.
+func (s *States) Resume(next int) {
+	for i := range min(next, s.first) {
+		if !s.ended[i] && s.Part.Has(i+1) {
+			s.ended[i], s.skipped = true, s.skipped+1
+		}
+	}
+}
+
+func (s *States) endFirst() { s.Resume(s.first) }
+
+// concerns reports whether a call of the check is on one of the command's files.
+func (s *States) concerns(c history.ExecCall) bool {
+	return slices.ContainsFunc(s.calls, func(own history.ExecCall) bool { return own.Path == c.Path })
+}
+
+// addRecoveries adds the states that crash the check, for each way in which that has recovered. It
+// returns false if it must wait for some runs.
+func (s *States) addRecoveries() bool {
+	for i := range s.first {
+		if !s.ended[i] && s.Part.Has(i+1) {
+			return false
+		}
+	}
+	s.complete = true
+	seen := make(map[string]bool)
+	for _, i := range slices.Sorted(maps.Keys(s.recovers)) {
+		var points []history.CrashPoint
+		var calls []int
+		for n, c := range s.recovers[i].Calls {
+			if s.concerns(c) && len(calls) < maxInRecovery {
+				points, calls = append(points, c.Point("")), append(calls, n)
+			}
+		}
+		if way := fmt.Sprint(slices.Compact(points)); !seen[way] && len(seen) < maxRecoveries {
+			seen[way] = true
+			s.addRecovery(s.all[i], s.recovers[i], calls)
+		}
+	}
+	return true
+}
+
+// addRecovery adds the states that follow another with a crash at some calls of its check.
+func (s *States) addRecovery(after state, check history.Execution, calls []int) {
+	for _, n := range calls {
+		c := check.Calls[n]
+		losses := s.losses(history.Unsynced{Names: c.Unsynced.Names, Files: c.Unsynced.Files}) // those that tear no file
+		if n > 0 {
+			losses = slices.Insert(losses, 0, "")
+		}
+		for _, loss := range losses {
+			s.add(n, 0, fmt.Sprint("recovery ", loss, " ", c.Call, c.Path), append(slices.Clone(after.faults), crashAt(n, loss, history.StageRecovery))...)
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package suite
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+	"rift/internal/harness/runspec"
+	"rift/internal/history/testlog"
+)
+
+// outsideName is the os.Args[0] of the process that confines a command outside the simulation.
+const outsideName = "rift-outside"
+
+// outsideScratch is where that process keeps what the command writes. It always exists.
+const outsideScratch = "/dev/shm"
+
+func init() {
+	if len(os.Args) == 1 && os.Args[0] == outsideName {
+		var e history.Exec
+		var result outsideResult
+		err := json.NewDecoder(os.Stdin).Decode(&e)
+		if err == nil {
+			result, err = runConfined(e)
+		}
+		if err != nil {
+			result.Error = err.Error()
+		}
+		_ = json.NewEncoder(os.Stdout).Encode(result) // nobody else could be told
+		os.Exit(0)
+	}
+}
+
+type outsideResult struct {
+	Failed []string
+	Error  string
+}
+
+// Outside runs a command once on the real kernel, and returns the names of the tests that fail
+// there. An empty name stands for the whole command. As in the simulation, the command has only the
+// loopback network, and all that it writes goes to memory.
+func Outside(ctx context.Context, e history.Exec) (failed []string, err error) {
+	e.Env = runspec.EnvOf(e)
+	input, err := json.Marshal(e)
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, "/proc/self/exe")
+	cmd.Args, cmd.Stdin = []string{outsideName}, bytes.NewReader(input)
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWIPC,
+		UidMappings: []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}},
+		Pdeathsig: unix.SIGKILL,
+	}
+	var result outsideResult
+	out, err := cmd.Output()
+	if err == nil {
+		err = json.Unmarshal(out, &result)
+	}
+	if err == nil && result.Error != "" {
+		err = errors.New(result.Error)
+	}
+	return result.Failed, err
+}
+
+// runConfined runs a command. The process must be the first of new namespaces.
+func runConfined(e history.Exec) (result outsideResult, err error) {
+	if err := errors.Join(protectFiles(e), raiseLoopback()); err != nil {
+		return result, err
+	}
+	junit := filepath.Join(outsideScratch, history.TestsFile)
+	log, err := os.Create(filepath.Join(outsideScratch, history.CommandLog))
+	if err != nil {
+		return result, err
+	}
+	defer log.Close()
+	cmd := &exec.Cmd{Path: e.Path, Args: e.Args, Dir: e.Dir, Env: WithReport(e.Env, junit), Stdout: log, Stderr: log}
+	if e.Program != "" {
+		cmd.Path, cmd.Args[0] = e.Program, e.Program
+	}
+	// In a further namespace it is its own user again, and cannot undo the mounts.
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags:  unix.CLONE_NEWUSER,
+		UidMappings: []syscall.SysProcIDMap{{ContainerID: int(e.UID), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{ContainerID: int(e.GID), Size: 1}},
+	}
+	if err = cmd.Run(); cmd.ProcessState == nil {
+		return result, err
+	}
+	output, _ := os.ReadFile(log.Name()) // then it names no tests
+	report, _ := os.ReadFile(junit)
+	for _, t := range testlog.Blamed(testlog.Parse(string(output), report), err != nil) {
+		result.Failed = append(result.Failed, t.Name)
+	}
+	if err != nil && len(result.Failed) == 0 {
+		result.Failed = []string{""}
+	}
+	return result, nil
+}
+
+// protectFiles makes all files read-only, and then covers the directories in which commands usually
+// write with overlays.
+func protectFiles(e history.Exec) error {
+	err := errors.Join(
+		unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""),
+		unix.MountSetattr(unix.AT_FDCWD, "/", unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY}),
+		unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""),
+		unix.Mount("rift", outsideScratch, "tmpfs", unix.MS_NOSUID, ""))
+	if err != nil {
+		return fmt.Errorf("protect the files: %w", err)
+	}
+	dirs := []string{"/tmp", "/var/tmp", os.TempDir(), os.Getenv("HOME"), e.Dir}
+	slices.Sort(dirs) // parents first
+	var covered []string
+	for i, dir := range dirs {
+		if _, missing := os.Stat(dir); missing != nil || slices.ContainsFunc(covered, func(c string) bool { return strings.HasPrefix(dir+"/", c+"/") }) {
+			continue
+		}
+		if err := overlay(dir, filepath.Join(outsideScratch, fmt.Sprint(".", i))); err == nil {
+			covered = append(covered, dir)
+		} else if dir == e.Dir || dir == os.TempDir() { // the others may stay read-only
+			return fmt.Errorf("mount an overlay on %s: %w", dir, err)
+		}
+	}
+	return nil
+}
+
+// overlay makes a directory writable, and keeps the changes in a new one.
+func overlay(dir, changes string) error {
+	lower, upper, work := filepath.Join(changes, "lower"), filepath.Join(changes, "upper"), filepath.Join(changes, "work")
+	if err := errors.Join(os.MkdirAll(lower, 0o755), os.Mkdir(upper, 0o755), os.Mkdir(work, 0o755)); err != nil {
+		return err
+	}
+	if err := unix.Mount(dir, lower, "", unix.MS_BIND, ""); err != nil { // its own path may have commas
+		return err
+	}
+	return unix.Mount("rift", dir, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,userxattr", lower, upper, work))
+}
+
+func raiseLoopback() error {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	request, err := unix.NewIfreq("lo")
+	if err != nil {
+		return err
+	}
+	request.SetUint16(unix.IFF_UP)
+	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request)
+}

@@ -1,0 +1,134 @@
+// Package suite turns a command line into the programs that the simulation runs.
+//
+// Most commands run as they are. But `go test` and `cargo test` mainly compile, which [Build] does
+// once and outside the simulation. Each of their test programs then runs by itself.
+package suite
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rift/harness/history"
+	"rift/internal/base/secret"
+	"rift/internal/cli/usage"
+	"rift/internal/systemfile"
+)
+
+// A Command is a command to test, as the user gave it.
+type Command struct {
+	Args  []string
+	Dir   string // the working directory; empty: the current one
+	Check string // see history.Exec
+	Store string // the results directory
+}
+
+// Build returns the programs of a command, at least one. A compiler's messages go to progress.
+func Build(ctx context.Context, c Command, progress io.Writer) ([]history.Exec, error) {
+	e, err := c.exec()
+	if err != nil {
+		return nil, err
+	}
+	switch tool := filepath.Base(c.Args[0]); {
+	case c.Check != "":
+	case tool == "go" && len(c.Args) > 1 && c.Args[1] == "test":
+		return buildGo(ctx, e, progress)
+	case tool == "cargo" && slices.Contains(c.Args[1:min(3, len(c.Args))], "test"): // perhaps after +nightly
+		return buildRust(ctx, e, progress)
+	case isGoTest(e):
+		e, err = goTest(e)
+	}
+	return []history.Exec{e}, err
+}
+
+// exec returns the command as it is.
+func (c Command) exec() (e history.Exec, err error) {
+	if len(c.Args) == 0 || c.Args[0] == "" {
+		return e, usage.Errorf("missing command after --, such as `rift soak -- go test ./...`")
+	}
+	e = history.Exec{Name: filepath.Base(c.Args[0]), Args: c.Args, Typed: c.Args, Check: c.Check, UID: uint32(os.Getuid()), GID: uint32(os.Getgid())}
+	if e.Dir, err = realPath(c.Dir); err != nil {
+		return e, usage.Errorf("find the command's working directory: %w", err)
+	}
+	if e.Path, err = findProgram(c.Args[0], e.Dir); err != nil {
+		return e, err
+	}
+	_ = os.MkdirAll(c.Store, 0o755) // the first run reports an error
+	if store, err := realPath(c.Store); err == nil && !strings.HasPrefix(e.Dir+"/", strings.TrimSuffix(store, "/")+"/") {
+		e.Hidden = store
+	}
+	setEnv(&e, append(os.Environ(), "PWD="+e.Dir))
+	return e, nil
+}
+
+func realPath(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(path)
+}
+
+// findProgram returns the absolute path of the program that a shell in some directory would run.
+func findProgram(name, dir string) (string, error) {
+	path := name
+	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
+		path = filepath.Join(dir, name)
+	}
+	path, err := exec.LookPath(path)
+	switch {
+	case errors.Is(err, exec.ErrNotFound) && strings.ContainsAny(name, " |<>;&"):
+		return "", usage.Errorf("cannot find the command %q; give its words without quotes, or put sh -c before it", name)
+	case errors.Is(err, exec.ErrNotFound), errors.Is(err, exec.ErrDot):
+		if _, missing := os.Stat(filepath.Join(dir, name)); missing == nil {
+			return "", usage.Errorf("cannot find the command %q in $PATH (did you mean ./%s?)", name, name)
+		}
+		return "", usage.Errorf("cannot find the command %q in $PATH", name)
+	case errors.Is(err, os.ErrNotExist):
+		return "", usage.Errorf("cannot find the command %q: there is no such file; build it first", name)
+	case err != nil:
+		return "", usage.Errorf("cannot run %q: it is not an executable file", name)
+	}
+	if err := systemfile.CheckScript(path); err != nil {
+		return "", usage.Errorf("cannot run %q: %w", name, err)
+	}
+	return path, nil
+}
+
+// incidental lists the variables that differ between two shells of one user. They would give a seed
+// another run in each.
+var incidental = []string{"_", "OLDPWD", "SHLVL", "SSH_CLIENT", "SSH_CONNECTION", "SSH_TTY", "TMUX", "TMUX_PANE", "WINDOWID"}
+
+// setEnv sets the environment of a command, without the values of its secrets. Of several values of
+// a variable, the last counts.
+func setEnv(e *history.Exec, env []string) {
+	e.Env, e.Secrets = nil, nil
+	seen := make(map[string]bool)
+	for _, variable := range slices.Backward(env) {
+		switch name, value, ok := strings.Cut(variable, "="); {
+		case !ok || seen[name] || slices.Contains(incidental, name):
+		case secret.Is(name, value):
+			e.Secrets, seen[name] = append(e.Secrets, name), true
+		default:
+			e.Env, seen[name] = append(e.Env, variable), true
+		}
+	}
+	slices.Sort(e.Env)
+	slices.Sort(e.Secrets)
+}
+
+// WithReport returns an environment in which pytest writes a JUnit report to a file, however it is
+// started. Python then also writes no caches, which would count as the command's own file calls.
+func WithReport(env []string, file string) []string {
+	const name = "PYTEST_ADDOPTS="
+	options := name
+	if at := slices.IndexFunc(env, func(v string) bool { return strings.HasPrefix(v, name) }); at >= 0 {
+		options = env[at] + " "
+	}
+	return append(slices.Clone(env), options+"--junitxml="+file, "PYTHONDONTWRITEBYTECODE=1")
+}
