@@ -21,6 +21,11 @@ func (r *reader) complete(d *document) File {
 	if f.Name == "" {
 		f.Name = defaultName(r.Path)
 	}
+	if r.Has("command") {
+		r.command(&f, d.command)
+		return f
+	}
+	r.forbid("", []string{"check"}, "needs command; for a system with nodes, use checks")
 	switch {
 	case f.Kubernetes != nil:
 		r.kubernetes(&f, d.role)

@@ -17,6 +17,7 @@ type document struct {
 	File
 	role    Role
 	compose string
+	command Command
 }
 
 var (
@@ -33,6 +34,10 @@ var fileFields = []yamlconf.Field[document]{
 		"the system's name; default: the file name without its extension"),
 	yamlconf.NewField("doc", yamlconf.String, func(d *document, v string) { d.Doc = v },
 		"a short description for rift list"),
+	yamlconf.NewField("command", command, func(d *document, v Command) { d.command = v },
+		"a command to test in this file's directory, as after --; the file then has no nodes or clients"),
+	yamlconf.NewField("check", yamlconf.String, func(d *document, v string) { d.Check = v },
+		"with command, a script that must succeed after any crash of it, as with --check"),
 	yamlconf.NewField("compose", yamlconf.String, func(d *document, v string) { d.compose = v },
 		"a Docker Compose file whose services become the roles"),
 	yamlconf.NewField("kubernetes", yamlconf.Object("manifests or a chart, and pod labels", kubernetesFields),

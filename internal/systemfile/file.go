@@ -22,6 +22,9 @@ type File struct {
 	Path string // of the file
 	Name string // of the system; default: the file name without its extension
 	Doc  string // a short description for `rift list`
+	// the command under test, and its check; if Command is not nil, the fields below are zero
+	Command []string `json:",omitempty"`
+	Check   string   `json:",omitempty"`
 	// the kinds of node, in start order; a file without roles has one, with an empty name
 	Roles    []Role
 	MaxNodes int    // of all roles together; 0: no limit

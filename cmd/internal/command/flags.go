@@ -75,21 +75,8 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 	if !c.Flags().Changed("seed") {
 		t.Seed = int64(rand.Uint32()) // short enough to type
 	}
-	if t.PlanFile != "" {
-		text, err := textfile.ReadFile(t.PlanFile)
-		if err != nil {
-			return runspec.Spec{}, usage.Errorf("--plan: %w", err)
-		}
-		t.Plan = cmp.Or(string(text), "\n") // an empty file is a plan too
-	}
-	if t.OpsFile != "" {
-		text, err := textfile.ReadFile(t.OpsFile)
-		if err != nil {
-			return runspec.Spec{}, usage.Errorf("--ops: %w", err)
-		}
-		if t.Ops, err = history.ReadOps(bytes.NewReader(text)); err != nil {
-			return runspec.Spec{}, usage.Errorf("--ops: %s: %w", t.OpsFile, err)
-		}
+	if err := t.ReadFiles(); err != nil {
+		return runspec.Spec{}, err
 	}
 	if err := TakeSystem(c, &t.System); err != nil {
 		return runspec.Spec{}, err
@@ -108,6 +95,27 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 		return runspec.New(t.Vary().WithoutUnfit(t.Set, cluster))
 	}
 	return runspec.New(t.Options)
+}
+
+// ReadFiles reads the plan and the operations, if the flags name files with them.
+func (t *TestFlags) ReadFiles() error {
+	if t.PlanFile != "" {
+		text, err := textfile.ReadFile(t.PlanFile)
+		if err != nil {
+			return usage.Errorf("--plan: %w", err)
+		}
+		t.Plan = cmp.Or(string(text), "\n") // an empty file is a plan too
+	}
+	if t.OpsFile != "" {
+		text, err := textfile.ReadFile(t.OpsFile)
+		if err != nil {
+			return usage.Errorf("--ops: %w", err)
+		}
+		if t.Ops, err = history.ReadOps(bytes.NewReader(text)); err != nil {
+			return usage.Errorf("--ops: %s: %w", t.OpsFile, err)
+		}
+	}
+	return nil
 }
 
 // Fixed returns the options of a test that some flags have set.

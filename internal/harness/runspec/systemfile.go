@@ -60,6 +60,9 @@ func readSystem(path, program string) (harness.System, error) {
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
+	if k.File.Command != nil {
+		return nil, usage.Errorf("%s describes a command, which only `rift soak` and `rift sim` can test", path)
+	}
 	if program != "" {
 		if err := replaceProgram(&k.File, program); err != nil {
 			return nil, err

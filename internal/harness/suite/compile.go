@@ -156,6 +156,9 @@ func isGoTest(e history.Exec) bool {
 	return err == nil && (strings.HasSuffix(e.Path, ".test") || slices.ContainsFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.") }))
 }
 
+// addedByGo matches the flags that the go command gives to every test.
+var addedByGo = regexp.MustCompile(`^-test\.(testlogfile=|gocoverdir=|paniconexit0|timeout=10m0s)`)
+
 // goTest prepares a compiled Go test.
 func goTest(e history.Exec) (history.Exec, error) {
 	name := filepath.Base(e.Args[0])

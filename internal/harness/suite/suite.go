@@ -41,6 +41,9 @@ func Build(ctx context.Context, c Command, progress io.Writer) ([]history.Exec, 
 	case tool == "cargo" && slices.Contains(c.Args[1:min(3, len(c.Args))], "test"): // perhaps after +nightly
 		return buildRust(ctx, e, progress)
 	case isGoTest(e):
+		if strings.Contains(e.Path, "/go-build") { // it comes from go test -exec, which removes it
+			e.Typed = append([]string{"go", "test"}, slices.DeleteFunc(slices.Clone(e.Args[1:]), addedByGo.MatchString)...)
+		}
 		e, err = goTest(e)
 	}
 	return []history.Exec{e}, err

@@ -36,6 +36,9 @@ func WriteMarkdown(w io.Writer, soak *record.Soak) error {
 				fmt.Fprintf(&b, "#### %s\n\n%s%s\n\n",
 					render.MarkdownText(title(g)), render.MarkdownSteps(s.story(g)), render.MarkdownText(g.Basis+" "+s.extent(g)))
 			}
+			if output := g.Example.Output; len(output) > 0 {
+				b.WriteString(render.MarkdownCode("text", visible(output)) + "\n")
+			}
 			b.WriteString(render.MarkdownCode("sh", s.commandLines(first)) + "\n")
 		}
 	}
@@ -82,6 +85,11 @@ func WriteJUnit(w io.Writer, soak *record.Soak) error {
 			Time:  render.JUnitTime(time.Duration(r.Took)),
 		}
 		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(s.commandLines(r), "\n"))
+		for _, f := range r.Failures {
+			for _, line := range visible(f.Output) {
+				body += line + "\n"
+			}
+		}
 		switch {
 		case r.Outcome == record.OutcomeValid:
 			c.Out = r.Reason
@@ -112,4 +120,12 @@ func WriteJUnit(w io.Writer, soak *record.Soak) error {
 	}
 	suite.Tests = len(suite.Cases)
 	return render.WriteJUnit(w, suite)
+}
+
+// visible returns lines of output with their control characters escaped.
+func visible(lines []string) (escaped []string) {
+	for _, line := range lines {
+		escaped = append(escaped, prose.Visible(line))
+	}
+	return escaped
 }

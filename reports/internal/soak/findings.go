@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/search/record"
@@ -34,11 +35,28 @@ func (s summary) story(g record.Group) []string {
 // extent says in which runs a finding showed, and how.
 func (s summary) extent(g record.Group) string {
 	const most = 5
+	if s.Command != nil {
+		return s.extentOfCommand(g) + s.listingNotes(g)
+	}
 	symptoms := strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], record.CauseSeparator)
 	if len(g.Symptoms) > most {
 		symptoms += " and others"
 	}
 	return "Seen in " + s.numbers(g) + ", as " + symptoms + "." + s.listingNotes(g)
+}
+
+// extentOfCommand says how often a finding of a command showed, among the runs of its program.
+func (s summary) extentOfCommand(g record.Group) string {
+	program, runs := record.RunOf(s.Soak, g.Runs[0]).Workload, 0
+	for _, r := range s.Runs {
+		if r.Workload == program && (r.Outcome == record.OutcomeValid || r.Outcome == record.OutcomeInvalid) {
+			runs++
+		}
+	}
+	if g.Example.Anomaly == finding.BrokenTest {
+		return "Seen in " + s.numbers(g) + "."
+	}
+	return fmt.Sprintf("It failed in %d of %s: %s.", len(g.Runs), plural.Count(runs, "run"), s.numbers(g))
 }
 
 // listingNotes returns sentences on how the list of known findings matches a finding, if that needs
@@ -82,7 +100,7 @@ func numbered[T int | int64](unit string, numbers []T) string {
 // has been done or cannot be.
 func (s summary) shrinkCommand(g record.Group, dir string) string {
 	r := record.Example(s.Soak, g)
-	if g.Title == "" || g.Example.Minimal || !replayable(r) {
+	if g.Title == "" || g.Example.Minimal || g.Example.Anomaly == finding.BrokenTest || !replayable(r) {
 		return ""
 	}
 	args := []string{"shrink", filepath.Join(dir, r.Dir)}
@@ -135,5 +153,5 @@ func (s summary) commandLines(r record.Run) (lines []string) {
 
 // standsAlone reports whether the recorded command lines name no file, such as a system file.
 func (s summary) standsAlone() bool {
-	return !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"] == ""
+	return s.Command == nil && !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"] == ""
 }

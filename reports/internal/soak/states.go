@@ -7,6 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/harness/search/record"
 	"rift/internal/history/crashstate"
 	"rift/internal/prose"
 )
@@ -19,6 +20,9 @@ const statesNamed = 3
 
 // states says how many crash states the soak has tried, and what it has left out.
 func (s summary) states() (lines []string) {
+	if c := s.Command; c != nil && c.Check != "" {
+		return s.statesOfCommand(c)
+	}
 	e := &s.Enumeration
 	counts, points := e.Counts(), make(map[history.CrashPoint]bool)
 	for _, p := range e.Points() {
@@ -46,6 +50,19 @@ func (s summary) states() (lines []string) {
 			"files, give its thresholds low `vary:` ranges, or add an `admin:` operation for that.")
 	}
 	return lines
+}
+
+// statesOfCommand is like states for a command with a check.
+func (s summary) statesOfCommand(c *record.Command) []string {
+	tried := s.Counts.Valid + s.Counts.Invalid
+	line := fmt.Sprintf("Tried %s of %s and disk errors, at %s.", plural.Thousands(tried), plural.Count(c.States, "crash state"), plural.Count(c.Calls, "file call"))
+	if c.Skipped > 0 {
+		line += fmt.Sprintf(" Skipped %s, since others like them had failed.", plural.Thousands(c.Skipped))
+	}
+	if s.Counts.Ended()+c.Skipped < c.States {
+		line += " A longer soak would try the rest."
+	}
+	return []string{line}
 }
 
 // progress counts the states and their points. points says whether each has been tried.

@@ -61,7 +61,11 @@ func Write(dir string, s *record.Soak) error {
 func (s summary) facts() []render.Fact {
 	var list []render.Fact
 	add := func(id, name, value string) { list = append(list, render.Fact{ID: id, Name: name, Value: value}) }
-	add("system", "System", s.System)
+	if s.Command != nil {
+		add("system", "Command", s.System)
+	} else {
+		add("system", "System", s.System)
+	}
 	if s.IsSearch() {
 		add("seed", "Seeds", s.Seeds)
 	} else {
@@ -174,6 +178,9 @@ func printGroups(p *render.Printer, head, dir string, s summary, groups []record
 			}
 			p.Line("  %s", p.Style("1", title(g)))
 			p.Steps(4, s.story(g))
+			for _, line := range g.Example.Output {
+				p.Line("       | %s", line)
+			}
 			p.Line("    %s %s", g.Basis, s.extent(g))
 		}
 		if report := first.Report(); report != "" {

@@ -17,6 +17,7 @@ import (
 	"rift/internal/harness/repro/regression"
 	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/suite"
 	"rift/internal/harness/trial"
 )
 
@@ -29,6 +30,7 @@ type replayFlags struct {
 	as         string
 	stopAt     string
 	branches   int
+	command    *suite.Command // the new build of one; may be nil
 }
 
 // maxBranches limits --branches.
@@ -37,7 +39,7 @@ const maxBranches = 1000
 func (a app) replayCommand() *cobra.Command {
 	var o replayFlags
 	c := &cobra.Command{
-		Use:   "replay DIR",
+		Use:   "replay DIR [-- COMMAND]",
 		Short: "Rerun a failure, or find out whether a new build fixes it",
 		Long: `Reruns the test in a run directory, with the programs that it tested and the same
 faults, operations and options. It does not move the link store/latest.
@@ -52,19 +54,31 @@ old one has failed too often for chance to explain that the new one has not. A t
 counts only if it reaches the work in which the old program failed. --system does
 the same for a system file as it is now, which suits images and changed settings.
 
+For the run of a command, a command after -- tests a fix. Rift builds it anew, and
+compares it with the old build under many schedules, or tries all its crash states.
+
 A replay executes the programs that are saved in DIR. If DIR was copied or
 unpacked, Rift lists them, and asks first unless the simulation confines them.
 
 Exit codes:
-  0  with --bin or --system: the violation is fixed
+  0  with --bin, --system or a command: the violation is fixed
   1  the violation was reproduced, or the new build has any violation
   2  inconclusive: it was not reproduced, which may be chance, or the new build
      was not put to the same test
   3  a replay could not be run, or a simulated replay diverged`,
 		Example: "  rift replay store/latest\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
-		Args:    command.OneRun,
-		RunE: func(c *cobra.Command, args []string) error {
-			o.timesGiven = c.Flags().Changed("times")
+		Args: func(c *cobra.Command, args []string) error {
+			if before, _ := command.SplitAtDash(c); len(before) > 0 {
+				args = before
+			}
+			return command.OneRun(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if o.timesGiven = c.Flags().Changed("times"); c.ArgsLenAtDash() != 0 {
+				if o.command, err = command.TakeCommand(c, o.store); err != nil {
+					return err
+				}
+			}
 			return a.replay(c.Context(), args[0], o)
 		},
 	}
@@ -97,6 +111,9 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err := usage.OneOf("--as", o.as, []string{replay.AsPlanned, replay.AsRan}); err != nil {
 		return err
 	}
+	if isCommand := history.LoadRecords(dir).Test.Exec != nil; o.command != nil || isCommand && (o.program != "" || o.system != "" || o.branches > 0) {
+		return a.testFixOfCommand(ctx, dir, o)
+	}
 	run, spec, change, err := a.loadReplay(ctx, dir, o)
 	if err != nil {
 		return err
@@ -122,6 +139,43 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	}
 	change.Symptoms = finding.Symptoms(judge.Run(ctx, run, spec.Workload))
 	return a.conclude(fix.Confirm(ctx, pool, *change))
+}
+
+// testFixOfCommand tests a new build of the command that a run has tested.
+func (a app) testFixOfCommand(ctx context.Context, dir string, o replayFlags) error {
+	flags := o.repeatFlags
+	flags.program = ""
+	run, spec, err := a.load(ctx, dir, flags)
+	switch {
+	case err != nil:
+		return err
+	case run.Test.Exec == nil:
+		return usage.Errorf("%s is not the run of a command; test its fix with --bin, or with --system and its system file", dir)
+	case o.branches > 0 || o.stopAt != "":
+		return usage.Errorf("--branches does not apply to a command, nor --stop-at to its new build; `rift shrink` finds the delay that matters")
+	case o.command == nil && o.program == "":
+		return usage.Errorf("invalid --system %s: must describe a command, as the run did", o.system)
+	}
+	change := fix.Comparison{Run: run, Old: new(trial.BuildOf(spec)), New: trial.Build{Program: o.program}}
+	if change.Symptoms = finding.Symptoms(judge.Run(ctx, run, spec.Workload)); o.timesGiven {
+		change.Tries = o.times
+	}
+	programs := []history.Exec{*run.Test.Exec}
+	if o.command != nil {
+		o.command.Check = cmp.Or(o.command.Check, run.Test.Exec.Check)
+		programs, err = suite.Build(ctx, *o.command, a.Err)
+	} else if spec, err = runspec.FromTest(run.Test, o.program); err == nil {
+		programs[0] = *spec.Test.Exec
+	}
+	if err != nil {
+		return err
+	}
+	pool, err := a.poolFor(run, o.store)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	return a.conclude(fix.ConfirmExec(ctx, pool, change, programs))
 }
 
 // loadReplay reads a run in order to replay it. If the flags name another build than the run

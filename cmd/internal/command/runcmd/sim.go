@@ -34,6 +34,8 @@ type simFlags struct {
 	schedule string
 	from     string
 	points   string // a file with the test's known crash points
+	delays   string // see history.Delays
+	check    string
 	store    string
 	search   searchFlags
 }
@@ -41,7 +43,7 @@ type simFlags struct {
 func (a app) simCommand() *cobra.Command {
 	var o simFlags
 	c := &cobra.Command{
-		Use:   "sim [SYSTEM]",
+		Use:   "sim [SYSTEM | -- COMMAND]",
 		Short: "Run one test of your choice in the simulation, where it repeats exactly",
 		Long: `Runs a test like 'rift run --cluster sim': in virtual time, with a simulated
 network and disks. The same seed produces the same bytes under any load. It does
@@ -54,20 +56,30 @@ A system file runs its unmodified programs, one thread at a time, on Linux for
 x86-64 (--engine native). The reference node runs as WebAssembly by default,
 which is faster and works on any machine (--engine wasm).
 
+A command after -- runs once, as one run of 'rift soak' would. With --check, the
+seed picks one of its crash states, unless there is a --plan.
+
 Faults of native: ` + strings.Join(native.Kinds(), ", ") + `, and those of the system file.
 
 Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
 		Example: `  rift sim kv.yaml --seeds 1..100
+  rift sim --seed 7 -- go test ./cache
   rift sim --seed 42 --nemesis kill,partition,pause
   rift sim --bug stale-read --time 20s --seed 1
   rift sim --seeds 1..100000 --part 3/100`,
-		Args: command.OptionalSystem,
+		Args: command.SystemOrCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if o.from != "" && !o.search.part.Whole() {
 				return usage.Errorf("--from and --part cannot be used together")
 			}
 			if err := o.search.check(c.Flags().Changed("jobs")); err != nil {
 				return err
+			}
+			switch cmd, err := command.TakeCommand(c, o.store); {
+			case err != nil:
+				return err
+			case cmd != nil:
+				return a.simCommandLine(c, &o, *cmd)
 			}
 			return a.sim(c, &o)
 		},
@@ -81,6 +93,9 @@ func (o *simFlags) add(c *cobra.Command) {
 	o.addTest(c)
 	o.search.add(c)
 	c.Flags().StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
+	command.CheckFlag(c, &o.check)
+	c.Flags().StringVar(&o.delays, runspec.DelaysFlag, "", "how many of a command's holds take effect, and the longest time of the last")
+	_ = c.Flags().MarkHidden(runspec.DelaysFlag) // the flag exists
 	command.Alias(c, "run-time", "time")
 	useSimDefaults(c.Flags())
 }

@@ -15,9 +15,12 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/commands"
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/pick"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/suite"
 	"rift/internal/harness/trial"
 	"rift/reports"
 )
@@ -44,6 +47,11 @@ type soakFlags struct {
 	known      string      // the path of a file
 	listed     []string    // its failures
 	series     soak.Series // what check has made of the flags
+
+	checkScript string          // --check
+	command     *suite.Command  // nil unless the soak tests one
+	plan        commands.Plan   // of its runs
+	surveyed    *record.Command // its record
 }
 
 // defaultSoakTime is the --time of a soak that has no other limit.
@@ -66,8 +74,8 @@ var plainFlags = []string{
 func (a app) soakCommand() *cobra.Command {
 	var o soakFlags
 	c := &cobra.Command{
-		Use:   "soak [SYSTEM]",
-		Short: "Search a store for bugs, and list each with its cause",
+		Use:   "soak [SYSTEM | -- COMMAND]",
+		Short: "Search a store or a command for bugs, and list each with its cause",
 		Long: `Runs tests for an hour, or until --time or --runs is reached. It begins with short
 scenarios that have every kind of fault. Then it tries crash states, and random
 workloads, faults and settings, and prefers what keeps showing something new. It
@@ -75,6 +83,11 @@ shrinks new failures, and lists one finding for each cause.
 
 Your store runs in the simulation, on all cores, if this machine can do that, and
 otherwise on real nodes. The reference node runs on real nodes by default.
+
+A command after -- takes the place of a store. It runs in the simulation under
+many schedules, for five minutes by default, and each test that fails is a finding.
+With --check, Rift instead tries every crash state and disk error of the command,
+and runs the check on what is left. Your files never change.
 
 Runs are saved in store/<name>, with a summary that is updated after each run
 (soak.html, soak.md, soak.xml, soak.json). It also says which findings are new
@@ -87,14 +100,16 @@ Exit codes:
   2  fewer than half of the runs are valid, the soak gave up, or it never
      tried a kill, a power failure or a partition that applies to the store
   3  the tests could not be run`,
-		Example: `  rift soak kv.yaml
+		Example: `  rift soak -- go test ./...
+  rift soak --check './tool verify' -- ./tool import data.csv
+  rift soak kv.yaml
   rift soak kv.yaml --time 8h --known known.txt
   rift soak --resume
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
   rift soak --time 8h --seed 7 --part 3/100
   rift soak kv.yaml --crash-states`,
-		Args: command.OptionalSystem,
+		Args: command.SystemOrCommand,
 		RunE: func(c *cobra.Command, _ []string) error { return a.soak(c, &o) },
 	}
 	o.add(c)
@@ -114,11 +129,11 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("nemesis").Usage = "faults to choose from for each run (default: all applicable faults)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
-	f.DurationVarP(&o.time, "time", "t", 0, "time limit, including shrinking (default: "+defaultSoakTime+", unless --runs or --crash-states is given)")
+	f.DurationVarP(&o.time, "time", "t", 0, "time limit, including shrinking (default: "+defaultSoakTime+", or "+defaultTestTime+" for a command without --check, unless --runs or --crash-states is given)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
-	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 10s to 24s")
+	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 10s to 24s. For a command, the simulated time after which it counts as hung")
 	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto)")
 	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
@@ -130,14 +145,12 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")
+	command.CheckFlag(c, &o.checkScript)
 	command.StoreFlag(c, &o.store)
 }
 
-// check validates the flags before anything starts, and prepares the series of runs.
-func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
-	if err := checkCluster(given, o.cluster); err != nil {
-		return err
-	}
+// checkLimits validates the flags that limit any soak, and reads its list of known findings.
+func (o *soakFlags) checkLimits(given *pflag.FlagSet) (err error) {
 	switch {
 	case o.time < 0:
 		return usage.Errorf("invalid --time %s: must be positive", o.time)
@@ -164,9 +177,18 @@ func (o *soakFlags) check(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("invalid --disk-budget %q: must be a size such as 500MB or 10GB", o.budget)
 	}
 	if o.known != "" {
-		if o.listed, err = soak.ReadKnown(o.known); err != nil {
-			return err
-		}
+		o.listed, err = soak.ReadKnown(o.known)
+	}
+	return err
+}
+
+// check validates the flags before anything starts, and prepares the series of runs.
+func (o *soakFlags) check(given *pflag.FlagSet) error {
+	if err := checkCluster(given, o.cluster); err != nil {
+		return err
+	}
+	if err := o.checkLimits(given); err != nil {
+		return err
 	}
 	test := o.test.Options
 	if test.Fixed = command.Fixed(given); o.cluster == history.Simulated {
@@ -192,7 +214,9 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 	defer s.Unlock()
 	defer s.Pool.Close()
 	fmt.Fprintf(a.Out, "seed %d\ndirectory %s\n", s.Record.Seed, s.Dir)
-	a.Runner(o.cluster, o.store).Sweep(c.Context())
+	if s.Record.Command == nil {
+		a.Runner(o.cluster, o.store).Sweep(c.Context())
+	}
 	return a.work(c.Context(), s)
 }
 

@@ -17,9 +17,12 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness/history"
 	"rift/internal/base/build"
+	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/suite"
 	"rift/internal/harness/trial"
+	"rift/internal/systemfile"
 	"rift/reports"
 )
 
@@ -38,7 +41,8 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 			return a.resumeSoak(c, *o, dir, record)
 		}
 	}
-	if err := command.TakeSystem(c, &o.test.System); err != nil {
+	limit, err := o.takeSubject(c)
+	if err != nil {
 		return nil, err
 	}
 	if !c.Flags().Changed("seed") {
@@ -49,16 +53,22 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	unlimited := !c.Flags().Changed("time") && !c.Flags().Changed("runs") && !o.onlyStates
 	if unlimited {
-		if err := c.Flags().Set("time", defaultSoakTime); err != nil { // so that it is recorded for --resume
+		if err := c.Flags().Set("time", limit); err != nil { // so that it is recorded for --resume
 			return nil, err
 		}
 	}
 	now := time.Now()
 	if o.test.Name == "" {
 		o.test.Name = "soak-" + now.UTC().Format("20060102T150405")
+		if o.command != nil { // go test -exec starts several at once
+			o.test.Name += "-" + systemfile.NameFor(filepath.Base(append(o.command.Args, "")[0]))
+		}
 	}
-	notes := []string{a.chooseCluster(c, o), chooseDisk(c, o)}
-	if err := o.check(c.Flags()); err != nil {
+	var notes []string
+	if o.command == nil {
+		notes = []string{a.chooseCluster(c, o), chooseDisk(c, o)}
+	}
+	if err := a.prepareSoak(c, o); err != nil {
 		return nil, err
 	}
 	if err := checkPlatform(c.Context(), o.series.Options.Engine); err != nil {
@@ -88,14 +98,40 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		}
 	}
 	if unlimited {
-		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", defaultSoakTime)
+		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", limit)
 	}
 	return s, s.Save()
 }
 
+// takeSubject sets the system or the command of a new soak, and returns its default time.
+func (o *soakFlags) takeSubject(c *cobra.Command) (limit string, err error) {
+	switch o.command, err = command.TakeCommand(c, o.store); {
+	case err != nil:
+		return "", err
+	case o.command == nil:
+		return defaultSoakTime, command.TakeSystem(c, &o.test.System)
+	case o.command.Check == "":
+		limit = defaultTestTime
+	}
+	o.test.System = shell.Line(o.command.Args)
+	return cmp.Or(limit, defaultSoakTime), nil
+}
+
+// prepareSoak validates the flags of a soak, and plans its runs.
+func (a app) prepareSoak(c *cobra.Command, o *soakFlags) error {
+	if o.command != nil {
+		return a.checkCommand(c, o)
+	}
+	return o.check(c.Flags())
+}
+
 // newSoak returns the soak in dir, configured by o, and locks it.
-func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (*soak.Soak, error) {
-	s, err := soak.New(o.series, dir, record, o.part)
+func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (s *soak.Soak, err error) {
+	if record.Command = o.surveyed; o.command != nil {
+		s, err = soak.NewOfCommand(o.plan, dir, record, o.part)
+	} else {
+		s, err = soak.New(o.series, dir, record, o.part)
+	}
 	if err == nil {
 		err = s.Lock()
 	}
@@ -139,7 +175,11 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 		return nil, err
 	}
 	o.store, o.test.Name, o.test.Seed, record.Generation = now.store, record.Name, record.Seed, soak.Generation
-	if err := o.check(begun.Flags()); err != nil {
+	if was := record.Command; was != nil {
+		o.command = &suite.Command{Args: was.Args, Dir: was.Dir, Check: was.Check, Store: o.store}
+	}
+	begun.SetContext(c.Context())
+	if err := a.prepareSoak(begun, &o); err != nil {
 		return nil, err
 	}
 	s, err := a.newSoak(o, dir, record)
@@ -164,8 +204,9 @@ func givenFlags(flags *pflag.FlagSet) map[string]string {
 	all := make(map[string]string)
 	flags.Visit(func(f *pflag.Flag) {
 		if f.Changed && !slices.Contains(unrecordedFlags, f.Name) {
-			// pflag prints lists in brackets, but parses them without.
-			all[f.Name] = strings.TrimSuffix(strings.TrimPrefix(f.Value.String(), "["), "]")
+			if all[f.Name] = f.Value.String(); f.Name != "check" { // pflag prints lists in brackets, but parses them without
+				all[f.Name] = strings.TrimSuffix(strings.TrimPrefix(all[f.Name], "["), "]")
+			}
 		}
 	})
 	return all

@@ -49,7 +49,10 @@ func (r *Root) UseDisk(disk, work string) (volumes []string, err error) {
 		maps.DeleteFunc(r.asked, func(path string, _ bool) bool { return within(dir, path) })
 	}
 	r.disk, r.volumes = disk, volumes
-	return volumes, r.Remount()
+	if err = r.Remount(); err == nil {
+		_, err = r.Make(work, true)
+	}
+	return volumes, err
 }
 
 // Remount mounts the disk anew, after its directories have been replaced by copies.

@@ -55,6 +55,9 @@ func Adopt(ctx context.Context, p *trial.Pool, dir string, o AdoptOptions) error
 	if err != nil {
 		return err
 	}
+	if e := run.Test.Exec; e != nil {
+		return usage.Errorf("%s: the run of a command cannot be adopted; to guard against its bug, run `%s` in CI", dir, shell.Rift(append([]string{"soak", "--"}, e.Typed...)...))
+	}
 	if run.Test.Cluster != history.Simulated {
 		return usage.Errorf("%s: only simulated runs can be adopted, and this one ran on %s; first reproduce it with `rift sim --from %s`",
 			dir, run.Test.Cluster, shell.Quote(dir))

@@ -35,6 +35,10 @@ func (r Replay) announceProgram(run *history.Run) (remind func()) {
 		fmt.Fprintln(r.Pool.Out, "program", Tested(run))
 	}
 	return func() {
+		if e := run.Test.Exec; e != nil {
+			_ = terminal.PrintCommand(r.Pool.Out, "to test a fix: ", shell.Rift(append([]string{"replay", run.Dir, "--"}, e.Typed...)...))
+			return
+		}
 		program, edited := runspec.NodeProgram(run), runspec.EditedProgram(run)
 		if edited != "" {
 			fmt.Fprintf(r.Pool.Err, "rift: note: %s has changed since the run, and this replay ran the old version. To test the new one:\n", terminal.Escape(edited))

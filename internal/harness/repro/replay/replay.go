@@ -158,7 +158,9 @@ func Stop(ctx context.Context, r runner.Runner, run *history.Run, s runspec.Spec
 			shell.Rift("sim", "--engine", history.Native, "--from", run.Dir))
 	}
 	at, err := time.ParseDuration(when)
-	if when == AtViolation {
+	if check, ok := run.LastCheck(); when == AtViolation && ok { // the files are as the check has found them
+		at = check.Start - native.CheckPause/2
+	} else if when == AtViolation {
 		var found bool
 		if at, _, found = runner.FirstViolation(run, judge.Run(ctx, run, s.Workload)); !found {
 			return usage.Errorf("--stop-at %s: the run has no violation that names an operation; give a time instead, such as 12.5s", when)

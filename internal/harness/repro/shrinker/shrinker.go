@@ -84,6 +84,9 @@ func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shr
 // Run shrinks the run on its kind of cluster, and saves the smallest run. If the context is
 // cancelled, that is the smallest so far.
 func (s *Shrinker) Run(ctx context.Context) (checker.Verdict, error) {
+	if s.run.Test.Exec != nil {
+		return s.ofExec(ctx)
+	}
 	if s.run.Test.Cluster == history.Simulated {
 		return s.inSimulation(ctx)
 	}

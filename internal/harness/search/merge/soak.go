@@ -116,6 +116,9 @@ func (m *merger) soakRecord() *record.Soak {
 			all.Worked += s.soak.Worked
 			all.Shrinking += s.soak.Shrinking
 			all.Resumed += s.soak.Resumed
+			if c := s.soak.Command; i > 0 && c != nil && all.Command != nil {
+				all.Command.Skipped += c.Skipped
+			}
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Functions = all.Functions.Merge(s.soak.Functions)
 			all.Gaps = all.Gaps.Merge(s.soak.Gaps)

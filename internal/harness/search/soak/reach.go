@@ -27,7 +27,7 @@ func (s *Soak) addReach(entry *record.Run, run *history.Run) {
 	}
 	s.Record.Functions = s.Record.Functions.Merge(run.Simulation.Coverage)
 	s.Record.Gaps = s.Record.Gaps.Merge(run.Simulation.Gaps)
-	if !s.Record.IsSearch() { // its length is given
+	if !s.Record.IsSearch() && s.command == nil { // a search's length is given
 		known := len(s.Record.Behaviours)
 		for _, b := range behaviour.Of(run) {
 			s.Record.AddBehaviour(b, entry.Number)

@@ -50,6 +50,9 @@ func (r Run) Command(inputs string) string {
 // record returns the entry for the run, with a number, in the record of its soak.
 func (r Run) record(number int) record.Run {
 	t := r.Test
+	if t.Exec != nil {
+		t.Workload, t.Nodes = t.Exec.Name, 0
+	}
 	return record.Run{
 		Number: number, Workload: t.Workload, Seed: t.Seed, Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
 		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States, Source: r.Source, Turn: r.Turn,

@@ -26,6 +26,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/search/commands"
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
@@ -47,6 +48,7 @@ type Soak struct {
 	// Enumeration adds runs between those of the sources. It may be nil.
 	Enumeration *Enumeration
 
+	command   *commands.Plan // nil unless it tests a command
 	lock      *os.File
 	shrinking []shrinking // the failures that are being shrunk, of different runs
 	passed    int         // how many of the part's first runs are known to be in the found
@@ -83,7 +85,9 @@ func (s *Soak) Unlock() { s.lock.Close() }
 
 // Save sums up the record. It writes that and its summaries, unless the record is not kept.
 func (s *Soak) Save() error {
-	s.Record.Updated = time.Now()
+	if s.Record.Updated = time.Now(); s.command != nil {
+		s.command.Describe(s.Record.Command)
+	}
 	if s.Record.Sum(); !s.Record.Kept() {
 		return nil
 	}
@@ -94,7 +98,8 @@ func (s *Soak) Save() error {
 func (s *Soak) Wanted() bool {
 	r := s.Record
 	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (!s.overtime() || s.owesBasics()) &&
-		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.givesUp() && !s.Enumeration.exhausted()
+		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.givesUp() && !s.Enumeration.exhausted() &&
+		(s.command == nil || s.commandHasMore())
 }
 
 // basicStyle is the style of the run that [Soak.Basics] returns.

@@ -19,6 +19,9 @@ const (
 
 // draw returns the next run of a source that is worth running.
 func (s *Soak) draw(from Source) (Run, error) {
+	if s.command != nil {
+		return s.drawOfCommand(from)
+	}
 	avoid, first := s.avoidable(), nextTurn(s.Record.Runs, from.Name)
 	for turn := first; ; turn++ {
 		run, err := from.Run(s.Part.Number(turn))

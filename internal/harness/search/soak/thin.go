@@ -45,6 +45,7 @@ func (s *Soak) limitSize() {
 // Otherwise that becomes the latest run of the results directory.
 func (s *Soak) keepOrDrop(r *record.Run) error {
 	dir := s.folder(r)
+	s.learnState(r)
 	switch {
 	case r.Dir == "":
 		return nil

@@ -1,0 +1,168 @@
+package runcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"rift/cmd/internal/command"
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/sim/native"
+	"rift/internal/base/build"
+	"rift/internal/cli/shell"
+	"rift/internal/cli/usage"
+	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/commands"
+	"rift/internal/harness/search/record"
+	"rift/internal/harness/search/soak"
+	"rift/internal/harness/suite"
+	"rift/internal/harness/trial"
+)
+
+// This file has what rift soak and rift sim do differently for a command.
+
+// defaultTestTime is the --time of a soak of a command without a check, if it has no other limit.
+const defaultTestTime = "5m"
+
+// The flags that apply to a command, besides those that always do.
+var (
+	execSoakFlags = []string{"time", "runs", "jobs", "part", "run-time", "keep", "disk-budget", "give-up", "known", "resume", "crash-states"}
+	execSimFlags  = []string{"time", "plan", "holds", runspec.DelaysFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
+)
+
+// build returns the programs of a command, if this machine can simulate them.
+func (a app) build(ctx context.Context, c suite.Command) ([]history.Exec, error) {
+	programs, err := suite.Build(ctx, c, a.Err)
+	if err != nil {
+		return nil, err
+	}
+	return programs, native.Able(ctx)
+}
+
+// survey builds a command, and plans its test.
+func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, limit time.Duration) (commands.Plan, *record.Command, error) {
+	programs, err := a.build(ctx, c)
+	if err != nil {
+		return commands.Plan{}, nil, err
+	}
+	pool := a.Pool(history.Simulated, c.Store, trial.Limits{Jobs: 1, Time: limit})
+	defer pool.Close()
+	plan, err := commands.Survey(ctx, pool, o, programs)
+	if err != nil {
+		return plan, nil, err
+	}
+	dir, err := filepath.Abs(c.Dir)
+	return plan, &record.Command{Args: c.Args, Dir: dir, Check: c.Check}, err
+}
+
+// checkCommand is like check, for the soak of a command.
+func (a app) checkCommand(c *cobra.Command, o *soakFlags) (err error) {
+	o.cluster = history.Simulated
+	if err := cmp.Or(command.OnlyFlags(c.Flags(), execSoakFlags...), o.checkLimits(c.Flags())); err != nil {
+		return err
+	}
+	if o.onlyStates && o.command.Check == "" {
+		return usage.Errorf("--crash-states needs --check, which examines what a crash of the command has left")
+	}
+	options := o.test.Options
+	options.Fixed.Time = c.Flags().Changed("run-time")
+	o.plan, o.surveyed, err = a.survey(c.Context(), *o.command, options, o.giveUp)
+	return err
+}
+
+// simCommandLine runs a command once for each of its programs, or searches its seeds.
+func (a app) simCommandLine(c *cobra.Command, o *simFlags, cmd suite.Command) error {
+	if err := cmp.Or(command.OnlyFlags(c.Flags(), execSimFlags...), o.test.ReadFiles(), harness.CheckStore(o.store)); err != nil {
+		return err
+	}
+	options := o.test.Options
+	if options.Fixed.Time = c.Flags().Changed("time"); !options.Fixed.Time {
+		options.Time = runspec.ExecTime
+	}
+	if !c.Flags().Changed("seed") {
+		options.Seed = int64(rand.Uint32())
+	}
+	if o.search.seeds != "" {
+		return a.searchCommand(c, o, cmd, options)
+	}
+	specs, err := a.specsOf(c.Context(), cmd, options, o.delays)
+	for _, s := range specs {
+		if err == nil && c.Context().Err() == nil {
+			err = a.simulate(c.Context(), a.Runner(history.Simulated, o.store), s)
+		}
+	}
+	return err
+}
+
+// specsOf returns a run for each program of a command. If it has a check but no plan, the seed
+// picks one of its crash states.
+func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, delays string) (specs []runspec.Spec, err error) {
+	if c.Check != "" && o.Plan == "" {
+		plan, _, err := a.survey(ctx, c, o, trial.Overtime)
+		if err != nil {
+			return nil, err
+		}
+		s, err := runspec.FromTest(plan.States.Test(history.Rand(o.Seed, "command/state").IntN(plan.States.Len())), "")
+		return []runspec.Spec{s}, err
+	}
+	programs, err := a.build(ctx, c)
+	for _, e := range programs {
+		var s runspec.Spec
+		if err == nil && delays != "" {
+			e.Delays, err = parseDelays(delays)
+		}
+		if o.Exec = &e; err == nil {
+			s, err = runspec.New(o)
+		}
+		specs = append(specs, s)
+	}
+	return specs, err
+}
+
+func parseDelays(text string) (*history.Delays, error) {
+	var d history.Delays
+	count, last, _ := strings.Cut(text, ",")
+	n, err := strconv.Atoi(count)
+	if d.Count = n; err != nil || n < 0 || d.Last.UnmarshalText([]byte(last)) != nil {
+		return nil, usage.Errorf("invalid --%s %q: must be a count and a duration, such as 12,1ms", runspec.DelaysFlag, text)
+	}
+	return &d, nil
+}
+
+// searchCommand runs a command with a range of seeds.
+func (a app) searchCommand(c *cobra.Command, o *simFlags, cmd suite.Command, options runspec.Options) error {
+	seeds, err := soak.ParseSeeds(o.search.seeds)
+	if err != nil {
+		return usage.Errorf("--seeds: %w", err)
+	}
+	if cmd.Check != "" || options.Plan != "" {
+		return usage.Errorf("--seeds does not apply to a command with a check; `rift soak` tries each of its crash states")
+	}
+	options.Name = cmp.Or(options.Name, "search")
+	plan, surveyed, err := a.survey(c.Context(), cmd, options, o.search.giveUp)
+	if err != nil {
+		return err
+	}
+	if len(plan.Programs) > 1 || len(plan.Programs[0].Broken) > 0 {
+		return usage.Errorf("--seeds needs a single test program, none of whose tests always fails; use `%s`", shell.Rift(append([]string{"soak", "--"}, cmd.Args...)...))
+	}
+	s, err := soak.NewOfCommand(plan, filepath.Join(o.store, options.Name), &record.Soak{
+		Version: record.Version, Generation: soak.Generation, Name: options.Name, Seeds: seeds.String(), System: shell.Line(cmd.Args), Command: surveyed,
+		Wanted: seeds.Len(), Flags: givenFlags(c.Flags()), Rift: build.Version(), Started: time.Now(), State: record.Running,
+	}, o.search.part)
+	if err != nil {
+		return fmt.Errorf("begin the search: %w", err)
+	}
+	s.Log, s.Limits = a.Logger(), o.search.limits(c.Flags())
+	s.Pool = a.Pool(history.Simulated, o.store, trial.Limits{Jobs: o.search.jobs, Time: o.search.giveUp, Steady: true})
+	defer s.Pool.Close()
+	return a.work(c.Context(), s)
+}
