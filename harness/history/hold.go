@@ -47,6 +47,9 @@ type Passage struct {
 func (h Hold) String() string {
 	var text strings.Builder
 	took, where := fmt.Sprintf("%.1f ms", float64(h.For)/float64(time.Millisecond)), ""
+	if h.For < 100*time.Microsecond {
+		took = fmt.Sprintf("%d µs", h.For.Microseconds())
+	}
 	if h.In != "" {
 		where = " in " + h.In
 	} else if h.Place != WakeUps {

@@ -31,6 +31,10 @@ const (
 // IsTest reports whether the symptom is that one of a command's tests fails.
 func (s Symptom) IsTest() bool { return s.Checker == TestsChecker && s.is(verdict.Command) }
 
+// ShortDelay is the longest delay that counts as a mere switch of threads. Computing takes no time
+// in the simulation, so less would say nothing about a real machine.
+const ShortDelay = 100 * time.Microsecond
+
 // A Delay says how extreme a schedule must be for a test to fail.
 type Delay struct {
 	// Hold is the last delay that the failure needs. It is zero if it needs none.
@@ -56,6 +60,9 @@ func (d *Delay) String() string {
 		return "It needs no delay, only a certain order of threads or certain random numbers. That can happen on any machine."
 	}
 	text := fmt.Sprintf("It takes a delay of %s; without it, or with half of it, the run passes.", prose.Seconds(d.Hold.For))
+	if d.Hold.For <= ShortDelay {
+		text = "It takes only a switch of threads at that place; without it, the run passes."
+	}
 	if d.Others > 0 {
 		text += fmt.Sprintf(" Before it, the run has %s of %s in all, which may not be needed.", plural.Count(d.Others, "other delay"), prose.Seconds(d.Total))
 	}

@@ -42,6 +42,9 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	}
 	var simulated time.Duration
 	live := terminal.NewLive(r.Progress, terminal.PlainEvery, func() string {
+		if s.Test.Exec != nil {
+			return fmt.Sprintf("simulated %s", simulated.Round(time.Millisecond))
+		}
 		return fmt.Sprintf("simulated %s; the main phase takes %s", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits

@@ -36,9 +36,13 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	if err := r.pointLatest(made.dir); err != nil {
 		return judge.Outcome{}, err
 	}
-	fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.dir, s.Test.Workload, s.Test.System,
-		plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.faults, "fault"),
-		time.Duration(s.Test.Time), time.Since(began).Seconds())
+	if e := s.Test.Exec; e != nil {
+		fmt.Fprintf(r.Out, "directory %s\nsimulated %q in %.1f s\n", made.dir, e.Name, time.Since(began).Seconds())
+	} else {
+		fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.dir, s.Test.Workload, s.Test.System,
+			plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.faults, "fault"),
+			time.Duration(s.Test.Time), time.Since(began).Seconds())
+	}
 	interrupted := err != nil
 	outcome, err := checkSimulated(ctx, made.dir, interrupted)
 	if err == nil && outcome.Report.Verdict == checker.Invalid {

@@ -75,10 +75,11 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 	}
 	if t.Command != "" && broken {
 		add("shrink it", "Shrink", "finds the fewest faults and operations that reproduce the violation", t.OnHosts("shrink")...)
-		if simulated && run.Branches == nil && !p.brief {
+		if simulated && run.Branches == nil && !p.brief && t.Exec == nil {
 			add("branch it", "Locate", "finds when the violation became likely, and adds that to this report", "replay", "--branches", "8")
 		}
 		switch {
+		case t.Exec != nil && t.Exec.Check == "": // a test does not say when it went wrong
 		case t.Engine == history.Native:
 			add("stop it", "Examine", "stops a replay at the violation, and saves the nodes' files and core files", "replay", "--stop-at", "violation")
 		case !simulated && t.Cluster != history.Kubernetes && !slices.Contains(notSimulated, t.Workload):
@@ -99,7 +100,7 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 // a binary.
 func standsAlone(t history.Test) bool {
 	return strings.HasPrefix(t.Command, "rift ") && !strings.Contains(t.Command, " --bin ") &&
-		t.Plan == "" && len(t.Ops) == 0 && t.SystemFile == "" && t.Upgrade == ""
+		t.Plan == "" && len(t.Ops) == 0 && t.SystemFile == "" && t.Upgrade == "" && t.Exec == nil
 }
 
 // notSimulated lists the workloads that need real nodes.

@@ -65,6 +65,9 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 			list = append(list, render.Fact{ID: id, Name: name, Value: value})
 		}
 	}
+	if t.Exec != nil {
+		return execFacts(run)
+	}
 	add("system", "System", t.System)
 	if t.System == referenceSystem {
 		list[0].Note = "Rift’s reference node"

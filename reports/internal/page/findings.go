@@ -58,7 +58,7 @@ func (p printer) failure(f failure) {
 	if f.Elsewhere() != "" {
 		p.Line("  In the shrunk run:")
 	}
-	if p.Steps(2, f.Example.Story); !f.Example.Minimal && len(f.Example.Faults) > 0 {
+	if p.Steps(2, f.Example.Story); !f.Example.Minimal && len(f.Example.Faults) > 0 || f.Example.Minimal && f.Example.IsTest() {
 		p.Line("  %s", p.Style("2", f.Basis))
 	}
 }

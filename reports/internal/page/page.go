@@ -90,6 +90,9 @@ func New(run *history.Run, rep checker.Report) Page {
 		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
 	}
+	if run.Test.Exec != nil { // the verdict says where its faults fell
+		p.Events = nil
+	}
 	if run.Test.Subject["source"] == "" { // an imported history has no seed
 		p.Name += fmt.Sprintf(", seed %d", run.Test.Seed)
 	}

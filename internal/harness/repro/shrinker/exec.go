@@ -113,7 +113,7 @@ func (x *execSearch) findDelay() {
 			x.cutDelays()
 		}
 	}
-	for n := len(x.best.Holds); n > 0 && x.best.Holds[n-1].For > time.Microsecond; {
+	for n := len(x.best.Holds); n > 0 && x.best.Holds[n-1].For > finding.ShortDelay; {
 		if !x.accept(x.limited(&history.Delays{Count: n, Last: history.Duration(x.best.Holds[n-1].For / 2)})) {
 			break
 		}

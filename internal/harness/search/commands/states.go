@@ -33,6 +33,9 @@ type state struct {
 	rank   int    // is lower for a milder fault
 }
 
+// crashes reports whether the state begins with a crash, rather than with a disk error.
+func (s state) crashes() bool { return s.faults[0].Kind != "disk-error" }
+
 // States are the crash states and disk errors of a command, in the order in which to try them.
 // Those that crash the check come last, since they follow from the runs of the others.
 type States struct {
@@ -40,6 +43,7 @@ type States struct {
 
 	test     history.Test
 	calls    []history.ExecCall
+	counts   map[string]int // of each kind of call, as the states are added
 	all      []state
 	first    int // how many of them do not crash the check
 	complete bool
@@ -47,17 +51,18 @@ type States struct {
 
 	ended    map[int]bool
 	failed   map[string]int            // by the kind of the state
-	killed   map[int]bool              // the calls at which a mere kill fails
+	crashed  map[int]bool              // the calls at which a crash has failed
 	recovers map[int]history.Execution // the check of each state, if it has changed the command's files
 }
 
 func newStates(t history.Test, command history.Execution) *States {
 	s := &States{
-		test: t, calls: command.Calls,
-		ended: make(map[int]bool), failed: make(map[string]int), killed: make(map[int]bool), recovers: make(map[int]history.Execution),
+		test: t, calls: command.Calls, counts: make(map[string]int),
+		ended: make(map[int]bool), failed: make(map[string]int), crashed: make(map[int]bool), recovers: make(map[int]history.Execution),
 	}
 	atExit := history.Duration(command.End.Truncate(time.Millisecond) + time.Millisecond)
 	for i, c := range s.calls {
+		s.counts[c.Call]++
 		s.addCrashes(i, c)
 		s.addErrors(i, c, atExit)
 	}
@@ -120,6 +125,7 @@ func (s *States) addErrors(i int, c history.ExecCall, atExit history.Duration) {
 	}
 	for _, how := range failures {
 		faults := []history.PlannedFault{crashAt(i, "", "")}
+		faults[0].Trigger.Call, faults[0].Trigger.Nth = c.Call, s.counts[c.Call]
 		faults[0].Kind, faults[0].Args = "disk-error", map[string]string{"op": "call", "error": string(how)}
 		if c.Call == lossyfs.CallSync {
 			faults = append(faults, afterExit(string(diskmodel.All), atExit))
@@ -157,7 +163,7 @@ func (s *States) Len() int { return len(s.all) }
 // Test returns the test of the state with an index.
 func (s *States) Test(i int) history.Test { return s.with(s.all[i].faults...) }
 
-// Describe names the state with an index: "loss=all before sync 3".
+// Describe names the state with an index: "loss=all at call 3: sync log".
 func (s *States) Describe(i int) string {
 	one := s.all[i]
 	last := one.faults[len(one.faults)-1]
@@ -168,7 +174,12 @@ func (s *States) Describe(i int) string {
 	case one.call < len(s.calls):
 		last, where = one.faults[0], fmt.Sprintf("at call %d: %s %s", one.call+1, s.calls[one.call].Call, s.calls[one.call].Path)
 	}
-	return cmp.Or(last.Args["loss"], last.Args["error"], last.Kind) + " " + where
+	for _, name := range []string{"loss", "error"} {
+		if value := last.Args[name]; value != "" {
+			return fmt.Sprintf("%s=%s %s", name, value, where)
+		}
+	}
+	return where
 }
 
 // Next returns the index of the first state from some index on that is worth a run. It returns
@@ -182,7 +193,7 @@ func (s *States) Next(from int) (int, bool) {
 			continue
 		}
 		one := s.all[i]
-		if s.failed[one.kind] < maxAlike && !(i < s.first && s.killed[one.call] && one.faults[0].Kind == "power") {
+		if s.failed[one.kind] < maxAlike && !(i < s.first && s.crashed[one.call] && one.crashes()) { // milder ones come first
 			return i, true
 		}
 		s.ended[i], s.skipped = true, s.skipped+1
@@ -203,8 +214,8 @@ func (s *States) Learn(i int, run *history.Run, failed bool) {
 	switch {
 	case failed:
 		s.failed[one.kind]++
-		s.killed[one.call] = s.killed[one.call] || i < s.first && one.rank == 0
-	case i < s.first && checked && one.faults[0].Kind != "disk-error" && slices.ContainsFunc(check.Calls, s.concerns):
+		s.crashed[one.call] = s.crashed[one.call] || i < s.first && one.crashes()
+	case i < s.first && checked && one.crashes() && slices.ContainsFunc(check.Calls, s.concerns):
 		s.recovers[i] = check
 	}
 }

@@ -12,8 +12,11 @@ import (
 
 // This file has what differs for the soak of a command.
 
-// NewOfCommand is like [New] for the plan of a command. If the record is that of a search, seeds
-// holds its seeds, and the plan must have one program.
+// faultsSource is the only source of a command that has a check.
+const faultsSource = "faults"
+
+// NewOfCommand is like [New] for the plan of a command. If the record is that of a search, the plan
+// must have one program.
 func NewOfCommand(plan commands.Plan, dir string, r *record.Soak, p part.Part) (*Soak, error) {
 	s := &Soak{Dir: dir, Record: r, Part: p, command: &plan}
 	for _, program := range plan.Programs {
@@ -31,11 +34,11 @@ func NewOfCommand(plan commands.Plan, dir string, r *record.Soak, p part.Part) (
 		return s, err
 	}
 	if states := plan.States; states != nil {
-		s.Sources, states.Part = []Source{{Name: statesSource, Weight: 1}}, p
+		s.Sources, states.Part = []Source{{Name: faultsSource, Weight: 1}}, p
 		for i := range r.Runs {
 			s.learnState(&r.Runs[i])
 		}
-		states.Resume(nextTurn(r.Runs, statesSource))
+		states.Resume(nextTurn(r.Runs, faultsSource))
 	}
 	s.dropFinished()
 	return s, nil
@@ -69,7 +72,7 @@ func (s *Soak) dropFinished() {
 // commandHasMore reports whether a further run of the command can start now.
 func (s *Soak) commandHasMore() bool {
 	if states := s.command.States; states != nil {
-		_, ok := states.Next(nextTurn(s.Record.Runs, statesSource))
+		_, ok := states.Next(nextTurn(s.Record.Runs, faultsSource))
 		return ok
 	}
 	s.dropFinished()
