@@ -102,6 +102,7 @@ type listedFinding struct {
 	Title    string          `json:"title"`
 	Status   string          `json:"status,omitempty"`
 	Story    []string        `json:"story"`
+	Output   []string        `json:"output,omitempty"`
 	Minimal  bool            `json:"minimal"`
 	Faults   []finding.Fault `json:"faults,omitempty"`
 	Cause    *finding.Cause  `json:"cause,omitempty"`
@@ -115,7 +116,7 @@ type listedFinding struct {
 func listed(f Finding, dir string) listedFinding {
 	e := f.Example
 	return listedFinding{
-		ID: f.ID, Title: f.Title, Story: e.Story, Minimal: e.Minimal, Faults: e.Faults, Cause: e.Cause, Held: e.Held, Function: e.Function,
+		ID: f.ID, Title: f.Title, Story: e.Story, Output: e.Output, Minimal: e.Minimal, Faults: e.Faults, Cause: e.Cause, Held: e.Held, Function: e.Function,
 		Symptoms: f.Symptoms, Runs: 1, Dir: dir,
 	}
 }

@@ -1,10 +1,16 @@
-name: Soak a store with Rift
-description: Runs random fault injection tests on a store, and fails on any violation that is not listed as known.
+name: Soak a store or a command with Rift
+description: Runs random fault injection tests on a store or a command, and fails on any violation that is not listed as known.
 
 inputs:
   system:
     description: A system file such as kv.yaml, or a name from `rift list`. Build the store's program in an earlier step.
-    required: true
+    default: ""
+  command:
+    description: A command to test instead of a system, such as `go test ./...`. Quote its words as for a shell.
+    default: ""
+  check:
+    description: With command, a script that must succeed after any crash of it.
+    default: ""
   time:
     description: The time after which no further run begins.
     default: 3m
@@ -53,6 +59,8 @@ runs:
       env:
         SOAK: ${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
         SYSTEM: ${{ inputs.system }}
+        COMMAND: ${{ inputs.command }}
+        CHECK: ${{ inputs.check }}
         SOAK_TIME: ${{ inputs.time }}
         KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
@@ -60,9 +68,11 @@ runs:
         mkdir -p store/last ~/.cache # or root would own them
         read -ra flags <<<"$FLAGS"
         [ -z "$KNOWN" ] || flags+=(--known "$KNOWN")
+        [ -z "$CHECK" ] || flags+=(--check "$CHECK")
+        [ -n "$SYSTEM" ] || eval "flags+=(-- ${COMMAND:?set system or command})"
         # sudo drops the job's variables; even with -E it drops PATH, PYTHONPATH and LD_LIBRARY_PATH.
         export -p | sudo bash -c 'eval "$(cat)"; exec "$@"' bash \
-          rift soak "$SYSTEM" --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
+          rift soak ${SYSTEM:+"$SYSTEM"} --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
     - name: Summary
       if: always()
       shell: bash

@@ -193,9 +193,9 @@ func (c *commandRun) await(ctx context.Context, p *kernel.Process, deadline time
 			hang = fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time)
 		}
 	}
-	if hang != "" && c.Runner == history.GoTests { // it then prints its goroutines
-		p.Signal(unix.SIGQUIT)
-		sched.WaitFor(ctx, p.Done(), interval)
+	if hang != "" { // Go and Python then print where they are
+		p.Signal(map[bool]unix.Signal{true: unix.SIGQUIT, false: unix.SIGINT}[c.Runner == history.GoTests])
+		sched.WaitFor(ctx, p.Done(), 10*interval)
 	}
 	return hang
 }

@@ -24,7 +24,21 @@ type commandHolds struct {
 	longest time.Duration // of any hold
 	limit   *history.Delays
 	count   int // of the holds so far
+
+	// A command may be much slower than usual, but not so slow that any timeout passes. Each hold
+	// adds to its debt, which its calls and half of all time pay off.
+	debt  time.Duration
+	calls int           // of its machine, when the debt was last updated
+	at    time.Duration // likewise
 }
+
+// The limits on a command's holds.
+const (
+	maxDebt    = 500 * time.Millisecond
+	callCredit = 100 * time.Microsecond
+	// Once there is some debt, a longer hold is as much rarer, so that short ones have room.
+	commonHold = 5 * time.Millisecond
+)
 
 // HoldCommand is like BeginHolds, for a world that has no machine yet. limit may be nil.
 //
@@ -41,7 +55,7 @@ func (w *World) HoldCommand(limit *history.Delays, names []string) {
 	default:
 		c.first, c.longest = one(0.01, 0.05, 0.2, 0.5), time.Duration(one(2, 20, 200))*time.Millisecond
 		t.processors, t.delays = int(one(1, 2, mostProcessors, mostProcessors)), one(0, 0.001, 0.01, 0.05)
-		t.holds = holdStyle{every: int(one(3, 12, 40)), rare: c.first, late: one(0, 0.02, 0.2), share: one(0.5, 1, 1)}
+		t.holds = holdStyle{every: int(one(3, 12, 40)), rare: c.first, late: one(0, 0.02, 0.2), share: 1}
 	}
 	w.holds.on = w.temper.holds.share > 0
 }
@@ -54,12 +68,21 @@ func (c *commandHolds) holdTime(h *holding, p *place) time.Duration {
 	return link.RandomTime(h.picks, timerSlack, c.longest)
 }
 
-// allow counts a hold, and returns how long it may take. It is 0 if the hold must not take effect.
-func (c *commandHolds) allow(d time.Duration) (allowed time.Duration, last bool) {
-	if c == nil || c.limit == nil {
+// allow counts a hold on a machine, and returns how long it may take. That is 0 if it must not take
+// effect. last means that no other will.
+func (c *commandHolds) allow(m *Machine, d time.Duration) (allowed time.Duration, last bool) {
+	if c == nil {
 		return d, false
 	}
+	now := m.world.now
+	c.debt, c.calls, c.at = max(0, c.debt-time.Duration(m.calls-c.calls)*callCredit-(now-c.at)/2), m.calls, now
+	if c.debt+d > maxDebt || c.debt > maxDebt/4 && m.picks.Int64N(int64(d)) > int64(commonHold) {
+		return 0, false
+	}
+	c.debt += d
 	switch c.count++; {
+	case c.limit == nil:
+		return d, false
 	case c.count > c.limit.Count:
 		return 0, false
 	case c.count == c.limit.Count && c.limit.Last > 0:

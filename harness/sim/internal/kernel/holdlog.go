@@ -51,7 +51,7 @@ func (t *thread) hold(p *place, d time.Duration) { t.holdAs(history.WakeUps, p, 
 // holdAs is like hold, with the name that the hold has if it has no place.
 func (t *thread) holdAs(name string, p *place, d time.Duration) {
 	w, h := t.world, &t.machine.holding
-	d, last := w.holds.command.allow(d)
+	d, last := w.holds.command.allow(t.machine, d)
 	if d == 0 {
 		return
 	}

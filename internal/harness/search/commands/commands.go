@@ -87,11 +87,12 @@ func (s *surveyor) calm(e history.Exec) (history.Test, error) {
 	return spec.Test, err
 }
 
-// limited returns a test that counts as hung much later than a run of it has ended.
+// limited returns a test that counts as hung much later than a run of it has ended. Delays
+// add time in proportion to its work.
 func (s *surveyor) limited(t history.Test, run *history.Run) history.Test {
 	const factor, least = 10, 2 * time.Minute
 	if !s.options.Fixed.Time {
-		t.Time = history.Duration(max(factor*run.Length(), least).Round(time.Second))
+		t.Time = history.Duration(max(factor*(run.Length()+time.Duration(run.Simulation.Work)), least).Round(time.Second))
 	}
 	return t
 }

@@ -1,0 +1,66 @@
+package testlog
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestParse(t *testing.T) {
+	for _, c := range []struct {
+		name, output, junit string
+		want                string // each test with its outcome, and the output of those that are blamed
+	}{
+		{name: "unknown", output: "ok\nFAIL: something\nnot ok 1\n--- FAIL: TestA (0.00s)\n"},
+		{
+			name: "go",
+			output: "^=== RUN   TestA\n^=== PAUSE TestA\n^=== RUN   TestB\n^=== RUN   TestB/x\n    b_test.go:3: wrong\n^--- FAIL: TestB/x (0.00s)\n" +
+				"^=== NAME  TestB\n^--- FAIL: TestB (0.00s)\n^=== RUN   TestC\n^--- SKIP: TestC (0.00s)\n^=== CONT  TestA\n--- FAIL: TestFake (0.00s)\n^--- PASS: TestA (0.00s)\n^FAIL\n",
+			want: `TestA:1 TestB:2 TestC:3 ["    b_test.go:3: wrong" "--- FAIL: TestB/x"]`,
+		},
+		{
+			name:   "go, failing once in two",
+			output: "^=== RUN   TestA\nwrong\n^--- FAIL: TestA (0.00s)\n^=== RUN   TestA\n^--- PASS: TestA (0.00s)\n",
+			want:   `TestA:2 ["wrong"]`,
+		},
+		{
+			name:   "go, with a panic in another goroutine",
+			output: "^=== RUN   TestA\n^=== PAUSE TestA\n^=== RUN   TestB\npanic: oops\n",
+			want:   `TestA:3 TestB:0 ["panic: oops"]`,
+		},
+		{
+			name: "rust",
+			output: "running 4 tests\ntest a ... ok\ntest b::c - should panic ... FAILED\ntest d ... ignored\ntest e ... noise\nok\n\nfailures:\n\n" +
+				"---- b::c stdout ----\nwrong\nfailures:\n    b::c\n",
+			want: `a:1 b::c:2 d:3 e:1 ["wrong"]`,
+		},
+		{
+			name:   "tap",
+			output: "TAP version 13\n# Subtest: b\n    not ok 1 - inner\nnot ok 1 - b\n  error: wrong\nok 2\nnot ok 3 - c # TODO later\n1..3\n",
+			want:   `b:2 test 2:1 c:3 ["    not ok 1 - inner" "  error: wrong"]`,
+		},
+		{
+			name:   "unittest",
+			output: ".F\nFAIL: test_a (m.C.test_a)\n" + strings.Repeat("-", 70) + "\nwrong\nRan 2 tests in 0.1s\nFAILED (failures=1)\n",
+			want:   `m.C.test_a:2 ["wrong"]`,
+		},
+		{
+			name: "pytest", output: "1..1\nok 1\n",
+			junit: `<testsuites><testsuite><testcase classname="m" name="a"/><testcase classname="m" name="b[1]"><failure>x &lt; y</failure></testcase>` +
+				`<testcase name="c"><skipped/></testcase></testsuite></testsuites>`,
+			want: `m.a:1 m.b[1]:2 c:3 ["x < y"]`,
+		},
+	} {
+		var got []string
+		tests := Parse(strings.ReplaceAll(c.output, "^", "\x16"), []byte(c.junit))
+		for _, one := range tests {
+			got = append(got, fmt.Sprint(one.Name, ":", one.Outcome))
+		}
+		for _, one := range Blamed(tests, true) {
+			got = append(got, fmt.Sprintf("%q", one.Output))
+		}
+		if text := strings.Join(got, " "); text != c.want {
+			t.Errorf("%s: got %s, want %s", c.name, text, c.want)
+		}
+	}
+}
