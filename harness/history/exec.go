@@ -36,6 +36,8 @@ type Exec struct {
 	Broken []string `json:"broken,omitempty"`
 	// the tests whose failures do not count
 	Ignored []string `json:"ignored,omitempty"`
+	// the only test that runs, as in a shrunk run; empty: all
+	Only string `json:"only,omitempty"`
 	// limits the holds, as in a shrunk run; nil: all take effect
 	Delays *Delays `json:"delays,omitempty"`
 }
@@ -46,9 +48,10 @@ const (
 	RustTests = "rust"
 )
 
-// Delays limits the holds of a run. Until the limit is reached, the run is the same as without it.
+// Delays limits the holds of a run. Until it leaves one out, the run is the same as without it.
 type Delays struct {
-	Count int `json:"count"` // only so many take effect
+	Count int `json:"count"`          // those after so many do not take effect
+	Skip  int `json:"skip,omitempty"` // nor do so many of the first
 	// if not 0, the last of those takes no longer than this
 	Last Duration `json:"last,omitzero"`
 }

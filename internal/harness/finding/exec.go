@@ -64,15 +64,15 @@ func (d *Delay) String() string {
 		text = "It takes only a switch of threads at that place; without it, the run passes."
 	}
 	if d.Others > 0 {
-		text += fmt.Sprintf(" Before it, the run has %s of %s in all, which may not be needed.", plural.Count(d.Others, "other delay"), prose.Seconds(d.Total))
+		text += fmt.Sprintf(" Shrinking also left %s before it, of %s in all.", plural.Count(d.Others, "delay"), prose.Seconds(d.Total))
 	}
-	switch {
-	case d.Hold.For <= busy:
-		return text + " Any busy machine causes such a delay."
-	case d.Hold.For <= overloaded:
-		return text + " A machine with more work than cores, as in CI, causes such a delay."
+	switch all := d.Hold.For + d.Total; {
+	case all <= busy:
+		return text + " Any busy machine causes that much."
+	case all <= overloaded:
+		return text + " A machine with more work than cores, as in CI, causes that much."
 	}
-	return text + " Only a badly overloaded machine causes such a delay."
+	return text + " Only a badly overloaded machine causes that much."
 }
 
 // testTitle is the title of a failed test.

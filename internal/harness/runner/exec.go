@@ -10,8 +10,8 @@ import (
 
 // execJob is like job for the test of a command.
 func execJob(s runspec.Spec, dir string) native.Job {
-	e, t := *s.Test.Exec, runspec.WithIdentity(s.Test, history.Test{})
-	e.Env, t.Exec = suite.WithReport(runspec.EnvOf(e), native.TestsFile), &e
+	e, t := suite.ForRun(*s.Test.Exec, native.TestsFile), runspec.WithIdentity(s.Test, history.Test{})
+	t.Exec = &e
 	binds := []native.Bind{{From: "/tmp", To: "/tmp", Shared: true}, {From: "/var/tmp", To: "/var/tmp", Shared: true}, {From: e.Dir, To: e.Dir}}
 	if e.Hidden != "" {
 		binds = append(binds, native.Bind{To: e.Hidden})

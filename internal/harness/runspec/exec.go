@@ -3,7 +3,6 @@ package runspec
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -22,8 +21,11 @@ import (
 // ExecTime is the simulated time after which a command counts as hung, unless more is known.
 const ExecTime = 30 * time.Minute
 
-// DelaysFlag is the hidden flag of rift sim for [history.Exec.Delays].
-const DelaysFlag = "delays"
+// The hidden flags of rift sim for the Delays and the Only of a [history.Exec].
+const (
+	DelaysFlag = "delays"
+	OnlyFlag   = "only-test"
+)
 
 // execWorkload is the workload of a command. It generates nothing, and package judge checks it.
 var execWorkload = workloads.Workload{
@@ -97,7 +99,10 @@ func execArgs(t history.Test, planFile string) []string {
 	e := t.Exec
 	args := append([]string{"sim", "--seed", fmt.Sprint(t.Seed)}, faultArgs(t, planFile)...)
 	if d := e.Delays; d != nil {
-		args = append(args, "--"+DelaysFlag, fmt.Sprintf("%d,%s", d.Count, d.Last))
+		args = append(args, "--"+DelaysFlag, fmt.Sprintf("%d,%d,%s", d.Skip, d.Count, d.Last))
+	}
+	if e.Only != "" {
+		args = append(args, "--"+OnlyFlag, e.Only)
 	}
 	if time.Duration(t.Time) != ExecTime {
 		args = append(args, "--time", t.Time.String())
@@ -106,15 +111,4 @@ func execArgs(t history.Test, planFile string) []string {
 		args = append(append(args, diskArgs(t)...), "--check", e.Check)
 	}
 	return slices.Concat(args, []string{"--"}, e.Typed)
-}
-
-// EnvOf returns the environment of a command, with the values of its secrets.
-func EnvOf(e history.Exec) []string {
-	env := slices.Clone(e.Env)
-	for _, name := range e.Secrets {
-		if value, ok := os.LookupEnv(name); ok {
-			env = append(env, name+"="+value)
-		}
-	}
-	return env
 }

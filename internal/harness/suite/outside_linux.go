@@ -16,7 +16,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
-	"rift/internal/harness/runspec"
 	"rift/internal/history/testlog"
 )
 
@@ -24,7 +23,10 @@ import (
 const outsideName = "rift-outside"
 
 // outsideScratch is where that process keeps what the command writes. It always exists.
-const outsideScratch = "/dev/shm"
+const (
+	outsideScratch = "/dev/shm"
+	outsideReport  = outsideScratch + "/" + history.TestsFile
+)
 
 func init() {
 	if len(os.Args) == 1 && os.Args[0] == outsideName {
@@ -51,8 +53,7 @@ type outsideResult struct {
 // there. An empty name stands for the whole command. As in the simulation, the command has only the
 // loopback network, and all that it writes goes to memory.
 func Outside(ctx context.Context, e history.Exec) (failed []string, err error) {
-	e.Env = runspec.EnvOf(e)
-	input, err := json.Marshal(e)
+	input, err := json.Marshal(ForRun(e, outsideReport))
 	if err != nil {
 		return nil, err
 	}
@@ -79,13 +80,12 @@ func runConfined(e history.Exec) (result outsideResult, err error) {
 	if err := errors.Join(protectFiles(e), raiseLoopback()); err != nil {
 		return result, err
 	}
-	junit := filepath.Join(outsideScratch, history.TestsFile)
 	log, err := os.Create(filepath.Join(outsideScratch, history.CommandLog))
 	if err != nil {
 		return result, err
 	}
 	defer log.Close()
-	cmd := &exec.Cmd{Path: e.Path, Args: e.Args, Dir: e.Dir, Env: WithReport(e.Env, junit), Stdout: log, Stderr: log}
+	cmd := &exec.Cmd{Path: e.Path, Args: e.Args, Dir: e.Dir, Env: e.Env, Stdout: log, Stderr: log}
 	if e.Program != "" {
 		cmd.Path, cmd.Args[0] = e.Program, e.Program
 	}
@@ -98,7 +98,7 @@ func runConfined(e history.Exec) (result outsideResult, err error) {
 		return result, err
 	}
 	output, _ := os.ReadFile(log.Name()) // then it names no tests
-	report, _ := os.ReadFile(junit)
+	report, _ := os.ReadFile(outsideReport)
 	for _, t := range testlog.Blamed(testlog.Parse(string(output), report), err != nil) {
 		result.Failed = append(result.Failed, t.Name)
 	}

@@ -125,13 +125,31 @@ func setEnv(e *history.Exec, env []string) {
 	slices.Sort(e.Secrets)
 }
 
-// WithReport returns an environment in which pytest writes a JUnit report to a file, however it is
-// started. Python then also writes no caches, which would count as the command's own file calls.
-func WithReport(env []string, file string) []string {
-	const name = "PYTEST_ADDOPTS="
-	options := name
-	if at := slices.IndexFunc(env, func(v string) bool { return strings.HasPrefix(v, name) }); at >= 0 {
-		options = env[at] + " "
+// ForRun returns a command as it is started: with the values of its secrets, and limited to the
+// test that it names. If it runs pytest, however indirectly, that writes a JUnit report to a file.
+// Python writes no caches, which would count as the command's own file calls.
+func ForRun(e history.Exec, report string) history.Exec {
+	const pytest = "PYTEST_ADDOPTS="
+	options := pytest + "--tb=short"
+	if at := slices.IndexFunc(e.Env, func(v string) bool { return strings.HasPrefix(v, pytest) }); at >= 0 {
+		options += " " + strings.TrimPrefix(e.Env[at], pytest)
 	}
-	return append(slices.Clone(env), options+"--junitxml="+file, "PYTHONDONTWRITEBYTECODE=1")
+	e.Args, e.Env = slices.Clone(e.Args), slices.Clone(e.Env)
+	switch function, _, _ := strings.Cut(e.Only, "["); {
+	case e.Only == "":
+	case e.Runner == history.GoTests:
+		e.Args = slices.DeleteFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.run=") })
+		e.Args = slices.Insert(e.Args, 1, "-test.run=^"+e.Only+"$")
+	case e.Runner == history.RustTests:
+		e.Args = append(slices.DeleteFunc(e.Args, func(arg string) bool { return arg == "--exact" }), "--exact", e.Only)
+	default:
+		options += " -k " + function[strings.LastIndexByte(function, '.')+1:]
+	}
+	for _, name := range e.Secrets {
+		if value, ok := os.LookupEnv(name); ok {
+			e.Env = append(e.Env, name+"="+value)
+		}
+	}
+	e.Env = append(e.Env, options+" --junitxml="+report, "PYTHONDONTWRITEBYTECODE=1")
+	return e
 }

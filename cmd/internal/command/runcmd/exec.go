@@ -3,11 +3,10 @@ package runcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -35,7 +34,7 @@ const defaultTestTime = "5m"
 // The flags that apply to a command, besides those that always do.
 var (
 	execSoakFlags = []string{"time", "runs", "jobs", "part", "run-time", "keep", "disk-budget", "give-up", "known", "resume", "crash-states"}
-	execSimFlags  = []string{"time", "plan", "holds", runspec.DelaysFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
+	execSimFlags  = []string{"time", "plan", "holds", runspec.DelaysFlag, runspec.OnlyFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
 )
 
 // build returns the programs of a command, if this machine can simulate them.
@@ -47,7 +46,7 @@ func (a app) build(ctx context.Context, c suite.Command) ([]history.Exec, error)
 	return programs, native.Able(ctx)
 }
 
-// survey builds a command, and plans its test.
+// survey builds a command, and plans its test. limit is the real time that each run may take.
 func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, limit time.Duration) (commands.Plan, *record.Command, error) {
 	programs, err := a.build(ctx, c)
 	if err != nil {
@@ -56,6 +55,9 @@ func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, lim
 	pool := a.Pool(history.Simulated, c.Store, trial.Limits{Jobs: 1, Time: limit})
 	defer pool.Close()
 	plan, err := commands.Survey(ctx, pool, o, programs)
+	if errors.Is(err, trial.ErrTimeout) {
+		err = fmt.Errorf("a run without delays took longer than %s; test less at once, or allow more with --time and --give-up", limit)
+	}
 	if err != nil {
 		return plan, nil, err
 	}
@@ -74,7 +76,7 @@ func (a app) checkCommand(c *cobra.Command, o *soakFlags) (err error) {
 	}
 	options := o.test.Options
 	options.Fixed.Time = c.Flags().Changed("run-time")
-	o.plan, o.surveyed, err = a.survey(c.Context(), *o.command, options, o.giveUp)
+	o.plan, o.surveyed, err = a.survey(c.Context(), *o.command, options, min(o.giveUp, max(cmp.Or(o.time, o.giveUp), time.Minute)))
 	return err
 }
 
@@ -93,7 +95,7 @@ func (a app) simCommandLine(c *cobra.Command, o *simFlags, cmd suite.Command) er
 	if o.search.seeds != "" {
 		return a.searchCommand(c, o, cmd, options)
 	}
-	specs, err := a.specsOf(c.Context(), cmd, options, o.delays)
+	specs, err := a.specsOf(c.Context(), cmd, options, o)
 	for _, s := range specs {
 		if err == nil && c.Context().Err() == nil {
 			err = a.simulate(c.Context(), a.Runner(history.Simulated, o.store), s)
@@ -104,7 +106,7 @@ func (a app) simCommandLine(c *cobra.Command, o *simFlags, cmd suite.Command) er
 
 // specsOf returns a run for each program of a command. If it has a check but no plan, the seed
 // picks one of its crash states.
-func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, delays string) (specs []runspec.Spec, err error) {
+func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, flags *simFlags) (specs []runspec.Spec, err error) {
 	if c.Check != "" && o.Plan == "" {
 		plan, _, err := a.survey(ctx, c, o, trial.Overtime)
 		if err != nil {
@@ -116,8 +118,8 @@ func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, de
 	programs, err := a.build(ctx, c)
 	for _, e := range programs {
 		var s runspec.Spec
-		if err == nil && delays != "" {
-			e.Delays, err = parseDelays(delays)
+		if e.Only = flags.onlyTest; err == nil && flags.delays != "" {
+			e.Delays, err = parseDelays(flags.delays)
 		}
 		if o.Exec = &e; err == nil {
 			s, err = runspec.New(o)
@@ -129,10 +131,9 @@ func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, de
 
 func parseDelays(text string) (*history.Delays, error) {
 	var d history.Delays
-	count, last, _ := strings.Cut(text, ",")
-	n, err := strconv.Atoi(count)
-	if d.Count = n; err != nil || n < 0 || d.Last.UnmarshalText([]byte(last)) != nil {
-		return nil, usage.Errorf("invalid --%s %q: must be a count and a duration, such as 12,1ms", runspec.DelaysFlag, text)
+	var last string
+	if _, err := fmt.Sscanf(text, "%d,%d,%s", &d.Skip, &d.Count, &last); err != nil || d.Last.UnmarshalText([]byte(last)) != nil {
+		return nil, usage.Errorf("invalid --%s %q: must be two counts and a duration, such as 10,12,1ms", runspec.DelaysFlag, text)
 	}
 	return &d, nil
 }

@@ -35,6 +35,7 @@ type simFlags struct {
 	from     string
 	points   string // a file with the test's known crash points
 	delays   string // see history.Delays
+	onlyTest string // see history.Exec
 	check    string
 	store    string
 	search   searchFlags
@@ -94,8 +95,9 @@ func (o *simFlags) add(c *cobra.Command) {
 	o.search.add(c)
 	c.Flags().StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
 	command.CheckFlag(c, &o.check)
-	c.Flags().StringVar(&o.delays, runspec.DelaysFlag, "", "how many of a command's holds take effect, and the longest time of the last")
-	_ = c.Flags().MarkHidden(runspec.DelaysFlag) // the flag exists
+	c.Flags().StringVar(&o.delays, runspec.DelaysFlag, "", "which of a command's holds take effect, and the longest time of the last")
+	c.Flags().StringVar(&o.onlyTest, runspec.OnlyFlag, "", "the only one of a command's tests that runs")
+	_ = errors.Join(c.Flags().MarkHidden(runspec.DelaysFlag), c.Flags().MarkHidden(runspec.OnlyFlag)) // the flags exist
 	command.Alias(c, "run-time", "time")
 	useSimDefaults(c.Flags())
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"rift/harness/history"
 	"rift/harness/sim/internal/link"
 )
@@ -16,6 +18,17 @@ import (
 // SetErrors gives a process that has yet to run a standard error of its own.
 func (p *Process) SetErrors(to io.Writer) {
 	p.install(2, &file{object: &output{world: p.machine.world, to: to}}, 0)
+}
+
+// disguiseOutput makes a command's output look like a pipe, if the current call describes that. It
+// is really a device, which many programs take for a terminal.
+func (t *thread) disguiseOutput(st *unix.Stat_t) {
+	if t.world.holds.command == nil || st.Mode&unix.S_IFMT != unix.S_IFCHR {
+		return
+	}
+	if _, isOutput := t.object(0).(*output); isOutput && (t.nr == unix.SYS_FSTAT || t.nr == unix.SYS_NEWFSTATAT) {
+		st.Mode, st.Rdev = unix.S_IFIFO|0o600, 0
+	}
 }
 
 // commandHolds is the state of a command's holds.
@@ -83,6 +96,9 @@ func (c *commandHolds) allow(m *Machine, d time.Duration) (allowed time.Duration
 	switch c.count++; {
 	case c.limit == nil:
 		return d, false
+	case c.count <= c.limit.Skip:
+		c.debt -= d / 2 // as if its time had passed, so that the later holds stay the same
+		return 0, false
 	case c.count > c.limit.Count:
 		return 0, false
 	case c.count == c.limit.Count && c.limit.Last > 0:

@@ -177,6 +177,7 @@ func (t *thread) stat() int64 {
 	if m.disk != nil {
 		m.disk.Correct(&st)
 	}
+	t.disguiseOutput(&st)
 	if st.Mode&unix.S_IFMT == unix.S_IFDIR {
 		st.Size, st.Nlink, st.Blocks = block, 2, block/512
 	}

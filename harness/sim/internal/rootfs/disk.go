@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/base/inode"
 )
 
 // The machine of a command can change this machine's files, as far as it sees. All directories but
@@ -79,7 +81,7 @@ func (r *Root) onDisk(path string) bool {
 // That must be done before the directory is removed or moved. path comes from [Root.Visit].
 func (r *Root) VisitNames(path string, deep bool) error {
 	var st unix.Stat_t
-	if r.mirror == nil || !r.onDisk(path) || unix.Lstat(r.Path+path, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFDIR {
+	if r.mirror == nil || !r.onDisk(path) || inode.Lstat(r.Path+path, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFDIR {
 		return nil
 	}
 	for _, u := range r.Unvisited(st.Dev, st.Ino) {
@@ -130,7 +132,7 @@ func (r *Root) copyInto(placeholder, real string, e *entry) error {
 func (r *Root) RemovePlaceholders() error {
 	return filepath.WalkDir(r.disk, func(path string, d fs.DirEntry, err error) error {
 		var st unix.Stat_t
-		if err != nil || !d.Type().IsRegular() || unix.Lstat(path, &st) != nil {
+		if err != nil || !d.Type().IsRegular() || inode.Lstat(path, &st) != nil {
 			return err
 		}
 		if e := r.entry(st.Dev, st.Ino); e != nil && !e.copied {

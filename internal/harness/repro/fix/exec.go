@@ -35,6 +35,7 @@ func ConfirmExec(ctx context.Context, p *trial.Pool, c Comparison, programs []hi
 	}
 	e := programs[at]
 	e.Name, e.Check, e.Passes, e.Broken, e.Ignored = old.Name, cmp.Or(e.Check, old.Check), old.Passes, old.Broken, old.Ignored
+	e.Only = old.Only
 	test := c.testSchedules
 	if e.Check != "" {
 		test = c.testStates

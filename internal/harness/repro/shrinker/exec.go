@@ -19,6 +19,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/finding"
+	"rift/internal/harness/judge"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/trial"
 	"rift/nemesis"
@@ -65,7 +66,7 @@ func (s *Shrinker) ofExec(ctx context.Context) (checker.Verdict, error) {
 	if err != nil {
 		return checker.Unknown, errors.Join(err, os.RemoveAll(made.Dir))
 	}
-	result.To, result.Report, result.Minimal = made.Run, made.Report, x.err == nil
+	result.To, result.Report, result.Minimal = made.Run, made.Report, x.err == nil && (!s.symptom.IsTest() || made.Run.Test.Exec.Delays != nil)
 	if err := s.record(context.WithoutCancel(ctx), result); err != nil {
 		return checker.Unknown, err
 	}
@@ -98,50 +99,88 @@ func (x *execSearch) limited(d *history.Delays) history.Test {
 	return t
 }
 
-// findDelay finds a delay without which the run passes, and then shortens it. If holding only its
-// place in the code fails too, it prefers that run.
+// findDelay finds the fewest delays that make a test fail, and shortens the last of them.
 func (x *execSearch) findDelay() {
-	const seeds = 6
-	if x.cutDelays(); len(x.best.Holds) > 1 && !x.best.Test.NamesHolds() {
-		t := x.limited(nil)
-		if t.Holds = x.suspectPlaces(); len(t.Holds) > 0 {
-			for i := 0; i < seeds && !x.accept(t); i++ {
-				t.Seed++
-			}
-		}
-		if x.best.Test.NamesHolds() {
-			x.cutDelays()
-		}
+	x.isolateTest()
+	if x.cutLater(); len(x.best.Holds) > 1 && !x.best.Test.NamesHolds() && x.holdOnlyLast() {
+		x.cutLater()
 	}
-	for n := len(x.best.Holds); n > 0 && x.best.Holds[n-1].For > finding.ShortDelay; {
-		if !x.accept(x.limited(&history.Delays{Count: n, Last: history.Duration(x.best.Holds[n-1].For / 2)})) {
+	if x.cutEarlier() {
+		x.cutLater()
+	}
+	for n := len(x.best.Holds); n > 0 && x.best.Test.Exec.Delays != nil && x.best.Holds[n-1].For > finding.ShortDelay; {
+		d := *x.best.Test.Exec.Delays
+		if d.Last = history.Duration(x.best.Holds[n-1].For / 2); !x.accept(x.limited(&d)) {
 			break
 		}
 	}
 }
 
-// suspectPlaces returns the place of the best run's last hold, if that is in the code.
-func (x *execSearch) suspectPlaces() []string {
-	if last := x.best.Holds[len(x.best.Holds)-1].Place; last != history.WakeUps && !strings.HasPrefix(last, history.SlowCall) {
-		return []string{last}
+// acceptAnySeed is like accept, but also tries later seeds: at least a few, and more while that has
+// cost less than a few runs like the best.
+func (x *execSearch) acceptAnySeed(t history.Test) bool {
+	const few = 6
+	limit := x.Pool.Spent() + few*trial.Cost(x.best)
+	for i := 0; x.err == nil && (i < few || x.Pool.Spent() < limit); i, t.Seed = i+1, t.Seed+1 {
+		if x.accept(t) {
+			return true
+		}
 	}
-	return nil
+	return false
 }
 
-// cutDelays bisects the number of holds that take effect. Up to the first that does not, a run is
+// isolateTest leaves out the other tests of a suite, which makes all further runs cheaper.
+func (x *execSearch) isolateTest() {
+	report := judge.Run(x.ctx, x.run, x.spec.Workload)
+	_, notPytest := os.Stat(filepath.Join(x.run.Dir, history.TestsFile))
+	t := x.limited(nil)
+	if t.Exec.Only == "" && report.Results[0].Counts[judge.CountTests] > 1 && (t.Exec.Runner != "" || notPytest == nil) {
+		if t.Exec.Only = finding.Anomalies(report, x.symptom)[0].Key; t.Exec.Only != "" {
+			x.acceptAnySeed(t)
+		}
+	}
+}
+
+// holdOnlyLast holds threads only at the place of the last hold, if that is in the code.
+func (x *execSearch) holdOnlyLast() bool {
+	t := x.limited(nil)
+	t.Holds = []string{x.best.Holds[len(x.best.Holds)-1].Place}
+	return t.Holds[0] != history.WakeUps && !strings.HasPrefix(t.Holds[0], history.SlowCall) && x.acceptAnySeed(t)
+}
+
+// cutLater bisects the number of holds that take effect. Up to the first that does not, a run is
 // the same as with all of them. So the last one that is left decides whether the run fails.
-func (x *execSearch) cutDelays() {
+func (x *execSearch) cutLater() {
+	skip := cmp.Or(x.best.Test.Exec.Delays, new(history.Delays)).Skip
 	passes, fails := -1, len(x.best.Holds)
 	for n := 0; fails-passes > 1; n = (passes + fails) / 2 {
-		if x.accept(x.limited(&history.Delays{Count: n})) {
+		if x.accept(x.limited(&history.Delays{Skip: skip, Count: skip + n})) {
 			fails = n
 		} else {
 			passes = n
 		}
 	}
-	if x.best.Test.Exec.Delays == nil { // the limit also makes the run describe its last hold
-		x.accept(x.limited(&history.Delays{Count: fails}))
+	if d := x.best.Test.Exec.Delays; d == nil || d.Count != skip+fails { // the limit makes the run describe its last hold
+		x.accept(x.limited(&history.Delays{Skip: skip, Count: skip + fails}))
 	}
+}
+
+// cutEarlier leaves out as many of the first holds as it can, and reports whether that is any. The
+// run then takes another course, so this is only a guess.
+func (x *execSearch) cutEarlier() bool {
+	if x.best.Test.Exec.Delays == nil {
+		return false
+	}
+	d := *x.best.Test.Exec.Delays
+	before := d.Skip
+	for fails, passes, n := d.Skip, d.Count, d.Count-1; passes-fails > 1; n = (fails + passes) / 2 {
+		if d.Skip = n; x.accept(x.limited(new(d))) {
+			fails = n
+		} else {
+			passes = n
+		}
+	}
+	return x.best.Test.Exec.Delays.Skip > before
 }
 
 // findFault makes the faults of a run milder, and adds to the result where the failure begins.

@@ -71,7 +71,11 @@ func (s *Soak) nextShrink(free bool) (next shrinking, ok bool) {
 
 // budgetFor returns what shrinking a failure of a run may cost, after some attempts at its finding.
 func budgetFor(run *record.Run, attempts int) time.Duration {
-	return min(max(shrinkRuns*costOf(*run), minBudget)<<min(attempts, maxAttempts), maxBudget)
+	runs := time.Duration(shrinkRuns)
+	if len(run.Failures) > 0 && run.Failures[0].IsTest() { // its delays are bisected three times
+		runs *= 3
+	}
+	return min(max(runs*costOf(*run), minBudget)<<min(attempts, maxAttempts), maxBudget)
 }
 
 // costOf returns the cost of a run. Earlier releases recorded only its time.
