@@ -112,7 +112,9 @@ func (s *supervisor) runWithJournal() error {
 		delete(s.outcome.Files, s.Harness[0]) // a replay has its own
 	}
 	s.outcome.Features, s.outcome.Work = s.world.Processor.Features, s.world.Work()
-	s.outcome.Processors, s.outcome.Coverage, s.outcome.Gaps = s.world.Processors(), s.world.Coverage(), s.world.Gaps()
+	if s.outcome.Processors, s.outcome.Gaps = s.world.Processors(), s.world.Gaps(); !s.outcome.KnownState {
+		s.outcome.Coverage = s.world.Coverage()
+	}
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 
@@ -163,13 +165,15 @@ func (s *supervisor) run() error {
 	s.harness.OnExit = func() { exited = true }
 	err := s.runWorld(func() bool {
 		s.outcome.Stopped = s.Stop != nil && s.world.Now()-s.origin >= s.Stop.At
-		return exited || s.outcome.Stopped
+		return exited || s.outcome.Stopped || s.outcome.KnownState
 	})
 	switch {
 	case errors.As(err, new(unsavedError)):
 		return err
 	case err != nil:
 		return fmt.Errorf("the simulation stopped after %s: %w", (s.world.Now() - s.origin).Round(time.Millisecond), err)
+	case s.outcome.KnownState:
+		return nil
 	case s.outcome.Stopped:
 		return s.dump()
 	case s.failed != nil && len(s.world.Refused()) > 0:

@@ -48,11 +48,13 @@ type Soak struct {
 	// Enumeration adds runs between those of the sources. It may be nil.
 	Enumeration *Enumeration
 
-	command   *commands.Plan // nil unless it tests a command
-	lock      *os.File
-	shrinking []shrinking // the failures that are being shrunk, of different runs
-	passed    int         // how many of the part's first runs are known to be in the found
-	errors    int         // how many runs in a row could not run, since this process began
+	command      *commands.Plan // nil unless it tests a command
+	lock         *os.File
+	siblings     []Run       // that are yet to begin
+	siblingsEach int         // see siblingsAfter
+	shrinking    []shrinking // the failures that are being shrunk, of different runs
+	passed       int         // how many of the part's first runs are known to be in the found
+	errors       int         // how many runs in a row could not run, since this process began
 }
 
 // Limits bound how many runs a soak has and keeps.
