@@ -3,6 +3,7 @@
 package lossyfs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -84,11 +85,7 @@ func (v *volume) loseContent(keep []string, how Loss, r *rand.Rand, where map[*n
 		if n.mode != unix.S_IFREG || links == 0 || n.Content.Clean() {
 			continue
 		}
-		path := v.path(n)
-		if path == "" {
-			path = where[n]
-		}
-		files = append(files, file{path, n})
+		files = append(files, file{cmp.Or(v.path(n), where[n], n.linked), n})
 	}
 	slices.SortFunc(files, func(a, b file) int { return strings.Compare(a.path, b.path) })
 	for _, f := range files {

@@ -5,6 +5,7 @@ package lossyfs
 import (
 	"errors"
 	"math"
+	"path/filepath"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
@@ -60,6 +61,7 @@ func (v *volume) Link(cancel <-chan struct{}, in *fuse.LinkIn, name string, out 
 	if err := link(v.byID[in.Oldnodeid], dir.fd, name); err != nil {
 		return fuse.ToStatus(err)
 	}
+	v.byID[in.Oldnodeid].linked = filepath.Join(v.path(dir), name)
 	v.disk.Linked(v.byID[in.Oldnodeid].inode(), dir.entry(name))
 	return v.enter(dir, name, out)
 }

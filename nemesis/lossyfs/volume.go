@@ -66,6 +66,7 @@ type node struct {
 	lastHandle uint64
 	failures   int    // of its syncs
 	renamed    string // its old name, if it was renamed with data that has not been synced since
+	linked     string // the path of its latest link, if it got one
 	uses       int    // by intercepted calls that have not returned, and by open directories
 
 	opens int

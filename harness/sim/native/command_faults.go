@@ -179,11 +179,13 @@ func (c *commandRun) describe(lost lossyfs.Lost, e *history.Evidence) string {
 	for _, f := range lost.Files {
 		name := cmp.Or(c.shown(f.Path), "an unlinked file")
 		if from := lost.Renamed[f.Path]; from != "" {
-			name += fmt.Sprintf(", which was renamed from %s before its data was synced", c.shown(from))
+			name += fmt.Sprintf(", which was renamed from %s before its data was synced", from)
 		} else if slices.Contains(lost.Dropped, f.Path) {
 			name += ", whose pages a failed sync had dropped"
 		}
-		files, e.LostFiles = append(files, name), append(e.LostFiles, c.general(f.Path))
+		if files = append(files, name); f.Path != "" {
+			e.LostFiles = append(e.LostFiles, c.general(f.Path))
+		}
 	}
 	for _, name := range lost.Names {
 		names, e.LostNames = append(names, c.shown(name)), append(e.LostNames, c.general(name))

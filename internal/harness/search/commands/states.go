@@ -51,14 +51,14 @@ type States struct {
 
 	ended    map[int]bool
 	failed   map[string]int            // by the kind of the state
-	crashed  map[int]bool              // the calls at which a crash has failed
+	killed   map[int]bool              // the calls at which a mere kill has failed
 	recovers map[int]history.Execution // the check of each state, if it has changed the command's files
 }
 
 func newStates(t history.Test, command history.Execution) *States {
 	s := &States{
 		test: t, calls: command.Calls, counts: make(map[string]int),
-		ended: make(map[int]bool), failed: make(map[string]int), crashed: make(map[int]bool), recovers: make(map[int]history.Execution),
+		ended: make(map[int]bool), failed: make(map[string]int), killed: make(map[int]bool), recovers: make(map[int]history.Execution),
 	}
 	atExit := history.Duration(command.End.Truncate(time.Millisecond) + time.Millisecond)
 	for i, c := range s.calls {
@@ -193,7 +193,7 @@ func (s *States) Next(from int) (int, bool) {
 			continue
 		}
 		one := s.all[i]
-		if s.failed[one.kind] < maxAlike && !(i < s.first && s.crashed[one.call] && one.crashes()) { // milder ones come first
+		if s.failed[one.kind] < maxAlike && !(i < s.first && s.killed[one.call] && one.crashes()) { // milder ones come first
 			return i, true
 		}
 		s.ended[i], s.skipped = true, s.skipped+1
@@ -214,7 +214,7 @@ func (s *States) Learn(i int, run *history.Run, failed bool) {
 	switch {
 	case failed:
 		s.failed[one.kind]++
-		s.crashed[one.call] = s.crashed[one.call] || i < s.first && one.crashes()
+		s.killed[one.call] = s.killed[one.call] || i < s.first && one.faults[0].Kind == "kill"
 	case i < s.first && checked && one.crashes() && slices.ContainsFunc(check.Calls, s.concerns):
 		s.recovers[i] = check
 	}
