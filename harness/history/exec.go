@@ -14,8 +14,8 @@ type Exec struct {
 	Args []string `json:"args"`
 	// the command as the user gave it, which may have built this one among others
 	Typed []string `json:"typed"`
-	Dir  string   `json:"dir"`  // the working directory
-	Path string   `json:"path"` // of the program, as the command sees it
+	Dir   string   `json:"dir"`  // the working directory
+	Path  string   `json:"path"` // of the program, as the command sees it
 	// the file of this machine that is shown at Path, if that is another one
 	Program string `json:"program,omitempty"`
 	// a script for sh that must succeed after the command, whether or not that has crashed

@@ -2,24 +2,26 @@
 package flaky
 
 import (
-	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
-type counter struct{ n atomic.Int64 }
-
-func (c *counter) add() {
-	n := c.n.Load()
-	c.n.Store(n + 1) // the bug: another goroutine may have added meanwhile
-}
-
 func TestCounter(t *testing.T) {
-	var c counter
-	var wg sync.WaitGroup
-	wg.Go(c.add)
-	wg.Go(c.add)
-	if wg.Wait(); c.n.Load() != 2 {
-		t.Errorf("counted %d, want 2", c.n.Load())
+	var count atomic.Int64
+	jobs := make(chan int64)
+	defer close(jobs)
+	go func() {
+		for n := range jobs {
+			time.Sleep(time.Millisecond) // its work
+			count.Add(n)
+		}
+	}()
+	for want := int64(1); want <= 50; want++ {
+		jobs <- 1
+		time.Sleep(20 * time.Millisecond) // the bug: nothing says that this is long enough
+		if got := count.Load(); got != want {
+			t.Fatalf("counted %d, want %d", got, want)
+		}
 	}
 }

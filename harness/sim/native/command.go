@@ -37,7 +37,7 @@ const maxLog = 64 << 20
 type commandRun struct {
 	*node
 	history.Exec
-	printed    bytes.Buffer // the command's standard output
+	printed    bytes.Buffer       // the command's standard output
 	running    *history.Execution // nil between two
 	executions []history.Execution
 	evidence   []history.Evidence

@@ -31,7 +31,7 @@ type Options struct {
 	Name         string // empty: the workload's
 	System       string
 	Exec         *history.Exec // the command under test, in place of System; may be nil
-	Program      string // --bin
+	Program      string        // --bin
 	Workload     string
 	Nemesis      []string
 	Plan         string              // contents of --plan
