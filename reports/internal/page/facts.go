@@ -235,6 +235,9 @@ func meaning(t history.Test, r checker.Report) string {
 	case checker.Valid:
 		return "Every guarantee that this run tested held."
 	case checker.Invalid:
+		if t.Exec != nil {
+			return "The command or its check failed."
+		}
 		if !seenByClients(r.Results) {
 			return "The system failed or its nodes are inconsistent, although no client saw a wrong result."
 		}

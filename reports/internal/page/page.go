@@ -36,6 +36,7 @@ type Page struct {
 	Anomalies []Violation   // the one in the reason comes first
 	Causes    []blame.Cause // groups of all violations
 	Found     int           // number of anomalies; the page may show only some
+	OfCommand bool          // a command has no operations to plot
 	Latencies []chart.Series
 	Leaders   []chart.Leadership
 	Clocks    []chart.ClockRange // empty if no clock was recorded
@@ -91,7 +92,7 @@ func New(run *history.Run, rep checker.Report) Page {
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
 	}
 	if run.Test.Exec != nil { // the verdict says where its faults fell
-		p.Events = nil
+		p.Events, p.OfCommand = nil, true
 	}
 	if run.Test.Subject["source"] == "" { // an imported history has no seed
 		p.Name += fmt.Sprintf(", seed %d", run.Test.Seed)
