@@ -234,7 +234,7 @@ func (r *reader) ports(f *File, role *Role, at string) {
 	role.Ports.Client = cmp.Or(role.Ports.Client, role.Ports.Peer)
 	optional := f.HasOwnWorkload() && role.Name != f.Clients || f.Templates == InImages // a worker may have none
 	if role.Ports.Client == 0 && !optional && !r.Failed(one) && !r.FailedWithin(several) {
-		r.ErrorAt(r.Line(at), one, "missing: must be the TCP port that the nodes listen on, such as port: 8080")
+		r.ErrorAt(r.Line(at), one, "missing: must be the TCP port that the nodes listen on, such as port: 8080; for a tool or a test, use command instead")
 	}
 	role.Ports.Peer = cmp.Or(role.Ports.Peer, role.Ports.Client)
 }
