@@ -71,6 +71,9 @@ func TestCommandsInSentencesExist(t *testing.T) {
 				continue
 			}
 			for _, arg := range args {
+				if arg == "--" { // the user's command follows
+					break
+				}
 				if name, ok := strings.CutPrefix(arg, "--"); ok && c.Flag(strings.Split(name, "=")[0]) == nil {
 					t.Errorf("%s: %s: no flag %s", page, m[0], arg)
 				}
