@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/santhosh-tekuri/jsonschema/v6"
+
 	"rift/harness/need"
 	"rift/harness/sim/native"
 )
@@ -62,6 +64,29 @@ func runRift(t *testing.T, code int, args []string, patterns ...string) string {
 
 func soakOf(store string, args ...string) []string {
 	return append([]string{"soak", "--seed", "1", "--jobs", "1", "--store", store}, args...)
+}
+
+// schemasOfSoaks returns a function that checks the latest soak in a results directory against the
+// documented schemas. It must be called before the test leaves its directory.
+func schemasOfSoaks(t *testing.T) func(store string) {
+	compile := func(name string) *jsonschema.Schema {
+		return jsonschema.NewCompiler().MustCompile(filepath.Join(repository, "docs/schema", name+".schema.json"))
+	}
+	soak, findings := compile("soak"), compile("findings")
+	return func(store string) {
+		t.Helper()
+		dir := filepath.Join(store, "latest")
+		_, listed, _ := rift(t, "report", dir, "--format", "findings")
+		for schema, text := range map[*jsonschema.Schema]string{soak: read(t, filepath.Join(dir, "soak.json")), findings: listed} {
+			v, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
+			if err == nil {
+				err = schema.Validate(v)
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		}
+	}
 }
 
 // exampleOf returns the run directory of the finding whose title matches a pattern.
@@ -129,10 +154,12 @@ func buildKeep(t *testing.T, flags ...string) string {
 
 func TestCrashStatesOfATool(t *testing.T) {
 	need.Full(t)
+	checkSchemas := schemasOfSoaks(t)
 	store := inProject(t, map[string]string{"keep": buildKeep(t), "safe": buildKeep(t, "-DSAFE"), "careless": buildKeep(t, "-DSAFE", "-DCARELESS")})
 	const check = `read -r acknowledged || exit 0; test "$(cat value)" = "$acknowledged" || { echo lost it; exit 1; }`
 	out := runRift(t, exitInvalid, soakOf(store, "--runs", "5", "--check", check, "--", "./keep", "blue"),
 		`bug-\w+ Failed check after a power failure \(value\): lost it`, `rename value.new to value \(lost\)`, `had printed was "blue"`, `\(1 finding\)`)
+	checkSchemas(store)
 	dir := exampleOf(t, out, "Failed check")
 	runRift(t, exitInvalid, []string{"replay", "--store", store, dir}, `byte-identical; reproduced`)
 	runRift(t, exitValid, []string{"replay", "--store", store, dir, "--bin", "safe"}, `FIXED  The new build passed \d\d of`)
@@ -155,11 +182,13 @@ func TestASoakTellsTheTestsOfASuiteApart(t *testing.T) {
 	for _, name := range []string{"go.mod", "suite_test.go"} {
 		files[name] = read(t, "testdata/commands/suite/"+name)
 	}
+	checkSchemas := schemasOfSoaks(t)
 	store := inProject(t, files)
 	out := runRift(t, exitInvalid, soakOf(store, "--runs", "12", "--", "go", "test", "./..."),
 		`\(2 findings\)`, `Test that always fails: TestBroken in example.com/suite`, `panic: always`,
 		`TestUnsupported in example.com/suite fails only in the simulation.*refused inotify_init`,
 		`Flaky test: TestFlaky in example.com/suite`, `suite_test.go:\d+: served \d, want \d`, `It takes a delay of [\d.]+ ms`, `It failed in \d+ of 12 runs`)
+	checkSchemas(store)
 	dir := exampleOf(t, out, "Flaky test")
 	runRift(t, exitInvalid, []string{"replay", "--store", store, dir, "--", "go", "test", "-run", "Flaky"}, `NOT FIXED`)
 	t.Setenv("FIXED", "yes")
