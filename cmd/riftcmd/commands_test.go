@@ -66,7 +66,7 @@ func soakOf(store string, args ...string) []string {
 	return append([]string{"soak", "--seed", "1", "--jobs", "1", "--store", store}, args...)
 }
 
-// schemasOfSoaks returns a function that checks the latest soak in a results directory against the
+// schemasOfSoaks returns a function that checks the only soak in a results directory against the
 // documented schemas. It must be called before the test leaves its directory.
 func schemasOfSoaks(t *testing.T) func(store string) {
 	compile := func(name string) *jsonschema.Schema {
@@ -75,7 +75,11 @@ func schemasOfSoaks(t *testing.T) func(store string) {
 	soak, findings := compile("soak"), compile("findings")
 	return func(store string) {
 		t.Helper()
-		dir := filepath.Join(store, "latest")
+		dirs, err := filepath.Glob(filepath.Join(store, "soak-*"))
+		if len(dirs) != 1 {
+			t.Fatalf("the soaks are %q (%v), want one", dirs, err)
+		}
+		dir := dirs[0]
 		_, listed, _ := rift(t, "report", dir, "--format", "findings")
 		for schema, text := range map[*jsonschema.Schema]string{soak: read(t, filepath.Join(dir, "soak.json")), findings: listed} {
 			v, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
