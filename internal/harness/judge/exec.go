@@ -140,6 +140,8 @@ func checkResult(r *history.Run) checker.Result {
 		result.Summary = "The command fails without any fault: it " + failure(command, printed)
 	case !faulted && last.Failed():
 		result.Summary = "The check fails without any fault: it " + failure(last, output)
+	case !last.Check && last.Hang == "", last.Crashed: // a command may fail after a fault
+		result.Summary = "The run was stopped before the check had ended."
 	case last.Failed():
 		a := checker.Anomaly{Kind: finding.FailedCheck, Rule: rule, Summary: who + " " + failure(last, output), Steps: output, Quote: last.Status()}
 		if last.Hang != "" {
@@ -148,8 +150,6 @@ func checkResult(r *history.Run) checker.Result {
 			a.Quote = cmp.Or(behaviour.Template(output[len(output)-1]), a.Quote)
 		}
 		result.Verdict, result.Summary, result.Anomalies = checker.Invalid, a.Summary, []checker.Anomaly{a}
-	case !last.Check || last.Crashed:
-		result.Summary = "The run was stopped before the check had ended."
 	case missed >= 0:
 		result.Summary = fmt.Sprintf("The check passed, but a fault had no effect: %s.", r.Evidence[missed].Summary)
 	case faulted:
