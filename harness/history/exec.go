@@ -12,8 +12,10 @@ const CommandWorkload = "command"
 type Exec struct {
 	Name string   `json:"name"` // of the package or program
 	Args []string `json:"args"`
-	Dir  string   `json:"dir"`  // the working directory
-	Path string   `json:"path"` // of the program, as the command sees it
+	// the command as the user gave it, which may have built this one among others
+	Typed []string `json:"typed"`
+	Dir   string   `json:"dir"`  // the working directory
+	Path  string   `json:"path"` // of the program, as the command sees it
 	// the file of this machine that is shown at Path, if that is another one
 	Program string `json:"program,omitempty"`
 	// a script for sh that must succeed after the command, whether or not that has crashed
@@ -27,10 +29,15 @@ type Exec struct {
 	GID     uint32   `json:"gid,omitempty"`
 	// the results directory, which the command does not see
 	Hidden string `json:"hidden,omitempty"`
-	// the tests that are known to fail whatever the schedule, even outside the simulation
+	// the command is known to pass under some schedule, apart from the tests listed below
+	Passes bool `json:"passes,omitempty"`
+	// the tests that are known to fail whatever the schedule, even outside the simulation; an empty
+	// name stands for the whole command
 	Broken []string `json:"broken,omitempty"`
 	// the tests whose failures do not count
 	Ignored []string `json:"ignored,omitempty"`
+	// the only test that runs, as in a shrunk run; empty: all
+	Only string `json:"only,omitempty"`
 	// limits the holds, as in a shrunk run; nil: all take effect
 	Delays *Delays `json:"delays,omitempty"`
 }
@@ -41,9 +48,10 @@ const (
 	RustTests = "rust"
 )
 
-// Delays limits the holds of a run. Until the limit is reached, the run is the same as without it.
+// Delays limits the holds of a run. Until it leaves one out, the run is the same as without it.
 type Delays struct {
-	Count int `json:"count"` // only so many take effect
+	Count int `json:"count"`          // those after so many do not take effect
+	Skip  int `json:"skip,omitempty"` // nor do so many of the first
 	// if not 0, the last of those takes no longer than this
 	Last Duration `json:"last,omitzero"`
 }
@@ -67,11 +75,13 @@ type Execution struct {
 	Crashed bool `json:"crashed,omitempty"`
 	// how it hung, if it had to be stopped for that
 	Hang string `json:"hang,omitempty"`
+	// why the simulation could not continue, if it could not
+	Stopped string `json:"stopped,omitempty"`
 	// where its output begins in its log
 	Logged int64 `json:"logged,omitempty"`
 	// the last line that it wrote to its standard output
 	Printed string `json:"printed,omitempty"`
-	// its first calls that change the lossy disk, if it has one
+	// its first calls that change the lossy disk, if it has one; left out for a command with faults
 	Calls []ExecCall `json:"calls,omitempty"`
 	// it made more calls than that
 	More bool `json:"more,omitempty"`

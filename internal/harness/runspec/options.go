@@ -30,7 +30,8 @@ const (
 type Options struct {
 	Name         string // empty: the workload's
 	System       string
-	Program      string // --bin
+	Exec         *history.Exec // the command under test, in place of System; may be nil
+	Program      string        // --bin
 	Workload     string
 	Nemesis      []string
 	Plan         string              // contents of --plan

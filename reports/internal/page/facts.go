@@ -65,6 +65,9 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 			list = append(list, render.Fact{ID: id, Name: name, Value: value})
 		}
 	}
+	if t.Exec != nil {
+		return execFacts(run)
+	}
 	add("system", "System", t.System)
 	if t.System == referenceSystem {
 		list[0].Note = "Rift’s reference node"
@@ -232,6 +235,9 @@ func meaning(t history.Test, r checker.Report) string {
 	case checker.Valid:
 		return "Every guarantee that this run tested held."
 	case checker.Invalid:
+		if t.Exec != nil {
+			return "The command or its check failed."
+		}
 		if !seenByClients(r.Results) {
 			return "The system failed or its nodes are inconsistent, although no client saw a wrong result."
 		}
