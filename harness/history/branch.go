@@ -14,8 +14,8 @@ type Branch struct {
 
 // Brief says what one of many similar runs may leave out.
 type Brief struct {
-	// Sampled means that the final reads cover only the keys that were used just before a fault, and
-	// a few others.
+	// Sampled means that the final reads cover only the keys that were used just before a fault,
+	// and a few others.
 	Sampled bool `json:"sampled,omitempty"`
 	// PowerFailure, unless it is 0, is the number of one of a single node's power failures, from 1.
 	// The run ends there if that leaves one of the Known states; see [Simulation.CrashState].

@@ -44,9 +44,7 @@ func withUpdate(t *testing.T, j Job, u Update) Job {
 }
 
 func newSnapshots(t *testing.T) *Snapshots {
-	if raceDetector {
-		t.Skip("a program with the race detector cannot be saved")
-	}
+	need.Asked(t, !raceDetector, "build without the race detector, with which a program cannot be saved")
 	c := new(Snapshots)
 	t.Cleanup(c.Close)
 	return c

@@ -16,7 +16,7 @@ const (
 	lead = time.Millisecond
 	// branchTime limits the load after the recording's. A branch ends as soon as it has a verdict.
 	branchTime = 2 * time.Minute
-	// maxRepeat limits how long a store runs after a crash in rare work, so that it does that again.
+	// maxRepeat limits how long a store runs after a crash in rare work, so that it repeats that.
 	maxRepeat = 3 * time.Second
 )
 
