@@ -57,10 +57,23 @@ func listMounts() (all []mount) {
 	return all
 }
 
+// ownMounts returns those of some mounts that the simulation has made. The others are copies of the
+// host's, which vanish whenever the host removes their directories, as it does for a container.
+func ownMounts(all []mount) (own []mount) {
+	for _, m := range all {
+		if m.kind != "" || slices.ContainsFunc(own, m.below) {
+			own = append(own, m)
+		}
+	}
+	return own
+}
+
+func (m mount) below(other mount) bool { return strings.HasPrefix(m.target+"/", other.target+"/") }
+
 // stale reports whether what was mounted has been removed.
 func (m mount) stale() bool { return strings.HasSuffix(m.root, "//deleted") }
 
-// unmountOthers removes all mounts but the wanted ones, and returns those of them that are missing.
+// unmountOthers removes all mounts but the wanted ones, and returns which of its own are missing.
 func unmountOthers(wanted []mount) (missing []mount) {
 	left := make(map[mount]int)
 	for _, m := range wanted {
@@ -68,8 +81,7 @@ func unmountOthers(wanted []mount) (missing []mount) {
 	}
 	var others []mount
 	for _, m := range listMounts() {
-		covered := slices.ContainsFunc(others, func(o mount) bool { return strings.HasPrefix(m.target+"/", o.target+"/") })
-		if left[m] > 0 && !covered {
+		if left[m] > 0 && !slices.ContainsFunc(others, m.below) {
 			left[m]--
 		} else {
 			others = append(others, m)
@@ -79,7 +91,7 @@ func unmountOthers(wanted []mount) (missing []mount) {
 		// It fails if the mount has gone with its parent.
 		_ = unix.Unmount(m.target, unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW)
 	}
-	return slices.DeleteFunc(slices.Clone(wanted), func(m mount) bool { return left[m] == 0 || m.stale() })
+	return slices.DeleteFunc(ownMounts(wanted), func(m mount) bool { return left[m] == 0 || m.stale() })
 }
 
 // bindAgain repeats a mount of a machine's own file or directory, such as a volume.
