@@ -124,6 +124,7 @@ func (h *shrinker) milderFaults() {
 	if h.Milder == nil || len(h.best.Faults) > few {
 		return
 	}
+	h.mergeFaults()
 	for i := range h.best.Faults {
 		replace := func(f history.PlannedFault) bool {
 			c := h.best
@@ -133,6 +134,18 @@ func (h *shrinker) milderFaults() {
 		}
 		for slices.ContainsFunc(h.Milder(h.best.Faults[i]), replace) {
 			h.replaced++
+		}
+	}
+}
+
+// mergeFaults replaces two successive faults with one.
+func (h *shrinker) mergeFaults() {
+	for i := 1; h.Merged != nil && i < len(h.best.Faults); i++ {
+		c := h.best
+		for _, f := range h.Merged(c.Faults[i-1], c.Faults[i]) {
+			if c.Faults = slices.Replace(slices.Clone(h.best.Faults), i-1, i+1, f); h.accept(c) {
+				break
+			}
 		}
 	}
 }

@@ -73,6 +73,8 @@ type Search struct {
 	// Milder, if not nil, returns replacements for a fault that ask less of the system, such as a
 	// kill for a power failure. No chain of replacements may lead back to a fault.
 	Milder func(f history.PlannedFault) []history.PlannedFault
+	// Merged, if not nil, returns single faults that may do the harm of two successive ones.
+	Merged func(first, second history.PlannedFault) []history.PlannedFault
 	// OnlyNeeds ends the search once it knows which faults, nodes and held places are needed. That
 	// takes far fewer runs than removing operations too.
 	OnlyNeeds bool

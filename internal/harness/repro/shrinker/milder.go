@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/diskmodel"
 	"rift/internal/harness/finding"
 	"rift/nemesis"
 )
@@ -57,6 +58,19 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 		all = append(all, s.singleCalls(f)...)
 	}
 	return append(all, whileServing(f)...)
+}
+
+// merged returns power failures at the call of a kill that a power failure follows. That one may
+// only have lost what was not synced at the kill.
+func merged(first, second history.PlannedFault) (all []history.PlannedFault) {
+	if first.Kind != kill || !first.Trigger.AtCall() || second.Kind != power {
+		return nil
+	}
+	for _, how := range []diskmodel.Loss{diskmodel.All, diskmodel.Data, diskmodel.Names} {
+		first.Kind, first.Args = power, map[string]string{loss: string(how)}
+		all = append(all, first)
+	}
+	return all
 }
 
 // earlier returns a kill at each of the last few calls before that of a crash in rare work. A power

@@ -126,6 +126,7 @@ func (s *Shrinker) search(ctx context.Context, how shrink.Search, try tryFunc, s
 	limited, cancel := context.WithTimeout(ctx, s.Budget)
 	defer cancel()
 	how.Jobs, how.Milder, how.OnlyNeeds, how.Tell = s.Pool.Jobs, s.milder, s.Soak != "", s.step
+	how.Merged = merged
 	how.Try = func(ctx context.Context, c shrink.Case) (shrink.Found, error) {
 		if s.Cost > 0 && s.Pool.Spent() >= s.Cost {
 			cancel()
