@@ -24,7 +24,7 @@ func (r *run) setUpScripts(ctx context.Context) error {
 		nodes[i].From = r.Hosts.Gateway()
 	}
 	r.scripts = source.Scripts(script.Run{
-		Executor: r.cluster, Test: r.Test, Dir: r.Dir, Nodes: nodes, Now: r.record.Now,
+		Executor: r.cluster, Test: &r.Test, Dir: r.Dir, Nodes: nodes, Now: r.record.Now,
 		NewProcess: func() int { return int(r.driver.nextProcess.Add(1) - 1) },
 		Record:     r.recordForScript, History: r.historySoFar,
 		Observe:     func(o history.Observation) { r.record.checks.record(o) },

@@ -36,7 +36,7 @@ func (s *System) Scripts(r script.Run) (all []script.Script) {
 		all = append(all, c)
 	}
 	if r.Test.Workload == history.TemplatesWorkload {
-		env := environment(s.localVariables(s.serving(r.Nodes)[0], r.Test))
+		env := environment(s.localVariables(s.serving(r.Nodes)[0], *r.Test))
 		all = append(all, templates.New(r, s.file.LocalTemplates(), filepath.Dir(s.file.Path), env))
 	}
 	return all
@@ -167,7 +167,7 @@ func (c *checks) settle(ctx context.Context, check systemfile.Check, h history.H
 // observation too.
 func (c *checks) observe(ctx context.Context, check systemfile.Check, phase string, attempt int) (o history.Observation, err error) {
 	serving := c.serving(c.Run.Nodes)
-	a := &actor{System: c.System, test: c.Test, home: serving[attempt%len(serving)], check: true}
+	a := &actor{System: c.System, test: *c.Test, home: serving[attempt%len(serving)], check: true}
 	defer a.close()
 	if o = (history.Observation{Check: check.Name, Phase: phase, Start: c.Now()}); check.OnNode {
 		o.Node = a.node(check.Action).Name
@@ -208,7 +208,7 @@ func brokenCommand(err error) error {
 // the checks that need more than n's address.
 func (s *System) TryChecks(ctx context.Context, n harness.Node, t history.Test, each func(name string, err error)) {
 	c := &checks{System: s, Run: script.Run{
-		Test: t, Nodes: []harness.Node{n},
+		Test: &t, Nodes: []harness.Node{n},
 		Now: func() time.Duration { return 0 }, History: func() (history.History, error) { return nil, nil },
 	}}
 	for _, check := range s.file.Checks {

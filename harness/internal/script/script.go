@@ -31,7 +31,8 @@ type Source interface {
 // A Run is what scripts can do to the run in progress.
 type Run struct {
 	host.Executor
-	Test  history.Test
+	// Test lacks its load during SetUp, since a simulation learns that only afterwards.
+	Test  *history.Test
 	Dir   string      // the run directory
 	Nodes []host.Node // with the clients' address as From
 
