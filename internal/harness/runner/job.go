@@ -23,7 +23,7 @@ const (
 )
 
 // inherited lists the environment variables that the harness and its clients get. Any other might
-// make a run differ from its replay.
+// differ between a run and its replay.
 var inherited = []string{"PATH", "HOME", "PYTHONPATH", "VIRTUAL_ENV", "NODE_PATH", "CLASSPATH", "JAVA_HOME", "GEM_PATH", "LD_LIBRARY_PATH"}
 
 func guestEnv() (env []string) {
