@@ -38,6 +38,7 @@ type Process struct {
 	spin     spin
 	halted   bool // its only thread computes without end
 	offering offering
+	async    asyncIO
 	shared   []tracee.Mapping // its shared memory; nil if that must be read again
 	used     time.Duration    // processor time
 	alarm    *timer
@@ -129,6 +130,7 @@ func (p *Process) requeue() {
 // prepare prepares a program that is about to execute its first instruction.
 func (t *thread) prepare(filter []unix.SockFilter) {
 	p := t.process
+	p.endAsyncIO()
 	p.savedUID, p.savedGID, p.keepsCapabilities = p.uid, p.gid, false
 	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Privilege: p.privilege(), Filter: filter}
 	s.Features = t.world.Processor.CPUID(1, 0).D
@@ -299,6 +301,7 @@ func (p *Process) reap(seen tracee.Stop) {
 	m.unlistProcess(p.id)
 	close(p.done)
 	m.world.cancel(p.alarm)
+	p.endAsyncIO()
 	for _, fd := range p.descriptors() {
 		p.forget(fd)
 	}

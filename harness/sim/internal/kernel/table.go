@@ -17,6 +17,7 @@ func table() []section {
 		{"Descriptors", descriptorCalls()},
 		{"Sockets", socketCalls()},
 		{"Files", fileCalls()},
+		{"Asynchronous I/O", asyncCalls()},
 	}
 }
 
@@ -153,7 +154,6 @@ func descriptorCalls() []call {
 		simulate("eventfd eventfd2", (*thread).eventfd).except("A write that would overflow the counter fails instead of waiting."),
 		simulate("readlink readlinkat", (*thread).readlink).except("`/proc/PID` is a symbolic link."),
 		refuse("splice tee vmsplice", unix.EINVAL),
-		refuse("io_setup io_destroy io_submit io_cancel io_getevents io_pgetevents io_uring_setup io_uring_enter io_uring_register", unix.ENOSYS),
 	}
 }
 
