@@ -37,6 +37,7 @@ type Cluster struct {
 	record   *Recorder // nil if the cluster has no clients
 	// how each node is started with its own version
 	launches map[string]Launch
+	versions sync.Map     // the version that each node runs; see Cluster.Upgrade
 	end      func() error // stops what Assisted started; may be nil
 	// replaces startRoles; may be nil
 	firstStart func(ctx context.Context) error
@@ -92,7 +93,11 @@ func (c *Cluster) Up(ctx context.Context) error {
 			return fmt.Errorf("configure %s: %w", n.Name, err)
 		}
 	}
-	if err := c.hosts.Prepare(ctx, c.launches); err != nil {
+	first, err := c.firstLaunches()
+	if err != nil {
+		return err
+	}
+	if err := c.hosts.Prepare(ctx, first); err != nil {
 		return err
 	}
 	start := c.firstStart

@@ -90,6 +90,7 @@ func (c *Cluster) Relaunch(ctx context.Context, node string, l Launch) error {
 	}
 	c.launches[node] = l
 	c.mu.Unlock()
+	c.versions.Delete(node)
 	return c.hosts.Relaunch(ctx, node, l)
 }
 

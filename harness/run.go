@@ -46,6 +46,8 @@ type Spec struct {
 	Known history.CrashPoints
 	// Updates, if not nil, completes the spec during the run.
 	Updates Updates
+	// LoadFirst means that Updates.Load is called before the set-up, which then can have faults.
+	LoadFirst bool
 }
 
 // Status is the progress of a run.
@@ -118,13 +120,16 @@ func Run(ctx context.Context, s Spec) (err error) {
 	defer stop()
 	ctx, lost := untilLost(ctx, s.Hosts)
 	defer func() { err = cmp.Or(lost(), err) }()
+	if err := r.load(ctx, true); err != nil {
+		return r.interrupted(ctx, err)
+	}
 	if err := r.setUp(ctx); errors.As(err, new(neverFormed)) {
 		r.describe()
 		return r.saveTest()
 	} else if err != nil {
 		return r.interrupted(ctx, err)
 	}
-	if err := r.load(ctx); err != nil {
+	if err := r.load(ctx, false); err != nil {
 		return r.interrupted(ctx, err)
 	}
 	return r.interrupted(ctx, r.phases(ctx))

@@ -123,6 +123,17 @@ func Promise(s System, t *history.Test) {
 	if ok || traits.StopLines != nil {
 		t.Stops = traits.StopLines
 	}
+	if t.UpgradeFrom != "" { // the user has named a version from which the system can be upgraded
+		t.Survives, t.Restarts = withKind(t.Survives, nemesis.UpgradeKind), withKind(t.Restarts, nemesis.UpgradeKind)
+	}
+}
+
+// withKind adds a kind of fault to those that a system survives, unless it survives none.
+func withKind(kinds []string, kind string) []string {
+	if len(kinds) == 0 || slices.Contains(kinds, kind) {
+		return kinds
+	}
+	return append(slices.Clip(kinds), kind)
 }
 
 // Optioned is a system that takes options.

@@ -11,24 +11,23 @@ import (
 // Updates gives a run in a simulation the parts of its [Spec] only when it needs them. Until then,
 // runs that differ in those parts are the same, and can share a snapshot.
 type Updates interface {
-	// Load is called at the end of the set-up. It sets the plan, the operations, the known points,
-	// and the fields of the test that only concern those.
+	// Load is called at the end of the set-up, or before it. It sets the plan, the operations, the
+	// known points, and the fields of the test that only concern those.
 	Load(ctx context.Context, s *Spec) error
 	// Change waits for the next change of the main phase.
 	Change(ctx context.Context) (history.Change, error)
 }
 
-// load completes the spec after the set-up.
-func (r *run) load(ctx context.Context) error {
-	if r.Updates != nil || r.Test.Brief.Sampled {
-		r.sample = &keySample{picked: make(map[string]bool), applies: r.Test.Brief.Sampled}
-		r.record.Tap(r.sample.note)
-	}
-	if r.Updates == nil {
+// load completes the spec, if that is due. It is called first before the set-up, and then after it.
+func (r *run) load(ctx context.Context, first bool) error {
+	if r.Updates == nil || first != r.LoadFirst {
 		return nil
 	}
-	defer r.configureFaults()
-	return r.Updates.Load(ctx, &r.Spec)
+	err := r.Updates.Load(ctx, &r.Spec)
+	r.sample = &keySample{picked: make(map[string]bool), applies: r.Test.Brief.Sampled}
+	r.record.Tap(r.sample.note)
+	r.configureFaults()
+	return err
 }
 
 // runFaults injects the faults of the main phase, and those that changes add, until the context

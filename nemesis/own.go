@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"rift/harness/history"
 	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/processes"
 )
@@ -31,6 +32,13 @@ const (
 	UpgradeKind = "upgrade"
 	ArgTo       = processes.ArgTo
 )
+
+// WithUpgrade returns a generated plan with one upgrade of all nodes, in place of those that it
+// has. It is for a test with [history.Test.UpgradeFrom]. mayReturn allows a rollback.
+func WithUpgrade(plan []history.PlannedFault, t history.Test, mayReturn bool) []history.PlannedFault {
+	plan = slices.DeleteFunc(slices.Clone(plan), func(f history.PlannedFault) bool { return f.Kind == UpgradeKind })
+	return numbered(append(plan, processes.PlanUpgrade(history.Rand(t.Seed, "nemesis/upgrade"), t, mayReturn)))
+}
 
 // learned holds the faults that Learn has added. They are kept out of Kinds, which is read without
 // a lock.

@@ -60,6 +60,7 @@ var keptFlags = map[string]struct {
 	"system":            {value: "etcd"},
 	"time":              {value: "7s"},
 	"upgrade":           {value: "program"},
+	"upgrade-from":      {value: "program"},
 	"workload":          {value: "set"},
 }
 

@@ -54,6 +54,7 @@ type System struct {
 	fail   systemfile.Patterns // for the drivers that do not read the system file themselves
 
 	retryTime time.Duration // the constant, except in tests
+	versions  []string      // see UseVersions
 
 	mu       sync.Mutex
 	images   map[string]string // digests, by image name in the file

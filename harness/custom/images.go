@@ -14,6 +14,7 @@ import (
 	dockerclient "github.com/docker/docker/client"
 
 	"rift/harness"
+	"rift/harness/custom/process"
 	"rift/harness/internal/docker"
 	"rift/internal/cli/usage"
 	"rift/internal/container/debian"
@@ -27,6 +28,30 @@ func (s *System) Images() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.images)
+}
+
+// ClientImage returns the digest of the image in which the client program runs, once Provide has
+// found it. It returns "" if the client runs on this machine.
+func (s *System) ClientImage() string {
+	if !s.file.Client.InImage {
+		return ""
+	}
+	return s.Images()[s.file.ClientImage()]
+}
+
+// UseClientImage gives the client program the files of that image.
+func (s *System) UseClientImage(i process.Image) {
+	if d, ok := s.driver.(*process.Driver); ok {
+		d.Image = i
+	}
+}
+
+// UnpackedClient returns what UseClientImage was given.
+func (s *System) UnpackedClient() process.Image {
+	if d, ok := s.driver.(*process.Driver); ok {
+		return d.Image
+	}
+	return process.Image{}
 }
 
 // UseImages pins the nodes to the images of an earlier run.
@@ -45,9 +70,10 @@ func (s *System) Provide(ctx context.Context, cluster string, progress io.Writer
 	wanted := make(map[string]systemfile.Role)
 	for _, r := range s.file.Containers() {
 		wanted[r.ImageName()] = r
-		if s.file.Upgrade != "" && r.Name == s.file.Clients {
-			other := versionOf(r, s.file.Upgrade)
-			wanted[other.ImageName()] = other
+		for _, version := range append([]string{s.file.Upgrade}, s.versions...) {
+			if other := versionOf(r, version); version != "" && r.Name == s.file.Clients {
+				wanted[other.ImageName()] = other
+			}
 		}
 	}
 	delete(wanted, "")

@@ -18,6 +18,10 @@ var _ harness.Versioned = (*System)(nil)
 // Upgrade returns the upgrade version in the system file.
 func (s *System) Upgrade() string { return s.file.Upgrade }
 
+// UseVersions names the other versions that the nodes will run, so that Provide obtains their
+// images.
+func (s *System) UseVersions(versions []string) { s.versions = versions }
+
 // versionOf returns a role whose nodes run another version: another program, image, Dockerfile or
 // Debian packages, as the file has it.
 func versionOf(r systemfile.Role, version string) systemfile.Role {

@@ -51,6 +51,8 @@ type GuestPaths struct {
 	// Commands has the program of each role, and then the words of the client's command. Those that
 	// are not files are empty.
 	Commands []string `json:"commands,omitempty"`
+	// Versions has the programs of [Test.Versions], by the same names.
+	Versions map[string]string `json:"versions,omitempty"`
 }
 
 // LoadSimulation reads the [SimulationFile] of a run directory. It returns the zero value if that

@@ -63,6 +63,10 @@ type Test struct {
 	Holds []string `json:"holds,omitempty"`
 	// the program, image or version that the upgrade fault switches to
 	Upgrade string `json:"upgrade,omitempty"`
+	// the older program or image with which the nodes start; the upgrade fault switches to their own
+	UpgradeFrom string `json:"upgrade_from,omitempty"`
+	// the local programs among those versions and the plan's, by the names that they have there
+	Versions map[string]Program `json:"versions,omitempty"`
 	// model of the lossy file system under each node's data (one of lossyfs.Models); empty: the
 	// machine's own disk
 	Disk string `json:"disk,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +20,8 @@ type Client struct {
 	Functions []string // the supported functions; nil: all that the driver supports
 	// a program that speaks the protocol of docs/guides/clients.md, started in the file's directory
 	Command []string
+	// InImage means that the program runs in the image of the nodes that clients connect to.
+	InImage bool `json:",omitempty"`
 	HTTP    map[string]Request
 	SQL     *SQL
 	Redis   *Redis
@@ -194,6 +197,8 @@ func (r *reader) client(f *File) {
 			c.Functions = []string{"read", "write"}
 		}
 		r.clientProgram(f)
+	case f.Client.InImage:
+		r.Errorf("client-in-image", "only allowed with client: %s is built into Rift", given[0])
 	case r.Has("functions"):
 		r.Errorf("functions", "only allowed with client: the functions of %s are already known", given[0])
 	}
@@ -244,11 +249,17 @@ func (r *reader) clientProgram(f *File) {
 		return
 	}
 	name := f.Client.Command[0]
-	if !strings.Contains(name, "/") {
-		if _, err := exec.LookPath(name); err != nil {
+	switch hasImage := f.ClientImage() != ""; {
+	case f.Client.InImage && !hasImage:
+		r.Errorf("client-in-image", "the nodes that clients connect to have no image")
+	case f.Client.InImage && (filepath.IsAbs(name) || !strings.Contains(name, "/")):
+	case !strings.Contains(name, "/"):
+		if _, err := exec.LookPath(name); err != nil && hasImage {
+			r.Errorf("client", "cannot find %q in $PATH; for a program of the nodes' image, add client-in-image: true, and for one next to this file, write ./%s", name, name)
+		} else if err != nil {
 			r.Errorf("client", "cannot find %q in $PATH; for a program next to this file, write ./%s", name, name)
 		}
-	} else {
+	default:
 		f.Client.Command[0] = r.findProgram("client", name)
 	}
 	if len(f.Client.Command) == 2 && script.MatchString(f.Client.Command[1]) {

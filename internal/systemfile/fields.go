@@ -230,6 +230,8 @@ var kubernetesFields = []yamlconf.Field[Kubernetes]{
 var clientFields = []yamlconf.Field[Client]{
 	yamlconf.NewField("client", program, func(c *Client, v []string) { c.Command = v },
 		"a client program in any language, such as python3 client.py"),
+	yamlconf.NewField("client-in-image", yamlconf.Bool, func(c *Client, v bool) { c.InImage = v },
+		"whether the client program runs in the nodes' image, with the libraries that are installed there; default: false"),
 	yamlconf.NewField("http", yamlconf.Map("a mapping from functions to requests", functionName("create"), request),
 		setHTTP,
 		"the request for each function, for a store with an HTTP API"),

@@ -92,6 +92,17 @@ type FixedIP struct {
 	Index  int // of the node in its role, from 0
 }
 
+// ClientImage returns the name of the image of the nodes that clients connect to, or "" if they
+// have none.
+func (f File) ClientImage() string {
+	for _, r := range f.Roles {
+		if r.Name == f.Clients {
+			return r.ImageName()
+		}
+	}
+	return ""
+}
+
 // Containers returns all roles, their individual nodes, and their jobs.
 func (f File) Containers() (all []Role) {
 	f.EachContainer(func(r *Role) { all = append(all, *r) })

@@ -36,6 +36,7 @@ func (t *TestFlags) Add(c *cobra.Command) {
 	f.BoolVar(&t.Swarm, "swarm", false, "inject a random subset of the --nemesis faults, at a random rate; without --nemesis, choose from all faults and also vary the system's options")
 	f.BoolVar(&t.KeepQuorum, "keep-quorum", false, "always leave a majority of the nodes running and connected")
 	f.StringVar(&t.Upgrade, "upgrade", "", "program or image that the upgrade fault switches nodes to")
+	f.StringVar(&t.UpgradeFrom, "upgrade-from", "", "older program or image to start the nodes with; they are upgraded during the run, and a soak does that in a third of its runs")
 	f.DurationVar(&t.Liveness, "liveness", 0, "at the end of the run, leave faults on a minority of the nodes, and require the rest to complete operations within this time")
 	f.StringVar(&t.Promises, promise.ConsistencyModel, "",
 		"model to check transactions against, such as serializable (default: the system's, or else the workload's)")

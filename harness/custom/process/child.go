@@ -34,6 +34,7 @@ type launch struct {
 	env   []string
 	log   string // file for its standard error
 	guard *guard
+	image string // the directory that becomes its root; may be empty
 }
 
 // child is one process of the client program. It is not safe for concurrent use.
@@ -102,7 +103,10 @@ func (l launch) start() (*child, error) {
 		Path: l.path, Args: l.args, Dir: l.dir, Env: l.env,
 		Stdin: from, Stdout: to, Stderr: stderr, SysProcAttr: attributes(),
 	}
-	if c.raw, err = out.SyscallConn(); err == nil {
+	if c.raw, err = out.SyscallConn(); err == nil && l.image != "" {
+		err = enterImage(c.cmd, l.image)
+	}
+	if err == nil {
 		started := make(chan error)
 		threads() <- func() { started <- c.cmd.Start() }
 		err = <-started

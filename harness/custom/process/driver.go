@@ -42,6 +42,9 @@ const (
 
 // Driver runs the processes of a client program.
 type Driver struct {
+	// Image must be set before Assist if the client runs in an image.
+	Image Image
+
 	file    systemfile.File
 	program string              // the path of the first word of the command
 	port    uint16              // of the nodes, for clients
@@ -55,7 +58,7 @@ type Driver struct {
 	dir   string           // for their standard error
 	path  string           // of the program that they run, which may be behind a shim
 	stock stock            // of each pool
-	guard *guard
+	guard *guard           // nil in a simulation, which ends all processes itself
 	views map[string]*viewer
 
 	trouble trouble
@@ -68,7 +71,7 @@ func New(f systemfile.File) (*Driver, error) {
 		return nil, errors.New("client: the command is empty")
 	}
 	program, err := find(f.Client.Command[0], filepath.Dir(f.Path))
-	if err != nil && !f.Client.Saved {
+	if err != nil && !f.Client.Saved && !f.Client.InImage {
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	refuses, err := systemfile.Compile(f.Client.Fail)
@@ -100,6 +103,12 @@ func (d *Driver) Functions() []string {
 	return slices.DeleteFunc(slices.Clone(d.file.Client.Functions), func(f string) bool { return f == setup || f == view })
 }
 
+// An Image is an unpacked container image.
+type Image struct {
+	Dir string
+	Env []string // with PATH
+}
+
 // has reports whether the client has one of the protocol's own functions.
 func (d *Driver) has(f string) bool { return slices.Contains(d.file.Client.Functions, f) }
 
@@ -109,14 +118,23 @@ func (d *Driver) Assist(dir string, all []harness.Node, t history.Test) (end fun
 	if err := os.MkdirAll(logs, 0o755); err != nil {
 		return nil, err
 	}
-	g, err := newGuard()
-	if err != nil {
-		return nil, err
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.file.Client.InImage && d.Image.Dir == "" {
+		return nil, errors.New("the client runs in the nodes' image, which has not been provided")
+	}
+	var g *guard
+	if t.Cluster != history.Simulated {
+		if g, err = newGuard(); err != nil {
+			return nil, err
+		}
+	}
 	d.guard, d.dir, d.env = g, logs, append(os.Environ(), d.environment(all, t)...)
-	d.path = shims.Resolve(d.program, filepath.Dir(d.file.Path))
+	if d.path = d.program; d.file.Client.InImage {
+		d.env = slices.Concat(d.Image.Env, d.environment(all, t))
+	} else {
+		d.path = shims.Resolve(d.program, filepath.Dir(d.file.Path))
+	}
 	d.stock = stockFor(t, len(all))
 	d.pools, d.views = make(map[string]*pool), make(map[string]*viewer)
 	d.trouble.reset()
@@ -172,7 +190,7 @@ func (d *Driver) pool(n harness.Node) (*pool, error) {
 			path: d.path, args: args, dir: filepath.Dir(d.file.Path),
 			env:   append(slices.Clip(d.env), "NODE="+n.Name, "ADDRESS="+d.address(n)),
 			log:   filepath.Join(d.dir, n.Name+".log"),
-			guard: d.guard,
+			guard: d.guard, image: d.Image.Dir,
 		}}
 		d.pools[n.Name] = p
 		go p.fill()

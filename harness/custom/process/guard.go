@@ -21,7 +21,8 @@ done
 for id in $groups; do kill -s KILL -- -"$id"; done 2>/dev/null
 `
 
-// guard is a small process that outlives this program and kills what the clients started.
+// guard is a small process that outlives this program and kills what the clients started. A nil
+// guard does nothing.
 type guard struct {
 	mu  sync.Mutex
 	cmd *exec.Cmd
@@ -48,6 +49,9 @@ func (g *guard) begin(id int) { g.tell("begin", id) }
 func (g *guard) end(id int) { g.tell("end", id) }
 
 func (g *guard) tell(what string, id int) {
+	if g == nil {
+		return
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	fmt.Fprintln(g.to, what, id) // fails only if the guard was killed
@@ -55,6 +59,9 @@ func (g *guard) tell(what string, id int) {
 
 // close stops the guard.
 func (g *guard) close() error {
+	if g == nil {
+		return nil
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.to.Close()

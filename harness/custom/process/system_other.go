@@ -3,7 +3,9 @@
 package process
 
 import (
+	"errors"
 	"os"
+	"os/exec"
 	"syscall"
 )
 
@@ -18,3 +20,8 @@ func awaitEnd(int) {}
 
 // unread returns 0: this platform cannot report it.
 func unread(syscall.RawConn) int { return 0 }
+
+// enterImage fails: this platform cannot run the programs of an image.
+func enterImage(*exec.Cmd, string) error {
+	return errors.New("client-in-image needs Linux; install the client's libraries on this machine instead")
+}

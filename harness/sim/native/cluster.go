@@ -74,6 +74,15 @@ func (c *cluster) Listens(node string) bool {
 	return slices.Contains(listListeners.get(node, none{}), netip.AddrPortFrom(c.Peer(node).Addr(), h.Port))
 }
 
+// Runs returns the SHA-256 of a running node's program, or else the digest of its image.
+func (c *cluster) Runs(node string) (program, image string) {
+	v := readVersion.get(node, none{})
+	return v.Program, v.Image
+}
+
+// CountFiles returns the number of files on a node's disk.
+func (c *cluster) CountFiles(node string) int { return countFiles.get(node, none{}) }
+
 // CutLinks returns the links that are cut, each in one direction.
 func (c *cluster) CutLinks() [][2]string {
 	cut, _ := listCuts.Call(context.Background(), world, none{})

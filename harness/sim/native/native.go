@@ -62,6 +62,8 @@ type Job struct {
 	Features [2]uint32
 	// Images holds the nodes' images by their digests.
 	Images map[string]Image
+	// HarnessImage, if it is one of those, gives the harness its files, beside the Binds.
+	HarnessImage string
 	// Disk is a directory with the files that the first node starts with. It may be empty.
 	Disk string
 	// Cache is a directory for what is learned about programs. It may be empty.
@@ -95,6 +97,24 @@ type Image struct {
 	Entrypoint, Command []string
 	Env, Volumes        []string
 	WorkDir, User       string
+}
+
+// usualPath is the search path of a container whose image sets none.
+const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// Environment returns the variables of a program that runs in the image.
+func (i Image) Environment() []string {
+	return lastOfEach(append([]string{usualPath, "HOME=/tmp"}, i.Env...))
+}
+
+// lastOfEach returns an environment with only the last value of each variable, sorted.
+func lastOfEach(env []string) []string {
+	last := make(map[string]string)
+	for _, v := range env {
+		name, _, _ := strings.Cut(v, "=")
+		last[name] = v
+	}
+	return slices.Sorted(maps.Values(last))
 }
 
 // Stop says when to stop a run, and where to save the state of its nodes.
@@ -144,7 +164,7 @@ func Relocate(err error, dir string) error {
 // ownKinds lists the kinds of fault that need nothing but the cluster's interfaces and its lossy
 // disks. They run the same code as on real nodes.
 var ownKinds = []string{
-	"kill", "restart", "crash-loop", "leader-kill", "transfer", "membership", "unsafe-remove", "reshard", "hold-thread",
+	"kill", "restart", "crash-loop", "leader-kill", "transfer", "membership", "unsafe-remove", "reshard", "hold-thread", "upgrade", "wipe",
 	"power", "disk-error", "disk-full", "disk-slow", "bit-flip", "truncate", "bad-write",
 }
 

@@ -47,10 +47,17 @@ type node struct {
 	exits      []exit          // that the harness has not been told of
 
 	// These are set at its first start.
-	root    *rootfs.Root
-	image   Image // zero if it runs a program of this machine
-	owner   host.Owner
+	installation
 	volumes []volume
+
+	earlier map[string]installation // of the images that it has run before
+}
+
+// An installation is the root directory of a node, and what follows from its image.
+type installation struct {
+	root  *rootfs.Root
+	image Image // zero if it runs a program of this machine
+	owner host.Owner
 }
 
 // addNode creates the machine of the next node, with an empty disk or the job's.
@@ -95,13 +102,16 @@ func (n *node) relaunch(l host.Launch) error {
 	if n.process != nil {
 		return fmt.Errorf("%s is still running", n.Name)
 	}
-	n.launch = l
+	before := n.launch.Image
+	if n.launch = l; n.root != nil && l.Image != before {
+		return n.switchImage(before)
+	}
 	return nil
 }
 
-// buildRoot builds the node's root directory.
-func (n *node) buildRoot() (err error) {
-	l, spec := n.launch.Readdressed(), n.supervisor.rootSpec(n.Name, n.dir())
+// buildRoot builds the node's root directory in another.
+func (n *node) buildRoot(dir string) (err error) {
+	l, spec := n.launch.Readdressed(), n.supervisor.rootSpec(n.Name, dir)
 	if l.Image != "" {
 		if n.image = n.supervisor.Images[l.Image]; n.image.Dir == "" {
 			return fmt.Errorf("image %s has not been unpacked", l.Image)
@@ -114,7 +124,9 @@ func (n *node) buildRoot() (err error) {
 	if l.Container.Mounts, err = withPrepared(l.Container.Mounts); err != nil {
 		return err
 	}
-	n.volumes = n.volumesOf(l)
+	if n.volumes == nil { // another image finds the data where the first has left it
+		n.volumes = n.volumesOf(l)
+	}
 	spec.Image, spec.Needs = n.image.Dir, append(spec.Needs, slices.Collect(maps.Keys(l.Texts))...)
 	for _, v := range n.volumes {
 		spec.Needs = append(spec.Needs, v.Target)
@@ -143,7 +155,7 @@ func (n *node) start() (err error) {
 		return errors.New("it is already running")
 	}
 	if n.root == nil {
-		if err := n.buildRoot(); err != nil {
+		if err := n.buildRoot(n.dir()); err != nil {
 			return err
 		}
 	}
@@ -207,7 +219,6 @@ func (n *node) commandLine(l host.Launch) ([]string, error) {
 
 // run starts a process in the environment of a launch.
 func (n *node) run(l host.Launch, args, extraEnv []string, output io.Writer) (*kernel.Process, error) {
-	const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 	env := []string{usualPath, "HOME=/tmp", "HOSTNAME=" + n.Name, "TZ=UTC", assertions.Env(host.SDKDir)}
 	if l.Image == "" {
 		env = append(env, "PATH="+padPath(variable(n.supervisor.Env, "PATH")))
@@ -244,16 +255,6 @@ func variable(env []string, name string) string {
 		}
 	}
 	return ""
-}
-
-// lastOfEach returns an environment with only the last value of each variable, sorted.
-func lastOfEach(env []string) []string {
-	last := make(map[string]string)
-	for _, v := range env {
-		name, _, _ := strings.Cut(v, "=")
-		last[name] = v
-	}
-	return slices.Sorted(maps.Values(last))
 }
 
 // exec runs a command beside the node's program, and returns its output.

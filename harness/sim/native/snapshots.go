@@ -36,7 +36,7 @@ type Snapshots struct {
 }
 
 // Limits on what Snapshots remembers.
-const maxWorlds, maxSeen = 4, 16
+const maxWorlds, maxSeen = 8, 16
 
 type jobKey [sha256.Size]byte
 

@@ -189,7 +189,7 @@ func (s *supervisor) startHarness() error {
 	if err := rootfs.MountMemory(harnessDir); err != nil {
 		return err
 	}
-	root, err := rootfs.Build(s.rootSpec(name, harnessDir))
+	root, err := s.harnessRoot(s.rootSpec(name, harnessDir))
 	if err != nil {
 		return err
 	}
@@ -203,6 +203,18 @@ func (s *supervisor) startHarness() error {
 	}
 	s.harness, err = m.Start(kernel.Command{Path: s.Harness[0], Args: s.Harness, Env: s.Env, Dir: s.WorkDir, Output: os.Stderr})
 	return err
+}
+
+// harnessRoot builds the root directory of the harness and its clients.
+func (s *supervisor) harnessRoot(spec rootfs.Spec) (*rootfs.Root, error) {
+	spec.Image = s.Images[s.HarnessImage].Dir
+	root, err := rootfs.Build(spec)
+	for _, b := range s.Binds {
+		if err == nil && spec.Image != "" && b.To != b.From { // the others would hide the image's files
+			err = root.Bind(b.From, b.To, true)
+		}
+	}
+	return root, err
 }
 
 // rootSpec describes the root directory of a machine that sees this machine's files.

@@ -3,6 +3,7 @@
 package native
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -141,3 +142,13 @@ func (n *node) wipe() error {
 	}
 	return n.disk.Replace(empty)
 }
+
+var countFiles = onNode("files", func(_ context.Context, n *node, _ none) (count int, err error) {
+	err = filepath.WalkDir(n.backing(), func(_ string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			count++
+		}
+		return err
+	})
+	return count, err
+})

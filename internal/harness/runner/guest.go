@@ -40,11 +40,7 @@ func runGuest(ctx context.Context) error {
 		return native.SaveDisk(ctx, func(n harness.Node) (harness.Launch, error) { return s.System.Launch(n, []harness.Node{n}, s.Test) })
 	}
 	run := harness.Spec{Test: s.Test, Plan: g.Plan, System: s.System, Hosts: native.Hosts(), Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler)}
-	if g.Partial {
-		run.Updates = &updates{spec: s}
-	} else {
-		run.Main, run.Final, run.Known = s.Main(), s.Final(), s.Test.KnownPoints
-	}
+	run.Updates, run.LoadFirst = &updates{spec: s}, g.LoadsFirst
 	return harness.Run(ctx, run)
 }
 

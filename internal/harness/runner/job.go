@@ -12,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/base/usercache"
+	"rift/internal/cli/usage"
 	"rift/internal/harness/runspec"
 	"rift/nemesis"
 )
@@ -25,6 +26,9 @@ const (
 // inherited lists the environment variables that the harness and its clients get. Any other might
 // differ between a run and its replay.
 var inherited = []string{"PATH", "HOME", "PYTHONPATH", "VIRTUAL_ENV", "NODE_PATH", "CLASSPATH", "JAVA_HOME", "GEM_PATH", "LD_LIBRARY_PATH"}
+
+// harnessEnv has the harness's own variables. Without collections, its threads have little to do.
+var harnessEnv = []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}
 
 func guestEnv() (env []string) {
 	for _, name := range inherited {
@@ -51,8 +55,7 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 	}
 	j = native.Job{
 		Test: g.Test, Dir: dir, Harness: []string{filepath.Join(guestBin, filepath.Base(self)), GuestWord}, WorkDir: guestWork,
-		// Without collections, the harness's own threads have little to do.
-		Env:     slices.Concat(s.Origin.Env, []string{"TZ=UTC", "GOGC=off", "GOMEMLIMIT=1GiB"}),
+		Env:     slices.Concat(s.Origin.Env, harnessEnv),
 		Binds:   append(placed.Binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
 		Earlier: s.Origin.FilesAt(placed.Paths), Features: s.Origin.Features,
 		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
@@ -65,6 +68,12 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 		if j.Images[digest], err = native.Unpack(ctx, digest, usercache.Dir("images"), r.Err); err != nil {
 			return j, placed.Paths, err
 		}
+	}
+	if g.ClientImage != "" {
+		if !runspec.IsStatic(self) {
+			return j, placed.Paths, usage.Errorf("client-in-image needs a statically linked rift in the simulation; build it with CGO_ENABLED=0")
+		}
+		j.HarnessImage, j.Env = g.ClientImage, slices.Concat(j.Images[g.ClientImage].Environment(), harnessEnv)
 	}
 	if creation, ok := g.Creation(); ok {
 		if j.Disk, err = r.createdDisk(ctx, j, creation, usercache.Dir("disks")); err != nil {

@@ -15,8 +15,8 @@ import (
 	"rift/internal/harness/runspec"
 )
 
-// provideImages obtains the images of a system. They are built as for Docker.
-func (r Runner) provideImages(ctx context.Context, s harness.System) error {
+// ProvideImages obtains the images of a system. They are built as for Docker.
+func (r Runner) ProvideImages(ctx context.Context, s harness.System) error {
 	return r.provideFor(ctx, s, "docker")
 }
 

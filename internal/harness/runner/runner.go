@@ -18,8 +18,11 @@ import (
 
 	"rift/checker"
 	"rift/harness"
+	"rift/harness/custom"
+	"rift/harness/custom/process"
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/base/usercache"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
@@ -164,7 +167,21 @@ func (r Runner) provideFor(ctx context.Context, s harness.System, cluster string
 	}
 	warn()
 	defer warn() // Provide may add warnings
-	return d.Provide(ctx, cluster, r.Out)
+	if err := d.Provide(ctx, cluster, r.Out); err != nil {
+		return err
+	}
+	return r.provideClient(ctx, s)
+}
+
+// provideClient unpacks the image in which a system's client runs, if it does.
+func (r Runner) provideClient(ctx context.Context, s harness.System) error {
+	c, ok := s.(*custom.System)
+	if !ok || c.ClientImage() == "" {
+		return nil
+	}
+	image, err := native.Unpack(ctx, c.ClientImage(), usercache.Dir("images"), r.Err)
+	c.UseClientImage(process.Image{Dir: image.Dir, Env: image.Environment()})
+	return err
 }
 
 // copyImages copies a system's images to hosts that have their own container engine.
@@ -195,6 +212,9 @@ func (s prepared) shown() history.Test {
 // keepInputs saves the system and the program in dir, and notes the command in the test.
 func keepInputs(dir string, s *prepared) error {
 	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {
+		return err
+	}
+	if err := runspec.KeepVersions(dir, s.Test); err != nil {
 		return err
 	}
 	s.Test.Command = runspec.Command(s.shown(), s.Program, filepath.Join(dir, history.PlanTextFile))

@@ -163,7 +163,7 @@ func createDir(store string, t *history.Test) (string, error) {
 // prepareSimulation returns an error if a test cannot be simulated, and obtains its images.
 func (r Runner) prepareSimulation(ctx context.Context, s runspec.Spec) error {
 	if s.Test.Engine == history.Native {
-		return r.provideImages(ctx, s.System)
+		return r.ProvideImages(ctx, s.System)
 	}
 	if _, ok := s.System.(harness.Simulated); !ok {
 		return usage.Errorf("%s cannot be simulated: it has no WebAssembly build", s.System.Name())

@@ -32,7 +32,7 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, at t
 		err = os.RemoveAll(state)
 	}
 	if err == nil {
-		err = r.provideImages(ctx, s.System)
+		err = r.ProvideImages(ctx, s.System)
 	}
 	if err != nil {
 		return err

@@ -121,6 +121,9 @@ func faultArgs(t history.Test, planFile string) (args []string) {
 	if t.Upgrade != "" {
 		args = append(args, "--upgrade", t.Upgrade)
 	}
+	if t.UpgradeFrom != "" {
+		args = append(args, "--upgrade-from", t.UpgradeFrom)
+	}
 	if t.Liveness > 0 {
 		args = append(args, "--liveness", time.Duration(t.Liveness).String())
 	}

@@ -2,6 +2,7 @@ package runspec
 
 import (
 	"cmp"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,7 +46,9 @@ func (s Spec) Executes() (all []string) {
 		add("the command", shell.Line(e.Args))
 		add("the check", e.Check)
 	}
-	add("as an upgrade", s.Test.Upgrade)
+	for _, version := range append([]string{s.Test.Upgrade, s.Test.UpgradeFrom}, slices.Sorted(maps.Keys(s.Test.Versions))...) {
+		add("as another version", cmp.Or(s.Test.Versions[version].Path, version))
+	}
 	c, ok := s.System.(*custom.System)
 	if !ok {
 		return all

@@ -26,8 +26,10 @@ type Guest struct {
 	Program string
 	File    *systemfile.File  // nil for a built-in system
 	Images  map[string]string // see custom.System.Images
-	// Partial means that the rest of the test comes in updates; see [Guest.Split].
-	Partial bool `json:",omitempty"`
+	// ClientImage is the digest of the image in which the harness runs, for its client's sake.
+	ClientImage string `json:",omitempty"`
+	// LoadsFirst means that the rest of the test comes before the set-up; see [Guest.Split].
+	LoadsFirst bool `json:",omitempty"`
 	// Creates means that there is no test to run, and that the node's program creates its data.
 	Creates bool `json:",omitempty"`
 }
@@ -57,7 +59,8 @@ func (s Spec) Guest() (g Guest, _ Placement, err error) {
 		if s.Program != "" {
 			g.Program, err = p.program(s.Program, s.Test.System, earlier.Program)
 		}
-		return g, Placement{p.binds, history.GuestPaths{Program: g.Program}}, err
+		versions, failed := p.versions(&g, s.Test, earlier.Versions)
+		return g, Placement{p.binds, history.GuestPaths{Program: g.Program, Versions: versions}}, cmp.Or(err, failed)
 	}
 	f := c.File()
 	if f.Path, err = filepath.Abs(f.Path); err != nil {
@@ -70,9 +73,11 @@ func (s Spec) Guest() (g Guest, _ Placement, err error) {
 	if paths.SystemFile != p.inHome(f.Path) {
 		p.binds = append(p.binds, native.Bind{From: home, To: filepath.Dir(paths.SystemFile)})
 	}
-	paths.Commands, err = p.commands(&f, s, earlier.Commands)
-	f.Path, f.Warnings = paths.SystemFile, nil
-	g.File, g.Images = &f, c.Images()
+	if paths.Commands, err = p.commands(&f, s, earlier.Commands); err == nil {
+		paths.Versions, err = p.versions(&g, s.Test, earlier.Versions)
+	}
+	f.Path, f.Warnings, f.Upgrade = paths.SystemFile, nil, ""
+	g.File, g.Images, g.ClientImage, f.Client.InImage = &f, c.Images(), c.ClientImage(), false
 	return g, Placement{p.binds, paths}, err
 }
 
@@ -80,7 +85,7 @@ func (s Spec) Guest() (g Guest, _ Placement, err error) {
 // test can start from the disk which that leaves. It has nothing else of the test, so that all
 // seeds share the disk. The node must have an image, whose digest covers all that the script reads.
 func (g Guest) Creation() (c Guest, ok bool) {
-	if g.File == nil || len(g.File.Roles) != 1 || g.Test.Nodes+g.Test.Spares != 1 {
+	if g.File == nil || len(g.File.Roles) != 1 || g.Test.Nodes+g.Test.Spares != 1 || g.Test.UpgradeFrom != "" {
 		return c, false
 	}
 	f, role := *g.File, g.File.Roles[0]
@@ -98,6 +103,7 @@ func (g Guest) Creation() (c Guest, ok bool) {
 // WithIdentity returns a test with the fields of another that describe one particular run.
 func WithIdentity(t, of history.Test) history.Test {
 	t.Name, t.SystemFile, t.Program, t.Command, t.Replay = of.Name, of.SystemFile, of.Program, of.Command, of.Replay
+	t.Upgrade, t.UpgradeFrom, t.Versions = of.Upgrade, of.UpgradeFrom, of.Versions
 	if t.Started, t.Version = of.Started, of.Version; of.Started == (time.Time{}) {
 		t.Subject, t.Launches = nil, nil
 	}
@@ -174,7 +180,7 @@ func (p *placer) place(path, name string) (string, error) {
 		return "", err
 	}
 	to := p.inHome(path)
-	if isStatic(path) {
+	if IsStatic(path) {
 		to = filepath.Join(guestPrograms, name)
 		if slices.ContainsFunc(p.binds, func(b native.Bind) bool { return b.To == to && b.From != path }) {
 			to = path
@@ -193,7 +199,8 @@ func (p *placer) place(path, name string) (string, error) {
 	return to, nil
 }
 
-func isStatic(path string) bool {
+// IsStatic reports whether a file is a program that needs no dynamic loader.
+func IsStatic(path string) bool {
 	file, err := os.Open(path)
 	if err != nil {
 		return false

@@ -40,10 +40,12 @@ type Options struct {
 	KnownPoints  history.CrashPoints // see history.Test
 	Swarm        bool
 	KeepQuorum   bool
-	Promises     string            // --consistency-model; empty: what the system states
-	Model        map[string]string // --model-arg; extends the system file's
-	Pace         history.Pace      // empty: from the system file, or auto
-	Upgrade      string            // for the upgrade fault; empty: the system's, if any
+	Promises     string                     // --consistency-model; empty: what the system states
+	Model        map[string]string          // --model-arg; extends the system file's
+	Pace         history.Pace               // empty: from the system file, or auto
+	Upgrade      string                     // for the upgrade fault; empty: the system's, if any
+	UpgradeFrom  string                     // see [history.Test]
+	Versions     map[string]history.Program // likewise, of an earlier run
 	Liveness     time.Duration
 	Disk         string // empty: AutoDisk
 	DurableAfter time.Duration

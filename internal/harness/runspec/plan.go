@@ -45,21 +45,27 @@ func (s Spec) Plan() history.Plan {
 
 // Faults returns the faults of the main phase.
 func (s Spec) Faults() []history.PlannedFault {
-	t := s.Test
-	length := time.Duration(t.Time)
-	switch {
+	switch t := s.Test; {
 	case s.Recorded != nil:
 		return slices.Clone(s.Recorded)
 	case t.Plan != "" || t.Exec != nil:
-		faults, _ := nemesis.Expand(t.Plan, t.Seed, length) // New has checked it
+		faults, _ := nemesis.Expand(t.Plan, t.Seed, time.Duration(t.Time)) // New has checked it
 		return faults
+	}
+	return s.withUpgrade(s.generated())
+}
+
+// generated returns the faults of a test without a written plan.
+func (s Spec) generated() []history.PlannedFault {
+	switch t, length := s.Test, time.Duration(s.Test.Time); {
 	case nemesis.HasScenarios(t):
 		return s.scenarios()
 	case t.Swarm:
 		admin, faults := nemesis.SplitAdmin(s.faults)
 		return nemesis.WithAdmin(t.Seed, length, s.fit(nemesis.Swarm(t.Seed, length, faults)), admin)
+	default:
+		return s.fit(nemesis.Schedule(t.Seed, length, s.faults))
 	}
-	return s.fit(nemesis.Schedule(t.Seed, length, s.faults))
 }
 
 // scenarios returns the faults of a test with [nemesis.Scenario].

@@ -53,6 +53,9 @@ func Load(dir, program string) (*history.Run, Spec, error) {
 	if run.Test.SystemFile != "" {
 		run.Test.SystemFile = filepath.Join(dir, history.SystemFile)
 	}
+	if err := locateVersions(run); err != nil {
+		return nil, Spec{}, err
+	}
 	s, err := FromTest(run.Test, program)
 	if err != nil {
 		if run.Test.SystemFile != "" {
@@ -83,9 +86,13 @@ func LoadSame(dir, program string) (*history.Run, Spec, error) {
 // FromTest returns the Spec of a recorded test. If the test had no lossy disk, none of its planned
 // faults needed one, so AutoDisk gives the same result again.
 func FromTest(t history.Test, program string) (Spec, error) {
+	if t.UpgradeFrom != "" && t.Plan != "" && !hasUpgrade(t.Plan, t.Seed, t.Time) {
+		t.UpgradeFrom = "" // shrinking asks whether the system's own version fails without it
+	}
 	s, err := New(Options{
 		Name: t.Name, System: cmp.Or(t.SystemFile, t.System), Exec: t.Exec, Program: program, Workload: t.Workload,
-		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, KnownPoints: t.KnownPoints, Holds: t.Holds, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum, Upgrade: t.Upgrade,
+		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, KnownPoints: t.KnownPoints, Holds: t.Holds, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum,
+		Upgrade: t.Upgrade, UpgradeFrom: t.UpgradeFrom, Versions: t.Versions,
 		Liveness: time.Duration(t.Liveness), Disk: t.Disk, DurableAfter: time.Duration(t.DurableAfter), Bugs: t.Bugs,
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),
 		Rate: t.Rate, Clump: min(time.Duration(t.Clump), time.Duration(t.Time)), Seed: t.Seed, Set: t.Options, Engine: t.Engine,

@@ -5,7 +5,6 @@ package runspec
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -110,13 +109,18 @@ func New(o Options) (Spec, error) {
 			return s, err
 		}
 	}
-	if err := s.fitFaults(); err != nil {
+	s.Test.Versions = o.Versions
+	if err := cmp.Or(checkVersions(s.Test), s.fitFaults()); err != nil {
 		return s, err
 	}
 	if o.KnownPoints != nil && !s.PicksPoints() { // as in a shrunk run, whose plan names its points
 		s.Test.KnownPoints = nil
 	}
-	return s, o.setDisk(&s.Test, s.Faults())
+	faults := s.Faults()
+	if err := s.findVersions(faults, o.Versions); err != nil {
+		return s, err
+	}
+	return s, o.setDisk(&s.Test, faults)
 }
 
 func checkName(name string) error {
@@ -142,11 +146,11 @@ func (o Options) test(s Spec, clients int) history.Test {
 	t := history.Test{
 		Name: o.Name, System: s.System.Name(), Workload: s.Workload.Name, Nodes: o.Nodes, Spares: o.Spares, Concurrency: clients, Rate: o.Rate,
 		Clump: history.Duration(o.Clump), Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
-		KnownPoints: o.KnownPoints, Holds: o.Holds, Swarm: o.Swarm, Promises: o.Promises, Upgrade: otherVersion(o.Upgrade, s.System),
+		KnownPoints: o.KnownPoints, Holds: o.Holds, Swarm: o.Swarm, Promises: o.Promises,
 		Liveness: history.Duration(o.Liveness),
 		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
 	}
-	if hasFile(o.System) {
+	if t.Upgrade, t.UpgradeFrom = o.versions(s.System); hasFile(o.System) {
 		t.SystemFile = o.System
 	}
 	return t
@@ -172,21 +176,6 @@ func (o Options) setGuarantees(s *Spec) error {
 	return nil
 }
 
-// otherVersion returns the version that the upgrade fault switches nodes to. A program's path is
-// made absolute, so that the test can be rerun from any directory.
-func otherVersion(given string, s harness.System) string {
-	if v, ok := s.(harness.Versioned); ok && given == "" {
-		given = v.Upgrade()
-	}
-	if _, err := os.Stat(given); err != nil {
-		return given
-	}
-	if path, err := filepath.Abs(given); err == nil {
-		return path
-	}
-	return given
-}
-
 // fitFaults checks that the requested faults apply to this test. A swarm without --nemesis gets all
 // applicable faults, and so do scenarios without any. They are recorded by name, so that the plan
 // stays the same when Rift gains new ones.
@@ -198,7 +187,8 @@ func (s *Spec) fitFaults() error {
 	if staged := len(s.faults) == 1 && nemesis.HasScenarios(s.Test); staged || s.Test.Swarm && len(s.faults) == 0 {
 		s.Test.Nemesis = slices.Clone(s.Test.Nemesis)
 		for _, c := range nemesis.Fitting(setting) {
-			unfit := s.leavesOut(c.Kind.Name) || s.isTooHarsh(c.Kind) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
+			planned := c.Kind.Name == nemesis.UpgradeKind && s.Test.UpgradeFrom != "" // it has one anyway
+			unfit := planned || s.leavesOut(c.Kind.Name) || s.isTooHarsh(c.Kind) || s.checkEngine(c.Kind.Name) != nil || s.lacksTargets(c)
 			if !unfit && !(staged && nemesis.Composite(c.Kind.Name)) {
 				s.faults, s.Test.Nemesis = append(s.faults, c), append(s.Test.Nemesis, c.Kind.Name)
 			}
@@ -222,6 +212,9 @@ func (s *Spec) fitFaults() error {
 		for _, target := range f.Targets {
 			planned = append(planned, history.PlannedFault{Kind: f.Kind.Name, Target: target})
 		}
+	}
+	if s.Test.UpgradeFrom != "" {
+		planned = append(planned, history.PlannedFault{Kind: nemesis.UpgradeKind, Target: nemesis.All})
 	}
 	for _, p := range planned {
 		if err := s.checkEngine(p.Kind); err != nil {

@@ -195,6 +195,9 @@ func programsOf(f *systemfile.File) (paths []*string) {
 	}
 	f.Client.Command = slices.Clone(f.Client.Command)
 	for i, word := range f.Client.Command {
+		if f.Client.InImage && isInstalled(word, filepath.Dir(f.Path)) {
+			continue // it is the image's, even if this machine has one too
+		}
 		if !filepath.IsAbs(word) {
 			word = filepath.Join(filepath.Dir(f.Path), word)
 		}
@@ -224,7 +227,7 @@ func readKept(path, program string) (k kept, err error) {
 	if err := k.reveal(dir); err != nil {
 		return k, err
 	}
-	if isInterpreter(&k.File) && !isFile(k.File.Client.Command[0]) {
+	if isInterpreter(&k.File) && !k.File.Client.InImage && !isFile(k.File.Client.Command[0]) {
 		k.File.Client.Command[0] = filepath.Base(k.File.Client.Command[0]) // wherever $PATH has it
 	}
 	k.File.Client.Saved = OriginOfFile(path).hasFiles()

@@ -52,19 +52,21 @@ type Remainder struct {
 }
 
 // Split returns what the harness starts with, and the updates that complete it: a [Remainder], and
-// then a [history.Change] for a branch, and one for the faults of the plan's last lane.
+// then a [history.Change] for a branch, and one for the faults of the plan's last lane. A run with
+// faults in its first start gets the whole plan before that.
 func (g Guest) Split() (boot Guest, updates []native.Update) {
-	if slices.ContainsFunc(g.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.AtStart() }) {
-		g.Test.Brief = history.Brief{Sampled: g.Test.Brief.Sampled} // the rest is for the supervisor
-		return g, nil                                               // it has a boot of its own
-	}
 	boot = g
-	boot.Partial, boot.Plan = true, history.Plan{Faults: bootFaults(g.Plan.Faults)}
+	boot.Plan = history.Plan{Faults: bootFaults(g.Plan.Faults)}
+	boot.LoadsFirst = slices.ContainsFunc(g.Plan.Faults, func(f history.PlannedFault) bool { return f.Trigger.AtStart() })
 	boot.Test = WithLoad(g.Test, history.Test{Seed: BootSeed(g.Test.Seed)})
 	load := Remainder{WithLoad(history.Test{}, g.Test), g.Test.Ops != nil, g.Plan}
-	var late []history.PlannedFault
 	if load.Test.Branch, load.Test.Brief = nil, (history.Brief{}); g.Test.Plan != "" {
 		load.Test.Plan = "written" // the harness needs only its faults
+	}
+	var late []history.PlannedFault
+	if boot.LoadsFirst {
+		load.Test.Brief.Sampled = g.Test.Brief.Sampled
+	} else if g.Test.Plan != "" {
 		load.Plan.Faults, late = splitLastLane(g.Plan.Faults)
 	}
 	updates = []native.Update{{Input: encode(load)}}

@@ -95,22 +95,22 @@ func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (histo
 	if !up {
 		return e, fmt.Errorf("wipe %s: it had already exited", f.node)
 	}
-	data, err := openData.Call(ctx, h.Machine, h)
+	count, done, err := watchData(ctx, c, h)
 	if err != nil {
 		return e, fmt.Errorf("wipe %s: open its data directory: %w", f.node, err)
 	}
-	defer data.Close()
+	defer done()
 	if _, err := lifecycle.Kill(ctx, c, h); err != nil {
 		return e, err
 	}
-	before, err := countEntries.Get(data)
+	before, err := count()
 	if err != nil {
 		return e, err
 	}
 	if err := w.Wipe(ctx, f.node); err != nil {
 		return e, fmt.Errorf("wipe %s: %w", f.node, err)
 	}
-	after, err := countEntries.Get(data)
+	after, err := count()
 	if err != nil {
 		return e, err
 	}
@@ -118,6 +118,21 @@ func (f *wipe) killAndWipe(ctx context.Context, c fault.Cluster, w wiper) (histo
 	e.Measures = map[string]float64{"entries_before": float64(before), "entries_after": float64(after)}
 	e.Summary = fmt.Sprintf("killed %s and deleted its data: the directory had %d entries and now has %d", f.node, before, after)
 	return e, nil
+}
+
+// A fileCounter is a simulated cluster, whose directories a fault cannot open.
+type fileCounter interface {
+	CountFiles(node string) int
+}
+
+// watchData returns a function that counts the entries of a running node's data directory, even
+// after the node has exited, until done is called.
+func watchData(ctx context.Context, c fault.Cluster, h fault.Host) (count func() (int, error), done func() error, err error) {
+	if s, ok := c.(fileCounter); ok {
+		return func() (int, error) { return s.CountFiles(h.Node), nil }, func() error { return nil }, nil
+	}
+	data, err := openData.Call(ctx, h.Machine, h)
+	return func() (int, error) { return countEntries.Get(data) }, data.Close, err
 }
 
 // openData opens the data directory of a running node.

@@ -189,7 +189,7 @@ func (f *restart) restart(ctx context.Context, c fault.Cluster, node string) err
 	if err != nil {
 		return err
 	}
-	if err := f.start(ctx, c, node); err != nil {
+	if err := startShared(ctx, c, node, f.planned.ID, func() error { return awaitPeerPort(ctx, c, node) }); err != nil {
 		return err
 	}
 	f.done = append(f.done, restarted{node, sched.Since(ctx, ended), forced})
@@ -208,31 +208,31 @@ func (f *restart) shutDown(ctx context.Context, c fault.Cluster, h fault.Host, s
 	c.Board().Share(h.Node, f.planned.ID)
 	exited, err := signalAndWait(ctx, c, h, signal)
 	ended = sched.Now(ctx)
-	if crashed, lost := f.reclaim(ctx, c, h.Node); crashed || err != nil {
+	if crashed, lost := reclaim(ctx, c, h.Node, f.planned.ID); crashed || err != nil {
 		return ended, false, cmp.Or(err, lost)
 	}
 	return ended, !exited, lifecycle.KillRest(ctx, c, h, exited)
 }
 
-// start starts a node and waits until it accepts connections. Meanwhile, a fault that waits for a
-// call of the recovery may crash it.
-func (f *restart) start(ctx context.Context, c fault.Cluster, node string) error {
+// startShared starts a node that the fault with an ID holds, and calls await. Meanwhile, a fault
+// that waits for a call of the recovery may crash the node; then it begins again.
+func startShared(ctx context.Context, c fault.Cluster, node string, id int, await func() error) error {
 	for {
 		if _, err := lifecycle.Start(ctx, c, node); err != nil {
 			return err
 		}
-		c.Board().Share(node, f.planned.ID)
-		err := awaitPeerPort(ctx, c, node)
-		if crashed, lost := f.reclaim(ctx, c, node); !crashed || lost != nil {
+		c.Board().Share(node, id)
+		err := await()
+		if crashed, lost := reclaim(ctx, c, node, id); !crashed || lost != nil {
 			return cmp.Or(lost, err)
 		}
 	}
 }
 
 // reclaim waits until no other fault has the node, and reports whether one had it.
-func (f *restart) reclaim(ctx context.Context, c fault.Cluster, node string) (waited bool, err error) {
+func reclaim(ctx context.Context, c fault.Cluster, node string, id int) (waited bool, err error) {
 	const interval = 5 * time.Millisecond
-	for !c.Board().Reclaim(node, f.planned.ID) {
+	for !c.Board().Reclaim(node, id) {
 		if waited = true; !sched.Sleep(ctx, interval) {
 			return true, fmt.Errorf("restart %s: another fault keeps it down", node)
 		}
@@ -297,7 +297,7 @@ func (f *restart) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 	start := sched.Now(ctx)
 	e := history.Evidence{Measures: make(map[string]float64)}
 	if f.current != "" {
-		_, err := f.reclaim(ctx, c, f.current)
+		_, err := reclaim(ctx, c, f.current, f.planned.ID)
 		if err == nil {
 			_, err = lifecycle.Start(ctx, c, f.current)
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/sched"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -21,13 +22,15 @@ import (
 const (
 	ArgTo   = "to"   // the other version: a program, an image, or what the system calls it
 	argThen = "then" // back, the default, or stay
+	argWait = "wait" // the time between two nodes; 0 by default
 )
 
 // Upgradable is a Cluster whose nodes can run another version of their program.
 type Upgradable interface {
 	// Upgrade sets the version that a stopped node runs from now on. "" is its original version.
 	Upgrade(ctx context.Context, node, version string) error
-	// NextVersion returns the version that the test specifies for a node, or "" if there is none.
+	// NextVersion returns the version that the test specifies for a node, or "" if there is none or
+	// the node already has it.
 	NextVersion(node string) string
 }
 
@@ -38,18 +41,23 @@ var Upgrade = fault.Kind{
 	Targets:   []string{fault.All, fault.Minority, fault.Leader, fault.Majority, fault.One, fault.Random},
 	Effects:   []history.Effect{history.EffectExit},
 	How:       "each node is shut down and restarted on its data with the other program or image; the next follows once it is serving again",
-	Needs:     "another version: a program or image, set with `--upgrade` or the argument `to`",
+	Needs:     "another version: a program or image, set with `--upgrade-from`, `--upgrade` or the argument `to`",
 	Proof:     "the SHA-256 of the running program, or the container's image, has changed; after the heal it is the original again",
 	Exclusive: true,
 	Draw:      drawUpgrade,
 	New: func(p history.PlannedFault) (fault.Fault, error) {
-		if err := fault.Check(p, fault.NodeTargets, []string{ArgTo, argThen}); err != nil {
+		if err := fault.Check(p, fault.NodeTargets, []string{ArgTo, argThen, argWait}); err != nil {
 			return nil, err
 		}
 		if then := p.Args[argThen]; !slices.Contains([]string{"", "back", "stay"}, then) {
 			return nil, fault.UnknownError{Field: "upgrade argument then", Given: then, Allowed: []string{"back", "stay"}}
 		}
-		return &upgrade{planned: p}, nil
+		f := &upgrade{planned: p}
+		var err error
+		if p.Args[argWait] != "" {
+			f.wait, err = fault.Span{Max: time.Hour}.Parse(p, argWait)
+		}
+		return f, err
 	},
 	Fits: fitsVersion,
 	Able: func(c fault.Cluster) error {
@@ -64,13 +72,33 @@ func drawUpgrade(r *rand.Rand, allowed []string) history.PlannedFault {
 	return p
 }
 
+// PlanUpgrade returns the upgrade of all nodes of a test that starts them with an older version.
+// The versions are mixed for a random part of the run. If mayReturn is set, half of all upgrades
+// are rolled back.
+func PlanUpgrade(r *rand.Rand, t history.Test, mayReturn bool) history.PlannedFault {
+	const restartTime = 2 * time.Second // of a node that is slow to start
+	length, nodes := time.Duration(t.Time), time.Duration(t.Nodes)
+	at, wait := fault.Between(r, length/8, length/3), fault.Between(r, 0, length/2/nodes)
+	p := history.PlannedFault{
+		Kind: Upgrade.Name, Lane: Upgrade.Name, Target: fault.All, Seed: int64(r.Uint64() >> 12), Args: map[string]string{argThen: "stay"},
+		At: history.Duration(at), For: history.Duration(min((nodes-1)*(wait+restartTime)+length/32, length*7/8-at).Round(time.Millisecond)),
+	}
+	if t.Nodes > 1 {
+		p.Args[argWait] = wait.String()
+	}
+	if mayReturn && r.IntN(2) == 0 {
+		p.Args[argThen], p.For = "back", history.Duration(fault.Between(r, length/8, length/2))
+	}
+	return p
+}
+
 // fitsVersion returns an error if the run names no other version, or a file that does not exist.
 func fitsVersion(s fault.Setting) error {
-	version := cmp.Or(s.Planned.Args[ArgTo], s.Test.Upgrade)
+	version := cmp.Or(s.Planned.Args[ArgTo], s.Test.Upgrade, s.Test.UpgradeFrom)
 	if version == "" {
-		return errors.New("it needs a version to upgrade to: set one with --upgrade, or with to= in a plan")
+		return errors.New("it needs another version: set one with --upgrade-from or --upgrade, or with to= in a plan")
 	}
-	if strings.HasPrefix(version, "/") || strings.HasPrefix(version, ".") {
+	if _, found := s.Test.Versions[version]; !found && (strings.HasPrefix(version, "/") || strings.HasPrefix(version, ".")) {
 		if _, err := os.Stat(version); err != nil {
 			return fmt.Errorf("version to upgrade to: %w", err)
 		}
@@ -88,6 +116,7 @@ func upgradable(c fault.Cluster) (Upgradable, error) {
 // upgrade is one planned upgrade.
 type upgrade struct {
 	planned history.PlannedFault
+	wait    time.Duration
 	tell    fault.Teller
 
 	rolling *background        // upgrades all nodes but the first
@@ -122,7 +151,7 @@ func (f *upgrade) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 		}
 		if err == nil {
 			f.rolling = inBackground(ctx, func(ctx context.Context, stop <-chan struct{}) error {
-				return f.roll(ctx, c, nodes[i+1:], to, stop)
+				return f.roll(ctx, c, slices.Concat(nodes[i+1:], nodes[:i]), to, stop)
 			})
 		}
 		return e, err
@@ -130,17 +159,21 @@ func (f *upgrade) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	return fault.SkipTarget(c, f.planned.Target), nil
 }
 
-// roll upgrades the remaining nodes, and reports each.
+// retryInterval is how often an upgrade tries a node that another fault holds.
+const retryInterval = 100 * time.Millisecond
+
+// roll upgrades the remaining nodes, and reports each. A node that is down goes to the back.
 func (f *upgrade) roll(ctx context.Context, c fault.Cluster, nodes []string, to func(node string) string, stop <-chan struct{}) error {
-	for _, node := range nodes {
-		if stopped(stop) {
-			return nil
+	for wait := f.wait; len(nodes) > 0 && !sched.WaitFor(ctx, stop, wait) && !stopped(stop); nodes = nodes[1:] {
+		node, began := nodes[0], sched.Now(ctx)
+		if to(node) == "" { // a change of members has replaced it
+			continue
 		}
-		awaitQuorum(ctx, c, node, f.planned.ID, stop)
-		began := time.Now()
 		e, taken, err := f.replace(ctx, c, node, to(node))
-		if taken && f.tell != nil {
-			f.tell(history.StepChange, time.Since(began), e, err)
+		if wait = f.wait; !taken {
+			nodes, wait = append(nodes, node), retryInterval
+		} else if f.tell != nil {
+			f.tell(history.StepChange, sched.Since(ctx, began), e, err)
 		}
 		if err != nil {
 			return err
@@ -163,8 +196,8 @@ func (f *upgrade) replace(ctx context.Context, c fault.Cluster, node, to string)
 	}
 	f.current = node
 	ctx = context.WithoutCancel(ctx) // a node is not left halfway when the main phase ends
-	began := time.Now()
-	before := versionOf(h)
+	began := sched.Now(ctx)
+	before := runningVersion(c, h)
 	if up {
 		if _, err := shutDown(ctx, c, h, lifecycle.StopSignal(h)); err != nil {
 			return e, true, err
@@ -180,23 +213,26 @@ func (f *upgrade) replace(ctx context.Context, c fault.Cluster, node, to string)
 	if to != "" {
 		f.own[node] = before
 	}
-	if _, err := lifecycle.Start(ctx, c, node); err != nil {
-		return e, true, err
+	var now version
+	var unable error
+	err = startShared(ctx, c, node, f.planned.ID, func() error {
+		unable = awaitServing(ctx, c, node)
+		h, _ = c.Host(node)
+		now = runningVersion(c, h)
+		return nil
+	})
+	if err != nil || unable != nil && to != "" {
+		return e, true, cmp.Or(err, unable)
 	}
-	unable := awaitServing(ctx, c, node)
-	if unable != nil && to != "" {
-		return e, true, unable
-	}
-	e.Applied = time.Since(began)
-	h, _ = c.Host(node)
-	now := versionOf(h)
+	e.Applied = sched.Since(ctx, began)
 	e.Proven = now != before && now != version{}
 	e.Measures = map[string]float64{node + "_replaced_ms": fault.Milliseconds(e.Applied)}
-	e.Summary = fmt.Sprintf("%s now runs %s instead of %s; serving again after %.0f ms", node, now, before, fault.Milliseconds(e.Applied))
+	did := "upgraded"
 	if to == "" {
-		e.Proven = now == f.own[node]
+		did, e.Proven = "rolled back", now == f.own[node]
 		delete(f.own, node)
 	}
+	e.Summary = fmt.Sprintf("%s %s, which now runs %s instead of %s; serving again after %.0f ms", did, node, now, before, fault.Milliseconds(e.Applied))
 	// the harness restarts it after the last heal, and checks whether it recovers
 	if unable != nil {
 		e.Proven, e.Summary = true, fmt.Sprintf("%s was rolled back, but is not serving: %v", node, unable)
@@ -231,12 +267,9 @@ func (f *upgrade) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 	}
 	var said []string
 	for _, node := range slices.Sorted(maps.Keys(f.own)) {
-		one, taken, err := f.replace(ctx, c, node, "")
+		one, err := f.rollBack(ctx, c, node)
 		if err != nil {
 			return e, errors.Join(trouble, err)
-		}
-		if !taken {
-			return e, fmt.Errorf("%s is held by another fault", node)
 		}
 		e.Nodes, e.Proven = append(e.Nodes, node), e.Proven && one.Proven
 		e.Applied += one.Applied
@@ -250,4 +283,18 @@ func (f *upgrade) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 		e.Summary += fmt.Sprintf("; the upgrade had stopped early: %v", trouble)
 	}
 	return e, nil
+}
+
+// rollBack returns a node to its original version, once no other fault holds it. One that stays
+// down for the rest of the run, or has left the cluster, keeps its version.
+func (f *upgrade) rollBack(ctx context.Context, c fault.Cluster, node string) (history.Evidence, error) {
+	for until := sched.Now(ctx).Add(serveTime); c.Board().Kept(node) == "" && sched.Now(ctx).Before(until); {
+		if e, taken, err := f.replace(ctx, c, node, ""); taken || err != nil {
+			return e, err
+		}
+		if !sched.Sleep(ctx, retryInterval) {
+			return history.Evidence{}, fmt.Errorf("%s is held by another fault", node)
+		}
+	}
+	return history.Evidence{Proven: true, Summary: node + " was not rolled back, since another fault holds it"}, nil
 }

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"rift/internal/base/sched"
@@ -18,7 +20,7 @@ import (
 
 // version is what a node runs, as it can be seen from outside.
 type version struct {
-	program string // SHA-256 of the executable of its first process
+	program string // SHA-256 of the executable or script of its first process
 	image   string // of its container
 }
 
@@ -34,14 +36,55 @@ func (v version) String() string {
 	return text
 }
 
-// versionOf returns what a host runs. The program is empty if it cannot be read.
+// A versionReader is a simulated cluster, which has no processes to look at.
+type versionReader interface {
+	// Runs returns the SHA-256 of a running node's program, or else the digest of its image.
+	Runs(node string) (program, image string)
+}
+
+// runningVersion returns what a host of a cluster runs.
+func runningVersion(c fault.Cluster, h fault.Host) (v version) {
+	if s, ok := c.(versionReader); ok {
+		v.program, v.image = s.Runs(h.Node)
+		return v
+	}
+	return versionOf(h)
+}
+
+// versionOf returns what a real host runs. The program is empty if it cannot be read.
 func versionOf(h fault.Host) version {
 	sum, _ := hashProgram.Call(context.Background(), h.Machine, h.PID)
 	return version{sum, h.Image}
 }
 
+// programOf returns a path of the script that a process interprets, or else of its executable.
+func programOf(pid int) string {
+	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // then there is no executable either
+	args := strings.Split(string(line), "\x00")
+	for _, arg := range args[1:min(3, len(args))] { // the line after #! may have one argument
+		if path := fmt.Sprintf("/proc/%d/root%s", pid, arg); filepath.IsAbs(arg) && isScript(path) {
+			return path
+		}
+	}
+	return fmt.Sprintf("/proc/%d/exe", pid)
+}
+
+func isScript(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	var start [2]byte
+	_, err = io.ReadFull(f, start[:])
+	return err == nil && string(start[:]) == "#!"
+}
+
 var hashProgram = remote.NewFunc("upgrade.hash", func(_ context.Context, pid int) (string, error) {
-	f, err := os.Open(fmt.Sprintf("/proc/%d/exe", pid))
+	f, err := os.Open(programOf(pid))
 	if err != nil {
 		return "", err
 	}
@@ -69,7 +112,7 @@ func awaitServing(ctx context.Context, c fault.Cluster, node string) error {
 	if !ok {
 		return awaitPeerPort(ctx, c, node)
 	}
-	ctx, cancel := context.WithTimeout(ctx, serveTime)
+	ctx, cancel := sched.WithTimeout(ctx, serveTime)
 	defer cancel()
 	for !s.Serves(ctx, node) {
 		if _, up := c.Host(node); !up {

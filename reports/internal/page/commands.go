@@ -100,7 +100,7 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 // a binary.
 func standsAlone(t history.Test) bool {
 	return strings.HasPrefix(t.Command, "rift ") && !strings.Contains(t.Command, " --bin ") &&
-		t.Plan == "" && len(t.Ops) == 0 && t.SystemFile == "" && t.Upgrade == "" && t.Exec == nil
+		t.Plan == "" && len(t.Ops) == 0 && t.SystemFile == "" && t.Upgrade+t.UpgradeFrom == "" && t.Exec == nil
 }
 
 // notSimulated lists the workloads that need real nodes.

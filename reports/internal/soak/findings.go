@@ -153,5 +153,5 @@ func (s summary) commandLines(r record.Run) (lines []string) {
 
 // standsAlone reports whether the recorded command lines name no file, such as a system file.
 func (s summary) standsAlone() bool {
-	return s.Command == nil && !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"] == ""
+	return s.Command == nil && !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"]+s.Flags["upgrade-from"] == ""
 }

@@ -46,7 +46,7 @@ var commonFlags = map[string]string{
 
 // flagSections group the other flags of those commands.
 var flagSections = []section{
-	{"System under test", "system bin set nodes spares upgrade bug"},
+	{"System under test", "system bin set nodes spares upgrade upgrade-from bug"},
 	{"Load", "workload workloads concurrency rate clump op-timeout ops run-time"},
 	{"Faults", "nemesis plan swarm crash-states keep-quorum pace disk durable-after liveness"},
 	{"Guarantees", "consistency-model model-arg"},

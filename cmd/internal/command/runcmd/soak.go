@@ -62,13 +62,13 @@ const defaultKeep = 20
 
 // sharedFlags are the flags of rift run that apply to every run of a soak.
 var sharedFlags = []string{
-	"name", "system", "bin", "nemesis", "keep-quorum", "upgrade", "liveness", "consistency-model", "model-arg",
+	"name", "system", "bin", "nemesis", "keep-quorum", "upgrade", "upgrade-from", "liveness", "consistency-model", "model-arg",
 	"pace", "disk", "durable-after", "bug", "op-timeout", "nodes", "spares", "concurrency", "rate", "clump", "seed", "set",
 }
 
 // plainFlags may not fit the reference node's other deployments. Any of them keeps a soak to one.
 var plainFlags = []string{
-	"system", "workloads", "nemesis", "nodes", "spares", "set", "bug", "upgrade", "liveness", "consistency-model", "model-arg",
+	"system", "workloads", "nemesis", "nodes", "spares", "set", "bug", "upgrade", "upgrade-from", "liveness", "consistency-model", "model-arg",
 }
 
 func (a app) soakCommand() *cobra.Command {

@@ -17,6 +17,8 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/setup/clientcheck"
 	"rift/harness"
+	"rift/harness/custom"
+	"rift/harness/custom/process"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
@@ -113,12 +115,16 @@ func (a app) clientAt(ctx context.Context, o clientFlags) (err error) {
 	if err != nil {
 		return usage.Wrap(err)
 	}
+	image, err := a.clientImage(ctx, f)
+	if err != nil {
+		return err
+	}
 	dir, err := os.MkdirTemp("", "rift-client-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	s := clientcheck.Session{File: f, Dir: dir, Test: history.Test{Options: o.test.Set}}
+	s := clientcheck.Session{File: f, Image: image, Dir: dir, Test: history.Test{Options: o.test.Set}}
 	defer func() { err = errors.Join(err, s.End()) }()
 	for i, text := range o.at {
 		at, err := resolve(ctx, text)
@@ -130,6 +136,19 @@ func (a app) clientAt(ctx context.Context, o clientFlags) (err error) {
 		}
 	}
 	return a.useClient(ctx, &s, o)
+}
+
+// clientImage obtains the image in which the client of a system file runs, if it does.
+func (a app) clientImage(ctx context.Context, f systemfile.File) (process.Image, error) {
+	if !f.Client.InImage {
+		return process.Image{}, nil
+	}
+	s, err := custom.New(f)
+	if err != nil {
+		return process.Image{}, usage.Wrap(err)
+	}
+	err = a.Runner("docker", "").ProvideImages(ctx, s)
+	return s.(*custom.System).UnpackedClient(), err
 }
 
 // resolve resolves HOST:PORT to an IPv4 address and port.
@@ -167,6 +186,9 @@ func (a app) clientOfCluster(ctx context.Context, o clientFlags) (err error) {
 	fmt.Fprintf(a.Err, "starting %s of %s (%s)\n", plural.Count(spec.Test.Nodes, "node"), f.Name, scratch.Hosts.Kind())
 	return harness.Scratch(ctx, scratch, func(c *harness.Cluster) error {
 		s := clientcheck.Session{File: f, Dir: scratch.Dir, Test: spec.Test}
+		if own, ok := spec.System.(*custom.System); ok {
+			s.Image = own.UnpackedClient()
+		}
 		for _, n := range c.All() {
 			if n.Role == f.Clients || len(f.Roles) == 1 {
 				s.Nodes = append(s.Nodes, clientcheck.Node{Node: n, System: spec.System})

@@ -23,7 +23,8 @@ import (
 // A Session is a set of nodes that a client talks to outside of a run.
 type Session struct {
 	File  systemfile.File
-	Dir   string // parent of the directory with the clients' standard error
+	Image process.Image // in which its client runs, if it does
+	Dir   string        // parent of the directory with the clients' standard error
 	Test  history.Test
 	Nodes []Node
 
@@ -63,6 +64,7 @@ func (s *Session) Add(name string, at netip.AddrPort) error {
 	if err != nil {
 		return usage.Wrap(err)
 	}
+	system.(*custom.System).UseClientImage(s.Image)
 	n := harness.Node{Name: name, IP: at.Addr(), Role: f.Clients}
 	if assisted, ok := system.(harness.Assisted); ok {
 		end, err := assisted.Assist(s.Dir, []harness.Node{n}, s.Test)

@@ -4,7 +4,6 @@ package kernel
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -69,11 +68,18 @@ func (p *Process) noteServer() {
 	w.gaps = w.gaps.Merge(p.text.gaps)
 }
 
-// critical matches the functions for recovery, replication and errors, by the last part of their
-// names. It leaves out closures, and methods that only format an error.
-var critical = regexp.MustCompile(`(?i)recover|replay|restore|repair|redo|snapshot|checkpoint|compact|truncat|` +
-	`replicat|catchup|resync|(^|[^s])elect|campaign|vote|leader|failover|promote|stepdown|` +
-	`roll_?back|abort|retry|corrupt|fail|timeout|(handle|on|report)_?err`)
+// criticalWords occur in the names of the functions for recovery, replication and errors.
+var criticalWords = strings.Fields(`recover replay restore repair redo snapshot checkpoint compact truncat
+	replicat catchup resync elect campaign vote leader failover promote stepdown
+	rollback roll_back abort retry corrupt fail timeout handleerr handle_err onerr on_err reporterr report_err`)
+
+// isCritical reports whether the last part of a function's name has one of those words. That leaves
+// out closures, and methods that only format an error. Each branch of a snapshot asks this of every
+// function, so a regular expression would be too slow.
+func isCritical(name string) bool {
+	last := strings.ReplaceAll(strings.ToLower(name[strings.LastIndexAny(name, ".:")+1:]), "select", "s")
+	return slices.ContainsFunc(criticalWords, func(word string) bool { return strings.Contains(last, word) })
+}
 
 // Coverage returns which functions of the nodes' servers have run.
 func (w *World) Coverage() (all history.Coverage) {
@@ -98,8 +104,7 @@ func (b *codeFile) summary() history.ProgramCoverage {
 		}
 	}
 	for _, fn := range b.Functions {
-		last := fn.Name[strings.LastIndexAny(fn.Name, ".:")+1:]
-		if fn.Size >= inlinable && fn.Listed() && !entered[fn.Name] && critical.MatchString(last) {
+		if fn.Size >= inlinable && fn.Listed() && !entered[fn.Name] && isCritical(fn.Name) {
 			c.Missed = append(c.Missed, fn.Name)
 		}
 	}

@@ -14,6 +14,9 @@ import (
 const (
 	// lead is how long before its point a branch leaves the recording.
 	lead = time.Millisecond
+	// Branches leave it only at multiples of grid, or after the warm-up. Saving a snapshot costs
+	// more than that much load, so points that are close together share one.
+	grid = 50 * time.Millisecond
 	// branchTime limits the load after the recording's. A branch ends as soon as it has a verdict.
 	branchTime = 2 * time.Minute
 	// maxRepeat limits how long a store runs after a crash in rare work, so that it repeats that.
@@ -60,7 +63,14 @@ func (t task) leavesAt() history.Duration {
 	if t.point.Steady || t.point.At == 0 || hasShortcut(t.point) && !t.state.Early {
 		return t.record.WarmUp
 	}
-	return t.point.At
+	if len(t.point.Cause) > 0 {
+		return t.point.At
+	}
+	at := max(1, history.Duration(time.Duration(t.point.At).Truncate(grid)))
+	if t.point.At >= t.record.WarmUp {
+		return max(at, t.record.WarmUp)
+	}
+	return at
 }
 
 // branch returns the run for a task.

@@ -57,7 +57,7 @@ func TestEveryStateGetsOneBranchOfTheSameSeed(t *testing.T) {
 		if b.Options.Seed != all[0].Options.Seed {
 			t.Errorf("seed %d, but the recording has %d", b.Options.Seed, all[0].Options.Seed)
 		}
-		if b.key.point.Call == "rename" && !strings.HasPrefix(b.Options.Plan, "lane crashes at 1.999s optional after rename:new") {
+		if b.key.point.Call == "rename" && !strings.HasPrefix(b.Options.Plan, "lane crashes at 1.95s optional after rename:new") {
 			t.Errorf("the rename comes at 2 s, but the plan is\n%s", b.Options.Plan)
 		}
 	}

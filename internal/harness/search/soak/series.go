@@ -27,6 +27,8 @@ type Series struct {
 	Schedule  string            // of goroutines on WebAssembly nodes; empty for the default
 	Hosts     []string          // the machines of the cluster ssh
 	Namespace history.Namespace // of the cluster kubernetes
+
+	upgrades bool // the runs of a soak start with the older version, if the options have one
 }
 
 // Run describes a run that has yet to start.
@@ -135,6 +137,9 @@ func (s Series) run(n uint64, seed int64) (Run, error) {
 
 // describe returns the run with some options.
 func (s Series) describe(o runspec.Options) (Run, error) {
+	if s.Seeds == nil && !s.upgrades {
+		o.UpgradeFrom = ""
+	}
 	spec, err := runspec.New(o)
 	if err != nil {
 		return Run{}, err

@@ -25,9 +25,24 @@ const statesSource = "crash states"
 // so the enumeration then gets about as much time as all styles together.
 const clusterStatesWeight, aloneStatesWeight = 8, 24
 
-// sources returns a source for each style of a soak. A search has a single one without a name, and
-// so does a soak without styles.
+// sources returns the sources of a soak or a search. If a soak has an older version, it begins with
+// upgrades from that, and gives them a third of its time.
 func (s Series) sources() ([]Source, error) {
+	all, err := s.styles()
+	if s.Seeds != nil || s.Options.UpgradeFrom == "" || err != nil {
+		return all, err
+	}
+	s.upgrades, s.Deployments = true, false
+	upgrades := Source{Name: "upgrades", Weight: clusterStatesWeight / 2, Opening: 2, Run: s.Run}
+	for _, other := range all {
+		upgrades.Weight += (other.Weight + 1) / 2
+	}
+	return append([]Source{upgrades}, all...), nil
+}
+
+// styles returns a source for each style of a soak. A search has a single one without a name, and
+// so does a soak without styles.
+func (s Series) styles() ([]Source, error) {
 	filled, err := s.filled()
 	if err != nil {
 		return nil, err
