@@ -80,6 +80,9 @@ func (s carriedOut) describe(p history.PlannedFault, start time.Duration, earlie
 		return p, fmt.Sprintf("# %s; %s", what, saw)
 	}
 	const exact = time.Millisecond
+	if p.Kind == UpgradeKind && len(s.heal.Nodes) > 0 { // its injection has only the first node
+		s.inject.Nodes = s.heal.Nodes
+	}
 	f := aimedAtHit(p, s.inject)
 	f.At = max(earliest, history.Duration((s.inject.Time - start).Truncate(exact)))
 	if s.healed {

@@ -49,7 +49,7 @@ func checkVersions(t history.Test) error {
 	case t.Upgrade != "":
 		return usage.Errorf("--upgrade-from and --upgrade cannot be used together: the first upgrades to the system's own version, and the second from it")
 	case t.Plan != "" && !hasUpgrade(t.Plan, t.Seed, t.Time):
-		return usage.Errorf("--upgrade-from needs an upgrade in the plan, such as: at 5s upgrade all then=stay for 10s")
+		return usage.Errorf("--upgrade-from needs an upgrade in the plan, such as: at 5s upgrade all then=finish for 10s")
 	}
 	return nil
 }
@@ -144,7 +144,8 @@ func (p *placer) versions(g *Guest, t history.Test, earlier map[string]string) (
 		if paths == nil {
 			paths = make(map[string]string)
 		}
-		if paths[name], err = p.program(t.Versions[name].Path, fmt.Sprintf("version-%d/%s", i+1, t.System), earlier[name]); err != nil {
+		below := fmt.Sprintf("version-%d/%s", i+1, filepath.Base(name))
+		if paths[name], err = p.program(t.Versions[name].Path, below, earlier[name]); err != nil {
 			return nil, err
 		}
 	}

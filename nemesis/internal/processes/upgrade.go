@@ -21,9 +21,18 @@ import (
 // Optional arguments of an upgrade.
 const (
 	ArgTo   = "to"   // the other version: a program, an image, or what the system calls it
-	argThen = "then" // back, the default, or stay
+	argThen = "then" // one of endings
 	argWait = "wait" // the time between two nodes; 0 by default
 )
+
+// What the heal of an upgrade does.
+const (
+	goBack = "back"   // roll back the upgraded nodes; the default
+	stay   = "stay"   // nothing
+	finish = "finish" // upgrade the remaining nodes
+)
+
+var endings = []string{goBack, stay, finish}
 
 // Upgradable is a Cluster whose nodes can run another version of their program.
 type Upgradable interface {
@@ -49,8 +58,8 @@ var Upgrade = fault.Kind{
 		if err := fault.Check(p, fault.NodeTargets, []string{ArgTo, argThen, argWait}); err != nil {
 			return nil, err
 		}
-		if then := p.Args[argThen]; !slices.Contains([]string{"", "back", "stay"}, then) {
-			return nil, fault.UnknownError{Field: "upgrade argument then", Given: then, Allowed: []string{"back", "stay"}}
+		if then := p.Args[argThen]; then != "" && !slices.Contains(endings, then) {
+			return nil, fault.UnknownError{Field: "upgrade argument then", Given: then, Allowed: endings}
 		}
 		f := &upgrade{planned: p}
 		var err error
@@ -80,14 +89,14 @@ func PlanUpgrade(r *rand.Rand, t history.Test, mayReturn bool) history.PlannedFa
 	length, nodes := time.Duration(t.Time), time.Duration(t.Nodes)
 	at, wait := fault.Between(r, length/8, length/3), fault.Between(r, 0, length/2/nodes)
 	p := history.PlannedFault{
-		Kind: Upgrade.Name, Lane: Upgrade.Name, Target: fault.All, Seed: int64(r.Uint64() >> 12), Args: map[string]string{argThen: "stay"},
+		Kind: Upgrade.Name, Lane: Upgrade.Name, Target: fault.All, Seed: int64(r.Uint64() >> 12), Args: map[string]string{argThen: finish},
 		At: history.Duration(at), For: history.Duration(min((nodes-1)*(wait+restartTime)+length/32, length*7/8-at).Round(time.Millisecond)),
 	}
 	if t.Nodes > 1 {
 		p.Args[argWait] = wait.String()
 	}
 	if mayReturn && r.IntN(2) == 0 {
-		p.Args[argThen], p.For = "back", history.Duration(fault.Between(r, length/8, length/2))
+		p.Args[argThen], p.For = goBack, history.Duration(fault.Between(r, length/8, length/2))
 	}
 	return p
 }
@@ -120,6 +129,7 @@ type upgrade struct {
 	tell    fault.Teller
 
 	rolling *background        // upgrades all nodes but the first
+	left    []string           // the nodes that have yet to be upgraded
 	current string             // the node being upgraded
 	own     map[string]version // original versions of the upgraded nodes
 }
@@ -136,42 +146,46 @@ func (f *upgrade) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	if err != nil {
 		return history.Evidence{}, err
 	}
-	nodes, err := fault.Pick(ctx, c, f.planned.Target, r)
+	nodes, err := fault.PickAmong(ctx, c, f.planned.Target, r, func(node string) bool { return f.next(u, node) != "" && !c.Board().Protected(node) })
 	if err != nil {
 		return history.Evidence{}, err
 	}
-	to := func(node string) string { return cmp.Or(f.planned.Args[ArgTo], u.NextVersion(node)) }
-	nodes = slices.DeleteFunc(nodes, func(node string) bool { return to(node) == "" })
 	r.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	f.own = make(map[string]version)
 	for i, node := range nodes {
-		e, taken, err := f.replace(ctx, c, node, to(node))
+		e, taken, err := f.replace(ctx, c, node, f.next(u, node))
 		if !taken {
 			continue
 		}
 		if err == nil {
-			f.rolling = inBackground(ctx, func(ctx context.Context, stop <-chan struct{}) error {
-				return f.roll(ctx, c, slices.Concat(nodes[i+1:], nodes[:i]), to, stop)
-			})
+			f.left = slices.Concat(nodes[i+1:], nodes[:i])
+			f.rolling = inBackground(ctx, func(ctx context.Context, stop <-chan struct{}) error { return f.roll(ctx, c, f.wait, stop) })
 		}
 		return e, err
 	}
 	return fault.SkipTarget(c, f.planned.Target), nil
 }
 
+// next returns the version to which a node is upgraded, or "" if it is not.
+func (f *upgrade) next(u Upgradable, node string) string {
+	return cmp.Or(f.planned.Args[ArgTo], u.NextVersion(node))
+}
+
 // retryInterval is how often an upgrade tries a node that another fault holds.
 const retryInterval = 100 * time.Millisecond
 
-// roll upgrades the remaining nodes, and reports each. A node that is down goes to the back.
-func (f *upgrade) roll(ctx context.Context, c fault.Cluster, nodes []string, to func(node string) string, stop <-chan struct{}) error {
-	for wait := f.wait; len(nodes) > 0 && !sched.WaitFor(ctx, stop, wait) && !stopped(stop); nodes = nodes[1:] {
-		node, began := nodes[0], sched.Now(ctx)
-		if to(node) == "" { // a change of members has replaced it
+// roll upgrades the remaining nodes with some time between them, and reports each. A node that is
+// down goes to the back.
+func (f *upgrade) roll(ctx context.Context, c fault.Cluster, between time.Duration, stop <-chan struct{}) error {
+	for wait := between; len(f.left) > 0 && !sched.WaitFor(ctx, stop, wait) && !stopped(stop) && ctx.Err() == nil; {
+		node, began := f.left[0], sched.Now(ctx)
+		to := f.next(c.(Upgradable), node)
+		if f.left = f.left[1:]; to == "" || c.Board().Kept(node) != "" { // it has been replaced or lost
 			continue
 		}
-		e, taken, err := f.replace(ctx, c, node, to(node))
-		if wait = f.wait; !taken {
-			nodes, wait = append(nodes, node), retryInterval
+		e, taken, err := f.replace(ctx, c, node, to)
+		if wait = between; !taken {
+			f.left, wait = append(f.left, node), retryInterval
 		} else if f.tell != nil {
 			f.tell(history.StepChange, sched.Since(ctx, began), e, err)
 		}
@@ -242,7 +256,7 @@ func (f *upgrade) replace(ctx context.Context, c fault.Cluster, node, to string)
 	return e, true, nil
 }
 
-// Heal stops the upgrade and rolls the nodes back one at a time, unless then=stay.
+// Heal stops the upgrade, and does what the argument then says.
 func (f *upgrade) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {
 	var trouble error
 	if f.rolling != nil {
@@ -251,18 +265,27 @@ func (f *upgrade) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 		}
 		f.rolling = nil
 	}
+	then := cmp.Or(f.planned.Args[argThen], goBack)
+	if then == finish && trouble == nil {
+		finishing, cancel := sched.WithTimeout(ctx, serveTime)
+		trouble = f.roll(finishing, c, 0, nil)
+		cancel()
+	}
 	if len(f.own) == 0 && f.current == "" {
 		return fault.Skip("no node was upgraded"), nil
 	}
-	if _, changed := f.own[f.current]; f.current != "" && !changed || f.planned.Args[argThen] == "stay" {
+	if _, changed := f.own[f.current]; f.current != "" && !changed || then != goBack {
 		if err := f.startCurrent(ctx, c); err != nil {
 			return history.Evidence{}, err
 		}
 	}
 	e := history.Evidence{Proven: true, Measures: make(map[string]float64)}
-	if f.planned.Args[argThen] == "stay" {
+	if then != goBack {
 		e.Nodes = slices.Sorted(maps.Keys(f.own))
 		e.Summary = "the new version stays on " + fault.Joined(e.Nodes)
+		if trouble != nil {
+			e.Summary += fmt.Sprintf("; the upgrade had stopped early: %v", trouble)
+		}
 		return e, nil
 	}
 	var said []string

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -103,5 +104,36 @@ func TestUpgradeNeedsAVersion(t *testing.T) {
 				t.Errorf("version %q: %v", version, err)
 			}
 		}
+	}
+}
+
+func TestUpgradeFinishesWithTheNodesThatWereHeld(t *testing.T) {
+	c := newVersions(t, 3)
+	const other = 99
+	faulttest.Check(t, c.Board().Claim("n2", other, "paused"))
+	f := faulttest.MakeFault(t, Upgrade, history.PlannedFault{Target: "n1,n2,n3", Args: map[string]string{"then": "finish", "wait": "1h"}})
+	faulttest.Inject(t, f, c)
+	c.Board().Release("n2", other)
+	if e := faulttest.Heal(t, f, c); !e.Proven || !slices.Equal(e.Nodes, c.Nodes()) || c.Board().Taken() != nil {
+		t.Errorf("heal: %+v, board %v", e, c.Board().Taken())
+	}
+}
+
+func TestTheVersionOfAScriptIsNotItsInterpreter(t *testing.T) {
+	var all []version
+	for _, name := range []string{"old", "new"} {
+		script := filepath.Join(t.TempDir(), name)
+		faulttest.Check(t, os.WriteFile(script, []byte("#!/bin/sh\necho "+name+"; read line\n"), 0o644))
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", script)
+		in, _ := cmd.StdinPipe()
+		out, _ := cmd.StdoutPipe()
+		faulttest.Check(t, cmd.Start())
+		_, _ = out.Read(make([]byte, 1))
+		all = append(all, versionOf(fault.Host{PID: cmd.Process.Pid}))
+		in.Close()
+		_ = cmd.Wait()
+	}
+	if all[0] == all[1] || all[0].program == "" {
+		t.Errorf("the versions are %s", all)
 	}
 }
