@@ -11,10 +11,26 @@ import (
 
 // The calls in this file are made of several reads and writes.
 
-// sendfile copies through memory that it maps in the process, so that each side takes its usual
-// path, with its faults.
+// chunk is the size of the memory of withBuffer.
+const chunk = 64 << 10
+
+// withBuffer calls use with memory that it maps in the process. A call that copies through it takes
+// the usual path on each side, with its faults.
+func (t *thread) withBuffer(use func(buffer uint64) int64) int64 {
+	const anonymous = ^uint64(0)
+	buffer := t.Inject(unix.SYS_MMAP, 0, chunk, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS, anonymous, 0)
+	if buffer < 0 {
+		return buffer
+	}
+	result := use(uint64(buffer))
+	if t.dead {
+		return finished
+	}
+	t.Inject(unix.SYS_MUNMAP, uint64(buffer), chunk)
+	return result
+}
+
 func (t *thread) sendfile() int64 {
-	const chunk, anonymous = 64 << 10, ^uint64(0)
 	out, in, offsetAt, count := t.args[0], t.args[1], t.args[2], min(t.args[3], unlimited)
 	offset, flags := t.Inject(unix.SYS_LSEEK, in, 0, io.SeekCurrent), t.Inject(unix.SYS_FCNTL, out, unix.F_GETFL)
 	switch {
@@ -28,27 +44,23 @@ func (t *thread) sendfile() int64 {
 	if offset < 0 || flags&unix.O_APPEND != 0 {
 		return failure(unix.EINVAL)
 	}
-	buffer := t.Inject(unix.SYS_MMAP, 0, chunk, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS, anonymous, 0)
-	if buffer < 0 {
-		return buffer
-	}
-	var sent, last int64
-	for whole := true; whole && uint64(sent) < count; sent += max(last, 0) {
-		read := t.perform(unix.SYS_PREAD64, in, uint64(buffer), min(count-uint64(sent), chunk), uint64(offset+sent))
-		if last = read; read > 0 && !t.dead {
-			last = t.perform(unix.SYS_WRITE, out, uint64(buffer), uint64(read))
+	return t.withBuffer(func(buffer uint64) int64 {
+		var sent, last int64
+		for whole := true; whole && uint64(sent) < count && !t.dead; sent += max(last, 0) {
+			read := t.perform(unix.SYS_PREAD64, in, buffer, min(count-uint64(sent), chunk), uint64(offset+sent))
+			if last = read; read > 0 && !t.dead {
+				last = t.perform(unix.SYS_WRITE, out, buffer, uint64(read))
+			}
+			whole = read > 0 && last == read
 		}
-		if whole = read > 0 && last == read; t.dead {
-			return finished
+		if sent == 0 || t.dead {
+			return last
 		}
-	}
-	if t.Inject(unix.SYS_MUNMAP, uint64(buffer), chunk); sent == 0 {
-		return last
-	}
-	if store(t, offsetAt, offset+sent); offsetAt == 0 {
-		t.Inject(unix.SYS_LSEEK, in, uint64(offset+sent), io.SeekStart)
-	}
-	return sent
+		if store(t, offsetAt, offset+sent); offsetAt == 0 {
+			t.Inject(unix.SYS_LSEEK, in, uint64(offset+sent), io.SeekStart)
+		}
+		return sent
+	})
 }
 
 func (t *thread) sendMessages() int64 { return t.eachMessage(unix.SYS_SENDMSG, never) }

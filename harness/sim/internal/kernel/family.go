@@ -175,6 +175,9 @@ func (p *Process) describeSignal(real tracee.SignalInfo) tracee.SignalInfo {
 	if real.Signal == int32(unix.SIGCHLD) && real.PID == tracerID {
 		return p.childSignal
 	}
+	if timer := p.timers.find(real.PID); timer != nil && real.Code == fromTimer {
+		real.UID = timer.missed
+	}
 	return real
 }
 

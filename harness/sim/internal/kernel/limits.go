@@ -3,13 +3,21 @@
 package kernel
 
 import (
+	"fmt"
+	"strconv"
+	"sync"
+
 	"golang.org/x/sys/unix"
 
-	"rift/harness/sim/internal/tracee"
+	"rift/harness/sim/internal/rootfs"
 )
 
 // limits are the resource limits that a process sees, by their numbers.
 type limits [unix.RLIMIT_RTTIME + 1]unix.Rlimit
+
+// usualFiles is the soft limit on descriptors. Some programs size their tables by it, or close
+// every descriptor below it, and those that need more raise it.
+const usualFiles = 4096
 
 // firstLimits returns the limits of a machine's first process.
 func firstLimits() (all limits) {
@@ -18,12 +26,12 @@ func firstLimits() (all limits) {
 		all[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 	}
 	for resource, limit := range map[int]uint64{
-		unix.RLIMIT_NOFILE: tracee.MaxFiles, unix.RLIMIT_STACK: stackSize, unix.RLIMIT_NPROC: tasks, unix.RLIMIT_SIGPENDING: tasks,
+		unix.RLIMIT_NOFILE: rootfs.MaxFiles, unix.RLIMIT_STACK: stackSize, unix.RLIMIT_NPROC: tasks, unix.RLIMIT_SIGPENDING: tasks,
 		unix.RLIMIT_MEMLOCK: lockedMemory, unix.RLIMIT_MSGQUEUE: queuedBytes, unix.RLIMIT_NICE: 0, unix.RLIMIT_RTPRIO: 0,
 	} {
 		all[resource] = unix.Rlimit{Cur: limit, Max: limit}
 	}
-	all[unix.RLIMIT_CORE].Cur = 0
+	all[unix.RLIMIT_CORE].Cur, all[unix.RLIMIT_NOFILE].Cur = 0, usualFiles
 	return all
 }
 
@@ -65,8 +73,86 @@ func (p *Process) setLimit(resource int, to unix.Rlimit) unix.Errno {
 		return unix.EPERM
 	}
 	switch p.limits[resource] = to; resource {
-	case unix.RLIMIT_NOFILE, unix.RLIMIT_STACK, unix.RLIMIT_FSIZE, unix.RLIMIT_AS, unix.RLIMIT_DATA:
+	case unix.RLIMIT_NOFILE:
+		p.limitFiles()
+	case unix.RLIMIT_STACK, unix.RLIMIT_FSIZE, unix.RLIMIT_AS, unix.RLIMIT_DATA:
 		_ = unix.Prlimit(p.id, resource, &to, nil) // or Rift itself has a lower one
 	}
 	return 0
+}
+
+// ownFiles returns Rift's own hard limit on descriptors, which no program can exceed.
+var ownFiles = sync.OnceValue(func() uint64 {
+	var own unix.Rlimit
+	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &own) // the arguments are valid
+	return own.Max
+})
+
+// limitFiles applies the process's limit on descriptors, as far as Rift's own allows.
+func (p *Process) limitFiles() {
+	real := unix.Rlimit{Cur: min(p.limits[unix.RLIMIT_NOFILE].Cur, ownFiles()), Max: ownFiles()}
+	_ = unix.Prlimit(p.id, unix.RLIMIT_NOFILE, &real, nil) // the process exists
+}
+
+// opening marks calls that create descriptors. They end the run if Rift's own limit stops them
+// before that of the process would, since the store might then fail through no fault of its own.
+func (c call) opening() call {
+	handle := c.handle
+	c.handle = func(t *thread) int64 {
+		limit := t.process.limits[unix.RLIMIT_NOFILE].Cur
+		if limit <= ownFiles() {
+			return handle(t)
+		}
+		result := handle(t)
+		passed := result == pass && (t.nr == unix.SYS_OPENAT || t.nr == unix.SYS_OPEN || t.nr == unix.SYS_DUP || t.duplicatesAbove())
+		if passed {
+			result = t.execute()
+		}
+		if wanted := t.wantedDescriptor(); result == failure(unix.EMFILE) || ownFiles() <= wanted && wanted < limit {
+			t.world.Fail(fmt.Errorf("%s needs more than %d descriptors, which is Rift's own limit; raise that with `ulimit -Hn`", t, ownFiles()))
+		}
+		if passed { // the journal must not depend on Rift's limit
+			t.Return(result)
+			return finished
+		}
+		return result
+	}
+	return c
+}
+
+// duplicatesAbove reports whether the current call is a fcntl that duplicates a descriptor.
+func (t *thread) duplicatesAbove() bool {
+	return t.nr == unix.SYS_FCNTL && (t.int(1) == unix.F_DUPFD || t.int(1) == unix.F_DUPFD_CLOEXEC)
+}
+
+// wantedDescriptor returns the lowest descriptor that the current call may create.
+func (t *thread) wantedDescriptor() uint64 {
+	switch {
+	case t.nr == unix.SYS_DUP2 || t.nr == unix.SYS_DUP3:
+		return uint64(t.int(1))
+	case t.duplicatesAbove():
+		return uint64(t.int(2))
+	}
+	return 0
+}
+
+// String returns the limits as /proc has them.
+func (l *limits) String() string {
+	const row = "%-25s %-20s %-20s %-10s\n"
+	number := func(n uint64) string {
+		if n == unix.RLIM_INFINITY {
+			return "unlimited"
+		}
+		return strconv.FormatUint(n, 10)
+	}
+	text := fmt.Sprintf(row, "Limit", "Soft Limit", "Hard Limit", "Units")
+	for i, r := range [len(l)]struct{ name, unit string }{
+		{"cpu time", "seconds"}, {"file size", "bytes"}, {"data size", "bytes"}, {"stack size", "bytes"},
+		{"core file size", "bytes"}, {"resident set", "bytes"}, {"processes", "processes"}, {"open files", "files"},
+		{"locked memory", "bytes"}, {"address space", "bytes"}, {"file locks", "locks"}, {"pending signals", "signals"},
+		{"msgqueue size", "bytes"}, {"nice priority", ""}, {"realtime priority", ""}, {"realtime timeout", "us"},
+	} {
+		text += fmt.Sprintf(row, "Max "+r.name, number(l[i].Cur), number(l[i].Max), r.unit)
+	}
+	return text
 }

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -63,6 +64,9 @@ type Machine struct {
 	procInodes map[fileID]uint64 // likewise, in /proc
 	devices    map[uint64]uint64
 	written    map[string]bool // the paths of its plainFiles
+	attributes map[fileID]attributes
+	watching
+	lacked []Lack // the latest last
 
 	disk    *lossyfs.FS // may be nil
 	volumes []Volume
@@ -97,6 +101,7 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 		holding: holding{picks: w.Rand("sim/holds/" + c.Name)},
 		ports:   ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
 		inodes: make(map[fileID]uint64), procInodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
+		attributes: make(map[fileID]attributes),
 	}
 	for _, address := range c.Addresses {
 		w.hosts[address] = m
@@ -115,7 +120,7 @@ func (m *Machine) SetRoot(r *rootfs.Root) (err error) {
 		return fmt.Errorf("open the root directory of %s: %w", m.Name, err)
 	}
 	m.files, m.root = r, r.Path
-	return nil
+	return errors.Join(m.numberDisks(), m.describeNetwork())
 }
 
 // SetDisk makes the calls on some directories go to a lossy disk.
@@ -148,9 +153,12 @@ func (m *Machine) Skew(path *nemesis.ClockPath) {
 	m.clockSet.notify(0)
 	for _, p := range m.processes {
 		for _, fd := range p.descriptors() {
-			if f, ok := p.fds[fd].object.(*timerFile); ok && f.wallTime != 0 {
+			if f, ok := p.fds[fd].object.(*timerFile); ok {
 				f.followWallClock()
 			}
+		}
+		for _, timer := range p.timers.all {
+			timer.followWallClock()
 		}
 	}
 }

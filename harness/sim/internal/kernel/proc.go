@@ -3,6 +3,8 @@
 package kernel
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -39,6 +41,9 @@ var (
 	anonymousInode = regexp.MustCompile(`^(socket|pipe):\[\d+\]$`)
 )
 
+// processFiles lists the generated files of a process, which programs also open by relative paths.
+var processFiles = []string{"cgroup", "io", "limits", "mountinfo", "mounts", "stat", "statm", "status"}
+
 var standardStreams = map[string]int{"/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
 
 // clockTick is the unit of processor time.
@@ -53,11 +58,13 @@ func (m *Machine) unlistProcess(id int) { _ = os.Remove(fmt.Sprint(m.root, "/pro
 
 // openSpecial opens the files that must not be the real ones.
 func (t *thread) openSpecial(o opening, name string) (result int64, special bool) {
-	if base := path.Base(name); !path.IsAbs(name) && (base == "stat" || base == "statm" || base == "status") {
+	if !path.IsAbs(name) && slices.Contains(processFiles, path.Base(name)) {
 		name = path.Clean(t.absolute(o.dir, name))
 	}
 	if rest, ok := strings.CutPrefix(name, rootfs.RealProc); ok {
 		name = "/proc" + rest
+	} else if name == "/etc/mtab" {
+		name = "/proc/mounts"
 	}
 	fd, isDescriptor := standardStreams[name]
 	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
@@ -72,6 +79,7 @@ func (t *thread) openSpecial(o opening, name string) (result int64, special bool
 	case isDescriptor:
 		return t.reopen(o, fd)
 	case !strings.HasPrefix(name, "/proc/"):
+		t.lookFor(name)
 		return 0, false
 	}
 	content, special := t.machine.describe(name)
@@ -80,8 +88,10 @@ func (t *thread) openSpecial(o opening, name string) (result int64, special bool
 	}
 	switch {
 	case !special:
+		t.lookFor(name)
 		return 0, false
 	case content == "":
+		t.lack(name, true)
 		return failure(unix.ENOENT), true
 	}
 	return t.openGenerated(o, content), true
@@ -129,6 +139,13 @@ func (m *Machine) describe(name string) (content string, generated bool) {
 	case "/proc/stat":
 		times := fmt.Sprintf("0 0 0 %d 0 0 0 0 0 0\n", up/clockTick)
 		return fmt.Sprintf("cpu  %scpu0 %[1]sintr 0\nctxt 0\nbtime %d\nprocesses 1\nprocs_running 1\nprocs_blocked 0\n", times, (wall-up)/time.Second), true
+	case "/proc/mounts":
+		return m.describeMounts(false), true
+	case "/proc/sys/kernel/random/boot_id":
+		sum := sha256.Sum256(fmt.Append(nil, m.Name, "/", m.outages))
+		return uuid(sum[:]), true
+	case "/proc/sys/kernel/random/uuid":
+		return uuid(m.randomBytes(16)), true
 	case "/proc/net/tcp":
 		return m.describeSockets(unix.AF_INET, unix.SOCK_STREAM), true
 	case "/proc/net/tcp6":
@@ -139,6 +156,12 @@ func (m *Machine) describe(name string) (content string, generated bool) {
 		return m.describeSockets(unix.AF_INET6, unix.SOCK_DGRAM), true
 	}
 	return "", false
+}
+
+// uuid returns a line with a UUID of version 4, which it makes of 16 random bytes.
+func uuid(b []byte) string {
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x\n", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
 }
 
 // describeSockets lists the open sockets of a kind that have a port; see proc_net(5).
@@ -198,8 +221,18 @@ func (t *thread) describeProcess(dir, name string) string {
 	}
 	command, _ := os.ReadFile(fmt.Sprint("/proc/", p.id, "/comm")) // the process exists
 	switch name {
+	case "cgroup":
+		return "0::/\n"
+	case "io":
+		return "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: 0\n"
+	case "limits":
+		return p.limits.String()
 	case "maps":
 		return t.describeMappings()
+	case "mounts", "mountinfo":
+		return t.machine.describeMounts(name == "mountinfo")
+	case "oom_score", "oom_score_adj":
+		return "0\n"
 	case "statm":
 		return fmt.Sprintf("%d %d 4096 1024 0 %[2]d 0\n", size/page, resident/page)
 	case "stat":
@@ -211,6 +244,10 @@ func (t *thread) describeProcess(dir, name string) string {
 			fmt.Sprintf("Uid:\t%d\t%d\t%d\t%[2]d\n", p.realUID, p.uid, p.savedUID) + fmt.Sprintf("Gid:\t%d\t%d\t%d\t%[2]d\n", p.realGID, p.gid, p.savedGID) +
 			fmt.Sprintf("Groups:\t%s \n", strings.Trim(fmt.Sprint(p.groups), "[]")) +
 			fmt.Sprintf("VmSize:\t%8d kB\nVmRSS:\t%8d kB\nThreads:\t%d\n", size>>10, resident>>10, len(p.threads)) + t.describeSignals()
+	}
+	if strings.HasPrefix(name, "net/") { // all processes have the machine's network
+		content, _ := t.machine.describe("/proc/" + name)
+		return cmp.Or(content, t.machine.files.Read("/proc/"+name))
 	}
 	return ""
 }
@@ -234,11 +271,11 @@ func (t *thread) describeMappings() string {
 	var text strings.Builder
 	for _, m := range all {
 		name, inRoot := strings.CutPrefix(m.Path, t.machine.root)
-		device, inode := 0, uint64(0)
+		var device, inode uint64
 		if inRoot {
-			device, inode = 1, t.machine.inodeAt(m.Path)
+			device, inode = t.machine.deviceOf("/"), t.machine.inodeAt(m.Path)
 		}
-		line := fmt.Sprintf("%08x-%08x %s %08x 00:%02x %d ", m.Start, m.End, m.Mode, m.Offset, device, inode)
+		line := fmt.Sprintf("%08x-%08x %s %08x %02x:%02x %d ", m.Start, m.End, m.Mode, m.Offset, unix.Major(device), unix.Minor(device), inode)
 		if name != "" {
 			line = fmt.Sprintf("%-73s%s", line, name)
 		}

@@ -41,6 +41,7 @@ type Process struct {
 	async    asyncIO
 	shared   []tracee.Mapping // its shared memory; nil if that must be read again
 	used     time.Duration    // processor time
+	timers   processTimers
 	alarm    *timer
 	interval time.Duration // of the alarm
 	undoes   bool          // it has used SEM_UNDO
@@ -83,6 +84,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 	}
 	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), credentials: credentialsOf(c.UID, c.GID), umask: umask, limits: firstLimits()})
 	p.visitor = len(m.processes) > 1
+	p.limitFiles()
 	out := &file{object: &output{world: m.world, to: c.Output}}
 	p.install(1, out, 0)
 	p.install(2, out, 0)
@@ -131,6 +133,7 @@ func (p *Process) requeue() {
 func (t *thread) prepare(filter []unix.SockFilter) {
 	p := t.process
 	p.endAsyncIO()
+	p.timers.deleteAll()
 	p.savedUID, p.savedGID, p.keepsCapabilities = p.uid, p.gid, false
 	s := tracee.Setup{Pages: t.world.Pages, User: [2]uint64{uint64(p.uid), uint64(p.gid)}, Privilege: p.privilege(), Filter: filter}
 	s.Features = t.world.Processor.CPUID(1, 0).D
@@ -228,6 +231,7 @@ func (t *thread) exec() int64 {
 			p.forget(fd)
 		}
 	}
+	t.machine.reportCloses()
 	p.repay()
 	p.executed = true
 	t.prepare(nil)
@@ -301,10 +305,12 @@ func (p *Process) reap(seen tracee.Stop) {
 	m.unlistProcess(p.id)
 	close(p.done)
 	m.world.cancel(p.alarm)
+	p.timers.deleteAll()
 	p.endAsyncIO()
 	for _, fd := range p.descriptors() {
 		p.forget(fd)
 	}
+	m.reportCloses()
 	p.repay()
 	p.leaveFamily()
 	if p.OnExit != nil {

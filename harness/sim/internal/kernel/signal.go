@@ -84,10 +84,11 @@ func (t *thread) take(sig unix.Signal) unix.Signal {
 		if instead, entered := t.enterGenerated(info); entered {
 			return instead
 		}
-	case unix.SIGCHLD:
-		t.SetSignalInfo(t.process.describeSignal(t.SignalInfo()))
 	case unix.SIGSTOP, unix.SIGTSTP, unix.SIGTTIN, unix.SIGTTOU:
 		return 0
+	}
+	if sig == unix.SIGCHLD || len(t.process.timers.all) > 0 {
+		t.SetSignalInfo(t.process.describeSignal(t.SignalInfo()))
 	}
 	return sig
 }
@@ -208,7 +209,7 @@ func (t *thread) awaitSignal() int64 {
 		return failure(unix.EAGAIN)
 	}
 	sig := t.Inject(t.nr, a[0], a[1], tracee.Zeros, a[3])
-	if sig == int64(unix.SIGCHLD) && a[1] != 0 {
+	if sig > 0 && a[1] != 0 {
 		store(t, a[1], t.process.describeSignal(load[tracee.SignalInfo](t, a[1])))
 	}
 	return sig
@@ -234,6 +235,9 @@ func (t *thread) readSignals() int64 {
 	all := make([]unix.SignalfdSiginfo, max(0, n)/int64(unsafe.Sizeof(unix.SignalfdSiginfo{})))
 	t.Gather(tracee.Bytes(all), spans...)
 	for i, s := range all {
+		if timer := t.process.timers.find(int32(s.Tid)); timer != nil && s.Code == fromTimer {
+			all[i].Overrun = uint32(timer.missed)
+		}
 		shown := t.process.describeSignal(tracee.SignalInfo{Signal: int32(s.Signo), Code: s.Code, PID: int32(s.Pid), Status: s.Status})
 		all[i].Code, all[i].Pid, all[i].Status = shown.Code, uint32(shown.PID), shown.Status
 	}

@@ -44,7 +44,8 @@ func processCalls() []call {
 		simulate("setsid", (*thread).setsid).asIncidental(),
 		direct("getpid gettid arch_prctl set_robust_list get_robust_list"),
 		simulate("getrlimit setrlimit prlimit64", (*thread).prlimit).asIncidental().
-			except("Only the limits on descriptors, the stack, memory and the size of files apply, and the last not on a lossy disk."),
+			except("Only the limits on descriptors, the stack, memory and the size of files apply, and the last not on a lossy disk. " +
+				"A program that really opens more descriptors than Rift's own hard limit allows ends the run."),
 		direct("sched_get_priority_max sched_get_priority_min sched_getparam sched_getscheduler"),
 		simulate("sched_getaffinity", (*thread).getaffinity).except("Go and Rust programs see one, two or four processors, and all others one."),
 		simulate("getcpu", (*thread).getcpu),
@@ -72,7 +73,7 @@ func signalCalls() []call {
 		simulate("tkill tgkill rt_tgsigqueueinfo", (*thread).killThread).except("As `kill`."),
 		simulate("pause rt_sigsuspend", (*thread).suspend),
 		simulate("rt_sigtimedwait", (*thread).awaitSignal),
-		simulate("signalfd signalfd4", (*thread).signalfd),
+		simulate("signalfd signalfd4", (*thread).signalfd).opening(),
 		direct("rt_sigprocmask rt_sigreturn rt_sigaction rt_sigpending sigaltstack restart_syscall"),
 	}
 }
@@ -99,12 +100,17 @@ func timeCalls() []call {
 		simulate("alarm", (*thread).alarm),
 		simulate("setitimer", (*thread).setitimer).except("Timers of processor time are refused."),
 		simulate("getitimer", (*thread).getitimer),
-		simulate("timerfd_create", (*thread).timerfdCreate),
+		simulate("timerfd_create", (*thread).timerfdCreate).opening(),
 		simulate("timerfd_settime", (*thread).timerfdSettime).except("`TFD_TIMER_CANCEL_ON_SET` is refused."),
 		simulate("timerfd_gettime", (*thread).timerfdGettime),
 		simulate("getrusage", (*thread).getrusage).except(cpuTime + " The other fields are zero."),
 		simulate("times", (*thread).times).except("As `getrusage`."),
-		refuse("timer_create timer_settime timer_gettime timer_getoverrun timer_delete adjtimex clock_adjtime", unix.ENOSYS),
+		simulate("timer_create", (*thread).timerCreate).except("A timer of processor time never expires. `SIGKILL` and `SIGSTOP` are refused."),
+		simulate("timer_settime", onTimer((*thread).timerSettime)),
+		simulate("timer_gettime", onTimer((*thread).timerGettime)),
+		simulate("timer_getoverrun", onTimer((*thread).timerGetoverrun)),
+		simulate("timer_delete", onTimer((*thread).timerDelete)),
+		refuse("adjtimex clock_adjtime", unix.ENOSYS),
 		refuse("clock_settime settimeofday", unix.EPERM),
 	}
 }
@@ -133,41 +139,43 @@ func machineCalls() []call {
 
 func descriptorCalls() []call {
 	return []call{
-		simulate("close", (*thread).close),
-		simulate("close_range", (*thread).closeRange).except("`CLOSE_RANGE_UNSHARE` is refused in a process with several threads."),
-		simulate("dup dup2 dup3", (*thread).dup),
-		simulate("fcntl", (*thread).fcntl).
+		simulate("close", (*thread).close).closing(),
+		simulate("close_range", (*thread).closeRange).closing().except("`CLOSE_RANGE_UNSHARE` is refused in a process with several threads."),
+		simulate("dup dup2 dup3", (*thread).dup).opening().closing(),
+		simulate("fcntl", (*thread).fcntl).opening().
 			except("A waiter notices a free lock within 1 ms, and never gets `EDEADLK`. Leases, `F_NOTIFY` and `O_ASYNC` are refused."),
 		simulate("ioctl", (*thread).ioctl).except("There are no terminals. The network interfaces are `lo` and `eth0`."),
 		simulate("read readv pread64 preadv preadv2 recvfrom recvmsg", (*thread).receive).
 			except("`MSG_OOB` is refused, the error queue is always empty, and `MSG_WAITALL` has no effect with `MSG_PEEK`."),
-		simulate("write writev pwrite64 pwritev pwritev2 sendto sendmsg", (*thread).transmit).
+		simulate("write writev pwrite64 pwritev pwritev2 sendto sendmsg", (*thread).transmit).reporting(writing).
 			except("`MSG_OOB`, `MSG_FASTOPEN`, and `MSG_MORE` for datagrams, are refused. `IP_PKTINFO` does not set the source address."),
 		simulate("sendfile", (*thread).sendfile),
 		simulate("poll ppoll", (*thread).pollCall),
 		simulate("select pselect6", (*thread).selectCall).except("It reports `EBADF` for any closed descriptor, while Linux ignores very high ones."),
-		simulate("epoll_create epoll_create1", (*thread).epollCreate),
+		simulate("epoll_create epoll_create1", (*thread).epollCreate).opening(),
 		simulate("epoll_ctl", (*thread).epollControl).except("`EPOLLEXCLUSIVE` wakes all waiters."),
 		simulate("epoll_wait epoll_pwait epoll_pwait2", (*thread).epollWait).waiting().
 			except("In a Go program, the runtime's waits of 2 ms or more last 1 ms longer, since it rounds them down."),
-		simulate("pipe pipe2", (*thread).pipe).except("Packet mode (`O_DIRECT`) is refused."),
-		simulate("eventfd eventfd2", (*thread).eventfd).except("A write that would overflow the counter fails instead of waiting."),
+		simulate("pipe pipe2", (*thread).pipe).opening().except("Packet mode (`O_DIRECT`) is refused."),
+		simulate("eventfd eventfd2", (*thread).eventfd).opening().except("A write that would overflow the counter fails instead of waiting."),
 		simulate("readlink readlinkat", (*thread).readlink).except("`/proc/PID` is a symbolic link."),
-		refuse("splice tee vmsplice", unix.EINVAL),
+		simulate("splice", (*thread).splice).except("It moves at most 64 KiB. `SPLICE_F_NONBLOCK` concerns only pipes, and not Unix sockets."),
+		simulate("tee", (*thread).tee),
+		simulate("vmsplice", (*thread).vmsplice).except("It copies the memory, so a reader never sees later changes."),
 	}
 }
 
 func socketCalls() []call {
 	return []call{
-		simulate("socket", (*thread).socket).
+		simulate("socket", (*thread).socket).opening().
 			except("There are TCP, UDP, UDP-Lite and Unix sockets, and netlink sockets that list interfaces and addresses. Others are refused, " +
 				"among them MPTCP. The only IPv6 address is `::1`, and there is no multicast or broadcast."),
-		simulate("socketpair", (*thread).socketpair),
+		simulate("socketpair", (*thread).socketpair).opening(),
 		simulate("bind", onSocket((*thread).bind)).except("A port that `connect` has picked is free as soon as its socket is closed."),
 		simulate("listen", onSocket((*thread).listen)),
 		simulate("connect", onSocket((*thread).connect)).
 			except("A lost packet is sent again for ever, at least every 2 s. So a connection times out only with `SO_KEEPALIVE` or `TCP_USER_TIMEOUT`."),
-		simulate("accept accept4", onSocket((*thread).accept)),
+		simulate("accept accept4", onSocket((*thread).accept)).opening(),
 		simulate("shutdown", onSocket((*thread).shutdown)),
 		simulate("getsockname getpeername", onSocket((*thread).socketName)),
 		simulate("getsockopt", onSocket((*thread).getsockopt)).except("`TCP_INFO` has only the state, the segment size and the length of a listener's queue."),

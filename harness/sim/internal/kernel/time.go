@@ -87,7 +87,7 @@ func (t *thread) read(id int) time.Duration {
 	switch {
 	case isWallClock(id):
 		return wall
-	case id == unix.CLOCK_PROCESS_CPUTIME_ID, id == unix.CLOCK_THREAD_CPUTIME_ID, id < 0:
+	case isProcessorClock(id):
 		t.process.used += callTime // so that a loop on it ends
 		return t.process.used
 	}
@@ -96,6 +96,10 @@ func (t *thread) read(id int) time.Duration {
 
 func isWallClock(id int) bool {
 	return id == unix.CLOCK_REALTIME || id == unix.CLOCK_REALTIME_COARSE || id == unix.CLOCK_REALTIME_ALARM || id == unix.CLOCK_TAI
+}
+
+func isProcessorClock(id int) bool {
+	return id == unix.CLOCK_PROCESS_CPUTIME_ID || id == unix.CLOCK_THREAD_CPUTIME_ID || id < 0
 }
 
 // isClock reports whether a clock exists. Negative IDs are those of processor time.

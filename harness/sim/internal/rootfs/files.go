@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -100,6 +101,23 @@ func (r *Root) Unbind(path string) {
 		delete(r.bound, path)
 	}
 }
+
+// Mounts returns the sorted paths of the directories that programs see as mounted, apart from those
+// of the kernel.
+func (r *Root) Mounts() []string {
+	all := []string{"/", "/dev/shm"}
+	for _, real := range r.bound {
+		path := strings.TrimPrefix(real, r.Path)
+		if info, err := os.Stat(real); err == nil && info.IsDir() && !within(private, path) {
+			all = append(all, path)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// Disks returns a real path on each of the machine's [Disks]. They may be on the same device.
+func (r *Root) Disks() []string { return []string{r.dir, r.Path} }
 
 // Read returns the content of one of the machine's files, or "" if it cannot be read.
 func (r *Root) Read(path string) string {

@@ -14,12 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What every machine says of itself.
-const (
-	Release = "6.1.0" // of its kernel
-	Memory  = 8 << 30
-)
-
 // NameServer is the address of every machine's DNS server.
 const NameServer = "127.0.0.11"
 
@@ -29,45 +23,18 @@ const (
 	GeneratedFile = private + "/generated" // exists only while a file of /proc is being opened
 )
 
-// facts are the files in which a machine describes itself. The kernel generates those that are
-// empty here, and some of each process. All others of /proc and /sys are missing, since the real
-// ones differ from run to run.
-var facts = map[string]string{
-	"/proc/cpuinfo":                          "processor\t: 0\nvendor_id\t: GenuineIntel\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\ncpu cores\t: 1\n\n",
-	"/proc/loadavg":                          "0.00 0.00 0.00 1/1 1\n",
-	"/proc/meminfo":                          fmt.Sprintf("MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\n", Memory>>10, Memory>>11),
-	"/proc/net/if_inet6":                     "00000000000000000000000000000001 01 80 10 80       lo\n",
-	"/proc/net/tcp":                          "",
-	"/proc/net/tcp6":                         "",
-	"/proc/net/udp":                          "",
-	"/proc/net/udp6":                         "",
-	"/proc/stat":                             "",
-	"/proc/uptime":                           "",
-	"/proc/version":                          "Linux version " + Release + " #1 SMP\n",
-	"/proc/sys/fs/pipe-max-size":             "1048576\n",
-	"/proc/sys/kernel/osrelease":             Release + "\n",
-	"/proc/sys/kernel/pid_max":               "4194304\n",
-	"/proc/sys/net/core/somaxconn":           "4096\n",
-	"/proc/sys/net/ipv4/ip_local_port_range": "32768\t60999\n",
-	"/proc/sys/vm/max_map_count":             "262144\n",
-	"/proc/sys/vm/overcommit_memory":         "1\n",
-	"/sys/devices/system/cpu/online":         "0\n",
-	"/sys/devices/system/cpu/possible":       "0\n",
-	"/etc/nsswitch.conf":                     "passwd: files\ngroup: files\nhosts: files dns\n",
-	"/etc/resolv.conf":                       "nameserver " + NameServer + "\n",
-}
-
 // hiddenSettings are the files of this machine that describe it, its network or its time zone. A
-// machine has its own of the first five, and does without the others.
+// machine has its own of the first six, and does without the others.
 var hiddenSettings = []string{
-	"/etc/hosts", "/etc/hostname", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/machine-id",
-	"/etc/host.conf", "/etc/gai.conf", "/etc/localtime", "/etc/timezone", "/etc/ld.so.preload", "/etc/mtab", "/var/lib/dbus/machine-id",
+	"/etc/hosts", "/etc/hostname", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/machine-id", "/etc/mtab",
+	"/etc/host.conf", "/etc/gai.conf", "/etc/localtime", "/etc/timezone", "/etc/ld.so.preload", "/var/lib/dbus/machine-id",
 	"/.dockerenv",
 }
 
 // links are the symbolic links that every machine has.
 var links = map[string]string{
-	"/proc/self": RealProc + "/self", "/proc/thread-self": RealProc + "/thread-self",
+	"/proc/self": RealProc + "/self", "/proc/thread-self": RealProc + "/thread-self", "/etc/mtab": "/proc/mounts",
+	"/sys/dev/block/8:0": "../../block/sda", "/sys/dev/block/8:16": "../../block/sdb",
 	"/dev/fd": "/proc/self/fd", "/dev/stdin": "/proc/self/fd/0", "/dev/stdout": "/proc/self/fd/1", "/dev/stderr": "/proc/self/fd/2",
 }
 
@@ -77,7 +44,7 @@ var devices = map[string]string{"/dev/null": "/dev/null", "/dev/zero": "/dev/zer
 
 // furnish adds what the kernel and a container engine would provide.
 func (r *Root) furnish(s Spec) (err error) {
-	for _, dir := range []string{"/proc", "/sys", "/dev", "/run", "/tmp", "/var/tmp", "/dev/shm"} {
+	for _, dir := range []string{"/proc", "/sys/dev/block", "/dev", "/etc", "/run", "/tmp", "/var/tmp", "/dev/shm"} {
 		_, failed := r.Make(dir, true)
 		err = errors.Join(err, failed)
 	}
@@ -95,7 +62,7 @@ func (r *Root) furnish(s Spec) (err error) {
 		_ = os.Remove(filepath.Join(r.Path, path)) // an image may have it
 		err = errors.Join(err, os.Symlink(links[path], filepath.Join(r.Path, path)))
 	}
-	files := maps.Clone(facts)
+	files := facts()
 	files["/etc/hosts"] = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n" + s.Hosts
 	files["/etc/hostname"], files["/proc/sys/kernel/hostname"] = s.Name+"\n", s.Name+"\n"
 	if r.Mirrors() {

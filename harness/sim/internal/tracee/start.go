@@ -16,9 +16,6 @@ type Command struct {
 	Args, Env []string
 }
 
-// MaxFiles is every program's limit on open files. Linux allows at least as many.
-const MaxFiles = 4096
-
 // Start starts a program with /dev/null as its standard streams. It stops before its first
 // instruction, and must then be prepared.
 func Start(c Command) (*Thread, error) {
@@ -39,9 +36,6 @@ func Start(c Command) (*Thread, error) {
 		unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACEVFORK | unix.PTRACE_O_TRACEEXEC
 	if err := unix.PtraceSetOptions(id, options); err != nil {
 		Failf("trace process %d: %w", id, err)
-	}
-	if err := unix.Prlimit(id, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: MaxFiles, Max: MaxFiles}, nil); err != nil {
-		Failf("allow %d open files, as `ulimit -Hn %[1]d` would: %w", MaxFiles, err)
 	}
 	t.SetMask(0)
 	return t, nil

@@ -321,10 +321,15 @@ func (t *Thread) SetMask(mask uint64) {
 
 // Pending returns the signals that wait for the thread or for its process, like [Thread.Mask].
 func (t *Thread) Pending() (set uint64) {
-	for _, info := range append(t.queued(0), t.queued(unix.PTRACE_PEEKSIGINFO_SHARED)...) {
+	for _, info := range t.PendingInfo() {
 		set |= 1 << (info.Signal - 1)
 	}
 	return set
+}
+
+// PendingInfo describes the signals that wait for the thread or for its process.
+func (t *Thread) PendingInfo() []SignalInfo {
+	return append(t.queued(0), t.queued(unix.PTRACE_PEEKSIGINFO_SHARED)...)
 }
 
 // queued returns the signals in one of the thread's queues.

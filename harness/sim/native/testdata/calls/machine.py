@@ -1,0 +1,43 @@
+"""What a program finds out about its machine in /proc and /sys, and its limit on descriptors."""
+import os, re, resource, socket, uuid
+from common import attempt, group
+
+
+def rows(path):
+    return [line.split() for line in open(path)]
+
+
+@group
+def mounts():
+    short, long = rows("/proc/mounts"), rows("/proc/self/mountinfo")
+    yield {len(row) for row in short}, [row[1] for row in short] == [row[4] for row in long], short == rows("/proc/self/mounts")
+    yield [row[2] for row in short] == [row[row.index("-") + 1] for row in long], {row[2] for row in short if row[1] == "/proc"}
+    top = os.getcwd()  # Java finds a file's mount in this way
+    while top != "/" and os.stat(os.path.dirname(top)).st_dev == os.stat(top).st_dev:
+        top = os.path.dirname(top)
+    yield top in [row[1] for row in short]
+    device = os.stat("/dev/shm").st_dev
+    yield [row[2] for row in long if row[4] == "/dev/shm"][-1] == f"{os.major(device)}:{os.minor(device)}"
+    own = os.open("/proc/self", os.O_RDONLY)
+    yield [rows(os.open(name, os.O_RDONLY, dir_fd=own)) == rows("/proc/self/" + name) for name in ("mountinfo", "cgroup", "limits")]
+
+
+@group
+def formats():
+    yield all(len(row) >= 14 and row[0].isdigit() for row in rows("/proc/diskstats")), rows("/proc/swaps")[0]
+    yield all(re.fullmatch(r"\d+:[^:]*:/.*\n", line) for line in open("/proc/self/cgroup"))
+    yield {"MemTotal:", "Buffers:", "Cached:", "SwapFree:"} <= {row[0] for row in rows("/proc/meminfo")}
+    yield rows("/proc/net/dev")[:2], [len(row) for row in rows("/proc/self/net/dev") if row[0] == "lo:"], open("/sys/class/net/lo/address").read()
+    yield [row[0] for row in rows("/proc/self/io")], len(rows("/proc/sys/fs/file-nr")[0])
+    for name in "uuid", "boot_id":
+        first, second = (uuid.UUID(open("/proc/sys/kernel/random/" + name).read().strip()) for _ in range(2))
+        yield name, first.version, first == second
+
+
+@group
+def descriptors():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (20, 30))
+    yield [line for line in open("/proc/self/limits") if "open files" in line], [line[:26] for line in open("/proc/self/limits")]
+    yield attempt(lambda: [socket.socket() for _ in range(20)]), attempt(os.dup2, 0, 25)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (30, 30))
+    yield os.dup2(0, 25), attempt(resource.setrlimit, resource.RLIMIT_NOFILE, (10, 20))
