@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,14 +15,11 @@ import (
 	"rift/harness/internal/host"
 )
 
-const (
-	// lastWordsTime limits the wait for the rest of a node's log after the node has exited.
-	lastWordsTime = 10 * time.Second
-	lastLines     = 12 // lines of a node's log to quote
-)
+// lastWordsTime limits the wait for the rest of a node's log after the node has exited.
+const lastWordsTime = 10 * time.Second
 
-// lastWords quotes the end of the log that best explains a setup error, as a suffix for that error.
-// It prefers a node that has exited, and returns "" if there is no such log.
+// lastWords quotes the log that best explains a setup error, as a suffix for that error. It
+// prefers a node that has exited, and returns "" if there is no such log.
 func (c *Cluster) lastWords(ctx context.Context, err error) string {
 	if c.Roster == nil {
 		return ""
@@ -35,13 +34,13 @@ func (c *Cluster) lastWords(ctx context.Context, err error) string {
 		if err := c.hosts.Kill(ctx, n.Name); err != nil {
 			continue
 		}
-		if end, err := endOfLog(host.LogPath(c.dir, n.Name), lastLines); err == nil && end != "" {
-			return fmt.Sprintf("; %s exited, and its log ends with:\n%s", n.Name, end)
+		if quoted := quoteLog(host.LogPath(c.dir, n.Name)); quoted != "" {
+			return fmt.Sprintf("; %s exited, and %s", n.Name, quoted)
 		}
 	}
 	if node := c.nodeAtFault(ctx, err); node != "" {
-		if end, err := endOfLog(host.LogPath(c.dir, node), lastLines); err == nil && end != "" {
-			return fmt.Sprintf("; %s is running, and its log ends with:\n%s", node, end)
+		if quoted := quoteLog(host.LogPath(c.dir, node)); quoted != "" {
+			return fmt.Sprintf("; %s is running, and %s", node, quoted)
 		}
 	}
 	return ""
@@ -72,22 +71,50 @@ func (c *Cluster) nodeAtFault(ctx context.Context, err error) string {
 	return leaderless
 }
 
-// endOfLog returns the last lines of a log, indented, with long lines truncated.
-func endOfLog(path string, maxLines int) (string, error) {
-	const maxWidth = 300
-	b, err := readEnd(path, int64(maxLines*maxWidth))
-	if err != nil {
-		return "", err
+// crashStart matches the first line of a crash report that is much longer than its cause.
+var crashStart = regexp.MustCompile(`^(?:panic: |fatal error: |SIG[A-Z]+: |thread .* panicked|Exception in thread "main"|terminate called|` +
+	`# A fatal error|Fatal Python error|Unhandled exception)|Assertion .* failed|Check failed: |got signal \d|BUG REPORT START`)
+
+// quoteLog returns a clause that quotes the start of a log's first crash report, or else the end of
+// the log. It returns "" if the log is empty.
+func quoteLog(path string) string {
+	const searched, quoted, before, maxWidth = 4 << 20, 12, 3, 300
+	b, _ := readEnd(path, searched) // without a log, it printed nothing
+	text := strings.TrimSpace(strings.ToValidUTF8(string(b), "?"))
+	if text == "" {
+		return ""
 	}
-	lines := strings.Split(strings.TrimSpace(string(b)), "\n")
-	lines = lines[max(0, len(lines)-maxLines):]
-	for i, line := range lines {
+	lines := shortenTraces(strings.Split(text, "\n"))
+	clause, from := "its log ends with:", max(0, len(lines)-quoted)
+	if at := slices.IndexFunc(lines, crashStart.MatchString); at >= 0 && at-before < from {
+		clause, from = "its failure begins with:", max(0, at-before)
+	}
+	for _, line := range lines[from:min(from+quoted, len(lines))] {
 		if len(line) > maxWidth {
-			line = line[:maxWidth] + "..."
+			line = strings.ToValidUTF8(line[:maxWidth], "") + "..."
 		}
-		lines[i] = "    " + strings.ToValidUTF8(line, "?")
+		clause += strings.TrimRight("\n    "+line, " ")
 	}
-	return strings.TrimRight(strings.Join(lines, "\n"), " "), nil
+	return clause
+}
+
+// shortenTraces leaves out the middle of each long run of indented lines, such as a stack trace.
+func shortenTraces(lines []string) (short []string) {
+	const kept = 2 // at each end
+	for len(lines) > 0 {
+		n := slices.IndexFunc(lines, func(line string) bool { return strings.IndexAny(line, " \t") != 0 })
+		if n < 0 {
+			n = len(lines)
+		}
+		if n > 2*kept+1 {
+			short = append(append(short, lines[:kept]...), "\t...")
+			lines = lines[n-kept:]
+			n = kept
+		}
+		n = max(n, 1)
+		short, lines = append(short, lines[:n]...), lines[n:]
+	}
+	return short
 }
 
 // readEnd reads the last n bytes of a file, or all of a shorter one.

@@ -95,3 +95,28 @@ func TestSetupErrorQuotesTheNodeAtFault(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStartOfAFailureIsQuoted(t *testing.T) {
+	frames := strings.Repeat("\tat frame\n", 50)
+	const short = "\tat frame\n\tat frame\n\t...\n\tat frame\n\tat frame\n"
+	for name, tc := range map[string]struct{ log, want string }{
+		"empty": {"\n", ""},
+		"plain": {strings.Repeat("line\n", 20) + "bad flag\n", "its log ends with:\n" + strings.Repeat("line\n", 11) + "bad flag"},
+		"dump": {
+			strings.Repeat("line\n", 20) + "SIGSEGV: segmentation violation\n" + strings.Repeat("goroutine\n", 5000),
+			"its failure begins with:\nline\nline\nline\nSIGSEGV: segmentation violation" + strings.Repeat("\ngoroutine", 8),
+		},
+		"logged exception": {
+			"cannot start\n" + frames + "Caused by: no mount\n" + frames,
+			"its log ends with:\ncannot start\n" + short + "Caused by: no mount\n" + strings.TrimSuffix(short, "\n"),
+		},
+	} {
+		path := filepath.Join(t.TempDir(), "log")
+		if err := os.WriteFile(path, []byte(tc.log), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.ReplaceAll(quoteLog(path), "\n    ", "\n"); got != tc.want {
+			t.Errorf("%s: got\n%s\nwant\n%s", name, got, tc.want)
+		}
+	}
+}

@@ -4,9 +4,12 @@ package native
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +22,10 @@ import (
 )
 
 // The tests in this file need several machines, or a fault, so there is no Linux to compare with.
+
+func init() {
+	scenarios["lacks"], scenarios["attributes"] = lacksScenario, attributesScenario
+}
 
 func expect(t *testing.T, j Job, want string) {
 	t.Helper()
@@ -187,11 +194,14 @@ func clockScenario(ctx context.Context, _ []string) {
 		must(skewClock.call(ctx, "n1", &path))
 	})
 	n.python(ctx, `
-import ctypes, os, threading, time
+import ctypes, os, signal, threading, time
 libc, began, took = ctypes.CDLL(None), time.monotonic(), {}
 until, semaphore, timer = (ctypes.c_long * 2)(int(time.time()) + 100), ctypes.create_string_buffer(32), libc.timerfd_create(0, 0)
 libc.timerfd_settime(timer, 1, bytes(16) + bytes(until), None)
-waits = [lambda: libc.sem_timedwait(semaphore, until), lambda: libc.clock_nanosleep(0, 1, until, None), lambda: os.read(timer, 8), lambda: time.sleep(100)]
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM]), libc.timer_create(0, None, ctypes.byref(posix := ctypes.c_void_p()))
+libc.timer_settime(posix, 1, bytes(16) + bytes(until), None)
+waits = [lambda: libc.sem_timedwait(semaphore, until), lambda: libc.clock_nanosleep(0, 1, until, None), lambda: os.read(timer, 8),
+         lambda: signal.sigwait([signal.SIGALRM]), lambda: time.sleep(100)]
 def run(wait): wait(); took[wait] = round(time.monotonic() - began, -1)
 all = [threading.Thread(target=run, args=[wait]) for wait in waits]
 [t.start() for t in all], [t.join() for t in all]
@@ -201,14 +211,110 @@ print(*[int(took[wait]) for wait in waits])
 
 func TestSettingTheClockMovesItsDeadlines(t *testing.T) {
 	t.Parallel()
-	expect(t, scenario(t, "clock"), "40 40 40 100\n")
+	expect(t, scenario(t, "clock"), "40 40 40 40 100\n")
 }
 
 func TestRefusedCallsAreReported(t *testing.T) {
 	t.Parallel()
-	const text = "import ctypes; ctypes.CDLL(None).inotify_init()"
+	const text = "import ctypes; ctypes.CDLL(None).fanotify_init(0, 0)"
 	out, err := Run(t.Context(), scenario(t, "command", "root", python, "-S", "-c", text), nil, io.Discard)
-	if err != nil || len(out.Refused) != 1 || !strings.HasPrefix(out.Refused[0], "inotify_init (python") {
+	if err != nil || len(out.Refused) != 1 || !strings.HasPrefix(out.Refused[0], "fanotify_init (python") {
 		t.Errorf("got %q, %v", out.Refused, err)
 	}
+}
+
+func lacksScenario(ctx context.Context, _ []string) {
+	for _, n := range boot(ctx, "root", "n1", "n2") {
+		n.python(ctx, `
+import ctypes, os
+libc = ctypes.CDLL(None)
+libc.fanotify_init(0, 0), libc.open(b"/missing", 0), libc.open(b"/proc/mounts", 0), libc.open(b"/proc/self/smaps", 0)
+os.path.exists("/sys/power/state"), os.access("/dev/kvm", os.R_OK)
+`)
+	}
+	Fail(errors.New("no start"))
+}
+
+func TestAFailedStartListsWhatTheNodesLacked(t *testing.T) {
+	t.Parallel()
+	const want = "no start\nThe simulation lacks what n1, n2 asked for, the latest last; most programs do without these:\n" +
+		"    refused calls: fanotify_init (python)\n" +
+		"    missing files: /proc/self/smaps (python), /sys/power/state (python), /dev/kvm (python)"
+	_, err := Run(t.Context(), scenario(t, "lacks"), nil, io.Discard)
+	if got := regexp.MustCompile(`python[\d.]*`).ReplaceAllString(fmt.Sprint(err), "python"); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestTheDataIsOnADiskThatProcLists(t *testing.T) {
+	t.Parallel()
+	const text = `
+import os, sys
+device = os.stat(sys.argv[1]).st_dev
+number = f"{os.major(device)}:{os.minor(device)}"
+print([row[2] for row in map(str.split, open("/proc/diskstats")) if ":".join(row[:2]) == number], open(f"/sys/dev/block/{number}/dev").read().strip() == number)
+print([row[::2] for row in map(str.split, open("/etc/mtab")) if row[1] == sys.argv[1]])
+`
+	expect(t, scenario(t, "command", "nobody", python, "-S", "-c", text, programData), "['sda'] True\n[['/dev/sda', 'ext4', '0']]\n")
+}
+
+// The test runs itself again with a low limit, since it could not raise its own afterwards.
+func TestTheLimitOnDescriptorsIsNotRiftsOwn(t *testing.T) {
+	t.Parallel()
+	const lowered = "RIFT_TEST_FEW_DESCRIPTORS"
+	j := script(t, 1, `
+import os, resource
+print(*resource.getrlimit(resource.RLIMIT_NOFILE))
+resource.setrlimit(resource.RLIMIT_NOFILE, (200_000, 200_000))
+print(*resource.getrlimit(resource.RLIMIT_NOFILE), flush=True)
+while True: os.open("/dev/null", os.O_RDONLY)
+`)
+	if os.Getenv(lowered) == "" {
+		again := exec.CommandContext(t.Context(), "sh", "-c", `ulimit -n 500 && exec "$@"`, "sh", must(os.Executable()), "-test.run=^"+t.Name()+"$")
+		again.Env = append(os.Environ(), lowered+"=1")
+		if printed, err := again.CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, printed)
+		}
+		return
+	}
+	var printed strings.Builder
+	_, err := Run(t.Context(), j, nil, &printed)
+	if printed.String() != "4096 1048576\n200000 200000\n" || !strings.Contains(fmt.Sprint(err), "needs more than 500 descriptors") {
+		t.Errorf("%v\n%s", err, &printed)
+	}
+}
+
+// attributesScenario prints the extended attributes that a power failure leaves.
+func attributesScenario(ctx context.Context, _ []string) {
+	const start = `import os; os.chdir("` + programData + `")` + "\n"
+	n := boot(ctx, "root", "n1")[0]
+	n.python(ctx, start+`
+os.mkdir("dir"), open("dir/file", "w").close(), os.sync()
+os.setxattr("dir", "user.a", b"1"), os.setxattr("dir/file", "user.a", b"2"), os.rename("dir", "renamed")
+open("lost", "w").close(), os.setxattr("lost", "user.a", b"3")
+`)
+	must(failDisk.call(ctx, "n1", none{}))
+	must(startNode.call(ctx, "n1", none{}))
+	n.python(ctx, start+`print(os.getxattr("dir/file", "user.a"), os.listxattr(os.open("lost", os.O_CREAT | os.O_EXCL)))`)
+}
+
+func TestAttributesLastAsLongAsTheirFiles(t *testing.T) {
+	t.Parallel()
+	expect(t, scenario(t, "attributes"), "b'2' []\n")
+}
+
+func TestTimersWatchesAndAttributesSurviveASnapshot(t *testing.T) {
+	t.Parallel()
+	const text = `
+import ctypes, os, resource, signal, struct, sys, time
+libc, timer = ctypes.CDLL(None), ctypes.c_void_p()
+os.chdir(sys.argv[1]), signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM]), resource.setrlimit(resource.RLIMIT_NOFILE, (50, 50))
+libc.timer_create(1, None, ctypes.byref(timer)), libc.timer_settime(timer, 0, struct.pack("4q", 0, 300_000_000, 0, 1), None)
+libc.inotify_add_watch(watcher := libc.inotify_init(), b".", 0xFCE)
+for i in range(3):
+    with open(f"file{i}", "w") as f:
+        os.setxattr("file0", f"user.{i}", b""), time.sleep(1), f.write("x")
+    print(signal.sigwaitinfo([signal.SIGALRM]), os.read(watcher, 999), os.listxattr("file0"), libc.dup2(0, 50), flush=True)
+`
+	detours(t, scenario(t, "updates", python, "-S", "-c", text, programData), []time.Duration{1500 * time.Millisecond})
 }

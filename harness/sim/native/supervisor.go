@@ -176,12 +176,12 @@ func (s *supervisor) run() error {
 		return nil
 	case s.outcome.Stopped:
 		return s.dump()
-	case s.failed != nil && len(s.world.Refused()) > 0:
-		return fmt.Errorf("%w\nThe simulation refused these optional system calls: %s", s.failed, strings.Join(s.world.Refused(), ", "))
-	case s.failed == nil && s.harness.Status != 0:
+	case s.failed != nil:
+		return fmt.Errorf("%w%s", s.failed, s.describeLacks())
+	case s.harness.Status != 0:
 		return fmt.Errorf("the harness failed in the simulation: %w", exitError(s.harness.Status))
 	}
-	return s.failed
+	return nil
 }
 
 func (s *supervisor) startHarness() error {

@@ -2,7 +2,6 @@ package runcmd
 
 import (
 	"maps"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
@@ -17,8 +16,12 @@ import (
 	"rift/internal/harness/trial"
 )
 
+// fallbackCost is what a soak loses outside the simulation.
+const fallbackCost = "On real nodes, tests run one at a time and in real time, so the soak tries fewer. " +
+	"It also finds fewer races, and a failure may not repeat."
+
 // chooseCluster moves a soak into the simulation if no cluster is given and its system runs there.
-// There it uses every core, and every failure repeats. It returns a line that says where the soak
+// There it uses every core, and every failure repeats. It returns a note that says where the soak
 // runs, or "" if there was no choice.
 func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 	s, err := runspec.FindSystem(o.test.System, o.test.Program)
@@ -40,8 +43,7 @@ func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 		err = simulated.series.Starts(c.Context(), pool)
 	}
 	if err != nil {
-		reason, _, _ := strings.Cut(err.Error(), "\n")
-		return "running on real nodes, because the simulation cannot run this soak: " + terminal.Escape(reason)
+		return "running on real nodes, because the simulation cannot run this soak: " + terminal.Escape(err.Error()) + "\n" + fallbackCost
 	}
 	_ = c.Flags().Set("cluster", history.Simulated) // so that it is recorded for --resume
 	return "running in the simulation (--cluster auto uses real nodes)"

@@ -144,7 +144,7 @@ func (t *thread) perform(nr int, args ...uint64) int64 {
 
 // refuse fails an optional call or feature, and notes that for [World.Refused].
 func (t *thread) refuse(what string, errno unix.Errno) int64 {
-	t.lack(what, false)
+	t.lack(&t.machine.lacks.Calls, what)
 	if what = fmt.Sprintf("%s (%s)", what, t.process.program); !t.machine.Harness && !slices.Contains(t.world.refused, what) {
 		t.world.refused = append(t.world.refused, what)
 	}

@@ -4,36 +4,38 @@ package kernel
 
 import (
 	"path"
-	"slices"
+	"regexp"
 	"strings"
 
 	"golang.org/x/sys/unix"
 )
 
-// A Lack is something that a program has asked for, and that a real machine might have had.
-type Lack struct {
-	What    string // a call or a feature that was refused, or the path of a missing file
-	IsFile  bool
-	Program string
+// Lacks lists what the programs of a machine have asked for most recently, and a real machine might
+// have had. Each entry names its program, as in "kcmp (mysqld)", and the latest comes last.
+type Lacks struct {
+	Calls []string // and features, which were refused
+	Files []string
 }
 
-// maxLacks is how many lacks a machine remembers.
-const maxLacks = 8
+// Lacks returns what the machine's programs have lacked.
+func (m *Machine) Lacks() Lacks { return m.lacks }
 
-// Lacked returns what the machine's programs have lacked most recently, the latest last.
-func (m *Machine) Lacked() []Lack { return slices.Clone(m.lacked) }
-
-func (t *thread) lack(what string, isFile bool) {
-	m, l := t.machine, Lack{what, isFile, t.process.program}
-	m.lacked = append(remove(m.lacked, l), l)
-	m.lacked = m.lacked[max(0, len(m.lacked)-maxLacks):]
+// lack adds an entry to one of the lists of the machine's Lacks.
+func (t *thread) lack(list *[]string, what string) {
+	const most = 6
+	what += " (" + t.process.program + ")"
+	*list = append(remove(*list, what), what)
+	*list = (*list)[max(0, len(*list)-most):]
 }
+
+// oftenMissing matches the paths that many real machines lack too, and those of processes.
+var oftenMissing = regexp.MustCompile(`^/(?:sys/fs/(?:cgroup|selinux)|sys/kernel/mm|dev/(?:shm|fd|log)|proc/(?:self|thread-self|\d+))(?:/|$)`)
 
 // lookFor notes a path if it is missing from the directories that the simulation makes up.
 func (t *thread) lookFor(name string) {
-	madeUp := strings.HasPrefix(name, "/proc/") || strings.HasPrefix(name, "/sys/") || strings.HasPrefix(name, "/dev/") && !strings.HasPrefix(name, "/dev/shm/")
-	if madeUp && !processFile.MatchString(name) && !ownDescriptor.MatchString(name) && unix.Lstat(t.machine.root+name, new(unix.Stat_t)) == unix.ENOENT {
-		t.lack(name, true)
+	madeUp := strings.HasPrefix(name, "/proc/") || strings.HasPrefix(name, "/sys/") || strings.HasPrefix(name, "/dev/")
+	if madeUp && !oftenMissing.MatchString(name) && unix.Lstat(t.machine.root+name, new(unix.Stat_t)) == unix.ENOENT {
+		t.lack(&t.machine.lacks.Files, name)
 	}
 }
 

@@ -66,7 +66,7 @@ type Machine struct {
 	written    map[string]bool // the paths of its plainFiles
 	attributes map[fileID]attributes
 	watching
-	lacked []Lack // the latest last
+	lacks Lacks
 
 	disk    *lossyfs.FS // may be nil
 	volumes []Volume

@@ -91,7 +91,7 @@ func (t *thread) openSpecial(o opening, name string) (result int64, special bool
 		t.lookFor(name)
 		return 0, false
 	case content == "":
-		t.lack(name, true)
+		t.lack(&t.machine.lacks.Files, name)
 		return failure(unix.ENOENT), true
 	}
 	return t.openGenerated(o, content), true

@@ -3,6 +3,8 @@ package soak
 import (
 	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -124,7 +126,8 @@ func (s *Series) checkWorkloads() error {
 	return nil
 }
 
-// Starts returns an error unless the system of a prepared series starts in the simulation.
+// Starts returns an error unless the system of a prepared series starts in the simulation. If
+// it does not, the run stays in the pool's results directory.
 func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 	if err := native.Able(ctx); err != nil {
 		return err
@@ -136,9 +139,14 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 		return err
 	}
 	run, err := s.describe(o)
+	if err != nil {
+		return err
+	}
+	p.Showf("checking that the store runs in the simulation")
+	made, err := p.Keep(ctx, trial.Trial{Test: run.Test, Build: trial.Build{Program: run.Program}})
 	if err == nil {
-		p.Showf("checking that the store runs in the simulation")
-		_, err = p.Run(ctx, trial.Trial{Test: run.Test, Build: trial.Build{Program: run.Program}, Alone: true})
+		_ = os.RemoveAll(made.Dir)            // it does no harm
+		_ = os.Remove(filepath.Dir(made.Dir)) // unless that has other runs
 	}
 	return err
 }
