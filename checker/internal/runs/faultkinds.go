@@ -84,6 +84,8 @@ func (k faultKind) advice() string {
 	switch {
 	case k.unused > 0:
 		return "Make the store keep its data in $DATA, or list its data directory in `volumes:`."
+	case k.unmet > 0 && k.kind == "disk-full":
+		return "A store that allocates its files in advance seldom needs more space: make its files smaller or the fault longer, or use disk-error."
 	case k.unmet > 0:
 		return "Raise --rate, and check that the store keeps its data in $DATA."
 	case k.failed > 0:

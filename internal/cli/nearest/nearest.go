@@ -42,7 +42,11 @@ func Hint(given string, allowed []string) string {
 	case 1:
 		return ": must be " + allowed[0]
 	}
-	return Suggestion(given, allowed) + ": must be one of " + strings.Join(allowed, ", ")
+	all := ": must be one of " + strings.Join(allowed, ", ")
+	if strings.IndexAny(given, "0123456789") == 0 { // 8kB is not a typo for 8MB
+		return all
+	}
+	return Suggestion(given, allowed) + all
 }
 
 // Suggestion returns ` (did you mean "name"?)` for the closest allowed name, or an empty string if

@@ -13,6 +13,7 @@ func TestHint(t *testing.T) {
 	for given, want := range map[string]string{
 		"registr": ` (did you mean "register"?): must be one of register, set, bank`,
 		"st":      ` (did you mean "set"?): must be one of register, set, bank`,
+		"8et":     `: must be one of register, set, bank`,
 		"queue":   `: must be one of register, set, bank`,
 	} {
 		if got := Hint(given, allowed); got != want {
