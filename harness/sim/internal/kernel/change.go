@@ -46,11 +46,16 @@ func (m *Machine) addWatcher(f *inotifyFile) {
 // noteWriter remembers the file of a descriptor for reportCloses, if it is open for writing.
 func (t *thread) noteWriter(fd int) {
 	m, d := t.machine, t.process.fds[fd]
-	disk, onDisk := d.objectOrNil().(*diskFile)
 	known := slices.ContainsFunc(m.writers, func(w openWriter) bool { return w.file == d.file })
-	if !known && (onDisk && disk.writable() || is[*plainFile](d.objectOrNil())) {
+	if !known && writesFile(d.objectOrNil()) {
 		m.writers = append(m.writers, openWriter{d.file, t.descriptorPath(fd)})
 	}
+}
+
+// writesFile reports whether an object is a file that is open for writing.
+func writesFile(o object) bool {
+	f, onDisk := o.(*diskFile)
+	return onDisk && f.writable() || is[*plainFile](o)
 }
 
 // reportCloses reports the files that have lost their last descriptor.
@@ -170,9 +175,8 @@ func (t *thread) changing(mask uint32) func(int64) {
 func describing(t *thread) func(int64) { return t.changing(unix.IN_ATTRIB) }
 
 func writing(t *thread) func(int64) {
-	switch o := t.object(0); {
-	case t.nr == unix.SYS_TRUNCATE || t.nr == unix.SYS_FTRUNCATE || t.nr == unix.SYS_FALLOCATE:
-	case !is[*diskFile](o) && !is[*plainFile](o) || t.transfer().size == 0:
+	resizes := t.nr == unix.SYS_TRUNCATE || t.nr == unix.SYS_FTRUNCATE || t.nr == unix.SYS_FALLOCATE
+	if !resizes && (!writesFile(t.object(0)) || t.transfer().size == 0) {
 		return nil
 	}
 	return t.changing(unix.IN_MODIFY)
@@ -203,7 +207,7 @@ func creating(t *thread) func(int64) {
 	return func(fd int64) {
 		if t.noteWriter(int(fd)); !existed {
 			t.machine.nameAt(at).report(unix.IN_CREATE, 0)
-		} else if flags&unix.O_TRUNC != 0 && (is[*diskFile](t.process.fds[int(fd)].objectOrNil()) || is[*plainFile](t.process.fds[int(fd)].objectOrNil())) {
+		} else if flags&unix.O_TRUNC != 0 && writesFile(t.process.fds[int(fd)].objectOrNil()) {
 			t.machine.nameAt(at).report(unix.IN_MODIFY, unix.IN_MODIFY)
 		}
 	}

@@ -45,12 +45,12 @@ func fileCalls() []call {
 			except("It reports what the machine's own programs change, but never `IN_OPEN`, `IN_ACCESS` or `IN_CLOSE_NOWRITE`. " +
 				"A file's events end with its last name, even if it is still open."),
 		simulate("inotify_rm_watch", onInotify((*thread).removeWatch)),
-		simulate("setxattr lsetxattr fsetxattr", onAttributes((*thread).setAttribute)).reporting(describing).
+		simulate("setxattr lsetxattr fsetxattr", onAttributes(opens, (*thread).setAttribute)).reporting(describing).
 			except("A change is durable at once, like that of a mode. No attribute has an effect, and access control lists are refused."),
-		simulate("removexattr lremovexattr fremovexattr", onAttributes((*thread).removeAttribute)).reporting(describing).except("As `setxattr`."),
-		simulate("getxattr lgetxattr fgetxattr", onAttributes((*thread).getAttribute)).
+		simulate("removexattr lremovexattr fremovexattr", onAttributes(opens, (*thread).removeAttribute)).reporting(describing).except("As `setxattr`."),
+		simulate("getxattr lgetxattr fgetxattr", onAttributes(looks, (*thread).getAttribute)).
 			except("The files of an image, and your own, begin without attributes."),
-		simulate("listxattr llistxattr flistxattr", onAttributes((*thread).listAttributes)).except("As `getxattr`."),
+		simulate("listxattr llistxattr flistxattr", onAttributes(looks, (*thread).listAttributes)).except("As `getxattr`."),
 		refuse("statx openat2 fchmodat2 futimesat copy_file_range cachestat name_to_handle_at", unix.ENOSYS),
 		refuse("mknod mknodat open_by_handle_at fanotify_init fanotify_mark", unix.EPERM),
 	}

@@ -97,7 +97,7 @@ func (t *thread) prctl() int64 {
 	case unix.PR_SET_DUMPABLE, unix.PR_SET_TSC, unix.PR_CAPBSET_DROP, unix.PR_SET_SECUREBITS, unix.PR_CAP_AMBIENT:
 		return 0
 	case unix.PR_SET_SECCOMP:
-		return t.refuse("seccomp", unix.EINVAL)
+		return t.setSeccomp()
 	case unix.PR_SET_VMA: // many kernels lack it
 		return failure(unix.EINVAL)
 	}
@@ -105,6 +105,18 @@ func (t *thread) prctl() int64 {
 		return failure(unix.EINVAL)
 	}
 	return pass
+}
+
+// setSeccomp accepts a filter, since Elasticsearch forms no cluster without one. It does not install
+// the filter, which would also apply to the calls that the simulation makes in the thread.
+func (t *thread) setSeccomp() int64 {
+	switch {
+	case t.args[1] != unix.SECCOMP_MODE_FILTER:
+		return t.refuse("seccomp's strict mode", unix.EINVAL)
+	case t.args[2] == 0:
+		return failure(unix.EFAULT)
+	}
+	return 0
 }
 
 func (t *thread) setTIDAddress() int64 {

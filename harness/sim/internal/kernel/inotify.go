@@ -11,8 +11,8 @@ import (
 	"rift/harness/sim/internal/rootfs"
 )
 
-// The real inotify would see neither the lossy disk's own changes as a program's, nor survive a
-// snapshot. So this file has the instances, and change.go reports the events.
+// A real inotify instance would see the lossy disk's own changes, and would not survive a snapshot.
+// So this file simulates the instances, and change.go reports the events.
 
 // An inotifyFile is an inotify instance.
 type inotifyFile struct {
@@ -61,7 +61,7 @@ func onInotify(handle func(*thread, *inotifyFile) int64) func(*thread) int64 {
 func (t *thread) addWatch(f *inotifyFile) int64 {
 	const addOrCreate = unix.IN_MASK_ADD | unix.IN_MASK_CREATE
 	o, mask := t.operand(), uint32(t.args[2])
-	id, kind, errno := t.inspect(o, opens)
+	id, kind, errno := t.inspect(o, looks)
 	w, exists := f.watches[id]
 	switch {
 	case mask == 0 || mask&addOrCreate == addOrCreate:

@@ -99,21 +99,12 @@ func (p *Process) limitFiles() {
 func (c call) opening() call {
 	handle := c.handle
 	c.handle = func(t *thread) int64 {
-		limit := t.process.limits[unix.RLIMIT_NOFILE].Cur
-		if limit <= ownFiles() {
-			return handle(t)
+		result, limit := handle(t), t.process.limits[unix.RLIMIT_NOFILE].Cur
+		if result == pass && (t.nr == unix.SYS_OPENAT || t.nr == unix.SYS_OPEN || t.nr == unix.SYS_DUP || t.duplicatesAbove()) {
+			result = t.execute() // whatever Rift's limit, since the run must not depend on it
 		}
-		result := handle(t)
-		passed := result == pass && (t.nr == unix.SYS_OPENAT || t.nr == unix.SYS_OPEN || t.nr == unix.SYS_DUP || t.duplicatesAbove())
-		if passed {
-			result = t.execute()
-		}
-		if wanted := t.wantedDescriptor(); result == failure(unix.EMFILE) || ownFiles() <= wanted && wanted < limit {
+		if wanted := t.wantedDescriptor(); ownFiles() < limit && result == failure(unix.EMFILE) || ownFiles() <= wanted && wanted < limit {
 			t.world.Fail(fmt.Errorf("%s needs more than %d descriptors, which is Rift's own limit; raise that with `ulimit -Hn`", t, ownFiles()))
-		}
-		if passed { // the journal must not depend on Rift's limit
-			t.Return(result)
-			return finished
 		}
 		return result
 	}

@@ -37,7 +37,8 @@ func processCalls() []call {
 		simulate("sched_yield", (*thread).schedYield).waiting(),
 		simulate("set_tid_address", (*thread).setTIDAddress),
 		simulate("prctl", (*thread).prctl).
-			except("Changing the dumpable flag, `PR_SET_TSC`, secure bits or capabilities has no effect. Seccomp, named memory and options that Linux 6.1 lacks are refused."),
+			except("Changing the dumpable flag, `PR_SET_TSC`, secure bits, capabilities or the seccomp filter has no effect. " +
+				"Strict seccomp, named memory and options that Linux 6.1 lacks are refused."),
 		simulate("getppid", (*thread).getppid).asIncidental(),
 		simulate("getpgrp getpgid getsid", (*thread).getGroup).asIncidental(),
 		simulate("setpgid", (*thread).setpgid).asIncidental(),

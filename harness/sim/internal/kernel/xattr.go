@@ -29,10 +29,10 @@ type attributeCall struct {
 func (m *Machine) HasAttributes() bool { return len(m.attributes) > 0 }
 
 // onAttributes returns a handler for a call whose first argument names a file.
-func onAttributes(handle func(*thread, attributeCall) int64) func(*thread) int64 {
+func onAttributes(u use, handle func(*thread, attributeCall) int64) func(*thread) int64 {
 	return func(t *thread) int64 {
 		c, errno := attributeCall{operand: t.operand()}, unix.Errno(0)
-		if c.id, c.kind, errno = t.inspect(c.operand, opens); errno != 0 {
+		if c.id, c.kind, errno = t.inspect(c.operand, u); errno != 0 {
 			return failure(errno)
 		}
 		return handle(t, c)

@@ -113,7 +113,7 @@ func (r *Root) Mounts() []string {
 		}
 	}
 	slices.Sort(all)
-	return all
+	return slices.Compact(all)
 }
 
 // Disks returns a real path on each of the machine's [Disks]. They may be on the same device.

@@ -1,6 +1,6 @@
-"""What a program finds out about its machine in /proc and /sys, and its limit on descriptors."""
-import os, re, resource, socket, uuid
-from common import attempt, group
+"""What a program finds out about its machine in /proc and /sys, and how it limits itself."""
+import ctypes, os, re, resource, socket, struct, uuid
+from common import attempt, c, group
 
 
 def rows(path):
@@ -41,3 +41,11 @@ def descriptors():
     yield attempt(lambda: [socket.socket() for _ in range(20)]), attempt(os.dup2, 0, 25)
     resource.setrlimit(resource.RLIMIT_NOFILE, (30, 30))
     yield os.dup2(0, 25), attempt(resource.setrlimit, resource.RLIMIT_NOFILE, (10, 20))
+
+
+@group
+def filters():  # Elasticsearch's steps
+    GET_SECCOMP, SET_SECCOMP, SET_NO_NEW_PRIVS, FILTER = 21, 22, 38, 2
+    allow = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0x7FFF0000))
+    yield c("prctl", SET_SECCOMP, FILTER, None, 0, 0), c("prctl", SET_NO_NEW_PRIVS, 1, 0, 0, 0)
+    yield c("prctl", SET_SECCOMP, FILTER, struct.pack("HP", 1, ctypes.addressof(allow)), 0, 0), c("prctl", GET_SECCOMP, 0, 0, 0, 0)
