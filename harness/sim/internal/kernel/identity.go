@@ -107,8 +107,8 @@ func (t *thread) prctl() int64 {
 	return pass
 }
 
-// setSeccomp accepts a filter, since Elasticsearch forms no cluster without one. It does not install
-// the filter, which would also apply to the calls that the simulation makes in the thread.
+// setSeccomp accepts a filter, since Elasticsearch forms no cluster without one. It does not
+// install the filter, which would also apply to the calls that the simulation makes in the thread.
 func (t *thread) setSeccomp() int64 {
 	switch {
 	case t.args[1] != unix.SECCOMP_MODE_FILTER:

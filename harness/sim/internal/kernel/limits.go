@@ -138,10 +138,22 @@ func (l *limits) String() string {
 	}
 	text := fmt.Sprintf(row, "Limit", "Soft Limit", "Hard Limit", "Units")
 	for i, r := range [len(l)]struct{ name, unit string }{
-		{"cpu time", "seconds"}, {"file size", "bytes"}, {"data size", "bytes"}, {"stack size", "bytes"},
-		{"core file size", "bytes"}, {"resident set", "bytes"}, {"processes", "processes"}, {"open files", "files"},
-		{"locked memory", "bytes"}, {"address space", "bytes"}, {"file locks", "locks"}, {"pending signals", "signals"},
-		{"msgqueue size", "bytes"}, {"nice priority", ""}, {"realtime priority", ""}, {"realtime timeout", "us"},
+		{"cpu time", "seconds"},
+		{"file size", "bytes"},
+		{"data size", "bytes"},
+		{"stack size", "bytes"},
+		{"core file size", "bytes"},
+		{"resident set", "bytes"},
+		{"processes", "processes"},
+		{"open files", "files"},
+		{"locked memory", "bytes"},
+		{"address space", "bytes"},
+		{"file locks", "locks"},
+		{"pending signals", "signals"},
+		{"msgqueue size", "bytes"},
+		{"nice priority", ""},
+		{"realtime priority", ""},
+		{"realtime timeout", "us"},
 	} {
 		text += fmt.Sprintf(row, "Max "+r.name, number(l[i].Cur), number(l[i].Max), r.unit)
 	}
