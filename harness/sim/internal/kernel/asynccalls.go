@@ -2,16 +2,41 @@
 
 package kernel
 
-import "golang.org/x/sys/unix"
-
-// asyncIO is the asynchronous I/O of a process.
-type asyncIO struct{}
+// asyncIO is the asynchronous I/O of a process. A child inherits none of it.
+type asyncIO struct {
+	workers  []*thread
+	contexts []*aioContext
+	spare    []uint64 // the addresses of memory for placeCopies
+}
 
 // endAsyncIO is called when a process exits or replaces its program.
-func (p *Process) endAsyncIO() { p.async = asyncIO{} }
+func (p *Process) endAsyncIO() {
+	for _, w := range p.async.workers {
+		w.retire()
+		p.machine.world.resumeSoon(w.task)
+	}
+	p.async = asyncIO{}
+}
 
+// asyncCalls is the part of the table that has Linux AIO and io_uring.
 func asyncCalls() []call {
 	return []call{
-		refuse("io_setup io_destroy io_submit io_cancel io_getevents io_pgetevents io_uring_setup io_uring_enter io_uring_register", unix.ENOSYS),
+		simulate("io_setup", (*thread).aioSetup).except("The ring must not be moved with `mremap`."),
+		simulate("io_submit", onContext((*thread).aioSubmit)).
+			except("`RWF_NOWAIT` never makes a request for a file fail. Requests that have not begun when their process exits are dropped. " +
+				"Reading a signalfd is refused."),
+		simulate("io_getevents io_pgetevents", onContext((*thread).aioGetEvents)),
+		simulate("io_cancel", onContext((*thread).aioCancel)),
+		simulate("io_destroy", onContext((*thread).aioDestroy)),
+		simulate("io_uring_setup", (*thread).ringSetup).
+			except("`SQPOLL`, `IOPOLL`, `R_DISABLED`, large entries and the program's own memory are refused. " +
+				"`SINGLE_ISSUER` is not enforced, and `DEFER_TASKRUN` defers nothing. A mapping does not keep a ring open."),
+		simulate("io_uring_enter", onRing((*thread).ringEnter)).
+			except("Provided buffers, direct descriptors, multishot requests other than polls, updates of polls and of linked timeouts, " +
+				"zero-copy, `MSG_RING`, `URING_CMD`, `OPENAT2`, `SPLICE`, `TEE`, extended attributes and reading a signalfd are refused. " +
+				"The other operations differ as their calls do. `FSYNC` syncs the whole file, and `RWF_NOWAIT` never makes a request for a file fail. " +
+				"A request ends with its process, and not with its thread."),
+		simulate("io_uring_register", onRing((*thread).ringRegister)).
+			except("All but files, buffers, eventfds and the probe is refused, and so are tags. A buffer is not pinned, so it must stay mapped."),
 	}
 }

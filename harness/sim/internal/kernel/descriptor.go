@@ -99,9 +99,14 @@ func (p *Process) forget(fd int) {
 }
 
 // file returns the file of the descriptor in an argument, or nil if the kernel serves it alone.
-func (t *thread) file(arg int) *file { return t.process.fds[t.int(arg)].file }
+func (t *thread) file(arg int) *file {
+	if o := t.operation; o != nil && o.file != nil && arg == 0 {
+		return o.file
+	}
+	return t.process.fds[t.int(arg)].file
+}
 
-func (t *thread) object(arg int) object { return t.process.fds[t.int(arg)].objectOrNil() }
+func (t *thread) object(arg int) object { return descriptor{file: t.file(arg)}.objectOrNil() }
 
 // isOpen reports whether the thread has a descriptor.
 func (t *thread) isOpen(fd int) bool {
@@ -168,6 +173,9 @@ func (t *thread) duplicate(flags uint64) int64 {
 func (t *thread) fcntl() int64 {
 	a := t.args
 	disk, onDisk := t.object(0).(*diskFile)
+	if plain, ok := t.object(0).(*plainFile); ok && t.int(1) == unix.F_SETFL {
+		plain.direct = a[2]&unix.O_DIRECT != 0
+	}
 	switch f, command := t.file(0), t.int(1); {
 	case command == unix.F_SETLKW:
 		return t.lock(a[0], unix.F_SETLK, a[2])

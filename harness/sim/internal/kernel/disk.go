@@ -304,7 +304,7 @@ func (t *thread) syncingDisk() lossyfs.Caller {
 
 func (t *thread) fsync() int64 {
 	f, ok := t.object(0).(*diskFile)
-	if !ok && !t.isOpen(t.int(0)) {
+	if t.file(0) == nil && !t.isOpen(t.int(0)) {
 		return failure(unix.EBADF)
 	}
 	if !ok {

@@ -38,7 +38,8 @@ func (t *thread) touchParent(dir int, addr uint64) {
 // A plainFile is open for writing, and is not on a lossy disk.
 type plainFile struct {
 	alwaysReady
-	id fileID
+	id     fileID
+	direct bool
 }
 
 // opening is a call that opens a file.
@@ -100,7 +101,7 @@ func (t *thread) open() int64 {
 	if name, ok := t.machine.readLink(t.Proc(fmt.Sprint("fd/", fd))); ok {
 		t.machine.written[name] = true
 	}
-	return t.attach(fd, &plainFile{id: id}, o.flags)
+	return t.attach(fd, &plainFile{id: id, direct: o.flags&unix.O_DIRECT != 0}, o.flags)
 }
 
 // keepAssertions renames a file of assertions that a process is about to create. The Antithesis

@@ -35,6 +35,9 @@ func (m mappedFiles) clone() mappedFiles {
 func (t *thread) mapShared() int64 {
 	t.process.shared = nil
 	t.pruneGuards()
+	if _, ok := t.object(4).(*ring); ok && t.args[3]&unix.MAP_ANONYMOUS == 0 {
+		return t.mapRing()
+	}
 	f, ok := t.object(4).(*diskFile)
 	if ok {
 		t.process.mapped.reported[f.id.inode] = f.Failures()

@@ -20,6 +20,7 @@ type thread struct {
 	machine *Machine
 	process *Process
 	task    *task
+	worker  *worker // nil for a real thread
 
 	runnable bool // it is not waiting
 	queued   bool // it is in the world's list of ready threads
@@ -49,6 +50,8 @@ type thread struct {
 	sum     uint32  // of the data that the call has moved
 	recent  [16]journal.Call
 	counted int // calls so far
+
+	operation *operation // that it serves in place of that call; may be nil
 
 	replaced    bool // another call has run in its place, so the kernel no longer executes it
 	keepsOffers bool // the call only logs, so it must not affect which later calls stop
@@ -241,7 +244,8 @@ func (t *thread) requeue() {
 	if t.machine.Harness {
 		list = &t.world.ready[0]
 	}
-	switch ready := t.runnable && !t.awaiting && !t.dead && !t.machine.paused && !t.machine.throttled && !t.process.stopped; {
+	stopped := t.worker == nil && (t.machine.paused || t.machine.throttled || t.process.stopped)
+	switch ready := t.runnable && !t.awaiting && !t.dead && !stopped; {
 	case ready && !t.queued:
 		*list, t.queued = append(*list, t), true
 	case !ready && t.queued:
@@ -277,21 +281,25 @@ func (t *thread) deadline(d time.Duration) time.Duration {
 }
 
 // await blocks until done returns true, which it calls whenever one of the queues is notified.
-// Otherwise it returns ETIMEDOUT at the deadline, and EINTR if the thread is dead or must take a
-// signal.
+// Otherwise it returns ETIMEDOUT at the deadline, and EINTR if the thread is dead, must take a
+// signal, or is a canceled worker.
 func (t *thread) await(deadline time.Duration, done func() bool, queues ...*queue) unix.Errno {
 	for first := true; ; first = false {
 		switch {
-		case t.dead:
+		case t.dead, t.worker != nil && t.worker.canceled:
 			return unix.EINTR
 		case done():
 			return 0
-		case t.interrupted():
+		case t.worker == nil && t.interrupted():
 			return unix.EINTR
 		case t.world.now >= deadline:
 			return unix.ETIMEDOUT
 		case first:
 			defer t.watch(deadline, queues)()
+		}
+		if t.worker != nil {
+			t.blockWorker()
+			continue
 		}
 		t.block()
 		t.wakeLate()

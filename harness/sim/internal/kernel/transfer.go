@@ -40,12 +40,20 @@ type header struct {
 	Name, NameLen, Spans, SpanCount, Control, ControlLen, Flags uint64
 }
 
+// maxSpans is UIO_MAXIOV.
+const maxSpans = 1024
+
 // transfer decodes the current call.
 func (t *thread) transfer() transfer {
-	const maxSpans = 1024
-	a := t.args
+	if t.operation != nil {
+		return t.operation.transfer
+	}
+	return t.decodeTransfer(t.nr, t.args)
+}
+
+func (t *thread) decodeTransfer(nr int, a [6]uint64) transfer {
 	x := transfer{spans: []tracee.Span{{Addr: a[1], Len: a[2]}}, offset: -1}
-	switch t.nr {
+	switch nr {
 	case unix.SYS_PREAD64, unix.SYS_PWRITE64:
 		x.offset = int64(a[3])
 	case unix.SYS_PREADV2, unix.SYS_PWRITEV2:
@@ -109,7 +117,7 @@ func (t *thread) retry(f *file, flags uint64, option int, try func() unix.Errno)
 		return errno
 	}
 	limit := time.Duration(-1)
-	if s, ok := f.object.(*socket); ok {
+	if s, ok := f.object.(*socket); ok && t.worker == nil {
 		limit = s.timeout(option)
 	}
 	f.refs++ // another thread may close it
@@ -223,6 +231,10 @@ func (t *thread) transmit() int64 {
 		return t.writeDisk(o)
 	case *plainFile:
 		t.touch(o.id)
+	case *realFile:
+		if o.plain != nil {
+			t.touch(o.plain.id)
+		}
 	}
 	return pass
 }
@@ -252,14 +264,23 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 			errno = o.write(m)
 		}
 		if errno == unix.EPIPE && x.flags&unix.MSG_NOSIGNAL == 0 {
-			t.raise(unix.SIGPIPE)
+			t.breakPipe()
 		}
 		if errno != 0 {
 			return t.outcome(n, errno)
 		}
 		n, m.files = n+room, nil
-		if x.advance(room); x.size == 0 {
+		if x.advance(room); x.size == 0 || t.worker != nil && x.flags&unix.MSG_WAITALL == 0 {
 			return int64(n)
 		}
+	}
+}
+
+// breakPipe sends SIGPIPE to the thread, or to the process of a worker.
+func (t *thread) breakPipe() {
+	if t.worker != nil {
+		t.process.Signal(unix.SIGPIPE)
+	} else {
+		t.raise(unix.SIGPIPE)
 	}
 }
