@@ -197,7 +197,7 @@ func (t *thread) aioOperation(b iocb) (operation, unix.Errno) {
 
 // retainEventFile is like retain, for a descriptor that must be an eventfd.
 func (t *thread) retainEventFile(fd int) (*file, unix.Errno) {
-	if _, ok := t.process.fds[fd].objectOrNil().(*eventFile); ok {
+	if is[*eventFile](t.process.fds[fd].objectOrNil()) {
 		return t.retain(fd), 0
 	}
 	if t.isOpen(fd) {

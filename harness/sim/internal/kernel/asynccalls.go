@@ -28,14 +28,14 @@ func asyncCalls() []call {
 		simulate("io_getevents io_pgetevents", onContext((*thread).aioGetEvents)),
 		simulate("io_cancel", onContext((*thread).aioCancel)),
 		simulate("io_destroy", onContext((*thread).aioDestroy)),
-		simulate("io_uring_setup", (*thread).ringSetup).
+		simulate("io_uring_setup", (*thread).ringSetup).opening().
 			except("`SQPOLL`, `IOPOLL`, `R_DISABLED`, large entries and the program's own memory are refused. " +
 				"`SINGLE_ISSUER` is not enforced, and `DEFER_TASKRUN` defers nothing. A mapping does not keep a ring open."),
 		simulate("io_uring_enter", onRing((*thread).ringEnter)).
 			except("Provided buffers, direct descriptors, multishot requests other than polls, updates of polls and of linked timeouts, " +
 				"zero-copy, `MSG_RING`, `URING_CMD`, `OPENAT2`, `SPLICE`, `TEE`, extended attributes and reading a signalfd are refused. " +
 				"The other operations differ as their calls do. `FSYNC` syncs the whole file, and `RWF_NOWAIT` never makes a request for a file fail. " +
-				"A request ends with its process, and not with its thread."),
+				"A request ends with its process, and not with its thread. inotify does not report writes to registered files."),
 		simulate("io_uring_register", onRing((*thread).ringRegister)).
 			except("All but files, buffers, eventfds and the probe is refused, and so are tags. A buffer is not pinned, so it must stay mapped."),
 	}

@@ -35,11 +35,19 @@ func (t *thread) touchParent(dir int, addr uint64) {
 	}
 }
 
-// A plainFile is open for writing, and is not on a lossy disk.
+// A plainFile is not on a lossy disk. It is open for writing, or an asynchronous request uses it.
 type plainFile struct {
 	alwaysReady
 	id     fileID
 	direct bool
+	shared bool // this process has fd for it; see retain
+	fd     int
+}
+
+func (f *plainFile) close() {
+	if f.shared {
+		unix.Close(f.fd)
+	}
 }
 
 // opening is a call that opens a file.

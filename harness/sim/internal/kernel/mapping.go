@@ -35,7 +35,7 @@ func (m mappedFiles) clone() mappedFiles {
 func (t *thread) mapShared() int64 {
 	t.process.shared = nil
 	t.pruneGuards()
-	if _, ok := t.object(4).(*ring); ok && t.args[3]&unix.MAP_ANONYMOUS == 0 {
+	if is[*ring](t.object(4)) && t.args[3]&unix.MAP_ANONYMOUS == 0 {
 		return t.mapRing()
 	}
 	f, ok := t.object(4).(*diskFile)

@@ -57,31 +57,24 @@ func (t *thread) placeCopies(o *operation) (addr int64) {
 	return addr
 }
 
-// A realFile is a file that the kernel serves alone, while a request or a ring keeps it open.
-type realFile struct {
-	alwaysReady
-	fd    int        // of this process
-	plain *plainFile // may be nil
-}
-
-func (f *realFile) close() { unix.Close(f.fd) }
-
 // retain returns the file of a descriptor, which the caller must release, or nil if it is not open.
 func (t *thread) retain(fd int) *file {
-	d := t.process.fds[fd]
-	plain, isPlain := d.objectOrNil().(*plainFile)
-	if d.file != nil && !isPlain {
-		d.refs++
-		return d.file
+	f := t.process.fds[fd].file
+	if f == nil {
+		f = &file{object: new(plainFile)}
 	}
-	own, err := t.share(fd)
-	if err == nil {
-		return &file{object: &realFile{fd: own, plain: plain}, refs: 1}
+	if plain, ok := f.object.(*plainFile); ok && !plain.shared {
+		own, err := t.share(fd)
+		if err != nil {
+			if err != unix.EBADF {
+				t.world.Fail(fmt.Errorf("keep a file of %s open: %w", t, err))
+			}
+			return nil
+		}
+		plain.fd, plain.shared = own, true
 	}
-	if err != unix.EBADF {
-		t.world.Fail(fmt.Errorf("keep a file of %s open: %w", t, err))
-	}
-	return nil
+	f.refs++
+	return f
 }
 
 // real returns this process's descriptor for a retained file, unless the file is only simulated.
@@ -89,19 +82,19 @@ func (f *file) real() (fd int, ok bool) {
 	switch o := f.object.(type) {
 	case *diskFile:
 		return o.fd, true
-	case *realFile:
+	case *plainFile:
 		return o.fd, true
 	}
 	return -1, false
 }
 
-// direct reports whether a retained file has O_DIRECT.
+// direct reports whether a file has O_DIRECT.
 func (f *file) direct() bool {
 	switch o := f.object.(type) {
 	case *diskFile:
 		return o.direct()
-	case *realFile:
-		return o.plain != nil && o.plain.direct
+	case *plainFile:
+		return o.direct
 	}
 	return false
 }
@@ -139,8 +132,7 @@ func (o *operation) writes() bool { return o.nr == unix.SYS_PWRITE64 || o.nr == 
 // aimAt gives an operation its file, or returns the error if that is of the wrong kind.
 func (t *thread) aimAt(o *operation, f *file) unix.Errno {
 	_, isReal := f.real()
-	_, isSocket := f.object.(*socket)
-	_, isSignals := f.object.(*signalFile)
+	isSocket := is[*socket](f.object)
 	switch o.file = f; o.nr {
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
 		return errnoUnless(isReal, unix.EINVAL)
@@ -150,7 +142,7 @@ func (t *thread) aimAt(o *operation, f *file) unix.Errno {
 	switch x := &o.transfer; {
 	case !o.reads() && !o.writes():
 		return errnoUnless(isSocket, unix.ENOTSOCK)
-	case isSignals:
+	case is[*signalFile](f.object):
 		t.refuse("asynchronous I/O on a signalfd", 0)
 		return unix.EINVAL
 	case !f.allows(o.writes()):
@@ -201,12 +193,12 @@ func (t *thread) carry(o *operation) int64 {
 	switch {
 	case t.dead || result == tracee.RestartIfAllowed:
 		return failure(unix.EINTR)
-	case result != pass:
-		return result
-	case o.file == nil:
+	case result == pass:
 		return t.execute()
+	case result == finished:
+		return int64(t.Regs.Rax)
 	}
-	return t.executeOnFile(o)
+	return result
 }
 
 func (o *operation) usesDisk() (ok bool) {
@@ -216,8 +208,8 @@ func (o *operation) usesDisk() (ok bool) {
 	return ok
 }
 
-// executeOnFile is like execute, for an operation on a real file. It makes the call in this
-// process, since the program may have no descriptor for the file.
+// executeOnFile executes an operation on a real file. It makes the call in this process, since the
+// program may have no descriptor for the file.
 func (t *thread) executeOnFile(o *operation) int64 {
 	fd, _ := o.file.real()
 	var n int

@@ -119,7 +119,7 @@ func (t *thread) updateFiles(r *ring, first int, addr uint64, n int) int64 {
 			continue
 		}
 		var f *file
-		if _, isRing := t.process.fds[int(fd)].objectOrNil().(*ring); fd >= 0 && !isRing {
+		if fd >= 0 && !is[*ring](t.process.fds[int(fd)].objectOrNil()) {
 			f = t.retain(int(fd))
 		}
 		switch r.setFile(first+i, f); {

@@ -3,6 +3,8 @@
 package kernel
 
 import (
+	"math"
+
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/uring"
@@ -29,7 +31,7 @@ func (c *chain) serve(q *ringRequest) int64 {
 	case uring.FilesUpdate:
 		return w.updateFiles(c.ring, int(uint32(q.Off)), q.Addr, int(q.Len))
 	case uring.Close:
-		if _, isRing := w.process.fds[int(q.FD)].objectOrNil().(*ring); isRing {
+		if is[*ring](w.process.fds[int(q.FD)].objectOrNil()) {
 			return failure(unix.EBADF)
 		}
 	}
@@ -46,6 +48,9 @@ func (c *chain) serveOnFile(q *ringRequest) int64 {
 	if q.Op == uring.PollAdd {
 		q.file = f
 		return c.awaitPoll(q)
+	}
+	if q.Flags&uring.FixedFile != 0 {
+		q.args[0] = math.MaxUint64 // it is not a descriptor
 	}
 	if errno := w.aimAt(&q.operation, &file{object: f.object, refs: 1}); errno != 0 { // it waits despite O_NONBLOCK
 		return failure(errno)

@@ -359,7 +359,12 @@ func failure(e unix.Errno) int64 { return -int64(e) }
 func (t *thread) int(i int) int { return int(int32(t.args[i])) }
 
 // execute lets the kernel execute the current call, which must not block, and returns its result.
-func (t *thread) execute() int64 { return t.Inject(t.nr, t.args[:]...) }
+func (t *thread) execute() int64 {
+	if o := t.operation; o != nil && o.file != nil {
+		return t.executeOnFile(o)
+	}
+	return t.Inject(t.nr, t.args[:]...)
+}
 
 // load reads a value from a thread's memory.
 func load[T any](t *thread, addr uint64) T { return tracee.Read[T](t.Thread, addr) }

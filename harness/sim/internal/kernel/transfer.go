@@ -231,10 +231,6 @@ func (t *thread) transmit() int64 {
 		return t.writeDisk(o)
 	case *plainFile:
 		t.touch(o.id)
-	case *realFile:
-		if o.plain != nil {
-			t.touch(o.plain.id)
-		}
 	}
 	return pass
 }
