@@ -135,10 +135,17 @@ func (t *thread) runToCall() bool {
 			}
 			continue
 		}
-		if traps++; traps%maxTraps == 0 && t.sleep(timerSlack) != 0 { // it may be waiting for the time stamp counter
+		if traps++; traps%maxTraps == 0 && t.sleep(counterPause(traps/maxTraps)) != 0 {
 			return false
 		}
 	}
+}
+
+// counterPause returns the nth pause of a thread that keeps trapping without a call. It may be
+// waiting for the time stamp counter, and each reading costs a stop, so later pauses are longer.
+func counterPause(n int) time.Duration {
+	const patience, maxDoublings = 10, 5
+	return timerSlack << min(max(n-patience, 0), maxDoublings)
 }
 
 // serve handles the call at which the thread has stopped.
