@@ -168,7 +168,17 @@ func (s *descriptors) restoreKept() {
 	for _, d := range s.own {
 		if d.reopens == nil {
 			d.replace(d.held)
+			d.rewindOwn()
 		}
+	}
+}
+
+// rewindOwn restores the position of a file that the tracer may keep open for a program, after
+// that has closed it. It leaves the run's output files alone.
+func (d descriptor) rewindOwn() {
+	var st unix.Stat_t
+	if unix.Fstat(d.number, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFREG && (st.Nlink == 0 || d.flags&unix.O_ACCMODE == unix.O_RDONLY) {
+		_, _ = unix.Seek(d.number, d.position, io.SeekStart) // it fails only with O_PATH
 	}
 }
 
