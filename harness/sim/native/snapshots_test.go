@@ -96,6 +96,12 @@ func TestDetoursLeaveNoTrace(t *testing.T) {
 	detours(t, j, []time.Duration{500 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond})
 }
 
+func TestDetoursWithRequestsInFlight(t *testing.T) {
+	t.Parallel()
+	j := scenario(t, "updates", python, "-SB", must(filepath.Abs("testdata/inflight.py")), programData)
+	detours(t, j, []time.Duration{50 * time.Millisecond, 105 * time.Millisecond})
+}
+
 func TestDetoursInTheMiddleOfAnyCall(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"processes", "unix", "files", "sockets"} {
