@@ -51,7 +51,7 @@ var ringCalls = map[uring.Op]int{
 	uring.Send: unix.SYS_SENDTO, uring.Sendmsg: unix.SYS_SENDMSG, uring.Recv: unix.SYS_RECVFROM, uring.Recvmsg: unix.SYS_RECVMSG,
 	uring.Accept: unix.SYS_ACCEPT4, uring.Connect: unix.SYS_CONNECT, uring.Shutdown: unix.SYS_SHUTDOWN,
 
-	uring.Openat: unix.SYS_OPENAT, uring.Statx: unix.SYS_STATX, uring.Mkdirat: unix.SYS_MKDIRAT, uring.Unlinkat: unix.SYS_UNLINKAT,
+	uring.Openat: unix.SYS_OPENAT, uring.Statx: unix.SYS_NEWFSTATAT, uring.Mkdirat: unix.SYS_MKDIRAT, uring.Unlinkat: unix.SYS_UNLINKAT,
 	uring.Renameat: unix.SYS_RENAMEAT2, uring.Linkat: unix.SYS_LINKAT, uring.Symlinkat: unix.SYS_SYMLINKAT,
 	uring.Socket: unix.SYS_SOCKET, uring.Close: unix.SYS_CLOSE, uring.EpollCtl: unix.SYS_EPOLL_CTL, uring.Madvise: unix.SYS_MADVISE,
 }
@@ -61,8 +61,8 @@ func supportsOp(op uring.Op) bool {
 	case uring.Nop, uring.PollAdd, uring.PollRemove, uring.Timeout, uring.TimeoutRemove, uring.LinkTimeout, uring.AsyncCancel, uring.FilesUpdate:
 		return true
 	}
-	nr, ok := ringCalls[op]
-	return ok && calls[nr].support > refused
+	_, ok := ringCalls[op]
+	return ok
 }
 
 // usesFile reports whether the request keeps the file of its descriptor open while it runs.
@@ -151,8 +151,10 @@ func (q *ringRequest) arguments() [6]uint64 {
 		return [6]uint64{fd, length}
 	case uring.Socket:
 		return [6]uint64{fd, q.Off, length}
-	case uring.Openat, uring.Statx, uring.Unlinkat:
-		return [6]uint64{fd, q.Addr, flags, length, q.Off}
+	case uring.Openat, uring.Unlinkat:
+		return [6]uint64{fd, q.Addr, flags, length}
+	case uring.Statx:
+		return [6]uint64{fd, q.Addr, q.Off, flags &^ (unix.AT_STATX_FORCE_SYNC | unix.AT_STATX_DONT_SYNC)}
 	case uring.Renameat, uring.Linkat:
 		return [6]uint64{fd, q.Addr, length, q.Off, flags}
 	case uring.Symlinkat:

@@ -30,12 +30,31 @@ func (c *chain) serve(q *ringRequest) int64 {
 		return c.cancelOthers(q)
 	case uring.FilesUpdate:
 		return w.updateFiles(c.ring, int(uint32(q.Off)), q.Addr, int(q.Len))
+	case uring.Statx:
+		result := w.carry(&q.operation)
+		if result == 0 {
+			store(w, q.Off, statxOf(load[unix.Stat_t](w, q.Off)))
+		}
+		return result
 	case uring.Close:
 		if is[*ring](w.process.fds[int(q.FD)].objectOrNil()) {
 			return failure(unix.EBADF)
 		}
 	}
 	return w.carry(&q.operation)
+}
+
+// statxOf returns the basic fields of statx(2).
+func statxOf(st unix.Stat_t) unix.Statx_t {
+	stamp := func(ts unix.Timespec) unix.StatxTimestamp {
+		return unix.StatxTimestamp{Sec: ts.Sec, Nsec: uint32(ts.Nsec)}
+	}
+	return unix.Statx_t{
+		Mask: unix.STATX_BASIC_STATS, Mode: uint16(st.Mode), Nlink: uint32(st.Nlink), Uid: st.Uid, Gid: st.Gid, Ino: st.Ino,
+		Size: uint64(st.Size), Blocks: uint64(st.Blocks), Blksize: uint32(st.Blksize),
+		Atime: stamp(st.Atim), Ctime: stamp(st.Ctim), Mtime: stamp(st.Mtim),
+		Dev_major: unix.Major(st.Dev), Dev_minor: unix.Minor(st.Dev), Rdev_major: unix.Major(st.Rdev), Rdev_minor: unix.Minor(st.Rdev),
+	}
 }
 
 func (c *chain) serveOnFile(q *ringRequest) int64 {

@@ -66,6 +66,9 @@ def names():
     yield r.add(4, Op.RENAMEAT, CWD, text(b"dir/new"), CWD, text(b"dir/file")).results(4), attempt(os.fstat, fd)
     yield r.run(Op.LINKAT, CWD, text(b"dir/file"), CWD, text(b"dir/hard")), r.run(Op.SYMLINKAT, CWD, text(b"hard"), off=text(b"dir/soft"))
     yield r.run(Op.UNLINKAT, CWD, text(b"dir/file")), sorted(os.listdir("dir")), open("dir/soft").read()
+    status, st = Memory(), os.stat("dir/hard")
+    yield r.run(Op.STATX, CWD, text(b"dir/soft"), 0x7FF, status.at), struct.unpack_from("H", status, 28)[0] == st.st_mode
+    yield struct.unpack_from("QQ", status, 32) == (st.st_ino, 3), r.run(Op.STATX, CWD, text(b"missing"), 0x7FF, status.at)
     yield r.run(Op.OPENAT, CWD, text(b"missing")), r.run(Op.UNLINKAT, CWD, text(b"dir"), op_flags=0x200), r.run(Op.CLOSE, 99), r.run(Op.CLOSE, r.fd)
 
 
