@@ -80,7 +80,7 @@ func (t *thread) aioSetup() int64 {
 	const magic, fewest = 0xa10a10a1, 4
 	asked := uint32(t.args[0])
 	switch {
-	case t.args[1] == 0:
+	case t.Gather(make([]byte, 8), tracee.Span{Addr: t.args[1], Len: 8}) < 8:
 		return failure(unix.EFAULT)
 	case asked == 0 || asked > 8*maxAIOEvents || load[uint64](t, t.args[1]) != 0:
 		return failure(unix.EINVAL)

@@ -48,6 +48,7 @@ func (t *thread) ringSetup() int64 {
 	case p.Flags&^known != 0:
 		return t.refuse(fmt.Sprintf("io_uring_setup with the flags %#x", p.Flags&^known), unix.EINVAL)
 	case p.Reserved != [3]uint32{} || !p.Resolve(uint32(t.args[0])),
+		p.Flags&uring.SetupAttachWQ != 0 && !is[*ring](t.process.fds[int(p.WorkQueue)].objectOrNil()),
 		p.Flags&(uring.SetupDeferTaskRun|uring.SetupSingleIssuer) == uring.SetupDeferTaskRun:
 		return failure(unix.EINVAL)
 	}

@@ -46,7 +46,7 @@ func (c *chain) add(q *ringRequest) {
 	c.drains = c.drains || q.Flags&uring.Drain != 0
 	if last := len(c.requests) - 1; q.Op == uring.LinkTimeout && q.invalid == 0 {
 		if last >= 0 && c.requests[last].Op != uring.LinkTimeout {
-			c.requests[last].limit = q
+			c.requests[last].limit, q.reported = q, q.Flags&uring.SkipSuccess != 0 // it cannot fail
 		} else {
 			q.invalid = unix.EINVAL
 		}
@@ -97,14 +97,17 @@ func (c *chain) step(q *ringRequest) (ok bool) {
 	if ok = !q.failsWith(result); !ok || q.Flags&uring.SkipSuccess == 0 {
 		c.report(q, result)
 	}
-	if q.reported = true; q.limit != nil && !q.limit.reported {
+	if q.reported = true; q.limit != nil {
 		c.report(q.limit, failure(unix.ECANCELED))
 	}
 	return ok
 }
 
-// report posts the last result of a request.
+// report posts the last result of a request, unless it has had that.
 func (c *chain) report(q *ringRequest, result int64) {
+	if q.reported {
+		return
+	}
 	if q.reported = true; q.Op == uring.Timeout && result != failure(unix.ECANCELED) {
 		c.ring.expired++
 	} else {

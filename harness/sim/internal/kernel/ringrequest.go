@@ -110,17 +110,17 @@ func (t *thread) prepareRequest(r *ring, q *ringRequest) (errno unix.Errno) {
 		t.refuse(what, 0)
 		return unix.EINVAL
 	}
-	q.nr = -1
 	nr, isCall := ringCalls[q.Op]
+	q.nr = nr
 	switch {
-	case q.Flags >= uring.SkipSuccess<<1 || q.Personality != 0:
+	case q.Flags >= uring.SkipSuccess<<1 || q.Personality != 0 || !q.allowsPriority():
 		return unix.EINVAL
 	case q.Op == uring.Timeout || q.Op == uring.LinkTimeout || q.Op == uring.TimeoutRemove:
 		return t.prepareTimeout(q)
 	case !isCall:
 		return 0
 	}
-	if q.nr, q.args = nr, q.arguments(); q.reads() || q.writes() {
+	if q.args = q.arguments(); q.reads() || q.writes() {
 		return t.prepareReadOrWrite(r, q)
 	}
 	if q.Flags&uring.FixedFile != 0 && !q.usesFile() {
@@ -131,6 +131,12 @@ func (t *thread) prepareRequest(r *ring, q *ringRequest) (errno unix.Errno) {
 		q.nr = unix.SYS_FDATASYNC
 	}
 	return errnoUnless(q.Op != uring.Fsync || q.OpFlags <= uring.FsyncData, unix.EINVAL)
+}
+
+// allowsPriority reports whether the request's priority is valid. It has no effect.
+func (q *ringRequest) allowsPriority() bool {
+	const classShift, lastClass = 13, 3
+	return q.Priority == 0 || q.sendsOrReceives() || (q.reads() || q.writes()) && q.Priority>>classShift <= lastClass
 }
 
 // arguments returns the arguments of the request's call.
