@@ -27,14 +27,15 @@ import (
 	"rift/harness/need"
 )
 
-var runSuites = flag.Bool("suites", false, "run Go's and CPython's own tests on Linux and in the simulation")
+var runSuites = flag.Bool("suites", false, "run other projects' tests on Linux and in the simulation")
 
 // suites are tests that other people wrote for the calls that stores use.
 var suites = strings.Fields(`
 	go/net go/os go/os/exec go/os/signal go/sync go/syscall go/time
 	python/test_socket python/test_select python/test_selectors python/test_poll python/test_epoll
 	python/test_os python/test_fileio python/test_fcntl python/test_mmap
-	python/test_threading python/test_subprocess python/test_asyncio`)
+	python/test_threading python/test_subprocess python/test_asyncio
+	fio/libaio fio/io_uring stress-ng/verify c/libaio c/liburing`)
 
 // suiteJob is the input of testdata/suites/driver.py.
 type suiteJob struct {
@@ -53,16 +54,23 @@ func TestSuites(t *testing.T) {
 	t.Cleanup(func() { os.RemoveAll(root) })
 	shell(t, root, `chmod 755 . && cp "$0" .`, must(filepath.Abs("testdata/suites/driver.py")))
 	goRoot, unpackPython := shell(t, root, "go env GOROOT"), sync.OnceFunc(func() { shell(t, root, pythonSuite, python) })
+	unpackTools := sync.OnceFunc(func() { shell(t, root, toolSuites) })
 	var mu sync.Mutex
 	var onLinux, passed int
 	t.Cleanup(func() { fmt.Printf("%d of the %d tests that pass on Linux pass in the simulation\n", passed, onLinux) })
 	for _, suite := range suites {
 		t.Run(suite, func(t *testing.T) {
 			t.Parallel()
-			if pkg, isGo := strings.CutPrefix(suite, "go/"); isGo {
-				shell(t, root, `CGO_ENABLED=0 go test -c -trimpath -vet=off -o "$1.test" "$0"`, pkg, strings.ReplaceAll(pkg, "/", "-"))
-			} else {
+			switch kind, name, _ := strings.Cut(suite, "/"); kind {
+			case "go":
+				shell(t, root, `CGO_ENABLED=0 go test -c -trimpath -vet=off -o "$1.test" "$0"`, name, strings.ReplaceAll(name, "/", "-"))
+			case "python":
 				unpackPython()
+			case "c":
+				need.Program(t, "cc")
+				shell(t, root, sourceSuite, name)
+			default:
+				unpackTools()
 			}
 			j := suiteJob{Suite: suite, Root: root, GoRoot: goRoot}
 			if j.Tests = j.passOnLinux(t); len(j.Tests) == 0 {
@@ -88,6 +96,36 @@ cp -rL /usr/lib/python$version/test python/
 cp -r package/usr/lib/python$version/test python/
 find package -name '*.so' -exec cp {} python/ ';'
 $0 -m compileall -q python/test/support python/test/test_asyncio`
+
+// toolSuites unpacks fio and stress-ng, with the libraries that this machine lacks.
+const toolSuites = `set -e
+mkdir -p tools/packages && cd tools/packages
+missing=$(apt-get -s --no-install-recommends install fio stress-ng | awk '/^Inst/ { print $2 }')
+apt-get -qq -o APT::Sandbox::User=root download fio stress-ng $missing
+for package in *.deb; do dpkg-deb -x $package ..; done`
+
+// sourceSuite builds the tests in Debian's source of the library in $0. It leaves out those that
+// were written to crash a kernel.
+const sourceSuite = `set -e
+mkdir -p $0/lists/partial $0/tests && cd $0
+site=$(apt-get indextargets --format '$(REPO_URI) $(CODENAME)' 'Created-By: Packages' 'Origin: Debian' 'Label: Debian' | head -1)
+echo "deb-src $site main" >sources.list
+apt="apt-get -qq -o APT::Sandbox::User=root -o Dir::Etc::sourcelist=$PWD/sources.list -o Dir::Etc::sourceparts=-
+	-o Dir::State::lists=$PWD/lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache="
+$apt update && $apt source --download-only $0
+tar -x --strip-components=1 -f $0_*.orig.tar.gz
+[ ! -x configure ] || ./configure
+make -C src
+if [ $0 = libaio ]; then
+	for test in harness/cases/*.t; do
+		cc -w -Isrc -DTEST_NAME="\"${test#harness/}\"" -o tests/$(basename $test .t) harness/main.c src/libaio.a -lpthread
+	done
+else
+	cc -w -c -D_GNU_SOURCE -Isrc/include test/helpers.c
+	for test in $(grep -l 'main(' test/*.c | xargs grep -L -i syzkaller | grep -v -E '/[0-9a-f]{12}\.c|_cve'); do
+		cc -w -D_GNU_SOURCE -Isrc/include -include config-host.h -o tests/$(basename $test .c) $test helpers.o src/liburing.a -lpthread
+	done
+fi`
 
 func shell(t *testing.T, dir, script string, args ...string) string {
 	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", script}, args...)...)

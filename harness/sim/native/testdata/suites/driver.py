@@ -1,14 +1,14 @@
-"""Runs the tests of one of Go's or CPython's suites, each in a process of its own.
+"""Runs the tests of another project's suite, each in a process of its own.
 
     driver.py JOB.json
 
-The job has a Suite such as "go/net" or "python/test_os", the directory of the suites (Root), one for temporary files
+The job has a Suite such as "go/net" or "fio/libaio", the directory of the suites (Root), one for temporary files
 (Temp), and the Tests to run, or null for all. Before and after each test, the driver prints a line of JSON."""
-import contextlib, ctypes, fcntl, importlib, json, os, signal, socket, struct, subprocess, sys, unittest
+import contextlib, ctypes, fcntl, glob, importlib, json, os, signal, socket, struct, subprocess, sys, unittest
 from typing import Callable, Iterator
 
 TIMEOUT = 30  # seconds for each test
-SKIPPED = 77  # the exit code of a Python test
+SKIPPED = 77  # the exit code of a test, except in Go
 KEPT = 3000  # bytes of a test's output, at each end
 
 job = json.load(open(sys.argv[1]))
@@ -49,6 +49,48 @@ def python_tests() -> Tests:
     return {test.id().removeprefix(f"test.{suite}."): lambda test=test: run(test) for test in leaves(found)}
 
 
+def tool(*command: str) -> Callable[[], None]:
+    tools = job["Root"] + "/tools"
+    libraries = glob.glob(f"{tools}/**/x86_64-linux-gnu", recursive=True) + glob.glob(f"{tools}/usr/lib/x86_64-linux-gnu/*/")
+    return lambda: os.execve(f"{tools}/usr/bin/{command[0]}", command, os.environ | {"LD_LIBRARY_PATH": ":".join(sorted(libraries))})
+
+
+def fio_tests() -> Tests:
+    """Each job writes blocks with checksums, and fails unless it reads them back."""
+    jobs = {
+        "sequential": "rw=write direct=1", "random": "direct=1", "buffered": "", "mixed": "rw=randrw direct=1 verify_backlog=64",
+        "sizes": "bsrange=4k-128k direct=1", "unaligned": "bsrange=1k-9k bs_unaligned", "fsync": "fsync=8 direct=1",
+        "fdatasync": "fdatasync=8", "dsync": "sync=dsync direct=1", "files": "nrfiles=8 direct=1", "processes": "numjobs=3 direct=1",
+        "threads": "numjobs=3 thread verify_async=2", "batches": "iodepth_batch=8 iodepth_batch_complete_min=4 direct=1",
+        "polled": "iodepth_batch_complete_min=0 direct=1",
+    } | {
+        "libaio": {"userspace_reap": "userspace_reap iodepth_batch_complete_min=0 direct=1 size=32k"},  # it spins, which is slow
+        "io_uring": {name: name + "=1 direct=1" for name in ("fixedbufs", "registerfiles", "nonvectored", "force_async", "sqthread_poll")},
+    }[suite]
+    common = f"name=job ioengine={suite} rw=randwrite size=2m iodepth=16 verify=crc32c verify_fatal=1 "
+    return {name: tool("fio", *("--" + option for option in (common + options).split())) for name, options in jobs.items()}
+
+
+def stress_tests() -> Tests:
+    rounds = dict.fromkeys("aio aiol io-uring inotify timer timerfd hrtimers splice tee vm-splice".split(), 200) | {"xattr": 1}
+    return {name: tool("stress-ng", f"--{name}=1", f"--{name}-ops={n}", "--verify", "--timeout=20") for name, n in rounds.items()}
+
+
+def c_tests() -> Tests:
+    def run(program: str) -> None:
+        if suite == "libaio":  # its tests expect these files
+            os.mkdir("testdir")
+            for name, mode in ("rofile", 0o400), ("wofile", 0o200), ("rwfile", 0o600):
+                os.write(os.open("testdir/" + name, os.O_CREAT | os.O_WRONLY, mode), b"test\n")
+        os.execv(program, [program])
+
+    # These make millions of calls, run for a long time on Linux too, or use up its AIO contexts.
+    slow = """6 11 14 18 20 23 file-verify io_uring_register multicqes_drain poll-cancel-ton poll-many poll-mshot-update
+              read-before-exit submit-reuse""".split()
+    directory = f"{job['Root']}/{suite}/tests/"
+    return {name: lambda name=name: run(directory + name) for name in sorted(os.listdir(directory)) if name not in slow}
+
+
 def outcome(number: int, name: str, test: Callable[[], None]) -> tuple[str, str]:
     """Runs a test in a new directory, and returns its result and its output."""
     os.mkdir(directory := f"{job['Temp']}/{number}")
@@ -57,7 +99,7 @@ def outcome(number: int, name: str, test: Callable[[], None]) -> tuple[str, str]
         os.setsid(), os.dup2(output, 1), os.dup2(output, 2), os.close(output)
         signal.signal(signal.SIGALRM, signal.SIG_DFL)
         os.environ["TMPDIR"] = os.environ["HOME"] = directory
-        if language == "python":
+        if language != "go":
             os.chdir(directory)
         test()
     signal.signal(signal.SIGALRM, lambda *_: os.killpg(child, signal.SIGKILL))
@@ -77,7 +119,7 @@ def outcome(number: int, name: str, test: Callable[[], None]) -> tuple[str, str]
 
 leave_setup()
 os.chdir(job["Temp"])
-tests = go_tests() if language == "go" else python_tests()
+tests = {"go": go_tests, "python": python_tests, "fio": fio_tests, "stress-ng": stress_tests, "c": c_tests}[language]()
 for number, name in enumerate(job["Tests"] or tests):
     print(json.dumps({"Test": name}), flush=True)
     result, text = outcome(number, name, tests[name]) if name in tests else ("skipped", "the suite does not define it here")
