@@ -20,6 +20,7 @@ type thread struct {
 	machine *Machine
 	process *Process
 	task    *task
+	worker  *worker // nil for a real thread
 
 	runnable bool // it is not waiting
 	queued   bool // it is in the world's list of ready threads
@@ -49,6 +50,8 @@ type thread struct {
 	sum     uint32  // of the data that the call has moved
 	recent  [16]journal.Call
 	counted int // calls so far
+
+	operation *operation // that it serves in place of that call; may be nil
 
 	replaced    bool // another call has run in its place, so the kernel no longer executes it
 	keepsOffers bool // the call only logs, so it must not affect which later calls stop
@@ -132,10 +135,17 @@ func (t *thread) runToCall() bool {
 			}
 			continue
 		}
-		if traps++; traps%maxTraps == 0 && t.sleep(timerSlack) != 0 { // it may be waiting for the time stamp counter
+		if traps++; traps%maxTraps == 0 && t.sleep(counterPause(traps/maxTraps)) != 0 {
 			return false
 		}
 	}
+}
+
+// counterPause returns the nth pause of a thread that keeps trapping without a call. It may be
+// waiting for the time stamp counter, and each reading costs a stop, so later pauses are longer.
+func counterPause(n int) time.Duration {
+	const patience, maxDoublings = 10, 5
+	return timerSlack << min(max(n-patience, 0), maxDoublings)
 }
 
 // serve handles the call at which the thread has stopped.
@@ -241,7 +251,8 @@ func (t *thread) requeue() {
 	if t.machine.Harness {
 		list = &t.world.ready[0]
 	}
-	switch ready := t.runnable && !t.awaiting && !t.dead && !t.machine.paused && !t.machine.throttled && !t.process.stopped; {
+	stopped := t.worker == nil && (t.machine.paused || t.machine.throttled || t.process.stopped)
+	switch ready := t.runnable && !t.awaiting && !t.dead && !stopped; {
 	case ready && !t.queued:
 		*list, t.queued = append(*list, t), true
 	case !ready && t.queued:
@@ -277,21 +288,25 @@ func (t *thread) deadline(d time.Duration) time.Duration {
 }
 
 // await blocks until done returns true, which it calls whenever one of the queues is notified.
-// Otherwise it returns ETIMEDOUT at the deadline, and EINTR if the thread is dead or must take a
-// signal.
+// Otherwise it returns ETIMEDOUT at the deadline, and EINTR if the thread is dead, must take a
+// signal, or is a canceled worker.
 func (t *thread) await(deadline time.Duration, done func() bool, queues ...*queue) unix.Errno {
 	for first := true; ; first = false {
 		switch {
-		case t.dead:
+		case t.dead, t.worker != nil && t.worker.canceled:
 			return unix.EINTR
 		case done():
 			return 0
-		case t.interrupted():
+		case t.worker == nil && t.interrupted():
 			return unix.EINTR
 		case t.world.now >= deadline:
 			return unix.ETIMEDOUT
 		case first:
 			defer t.watch(deadline, queues)()
+		}
+		if t.worker != nil {
+			t.blockWorker()
+			continue
 		}
 		t.block()
 		t.wakeLate()
@@ -351,7 +366,12 @@ func failure(e unix.Errno) int64 { return -int64(e) }
 func (t *thread) int(i int) int { return int(int32(t.args[i])) }
 
 // execute lets the kernel execute the current call, which must not block, and returns its result.
-func (t *thread) execute() int64 { return t.Inject(t.nr, t.args[:]...) }
+func (t *thread) execute() int64 {
+	if o := t.operation; o != nil && o.file != nil {
+		return t.executeOnFile(o)
+	}
+	return t.Inject(t.nr, t.args[:]...)
+}
 
 // load reads a value from a thread's memory.
 func load[T any](t *thread, addr uint64) T { return tracee.Read[T](t.Thread, addr) }
