@@ -35,7 +35,7 @@ func asyncCalls() []call {
 			except("Provided buffers, direct descriptors, multishot requests other than polls, updates of polls and of linked timeouts, " +
 				"zero-copy, `MSG_RING`, `URING_CMD`, `OPENAT2`, `SPLICE`, `TEE`, extended attributes and reading a signalfd are refused. " +
 				"The other operations differ as their calls do. `STATX` has only the fields of `stat`, `FSYNC` syncs the whole file, and `RWF_NOWAIT` never makes a request for a file fail. " +
-				"The seed orders the writes to a file, also without `O_DIRECT`. A request ends with its process, and not with its thread. inotify does not report writes to registered files."),
+				"A request ends with its process, and not with its thread. inotify does not report writes to registered files."),
 		simulate("io_uring_register", onRing((*thread).ringRegister)).
 			except("All but files, buffers, eventfds and the probe is refused, and so are tags. A buffer is not pinned, so it must stay mapped. " +
 				"A ring and a socket that keep each other open are never closed."),

@@ -88,6 +88,17 @@ func (f *file) real() (fd int, ok bool) {
 	return -1, false
 }
 
+// id returns the ID of a real file that is open for writing.
+func (f *file) id() (id fileID) {
+	switch o := f.object.(type) {
+	case *diskFile:
+		return o.id
+	case *plainFile:
+		return o.id
+	}
+	return id
+}
+
 // direct reports whether a file has O_DIRECT.
 func (f *file) direct() bool {
 	switch o := f.object.(type) {

@@ -21,9 +21,10 @@ type ring struct {
 	submitsAll bool // it continues after an invalid request
 	closed     bool
 
-	chains    []*chain // those that have not ended, in the order of their submission
-	completed uint64   // results so far, except those of timeouts
-	expired   uint64   // timeouts so far
+	chains    []*chain       // those that have not ended, in the order of their submission
+	buffered  []*ringRequest // see writeInOrder
+	completed uint64         // results so far, except those of timeouts
+	expired   uint64         // timeouts so far
 
 	// What the program has registered:
 	files   []*file // nil for an empty slot

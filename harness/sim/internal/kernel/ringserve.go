@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"math"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -74,7 +75,28 @@ func (c *chain) serveOnFile(q *ringRequest) int64 {
 	if errno := w.aimAt(&q.operation, &file{object: f.object, refs: 1}); errno != 0 { // it waits despite O_NONBLOCK
 		return failure(errno)
 	}
+	if _, isReal := f.real(); isReal && q.writes() && !f.direct() {
+		return c.writeInOrder(q)
+	}
 	return w.carry(&q.operation)
+}
+
+// writeInOrder serves a write without O_DIRECT. As on ext4, it waits for the ring's earlier ones to
+// the same file.
+func (c *chain) writeInOrder(q *ringRequest) int64 {
+	r, id := c.ring, q.file.id()
+	r.buffered = append(r.buffered, q)
+	defer func() {
+		r.buffered = remove(r.buffered, q)
+		r.notify(0)
+	}()
+	isFirst := func() bool {
+		return r.buffered[slices.IndexFunc(r.buffered, func(o *ringRequest) bool { return o.file.id() == id })] == q
+	}
+	if errno := c.worker.await(never, isFirst, &r.queue); errno != 0 {
+		return failure(errno)
+	}
+	return c.worker.carry(&q.operation)
 }
 
 // awaitPoll serves a poll. A multishot one ends if its file never changes, or the ring overflows.
