@@ -99,21 +99,12 @@ func (p *Process) limitFiles() {
 func (c call) opening() call {
 	handle := c.handle
 	c.handle = func(t *thread) int64 {
-		limit := t.process.limits[unix.RLIMIT_NOFILE].Cur
-		if limit <= ownFiles() {
-			return handle(t)
+		result, limit := handle(t), t.process.limits[unix.RLIMIT_NOFILE].Cur
+		if result == pass && (t.nr == unix.SYS_OPENAT || t.nr == unix.SYS_OPEN || t.nr == unix.SYS_DUP || t.duplicatesAbove()) {
+			result = t.execute() // whatever Rift's limit, since the run must not depend on it
 		}
-		result := handle(t)
-		passed := result == pass && (t.nr == unix.SYS_OPENAT || t.nr == unix.SYS_OPEN || t.nr == unix.SYS_DUP || t.duplicatesAbove())
-		if passed {
-			result = t.execute()
-		}
-		if wanted := t.wantedDescriptor(); result == failure(unix.EMFILE) || ownFiles() <= wanted && wanted < limit {
+		if wanted := t.wantedDescriptor(); ownFiles() < limit && result == failure(unix.EMFILE) || ownFiles() <= wanted && wanted < limit {
 			t.world.Fail(fmt.Errorf("%s needs more than %d descriptors, which is Rift's own limit; raise that with `ulimit -Hn`", t, ownFiles()))
-		}
-		if passed { // the journal must not depend on Rift's limit
-			t.Return(result)
-			return finished
 		}
 		return result
 	}
@@ -147,10 +138,22 @@ func (l *limits) String() string {
 	}
 	text := fmt.Sprintf(row, "Limit", "Soft Limit", "Hard Limit", "Units")
 	for i, r := range [len(l)]struct{ name, unit string }{
-		{"cpu time", "seconds"}, {"file size", "bytes"}, {"data size", "bytes"}, {"stack size", "bytes"},
-		{"core file size", "bytes"}, {"resident set", "bytes"}, {"processes", "processes"}, {"open files", "files"},
-		{"locked memory", "bytes"}, {"address space", "bytes"}, {"file locks", "locks"}, {"pending signals", "signals"},
-		{"msgqueue size", "bytes"}, {"nice priority", ""}, {"realtime priority", ""}, {"realtime timeout", "us"},
+		{"cpu time", "seconds"},
+		{"file size", "bytes"},
+		{"data size", "bytes"},
+		{"stack size", "bytes"},
+		{"core file size", "bytes"},
+		{"resident set", "bytes"},
+		{"processes", "processes"},
+		{"open files", "files"},
+		{"locked memory", "bytes"},
+		{"address space", "bytes"},
+		{"file locks", "locks"},
+		{"pending signals", "signals"},
+		{"msgqueue size", "bytes"},
+		{"nice priority", ""},
+		{"realtime priority", ""},
+		{"realtime timeout", "us"},
 	} {
 		text += fmt.Sprintf(row, "Max "+r.name, number(l[i].Cur), number(l[i].Max), r.unit)
 	}
