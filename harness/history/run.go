@@ -42,6 +42,7 @@ const (
 	CallsFile       = "calls.gz"
 	MessagesFile    = "messages.jsonl"
 	HoldsFile       = "holds.jsonl"
+	StacksFile      = "stacks.jsonl"
 	ChecksFile      = "checks.jsonl"
 	RequestsFile    = "requests.json"
 	SimulationFile  = "simulation.json"
@@ -124,6 +125,7 @@ type Run struct {
 	Simulation   Simulation     // zero unless the engine was Native
 	Messages     []Message      // empty unless such a run has a violation
 	Holds        []Hold         // empty unless such a run has held threads
+	Stacks       []StackDump    // of crashes and hangs in a simulation
 	Executions   []Execution    // empty unless the test has an Exec
 	Observations []Observation  // of the system file's checks
 	Requests     []RequestCount // empty unless faults have waited for requests
@@ -151,7 +153,7 @@ func Load(dir string) (*Run, error) {
 	r.Clocks = readNewer[ClockSample](r, ClocksFile)
 	r.Metrics = readNewer[MetricSample](r, MetricsFile)
 	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
-	r.Exits = readNewer[NodeExit](r, ExitsFile)
+	r.Exits, r.Stacks = readNewer[NodeExit](r, ExitsFile), readNewer[StackDump](r, StacksFile)
 	r.Simulation, r.Messages = LoadSimulation(dir), readNewer[Message](r, MessagesFile)
 	r.Holds, r.Observations = readNewer[Hold](r, HoldsFile), readNewer[Observation](r, ChecksFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))

@@ -63,7 +63,7 @@ type Test struct {
 	Holds []string `json:"holds,omitempty"`
 	// the program, image or version that the upgrade fault switches to
 	Upgrade string `json:"upgrade,omitempty"`
-	// the older program or image with which the nodes start; the upgrade fault switches to their own
+	// the older program or image that the nodes start with; an upgrade switches to their own
 	UpgradeFrom string `json:"upgrade_from,omitempty"`
 	// the local programs among those versions and the plan's, by the names that they have there
 	Versions map[string]Program `json:"versions,omitempty"`

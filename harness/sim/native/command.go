@@ -54,17 +54,15 @@ func (s *supervisor) runCommand() error {
 	var ended bool
 	var failed error
 	s.world.Go(func() { failed, ended = c.runAll(s.world.Context()), true })
-	err := s.world.Run(func() bool {
-		s.outcome.Stopped = s.Stop != nil && s.world.Now() >= s.Stop.At
-		return ended || s.outcome.Stopped || !s.interrupted.IsZero()
-	})
+	s.tidy = c.root.RemovePlaceholders
+	err := s.world.Run(func() bool { return ended || s.stopIfDue() || !s.interrupted.IsZero() })
 	if err != nil && c.running != nil { // the other tests of a suite may still be simulated
 		c.running.End, c.running.Stopped = s.world.Now(), "the simulation could not continue: "+err.Error()
 		c.executions = append(c.executions, *c.running)
 	} else if err != nil {
 		failed = err
 	} else if s.outcome.Stopped {
-		failed = errors.Join(c.root.RemovePlaceholders(), s.dump())
+		failed = s.stopErr
 	}
 	return errors.Join(failed, c.save(ended && failed == nil))
 }
@@ -73,7 +71,7 @@ func (c *commandRun) createMachine(s *supervisor) (err error) {
 	if err := os.MkdirAll(filepath.Join(runDir, history.NodesDir), 0o755); err != nil {
 		return err
 	}
-	if c.node, err = s.addNode(strings.TrimSuffix(history.CommandLog, ".log")); err != nil {
+	if c.node, err = s.addNode(CommandNode); err != nil {
 		return err
 	}
 	spec := s.rootSpec(c.Node.Name, c.dir())

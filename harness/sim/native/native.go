@@ -22,6 +22,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/internal/fault"
+	"rift/internal/debugger"
 	"rift/nemesis"
 )
 
@@ -33,6 +34,9 @@ const (
 
 // TestsFile is where a command may write a JUnit report, which its run then keeps.
 const TestsFile = "/rift/tests.xml"
+
+// CommandNode is the name of the machine on which a command runs.
+const CommandNode = "command"
 
 // CheckPause is the time before each start of a command's check, during which nothing runs.
 const CheckPause = 100 * time.Millisecond
@@ -79,6 +83,9 @@ type Job struct {
 	Secret   bool // messages may have secrets, so their bytes are not recorded
 	// Stop, if not nil, ends the run early, and saves the state of the nodes.
 	Stop *Stop
+	// Debug, if not nil, is the process that a debugger follows. OnPause returns its orders.
+	Debug   *debugger.Target
+	OnPause func(debugger.Pause) debugger.Order `json:"-"`
 }
 
 // An Update is a part of the harness's input that it gets during the run. Until then, the run does
@@ -121,6 +128,12 @@ func lastOfEach(env []string) []string {
 type Stop struct {
 	At  time.Duration // of the run's time
 	Dir string
+	// AtFailure means that the run stops just before a process of the Node crashes or exits with an
+	// error, if one does so at that time or a moment later.
+	AtFailure bool
+	Node      string
+	// ForDebugger means that only the program of the Node is saved, as a Core without a file.
+	ForDebugger bool
 }
 
 // Outcome describes a run that has ended.
@@ -139,6 +152,8 @@ type Outcome struct {
 	Restored   bool              // it has begun at a snapshot
 	Files      Files             // of this machine, as far as the run has used them
 	Stopped    bool              // as Job.Stop has asked
+	StoppedAt  time.Duration     // of the run's time
+	Debuggee   *debugger.Target  // of a stop for a debugger; nil if its node is down
 	Cores      []Core            // of a run that was stopped
 }
 

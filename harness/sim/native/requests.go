@@ -125,7 +125,7 @@ var (
 	startNode    = onNode("start", func(ctx context.Context, n *node, _ none) (none, error) { return none{}, n.startWithJobs(ctx) })
 	wipeNode     = onNode("wipe", func(_ context.Context, n *node, _ none) (none, error) { return none{}, n.wipe() })
 	nodeRuns     = onNode("runs", func(_ context.Context, n *node, _ none) (bool, error) { return n.process != nil, nil })
-	describeHang = onNode("hang", func(_ context.Context, n *node, _ none) (string, error) { return n.machine.Hang(), nil })
+	describeHang = onNode("hang", func(_ context.Context, n *node, _ none) (string, error) { return n.noteHang(), nil })
 	killNode     = onNode("kill", func(_ context.Context, n *node, _ none) ([]host.Exit, error) {
 		n.machine.Kill()
 		return n.takeExits(), nil

@@ -19,6 +19,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
+	"rift/internal/debugger"
 	"rift/internal/host/userns"
 )
 
@@ -36,19 +37,20 @@ type attempt struct {
 
 // A report is a line of the supervisor's output. The last one has an outcome.
 type report struct {
-	Stuck         *kernel.Loop  `json:",omitempty"` // another attempt may get further
-	NeedsCopy     bool          `json:",omitempty"` // so may one with CopyImages
-	NeedsPatience bool          `json:",omitempty"` // or one with Patient
-	Time          time.Duration `json:",omitempty"` // that has been simulated
-	Saved         *place        `json:",omitempty"` // it waits for an order
-	Dropped       bool          `json:",omitempty"` // its last snapshot
-	Unsaved       bool          `json:",omitempty"` // the error is that of a snapshot
-	Outcome       *Outcome      `json:",omitempty"`
-	Error         string        `json:",omitempty"`
-	Failed        bool          `json:",omitempty"` // the simulation itself has stopped
-	Unavailable   bool          `json:",omitempty"` // the error is this machine's
-	Errno         syscall.Errno `json:",omitempty"` // that has caused the error
-	Interrupted   bool          `json:",omitempty"`
+	Stuck         *kernel.Loop    `json:",omitempty"` // another attempt may get further
+	NeedsCopy     bool            `json:",omitempty"` // so may one with CopyImages
+	NeedsPatience bool            `json:",omitempty"` // or one with Patient
+	Time          time.Duration   `json:",omitempty"` // that has been simulated
+	Saved         *place          `json:",omitempty"` // it waits for an order
+	Paused        *debugger.Pause `json:",omitempty"` // it waits for an order of its debugger
+	Dropped       bool            `json:",omitempty"` // its last snapshot
+	Unsaved       bool            `json:",omitempty"` // the error is that of a snapshot
+	Outcome       *Outcome        `json:",omitempty"`
+	Error         string          `json:",omitempty"`
+	Failed        bool            `json:",omitempty"` // the simulation itself has stopped
+	Unavailable   bool            `json:",omitempty"` // the error is this machine's
+	Errno         syscall.Errno   `json:",omitempty"` // that has caused the error
+	Interrupted   bool            `json:",omitempty"`
 }
 
 // Run runs a job. It calls progress, unless that is nil, a few times a second with the virtual
@@ -89,7 +91,9 @@ func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings
 		return report{}, err
 	}
 	last := p.await(ctx, func(r report) {
-		if progress != nil {
+		if r.Paused != nil {
+			p.send(a.OnPause(*r.Paused))
+		} else if progress != nil {
 			progress(r.Time)
 		}
 	})

@@ -35,6 +35,7 @@ func (s *supervisor) saveRun() (err error) {
 		holds[i].Time -= s.origin
 	}
 	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.MessagesFile), s.messages), saveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
+	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.StacksFile), s.stacks))
 	if _, missing := os.Stat(runDir); missing == nil {
 		err = errors.Join(err, copyTree(runDir, s.Dir))
 	}
@@ -100,31 +101,6 @@ func copyFile(from, to string, mode fs.FileMode) (err error) {
 		return err
 	})
 	return cmp.Or(err, out.Truncate(size))
-}
-
-// dump saves each node's data, its core files and the last calls of its threads.
-func (s *supervisor) dump() error {
-	for _, n := range s.nodes {
-		if err := s.dumpNode(n, filepath.Join(s.Stop.Dir, n.Name)); err != nil {
-			return fmt.Errorf("save the state of %s: %w", n.Name, err)
-		}
-	}
-	return nil
-}
-
-func (s *supervisor) dumpNode(n *node, dir string) error {
-	if err := copyTree(n.backing(), filepath.Join(dir, "data")); err != nil {
-		return err
-	}
-	cores, err := n.machine.Dump(dir, s.origin)
-	for _, c := range cores {
-		core := Core{Node: n.Name, File: filepath.Join(dir, c.File), Program: filepath.Join(s.Stop.Dir, filepath.Base(c.Program)), Root: n.image.Dir}
-		if !slices.ContainsFunc(s.outcome.Cores, func(other Core) bool { return other.Program == core.Program }) {
-			err = errors.Join(err, copyFile(n.root.Path+c.Program, core.Program, 0o755))
-		}
-		s.outcome.Cores = append(s.outcome.Cores, core)
-	}
-	return err
 }
 
 // observe records a message between two nodes, or a node and a client, if it is in the job's span.

@@ -57,6 +57,7 @@ const (
 type supervisor struct {
 	attempt
 	progress
+	examined
 	orders  *json.Decoder
 	world   *kernel.World
 	files   *hostfiles.Source
@@ -139,7 +140,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
 		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
-		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery),
+		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure,
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
 		},
@@ -149,6 +150,9 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	}
 	if s.world = w; s.Messages != [2]time.Duration{} {
 		w.Observe = s.observe
+	}
+	if s.Debug != nil {
+		w.Debug(*s.Debug, s.askDebugger)
 	}
 	return nil
 }
@@ -164,8 +168,7 @@ func (s *supervisor) run() error {
 	exited := false
 	s.harness.OnExit = func() { exited = true }
 	err := s.runWorld(func() bool {
-		s.outcome.Stopped = s.Stop != nil && s.world.Now()-s.origin >= s.Stop.At
-		return exited || s.outcome.Stopped || s.outcome.KnownState
+		return exited || s.stopIfDue() || s.outcome.KnownState
 	})
 	switch {
 	case errors.As(err, new(unsavedError)):
@@ -175,7 +178,7 @@ func (s *supervisor) run() error {
 	case s.outcome.KnownState:
 		return nil
 	case s.outcome.Stopped:
-		return s.dump()
+		return s.stopErr
 	case s.failed != nil:
 		return fmt.Errorf("%w%s", s.failed, s.describeLacks())
 	case s.harness.Status != 0:

@@ -70,6 +70,8 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 			calls = append(calls, f.String())
 		}
 		sentences = append(sentences, fmt.Sprintf("%s failed in %s.", cmp.Or(a.Node, "A node"), strings.Join(calls, ", called from ")))
+	} else if crash := crashSentence(run, a); crash != "" {
+		sentences = append(sentences, crash)
 	}
 	return sentences
 }

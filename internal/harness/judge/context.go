@@ -9,6 +9,7 @@ import (
 	"rift/checker"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/harness/finding"
 )
 
 // leadTime is how long before a violation's first operation a fault may have caused it.
@@ -21,6 +22,7 @@ const maxFaults = 4
 // addContext adds the concurrent faults and leaders to each anomaly.
 func addContext(run *history.Run, results []checker.Result) {
 	for _, a := range anomaliesOf(results) {
+		a.Steps = append(a.Steps, finding.StackSteps(run, *a)...)
 		if from, to, ok := span(run.History, a.Ops); ok {
 			hits := run.RequestFaults(a.Ops)
 			if a.Meanwhile = nil; len(hits) == 0 {

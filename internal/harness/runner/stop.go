@@ -16,47 +16,54 @@ import (
 	"rift/internal/harness/runspec"
 )
 
-// Stop repeats a run of unmodified programs up to a time of the run, and saves the state of its
-// nodes in the run directory.
-func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, at time.Duration) error {
-	if at > run.Length() {
-		return usage.Errorf("invalid --stop-at %s: the run ended after %s", at, run.Length().Round(time.Millisecond))
+// runUntil repeats a run of unmodified programs up to a stop. If a debugger cannot use this
+// machine's libraries, it saves those of the run in the stop's directory, and returns their root.
+func (r Runner) runUntil(ctx context.Context, s runspec.Spec, run *history.Run, stop native.Stop) (out native.Outcome, libraries string, err error) {
+	if stop.At > run.Length() {
+		return out, "", usage.Errorf("invalid --stop-at %s: the run ended after %s", stop.At, run.Length().Round(time.Millisecond))
 	}
 	dir, err := ScratchDir()
 	if err != nil {
-		return err
+		return out, "", err
 	}
 	defer os.RemoveAll(dir)
-	state, err := filepath.Abs(filepath.Join(run.Dir, fmt.Sprintf("stopped-%.6fs", at.Seconds())))
-	if err == nil {
-		err = os.RemoveAll(state)
-	}
-	if err == nil {
-		err = r.ProvideImages(ctx, s.System)
-	}
-	if err != nil {
-		return err
+	if err := r.ProvideImages(ctx, s.System); err != nil {
+		return out, "", err
 	}
 	s.Test.Cluster = history.Simulated
-	out, err := r.simulateNative(ctx, s, dir, func(j *native.Job) { j.Stop = &native.Stop{At: at, Dir: state} })
-	if err != nil {
-		return err
+	if out, err = r.simulateNative(ctx, s, dir, func(j *native.Job) { j.Stop = &stop }); err != nil {
+		return out, "", err
 	}
 	if !out.Stopped {
-		return fmt.Errorf("the replay ended before %s, so it differs from the run; `%s` shows where", at, shell.Rift("replay", run.Dir))
+		return out, "", fmt.Errorf("the replay ended before %s, so it differs from the run; `%s` shows where", stop.At, shell.Rift("replay", run.Dir))
 	}
 	if difference, err := native.DifferenceSoFar(run.Dir, dir); err == nil && difference != "" {
 		fmt.Fprintf(r.Err, "rift: the replay differs from the run, so this is not the run's state: %s\n", difference)
 	}
-	libraries := ""
-	if !runspec.MadeHere(run) || len(runspec.EditedFiles(run)) > 0 { // this machine may have others
-		libraries = filepath.Join(state, ".root")
+	if !runspec.MadeHere(run) || len(runspec.EditedFiles(run)) > 0 {
+		libraries = filepath.Join(stop.Dir, ".root")
 		if err := out.Files.Export(libraries); err != nil {
-			return fmt.Errorf("save the libraries for the debugger: %w", err)
+			return out, "", fmt.Errorf("save the libraries for the debugger: %w", err)
 		}
 	}
+	return out, libraries, nil
+}
+
+// Stop repeats a run of unmodified programs up to a stop, and saves the state of its nodes in the
+// run directory.
+func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, stop native.Stop) (err error) {
+	if stop.Dir, err = filepath.Abs(filepath.Join(run.Dir, fmt.Sprintf("stopped-%.6fs", stop.At.Seconds()))); err == nil {
+		err = os.RemoveAll(stop.Dir)
+	}
+	if err != nil {
+		return err
+	}
+	out, libraries, err := r.runUntil(ctx, s, run, stop)
+	if err != nil {
+		return err
+	}
 	fmt.Fprintf(r.Out, "stopped at %.6f s; the directory of each node in %s has its files (data), "+
-		"the last system calls of its threads (threads.txt), and its core files\n", at.Seconds(), state)
+		"the last system calls of its threads (threads.txt), and its core files\n", out.StoppedAt.Seconds(), stop.Dir)
 	for i, c := range out.Cores {
 		if i > 0 && out.Cores[i-1].Node == c.Node {
 			continue // the first process of each node shows how

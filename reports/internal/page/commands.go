@@ -82,6 +82,7 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 		case t.Exec != nil && t.Exec.Check == "": // a test does not say when it went wrong
 		case t.Engine == history.Native:
 			add("stop it", "Examine", "stops a replay at the violation, and saves the nodes' files and core files", "replay", "--stop-at", "violation")
+			add("debug it", "Debug", "opens gdb at the violation, from where it can also go backwards", "replay", "--debug")
 		case !simulated && t.Cluster != history.Kubernetes && !slices.Contains(notSimulated, t.Workload):
 			add("simulate it", "Simulate", "injects the same faults in the deterministic simulation", "sim", "--from")
 		}

@@ -24,6 +24,8 @@ import (
 // replayFlags are the flags of rift replay.
 type replayFlags struct {
 	repeatFlags
+	debug      string
+	gdbArgs    []string
 	times      int
 	timesGiven bool
 	system     string
@@ -66,7 +68,7 @@ Exit codes:
   2  inconclusive: it was not reproduced, which may be chance, or the new build
      was not put to the same test
   3  a replay could not be run, or a simulated replay diverged`,
-		Example: "  rift replay store/latest\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --branches 8",
+		Example: "  rift replay store/latest\n  rift replay store/latest --bin ./fixed\n  rift replay store/latest --times 10 --as ran\n  rift replay store/latest --stop-at violation\n  rift replay store/latest --debug\n  rift replay store/latest --branches 8",
 		Args: func(c *cobra.Command, args []string) error {
 			if before, _ := command.SplitAtDash(c); len(before) > 0 {
 				args = before
@@ -74,7 +76,9 @@ Exit codes:
 			return command.OneRun(c, args)
 		},
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if o.timesGiven = c.Flags().Changed("times"); c.ArgsLenAtDash() != 0 {
+			if o.timesGiven = c.Flags().Changed("times"); o.debug != "" {
+				o.gdbArgs = args[1:]
+			} else if c.ArgsLenAtDash() != 0 {
 				if o.command, err = command.TakeCommand(c, o.store); err != nil {
 					return err
 				}
@@ -88,6 +92,8 @@ Exit codes:
 	f.StringVar(&o.system, "system", "", "system file to test a fix with, instead of the copy that the run has saved")
 	f.StringVar(&o.as, "as", replay.AsPlanned, "how to inject the faults: plan (as planned) or ran (on the nodes and at the times recorded)")
 	f.StringVar(&o.stopAt, "stop-at", "", "stop a simulated replay at a time, such as 12.5s, or at the violation, and save each node's files and core files")
+	f.StringVar(&o.debug, "debug", "", "open gdb on a `NODE` of a simulated replay, at the violation or at --stop-at; arguments after -- are for gdb")
+	f.Lookup("debug").NoOptDefVal = replay.FailingNode
 	f.IntVar(&o.branches, "branches", 0, "find when the violation of a simulated run became likely, with this many other seeds at each of up to 12 times")
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)
@@ -102,11 +108,14 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if o.branches < 0 || o.branches > maxBranches {
 		return usage.Errorf("invalid --branches %d: must be 1 to %d", o.branches, maxBranches)
 	}
+	if o.debug != "" {
+		o.stopAt = cmp.Or(o.stopAt, replay.AtViolation)
+	}
 	if o.branches > 0 && (o.stopAt != "" || o.times > 1) {
-		return usage.Errorf("--branches cannot be used together with --stop-at or --times")
+		return usage.Errorf("--branches cannot be used together with --stop-at, --debug or --times")
 	}
 	if o.system != "" && (o.stopAt != "" || o.branches > 0) {
-		return usage.Errorf("--system cannot be used together with --stop-at or --branches")
+		return usage.Errorf("--system cannot be used together with --stop-at, --debug or --branches")
 	}
 	if err := usage.OneOf("--as", o.as, []string{replay.AsPlanned, replay.AsRan}); err != nil {
 		return err
@@ -125,6 +134,8 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	defer pool.Close()
 	r := replay.Replay{Pool: pool, Times: o.times, As: o.as}
 	switch {
+	case o.debug != "":
+		return replay.Debug(ctx, a.Runner(run.Test.Cluster, o.store), run, spec, replay.Debugging{When: o.stopAt, Node: o.debug, Args: o.gdbArgs})
 	case o.stopAt != "":
 		return replay.Stop(ctx, a.Runner(run.Test.Cluster, o.store), run, spec, o.stopAt)
 	case o.branches > 0:

@@ -50,7 +50,7 @@ var flagSections = []section{
 	{"Load", "workload workloads concurrency rate clump op-timeout ops run-time"},
 	{"Faults", "nemesis plan swarm crash-states keep-quorum pace disk durable-after liveness"},
 	{"Guarantees", "consistency-model model-arg"},
-	{"Simulation", "engine schedule holds from stop-at branches"},
+	{"Simulation", "engine schedule holds from stop-at debug branches"},
 	{"Many runs", "runs seed seeds trials jobs part keep-going give-up"},
 	{"Other machines", "cluster hosts namespace context image trust"},
 	{"Results", "name store keep keep-all disk-budget"},

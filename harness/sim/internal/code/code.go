@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"os"
 	"sort"
+
+	"github.com/go-delve/delve/pkg/dwarf/frame"
 )
 
 // A Function is a function of a file.
@@ -39,9 +41,10 @@ type table struct {
 // A File is an executable or a library.
 type File struct {
 	table
-	file  *os.File
-	text  [][]byte  // of each segment
-	lines lineTable // nil until it is needed
+	file   *os.File
+	text   [][]byte                      // of each segment
+	lines  lineTable                     // nil until it is needed
+	unwind frame.FrameDescriptionEntries // likewise
 }
 
 // maxCode limits the size of a file's code.

@@ -260,7 +260,7 @@ func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait fun
 	x := t.process.text
 	for ; ; sig = 0 {
 		t.updateBreakpoints()
-		stop = t.Run(sig)
+		stop = t.runTurn(sig)
 		if stop.Event != tracee.Signaled || stop.Status.StopSignal() != unix.SIGTRAP || len(x.images)+len(x.loops) == 0 ||
 			t.SignalInfo().Code != fromKernel {
 			return stop, nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,13 +21,17 @@ type Core struct {
 }
 
 // Dump writes a core file of each of the machine's processes into a directory, and the last calls
-// of their threads into the file threads.txt. Times are given since origin. No thread may be
-// running.
+// of their threads into the file threads.txt. Times are given since origin. The thread that has run
+// last comes first, so that a debugger opens at a crash. No thread may be running.
 func (m *Machine) Dump(dir string, origin time.Duration) (cores []Core, err error) {
 	var text strings.Builder
-	for _, p := range m.processes {
+	var latest *Process
+	if m.latest != nil {
+		latest = m.latest.process
+	}
+	for _, p := range beginningWith(m.processes, latest) {
 		var threads []*tracee.Thread
-		for _, t := range p.threads {
+		for _, t := range beginningWith(p.threads, m.latest) {
 			threads = append(threads, t.Thread)
 			t.describeCalls(&text, origin)
 		}
@@ -37,13 +42,18 @@ func (m *Machine) Dump(dir string, origin time.Duration) (cores []Core, err erro
 	return cores, errors.Join(err, os.WriteFile(filepath.Join(dir, "threads.txt"), []byte(text.String()), 0o644))
 }
 
+// beginningWith returns a copy of a list in which a value comes first, if it has that.
+func beginningWith[T comparable](list []T, first T) []T {
+	at := max(0, slices.Index(list, first))
+	return slices.Concat(list[at:], list[:at])
+}
+
 func (t *thread) describeCalls(text *strings.Builder, origin time.Duration) {
-	name, _ := os.ReadFile(t.Proc("comm")) // only a hint
 	state := "ready to run"
 	if !t.runnable || t.awaiting {
 		state = "waiting in " + callName(t.nr)
 	}
-	fmt.Fprintf(text, "thread %d (%s) of process %d: %s\n", t.ID, strings.TrimSpace(string(name)), t.process.id, state)
+	fmt.Fprintf(text, "thread %d (%s) of process %d: %s\n", t.ID, t.name(), t.process.id, state)
 	for i := max(0, t.counted-len(t.recent)); i < t.counted; i++ {
 		c := t.recent[i%len(t.recent)]
 		fmt.Fprintf(text, "  %12.6f s  %s\n", (c.Time - origin).Seconds(), c)

@@ -17,6 +17,7 @@ import (
 	"rift/harness/sim/internal/code"
 	"rift/harness/sim/internal/rootfs"
 	"rift/harness/sim/internal/snapshot"
+	"rift/internal/debugger"
 	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -45,6 +46,9 @@ type Machine struct {
 
 	clockSet queue        // is notified when a fault changes its clocks
 	ipc      snapshot.IPC // its Namespace is 0 until its first Start
+
+	latest   *thread           // the one of its program that has run last
+	position debugger.Position // of that thread's process
 
 	modules       []*module
 	functionTraps []*FunctionTrap

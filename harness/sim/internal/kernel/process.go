@@ -46,6 +46,8 @@ type Process struct {
 	interval time.Duration // of the alarm
 	undoes   bool          // it has used SEM_UNDO
 	started  time.Duration // in the world's time
+
+	turns, oldTurns uint64 // see debugger.Position: all so far, and those of its earlier programs
 }
 
 // inherited is what a child gets from its parent.
@@ -132,6 +134,7 @@ func (p *Process) requeue() {
 // prepare prepares a program that is about to execute its first instruction.
 func (t *thread) prepare(filter []unix.SockFilter) {
 	p := t.process
+	p.oldTurns = p.turns
 	p.endAsyncIO()
 	p.timers.deleteAll()
 	p.savedUID, p.savedGID, p.keepsCapabilities = p.uid, p.gid, false

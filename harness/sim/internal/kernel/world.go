@@ -61,6 +61,8 @@ type Config struct {
 	Serve func(ctx context.Context, request []byte) (response []byte)
 	// Resolve returns the address for a host name, in response to a DNS query.
 	Resolve func(name string) (netip.Addr, bool)
+	// OnFailure, if not nil, is told of each failure. It must not affect the world.
+	OnFailure func(Failure)
 	// Tick, if not nil, is called a few times in each real second. It must not affect the world,
 	// except to end the run.
 	Tick func()
@@ -98,6 +100,7 @@ type World struct {
 	failure    error
 	snapshots  snapshot.Stack
 	paused     pause
+	debugging  *debugging // may be nil
 
 	stuck         *Loop
 	needsPatience bool
@@ -178,6 +181,7 @@ func (w *World) Run(done func() bool) (err error) {
 	defer tracee.Catch(&err)
 	for w.failure == nil && !done() {
 		w.watchdog.look(w)
+		w.debugging.look()
 		if w.runDue() {
 			continue
 		}

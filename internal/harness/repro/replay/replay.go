@@ -18,12 +18,10 @@ import (
 	"rift/internal/base/build"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
-	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/trial"
 	"rift/nemesis"
@@ -145,31 +143,6 @@ func (r Replay) repeat(ctx context.Context, run *history.Run, t trial.Trial, wan
 		r.Pool.Showf("replay %d of %d; %d reproduced", done+1, r.Times, all.Hits)
 	}
 	return nil, nil
-}
-
-// AtViolation is the value of --stop-at that stands for the moment just before the first violation.
-const AtViolation = "violation"
-
-// Stop repeats a run of unmodified programs up to a time or [AtViolation], and saves the state of
-// its nodes.
-func Stop(ctx context.Context, r runner.Runner, run *history.Run, s runspec.Spec, when string) error {
-	if run.Test.Engine != history.Native {
-		return usage.Errorf("--stop-at needs a run of `rift sim` with a system file or with --engine native; for this one, try `%s`",
-			shell.Rift("sim", "--engine", history.Native, "--from", run.Dir))
-	}
-	at, err := time.ParseDuration(when)
-	if check, ok := run.LastCheck(); when == AtViolation && ok { // the files are as the check has found them
-		at = check.Start - native.CheckPause/2
-	} else if when == AtViolation {
-		var found bool
-		if at, _, found = runner.FirstViolation(run, judge.Run(ctx, run, s.Workload)); !found {
-			return usage.Errorf("--stop-at %s: the run has no violation that names an operation; give a time instead, such as 12.5s", when)
-		}
-	} else if err != nil || at <= 0 {
-		return usage.Errorf("invalid --stop-at %q: must be %s, or a time of the run such as 12.5s", when, AtViolation)
-	}
-	noteOtherBuild(r.Err, run)
-	return r.Stop(ctx, s, run, at)
 }
 
 // noteOtherBuild prints a note if another build of rift recorded the run.

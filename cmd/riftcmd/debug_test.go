@@ -1,0 +1,85 @@
+package riftcmd
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+// overflowProject returns a project with a failed run of testdata/overflow.c, and its output.
+func overflowProject(t *testing.T, args string) (project, string) {
+	t.Helper()
+	need.Machine(t, native.Able(t.Context()))
+	p := project{t: t, dir: t.TempDir(), run: "store/latest"}
+	cc := exec.CommandContext(t.Context(), need.Program(t, "cc"), "-g", "-pthread", "-o", filepath.Join(p.dir, "kv"), "testdata/overflow.c")
+	if out, err := cc.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	p.write("kv.yaml", "program: ./kv\nrun: "+args+"\nport: 8080\nnodes: 1\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n")
+	return p, p.expect(exitInvalid, "", strings.Fields("sim kv.yaml --time 1s --rate 40 --seed 1 --holds none")...)
+}
+
+// inOrder checks that some patterns match a text one after another.
+func inOrder(t *testing.T, text string, patterns ...string) {
+	t.Helper()
+	rest := text
+	for _, pattern := range patterns {
+		at := regexp.MustCompile(pattern).FindStringIndex(rest)
+		if at == nil {
+			t.Fatalf("%q is missing, or out of order, in\n%s", pattern, text)
+		}
+		rest = rest[at[1]:]
+	}
+}
+
+// gdb runs some commands in the debugger of a replay, and returns all output.
+func (p project) gdb(flags string, commands ...string) string {
+	p.t.Helper()
+	need.Program(p.t, "gdb")
+	args := append(strings.Fields("replay "+p.run+" --debug "+flags), "--", "-nx", "-batch")
+	for _, c := range commands {
+		args = append(args, "-ex", c)
+	}
+	return p.expect(exitValid, "the replay was byte-identical to the run", args...)
+}
+
+func TestACrashHasAStackAndACore(t *testing.T) {
+	p, out := overflowProject(t, "[]")
+	inOrder(t, out, `n1 got SIGSEGV in report \(overflow.c:18\), called from main \(overflow.c:41\)\.`)
+	printed := regexp.MustCompile(`(?m)^ +(gdb .*)$`).FindStringSubmatch(p.expect(exitValid, "gdb", "replay", p.run, "--stop-at", "violation"))
+	need.Program(t, "gdb")
+	core, err := exec.CommandContext(t.Context(), "sh", "-c", printed[1]+" -nx -batch -ex backtrace").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, core)
+	}
+	inOrder(t, string(core), `#0 .*report .*overflow.c:18`)
+}
+
+func TestAHangHasTheStacksOfAllThreads(t *testing.T) {
+	p, _ := overflowProject(t, "[deadlock]")
+	out := p.expect(exitValid, "", "report", p.run)
+	inOrder(t, out, `deadlocked`, `called from main \(overflow.c:40\)`, `called from tidy \(overflow.c:23\)`)
+	p.expect(exitValid, "gdb", "replay", p.run, "--stop-at", "violation")
+}
+
+func TestTheDebuggerGoesBackToAWrite(t *testing.T) {
+	p, _ := overflowProject(t, "[]")
+	out := p.gdb("", "info threads", "print state.sum", "watch state.sum", "reverse-continue", "print request", "set var total = 7",
+		"delete", "up", "break report", "continue", "print request", "continue", "continue")
+	inOrder(t, out, `report \(\) at .*overflow.c:18`, `\n +2 +Thread`, `\(long \*\) 0x4`,
+		`Old value = \(long \*\) 0x4`, `remember \(request=4\) at .*overflow.c:15`, `Cannot access memory`,
+		`Breakpoint 2, report`, `SIGSEGV`, `No more reverse-execution history|end of recorded`)
+}
+
+func TestTheDebuggerStepsFromAnyTime(t *testing.T) {
+	need.Full(t)
+	p, _ := overflowProject(t, "[]")
+	out := p.gdb("--stop-at 3ms", "watch state.sum", "continue", "delete", "finish", "next", "next", "next", "next", "next", "next", "step",
+		"break tidy", "reverse-continue", "delete", "reverse-continue")
+	inOrder(t, out, `New value = \(long \*\) 0x4`, `main \(`, `accept\(`, `close\(connection\)`, `remember \(request=5\)`, `Breakpoint 2, tidy`, `No more reverse-execution history|beginning of recorded`)
+}
