@@ -206,8 +206,6 @@ func (t *thread) carry(o *operation) int64 {
 		return failure(unix.EINTR)
 	case result == pass:
 		return t.execute()
-	case result == finished:
-		return int64(t.Regs.Rax)
 	}
 	return result
 }

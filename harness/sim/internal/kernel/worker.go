@@ -53,10 +53,10 @@ func (t *thread) retire() {
 // blockWorker is the step of await in which a worker blocks.
 func (t *thread) blockWorker() {
 	t.worker.cancelable = true
-	t.block()
-	if t.worker.cancelable = false; !t.worker.canceled {
+	if t.block(); !t.worker.canceled {
 		t.borrow() // now, since handlers do not expect to block between a wait and an injected call
 	}
+	t.worker.cancelable = false
 }
 
 // cancelWait ends the wait of a cancelable worker with EINTR, and runs it until it blocks again.
