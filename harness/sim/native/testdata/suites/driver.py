@@ -87,8 +87,10 @@ def c_tests() -> Tests:
     # These make millions of calls, run for a long time on Linux too, or use up its AIO contexts.
     slow = """6 11 14 18 20 23 file-verify io_uring_register multicqes_drain poll-cancel-ton poll-many poll-mshot-update
               read-before-exit submit-reuse""".split()
+    # These let the kernel write to a stack frame that is gone, and so crash at random on Linux too.
+    broken = ["recv-msgall", "recv-msgall-stream", "send_recvmsg"]
     directory = f"{job['Root']}/{suite}/tests/"
-    return {name: lambda name=name: run(directory + name) for name in sorted(os.listdir(directory)) if name not in slow}
+    return {name: lambda name=name: run(directory + name) for name in sorted(os.listdir(directory)) if name not in slow + broken}
 
 
 def outcome(number: int, name: str, test: Callable[[], None]) -> tuple[str, str]:
