@@ -182,7 +182,7 @@ END { print "Left out " count " long tests, wholly or in part; `make test-all` r
 endef
 export COUNT_LONG
 
-suites: ## run Go's and CPython's own tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
+suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart: docs/reference/findings.md

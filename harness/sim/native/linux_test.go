@@ -36,6 +36,9 @@ func TestCallsBehaveAsOnLinux(t *testing.T) {
 			t.Parallel()
 			j := scenario(t, "command", "root", python, "-SB", path, programData)
 			real, err := onLinux(t, python, "-SB", path, t.TempDir(), "linux").CombinedOutput()
+			if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 77 { // see lib/queues.py
+				need.Kernel(t, errors.New(strings.TrimSpace(string(real))))
+			}
 			if err != nil || len(real) == 0 {
 				t.Fatalf("on Linux: %v\n%s", err, real)
 			}
