@@ -117,7 +117,7 @@ func TestHostileTextStaysText(t *testing.T) {
 		t.Errorf("the page has %d script elements, its own 2 are due", n)
 	}
 	for name := range out {
-		if name == "html" || name == "json" || name == "findings" || name == "openmetrics" {
+		if name == "json" || name == "findings" || name == "openmetrics" {
 			continue // programs read these, and their formats allow such characters
 		}
 		if bytes.ContainsAny(out[name], "\x00\x1b\a") || bytes.Contains(out[name], []byte("\u202e")) && name != "junit" {

@@ -19,6 +19,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"sync"
+	"time"
 
 	"rift/harness/history"
 )
@@ -138,6 +139,8 @@ type Anomaly struct {
 	// concurrent events that may have caused it, in sentences; added after the check
 	Meanwhile []string `json:"meanwhile,omitempty"`
 	Ops       []int    `json:"ops,omitempty"` // the fewest operations that show it
+	// when a check began to observe it, in nanoseconds since the run's start; only without Ops
+	Observed time.Duration `json:"observed,omitempty"`
 	// the requests and responses of the last few Ops, if the run recorded them
 	Exchanges []history.Exchange `json:"exchanges,omitempty"`
 	// the names that the text and the diagram use for Ops, if any

@@ -113,7 +113,9 @@ func (j *judge) examine(o history.Observation) (*breach.List, error) {
 		breach.Guarantee{Kind: broken, Rule: fmt.Sprintf("The check %s holds.", j.Name)})
 	report := func(n int, format string, args ...any) {
 		summary := fmt.Sprintf("The check %s failed %s: %s.", j.Name, when(o), fmt.Sprintf(format, args...))
-		found.Merge(broken, n, func() verdict.Anomaly { return verdict.Anomaly{Kind: broken, Node: o.Node, Summary: summary} })
+		found.Merge(broken, n, func() verdict.Anomaly {
+			return verdict.Anomaly{Kind: broken, Node: o.Node, Summary: summary, Observed: o.Start}
+		})
 	}
 	switch {
 	case j.Operation != "":

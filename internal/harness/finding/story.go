@@ -50,6 +50,8 @@ func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
 				from = ops[0].Invoked
 			}
 		}
+	} else if a.Observed > 0 {
+		to = a.Observed
 	} else if a.Node != "" {
 		from, to = downfall(run, a.Node)
 	}

@@ -75,6 +75,9 @@ func (c *cluster) suspect(ops []history.Operation, a checker.Anomaly) Suspect {
 	for _, at := range Positions(ops, slices.Sorted(slices.Values(a.Ops))) {
 		proof = append(proof, &ops[at])
 	}
+	if a.Observed > 0 { // its node has only responded to a check
+		return Suspect{Story: c.damage(a.Node), state: kindName(a.Kind)}
+	}
 	response := lastOf(proof, func(o *history.Operation) bool { return o.Node == a.Node && o.Type != history.Info })
 	if response == nil || a.Node == "" {
 		return Suspect{Node: a.Node, Story: c.damage(a.Node), state: kindName(a.Kind)}

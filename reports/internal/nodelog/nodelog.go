@@ -103,11 +103,14 @@ type Excerpt struct {
 	Node, File string
 	Lines      []string
 	Note       string // which lines these are
-	Open       bool   // shown unfolded, because this node is the suspect
+	Open       bool   // shown unfolded, because this node is the suspect, or has logged a stack trace
 }
 
 // A Window is a part of the run, in time since its start.
-type Window struct{ From, To time.Duration }
+type Window struct {
+	From, To time.Duration
+	OfTrace  bool // it is the time of a stack trace, and not of a violation
+}
 
 // near reports whether a time is within logSlack of the window.
 func (w Window) near(at time.Duration) bool { return at >= w.From-logSlack && at <= w.To+logSlack }
@@ -128,6 +131,9 @@ func (l Log) Excerpt(v *Window, when func(time.Time) time.Duration) Excerpt {
 		}
 	}
 	where := "around the violation"
+	if v != nil && v.OfTrace {
+		where = "around the stack trace"
+	}
 	if total == 0 {
 		total, where = len(l.lines), "at the end of the log"
 		for _, line := range l.lines[max(0, total-excerptLines):] {

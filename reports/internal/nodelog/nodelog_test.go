@@ -126,7 +126,7 @@ func TestTellingPrefersWarningsAndSkipsRepetitions(t *testing.T) {
 	for i, text := range []string{"too early", "", "warning: slow disk", "started", "saved 1", "saved 2", "too late"} {
 		lines = append(lines, Line{Node: "n1", At: int64(i) * int64(time.Second), Text: text}, Line{Node: "n2", At: int64(i) * int64(time.Second), Text: "error"})
 	}
-	got := Telling(lines, "n1", Window{3 * time.Second, 5 * time.Second}, 2)
+	got := Telling(lines, "n1", Window{From: 3 * time.Second, To: 5 * time.Second}, 2)
 	if want := []string{"2.000 s  warning: slow disk", "5.000 s  saved 2"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

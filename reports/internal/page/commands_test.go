@@ -34,7 +34,7 @@ func TestCommandsFitTheRun(t *testing.T) {
 		{
 			"of simulated programs",
 			history.Test{Command: "rift sim kv.yaml", SystemFile: "kv.yaml", Cluster: history.Simulated, Engine: history.Native},
-			checker.Invalid, "rift replay ., rift shrink ., rift replay --branches 8 ., rift replay --stop-at violation ., rift check .",
+			checker.Invalid, "rift replay ., rift shrink ., rift replay --branches 8 ., rift replay --stop-at violation ., rift replay --debug ., rift check .",
 		},
 		{"with a plan, which its folder has", planned, checker.Unknown, "rift check ."},
 		{"of a program, which its folder has", program, checker.Valid, "rift check ."},

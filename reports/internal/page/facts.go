@@ -167,7 +167,7 @@ func faultsText(run *history.Run) string {
 	}
 	text := strings.Join(kinds, ", ")
 	if run.Test.Swarm {
-		text = fmt.Sprintf("%s (picked at random from %d kinds of fault, because the run used --swarm)", text, len(run.Test.Nemesis))
+		text = fmt.Sprintf("%s (picked at random from %s of fault, because the run used --swarm)", text, plural.Count(len(run.Test.Nemesis), "kind"))
 	}
 	return text
 }

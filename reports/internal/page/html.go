@@ -10,6 +10,8 @@ import (
 	"html/template"
 	"io"
 	"path/filepath"
+	"strings"
+	"unicode"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -60,7 +62,8 @@ func WriteHTML(w io.Writer, run *history.Run, rep checker.Report) error {
 	if err != nil {
 		return err
 	}
-	return pageTemplate.Execute(w, struct {
+	var page strings.Builder
+	err = pageTemplate.Execute(&page, struct {
 		Page
 		Program string // as it was typed
 		Folder  string // the run directory, relative to the results directory
@@ -72,7 +75,23 @@ func WriteHTML(w io.Writer, run *history.Run, rep checker.Report) error {
 		p, shell.Program(), run.Test.Name + "/" + filepath.Base(folderOf(run)),
 		template.JS(block), template.JS(script), template.CSS(style), policy(script),
 	})
+	if err == nil {
+		_, err = controls.WriteString(w, page.String())
+	}
+	return err
 }
+
+// controls spells out the characters that a browser would show as boxes, or that would reverse the
+// text after them. In the data block, that is JSON's escape for them.
+var controls = func() *strings.Replacer {
+	var pairs []string
+	for r := range '\u2070' {
+		if unicode.In(r, unicode.Cc, unicode.Bidi_Control) && r != '\n' && r != '\t' {
+			pairs = append(pairs, string(r), fmt.Sprintf(`\u%04x`, r))
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}()
 
 // bundle joins the scripts into one strict function, and the style sheets.
 func bundle() (script, style string, err error) {

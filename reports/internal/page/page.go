@@ -60,6 +60,8 @@ type Page struct {
 	Plan     history.Plan
 	Phases   []history.Phase
 	Data     Data
+
+	traces []nodelog.Trace // in the story of the first violation
 }
 
 // Data is the page's data block. Times are nanoseconds since the run's start.
@@ -155,6 +157,9 @@ func (p *Page) addLogs(run *history.Run, logs []nodelog.Log) {
 	for _, f := range p.Data.Violations {
 		windows = append(windows, nodelog.Window{From: time.Duration(f.From), To: time.Duration(f.To)})
 	}
+	for _, t := range p.traces {
+		windows = append(windows, nodelog.Window{From: t.At, To: t.At})
+	}
 	p.Data.Logs, p.Data.Files = nodelog.Limit(p.Data.Logs, windows), make(map[string]string)
 	origin := nodelog.Origin(run, logs)
 	var first *nodelog.Window
@@ -166,8 +171,12 @@ func (p *Page) addLogs(run *history.Run, logs []nodelog.Log) {
 		if l.File != "" {
 			p.Data.Files[run.Test.Label(l.Node)] = l.File
 		}
-		e := l.Excerpt(first, func(at time.Time) time.Duration { return nodelog.TrueTime(run.Clocks, l.Node, at.Sub(origin)) })
-		e.Open = first != nil && l.Node == p.Anomalies[0].Suspect.Node
+		around, traced := first, slices.IndexFunc(p.traces, func(t nodelog.Trace) bool { return t.Node == l.Node })
+		if traced >= 0 {
+			around = &nodelog.Window{From: p.traces[traced].At, To: p.traces[traced].At, OfTrace: true}
+		}
+		e := l.Excerpt(around, func(at time.Time) time.Duration { return nodelog.TrueTime(run.Clocks, l.Node, at.Sub(origin)) })
+		e.Open = traced >= 0 || first != nil && l.Node == p.Anomalies[0].Suspect.Node
 		p.Logs = append(p.Logs, e)
 	}
 }

@@ -47,13 +47,21 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 	p.Causes = analysis.Causes
 	for i, a := range analysis.Anomalies {
 		f, suspect := newFocus(ops, a), analysis.Suspects[i]
-		if f.From < 0 {
+		if a.Observed > 0 {
+			f.at(int64(a.Observed))
+		} else if f.From < 0 {
 			if line := nodelog.Quoted(p.Data.Logs, a); line != nil {
 				f.at(line.At)
 				suspect.Story = analysis.LogStory(a.Kind, line.Node, time.Duration(line.At))
 			}
 		}
 		leadUp := finding.LeadUp(run, a)
+		if i == 0 && f.From >= 0 && a.Quote == "" {
+			p.traces = tracesBefore(run, a, f, p.Data.Logs)
+			for _, t := range p.traces {
+				leadUp = append(leadUp, fmt.Sprintf("At %s, %s logged a stack trace from %s.", prose.Moment(t.At), run.Test.Label(t.Node), t.Call))
+			}
+		}
 		a.Steps = slices.DeleteFunc(slices.Clone(a.Steps), nodelog.IsNoise)
 		v := Violation{Anomaly: a, LeadUp: leadUp, Number: i + 1, InReason: quotes(rep.Reason, a), Suspect: suspect, Rows: rows(ops, a)}
 		if f.From >= 0 {
@@ -67,6 +75,24 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 	}
 	p.linkAlike()
 	return analysis.Anomalies
+}
+
+// tracesBefore returns the stack traces that the nodes logged between the faults and an anomaly. If
+// there are many, it returns none, since any choice among them would be a guess.
+func tracesBefore(run *history.Run, a checker.Anomaly, f focus, logs []nodelog.Line) []nodelog.Trace {
+	const most, lead = 2, 2 * time.Second
+	first := slices.IndexFunc(run.Evidence, func(e history.Evidence) bool { return e.Step == history.StepInject && !e.Skipped })
+	if first < 0 {
+		return nil
+	}
+	w := nodelog.Window{From: run.Evidence[first].Time - time.Second, To: time.Duration(f.When)} // logs may state whole seconds
+	if len(a.Ops) > 0 {
+		w.From = max(w.From, time.Duration(f.Began)-lead)
+	}
+	if traces := nodelog.Traces(logs, w); len(traces) <= most {
+		return traces
+	}
+	return nil
 }
 
 // at focuses on the second before and after a time.

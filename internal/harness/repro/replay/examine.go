@@ -89,7 +89,7 @@ func stopFor(ctx context.Context, run *history.Run, s runspec.Spec, when string)
 }
 
 // stopAtViolation returns the stop at the first of a report's violations that has a time: before
-// an operation, or as a node crashes or exits. Other violations last until the end of the run.
+// an operation or a check, or as a node crashes or exits. Others last until the end of the run.
 func stopAtViolation(run *history.Run, report checker.Report) native.Stop {
 	const moment = time.Millisecond
 	stop := native.Stop{At: max(0, run.Length()-moment)}
@@ -104,6 +104,8 @@ func stopAtViolation(run *history.Run, report checker.Report) native.Stop {
 			dump, hasStack := finding.StackDump(run, a)
 			exit, exited := finding.Exit(run, a)
 			switch stop.Node = cmp.Or(stop.Node, a.Node); {
+			case a.Observed > 0 && a.Observed < stop.At:
+				stop = native.Stop{At: a.Observed, Node: a.Node}
 			case hasStack && dump.Time < stop.At:
 				stop = native.Stop{At: dump.Time, Node: dump.Node, AtFailure: dump.Signal != ""}
 			case !hasStack && exited && exit.Time < stop.At:
