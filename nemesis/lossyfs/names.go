@@ -79,6 +79,13 @@ func (v *volume) copyDir(dir *node, into int, name string) error {
 	}
 	defer unix.Close(fd)
 	st := dir.stat()
+	if v.direct != nil { // the simulation knows a directory's times and attributes by its number
+		var made unix.Stat_t
+		if err := unix.Fstat(fd, &made); err != nil {
+			return err
+		}
+		inode.Inherit(made.Dev, made.Ino, st.Ino)
+	}
 	times := []unix.Timespec{st.Atim, st.Mtim}
 	children, err := v.durableNames(dir)
 	if err != nil {

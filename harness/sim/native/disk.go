@@ -42,6 +42,9 @@ func SaveDisk(ctx context.Context, command func(harness.Node) (harness.Launch, e
 }
 
 var saveDisk = onNode("save", func(_ context.Context, n *node, _ none) (none, error) {
+	if n.machine.HasAttributes() { // a copy would lack them, so each run creates its own disk
+		return none{}, nil
+	}
 	return none{}, copyDisk(n.backing(), filepath.Join(n.supervisor.Dir, savedDisk))
 })
 

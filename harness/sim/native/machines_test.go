@@ -295,12 +295,12 @@ open("lost", "w").close(), os.setxattr("lost", "user.a", b"3")
 `)
 	must(failDisk.call(ctx, "n1", none{}))
 	must(startNode.call(ctx, "n1", none{}))
-	n.python(ctx, start+`print(os.getxattr("dir/file", "user.a"), os.listxattr(os.open("lost", os.O_CREAT | os.O_EXCL)))`)
+	n.python(ctx, start+`print(os.getxattr("dir", "user.a"), os.getxattr("dir/file", "user.a"), os.listxattr(os.open("lost", os.O_CREAT | os.O_EXCL)))`)
 }
 
 func TestAttributesLastAsLongAsTheirFiles(t *testing.T) {
 	t.Parallel()
-	expect(t, scenario(t, "attributes"), "b'2' []\n")
+	expect(t, scenario(t, "attributes"), "b'1' b'2' []\n")
 }
 
 func TestTimersWatchesAndAttributesSurviveASnapshot(t *testing.T) {
