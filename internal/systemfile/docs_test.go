@@ -21,7 +21,7 @@ func TestExamplesInTheDocs(t *testing.T) {
 		t.Fatalf("%d examples", len(examples))
 	}
 	for _, e := range examples {
-		path := write(t, "system.yaml", string(e[1]), "kv", "", "store", "", "client.py", "", "patroni.yml.tmpl", "",
+		path := write(t, "system.yaml", string(e[1]), "kv", "", "store", "", "client.py", "", "client.lua", "", "patroni.yml.tmpl", "",
 			"docker-compose.yml", ownStore, "Dockerfile", "FROM scratch")
 		if _, err := Read(path); err != nil {
 			t.Errorf("%s: %v", e[1], err)
