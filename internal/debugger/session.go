@@ -30,7 +30,11 @@ type Session struct {
 // Open runs a replay to the first position of a target. Finish or Close must be called.
 func Open(ctx context.Context, t Target, replay Replay) (*Session, error) {
 	s := &Session{target: t, stop: func() {}, replay: func(ask func(Pause) Order) error { return replay(ctx, ask) }}
-	return s, s.seek(t.At)
+	if err := s.seek(t.At); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
 }
 
 // Close abandons the replay.

@@ -39,10 +39,10 @@ func (r Runner) Debug(ctx context.Context, s runspec.Spec, run *history.Run, sto
 		return usage.Errorf("%s is not running at %.6f s; choose another time with --stop-at, or another node with --debug=NODE", stop.Node, out.StoppedAt.Seconds())
 	}
 	session, err := debugger.Open(ctx, *out.Debuggee, r.Quiet().replayer(s, run, *out.Debuggee))
-	defer session.Close()
 	if err != nil {
 		return err
 	}
+	defer session.Close()
 	fmt.Fprintf(r.Out, "%s stands at %.6f s, and so does the whole cluster; reverse-continue goes back to a breakpoint or a watchpoint\n", stop.Node, session.Time.Seconds())
 	core, socket := out.Cores[0], filepath.Join(stop.Dir, "socket")
 	cmd := exec.CommandContext(ctx, gdb, slices.Concat([]string{
