@@ -190,7 +190,7 @@ func TestASoakTellsTheTestsOfASuiteApart(t *testing.T) {
 	store := inProject(t, files)
 	out := runRift(t, exitInvalid, soakOf(store, "--runs", "12", "--", "go", "test", "./..."),
 		`\(2 findings\)`, `Test that always fails: TestBroken in example.com/suite`, `panic: always`,
-		`TestUnsupported in example.com/suite fails only in the simulation.*refused inotify_init`,
+		`TestUnsupported in example.com/suite fails only in the simulation.*refused mknodat`,
 		`Flaky test: TestFlaky in example.com/suite`, `suite_test.go:\d+: served \d, want \d`, `It takes a delay of [\d.]+ ms`, `It failed in \d+ of 12 runs`)
 	checkSchemas(store)
 	dir := exampleOf(t, out, "Flaky test")

@@ -19,7 +19,9 @@ func (h *shrinker) fewerHolds() {
 	}
 	// The case may name no holds, or whole functions.
 	if slices.ContainsFunc(h.found.Held, func(place string) bool { return !slices.Contains(h.best.Holds, place) }) {
-		h.acceptSuspects(h.best)
+		if !h.acceptSuspects(h.best) {
+			h.acceptOneSuspect()
+		}
 	}
 	if len(h.best.Holds) > 1 && slices.Contains(h.best.Holds, history.WakeUps) { // it stands for many places
 		with([]string{history.WakeUps})
@@ -41,11 +43,25 @@ func (h *shrinker) cutWithHolds() {
 	}
 }
 
+// firstSuspects is how many places are tried first.
+const firstSuspects = 8
+
+// acceptOneSuspect tries each of the likeliest places alone. Together they may fail to show a race,
+// since holds at the others delay the thread that would have to overtake.
+func (h *shrinker) acceptOneSuspect() {
+	c := h.best
+	for _, place := range h.found.Held[:min(firstSuspects, len(h.found.Held))] {
+		if c.Holds = []string{place}; h.accept(c) {
+			return
+		}
+	}
+}
+
 // acceptSuspects tries a case with ever more of the places that were held.
 func (h *shrinker) acceptSuspects(c Case) bool {
-	const first, factor = 8, 6
+	const factor = 6
 	held := h.found.Held
-	for n := first; len(held) > 0; n *= factor {
+	for n := firstSuspects; len(held) > 0; n *= factor {
 		if c.Holds = held[:min(n, len(held))]; h.accept(c) {
 			return true
 		}
