@@ -30,3 +30,17 @@ func TestOnlyTheHeldPlacesThatMatterAreLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlaceIsFoundThatOthersHide(t *testing.T) {
+	found, want := shrink.Found{Fails: true, Held: strings.Split("abcdefghijklmnop", "")}, []string{"c"}
+	try := func(_ context.Context, c shrink.Case) (shrink.Found, error) {
+		if c.Holds != nil && !slices.Equal(c.Holds, want) {
+			return shrink.Found{}, nil
+		}
+		return found, nil
+	}
+	got, err := shrink.Search{Try: try, Seeds: 1}.Smallest(t.Context(), found, shrink.Case{Nodes: 1, Clients: 1})
+	if err != nil || !slices.Equal(got.Holds, want) {
+		t.Errorf("got %q, %v; want %q", got.Holds, err, want)
+	}
+}
