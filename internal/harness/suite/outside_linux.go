@@ -135,18 +135,6 @@ func protectFiles(e history.Exec) error {
 	return nil
 }
 
-// overlay makes a directory writable, and keeps the changes in a new one.
-func overlay(dir, changes string) error {
-	lower, upper, work := filepath.Join(changes, "lower"), filepath.Join(changes, "upper"), filepath.Join(changes, "work")
-	if err := errors.Join(os.MkdirAll(lower, 0o755), os.Mkdir(upper, 0o755), os.Mkdir(work, 0o755)); err != nil {
-		return err
-	}
-	if err := unix.Mount(dir, lower, "", unix.MS_BIND, ""); err != nil { // its own path may have commas
-		return err
-	}
-	return unix.Mount("rift", dir, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,userxattr", lower, upper, work))
-}
-
 func raiseLoopback() error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
