@@ -237,7 +237,7 @@ restores: ## check that RESTORES (100) runs from snapshots equal those from boot
 
 $(BIN)/score/planted-raft: $(wildcard $(SCORE)/planted/raft/*.[ch])
 	@mkdir -p $(@D)
-	$(CC) -O1 -o $@ $(SCORE)/planted/raft/*.c -lpthread
+	$(CC) -O1 -g -o $@ $(SCORE)/planted/raft/*.c -lpthread
 
 $(BIN)/score/planted-quorum: $(wildcard $(SCORE)/planted/quorum/*.go)
 	$(GO) build -o $@ ./$(SCORE)/planted/quorum

@@ -401,6 +401,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 	} else {
 		r.left = r.driver.driveSince(driving, r.loaded, load, r.Test.Concurrency).(untilEnd).g
 	}
+	r.faults.AwaitSibling(driving)
 	stopScripts()
 	stopHolds()
 	cancel()

@@ -49,7 +49,7 @@ type Runner struct {
 	// that have not been tried.
 	Known history.CrashPoints
 	// Branch, if not nil, changes the faults that begin from its time on. Its seed leaves out half
-	// of them, and makes the random choices of the others.
+	// of them, and makes the random choices of the others. A sibling changes only one.
 	Branch *history.Branch
 	// Pausable must be set if Pause may be called.
 	Pausable bool
@@ -102,28 +102,16 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 				p.At = max(p.At, history.Duration(r.Record.Now()-start-r.Delay()))
 			}
 			waited = waited || s.faults[len(s.faults)-1].Trigger != nil
+			optional := countOptional(s.faults) // a branch may leave some out
 			err := r.runFault(ctx, s, start)
 			if err = errors.Join(err, s.wait(ctx)); err != nil {
 				stop()
 				return err
 			}
-			r.optional.Add(-countOptional(s.faults))
+			r.optional.Add(-optional)
 		}
 		return nil
 	})
-}
-
-// SetBranch sets Branch while faults are running.
-func (r *Runner) SetBranch(b *history.Branch) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.Branch = b
-}
-
-func (r *Runner) branch() *history.Branch {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.Branch
 }
 
 // HasOptional reports whether a plan given to Run has optional faults.
@@ -185,17 +173,15 @@ func splitLanes(plan []history.PlannedFault) (names []string, lanes map[string][
 // runFault injects the first fault of a series on schedule, and heals it on schedule or when the
 // context ends.
 func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) error {
-	p := s.faults[0]
-	if !r.awaitTurn(ctx, p, start+time.Duration(p.At)) {
+	if p := s.faults[0]; !r.awaitTurn(ctx, p, start+time.Duration(p.At)) {
 		return nil
 	}
-	if b := r.branch(); b != nil && r.Record.Now() >= time.Duration(b.At) {
-		if p.Seed = history.Rand(b.Seed, fmt.Sprint("nemesis/branch/", p.ID)).Int64(); p.Seed%2 == 0 {
-			if p.Trigger == nil {
-				r.endTurn(p)
-			}
-			return nil
+	p, kept := r.inBranch(ctx, s)
+	if !kept {
+		if p.Trigger == nil {
+			r.endTurn(p)
 		}
+		return nil
 	}
 	if p.Trigger != nil {
 		return r.runTriggered(ctx, ctx, s, func() {})

@@ -10,6 +10,8 @@ import (
 type Branch struct {
 	At   Duration `json:"at"` // on the run's clock
 	Seed int64    `json:"seed"`
+	// Sibling is nil unless the branch is run for a comparison.
+	Sibling *Sibling `json:"sibling,omitempty"`
 }
 
 // Brief says what one of many similar runs may leave out.

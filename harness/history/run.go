@@ -23,6 +23,7 @@ const (
 	KnownPointsFile = "known-points.json"
 	ReplaysFile     = "replays.json"
 	BranchesFile    = "branches.json"
+	ActivitiesFile  = "activities.jsonl"
 	RanFile         = "ran.txt"
 	PointsFile      = "points.json"
 	HistoryFile     = "history.jsonl"
@@ -131,6 +132,7 @@ type Run struct {
 	Requests     []RequestCount // empty unless faults have waited for requests
 	Replays      *Replays       // nil: the run was never replayed
 	Branches     Branches       // nil: the run was never branched
+	Activities   []Activity     // empty unless the run is a Sibling
 	Problems     []string       // missing or damaged files, one sentence each
 }
 
@@ -149,6 +151,7 @@ func Load(dir string) (*Run, error) {
 	}
 	r.readAsked()
 	r.readReplays()
+	r.Activities = readNewer[Activity](r, ActivitiesFile)
 	r.Views = readRecords[View](r, ViewsFile)
 	r.Clocks = readNewer[ClockSample](r, ClocksFile)
 	r.Metrics = readNewer[MetricSample](r, MetricsFile)

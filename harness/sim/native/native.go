@@ -96,6 +96,10 @@ type Update struct {
 	After, At time.Duration
 	Seed      int64 // replaces the world's, unless it is 0
 	Input     []byte
+	// Record means that the nodes' activities are recorded from here on, in place of earlier ones.
+	Record bool
+	// NoHolds means that no thread is held from here on.
+	NoHolds bool
 }
 
 // An Image is an unpacked container image.

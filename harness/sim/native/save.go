@@ -36,6 +36,11 @@ func (s *supervisor) saveRun() (err error) {
 	}
 	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.MessagesFile), s.messages), saveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
 	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.StacksFile), s.stacks))
+	activities := s.world.Activities()
+	for i := range activities {
+		activities[i].Time -= s.origin
+	}
+	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.ActivitiesFile), activities))
 	if _, missing := os.Stat(runDir); missing == nil {
 		err = errors.Join(err, copyTree(runDir, s.Dir))
 	}

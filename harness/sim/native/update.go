@@ -90,6 +90,12 @@ func (s *supervisor) apply(u Update) {
 	if u.Seed != 0 {
 		s.seeds = append(s.seeds, u.Seed)
 	}
+	if u.Record {
+		s.world.RecordActivities()
+	}
+	if u.NoHolds {
+		s.world.EndHolds()
+	}
 	if s.outcome.SharedWork = s.world.Work(); s.applied == 0 {
 		s.outcome.SetUpWork = s.world.Work()
 	}

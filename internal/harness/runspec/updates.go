@@ -74,7 +74,14 @@ func (g Guest) Split() (boot Guest, updates []native.Update) {
 		updates[0].Seed = g.Test.Seed
 	}
 	if b := g.Test.Branch; b != nil {
-		updates = append(updates, native.Update{At: time.Duration(b.At), Seed: b.Seed, Input: encode(history.Change{Branch: b})})
+		u := native.Update{At: time.Duration(b.At), Seed: b.Seed, Input: encode(history.Change{Branch: b})}
+		if s := b.Sibling; s != nil {
+			updates[0].Record = true // a power failure may lose an earlier write
+			if u.Record, u.NoHolds = s.Since >= b.At, s.NoHolds; !u.Record {
+				updates = append(updates, native.Update{At: time.Duration(s.Since), Record: true, Input: encode(history.Change{})})
+			}
+		}
+		updates = append(updates, u)
 	}
 	if len(late) > 0 {
 		first := late[0].At

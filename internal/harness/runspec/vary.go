@@ -48,6 +48,14 @@ func VarySet(seed int64, s harness.System, set map[string]string) map[string]str
 	return varied
 }
 
+// VariedOptions returns those of a system's options for which [VarySet] may pick a value.
+func VariedOptions(s harness.System) []history.Option {
+	options := variationsOf(s).Options
+	return slices.DeleteFunc(slices.Clone(harness.TraitsOf(s).Options), func(o history.Option) bool {
+		return !slices.ContainsFunc(options, func(own systemfile.Option) bool { return own.Name == o.Name && own.Vary != nil })
+	})
+}
+
 // WithExtremes returns the options with a random value for each of the system's options that has a
 // range, where [Options.Vary] leaves half of them alone. Each is its lower bound with a chance. It
 // keeps the options in given.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/difference"
 	"rift/internal/prose"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/nodelog"
@@ -18,8 +19,11 @@ const (
 	maxDecisive                   = 30
 )
 
-// decision shows when a simulated run's violation became likely.
+// decision shows when a simulated run's violation became likely, and how it differs from runs that
+// pass.
 type decision struct {
+	Comparison *difference.Comparison // may be nil
+
 	Summary    string
 	Points     []decisionPoint
 	From, To   string  // the labels of the time axis
@@ -39,17 +43,19 @@ type decisiveEvent struct {
 	At, Node, Text string
 }
 
-// newDecision returns nil if the run has not been branched.
+// newDecision returns nil if the run has been neither branched nor compared.
 func newDecision(run *history.Run, faults []fault.Fault, lines []nodelog.Line) *decision {
-	all := run.Branches
-	if len(all) == 0 {
+	all, comparison := run.Branches, difference.Load(run.Dir)
+	if len(all) == 0 && comparison == nil {
 		return nil
+	} else if len(all) == 0 {
+		return &decision{Comparison: comparison}
 	}
 	first, last := time.Duration(all[0].At), time.Duration(all[len(all)-1].At)
 	x := func(at history.Duration) float64 {
 		return decisionWidth * float64(time.Duration(at)-first) / float64(max(1, last-first))
 	}
-	d := &decision{Summary: all.Summary(), From: prose.Moment(first), To: prose.Moment(last)}
+	d := &decision{Comparison: comparison, Summary: all.Summary(), From: prose.Moment(first), To: prose.Moment(last)}
 	for _, p := range all {
 		title := fmt.Sprintf("%s: %d of %d", prose.Moment(time.Duration(p.At)), p.Hits, p.Tries)
 		d.Points = append(d.Points, decisionPoint{x(p.At), decisionHeight * (1 - p.Rate()), title})

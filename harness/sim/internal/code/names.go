@@ -73,6 +73,12 @@ func (f Function) InLibrary() bool { return library.MatchString(f.Name) }
 // Listed reports whether reports on coverage count the function.
 func (f Function) Listed() bool { return f.Own && f.Name != "" && !f.InLibrary() }
 
+// Wraps reports whether Go's compiler has generated the function for a go or defer statement.
+func (f Function) Wraps() bool {
+	last := f.Name[strings.LastIndexByte(f.Name, '.')+1:]
+	return strings.HasPrefix(last, "gowrap") || strings.HasPrefix(last, "deferwrap")
+}
+
 // synchronizing matches the functions that lock, wait for or signal another thread, or start one.
 var synchronizing = regexp.MustCompile(
 	`^(sync(/atomic)?\.|internal/sync\.|runtime\.(chansend|chanrecv|select(go|nb)|closechan|newproc$))` + // Go

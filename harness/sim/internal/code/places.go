@@ -15,6 +15,8 @@ type Place struct {
 	Sync  bool
 	After bool   // the place follows the operation, instead of preceding it
 	Op    uint64 // the address of that operation, or of the call; 0 if there is none
+	// Branch means that a conditional jump leads to the place, if it is taken or if it is not.
+	Branch bool
 }
 
 // Places returns the places of a function, in order. It returns none unless the whole function can
@@ -28,6 +30,7 @@ func (f *File) Places(fn Function) []Place {
 	}
 	add(Place{Address: fn.Entry()})
 	var targets []uint64
+	branches := make(map[uint64]bool)
 	at, end := fn.Start, fn.Start+uint64(fn.Size)
 	for at < end {
 		i := f.decode(at)
@@ -56,6 +59,7 @@ func (f *File) Places(fn Function) []Place {
 		case i.Kind == x86.Branch && inside:
 			add(Place{Address: next})
 			add(Place{Address: target})
+			branches[next], branches[target] = true, true
 		}
 		at = next
 	}
@@ -70,6 +74,7 @@ func (f *File) Places(fn Function) []Place {
 			continue
 		}
 		if p, ok := found[fn.Start+offset]; ok && f.CanStop(p.Address) {
+			p.Branch = branches[p.Address]
 			places = append(places, p)
 		}
 	}

@@ -1,11 +1,14 @@
 package code
 
 import (
+	"cmp"
 	"debug/dwarf"
 	"debug/elf"
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
+	"sort"
 	"strings"
 
 	"rift/harness/sim/internal/x86"
@@ -41,19 +44,74 @@ func readLines(f *File) lineTable {
 	if err != nil {
 		return none
 	}
-	return func(address uint64) (string, int) { return dwarfLine(debug, address) }
+	return (&dwarfLines{data: debug, read: make(map[dwarf.Offset]bool)}).at
 }
 
-func dwarfLine(debug *dwarf.Data, address uint64) (file string, line int) {
-	unit, err := debug.Reader().SeekPC(address)
-	if err != nil {
-		return "", 0
+// dwarfLines finds lines in debug information. It keeps those of each compilation unit that it has
+// needed, since finding one takes as long as reading them all.
+type dwarfLines struct {
+	data *dwarf.Data
+	read map[dwarf.Offset]bool // the units in rows
+	rows []lineRow             // sorted
+}
+
+// A lineRow is the source of the instructions between two addresses.
+type lineRow struct {
+	start, end uint64
+	file       string
+	line       int
+}
+
+func (d *dwarfLines) at(address uint64) (file string, line int) {
+	for {
+		i := sort.Search(len(d.rows), func(i int) bool { return d.rows[i].start > address }) - 1
+		if i >= 0 && address < d.rows[i].end {
+			return d.rows[i].file, d.rows[i].line
+		}
+		unit, err := d.data.Reader().SeekPC(address)
+		if err != nil || d.read[unit.Offset] {
+			return "", 0
+		}
+		d.add(unit)
 	}
-	var entry dwarf.LineEntry
-	if r, err := debug.LineReader(unit); err != nil || r == nil || r.SeekPC(address, &entry) != nil || entry.File == nil {
-		return "", 0
+}
+
+func (d *dwarfLines) add(unit *dwarf.Entry) {
+	d.read[unit.Offset] = true
+	r, err := d.data.LineReader(unit)
+	if err != nil || r == nil {
+		return
 	}
-	return entry.File.Name, entry.Line
+	for last, next := (dwarf.LineEntry{}), (dwarf.LineEntry{}); r.Next(&next) == nil; last = next {
+		if last.File != nil && !last.EndSequence && last.Address < next.Address {
+			d.rows = append(d.rows, lineRow{last.Address, next.Address, last.File.Name, last.Line})
+		}
+	}
+	slices.SortStableFunc(d.rows, func(a, b lineRow) int { return cmp.Compare(a.start, b.start) })
+}
+
+// housekeeping matches the functions that Go's compiler calls to manage memory.
+var housekeeping = regexp.MustCompile(`^runtime\.(gcWriteBarrier|wb[A-Z]|growslice|morestack)`)
+
+// IsOwnBranch reports whether the code at an address of a function follows from the function's own
+// source, as far as the file shows. Otherwise it manages memory for Go, or has been inlined from a
+// standard library.
+func (f *File) IsOwnBranch(fn Function, address uint64) bool {
+	const farthest = 12 // instructions
+	for at, n := address, 0; f.Go && n < farthest; n++ {
+		i := f.decode(at)
+		if housekeeping.MatchString(f.callee(at, i)) {
+			return false
+		}
+		if at += uint64(i.Len); i.Kind != x86.Plain {
+			break
+		}
+	}
+	file, _ := f.source(address)
+	if own, _ := f.source(fn.Start); f.Go {
+		return path.Dir(file) == path.Dir(own)
+	}
+	return !inlinedLibrary.MatchString(file) && !strings.HasPrefix(file, "/usr/include/")
 }
 
 // inlinedLibrary matches the source files of the locks and atomics that compilers inline.

@@ -18,8 +18,8 @@ import (
 )
 
 // Breakpoints stop a thread inside the store's own code. They are set for a whole machine, and each
-// process brings its memory up to date before it runs. Coverage, holds and function traps use them.
-// A breakpoint at which no thread waits has no effect on the run.
+// process brings its memory up to date before it runs. Coverage, activities, holds and function
+// traps use them. A breakpoint at which no thread waits has no effect on the run.
 
 // A codeFile is a program or library in which breakpoints can be set.
 type codeFile struct {
@@ -27,6 +27,7 @@ type codeFile struct {
 	name, sum   string
 	interpreter bool // see code.Identity.Interprets
 	coverage
+	blockLog
 	modules      []*module
 	disassembled map[int][]code.Place // by the index of their function
 	described    map[uint64]string    // places, by their addresses
@@ -154,6 +155,7 @@ func (m *Machine) module(b *codeFile) *module {
 	added := &module{codeFile: b, machine: m, wanted: make(map[uint64]int), places: make(map[uint64]*place)}
 	m.modules, b.modules = append(m.modules, added), append(b.modules, added)
 	added.armUnreached()
+	added.armAwaited()
 	added.addAllPlaces()
 	return added
 }
@@ -296,6 +298,7 @@ func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait fun
 // reach informs the users of a breakpoint. It returns nil unless the thread must wait there.
 func (t *thread) reach(m *module, address uint64) (wait func()) {
 	m.cover(address)
+	t.noteCode(m.codeFile, address)
 	t.passWatches(m, address)
 	if wait := t.passFunctionTraps(m, address); wait != nil {
 		return wait

@@ -21,6 +21,7 @@ type output struct {
 func (*output) room() (int, unix.Errno) { return unlimited, 0 }
 
 func (o *output) write(m message) unix.Errno {
+	o.world.noteOutput(m.data)
 	if _, err := o.to.Write(m.data); err != nil {
 		o.world.Fail(fmt.Errorf("save the output of a program: %w", err))
 	}

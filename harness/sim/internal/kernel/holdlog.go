@@ -64,6 +64,7 @@ func (t *thread) holdAs(name string, p *place, d time.Duration) {
 		t.stopInCode()
 		w.journal.Call(journal.Call{Time: w.now, Thread: t.ID, Name: "hold", Arg: p.Address, Result: int64(d)})
 	}
+	t.noteHold(p)
 	if len(w.Holds) > 0 || last {
 		a.watch(cmp.Or(p, t.callingPlace()))
 	}

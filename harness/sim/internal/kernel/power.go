@@ -25,6 +25,7 @@ type missedPacket struct {
 func (m *Machine) PowerOff() {
 	m.off = true
 	m.outages++
+	m.noteUnsynced()
 	for _, s := range m.streams {
 		s.reset = true
 	}

@@ -165,7 +165,7 @@ func (t *thread) serve() {
 	t.unguardForCall()
 	t.forgetGenerated()
 	t.visitPaths()
-	result := c.handle(t)
+	result := t.noteFileCall(c.handle)
 	if result == pass && t.replaced {
 		result = t.execute()
 	}

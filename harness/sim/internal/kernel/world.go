@@ -91,6 +91,7 @@ type World struct {
 	known      map[string]*knownFile // by their sums
 	gaps       history.Gaps          // see Gaps
 	holds      holdLog
+	activities *activityLog // nil unless they are recorded
 	ids        ids
 	journal    *journal.Writer
 	requests   map[uint64]*request

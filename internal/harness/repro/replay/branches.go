@@ -14,9 +14,11 @@ import (
 	"rift/internal/cli/usage"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
+	"rift/internal/harness/repro/siblings"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/trial"
+	"rift/internal/history/difference"
 	"rift/reports/store"
 )
 
@@ -29,7 +31,8 @@ const (
 
 // Branch finds when the violation of a simulated run became likely. It repeats the run up to
 // several times, and continues from each with tries other seeds, which change the timing and leave
-// out half of the remaining faults. It saves how often the violation recurred in the run's report.
+// out half of the remaining faults. It saves how often the violation recurred in the run's report,
+// with a comparison of failing and passing siblings.
 func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tries int) error {
 	if run.Test.Cluster != history.Simulated {
 		return usage.Errorf("--branches needs a simulated run; for this one, try `%s` first", shell.Rift("sim", "--from", run.Dir))
@@ -64,11 +67,31 @@ func (r Replay) Branch(ctx context.Context, run *history.Run, s runspec.Spec, tr
 	if err := history.WriteJSON(filepath.Join(run.Dir, history.BranchesFile), all); err != nil {
 		return err
 	}
-	if _, err := judge.Folder(ctx, run.Dir, false); err != nil {
+	fmt.Fprintln(r.Pool.Out, all.Summary())
+	run.Branches = all
+	uncompared := b.compare(ctx, report)
+	if _, err := judge.Folder(context.WithoutCancel(ctx), run.Dir, false); err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Pool.Out, "%s\nreport %s\n", all.Summary(), filepath.Join(run.Dir, history.ReportFile))
-	return nil
+	fmt.Fprintln(r.Pool.Out, "report", filepath.Join(run.Dir, history.ReportFile))
+	return uncompared
+}
+
+// compare compares the run with siblings that pass, if it can have any, and saves the result.
+func (b brancher) compare(ctx context.Context, report checker.Report) error {
+	const budget = 10 * time.Minute
+	if !siblings.Possible(b.run.Test) {
+		return nil
+	}
+	c, err := siblings.Compare(ctx, b.pool, siblings.Failure{Run: b.run, Report: report, Build: b.build, Symptoms: b.wanted}, budget)
+	if err != nil {
+		return err
+	}
+	if earlier := difference.Load(b.run.Dir); earlier != nil {
+		c.Options = earlier.Options
+	}
+	b.pool.Print(func() { c.Write(b.pool.Out) })
+	return c.Save(b.run.Dir)
 }
 
 // nextPoint returns the next time to branch at, given the results so far.

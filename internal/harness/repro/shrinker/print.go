@@ -13,6 +13,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/trial"
+	"rift/internal/history/difference"
 	"rift/reports"
 )
 
@@ -54,6 +55,10 @@ func (s *Shrinker) print(result shrink.Result, made trial.Outcome, next string) 
 	fmt.Fprintf(out, "\n%s, in %s and %.1f s; %s\n",
 		describe(result.Case), plural.Count(s.runs, "run"), time.Since(s.began).Seconds(), how)
 	_ = reports.WriteFinding(out, made.Run, made.Report, s.symptom) // like the other lines
+	if c := difference.Load(made.Dir); c != nil {
+		fmt.Fprintln(out)
+		c.Write(out)
+	}
 	fmt.Fprintf(out, "\n%s:\n%s", filepath.Join(made.Dir, history.PlanTextFile), indent(made.Run.Test.Plan))
 	if ops := made.Run.Test.Ops; ops != nil && len(ops) <= maxListed {
 		fmt.Fprintf(out, "%s:\n%s", filepath.Join(made.Dir, history.OpsFile), indent(string(history.OpsText(ops))))

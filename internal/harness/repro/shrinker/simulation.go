@@ -46,6 +46,7 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 	if err := s.record(context.WithoutCancel(ctx), s.findCause(ctx, s.Pool.Run, result.Case, made)); err != nil {
 		return checker.Unknown, err
 	}
+	s.warnUnexplained(ctx, s.explain(ctx, made))
 	s.print(result, made, shell.Rift("adopt", made.Dir))
 	return made.Report.Verdict, nil
 }

@@ -7,6 +7,7 @@ import (
 	"rift/internal/cli/plural"
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/search/record"
+	"rift/internal/history/difference"
 )
 
 // showProgress updates the progress line from the record.
@@ -45,5 +46,12 @@ func (s *Soak) printRun(r *record.Run) {
 func (s *Soak) printShrunk(r *record.Run, g record.Group, minimal bool) {
 	if outcome := map[bool]string{true: "shrunk", false: "not shrunk"}[minimal]; minimal || !g.Example.Minimal {
 		s.Pool.Print(func() { fmt.Fprintf(s.Pool.Out, "run %-4d %-11s %s\n", r.Number, outcome, terminal.Escape(g.Name())) })
+	}
+}
+
+// printComparison prints how the shrunk run in a directory differs from runs that pass, if it does.
+func (s *Soak) printComparison(dir string) {
+	if c := difference.Load(dir); c != nil && len(c.Differences) > 0 {
+		s.Pool.Print(func() { c.Write(s.Pool.Out) })
 	}
 }

@@ -281,5 +281,8 @@ func (s *Soak) shrunk(run *record.Run) error {
 	i := slices.Index(places, place)
 	at := slices.IndexFunc(s.Record.Failures, func(g record.Group) bool { return slices.Contains(g.Members, i) })
 	s.printShrunk(run, s.Record.Failures[at], failures[i].Minimal)
+	if shrunk := failures[i].Shrunk; shrunk != "" {
+		s.printComparison(filepath.Join(s.folder(run), shrunk))
+	}
 	return nil
 }
