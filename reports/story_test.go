@@ -39,11 +39,11 @@ func failedCheck(t *testing.T, tracebacks ...[2]string) page.Page {
 func TestTheStoryOfAFailedCheck(t *testing.T) {
 	p := failedCheck(t, [2]string{"0", "start"}, [2]string{"2", "transfer"}, [2]string{"3", "transfer"}, [2]string{"9", "later"})
 	v := p.Anomalies[0]
-	want := "At 2.000 s, the early fault hit. At 2.502 s, n2 logged a stack trace from transfer (app.py:52)."
+	want := "At 2.000 s, the early fault hit. At 2.502 s, n2 logged a stack trace from transfer (app.py:52): ConnectionError: reset."
 	if got := strings.Join(v.LeadUp, " "); got != want {
 		t.Errorf("the story is %q, want %q", got, want)
 	}
-	if v.Suspect.Node != "" || v.Time != "6.000 s" {
+	if v.Suspect.Node != "" || v.Time != "the check began at 6.000 s" {
 		t.Errorf("the suspect is %q, and the time is %q", v.Suspect.Node, v.Time)
 	}
 	if log := p.Logs[0]; !log.Open || !strings.HasPrefix(log.Lines[0], "2.502 s") {

@@ -62,7 +62,7 @@ func (s *supervisor) runJobs(ctx context.Context, jobs []host.Job) error {
 			err = n.attempt(ctx)
 		}
 		if err != nil {
-			printed, _ := os.ReadFile(n.log.Name()) // it only adds to the message
+			printed, _ := os.ReadFile(n.log.file.Name()) // it only adds to the message
 			return host.Output(fmt.Errorf("one-shot service %s failed: %w", job.Name, err), printed)
 		}
 	}
@@ -85,7 +85,7 @@ func (s *supervisor) addJob(job host.Job) (n *node, err error) {
 	if err := errors.Join(rootfs.MountMemory(n.dir()), os.Mkdir(n.backing(), 0o755), assertions.Make(n.Name), os.MkdirAll(logs, 0o755)); err != nil {
 		return nil, err
 	}
-	n.log, err = os.OpenFile(filepath.Join(logs, job.Name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	n.log, err = s.openLog(filepath.Join(logs, job.Name+".log"))
 	return n, err
 }
 

@@ -39,7 +39,7 @@ type node struct {
 	supervisor *supervisor
 	machine    *kernel.Machine
 	disk       *lossyfs.FS // nil if the run has no lossy disks
-	log        *os.File
+	log        *timedLog
 	launch     host.Launch
 	wiped      bool
 	restored   bool            // its disk began as a copy of Job.Disk
@@ -77,7 +77,7 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 			return nil, err
 		}
 	}
-	if n.log, err = os.OpenFile(host.LogPath(runDir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644); err != nil {
+	if n.log, err = s.openLog(host.LogPath(runDir, name)); err != nil {
 		return nil, err
 	}
 	if t := s.Test; t.Disk != "" {

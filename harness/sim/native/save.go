@@ -28,7 +28,7 @@ import (
 // saveRun copies the harness's run directory to the real one.
 func (s *supervisor) saveRun() (err error) {
 	for _, n := range s.nodes {
-		err = errors.Join(err, assertions.Keep(n.Name))
+		err = errors.Join(err, assertions.Keep(n.Name), n.log.saveMarks(s.origin))
 	}
 	holds := s.world.Held()
 	for i := range holds {

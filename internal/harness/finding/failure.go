@@ -18,6 +18,7 @@ import (
 	"rift/checker"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/history/logline"
 )
 
 // A Failure is one thing that went wrong in a run. docs/reference/findings.md describes its fields.
@@ -126,7 +127,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 func describe(run *history.Run, s sighting, points history.CrashPoints) Failure {
 	f := Failure{
 		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points, seenAt(run, s.anomaly)), Held: heldIn(run.Test),
-		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly), s.anomaly.Summary),
+		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly, Traces(run, s.anomaly, logline.Read(run))), s.anomaly.Summary),
 	}
 	if s.is(verdict.Command) {
 		f.Output = s.anomaly.Steps

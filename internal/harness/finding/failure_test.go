@@ -143,7 +143,7 @@ func TestAStoryHasAFaultBetweenEarlierOperations(t *testing.T) {
 	later := slices.Clone(run.History[:2])
 	later[0].Time, later[1].Time = 30*time.Second, 31*time.Second
 	run.History = slices.Insert(run.History, 2, later...)
-	if story := LeadUp(run, checker.Anomaly{Ops: []int{0, 2, 4}}); len(story) != 2 || !strings.Contains(story[0], "cut the power") {
+	if story := LeadUp(run, checker.Anomaly{Ops: []int{0, 2, 4}}, nil); len(story) != 2 || !strings.Contains(story[0], "cut the power") {
 		t.Errorf("got %q, want the power failure and the later write", story)
 	}
 }
@@ -161,7 +161,7 @@ func TestAFaultAfterTheWrongReadIsNotItsCause(t *testing.T) {
 func TestAWorkloadsOwnReadIsNoAcknowledgedWrite(t *testing.T) {
 	run, _ := powerFailures(1)
 	run.History[0].F, run.Test.Reads = "balance", []string{"balance"}
-	if story := LeadUp(run, checker.Anomaly{Ops: []int{0, 2}}); len(story) != 1 {
+	if story := LeadUp(run, checker.Anomaly{Ops: []int{0, 2}}, nil); len(story) != 1 {
 		t.Errorf("got %q, want only the power failure", story)
 	}
 }

@@ -59,18 +59,6 @@ func frames(lines []string) (all []frame) {
 	return all
 }
 
-// library matches the lines of a stack trace that name a file of a library or a runtime.
-var library = regexp.MustCompile(`/(site-packages|dist-packages|node_modules|pkg/mod|lib/python[\d.]+)/|[ (]node:`)
-
-// OwnCall returns the innermost call outside libraries in the first stack trace among some lines of
-// a log, such as "transfer (app.py:52)". It returns "" if there is none.
-func OwnCall(lines []string) string {
-	if all := frames(slices.DeleteFunc(slices.Clone(lines), library.MatchString)); len(all) > 0 {
-		return all[0].String()
-	}
-	return ""
-}
-
 // innermost returns the store's innermost function in a stack trace, or "" if there is none.
 func innermost(lines []string) string {
 	if all := frames(lines); len(all) > 0 {

@@ -3,14 +3,12 @@ package finding
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
 	"rift/internal/prose"
 )
 
@@ -31,32 +29,57 @@ type event struct {
 	text string
 }
 
+// A period is the part of a run in which an anomaly came about.
+type period struct {
+	from, to time.Duration
+	// If the anomaly contradicts an acknowledged change, that is ack, and last is its last operation.
+	ack, last *history.Operation
+}
+
+func periodOf(run *history.Run, a checker.Anomaly) period {
+	ops := operations(run.History, a.Ops)
+	switch {
+	case len(ops) == 0 && a.Observed > 0:
+		return period{to: a.Observed}
+	case len(ops) == 0 && a.Node != "":
+		from, to := downfall(run, a.Node)
+		return period{from: from, to: to}
+	case len(ops) == 0:
+		return period{to: history.Never}
+	}
+	last := slices.MaxFunc(ops, func(a, b history.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
+	ack, ok := acknowledged(run.Test, ops, last)
+	if !ok {
+		return period{from: ops[0].Invoked - leadTime, to: last.Completed}
+	}
+	p := period{from: ack.Invoked, to: last.Completed, ack: &ack, last: &last}
+	if len(faultEvents(run, p, nil)) == 0 { // a fault may have hit an earlier operation
+		p.from = ops[0].Invoked
+	}
+	return p
+}
+
 // LeadUp says what led to an anomaly, in order: what a client was told, which faults hit where and
-// what they lost, whether a node exited, and which threads were held. It states only what the run
-// has recorded.
-func LeadUp(run *history.Run, a checker.Anomaly) (sentences []string) {
+// what they lost, whether a node exited or logged one of the given stack traces, and which threads
+// were held. It states only what the run has recorded.
+func LeadUp(run *history.Run, a checker.Anomaly, traces []Trace) (sentences []string) {
 	if run.Test.Exec != nil {
 		return execLeadUp(run)
 	}
-	var events, acks []event
-	from, to := time.Duration(0), time.Duration(history.Never)
-	if ops := operations(run.History, a.Ops); len(ops) > 0 {
-		last := slices.MaxFunc(ops, func(a, b history.Operation) int { return cmp.Compare(a.Invoked, b.Invoked) })
-		from, to = ops[0].Invoked-leadTime, last.Completed
-		if ack, ok := acknowledged(run.Test, ops, last); ok {
-			from, acks = ack.Invoked, []event{{ack.Completed, acknowledgement(ack)}}
-			events = firstExit(run, ack.Completed, last.Invoked)
-			if len(faultEvents(run, from, to, nil)) == 0 { // a fault may have hit an earlier operation
-				from = ops[0].Invoked
-			}
-		}
-	} else if a.Observed > 0 {
-		to = a.Observed
-	} else if a.Node != "" {
-		from, to = downfall(run, a.Node)
+	p := periodOf(run, a)
+	events := faultEvents(run, p, keyFaults(run, a, p))
+	var acks []event
+	if p.ack != nil {
+		acks = []event{{p.ack.Completed, acknowledgement(*p.ack)}}
+		events = append(events, firstExit(run, p.ack.Completed, p.last.Invoked)...)
 	}
-	events = append(faultEvents(run, from, to, run.RequestFaults(a.Ops)), events...)
-	for _, h := range Holds(run, to, maxHolds) {
+	for _, t := range traces {
+		events = append(events, t.event(run.Test))
+	}
+	if a.Observed > 0 {
+		events = append(events, unknownOutcomes(run, p.to)...)
+	}
+	for _, h := range Holds(run, p.to, maxHolds) {
 		events = append(events, event{h.Time, h.String()})
 	}
 	if len(events) > 0 { // or the violation says it all
@@ -114,6 +137,37 @@ func acknowledgement(o history.Operation) string {
 	return text + "."
 }
 
+// unknownOutcomes describes the changes that ended without a definite result before some time,
+// unless there are many. An application's invariant usually breaks in such an operation.
+func unknownOutcomes(run *history.Run, before time.Duration) (events []event) {
+	const most, limit = 2, 120
+	invoked := make(map[int]history.Op)
+	for _, op := range run.History {
+		switch {
+		case op.Time > before:
+			return events
+		case op.Nemesis():
+		case op.Type == history.Invoke:
+			invoked[op.Process] = op
+		case op.Type == history.Info && !run.Test.IsRead(op.F) && len(events) == most:
+			return nil
+		case op.Type == history.Info && !run.Test.IsRead(op.F):
+			call := strings.TrimSpace(op.F + " " + prose.Clip(string(invoked[op.Process].Value), limit))
+			text := fmt.Sprintf("At %s, %s ended with an unknown outcome: ", prose.Moment(op.Time), call)
+			events = append(events, event{op.Time, text + endSentence(cmp.Or(op.Error, "no response"), limit/2)})
+		}
+	}
+	return events
+}
+
+// endSentence returns the start of some quoted words, as the end of a sentence.
+func endSentence(words string, runes int) string {
+	if short := prose.Clip(words, runes); short != words {
+		return short
+	}
+	return strings.TrimSuffix(words, ".") + "."
+}
+
 // failed reports whether a node exited by itself with an error.
 func failed(e history.NodeExit) bool {
 	return e.Code != 0 && e.Signal() != "SIGKILL" && e.Signal() != "SIGTERM"
@@ -148,148 +202,6 @@ func downfall(run *history.Run, node string) (from, to time.Duration) {
 	}
 	at := slices.IndexFunc(own, func(e history.NodeExit) bool { return e.Time > from })
 	return from - leadTime, own[max(0, at)].Time
-}
-
-// faultEvents describes the faults that were active between two times, and the earlier ones too if
-// a short plan has named them. Of many, it describes only the hits, which fell on the anomaly's own
-// operations, or else the first and the last.
-func faultEvents(run *history.Run, from, to time.Duration, hits []history.RequestFault) (events []event) {
-	hits = hits[:min(len(hits), maxTold)]
-	for _, hit := range hits {
-		events = append(events, event{hit.Time, hit.Text})
-	}
-	all := slices.DeleteFunc(injected(run), func(e history.Evidence) bool {
-		return e.Time > to || slices.ContainsFunc(hits, func(hit history.RequestFault) bool { return hit.Fault == e.Fault })
-	})
-	told := all
-	if len(all) > maxTold || run.Test.Plan == "" {
-		told = slices.DeleteFunc(slices.Clone(all), func(e history.Evidence) bool { return healed(run, e) < from })
-	}
-	if len(hits) > 0 && len(told) > 1 && len(hits)+len(told) > maxTold {
-		return append(events, event{to, fmt.Sprintf("Around that time, there were %s.", count(told))})
-	}
-	var between []history.Evidence
-	if n := len(told); n > maxTold {
-		told, between = []history.Evidence{told[0], told[n-1]}, told[1:n-1]
-	}
-	said := make(map[string]bool)
-	for i, e := range told {
-		if i == 1 && len(between) > 0 {
-			events = append(events, event{between[0].Time, fmt.Sprintf("From %s on, there were %s.", prose.Moment(between[0].Time), count(between))})
-		}
-		sentences := FaultStory(run, e)
-		text := sentences[0]
-		for _, detail := range sentences[1:] {
-			if len(between) == 0 && !said[detail] { // among many, the details of one would mislead
-				text, said[detail] = text+" "+detail, true
-			}
-		}
-		events = append(events, event{e.Time, text})
-	}
-	return events
-}
-
-// healed returns when an injected fault ended.
-func healed(run *history.Run, inject history.Evidence) time.Duration {
-	at := slices.IndexFunc(run.Evidence, func(e history.Evidence) bool { return e.Fault == inject.Fault && e.Step == history.StepHeal })
-	if at < 0 {
-		return history.Never
-	}
-	return run.Evidence[at].Time + run.Evidence[at].Took
-}
-
-// count sums up some faults: "31 more faults (power and kill)".
-func count(faults []history.Evidence) string {
-	var kinds []string
-	for _, e := range faults {
-		if !slices.Contains(kinds, e.Kind) {
-			kinds = append(kinds, e.Kind)
-		}
-	}
-	return fmt.Sprintf("%s (%s)", plural.Count(len(faults), "more fault"), prose.List(kinds))
-}
-
-// took matches the time that an injection took, in its summary.
-var took = regexp.MustCompile(`(; exited)? within [\d.]+ ms`)
-
-// outcome says where a fault hit, and what was measured.
-func outcome(e history.Evidence) string {
-	const limit = 400
-	text := took.ReplaceAllString(e.Summary, "")
-	switch {
-	case e.Error != "" && e.Has(history.EffectAdmin): // the error names the operation and the node
-		text = e.Error
-	case e.Error != "" || text == "":
-		text = strings.TrimPrefix(text+": "+strings.TrimSpace(e.Kind+" "+strings.Join(e.Nodes, ", ")), ": ")
-	}
-	return prose.Clip(strings.TrimSuffix(text, "."), limit)
-}
-
-// FaultStory returns a sentence on what an injected fault did, and then any on the file calls
-// before it.
-func FaultStory(run *history.Run, e history.Evidence) []string {
-	sentences := []string{fmt.Sprintf("At %s, %s.", prose.Moment(e.Time), outcome(e))}
-	var calls, unsynced []string
-	for _, c := range e.Calls {
-		if c.Node != e.Calls[0].Node {
-			break
-		}
-		calls = append(calls, describeCall(c))
-		if lostWrite(c) && neverSynced(run, c.File) && !slices.Contains(unsynced, c.File) {
-			unsynced = append(unsynced, c.File)
-		}
-	}
-	switch {
-	case len(calls) > 0:
-		sentences = append(sentences, "The last file calls: "+strings.Join(calls[max(0, len(calls)-maxCalls):], ", ")+".")
-	case e.Event != nil && !e.Event.Nearest && e.Event.Calls != "" && (e.Has(history.EffectKill) || e.Has(history.EffectDiskError)):
-		sentences = append(sentences, "The last file calls: "+e.Event.Calls+".")
-	}
-	if len(unsynced) > 0 {
-		sentences = append(sentences, fmt.Sprintf("No node synced %s while serving, in the whole run.", prose.List(unsynced)))
-	}
-	if note := realStates(run.Test.Disk, argsOf(run, e)["loss"], e.Calls); note != "" {
-		sentences = append(sentences, note)
-	}
-	return sentences
-}
-
-// describeCall describes a file call: "write log ×12 (lost)".
-func describeCall(c history.FileCall) string {
-	text := c.Call + " " + c.File
-	if c.File == "." {
-		text = c.Call + " the data directory"
-	}
-	if c.To != "" {
-		text += " to " + c.To
-	}
-	if c.Count > 1 {
-		text += fmt.Sprintf(" ×%d", c.Count)
-	}
-	if c.Fate != "" && c.Fate != "kept" {
-		text += " (" + c.Fate + ")"
-	}
-	return text
-}
-
-// neverSynced reports whether the run's crash points show many writes to a file while serving, and
-// no sync of it. A few writes may just have been waiting for theirs.
-func neverSynced(run *history.Run, file string) bool {
-	const many = 10
-	writes := 0
-	for _, p := range run.Points {
-		pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(p.Path), "#", ".+") + "$"
-		if matched, _ := regexp.MatchString(pattern, file); !matched || p.Stage != history.StageServing {
-			continue
-		}
-		if p.Call == "sync" {
-			return false
-		}
-		if p.Call == "write" && p.When == history.OnBefore {
-			writes += p.Count
-		}
-	}
-	return writes >= many && len(run.Points) < history.MaxCrashPoints
 }
 
 // Holds returns the holds that may explain a violation at some time, in a run whose held places are

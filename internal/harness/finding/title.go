@@ -13,14 +13,8 @@ func (f Failure) title() string {
 	if f.IsTest() {
 		return f.testTitle()
 	}
-	title := cmp.Or(f.Anomaly, f.Checker)
-	if slices.Contains([]string{"lost", "stale", "unexpected", "duplicated", "resurrected"}, title) {
-		title += " data"
-	}
-	if title == strings.ToLower(title) { // names such as G2-item stay as they are
-		title = prose.Capitalize(prose.Spaced(title))
-	}
-	if f.Function != "" {
+	title := prose.Kind(cmp.Or(f.Anomaly, f.Checker))
+	if f.Function != "" && f.Function != "<module>" { // Python's name for code outside functions
 		title += " in " + f.Function
 	}
 	var names []string
@@ -47,7 +41,7 @@ func (f Failure) title() string {
 		title += " (" + place + ")"
 	}
 	if f.Detail != "" {
-		title += ": " + f.Detail
+		title += ": " + strings.TrimPrefix(f.Detail, "Traceback (most recent call last): ")
 	}
 	return title
 }

@@ -167,10 +167,10 @@ func TestWhoIsToBlame(t *testing.T) {
 				"The leader, n2, had just been elected (first seen at 6.100 s).", state: "Duplicate elements",
 		}},
 		{"nonlinearizable", "n3", []string{"n3 read k 1 1000 1010 ok"}, Suspect{
-			Story: "n3 exposed the violation, but may not have caused it. It was following n1 and was not under any fault.", state: "Nonlinearizable",
+			Story: "n3 exposed the violation, but may not have caused it. It was following n1 and was not under any fault.", state: "Results that fit no order of operations",
 		}},
 		{"panic", "n1", nil, Suspect{Node: "n1", state: "Panic"}},
-		{"G1c", "", []string{"n1 txn k 1 1000 1010 ok"}, Suspect{state: "G1c"}},
+		{"G1c", "", []string{"n1 txn k 1 1000 1010 ok"}, Suspect{state: "Transactions that depend on each other"}},
 	} {
 		ops := events(tc.ops...)
 		a := checker.Anomaly{Kind: tc.kind, Node: tc.node}

@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/prose"
 )
 
 // A Cause is a group of violations whose suspects were in the same state, or several such groups
@@ -130,7 +131,7 @@ func (g *grouping) addStaleReads(stale []staleRead, examples []checker.Anomaly) 
 			continue
 		}
 		kind := r.kind()
-		s := Suspect{state: kindName(kind)}
+		s := Suspect{state: prose.Kind(kind)}
 		if g.ops[r.read].Node != "" {
 			s = g.writerOrReader(&g.ops[r.write], &g.ops[r.read], kind)
 		}
@@ -184,7 +185,7 @@ func merge(list []Cause, m mistake) []Cause {
 	if len(all.States) < 2 {
 		return list
 	}
-	what := kindName(all.Kinds[0])
+	what := prose.Kind(all.Kinds[0])
 	if m == earlyResponse {
 		what = "Write visible too early"
 	}

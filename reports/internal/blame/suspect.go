@@ -76,11 +76,11 @@ func (c *cluster) suspect(ops []history.Operation, a checker.Anomaly) Suspect {
 		proof = append(proof, &ops[at])
 	}
 	if a.Observed > 0 { // its node has only responded to a check
-		return Suspect{Story: c.damage(a.Node), state: kindName(a.Kind)}
+		return Suspect{Story: c.damage(a.Node), state: prose.Kind(a.Kind)}
 	}
 	response := lastOf(proof, func(o *history.Operation) bool { return o.Node == a.Node && o.Type != history.Info })
 	if response == nil || a.Node == "" {
-		return Suspect{Node: a.Node, Story: c.damage(a.Node), state: kindName(a.Kind)}
+		return Suspect{Node: a.Node, Story: c.damage(a.Node), state: prose.Kind(a.Kind)}
 	}
 	if early := c.uncommittedRead(proof, response); a.Kind == "dirty-read" && early != nil {
 		s := c.accuse(early, "returned an uncommitted value", a.Kind)
@@ -107,14 +107,6 @@ func (c *cluster) damage(node string) string {
 		return ""
 	}
 	return fmt.Sprintf("%s had its data corrupted (%s).", node, kindAndTime(f))
-}
-
-// kindName turns a kind of anomaly into the name of a group: "Stale read", "G2-item".
-func kindName(kind string) string {
-	if strings.ToLower(kind) != kind {
-		return kind
-	}
-	return prose.Capitalize(prose.Spaced(kind))
 }
 
 // lacking describes a node that lacks data that others have. What matters is its state at the time
@@ -153,7 +145,7 @@ func (c *cluster) writerOrReader(ack, response *history.Operation, kind string) 
 	if !lost {
 		return c.accuse(response, wrongResult, kind)
 	}
-	s := Suspect{state: kindName(kind)}
+	s := Suspect{state: prose.Kind(kind)}
 	if ack != nil && ack.Node != "" {
 		s.Story, s.Acknowledged = acknowledgement(ack)+".", ack.Completed
 		if !c.alone {
@@ -182,7 +174,7 @@ func (c *cluster) lagged(response *history.Operation) bool {
 // accuse names the node that handled an operation as the suspect, and describes its state. If the
 // run's faults are unknown, the kind of anomaly stands in for the state.
 func (c *cluster) accuse(o *history.Operation, did, kind string) Suspect {
-	s := Suspect{Node: o.Node, Story: fmt.Sprintf("%s %s.", o.Node, did), state: kindName(kind)}
+	s := Suspect{Node: o.Node, Story: fmt.Sprintf("%s %s.", o.Node, did), state: prose.Kind(kind)}
 	if !c.recorded {
 		return s
 	}
@@ -225,7 +217,7 @@ func (c *cluster) witness(response *history.Operation, kind string) Suspect {
 			story += " " + describe("The leader, "+r.leader+",", role{}, all) + "."
 		}
 	}
-	return Suspect{Story: story, state: kindName(kind)}
+	return Suspect{Story: story, state: prose.Kind(kind)}
 }
 
 // minReads is how many up-to-date reads it takes to conclude that a node does not lag.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"rift/checker"
-	"rift/harness/history"
 	"rift/internal/history/behaviour"
+	"rift/internal/history/logline"
 	"rift/internal/prose"
 	"rift/reports/internal/blame"
 )
@@ -34,15 +34,13 @@ var applied = regexp.MustCompile(`msg=trace .*event=apply\b`)
 // IsNoise reports whether a log line is of no use to the reader of a report.
 func IsNoise(line string) bool { return applied.MatchString(line) }
 
-// Lines returns the timestamped lines of all logs.
-func Lines(run *history.Run, logs []Log) []Line {
-	origin := Origin(run, logs)
+// Lines returns those lines of all logs whose time is known.
+func Lines(logs []logline.Log) []Line {
 	list := []Line{}
 	for _, log := range logs {
-		for _, l := range log.lines {
-			if !l.at.IsZero() && !IsNoise(l.text) {
-				at := TrueTime(run.Clocks, log.Node, l.at.Sub(origin))
-				list = append(list, Line{Node: log.Node, At: int64(at), Text: prose.Clip(l.text, excerptRunes)})
+		for _, l := range log.Lines {
+			if l.Timed && !IsNoise(l.Text) {
+				list = append(list, Line{Node: log.Node, At: int64(l.At), Text: prose.Clip(l.Text, excerptRunes)})
 			}
 		}
 	}
@@ -87,7 +85,7 @@ func Telling(list []Line, node string, v Window, n int) (texts []string) {
 	slices.Reverse(picked)
 	slices.SortStableFunc(picked, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
 	for _, l := range picked {
-		texts = append(texts, prose.Moment(time.Duration(l.At))+"  "+stamp.ReplaceAllString(l.Text, ""))
+		texts = append(texts, prose.Moment(time.Duration(l.At))+"  "+logline.TrimTimestamp(l.Text))
 	}
 	return texts
 }
@@ -109,54 +107,6 @@ func Quoted(list []Line, a checker.Anomaly) (line *Line) {
 		delete(proof, l.Text)
 	}
 	return line
-}
-
-// Origin returns the wall-clock time of the run's start. Simulated nodes have a simulated date. For
-// those on WebAssembly, it is the time of the first log line.
-func Origin(run *history.Run, logs []Log) time.Time {
-	if run.Test.Engine == history.Native {
-		return history.SimulatedDate
-	}
-	if run.Test.Cluster != history.Simulated && !run.Test.Started.IsZero() {
-		return run.Test.Started
-	}
-	var first time.Time
-	for _, log := range logs {
-		at := slices.IndexFunc(log.lines, func(l stampedLine) bool { return !l.at.IsZero() })
-		if at >= 0 && (first.IsZero() || log.lines[at].at.Before(first)) {
-			first = log.lines[at].at
-		}
-	}
-	return first
-}
-
-// TrueTime converts a time on a node's wall clock, which faults may have skewed, to the host's.
-// Both are times since the start of the run.
-func TrueTime(clocks []history.ClockSample, node string, stated time.Duration) time.Duration {
-	var last history.ClockSample
-	for _, s := range clocks {
-		if s.Node != node || s.Down || s.WallRate == 0 {
-			continue
-		}
-		if at, ok := shown(last, stated); ok && at < s.Time {
-			return at
-		}
-		last = s
-	}
-	if at, ok := shown(last, stated); ok {
-		return at
-	}
-	return stated
-}
-
-// shown returns when a clock shows the given time, if it runs on as in the sample. It returns
-// false if the clock never does.
-func shown(s history.ClockSample, stated time.Duration) (time.Duration, bool) {
-	if s.WallRate == 0 {
-		return 0, false
-	}
-	at := s.Time + time.Duration(float64(stated-s.Time-s.Wall)/s.WallRate)
-	return at, at >= s.Time
 }
 
 // rankOf returns a line's rank: 0 near one of the first violations, 1 near another one, 2 for

@@ -10,36 +10,9 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/history/logline"
 	"rift/reports/internal/blame"
 )
-
-func TestLogLinesStandAtTheirTrueTime(t *testing.T) {
-	start := time.Date(2026, 11, 21, 2, 27, 0, 0, time.UTC)
-	path := filepath.Join(t.TempDir(), "n1.log")
-	text := "no time yet\n2026-11-21T02:27:01Z ok\n2026-11-21T03:27:05Z an hour ahead\n  and its second line\n2026-11-21T02:27:09Z healed\n"
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	clock := func(at, wall time.Duration) history.ClockSample {
-		return history.ClockSample{Time: at, Node: "n1", Wall: wall, WallRate: 1, MonotonicRate: 1}
-	}
-	run := &history.Run{
-		Test: history.Test{Started: start}, Logs: []string{path, "missing.log"},
-		Clocks: []history.ClockSample{clock(0, 0), clock(4*time.Second, time.Hour), clock(8*time.Second, 0)},
-	}
-	var got []string
-	for _, l := range Lines(run, Read(run)) {
-		got = append(got, l.Node+" "+time.Duration(l.At).String()+" "+strings.TrimSpace(l.Text[strings.IndexByte(l.Text, 'Z')+1:]))
-	}
-	want := []string{"n1 1s ok", "n1 5s an hour ahead", "n1 5s and its second line", "n1 9s healed"}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	run.Test.Cluster = history.Simulated // its calendar is its own
-	if lines := Lines(run, Read(run)); lines[0].At != 0 {
-		t.Errorf("the first line of a simulation stands at %d", lines[0].At)
-	}
-}
 
 // TestProofFromLogsHasATime finds when a node wrote what an anomaly quotes.
 func TestProofFromLogsHasATime(t *testing.T) {
@@ -83,12 +56,11 @@ func TestLogsAroundAViolation(t *testing.T) {
 	if err := os.Remove(run.Logs[3]); err != nil {
 		t.Fatal(err)
 	}
-	logs := Read(run)
-	when := func(at time.Time) time.Duration { return at.Sub(started) }
+	logs := Link(run, logline.Read(run))
 	violation := &Window{From: 10900 * time.Millisecond, To: 11100 * time.Millisecond}
 	var got []Excerpt
 	for _, l := range logs {
-		got = append(got, l.Excerpt(violation, when))
+		got = append(got, l.Excerpt(violation))
 	}
 	if len(got[0].Lines) != 24 || got[0].Lines[0] != "9.900 s  msg=line" || got[0].Lines[2] != "10.000 s  panic: without a time" {
 		t.Errorf("around the violation stand %q", got[0].Lines)
@@ -102,22 +74,8 @@ func TestLogsAroundAViolation(t *testing.T) {
 	if !strings.Contains(got[3].Note, "could not be read") {
 		t.Errorf("a log that is not there says %q", got[3].Note)
 	}
-	if end := logs[0].Excerpt(nil, when); len(end.Lines) != excerptLines || !strings.Contains(end.Note, "502") {
+	if end := logs[0].Excerpt(nil); len(end.Lines) != excerptLines || !strings.Contains(end.Note, "502") {
 		t.Errorf("without a violation the log's end has %d lines, %q", len(end.Lines), end.Note)
-	}
-}
-
-func TestTimesInLogs(t *testing.T) {
-	want := time.Date(2026, 11, 21, 2, 27, 0, 500_000_000, time.UTC)
-	for _, line := range []string{
-		"time=2026-11-21T02:27:00.5Z level=INFO", `{"ts":"2026-11-21T03:27:00.500+0100"}`, "2026-11-21 02:27:00,500 [main]", "[2026-11-21T02:27:00.500+00:00]",
-	} {
-		if at, ok := timeOf(line); !ok || !at.Equal(want) {
-			t.Errorf("%s: got %v, %v", line, at, ok)
-		}
-	}
-	if _, ok := timeOf("2026-13-41T02:27:00Z"); ok {
-		t.Error("a time that does not exist was read")
 	}
 }
 

@@ -74,10 +74,15 @@ func explain(anomalies []checker.Anomaly) string {
 	return b.String()
 }
 
-// heading returns the anomaly's kind with its key: "stale-read on key 7".
+// heading describes an anomaly's kind, with its key and any name that it has in the literature:
+// "Stale read on key 7", "Write skew (G2-item)".
 func heading(a checker.Anomaly) string {
-	if a.Key == "" {
-		return a.Kind
+	text := prose.Kind(a.Kind)
+	if a.Key != "" {
+		text += " on key " + a.Key
 	}
-	return a.Kind + " on key " + a.Key
+	if a.Kind != strings.ToLower(a.Kind) {
+		text += " (" + a.Kind + ")"
+	}
+	return text
 }

@@ -13,6 +13,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/cli/plural"
+	"rift/internal/harness/finding"
+	"rift/internal/history/logline"
 	"rift/internal/prose"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/chart"
@@ -61,7 +63,7 @@ type Page struct {
 	Phases   []history.Phase
 	Data     Data
 
-	traces []nodelog.Trace // in the story of the first violation
+	traces []finding.Trace // in the story of the first violation
 }
 
 // Data is the page's data block. Times are nanoseconds since the run's start.
@@ -117,10 +119,10 @@ func New(run *history.Run, rep checker.Report) Page {
 			p.Main = prose.Seconds(ph.Start)
 		}
 	}
-	logs := nodelog.Read(run)
-	p.Data.Logs = nodelog.Lines(run, logs)
+	logs := logline.Read(run)
+	p.Data.Logs = nodelog.Lines(logs)
 	p.Decision = newDecision(run, list, p.Data.Logs)
-	shown := p.explain(run, rep, ops, found[:min(len(found), maxAnomalies)])
+	shown := p.explain(run, rep, ops, logs, found[:min(len(found), maxAnomalies)])
 	p.Found = len(found) + len(shown) - min(len(found), maxAnomalies)
 	p.Data.Ops = choose(ops, shown, p.clearest()...).table(ops)
 	p.Data.Clocks, p.Clocks = chart.Clocks(run.Clocks)
@@ -152,7 +154,7 @@ func (p *Page) states() (list []blame.Cause) {
 
 // addLogs adds the nodes' logs: as lines beside the timeline, and as text around the first
 // violation.
-func (p *Page) addLogs(run *history.Run, logs []nodelog.Log) {
+func (p *Page) addLogs(run *history.Run, logs []logline.Log) {
 	var windows []nodelog.Window
 	for _, f := range p.Data.Violations {
 		windows = append(windows, nodelog.Window{From: time.Duration(f.From), To: time.Duration(f.To)})
@@ -161,21 +163,20 @@ func (p *Page) addLogs(run *history.Run, logs []nodelog.Log) {
 		windows = append(windows, nodelog.Window{From: t.At, To: t.At})
 	}
 	p.Data.Logs, p.Data.Files = nodelog.Limit(p.Data.Logs, windows), make(map[string]string)
-	origin := nodelog.Origin(run, logs)
 	var first *nodelog.Window
 	if len(p.Data.Violations) > 0 && p.Data.Violations[0].From >= 0 {
 		f := p.Data.Violations[0]
 		first = &nodelog.Window{From: time.Duration(f.Began), To: time.Duration(f.When)}
 	}
-	for _, l := range logs {
+	for _, l := range nodelog.Link(run, logs) {
 		if l.File != "" {
 			p.Data.Files[run.Test.Label(l.Node)] = l.File
 		}
-		around, traced := first, slices.IndexFunc(p.traces, func(t nodelog.Trace) bool { return t.Node == l.Node })
+		around, traced := first, slices.IndexFunc(p.traces, func(t finding.Trace) bool { return t.Node == l.Node })
 		if traced >= 0 {
 			around = &nodelog.Window{From: p.traces[traced].At, To: p.traces[traced].At, OfTrace: true}
 		}
-		e := l.Excerpt(around, func(at time.Time) time.Duration { return nodelog.TrueTime(run.Clocks, l.Node, at.Sub(origin)) })
+		e := l.Excerpt(around)
 		e.Open = traced >= 0 || first != nil && l.Node == p.Anomalies[0].Suspect.Node
 		p.Logs = append(p.Logs, e)
 	}

@@ -9,6 +9,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/harness/finding"
+	"rift/internal/history/logline"
 	"rift/internal/prose"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
@@ -42,7 +43,7 @@ func (p Page) Scale() string {
 
 // explain adds the story of each violation that the page shows, and groups all violations by cause.
 // It returns the anomalies, including any examples that the analysis added.
-func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Operation, shown []checker.Anomaly) []checker.Anomaly {
+func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Operation, logs []logline.Log, shown []checker.Anomaly) []checker.Anomaly {
 	analysis := blame.Analyze(run, ops, rep.Results, shown)
 	p.Causes = analysis.Causes
 	for i, a := range analysis.Anomalies {
@@ -55,17 +56,19 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 				suspect.Story = analysis.LogStory(a.Kind, line.Node, time.Duration(line.At))
 			}
 		}
-		leadUp := finding.LeadUp(run, a)
-		if i == 0 && f.From >= 0 && a.Quote == "" {
-			p.traces = tracesBefore(run, a, f, p.Data.Logs)
-			for _, t := range p.traces {
-				leadUp = append(leadUp, fmt.Sprintf("At %s, %s logged a stack trace from %s.", prose.Moment(t.At), run.Test.Label(t.Node), t.Call))
-			}
+		var traces []finding.Trace
+		if i == 0 {
+			traces = finding.Traces(run, a, logs)
+			p.traces = traces
 		}
+		leadUp := finding.LeadUp(run, a, traces)
 		a.Steps = slices.DeleteFunc(slices.Clone(a.Steps), nodelog.IsNoise)
 		v := Violation{Anomaly: a, LeadUp: leadUp, Number: i + 1, InReason: quotes(rep.Reason, a), Suspect: suspect, Rows: rows(ops, a)}
 		if f.From >= 0 {
 			v.Time, v.Faults = f.time(), f.faults(p.Data.Bands)
+		}
+		if a.Observed > 0 {
+			v.Time = "the check began at " + v.Time
 		}
 		if suspect.Acknowledged > 0 {
 			v.loss(&f, p.Data.Bands)
@@ -75,24 +78,6 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 	}
 	p.linkAlike()
 	return analysis.Anomalies
-}
-
-// tracesBefore returns the stack traces that the nodes logged between the faults and an anomaly. If
-// there are many, it returns none, since any choice among them would be a guess.
-func tracesBefore(run *history.Run, a checker.Anomaly, f focus, logs []nodelog.Line) []nodelog.Trace {
-	const most, lead = 2, 2 * time.Second
-	first := slices.IndexFunc(run.Evidence, func(e history.Evidence) bool { return e.Step == history.StepInject && !e.Skipped })
-	if first < 0 {
-		return nil
-	}
-	w := nodelog.Window{From: run.Evidence[first].Time - time.Second, To: time.Duration(f.When)} // logs may state whole seconds
-	if len(a.Ops) > 0 {
-		w.From = max(w.From, time.Duration(f.Began)-lead)
-	}
-	if traces := nodelog.Traces(logs, w); len(traces) <= most {
-		return traces
-	}
-	return nil
 }
 
 // at focuses on the second before and after a time.
@@ -125,7 +110,7 @@ func (p *Page) linkAlike() {
 					continue
 				}
 				o := &p.Anomalies[other-1]
-				text := o.Kind
+				text := prose.Kind(o.Kind)
 				switch {
 				case o.Key != "" && !slices.ContainsFunc(v.Alike, func(a alike) bool { return a.Text == "key "+o.Key }):
 					text = "key " + o.Key
