@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -82,7 +83,7 @@ func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
 	expect(t, exitUsage, "the run ended after", "replay", moved, "--stop-at", "1h")
 	expect(t, exitValid, "gdb ", "replay", moved, "--stop-at", "900ms")
 	state := filepath.Join(moved, "stopped-0.900000s", "n1")
-	if log, threads := read(t, filepath.Join(state, "data/log")), read(t, filepath.Join(state, "threads.txt")); log == "" || !strings.Contains(threads, "recvfrom(") {
+	if log, threads := read(t, filepath.Join(state, "data/log")), read(t, filepath.Join(state, "threads.txt")); log == "" || !regexp.MustCompile(`(?s)recvfrom\(.*/data/log\n`).MatchString(threads) {
 		t.Errorf("the store's log is %q, and its threads are\n%s", log, threads)
 	}
 	cores, _ := filepath.Glob(filepath.Join(state, "*core*"))

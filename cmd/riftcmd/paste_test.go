@@ -25,7 +25,7 @@ import (
 
 var (
 	// inText matches a command in rift's output: at the end of a line, or between backquotes.
-	inText  = regexp.MustCompile("(?m)(?:^|[ `])((?:bin/)?rift (?:run|sim|soak|replay|shrink|adopt|check|report|help|list|init|client|doctor)\\b[^`\n]*)(?:`|$)")
+	inText  = regexp.MustCompile("(?m)(?:^|[ `])((?:bin/)?rift (?:run|sim|soak|replay|shrink|adopt|regress|check|report|help|list|init|client|doctor)\\b[^`\n]*)(?:`|$)")
 	inPage  = regexp.MustCompile(`<(?:code|pre)[^>]*>((?:<span>)?(?:bin/)?rift(?:</span>)? .*?)</(?:code|pre)>`)
 	inJUnit = regexp.MustCompile(`value="(rift [^"]*)"`)
 	markup  = regexp.MustCompile(`<[^>]*>`)

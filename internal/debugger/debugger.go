@@ -1,7 +1,7 @@
 // Package debugger lets gdb follow a process through a replay of the simulation.
 //
 // A [Session] gives orders to the replay, which stands still between them. It goes backwards by
-// starting another replay, and stopping that earlier. [Serve] speaks gdb's remote protocol:
+// starting another replay from a snapshot, and stopping that earlier. [Serve] speaks gdb's remote protocol:
 //
 //	s, err := debugger.Open(ctx, target, replay)
 //	err = debugger.Serve(conn, s)
@@ -74,7 +74,7 @@ type Reason int
 
 // The reasons.
 const (
-	Begun      Reason = iota + 1 // the process does not exist yet
+	Begun      Reason = iota + 1 // At has the last turn before the replay, if any
 	Arrived                      // the order has been carried out
 	Breakpoint                   // a thread has reached one
 	Watchpoint                   // a watched value has changed

@@ -7,9 +7,10 @@ import (
 	"iter"
 )
 
-// A Replay runs the run once from its start, and calls ask at each of its pauses. It returns an
-// error unless it has reached the end, and was the same as the run.
-type Replay func(ctx context.Context, ask func(Pause) Order) error
+// A Replay runs the run once, from its start or from a snapshot before some turn, and calls ask at
+// each of its pauses. It returns an error unless it has reached the end, and was the same as the
+// run.
+type Replay func(ctx context.Context, from uint64, ask func(Pause) Order) error
 
 // A Session is a position in a run, with the breakpoints and watchpoints that apply when it moves.
 type Session struct {
@@ -20,7 +21,8 @@ type Session struct {
 	Partial bool
 
 	target Target
-	replay func(ask func(Pause) Order) error
+	replay func(from uint64, ask func(Pause) Order) error
+	passed uint64 // the last turn before the replay began
 	order  Order
 	next   func() (Pause, bool)
 	stop   func()
@@ -29,7 +31,8 @@ type Session struct {
 
 // Open runs a replay to the first position of a target. Finish or Close must be called.
 func Open(ctx context.Context, t Target, replay Replay) (*Session, error) {
-	s := &Session{target: t, stop: func() {}, replay: func(ask func(Pause) Order) error { return replay(ctx, ask) }}
+	s := &Session{target: t, stop: func() {}}
+	s.replay = func(from uint64, ask func(Pause) Order) error { return replay(ctx, from, ask) }
 	if err := s.seek(t.At); err != nil {
 		s.Close()
 		return nil, err
@@ -47,13 +50,14 @@ func (s *Session) Finish() error {
 	return s.err
 }
 
-// restart gives an order to a new replay.
-func (s *Session) restart(first Order) (Pause, error) {
+// restart gives an order to a new replay, which begins before some turn.
+func (s *Session) restart(from uint64, first Order) (Pause, error) {
 	s.stop()
 	s.next, s.stop = iter.Pull(func(yield func(Pause) bool) {
-		s.err = s.replay(func(p Pause) Order {
+		s.err = s.replay(from, func(p Pause) Order {
 			switch {
 			case p.Reason == Begun:
+				s.passed = p.At.Turn
 				return first
 			case yield(p):
 				return s.order
@@ -76,7 +80,7 @@ func (s *Session) give(o Order) (Pause, error) {
 
 // seek goes to a position with a new replay.
 func (s *Session) seek(to Position) (err error) {
-	if s.Pause, err = s.restart(Order{Do: Seek, To: to}); err == nil && s.Reason != Arrived {
+	if s.Pause, err = s.restart(to.Turn, Order{Do: Seek, To: to}); err == nil && s.Reason != Arrived {
 		return errors.New("the replay differs from the run: its process ended too early")
 	}
 	return err
@@ -139,15 +143,20 @@ func (s *Session) Backward(thread int) error {
 // only through its last turn, so it takes another to look into an earlier one.
 func (s *Session) search(o Order) (Finding, error) {
 	var write Finding // by the system call at the end of the turn that is searched
-	for s.Partial = false; ; {
-		p, err := s.restart(o)
+	s.Partial = false
+	for from := o.To.Turn; ; {
+		p, err := s.restart(from, o)
 		found := p.Found
 		if s.Partial = s.Partial || found.Partial; write.ByCall {
 			found.Turn, found.Steps, found.Watch = write.Turn, max(1, found.Executed-1), write.Watch
 		}
-		if err != nil || found.Turn == 0 || found.Steps > 0 {
+		switch {
+		case err == nil && found.Turn == 0 && s.passed > 0: // it may be before the snapshot
+			from, o.To = s.passed, Position{Turn: s.passed + 1}
+		case err != nil || found.Turn == 0 || found.Steps > 0:
 			return found, err
+		default:
+			from, write, o.To = found.Turn, found, Position{Turn: found.Turn, Moves: ToEnd}
 		}
-		write, o.To = found, Position{Turn: found.Turn, Moves: ToEnd}
 	}
 }

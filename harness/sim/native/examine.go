@@ -140,3 +140,24 @@ func (s *supervisor) askDebugger(p debugger.Pause) (o debugger.Order) {
 	}
 	return o
 }
+
+// debuggerLead is how many turns of its process before a debugger's position the world is saved.
+const debuggerLead = 500
+
+// debuggerWantsSnapshot reports whether a debugger should have a snapshot now. It has one at the
+// start of its process, and one shortly before its position.
+func (s *supervisor) debuggerWantsSnapshot() bool {
+	last, goal := s.world.DebuggerTurns()
+	if s.Memory <= 0 || last <= s.tried || last >= goal {
+		return false
+	}
+	return len(s.saved) == 0 || last+debuggerLead >= goal && last >= s.saved[len(s.saved)-1].Turn+debuggerLead
+}
+
+func (s *supervisor) saveForDebugger() error {
+	if !s.debuggerWantsSnapshot() {
+		return nil
+	}
+	s.tried, _ = s.world.DebuggerTurns()
+	return s.save(place{Turn: s.tried}, len(s.saved) > 1)
+}

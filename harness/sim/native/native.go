@@ -83,9 +83,11 @@ type Job struct {
 	Secret   bool // messages may have secrets, so their bytes are not recorded
 	// Stop, if not nil, ends the run early, and saves the state of the nodes.
 	Stop *Stop
-	// Debug, if not nil, is the process that a debugger follows. OnPause returns its orders.
-	Debug   *debugger.Target
-	OnPause func(debugger.Pause) debugger.Order `json:"-"`
+	// Debug, if not nil, is the process that a debugger follows. OnPause returns its orders. The
+	// run may begin at a snapshot before FromTurn.
+	Debug    *debugger.Target
+	FromTurn uint64                              `json:"-"`
+	OnPause  func(debugger.Pause) debugger.Order `json:"-"`
 }
 
 // An Update is a part of the harness's input that it gets during the run. Until then, the run does

@@ -19,6 +19,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
+	"rift/internal/base/scratch"
 	"rift/internal/debugger"
 	"rift/internal/host/userns"
 )
@@ -160,7 +161,7 @@ func unavailable(cause string, errno syscall.Errno) error {
 // Able returns an error that wraps [ErrUnavailable] unless this machine can simulate a small
 // program.
 func Able(ctx context.Context) error {
-	dir, err := os.MkdirTemp("", "rift-trial-")
+	dir, err := scratch.Dir()
 	if err != nil {
 		return err
 	}

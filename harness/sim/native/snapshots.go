@@ -59,7 +59,7 @@ type saved struct {
 func (c *Snapshots) Run(ctx context.Context, j Job, more bool, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
 	return retry(j, func(a attempt) (report, error) {
 		key := a.key()
-		if len(j.Updates) == 0 || c.givenUp() || !c.wants(key, more) {
+		if len(j.Updates) == 0 && j.Debug == nil || c.givenUp() || !c.wants(key, more) {
 			return a.run(ctx, progress, warnings)
 		}
 		last, problem := c.run(ctx, a, key, progress, warnings)
@@ -155,6 +155,8 @@ func (c *Snapshots) run(ctx context.Context, a attempt, key jobKey, progress fun
 	if err == nil {
 		last = w.await(ctx, func(r report) {
 			switch {
+			case r.Paused != nil:
+				w.send(a.OnPause(*r.Paused))
 			case r.Dropped:
 				w.keep(len(w.saved) - 1)
 			case r.Saved != nil:
@@ -189,7 +191,7 @@ func (c *Snapshots) run(ctx context.Context, a attempt, key jobKey, progress fun
 func (c *Snapshots) begin(a attempt, key jobKey, warnings io.Writer) (*savedWorld, error) {
 	w := c.find(key)
 	if w != nil {
-		if w.keep(w.usable(a.Updates)); len(w.saved) == 0 {
+		if w.keep(w.usable(a.Job)); len(w.saved) == 0 {
 			c.remove(w)
 		} else {
 			c.worlds = append(slices.DeleteFunc(c.worlds, func(other *savedWorld) bool { return other == w }), w)
@@ -220,10 +222,16 @@ func (w *savedWorld) capture(at place, updates []Update) error {
 	return err
 }
 
-// usable returns how many of the snapshots lie on the way of a run with some updates.
-func (w *savedWorld) usable(updates []Update) int {
+// usable returns how many of the snapshots lie on the way of a job.
+func (w *savedWorld) usable(j Job) int {
 	for i, s := range w.saved {
-		all := inOrder(updates, s.ReadyAt)
+		if j.Debug != nil { // all jobs of a debugger have the same updates
+			if s.Turn >= j.FromTurn {
+				return i
+			}
+			continue
+		}
+		all := inOrder(j.Updates, s.ReadyAt)
 		if len(all) < s.Applied || !reflect.DeepEqual(all[:s.Applied], s.applied) || len(all) > s.Applied && all[s.Applied].due(s.ReadyAt) < s.Due {
 			return i
 		}

@@ -105,6 +105,9 @@ func (s *supervisor) runWithJournal() error {
 		return err
 	}
 	err := s.run()
+	if errors.Is(err, kernel.ErrAbandoned) {
+		return kernel.ErrAbandoned // the simulation has not failed, and nothing needs its files
+	}
 	if errors.As(err, new(unsavedError)) {
 		return err
 	}

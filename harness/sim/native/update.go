@@ -23,6 +23,7 @@ type progress struct {
 	applied int
 	seeds   []int64 // that have replaced the job's
 	saved   []place // the world's snapshots
+	tried   uint64  // the debugger's turn at which one was last tried
 }
 
 // A place is the moment of a snapshot.
@@ -30,7 +31,8 @@ type place struct {
 	Applied int           // updates
 	Due     time.Duration // the time of the next one, on the run's clock
 	ReadyAt time.Duration
-	Size    int64 // in bytes, without the supervisor's image
+	Turn    uint64 // the last of the debugger's process, if there is a debugger
+	Size    int64  // in bytes, without the supervisor's image
 }
 
 // due returns when an update takes effect, if the first was asked for at some time.
@@ -74,10 +76,14 @@ func (s *supervisor) runWorld(done func() bool) error {
 	for {
 		at, _ := s.nextDue()
 		s.world.LookAt(at)
-		if err := s.world.Run(func() bool { return done() || s.updateIsDue() }); err != nil || done() {
+		if err := s.world.Run(func() bool { return done() || s.updateIsDue() || s.debuggerWantsSnapshot() }); err != nil || done() {
 			return err
 		}
-		if err := s.save(); err != nil {
+		save := s.saveBeforeUpdate
+		if s.Debug != nil {
+			save = s.saveForDebugger
+		}
+		if err := save(); err != nil {
 			return unsavedError{err}
 		}
 		if s.updateIsDue() { // a restored run has others
@@ -109,17 +115,21 @@ type order struct {
 	Memory  int64         // replaces the attempt's
 }
 
-// save saves the world before the next update, if the attempt wants that. It replaces an earlier
-// snapshot before the same update. It returns once more after each restore.
-func (s *supervisor) save() error {
+// saveBeforeUpdate saves the world before the next update, if the attempt wants that. It replaces
+// an earlier snapshot before the same update.
+func (s *supervisor) saveBeforeUpdate() error {
 	here := place{Applied: s.applied, Due: s.Updates[s.applied].due(s.readyAt), ReadyAt: s.readyAt}
-	if s.Memory <= 0 {
+	last := len(s.saved) - 1
+	replaces := last >= 0 && s.saved[last].Applied == here.Applied
+	if s.Memory <= 0 || replaces && s.saved[last].Due == here.Due {
 		return nil
 	}
-	if last := len(s.saved) - 1; last >= 0 && s.saved[last].Applied == here.Applied {
-		if s.saved[last].Due == here.Due {
-			return nil
-		}
+	return s.save(here, replaces)
+}
+
+// save adds a snapshot, or replaces the last one. It returns once more after each restore.
+func (s *supervisor) save(here place, replaces bool) error {
+	if last := len(s.saved) - 1; replaces {
 		s.Memory, s.saved = s.Memory+s.saved[last].Size, s.saved[:last]
 		_ = s.reports.Encode(report{Dropped: true}) // it is killed if the reader exits
 		if err := s.world.DropSnapshot(); err != nil {
@@ -140,7 +150,10 @@ func (s *supervisor) save() error {
 	}
 	s.Dir, s.Updates, s.Brief, s.Memory = o.Dir, inOrder(o.Updates, s.readyAt), o.Brief, o.Memory
 	s.outcome.Restored = s.outcome.Restored || o.Rewound
-	return s.world.Continue(o.Rewound)
+	if err = s.world.Continue(o.Rewound); err == nil && o.Rewound && s.Debug != nil {
+		s.world.AskDebugger()
+	}
+	return err
 }
 
 // rand returns one of the world's random streams.

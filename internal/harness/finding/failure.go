@@ -70,7 +70,7 @@ func distinct(report checker.Report) (all []sighting) {
 		logged := slices.IndexFunc(every, func(other sighting) bool {
 			return other.is(verdict.Crash) && other.Detail != "" && other.anomaly.Node == s.anomaly.Node
 		})
-		if logged >= 0 && s.Anomaly == plainExit {
+		if logged >= 0 && (s.Anomaly == plainExit || s.Anomaly == unprovokedExit) {
 			hosts[i] = logged
 		}
 	}

@@ -59,7 +59,7 @@ func TestAnExitGoesWithTheCrashThatItsNodeLogged(t *testing.T) {
 		report := checker.NewReport([]checker.Result{
 			invalid("recovery", checker.Anomaly{Kind: "no-restart"}),
 			invalid("node-logs",
-				checker.Anomaly{Kind: plainExit, Node: node}, checker.Anomaly{Kind: plainExit, Node: node},
+				checker.Anomaly{Kind: plainExit, Node: node}, checker.Anomaly{Kind: plainExit, Node: node}, checker.Anomaly{Kind: unprovokedExit, Node: "n1"},
 				checker.Anomaly{Kind: "panic", Node: "n1", Quote: "panic: oops"}),
 		}, nil)
 		all := Of(&history.Run{}, report)

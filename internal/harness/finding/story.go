@@ -182,7 +182,7 @@ func firstExit(run *history.Run, from, to time.Duration) []event {
 	}
 	e := run.Exits[at]
 	text := fmt.Sprintf("At %s, %s exited by itself with %s.", prose.Moment(e.Time), e.Node, e.Status())
-	if line := e.LastLine(run.Logs); line != "" {
+	if line := e.LastLine(run.Logs); line != "" && !isIndented(line) { // that is the end of a stack trace
 		text += " Its last log line: " + prose.Clip(line, limit)
 	}
 	return []event{{e.Time, text}}

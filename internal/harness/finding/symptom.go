@@ -79,8 +79,9 @@ func (s Symptom) effect() string {
 
 // Kinds of anomaly.
 const (
-	plainExit = "unexpected-exit" // a node exited without a fault to explain it
-	noRestart = "no-restart"
+	plainExit      = "unexpected-exit"    // a node exited without a fault to explain it
+	unprovokedExit = "exit-without-fault" // likewise, before the run's first fault
+	noRestart      = "no-restart"
 )
 
 // family returns a string that is equal for the symptoms that count as one failure if a run has

@@ -22,16 +22,22 @@ type Trace struct {
 	Error string // the line that says what went wrong; may be empty
 }
 
-// Traces returns the first stack trace from each call that the nodes logged between the faults and
-// an anomaly. If there are many, it returns none, since any choice among them would be a guess. It
-// also returns none for a crash, which has its own.
+// Traces returns the first stack trace from each call that the nodes logged while an anomaly came
+// about. If there are many, it returns none, since any choice among them would be a guess. It also
+// returns none for a crash, which has its own.
 func Traces(run *history.Run, a checker.Anomaly, logs []logline.Log) (all []Trace) {
 	const most = 2
 	faults, p := injected(run), periodOf(run, a)
-	if len(faults) == 0 || len(a.Ops) == 0 && a.Observed == 0 {
+	if len(a.Ops) == 0 && a.Observed == 0 {
 		return nil
 	}
-	from := max(p.from, faults[0].Time-time.Second) // logs may state whole seconds
+	from := p.from
+	if at := slices.IndexFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.MainPhase }); at >= 0 {
+		from = max(from, run.Phases[at].Start)
+	}
+	if len(faults) > 0 && len(a.Ops) == 0 {
+		from = max(from, faults[0].Time-time.Second) // logs may state whole seconds
+	}
 	for _, log := range logs {
 		all = append(all, tracesIn(log, from, p.to)...)
 	}
@@ -76,12 +82,18 @@ func tracesIn(log logline.Log, from, to time.Duration) (all []Trace) {
 
 // inTrace reports whether the first of some lines may belong to a stack trace.
 func inTrace(lines []logline.Line) bool {
-	indented := func(l logline.Line) bool { return l.Text[0] == ' ' || l.Text[0] == '\t' }
-	return len(lines) > 0 && indented(lines[0]) || len(lines) > 1 && indented(lines[1]) && goCall.MatchString(lines[0].Text)
+	return len(lines) > 0 && isIndented(lines[0].Text) || len(lines) > 1 && goLine.MatchString(lines[1].Text)
+}
+
+func isIndented(line string) bool {
+	return strings.HasPrefix(line, " ") || strings.HasPrefix(line, "\t")
 }
 
 // library matches the lines of a stack trace that name a file of a library or a runtime.
 var library = regexp.MustCompile(`/(site-packages|dist-packages|node_modules|pkg/mod|lib/python[\d.]+)/|[ (]node:`)
+
+// goHeader matches the lines between the error of a Go program and its stack trace.
+var goHeader = regexp.MustCompile(`^(goroutine \d|\[signal )`)
 
 // errorAround returns the error of the stack trace in lines[start:end]. Python prints it below the
 // trace, and the other runtimes above.
@@ -89,7 +101,8 @@ func errorAround(lines []logline.Line, start, end int) string {
 	at := start - 1
 	if pythonFrame.MatchString(lines[start].Text) {
 		at = end
-	} else if at >= 0 && strings.HasPrefix(lines[at].Text, "goroutine ") {
+	}
+	for at >= 0 && at < start && goHeader.MatchString(lines[at].Text) {
 		at--
 	}
 	if at < 0 || at >= len(lines) {

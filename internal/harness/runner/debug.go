@@ -14,6 +14,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/base/scratch"
 	"rift/internal/cli/usage"
 	"rift/internal/debugger"
 	"rift/internal/harness/runspec"
@@ -26,7 +27,7 @@ func (r Runner) Debug(ctx context.Context, s runspec.Spec, run *history.Run, sto
 	if err != nil {
 		return usage.Errorf("--debug needs gdb, which is not in $PATH; install it, or use --stop-at for core files")
 	}
-	if stop.Dir, err = os.MkdirTemp("", "rift-debug-"); err != nil { // only this user may enter it
+	if stop.Dir, err = scratch.Dir(); err != nil { // only this user may enter it
 		return err
 	}
 	defer os.RemoveAll(stop.Dir)
@@ -38,6 +39,8 @@ func (r Runner) Debug(ctx context.Context, s runspec.Spec, run *history.Run, sto
 	if out.Debuggee == nil {
 		return usage.Errorf("%s is not running at %.6f s; choose another time with --stop-at, or another node with --debug=NODE", stop.Node, out.StoppedAt.Seconds())
 	}
+	r.Snapshots, r.HasSiblings = new(native.Snapshots), true
+	defer r.Snapshots.Close()
 	session, err := debugger.Open(ctx, *out.Debuggee, r.Quiet().replayer(s, run, *out.Debuggee))
 	if err != nil {
 		return err
@@ -47,7 +50,7 @@ func (r Runner) Debug(ctx context.Context, s runspec.Spec, run *history.Run, sto
 	core, socket := out.Cores[0], filepath.Join(stop.Dir, "socket")
 	cmd := exec.CommandContext(ctx, gdb, slices.Concat([]string{
 		"-q", "-iex", "set sysroot " + cmp.Or(core.Root, libraries, "/"),
-		"-iex", "set remotetimeout unlimited", // going back takes as long as a replay
+		"-iex", "set remotetimeout unlimited", // going back may take as long as a replay
 		"-ex", "target remote " + socket,
 	}, args, []string{core.Program})...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, r.Out, r.Err
@@ -65,13 +68,13 @@ func (r Runner) Debug(ctx context.Context, s runspec.Spec, run *history.Run, sto
 // replayer returns the function that replays a run under a debugger.
 func (r Runner) replayer(s runspec.Spec, run *history.Run, target debugger.Target) debugger.Replay {
 	s.Test.Cluster = history.Simulated
-	return func(ctx context.Context, ask func(debugger.Pause) debugger.Order) error {
+	return func(ctx context.Context, from uint64, ask func(debugger.Pause) debugger.Order) error {
 		dir, err := ScratchDir()
 		if err != nil {
 			return err
 		}
 		defer os.RemoveAll(dir)
-		if _, err := r.simulateNative(ctx, s, dir, func(j *native.Job) { j.Debug, j.OnPause = &target, ask }); err != nil {
+		if _, err := r.simulateNative(ctx, s, dir, func(j *native.Job) { j.Debug, j.FromTurn, j.OnPause = &target, from, ask }); err != nil {
 			return err
 		}
 		difference, err := Compare(run, dir)

@@ -45,7 +45,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		if s.Test.Exec != nil {
 			return fmt.Sprintf("simulated %s", simulated.Round(time.Millisecond))
 		}
-		return fmt.Sprintf("simulated %s; the main phase takes %s", simulated.Round(time.Second), time.Duration(s.Test.Time))
+		return fmt.Sprintf("simulated %s so far; the run is its set-up, %s of load, and the final checks", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
 	j.Secret, j.Brief = secrets != nil, s.Test.Brief

@@ -14,6 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/sim/native"
+	"rift/internal/base/scratch"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
@@ -199,7 +200,7 @@ func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checke
 
 // ScratchDir creates a temporary run directory, which the caller must remove.
 func ScratchDir() (string, error) {
-	dir, err := os.MkdirTemp("", "rift-trial-")
+	dir, err := scratch.Dir()
 	if err != nil {
 		return "", fmt.Errorf("create a temporary run directory: %w", err)
 	}

@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"context"
+	"debug/elf"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -63,7 +64,7 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, stop
 		return err
 	}
 	fmt.Fprintf(r.Out, "stopped at %.6f s; the directory of each node in %s has its files (data), "+
-		"the last system calls of its threads (threads.txt), and its core files\n", out.StoppedAt.Seconds(), stop.Dir)
+		"the last system calls and the open descriptors (threads.txt), and its core files\n", out.StoppedAt.Seconds(), stop.Dir)
 	for i, c := range out.Cores {
 		if i > 0 && out.Cores[i-1].Node == c.Node {
 			continue // the first process of each node shows how
@@ -73,6 +74,19 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, stop
 			command = append(command, "-iex", "set sysroot "+root)
 		}
 		_ = terminal.PrintCommand(r.Out, "  ", shell.Line(append(command, c.Program, c.File)))
+		if suitsDelve(c.Program) {
+			_ = terminal.PrintCommand(r.Out, "  ", shell.Line([]string{"dlv", "core", c.Program, c.File}))
+		}
 	}
 	return nil
+}
+
+// suitsDelve reports whether a program is written in Go, and has debug information.
+func suitsDelve(program string) bool {
+	f, err := elf.Open(program)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return f.Section(".go.buildinfo") != nil && f.Section(".debug_info") != nil
 }

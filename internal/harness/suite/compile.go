@@ -19,6 +19,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/atomicfile"
+	"rift/internal/base/scratch"
 	"rift/internal/base/usercache"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
@@ -87,7 +88,7 @@ func lockFile(dir string) string {
 func collect(ctx context.Context, e history.Exec, progress io.Writer, prepare func(history.Exec) (history.Exec, error),
 	how func(script string) (args, env []string),
 ) (all []history.Exec, err error) {
-	dir, err := os.MkdirTemp("", "rift-trial-")
+	dir, err := scratch.Dir()
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/custom/process"
 	"rift/harness/history"
+	"rift/internal/base/scratch"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
@@ -119,7 +120,7 @@ func (a app) clientAt(ctx context.Context, o clientFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "rift-client-")
+	dir, err := scratch.Dir()
 	if err != nil {
 		return err
 	}

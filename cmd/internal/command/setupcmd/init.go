@@ -151,6 +151,8 @@ func (o initFlags) complete(c *cobra.Command, dir string) (starter.Plan, error) 
 		if err := plan.ChooseService(dir, o.plan.Service); err != nil {
 			return plan, err
 		}
+	} else if !changed("client") && !changed("port") {
+		plan.PreferOwnService(dir)
 	}
 	if changed("args") {
 		plan.Run, plan.First = strings.Fields(o.args), nil

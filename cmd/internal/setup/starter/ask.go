@@ -97,9 +97,11 @@ func (q Questions) service(p *Plan) error {
 		return nil
 	}
 	names := serviceNames(all)
-	return q.ask("Which service is the store? "+strings.Join(names, ", "), names[0], func(answer string) error {
-		p.Service = answer
-		p.serve(all)
+	return q.ask("Which service should the clients use? "+strings.Join(names, ", "), cmp.Or(p.Service, names[0]), func(answer string) error {
+		if answer != p.Service {
+			p.Service = answer
+			p.serve(all)
+		}
 		return usage.OneOf("service", answer, names)
 	})
 }

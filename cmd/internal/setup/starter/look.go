@@ -88,7 +88,7 @@ func (p Plan) Choice(dir string) string {
 	}
 	choice := "Testing " + chosen + " with the " + p.Client + " client."
 	if len(others) > 0 {
-		choice += " If that is not your store, delete the new files and rerun with one of: " + strings.Join(others, ", ")
+		choice += " If that is not what you want to test, delete the new files and rerun with one of: " + strings.Join(others, ", ")
 	}
 	return choice
 }
@@ -117,6 +117,21 @@ func database(all []systemfile.Service) systemfile.Service {
 		}
 	}
 	return systemfile.Service{}
+}
+
+// PreferOwnService makes a plan that would test a stock database test the application beside it,
+// if the Compose file builds that.
+func (p *Plan) PreferOwnService(dir string) {
+	if p.Database.Name == "" {
+		return
+	}
+	all, _ := systemfile.Services(filepath.Join(dir, p.Value)) // it was read before
+	own := slices.IndexFunc(all, func(s systemfile.Service) bool { return s.Built && s.Client == "" && len(s.Ports) > 0 })
+	if own > 0 && !all[0].Built {
+		p.Service = all[own].Name
+		p.serve(all)
+		p.Speak(ownOperations)
+	}
 }
 
 // Application returns the arguments of a rift init that tests the application in a Compose file

@@ -196,3 +196,13 @@ func TestAnApplicationBesideADatabaseIsSuggested(t *testing.T) {
 		t.Errorf("%v:\n%s", err, files[0].Text)
 	}
 }
+
+func TestAnApplicationThatIsBuiltIsTheDefault(t *testing.T) {
+	for web, want := range map[string]string{"build: .": "web operations", "image: shop": "db postgres"} {
+		dir := folder(t, "compose.yml", "services:\n  web: {"+web+", expose: [80]}\n  db: {image: postgres}\n", "Dockerfile", "FROM scratch\n")
+		p := Look(dir)
+		if p.PreferOwnService(dir); p.Service+" "+p.Client != want {
+			t.Errorf("with %s, the service is %s and the client %s; want %s", web, p.Service, p.Client, want)
+		}
+	}
+}

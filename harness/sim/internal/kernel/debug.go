@@ -38,8 +38,24 @@ var ErrAbandoned = errors.New("the debugger has abandoned the run")
 // Debug lets a debugger follow a process. The whole world stands still while ask runs.
 func (w *World) Debug(target debugger.Target, ask func(debugger.Pause) debugger.Order) {
 	w.debugging = &debugging{world: w, target: target, ask: ask, timed: true}
-	w.debugging.pause(nil, debugger.Pause{Reason: debugger.Begun})
-	w.debugging.watchTime(true)
+	w.AskDebugger()
+}
+
+// AskDebugger asks for the first order of a replay, which may begin at a snapshot.
+func (w *World) AskDebugger() {
+	d := w.debugging
+	d.found = debugger.Finding{}
+	d.pause(nil, debugger.Pause{Reason: debugger.Begun, At: debugger.Position{Turn: d.last.Turn}})
+	d.watchTime(true)
+}
+
+// DebuggerTurns returns the last turn that the debugger's process has had, and the turn that its
+// order runs to. Each is 0 if there is none.
+func (w *World) DebuggerTurns() (last, goal uint64) {
+	if d := w.debugging; d != nil {
+		return d.last.Turn, d.order.To.Turn
+	}
+	return 0, 0
 }
 
 // Debuggee returns the process of the machine's program that has run last, and where it stands. It

@@ -5,9 +5,11 @@ package kernel
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,8 +23,9 @@ type Core struct {
 }
 
 // Dump writes a core file of each of the machine's processes into a directory, and the last calls
-// of their threads into the file threads.txt. Times are given since origin. The thread that has run
-// last comes first, so that a debugger opens at a crash. No thread may be running.
+// of their threads and their open descriptors into the file threads.txt. Times are given since
+// origin. The thread that has run last comes first, so that a debugger opens at a crash. No thread
+// may be running.
 func (m *Machine) Dump(dir string, origin time.Duration) (cores []Core, err error) {
 	var text strings.Builder
 	var latest *Process
@@ -35,6 +38,7 @@ func (m *Machine) Dump(dir string, origin time.Duration) (cores []Core, err erro
 			threads = append(threads, t.Thread)
 			t.describeCalls(&text, origin)
 		}
+		p.describeDescriptors(&text)
 		c := Core{File: fmt.Sprintf("%s.%d.core", p.program, p.id)}
 		c.Program, _ = m.readLink(threads[0].Proc("exe")) // only a hint
 		cores, err = append(cores, c), errors.Join(err, tracee.WriteCore(filepath.Join(dir, c.File), m.root, threads))
@@ -57,5 +61,28 @@ func (t *thread) describeCalls(text *strings.Builder, origin time.Duration) {
 	for i := max(0, t.counted-len(t.recent)); i < t.counted; i++ {
 		c := t.recent[i%len(t.recent)]
 		fmt.Fprintf(text, "  %12.6f s  %s\n", (c.Time - origin).Seconds(), c)
+	}
+}
+
+// describeDescriptors lists the files and the network sockets that a process has open.
+func (p *Process) describeDescriptors(text *strings.Builder) {
+	open := make(map[int]string)
+	entries, _ := os.ReadDir(p.threads[0].Proc("fd")) // a process that is exiting has none
+	for _, e := range entries {
+		fd, _ := strconv.Atoi(e.Name()) // all are numbers
+		if path, ok := p.machine.readLink(p.threads[0].Proc("fd/" + e.Name())); ok && p.fds[fd].file == nil {
+			open[fd] = path
+		}
+	}
+	for fd, d := range p.fds {
+		if s, ok := d.objectOrNil().(*socket); ok && s.remote.IsValid() {
+			open[fd] = fmt.Sprintf("socket from %s to %s", s.local.AddrPort, s.remote.AddrPort)
+		} else if ok && s.local.IsValid() {
+			open[fd] = fmt.Sprintf("socket at %s", s.local.AddrPort)
+		}
+	}
+	fmt.Fprintf(text, "files and sockets of process %d:\n", p.id)
+	for _, fd := range slices.Sorted(maps.Keys(open)) {
+		fmt.Fprintf(text, "  %4d  %s\n", fd, open[fd])
 	}
 }
