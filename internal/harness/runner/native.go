@@ -49,7 +49,11 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
 	j.Secret, j.Brief = secrets != nil, s.Test.Brief
-	out, failed := r.runJob(ctx, j, func(now time.Duration) { live.Change(func() { simulated = now }) })
+	out, failed := r.runJob(ctx, j, func(now time.Duration) {
+		if live.Change(func() { simulated = now }); r.OnSimulated != nil {
+			r.OnSimulated(now)
+		}
+	})
 	live.End()
 	if secrets != nil {
 		failed, err = secrets.Error(failed), redact(dir, secrets)

@@ -43,6 +43,9 @@ type Runner struct {
 	Log       *slog.Logger
 	// OnStatus, if not nil, is called with each status update of a run on real nodes.
 	OnStatus func(harness.Status)
+	// OnSimulated, if not nil, is called a few times a second with the time that a simulation of
+	// unmodified programs has reached.
+	OnSimulated func(time.Duration)
 	// Known holds the crash points that earlier runs of the same system have seen and tried.
 	Known history.CrashPoints
 	// Repeats reports whether a simulation of unmodified programs with some report runs a second

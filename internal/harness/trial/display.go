@@ -40,7 +40,7 @@ type display struct {
 type running struct {
 	workload string
 	since    time.Time
-	phase    string // on real nodes
+	progress string // its phase, or how much has been simulated
 }
 
 func newDisplay(progress, warnings io.Writer) *display {
@@ -65,8 +65,8 @@ func (d *display) line(now time.Time) string {
 	var all []string
 	for _, r := range d.running[:min(most, len(d.running))] {
 		one := fmt.Sprintf("%s for %s", r.workload, now.Sub(r.since).Round(time.Second))
-		if r.phase != "" {
-			one += fmt.Sprintf(" (%s phase)", r.phase)
+		if r.progress != "" {
+			one += fmt.Sprintf(" (%s)", r.progress)
 		}
 		all = append(all, one)
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"sync"
 	"syscall"
+	"time"
 
 	"rift/checker"
 	"rift/harness"
@@ -28,13 +29,13 @@ type request struct {
 	Namespace history.Namespace
 }
 
-// A response reports the phase of a trial, or its end.
+// A response reports the progress of a trial, or its end.
 type response struct {
-	Phase  string `json:",omitempty"`
-	Done   bool
-	Dir    string
-	Report checker.Report `json:",omitzero"`
-	Error  *remoteError
+	Progress string `json:",omitempty"`
+	Done     bool
+	Dir      string
+	Report   checker.Report `json:",omitzero"`
+	Error    *remoteError
 }
 
 // A remoteError is a worker's error, with the properties that decide how it is reported.
@@ -147,9 +148,10 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 	r := s.runner
 	r.Store, r.Hosts, r.Namespace, r.Known, r.Repeats, r.KeepLatest = t.Store, t.Hosts, t.Namespace, t.Known, t.Repeat.applies, true
 	if !t.simulated() {
-		r.OnStatus = func(status harness.Status) { _ = s.respond(response{Phase: status.Phase}) } // the last response reports an error
+		r.OnStatus = func(status harness.Status) { _ = s.respond(response{Progress: status.Phase + " phase"}) } // the last response reports an error
 		return r.Make(ctx, spec)
 	}
+	r.OnSimulated = func(t time.Duration) { _ = s.respond(response{Progress: fmt.Sprintf("%.1fs simulated", t.Seconds())}) } // likewise
 	r.Snapshots, r.HasSiblings, r.Confirms = &s.snapshots, t.HasSiblings || t.Scratch != "" && !t.Alone, t.Confirm
 	program := s.programs[spec.Program]
 	if program == nil {

@@ -66,7 +66,7 @@ func (w *worker) handle(ctx context.Context, r request) (result response, err er
 	stop := w.stopWith(ctx, r)
 	for err == nil && !result.Done {
 		err = w.responses.Decode(&result)
-		w.display.live.Change(func() { shown.phase = result.Phase })
+		w.display.live.Change(func() { shown.progress = result.Progress })
 	}
 	if interrupted := stop(); interrupted || err != nil || !r.simulated() {
 		if exited := w.close(); err != nil {
