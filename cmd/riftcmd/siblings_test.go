@@ -72,7 +72,7 @@ func (p project) compared() (*difference.Comparison, string) {
 func TestTheFunctionThatOnlyFailingSiblingsRunComesFirst(t *testing.T) {
 	t.Parallel()
 	const first = "put (unlucky.c:40)"
-	p := unluckyRun(t, "branch", "", 3)
+	p := unluckyRun(t, "branch", "", 2)
 	out := p.expect(exitInvalid, "took a branch in "+first, "replay", "store/latest", "--branches", "1")
 	if c, report := p.compared(); c.Differences[0].Subject() != first || !strings.Contains(report, first) {
 		t.Errorf("%s is not first, or not in the report:\n%s", first, out)
@@ -81,7 +81,7 @@ func TestTheFunctionThatOnlyFailingSiblingsRunComesFirst(t *testing.T) {
 
 func TestSiblingsThatRunTheSameCodeNameNoSuspect(t *testing.T) {
 	t.Parallel()
-	p := unluckyRun(t, "data", "", 3)
+	p := unluckyRun(t, "data", "", 2)
 	out := p.expect(exitInvalid, "", "replay", "store/latest", "--branches", "1")
 	if c, report := p.compared(); len(c.Differences) > 0 || !strings.Contains(report, "No function, log line or file call separates them.") {
 		t.Errorf("something separates the runs, or too few were compared:\n%s", out)

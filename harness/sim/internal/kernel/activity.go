@@ -138,8 +138,8 @@ func (b *codeFile) frameAt(fn code.Function, address uint64) history.Frame {
 	return frame
 }
 
-// noteHold records that a thread is held at a place, which may be nil. Among the many holds of a run
-// that does not name their places, some would differ by chance.
+// noteHold records that a thread is held at a place, which may be nil. Among the many holds of a
+// run that does not name their places, some would differ by chance.
 func (t *thread) noteHold(p *place) {
 	l := t.world.activities
 	if l == nil || p == nil || len(t.world.Holds) == 0 || !l.isNew(history.HeldThread, p.module.sum, p.Address) {

@@ -22,9 +22,10 @@ import (
 
 // How many siblings are run.
 const (
-	probes   = 3  // at each time that is tried
-	maxTimes = 5  // that are tried
-	maxRuns  = 48 // in all
+	probes         = 3  // at each time that is tried
+	maxTimes       = 5  // that are tried
+	maxRuns        = 48 // in all
+	maxWithoutPass = 16
 )
 
 // fewFaults is how many of the last faults before the violation the siblings run into.
@@ -156,15 +157,18 @@ func (s *search) findChanges(ctx context.Context, f *family, until time.Duration
 // fill adds the run itself to a family, and then siblings until there are enough.
 func (s *search) fill(ctx context.Context, f *family) error {
 	if len(f.toPass) == 0 {
-		return nil
+		f.toPass = []variant{otherTiming}
 	}
 	err := s.add(ctx, f, variant{what: "nothing", sameTiming: true})
-	for i := 0; err == nil && !s.exhausted() && !difference.Enough(f.samples); {
-		if f.failing() <= len(f.passed) {
+	for turn := 0; err == nil && !s.exhausted() && !difference.Enough(f.samples); {
+		switch {
+		case len(f.passed) == 0 && f.failing() >= maxWithoutPass:
+			return nil
+		case f.failing() <= len(f.passed):
 			err = s.add(ctx, f, f.toFail, f.toFail)
-		} else {
-			err = s.add(ctx, f, f.toPass[i%len(f.toPass)], f.toPass[(i+1)%len(f.toPass)])
-			i += 2
+		default:
+			err = s.add(ctx, f, f.toPass[turn%len(f.toPass)], f.toPass[(turn+1)%len(f.toPass)])
+			turn += 2
 		}
 	}
 	return err
