@@ -13,9 +13,9 @@ import (
 	"rift/internal/harness/trial"
 )
 
-// What the siblings of a shrunk run may cost, and likewise the runs with other options; see
-// [trial.Pool.Spent].
-const soakBudget, ownBudget = 20 * time.Second, 2 * time.Minute
+// What the siblings of a shrunk run may cost; see [trial.Cost]. In a soak, they get half as much as
+// the shrinking, within these limits. The runs with other options get half as much again.
+const minBudget, maxBudget = 20 * time.Second, 2 * time.Minute
 
 // explain finds the options that the smallest run needs, compares it with runs that pass, and saves
 // the results. A soak does that only for the first example of a finding.
@@ -23,9 +23,9 @@ func (s *Shrinker) explain(ctx context.Context, smallest trial.Outcome) error {
 	if !siblings.Possible(smallest.Run.Test) || ctx.Err() != nil || s.Soak != "" && !s.isNew(smallest) {
 		return nil
 	}
-	pool, budget := s.Pool, ownBudget
+	pool, budget := s.Pool, maxBudget
 	if s.Soak != "" { // its cost must not delay the shrinking of other failures
-		pool, budget = s.Pool.Share(), soakBudget
+		pool, budget = s.Pool.Share(), min(max(s.Cost/2, minBudget), maxBudget)
 	}
 	f := siblings.Failure{Run: smallest.Run, Report: smallest.Report, Build: trial.BuildOf(s.spec), Symptoms: []finding.Symptom{s.symptom}}
 	c, err := siblings.Compare(ctx, pool, f, budget)

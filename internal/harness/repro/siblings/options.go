@@ -20,14 +20,14 @@ const (
 )
 
 // NeededOptions returns those of the options that a soak varies without which a failure goes away.
-// It begins no further run once they have cost a budget; see [trial.Pool.Spent].
+// It begins no further run once they have cost a budget; see [trial.Cost].
 func NeededOptions(ctx context.Context, pool *trial.Pool, f Failure, budget time.Duration) (needed []finding.Option, _ error) {
 	own := trial.Trial{Test: f.Run.Test, Build: f.Build}
 	spec, err := own.Spec()
 	if err != nil {
 		return nil, err
 	}
-	t := optionTest{search: search{Failure: f, pool: pool, limit: pool.Spent() + budget}, ownFailed: []bool{true}}
+	t := optionTest{search: search{Failure: f, pool: pool, left: budget}, ownFailed: []bool{true}}
 	for _, o := range runspec.VariedOptions(spec.System) {
 		value, set := own.Test.Options[o.Name]
 		if !set || value == o.Usual {
@@ -61,11 +61,11 @@ type optionTest struct {
 func (t *optionTest) passes(ctx context.Context, own, other trial.Trial) (int, error) {
 	failed := 0
 	for n := 0; n < maxSeeds && !t.exhausted(); n++ {
-		if result, err := t.result(ctx, other.WithLaterSeed(n)); err != nil || result != trial.Passed {
+		if result, err := t.result(ctx, other, n); err != nil || result != trial.Passed {
 			return 0, err
 		}
 		if n == len(t.ownFailed) {
-			result, err := t.result(ctx, own.WithLaterSeed(n))
+			result, err := t.result(ctx, own, n)
 			if err != nil {
 				return 0, err
 			}
@@ -81,7 +81,11 @@ func (t *optionTest) passes(ctx context.Context, own, other trial.Trial) (int, e
 	return 0, nil
 }
 
-func (t *optionTest) result(ctx context.Context, one trial.Trial) (trial.Result, error) {
-	made, err := t.pool.Run(ctx, one)
-	return trial.Classify(made.Report, t.Symptoms), err
+func (t *optionTest) result(ctx context.Context, one trial.Trial, seed int) (trial.Result, error) {
+	made, err := t.pool.Run(ctx, one.WithLaterSeed(seed))
+	if err != nil {
+		return trial.Inconclusive, err
+	}
+	t.spend(made.Run, seed == 0)
+	return trial.Classify(made.Report, t.Symptoms), nil
 }

@@ -25,7 +25,7 @@ const (
 	probes         = 3  // at each time that is tried
 	maxTimes       = 5  // that are tried
 	maxRuns        = 48 // in all
-	maxWithoutPass = 16
+	maxWithoutPass = 16 // if none passes
 )
 
 // fewFaults is how many of the last faults before the violation the siblings run into.
@@ -51,15 +51,15 @@ func Possible(t history.Test) bool {
 // A search runs the siblings of one failure.
 type search struct {
 	Failure
-	pool  *trial.Pool
-	limit time.Duration // of the pool's cost
-	runs  int
+	pool *trial.Pool
+	left time.Duration // of its budget
+	runs int
 }
 
 // Compare runs siblings of a failure until it has enough that fail and that pass, or they have cost
-// a budget; see [trial.Pool.Spent].
+// a budget; see [trial.Cost].
 func Compare(ctx context.Context, pool *trial.Pool, failure Failure, budget time.Duration) (*difference.Comparison, error) {
-	s := &search{Failure: failure, pool: pool, limit: pool.Spent() + budget}
+	s := &search{Failure: failure, pool: pool, left: budget}
 	f, err := s.findFamily(ctx, budget/2)
 	if err == nil {
 		err = s.fill(ctx, f)
@@ -70,7 +70,14 @@ func Compare(ctx context.Context, pool *trial.Pool, failure Failure, budget time
 	return f.comparison(), nil
 }
 
-func (s *search) exhausted() bool { return s.runs >= maxRuns || s.pool.Spent() >= s.limit }
+func (s *search) exhausted() bool { return s.runs >= maxRuns || s.left <= 0 }
+
+// spend counts a run, which has begun at its last snapshot unless it is the first of its kind.
+func (s *search) spend(run *history.Run, first bool) {
+	if s.runs, s.left = s.runs+1, s.left-trial.Cost(run); !first {
+		s.left += trial.SharedCost(run)
+	}
+}
 
 // findFamily looks for a time from which some siblings fail and others pass. It leaves a part of
 // the budget. If the failure is decided within too short a time for that, the family begins before
@@ -79,7 +86,7 @@ func (s *search) findFamily(ctx context.Context, reserve time.Duration) (*family
 	var early *family // the latest in which hardly any has failed
 	start, _ := store.MainPhase(s.Run)
 	at, decided := s.period()
-	for n := 0; early == nil || n < maxTimes && s.pool.Spent() < s.limit-reserve; n++ {
+	for n := 0; early == nil || n < maxTimes && s.left > reserve; n++ {
 		f, err := s.probe(ctx, at)
 		switch {
 		case err != nil || f.failing() > 1 && len(f.passed) > 1:
@@ -106,7 +113,7 @@ func (s *search) probe(ctx context.Context, at time.Duration) (*family, error) {
 	f := &family{at: at, toFail: otherTiming, toPass: []variant{otherTiming}}
 	few := slices.Repeat([]variant{otherTiming}, probes)
 	err := s.add(ctx, f, few...)
-	if err == nil && f.failing() < probes && len(f.passed) < probes {
+	if err == nil && !s.exhausted() && f.failing() < probes && len(f.passed) < probes {
 		err = s.add(ctx, f, few...)
 	}
 	return f, err
@@ -159,7 +166,10 @@ func (s *search) fill(ctx context.Context, f *family) error {
 	if len(f.toPass) == 0 {
 		f.toPass = []variant{otherTiming}
 	}
-	err := s.add(ctx, f, variant{what: "nothing", sameTiming: true})
+	var err error
+	if !s.exhausted() {
+		err = s.add(ctx, f, variant{what: "only a later end", sameTiming: true})
+	}
 	for turn := 0; err == nil && !s.exhausted() && !difference.Enough(f.samples); {
 		switch {
 		case len(f.passed) == 0 && f.failing() >= maxWithoutPass:
@@ -195,12 +205,15 @@ func (s *search) add(ctx context.Context, f *family, variants ...variant) error 
 			return err
 		}
 		v, result := variants[s.runs-first], trial.Classify(made.Report, s.Symptoms)
-		if s.runs++; result == trial.Passed {
+		if s.spend(made.Run, len(f.samples) == 0); result == trial.Passed {
 			f.passed = append(f.passed, v.describe(s.Run, made.Run))
 		}
 		if result == trial.Passed || result == trial.Failed {
 			_, violation, _ := runner.FirstViolation(made.Run, made.Report)
 			f.samples = append(f.samples, difference.Sample{Failed: result == trial.Failed, Violation: violation, Activities: made.Run.Activities})
+		}
+		if s.exhausted() {
+			break
 		}
 	}
 	return nil
