@@ -114,6 +114,20 @@ func PlannedFaults(run *history.Run) []history.PlannedFault {
 	return slices.DeleteFunc(append([]history.PlannedFault{}, run.Plan.Faults...), func(f history.PlannedFault) bool { return f.Phase != "" })
 }
 
+// TimedPlan is like [RanPlan], but its faults do not wait for events. Those that mean nothing
+// without their call are left out.
+func TimedPlan(run *history.Run) string {
+	timed := *run
+	timed.Evidence = slices.Clone(run.Evidence)
+	for i := range timed.Evidence {
+		timed.Evidence[i].Event = nil
+	}
+	timed.Plan.Faults = slices.DeleteFunc(slices.Clone(run.Plan.Faults), func(f history.PlannedFault) bool {
+		return f.Trigger.AtStart() || f.Args["op"] == "call" || f.Args["mode"] == "call"
+	})
+	return RanPlan(&timed)
+}
+
 // RanPlan returns a plan with a run's faults as they actually ran: on the nodes that they hit, and
 // at the recorded times.
 func RanPlan(run *history.Run) string {

@@ -94,7 +94,7 @@ Exit codes:
 	f.StringVar(&o.stopAt, "stop-at", "", "stop a simulated replay at a time, such as 12.5s, or at the violation, and save each node's files and core files")
 	f.StringVar(&o.debug, "debug", "", "open gdb on a `NODE` of a simulated replay, at the violation or at --stop-at; arguments after -- are for gdb")
 	f.Lookup("debug").NoOptDefVal = replay.FailingNode
-	f.IntVar(&o.branches, "branches", 0, "find when the violation of a simulated run became likely, with this many other seeds at each of up to 12 times")
+	f.IntVar(&o.branches, "branches", 0, "find when the violation of a simulated run became likely, with this many other seeds at each of up to 12 times, and compare it with runs that pass")
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)
 	command.NamespaceFlags(c, &a.Namespace)

@@ -40,7 +40,10 @@ individual operations are not removed. The result's failure rate is reported
 with a confidence interval.
 
 The result is an ordinary run in its own directory, with a plan and a list of
-operations that are short enough for a bug report. It becomes store/latest.`,
+operations that are short enough for a bug report. It becomes store/latest.
+
+For a simulated program, Rift then finds the options that the violation needs,
+and lists the functions, log lines and file calls that only failing runs have.`,
 		Example: "  rift shrink store/latest\n  rift shrink store/latest --budget 10m --trials 3",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"rift/checker"
@@ -91,26 +90,12 @@ func trySeeds(ctx context.Context, p *trial.Pool, first trial.Trial, wanted []fi
 	return checker.Merge(verdicts...), "", nil
 }
 
-// byTime returns a run whose faults did not wait for events, since WebAssembly nodes have no file
-// calls or log lines to wait for. Faults that mean nothing without their call are left out.
-func byTime(run *history.Run) *history.Run {
-	timed := *run
-	timed.Evidence = slices.Clone(run.Evidence)
-	for i := range timed.Evidence {
-		timed.Evidence[i].Event = nil
-	}
-	timed.Plan.Faults = slices.DeleteFunc(slices.Clone(run.Plan.Faults), func(f history.PlannedFault) bool {
-		return f.Trigger.AtStart() || f.Args["op"] == "call" || f.Args["mode"] == "call"
-	})
-	return &timed
-}
-
 // simulable adapts the test of a run on real nodes to the simulation. It drops the kinds of fault
 // that the simulation lacks, and prints which.
 func simulable(warnings io.Writer, run *history.Run, o runspec.Options) history.Test {
 	ran := runspec.RanPlan(run)
 	if o.Engine != history.Native {
-		ran = runspec.RanPlan(byTime(run))
+		ran = runspec.TimedPlan(run) // WebAssembly nodes have no file calls or log lines to wait for
 	}
 	plan, missing := runspec.SimulablePlan(ran, o.Engine)
 	if len(missing) > 0 {

@@ -81,11 +81,22 @@ func (t *optionTest) passes(ctx context.Context, own, other trial.Trial) (int, e
 	return 0, nil
 }
 
-func (t *optionTest) result(ctx context.Context, one trial.Trial, seed int) (trial.Result, error) {
-	made, err := t.pool.Run(ctx, one.WithLaterSeed(seed))
+// result runs a trial with its nth seed. If it passes with other options only because the event of
+// a fault has not occurred, it runs again with faults that do not wait.
+func (t *optionTest) result(ctx context.Context, one trial.Trial, n int) (trial.Result, error) {
+	made, err := t.pool.Run(ctx, one.WithLaterSeed(n))
 	if err != nil {
 		return trial.Inconclusive, err
 	}
-	t.spend(made.Run, seed == 0)
-	return trial.Classify(made.Report, t.Symptoms), nil
+	t.spend(made.Run, n == 0)
+	result, timed := trial.Classify(made.Report, t.Symptoms), one
+	timed.Test.Plan = runspec.TimedPlan(t.Run)
+	_, lacksFault := missed(t.Run, made.Run)
+	if result != trial.Passed || !lacksFault || one.Test.Plan == timed.Test.Plan || maps.Equal(one.Test.Options, t.Run.Test.Options) {
+		return result, nil
+	}
+	if _, invalid := timed.Spec(); invalid != nil {
+		return trial.Inconclusive, nil
+	}
+	return t.result(ctx, timed, n)
 }

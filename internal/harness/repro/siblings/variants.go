@@ -24,13 +24,20 @@ var otherTiming = variant{what: "other timing"}
 
 // describe says how a sibling of the variant differs from the run.
 func (v variant) describe(run, sibling *history.Run) string {
-	for _, e := range injections(run) {
-		injected := slices.ContainsFunc(injections(sibling), func(other history.Evidence) bool { return other.Fault == e.Fault })
-		if !injected && !v.Change.Omit {
-			return fmt.Sprintf("missing the %s fault at %s", e.Kind, prose.Moment(e.Time))
-		}
+	if e, ok := missed(run, sibling); ok && !v.Change.Omit {
+		return fmt.Sprintf("missing the %s fault at %s", e.Kind, prose.Moment(e.Time))
 	}
 	return v.what
+}
+
+// missed returns the first fault of a run that another with the same plan has not injected.
+func missed(run, other *history.Run) (history.Evidence, bool) {
+	for _, e := range injections(run) {
+		if !slices.ContainsFunc(injections(other), func(own history.Evidence) bool { return own.Fault == e.Fault }) {
+			return e, true
+		}
+	}
+	return history.Evidence{}, false
 }
 
 // until returns the earliest end of a sibling's main phase. That of a shrunk run ends with its last
