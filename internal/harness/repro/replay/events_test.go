@@ -48,7 +48,7 @@ func TestByEvents(t *testing.T) {
 	if err != nil || len(faults) != 3 {
 		t.Fatalf("got %v, %v", faults, err)
 	}
-	if plan := runspec.RanPlan(byTime(run)); !strings.Contains(plan, "at 5.5s kill n2") {
+	if plan := runspec.TimedPlan(run); !strings.Contains(plan, "at 5.5s kill n2") {
 		t.Errorf("for the simulation, the kill must be timed:\n%s", plan)
 	}
 	for _, f := range faults {
