@@ -100,4 +100,5 @@ func TestShrinkingNamesAnUnsyncedWriteAndTheOptionBehindIt(t *testing.T) {
 	if len(c.Options) != 1 || !strings.Contains(report, option) {
 		t.Errorf("the report has the options %q", c.Options)
 	}
+	p.expect(exitValid, write, "report", "store/latest")
 }

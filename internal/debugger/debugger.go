@@ -1,7 +1,8 @@
 // Package debugger lets gdb follow a process through a replay of the simulation.
 //
 // A [Session] gives orders to the replay, which stands still between them. It goes backwards by
-// starting another replay from a snapshot, and stopping that earlier. [Serve] speaks gdb's remote protocol:
+// starting another replay from a snapshot, and stopping that earlier. [Serve] speaks gdb's remote
+// protocol:
 //
 //	s, err := debugger.Open(ctx, target, replay)
 //	err = debugger.Serve(conn, s)

@@ -32,7 +32,7 @@ type event struct {
 // A period is the part of a run in which an anomaly came about.
 type period struct {
 	from, to time.Duration
-	// If the anomaly contradicts an acknowledged change, that is ack, and last is its last operation.
+	// These are nil unless the anomaly's last operation contradicts an acknowledged change.
 	ack, last *history.Operation
 }
 

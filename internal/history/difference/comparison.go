@@ -83,12 +83,20 @@ func (c *Comparison) Summary() string {
 // Write prints the summary and the differences for a terminal.
 func (c *Comparison) Write(w io.Writer) {
 	fmt.Fprintln(w, terminal.Escape(c.Summary()))
-	if len(c.Differences) > 0 {
-		fmt.Fprintln(w, "  failing  passing  the failing runs")
+	if rows := c.Rows(); len(rows) > 1 {
+		for _, row := range rows {
+			fmt.Fprintf(w, "  %7s  %7s  %s\n", row[0], row[1], terminal.Escape(row[2]))
+		}
 	}
+}
+
+// Rows returns the differences as a table, after its header.
+func (c *Comparison) Rows() [][]string {
+	rows := [][]string{{"failing", "passing", "the failing runs"}}
 	for _, d := range c.Differences {
-		fmt.Fprintf(w, "  %7s  %7s  %s\n", fmt.Sprint(d.Failing, "/", c.Failing), fmt.Sprint(d.Passing, "/", c.Passing), terminal.Escape(d.String()))
+		rows = append(rows, []string{fmt.Sprint(d.Failing, "/", c.Failing), fmt.Sprint(d.Passing, "/", c.Passing), d.String()})
 	}
+	return rows
 }
 
 // String says what the failing runs did: "took a branch in on_vote (election.c:52)".

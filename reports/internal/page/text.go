@@ -94,6 +94,13 @@ func (p printer) report(r Page) {
 	if r.Told() {
 		p.failures(r.Failures)
 	}
+	if d := r.Decision; d != nil && d.Comparison != nil {
+		p.Heading("Compared with runs that pass")
+		p.Line("  %s", d.Comparison.Summary())
+		if rows := d.Comparison.Rows(); len(rows) > 1 {
+			p.Table(rows[0], rows[1:])
+		}
+	}
 	p.Heading("Test")
 	p.Rows(render.FactRows(r.Facts))
 	if rows := r.timeline(p.Columns); len(rows) > 0 {

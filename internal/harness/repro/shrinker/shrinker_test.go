@@ -201,3 +201,16 @@ func TestIdleClientsAreNotCounted(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// Clients begin listed operations a little late, so the list that a history gives is another run.
+func TestShrinkingAgainCanBeginWithTheRunAsItWas(t *testing.T) {
+	s := newShrinker(t, io.Discard)
+	listed := []history.TimedOp{{At: history.Duration(time.Millisecond), F: "read"}}
+	s.run.Test.Engine, s.run.Test.Ops = history.Native, listed
+	s.run.Phases = []history.Phase{{Name: history.MainPhase, End: time.Second}}
+	s.run.History = history.History{{Type: history.Invoke, F: "read", Time: 2 * time.Millisecond}}
+	starts, err := s.simulatedStarts(s.run)
+	if err != nil || !slices.ContainsFunc(starts, func(c shrink.Case) bool { return c.Ops[0].At == listed[0].At }) {
+		t.Errorf("got %+v, %v; want a case with the listed operation", starts, err)
+	}
+}

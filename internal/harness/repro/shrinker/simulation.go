@@ -77,7 +77,7 @@ func (s *Shrinker) simulatedStarts(run *history.Run) ([]shrink.Case, error) {
 	if planned.Ops, err = s.run.Invoked(); err != nil {
 		return nil, usage.Wrap(err)
 	}
-	if ran.Ops = planned.Ops; generated {
+	if ran.Ops = planned.Ops; t.Engine == history.Native {
 		return []shrink.Case{planned, ran, original}, nil
 	}
 	return []shrink.Case{planned, ran}, nil
