@@ -186,6 +186,10 @@ func Grouped(n int) string { return plural.Thousands(n) }
 // Counted formats a number with its noun: "1 line", "2 lines".
 func Counted(n int, noun string) string { return plural.Count(n, noun) }
 
+// Moments returns the times of a run around which its report shows messages, file calls and log
+// lines: those of its violations, and of the operations and faults that led to them.
+func Moments(run *history.Run, rep checker.Report) []time.Duration { return page.Moments(run, rep) }
+
 // HeldThreads describes the holds of threads before the first violation of a simulated run, one
 // sentence each. It returns none unless the test names the held places, as a shrunk race does.
 func HeldThreads(run *history.Run, rep checker.Report) []string { return page.HeldThreads(run, rep) }

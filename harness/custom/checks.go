@@ -28,7 +28,7 @@ import (
 func (s *System) Scripts(r script.Run) (all []script.Script) {
 	c := &checks{System: s, Run: r}
 	for _, check := range s.file.Checks {
-		if check.Kind != history.CheckModel && slices.Contains(r.Test.Checks, check.Check) {
+		if check.Kind != history.CheckModel && slices.ContainsFunc(r.Test.Checks, func(c history.Check) bool { return c.Name == check.Name }) {
 			c.all = append(c.all, check)
 		}
 	}

@@ -60,6 +60,8 @@ type Check struct {
 	Total string `json:"total,omitempty"`
 	// the sequential model, in Starlark
 	Model string `json:"model,omitempty"`
+	// the query, request or command with which it reads, for reports
+	Reads string `json:"reads,omitempty"`
 }
 
 // A CheckKind says what a [Check] expects.

@@ -41,6 +41,8 @@ const (
 	JUnitFile       = "junit.xml"
 	CallsFile       = "calls.gz"
 	MessagesFile    = "messages.jsonl"
+	DiskFile        = "disk.jsonl"
+	OutputFile      = "output.jsonl"
 	HoldsFile       = "holds.jsonl"
 	StacksFile      = "stacks.jsonl"
 	ChecksFile      = "checks.jsonl"
@@ -123,7 +125,9 @@ type Run struct {
 	// paths of the files with the nodes' own assertions, sorted; most systems have none
 	Assertions   []string
 	Simulation   Simulation     // zero unless the engine was Native
-	Messages     []Message      // empty unless such a run has a violation
+	Messages     []Message      // empty unless a simulated run has a violation
+	DiskCalls    []DiskCall     // likewise
+	Output       []OutputLine   // likewise
 	Holds        []Hold         // empty unless such a run has held threads
 	Stacks       []StackDump    // of crashes and hangs in a simulation
 	Executions   []Execution    // empty unless the test has an Exec
@@ -155,6 +159,7 @@ func Load(dir string) (*Run, error) {
 	r.Cluster = readNewer[ClusterEvent](r, ClusterFile)
 	r.Exits, r.Stacks = readNewer[NodeExit](r, ExitsFile), readNewer[StackDump](r, StacksFile)
 	r.Simulation, r.Messages = LoadSimulation(dir), readNewer[Message](r, MessagesFile)
+	r.DiskCalls, r.Output = readNewer[DiskCall](r, DiskFile), readNewer[OutputLine](r, OutputFile)
 	r.Holds, r.Observations = readNewer[Hold](r, HoldsFile), readNewer[Observation](r, ChecksFile)
 	r.Logs, _ = filepath.Glob(filepath.Join(dir, NodesDir, "*.log"))
 	sort.Strings(r.Logs)
@@ -272,7 +277,7 @@ const ThinnedFile = "thinned.txt"
 var bulky = []string{
 	BackupsDir, TestsFile,
 	HistoryFile, ExchangesFile, ViewsFile, ClocksFile, EvidenceFile, PhasesFile, OpsFile, CallsFile, MessagesFile, HoldsFile, ChecksFile,
-	ReportFile, NodesDir, CommandsDir, AssertionsDir, ProgramFile, ProgramsDir,
+	DiskFile, OutputFile, ReportFile, NodesDir, CommandsDir, AssertionsDir, ProgramFile, ProgramsDir,
 }
 
 // Thin removes the large files from a run directory. The run keeps its verdict and can be

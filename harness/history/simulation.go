@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"time"
 )
 
 // Simulation describes a run of the engine [Native]. It is stored in [SimulationFile].
@@ -62,16 +61,4 @@ func LoadSimulation(dir string) (s Simulation) {
 		return Simulation{}
 	}
 	return s
-}
-
-// A Message is data that one simulated machine has sent to another. Those around a violation are
-// stored in [MessagesFile].
-type Message struct {
-	Sent    time.Duration `json:"sent"`
-	Arrived time.Duration `json:"arrived"`
-	From    string        `json:"from"` // a node, or "clients"
-	To      string        `json:"to"`
-	Ports   [2]uint16     `json:"ports"`
-	Bytes   int           `json:"bytes"`
-	Start   []byte        `json:"start"` // its first bytes
 }

@@ -16,6 +16,7 @@ const pageSize = diskmodel.PageSize
 type file struct {
 	diskmodel.Inode
 	number  uint64
+	path    string           // by which it was last opened, or to which it was last renamed
 	names   map[string]*file // the entries of a directory; nil for a file
 	data    []byte
 	written []bool // for each page, whether it has been written; the others are holes

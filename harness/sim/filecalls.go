@@ -5,7 +5,9 @@ import (
 	"path"
 	"slices"
 
+	"rift/harness/history"
 	"rift/harness/sim/guest"
+	"rift/nemesis/lossyfs"
 )
 
 // descriptor is an open file, directory or device of a process.
@@ -42,6 +44,21 @@ func (f *file) kind() byte {
 		return kindDir
 	}
 	return kindFile
+}
+
+// record adds a call that has changed the disk, or failed to, to the tape. It returns the result.
+func (c call) record(change history.DiskCall, result errno) errno {
+	if change.File, change.To = inData(change.File), inData(change.To); change.File == dataDir {
+		change.File = "."
+	}
+	switch result {
+	case errIO:
+		change.Error = "input/output error"
+	case errNoSpace:
+		change.Error = "no space left on device"
+	}
+	c.machine.world.tape.Called(c.machine.ip, change)
+	return result
 }
 
 func (c call) close() errno {
@@ -107,7 +124,7 @@ func (c call) truncate() errno {
 		return errBadFD
 	}
 	c.machine.disk.resize(d.file, int(c.args[1]))
-	return success
+	return c.record(history.DiskCall{Call: lossyfs.CallTruncate, File: d.file.path}, success)
 }
 
 // buffers returns the parts of the memory that the arguments after the descriptor name.
@@ -194,7 +211,7 @@ func (c call) write(at, result int) errno {
 
 func (c call) writeFile(d *descriptor, at, done int, b []byte) errno {
 	if refused := c.machine.disk.failure(callWrite, d.path); refused != success {
-		return refused
+		return c.record(history.DiskCall{Call: lossyfs.CallWrite, File: d.file.path}, refused)
 	}
 	if at < 0 && d.append {
 		d.offset = len(d.file.data)
@@ -203,15 +220,17 @@ func (c call) writeFile(d *descriptor, at, done int, b []byte) errno {
 	if at >= 0 {
 		to = at + done
 	}
-	if c.dies() {
+	dies := c.dies()
+	if dies {
 		// Linux checks for a kill after each page that it has written.
 		if end := to + c.fate.IntN(len(b)+1); end < to+len(b) {
 			b = b[:max(0, end/pageSize*pageSize-to)]
 		}
-		c.machine.disk.write(d.file, b, to)
-		panic(errEnded)
 	}
 	c.machine.disk.write(d.file, b, to)
+	if c.record(history.DiskCall{Call: lossyfs.CallWrite, File: d.file.path, Offset: int64(to), Bytes: len(b)}, success); dies {
+		panic(errEnded)
+	}
 	if at < 0 {
 		d.offset += len(b)
 	}
@@ -298,7 +317,7 @@ func (c call) mkdir() errno {
 	if d.onMkdir != nil {
 		d.onMkdir(c.path(0, 1))
 	}
-	return success
+	return c.record(history.DiskCall{Call: lossyfs.CallMkdir, File: c.path(0, 1)}, success)
 }
 
 func (c call) open() errno {
@@ -310,17 +329,20 @@ func (c call) open() errno {
 		return errNoEntry
 	case f == nil:
 		f = disk.create(in, name, false)
+		c.record(history.DiskCall{Call: lossyfs.CallCreate, File: p}, success)
 	case flags&exclusive != 0:
 		return errExist
 	case flags&directory != 0 && f.names == nil:
 		return errNotDir
 	case flags&truncates != 0 && f.names == nil:
 		disk.resize(f, 0)
+		c.record(history.DiskCall{Call: lossyfs.CallTruncate, File: p}, success)
 	}
 	fd := int32(root + 1)
 	for c.files[fd] != nil {
 		fd++
 	}
+	f.path = p
 	c.files[fd] = &descriptor{file: f, path: p, append: c.number(7)&appends != 0}
 	c.memory.WriteUint32Le(c.number(8), uint32(fd))
 	return success
@@ -341,7 +363,11 @@ func (c call) remove(kind byte) errno {
 		return errNotEmpty
 	}
 	c.machine.disk.remove(in, name)
-	return success
+	change := history.DiskCall{Call: lossyfs.CallUnlink, File: c.path(0, 1)}
+	if kind == kindDir {
+		change.Call = lossyfs.CallRmdir
+	}
+	return c.record(change, success)
 }
 
 func (c call) rename() errno {
@@ -355,5 +381,6 @@ func (c call) rename() errno {
 		return errNotEmpty
 	}
 	disk.rename(from, old, into, name)
-	return success
+	f.path = c.path(3, 4)
+	return c.record(history.DiskCall{Call: lossyfs.CallRename, File: c.path(0, 1), To: c.path(3, 4)}, success)
 }

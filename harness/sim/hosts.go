@@ -65,8 +65,9 @@ func (h *hosts) Create(_ context.Context, names []string) (nodes []harness.Node,
 		}
 		h.logs, h.names = append(h.logs, log), append(h.names, name)
 		ip := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
+		w.tape.Name(ip, name)
 		h.machines[name] = &machine{
-			world: w, program: h.spec.Program, name: name, ip: ip, output: h.spec.Early.watch(w, log),
+			world: w, program: h.spec.Program, name: name, ip: ip, output: w.tape.Log(ip, h.spec.Early.watch(w, log)),
 			disk:   newDisk(w, diskmodel.Model(model), time.Duration(t.DurableAfter), w.net.Syncs[i]),
 			host:   w.net.join(ip.String()),
 			exited: func(code int) { h.Exited(hostkit.NewExit(h.spec.Dir, name, code)) },
@@ -186,6 +187,7 @@ func (h *hosts) Connect() harness.Simulated {
 func (h *hosts) Attach(c *harness.Cluster, faults *nemesis.Runner, record *harness.Recorder) {
 	simulated := &cluster{c, h}
 	faults.Cluster, faults.New = simulated, simulated.NewFault
+	h.world.tape.SetOrigin(h.world.now - record.Now())
 	h.stopLook = h.spec.Early.look(h.world, record)
 }
 

@@ -3,11 +3,13 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"rift/harness/sim/guest"
 	"rift/harness/sim/internal/link"
+	"rift/internal/wire"
 )
 
 // network simulates TCP connections between hosts. Segments of a connection arrive in order. A lost
@@ -64,6 +66,7 @@ type end struct {
 	id       uint32 // the connection's number at this host
 	peer     *end   // nil until the other host has accepted the connection
 	link     *link.Link
+	flow     wire.Flow  // that it sends
 	underway []*segment // segments on their way, in the order of sending
 }
 
@@ -72,6 +75,7 @@ type segment struct {
 	kind    byte
 	payload []byte
 	arrived bool
+	number  int64 // on the tape
 }
 
 // take handles a frame from a host.
@@ -97,6 +101,11 @@ func (e *end) send(kind byte, payload []byte) {
 		return
 	}
 	s := &segment{kind: kind, payload: payload}
+	if tape := e.host.net.world.tape; kind == guest.FrameData {
+		s.number = tape.Sent(e.flow, payload)
+	} else {
+		tape.Closed(e.flow)
+	}
 	e.underway = append(e.underway, s)
 	e.link.Carry(payload, func() {
 		s.arrived = true
@@ -113,7 +122,11 @@ func (e *end) receive(s *segment) {
 	if e.host.ends[e.id] != e || e.host.deliver == nil {
 		return
 	}
-	if s.kind == guest.FrameReset {
+	switch tape := e.host.net.world.tape; s.kind {
+	case guest.FrameData:
+		tape.Arrived(e.peer.flow, s.number)
+	case guest.FrameReset:
+		tape.Reset(e.peer.flow)
 		delete(e.host.ends, e.id)
 	}
 	e.host.deliver(guest.AppendFrame(nil, s.kind, e.id, s.payload))
@@ -127,12 +140,15 @@ func (h *host) dial(id uint32, to string) {
 	h.ends[id] = near
 	back := h.net.link(ip, h.ip)
 	here := fmt.Sprintf("%s:%d", h.ip, 32768+id%28232)
+	near.flow.From, _ = netip.ParseAddrPort(here) // it is valid
+	near.flow.To, _ = netip.ParseAddrPort(to)     // or else it is refused
+	h.net.world.tape.Dialed(near.flow)
 	near.link.Carry(nil, func() {
 		peer := h.net.hosts[ip]
 		reply, says := byte(guest.FrameRefused), ""
 		if peer != nil && peer.listens[to] && h.ends[id] == near {
 			peer.last++
-			far := &end{host: peer, id: incoming + peer.last, peer: near, link: back}
+			far := &end{host: peer, id: incoming + peer.last, peer: near, link: back, flow: wire.Flow{From: near.flow.To, To: near.flow.From}}
 			peer.ends[far.id], near.peer = far, far
 			peer.deliver(guest.AppendFrame(nil, guest.FrameAccept, far.id, []byte(to+" "+here)))
 			reply, says = guest.FrameOpen, here

@@ -25,6 +25,7 @@ import (
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/sim/internal/link"
+	"rift/internal/history/tape"
 )
 
 // Spec describes a simulated run. Its fields are like those of [harness.Spec].
@@ -37,6 +38,8 @@ type Spec struct {
 	Program *Program
 	Dir     string // the run directory, from history.Create
 	Early   Early  // may end the run at the first violation; the zero value never does
+	// Tape, if not nil, gets the messages, file calls and log lines.
+	Tape *tape.Tape
 }
 
 // Run runs a test in the simulation, and writes the same files as a real run. The same spec gives
@@ -47,6 +50,9 @@ func Run(ctx context.Context, s Spec) error {
 		return err
 	}
 	w := newWorld(ctx, s.Test, link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares))
+	w.tape = s.Tape
+	w.tape.Start(w.Now)
+	w.tape.Name(clientAddr, tape.Clients)
 	h := newHosts(w, s)
 	var err error
 	stopped := w.run(func(ctx context.Context) {

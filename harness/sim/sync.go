@@ -3,6 +3,9 @@ package sim
 import (
 	"slices"
 	"time"
+
+	"rift/harness/history"
+	"rift/nemesis/lossyfs"
 )
 
 // A flush is an fsync in progress.
@@ -56,6 +59,10 @@ func (f *flush) complete(d *disk) errno {
 	return success
 }
 
+func (c call) completeFlush(f *flush) errno {
+	return c.record(history.DiskCall{Call: lossyfs.CallSync, File: f.file.path}, f.complete(c.machine.disk))
+}
+
 // sync is fd_sync, which blocks the whole process.
 func (c call) sync() errno {
 	f, disk := c.beginFlush(), c.machine.disk
@@ -65,7 +72,7 @@ func (c call) sync() errno {
 	for left := f.left(disk); left > 0; left = f.left(disk) {
 		c.waitFor(left)
 	}
-	return f.complete(disk)
+	return c.completeFlush(f)
 }
 
 // pollSync is scheduler.SyncFunction, which lets the process run on.
@@ -85,5 +92,5 @@ func (c call) pollSync() int64 {
 		return int64(left)
 	}
 	delete(c.flushes, number)
-	return -int64(f.complete(disk))
+	return -int64(c.completeFlush(f))
 }

@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/internal/link"
+	"rift/internal/history/tape"
 )
 
 // A world holds the virtual time and the future events. Only one goroutine at a time runs in it.
@@ -22,6 +23,7 @@ type world struct {
 	count  uint64     // number of events that were planned
 	ties   *rand.Rand // orders simultaneous events
 	net    *network
+	tape   *tape.Tape // may be nil
 
 	tasks   []*task
 	current *task  // the task that is running

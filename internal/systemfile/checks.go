@@ -21,12 +21,22 @@ type Check struct {
 // CheckSpecs returns what checkers need of the checks that apply to a workload. Those that refer
 // to the file's own operations apply only to theirs.
 func (f File) CheckSpecs(workload string) (all []history.Check) {
-	for _, c := range f.Checks {
+	if len(f.Checks) == 0 {
+		return nil
+	}
+	shown, _ := f.Concealed()
+	for i, c := range f.Checks {
 		if workload == history.OwnWorkload || c.Operation == "" && c.Kind != history.CheckModel {
+			c.Reads = shown.Checks[i].text()
 			all = append(all, c.Check)
 		}
 	}
 	return all
+}
+
+// text returns the query, request or command of an action.
+func (a Action) text() string {
+	return cmp.Or(strings.Join(a.Query, "; "), strings.TrimSpace(a.HTTP.Method+" "+a.HTTP.Path), a.Run.Script, strings.Join(a.Run.Args, " "), a.Function)
 }
 
 // defaultWithin is how long a check may take to hold, unless the file says.

@@ -95,9 +95,21 @@ type Options struct {
 	DurableAfter time.Duration
 	// Log gets errors that occur while serving; nil discards them.
 	Log *slog.Logger
+	// OnChange, if not nil, is told of each call that has changed the disk or failed to, while the
+	// disk has a stage.
+	OnChange func(Change)
 
 	// virtual carries the scheduler of a file system from Intercept. It is nil for a mounted one.
 	virtual context.Context
+}
+
+// A Change is a call that changes a disk.
+type Change struct {
+	Call     string // one of Calls
+	File, To string // To is the new path of a rename
+	Offset   int64  // of a write
+	Bytes    int    // likewise
+	Err      error
 }
 
 // context returns the context in whose time the file system works.

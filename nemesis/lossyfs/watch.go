@@ -35,6 +35,8 @@ type fileCall struct {
 	toEntry string
 	failed  func() // called if a trap makes the call fail; may be nil
 	shorten func() // halves the data of a write; nil if the call cannot be short
+	offset  int64  // of a write
+	size    int    // likewise
 	missed  *int   // of a file's sync, once it is done: how many writes it does not cover
 
 	cancel                       <-chan struct{}
@@ -69,15 +71,28 @@ func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
 				c.failed()
 			}
 		}
+		w.report(&c, status)
 		return status
 	}
 	status := do()
+	w.report(&c, status)
 	if status == fuse.OK && c.name != CallRead {
 		c.straddles = w.straddles(c.node)
 		// Whatever happens there, the kernel must learn of the change, or its cache would be wrong.
 		w.points.pass(&c, true, w.gone)
 	}
 	return status
+}
+
+// report passes a call that has ended to Options.OnChange.
+func (w *watched) report(c *fileCall, status fuse.Status) {
+	if on := w.points.options.OnChange; on != nil && c.name != CallRead {
+		change := Change{Call: c.name, File: c.file, To: c.to, Offset: c.offset, Bytes: c.size}
+		if status != fuse.OK {
+			change.Err = unix.Errno(status)
+		}
+		on(change)
+	}
 }
 
 // straddles reports whether a node has unsynced changes in several pages.
@@ -163,6 +178,7 @@ func (w *watched) Rename(cancel <-chan struct{}, in *fuse.RenameIn, from, to str
 
 func (w *watched) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (count uint32, status fuse.Status) {
 	c := newCall(CallWrite, cancel, &in.InHeader, "")
+	c.offset, c.size = int64(in.Offset), len(data)
 	if len(data) > 1 && in.WriteFlags&fuse.WRITE_CACHE == 0 && in.Flags&unix.O_DIRECT == 0 {
 		c.shorten = func() { data = data[:len(data)/2] }
 	}

@@ -22,6 +22,7 @@ import (
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/rootfs"
 	"rift/internal/base/sched"
+	"rift/internal/history/tape"
 )
 
 // This file runs a test that has a command. That needs no clients, so the supervisor does it
@@ -107,7 +108,7 @@ func (c *commandRun) runAll(ctx context.Context) error {
 			own = append(own, f)
 		}
 	}
-	log := &limitedWriter{to: c.log}
+	log := &limitedWriter{to: c.supervisor.tape.Log(c.IP, c.log)}
 	printed := io.MultiWriter(log, &limitedWriter{to: &c.printed})
 	e, err := c.execute(ctx, step{Command: c.command(c.Path, c.Args, nil), out: printed, log: log, stage: history.StageServing, faults: own})
 	for _, f := range atExit {
@@ -125,7 +126,7 @@ func (c *commandRun) runChecks(ctx context.Context, command history.Execution, f
 		return err
 	}
 	defer f.Close()
-	log, code := &limitedWriter{to: f}, fmt.Sprint(command.Code)
+	log, code := &limitedWriter{to: c.supervisor.tape.Log(c.IP, f)}, fmt.Sprint(command.Code)
 	if command.Crashed {
 		code = ""
 	}
@@ -221,9 +222,9 @@ func (c *commandRun) save(complete bool) error {
 		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, history.TestsFile), []byte(tests), 0o644))
 	}
 	return errors.Join(err,
-		saveLines(filepath.Join(runDir, history.PhasesFile), phases),
-		saveLines(filepath.Join(runDir, history.EvidenceFile), c.evidence),
-		saveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
+		tape.SaveLines(filepath.Join(runDir, history.PhasesFile), phases),
+		tape.SaveLines(filepath.Join(runDir, history.EvidenceFile), c.evidence),
+		tape.SaveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
 }
 
 // A limitedWriter drops what follows the first maxLog bytes.

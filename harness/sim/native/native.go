@@ -35,6 +35,10 @@ const (
 // TestsFile is where a command may write a JUnit report, which its run then keeps.
 const TestsFile = "/rift/tests.xml"
 
+// TapeFile is the file in a run directory with the raw record of messages, file calls and log
+// lines. It may have secrets, so whoever asks for it must remove it.
+const TapeFile = "tape.tmp"
+
 // CommandNode is the name of the machine on which a command runs.
 const CommandNode = "command"
 
@@ -81,6 +85,8 @@ type Job struct {
 	// Messages, unless it is zero, is the span of the run's time whose messages are recorded.
 	Messages [2]time.Duration
 	Secret   bool // messages may have secrets, so their bytes are not recorded
+	// Taped means that the run saves its [TapeFile]. It does not keep runs from sharing a snapshot.
+	Taped bool
 	// Stop, if not nil, ends the run early, and saves the state of the nodes.
 	Stop *Stop
 	// Debug, if not nil, is the process that a debugger follows. OnPause returns its orders.

@@ -81,8 +81,11 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 		return nil, err
 	}
 	if t := s.Test; t.Disk != "" {
-		n.disk, err = lossyfs.Intercept(s.world.Context(), lossyfs.Options{Backing: n.backing(), Model: lossyfs.Model(t.Disk), DurableAfter: time.Duration(t.DurableAfter)})
+		n.disk, err = lossyfs.Intercept(s.world.Context(), lossyfs.Options{
+			Backing: n.backing(), Model: lossyfs.Model(t.Disk), DurableAfter: time.Duration(t.DurableAfter), OnChange: n.recordChange,
+		})
 	}
+	s.tape.Name(n.IP, name)
 	s.nodes = append(s.nodes, n)
 	return n, err
 }
@@ -173,7 +176,7 @@ func (n *node) start() (err error) {
 	if err != nil {
 		return err
 	}
-	if n.process, err = n.run(l, args, nil, n.log); err == nil {
+	if n.process, err = n.run(l, args, nil, n.supervisor.tape.Log(n.IP, n.log)); err == nil {
 		n.process.OnExit = func() { // as in a container, the other processes end with the first
 			code := host.ExitCode(syscall.WaitStatus(n.process.Status))
 			n.exits = append(n.exits, exit{host.NewExit(runDir, n.Name, code), n.supervisor.world.Now()})

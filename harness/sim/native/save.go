@@ -3,24 +3,21 @@
 package native
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
-	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
-	"rift/harness/sim/internal/kernel"
-	"rift/nemesis"
+	"rift/internal/history/tape"
+	"rift/nemesis/lossyfs"
 )
 
 // This file saves what is left of a run. The machines' files vanish with the supervisor.
@@ -34,8 +31,8 @@ func (s *supervisor) saveRun() (err error) {
 	for i := range holds {
 		holds[i].Time -= s.origin
 	}
-	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.MessagesFile), s.messages), saveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
-	err = errors.Join(err, saveLines(filepath.Join(s.Dir, history.StacksFile), s.stacks))
+	err = errors.Join(err, s.saveTape(), tape.SaveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
+	err = errors.Join(err, tape.SaveLines(filepath.Join(s.Dir, history.StacksFile), s.stacks))
 	if _, missing := os.Stat(runDir); missing == nil {
 		err = errors.Join(err, copyTree(runDir, s.Dir))
 	}
@@ -45,18 +42,32 @@ func (s *supervisor) saveRun() (err error) {
 	return nil
 }
 
-// saveLines writes a file with a line of JSON for each record, unless there are none.
-func saveLines[T any](path string, records []T) error {
-	var lines bytes.Buffer
-	for _, r := range records {
-		if err := json.NewEncoder(&lines).Encode(r); err != nil {
-			return err
+// saveTape saves what the job wants of the run's tape.
+func (s *supervisor) saveTape() (err error) {
+	s.tape.SetOrigin(s.origin)
+	if s.Taped {
+		err = s.tape.Save(filepath.Join(s.Dir, TapeFile))
+	}
+	if s.Messages == [2]time.Duration{} {
+		return err
+	}
+	part := s.tape.Decode().Between(s.Messages[0], s.Messages[1])
+	for i := range part.Messages {
+		if m := &part.Messages[i]; s.Secret {
+			m.Name, m.Body, m.Start = "", "", nil
 		}
 	}
-	if lines.Len() == 0 {
-		return nil
+	part.Clean(nil)
+	return errors.Join(err, part.Save(s.Dir))
+}
+
+// recordChange adds a call on the node's disk to the tape.
+func (n *node) recordChange(c lossyfs.Change) {
+	call := history.DiskCall{Call: c.Call, File: c.File, To: c.To, Offset: c.Offset, Bytes: c.Bytes}
+	if c.Err != nil {
+		call.Error = c.Err.Error()
 	}
-	return os.WriteFile(path, lines.Bytes(), 0o644)
+	n.supervisor.tape.Called(n.IP, call)
 }
 
 // copyTree copies the directories, files and symbolic links below from, or from itself if it is a
@@ -101,31 +112,6 @@ func copyFile(from, to string, mode fs.FileMode) (err error) {
 		return err
 	})
 	return cmp.Or(err, out.Truncate(size))
-}
-
-// observe records a message between two nodes, or a node and a client, if it is in the job's span.
-// Of more than the limit it keeps the last.
-func (s *supervisor) observe(m kernel.Message) {
-	const limit, shown = 5000, 96
-	arrived := m.Arrived - s.origin
-	if arrived < s.Messages[0] || arrived > s.Messages[1] || m.From.Addr() == probeAddress || m.To.Addr() == probeAddress {
-		return
-	}
-	start := slices.Clone(m.Data[:min(shown, len(m.Data))])
-	if s.Secret {
-		start = nil
-	}
-	s.messages = append(s.messages[max(0, len(s.messages)+1-limit):], history.Message{
-		Sent: m.Sent - s.origin, Arrived: arrived, From: s.nameOf(m.From.Addr()), To: s.nameOf(m.To.Addr()),
-		Ports: [2]uint16{m.From.Port(), m.To.Port()}, Bytes: len(m.Data), Start: start,
-	})
-}
-
-func (s *supervisor) nameOf(ip netip.Addr) string {
-	if at := slices.IndexFunc(s.nodes, func(n *node) bool { return n.IP == ip }); at >= 0 {
-		return s.nodes[at].Name
-	}
-	return nemesis.Clients
 }
 
 // depends lists what the run has depended on besides its test.

@@ -97,7 +97,7 @@ func (c *Snapshots) Close() {
 
 // key returns what attempts have in common if they can share a snapshot.
 func (a attempt) key() jobKey {
-	a.Dir, a.Updates, a.Brief = "", nil, history.Brief{}
+	a.Dir, a.Updates, a.Brief, a.Taped = "", nil, history.Brief{}, false
 	all, _ := json.Marshal(a) // it has only plain values
 	return sha256.Sum256(all)
 }
@@ -161,7 +161,7 @@ func (c *Snapshots) run(ctx context.Context, a attempt, key jobKey, progress fun
 				if err = w.capture(*r.Saved, a.Updates); err != nil {
 					w.kill()
 				}
-				w.send(order{Dir: a.Dir, Updates: a.Updates, Brief: a.Brief, Memory: c.room(w)})
+				w.send(order{Dir: a.Dir, Updates: a.Updates, Brief: a.Brief, Taped: a.Taped, Memory: c.room(w)})
 			case progress != nil:
 				progress(r.Time)
 			}
@@ -196,7 +196,7 @@ func (c *Snapshots) begin(a attempt, key jobKey, warnings io.Writer) (*savedWorl
 			if err := w.saved[len(w.saved)-1].image.Rewind(); err != nil {
 				return w, err
 			}
-			w.send(order{Rewound: true, Dir: a.Dir, Updates: a.Updates, Brief: a.Brief, Memory: c.room(w)})
+			w.send(order{Rewound: true, Dir: a.Dir, Updates: a.Updates, Brief: a.Brief, Taped: a.Taped, Memory: c.room(w)})
 			return w, nil
 		}
 	}

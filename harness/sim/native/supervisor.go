@@ -28,6 +28,7 @@ import (
 	"rift/harness/sim/internal/rootfs"
 	"rift/harness/sim/internal/tracee"
 	"rift/harness/sim/internal/x86"
+	"rift/internal/history/tape"
 	"rift/internal/remote"
 )
 
@@ -72,7 +73,7 @@ type supervisor struct {
 	interrupted time.Time     // zero unless it was
 	nodes       []*node
 	jobs        []string // the one-shot services that have been started
-	messages    []history.Message
+	tape        tape.Tape
 	outcome     Outcome
 }
 
@@ -140,7 +141,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
 		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
-		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure,
+		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure, Tape: &s.tape,
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
 		},
@@ -148,9 +149,9 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if s.world = w; s.Messages != [2]time.Duration{} {
-		w.Observe = s.observe
-	}
+	s.world = w
+	s.tape.Start(w.Now)
+	s.tape.Name(clientAddress, tape.Clients)
 	if s.Debug != nil {
 		w.Debug(*s.Debug, s.askDebugger)
 	}

@@ -106,6 +106,7 @@ type order struct {
 	Dir     string        // replaces the job's
 	Updates []Update      // likewise
 	Brief   history.Brief // likewise
+	Taped   bool          // likewise
 	Memory  int64         // replaces the attempt's
 }
 
@@ -139,6 +140,7 @@ func (s *supervisor) save() error {
 		return err
 	}
 	s.Dir, s.Updates, s.Brief, s.Memory = o.Dir, inOrder(o.Updates, s.readyAt), o.Brief, o.Memory
+	s.Taped = o.Taped
 	s.outcome.Restored = s.outcome.Restored || o.Rewound
 	return s.world.Continue(o.Rewound)
 }

@@ -16,25 +16,19 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim/native"
-	"rift/internal/base/atomicfile"
 	"rift/internal/harness/runspec"
 )
 
 // Repeat runs a test on unmodified programs a second time, from boot, and records in the first run
-// whether both were the same. It also records the messages before the report's first violation, if
-// there is one. It returns the difference, or "".
-func (r Runner) Repeat(ctx context.Context, s runspec.Spec, run *history.Run, report checker.Report) (difference string, err error) {
+// whether both were the same. It returns the difference, or "".
+func (r Runner) Repeat(ctx context.Context, s runspec.Spec, run *history.Run) (difference string, err error) {
 	dir, err := ScratchDir()
 	if err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(dir)
 	s.Test.Cluster, r.Snapshots = history.Simulated, nil
-	_, err = r.simulateNative(ctx, s, dir, func(j *native.Job) {
-		if began, ended, ok := FirstViolation(run, report); ok {
-			j.Messages = [2]time.Duration{began - time.Second, ended}
-		}
-	})
+	_, err = r.simulateNative(ctx, s, dir, nil)
 	if errors.Is(err, harness.ErrInterrupted) {
 		return "", nil
 	}
@@ -44,12 +38,9 @@ func (r Runner) Repeat(ctx context.Context, s runspec.Spec, run *history.Run, re
 	if difference, err = Compare(run, dir); err != nil {
 		return "", err
 	}
-	if messages, missing := os.ReadFile(filepath.Join(dir, history.MessagesFile)); missing == nil && difference == "" {
-		err = atomicfile.WriteFile(filepath.Join(run.Dir, history.MessagesFile), messages, 0o644)
-	}
 	recorded := run.Simulation
 	recorded.Repeated, recorded.Difference = true, difference
-	return difference, errors.Join(err, history.WriteJSON(filepath.Join(run.Dir, history.SimulationFile), recorded))
+	return difference, history.WriteJSON(filepath.Join(run.Dir, history.SimulationFile), recorded)
 }
 
 // FirstViolation returns when the last operation of a run's first violation began and ended, if the

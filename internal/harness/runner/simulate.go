@@ -14,11 +14,13 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/sim/native"
+	"rift/internal/base/secret"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/judge"
 	"rift/internal/harness/runspec"
+	"rift/internal/history/tape"
 	"rift/reports/store"
 )
 
@@ -46,7 +48,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	interrupted := err != nil
 	outcome, err := checkSimulated(ctx, made.dir, interrupted)
 	if err == nil && outcome.Report.Verdict == checker.Invalid {
-		err = made.saveFiles()
+		err = errors.Join(made.saveFiles(), made.saveExcerpt(outcome))
 	}
 	doubtful := made.restored && outcome.Report.Verdict == checker.Invalid
 	if err == nil && !interrupted && (doubtful || r.repeats(s, outcome.Report)) {
@@ -89,7 +91,7 @@ func (d snapshotDiffers) Error() string { return "a run from one differs at " + 
 // whether the run has begun at a snapshot.
 func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome, restored bool) (judge.Outcome, error) {
 	fmt.Fprintln(r.Out, "running the seed again, to check that the violation repeats")
-	difference, err := r.Repeat(ctx, s, first.Run, first.Report)
+	difference, err := r.Repeat(ctx, s, first.Run)
 	if err != nil {
 		return first, err
 	}
@@ -108,6 +110,8 @@ type unchecked struct {
 	faults   int          // planned
 	files    native.Files // of this machine, which it has used
 	secrets  []string
+	redactor *secret.Redactor // of the system's secrets; nil if it has none
+	tape     *tape.Tape
 	restored bool // it has begun at a snapshot
 }
 
@@ -128,7 +132,7 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	defer release()
-	shown, _, err := takeSecrets(&s)
+	shown, redactor, err := takeSecrets(&s)
 	if err != nil {
 		return made, err
 	}
@@ -137,7 +141,8 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	made.faults, made.secrets = len(s.Plan().Faults), secretsOf(p.Spec)
-	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early})
+	made.redactor, made.tape = redactor, new(tape.Tape)
+	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early, Tape: made.tape})
 	made.files, made.restored = out.Files, out.Restored
 	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
@@ -210,7 +215,7 @@ func ScratchDir() (string, error) {
 // WebAssembly nodes.
 func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (out native.Outcome, err error) {
 	if s.Test.Engine == history.Native {
-		return r.simulateNative(ctx, s, world.Dir, nil)
+		return r.simulateTaped(ctx, s, world)
 	}
 	plan := s.Plan()
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {

@@ -27,7 +27,8 @@ var assets embed.FS
 // The scripts. Each uses only those before it.
 var scripts = []string{
 	"data.js", "axis.js", "bands.js", "bars.js", "timeline.js", "arrows.js", "plots.js",
-	"clocks.js", "roles.js", "curves.js", "lines.js", "detail.js", "commands.js", "page.js",
+	"clocks.js", "roles.js", "curves.js", "pane.js", "lines.js", "messages.js", "detail.js", "around.js",
+	"commands.js", "page.js",
 }
 
 var pageTemplate = template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
@@ -45,7 +46,7 @@ var pageTemplate = template.Must(template.New("page.tmpl").Funcs(template.FuncMa
 // sections are the files of the page's templates.
 var sections = []string{
 	"assets/page.tmpl", "assets/parts.tmpl", "assets/story.tmpl", "assets/timeline.tmpl", "assets/tested.tmpl", "assets/plots.tmpl",
-	"assets/disk.tmpl", "assets/nodes.tmpl", "assets/faults.tmpl", "assets/outcomes.tmpl", "assets/checkers.tmpl", "assets/messages.tmpl", "assets/held.tmpl", "assets/logs.tmpl", "assets/plan.tmpl",
+	"assets/disk.tmpl", "assets/nodes.tmpl", "assets/faults.tmpl", "assets/outcomes.tmpl", "assets/checkers.tmpl", "assets/held.tmpl", "assets/logs.tmpl", "assets/plan.tmpl",
 	"assets/decision.tmpl",
 }
 

@@ -2,48 +2,97 @@ package page
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/history/tape"
+	"rift/internal/prose"
+	"rift/reports/internal/moment"
 )
 
-// maxMessages is how many messages a page shows.
-const maxMessages = 100
+// Limits on the messages in a page.
+const (
+	maxMessages = 5000
+	longText    = 1000 // characters of a message that belongs to an operation
+	shortText   = 160  // of any other
+)
 
-// messages are the last messages before a simulated run's first violation.
-type messages struct {
-	Note string
-	Rows []message
-}
-
+// A message is an arrow in the sequence diagram.
 type message struct {
-	Sent, Took string
-	From, To   string // with their ports
-	Bytes      int
-	Start      string
+	Sent       time.Duration `json:"at"`
+	Took       time.Duration `json:"took,omitempty"` // -1: it never arrived
+	From       string        `json:"from"`
+	To         string        `json:"to"`
+	Connection int           `json:"connection,omitempty"`
+	Bytes      int           `json:"bytes,omitempty"`
+	Name       string        `json:"name,omitempty"`
+	Body       string        `json:"body,omitempty"`
+	Start      string        `json:"start,omitempty"` // its first bytes, if it has no text
+	Op         *int          `json:"op,omitempty"`    // the invocation that has caused it, if that is known
+
+	Response      bool `json:"response,omitempty"`
+	Reset         bool `json:"reset,omitempty"`
+	Failed        bool `json:"failed,omitempty"`
+	InTransaction bool `json:"inTransaction,omitempty"`
+	Skipped       int  `json:"skipped,omitempty"` // how many before it are not recorded
 }
 
-// newMessages returns the last of a run's recorded messages, in the order in which they were sent.
-func newMessages(run *history.Run) (shown messages) {
-	all := slices.SortedStableFunc(slices.Values(run.Messages), func(a, b history.Message) int { return cmp.Compare(a.Sent, b.Sent) })
-	shown.Note = "What the nodes and clients sent up to the end of the first violation."
-	if len(all) > maxMessages {
-		shown.Note += fmt.Sprintf(" These are the last %d of %s in %s.", maxMessages, plural.Thousands(len(all)), history.MessagesFile)
-	}
-	for _, m := range all[max(0, len(all)-maxMessages):] {
-		quoted := strconv.QuoteToASCII(string(m.Start))
-		start := quoted[1 : len(quoted)-1]
-		if len(m.Start) < m.Bytes {
-			start += "…"
+// recordedMessages returns the messages that a simulated run has kept, in the order in which they
+// were sent.
+func recordedMessages(run *history.Run, owners moment.Owners) (all []message) {
+	for _, m := range run.Messages[:min(len(run.Messages), maxMessages)] {
+		shown, limit := message{
+			Sent: m.Sent, Took: m.Arrived - m.Sent, From: m.From, To: m.To, Connection: m.Connection, Bytes: m.Bytes,
+			Response: m.Response, Reset: m.Reset, Failed: m.Failed, InTransaction: m.InTransaction, Skipped: m.Skipped,
+		}, shortText
+		if m.Arrived == history.Never {
+			shown.Took = -1
 		}
-		shown.Rows = append(shown.Rows, message{
-			Sent: fmt.Sprintf("%.6f s", m.Sent.Seconds()), Took: fmt.Sprintf("%.2f ms", float64(m.Arrived-m.Sent)/float64(time.Millisecond)),
-			From: fmt.Sprint(m.From, ":", m.Ports[0]), To: fmt.Sprint(m.To, ":", m.Ports[1]), Bytes: m.Bytes, Start: start,
-		})
+		if op, ok := owners[m.ID]; ok {
+			shown.Op, limit = &op, longText
+		}
+		if m.Name == "" && m.Body == "" {
+			shown.Start = escaped(m.Start, m.Bytes)
+		}
+		shown.Name, shown.Body = prose.Clip(m.Name, limit), prose.Clip(m.Body, limit)
+		all = append(all, shown)
 	}
-	return shown
+	slices.SortStableFunc(all, func(a, b message) int { return cmp.Compare(a.Sent, b.Sent) })
+	return all
+}
+
+// escaped returns the first few bytes of a message as text.
+func escaped(start []byte, size int) string {
+	const shown = 32
+	start = start[:min(len(start), shown)]
+	quoted := strconv.QuoteToASCII(string(start))
+	if len(start) > 0 && len(start) < size {
+		return quoted[1:len(quoted)-1] + "…"
+	}
+	return quoted[1 : len(quoted)-1]
+}
+
+// exchangedMessages returns what the clients sent and received for some operations, which is all
+// that a run on real nodes knows. The messages have the times of their operations.
+func exchangedMessages(ops []history.Operation, calls map[int][]history.Call) (all []message) {
+	for i := 0; len(calls) > 0 && i < len(ops); i++ {
+		o := &ops[i]
+		for n, call := range calls[o.Index] {
+			request := message{Sent: o.Invoked, From: tape.Clients, To: cmp.Or(o.Node, "system"), Op: &o.Index}
+			response := message{Sent: o.Invoked, From: request.To, To: request.From, Op: &o.Index, Response: true}
+			if n == len(calls[o.Index])-1 && o.Completed != history.Never {
+				response.Sent, response.Failed = o.Completed, o.Type == history.Info
+			}
+			request.Name, request.Body, _ = strings.Cut(call.Request, "\n")
+			response.Name, response.Body, _ = strings.Cut(call.Response, "\n")
+			if all = append(all, request); call.Response != "" {
+				all = append(all, response)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b message) int { return cmp.Compare(a.Sent, b.Sent) })
+	return all
 }

@@ -17,6 +17,7 @@ import (
 	"rift/reports/internal/blame"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"
+	"rift/reports/internal/moment"
 	"rift/reports/internal/nodelog"
 	"rift/reports/internal/render"
 )
@@ -52,7 +53,6 @@ type Page struct {
 	Cluster  []clusterEvent
 	Coverage *fault.Coverage // nil if the nodes were not polled
 	Results  []result
-	Messages messages
 	Held     []string // see HeldThreads
 	Decision *decision
 	Outages  []outage
@@ -78,6 +78,7 @@ type Data struct {
 	Files  map[string]string `json:"files"`
 	Phases []chart.Period    `json:"phases"`
 	Clocks []chart.ClockLine `json:"clocks"`
+	Around around            `json:"around"`
 }
 
 // New builds the report of a run.
@@ -90,7 +91,7 @@ func New(run *history.Run, rep checker.Report) Page {
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
 		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Failures: failures(run, rep),
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops, run.Test.Reads...),
-		Events: fault.EventLines(list), Points: fault.Points(run.Points), Messages: newMessages(run), Held: HeldThreads(run, rep),
+		Events: fault.EventLines(list), Points: fault.Points(run.Points), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
 	}
 	if run.Test.Exec != nil { // the verdict says where its faults fell
@@ -122,7 +123,9 @@ func New(run *history.Run, rep checker.Report) Page {
 	p.Decision = newDecision(run, list, p.Data.Logs)
 	shown := p.explain(run, rep, ops, found[:min(len(found), maxAnomalies)])
 	p.Found = len(found) + len(shown) - min(len(found), maxAnomalies)
-	p.Data.Ops = choose(ops, shown, p.clearest()...).table(ops)
+	whole := moment.Run{Run: run, Ops: ops, Faults: p.Data.Bands}
+	marked := p.mark(whole, rep.Results, shown)
+	p.Data.Ops = choose(ops, shown, append(marked, p.addAround(whole, shown)...), p.clearest()...).table(ops)
 	p.Data.Clocks, p.Clocks = chart.Clocks(run.Clocks)
 	p.Skewed = chart.Skewed(p.Clocks)
 	p.Leaders = chart.Leaderships(run)
@@ -133,6 +136,12 @@ func New(run *history.Run, rep checker.Report) Page {
 
 // HasRoles reports whether the nodes' roles are worth a section: there were several nodes to poll.
 func (p Page) HasRoles() bool { return len(p.Data.Roles.Nodes) > 1 }
+
+// HasTimeline reports whether there is anything to show in the order of time. A command has no
+// operations, but may have its output and file calls.
+func (p Page) HasTimeline() bool {
+	return !p.OfCommand || len(p.Anomalies) > 0 && len(p.Data.Logs)+len(p.Data.Around.Calls) > 0
+}
 
 // clearest returns the numbers of the clearest violations of the first few causes.
 func (p *Page) clearest() (numbers []int) {
@@ -157,10 +166,14 @@ func (p *Page) addLogs(run *history.Run, logs []nodelog.Log) {
 	for _, f := range p.Data.Violations {
 		windows = append(windows, nodelog.Window{From: time.Duration(f.From), To: time.Duration(f.To)})
 	}
+	for i := 0; len(windows) > 0 && i < len(p.Data.Violations[0].Marks); i++ {
+		m := p.Data.Violations[0].Marks[i]
+		windows = append(windows, nodelog.Window{From: m.Began, To: m.At})
+	}
 	for _, t := range p.traces {
 		windows = append(windows, nodelog.Window{From: t.At, To: t.At})
 	}
-	p.Data.Logs, p.Data.Files = nodelog.Limit(p.Data.Logs, windows), make(map[string]string)
+	p.Data.Logs, p.Data.Files = nodelog.Limit(withOutput(p.Data.Logs, run.Output), windows), make(map[string]string)
 	origin := nodelog.Origin(run, logs)
 	var first *nodelog.Window
 	if len(p.Data.Violations) > 0 && p.Data.Violations[0].From >= 0 {

@@ -31,16 +31,20 @@ type sample struct {
 }
 
 // choose selects the operations that the page shows. It always includes those that show a
-// violation. Of the violations with the given numbers, it includes the surroundings as well.
-func choose(ops []history.Operation, list []checker.Anomaly, numbers ...int) sample {
+// violation. Of the violations with the given numbers, it includes the surroundings as well. It
+// also includes the operations at some positions.
+func choose(ops []history.Operation, list []checker.Anomaly, positions []int, numbers ...int) sample {
 	s := sample{proof: make(map[int]bool), total: len(ops)}
 	near := make(map[int]bool)
+	for _, at := range positions {
+		near[at] = true
+	}
 	for i, a := range list {
 		for _, at := range blame.Positions(ops, ProofOf(a)) {
 			s.proof[at] = true
 		}
 		if slices.Contains(numbers, i+1) {
-			around(ops, a, near)
+			surround(ops, a, near)
 		}
 	}
 	step := max(1, len(ops)/sampledOps)
@@ -60,10 +64,10 @@ func ProofOf(a checker.Anomaly) []int {
 	return append(slices.Clone(a.Ops), a.Frontier.Stuck...)
 }
 
-// around marks operations that help to understand an anomaly: those on its key, and those that the
-// checker named as context or put in order. If there are too many, it marks those nearest to the
-// violation's end.
-func around(ops []history.Operation, a checker.Anomaly, near map[int]bool) {
+// surround marks operations that help to understand an anomaly: those on its key, and those that
+// the checker named as context or put in order. If there are too many, it marks those nearest to
+// the violation's end.
+func surround(ops []history.Operation, a checker.Anomaly, near map[int]bool) {
 	named := slices.Clone(a.Context)
 	if a.Frontier != nil {
 		named = append(named, a.Frontier.Linearized...)

@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/prose"
 	"rift/reports/internal/blame"
+	"rift/reports/internal/moment"
 )
 
 // Violation is an anomaly with its suspect and the operations that prove it.
@@ -66,6 +67,8 @@ type focus struct {
 	Arrows []checker.Arrow `json:"arrows"`
 	// what the proof calls some of the operations
 	Names []checker.OpName `json:"names"`
+	Marks []moment.Mark    `json:"marks"` // the page opens at the first
+	Check *failedCheck     `json:"check,omitempty"`
 }
 
 // rows returns the operations that show the anomaly, in the order of invocation.

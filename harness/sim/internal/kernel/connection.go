@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/wire"
 )
 
 const maxSegment = 64 << 10
@@ -39,6 +41,14 @@ type segment struct {
 	sent    time.Duration
 	arrived bool
 	held    bool // by a MessageTrap
+}
+
+func (s *socket) outgoing() wire.Flow {
+	return wire.Flow{From: s.local.AddrPort, To: s.remote.AddrPort}
+}
+
+func (s *socket) incoming() wire.Flow {
+	return wire.Flow{From: s.remote.AddrPort, To: s.local.AddrPort}
 }
 
 // send sends a segment to the peer.
@@ -92,7 +102,13 @@ func (s *socket) writeConnection(m message) {
 		for len(m.data) > 0 {
 			part := message{data: m.data[:min(len(m.data), maxSegment)]}
 			m.data = m.data[len(part.data):]
-			s.send(part.data, func() { s.peer.arrive(part) })
+			number := s.machine.world.Tape.Sent(s.outgoing(), part.data)
+			s.send(part.data, func() {
+				if !s.peer.closed && !s.peer.reset {
+					s.machine.world.Tape.Arrived(s.outgoing(), number)
+				}
+				s.peer.arrive(part)
+			})
 		}
 	case len(m.data) > 0 || s.kind == unix.SOCK_SEQPACKET:
 		s.peer.arrive(m)
@@ -122,6 +138,7 @@ func (s *socket) abort(errno unix.Errno) {
 	if s.reset && s.peer != nil {
 		return
 	}
+	s.machine.world.Tape.Reset(s.incoming())
 	if s.ended && errno == unix.ECONNRESET {
 		errno = unix.EPIPE
 	}
@@ -147,6 +164,7 @@ func (s *socket) shutWrite() {
 
 func (s *socket) closeConnection() {
 	s.stopListening()
+	s.machine.world.Tape.Closed(s.outgoing())
 	s.machine.streams = remove(s.machine.streams, s)
 	s.machine.world.cancel(s.nextLook)
 	switch abortive := s.abortive || s.size > 0; {

@@ -28,8 +28,10 @@ func (s *socket) sendDatagram(m message) unix.Errno {
 	}
 	p := packet{machine: s.machine, from: from, to: to, data: m.data, once: true}
 	var g segment
+	number := s.machine.world.Tape.Sent(p.flow(), p.data)
 	deliver := func() {
 		if g.arrived && !g.held {
+			s.machine.world.Tape.Arrived(p.flow(), number)
 			s.deliverDatagram(p, m.fields, target)
 		}
 	}

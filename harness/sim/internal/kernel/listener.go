@@ -56,6 +56,7 @@ func (t *thread) dial(s *socket, to address) int64 {
 			return failure(errno)
 		}
 		s.connecting, s.dialed, s.ended, s.shut = true, true, false, false
+		t.world.Tape.Dialed(s.outgoing())
 		if s.open(time.Second); f.nonblocking {
 			return failure(unix.EINPROGRESS) // as Linux does, even if the peer is on the same machine
 		}

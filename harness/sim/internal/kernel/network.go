@@ -12,26 +12,16 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/link"
+	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/packets"
 )
 
 // network connects the machines of a world.
 type network struct {
-	// Observe, if not nil, is called for each message between two machines, when it arrives. It
-	// must not affect the world.
-	Observe func(m Message)
-
 	hosts map[netip.Addr]*Machine
 	links map[[2]netip.Addr]*link.Link
 	traps []*MessageTrap
-}
-
-// A Message is data that one machine has sent to another.
-type Message struct {
-	From, To      netip.AddrPort
-	Sent, Arrived time.Duration
-	Data          []byte
 }
 
 // Link returns the link from one address to another. Those of the harness lose nothing by
@@ -57,6 +47,8 @@ type packet struct {
 	hold     func() (release func()) // keeps it from taking effect; needed only with data
 }
 
+func (p packet) flow() wire.Flow { return wire.Flow{From: p.from.AddrPort, To: p.to.AddrPort} }
+
 // carry calls arrive when the packet arrives. Within a machine that takes no time.
 func (p packet) carry(arrive func()) {
 	w := p.machine.world
@@ -68,7 +60,7 @@ func (p packet) carry(arrive func()) {
 	if p.machine.misses(p, resend) {
 		return
 	}
-	l, sent := w.Link(p.from.Addr(), p.to.Addr()), w.now
+	l := w.Link(p.from.Addr(), p.to.Addr())
 	carry := l.Carry
 	if p.once {
 		carry = l.CarryOnce
@@ -78,9 +70,7 @@ func (p packet) carry(arrive func()) {
 		if w.hosts[p.to.Addr()].misses(p, resend) {
 			return
 		}
-		if p.passTraps(false); w.Observe != nil && len(p.data) > 0 {
-			w.Observe(Message{p.from.AddrPort, p.to.AddrPort, sent, w.now, p.data})
-		}
+		p.passTraps(false)
 		arrive()
 	})
 }

@@ -26,7 +26,7 @@ func (s *socket) passTaps(data []byte, hold func() (release func())) {
 		return
 	}
 	for _, m := range []*Machine{s.machine, s.peer.machine} {
-		if m.tap != nil && m.tap.See(wire.Flow{From: s.local.AddrPort, To: s.remote.AddrPort}, data, hold) {
+		if m.tap != nil && m.tap.See(s.outgoing(), data, hold) {
 			w.changed = true
 		}
 	}

@@ -211,6 +211,7 @@ func (t *thread) readObject(f *file, o reader) int64 {
 		if n += len(m.data); !isSocket {
 			return int64(n)
 		}
+		t.world.Tape.Read(s.incoming(), t.ID)
 		if x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM && len(m.data) > 0 && x.size > 0 && m.files == nil {
 			continue
 		}
@@ -257,7 +258,9 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 			m.data, errno = t.gather(&x, room)
 		}
 		if errno == 0 {
+			t.world.Tape.SetThread(t.ID)
 			errno = o.write(m)
+			t.world.Tape.SetThread(0)
 		}
 		if errno == unix.EPIPE && x.flags&unix.MSG_NOSIGNAL == 0 {
 			t.breakPipe()

@@ -36,6 +36,7 @@ import (
 	"rift/harness/sim/internal/tracee"
 	"rift/harness/sim/internal/x86"
 	"rift/internal/base/sched"
+	"rift/internal/history/tape"
 )
 
 // Config describes a world.
@@ -49,11 +50,12 @@ type Config struct {
 	Pages      string    // the file with Shared, as every machine sees it
 	Since      time.Time // real; the files that are not older have been written by this run
 	Scans      *x86.Cache
-	Journal    io.Writer // gets the calls of all machines but the harness's
-	Holds      []string  // see history.Test
-	Functions  []string  // that faults will wait for
-	Loops      []Loop    // in which earlier attempts at this run got stuck
-	Patient    bool      // see [World.NeedsPatience]
+	Journal    io.Writer  // gets the calls of all machines but the harness's
+	Tape       *tape.Tape // gets the messages; may be nil
+	Holds      []string   // see history.Test
+	Functions  []string   // that faults will wait for
+	Loops      []Loop     // in which earlier attempts at this run got stuck
+	Patient    bool       // see [World.NeedsPatience]
 	// Recovery is the system's declared recovery time. A thread may compute for at least that long.
 	Recovery time.Duration
 	// Serve handles a request that the harness has made with [Exchange]. It may block through

@@ -1,14 +1,29 @@
-// Shows the details of the selected operation.
+// Shows the details of what is selected.
 
-// select shows an operation, and puts a link to it into the address.
-function select(op) {
-  timeline.selected = op;
-  timeline.surface.draw();
-  showLines();
+function showDetail() {
+  const { item } = cursor;
   const box = byId("detail");
-  box.hidden = !op;
-  if (!op) return;
-  history.replaceState(null, "", "#op-" + op.index);
+  box.hidden = !item;
+  if (!item) return;
+  const op = timeline.selected;
+  const [title, ...content] = op ? describeOperation(op) : describeItem(item);
+  const close = element("button", { type: "button", textContent: "Close", onclick: () => select(null) });
+  const link = op ? copyButton(() => new URL("#op-" + op.index, location.href).href, "Copy link") : "";
+  box.replaceChildren(element("div", { className: "row" }, element("h3", { textContent: title, title }), link, close), ...content);
+}
+
+// describeItem returns the title and the content for something that belongs to no operation.
+function describeItem(item) {
+  const text = (s) => (s ? element("pre", { textContent: s }) : "");
+  const at = clock(item.at, 1e3);
+  if (item.band) return [`Fault ${item.band.id}: ${item.band.label}`, element("p", { className: "lined", textContent: `${moment(item.band.from)} to ${moment(item.band.to)}, ${item.band.evidence}` })];
+  if (item.event) return [`At ${at}: ${item.text}`, text(item.why), faultsIn(item.at, item.at)];
+  if (item.from) return [`Message from ${item.from} to ${item.to}`, text(messageText(item)), faultsIn(item.at, item.at)];
+  return [`${item.node} at ${at}`, text(item.text), faultsIn(item.at, item.at)];
+}
+
+// describeOperation returns the title and the content for an operation.
+function describeOperation(op) {
   const position = timeline.order.get(op.index);
   const facts = [
     ["function", op.f], ["key", op.key], ["input", op.input], ["output", op.output], ["outcome", op.type + (op.error ? ": " + op.error : "")],
@@ -19,15 +34,12 @@ function select(op) {
   ];
   const list = element("dl", { className: "facts" });
   for (const [name, value] of facts) if (value) list.append(element("div", {}, element("dt", { textContent: name }), element("dd", { textContent: value })));
-  const title = element("h3", { textContent: `Operation #${op.index}: ${op.label}` });
-  const close = element("button", { type: "button", textContent: "Close", onclick: () => select(null) });
-  box.replaceChildren(element("div", { className: "row" }, title, copyButton(() => location.href, "Copy link"), close), list, circumstances(op));
-  box.scrollIntoView({ block: "nearest" });
+  const story = [eventOf(op).why, ...route(op)].filter(Boolean).join(" ");
+  return [`Operation #${op.index}: ${op.label}`, story ? element("p", { textContent: story }) : "", list, faultsIn(op.invoked, endOf(op))];
 }
 
-// circumstances returns the faults during an operation.
-function circumstances(op) {
-  const end = op.completed < 0 ? op.invoked : op.completed;
-  const faults = data.bands.filter((b) => b.from <= end && b.to >= op.invoked).map((b) => b.label);
+// faultsIn returns a paragraph with the faults that were active in a period.
+function faultsIn(from, to) {
+  const faults = data.bands.filter((b) => b.from <= to && b.to >= from).map((b) => b.label);
   return element("p", { textContent: faults.length > 0 ? `Active faults: ${faults.join("; ")}.` : "No fault was active." });
 }

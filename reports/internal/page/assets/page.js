@@ -58,7 +58,7 @@ function choose(change) {
   if ("violation" in change) tellStory(focus);
   byId("shown").textContent = ops.length === data.ops.total ? `${grouped(list.length)} operations` : `${grouped(list.length)} of ${grouped(data.ops.total)} operations (sampled)`;
   fillTable();
-  showLines();
+  if (!("violation" in change)) showPanes();
 }
 
 // tellStory shows the story of a violation at the top of the page, and its time on the timeline.
@@ -72,8 +72,10 @@ function tellStory(focus) {
   }
   const figure = document.querySelector(".chosen .figure");
   if (figure) figure.scrollLeft = (figure.scrollWidth - figure.clientWidth) / 2; // on a phone, the transactions first
-  if (timeline.selected) select(null);
+  const load = data.phases.find((p) => p.name === "main");
   if (focus?.from >= 0) timeline.look(focus.from, focus.to);
+  else if (load) timeline.look(load.from, data.length); // the set-up has no operations
+  openAt(focus);
 }
 
 // fillTable lists the operations in view, for readers who cannot see the timeline.
@@ -195,14 +197,19 @@ function startLegend() {
   const item = (type, text) => element("span", { className: "swatch" }, element("i", { className: "bar " + type }), text);
   byId("legend").append(item("ok", "ok: took effect"), item("fail", "fail: did not take effect"), item("info", "info: outcome unknown"));
   if (data.violations.length > 0) byId("legend").append(item("proof", "part of the violation"));
+  if (messages.some((m) => m.inTransaction)) byId("legend").append(item("sequel", "what came next in a transaction that the selected operation left open"));
   if (ops.some((op) => op.type === "info")) byId("legend").append(element("span", {}, "After an unknown outcome, a client continues as a new process: +2 means two more processes."));
   if (data.violations.some((v) => v.linearized.length > 0)) byId("legend").append(element("span", {}, "Small numbers show a linearization up to the violation."));
 }
 
 buildTools();
 startLegend();
+startMessages();
+startLines();
+startCalls();
 timeline.onselect = select;
-timeline.span.watchers.push(fillTable, showLines);
+timeline.onfault = (band) => place(faultEvents.find((e) => e.band === band));
+timeline.span.watchers.push(fillTable, followTimeline);
 byId("table").addEventListener("toggle", fillTable);
 choose({ violation: data.violations.length > 0 ? "0" : "" });
 startPlots();

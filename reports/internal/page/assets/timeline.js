@@ -3,13 +3,15 @@
 const rowHeight = 28;
 const laneGap = 5;
 const dependencyGap = 40; // between lanes, if arrows with text connect them
-const laneGutter = 124;
+// The lanes' names have room for the longest node, unless the screen is narrow.
+const laneGutter = innerWidth < 600 ? 92 : Math.min(190, 100 + 6.5 * Math.max(4, ...data.ops.nodes.map((n) => n.length)));
 const bandTop = 18;
 const tallest = Math.min(480, Math.max(240, innerHeight * 0.36)); // so that it fits on the first screen
 
 class Timeline {
   constructor(box) {
     this.box = box;
+    this.cursor = null; // the time of what is selected
     this.span = new Span(0, data.length);
     this.spacer = element("div");
     this.surface = new Surface(box, "Timeline of operations; the table below has the same data", 100, (c) => this.render(c));
@@ -51,8 +53,9 @@ class Timeline {
   // click selects the operation at a point, or shows the time of the fault whose name is there.
   click(e) {
     const band = bandUnder(e, (x) => this.instant(this.unit(x)), bandTop);
-    this.onselect?.(this.under(e));
-    if (band) this.look(band.from - (band.to - band.from) / 8, band.to + (band.to - band.from) / 8);
+    if (!band) return this.onselect?.(this.under(e));
+    this.onfault?.(band);
+    this.look(band.from - (band.to - band.from) / 8, band.to + (band.to - band.from) / 8);
   }
 
   // place converts a time into a position on the axis, and instant converts it back.
@@ -89,7 +92,7 @@ class Timeline {
       lane.height = lane.rows.length * rowHeight;
       y += lane.height + (this.arrows.some((a) => !a.time) && shows(lane.list) < Number.MAX_VALUE ? dependencyGap : laneGap);
     }
-    this.top = bandTop + 2 + bandStrip + (this.focus && this.focus.at >= 0 ? 18 : 0);
+    this.top = bandTop + 2 + bandStrip + (this.stop() ? 18 : 0);
     const height = Math.min(this.top + y + 4, tallest);
     this.surface.height = Math.max(height, this.top + rowHeight * 2);
     this.box.style.maxHeight = this.surface.height + "px";
@@ -173,6 +176,7 @@ class Timeline {
       for (const row of lane.rows) this.drawRow(c, area, row, area.top + row.y - scroll, late);
     }
     c.restore();
+    this.drawCursor(c, area);
     this.drawStop(c, area);
     c.save();
     c.beginPath();
@@ -201,7 +205,10 @@ class Timeline {
       }
       const text = y + rowHeight / 2 + 3;
       if (text < area.top + 4) continue;
-      const [name, node] = this.laneName(lane);
+      let [name, node] = this.laneName(lane);
+      const fits = () => textWidth(c, name + node) + 18 <= laneGutter;
+      if (!fits() && node) name = name.replace("process ", "p");
+      if (!fits()) node = node.replace(/ \(.*/, ""); // without its role
       const width = node ? textWidth(c, node) + 6 : 0;
       c.fillStyle = colour("ink");
       c.fillText(fitText(c, name, laneGutter - 12 - width), 6, text);
@@ -299,10 +306,27 @@ class Timeline {
     return at + width + 4;
   }
 
-  // drawStop marks the time after which no linearization exists.
+  // stop returns the time and the name of the violation, or null.
+  stop() {
+    if (this.focus?.at >= 0) return { at: this.focus.at, text: "not linearizable from here" };
+    const mark = this.focus?.marks.find((m) => m.kind === "violation");
+    return mark ? { at: mark.at, text: "✗ " + (mark.op === undefined ? mark.label : "violation") } : null;
+  }
+
+  // drawCursor marks the time of what is selected.
+  drawCursor(c, area) {
+    if (this.cursor === null) return;
+    const x = this.x(this.cursor);
+    if (x < area.left || x > area.right) return;
+    c.fillStyle = colour("accent");
+    c.fillRect(x - 0.75, area.top - 2, 1.5, area.bottom);
+  }
+
+  // drawStop marks the violation.
   drawStop(c, area) {
-    if (!this.focus || this.focus.at < 0) return;
-    const x = this.x(this.focus.at);
+    const stop = this.stop();
+    if (!stop) return;
+    const x = Math.min(this.x(stop.at), stop.at >= data.length && this.span.to >= this.span.max ? area.right - 1 : Infinity);
     if (x < area.left || x > area.right) return;
     c.strokeStyle = colour("invalid");
     c.lineWidth = 2;
@@ -314,7 +338,7 @@ class Timeline {
     c.setLineDash([]);
     c.font = font(11, 700);
     c.fillStyle = colour("invalid");
-    const text = "not linearizable from here";
+    const text = fitText(c, stop.text, area.right - area.left - 6);
     const width = c.measureText(text).width;
     c.fillText(text, Math.max(area.left + 2, Math.min(x - width / 2, area.right - width - 4)), area.top - 11);
   }
@@ -353,11 +377,17 @@ class Timeline {
 
   // reveal moves the view so that an operation is visible.
   reveal(op) {
-    const p = this.place(op.invoked);
+    this.revealTime(op.invoked);
+    this.revealRow(op);
+  }
+  revealTime(t) {
+    const p = this.place(t);
     if (p < this.span.from || p > this.span.to) {
       const half = (this.span.to - this.span.from) / 2;
       this.span.set(p - half, p + half);
     }
+  }
+  revealRow(op) {
     const row = this.lanes.flatMap((l) => l.rows).find((r) => r.ops.includes(op));
     const room = this.surface.height - this.top;
     if (row && (row.y < this.box.scrollTop || row.y + rowHeight > this.box.scrollTop + room)) this.box.scrollTop = row.y - room / 2;

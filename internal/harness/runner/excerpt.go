@@ -1,0 +1,44 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"rift/harness/sim"
+	"rift/harness/sim/native"
+	"rift/internal/harness/judge"
+	"rift/internal/harness/runspec"
+	"rift/reports"
+)
+
+// simulateTaped runs a test on unmodified programs, and fills the world's tape if it has one.
+func (r Runner) simulateTaped(ctx context.Context, s runspec.Spec, world sim.Spec) (native.Outcome, error) {
+	if world.Tape == nil {
+		return r.simulateNative(ctx, s, world.Dir, nil)
+	}
+	path := filepath.Join(world.Dir, native.TapeFile)
+	defer os.Remove(path)
+	out, err := r.simulateNative(ctx, s, world.Dir, func(j *native.Job) { j.Taped = true })
+	if unread := world.Tape.Load(path); err == nil && unread != nil && !errors.Is(unread, fs.ErrNotExist) {
+		err = fmt.Errorf("read the run's messages: %w", unread)
+	}
+	return out, err
+}
+
+// saveExcerpt keeps the messages, file calls and log lines around a run's violations, and adds
+// them to its reports.
+func (u unchecked) saveExcerpt(checked judge.Outcome) error {
+	run, all := checked.Run, u.tape.Decode()
+	run.Output = all.Output // it has the time of a violation that a node has logged
+	kept := all.Around(reports.Moments(run, checked.Report))
+	kept.Clean(u.redactor)
+	if err := kept.Save(u.dir); err != nil {
+		return fmt.Errorf("save the messages around the violation: %w", err)
+	}
+	run.Messages, run.DiskCalls, run.Output = kept.Messages, kept.Calls, kept.Output
+	return reports.Write(u.dir, run, checked.Report)
+}

@@ -1,0 +1,253 @@
+// Package moment finds the moments of a run at which its report should open, and follows operations
+// through the messages that the run has recorded.
+package moment
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/prose"
+	"rift/reports/internal/blame"
+	"rift/reports/internal/fault"
+)
+
+// A Kind says what happened at a [Mark].
+type Kind string
+
+// The kinds of marks.
+const (
+	Violation Kind = "violation" // the failing operation, the crash or the failed check
+	Operation Kind = "operation" // another one that is part of the violation, or that a fault hit
+	Fault     Kind = "fault"
+)
+
+// A Mark is a moment that helps to explain a violation.
+type Mark struct {
+	Kind  Kind          `json:"kind"`
+	At    time.Duration `json:"at"`
+	Label string        `json:"label"`
+	Text  string        `json:"text,omitempty"` // what else is known
+	Op    *int          `json:"op,omitempty"`   // the index of its invocation
+	Fault int           `json:"fault,omitempty"`
+	// Began is when its operation was invoked, or else At.
+	Began time.Duration `json:"-"`
+}
+
+// Limits on the marks of one violation.
+const (
+	maxOperations = 3
+	maxLabel      = 48
+)
+
+// A Run is what marks are found in.
+type Run struct {
+	*history.Run
+	Ops    []history.Operation
+	Faults []fault.Band
+}
+
+// Marks returns the marks of a violation. The first is where its report opens. logged is when a
+// node logged the violation, or 0. There are no marks if its time is unknown.
+func (r Run) Marks(a checker.Anomaly, logged time.Duration) []Mark {
+	if a.Observed > 0 {
+		return r.ofCheck(a)
+	}
+	if marks := r.ofOperations(a); marks != nil {
+		return marks
+	}
+	mark, ok := r.ofCommand()
+	if !ok {
+		mark, ok = r.ofNode(a, logged)
+	}
+	if !ok {
+		return nil
+	}
+	return append([]Mark{mark}, r.faultsBetween(mark.At, mark.At)...)
+}
+
+func instant(kind Kind, at time.Duration, label, text string) Mark {
+	return Mark{Kind: kind, At: at, Began: at, Label: label, Text: text}
+}
+
+// end returns when an operation completed, or else when it was invoked.
+func end(o *history.Operation) time.Duration {
+	if o.Completed == history.Never {
+		return o.Invoked
+	}
+	return o.Completed
+}
+
+func operationMark(kind Kind, o *history.Operation) Mark {
+	label := fmt.Sprintf("#%d %s", o.Index, prose.Clip(prose.Label(o), maxLabel))
+	return Mark{Kind: kind, At: end(o), Began: o.Invoked, Label: label, Op: &o.Index}
+}
+
+// ofOperations marks the operation that ended a violation, a few others, and the faults.
+func (r Run) ofOperations(a checker.Anomaly) (marks []Mark) {
+	byEnd := func(indexes []int) []int {
+		return slices.SortedFunc(slices.Values(blame.Positions(r.Ops, indexes)), func(i, j int) int {
+			return cmp.Or(cmp.Compare(end(&r.Ops[i]), end(&r.Ops[j])), i-j)
+		})
+	}
+	others := byEnd(a.Ops)
+	failing := others[max(0, len(others)-1):]
+	if a.Frontier != nil && len(a.Frontier.Stuck) > 0 {
+		failing = byEnd(a.Frontier.Stuck)
+	}
+	if len(failing) == 0 {
+		return nil
+	}
+	marks = []Mark{operationMark(Violation, &r.Ops[failing[0]])}
+	from := marks[0].Began
+	for _, at := range slices.Backward(others) {
+		if at != failing[0] && len(marks) < maxOperations {
+			marks, from = append(marks, operationMark(Operation, &r.Ops[at])), min(from, r.Ops[at].Invoked)
+		}
+	}
+	return append(marks, r.faultsBetween(from, marks[0].At)...)
+}
+
+// faultsBetween marks the first and the last fault that began in a period, or else the last before.
+func (r Run) faultsBetween(from, to time.Duration) (marks []Mark) {
+	var first, last *fault.Band
+	for i, b := range r.Faults {
+		if at := time.Duration(b.From); at <= to && b.State == fault.Proven {
+			if last = &r.Faults[i]; at >= from {
+				first = cmp.Or(first, last)
+			}
+		}
+	}
+	for _, b := range slices.Compact([]*fault.Band{first, last}) {
+		if b != nil {
+			marks = append(marks, faultMark(b))
+		}
+	}
+	return marks
+}
+
+func faultMark(b *fault.Band) Mark {
+	m := instant(Fault, time.Duration(b.From), prose.Clip(b.Label, maxLabel), "")
+	m.Fault = b.ID
+	return m
+}
+
+// ofCheck marks a failed check, which names no operation. Before it come the operations that
+// faults hit since the check last held. If there are none, it takes the last one before that, since
+// the damage may show later.
+func (r Run) ofCheck(a checker.Anomaly) (marks []Mark) {
+	name, held := "", time.Duration(0)
+	if at := slices.IndexFunc(r.Observations, func(o history.Observation) bool { return o.Start == a.Observed }); at >= 0 {
+		name = r.Observations[at].Check
+	}
+	for _, o := range r.Observations {
+		if o.Check == name && o.Start < a.Observed && o.Error == "" && o.Phase != history.FinalPhase {
+			held = o.Start
+		}
+	}
+	for i, b := range r.Faults {
+		at := time.Duration(b.From)
+		if at > a.Observed || len(marks) >= 2*maxOperations {
+			break
+		}
+		if o := r.hitBy(b); o != nil && (len(marks) == 0 || *marks[len(marks)-2].Op != o.Index) {
+			if len(marks) > 0 && marks[0].At < held {
+				marks = nil
+			}
+			hit := operationMark(Operation, o)
+			hit.Text = fmt.Sprintf("It was in progress when fault %d began, and did not succeed.", b.ID)
+			marks = append(marks, hit, faultMark(&r.Faults[i]))
+		}
+	}
+	check := instant(Violation, a.Observed, strings.Join(strings.Fields("check "+name+" fails"), " "), a.Summary)
+	if marks == nil {
+		return append([]Mark{check}, r.faultsBetween(held, a.Observed)...)
+	}
+	return append(marks, check)
+}
+
+// hitBy returns the operation that was in progress when a fault began and then did not succeed, or
+// nil. Of several, it returns the first to end.
+func (r Run) hitBy(b fault.Band) (hit *history.Operation) {
+	at := time.Duration(b.From)
+	for i := 0; i < len(r.Ops) && r.Ops[i].Invoked <= at && b.State == fault.Proven; i++ {
+		o := &r.Ops[i]
+		if o.Type == history.OK || o.Completed < at {
+			continue
+		}
+		// An unknown outcome is a surer sign of a fault than a refusal is.
+		if hit == nil || o.Pending() && !hit.Pending() || o.Pending() == hit.Pending() && o.Completed < hit.Completed {
+			hit = o
+		}
+	}
+	return hit
+}
+
+// ofCommand marks the end of a command or its check that has failed.
+func (r Run) ofCommand() (Mark, bool) {
+	for _, e := range slices.Backward(r.Executions) {
+		who := "the command"
+		if e.Check {
+			who = "the check"
+		}
+		switch {
+		case e.Hang != "":
+			return instant(Violation, e.End, who+" hangs", e.Hang), true
+		case e.Failed():
+			return instant(Violation, e.End, who+" exits with "+history.NodeExit{Code: e.Code}.Status(), ""), true
+		}
+	}
+	return Mark{}, false
+}
+
+// ofNode marks when a node logged a violation, or else when it crashed.
+func (r Run) ofNode(a checker.Anomaly, logged time.Duration) (Mark, bool) {
+	const exitsWithin = time.Second // of its last words
+	quoted := slices.IndexFunc(r.Output, func(l history.OutputLine) bool {
+		return l.Node == a.Node && a.Quote != "" && strings.Contains(l.Text, a.Quote)
+	})
+	if logged == 0 && quoted >= 0 {
+		logged = r.Output[quoted].Time
+	}
+	since := logged
+	for i := 0; logged == 0 && i < len(r.Ops); i++ { // a crash that it has recovered from is not the one
+		if o := &r.Ops[i]; o.Type == history.OK && o.Node == a.Node {
+			since = max(since, o.Completed)
+		}
+	}
+	var crash *history.NodeExit
+	for i, e := range r.Exits {
+		crashed := e.Code != 0 && e.Signal() != "SIGKILL" && e.Signal() != "SIGTERM"
+		if crashed && (e.Node == a.Node || a.Node == "") && (crash == nil || crash.Time < since) {
+			crash = &r.Exits[i]
+		}
+	}
+	if crash != nil && (logged == 0 || (crash.Time-logged).Abs() < exitsWithin) {
+		return instant(Violation, crash.Time, crash.Node+" exits with "+crash.Status(), r.stackAt(crash.Node, crash.Time)), true
+	}
+	if hang := slices.IndexFunc(r.Stacks, func(d history.StackDump) bool { return d.Node == a.Node && d.Signal == "" }); hang >= 0 && logged == 0 {
+		return instant(Violation, r.Stacks[hang].Time, a.Node+" hangs", r.stackAt(a.Node, r.Stacks[hang].Time)), true
+	}
+	return instant(Violation, logged, cmp.Or(a.Node, "a node")+" logs the violation", a.Summary), logged > 0
+}
+
+// stackAt returns the last stack that was taken of a node up to some time, with a line for each
+// call, or "".
+func (r Run) stackAt(node string, at time.Duration) string {
+	const maxFrames = 12
+	var lines []string
+	for _, d := range r.Stacks {
+		if d.Node != node || d.Time > at || len(d.Threads) == 0 {
+			continue
+		}
+		lines = nil
+		for _, f := range d.Threads[0].Frames[:min(len(d.Threads[0].Frames), maxFrames)] {
+			lines = append(lines, strings.TrimSpace(cmp.Or(f.Function, fmt.Sprintf("%#x", f.Address))+"  "+cmp.Or(f.Line, f.File)))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
