@@ -101,6 +101,9 @@ func boundValues(b []byte) (values []string) {
 }
 
 func (p *postgres) response(s Segment) []Message {
+	if s.Size == 1 && p.ofResponse == 0 { // whether the server has TLS
+		return []Message{{Name: "login"}}
+	}
 	var m Message
 	var results []string
 	var other string

@@ -140,9 +140,9 @@ func faultMark(b *fault.Band) Mark {
 // faults hit since the check last held. If there are none, it takes the last one before that, since
 // the damage may show later.
 func (r Run) ofCheck(a checker.Anomaly) (marks []Mark) {
-	name, held := "", time.Duration(0)
+	name, held, ended := "", time.Duration(0), a.Observed
 	if at := slices.IndexFunc(r.Observations, func(o history.Observation) bool { return o.Start == a.Observed }); at >= 0 {
-		name = r.Observations[at].Check
+		name, ended = r.Observations[at].Check, r.Observations[at].End
 	}
 	for _, o := range r.Observations {
 		if o.Check == name && o.Start < a.Observed && o.Error == "" && o.Phase != history.FinalPhase {
@@ -163,7 +163,7 @@ func (r Run) ofCheck(a checker.Anomaly) (marks []Mark) {
 			marks = append(marks, hit, faultMark(&r.Faults[i]))
 		}
 	}
-	check := instant(Violation, a.Observed, strings.Join(strings.Fields("check "+name+" fails"), " "), a.Summary)
+	check := Mark{Kind: Violation, At: ended, Began: a.Observed, Label: strings.TrimSpace("check "+name) + " fails", Text: a.Summary}
 	if marks == nil {
 		return append([]Mark{check}, r.faultsBetween(held, a.Observed)...)
 	}

@@ -50,6 +50,16 @@ func folderOf(run *history.Run) string {
 	return run.Dir
 }
 
+// home returns the absolute path of the run directory if rift was started by an absolute path, and
+// else "". Such a path is wrong once the run has been moved to another machine.
+func home(run *history.Run) string {
+	if !filepath.IsAbs(strings.Trim(shell.Program(), "'")) {
+		return ""
+	}
+	dir, _ := filepath.Abs(folderOf(run)) // without it, the page does not use the path
+	return dir
+}
+
 // place describes where command lines will be typed.
 type place struct {
 	program string // how rift is started there

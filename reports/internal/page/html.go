@@ -2,7 +2,6 @@ package page
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"embed"
 	"encoding/base64"
 	"encoding/json"
@@ -10,6 +9,7 @@ import (
 	"html/template"
 	"io"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -41,7 +41,11 @@ var pageTemplate = template.Must(template.New("page.tmpl").Funcs(template.FuncMa
 	"rest":    prose.Rest,
 	"drawing": drawing,
 	"spaced":  prose.Spaced,
+	"brief":   func(s string) string { return digest.ReplaceAllString(s, "$1") },
 }).ParseFS(assets, sections...))
+
+// digest matches that of an image. Its group has as many digits as Docker shows.
+var digest = regexp.MustCompile(`\bsha256:([0-9a-f]{12})[0-9a-f]{52}\b`)
 
 // sections are the files of the page's templates.
 var sections = []string{
@@ -68,13 +72,14 @@ func WriteHTML(w io.Writer, run *history.Run, rep checker.Report) error {
 		Page
 		Program string // as it was typed
 		Folder  string // the run directory, relative to the results directory
+		Home    string // where Program is known to work, if that is an absolute path
 		Block   template.JS
 		Script  template.JS
 		Style   template.CSS
 		Policy  string
 	}{
-		p, shell.Program(), run.Test.Name + "/" + filepath.Base(folderOf(run)),
-		template.JS(block), template.JS(script), template.CSS(style), policy(script),
+		p, shell.Program(), run.Test.Name + "/" + filepath.Base(folderOf(run)), home(run),
+		template.JS(block), template.JS(script), template.CSS(style), render.Policy(script),
 	})
 	if err == nil {
 		_, err = controls.WriteString(w, page.String())
@@ -97,7 +102,7 @@ var controls = func() *strings.Replacer {
 // bundle joins the scripts into one strict function, and the style sheets.
 func bundle() (script, style string, err error) {
 	var b bytes.Buffer
-	b.WriteString("(() => {\n\"use strict\";\n")
+	b.WriteString("(() => {\n\"use strict\";\n" + render.CopyScript)
 	for _, name := range scripts {
 		source, err := assets.ReadFile("assets/" + name)
 		if err != nil {
@@ -108,14 +113,6 @@ func bundle() (script, style string, err error) {
 	b.WriteString("})();\n")
 	own, err := assets.ReadFile("assets/report.css")
 	return b.String(), render.Style + string(own), err
-}
-
-// policy returns a content security policy. It allows the page's script, by its digest, its style
-// sheet, and images that are part of the page.
-func policy(script string) string {
-	sum := sha256.Sum256([]byte(script))
-	return fmt.Sprintf("default-src 'none'; base-uri 'none'; form-action 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-%s'",
-		base64.StdEncoding.EncodeToString(sum[:]))
 }
 
 // drawing returns an SVG as the address of an image. Inside an image, browsers run no scripts and

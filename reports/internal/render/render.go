@@ -5,8 +5,12 @@
 package render
 
 import (
+	"crypto/sha256"
 	_ "embed"
+	"encoding/base64"
+	"fmt"
 	"html/template"
+	"regexp"
 	"strings"
 )
 
@@ -14,6 +18,19 @@ import (
 //
 //go:embed page.css
 var Style string
+
+// CopyScript makes the Copy buttons of a page's commands work.
+//
+//go:embed copy.js
+var CopyScript string
+
+// Policy returns a content security policy. It allows a page's script, by its digest, its style
+// sheet, and images that are part of the page.
+func Policy(script string) string {
+	sum := sha256.Sum256([]byte(script))
+	return fmt.Sprintf("default-src 'none'; base-uri 'none'; form-action 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-%s'",
+		base64.StdEncoding.EncodeToString(sum[:]))
+}
 
 // A Fact is a labelled value, such as a run's seed.
 type Fact struct {
@@ -48,4 +65,13 @@ func CommandHTML(command string) template.HTML {
 		words[i] = "<span>" + template.HTMLEscapeString(w) + "</span>"
 	}
 	return template.HTML(strings.Join(words, " "))
+}
+
+// codeSpan matches code between backticks, as in Markdown.
+var codeSpan = regexp.MustCompile("`([^`]+)`")
+
+// SentenceHTML returns one of Rift's own sentences as HTML, with what it has between backticks as
+// code.
+func SentenceHTML(sentence string) template.HTML {
+	return template.HTML(codeSpan.ReplaceAllString(template.HTMLEscapeString(sentence), "<code>$1</code>"))
 }

@@ -20,17 +20,17 @@ import (
 var assets embed.FS
 
 var pageTemplate = template.Must(template.New("soak.tmpl").Funcs(template.FuncMap{
-	"grouped": plural.Thousands,
-	"counted": plural.Count,
-	"minutes": func(d history.Duration) string { return time.Duration(d).Round(time.Second).String() },
-	"join":    strings.Join,
-	"line":    render.CommandHTML,
-	"outcome": record.Word,
-	"sign":    prose.Mark,
+	"grouped":  plural.Thousands,
+	"counted":  plural.Count,
+	"minutes":  func(d history.Duration) string { return time.Duration(d).Round(time.Second).String() },
+	"join":     strings.Join,
+	"line":     render.CommandHTML,
+	"sentence": render.SentenceHTML,
+	"outcome":  record.Word,
+	"sign":     prose.Mark,
 }).ParseFS(assets, "assets/soak.tmpl"))
 
-// WriteHTML writes soak.html, which has no scripts. Its links to the runs' reports are relative to
-// the soak's directory.
+// WriteHTML writes soak.html. Its links to the runs' reports are relative to the soak's directory.
 func WriteHTML(w io.Writer, s *record.Soak) error {
 	css, err := assets.ReadFile("assets/soak.css")
 	if err != nil {
@@ -38,6 +38,7 @@ func WriteHTML(w io.Writer, s *record.Soak) error {
 	}
 	p := newPage(summary{s})
 	p.Style = template.CSS(render.Style + string(css))
+	p.Script, p.Policy = template.JS(render.CopyScript), render.Policy(render.CopyScript)
 	return pageTemplate.Execute(w, p)
 }
 
@@ -52,6 +53,8 @@ type page struct {
 	Kinds  []string
 	Cells  []heatRow
 	Style  template.CSS
+	Script template.JS
+	Policy string
 }
 
 // section is a list of groups with a heading.

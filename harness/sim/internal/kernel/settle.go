@@ -50,13 +50,13 @@ func (t *thread) carryOut(result int, data []byte) {
 		return
 	case unix.SYS_READ, unix.SYS_RECVFROM:
 		if r, ok := o.(reader); ok {
-			m, _ := r.read(result, false) // it has the data that was offered
+			m, _ := t.readFrom(r, result, false) // it has the data that was offered
 			t.moved(m.data)
 		}
 	case unix.SYS_WRITE, unix.SYS_SENDTO:
 		if w, ok := o.(writer); ok {
 			t.moved(data)
-			_ = w.write(message{data: slices.Clone(data)}) // it has room
+			_ = t.writeTo(w, message{data: slices.Clone(data)}) // it has room
 		}
 	case unix.SYS_EPOLL_CTL:
 		if e, ok := o.(*epoll); ok {

@@ -23,6 +23,22 @@ type writer interface {
 	write(m message) unix.Errno
 }
 
+// readFrom reads from an object, and notes on the tape which thread has.
+func (t *thread) readFrom(r reader, limit int, peek bool) (message, unix.Errno) {
+	m, errno := r.read(limit, peek)
+	if s, ok := r.(*socket); ok && len(m.data) > 0 {
+		t.world.Tape.Read(s.incoming(), t.ID)
+	}
+	return m, errno
+}
+
+// writeTo writes to an object, and notes on the tape which thread has.
+func (t *thread) writeTo(w writer, m message) unix.Errno {
+	t.world.Tape.SetThread(t.ID)
+	defer t.world.Tape.SetThread(0)
+	return w.write(m)
+}
+
 // unlimited is the room of an object that takes any write. Linux moves less in one call, too.
 const unlimited = 1 << 30
 
@@ -197,7 +213,7 @@ func (t *thread) readObject(f *file, o reader) int64 {
 	for {
 		var m message
 		errno := t.retry(f, x.flags, unix.SO_RCVTIMEO, func() (errno unix.Errno) {
-			m, errno = o.read(x.size, x.flags&unix.MSG_PEEK != 0)
+			m, errno = t.readFrom(o, x.size, x.flags&unix.MSG_PEEK != 0)
 			return errno
 		})
 		if errno == 0 {
@@ -211,7 +227,6 @@ func (t *thread) readObject(f *file, o reader) int64 {
 		if n += len(m.data); !isSocket {
 			return int64(n)
 		}
-		t.world.Tape.Read(s.incoming(), t.ID)
 		if x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM && len(m.data) > 0 && x.size > 0 && m.files == nil {
 			continue
 		}
@@ -258,9 +273,7 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 			m.data, errno = t.gather(&x, room)
 		}
 		if errno == 0 {
-			t.world.Tape.SetThread(t.ID)
-			errno = o.write(m)
-			t.world.Tape.SetThread(0)
+			errno = t.writeTo(o, m)
 		}
 		if errno == unix.EPIPE && x.flags&unix.MSG_NOSIGNAL == 0 {
 			t.breakPipe()

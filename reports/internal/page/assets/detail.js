@@ -26,7 +26,8 @@ function describeItem(item) {
 function describeOperation(op) {
   const position = timeline.order.get(op.index);
   const facts = [
-    ["function", op.f], ["key", op.key], ["input", op.input], ["output", op.output], ["outcome", op.type + (op.error ? ": " + op.error : "")],
+    ["outcome", op.type + (op.error ? ": " + op.error : "")], ["function", op.f], ["key", op.key], ["input", op.input],
+    ["output", op.type !== "ok" && op.output === op.input ? "" : op.output],
     ["process", String(op.process)], ["node", op.node], ["invoked", clock(op.invoked, 1e3)],
     ["completed", op.completed < 0 ? "never" : `${clock(op.completed, 1e3)}, after ${duration(op.completed - op.invoked)}`],
     ["in history.jsonl", op.end < 0 ? `line ${op.index + 1}` : `lines ${op.index + 1} and ${op.end + 1}`],

@@ -15,12 +15,14 @@ const mostInSequel = 24; // messages on one connection
 // transaction.
 let sequel = new Set();
 
-// leftOpen returns the last response on each connection on which an operation has begun a
-// transaction and not ended it.
+// leftOpen returns the last response on each connection that was still in a transaction of an
+// operation when its client got the response.
 function leftOpen(op) {
   const own = messagesOf.get(op) ?? [];
-  const last = [...new Map(own.map((m) => [m.connection, m])).values()];
-  return last.filter((m) => m.inTransaction && m.to !== "clients");
+  const end = own.findLast((m) => m.to === "clients");
+  if (!end) return [];
+  const last = [...new Map(own.map((m) => [m.connection, m])).values()].filter((m) => m.inTransaction && m.to !== "clients");
+  return last.filter((m) => !messages.slice(messages.indexOf(m) + 1, messages.indexOf(end) + 1).some((later) => later.skipped || later.connection === m.connection));
 }
 
 // following returns the next messages on the connection of a response, up to the end of its
@@ -46,7 +48,7 @@ function route(op) {
   for (const response of leftOpen(op)) {
     const last = following(response).findLast((m) => !m.response);
     const ended = last && /^(COMMIT|END|ROLLBACK)\b/i.exec(last.name ?? "");
-    const next = ended ? ` It ended with a later ${ended[1]}${last.op ? ", sent for operation #" + last.op.index : ""}.` : "";
+    const next = ended ? ` The ${ended[1]} that followed${last.op ? " was for operation #" + last.op.index : " came at " + moment(last.at)}.` : "";
     sentences.push(`It left a transaction open on ${response.from}.${next}`);
   }
   return sentences;

@@ -106,21 +106,6 @@ function copyButton(text, label = "Copy") {
   return button;
 }
 
-async function copy(text, button) {
-  const before = button.textContent;
-  try {
-    await navigator.clipboard.writeText(text);
-  } catch { // a page from a file may have no clipboard
-    const area = element("textarea", { value: text });
-    document.body.append(area);
-    area.select();
-    document.execCommand("copy");
-    area.remove();
-  }
-  button.textContent = "Copied";
-  setTimeout(() => (button.textContent = before), 1200);
-}
-
 // followLink selects the operation or the violation that the address names.
 function followLink() {
   const violation = /^#violation-(\d+)$/.exec(location.hash);
@@ -218,7 +203,6 @@ startRoles();
 startCurves();
 startTheme();
 startPrinting();
-for (const button of document.querySelectorAll(".commands .copy")) button.onclick = () => copy(button.previousElementSibling.textContent, button);
 for (const link of document.querySelectorAll('a[href^="#violation-"]')) {
   link.onclick = (e) => {
     e.preventDefault(); // the page stays where it is

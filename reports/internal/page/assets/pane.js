@@ -26,7 +26,7 @@ class Pane {
   show() {
     const own = this.source.items();
     const events = eventsOf(this.source.narrowed?.() ? [own[0].at, own.at(-1).at] : [-Infinity, Infinity]);
-    this.items = [...own, ...events].sort((a, b) => a.at - b.at);
+    this.items = [...events.filter((e) => e.band), ...own, ...events.filter((e) => !e.band)].sort((a, b) => a.at - b.at);
     const chosen = this.items.indexOf(cursor.item);
     const top = cursor.pane === this ? this.rows?.get(cursor.item)?.getBoundingClientRect().top : undefined;
     const centre = chosen >= 0 ? chosen : firstFrom(this.items, cursorTime());
