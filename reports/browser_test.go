@@ -101,7 +101,7 @@ func photograph(t *testing.T, b *browsertest.Browser, prefix, address string) {
 		}
 	}
 	for _, scheme := range []string{"light", "dark"} {
-		for _, width := range []int64{1280, 800} {
+		for _, width := range []int64{1280, 800, 390} {
 			b.Do(t, chromedp.EmulateViewport(width, 860), browsertest.Medium("screen", scheme), chromedp.Navigate(address), settled)
 			shot := fmt.Sprintf("-%s-%d", scheme, width)
 			keep(shot+".png", browsertest.Value(t, b, chromedp.FullScreenshot(100)))
@@ -221,14 +221,16 @@ func TestMain(m *testing.M) { os.Exit(browsertest.Main(m)) }
 // TestAPageOnADiskNamesItsFolder opens a report that was copied to another place.
 func TestAPageOnADiskNamesItsFolder(t *testing.T) {
 	need.Full(t)
-	t.Setenv("RIFT_TYPED", "bin/rift")
 	b := newBrowser(t)
 	run, rep := small["invalid"].run()
-	address := draw(t, run, rep)
-	b.Do(t, chromedp.Navigate(address))
-	got := browsertest.Value(t, b, chromedp.Evaluate[string](`document.querySelector(".commands code").textContent`))
-	if want := "bin/rift replay " + filepath.Dir(strings.TrimPrefix(address, "file://")); got != want {
-		t.Errorf("got %s, want %s", got, want)
+	for typed, program := range map[string]string{"bin/rift": "bin/rift", "/home/ci/bin/rift": "rift"} {
+		t.Setenv("RIFT_TYPED", typed)
+		address := draw(t, run, rep)
+		b.Do(t, chromedp.Navigate(address))
+		got := browsertest.Value(t, b, chromedp.Evaluate[string](`document.querySelector(".commands code").textContent`))
+		if want := program + " replay " + filepath.Dir(strings.TrimPrefix(address, "file://")); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }
 

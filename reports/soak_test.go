@@ -110,7 +110,7 @@ func TestHostileTextInASoakStaysText(t *testing.T) {
 		if strings.ContainsAny(out, "\x00\x1b\a") && name != "html" {
 			t.Errorf("%s lets control characters through", name)
 		}
-		if name == "html" && (strings.Contains(strings.ToLower(out), "<script") || strings.Contains(out, "<img")) {
+		if name == "html" && (strings.Count(strings.ToLower(out), "<script") != 1 || strings.Contains(out, "<img")) {
 			t.Errorf("the page has elements that it was given")
 		}
 		if name == "xml" {

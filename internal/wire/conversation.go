@@ -61,7 +61,7 @@ func (c *Conversation) Response(s Segment) []Message {
 	if c.protocol == nil {
 		var server session
 		if server.mysqlResponse(s.Head); server.greeted {
-			c.protocol = new(mysql)
+			c.protocol = new(mysqlProtocol)
 			return []Message{{Name: "greeting"}}
 		}
 		if isSettings(s.Head) { // a server need not wait for the client's preface
@@ -89,11 +89,11 @@ func recognize(head []byte) protocol {
 	case bytes.HasPrefix(head, http2Preface):
 		return newHTTP2()
 	case requestLine.Match(head):
-		return http1{}
+		return http1Protocol{}
 	case words != nil:
-		return redis{}
+		return redisProtocol{}
 	case isPostgres(head):
-		return new(postgres)
+		return new(postgresProtocol)
 	}
 	return nil
 }
@@ -123,11 +123,11 @@ type encrypted struct{}
 func (encrypted) request(Segment) []Message  { return []Message{{}} }
 func (encrypted) response(Segment) []Message { return []Message{{}} }
 
-type http1 struct{}
+type http1Protocol struct{}
 
 var statusLine = regexp.MustCompile(`^HTTP/1\.[01] (([1-5])\d\d[ -~]*)\r\n`)
 
-func (http1) request(s Segment) []Message {
+func (http1Protocol) request(s Segment) []Message {
 	line := requestLine.FindSubmatch(s.Head)
 	if line == nil {
 		return continued(s)
@@ -137,7 +137,7 @@ func (http1) request(s Segment) []Message {
 	return []Message{{Name: string(line[1]) + " " + oneLine(line[2]), Body: strings.TrimSpace(text(query) + " " + text(body))}}
 }
 
-func (http1) response(s Segment) []Message {
+func (http1Protocol) response(s Segment) []Message {
 	line := statusLine.FindSubmatch(s.Head)
 	if line == nil {
 		return continued(s)
@@ -146,9 +146,9 @@ func (http1) response(s Segment) []Message {
 	return []Message{{Name: oneLine(line[1]), Body: text(body), Failed: line[2][0] == '5'}}
 }
 
-type redis struct{}
+type redisProtocol struct{}
 
-func (redis) request(s Segment) []Message {
+func (redisProtocol) request(s Segment) []Message {
 	var commands []string
 	for words, rest := redisCommand(s.Head); words != nil; words, rest = redisCommand(rest) {
 		if slices.Contains(redisRoutine, strings.ToUpper(words[0])) {
@@ -162,7 +162,7 @@ func (redis) request(s Segment) []Message {
 	return []Message{{Name: strings.Join(commands, "; ")}}
 }
 
-func (redis) response(s Segment) []Message {
+func (redisProtocol) response(s Segment) []Message {
 	line, rest, found := bytes.Cut(s.Head, []byte("\r\n"))
 	if !found || len(line) == 0 {
 		return continued(s)

@@ -23,7 +23,7 @@ func (s *statements) prepare(name, text string) {
 
 func (s statements) find(name string) string { return cmp.Or(s[name], "prepared statement "+name) }
 
-type postgres struct {
+type postgresProtocol struct {
 	prepared statements
 	// How many bytes of a long message are still to come from each side.
 	ofRequest, ofResponse int
@@ -51,7 +51,7 @@ func postgresMessages(s Segment, left *int) iter.Seq2[byte, []byte] {
 	}
 }
 
-func (p *postgres) request(s Segment) []Message {
+func (p *postgresProtocol) request(s Segment) []Message {
 	if p.ofRequest == 0 && len(s.Head) >= 8 && s.Head[0] == 0 {
 		return []Message{{Name: "login"}}
 	}
@@ -100,7 +100,7 @@ func boundValues(b []byte) (values []string) {
 	return values
 }
 
-func (p *postgres) response(s Segment) []Message {
+func (p *postgresProtocol) response(s Segment) []Message {
 	if s.Size == 1 && p.ofResponse == 0 { // whether the server has TLS
 		return []Message{{Name: "login"}}
 	}
@@ -134,13 +134,13 @@ func postgresError(fields []byte) string {
 	return ""
 }
 
-type mysql struct {
+type mysqlProtocol struct {
 	prepared  statements
 	preparing string // waits for its number
 	loggedIn  bool   // the client has sent a command
 }
 
-func (m *mysql) request(s Segment) []Message {
+func (m *mysqlProtocol) request(s Segment) []Message {
 	const quit, ping, closeStatement = 0x01, 0x0e, 0x19
 	if len(s.Head) <= mysqlHeader || s.Head[3] != 0 {
 		if m.loggedIn {
@@ -171,7 +171,7 @@ func (m *mysql) request(s Segment) []Message {
 	return []Message{{Name: name, Continues: name == ""}}
 }
 
-func (m *mysql) response(s Segment) []Message {
+func (m *mysqlProtocol) response(s Segment) []Message {
 	const ok, failed, errorHeader, inTransaction = 0x00, 0xff, 9, 1
 	if len(s.Head) <= mysqlHeader {
 		return []Message{{Continues: true}}

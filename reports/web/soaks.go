@@ -96,13 +96,10 @@ const oldWhere = ", in the soak’s folder:"
 // servedSummary adapts the summary of the soak in dir to these pages: it links back to them, and
 // its commands work in the directory in which this program was started.
 func servedSummary(page, dir string) string {
-	prefix := func(command string) string {
-		return "<pre>" + strings.TrimSuffix(string(reports.Line(command)), "</span>")
+	pairs := []string{brand, brandLink, oldWhere, ":"}
+	for _, tag := range []string{"</span><code>", "<pre>"} { // earlier versions have the second
+		prefix := func(command string) string { return tag + strings.TrimSuffix(string(reports.Line(command)), "</span>") }
+		pairs = append(pairs, prefix("rift replay "), prefix(shell.Rift("replay", dir+"/")), prefix("rift "), prefix(shell.Program()+" "))
 	}
-	return strings.NewReplacer(
-		brand, brandLink,
-		oldWhere, ":",
-		prefix("rift replay "), prefix(shell.Rift("replay", dir+"/")),
-		prefix("rift "), prefix(shell.Program()+" "),
-	).Replace(where.ReplaceAllString(page, ""))
+	return strings.NewReplacer(pairs...).Replace(where.ReplaceAllString(page, ""))
 }

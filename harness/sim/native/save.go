@@ -64,7 +64,9 @@ func (s *supervisor) saveTape() (err error) {
 // recordChange adds a call on the node's disk to the tape.
 func (n *node) recordChange(c lossyfs.Change) {
 	call := history.DiskCall{Call: c.Call, File: c.File, To: c.To, Offset: c.Offset, Bytes: c.Bytes}
-	if c.Err != nil {
+	if errors.Is(c.Err, unix.EINTR) {
+		call.Error = "killed before the call took effect"
+	} else if c.Err != nil {
 		call.Error = c.Err.Error()
 	}
 	n.supervisor.tape.Called(n.IP, call)

@@ -59,7 +59,8 @@ func near[T any](all []T, moments []time.Duration, n int, fields func(*T) (time.
 			continue
 		}
 		_, count := fields(&record)
-		*count, skipped, kept = skipped, 0, append(kept, record)
+		*count, skipped = skipped, 0
+		kept = append(kept, record)
 	}
 	return kept
 }

@@ -39,7 +39,7 @@ func TestAViolationIsNeverSampled(t *testing.T) {
 	for i := range 50_000 {
 		a.Context = append(a.Context, 2*i)
 	}
-	s := choose(ops, []checker.Anomaly{a}, 1)
+	s := choose(ops, []checker.Anomaly{a}, nil, 1)
 	for _, at := range []int{1, 38_889, 99_999} {
 		if !slices.Contains(s.places, at) || !s.proof[at] {
 			t.Errorf("the operation at %d shows the violation, but the page does not get it", at)

@@ -6,7 +6,7 @@ const dependencyGap = 40; // between lanes, if arrows with text connect them
 // The lanes' names have room for the longest node, unless the screen is narrow.
 const laneGutter = innerWidth < 600 ? 92 : Math.min(190, 100 + 6.5 * Math.max(4, ...data.ops.nodes.map((n) => n.length)));
 const bandTop = 18;
-const tallest = Math.min(480, Math.max(240, innerHeight * 0.36)); // so that it fits on the first screen
+const tallest = Math.min(480, Math.max(240, innerHeight * 0.32)); // so that it fits on the first screen
 
 class Timeline {
   constructor(box) {
