@@ -108,7 +108,7 @@ func photograph(t *testing.T, b *browsertest.Browser, prefix, address string) {
 			keep(shot+"-top.png", browsertest.Value(t, b, chromedp.CaptureScreenshot()))
 			for _, section := range []string{"timeline", "plots", "leaders", "clocks", "faults"} {
 				// not every run has clocks
-				if browsertest.Value(t, b, chromedp.Evaluate[bool](fmt.Sprintf("document.getElementById(%q) !== null", section))) {
+				if browsertest.Value(t, b, chromedp.Evaluate[bool](fmt.Sprintf("document.getElementById(%q)?.checkVisibility() === true", section))) {
 					keep(shot+"-"+section+".png", browsertest.Value(t, b, chromedp.Screenshot(chromedp.CSS("#"+section))))
 				}
 			}

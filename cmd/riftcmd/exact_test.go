@@ -69,7 +69,10 @@ func briefly(file string) []string { return []string{file, "--workload", "durabi
 func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
 	t.Parallel()
 	dir := simulatePlan(t, exitInvalid, powerCut, briefly(tutorialStore(t))...)
-	for _, want := range []string{"a second run of the seed made the same system calls", `<section id="messages">`, "HTTP/1.1 404"} {
+	if _, err := os.Stat(filepath.Join(dir, native.TapeFile)); err == nil {
+		t.Error("the run has kept its tape, which may have secrets")
+	}
+	for _, want := range []string{"a second run of the seed made the same system calls", `"name":"404 Not Found","op":`, `"call":"write","file":"log"`} {
 		if !strings.Contains(read(t, filepath.Join(dir, history.ReportFile)), want) {
 			t.Errorf("the report lacks %q", want)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/harness/finding"
 	"rift/internal/prose"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
@@ -24,6 +25,7 @@ const (
 	Violation Kind = "violation" // the failing operation, the crash or the failed check
 	Operation Kind = "operation" // another one that is part of the violation, or that a fault hit
 	Fault     Kind = "fault"
+	Hold      Kind = "hold" // of a thread
 )
 
 // A Mark is a moment that helps to explain a violation.
@@ -54,6 +56,18 @@ type Run struct {
 // Marks returns the marks of a violation. The first is where its report opens. logged is when a
 // node logged the violation, or 0. There are no marks if its time is unknown.
 func (r Run) Marks(a checker.Anomaly, logged time.Duration) []Mark {
+	const maxHolds = 2
+	marks := r.ofAnomaly(a, logged)
+	if marks == nil {
+		return nil
+	}
+	for _, h := range finding.Holds(r.Run, marks[0].At, maxHolds) {
+		marks = append(marks, instant(Hold, h.Time, "a thread waits "+prose.Seconds(h.For), h.String()))
+	}
+	return marks
+}
+
+func (r Run) ofAnomaly(a checker.Anomaly, logged time.Duration) []Mark {
 	if a.Observed > 0 {
 		return r.ofCheck(a)
 	}

@@ -26,7 +26,7 @@ function eventOf(op) {
 function itemOf(mark) {
   if (opByIndex.has(mark.op)) return eventOf(opByIndex.get(mark.op));
   if (mark.kind === "fault") return faultEvents.find((e) => e.band.id === mark.fault && e.at === mark.at);
-  return (mark.item ??= { at: mark.at, text: mark.label, event: "wrong", why: mark.text });
+  return (mark.item ??= { at: mark.at, text: mark.label, event: mark.kind === "hold" ? "fault" : "wrong", why: mark.text });
 }
 
 // eventsOf returns the events in a period: the faults, the marks, and the emphasised operations.

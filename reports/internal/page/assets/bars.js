@@ -63,6 +63,11 @@ function placeLabel(c, area, { type, left, right, edge }, text, next) {
   if (!inside && !behind && !edge) return null;
   const room = Math.min(right, area.right) - from - 10;
   if (!inside && !behind && room > 100) return { text: fitText(c, text, room), x: from + 5, width: room, inside: true };
+  const after = area.right - right - 8;
+  if (!inside && !behind && width > left - area.left && after > left - area.left) { // it would hide the bar
+    const short = fitText(c, text, after);
+    return { text: short, x: right + 5, width: textWidth(c, short), inside };
+  }
   return { text, x: inside ? from + 5 : behind ? right + 5 : Math.max(area.left + 2, left - width - 6), width, inside };
 }
 

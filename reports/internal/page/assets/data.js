@@ -1,6 +1,9 @@
 // Reads the data block and creates elements. Untrusted text gets into the page only as textContent.
 
-const data = JSON.parse(document.getElementById("data").textContent);
+// The block has escapes for the characters that a browser would show as boxes, or that would reverse
+// the text after them. They stay spelled out.
+const spelled = (escape) => (/^\\(u(00[0189]|007f|061c|200[ef]|202[a-e]|206[6-9])|[bf])/.test(escape) ? "\\" + escape : escape);
+const data = JSON.parse(document.getElementById("data").textContent.replace(/\\(u....|.)/g, spelled));
 
 // ops has the operations in the order of invocation. If completed is -1, an operation never
 // returned.

@@ -11,10 +11,13 @@ function linkTo(line) {
   return data.files[line.node] + (found ? "#:~:text=" + encodeURIComponent(found[1]).replaceAll("-", "%2D") : "");
 }
 
-// brief returns a line without its time. Of the level and the message that slog writes, only the
-// values stay.
+// markup matches a terminal's colours, and the character that begins a line of `go test -v=test2json`.
+const markup = /\\u001b\[[\d;]*m|^\\u0016/g;
+
+// brief returns a line without its time and colours. Of the level and the message that slog writes,
+// only the values stay.
 function brief(text) {
-  return text.replace(stamp, "").replace(/^level=(\w+) msg=(?:"((?:[^"\\]|\\.)*)"|(\S+))/, (_, level, quoted, bare) => `${level} ${quoted ?? bare}`);
+  return text.replace(markup, "").replace(stamp, "").replace(/^level=(\w+) msg=(?:"((?:[^"\\]|\\.)*)"|(\S+))/, (_, level, quoted, bare) => `${level} ${quoted ?? bare}`);
 }
 
 const labelOfNode = (node) => data.around.labels[node] ?? node;

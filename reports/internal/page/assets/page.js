@@ -182,7 +182,7 @@ function startLegend() {
   const item = (type, text) => element("span", { className: "swatch" }, element("i", { className: "bar " + type }), text);
   byId("legend").append(item("ok", "ok: took effect"), item("fail", "fail: did not take effect"), item("info", "info: outcome unknown"));
   if (data.violations.length > 0) byId("legend").append(item("proof", "part of the violation"));
-  if (messages.some((m) => m.inTransaction)) byId("legend").append(item("sequel", "what came next in a transaction that the selected operation left open"));
+  if (messages.some((m) => m.inTransaction)) byId("legend").append(item("sequel", "later, in a transaction left open"));
   if (ops.some((op) => op.type === "info")) byId("legend").append(element("span", {}, "After an unknown outcome, a client continues as a new process: +2 means two more processes."));
   if (data.violations.some((v) => v.linearized.length > 0)) byId("legend").append(element("span", {}, "Small numbers show a linearization up to the violation."));
 }

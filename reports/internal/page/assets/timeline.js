@@ -3,8 +3,9 @@
 const rowHeight = 28;
 const laneGap = 5;
 const dependencyGap = 40; // between lanes, if arrows with text connect them
+const narrow = innerWidth < 600;
 // The lanes' names have room for the longest node, unless the screen is narrow.
-const laneGutter = innerWidth < 600 ? 92 : Math.min(190, 100 + 6.5 * Math.max(4, ...data.ops.nodes.map((n) => n.length)));
+const laneGutter = narrow ? 80 : Math.min(190, 110 + 6.5 * Math.max(4, ...data.ops.nodes.map((n) => n.length)));
 const bandTop = 18;
 const tallest = Math.min(480, Math.max(240, innerHeight * 0.32)); // so that it fits on the first screen
 
@@ -206,8 +207,8 @@ class Timeline {
       const text = y + rowHeight / 2 + 3;
       if (text < area.top + 4) continue;
       let [name, node] = this.laneName(lane);
-      const fits = () => textWidth(c, name + node) + 18 <= laneGutter;
-      if (!fits() && node) name = name.replace("process ", "p");
+      const fits = () => !narrow && textWidth(c, name + node) + 18 <= laneGutter;
+      if (!fits()) name = name.replace("process ", "p");
       if (!fits()) node = node.replace(/ \(.*/, ""); // without its role
       const width = node ? textWidth(c, node) + 6 : 0;
       c.fillStyle = colour("ink");
