@@ -19,6 +19,8 @@ type Message struct {
 	// ID is its number among all messages of the run, from 1. Connection is that of its connection.
 	ID         int `json:"id,omitempty"`
 	Connection int `json:"connection,omitempty"`
+	// Dialed is when its connection was opened, if it is the first message from that end.
+	Dialed time.Duration `json:"dialed,omitempty"`
 	// Name is the request or the status of the response, if the protocol is known.
 	Name string `json:"name,omitempty"`
 	Body string `json:"body,omitempty"` // what else it has, if that is text

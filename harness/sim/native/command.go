@@ -75,6 +75,7 @@ func (c *commandRun) createMachine(s *supervisor) (err error) {
 	if c.node, err = s.addNode(CommandNode); err != nil {
 		return err
 	}
+	c.showPath = c.shown
 	spec := s.rootSpec(c.Node.Name, c.dir())
 	spec.Needs = []string{c.Dir}
 	if c.root, err = rootfs.Build(spec); err != nil {

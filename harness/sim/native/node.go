@@ -39,12 +39,14 @@ type node struct {
 	supervisor *supervisor
 	machine    *kernel.Machine
 	disk       *lossyfs.FS // nil if the run has no lossy disks
-	log        *os.File
-	launch     host.Launch
-	wiped      bool
-	restored   bool            // its disk began as a copy of Job.Disk
-	process    *kernel.Process // its first one; nil while it is down
-	exits      []exit          // that the harness has not been told of
+	// showPath, if not nil, returns a path on that disk as the user knows it.
+	showPath func(string) string
+	log      *os.File
+	launch   host.Launch
+	wiped    bool
+	restored bool            // its disk began as a copy of Job.Disk
+	process  *kernel.Process // its first one; nil while it is down
+	exits    []exit          // that the harness has not been told of
 
 	// These are set at its first start.
 	installation

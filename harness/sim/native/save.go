@@ -64,6 +64,9 @@ func (s *supervisor) saveTape() (err error) {
 // recordChange adds a call on the node's disk to the tape.
 func (n *node) recordChange(c lossyfs.Change) {
 	call := history.DiskCall{Call: c.Call, File: c.File, To: c.To, Offset: c.Offset, Bytes: c.Bytes}
+	if n.showPath != nil {
+		call.File, call.To = n.showPath(c.File), n.showPath(c.To)
+	}
 	if errors.Is(c.Err, unix.EINTR) {
 		call.Error = "killed before the call took effect"
 	} else if c.Err != nil {

@@ -44,10 +44,11 @@ type connection struct {
 	wire.Conversation
 	number   int
 	client   endpoint
+	dialed   time.Duration       // 0 once the client has sent a message
 	requests map[uint32]*message // the latest, by stream
 	latest   [2]*message         // from the client, and from the server
 	unread   []*message          // requests that have arrived
-	reset    bool
+	reset    *message            // nil unless it has been
 }
 
 // A decoder turns events into records.
@@ -89,7 +90,7 @@ func (t *Tape) Decode() (all Excerpt) {
 func (d *decoder) take(e event) {
 	switch e.kind {
 	case dialed:
-		d.open(e.from, e.to)
+		d.open(e.from, e.to).dialed = e.time
 	case sent:
 		d.send(e)
 	case arrived:
@@ -143,7 +144,9 @@ func (d *decoder) add(e event, c *connection) *message {
 		ID: len(d.messages) + 1, Connection: c.number, Sent: e.time, Arrived: history.Never, Response: e.from != c.client,
 		From: d.names[e.from.ip], To: d.names[e.to.ip], Ports: [2]uint16{e.from.port, e.to.port},
 	}}
-	m.hidden = m.From == "" || m.To == ""
+	if m.hidden = m.From == "" || m.To == ""; !m.Response {
+		m.Dialed, c.dialed = c.dialed, 0
+	}
 	d.messages = append(d.messages, m)
 	return m
 }
@@ -215,14 +218,18 @@ func (m *message) isRequest() bool {
 // Clients is the name of the machine on which the clients run.
 const Clients = "clients"
 
-// reset adds a message for the first reset of a connection.
+// reset adds a message for the first reset of a connection. Of two at once, as from a fault, it
+// keeps the one that the client gets.
 func (d *decoder) reset(e event) {
 	c := d.connection(e)
-	if c.latest == [2]*message{} || c.reset { // it was refused, or the other end has been reset
+	if m := c.reset; m != nil && m.Sent == e.time && !m.Response && e.to == c.client {
+		m.From, m.To, m.Ports, m.Response = m.To, m.From, [2]uint16{m.Ports[1], m.Ports[0]}, true
+	}
+	if c.latest == [2]*message{} || c.reset != nil { // without messages, it was probably refused
 		return
 	}
 	m := d.add(e, c)
-	m.Reset, m.Arrived, c.reset = true, e.time, true
+	m.Reset, m.Arrived, c.reset = true, e.time, m
 	if request := c.requests[0]; request != nil && !request.answered(c.latest[1]) {
 		m.Request = request.ID
 	}

@@ -12,6 +12,8 @@ import (
 // completion. In a simulation, the clients take next to none.
 const atOnce = 50 * time.Microsecond
 
+func atOnceAfter(t, earlier time.Duration) bool { return earlier <= t && t-earlier <= atOnce }
+
 // Owners says which operation has caused a message, as far as the record shows that. It maps the ID
 // of a message to the index of an invocation.
 type Owners map[int]int
@@ -78,7 +80,8 @@ func sender(open []*history.Operation, request history.Message, ended time.Durat
 		if o.Node != request.To || o.Completed < ended && o.Type == history.OK {
 			continue
 		}
-		atEnd, atStart := ended > 0 && ended <= o.Completed && o.Completed-ended <= atOnce, request.Sent-o.Invoked <= atOnce
+		atEnd := ended > 0 && atOnceAfter(o.Completed, ended)
+		atStart := atOnceAfter(request.Sent, o.Invoked) || request.Dialed > 0 && atOnceAfter(request.Dialed, o.Invoked)
 		if atEnd {
 			ends = append(ends, o)
 		}

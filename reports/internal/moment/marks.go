@@ -15,6 +15,7 @@ import (
 	"rift/internal/prose"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
+	"rift/reports/internal/nodelog"
 )
 
 // A Kind says what happened at a [Mark].
@@ -51,6 +52,7 @@ type Run struct {
 	*history.Run
 	Ops    []history.Operation
 	Faults []fault.Band
+	Lines  []nodelog.Line // as nodelog.Lines returns them
 }
 
 // Marks returns the marks of a violation. The first is where its report opens. logged is when a
@@ -150,38 +152,57 @@ func faultMark(b *fault.Band) Mark {
 	return m
 }
 
-// ofCheck marks a failed check, which names no operation. Before it come the operations that
-// faults hit since the check last held. If there are none, it takes the last one before that, since
-// the damage may show later.
-func (r Run) ofCheck(a checker.Anomaly) (marks []Mark) {
-	name, held, ended := "", time.Duration(0), a.Observed
+// ofCheck marks a failed check, which names no operation. Before it come the operations that faults
+// hit since the last two times that it held, because the damage may take a while to show.
+func (r Run) ofCheck(a checker.Anomaly) []Mark {
+	name, ended := "", a.Observed
 	if at := slices.IndexFunc(r.Observations, func(o history.Observation) bool { return o.Start == a.Observed }); at >= 0 {
 		name, ended = r.Observations[at].Check, r.Observations[at].End
 	}
+	var since, held time.Duration
 	for _, o := range r.Observations {
 		if o.Check == name && o.Start < a.Observed && o.Error == "" && o.Phase != history.FinalPhase {
-			held = o.Start
-		}
-	}
-	for i, b := range r.Faults {
-		at := time.Duration(b.From)
-		if at > a.Observed || len(marks) >= 2*maxOperations {
-			break
-		}
-		if o := r.hitBy(b); o != nil && (len(marks) == 0 || *marks[len(marks)-2].Op != o.Index) {
-			if len(marks) > 0 && marks[0].At < held {
-				marks = nil
-			}
-			hit := operationMark(Operation, o)
-			hit.Text = fmt.Sprintf("It was in progress when fault %d began, and did not succeed.", b.ID)
-			marks = append(marks, hit, faultMark(&r.Faults[i]))
+			since, held = held, o.Start
 		}
 	}
 	check := Mark{Kind: Violation, At: ended, Began: a.Observed, Label: strings.TrimSpace("check "+name) + " fails", Text: a.Summary}
-	if marks == nil {
-		return append([]Mark{check}, r.faultsBetween(held, a.Observed)...)
+	if marks := r.ofHits(since, ended); marks != nil {
+		return append(marks, check)
 	}
-	return append(marks, check)
+	return append([]Mark{check}, r.faultsBetween(held, ended)...)
+}
+
+// ofHits marks a few operations that faults hit in a period, each with its fault, or else the last
+// one before it. Those during which a node logged a stack trace come first.
+func (r Run) ofHits(from, to time.Duration) (marks []Mark) {
+	var traced, others [][]Mark
+	seen := make(map[int]bool)
+	for i, b := range slices.Backward(r.Faults) {
+		if at := time.Duration(b.From); at > to || at < from && len(seen) > 0 {
+			continue
+		}
+		o := r.hitBy(b)
+		if o == nil || seen[o.Index] {
+			continue
+		}
+		hit := operationMark(Operation, o)
+		hit.Text, seen[o.Index] = fmt.Sprintf("It was in progress when fault %d began, and did not succeed.", b.ID), true
+		if pair := []Mark{hit, faultMark(&r.Faults[i])}; r.tracedDuring(o) {
+			traced = append(traced, pair)
+		} else {
+			others = append(others, pair)
+		}
+	}
+	slices.Reverse(traced)
+	slices.Reverse(others)
+	all := append(traced, others...)
+	return slices.Concat(all[:min(len(all), maxOperations)]...)
+}
+
+// tracedDuring reports whether an operation's node logged a stack trace while it was in progress.
+func (r Run) tracedDuring(o *history.Operation) bool {
+	during := nodelog.Window{From: o.Invoked.Truncate(time.Millisecond), To: end(o)} // as logs state times
+	return slices.ContainsFunc(nodelog.Traces(r.Lines, during), func(t nodelog.Trace) bool { return t.Node == o.Node })
 }
 
 // hitBy returns the operation that was in progress when a fault began and then did not succeed, or

@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/reports/internal/fault"
+	"rift/reports/internal/nodelog"
 )
 
 const ms = time.Millisecond
@@ -21,8 +22,12 @@ func op(index int, outcome history.Type, from, to time.Duration) history.Operati
 func TestMarks(t *testing.T) {
 	r := Run{
 		Run: &history.Run{
-			Observations: []history.Observation{{Check: "sum", Start: 150 * ms}, {Check: "sum", Start: 400 * ms, End: 410 * ms}},
+			Observations: []history.Observation{{Check: "sum", Start: 130 * ms}, {Check: "sum", Start: 250 * ms}, {Check: "sum", Start: 400 * ms, End: 410 * ms}, {Check: "late", Start: 800 * ms, End: 810 * ms}},
 			Exits:        []history.NodeExit{{Node: "n1", Time: 110 * ms, Code: 1}, {Node: "n1", Time: 600 * ms, Code: 139}, {Node: "n1", Time: 700 * ms, Code: 139}},
+		},
+		Lines: []nodelog.Line{
+			{Node: "n1", At: int64(505 * ms), Text: "Traceback (most recent call last):"},
+			{Node: "n1", At: int64(505 * ms), Text: `  File "/app/app.py", line 52, in pay`},
 		},
 		Ops: []history.Operation{
 			op(0, history.OK, 10*ms, 20*ms), op(1, history.Info, 90*ms, 120*ms),
@@ -40,6 +45,7 @@ func TestMarks(t *testing.T) {
 	}{
 		"operations":     {checker.Anomaly{Ops: []int{0, 6}}, 0, "530ms #6, 20ms #0, 100ms kill 1, 500ms kill 4"},
 		"a failed check": {checker.Anomaly{Observed: 400 * ms}, 0, "210ms #4, 200ms kill 2, 410ms check sum fails"},
+		"a stack trace":  {checker.Anomaly{Observed: 800 * ms}, 0, "510ms #5, 500ms kill 4, 120ms #1, 100ms kill 1, 210ms #4, 200ms kill 2, 810ms check late fails"},
 		"a crash":        {checker.Anomaly{Node: "n1"}, 0, "600ms n1 exits with SIGSEGV, 500ms kill 4"},
 		"a log line":     {checker.Anomaly{Node: "n2"}, 250 * ms, "250ms n2 logs the violation, 200ms kill 2"},
 		"no time":        {checker.Anomaly{Node: "n2"}, 0, ""},
@@ -66,6 +72,7 @@ func TestFollow(t *testing.T) {
 		Ops: []history.Operation{
 			op(10, history.OK, 0, 9*ms), op(11, history.OK, 0, 7*ms), // both wait for a connection
 			op(12, history.OK, 20*ms, 25*ms), op(13, history.OK, 20*ms, 25*ms), // nothing tells these apart
+			op(14, history.Info, 30*ms, 40*ms),
 		},
 		Run: &history.Run{Test: history.Test{Roles: []string{"web", "web", "db"}}, Messages: []history.Message{
 			request(1, "clients", "n1", 1*ms, 0), request(2, "clients", "n1", 1*ms, 0),
@@ -74,9 +81,10 @@ func TestFollow(t *testing.T) {
 			request(6, "clients", "n1", 5*ms, 0), response(7, 6, 6*ms), // a poll
 			response(8, 1, 7*ms), response(9, 2, 9*ms),
 			request(10, "clients", "n1", 20*ms, 0), response(11, 10, 25*ms),
+			{ID: 12, From: "clients", To: "n1", Dialed: 30 * ms, Sent: 31 * ms}, // it gets no response
 		}},
 	}
-	if got, want := r.Follow(), (Owners{1: 11, 3: 11, 4: 11, 8: 11, 2: 10, 9: 10}); !maps.Equal(got, want) {
+	if got, want := r.Follow(), (Owners{1: 11, 3: 11, 4: 11, 8: 11, 2: 10, 9: 10, 12: 14}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

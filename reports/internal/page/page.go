@@ -123,7 +123,7 @@ func New(run *history.Run, rep checker.Report) Page {
 	p.Decision = newDecision(run, list, p.Data.Logs)
 	shown := p.explain(run, rep, ops, found[:min(len(found), maxAnomalies)])
 	p.Found = len(found) + len(shown) - min(len(found), maxAnomalies)
-	whole := moment.Run{Run: run, Ops: ops, Faults: p.Data.Bands}
+	whole := moment.Run{Run: run, Ops: ops, Faults: p.Data.Bands, Lines: p.Data.Logs}
 	marked := p.mark(whole, rep.Results, shown)
 	p.Data.Ops = choose(ops, shown, append(marked, p.addAround(whole, shown)...), p.clearest()...).table(ops)
 	p.Data.Clocks, p.Clocks = chart.Clocks(run.Clocks)

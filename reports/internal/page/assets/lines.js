@@ -2,7 +2,7 @@
 
 // A line's own time, with its name as slog, logfmt and JSON write it. The page shows the time in
 // the run instead.
-const stamp = /^[["]?(?:(?:time|ts|timestamp)"?[=:] ?"?)?(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z|[+-]\d\d:?\d\d)?)["\]]?[ ,]*/;
+const stamp = /^[["]?(?:(?:time|ts|timestamp)"?[=:] ?"?)?(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d{1,9})?(?:Z| UTC| ?[+-]\d\d:?\d\d)?)["\]]?[ ,]*/;
 
 // linkTo returns the address of a line in the node's whole log. Browsers that know text fragments
 // scroll to it.

@@ -126,7 +126,7 @@ function startMessages() {
   if (!followBox) return;
   const box = byId("message-rows");
   box.style.setProperty("--lifelines", lifelines.length);
-  if (!data.around.recorded) byId("messages-of").textContent = "as the clients noted them";
+  if (!data.around.recorded) byId("messages-of").textContent = "only of the violations’ operations";
   followBox.onchange = () => showPanes();
   const all = () => messages.filter((m) => filters.node === "" || m.from === filters.node || m.to === filters.node);
   new Pane(box, {
