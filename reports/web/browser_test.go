@@ -236,7 +236,8 @@ func safeFromHostileRuns(t *testing.T, r *reader) {
 	for _, address := range []string{"/", runPath(path), "/trends", "/compare?run=" + strings.ReplaceAll(strings.TrimPrefix(runPath(path), "/runs/"), "/", "%2F") + "&run=" + other, runPath(going.dir), "/soaks", "/soaks/harmless/soak.html"} {
 		r.open(address)
 		r.sees("<img src=x onerror=alert(1)>")
-		if n := value[int](r, `document.querySelectorAll("img, script:not([src])").length`); n != 0 {
+		own := strings.Count(address, "soak.html") // its script for the Copy buttons
+		if n := value[int](r, `document.querySelectorAll("img, script:not([src])").length`) - own; n != 0 {
 			t.Errorf("%s has %d elements of the attacker's", address, n)
 		}
 	}
