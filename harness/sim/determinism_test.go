@@ -15,6 +15,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim"
+	"rift/internal/history/tape"
 )
 
 // childSeeds tells the process that makes the second run of each seed how many there are, in its
@@ -42,13 +43,18 @@ func twice(seed int64) trial {
 }
 
 // TestSameSeedSameBytes runs each seed in this process, the first beside a core that is kept busy,
-// and again in another one. Under `make race`, the two have different engines.
+// and again in another one, without a tape. Under `make race`, the two have different engines.
 func TestSameSeedSameBytes(t *testing.T) {
 	p := node(t)
 	here, seen := make(map[int64]string), make(map[string]int64)
 	rest := keepBusy()
 	for seed := int64(1); seed <= seeds(t); seed++ {
-		left := twice(seed).run(t, p)
+		taped, recorded := twice(seed), new(tape.Tape)
+		taped.change = func(s *sim.Spec) { s.Tape = recorded }
+		left := taped.run(t, p)
+		if all := recorded.Decode(); len(all.Messages) == 0 || len(all.Calls) == 0 || len(all.Output) == 0 {
+			t.Errorf("seed %d: the tape has %d messages, %d file calls and %d log lines", seed, len(all.Messages), len(all.Calls), len(all.Output))
+		}
 		rest()
 		rest = func() {}
 		here[seed] = digest(t, left.Dir)
