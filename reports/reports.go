@@ -37,7 +37,7 @@ type Format struct {
 	Name string // the value of --format
 	File string // its file in a run directory; empty if it is only written on request
 	Doc  string // a one-line description, for help texts
-	// Write writes the report. It reads only run, rep, and the node logs that run names.
+	// Write writes the report. It reads only run, rep, and the run's node logs and exchanges.
 	Write func(w io.Writer, run *history.Run, rep checker.Report) error
 }
 

@@ -2,6 +2,9 @@
 // response. It reads the protocols of PostgreSQL, MySQL, Redis and HTTP/1, and names other messages
 // by their shape. It does not reassemble streams: a request is recognized by the TCP segment that
 // begins it.
+//
+// A [Conversation] describes both directions of a recorded connection for a report. It also reads
+// HTTP/2 and gRPC.
 package wire
 
 import (
