@@ -37,7 +37,7 @@ type Format struct {
 	Name string // the value of --format
 	File string // its file in a run directory; empty if it is only written on request
 	Doc  string // a one-line description, for help texts
-	// Write writes the report. It reads only run, rep, and the node logs that run names.
+	// Write writes the report. It reads only run, rep, and the run's node logs and exchanges.
 	Write func(w io.Writer, run *history.Run, rep checker.Report) error
 }
 
@@ -185,6 +185,10 @@ func Grouped(n int) string { return plural.Thousands(n) }
 
 // Counted formats a number with its noun: "1 line", "2 lines".
 func Counted(n int, noun string) string { return plural.Count(n, noun) }
+
+// Moments returns the times of a run around which its report shows messages, file calls and log
+// lines: those of its violations, and of the operations and faults that led to them.
+func Moments(run *history.Run, rep checker.Report) []time.Duration { return page.Moments(run, rep) }
 
 // HeldThreads describes the holds of threads before the first violation of a simulated run, one
 // sentence each. It returns none unless the test names the held places, as a shrunk race does.

@@ -6,9 +6,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
+	"rift/internal/history/logline"
 )
 
 // overflowProject returns a project with a failed run of testdata/overflow.c, and its output.
@@ -51,6 +54,13 @@ func (p project) gdb(flags string, commands ...string) string {
 func TestACrashHasAStackAndACore(t *testing.T) {
 	p, out := overflowProject(t, "[]")
 	inOrder(t, out, `n1 got SIGSEGV in report \(overflow.c:18\), called from main \(overflow.c:41\)\.`)
+	run, err := history.Load(filepath.Join(p.dir, p.run))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if line, crash := logline.Read(run)[0].Lines[0], run.Stacks[0].Time; !line.Timed || (crash-line.At).Abs() > time.Millisecond {
+		t.Errorf("the line before the crash at %s is %+v", crash, line)
+	}
 	printed := regexp.MustCompile(`(?m)^ +(gdb .*)$`).FindStringSubmatch(p.expect(exitValid, "gdb", "replay", p.run, "--stop-at", "violation"))
 	need.Program(t, "gdb")
 	core, err := exec.CommandContext(t.Context(), "sh", "-c", printed[1]+" -nx -batch -ex backtrace").CombinedOutput()

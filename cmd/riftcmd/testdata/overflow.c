@@ -15,7 +15,7 @@ static void remember(int request) {
   if (request <= 4) state.recent[request] = request;
 }
 
-static void report(void) { ++*state.sum; }
+static void report(void) { dprintf(2, "reporting\n"), ++*state.sum; }
 
 static void *tidy(void *unused) {
   for (;;) {

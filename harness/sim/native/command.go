@@ -22,6 +22,7 @@ import (
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/rootfs"
 	"rift/internal/base/sched"
+	"rift/internal/history/tape"
 )
 
 // This file runs a test that has a command. That needs no clients, so the supervisor does it
@@ -74,6 +75,7 @@ func (c *commandRun) createMachine(s *supervisor) (err error) {
 	if c.node, err = s.addNode(CommandNode); err != nil {
 		return err
 	}
+	c.showPath = c.shown
 	spec := s.rootSpec(c.Node.Name, c.dir())
 	spec.Needs = []string{c.Dir}
 	if c.root, err = rootfs.Build(spec); err != nil {
@@ -119,12 +121,12 @@ func (c *commandRun) runAll(ctx context.Context) error {
 	return c.runChecks(ctx, e, inCheck)
 }
 
-func (c *commandRun) runChecks(ctx context.Context, command history.Execution, faults []history.PlannedFault) error {
-	f, err := os.Create(filepath.Join(runDir, history.NodesDir, history.CheckLog))
+func (c *commandRun) runChecks(ctx context.Context, command history.Execution, faults []history.PlannedFault) (err error) {
+	f, err := c.supervisor.openLog(filepath.Join(runDir, history.NodesDir, history.CheckLog))
 	if err != nil {
 		return err
 	}
-	defer f.Close()
+	defer func() { err = errors.Join(err, f.saveMarks(0), f.file.Close()) }()
 	log, code := &limitedWriter{to: f}, fmt.Sprint(command.Code)
 	if command.Crashed {
 		code = ""
@@ -221,9 +223,9 @@ func (c *commandRun) save(complete bool) error {
 		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, history.TestsFile), []byte(tests), 0o644))
 	}
 	return errors.Join(err,
-		saveLines(filepath.Join(runDir, history.PhasesFile), phases),
-		saveLines(filepath.Join(runDir, history.EvidenceFile), c.evidence),
-		saveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
+		tape.SaveLines(filepath.Join(runDir, history.PhasesFile), phases),
+		tape.SaveLines(filepath.Join(runDir, history.EvidenceFile), c.evidence),
+		tape.SaveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
 }
 
 // A limitedWriter drops what follows the first maxLog bytes.

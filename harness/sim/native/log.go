@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/sim/internal/kernel"
 	"rift/internal/history/logline"
+	"rift/internal/history/tape"
 )
 
 // A timedLog is the log of a node. It notes when each line was written, since many programs do not
@@ -52,5 +53,5 @@ func (l *timedLog) saveMarks(origin time.Duration) error {
 	for i := range marks {
 		marks[i].Time -= origin
 	}
-	return saveLines(logline.MarksPath(l.file.Name()), marks)
+	return tape.SaveLines(logline.MarksPath(l.file.Name()), marks)
 }

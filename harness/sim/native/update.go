@@ -118,6 +118,7 @@ type order struct {
 	Dir     string        // replaces the job's
 	Updates []Update      // likewise
 	Brief   history.Brief // likewise
+	Taped   bool          // likewise
 	Memory  int64         // replaces the attempt's
 }
 
@@ -155,6 +156,7 @@ func (s *supervisor) save(here place, replaces bool) error {
 		return err
 	}
 	s.Dir, s.Updates, s.Brief, s.Memory = o.Dir, inOrder(o.Updates, s.readyAt), o.Brief, o.Memory
+	s.Taped = o.Taped
 	s.outcome.Restored = s.outcome.Restored || o.Rewound
 	if err = s.world.Continue(o.Rewound); err == nil && o.Rewound && s.Debug != nil {
 		s.world.AskDebugger()

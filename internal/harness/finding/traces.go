@@ -39,7 +39,7 @@ func Traces(run *history.Run, a checker.Anomaly, logs []logline.Log) (all []Trac
 		from = max(from, faults[0].Time-time.Second) // logs may state whole seconds
 	}
 	for _, log := range logs {
-		all = append(all, tracesIn(log, from, p.to)...)
+		all = append(all, TracesIn(log, from, p.to)...)
 	}
 	slices.SortStableFunc(all, func(a, b Trace) int { return cmp.Compare(a.At, b.At) })
 	var distinct []Trace
@@ -63,8 +63,8 @@ func (t Trace) event(test history.Test) event {
 	return event{t.At, text + ": " + endSentence(t.Error, limit)}
 }
 
-// tracesIn returns the stack traces that begin within a period of a log.
-func tracesIn(log logline.Log, from, to time.Duration) (all []Trace) {
+// TracesIn returns the stack traces that begin within a period of a log.
+func TracesIn(log logline.Log, from, to time.Duration) (all []Trace) {
 	lines := log.Lines
 	for start := 0; start < len(lines); start++ {
 		first, end := lines[start], start

@@ -24,7 +24,7 @@ func TestTracesOfEachRuntime(t *testing.T) {
 			log.Lines = append(log.Lines, logline.Line{Text: line, At: time.Duration(i), Timed: true})
 		}
 		var got [2]string
-		if all := tracesIn(log, 0, history.Never); len(all) > 0 {
+		if all := TracesIn(log, 0, history.Never); len(all) > 0 {
 			got = [2]string{all[0].Call, all[0].Error}
 		}
 		if got != want {
