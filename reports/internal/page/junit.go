@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/harness/finding"
 	"rift/internal/prose"
 	"rift/reports/internal/render"
 )
@@ -78,7 +79,9 @@ func explain(anomalies []checker.Anomaly) string {
 // "Stale read on key 7", "Write skew (G2-item)".
 func heading(a checker.Anomaly) string {
 	text := prose.Kind(a.Kind)
-	if a.Key != "" {
+	if a.Kind == finding.FailedTest || a.Kind == finding.FlakyTest || a.Kind == finding.BrokenTest { // its key is the test's name
+		text = strings.TrimSpace(text + " " + a.Key)
+	} else if a.Key != "" {
 		text += " on key " + a.Key
 	}
 	if a.Kind != strings.ToLower(a.Kind) {
