@@ -100,7 +100,7 @@ func (d Difference) class() int {
 	switch {
 	case d.Missing:
 		return 3
-	case d.Outcome != "" && d.Outcome != "ENOENT", d.Kind == history.HeldThread:
+	case d.Outcome != "", d.Kind == history.HeldThread:
 		return 0
 	case d.Kind == history.RanCode && !d.Entry:
 		return 1

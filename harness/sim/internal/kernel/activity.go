@@ -5,6 +5,7 @@ package kernel
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -127,12 +128,15 @@ func (t *thread) noteCode(b *codeFile, address uint64) {
 	}
 }
 
+// shapes matches the type arguments in the name of a generic Go function, which can be very long.
+var shapes = regexp.MustCompile(`\[go\.shape\..*\]`)
+
 // frameAt describes an address in a function. It returns the zero frame if the compiler or a
 // library has put the code there.
 func (b *codeFile) frameAt(fn code.Function, address uint64) history.Frame {
 	frame, known := b.frames[address]
 	if !known && (address == fn.Entry() || b.IsOwnBranch(fn, address)) {
-		frame = history.Frame{Function: code.Short(fn.Name), Line: b.SourceLine(address), File: b.name, Address: address}
+		frame = history.Frame{Function: shapes.ReplaceAllString(code.Short(fn.Name), "[...]"), Line: b.SourceLine(address), File: b.name, Address: address}
 	}
 	b.frames[address] = frame
 	return frame

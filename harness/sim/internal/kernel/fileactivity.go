@@ -57,6 +57,8 @@ func (t *thread) noteFileCall(handle func(*thread) int64) int64 {
 	result := handle(t)
 	switch {
 	case t.dead:
+	case verb == "delete" && result == failure(unix.ENOENT): // programs do that just in case
+		return result
 	case result < 0 && result != pass && result != finished:
 		a.Outcome = unix.ErrnoName(unix.Errno(-result))
 	case verb == "write" && onDisk && f.flags&unix.O_DSYNC == 0:
