@@ -52,8 +52,8 @@ func TestSameSeedSameBytes(t *testing.T) {
 		taped, recorded := twice(seed), new(tape.Tape)
 		taped.change = func(s *sim.Spec) { s.Tape = recorded }
 		left := taped.run(t, p)
-		if all := recorded.Decode(); len(all.Messages) == 0 || len(all.Calls) == 0 || len(all.Output) == 0 {
-			t.Errorf("seed %d: the tape has %d messages, %d file calls and %d log lines", seed, len(all.Messages), len(all.Calls), len(all.Output))
+		if all := recorded.Decode(); len(all.Messages) == 0 || len(all.Calls) == 0 {
+			t.Errorf("seed %d: the tape has %d messages and %d file calls", seed, len(all.Messages), len(all.Calls))
 		}
 		rest()
 		rest = func() {}

@@ -38,7 +38,7 @@ type Spec struct {
 	Program *Program
 	Dir     string // the run directory, from history.Create
 	Early   Early  // may end the run at the first violation; the zero value never does
-	// Tape, if not nil, gets the messages, file calls and log lines.
+	// Tape, if not nil, gets the messages and file calls.
 	Tape *tape.Tape
 }
 

@@ -70,7 +70,8 @@ func (p *Process) describeDescriptors(text *strings.Builder) {
 	entries, _ := os.ReadDir(p.threads[0].Proc("fd")) // a process that is exiting has none
 	for _, e := range entries {
 		fd, _ := strconv.Atoi(e.Name()) // all are numbers
-		if path, ok := p.machine.readLink(p.threads[0].Proc("fd/" + e.Name())); ok && p.fds[fd].file == nil {
+		o := p.fds[fd].objectOrNil()
+		if path := p.threads[0].descriptorPath(fd); path != "" && (o == nil || is[*diskFile](o) || is[*plainFile](o)) {
 			open[fd] = path
 		}
 	}
