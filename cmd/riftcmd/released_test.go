@@ -183,6 +183,7 @@ func TestReleasedAPI(t *testing.T) {
 			t.Fatal(err)
 		}
 		compile := exec.CommandContext(t.Context(), "go", append(args, program)...)
+		compile.Env = append(os.Environ(), "CGO_ENABLED=0") // as in the build, even if this test has the race detector
 		if out, err := compile.CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", api, err, out)
 		}

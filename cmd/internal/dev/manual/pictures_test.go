@@ -41,13 +41,13 @@ func pictures(t *testing.T) map[string]picture {
 		return picture{setting{before: run}, serve, served + "runs/$RUN/report", hasCanvas, height}
 	}
 	return map[string]picture{
-		"report.png": report(example, 860),
+		"report.png": report(example, 1340),
 		"etcd.png": report(`rift run --name etcd --system etcd --cluster local --nodes 3 --workload durability \
 			--nemesis kill,power --rate 100 --time 30s --seed 1`, 960),
 		"redis.png": report(`rift run --name redis --system redis --cluster local --nodes 1 --workload set \
 			--plan docs/examples/power.plan --rate 1000 --time 20s --seed 1 || [ $? = 1 ]`, 860),
 		"serve.png": {
-			setting{before: "rift soak --cluster sim --name night --runs 4 --run-time 10s --seed 1\n" + example},
+			setting{before: "rift soak --cluster sim --name night --nemesis kill,partition --runs 4 --run-time 10s --seed 1\n" + example},
 			serve, served, `document.querySelector("tbody tr") !== null`, 860,
 		},
 		"node-console.png": {
