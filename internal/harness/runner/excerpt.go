@@ -13,6 +13,7 @@ import (
 	"rift/internal/harness/judge"
 	"rift/internal/harness/runspec"
 	"rift/reports"
+	"rift/reports/store"
 )
 
 // simulateTaped runs a test on unmodified programs, and fills the world's tape if it has one.
@@ -39,5 +40,8 @@ func (u unchecked) saveExcerpt(checked judge.Outcome) error {
 		return fmt.Errorf("save the messages around the violation: %w", err)
 	}
 	run.Messages, run.DiskCalls, run.Output = kept.Messages, kept.Calls, kept.Output
-	return reports.Write(u.dir, run, checked.Report)
+	if err := reports.Write(u.dir, run, checked.Report); err != nil {
+		return err
+	}
+	return store.WriteSummary(run, checked.Report) // it must not be older than the results
 }

@@ -1,0 +1,21 @@
+package riftcmd
+
+import (
+	"strings"
+	"testing"
+
+	"rift/reports/store"
+)
+
+// A summary that is older than its run's results is rebuilt without the history.
+func TestAListedFailureHasTheStoryOfItsRun(t *testing.T) {
+	dir := t.TempDir()
+	expect(t, exitInvalid, "acknowledged", "sim", "--bug", "stale-read", "--seed", "2", "--time", "10s", "--store", dir)
+	runs, err := store.Open(dir).Runs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if story := runs[0].Failures[0].Story; !strings.Contains(strings.Join(story[:len(story)-1], " "), "acknowledged") {
+		t.Errorf("the story lacks the acknowledged write: %q", story)
+	}
+}
