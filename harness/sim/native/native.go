@@ -36,7 +36,7 @@ const (
 const TestsFile = "/rift/tests.xml"
 
 // TapeFile is the file in a run directory with the raw record of messages, file calls and log
-// lines. It may have secrets, so whoever asks for it must remove it.
+// lines. It may have secrets, so the caller must remove it.
 const TapeFile = "tape.tmp"
 
 // CommandNode is the name of the machine on which a command runs.

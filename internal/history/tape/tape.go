@@ -1,6 +1,6 @@
 // Package tape records what the machines of a simulated run send, log and write to their disks.
 //
-// Nobody knows which moments of a run matter until it has been checked. So a [Tape] copies the raw
+// Which moments of a run matter is not known until it has been checked. So a [Tape] copies the raw
 // bytes of everything, which costs little. Only a run with a violation pays for [Tape.Decode], and
 // keeps an [Excerpt].
 package tape
