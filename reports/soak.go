@@ -18,9 +18,10 @@ const SoakVersion = record.Version
 //
 // Name, Seed, System and Flags say how the soak was started, and State whether it has finished.
 // Points has the crash points that its runs have seen and tried.
-// Runs has a [SoakRun] for each run. After changing Runs, call the Sum method: it recomputes
+// Runs has a [SoakRun] for each run, except for the older ones of a long soak, which Omitted
+// counts. After changing Runs, call the Sum method: it recomputes
 // Counts, the groups in Failures and Unproven, and the overall Verdict and Reason. The verdict is
-// invalid if any run is invalid, and otherwise valid if at least half of the runs are valid.
+// invalid if any run is invalid, and valid only if the runs have shown all that is Required.
 type Soak = record.Soak
 
 // CauseSeparator separates the causes of a failure in a [SoakRun]'s Alike.

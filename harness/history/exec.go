@@ -16,6 +16,8 @@ type Exec struct {
 	Typed []string `json:"typed"`
 	Dir   string   `json:"dir"`  // the working directory
 	Path  string   `json:"path"` // of the program, as the command sees it
+	// the directory in which the user gave it; empty: Dir
+	TypedIn string `json:"typed_in,omitempty"`
 	// the file of this machine that is shown at Path, if that is another one
 	Program string `json:"program,omitempty"`
 	// a script for sh that must succeed after the command, whether or not that has crashed
@@ -34,8 +36,12 @@ type Exec struct {
 	// the tests that are known to fail whatever the schedule, even outside the simulation; an empty
 	// name stands for the whole command
 	Broken []string `json:"broken,omitempty"`
+	// the tests that Args leave out, since they always fail
+	Skipped []string `json:"skipped,omitempty"`
 	// the tests whose failures do not count
 	Ignored []string `json:"ignored,omitempty"`
+	// the exit code if those tests fail and nothing else does, if it is known
+	IgnoredCode *int `json:"ignored_code,omitempty"`
 	// the only test that runs, as in a shrunk run; empty: all
 	Only string `json:"only,omitempty"`
 	// limits the holds, as in a shrunk run; nil: all take effect

@@ -18,6 +18,8 @@ type Simulation struct {
 	// Refused lists the optional system calls and features that the nodes' programs tried, and that
 	// the simulation does not have, such as "io_setup (mariadbd)".
 	Refused []string `json:"refused,omitempty"`
+	// RefusedWith has the message of the error that each of those has returned, if any.
+	RefusedWith map[string]string `json:"refused_with,omitempty"`
 	// Features has the bits that CPUID reported: ECX of leaf 1, and EBX of leaf 7.
 	Features [2]uint32 `json:"features,omitzero"`
 	// Processors is how many processors the nodes' Go and Rust programs saw.

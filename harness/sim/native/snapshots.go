@@ -14,10 +14,9 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"rift/harness/history"
 	"rift/harness/sim/internal/snapshot"
+	"rift/internal/host/memory"
 )
 
 // Snapshots runs jobs like [Run], but spares them what they share with earlier ones. Jobs that
@@ -142,10 +141,8 @@ func (c *Snapshots) room(w *savedWorld) int64 {
 }
 
 func (c *Snapshots) limit() int64 {
-	var info unix.Sysinfo_t
-	_ = unix.Sysinfo(&info) // it cannot fail
-	share := int64(info.Totalram) * int64(info.Unit) / 4 / int64(runtime.NumCPU())
-	return cmp.Or(c.Limit, min(max(share, 512<<20), 4<<30))
+	share := memory.Limit() / 4 / int64(runtime.NumCPU())
+	return cmp.Or(c.Limit, min(max(share, 512<<20), 4<<30, memory.Limit()/4))
 }
 
 // run runs an attempt from its latest snapshot, or else from boot, and saves it on the way. It

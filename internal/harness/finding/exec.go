@@ -3,6 +3,7 @@ package finding
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"time"
 
 	"rift/checker/verdict"
@@ -30,6 +31,17 @@ const (
 
 // IsTest reports whether the symptom is that one of a command's tests fails.
 func (s Symptom) IsTest() bool { return s.Checker == TestsChecker && s.is(verdict.Command) }
+
+// subtest matches the name of a subtest of Go.
+var subtest = regexp.MustCompile(`^((?:Test|Fuzz)\w*)/\S*( in .*)?$`)
+
+// Parent returns the symptom of the whole test for that of a subtest, and otherwise s itself.
+func (s Symptom) Parent() Symptom {
+	if s.IsTest() {
+		s.Detail = subtest.ReplaceAllString(s.Detail, "$1$2")
+	}
+	return s
+}
 
 // ShortDelay is the longest delay that counts as a mere switch of threads. Computing takes no time
 // in the simulation, so less would say nothing about a real machine.

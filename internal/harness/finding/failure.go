@@ -53,9 +53,9 @@ type Failure struct {
 // Each of a command's tests fails by itself, so there may be more of those.
 const maxFailures, maxFailedTests = 6, 100
 
-// distinct returns one sighting for each family of symptoms in a report, the most severe first. An
+// families returns one sighting for each family of symptoms in a report, the most severe first. An
 // outage goes with a crash, which explains it, and a node's exit with the crash that it has logged.
-func distinct(report checker.Report) (all []sighting) {
+func families(report checker.Report) (all []sighting) {
 	every := sightings(report.Results...)
 	hosts := make([]int, len(every)) // the first sighting that each goes with
 	for i, s := range every {
@@ -90,11 +90,20 @@ func distinct(report checker.Report) (all []sighting) {
 		}
 		all = append(all, s)
 	}
+	return all
+}
+
+// distinct returns the first families of a report, up to the limit.
+func distinct(report checker.Report) []sighting {
+	all := families(report)
 	if len(all) > 0 && all[0].IsTest() {
 		return all[:min(len(all), maxFailedTests)]
 	}
 	return all[:min(len(all), maxFailures)]
 }
+
+// HasMore reports whether a report has more failures than [Of] returns.
+func HasMore(report checker.Report) bool { return len(families(report)) > len(distinct(report)) }
 
 // Symptoms returns the symptom of each failure in a report, in the order of [Of].
 func Symptoms(report checker.Report) (all []Symptom) {

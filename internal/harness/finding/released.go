@@ -19,8 +19,8 @@ func (f Failure) releasedID() string {
 	failed := slices.IndexFunc(needs, Fault.failsCall)
 	var words []string
 	switch {
-	case f.located():
-		return idOf(f.family())
+	case f.located(): // 62693ea9 gave a subtest the ID of its parent
+		return idOf(f.Parent().family())
 	case !f.Minimal:
 		return ""
 	case failed >= 0:

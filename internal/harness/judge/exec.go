@@ -42,22 +42,35 @@ func readLog(r *history.Run, name string, from int64) string {
 	return strings.ToValidUTF8(string(b[min(from, int64(len(b))):]), "?")
 }
 
-// testsResult checks a command that has no check: it must succeed, and so must each of its tests.
+// Tests returns what the test runner of a command has reported in a run. It is empty for others.
+func Tests(r *history.Run) testlog.Log {
+	if r.Test.Exec == nil || r.Test.Exec.Check != "" {
+		return testlog.Log{}
+	}
+	junit, _ := os.ReadFile(filepath.Join(r.Dir, history.TestsFile)) // few runners write one
+	return testlog.Parse(r.Test.Exec.Args, readLog(r, history.CommandLog, 0), junit)
+}
+
+// Blamed returns the tests that did not pass in the run of a command, even if they are ignored.
+func Blamed(r *history.Run, log testlog.Log) []testlog.Test {
+	e := r.Executions[0]
+	return log.Blamed(e.Code, e.Hang != "" || e.Stopped != "")
+}
+
+// testsResult checks a command that has no check: it must run all its tests, and each must pass.
 // The table of the result names those that did not.
 func testsResult(r *history.Run) checker.Result {
-	exec, e, log := r.Test.Exec, r.Executions[0], readLog(r, history.CommandLog, 0)
-	junit, _ := os.ReadFile(filepath.Join(r.Dir, history.TestsFile)) // few runners write one
-	tests := testlog.Parse(log, junit)
-	blamed := testlog.Blamed(tests, e.Failed() || e.Stopped != "")
-	if e.Hang != "" || e.Stopped != "" { // whatever had failed before
-		blamed = slices.DeleteFunc(slices.Clone(tests), func(t testlog.Test) bool { return t.Outcome != testlog.Failed && t.Outcome != testlog.Unfinished })
+	exec, e, log := r.Test.Exec, r.Executions[0], Tests(r)
+	blamed, passed := Blamed(r, log), len(log.With(testlog.Passed))+log.Unnamed
+	result := checker.Result{Checker: finding.TestsChecker, Counts: map[string]int{CountTests: log.Len() - len(log.With(testlog.Skipped))}}
+	ignored := func(t testlog.Test) bool { return t.Outcome == testlog.Failed && slices.Contains(exec.Ignored, t.Name) }
+	if e.Code != 0 && exec.IgnoredCode != nil && e.Code != *exec.IgnoredCode && len(slices.DeleteFunc(slices.Clone(blamed), ignored)) == 0 && len(blamed) == len(exec.Ignored) {
+		blamed = append(blamed, testlog.Test{}) // something else has failed too
 	}
-	if len(blamed) == 0 && (e.Failed() || e.Stopped != "") {
-		blamed = []testlog.Test{{Output: strings.Split(log, "\n")}}
-	}
-	ran := len(slices.DeleteFunc(slices.Clone(tests), func(t testlog.Test) bool { return t.Outcome == testlog.Skipped }))
-	result := checker.Result{Checker: finding.TestsChecker, Counts: map[string]int{CountTests: ran}}
 	for _, t := range blamed {
+		if t.Name == "" {
+			t.Output = strings.Split(readLog(r, history.CommandLog, 0), "\n")
+		}
 		a := testAnomaly(exec, e, t)
 		if result.Table = cmp.Or(result.Table, &checker.Table{Columns: []string{"test", "outcome"}}); t.Outcome == testlog.Unfinished && e.Stopped != "" {
 			a.Summary = e.Stopped
@@ -73,14 +86,26 @@ func testsResult(r *history.Run) checker.Result {
 		result.Verdict, result.Summary = checker.Invalid, fmt.Sprintf("%s So did %s.", result.Anomalies[0].Summary, plural.Count(more, "more test"))
 	case e.Stopped != "":
 		result.Summary = prose.Capitalize(e.Stopped) + "."
-	case ran <= len(blamed) && (len(tests) > 0 || exec.Runner != "" || len(blamed) > 0):
-		result.Summary = "No test passed, so nothing was tested."
-	case len(tests) > 0:
-		result.Verdict, result.Summary = checker.Valid, plural.Count(ran-len(blamed), "test")+" passed."
-	default:
+	case log.Cached:
+		result.Summary = "The runner took results from its cache instead of running the tests. Turn that off; for Go, set GOFLAGS=-count=1."
+	case log.Partial || len(slices.DeleteFunc(blamed, ignored)) > 0:
+		result.Summary = "The command exited before it had run all its tests."
+	case passed > 0:
+		result.Verdict, result.Summary = checker.Valid, plural.Count(passed, "test")+" passed."
+	case log.Len() == 0 && exec.Runner == "":
 		result.Verdict, result.Summary = checker.Valid, "The command succeeded."
+	default:
+		result.Summary = "No test passed, so nothing was tested."
 	}
 	return result
+}
+
+// TestName returns the name by which findings know a test of a program, or the program itself.
+func TestName(exec *history.Exec, test string) string {
+	if test != "" && exec.Runner != "" {
+		return test + " in " + exec.Name
+	}
+	return cmp.Or(test, exec.Name)
 }
 
 // testAnomaly describes the failure of a test. One without a name stands for the whole command.
@@ -91,10 +116,7 @@ func testAnomaly(exec *history.Exec, e history.Execution, t testlog.Test) checke
 	} else if exec.Passes {
 		a.Kind = finding.FlakyTest
 	}
-	if a.Quote = cmp.Or(t.Name, exec.Name); t.Name != "" && exec.Runner != "" {
-		a.Quote += " in " + exec.Name
-	}
-	switch {
+	switch a.Quote = TestName(exec, t.Name); {
 	case t.Outcome == testlog.Failed:
 		a.Summary = a.Quote + " failed."
 	case e.Hang != "":

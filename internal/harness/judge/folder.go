@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/harness/runspec"
+	"rift/internal/history/testlog"
 	"rift/reports"
 	"rift/reports/store"
 	"rift/workloads"
@@ -20,6 +21,7 @@ type Outcome struct {
 	Dir    string
 	Run    *history.Run
 	Report checker.Report
+	Tests  testlog.Log // see [Tests]; only the outcome of a trial has it
 }
 
 // Print prints the outcome, and the path of its report if it has a run directory.
@@ -104,7 +106,7 @@ func write(ctx context.Context, run *history.Run, w workloads.Workload, end endi
 	if err := reports.Write(run.Dir, run, report); err != nil {
 		return Outcome{}, err
 	}
-	return Outcome{run.Dir, run, report}, store.WriteSummary(run, report)
+	return Outcome{Dir: run.Dir, Run: run, Report: report}, store.WriteSummary(run, report)
 }
 
 // Refresh writes the reports of a run again, after its directory has changed. It checks the run

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"debug/buildinfo"
@@ -67,10 +68,39 @@ func buildRust(ctx context.Context, e history.Exec, progress io.Writer) ([]histo
 	} else {
 		defer func() { _ = os.Remove(lockFile(e.Dir)) }() // cargo has created it
 	}
+	triples, err := rustTargets(ctx, e)
+	if err != nil {
+		return nil, err
+	}
 	target := filepath.Join(usercache.Dir("cargo"), fmt.Sprintf("%.8x", sha256.Sum256([]byte(e.Dir))))
 	return collect(ctx, e, progress, rustTest, func(script string) ([]string, []string) {
-		return args, []string{"CARGO_TARGET_DIR=" + target, "CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=/bin/sh " + script}
+		env := []string{"CARGO_TARGET_DIR=" + target}
+		for _, triple := range triples {
+			env = append(env, "CARGO_TARGET_"+strings.ToUpper(strings.NewReplacer("-", "_", ".", "_").Replace(triple))+"_RUNNER=/bin/sh "+script)
+		}
+		// This is for a custom target. A runner for a named one overrides it.
+		return slices.Insert(args, after, fmt.Sprintf(`--config=target.'cfg(all())'.runner=["/bin/sh", %q]`, script)), env
 	})
+}
+
+// rustTargets returns every target that cargo may compile for. Each needs the collector as its
+// runner, or cargo would run the tests itself. A target may come from a flag, a variable or any of
+// several files, so Rift does not guess.
+func rustTargets(ctx context.Context, e history.Exec) ([]string, error) {
+	if slices.ContainsFunc(e.Args, regexp.MustCompile(`^--config(=|$)`).MatchString) {
+		return nil, usage.Errorf("cannot simulate `cargo test --config`, which could run the tests outside the simulation; move the setting to .cargo/config.toml")
+	}
+	rustc, err := exec.LookPath(cmp.Or(os.Getenv("RUSTC"), "rustc"))
+	if err != nil {
+		rustc = filepath.Join(filepath.Dir(e.Path), "rustc")
+	}
+	list := exec.CommandContext(ctx, rustc, "--print", "target-list")
+	list.Dir = e.Dir
+	out, err := list.Output()
+	if err != nil {
+		return nil, fmt.Errorf("list the targets of %s: %w", rustc, err)
+	}
+	return strings.Fields(string(out)), nil
 }
 
 // lockFile returns the Cargo.lock in or above a directory, or "".
@@ -146,6 +176,7 @@ func readCollected(e history.Exec, dir, script string) (_ history.Exec, err erro
 		err = errors.Join(err, failed)
 		return strings.Split(strings.TrimSuffix(string(b), separator), separator)
 	}
+	e.TypedIn = e.Dir
 	e.Path, e.Args, e.Dir = filepath.Join(dir, "program"), read("args", "\x00"), strings.Join(read("dir", "\n"), "\n")
 	setEnv(&e, slices.DeleteFunc(read("env", "\x00"), func(v string) bool { return strings.Contains(v, script) }))
 	return e, err
@@ -176,6 +207,7 @@ func goTest(e history.Exec) (history.Exec, error) {
 // rustTest prepares a compiled Rust test.
 func rustTest(e history.Exec) (history.Exec, error) {
 	e.Name, e.Runner = regexp.MustCompile(`-[0-9a-f]{16}$`).ReplaceAllString(filepath.Base(e.Args[0]), ""), history.RustTests
+	e.Args = slices.DeleteFunc(e.Args, regexp.MustCompile(`^(-q|--quiet|--format=terse)$`).MatchString) // they hide the names
 	return keep(e, e.Name)
 }
 
@@ -205,18 +237,39 @@ func keep(e history.Exec, name string) (history.Exec, error) {
 	return e, err
 }
 
-// Without returns a program that skips some tests, and whether its runner can do that.
+// Without returns a program that skips exactly some tests, and whether its runner can do that. If
+// pytest cannot, it at least continues after them.
 func Without(e history.Exec, tests []string) (history.Exec, bool) {
-	const flag = "-test.skip="
-	if e.Runner != history.GoTests || slices.Contains(tests, "") {
-		return e, false
+	const goSkip, noLimit = "-test.skip=", "--maxfail=0"
+	has := func(pattern string) bool { return slices.ContainsFunc(e.Args, regexp.MustCompile(pattern).MatchString) }
+	switch e.Args = slices.Clone(e.Args); {
+	case slices.Contains(tests, ""):
+	case e.Runner == history.GoTests:
+		if at := slices.IndexFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, goSkip) }); at >= 0 {
+			e.Args[at] += "|" + goPattern(tests...)
+		} else {
+			e.Args = slices.Insert(e.Args, 1, goSkip+goPattern(tests...))
+		}
+		e.Skipped = slices.Concat(e.Skipped, tests)
+		return e, true
+	case e.Runner == history.RustTests && (has(`^--exact$`) || !has(`^([^-/\d]|--skip)`)): // --exact would change the user's filters
+		e.Args = append(slices.DeleteFunc(e.Args, func(arg string) bool { return arg == "--exact" }), "--exact")
+		for _, name := range tests {
+			e.Args = append(e.Args, "--skip="+name)
+		}
+		e.Skipped = slices.Concat(e.Skipped, tests)
+		return e, true
+	case has(`^(\S*/)?pytest(-3)?$`) && !has(`^--(maxfail=0)?$`):
+		e.Args = append(e.Args, noLimit)
 	}
-	pattern := "^(" + strings.Join(tests, "|") + ")$" // they are identifiers
-	e.Args = slices.Clone(e.Args)
-	if at := slices.IndexFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, flag) }); at >= 0 {
-		e.Args[at] += "|" + pattern
-	} else {
-		e.Args = slices.Insert(e.Args, 1, flag+pattern)
+	return e, false
+}
+
+// goPattern returns the pattern that selects some tests or subtests of Go.
+func goPattern(tests ...string) string {
+	var all []string
+	for _, name := range tests {
+		all = append(all, "^"+strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^")+"$")
 	}
-	return e, true
+	return strings.Join(all, "|")
 }

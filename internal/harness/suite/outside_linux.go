@@ -12,10 +12,12 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/internal/cli/interrupt"
 	"rift/internal/history/testlog"
 )
 
@@ -30,11 +32,11 @@ const (
 
 func init() {
 	if len(os.Args) == 1 && os.Args[0] == outsideName {
-		var e history.Exec
+		var r outsideRequest
 		var result outsideResult
-		err := json.NewDecoder(os.Stdin).Decode(&e)
+		err := json.NewDecoder(os.Stdin).Decode(&r)
 		if err == nil {
-			result, err = runConfined(e)
+			result, err = runConfined(r.Exec, r.Limit)
 		}
 		if err != nil {
 			result.Error = err.Error()
@@ -44,16 +46,21 @@ func init() {
 	}
 }
 
+type outsideRequest struct {
+	Exec  history.Exec
+	Limit time.Duration
+}
+
 type outsideResult struct {
 	Failed []string
 	Error  string
 }
 
 // Outside runs a command once on the real kernel, and returns the names of the tests that fail
-// there. An empty name stands for the whole command. As in the simulation, the command has only the
-// loopback network, and all that it writes goes to memory.
-func Outside(ctx context.Context, e history.Exec) (failed []string, err error) {
-	input, err := json.Marshal(ForRun(e, outsideReport))
+// there, or still run after a time limit. An empty name stands for the whole command. As in the
+// simulation, the command has only the loopback network, and all that it writes goes to memory.
+func Outside(ctx context.Context, e history.Exec, limit time.Duration) (failed []string, err error) {
+	input, err := json.Marshal(outsideRequest{ForRun(e, outsideReport), limit})
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +83,7 @@ func Outside(ctx context.Context, e history.Exec) (failed []string, err error) {
 }
 
 // runConfined runs a command. The process must be the first of new namespaces.
-func runConfined(e history.Exec) (result outsideResult, err error) {
+func runConfined(e history.Exec, limit time.Duration) (result outsideResult, err error) {
 	if err := errors.Join(protectFiles(e), raiseLoopback()); err != nil {
 		return result, err
 	}
@@ -94,16 +101,17 @@ func runConfined(e history.Exec) (result outsideResult, err error) {
 		Cloneflags:  unix.CLONE_NEWUSER,
 		UidMappings: []syscall.SysProcIDMap{{ContainerID: int(e.UID), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{ContainerID: int(e.GID), Size: 1}},
 	}
-	if err = cmd.Run(); cmd.ProcessState == nil {
+	if err = cmd.Start(); err != nil {
 		return result, err
 	}
+	timer := time.AfterFunc(limit, func() { _ = cmd.Process.Signal(os.Interrupt) }) // pytest then writes its report
+	time.AfterFunc(limit+interrupt.Grace, func() { _ = cmd.Process.Kill() })
+	_ = cmd.Wait() // its state says more
+	hung := !timer.Stop()
 	output, _ := os.ReadFile(log.Name()) // then it names no tests
 	report, _ := os.ReadFile(outsideReport)
-	for _, t := range testlog.Blamed(testlog.Parse(string(output), report), err != nil) {
+	for _, t := range testlog.Parse(e.Args, string(output), report).Blamed(cmd.ProcessState.ExitCode(), hung || !cmd.ProcessState.Exited()) {
 		result.Failed = append(result.Failed, t.Name)
-	}
-	if err != nil && len(result.Failed) == 0 {
-		result.Failed = []string{""}
 	}
 	return result, nil
 }

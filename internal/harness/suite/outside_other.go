@@ -5,9 +5,12 @@ package suite
 import (
 	"context"
 	"errors"
+	"time"
 
 	"rift/harness/history"
 )
 
 // Outside fails on this platform.
-func Outside(context.Context, history.Exec) ([]string, error) { return nil, errors.ErrUnsupported }
+func Outside(context.Context, history.Exec, time.Duration) ([]string, error) {
+	return nil, errors.ErrUnsupported
+}

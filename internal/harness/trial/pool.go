@@ -17,6 +17,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/cli/interrupt"
+	"rift/internal/harness/judge"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
 )
@@ -50,6 +51,9 @@ type Pool struct {
 	Cluster  string    // where nodes run, or history.Simulated
 	Store    string    // the results directory
 	Jobs     int       // how many trials its user should run at once
+
+	// Observe, if not nil, gets each trial that has ended. It may be called concurrently.
+	Observe func(Trial, Outcome, error)
 
 	*crew
 	shared bool         // see Share
@@ -91,7 +95,7 @@ func NewPool(r runner.Runner, l Limits) *Pool {
 // Share returns the pool for one of several tasks that use it side by side. Such a task runs one
 // trial at a time, and prints nothing.
 func (p *Pool) Share() *Pool {
-	return &Pool{Out: io.Discard, Err: io.Discard, Cluster: p.Cluster, Store: p.Store, Jobs: 1, crew: p.crew, shared: true}
+	return &Pool{Out: io.Discard, Err: io.Discard, Cluster: p.Cluster, Store: p.Store, Jobs: 1, Observe: p.Observe, crew: p.crew, shared: true}
 }
 
 // Close lets the workers exit. No trial may be in progress.
@@ -106,6 +110,9 @@ func (p *Pool) Close() {
 // interrupted as if by Ctrl-C, and the error is [harness.ErrInterrupted] or [ErrTimeout]. The
 // outcome has a Dir whenever the worker has reported one, even with an error.
 func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
+	if p.Observe != nil {
+		defer func() { p.Observe(t, made, err) }()
+	}
 	r := request{Trial: t, Listed: t.Test.Ops != nil, Hosts: p.runner.Hosts, Namespace: p.runner.Namespace}
 	if !t.simulated() {
 		r.Store = cmp.Or(t.Store, p.Store)
@@ -121,6 +128,7 @@ func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 	}
 	made.Report = result.Report
 	if made.Run, err = history.Load(cmp.Or(made.Dir, r.Scratch)); err == nil {
+		made.Tests = judge.Tests(made.Run)
 		p.spend(made.Run, t.Store == "")
 	}
 	return made, err

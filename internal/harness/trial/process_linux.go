@@ -5,6 +5,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"rift/internal/host/memory"
 )
 
 // detached starts a process that a signal from the terminal does not reach, and that is killed if
@@ -17,11 +19,7 @@ func detached() *syscall.SysProcAttr {
 // has the memory for them.
 func defaultJobs() int {
 	const each = 2 << 30 // bytes; enough for a cluster of JVMs
-	var machine unix.Sysinfo_t
-	if unix.Sysinfo(&machine) != nil {
-		return 1
-	}
-	return max(1, min(runtime.GOMAXPROCS(0), int(uint64(machine.Totalram)*uint64(machine.Unit)/each)))
+	return max(1, min(runtime.GOMAXPROCS(0), int(memory.Limit()/each)))
 }
 
 // bindThread confines this thread, and so the processes that it starts, to the nth of the cores

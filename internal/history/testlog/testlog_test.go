@@ -2,6 +2,7 @@ package testlog
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,11 +17,11 @@ func TestParse(t *testing.T) {
 			name: "go",
 			output: "^=== RUN   TestA\n^=== PAUSE TestA\n^=== RUN   TestB\n^=== RUN   TestB/x\n    b_test.go:3: wrong\n^--- FAIL: TestB/x (0.00s)\n" +
 				"^=== NAME  TestB\n^--- FAIL: TestB (0.00s)\n^=== RUN   TestC\n^--- SKIP: TestC (0.00s)\n^=== CONT  TestA\n--- FAIL: TestFake (0.00s)\n^--- PASS: TestA (0.00s)\n^FAIL\n",
-			want: `TestA:1 TestB:2 TestC:3 ["    b_test.go:3: wrong" "--- FAIL: TestB/x"]`,
+			want: `TestA:1 TestB:1 TestB/x:2 TestC:3 ["    b_test.go:3: wrong"]`,
 		},
 		{
 			name:   "go, failing once in two",
-			output: "^=== RUN   TestA\nwrong\n^--- FAIL: TestA (0.00s)\n^=== RUN   TestA\n^--- PASS: TestA (0.00s)\n",
+			output: "^=== RUN   TestA\nwrong\n^--- FAIL: TestA (0.00s)\n^=== RUN   TestA\n^--- PASS: TestA (0.00s)\n^FAIL\n",
 			want:   `TestA:2 ["wrong"]`,
 		},
 		{
@@ -31,7 +32,7 @@ func TestParse(t *testing.T) {
 		{
 			name: "rust",
 			output: "running 4 tests\ntest a ... ok\ntest b::c - should panic ... FAILED\ntest d ... ignored\ntest e ... noise\nok\n\nfailures:\n\n" +
-				"---- b::c stdout ----\nwrong\nfailures:\n    b::c\n",
+				"---- b::c stdout ----\nwrong\nfailures:\n    b::c\ntest result: FAILED\n",
 			want: `a:1 b::c:2 d:3 e:1 ["wrong"]`,
 		},
 		{
@@ -52,15 +53,51 @@ func TestParse(t *testing.T) {
 		},
 	} {
 		var got []string
-		tests := Parse(strings.ReplaceAll(c.output, "^", "\x16"), []byte(c.junit))
-		for _, one := range tests {
+		log := Parse(nil, strings.ReplaceAll(c.output, "^", "\x16"), []byte(c.junit))
+		for _, one := range log.Tests {
 			got = append(got, fmt.Sprint(one.Name, ":", one.Outcome))
 		}
-		for _, one := range Blamed(tests, true) {
+		for _, one := range log.Blamed(min(1, log.Len()), false) {
 			got = append(got, fmt.Sprintf("%q", one.Output))
 		}
 		if text := strings.Join(got, " "); text != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, text, c.want)
+		}
+	}
+}
+
+func TestAFailedTestExplainsOnlyAnOrderlyExit(t *testing.T) {
+	const goFails = "^=== RUN   TestA\n^--- FAIL: TestA (0.00s)\n"
+	for _, c := range []struct {
+		output string
+		code   int
+		want   []string
+	}{
+		{"1..2\nnot ok 1 - a\nok 2 - b\n", 1, []string{"a"}},
+		{"1..2\nnot ok 1 - a\nok 2 - b\n", 139, []string{"a", ""}},
+		{"1..2\nnot ok 1 - a\n", 1, []string{"a", ""}},
+		{"1..2\nnot ok 1 - a\nBail out!\n", 1, []string{"a"}},
+		{goFails + "panic: oops\n", 2, []string{"TestA"}},
+		{goFails + "^=== RUN   TestB\npanic: oops\n", 2, []string{"TestA", "TestB"}},
+		{"running 2 tests\ntest a ... FAILED\n", 1, []string{"a", ""}},
+	} {
+		var got []string
+		for _, test := range Parse(nil, strings.ReplaceAll(c.output, "^", "\x16"), nil).Blamed(c.code, false) {
+			got = append(got, test.Name)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%q with code %d: blames %q, want %q", c.output, c.code, got, c.want)
+		}
+	}
+}
+
+func TestCachedResultsAreRecognized(t *testing.T) {
+	for output, want := range map[string]bool{
+		"ok  \tdemo\t(cached)\n": true, "✓  demo (cached)\n": true, "//a:b   (cached) PASSED in 0.1s\n": true, "> Task :app:test UP-TO-DATE\n": true,
+		"ok  \tdemo\t0.01s\n": false, "ok 1 - reads (cached)\n": false, "> Task :compileJava UP-TO-DATE\n": false,
+	} {
+		if got := Parse(nil, output, nil).Cached; got != want {
+			t.Errorf("%q: cached is %t", output, got)
 		}
 	}
 }

@@ -89,7 +89,6 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 			add("branch it", "Locate", "finds when the violation became likely, and adds that to this report", "replay", "--branches", "8")
 		}
 		switch {
-		case t.Exec != nil && t.Exec.Check == "": // a test does not say when it went wrong
 		case t.Engine == history.Native:
 			add("stop it", "Examine", "stops a replay at the violation, and saves the nodes' files and core files", "replay", "--stop-at", "violation")
 			add("debug it", "Debug", "opens gdb at the violation, from where it can also go backwards", "replay", "--debug")

@@ -41,7 +41,7 @@ func WriteIssue(w io.Writer, run *history.Run, rep checker.Report) error {
 		return err
 	}
 	b.heading(1, prose.Clip(storeText(run.Test)+": "+strings.TrimSuffix(prose.Lead(rep.Reason), "."), issueTitle))
-	b.text("This was found by Rift, which runs a store under faults and checks what its clients see. Times count from the start of the test.")
+	b.text("This was found by Rift, which runs a program under faults and delays, and checks the results. Times count from the start of the test.")
 	b.violation(p)
 	b.crashes(p)
 	b.heading(2, "Steps")
@@ -49,8 +49,12 @@ func WriteIssue(w io.Writer, run *history.Run, rep checker.Report) error {
 	if len(p.Data.Violations) > 0 && p.Data.Violations[0].From >= 0 {
 		until = time.Duration(p.Data.Violations[0].When)
 	}
-	b.numbered(steps(run, until))
-	b.setup(run.Test)
+	if run.Test.Exec != nil {
+		b.command(run)
+	} else {
+		b.numbered(steps(run, until))
+		b.setup(run.Test)
+	}
 	b.logs(p, run.Test)
 	b.heading(2, "How often it happens")
 	b.text(frequency(run))
@@ -146,6 +150,20 @@ func (b *issue) crashes(p Page) {
 	}
 }
 
+// command gives the steps of a command's run: its command line, its faults or delays, and its check.
+func (b *issue) command(run *history.Run) {
+	e := run.Test.Exec
+	b.text("Run the command:")
+	b.WriteString(render.MarkdownCode("sh", strings.Split(shell.Line(e.Typed), "\n")) + "\n")
+	if events := finding.LeadUp(run, checker.Anomaly{}, nil); len(events) > 0 {
+		b.numbered(events)
+	}
+	if e.Check != "" {
+		b.text(fmt.Sprintf("Then run this check on the files that are left on %s, with the command's output as its input:", run.Test.Disk))
+		b.WriteString(render.MarkdownCode("sh", strings.Split(e.Check, "\n")) + "\n")
+	}
+}
+
 // setup describes the store, its settings, and how its nodes were started.
 func (b *issue) setup(t history.Test) {
 	b.heading(2, "Setup")
@@ -226,7 +244,9 @@ func (b *issue) replay(run *history.Run) {
 	b.text(fmt.Sprintf("The attached %s has the whole history, all logs and a timeline (report.html). With Rift %s on Linux:", file, cmp.Or(run.Test.Version, "installed")))
 	replay := append([]string{"rift"}, run.Test.OnHosts("replay")...)
 	commands := []string{"tar xzf " + file, shell.Line(append(slices.Clone(replay), dir)) + "  # exits with 1 if the violation occurs"}
-	if run.Test.Program != nil {
+	if e := run.Test.Exec; e != nil {
+		commands = append(commands, shell.Line(slices.Concat(replay, []string{dir, "--"}, e.Typed))+"  # the same with your own build")
+	} else if run.Test.Program != nil {
 		commands = append(commands, shell.Line(append(replay, "--bin", "./fixed", dir))+"  # the same with your own build")
 	}
 	b.WriteString(render.MarkdownCode("sh", commands) + "\n")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"rift/checker"
 	"rift/internal/cli/plural"
 	"rift/internal/harness/search/record"
 	"rift/internal/prose"
@@ -113,7 +114,7 @@ func WriteJUnit(w io.Writer, soak *record.Soak) error {
 		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(record.OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "all parts", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
-	if why := record.Shortfall(s.Soak); why != "" {
+	if why := record.Shortfall(s.Soak); why != "" && s.Gate() == checker.Unknown && !record.LacksParts(s.Soak) {
 		suite.Errors++
 		problem := &render.JUnitProblem{Message: why, Type: string(record.OutcomeUnknown)}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})

@@ -47,16 +47,17 @@ func (s summary) extent(g record.Group) string {
 
 // extentOfCommand says how often a finding of a command showed, among the runs of its program.
 func (s summary) extentOfCommand(g record.Group) string {
-	program, runs := record.RunOf(s.Soak, g.Runs[0]).Workload, 0
+	program := record.RunOf(s.Soak, g.Runs[0]).Workload
+	runs := s.Omitted.Checked[program]
 	for _, r := range s.Runs {
-		if r.Workload == program && (r.Outcome == record.OutcomeValid || r.Outcome == record.OutcomeInvalid) {
+		if r.Workload == program && record.Checked(r) {
 			runs++
 		}
 	}
 	if g.Example.Anomaly == finding.BrokenTest {
 		return "Seen in " + s.numbers(g) + "."
 	}
-	return fmt.Sprintf("It failed in %d of %s: %s.", len(g.Runs), plural.Count(runs, "run"), s.numbers(g))
+	return fmt.Sprintf("It failed in %d of %s: %s.", len(g.Runs)+s.Omitted.Failures[g.ID], plural.Count(runs, "run"), s.numbers(g))
 }
 
 // listingNotes returns sentences on how the list of known findings matches a finding, if that needs

@@ -98,7 +98,7 @@ func (s summary) unreached() (lines []string) {
 	ineffective := record.Ineffective(s.Soak)
 	for _, w := range s.Workloads {
 		switch {
-		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool { return r.Workload == w && r.Ended() }):
+		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool { return r.Workload == w && r.Ended() && r.Outcome != record.OutcomeInterrupted }):
 			unrun = append(unrun, w)
 		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool {
 			return r.Workload == w && (r.Outcome == record.OutcomeValid || r.Outcome == record.OutcomeInvalid)

@@ -62,12 +62,12 @@ func (s summary) states() (lines []string) {
 
 // statesOfCommand is like states for a command with a check.
 func (s summary) statesOfCommand(c *record.Command) []string {
-	tried := s.Counts.Valid + s.Counts.Invalid
+	tried := s.Counts.Valid + s.Counts.Invalid - s.Build.Inherited
 	line := fmt.Sprintf("Tried %s of %s and disk errors, at %s.", plural.Thousands(tried), plural.Count(c.States, "crash state"), plural.Count(c.Calls, "file call"))
 	if c.Skipped > 0 {
 		line += fmt.Sprintf(" Skipped %s, since others like them had failed.", plural.Thousands(c.Skipped))
 	}
-	if s.Counts.Ended()+c.Skipped < c.States {
+	if tried+s.Counts.Unknown+c.Skipped < c.States {
 		line += " A longer soak would try the rest."
 	}
 	return []string{line}

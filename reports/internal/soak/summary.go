@@ -72,6 +72,9 @@ func (s summary) facts() []render.Fact {
 		add("seed", "Seed", fmt.Sprint(s.Seed))
 	}
 	add("runs", "Runs", s.Counts.String())
+	if n := s.Omitted.Counts.Ended(); n > 0 {
+		add("omitted", "Not listed", fmt.Sprintf("%s, which %s has", plural.Count(n, "older run"), record.LedgerFile))
+	}
 	add("made in", "Duration", s.pace())
 	if s.Shrinking > 0 {
 		add("shrinking", "Shrinking", time.Duration(s.Shrinking).Round(time.Second).String())
@@ -95,6 +98,9 @@ func (s summary) facts() []render.Fact {
 		add("asked for", "Flags", text)
 	}
 	add("started", "Started", s.Started.UTC().Format("2006-01-02 15:04:05 UTC"))
+	if s.Build.Digest != "" {
+		add("build", "Build", s.Build.Digest)
+	}
 	add("rift", "Rift", s.Rift)
 	return list
 }

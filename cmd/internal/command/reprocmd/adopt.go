@@ -26,8 +26,8 @@ func (a app) adoptCommand() *cobra.Command {
 		Use:   "adopt DIR",
 		Short: "Keep a simulated failure as a regression test",
 		Long: `Saves a simulated run as a test case for 'rift regress'. The case refers to the
-system file, so it tests the store as it is then. Shrink the run first, to keep
-the case short.
+system file or the command, so it tests your code as it is then. Shrink the run
+first, to keep the case short.
 
 Adopt the run after you have fixed the bug. The build must then pass the same test
 as with 'rift replay --bin'. Rift tries the old build to see what the bug needs,

@@ -120,8 +120,13 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err := usage.OneOf("--as", o.as, []string{replay.AsPlanned, replay.AsRan}); err != nil {
 		return err
 	}
-	if isCommand := history.LoadRecords(dir).Test.Exec != nil; o.command != nil || isCommand && (o.program != "" || o.system != "" || o.branches > 0) {
-		return a.testFixOfCommand(ctx, dir, o)
+	switch isCommand := history.LoadRecords(dir).Test.Exec != nil; {
+	case !isCommand && o.command != nil:
+		return usage.Errorf("%s is not the run of a command; test its fix with --bin, or with --system and its system file", dir)
+	case isCommand && (o.branches > 0 || o.stopAt != "" && (o.command != nil || o.program != "")):
+		return usage.Errorf("--branches does not apply to a command, nor --stop-at to its new build; `rift shrink` finds the delay that matters")
+	case isCommand && o.command == nil && o.system != "":
+		return usage.Errorf("invalid --system %s: must describe a command, as the run did", o.system)
 	}
 	run, spec, change, err := a.loadReplay(ctx, dir, o)
 	if err != nil {
@@ -149,50 +154,16 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 		change.Tries = o.times
 	}
 	change.Symptoms = finding.Symptoms(judge.Run(ctx, run, spec.Workload))
+	if change.Subject, err = regression.SubjectOf(ctx, pool, run, change.Symptoms, o.command); err != nil {
+		return err
+	}
 	return a.conclude(fix.Confirm(ctx, pool, *change))
-}
-
-// testFixOfCommand tests a new build of the command that a run has tested.
-func (a app) testFixOfCommand(ctx context.Context, dir string, o replayFlags) error {
-	flags := o.repeatFlags
-	flags.program = ""
-	run, spec, err := a.load(ctx, dir, flags)
-	switch {
-	case err != nil:
-		return err
-	case run.Test.Exec == nil:
-		return usage.Errorf("%s is not the run of a command; test its fix with --bin, or with --system and its system file", dir)
-	case o.branches > 0 || o.stopAt != "":
-		return usage.Errorf("--branches does not apply to a command, nor --stop-at to its new build; `rift shrink` finds the delay that matters")
-	case o.command == nil && o.program == "":
-		return usage.Errorf("invalid --system %s: must describe a command, as the run did", o.system)
-	}
-	change := fix.Comparison{Run: run, Old: new(trial.BuildOf(spec)), New: trial.Build{Program: o.program}}
-	if change.Symptoms = finding.Symptoms(judge.Run(ctx, run, spec.Workload)); o.timesGiven {
-		change.Tries = o.times
-	}
-	programs := []history.Exec{*run.Test.Exec}
-	if o.command != nil {
-		o.command.Check = cmp.Or(o.command.Check, run.Test.Exec.Check)
-		programs, err = suite.Build(ctx, *o.command, a.Err)
-	} else if spec, err = runspec.FromTest(run.Test, o.program); err == nil {
-		programs[0] = *spec.Test.Exec
-	}
-	if err != nil {
-		return err
-	}
-	pool, err := a.poolFor(run, o.store)
-	if err != nil {
-		return err
-	}
-	defer pool.Close()
-	return a.conclude(fix.ConfirmExec(ctx, pool, change, programs))
 }
 
 // loadReplay reads a run in order to replay it. If the flags name another build than the run
 // tested, it also returns the test of that fix.
 func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*history.Run, runspec.Spec, *fix.Comparison, error) {
-	if o.program == "" && o.system == "" || o.stopAt != "" || o.branches > 0 {
+	if o.program == "" && o.system == "" && o.command == nil || o.stopAt != "" || o.branches > 0 {
 		run, spec, err := a.load(ctx, dir, o.repeatFlags)
 		return run, spec, nil, err
 	}
@@ -202,11 +173,14 @@ func (a app) loadReplay(ctx context.Context, dir string, o replayFlags) (*histor
 		flags.program = ""
 	}
 	run, spec, err := a.load(ctx, dir, flags)
-	if err != nil || o.system == "" && runspec.IsSameBuild(run, o.program) {
+	if err != nil || o.system == "" && o.command == nil && runspec.IsSameBuild(run, o.program) {
 		return run, spec, nil, err
 	}
 	change := &fix.Comparison{Run: run, New: trial.Build{SystemFile: cmp.Or(o.system, run.Test.SystemFile), Program: o.program}}
 	change.New.Origin = runspec.OriginOf(run).ForOtherBuild()
+	if run.Test.Exec != nil { // it must not get a file that the fix has removed
+		change.New, change.Command = trial.Build{Program: o.program}, cmp.Or(o.command, new(suite.Command)).Args
+	}
 	if _, err := replay.Of(run.Test, change.New).Spec(); err != nil {
 		return nil, spec, nil, usage.Wrap(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/repro/shrinker"
+	"rift/internal/harness/search/commands"
 )
 
 // shrinkFlags are the flags of rift shrink.
@@ -97,6 +98,9 @@ func (a app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 		return err
 	}
 	defer o.Pool.Close()
+	if run.Test.Exec != nil {
+		o.Smaller = commands.Smaller
+	}
 	s, err := shrinker.New(ctx, run, spec, o.Options)
 	if err != nil {
 		return err

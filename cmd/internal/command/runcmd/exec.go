@@ -46,17 +46,17 @@ func (a app) build(ctx context.Context, c suite.Command) ([]history.Exec, error)
 	return programs, native.Able(ctx)
 }
 
-// survey builds a command, and plans its test. limit is the real time that each run may take.
-func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, limit time.Duration) (commands.Plan, *record.Command, error) {
+// survey builds a command, and plans its test.
+func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, limits trial.Limits) (*commands.Subject, *record.Command, error) {
 	programs, err := a.build(ctx, c)
 	if err != nil {
-		return commands.Plan{}, nil, err
+		return nil, nil, err
 	}
-	pool := a.Pool(history.Simulated, c.Store, trial.Limits{Jobs: 1, Time: limit})
+	pool := a.Pool(history.Simulated, c.Store, limits)
 	defer pool.Close()
 	plan, err := commands.Survey(ctx, pool, o, programs)
 	if errors.Is(err, trial.ErrTimeout) {
-		err = fmt.Errorf("a run without delays took longer than %s; test less at once, or allow more with --time and --give-up", limit)
+		err = fmt.Errorf("a run without delays took longer than %s; test less at once, or allow more with --time and --give-up", limits.Time)
 	}
 	if err != nil {
 		return plan, nil, err
@@ -76,7 +76,7 @@ func (a app) checkCommand(c *cobra.Command, o *soakFlags) (err error) {
 	}
 	options := o.test.Options
 	options.Fixed.Time = c.Flags().Changed("run-time")
-	o.plan, o.surveyed, err = a.survey(c.Context(), *o.command, options, min(o.giveUp, max(cmp.Or(o.time, o.giveUp), time.Minute)))
+	o.subject, o.surveyed, err = a.survey(c.Context(), *o.command, options, trial.Limits{Jobs: o.jobs, Time: min(o.giveUp, max(cmp.Or(o.time, o.giveUp), time.Minute))})
 	return err
 }
 
@@ -108,7 +108,7 @@ func (a app) simCommandLine(c *cobra.Command, o *simFlags, cmd suite.Command) er
 // picks one of its crash states.
 func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, flags *simFlags) (specs []runspec.Spec, err error) {
 	if c.Check != "" && o.Plan == "" {
-		plan, _, err := a.survey(ctx, c, o, trial.Overtime)
+		plan, _, err := a.survey(ctx, c, o, trial.Limits{Time: trial.Overtime})
 		if err != nil {
 			return nil, err
 		}
@@ -148,20 +148,17 @@ func (a app) searchCommand(c *cobra.Command, o *simFlags, cmd suite.Command, opt
 		return usage.Errorf("--seeds does not apply to a command with a check; `rift soak` tries each of its crash states")
 	}
 	options.Name = cmp.Or(options.Name, "search")
-	plan, surveyed, err := a.survey(c.Context(), cmd, options, o.search.giveUp)
+	plan, surveyed, err := a.survey(c.Context(), cmd, options, trial.Limits{Jobs: o.search.jobs, Time: o.search.giveUp})
 	if err != nil {
 		return err
 	}
-	if len(plan.Programs) > 1 || len(plan.Programs[0].Broken) > 0 {
+	if !plan.Searchable() {
 		return usage.Errorf("--seeds needs a single test program, none of whose tests always fails; use `%s`", shell.Rift(append([]string{"soak", "--"}, cmd.Args...)...))
 	}
-	s, err := soak.NewOfCommand(plan, filepath.Join(o.store, options.Name), &record.Soak{
+	s := &soak.Soak{Subject: plan, Dir: filepath.Join(o.store, options.Name), Record: &record.Soak{
 		Version: record.Version, Generation: soak.Generation, Name: options.Name, Seeds: seeds.String(), System: shell.Line(cmd.Args), Command: surveyed,
 		Wanted: seeds.Len(), Flags: givenFlags(c.Flags()), Rift: build.Version(), Started: time.Now(), State: record.Running,
-	}, o.search.part)
-	if err != nil {
-		return fmt.Errorf("begin the search: %w", err)
-	}
+	}}
 	s.Log, s.Limits = a.Logger(), o.search.limits(c.Flags())
 	s.Pool = a.Pool(history.Simulated, o.store, trial.Limits{Jobs: o.search.jobs, Time: o.search.giveUp, Steady: true})
 	defer s.Pool.Close()

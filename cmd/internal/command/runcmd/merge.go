@@ -20,7 +20,7 @@ parts, and rejects parts that ran with different flags or builds. The parts are
 not modified, so a merge can be repeated.
 
 Exit codes:
-  0  all parts finished, no run failed, and at least half of the runs are valid
+  0  all parts finished, no run failed, and together they have tested enough
   1  a run failed
   2  otherwise, or if a seed of a search hung or could not be simulated`,
 		Example: `  rift merge store

@@ -25,6 +25,7 @@ import (
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/pick"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/search/stores"
 	"rift/internal/harness/trial"
 	"rift/reports"
 )
@@ -108,7 +109,7 @@ func (a app) newSearch(c *cobra.Command, o *simFlags, spec runspec.Spec) (*soak.
 	case p.Count > seeds.Len():
 		return nil, usage.Errorf("invalid --part %s: there can be at most %d parts with --seeds %s", p, seeds.Len(), o.search.seeds)
 	}
-	series := soak.Series{Seeds: &seeds, Schedule: o.schedule, Series: pick.Series{Options: o.test.Options, Cluster: history.Simulated}}
+	series := stores.Series{Seeds: &seeds, Schedule: o.schedule, Series: pick.Series{Options: o.test.Options, Cluster: history.Simulated}}
 	if series.Options.Name = cmp.Or(o.test.Name, "search"); slices.ContainsFunc(workloadFlags, c.Flags().Changed) {
 		series.Options.Name, series.Workloads = spec.Test.Name, []string{o.test.Workload}
 	}
@@ -120,10 +121,7 @@ func (a app) newSearch(c *cobra.Command, o *simFlags, spec runspec.Spec) (*soak.
 		Wanted: p.Share(seeds.Len()), Flags: givenFlags(c.Flags()),
 		Rift: build.Version(), Started: time.Now(), State: reports.SoakRunning,
 	}
-	s, err := soak.New(series, filepath.Join(p.Store(o.store), record.Name), record, p)
-	if err != nil {
-		return nil, err
-	}
+	s := &soak.Soak{Subject: stores.New(series, a.Err), Dir: filepath.Join(p.Store(o.store), record.Name), Record: record, Part: p}
 	if s.Log, s.Limits = a.Logger(), o.search.limits(c.Flags()); p.Whole() {
 		return s, nil
 	}
@@ -170,9 +168,6 @@ func resumeSearch(s *soak.Soak) error {
 	if diff := part.NewSettings(was.Rift, was.Flags).Diff(part.NewSettings(s.Record.Rift, s.Record.Flags)); diff != "" {
 		return usage.Errorf("%s holds a part of a different search (%s); choose another --name or --store", s.Dir, diff)
 	}
-	was.Runs = slices.DeleteFunc(was.Runs, func(r reports.SoakRun) bool {
-		return !slices.Contains([]reports.SoakOutcome{reports.OutcomeValid, reports.OutcomeInvalid, reports.OutcomeUnknown}, r.Outcome)
-	})
 	was.State, s.Record = reports.SoakRunning, was
-	return s.Save()
+	return nil
 }

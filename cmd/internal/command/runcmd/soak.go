@@ -15,11 +15,11 @@ import (
 	"rift/harness/history"
 	"rift/internal/cli/usage"
 	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/commands"
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/pick"
 	"rift/internal/harness/search/record"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/search/stores"
 	"rift/internal/harness/suite"
 	"rift/internal/harness/trial"
 	"rift/reports"
@@ -44,13 +44,13 @@ type soakFlags struct {
 	giveUp     time.Duration
 	resume     bool
 	onlyStates bool
-	known      string      // the path of a file
-	listed     []string    // its failures
-	series     soak.Series // what check has made of the flags
+	known      string        // the path of a file
+	listed     []string      // its failures
+	series     stores.Series // what check has made of the flags
+	subject    soak.Subject
 
 	checkScript string          // --check
 	command     *suite.Command  // nil unless the soak tests one
-	plan        commands.Plan   // of its runs
 	surveyed    *record.Command // its record
 }
 
@@ -89,16 +89,15 @@ many schedules, for five minutes by default, and each test that fails is a findi
 With --check, Rift instead tries every crash state and disk error of the command,
 and runs the check on what is left. Your files never change.
 
-Runs are saved in store/<name>, with a summary that is updated after each run
+Runs are saved in store/<name>, with a summary that is updated as the soak runs
 (soak.html, soak.md, soak.xml, soak.json). It also says which findings are new
 since the last soak, and what was never reached. For scripts, use
 'rift report store/<name> --format findings'.
 
 Exit codes:
-  0  no violation was found, and at least half of the runs are valid
+  0  no violation was found, and every test or basic kind of fault has a result
   1  a violation was found that --known does not list
-  2  fewer than half of the runs are valid, the soak gave up, or it never
-     tried a kill, a power failure or a partition that applies to the store
+  2  evidence is missing, or a run may hide a failure; the verdict says which
   3  the tests could not be run`,
 		Example: `  rift soak -- go test ./...
   rift soak --check './tool verify' -- ./tool import data.csv
@@ -195,7 +194,7 @@ func (o *soakFlags) check(given *pflag.FlagSet) error {
 		test.Engine = o.engine
 	}
 	test.Fixed.Workload, test.Fixed.Time = given.Changed("workloads"), given.Changed("run-time")
-	o.series = soak.Series{
+	o.series = stores.Series{
 		Series: pick.Series{Options: test, Workloads: o.workloads, Cluster: o.cluster}, Hosts: o.hosts, Namespace: o.namespace,
 		OnlyStates: o.onlyStates, Deployments: !slices.ContainsFunc(plainFlags, given.Changed),
 	}

@@ -19,7 +19,9 @@ import (
 	"rift/internal/base/build"
 	"rift/internal/cli/shell"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/search/record"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/search/stores"
 	"rift/internal/harness/suite"
 	"rift/internal/harness/trial"
 	"rift/internal/systemfile"
@@ -78,6 +80,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if _, err := os.Lstat(filepath.Join(dir, reports.SoakFile)); err == nil {
 		return nil, usage.Errorf("a soak named %q already exists in %s; continue it with --resume, or choose another --name", o.test.Name, dir)
 	}
+	_ = os.Remove(filepath.Join(dir, record.LedgerFile)) // its soak never began, or was deleted
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the soak's directory: %w", err)
 	}
@@ -100,7 +103,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if unlimited {
 		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", limit)
 	}
-	return s, s.Save()
+	return s, nil
 }
 
 // takeSubject sets the system or the command of a new soak, and returns its default time.
@@ -122,20 +125,15 @@ func (a app) prepareSoak(c *cobra.Command, o *soakFlags) error {
 	if o.command != nil {
 		return a.checkCommand(c, o)
 	}
-	return o.check(c.Flags())
+	err := o.check(c.Flags())
+	o.subject = stores.New(o.series, a.Err)
+	return err
 }
 
 // newSoak returns the soak in dir, configured by o, and locks it.
 func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (s *soak.Soak, err error) {
-	if record.Command = o.surveyed; o.command != nil {
-		s, err = soak.NewOfCommand(o.plan, dir, record, o.part)
-	} else {
-		s, err = soak.New(o.series, dir, record, o.part)
-	}
-	if err == nil {
-		err = s.Lock()
-	}
-	if err != nil {
+	s, record.Command = &soak.Soak{Subject: o.subject, Dir: dir, Record: record, Part: o.part}, o.surveyed
+	if err := s.Lock(); err != nil {
 		return nil, err
 	}
 	r := a.Runner(o.cluster, o.store)
@@ -188,10 +186,10 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	}
 	record.Flags = givenFlags(begun.Flags())
 	record.Time, record.Wanted = history.Duration(o.time), o.part.Share(o.runs)
-	if record.State != reports.SoakDone || s.Wanted() {
-		record.State = reports.SoakRunning
-		record.Resumed++
+	if record.Build.Digest == "" {
+		fmt.Fprintln(a.Err, "rift: warning: an earlier release began this soak, and did not record its build; Rift assumes that it is unchanged")
 	}
+	record.State, record.Resumed = reports.SoakRunning, record.Resumed+1
 	return s, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/pick"
 	"rift/internal/harness/search/soak"
+	"rift/internal/harness/search/stores"
 )
 
 // nightRuns is about how many runs `rift soak --time 8h` has.
@@ -29,7 +30,7 @@ func night(seed int64, length time.Duration) ([]soak.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	series := soak.Series{Series: pick.Series{Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local"}, Deployments: true}
+	series := stores.Series{Series: pick.Series{Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local"}, Deployments: true}
 	runs := make([]soak.Run, nightRuns)
 	for i := range runs {
 		if runs[i], err = series.Run(i + 1); err != nil {

@@ -84,6 +84,9 @@ type record struct {
 // refresh reads the record again if it has changed.
 func (r *record) refresh() {
 	file, err := os.Stat(filepath.Join(r.dir, reports.SoakFile))
+	if entries, missing := os.Stat(filepath.Join(r.dir, "ledger.jsonl")); missing == nil && entries.Size() != r.Ledger {
+		r.file = nil
+	}
 	if err != nil || r.file != nil && file.ModTime().Equal(r.file.ModTime()) && file.Size() == r.file.Size() {
 		return
 	}

@@ -18,16 +18,17 @@ import (
 // How many tries a fix gets by default. In the simulation they are cheap, so it gets more than a
 // proof takes: the new build must pass simulatedTries, and the old one fail simulatedProof.
 const (
-	maxTries       = 60
 	simulatedTries = 20
 	simulatedProof = 10
 )
 
 // A Comparison asks whether a new build still has the violations of a run.
 type Comparison struct {
+	Subject  Subject
 	Run      *history.Run
 	Symptoms []finding.Symptom // of the run
 	New      trial.Build
+	Command  []string     // that runs the new build, if one was given
 	Old      *trial.Build // nil if the build that the run tested is gone
 	Tries    int          // with other timing; 0: as many as it takes
 	As       string       // on real nodes, replay.AsPlanned or replay.AsRan
@@ -38,11 +39,13 @@ type Comparison struct {
 // Confirm tests a fix, prints what that shows, and saves it as the [Record] of the run. The verdict
 // is valid if the violations are gone. p must be on the run's kind of cluster.
 func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict, error) {
-	fmt.Fprintf(p.Out, "new build: %s\n", terminal.Escape(cmp.Or(c.New.Program, c.New.SystemFile)))
+	fmt.Fprintf(p.Out, "new build: %s\n", terminal.Escape(cmp.Or(c.New.Program, c.New.SystemFile, shell.Line(c.Command))))
 	if c.Old != nil {
 		fmt.Fprintf(p.Out, "old build: %s\n", replay.Tested(c.Run))
 	}
-	own, err := c.sameSeed(ctx, p)
+	t := newTest(p, c.Subject, c.Run.Test)
+	t.new, t.old, t.tries, t.recorded, t.as = &c.New, c.Old, c.Tries, c.Run, c.As
+	own, err := c.sameSeed(ctx, t)
 	if ctx.Err() != nil {
 		return checker.Unknown, nil
 	} else if err != nil {
@@ -52,11 +55,19 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 		return own.Report.Verdict, nil
 	}
 	record := recordOf(c.Run)
-	t, err := c.test(ctx, p, own, &record)
-	if err != nil {
+	if t.Classify(own) != trial.Failed {
+		err = t.resume(ctx, c.Run, record.Old)
+	}
+	if t.noteSameSeed(own); !t.failedAtOnce && err == nil {
+		err = t.run(ctx, own, t.comparing())
+		record.Old = t.measurement()
+	}
+	if ctx.Err() != nil {
+		t.tally.spared = "The test was interrupted."
+	} else if err != nil && !t.tally.violated() {
 		return checker.Unknown, err
 	}
-	result := t.result(t.count().againstOld())
+	result := t.result(t.count().decide(0))
 	record.setResult(result, c, own.Run)
 	record.save(p.Err, c.Run)
 	c.print(p, t.count(), result)
@@ -65,47 +76,26 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 
 // sameSeed runs the new build with the run's own seed. On real nodes, that would be a try like any
 // other, so the outcome is empty unless there is nothing to fix.
-func (c *Comparison) sameSeed(ctx context.Context, p *trial.Pool) (trial.Outcome, error) {
+func (c *Comparison) sameSeed(ctx context.Context, t *test) (trial.Outcome, error) {
 	if c.Run.Test.Cluster != history.Simulated && len(c.Symptoms) > 0 {
 		return trial.Outcome{}, nil
 	}
-	own, err := repeat(ctx, p, c.Run, c.New, c.As)
+	own, err := t.repeat(ctx, t.new)
 	if err != nil {
 		return own, err
 	}
 	shown := prose.Lead(own.Report.Reason)
-	if trial.Classify(own.Report, c.Symptoms) == trial.Passed && len(c.Symptoms) > 0 {
+	if len(c.Symptoms) > 0 && t.Classify(own) == trial.Passed {
 		shown = "The violation does not occur."
 	}
-	fmt.Fprintf(p.Out, "with the same seed: %s\ndirectory %s\n", terminal.Escape(shown), own.Dir)
+	fmt.Fprintf(t.pool.Out, "with the same seed: %s\ndirectory %s\n", terminal.Escape(shown), own.Dir)
 	return own, nil
-}
-
-// test runs the rest of the test after the run with the same seed, and adds what it learns about
-// the old build to a record. If it is interrupted, it returns what it has seen so far.
-func (c *Comparison) test(ctx context.Context, p *trial.Pool, own trial.Outcome, record *Record) (*test, error) {
-	t, err := testOf(p, c.Run, c.Symptoms)
-	if err != nil {
-		return nil, err
-	}
-	t.new, t.old, t.tries, t.recorded, t.as = &c.New, c.Old, c.Tries, c.Run, c.As
-	if t.noteSameSeed(own); t.failedAtOnce {
-		return t, nil
-	}
-	if err = t.resume(ctx, c.Run, record.Old); err == nil {
-		err = t.run(ctx, own, t.comparing())
-		record.Old = t.measurement()
-	}
-	if ctx.Err() != nil {
-		return t, nil
-	}
-	return t, err
 }
 
 // noteSameSeed counts the new build's run with the test's own seed, if that has a violation.
 func (t *test) noteSameSeed(own trial.Outcome) {
-	with := fmt.Sprint("with the same seed, ", t.pattern.Seed)
-	switch result := trial.Classify(own.Report, t.symptoms); result {
+	with := fmt.Sprint("with the same seed, ", t.original.Seed)
+	switch result := t.Classify(own); result {
 	case trial.Failed:
 		t.tally.failedWith, t.examples[result], t.failedAtOnce = with, own, true
 	case trial.FailedOtherwise:
@@ -119,12 +109,12 @@ func (t *test) comparing() goal {
 	if t.simulated() {
 		passes, oldFailures = simulatedTries, simulatedProof
 	}
-	g := goal{limit: cmp.Or(t.tries, maxTries)}
+	g := goal{limit: cmp.Or(t.tries, t.Limits().Tries)}
 	g.compares = func(c counts) bool { return t.old != nil && (t.tries > 0 || c.oldFailed < oldFailures) }
 	g.reached = func(c counts) bool {
 		seen := failures(c.old[:min(len(c.old), len(c.new))])
 		// Once the old build cannot give a proof, only a failure of the new one would be news.
-		noProof := t.old == nil || c.oldFailed+g.limit-len(c.new) < proof || seen == 0 && len(c.new) >= giveUp
+		noProof := t.old == nil || c.oldFailed+g.limit-len(c.new) < proof || seen == 0 && len(c.new) >= t.Limits().Tries/giveUpShare
 		switch {
 		case c.failedWith != "" || c.failed > 0:
 			return true
@@ -145,7 +135,7 @@ func (c *Comparison) print(p *trial.Pool, n counts, result Result) {
 	suggest := func(label string, args ...string) {
 		_ = terminal.PrintCommand(p.Out, label, shell.Rift(args...)) // like the other lines
 	}
-	if n.around > 0 && !n.violated() {
+	if n.around > 0 && !n.violated() && !n.exhausted {
 		line := fmt.Sprintf("with other faults around the run's: The violation does not occur in %s", tries(n.around))
 		if n.untried > 0 {
 			line += fmt.Sprintf("; the limit left out at least %d more", n.untried)

@@ -7,32 +7,27 @@
 //  1. It runs with the seed of the failing run.
 //  2. It runs with the faults around those of that run: at its own crash points nearby, with other
 //     kinds of loss, for longer, or with threads held elsewhere.
-//  3. It runs with other timing. Such a try counts only if it has met each [Condition] that every
+//  3. It runs with other timing. Such a try counts only if it has met each condition that every
 //     failure of the old build has met, or its counterpart.
 //
-// [Confirm] compares the new build with the old one in this way. [Measure] describes the old build
-// as a [Bug], with which [Guard.Check] does the same for later builds.
+// A [Subject] proposes those trials. [Confirm] compares the new build with the old one. [Measure]
+// describes the old build's bug, with which [Guard.Check] does the same for later builds.
 package fix
 
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"rift/harness/history"
-	"rift/internal/harness/finding"
 	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/trial"
-	"rift/nemesis"
 )
 
 // A test puts a new build to the test that an old one failed.
 type test struct {
+	Subject
 	pool     *trial.Pool
-	pattern  history.Test // see replay.Pattern
-	faults   []history.PlannedFault
-	symptoms []finding.Symptom
-	bug      *Bug
+	original history.Test // that the old build has failed
 	new      *trial.Build
 	old      *trial.Build // nil if there is none to compare with
 	tries    int          // how many were asked for; 0: as many as it takes
@@ -41,26 +36,19 @@ type test struct {
 	recorded *history.Run
 	as       string
 
-	change       change
 	tally        tally
 	failedAtOnce bool                           // the new build had the bug's violation with the same seed
 	examples     map[trial.Result]trial.Outcome // the new build's first run with each result but a pass
 }
 
 // newTest returns a test without builds.
-func newTest(p *trial.Pool, pattern history.Test, symptoms []finding.Symptom) (*test, error) {
-	faults, err := nemesis.Expand(pattern.Plan, pattern.Seed, time.Duration(pattern.Time))
-	return &test{pool: p, pattern: pattern, faults: faults, symptoms: symptoms, bug: new(Bug), examples: make(map[trial.Result]trial.Outcome)}, err
+func newTest(p *trial.Pool, s Subject, original history.Test) *test {
+	return &test{Subject: s, pool: p, original: original, examples: make(map[trial.Result]trial.Outcome)}
 }
 
-func (t *test) simulated() bool { return t.pattern.Cluster == history.Simulated }
+func (t *test) simulated() bool { return t.original.Cluster == history.Simulated }
 
-func (t *test) count() counts { return t.tally.count(t.bug.Needs, t.change) }
-
-// try runs a test on a build.
-func (t *test) try(ctx context.Context, b *trial.Build, one history.Test) (trial.Outcome, error) {
-	return t.pool.Run(ctx, t.trialOf(one, b))
-}
+func (t *test) count() counts { return t.tally.count() }
 
 // trialOf returns the trial of a test on a build. Only the new build's violations are reported.
 func (t *test) trialOf(one history.Test, b *trial.Build) trial.Trial {
@@ -80,30 +68,27 @@ func (t *test) tryAll(ctx context.Context, b *trial.Build, tests []history.Test)
 	return outcomes, nil
 }
 
-// repeat replays a run on a build, and keeps its directory.
-func repeat(ctx context.Context, p *trial.Pool, run *history.Run, b trial.Build, as string) (trial.Outcome, error) {
-	t, err := replay.Repetition(run, b, as)
+// repeat replays the recorded run on a build, and keeps its directory.
+func (t *test) repeat(ctx context.Context, b *trial.Build) (trial.Outcome, error) {
+	again, err := replay.Repetition(t.recorded, *b, t.as)
 	if err != nil {
 		return trial.Outcome{}, err
 	}
-	t.HasSiblings = true
-	return p.Keep(ctx, t)
+	if again.HasSiblings = true; b == t.new {
+		again.Test = t.Renew(again.Test)
+	}
+	return t.pool.Keep(ctx, again)
 }
 
 // tryTiming runs some tries with other timing on a build. first is the number of the first, from 1.
 func (t *test) tryTiming(ctx context.Context, b *trial.Build, first, count int) (tests []history.Test, _ []trial.Outcome, err error) {
 	tests = make([]history.Test, count)
 	if !t.simulated() {
-		made, err := repeat(ctx, t.pool, t.recorded, *b, t.as)
+		made, err := t.repeat(ctx, b)
 		return tests, []trial.Outcome{made}, err
 	}
 	for i := range tests {
-		if b == t.new {
-			tests[i], err = t.neighbour(first + i)
-		} else {
-			tests[i], err = replay.Neighbour(t.plain(), first+i)
-		}
-		if err != nil {
+		if tests[i], err = t.Timing(first+i, b == t.new); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -119,9 +104,9 @@ func (t *test) tryOld(ctx context.Context, upTo int) error {
 			return fmt.Errorf("run the old build: %w", err)
 		}
 		for _, made := range outcomes {
-			failed := trial.Classify(made.Report, t.symptoms) == trial.Failed
+			failed := t.Classify(made) == trial.Failed
 			if t.tally.old = append(t.tally.old, failed); failed {
-				t.bug.narrow(made.Run)
+				t.Narrow(made.Run)
 			}
 		}
 	}
@@ -140,14 +125,14 @@ type goal struct {
 // run tests the new build after its run with the same seed, which did not have the bug's violation.
 func (t *test) run(ctx context.Context, own trial.Outcome, g goal) error {
 	t.pool.Showf("looking at the new build's file calls")
-	work, err := t.surveyNew(ctx, own.Run)
+	around, err := t.Around(ctx, t.new, own.Run)
 	if err != nil {
 		return fmt.Errorf("run the new build: %w", err)
 	}
-	if err := t.tryAround(ctx, work); err != nil {
+	if err := t.tryAround(ctx, around); err != nil {
 		return err
 	}
-	for first := 1; first <= g.limit && !g.reached(t.count()); first = len(t.tally.new) + 1 {
+	for first := 1; first <= g.limit && t.Limits().Tries > 0 && !g.reached(t.count()); first = len(t.tally.new) + 1 {
 		t.pool.Showf("other timing: try %d of at most %d; so far, %s", first, g.limit, t.count())
 		if err := t.tryNext(ctx, min(t.pool.Jobs, g.limit-first+1), g); err != nil {
 			return err
@@ -169,8 +154,8 @@ func (t *test) tryNext(ctx context.Context, count int, g goal) error {
 		}
 	}
 	for i, made := range outcomes {
-		result := trial.Classify(made.Report, t.symptoms)
-		t.tally.new = append(t.tally.new, try{result, conditionsOf(made.Run)})
+		result := t.Classify(made)
+		t.tally.new = append(t.tally.new, try{result, t.Missed(made.Run)})
 		if err := t.keep(ctx, result, made, tests[i]); err != nil || g.reached(t.count()) {
 			return err
 		}

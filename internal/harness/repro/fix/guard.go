@@ -2,40 +2,35 @@ package fix
 
 import (
 	"context"
+	"encoding/json"
 
 	"rift/harness/history"
-	"rift/internal/harness/finding"
 	"rift/internal/harness/trial"
 )
 
 // A Guard is a simulated test that fails if a fixed bug comes back.
 type Guard struct {
-	Test     history.Test // with its faults as a plan
-	Symptoms []finding.Symptom
-	Bug      *Bug // nil if it is not known; then any fault that takes effect makes a try count
-	Tries    int  // with other timing, which a build should pass
+	Test    history.Test // with its faults as a plan
+	Subject Subject
+	Bug     json.RawMessage // see [Subject]; nil if it is not known
+	Tries   int             // with other timing, which a build should pass
 }
 
 // Check puts a build to the test. It stops at the first violation, and keeps that run.
 func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result, error) {
-	t, err := newTest(p, g.Test, g.Symptoms)
-	if err != nil {
+	t := newTest(p, g.Subject, g.Test)
+	if err := json.Unmarshal(g.Bug, t.Bug()); err != nil && g.Bug != nil {
 		return Result{}, err
 	}
 	t.new = b
-	own, err := t.try(ctx, b, g.Test)
+	own, err := p.Run(ctx, t.trialOf(g.Test, b))
 	if err != nil {
 		return Result{}, err
 	}
-	if result := trial.Classify(own.Report, g.Symptoms); result == trial.Failed || result == trial.FailedOtherwise {
+	if result := t.Classify(own); result == trial.Failed || result == trial.FailedOtherwise {
 		err = t.keep(ctx, result, own, g.Test)
 		t.noteSameSeed(t.examples[result])
-		return t.result(t.count().against(g.Tries)), err
-	}
-	if g.Bug != nil {
-		t.bug = g.Bug
-	} else {
-		t.assume(own)
+		return t.result(t.count().decide(g.Tries)), err
 	}
 	const spare = 3 // for the tries that do not count
 	err = t.run(ctx, own, goal{
@@ -43,5 +38,5 @@ func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result
 		compares: func(counts) bool { return false },
 		reached:  func(c counts) bool { return c.violated() || c.passed >= g.Tries || c.stuck(true) },
 	})
-	return t.result(t.count().against(g.Tries)), err
+	return t.result(t.count().decide(g.Tries)), err
 }

@@ -13,7 +13,6 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/build"
-	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/trial"
 )
 
@@ -28,6 +27,8 @@ type Record struct {
 	Result Result `json:"result,omitzero"`
 	// SystemFile is its system file, unless that was the run's own.
 	SystemFile string `json:"system_file,omitempty"`
+	// Exec is its command, if it is one.
+	Exec *history.Exec `json:"exec,omitempty"`
 	// Digest identifies its simulated run with the same seed; see digestOf.
 	Digest string `json:"digest,omitempty"`
 }
@@ -61,7 +62,7 @@ func (r *Record) setResult(result Result, c Comparison, own *history.Run) {
 		r.SystemFile, _ = filepath.Abs(c.New.SystemFile) // it has just been read
 	}
 	if own != nil {
-		r.Digest = digestOf(own)
+		r.Digest, r.Exec = digestOf(own), own.Test.Exec
 	}
 }
 
@@ -76,19 +77,19 @@ func (r *Record) save(warnings io.Writer, run *history.Run) {
 // files, wherever those were, and did the same.
 func digestOf(run *history.Run) string {
 	sum := sha256.New()
-	for _, part := range []any{slices.Sorted(maps.Values(run.Simulation.Depends)), run.Test.Options, run.History, run.Points} {
+	for _, part := range []any{slices.Sorted(maps.Values(run.Simulation.Depends)), run.Test.Options, run.History, run.Points, run.Executions} {
 		_ = json.NewEncoder(sum).Encode(part) // all of them have been read from JSON
 	}
 	return fmt.Sprintf("%x", sum.Sum(nil))
 }
 
 // Confirmed reports whether a build is the one that [Confirm] has last found to fix a simulated
-// run. It runs the build once to see that.
-func Confirmed(ctx context.Context, p *trial.Pool, run *history.Run, b *trial.Build) (bool, error) {
+// run. To see that, it runs same, the build's trial with the run's seed.
+func Confirmed(ctx context.Context, p *trial.Pool, run *history.Run, same trial.Trial) (bool, error) {
 	record := recordOf(run)
 	if record.Result.Outcome != Fixed || run.Test.Engine != history.Native {
 		return false, nil
 	}
-	own, err := p.Run(ctx, replay.Of(run.Test, *b))
+	own, err := p.Run(ctx, same)
 	return err == nil && digestOf(own.Run) == record.Digest, err
 }

@@ -18,14 +18,14 @@ const (
 	alike = 6
 	// settled is after how many failures of the old build its needs are unlikely to be accidental.
 	settled = 3
-	// giveUp is after how many tries without a failure the old build is unlikely to give a proof.
-	giveUp = 20
+	// After a third of the tries without a failure, the old build is unlikely to give a proof.
+	giveUpShare = 3
 )
 
 // A try is what a run of the new build with other timing has shown.
 type try struct {
 	result trial.Result
-	met    []Condition
+	missed func() []string // see [Subject]
 }
 
 // A tally holds the results of a test.
@@ -36,9 +36,10 @@ type tally struct {
 	// How a run that is not among the tries differed, if it had the bug's violation or another.
 	failedWith, otherWith string
 
-	around  int   // variations that the new build passed
-	untried int   // variations beyond the limit
-	spared  *Step // see search.spared
+	around    int    // variations that the new build passed
+	untried   int    // variations beyond the limit
+	spared    string // why the variations have not put the new build to the test
+	exhausted bool   // they cover all that can happen, and none is left
 }
 
 // violated reports whether the new build has had any violation.
@@ -58,16 +59,16 @@ type counts struct {
 	// oldTries and oldFailed count the old build's tries in which the new one passed or failed.
 	oldTries, oldFailed int
 	// missed is the need that the most tries missed, and misses is how many did.
-	missed Condition
+	missed string
 	misses int
 }
 
-// count sums up the tally, given what the bug needs. That may be less with each failure of the old
+// count sums up the tally. What the bug needs may be less with each failure of the old
 // build, so the tries are counted anew each time.
-func (t *tally) count(needs []Condition, builds change) counts {
-	c, misses := counts{tally: t}, make(map[Condition]int)
+func (t *tally) count() counts {
+	c, misses := counts{tally: t}, make(map[string]int)
 	for i, one := range t.new {
-		unmet := slices.DeleteFunc(slices.Clone(needs), func(need Condition) bool { return builds.meets(one.met, need) })
+		unmet := one.missed()
 		switch {
 		case one.result == trial.FailedOtherwise:
 			c.other++
@@ -130,8 +131,10 @@ func tries(n int) string {
 	return plural.Thousands(n) + " tries"
 }
 
-// againstOld returns what the counts show in comparison with the old build, and why.
-func (c counts) againstOld() (Outcome, string) {
+// decide returns what the counts show, and why. This is the one definition of fixed, for stores and
+// commands alike. A regression case says how many tries are wanted, since it has no old build. For
+// a comparison, that is 0.
+func (c counts) decide(wanted int) (Outcome, string) {
 	switch other := c.otherViolation(); {
 	case c.failedWith != "":
 		return NotFixed, fmt.Sprintf("The new build fails %s.", c.failedWith)
@@ -141,33 +144,26 @@ func (c counts) againstOld() (Outcome, string) {
 		return OtherViolation, other
 	case other != "":
 		return FixedBut, other + " " + c.odds()
-	case c.passed == 0 || c.oldFailed < proof && c.untested > c.passed:
+	case len(c.new) > 0 && (c.passed == 0 || 2*c.passed < wanted || wanted == 0 && c.oldFailed < proof && c.untested > c.passed):
 		return Unknown, c.whyUntested()
+	case c.spared != "":
+		return Unknown, c.spared
+	case c.exhausted:
+		return Fixed, fmt.Sprintf("The new build passed all %s and disk errors.", plural.Count(c.around, "crash state"))
+	case len(c.new) == 0:
+		return Unknown, "The test was interrupted."
+	case c.inconclusive > c.passed:
+		return Unknown, c.whyUntested()
+	case wanted > 0 && c.around > 0:
+		return Fixed, fmt.Sprintf("No violation with the seed, in %s with other timing, or in %d with other faults.", tries(c.passed), c.around)
+	case wanted > 0:
+		return Fixed, fmt.Sprintf("No violation with the seed, or in %s with other timing.", tries(c.passed))
+	case c.oldFailed >= proof:
+		return Fixed, c.odds()
 	case c.oldTries == 0:
 		return Unknown, fmt.Sprintf("With other timing, %s, which proves little without the old build.", c)
-	case c.oldFailed < proof:
-		return Unknown, fmt.Sprintf("With other timing, %s. That may be chance: it takes %d failures of the old build.", c, proof)
-	case c.spared != nil:
-		return Unknown, c.whySpared()
 	}
-	return Fixed, c.odds()
-}
-
-// against returns what the counts show, if the new build should pass a number of tries, and why.
-func (c counts) against(wanted int) (Outcome, string) {
-	switch {
-	case c.failedWith != "" || c.failed > 0:
-		return NotFixed, "The bug has come back."
-	case c.violated():
-		return OtherViolation, c.otherViolation()
-	case 2*c.passed < wanted:
-		return Unknown, c.whyUntested()
-	case c.spared != nil:
-		return Unknown, c.whySpared()
-	case c.around > 0:
-		return Fixed, fmt.Sprintf("No violation with the seed, in %s with other timing, or in %d with other faults.", tries(c.passed), c.around)
-	}
-	return Fixed, fmt.Sprintf("No violation with the seed, or in %s with other timing.", tries(c.passed))
+	return Unknown, fmt.Sprintf("With other timing, %s. That may be chance: it takes %d failures of the old build.", c, proof)
 }
 
 // otherViolation says when the new build had another violation, if it did.
@@ -183,19 +179,12 @@ func (c counts) otherViolation() string {
 
 // whyUntested says why too few tries count.
 func (c counts) whyUntested() string {
-	switch {
-	case len(c.new) == 0:
-		return "The test was interrupted."
-	case c.inconclusive >= c.untested:
+	if c.inconclusive >= c.untested {
 		return fmt.Sprintf("The new build has no verdict in %d of %s.", c.inconclusive, tries(len(c.new)))
 	}
 	return fmt.Sprintf("In %d of %s, the new build never %s, as the old one did in every failure. "+
 		"If the change puts that work off, bring it on with an option; if it removes it, test the build with a soak.",
-		c.misses, tries(len(c.new)), c.missed.missed())
-}
-
-func (c counts) whySpared() string {
-	return fmt.Sprintf("No run with a verdict had a fault while the new build was %s, which the old one did in every failure.", c.spared)
+		c.misses, tries(len(c.new)), c.missed)
 }
 
 // odds says how sure the tries make it that the bug is gone.

@@ -8,15 +8,19 @@ import (
 	"rift/internal/harness/trial"
 )
 
+type sixtyTries struct{ Subject }
+
+func (sixtyTries) Limits() Limits { return Limits{Tries: 60} }
+
 // compare returns a comparison once it has reached its goal. Each letter of old and new is the
 // result of a try, and the last repeats: passed, failed, other violation, no verdict, or untested.
 func compare(cluster, old, new string) counts {
-	need := Condition{Fault: kill, Step: step("sync log")}
+	met, missed := func() []string { return nil }, func() []string { return []string{`got the kill fault while syncing "log"`} }
 	tries := map[byte]try{
-		'p': {trial.Passed, []Condition{need}}, 'f': {result: trial.Failed}, 'o': {result: trial.FailedOtherwise},
-		'?': {result: trial.Inconclusive}, 'u': {trial.Passed, []Condition{{Fault: kill}}},
+		'p': {trial.Passed, met}, 'f': {trial.Failed, met}, 'o': {trial.FailedOtherwise, met},
+		'?': {trial.Inconclusive, met}, 'u': {trial.Passed, missed},
 	}
-	t := &test{pattern: history.Test{Cluster: cluster}, bug: &Bug{Needs: []Condition{need}}}
+	t := &test{Subject: sixtyTries{}, original: history.Test{Cluster: cluster}}
 	if old != "" {
 		t.old = &trial.Build{}
 	}
@@ -51,7 +55,7 @@ func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
 		{sim, "", "p", Unknown, 20, "without the old build"},
 	} {
 		counted := compare(c.cluster, c.old, c.new)
-		if got, why := counted.againstOld(); got != c.want || len(counted.new) != c.tries || !strings.Contains(why, c.mention) {
+		if got, why := counted.decide(0); got != c.want || len(counted.new) != c.tries || !strings.Contains(why, c.mention) {
 			t.Errorf("old %s, new %s: %s after %d tries, %q; want %s after %d, and %q", c.old, c.new, got, len(counted.new), why, c.want, c.tries, c.mention)
 		}
 	}
@@ -59,11 +63,11 @@ func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
 
 func TestAFixMustSurviveAFaultInItsWork(t *testing.T) {
 	counted := compare(history.Simulated, "f", "p")
-	counted.spared = new(step("rename snap"))
-	if got, why := counted.againstOld(); got != Unknown || !strings.Contains(why, `renaming "snap"`) {
+	counted.spared = `It had no fault while renaming "snap".`
+	if got, why := counted.decide(0); got != Unknown || !strings.Contains(why, `renaming "snap"`) {
 		t.Errorf("against the old build: %s, %q", got, why)
 	}
-	if got, why := counted.against(6); got != Unknown {
+	if got, why := counted.decide(6); got != Unknown {
 		t.Errorf("as a regression test: %s, %q", got, why)
 	}
 }

@@ -46,6 +46,7 @@ type adoption struct {
 	report checker.Report
 	// alone means that the run's system file is not here, so the case gets a copy of the saved one.
 	alone bool
+	fixed *history.Exec // the command with which a fix was confirmed; may be nil
 }
 
 // Adopt turns the simulated run in dir into a regression case, and writes it to a file. It first
@@ -54,9 +55,6 @@ func Adopt(ctx context.Context, p *trial.Pool, dir string, o AdoptOptions) error
 	run, s, err := runspec.Load(dir, o.Program)
 	if err != nil {
 		return err
-	}
-	if e := run.Test.Exec; e != nil {
-		return usage.Errorf("%s: the run of a command cannot be adopted; to guard against its bug, run `%s` in CI", dir, shell.Rift(append([]string{"soak", "--"}, e.Typed...)...))
 	}
 	if run.Test.Cluster != history.Simulated {
 		return usage.Errorf("%s: only simulated runs can be adopted, and this one ran on %s; first reproduce it with `rift sim --from %s`",
@@ -92,7 +90,7 @@ func Adopt(ctx context.Context, p *trial.Pool, dir string, o AdoptOptions) error
 // AdoptArgs returns the arguments of the command that adopts a run once a new build has fixed it,
 // or nil if the run has no such case. program is the --bin of that build.
 func AdoptArgs(run *history.Run, program string) []string {
-	if run.Test.Cluster != history.Simulated || run.Test.SystemFile == "" {
+	if run.Test.Cluster != history.Simulated || run.Test.SystemFile == "" && run.Test.Exec == nil {
 		return nil
 	}
 	args := []string{"adopt", run.Dir, "--mended"}
@@ -139,11 +137,14 @@ func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 func (a *adoption) system() (file string, mended bool, err error) {
 	t := a.run.Test
 	mended = a.Mended || t.Engine == history.Native && len(t.Bugs) == 0 && runspec.EditedProgram(a.run) != ""
+	record, _ := fix.ReadRecord(a.run.Dir) // most runs have none
+	if t.Exec != nil && record.Result.Outcome == fix.Fixed {
+		a.fixed, mended = record.Exec, true
+	}
 	if t.SystemFile == "" {
 		return "", mended, nil
 	}
 	file, err = runspec.OriginalFile(t.SystemFile)
-	record, _ := fix.ReadRecord(a.run.Dir) // most runs have none
 	if _, gone := os.Stat(record.SystemFile); gone == nil && record.Result.Outcome == fix.Fixed && (a.Mended || record.SystemFile == file) {
 		if record.SystemFile != file {
 			fmt.Fprintf(a.pool.Err, "rift: note: the case tests %s, with which the fix was confirmed\n", terminal.Escape(record.SystemFile))
@@ -161,7 +162,13 @@ func (a *adoption) system() (file string, mended bool, err error) {
 func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Symptom) (c Case, err error) {
 	const minTries, maxTries = 6, 60
 	p, run := a.pool, a.run
-	t, err := replay.Pattern(run)
+	t, err := pattern(run)
+	if err != nil {
+		return c, err
+	}
+	now := t
+	now.Exec = cmp.Or(a.fixed, t.Exec)
+	s, err := subject(ctx, p, t, symptoms, commandOf(now))
 	if err != nil {
 		return c, err
 	}
@@ -171,11 +178,11 @@ func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Sy
 	} else {
 		old = new(trial.BuildOf(s))
 	}
-	m, err := fix.Measure(ctx, p, run, symptoms, old)
+	m, err := fix.Measure(ctx, p, run, s, old)
 	if err != nil {
 		return c, err
 	}
-	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(t), Fixed: symptoms, Tries: maxTries, Bug: &m.Bug}
+	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: symptoms, Tries: maxTries, Bug: m.Bug}
 	c.Test.SystemFile = file
 	if rate := m.Rate(); rate.Failed > 0 {
 		c.Tries = min(max(shrink.CleanRuns(rate.Failed, rate.Tries), minTries), maxTries)
@@ -183,7 +190,8 @@ func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Sy
 	} else if rate.Tries > 0 {
 		return c, fmt.Errorf("the old build passes all %d tries, so the case would not notice if the bug came back; shrink the run first", rate.Tries)
 	}
-	confirmed, err := fix.Confirmed(ctx, p, run, &trial.Build{SystemFile: file, Program: a.Program, Origin: runspec.OriginOf(run).ForOtherBuild()})
+	build := trial.Build{SystemFile: file, Program: a.Program, Origin: runspec.OriginOf(run).ForOtherBuild()}
+	confirmed, err := fix.Confirmed(ctx, p, run, replay.Of(s.Renew(run.Test), build))
 	if confirmed {
 		fmt.Fprintln(p.Out, "the new build is the one that `rift replay` has confirmed")
 	} else if err == nil {
@@ -204,6 +212,8 @@ func (a *adoption) write(c Case, path string) (err error) {
 	}
 	if into, err := filepath.Abs(a.Into); err == nil && c.Test.SystemFile != "" {
 		c.Test.SystemFile, _ = filepath.Rel(into, c.Test.SystemFile) // both are absolute
+	} else if c.Test.Exec != nil {
+		c.Test.Exec = portable(*c.Test.Exec, into)
 	}
 	return errors.Join(os.MkdirAll(a.Into, 0o755), history.WriteJSON(path, c))
 }
@@ -228,7 +238,7 @@ func (a *adoption) print(c Case, path string) {
 // hasOtherProgram reports whether the case was checked with a program that its system file may not
 // name.
 func (a *adoption) hasOtherProgram() bool {
-	if a.Program == "" || a.run.Test.SystemFile == "" {
+	if a.Program == "" || a.run.Test.SystemFile == "" && a.run.Test.Exec == nil {
 		return false
 	}
 	path, _ := filepath.Abs(a.Program) // it has just run

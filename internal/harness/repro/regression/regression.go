@@ -44,7 +44,7 @@ type Case struct {
 	// is a [fix.Guard], with Tries and Bug. Cases of earlier releases lack the Bug.
 	Fixed []finding.Symptom `json:"fixed,omitempty"`
 	Tries int               `json:"tries,omitempty"`
-	Bug   *fix.Bug          `json:"bug,omitempty"`
+	Bug   json.RawMessage   `json:"bug,omitempty"`
 }
 
 // Read reads a case. Errors name the file and the field.
@@ -62,6 +62,9 @@ func Read(path string) (Case, error) {
 	}
 	if file := c.Test.SystemFile; file != "" && !filepath.IsAbs(file) {
 		c.Test.SystemFile, err = filepath.Abs(filepath.Join(filepath.Dir(path), file))
+	}
+	if e := c.Test.Exec; e != nil {
+		e.TypedIn = filepath.Join(filepath.Dir(path), e.TypedIn)
 	}
 	return c, err
 }
@@ -89,13 +92,20 @@ func (c Case) withoutBugs() Case {
 func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown string, err error) {
 	c.Test.Cluster = history.Simulated
 	b := &trial.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
-	if c.Tries > 0 {
-		return c.guard(ctx, p, b)
+	s, err := subject(ctx, p, c.Test, c.Fixed, commandOf(c.Test))
+	if err != nil {
+		return "", err
+	}
+	if c.Test = s.Renew(c.Test); c.Tries > 0 {
+		return c.guard(ctx, p, b, s)
 	}
 	if c.Violation != (history.Violation{}) {
 		return c.reproduce(ctx, p, b)
 	}
 	made, err := p.Run(ctx, replay.Of(c.Test, *b))
+	if err == nil && made.Report.Verdict == checker.Unknown && c.Test.Exec != nil { // a shrunk run of a store is too short for a verdict
+		return "", &Failure{Verdict: checker.Unknown, Reason: made.Report.Reason}
+	}
 	if err != nil || made.Report.Verdict != checker.Invalid {
 		return made.Report.Reason, err
 	}
@@ -107,8 +117,8 @@ func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown stri
 }
 
 // guard checks that a fixed bug has not come back.
-func (c Case) guard(ctx context.Context, p *trial.Pool, b *trial.Build) (shown string, err error) {
-	result, err := fix.Guard{Test: c.Test, Symptoms: c.Fixed, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
+func (c Case) guard(ctx context.Context, p *trial.Pool, b *trial.Build, s fix.Subject) (shown string, err error) {
+	result, err := fix.Guard{Test: c.Test, Subject: s, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
 	switch verdict := result.Outcome.Verdict(); {
 	case err != nil:
 		return "", err

@@ -51,7 +51,9 @@ func Debug(ctx context.Context, r runner.Runner, run *history.Run, s runspec.Spe
 	}
 	nodes := harness.NodeNames(run.Test.Nodes + run.Test.Spares)
 	if run.Test.Exec != nil {
-		nodes = []string{native.CommandNode}
+		if nodes = []string{native.CommandNode}; d.When == AtViolation && !stop.AtFailure && len(run.Executions) > 0 {
+			stop = lastMoment(run)
+		}
 	}
 	switch {
 	case d.Node == FailingNode:
@@ -63,6 +65,18 @@ func Debug(ctx context.Context, r runner.Runner, run *history.Run, s runspec.Spe
 	}
 	noteOtherBuild(r.Err, run)
 	return r.Debug(ctx, s, run, stop, d.Args)
+}
+
+// lastMoment returns the stop just before a command gets its first fault, or else before it exits.
+// Its violation shows only later, when there is no process left to debug.
+func lastMoment(run *history.Run) native.Stop {
+	end := run.Executions[0].End
+	for _, e := range run.Evidence {
+		if e.Event != nil {
+			end = min(end, e.Event.Time)
+		}
+	}
+	return native.Stop{At: end - 2*time.Microsecond} // a system call takes one
 }
 
 // stopFor returns the stop at a time or [AtViolation].

@@ -40,11 +40,8 @@ func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, ma
 	defer cancel()
 	s.Pool.Showf("looking for the cause")
 	p := &prober{Shrinker: s, ctx: ctx, try: try}
-	switch files, names := losses(made.Run); {
-	case slices.ContainsFunc(c.Faults, func(f history.PlannedFault) bool { return f.Kind == diskError }):
-	case len(files)+len(names) > 0:
-		result.Narrowed = p.narrow(c, made.Run)
-	default:
+	var onDisk bool
+	if result.Narrowed, onDisk = p.narrowOnDisk(c, made.Run); !onDisk {
 		result.Window = p.window(c, made.Run)
 	}
 	result.Minimal = p.err == nil
@@ -73,6 +70,15 @@ func losses(run *history.Run) (files, names []string) {
 	return slices.Compact(files), names
 }
 
+// narrowOnDisk is like narrow, but also reports whether the case has a loss or a disk error.
+func (p *prober) narrowOnDisk(c shrink.Case, run *history.Run) (*history.Run, bool) {
+	if slices.ContainsFunc(c.Faults, func(f history.PlannedFault) bool { return f.Kind == diskError }) {
+		return nil, true
+	}
+	files, names := losses(run)
+	return p.narrow(c, run), len(files)+len(names) > 0
+}
+
 // narrow lets the power failures of a case keep one file after the other, if it still fails then.
 // It returns the last run that failed, or nil if no file could be kept.
 func (p *prober) narrow(c shrink.Case, run *history.Run) (narrowed *history.Run) {
@@ -85,7 +91,7 @@ func (p *prober) narrow(c shrink.Case, run *history.Run) (narrowed *history.Run)
 		kept.Faults = slices.Clone(c.Faults)
 		for i, f := range kept.Faults {
 			if f.Kind == power {
-				kept.Faults[i].Args = withArg(f.Args, keep, finding.KeepPatterns(f.Args[keep], file))
+				kept.Faults[i].Args = WithArg(f.Args, keep, finding.KeepPatterns(f.Args[keep], file))
 			}
 		}
 		if failed := p.fails(kept); failed != nil {
@@ -95,7 +101,8 @@ func (p *prober) narrow(c shrink.Case, run *history.Run) (narrowed *history.Run)
 	return narrowed
 }
 
-func withArg(args map[string]string, name, value string) map[string]string {
+// WithArg returns the arguments of a fault, with one of them changed.
+func WithArg(args map[string]string, name, value string) map[string]string {
 	changed := make(map[string]string)
 	maps.Copy(changed, args)
 	changed[name] = value

@@ -51,7 +51,7 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 	case power, kill:
 		all = append(all, s.moved(f)...)
 		if how := f.Args[loss]; how != "" && how != "all" {
-			f.Args = withArg(f.Args, loss, "all")
+			f.Args = WithArg(f.Args, loss, "all")
 			all = append(all, f)
 		}
 	case diskError, diskFull:
@@ -144,7 +144,7 @@ func (s *Shrinker) singleCalls(f history.PlannedFault) (all []history.PlannedFau
 	call, how := map[string]string{"": "sync", "fsync": "sync", "write": "write"}[f.Args[op]], "eio"
 	switch {
 	case f.Args[op] == "call" && f.Args[errorArg] != "" && f.Args[errorArg] != how:
-		f.Args = withArg(f.Args, errorArg, how)
+		f.Args = WithArg(f.Args, errorArg, how)
 		return []history.PlannedFault{f}
 	case f.Kind == diskFull:
 		call, how = "write", "enospc"

@@ -40,6 +40,8 @@ type Options struct {
 	// result is then saved among its runs, and only what tells findings apart is shrunk.
 	Soak     string
 	Findings []finding.Finding
+	// Smaller proposes the smaller runs. If it is nil, package harness/shrink does.
+	Smaller func(*Search)
 }
 
 // Shrinker shrinks one run.
@@ -84,8 +86,8 @@ func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shr
 // Run shrinks the run on its kind of cluster, and saves the smallest run. If the context is
 // cancelled, that is the smallest so far.
 func (s *Shrinker) Run(ctx context.Context) (checker.Verdict, error) {
-	if s.run.Test.Exec != nil {
-		return s.ofExec(ctx)
+	if s.Smaller != nil {
+		return s.byProposals(ctx)
 	}
 	if s.run.Test.Cluster == history.Simulated {
 		return s.inSimulation(ctx)

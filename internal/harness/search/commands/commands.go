@@ -1,4 +1,5 @@
-// Package commands plans the runs that test a command.
+// Package commands proposes the trials that test a command: the first and the next ones of a soak,
+// smaller ones for the shrinker, and nearby ones for the test of a fix.
 //
 // [Survey] first runs the command without delays or faults. For one with a check, that lists its
 // file calls, from which its crash [States] follow. For any other, it shows which tests fail under
@@ -8,233 +9,230 @@ package commands
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
 	"rift/internal/harness/judge"
-	"rift/internal/harness/runspec"
+	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/record"
-	"rift/internal/harness/suite"
+	"rift/internal/harness/search/soak"
 	"rift/internal/harness/trial"
-	"rift/internal/prose"
+	"rift/internal/history/testlog"
 )
 
-// A Plan says how to test a command. It has either Programs or States.
-type Plan struct {
+// A Subject is a command as the [soak.Subject].
+type Subject struct {
 	Programs []Program
-	States   *States
-	Tests    int      // as in [record.Command]
-	Untested []string // likewise
+	States   *States // nil unless it has a check
+
+	record *record.Soak
+	part   part.Part
+	seeds  soak.Seeds // of a search
 }
 
-// A Program is one of the programs of a command without a check.
+// A Program is one of the programs of a command, and what the survey has found.
 type Program struct {
 	Name string
-	// Broken has the runs that show its tests which always fail.
-	Broken []history.Test
-	// Test is what its other runs do, each with a seed of its own. It is nil if nothing passes.
+	// Test is what its runs do, each with a seed of its own. It is nil if nothing passes.
 	Test *history.Test
+
+	plain             bool     // it names no tests
+	tests, reported   int      // how many tests run, and how many its runner reports on
+	required, sighted []string // see [soak.Plan]
+	trials            []record.Trial
+	first             []soak.Run
+	untested          []string // see [record.Command]
+	files             []string // that it is made of
+	owed              int      // how many runs it has had past the soak's limits
 }
 
-// A surveyor runs the programs of one command.
-type surveyor struct {
-	Plan
-	pool    *trial.Pool
-	options runspec.Options
+// statesSource is the only source of a command that has a check.
+const statesSource = "faults"
+
+// wholeRun is what a program must show besides its tests, which a runner need not name.
+func wholeRun(program string) string { return "a complete run of " + program }
+
+// Searchable reports whether the seeds of a search can stand for the runs of the command.
+func (c *Subject) Searchable() bool {
+	p := c.Programs[0]
+	return len(c.Programs) == 1 && p.Test != nil && !slices.ContainsFunc(p.first, func(r soak.Run) bool { return len(r.Test.Exec.Broken) > 0 })
 }
 
-// Survey plans the test of a command's programs. Of the options, it uses the name, the seed, the
-// disk, the holds, and the time if that is fixed. It returns an error if nothing can be tested.
-func Survey(ctx context.Context, p *trial.Pool, o runspec.Options, programs []history.Exec) (Plan, error) {
-	if !o.Fixed.Time {
-		o.Time = runspec.ExecTime
+// Build implements [soak.Subject]. Crash states are numbered by the file calls, so those are facts.
+func (c *Subject) Build(context.Context) (files, facts []string) {
+	for _, p := range c.Programs {
+		files = append(files, p.files...)
 	}
-	s := surveyor{pool: p, options: o}
-	if e := programs[0]; e.Check != "" {
-		err := s.listStates(ctx, e)
-		return s.Plan, err
+	if c.States != nil {
+		facts = []string{fmt.Sprint(c.States.calls)}
 	}
-	for i, e := range programs {
-		p.Showf("running %s without delays (%d of %d)", terminal.Escape(e.Name), i+1, len(programs))
-		if err := s.add(ctx, e); err != nil {
-			return Plan{}, err
-		}
-	}
-	if len(s.Programs) == 0 {
-		return Plan{}, fmt.Errorf("nothing can be tested. %s", terminal.Escape(strings.Join(s.Untested, " ")))
-	}
-	return s.Plan, nil
+	return files, facts
 }
 
-// Describe adds what the survey has found to the record of a command.
-func (p Plan) Describe(c *record.Command) {
-	if c.Tests, c.Untested = p.Tests, p.Untested; p.States != nil {
-		c.Calls, c.States, c.Skipped = len(p.States.calls), p.States.Len(), p.States.skipped
+// Begin implements [soak.Subject].
+func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
+	r := s.Record
+	c.record, c.part, plan.Smaller = r, s.Part, Smaller
+	for _, p := range c.Programs {
+		plan.Required, plan.Sighted = append(plan.Required, p.required...), append(plan.Sighted, p.sighted...)
+		plan.Trials, plan.First = append(plan.Trials, p.trials...), append(plan.First, p.first...)
+		r.Command.Tests, r.Command.Untested = r.Command.Tests+p.tests, append(r.Command.Untested, p.untested...)
+	}
+	if r.IsSearch() {
+		plan.First = nil // each number stands for a seed
+		c.seeds, err = soak.ParseSeeds(r.Seeds)
+	} else if c.States != nil {
+		// A known finding must not hide the states that only look like it.
+		c.States.Part, c.States.TryAll, plan.Required = s.Part, len(r.Listed) > 0, append(plan.Required, c.States.classes()...)
+		err = c.resumeStates(s.Dir)
+	}
+	if len(r.Runs) > 0 && r.Required == nil && r.Runs[0].Build == "" && r.Build.Restarts == 0 {
+		plan.Required = nil // an earlier release did not record what its runs showed
+	}
+	return plan, err
+}
+
+// resumeStates tells the states which of them the soak in dir has tried with this build.
+func (c *Subject) resumeStates(dir string) error {
+	restarts := 0
+	_, err := record.Scan(dir, 0, func(e record.Entry) {
+		if e.Build != nil {
+			restarts = e.Build.Restarts
+		}
+		r := e.Run
+		if r == nil || !r.Ended() || record.Unfinished(*r) || restarts != c.record.Build.Restarts || len(r.Tried) > 0 && r.Key != "" {
+			return
+		}
+		run := new(history.Run)
+		if r.Discovered > 0 || r.Key == "" {
+			run = history.LoadRecords(filepath.Join(dir, r.Dir))
+		}
+		if i, ok := c.States.find(*r); ok {
+			c.States.Learn(i, run, r.Outcome == record.OutcomeInvalid)
+		}
+	})
+	return err
+}
+
+// Sources implements [soak.Subject].
+func (c *Subject) Sources() (all []soak.Source) {
+	if s := c.States; s != nil {
+		if i, ok := s.Next(); ok {
+			all = []soak.Source{{Name: statesSource, Next: func(int) (soak.Run, error) { return s.run(i), nil }}}
+		}
+		c.record.Command.Calls, c.record.Command.States, c.record.Command.Skipped = len(s.calls), s.Len(), s.skipped
+	}
+	for _, p := range c.Programs {
+		if p.Test != nil {
+			all = append(all, soak.Source{Name: p.Name, Weight: 1, Opening: 1, Next: func(number int) (soak.Run, error) {
+				return c.run(p, number, c.record.Turns[p.Name]), nil
+			}})
+		}
+	}
+	return all
+}
+
+// run returns the run of a program that has a turn, and a number in the soak.
+func (c *Subject) run(p Program, number, turn int) soak.Run {
+	t := *p.Test
+	if t.Seed = c.seeds.First + int64(number-1); !c.record.IsSearch() {
+		t.Seed = int64(history.Rand(c.record.Seed, fmt.Sprintf("soak/%s/%d", p.Name, c.part.Number(turn))).Uint32())
+	}
+	return soak.Run{Test: t, Source: p.Name, Turn: turn}
+}
+
+// Again implements [soak.Subject].
+func (c *Subject) Again(was record.Run) (soak.Run, error) {
+	if c.States != nil {
+		if i, ok := c.States.find(was); ok && !c.States.all[i].taken {
+			return c.States.run(i), nil
+		}
+	}
+	for _, p := range c.Programs {
+		if p.Name == was.Workload && p.Test != nil {
+			return c.run(p, was.Number, was.Turn), nil
+		}
+	}
+	return soak.Run{}, soak.ErrNoRun
+}
+
+// Owed implements [soak.Subject]. The first states have every class.
+func (c *Subject) Owed(number int) (soak.Run, error) {
+	const tries = 8 // a known finding may end most runs early
+	lacks := func(name string) bool { return record.Lacks(c.record, name) }
+	if s := c.States; s != nil {
+		if i, ok := s.Next(); ok && s.all[i].leads {
+			return s.run(i), nil
+		}
+	}
+	for i, p := range c.Programs {
+		running := slices.ContainsFunc(c.record.Runs, func(r record.Run) bool { return r.Source == p.Name && !r.Ended() })
+		if p.Test != nil && p.owed < tries && !running && slices.ContainsFunc(p.required, lacks) {
+			c.Programs[i].owed++
+			return c.run(p, number, c.record.Turns[p.Name]), nil
+		}
+	}
+	return soak.Run{}, soak.ErrNoRun
+}
+
+// Examine implements [soak.Subject].
+func (c *Subject) Examine(made trial.Outcome) func(*record.Run) {
+	return func(r *record.Run) {
+		switch at := slices.IndexFunc(c.Programs, func(p Program) bool { return p.Name == r.Source }); {
+		case record.Unfinished(*r):
+			for _, t := range made.Tests.With(testlog.Failed) {
+				if e := made.Run.Test.Exec; !slices.Contains(e.Ignored, t.Name) && !record.HasFailed(c.record, judge.TestName(e, t.Name)) {
+					r.Incomplete, r.Reason = true, "a test had failed when the run was stopped"
+				}
+			}
+		case c.States != nil:
+			i, _ := c.States.find(*r)
+			if r.Showed = []string{c.States.all[i].class()}; c.States.Learn(i, made.Run, r.Outcome == record.OutcomeInvalid) {
+				r.Discovered++
+			}
+			// Only a fault without an effect explains why there is no verdict.
+			check, checked := made.Run.LastCheck()
+			r.Incomplete = r.Incomplete || r.Outcome == record.OutcomeUnknown && (!checked || check.Failed() || check.Stopped != "")
+		case at >= 0:
+			c.Programs[at].examine(r, made.Tests)
+		default: // it has repeated a failure of the survey
+			r.Incomplete = r.Incomplete || !record.Checked(*r)
+		}
 	}
 }
 
-// calm returns the test of a program that has no delays.
-func (s *surveyor) calm(e history.Exec) (history.Test, error) {
-	o := s.options
-	o.Exec, o.Holds = &e, []string{history.NoHolds}
-	spec, err := runspec.New(o)
-	return spec.Test, err
+// examine sets what a run of the program has shown. Some tests get another name in each run, so the
+// full number of results stands for all of them.
+func (p Program) examine(r *record.Run, log testlog.Log) {
+	whole := !log.Partial && !log.Cached && reported(p.Test.Exec, log) >= p.reported
+	if r.Showed = ran(p.Test.Exec, log); whole && len(r.Showed)+log.Unnamed >= p.tests {
+		r.Showed = slices.Clone(p.required)
+	} else if whole {
+		r.Showed = append(r.Showed, wholeRun(p.Name))
+	}
+	if r.Outcome == record.OutcomeValid && !whole {
+		r.Outcome, r.Reason = record.OutcomeUnknown, "The command reported on fewer tests than in its first run."
+	}
+	r.Incomplete = r.Incomplete || r.Outcome == record.OutcomeUnknown
 }
 
-// limited returns a test that counts as hung much later than a run of it has ended. Delays
-// add time in proportion to its work.
-func (s *surveyor) limited(t history.Test, run *history.Run) history.Test {
-	const factor, least = 10, 2 * time.Minute
-	if !s.options.Fixed.Time {
-		t.Time = history.Duration(max(factor*(run.Length()+time.Duration(run.Simulation.Work)), least).Round(time.Second))
-	}
-	return t
-}
-
-// add surveys a program without a check.
-func (s *surveyor) add(ctx context.Context, e history.Exec) error {
-	const maxRounds = 10 // a test that ends the program hides those after it
-	p := Program{Name: e.Name}
-	for range maxRounds {
-		t, err := s.calm(e)
-		if err != nil {
-			return err
-		}
-		made, always, err := s.failsAlways(ctx, t)
-		if err != nil {
-			return err
-		}
-		if broken := s.sortOut(ctx, e, made, always); len(broken) > 0 {
-			shown := e
-			shown.Broken, shown.Ignored = broken, slices.DeleteFunc(failedIn(made), func(name string) bool { return slices.Contains(broken, name) })
-			t.Exec = &shown
-			p.Broken = append(p.Broken, t)
-		}
-		if rest, able := suite.Without(e, always); able && len(always) > 0 {
-			e = rest
-			continue
-		}
-		if tests := made.Report.Results[0].Counts[judge.CountTests]; !slices.Contains(always, "") && (tests > len(always) || tests == 0 && e.Runner == "") {
-			e.Passes, e.Ignored, s.Tests = true, always, s.Tests+max(0, tests-len(always))
-			t.Exec, t.Holds = &e, s.options.Holds
-			p.Test = new(s.limited(t, made.Run))
-		}
-		break
-	}
-	if p.Test != nil || len(p.Broken) > 0 {
-		s.Programs = append(s.Programs, p)
-	} else if len(s.Untested) == 0 && len(s.Programs) == 0 {
-		s.Untested = append(s.Untested, e.Name+" runs no test.")
-	}
-	return nil
-}
-
-// failsAlways runs a test, and returns the names of its tests that also fail with other seeds.
-func (s *surveyor) failsAlways(ctx context.Context, t history.Test) (first trial.Outcome, names []string, err error) {
-	const otherSeeds = 3
-	if first, err = s.pool.Run(ctx, trial.Trial{Test: t}); err != nil {
-		return first, nil, err
-	}
-	names = failedIn(first)
-	for i := 1; i <= otherSeeds && len(names) > 0; i++ {
-		made, err := s.pool.Run(ctx, trial.Trial{Test: t}.WithLaterSeed(i))
-		if err != nil {
-			return first, nil, err
-		}
-		again := failedIn(made)
-		if names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(again, name) }); len(again) == 0 {
-			first = made // it has run all tests
-		}
-	}
-	return first, names, nil
-}
-
-// failedIn returns the names of the tests that did not pass in a run.
-func failedIn(made trial.Outcome) (names []string) {
-	if table := made.Report.Results[0].Table; table != nil {
-		for _, row := range table.Rows {
-			names = append(names, row[0])
+// ran returns the tests of a program that have passed or failed, without subtests and ignored ones.
+func ran(e *history.Exec, log testlog.Log) (names []string) {
+	for _, t := range log.With(testlog.Passed, testlog.Failed) {
+		if !slices.Contains(e.Ignored, t.Name) && !isSubtest(e, t) {
+			names = append(names, judge.TestName(e, t.Name))
 		}
 	}
 	return names
 }
 
-// sortOut returns those of some tests that fail outside the simulation too. They have failed in
-// every simulated run, such as made. It notes the others as untested.
-func (s *surveyor) sortOut(ctx context.Context, e history.Exec, made trial.Outcome, names []string) (broken []string) {
-	const limit = 2 * time.Minute
-	if len(names) == 0 {
-		return nil
-	}
-	s.pool.Showf("running %s outside the simulation, since %s failed in it", terminal.Escape(e.Name), plural.Count(len(names), "test"))
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	outside, err := suite.Outside(ctx, e)
-	how := "fails only in the simulation"
-	if ctx.Err() != nil {
-		how = fmt.Sprintf("always fails in the simulation, and did not end within %s outside it", limit)
-	} else if err != nil {
-		how = fmt.Sprintf("always fails in the simulation, and could not be run outside it (%v)", err)
-	}
-	result := made.Report.Results[0]
-	for _, name := range names {
-		at := slices.IndexFunc(result.Anomalies, func(a checker.Anomaly) bool { return a.Key == name })
-		if at >= 0 && slices.Contains(outside, name) {
-			broken = append(broken, name)
-			continue
-		}
-		why := result.Summary
-		if at >= 0 {
-			why = evidenceOf(result.Anomalies[at], made.Run.Simulation.Refused)
-		}
-		s.Untested = append(s.Untested, fmt.Sprintf("%s %s. %s", strings.TrimPrefix(name+" in "+e.Name, " in "), how, why))
-	}
-	return broken
+// reported returns the number of tests in a log, without subtests.
+func reported(e *history.Exec, log testlog.Log) int {
+	return len(slices.DeleteFunc(slices.Clone(log.Tests), func(t testlog.Test) bool { return isSubtest(e, t) })) + log.Unnamed
 }
 
-// evidenceOf says in a few sentences what may keep a test from passing in the simulation.
-func evidenceOf(a checker.Anomaly, refused []string) string {
-	const lines, width, calls = 2, 300, 5
-	text := a.Summary
-	if last := a.Steps[max(0, len(a.Steps)-lines):]; len(last) > 0 {
-		text = fmt.Sprintf("Its output ends with %q.", prose.Clip(strings.Join(strings.Fields(strings.Join(last, " ")), " "), width))
-	}
-	if len(refused) > 0 {
-		text += " The simulation refused " + prose.FirstFew(refused, calls) + "."
-	}
-	return text
-}
-
-// listStates surveys a command that has a check.
-func (s *surveyor) listStates(ctx context.Context, e history.Exec) error {
-	s.pool.Showf("listing the file calls of %s", terminal.Escape(e.Name))
-	t, err := s.calm(e)
-	if err != nil {
-		return err
-	}
-	made, err := s.pool.Run(ctx, trial.Trial{Test: t})
-	if err != nil {
-		return err
-	}
-	if made.Report.Verdict != checker.Valid {
-		return usage.Errorf("cannot try crash states. %s", terminal.Escape(made.Report.Reason))
-	}
-	command := made.Run.Executions[0]
-	if len(command.Calls) == 0 {
-		return usage.Errorf("cannot try crash states: the command changes no file, except perhaps below /dev, /etc or /run")
-	}
-	if s.States = newStates(s.limited(t, made.Run), command); command.More {
-		s.Untested = append(s.Untested, fmt.Sprintf("Only the first %s get faults.", plural.Count(len(command.Calls), "file call")))
-	}
-	if made, err = s.pool.Run(ctx, trial.Trial{Test: s.States.with(crashAt(0, "", ""))}); err == nil && made.Report.Verdict == checker.Invalid {
-		return usage.Errorf("cannot try crash states. The check fails on the files as they are before the command has changed any, "+
-			"but a crash may come that early. It should expect only what the command has printed. %s", terminal.Escape(made.Report.Reason))
-	}
-	return err
+func isSubtest(e *history.Exec, t testlog.Test) bool {
+	return e.Runner == history.GoTests && strings.Contains(t.Name, "/")
 }

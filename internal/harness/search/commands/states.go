@@ -3,13 +3,15 @@ package commands
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"rift/harness/history"
 	"rift/internal/diskmodel"
+	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/part"
+	"rift/internal/harness/search/record"
+	"rift/internal/harness/search/soak"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )
@@ -31,34 +33,47 @@ type state struct {
 	call   int    // the index of the call that the last fault waits for
 	kind   string // is the same for the same fault at the same kind of call
 	rank   int    // is lower for a milder fault
+	leads  bool   // it is the first of its class
+	taken  bool   // it has begun, or was skipped
 }
 
 // crashes reports whether the state begins with a crash, rather than with a disk error.
 func (s state) crashes() bool { return s.faults[0].Kind != "disk-error" }
 
-// States are the crash states and disk errors of a command, in the order in which to try them.
-// Those that crash the check come last, since they follow from the runs of the others.
+// class names the state's kind of fault. A valid soak has tried a state of each class.
+func (s state) class() string {
+	switch f := s.faults[0]; {
+	case f.Kind != "power":
+		return "a " + f.Kind + " fault"
+	case f.Trigger == nil:
+		return "a power failure after the exit"
+	default:
+		return "a power failure with loss=" + f.Args["loss"]
+	}
+}
+
+// States are the crash states and disk errors of a command. Those that crash the check come last,
+// since they follow from the runs of the others.
 type States struct {
-	Part part.Part // the share of them to try
+	Part   part.Part // the share of them to try
+	TryAll bool      // even those that are like others which have failed
 
-	test     history.Test
-	calls    []history.ExecCall
-	counts   map[string]int // of each kind of call, as the states are added
-	all      []state
-	first    int // how many of them do not crash the check
-	complete bool
-	skipped  int
-
-	ended    map[int]bool
-	failed   map[string]int            // by the kind of the state
-	killed   map[int]bool              // the calls at which a mere kill has failed
-	recovers map[int]history.Execution // the check of each state, if it has changed the command's files
+	test    history.Test
+	calls   []history.ExecCall
+	counts  map[string]int // of each kind of call, as the states are added
+	all     []state
+	first   int   // how many of them do not crash the check
+	queue   []int // the indexes of those that may be left, in the order in which to try them
+	skipped int
+	failed  map[string]int  // by the kind of the state
+	killed  map[int]bool    // the calls at which a mere kill has failed
+	ways    map[string]bool // in which the check has changed the command's files
 }
 
 func newStates(t history.Test, command history.Execution) *States {
 	s := &States{
 		test: t, calls: command.Calls, counts: make(map[string]int),
-		ended: make(map[int]bool), failed: make(map[string]int), killed: make(map[int]bool), recovers: make(map[int]history.Execution),
+		failed: make(map[string]int), killed: make(map[int]bool), ways: make(map[string]bool),
 	}
 	atExit := history.Duration(command.End.Truncate(time.Millisecond) + time.Millisecond)
 	for i, c := range s.calls {
@@ -77,11 +92,18 @@ func newStates(t history.Test, command history.Execution) *States {
 	round := func(one state) int { return min(1, one.call-first[one.kind], last[one.kind]-one.call) }
 	slices.SortStableFunc(s.all, func(a, b state) int { return cmp.Or(round(a)-round(b), a.rank-b.rank) })
 	s.first = len(s.all)
+	seen := make(map[string]bool)
+	for i, one := range s.all {
+		s.all[i].leads, seen[one.class()], s.queue = !seen[one.class()], true, append(s.queue, i)
+	}
+	// The first of each class come before all others, since the verdict needs those.
+	place := func(i int) int { return map[bool]int{false: 1}[s.all[i].leads] }
+	slices.SortStableFunc(s.queue, func(a, b int) int { return place(a) - place(b) })
 	return s
 }
 
 func (s *States) add(call, rank int, kind string, faults ...history.PlannedFault) {
-	s.all = append(s.all, state{faults, call, kind, rank})
+	s.all = append(s.all, state{faults: faults, call: call, kind: kind, rank: rank})
 }
 
 // addCrashes adds the crashes before a call, except for those that leave the same files as another
@@ -182,84 +204,78 @@ func (s *States) Describe(i int) string {
 	return where
 }
 
-// Next returns the index of the first state from some index on that is worth a run. It returns
-// false if there is none, or none until the runs in progress have ended.
-func (s *States) Next(from int) (int, bool) {
-	for i := from; ; i++ {
-		if i >= s.first && !s.complete && !s.addRecoveries() || i >= len(s.all) {
-			return 0, false
+func (s *States) classes() (all []string) {
+	for _, one := range s.all {
+		if one.leads {
+			all = append(all, one.class())
 		}
-		if s.ended[i] || i < s.first && !s.Part.Has(i+1) {
-			continue
+	}
+	return all
+}
+
+// Next returns the index of the next state that is worth a run. It returns false if there is none,
+// or none until the runs in progress have ended.
+func (s *States) Next() (int, bool) {
+	for ; len(s.queue) > 0; s.queue = s.queue[1:] {
+		i := s.queue[0]
+		switch one := &s.all[i]; {
+		case one.taken, i < s.first && !s.Part.Has(i+1):
+		case s.TryAll || s.failed[one.kind] < maxAlike && !(i < s.first && s.killed[one.call] && one.crashes()): // milder ones come first
+			return i, true
+		default:
+			one.taken, s.skipped = true, s.skipped+1
 		}
-		one := s.all[i]
-		if s.failed[one.kind] < maxAlike && !(i < s.first && s.killed[one.call] && one.crashes()) { // milder ones come first
+	}
+	return 0, false
+}
+
+// run returns the run of the state with an index, which Next then leaves out.
+func (s *States) run(i int) soak.Run {
+	s.all[i].taken = true
+	return soak.Run{Test: s.Test(i), Source: statesSource, Turn: i, Style: s.Describe(i), Faults: runspec.FaultKinds(s.all[i].faults)}
+}
+
+// find returns the index of a run's state. Those that crash the check have no fixed one.
+func (s *States) find(r record.Run) (int, bool) {
+	if r.Turn < s.first || r.Turn < len(s.all) && soak.Key(s.Test(r.Turn)) == r.Key {
+		return r.Turn, true
+	}
+	for i := s.first; i < len(s.all); i++ {
+		if soak.Key(s.Test(i)) == r.Key {
 			return i, true
 		}
-		s.ended[i], s.skipped = true, s.skipped+1
 	}
+	return 0, false
 }
 
-// Learn records the run of the state with an index.
-func (s *States) Learn(i int, run *history.Run, failed bool) {
-	if i >= s.first && !s.complete { // a soak is being resumed, so the others have ended
-		s.endFirst()
-		s.addRecoveries()
-	}
-	if s.ended[i] = true; i >= len(s.all) {
-		return
-	}
+// Learn records the run of the state with an index. If its check has recovered in a new way, Learn
+// adds the states that crash it, and returns true.
+func (s *States) Learn(i int, run *history.Run, failed bool) bool {
 	one := s.all[i]
-	check, checked := run.LastCheck()
-	switch {
-	case failed:
+	if s.all[i].taken = true; failed {
 		s.failed[one.kind]++
 		s.killed[one.call] = s.killed[one.call] || i < s.first && one.faults[0].Kind == "kill"
-	case i < s.first && checked && one.crashes() && slices.ContainsFunc(check.Calls, s.concerns):
-		s.recovers[i] = check
 	}
-}
-
-// Resume notes that the states before an index are over, even if they have had no run.
-func (s *States) Resume(next int) {
-	for i := range min(next, s.first) {
-		if !s.ended[i] && s.Part.Has(i+1) {
-			s.ended[i], s.skipped = true, s.skipped+1
+	check, _ := run.LastCheck()
+	var points []history.CrashPoint
+	var calls []int
+	for n, c := range check.Calls {
+		if len(calls) < maxInRecovery && s.concerns(c) {
+			points, calls = append(points, c.Point("")), append(calls, n)
 		}
 	}
+	way := fmt.Sprint(slices.Compact(points))
+	if failed || i >= s.first || !one.crashes() || len(calls) == 0 || s.ways[way] || len(s.ways) == maxRecoveries {
+		return false
+	}
+	s.ways[way] = true
+	s.addRecovery(one, check, calls)
+	return true
 }
-
-func (s *States) endFirst() { s.Resume(s.first) }
 
 // concerns reports whether a call of the check is on one of the command's files.
 func (s *States) concerns(c history.ExecCall) bool {
 	return slices.ContainsFunc(s.calls, func(own history.ExecCall) bool { return own.Path == c.Path })
-}
-
-// addRecoveries adds the states that crash the check, for each way in which that has recovered. It
-// returns false if it must wait for some runs.
-func (s *States) addRecoveries() bool {
-	for i := range s.first {
-		if !s.ended[i] && s.Part.Has(i+1) {
-			return false
-		}
-	}
-	s.complete = true
-	seen := make(map[string]bool)
-	for _, i := range slices.Sorted(maps.Keys(s.recovers)) {
-		var points []history.CrashPoint
-		var calls []int
-		for n, c := range s.recovers[i].Calls {
-			if s.concerns(c) && len(calls) < maxInRecovery {
-				points, calls = append(points, c.Point("")), append(calls, n)
-			}
-		}
-		if way := fmt.Sprint(slices.Compact(points)); !seen[way] && len(seen) < maxRecoveries {
-			seen[way] = true
-			s.addRecovery(s.all[i], s.recovers[i], calls)
-		}
-	}
-	return true
 }
 
 // addRecovery adds the states that follow another with a crash at some calls of its check.
@@ -271,6 +287,7 @@ func (s *States) addRecovery(after state, check history.Execution, calls []int) 
 			losses = slices.Insert(losses, 0, "")
 		}
 		for _, loss := range losses {
+			s.queue = append(s.queue, len(s.all))
 			s.add(n, 0, fmt.Sprint("recovery ", loss, " ", c.Call, c.Path), append(slices.Clone(after.faults), crashAt(n, loss, history.StageRecovery))...)
 		}
 	}

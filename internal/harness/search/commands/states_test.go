@@ -17,9 +17,9 @@ func appends() *States {
 	}})
 }
 
-// tryAll returns the descriptions of the states that are tried from some index on.
-func tryAll(s *States, from int, fails func(string) bool, check ...history.ExecCall) (tried []string) {
-	for i, ok := s.Next(from); ok; i, ok = s.Next(i + 1) {
+// tryAll returns the descriptions of the states that are tried.
+func tryAll(s *States, fails func(string) bool, check ...history.ExecCall) (tried []string) {
+	for i, ok := s.Next(); ok; i, ok = s.Next() {
 		tried = append(tried, s.Describe(i))
 		s.Learn(i, &history.Run{Executions: []history.Execution{{}, {Check: true, Calls: check}}}, fails(s.Describe(i)))
 	}
@@ -29,7 +29,7 @@ func tryAll(s *States, from int, fails func(string) bool, check ...history.ExecC
 func never(string) bool { return false }
 
 func TestStatesThatLeaveTheSameFilesAreTriedOnce(t *testing.T) {
-	tried := tryAll(appends(), 0, never)
+	tried := tryAll(appends(), never)
 	for state, want := range map[string]bool{
 		"at call 2: write log":             true,
 		"at call 3: sync log":              false, // a sync changes nothing that a kill could lose
@@ -49,7 +49,7 @@ func TestStatesThatLeaveTheSameFilesAreTriedOnce(t *testing.T) {
 
 func TestAFailedCrashHidesOnlyHarsherOnesAtItsCall(t *testing.T) {
 	s := appends()
-	all, tried := tryAll(appends(), 0, never), tryAll(s, 0, func(state string) bool { return state == "at call 2: write log" })
+	all, tried := tryAll(appends(), never), tryAll(s, func(state string) bool { return state == "at call 2: write log" })
 	want := slices.DeleteFunc(slices.Clone(all), func(state string) bool { return strings.HasPrefix(state, "loss=") && strings.Contains(state, "call 2") })
 	if !slices.Equal(tried, want) || s.skipped != len(all)-len(want) || s.skipped == 0 {
 		t.Errorf("tried %q and skipped %d, want %q", tried, s.skipped, want)
@@ -58,7 +58,7 @@ func TestAFailedCrashHidesOnlyHarsherOnesAtItsCall(t *testing.T) {
 
 func TestTheCheckIsCrashedOnceForEachWayToRecover(t *testing.T) {
 	s := appends()
-	tried := tryAll(s, 0, never, history.ExecCall{Call: "truncate", Path: "log"}, history.ExecCall{Call: "write", Path: "scratch"}, history.ExecCall{Call: "write", Path: "log"})
+	tried := tryAll(s, never, history.ExecCall{Call: "truncate", Path: "log"}, history.ExecCall{Call: "write", Path: "scratch"}, history.ExecCall{Call: "write", Path: "log"})
 	if got, want := tried[s.first:], []string{"then at call 3 of the check"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -72,9 +72,22 @@ func TestPartsShareTheStates(t *testing.T) {
 	for i := 1; i <= 3; i++ {
 		s := appends()
 		s.Part = part.Part{Index: i, Count: 3}
-		together = append(together, tryAll(s, 0, never)...)
+		together = append(together, tryAll(s, never)...)
 	}
-	if all := tryAll(appends(), 0, never); !slices.Equal(slices.Sorted(slices.Values(together)), slices.Sorted(slices.Values(all))) {
+	if all := tryAll(appends(), never); !slices.Equal(slices.Sorted(slices.Values(together)), slices.Sorted(slices.Values(all))) {
 		t.Errorf("the parts tried %q, and the whole %q", together, all)
+	}
+}
+
+func TestEachClassComesBeforeASecondStateOfAny(t *testing.T) {
+	s := appends()
+	var first []string
+	for range s.classes() {
+		i, _ := s.Next()
+		s.run(i)
+		first = append(first, s.all[i].class())
+	}
+	if !slices.Equal(first, s.classes()) || len(first) < 3 {
+		t.Errorf("the first states have %q, and the classes are %q", first, s.classes())
 	}
 }

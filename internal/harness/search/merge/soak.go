@@ -109,6 +109,7 @@ func (m *merger) soakRecord() *record.Soak {
 	all.State, all.Merged, all.Assertions = record.Done, &m.account, make(map[string]bool)
 	all.Behaviours, all.Faults, all.Situations, all.Avoided, all.Enumeration = nil, nil, nil, nil, crashstate.Enumeration{}
 	all.Flags, all.Requests = maps.Clone(all.Flags), nil
+	all.Ledger, all.Required, all.Shown, all.Sighted, all.Turns, all.Omitted = 0, nil, nil, nil, nil, record.Omitted{}
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
 		if i == 0 || s.part != m.sources[i-1].part {
@@ -129,7 +130,10 @@ func (m *merger) soakRecord() *record.Soak {
 			for _, a := range s.soak.Avoided {
 				all.AddAvoidance(a)
 			}
+		} else {
+			s.soak.Omitted = record.Omitted{} // each run counts once
 		}
+		record.AddPart(&all, s.soak)
 		if s.soak.Started.Before(all.Started) {
 			all.Started = s.soak.Started
 		}

@@ -24,7 +24,7 @@ type Command struct {
 
 // triedOfCommand is like tried, for the soak of a command.
 func (s *Soak) triedOfCommand() (text string) {
-	c, ended := s.Command, s.Counts.Valid+s.Counts.Invalid
+	c, ended := s.Command, s.Counts.Valid+s.Counts.Invalid-s.Build.Inherited
 	switch {
 	case c.Check != "":
 		text = fmt.Sprintf("Tried %s of %s and disk errors, at %s.", plural.Thousands(ended), plural.Count(c.States, "crash state"), plural.Count(c.Calls, "file call"))

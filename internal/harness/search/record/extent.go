@@ -22,37 +22,6 @@ func (s *Soak) Offer(kinds []string) {
 	s.Basic = slices.DeleteFunc(slices.Clone(basicKinds), func(kind string) bool { return !slices.Contains(kinds, kind) })
 }
 
-// Untried returns the basic kinds of fault that have not taken effect in any run. A power failure
-// does all that a kill does.
-func (s *Soak) Untried() []string {
-	return slices.DeleteFunc(slices.Clone(s.Basic), func(kind string) bool { return s.Faults[kind] || kind == "kill" && s.Faults["power"] })
-}
-
-// Shortfall says why a soak has tested too little to be valid, or returns "". What one part lacks,
-// another may have.
-func Shortfall(s *Soak) string {
-	untried := s.Untried()
-	switch {
-	case s.State == Failed && len(s.Runs) > 0:
-		return fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(s.lastError()))
-	case len(untried) == 0 || s.Flags["part"] != "":
-		return ""
-	case slices.ContainsFunc(untried, func(kind string) bool { return !slices.Contains(Ineffective(s), kind) }):
-		return fmt.Sprintf("That proves little, since no run had a %s fault; run longer.", strings.Join(untried, " or "))
-	}
-	return fmt.Sprintf("That proves little, since no %s fault took effect; the runs' reports say why.", strings.Join(untried, " or "))
-}
-
-// lastError returns the reason of the last run that could not run.
-func (s *Soak) lastError() string {
-	for _, r := range slices.Backward(s.Runs) {
-		if r.Outcome == OutcomeUnmade {
-			return r.Reason
-		}
-	}
-	return ""
-}
-
 // sentence shortens an error, and ends it with a full stop.
 func sentence(text string) string {
 	const limit = 200
@@ -70,7 +39,7 @@ func (s *Soak) tried() string {
 			parts = append(parts, fmt.Sprintf("%s of %s", plural.Thousands(tried), unit))
 		}
 	}
-	operations := 0
+	operations := s.Omitted.Succeeded
 	for _, r := range s.Runs {
 		operations += r.Succeeded
 	}
@@ -98,6 +67,6 @@ func countTrue(all map[string]bool) (n int) {
 // Ineffective returns the kinds of fault that some run planned, and that took effect in none.
 func Ineffective(s *Soak) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool {
-		return s.Faults[kind] || !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && slices.Contains(r.Faults, kind) })
+		return s.Faults[kind] || !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && !Unfinished(r) && slices.Contains(r.Faults, kind) })
 	})
 }

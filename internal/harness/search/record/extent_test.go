@@ -63,8 +63,8 @@ func TestASoakNeedsHalfOfItsRunsValid(t *testing.T) {
 		says          string
 	}{
 		{5, 5, OutcomeUnknown, checker.Valid, "5 of 10 runs (50%)"},
-		{5, 10, OutcomeUnknown, checker.Unknown, "only 5 of 15 runs (33%)"},
-		{2, 3, OutcomeUnmade, checker.Unknown, "Most common cause: no port"},
+		{5, 10, OutcomeUnknown, checker.Unknown, "Only 5 of 15 runs had a verdict"},
+		{9, 1, OutcomeUnmade, checker.Unknown, "may hide a failure: no port"},
 	} {
 		s := Soak{Runs: slices.Concat(slices.Repeat([]Run{{Outcome: OutcomeValid}}, c.valid), slices.Repeat([]Run{{Outcome: c.other, Reason: "no port"}}, c.others))}
 		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {

@@ -69,7 +69,7 @@ func (s *Soak) findings() []Group {
 		g.Runs = slices.Compact(g.Runs)
 		groups = append(groups, g)
 	}
-	s.excuse(groups, failures, places)
+	s.excuse(groups, failures)
 	return groups
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"rift/checker"
 	"rift/internal/harness/finding"
 )
 
@@ -31,10 +30,8 @@ func (s *Soak) Follow(earlier *Soak) {
 	maps.Copy(s.Known, earlier.Known)
 }
 
-// listed reports whether the user has listed an ID as known, or each of some symptoms.
-func (s *Soak) listed(names string) bool {
-	return !slices.ContainsFunc(strings.Split(names, CauseSeparator), func(name string) bool { return !slices.Contains(s.Listed, name) })
-}
+// listed reports whether the user has listed an ID or a symptom as known.
+func (s *Soak) listed(name string) bool { return slices.Contains(s.Listed, name) }
 
 // ids returns the IDs by which a finding may be known.
 func (g Group) ids() []string {
@@ -47,22 +44,22 @@ func (g Group) ids() []string {
 // listedByID reports whether the user has listed one of a finding's IDs.
 func (s *Soak) listedByID(g Group) bool { return slices.ContainsFunc(g.ids(), s.listed) }
 
-// excuse works out which failures of some findings are listed as known, and sets their statuses.
-// An ID excuses only those that are shown to have its cause, and not those that look like it.
-func (s *Soak) excuse(groups []Group, failures []finding.Failure, places []Place) {
+// known reports whether the user's list excuses a failure of g, which is one of the soak's findings.
+// An entry excuses only the failure that it names, and no other of the same run. An ID excuses only
+// what is shown to have its cause, and not what looks like it.
+func (s *Soak) known(f finding.Failure, g Group, findings []Group) bool {
 	unlisted := func(id string) bool {
-		return !slices.ContainsFunc(groups, func(g Group) bool { return g.ID == id && s.listedByID(g) })
+		return !slices.ContainsFunc(findings, func(g Group) bool { return g.ID == id && s.listedByID(g) })
 	}
+	return s.listed(f.Symptom.String()) || s.listed(f.Parent().String()) || slices.ContainsFunc(f.IDs(), s.listed) ||
+		s.listedByID(g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted)
+}
+
+// excuse sets the statuses of some findings.
+func (s *Soak) excuse(groups []Group, failures []finding.Failure) {
 	for at := range groups {
 		g := &groups[at]
-		for _, i := range g.Members {
-			switch f := failures[i]; {
-			case s.listed(RunOf(s, places[i].Run).Alike), s.listed(f.Symptom.String()), slices.ContainsFunc(f.IDs(), s.listed):
-			case s.listedByID(*g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted):
-			default:
-				g.unexcused = append(g.unexcused, i)
-			}
-		}
+		g.unexcused = slices.DeleteFunc(slices.Clone(g.Members), func(i int) bool { return len(s.Listed) > 0 && s.known(failures[i], *g, groups) })
 		g.Status = s.status(*g)
 	}
 }
@@ -95,6 +92,9 @@ func UnexcusedRuns(s *Soak, groups ...Group) (runs []int) {
 	return slices.Compact(runs)
 }
 
+// listedAsKnown is the status of a finding that does not affect the exit code.
+const listedAsKnown = "listed as known"
+
 // PartlyListed is the status of a finding whose ID is listed, but does not excuse all of its runs.
 const PartlyListed = "partly listed as known"
 
@@ -107,7 +107,7 @@ func (s *Soak) status(g Group) string {
 		names = g.ids()[max(0, known):][:1]
 	}
 	if len(g.unexcused) == 0 {
-		return "listed as known"
+		return listedAsKnown
 	}
 	if s.listedByID(g) {
 		return PartlyListed
@@ -129,15 +129,3 @@ func (s *Soak) status(g Group) string {
 
 // Name returns a group's ID and title, or else what happened in its runs.
 func (g Group) Name() string { return strings.TrimSpace(g.ID + " " + cmp.Or(g.Title, g.What)) }
-
-// Gate returns the verdict that decides the exit code. It is the soak's verdict, except that a run
-// whose failures are all listed counts as valid.
-func (s *Soak) Gate() checker.Verdict {
-	if s.Verdict != checker.Invalid || slices.ContainsFunc(s.Failures, func(g Group) bool { return len(g.unexcused) > 0 }) {
-		return s.Verdict
-	}
-	if c := s.Counts; 2*(c.Valid+c.Invalid) >= c.Ended() && !LacksParts(s) && Shortfall(s) == "" {
-		return checker.Valid
-	}
-	return checker.Unknown
-}

@@ -56,12 +56,7 @@ func (s *Soak) AddFault(kind string, proven bool) {
 }
 
 // AddSituation records that some runs have reached a rare situation, or could have.
-func (s *Soak) AddSituation(name string, runs int) {
-	if s.Situations == nil {
-		s.Situations = make(map[string]int)
-	}
-	s.Situations[name] += runs
-}
+func (s *Soak) AddSituation(name string, runs int) { increase(&s.Situations, name, runs) }
 
 // AddAssertions records the assertions that held in a run, and those that should have held at least
 // once but never did.

@@ -1,5 +1,5 @@
-// Package record defines the record of a soak, soak.json, and what follows from it: the findings,
-// which of them are known, and the verdict.
+// Package record keeps the append-only ledger of a soak, and derives everything else from it: the
+// record in soak.json, the findings, which of them are known, and the verdict.
 //
 // Package reports exports the types under aliases, so their methods are public. What only the
 // summaries need is therefore a function.
@@ -105,7 +105,20 @@ type Soak struct {
 	// Listed has the IDs and symptoms that the user has listed as known.
 	Listed []string `json:"listed,omitempty"`
 	Merged *Merged  `json:"merged,omitempty"` // nil unless `rift merge` wrote it
-	Runs   []Run    `json:"runs"`             // sorted by number
+
+	// Ledger is how many bytes of the [LedgerFile] the record sums up.
+	Ledger int64 `json:"ledger,omitempty"`
+	Build  Build `json:"build,omitzero"`
+	// Required lists what a valid verdict needs evidence for: the subject's tests, or its kinds of
+	// fault and of crash state. Shown lists those for which a run of this build has a verdict.
+	Required []string `json:"required,omitempty"`
+	Shown    []string `json:"shown,omitempty"`
+	// Sighted lists the tests that have failed in a [Trial].
+	Sighted []string `json:"sighted,omitempty"`
+	// Turns has the turn of each source's next run.
+	Turns   map[string]int `json:"turns,omitempty"`
+	Omitted Omitted        `json:"omitted,omitzero"`
+	Runs    []Run          `json:"runs"` // sorted by number
 }
 
 // Counts counts runs by outcome. The sum is the number of runs that have ended.
@@ -169,6 +182,13 @@ type Run struct {
 	// Repeated means that a simulated run ran twice. Difference says where the two differed, if so.
 	Repeated   bool   `json:"repeated,omitempty"`
 	Difference string `json:"difference,omitempty"`
+	Build      string `json:"build,omitempty"` // its Digest
+	// Key tells the run from others with its seed.
+	Key string `json:"key,omitempty"`
+	// Showed lists the required things for which it was the first evidence.
+	Showed []string `json:"showed,omitempty"`
+	// Incomplete means that it seemed to hang, or that some of its results are missing.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// Thinned means that only the plan and the results were kept.
 	Thinned bool  `json:"thinned,omitempty"`
 	Size    int64 `json:"size"` // of the run directory, in bytes
@@ -191,7 +211,7 @@ func (s *Soak) kind() string {
 // Ended reports whether the run has an outcome.
 func (r Run) Ended() bool { return r.Outcome != "" }
 
-// Read reads the record of the soak in dir.
+// Read reads the record of the soak in dir, and adds the later entries of its ledger.
 func Read(dir string) (*Soak, error) {
 	path := filepath.Join(dir, File)
 	b, err := os.ReadFile(path)
@@ -205,7 +225,7 @@ func Read(dir string) (*Soak, error) {
 	if s.Version != Version {
 		return nil, fmt.Errorf("read %s: unsupported format version %d (this version of rift reads %d)", path, s.Version, Version)
 	}
-	return &s, nil
+	return &s, s.catchUp(dir)
 }
 
 // Merged records what `rift merge` found when it combined the parts of a soak or a search.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"rift/checker"
 	"rift/internal/cli/plural"
 	"rift/internal/harness/finding"
 	"rift/internal/prose"
@@ -37,7 +36,7 @@ func (g Group) Shown() []int { return g.Runs[:min(len(g.Runs), MaxShown)] }
 
 // Sum counts and groups the runs, and sets the overall verdict.
 func (s *Soak) Sum() {
-	s.Counts, s.Failures, s.Unproven = Counts{}, s.findings(), []Group{}
+	s.Counts, s.Failures, s.Unproven = s.Omitted.Counts, s.findings(), []Group{}
 	for _, r := range s.Runs {
 		Count(&s.Counts, r.Outcome)
 		switch r.Outcome {
@@ -51,54 +50,24 @@ func (s *Soak) Sum() {
 		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
 	}
 	s.Verdict, s.Reason = s.verdict()
-	if s.Gate() != s.Verdict {
-		s.Reason += strings.TrimRight(" Every violation is listed as known. "+cmp.Or(Shortfall(s), s.tried()), " ")
-	}
-	if LacksParts(s) {
-		s.Reason += fmt.Sprintf(" The %s was %s.", s.kind(), s.Merged)
-		if s.Verdict == checker.Valid {
-			s.Verdict = checker.Unknown
-		}
-	}
 }
 
 // Count adds a run with some outcome to c.
-func Count(c *Counts, o Outcome) {
+func Count(c *Counts, o Outcome) { c.add(o, 1) }
+
+func (c *Counts) add(o Outcome, n int) {
 	switch o {
 	case OutcomeValid:
-		c.Valid++
+		c.Valid += n
 	case OutcomeInvalid:
-		c.Invalid++
+		c.Invalid += n
 	case OutcomeUnknown:
-		c.Unknown++
+		c.Unknown += n
 	case OutcomeInterrupted:
-		c.Interrupted++
+		c.Interrupted += n
 	case OutcomeUnmade:
-		c.Unmade++
+		c.Unmade += n
 	}
-}
-
-func (s *Soak) verdict() (checker.Verdict, string) {
-	c := s.Counts
-	all := plural.Count(c.Ended(), "run")
-	switch {
-	case c.Invalid > 0:
-		made := c.Ended() - c.Unmade
-		return checker.Invalid, fmt.Sprintf("%d of %s violated a guarantee (%s).",
-			c.Invalid, plural.Count(made, "run"), plural.Count(len(s.Failures), "finding"))
-	case c.Enough() && s.IsSearch() && c.Valid+c.Unknown < s.Wanted: // such a seed may hide a node that spins
-		return checker.Unknown, fmt.Sprintf("No violations found, but %s did not run to the end.", plural.Count(s.Wanted-c.Valid-c.Unknown, "seed"))
-	case c.Enough() && Shortfall(s) != "":
-		return checker.Unknown, fmt.Sprintf("No violations found in %s. %s %s", all, Shortfall(s), s.tried())
-	case c.Enough():
-		return checker.Valid, fmt.Sprintf("No violations found; %d of %s (%d%%) passed. %s", c.Valid, all, 100*c.Valid/c.Ended(), s.tried()) + s.untested()
-	case c.Valid > 0:
-		return checker.Unknown, fmt.Sprintf("No violations found, but only %d of %s (%d%%) passed; at least half must.",
-			c.Valid, all, 100*c.Valid/c.Ended()) + s.mainCause()
-	case c.Unmade > 0 && c.Unmade == c.Ended():
-		return checker.Unknown, "No test could be run." + s.mainCause()
-	}
-	return checker.Unknown, fmt.Sprintf("Inconclusive: 0 of %s passed.", all) + s.mainCause()
 }
 
 // untested returns a sentence with the kinds of fault that never took effect, or "". A single run
@@ -139,7 +108,7 @@ func withoutFigures(s string) string { return figures.ReplaceAllString(s, "…")
 // Ended returns the number of finished runs.
 func (c Counts) Ended() int { return c.Valid + c.Invalid + c.Unknown + c.Interrupted + c.Unmade }
 
-// Enough reports whether enough runs are valid for a soak or a search to pass: at least half.
+// Enough reports whether at least half of the runs are valid.
 func (c Counts) Enough() bool { return c.Valid > 0 && 2*c.Valid >= c.Ended() }
 
 // String formats the counts: "12 runs: 10 valid, 1 invalid, 1 unknown".
@@ -161,8 +130,13 @@ func (c Counts) String() string {
 
 // RunOf returns a run by its number. One part of a soak has only some of the numbers.
 func RunOf(s *Soak, number int) Run {
-	i, _ := slices.BinarySearchFunc(s.Runs, number, func(r Run, n int) int { return r.Number - n })
+	i, _ := IndexOf(s, number)
 	return s.Runs[i]
+}
+
+// IndexOf returns where the run with a number is among the soak's runs, or where it belongs.
+func IndexOf(s *Soak, number int) (index int, found bool) {
+	return slices.BinarySearchFunc(s.Runs, number, func(r Run, n int) int { return r.Number - n })
 }
 
 // Worst returns the most severe outcome that was counted.

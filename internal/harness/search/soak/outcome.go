@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/judge"
@@ -26,97 +26,135 @@ import (
 // errKilled is the error of a run that was in progress when its soak was killed.
 var errKilled = errors.New("the run was killed along with the soak")
 
-// note records the outcome of a run that has ended. If it did so before it was checked, note checks
-// the history up to that point.
-func (s *Soak) note(ctx context.Context, run *record.Run, e exit) {
-	run.Outcome, run.Took = record.OutcomeUnmade, history.Duration(time.Since(run.Started))
-	dir, loaded := e.made.Dir, cmp.Or(e.made.Run, new(history.Run))
-	if dir == "" {
-		dir = s.find(run)
+// finish reads a run that has ended, and returns the function that records it.
+func (s *Soak) finish(ctx context.Context, run record.Run, made trial.Outcome, failed error) func() error {
+	made = s.note(ctx, &run, made, failed)
+	learn, reads, timeUp := s.Subject.Examine(made), Reads(made.Run), errors.Is(ctx.Err(), context.DeadlineExceeded)
+	return func() error {
+		s.running, s.unreviewed = s.running-1, s.unreviewed+1
+		if s.errors++; run.Outcome != record.OutcomeUnmade {
+			s.errors = 0
+		}
+		if run.Outcome == record.OutcomeInterrupted && s.seemsToHang(run) {
+			run.Incomplete, run.Reason = true, "it seemed to hang when it was stopped"
+		}
+		for _, r := range made.Report.Results {
+			s.Record.AddAssertions(checker.Held(r), checker.NeverHeld(r))
+		}
+		learn(&run)
+		run.Showed = slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(run.Showed, func(name string) bool {
+			return !record.Checked(run) || !record.Lacks(s.Record, name)
+		}))))
+		s.addSymptoms(run)
+		cutShort := timeUp && run.Outcome == record.OutcomeInterrupted && !run.Incomplete
+		if cutShort || s.Limits.DropValid && run.Outcome == record.OutcomeValid && run.Difference == "" {
+			s.remove([]record.Run{run})
+			run.Dir, run.Size = "", 0
+		} else if run.Dir != "" {
+			s.latest = s.folder(&run)
+		}
+		err := errors.Join(s.addFiles(reads), s.ledger.Append(record.Entry{Run: &run}))
+		if !cutShort {
+			s.printRun(&run)
+		}
+		return err
 	}
-	defer func() { s.learn(run, loaded) }()
-	stopped := e.err != nil && e.stopped != nil
-	switch {
-	case stopped:
-		run.Outcome, run.Reason = record.OutcomeInterrupted, "the run was stopped as it was starting"
-	case errors.Is(e.err, errKilled):
-		run.Outcome, run.Reason = record.OutcomeInterrupted, e.err.Error()
-		run.Took = history.Duration(lastWrite(dir, run.Started).Sub(run.Started))
-	case errors.Is(e.err, trial.ErrTimeout):
-		run.Reason = "the run took longer than --give-up allows, and was stopped"
-	case e.err != nil:
-		run.Reason = strings.Join(strings.Fields(e.err.Error()), " ")
+}
+
+func (s *Soak) addSymptoms(run record.Run) {
+	for _, f := range run.Failures {
+		if !slices.Contains(s.symptoms, f.Symptom) {
+			s.symptoms = append(s.symptoms, f.Symptom)
+		}
 	}
-	if dir == "" {
-		return
+}
+
+// note fills in the entry of a run that has ended, and returns as much of the run as there is. If
+// it has failed to finish, note checks its history, but accepts only a violation as a verdict.
+func (s *Soak) note(ctx context.Context, run *record.Run, made trial.Outcome, failed error) trial.Outcome {
+	if failed != nil {
+		made = salvage(context.WithoutCancel(ctx), cmp.Or(made.Dir, s.find(run)))
 	}
-	if run.Dir = filepath.Base(dir); e.made.Run == nil {
-		loaded = load(dir)
+	report, loaded := made.Report, made.Run
+	run.Outcome, run.Reason, run.Took = outcome(report, failed), report.Reason, history.Duration(time.Since(run.Started))
+	if errors.Is(failed, errKilled) {
+		run.Took = history.Duration(lastWrite(made.Dir, run.Started).Sub(run.Started))
+	}
+	if failed != nil && run.Outcome != record.OutcomeInvalid {
+		// Hide the path, so that equal errors group.
+		run.Reason = strings.ReplaceAll(strings.Join(strings.Fields(failed.Error()), " "), cmp.Or(made.Dir, "RUN_DIR"), "RUN_DIR")
+		if errors.Is(failed, trial.ErrTimeout) {
+			run.Reason = "the run took longer than --give-up allows, and was stopped"
+		}
+	}
+	if made.Dir == "" {
+		return made
 	}
 	if _, err := os.Stat(s.inputs(run.Number)); err == nil && loaded.Test.Command != "" {
 		run.Command = loaded.Test.Command
 		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
 	}
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
-	run.Cost = history.Duration(trial.Cost(loaded))
-	s.noteBoot(run, loaded)
-	if len(loaded.Plan.Faults) > 0 && (run.Source == statesSource || run.Seed != runspec.BootSeed(run.Seed)) { // they were not known
-		run.Faults = runspec.FaultKinds(loaded.Plan.Faults)
-	}
-	defer func() {
-		if run.Outcome != record.OutcomeInterrupted || !errors.Is(e.stopped, errTimeUp) { // or it may be discarded
-			s.addReach(run, loaded)
-		}
-	}()
-	report, err := reports.ReadResults(dir)
-	if errors.Is(err, fs.ErrNotExist) && e.err != nil {
-		report, err = judgeKilled(context.WithoutCancel(ctx), dir)
-	}
-	switch {
-	case err != nil && !stopped:
-		run.Reason = strings.TrimPrefix(run.Reason+"; cannot check its history: "+err.Error(), "; ")
-	case err != nil:
-	case report.Verdict != checker.Invalid && e.err != nil && run.Outcome == record.OutcomeUnmade:
-		// The error is more useful than the verdict. Hide the path, so that equal errors group.
-		run.Reason = strings.ReplaceAll(run.Reason, dir, "RUN_DIR")
-	default:
-		s.noteVerdict(run, report)
-		run.Failures = finding.Of(loaded, report)
-	}
-}
-
-// noteVerdict records the results of a run.
-func (s *Soak) noteVerdict(run *record.Run, report checker.Report) {
-	run.Outcome, run.Reason, run.Violations, run.Alike = outcome(report), report.Reason, store.Violations(report), finding.Causes(report)
+	run.Violations, run.Alike, run.Failures = store.Violations(report), finding.Causes(report), finding.Of(loaded, report)
+	run.Dir, run.Cost, run.Incomplete = filepath.Base(made.Dir), history.Duration(trial.Cost(loaded)), finding.HasMore(report)
+	run.Size = s.size(run)
 	for _, r := range report.Results {
 		if r.Checker == "stats" {
 			run.Succeeded = r.Counts["ok"]
 		}
-		s.Record.AddAssertions(checker.Held(r), checker.NeverHeld(r))
 	}
+	return made
 }
 
-// judgeKilled checks a run whose process died before doing so itself.
-func judgeKilled(ctx context.Context, dir string) (checker.Report, error) {
-	run, err := history.Load(dir)
-	if err != nil {
-		return checker.Report{}, err
+// noteTrial records a trial of a job. If a test fails there for the first time, it gets a run.
+func (s *Soak) noteTrial(j job, t trial.Trial, made trial.Outcome, failed error) error {
+	e := record.Entry{Trial: new(TrialOf(j.purpose, t, made, failed))}
+	e.Trial.Run, e.Trial.Build = j.of.Number, j.of.Build
+	for _, symptom := range finding.Symptoms(made.Report) {
+		if symptom.IsTest() && !slices.ContainsFunc(s.symptoms, symptom.Like) && !slices.Contains(s.Record.Sighted, symptom.Detail) {
+			e.Sighted = append(e.Sighted, symptom.Detail)
+		}
 	}
-	w, err := runspec.FindWorkload(run.Test.Workload)
-	if err != nil {
-		return checker.Report{}, err
+	if len(e.Sighted) > 0 {
+		s.plan.First = append(s.plan.First, Run{Test: t.Test, Confirms: e.Sighted})
 	}
-	complete := slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase })
-	judged, err := judge.Write(ctx, run, w, !complete)
-	return judged.Report, err
+	return s.ledger.Append(e)
 }
 
-func outcome(r checker.Report) record.Outcome {
+// TrialOf returns the ledger's entry for a trial that has ended.
+func TrialOf(purpose string, t trial.Trial, made trial.Outcome, failed error) record.Trial {
+	entry := record.Trial{Purpose: purpose, Seed: t.Test.Seed, Outcome: outcome(made.Report, failed)}
+	for _, s := range finding.Symptoms(made.Report) {
+		entry.Symptoms = append(entry.Symptoms, s.String())
+	}
+	return entry
+}
+
+// salvage reads as much of a run directory as it can, and checks the run if its worker has not.
+func salvage(ctx context.Context, dir string) trial.Outcome {
+	if dir == "" {
+		return trial.Outcome{Run: new(history.Run)}
+	}
+	run, unreadable := history.Load(dir)
+	report, unchecked := reports.ReadResults(dir)
+	if unreadable != nil {
+		run = history.LoadRecords(dir)
+	} else if w, err := runspec.FindWorkload(run.Test.Workload); err == nil && unchecked != nil {
+		complete := slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase })
+		checked, _ := judge.Write(ctx, run, w, !complete) // it then has no verdict
+		report = checked.Report
+	}
+	return trial.Outcome{Dir: dir, Run: run, Report: report, Tests: judge.Tests(run)}
+}
+
+func outcome(r checker.Report, failed error) record.Outcome {
 	switch {
 	case r.Verdict == checker.Invalid:
 		return record.OutcomeInvalid
-	case reports.Interrupted(r):
+	case errors.Is(failed, errKilled), errors.Is(failed, harness.ErrInterrupted):
 		return record.OutcomeInterrupted
+	case failed != nil, reports.Interrupted(r): // the soak has not asked for that
+		return record.OutcomeUnmade
 	case r.Verdict == checker.Valid:
 		return record.OutcomeValid
 	}
@@ -130,10 +168,9 @@ func (s *Soak) find(run *record.Run) string {
 	for _, dir := range found {
 		began, _, _ := strings.Cut(filepath.Base(dir), "-")
 		at, err := time.Parse(history.FolderTime, began)
-		if err != nil || at.Before(run.Started.Truncate(time.Second)) {
-			continue // an earlier run with the same seed
+		if err == nil && !at.Before(run.Started.Truncate(time.Millisecond)) && (run.Key == "" || run.Key == Key(history.LoadRecords(dir).Test)) {
+			return dir // the others only have the same seed
 		}
-		return dir
 	}
 	return ""
 }

@@ -18,7 +18,7 @@ func (s *Soak) showProgress() {
 		line += fmt.Sprintf("  %.0f runs/h", float64(ended)/time.Duration(r.Worked).Hours())
 	}
 	if r.Wanted > 0 {
-		line += "  " + plural.Count(r.Wanted-r.Counts.Ended(), "run") + " left"
+		line += "  " + plural.Count(max(0, r.Wanted-r.Counts.Ended()), "run") + " left"
 	}
 	for _, one := range s.shrinking {
 		line += fmt.Sprint("  shrinking run ", one.Run)

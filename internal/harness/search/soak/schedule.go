@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/internal/harness/finding"
 	"rift/internal/harness/search/record"
 )
 
@@ -24,13 +25,25 @@ const (
 
 // schedule returns the source of the run that follows some others.
 func schedule(sources []Source, runs []record.Run) Source {
+	if len(sources) == 1 {
+		return sources[0]
+	}
 	if from, ok := nextOpening(sources, runs); ok {
 		return from
 	}
-	charged, usual := charges(runs[max(0, len(runs)-recentRuns):])
+	if at := slices.IndexFunc(sources, func(s Source) bool { return s.Narrows }); at >= 0 {
+		return sources[at]
+	}
+	charged, usual := charges(runs[max(0, len(runs)-record.RecentRuns):])
 	return slices.MinFunc(sources, func(a, b Source) int {
 		return cmp.Compare((charged[a.Name]+usual)/float64(a.Weight), (charged[b.Name]+usual)/float64(b.Weight))
 	})
+}
+
+// Opening reports whether some sources have yet to begin all their opening runs.
+func Opening(sources []Source, runs []record.Run) bool {
+	_, left := nextOpening(sources, runs)
+	return left
 }
 
 // nextOpening returns the first source that has had fewer runs than it opens with.
@@ -79,12 +92,12 @@ func charges(runs []record.Run) (charged map[string]float64, usual float64) {
 // yieldsOf returns how much each run has shown that none before it had, and whether it has only
 // repeated their failures. New behaviours come in groups, so each further one counts less.
 func yieldsOf(runs []record.Run) (yields []float64, repeats []bool) {
-	seen := make(map[string]bool)
+	seen := make(map[finding.Symptom]bool)
 	for _, r := range runs {
 		news := r.Discovered
 		for _, f := range r.Failures {
-			if symptom := f.Symptom.String(); !seen[symptom] {
-				news, seen[symptom] = news+failureWorth, true
+			if !seen[f.Symptom] {
+				news, seen[f.Symptom] = news+failureWorth, true
 			}
 		}
 		repeats = append(repeats, len(r.Failures) > 0 && news == r.Discovered)

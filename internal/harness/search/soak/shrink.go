@@ -14,7 +14,6 @@ import (
 	"rift/internal/harness/runspec"
 	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
-	"rift/reports"
 )
 
 // A soak shrinks failures to learn which of them are the same bug. It measures that in costs, as it
@@ -37,7 +36,6 @@ type shrinking struct {
 	record.Place
 	budget  time.Duration // of its cost
 	decides bool          // the soak's exit code depends on it, so it must finish
-	pool    *trial.Pool
 }
 
 // How much shrinking a failure is likely to show.
@@ -49,17 +47,17 @@ const (
 	unexplained // nothing like it has been tried
 )
 
-// nextShrink returns the failure that should be shrunk now, if a job is free. Usually only one is
-// shrunk at a time, since the result may explain the others.
-func (s *Soak) nextShrink(free bool) (next shrinking, ok bool) {
+// nextShrink returns the failure that should be shrunk now. Up to half of the workers shrink, each
+// a different finding.
+func (s *Soak) nextShrink() (next shrinking, ok bool) {
 	r := s.Record
-	if !free || r.IsSearch() || r.Counts.Invalid == 0 {
+	if r.IsSearch() || r.Counts.Invalid == 0 {
 		return next, false
 	}
 	if place, ok := s.nextDoubtful(); ok {
 		return shrinking{Place: place, budget: budgetFor(s.run(place.Run), maxAttempts-1), decides: true}, true
 	}
-	if len(s.shrinking) > 0 || s.overtime() {
+	if len(s.shrinking) >= max(1, s.Pool.Jobs/2) || s.overtime() {
 		return next, false
 	}
 	best := s.mostPromising()
@@ -88,36 +86,22 @@ func (s *Soak) affords(c candidate) bool {
 	for _, run := range s.Record.Runs {
 		searched += costOf(run)
 	}
+	searched += searched / time.Duration(len(s.Record.Runs)) * time.Duration(s.Record.Omitted.Counts.Ended())
 	used := time.Duration(s.Record.Shrinking)
 	left, limited := s.timeLeft()
-	opening := s.opening()
+	sources := s.Subject.Sources()
+	opening := Opening(sources, s.Record.Runs)
 	switch {
-	case !s.Wanted():
+	case !s.wanted():
 		return c.promise >= unfinished && used < max(searched/newShare, minBudget)
 	case c.promise != unexplained:
 		return !opening && used < searched/knownShare
 	case limited && left <= min(usualShrinkRuns*c.waiting, time.Duration(s.Record.Time)/2):
 		return true
-	case s.Enumeration.narrowing() && s.narrowsNewFailure(): // its result is cheaper to shrink
+	case slices.ContainsFunc(sources, func(from Source) bool { return from.Narrows }): // its result is cheaper to shrink
 		return false
 	}
 	return used < searched/newShare && (!opening || s.Pool.Jobs > 1)
-}
-
-// narrowsNewFailure reports whether the enumeration is looking for the state behind a failure that
-// has not been shrunk. That is part of shrinking it, so it goes before all but the opening runs.
-func (s *Soak) narrowsNewFailure() bool {
-	if !s.Enumeration.narrowing() {
-		return false
-	}
-	for _, run := range slices.Backward(s.Record.Runs) {
-		if run.States > 0 && run.Outcome == record.OutcomeInvalid {
-			return slices.ContainsFunc(s.Record.Failures, func(g record.Group) bool {
-				return g.Example.Shrunk == "" && slices.Contains(g.Runs, run.Number)
-			})
-		}
-	}
-	return false
 }
 
 // nextDoubtful returns a failure that may be one of those listed as known. The exit code depends on
@@ -186,6 +170,9 @@ func (s *Soak) mostPromising() (best candidate) {
 	}
 	var waiting time.Duration
 	for _, g := range s.Record.Failures {
+		if g.Example.Anomaly == finding.BrokenTest || slices.ContainsFunc(g.Runs, func(run int) bool { return s.shrinkingOf(run) >= 0 }) {
+			continue
+		}
 		attempts, sampled := 0, 1 // a finding is sampled again whenever it has grown fourfold
 		for _, i := range g.Members {
 			if tried(i) {
@@ -229,18 +216,6 @@ func cheaper(a, b *record.Run) bool {
 	return cmp.Or(cmp.Compare(a.Length, b.Length), cmp.Compare(costOf(*a), costOf(*b))) < 0
 }
 
-// shrinkOptions returns the options with which a failure is shrunk.
-func (s *Soak) shrinkOptions(one shrinking) shrinker.Options {
-	o := shrinker.Options{
-		Pool: one.pool, Budget: math.MaxInt64, Cost: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
-		Soak: filepath.Base(s.Dir), Findings: s.Record.Findings(),
-	}
-	if s.Pool.Cluster == history.Simulated {
-		o.Trials = 2 // further seeds seldom change which faults are needed
-	}
-	return o
-}
-
 // shrink shrinks a failure of the run in a directory, which then has the result.
 func shrink(ctx context.Context, dir string, o shrinker.Options) error {
 	run, spec, err := runspec.LoadSame(dir, "")
@@ -254,29 +229,44 @@ func shrink(ctx context.Context, dir string, o shrinker.Options) error {
 	return err
 }
 
-// noteShrink records the result of shrinking a failure of a run.
-func (s *Soak) noteShrink(_ context.Context, run *record.Run, e exit) {
-	one := s.shrinking[s.shrinkingOf(run.Number)]
-	s.Record.Shrinking += history.Duration(one.pool.Spent())
-	if e.stopped == nil { // or it is tried again when the soak is resumed
-		run.Tried = append(run.Tried, one.Index)
+// shrinkJob returns the job that shrinks a failure.
+func (s *Soak) shrinkJob(one shrinking) job {
+	s.shrinking = append(s.shrinking, one)
+	run := *s.run(one.Run)
+	o := shrinker.Options{
+		Budget: math.MaxInt64, Cost: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
+		Soak: filepath.Base(s.Dir), Findings: s.Record.Findings(), Smaller: s.plan.Smaller,
 	}
-	if report, err := reports.ReadResults(s.folder(run)); err == nil {
-		run.Failures = finding.Of(load(s.folder(run)), report)
+	if s.Pool.Cluster == history.Simulated {
+		o.Trials = 2 // further seeds seldom change which faults are needed
 	}
-	if f := run.Failures[one.Index]; f.Shrunk == "" && len(f.GoneWithout) == 0 {
-		s.Log.Info("could not shrink a failure", "run", run.Number, "error", e.err)
-	}
+	purpose := map[bool]string{false: "shrink", true: "confirmation"}[one.decides]
+	return job{purpose: purpose, of: run, mustFinish: one.decides, do: func(ctx context.Context, pool *trial.Pool) func() error {
+		o.Pool = pool
+		err := shrink(ctx, s.folder(&run), o)
+		if ctx.Err() == nil { // or it is tried again when the soak is resumed
+			run.Tried = append(slices.Clip(run.Tried), one.Index)
+		}
+		made := salvage(ctx, s.folder(&run))
+		if failures := finding.Of(made.Run, made.Report); len(failures) >= len(run.Failures) {
+			run.Failures = failures
+		}
+		if f := run.Failures[one.Index]; f.Shrunk == "" && len(f.GoneWithout) == 0 {
+			s.Log.Info("could not shrink a failure", "run", run.Number, "error", err)
+		}
+		run.Size = s.size(&run)
+		return func() error { return s.shrunk(&run, one.Place, pool.Spent()) }
+	}}
 }
 
-// shrunk saves the record after a failure of a run was shrunk, and reports the result.
-func (s *Soak) shrunk(run *record.Run) error {
-	done := s.shrinkingOf(run.Number)
-	place := s.shrinking[done].Place
-	s.shrinking = slices.Delete(s.shrinking, done, done+1)
-	if err := s.Save(); err != nil {
+// shrunk records a run after one of its failures was shrunk at some cost, and reports the result.
+func (s *Soak) shrunk(run *record.Run, place record.Place, cost time.Duration) error {
+	s.shrinking = slices.DeleteFunc(s.shrinking, func(one shrinking) bool { return one.Place == place })
+	s.Record.Shrinking += history.Duration(cost)
+	if err := s.ledger.Append(record.Entry{Run: run}); err != nil {
 		return err
 	}
+	s.Record.Sum()
 	failures, places := s.Record.AllFailures()
 	i := slices.Index(places, place)
 	at := slices.IndexFunc(s.Record.Failures, func(g record.Group) bool { return slices.Contains(g.Members, i) })

@@ -17,7 +17,7 @@ type shrinkingSoak struct {
 
 func newShrinkingSoak(t *testing.T, opening int) shrinkingSoak {
 	return shrinkingSoak{&Soak{
-		Pool: &trial.Pool{Jobs: 1}, Sources: []Source{{Weight: 1, Opening: opening}},
+		Pool: &trial.Pool{Jobs: 1}, Subject: &standIn{opening: opening},
 		Record: &record.Soak{Time: history.Duration(2 * time.Hour)},
 	}, t}
 }
@@ -36,7 +36,7 @@ func (s shrinkingSoak) expect(why string, want int, cost time.Duration) {
 	s.t.Helper()
 	got := 0
 	s.Record.Sum()
-	if next, ok := s.nextShrink(true); ok {
+	if next, ok := s.nextShrink(); ok {
 		run := s.run(next.Run)
 		got, run.Tried, run.Failures[0].Minimal, run.Failures[0].Shrunk = run.Number, []int{0}, true, "small"
 		s.Record.Shrinking += history.Duration(cost)
@@ -92,7 +92,7 @@ func TestAFindingThatWasNotShrunkInTimeIsTriedAgainLaterAndForLonger(t *testing.
 	s := newShrinkingSoak(t, 0)
 	s.add("kill").Cost = history.Duration(3 * time.Second)
 	s.Record.Sum()
-	first, _ := s.nextShrink(true)
+	first, _ := s.nextShrink()
 	s.run(1).Tried, s.Record.Shrinking = []int{0}, history.Duration(first.budget)
 	s.add("kill").Cost = history.Duration(3 * time.Second)
 	s.expect("right after the first attempt", 0, 0)
@@ -100,7 +100,7 @@ func TestAFindingThatWasNotShrunkInTimeIsTriedAgainLaterAndForLonger(t *testing.
 		s.add("kill")
 	}
 	s.Record.Sum()
-	if second, ok := s.nextShrink(true); !ok || second.Run != 2 || second.budget != 2*first.budget {
+	if second, ok := s.nextShrink(); !ok || second.Run != 2 || second.budget != 2*first.budget {
 		t.Errorf("the first attempt got %s, and the second is %+v", first.budget, second)
 	}
 }

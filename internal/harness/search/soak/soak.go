@@ -1,13 +1,11 @@
-// Package soak runs many tests, and keeps a record of them. It is the engine of soaks, and of
-// searches, which are soaks with a given seed for each run.
+// Package soak runs the tests that a [Subject] proposes, and shrinks their failures. It is the engine
+// of soaks, and of searches, which are soaks with a given seed for each run.
 //
-// A soak has a directory for its runs and its record. The record is saved before and after each
-// run, so that a soak can be resumed no matter when it was killed:
+// A soak has a directory for its runs and its ledger. Each run is in the ledger before it starts,
+// so a soak can be resumed no matter when it was killed:
 //
-//	err := series.Prepare()
-//	s, err := soak.New(series, dir, record, part)
-//	s.Pool, s.Limits, s.Log = pool, limits, log
-//	err = s.Lock()
+//	s := &soak.Soak{Subject: subject, Dir: dir, Record: record, Pool: pool, Limits: limits, Log: log}
+//	err := s.Lock()
 //	defer s.Unlock()
 //	err = s.Work(ctx)
 package soak
@@ -19,42 +17,45 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"rift/checker"
 	"rift/internal/cli/usage"
-	"rift/internal/harness/search/commands"
+	"rift/internal/harness/finding"
 	"rift/internal/harness/search/part"
 	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
 	"rift/reports"
 )
 
+// Generation is recorded in soaks, so that no earlier release resumes one that it does not
+// understand.
+const Generation = 8
+
 // Soak is a directory of runs, and what is needed to add more.
 type Soak struct {
-	Dir    string
-	Record *record.Soak
-	Part   part.Part   // the runs that this machine is responsible for
-	Pool   *trial.Pool // runs the tests, and gets a line for each
-	Limits Limits
-	Log    *slog.Logger
-	// Sources generate the runs. A search has one.
-	Sources []Source
-	// Basics returns run number n with only some kinds of fault. It may be nil.
-	Basics func(n int, kinds []string) (Run, error)
-	// Enumeration adds runs between those of the sources. It may be nil.
-	Enumeration *Enumeration
+	Subject Subject
+	Dir     string
+	Record  *record.Soak
+	Part    part.Part   // the runs that this machine is responsible for
+	Pool    *trial.Pool // runs the tests, and gets a line for each
+	Limits  Limits
+	Log     *slog.Logger
 
-	command      *commands.Plan // nil unless it tests a command
-	lock         *os.File
-	siblings     []Run       // that are yet to begin
-	siblingsEach int         // see siblingsAfter
-	shrinking    []shrinking // the failures that are being shrunk, of different runs
-	passed       int         // how many of the part's first runs are known to be in the found
-	errors       int         // how many runs in a row could not run, since this process began
+	lock       *os.File
+	ledger     *record.Ledger
+	files      contents          // of the build; nil if the record is not kept
+	plan       Plan              // its First has only the runs that are yet to begin
+	again      []record.Run      // unfinished runs from before the soak was resumed
+	symptoms   []finding.Symptom // one of each that the runs have had
+	shrinking  []shrinking       // the failures that are being shrunk, of different runs
+	running    int               // runs in progress
+	passed     int               // how many of the part's first runs are known to have begun
+	errors     int               // how many runs in a row could not run, since this process began
+	unreviewed int               // results since the last review
+	reviewed   int               // how many runs the record listed after it last omitted some
+	latest     string            // the directory of the run that has ended last, until the next review
 }
 
 // Limits bound how many runs a soak has and keeps.
@@ -85,34 +86,33 @@ func (s *Soak) Lock() error {
 // Unlock releases the lock on the soak's directory.
 func (s *Soak) Unlock() { s.lock.Close() }
 
-// Save sums up the record. It writes that and its summaries, unless the record is not kept.
-func (s *Soak) Save() error {
-	if s.Record.Updated = time.Now(); s.command != nil {
-		s.command.Describe(s.Record.Command)
+// save writes the record and its summaries, unless the record is not kept.
+func (s *Soak) save() error {
+	err := s.checkBuild()
+	s.Record.Updated = time.Now()
+	if s.Record.Sum(); err != nil || !s.Record.Kept() {
+		return err
 	}
-	if s.Record.Sum(); !s.Record.Kept() {
-		return nil
+	if err := s.ledger.Sync(); err != nil {
+		return err
 	}
 	return reports.WriteSoak(s.Dir, s.Record)
 }
 
-// Wanted reports whether the soak's limits allow a further run.
-func (s *Soak) Wanted() bool {
-	r := s.Record
-	return (r.Wanted == 0 || len(r.Runs) < r.Wanted) && (!s.overtime() || s.owesBasics()) &&
-		!(s.Limits.UntilFailure && r.Counts.Invalid > 0) && !s.givesUp() && !s.Enumeration.exhausted() &&
-		(s.command == nil || s.commandHasMore())
+// wanted reports whether the soak's limits allow a further run, and its subject has one.
+func (s *Soak) wanted() bool {
+	return !s.overtime() && s.hasRunsLeft() && !s.halted() && (len(s.again) > 0 || len(s.Subject.Sources()) > 0)
 }
 
-// basicStyle is the style of the run that [Soak.Basics] returns.
-const basicStyle = "basic faults"
-
-// owesBasics reports whether a soak whose time is up needs one more run for a valid verdict, with
-// the basic kinds of fault that it has not tried.
-func (s *Soak) owesBasics() bool {
+// hasRunsLeft reports whether --runs allows another. Interrupted runs do not count.
+func (s *Soak) hasRunsLeft() bool {
 	r := s.Record
-	return s.Basics != nil && len(r.Untried()) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0 &&
-		!slices.ContainsFunc(r.Runs, func(run record.Run) bool { return run.Style == basicStyle || !run.Ended() })
+	return r.Wanted == 0 || r.Counts.Ended()+s.running-r.Counts.Interrupted-r.Build.Inherited < r.Wanted
+}
+
+// halted reports whether the soak starts no run at all.
+func (s *Soak) halted() bool {
+	return s.Limits.UntilFailure && s.Record.Counts.Invalid > 0 || s.errors >= maxErrors || s.Record.Build.Mixed != ""
 }
 
 // folder is the directory of a run.

@@ -4,10 +4,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
+
+	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/harness/finding"
 	"rift/internal/harness/search/record"
+	"rift/internal/harness/trial"
 )
 
 // maxAlike is how many runs with the same violation are kept whole if the disk budget does not
@@ -16,45 +22,66 @@ const maxAlike = 3
 
 // limitSize thins older run directories to stay within the limits. Of the runs without a violation,
 // only the newest are kept in full. If the total is still too large, it thins more, the least
-// useful first.
+// useful first, and then removes what is left of them.
 func (s *Soak) limitSize() {
-	runs := s.Record.Runs
-	kept := 0
+	runs, kept, total := s.Record.Runs, 0, s.Record.Ledger
+	var thinning sync.WaitGroup
 	for i := len(runs) - 1; i >= 0; i-- {
 		if r := &runs[i]; r.Ended() && r.Outcome != record.OutcomeInvalid && r.Dir != "" && !r.Thinned {
 			if kept++; kept > s.Limits.Keep {
-				s.thin(r, "a soak keeps only its newest runs without a violation in full")
+				thinning.Go(func() { s.thin(r, "a soak keeps only its newest runs without a violation in full") })
 			}
 		}
 	}
-	var total int64
-	for _, r := range runs {
-		total += r.Size
+	thinning.Wait()
+	for i := range runs {
+		total += runs[i].Size
+	}
+	if total <= s.Limits.Size {
+		return
 	}
 	for _, r := range thinnable(runs) {
-		if total <= s.Limits.Size {
-			return
+		if before := r.Size; total > s.Limits.Size && s.shrinkingOf(r.Number) < 0 {
+			s.thin(r, "the soak reached its disk budget")
+			total += r.Size - before
 		}
-		total -= r.Size
-		s.thin(r, "the soak reached its disk budget")
-		total += r.Size
+	}
+	for i := 0; i < len(runs) && total > s.Limits.Size; i++ {
+		if r := &runs[i]; r.Thinned && r.Dir != "" && len(r.Tried) == 0 {
+			s.remove(runs[i : i+1])
+			total, r.Dir, r.Size = total-r.Size, "", 0
+		}
 	}
 }
 
-// keepOrDrop removes the directory of a run that has ended, if the soak does not keep such runs.
-// Otherwise that becomes the latest run of the results directory.
-func (s *Soak) keepOrDrop(r *record.Run) error {
-	dir := s.folder(r)
-	s.learnState(r)
-	switch {
-	case r.Dir == "":
-		return nil
-	case s.Limits.DropValid && r.Outcome == record.OutcomeValid && r.Difference == "":
-		r.Dir = ""
-		return os.RemoveAll(dir)
+// limitRecord leaves older runs to the ledger from time to time, and removes their directories.
+func (s *Soak) limitRecord() {
+	if r := s.Record; r.Kept() && len(r.Runs) >= s.reviewed+record.RecentRuns/10 {
+		s.remove(record.Omit(r, func(run record.Run) bool {
+			return run.Thinned || run.Dir == "" || run.Outcome == record.OutcomeInvalid && !s.pinned(&run) && s.shrinkingOf(run.Number) < 0
+		}))
+		s.reviewed = len(r.Runs)
 	}
-	r.Size = s.size(r)
-	return history.PointLatest(filepath.Dir(s.Dir), dir)
+}
+
+// remove removes the directories of some runs, unless they are pinned.
+func (s *Soak) remove(runs []record.Run) {
+	var removing sync.WaitGroup
+	for some := range slices.Chunk(runs, 1+len(runs)/trial.MaxJobs) {
+		removing.Go(func() {
+			for _, r := range some {
+				if _ = os.RemoveAll(s.inputs(r.Number)); filepath.IsLocal(r.Dir) && !s.pinned(&r) {
+					_ = os.RemoveAll(s.folder(&r)) // what stays does no harm
+				}
+			}
+		})
+	}
+	removing.Wait()
+}
+
+func (s *Soak) pinned(r *record.Run) bool {
+	_, err := os.Stat(filepath.Join(s.folder(r), history.PinFile))
+	return err == nil
 }
 
 // thinnable returns the runs that can be thinned, the least useful first: valid runs, other runs
@@ -83,7 +110,7 @@ func thinnable(runs []record.Run) []*record.Run {
 
 // thin thins a run directory, unless it is pinned.
 func (s *Soak) thin(r *record.Run, why string) {
-	if _, err := os.Stat(filepath.Join(s.folder(r), history.PinFile)); err == nil {
+	if s.pinned(r) {
 		return
 	}
 	if err := history.Thin(s.folder(r), why); err != nil {
@@ -92,23 +119,28 @@ func (s *Soak) thin(r *record.Run, why string) {
 	r.Thinned, r.Size = true, s.size(r)
 }
 
-// size is what a run directory takes, in bytes. The saved files of a failed simulation count in
-// full, since a CI artifact does not keep hard links.
-func (s *Soak) size(r *record.Run) (total int64) {
-	if r.Dir == "" {
-		return 0
+// size returns the disk space that a run and its shrunk runs take, in bytes.
+func (s *Soak) size(r *record.Run) int64 {
+	total := diskUsage(s.folder(r))
+	for _, f := range r.Failures {
+		if f.Shrunk != "" && f.Shrunk != finding.Itself {
+			total += diskUsage(filepath.Join(s.folder(r), f.Shrunk))
+		}
 	}
-	saved, _ := native.SavedFiles(s.folder(r)) // a damaged record counts as none
-	_ = filepath.WalkDir(s.folder(r), func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return nil // it was removed meanwhile
+	return total
+}
+
+// diskUsage sums up the blocks of a run directory. A link to the user's program takes none. But the
+// saved files of a failed simulation count in full, since a CI artifact does not keep hard links.
+func diskUsage(dir string) (total int64) {
+	const blockSize = 512
+	saved, _ := native.SavedFiles(dir) // a damaged record counts as none
+	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		var file unix.Stat_t
+		if err == nil && unix.Lstat(path, &file) == nil && (file.Nlink == 1 || d.IsDir() || saved != nil) {
+			total += file.Blocks * blockSize
 		}
-		// programs are links, or small
-		program := d.Name() == history.ProgramFile || filepath.Base(filepath.Dir(path)) == history.ProgramsDir
-		if info, err := d.Info(); err == nil && info.Mode().IsRegular() && (!program || saved != nil) {
-			total += info.Size()
-		}
-		return nil
+		return nil // a file may have been removed meanwhile
 	})
 	return total
 }

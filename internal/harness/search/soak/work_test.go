@@ -2,62 +2,115 @@ package soak
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"rift/checker"
+	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/harness/runner"
 	"rift/internal/harness/search/record"
 	"rift/internal/harness/trial"
 )
 
-// TestMain plays a worker if a test has started this program as one.
-func TestMain(m *testing.M) {
-	if !slices.Contains(os.Args, trial.WorkerCommand) {
-		os.Exit(m.Run())
+func expect(t *testing.T, r *record.Soak, gate checker.Verdict, counts record.Counts) {
+	t.Helper()
+	if r.Gate() != gate || r.Counts != counts {
+		t.Fatalf("%s with %s (%s); want %s with %s", r.Gate(), r.Counts, r.Reason, gate, counts)
 	}
-	if os.Getenv(hangVariable) != "" {
-		hang()
-		return
-	}
-	_ = trial.Serve(context.Background(), os.Stdin, os.Stdout, runner.Runner{})
 }
 
-func newPool(t *testing.T, jobs int) *trial.Pool {
-	p := trial.NewPool(runner.Runner{Cluster: history.Simulated, Out: io.Discard, Progress: io.Discard, Log: slog.Default()}, trial.Limits{Jobs: jobs})
-	t.Cleanup(p.Close)
-	return p
+func TestAResumedSoakRepeatsWhatDidNotFinish(t *testing.T) {
+	for _, failure := range []error{harness.ErrInterrupted, trial.ErrTimeout, errors.New("the worker died")} {
+		ctx, stop := context.WithCancel(t.Context())
+		s := newSoak(t, &standIn{run: func(_ context.Context, number int) (string, error) {
+			if number == 3 && ctx.Err() == nil {
+				stop()
+				return "", failure
+			}
+			return map[int]string{3: "third"}[number], nil
+		}}, 4, 1)
+		if err := s.Work(ctx); err != nil || (s.Record.Gate() == checker.Valid) != (failure == harness.ErrInterrupted) {
+			t.Errorf("after %q, the gate is %s (%v)", failure, s.Record.Gate(), err)
+		}
+		expect(t, work(t, resumed(t, s)), checker.Invalid, record.Counts{Valid: 3, Invalid: 1})
+	}
 }
 
-func TestARunThatIsStoppedAsItStartsIsInterrupted(t *testing.T) {
-	ctx, stop := context.WithCancel(t.Context())
-	stop()
-	s, run := &Soak{Dir: t.TempDir(), Record: &record.Soak{}}, record.Run{}
-	if s.note(ctx, &run, exit{err: ctx.Err(), stopped: ctx.Err()}); run.Outcome != record.OutcomeInterrupted {
-		t.Errorf("its outcome is %s: %s", run.Outcome, run.Reason)
+// A kill leaves an old summary, and any part of the ledger after it.
+func TestAKilledSoakLosesNoFailure(t *testing.T) {
+	var summary []byte
+	subject := new(standIn)
+	s := newSoak(t, subject, 3, 1)
+	subject.run = func(_ context.Context, number int) (_ string, err error) {
+		if summary == nil {
+			summary, err = os.ReadFile(filepath.Join(s.Dir, record.File))
+		}
+		return map[int]string{2: "second"}[number], err
+	}
+	work(t, s)
+	path := filepath.Join(s.Dir, record.LedgerFile)
+	entries, _ := os.ReadFile(path)
+	for size := len(entries); size > 0; size -= 131 {
+		if err := errors.Join(os.WriteFile(path, entries[:size], 0o644), os.WriteFile(filepath.Join(s.Dir, record.File), summary, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		expect(t, work(t, resumed(t, s)), checker.Invalid, record.Counts{Valid: 2, Invalid: 1})
+		if _, err := record.Scan(s.Dir, 0, func(record.Entry) {}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestEvidenceCountsOnlyForItsBuild(t *testing.T) {
+	subject := &standIn{program: filepath.Join(t.TempDir(), "program"), required: []string{"2"}}
+	rebuild := func(_ context.Context, n int) (string, error) {
+		return "", os.WriteFile(subject.program, fmt.Append(nil, n), 0o644)
+	}
+	s := newSoak(t, subject, 2, 1)
+	expect(t, work(t, s), checker.Valid, record.Counts{Valid: 2})
+	expect(t, work(t, resumed(t, s)), checker.Valid, record.Counts{Valid: 2})
+	_, _ = rebuild(t.Context(), 0)
+	expect(t, work(t, resumed(t, s)), checker.Unknown, record.Counts{Valid: 2}) // they are runs 3 and 4
+
+	subject.required, subject.run = nil, rebuild
+	if r := work(t, newSoak(t, subject, 1, 1)); r.Gate() != checker.Unknown || !strings.Contains(r.Reason, "program changed while it ran") {
+		t.Errorf("%s: %s", r.Gate(), r.Reason)
+	}
+
+	subject.run, s = everyTenth, newSoak(t, subject, 10, 1)
+	work(t, s)
+	subject.run = nil
+	_, _ = rebuild(t.Context(), 0)
+	expect(t, work(t, resumed(t, s)), checker.Invalid, record.Counts{Valid: 10, Invalid: 1})
+}
+
+func TestARunIsStoppedWhenTheTimeIsUp(t *testing.T) {
+	s := newSoak(t, &standIn{run: func(ctx context.Context, _ int) (string, error) {
+		<-ctx.Done()
+		return "", harness.ErrInterrupted
+	}}, 0, 1)
+	const usual = history.Duration(time.Hour)
+	s.Record.Time, s.Record.Runs = history.Duration(time.Millisecond), []record.Run{{Number: 1, Outcome: record.OutcomeValid, Took: usual}}
+	expect(t, work(t, s), checker.Valid, record.Counts{Valid: 1, Interrupted: 1})
+	if s.Record.State != record.Done || s.seemsToHang(record.Run{Took: 2 * usual}) || !s.seemsToHang(record.Run{Took: 11 * usual}) {
+		t.Errorf("the soak is %s, or does not tell a slow run from a hung one", s.Record.State)
 	}
 }
 
 func TestASearchRunsTheSeedsThatItsRecordLacks(t *testing.T) {
-	s := &Soak{
-		Dir: t.TempDir(), Pool: newPool(t, 2),
-		Record: &record.Soak{Seeds: "1..5", Wanted: 5, Runs: []record.Run{
-			{Number: 2, Seed: 2, Outcome: record.OutcomeValid}, {Number: 3, Seed: 3, Outcome: record.OutcomeValid}, {Number: 5, Seed: 5, Outcome: record.OutcomeValid},
-		}},
-		Sources: []Source{{Run: func(n int) (Run, error) {
-			return Run{Test: history.Test{Workload: "no-such", Seed: int64(n), Cluster: history.Simulated}}, nil
-		}}},
-	}
-	if err := s.Work(t.Context()); err != nil {
-		t.Fatal(err)
+	s := newSoak(t, &standIn{run: func(context.Context, int) (string, error) { return "", errors.New("no") }}, 5, 2)
+	s.Record.Seeds = "1..5"
+	for _, n := range []int{2, 3, 5} {
+		s.Record.Runs = append(s.Record.Runs, record.Run{Number: n, Seed: int64(n), Outcome: record.OutcomeValid})
 	}
 	var got []string
-	for _, r := range s.Record.Runs {
+	for _, r := range work(t, s).Runs {
 		got = append(got, fmt.Sprint(r.Seed, " ", r.Outcome))
 	}
 	if want := []string{"1 unmade", "2 valid", "3 valid", "4 unmade", "5 valid"}; !slices.Equal(got, want) {
@@ -65,5 +118,33 @@ func TestASearchRunsTheSeedsThatItsRecordLacks(t *testing.T) {
 	}
 	if files, _ := os.ReadDir(s.Dir); len(files) > 0 || !strings.Contains(s.Record.Reason, "2 seeds did not run to the end") {
 		t.Errorf("it has left %v, and says: %s", files, s.Record.Reason)
+	}
+}
+
+func TestALongSoakKeepsASmallRecordAndEveryFinding(t *testing.T) {
+	const runs = 2500
+	s := newSoak(t, &standIn{run: func(ctx context.Context, number int) (string, error) {
+		if number == 501 {
+			return "once", nil
+		}
+		return everyTenth(ctx, number)
+	}}, runs, trial.MaxJobs)
+	r, counts := work(t, s), record.Counts{Valid: runs*0.9 - 1, Invalid: runs*0.1 + 1}
+	if files, _ := os.ReadDir(s.Dir); max(len(r.Runs), len(files)) > 1.3*record.RecentRuns {
+		t.Errorf("it lists %d runs, and has %d files", len(r.Runs), len(files))
+	}
+	for i, gate := range []checker.Verdict{checker.Invalid, checker.Valid} {
+		s = resumed(t, s)
+		s.Record.Listed = append(s.Record.Listed, r.Failures[i].ID)
+		expect(t, work(t, s), gate, counts)
+	}
+	ended := make(map[int]bool)
+	_, err := record.Scan(s.Dir, 0, func(e record.Entry) {
+		if e.Run != nil && e.Run.Ended() {
+			ended[e.Run.Number] = true
+		}
+	})
+	if len(ended) != runs {
+		t.Errorf("the ledger has %d runs (%v)", len(ended), err)
 	}
 }
