@@ -17,7 +17,7 @@ const (
 	Native = "native" // runs unmodified programs, on Linux for x86-64
 )
 
-// SimulatedDate is the time at which a run of the engine [Native] begins.
+// SimulatedDate is the time at which a run of the engine [Native] begins if it has no [Test.Date].
 var SimulatedDate = time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC)
 
 // A Test describes the run that the user asked for. It alone determines the plan, so the same test
@@ -106,6 +106,8 @@ type Test struct {
 	Without []string `json:"without,omitempty"`
 	// of a simulation: Native, or empty for Wasm
 	Engine string `json:"engine,omitempty"`
+	// when the clocks of the engine Native begin; zero: at SimulatedDate
+	Date time.Time `json:"date,omitzero"`
 	// in a simulation, the order in which ready goroutines run: seeded or fifo
 	Schedule string `json:"schedule,omitempty"`
 	Seed     int64  `json:"seed"`
@@ -135,6 +137,14 @@ type Test struct {
 
 // OnWasm reports whether the test's nodes are simulated as WebAssembly.
 func (t Test) OnWasm() bool { return t.Cluster == Simulated && t.Engine != Native }
+
+// SimulatedStart returns the time at which a run of the engine [Native] begins.
+func (t Test) SimulatedStart() time.Time {
+	if t.Date.IsZero() {
+		return SimulatedDate
+	}
+	return t.Date
+}
 
 // standardReads lists the functions of the client protocol whose responses are observations. The
 // IDs of findings depend on it.

@@ -82,7 +82,7 @@ func TakeCommand(c *cobra.Command, store string) (*suite.Command, error) {
 func OnlyFlags(flags *pflag.FlagSet, apply ...string) error {
 	others := make(map[string]bool)
 	flags.Visit(func(f *pflag.Flag) { others[f.Name] = true })
-	for _, name := range append(apply, "check", "system", "store", "name", "seed", "disk", "verbose") {
+	for _, name := range append(apply, "check", "system", "store", "name", "seed", "date", "disk", "verbose") {
 		delete(others, name)
 	}
 	if len(others) > 0 {

@@ -86,7 +86,7 @@ func Args(t history.Test, program, planFile string) []string {
 	if t.Engine == history.Native && slices.Contains(ReferenceSystems, t.System) && t.SystemFile == "" {
 		args = append(args, "--engine", t.Engine)
 	}
-	args = append(args, "--seed", fmt.Sprint(t.Seed))
+	args = append(append(args, dateArgs(t)...), "--seed", fmt.Sprint(t.Seed))
 	if simulated && t.Schedule != "" && t.Schedule != sim.Schedules[0] {
 		args = append(args, "--schedule", t.Schedule)
 	}

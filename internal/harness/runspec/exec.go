@@ -63,6 +63,9 @@ func newExec(o Options) (s Spec, err error) {
 		Name: o.Name, System: exec.Name, Workload: execWorkload.Name, Exec: &exec, Cluster: history.Simulated, Engine: o.Engine, Nodes: 1,
 		Time: history.Duration(o.Time), Plan: o.Plan, Holds: o.Holds, Seed: o.Seed, Version: build.Version(),
 	}
+	if s.Test.Date, err = o.Date.For(s.Test); err != nil {
+		return s, err
+	}
 	faults, err := nemesis.Expand(o.Plan, o.Seed, o.Time)
 	if err != nil {
 		return s, usage.Wrap(err)
@@ -97,7 +100,7 @@ func checkExecFaults(faults []history.PlannedFault, exec history.Exec) error {
 // execArgs is like [Args] for a command.
 func execArgs(t history.Test, planFile string) []string {
 	e := t.Exec
-	args := append([]string{"sim", "--seed", fmt.Sprint(t.Seed)}, faultArgs(t, planFile)...)
+	args := slices.Concat([]string{"sim", "--seed", fmt.Sprint(t.Seed)}, dateArgs(t), faultArgs(t, planFile))
 	if d := e.Delays; d != nil {
 		args = append(args, "--"+DelaysFlag, fmt.Sprintf("%d,%d,%s", d.Skip, d.Count, d.Last))
 	}

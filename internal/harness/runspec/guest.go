@@ -83,7 +83,8 @@ func (s Spec) Guest() (g Guest, _ Placement, err error) {
 
 // Creation returns the spec for a simulation that runs only the system file's create script, if the
 // test can start from the disk which that leaves. It has nothing else of the test, so that all
-// seeds share the disk. The node must have an image, whose digest covers all that the script reads.
+// seeds of a day share the disk. The node must have an image, whose digest covers all that the
+// script reads.
 func (g Guest) Creation() (c Guest, ok bool) {
 	if g.File == nil || len(g.File.Roles) != 1 || g.Test.Nodes+g.Test.Spares != 1 || g.Test.UpgradeFrom != "" {
 		return c, false
@@ -95,6 +96,7 @@ func (g Guest) Creation() (c Guest, ok bool) {
 		return c, false
 	}
 	t := history.Test{System: g.Test.System, Cluster: history.Simulated, Nodes: 1, Options: role.CreateOptions(g.Test.Options)}
+	t.Date = g.Test.Date.Truncate(24 * time.Hour) // the script may issue certificates
 	role.Run, role.First = systemfile.Command{Script: role.Create}, systemfile.Command{}
 	f.Roles = []systemfile.Role{role}
 	return Guest{Test: t, File: &f, Images: g.Images, Creates: true}, true

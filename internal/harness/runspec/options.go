@@ -60,6 +60,7 @@ type Options struct {
 	Seed         int64
 	Set          map[string]string
 	Engine       string // history.Native, or else empty
+	Date         Date
 	Fixed        Fixed
 
 	// DefaultOpTimeout means that OpTimeout was not set explicitly, so a workload may raise it.

@@ -95,8 +95,9 @@ func FromTest(t history.Test, program string) (Spec, error) {
 		Upgrade: t.Upgrade, UpgradeFrom: t.UpgradeFrom, Versions: t.Versions,
 		Liveness: time.Duration(t.Liveness), Disk: t.Disk, DurableAfter: time.Duration(t.DurableAfter), Bugs: t.Bugs,
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),
-		Rate: t.Rate, Clump: min(time.Duration(t.Clump), time.Duration(t.Time)), Seed: t.Seed, Set: t.Options, Engine: t.Engine,
+		Rate: t.Rate, Clump: min(time.Duration(t.Clump), time.Duration(t.Time)), Seed: t.Seed, Set: t.Options, Engine: t.Engine, Date: Date{t.Date},
 	})
+	s.Test.Date = t.Date // even if an earlier release recorded none
 	s.Test.Schedule, s.Test.Promises, s.Test.Model, s.Test.Pace = t.Schedule, t.Promises, t.Model, t.Pace
 	return s, err
 }

@@ -46,7 +46,7 @@ func (l Log) useTimestamps(origin time.Time, clocks []history.ClockSample) {
 // For those on WebAssembly, it is the time of the first log line.
 func originOf(run *history.Run, logs []Log) (first time.Time) {
 	if run.Test.Engine == history.Native {
-		return history.SimulatedDate
+		return run.Test.SimulatedStart()
 	}
 	if run.Test.Cluster != history.Simulated && !run.Test.Started.IsZero() {
 		return run.Test.Started

@@ -67,7 +67,7 @@ const clusterHelp = "where to run the nodes: sim, docker, local, ssh, kubernetes
 
 // checkCluster validates --cluster for such a command, and rejects flags that need another one.
 func checkCluster(flags *pflag.FlagSet, cluster string) error {
-	for _, name := range []string{"engine", "schedule", "holds", runspec.KnownPointsFlag} {
+	for _, name := range []string{"engine", "schedule", "holds", "date", runspec.KnownPointsFlag} {
 		if f := flags.Lookup(name); f != nil && f.Value.String() != f.DefValue && cluster != history.Simulated {
 			return usage.Errorf("--%s needs --cluster sim", name)
 		}

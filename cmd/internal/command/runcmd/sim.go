@@ -28,6 +28,9 @@ import (
 // engineHelp describes --engine.
 const engineHelp = "how simulated nodes run: native (unmodified programs), wasm (the reference node as WebAssembly), or auto"
 
+// dateHelp describes --date.
+const dateHelp = "when the simulated clocks of unmodified programs begin, such as 2030-06-15T14:00:00Z (default: $" + runspec.DateVariable + ", or the next full hour)"
+
 // simFlags are the flags of rift sim. rift run has all but from and search.
 type simFlags struct {
 	test     command.TestFlags
@@ -108,6 +111,7 @@ func (o *simFlags) addTest(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.schedule, "schedule", sim.Schedules[0], "goroutine scheduling of WebAssembly nodes: seeded (random, from the seed) or fifo")
 	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
+	f.Var(&o.test.Date, "date", dateHelp)
 	f.StringSliceVar(&o.test.Holds, "holds", nil, "`functions` in which unmodified programs' threads are held to expose races, or all, or none (default: the seed decides)")
 	f.StringVar(&o.points, runspec.KnownPointsFlag, "", "file with the crash points that a soak had tried before this run")
 	_ = f.MarkHidden(runspec.KnownPointsFlag) // the flag exists

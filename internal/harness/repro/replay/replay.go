@@ -39,7 +39,9 @@ const Name = store.ReplayName
 
 // Of returns the trial of a test that repeats another, on a build.
 func Of(t history.Test, b trial.Build) trial.Trial {
-	t.Name = Name
+	if t.Name = Name; !b.Origin.Files.Exact {
+		t.Date = runspec.DateForOtherBuild(t, b.SystemFile)
+	}
 	return trial.Trial{Test: t, Build: b}
 }
 

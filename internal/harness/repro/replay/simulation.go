@@ -43,6 +43,9 @@ func InSimulation(ctx context.Context, p *trial.Pool, dir string, o runspec.Opti
 		return checker.Unknown, err
 	}
 	first := trial.Trial{Test: simulable(p.Err, run, o), Build: trial.Build{Program: s.Program}, Store: p.Store, Repeat: trial.Repeat{IfNew: true}}
+	if first.Test.Date, err = o.Date.For(first.Test); err != nil {
+		return checker.Unknown, err
+	}
 	if _, err := first.Spec(); err != nil {
 		return checker.Unknown, usage.Errorf("--from: %s: %w", dir, err)
 	}
