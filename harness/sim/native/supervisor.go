@@ -141,7 +141,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 		return err
 	}
 	w, err := kernel.New(kernel.Config{
-		Seed: s.Test.Seed, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
+		Seed: s.Test.Seed, Date: s.Test.Date, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
 		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
 		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure, Tape: &s.tape,

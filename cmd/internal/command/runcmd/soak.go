@@ -137,6 +137,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto)")
 	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
+	f.Var(&o.test.Date, "date", dateHelp)
 	command.HostsFlag(c, &o.hosts)
 	command.NamespaceFlags(c, &o.namespace)
 	f.IntVar(&o.keep, "keep", defaultKeep, "number of recent runs without a violation to keep in full")

@@ -177,7 +177,9 @@ func (t *thread) stat() int64 {
 	case known:
 		st.Mtim = timespecOf(modified)
 	case kind != unix.S_IFREG || !dated && st.Mtim.Nano() >= t.world.Since.UnixNano():
-		st.Mtim = timespecOf(epoch)
+		st.Mtim = timespecOf(t.world.epoch())
+	default:
+		st.Mtim = t.world.backdate(st.Mtim)
 	}
 	// Only of the files that programs write is it known that their holes are the same everywhere.
 	if whole := (st.Size + block - 1) / block * (block / 512); !known || st.Blocks > whole {
@@ -237,7 +239,7 @@ func (t *thread) setTimes() int64 {
 		}
 	}
 	if _, ok := t.world.files.accessed[id]; !ok { // it has been the modification time so far
-		t.world.files.accessed[id] = cmp.Or(t.world.files.modified[id], epoch)
+		t.world.files.accessed[id] = cmp.Or(t.world.files.modified[id], t.world.epoch())
 	}
 	set(t.world.files.accessed, given[0], st.Atim)
 	set(t.world.files.modified, given[1], st.Mtim)

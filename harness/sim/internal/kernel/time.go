@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -15,8 +16,20 @@ import (
 // uptime is the monotonic clock at the beginning of a world.
 const uptime = 1000 * time.Second
 
-// epoch is the wall clock at the beginning of a world, since 1970.
-var epoch = time.Duration(history.SimulatedDate.UnixNano())
+// epoch returns the wall clock at the beginning of the world, since 1970.
+func (w *World) epoch() time.Duration {
+	return time.Duration(cmp.Or(w.Date, history.SimulatedDate).UnixNano())
+}
+
+// backdate returns the time that programs see for a file from outside the world. Files that are
+// newer than its date keep their order, within the second before that.
+func (w *World) backdate(modified unix.Timespec) unix.Timespec {
+	last := w.Date.Unix() - 1
+	if w.Date.IsZero() || modified.Sec < last {
+		return modified
+	}
+	return unix.Timespec{Sec: last, Nsec: min(modified.Sec-last, int64(time.Second-1))}
+}
 
 // maxReadings is how often a thread may read a clock between two system calls.
 const maxReadings = 1000
@@ -26,7 +39,7 @@ func (m *Machine) clocks() (monotonic, wall time.Duration) {
 	now := m.world.now
 	ahead := m.Clock.At(now)
 	m.shown = max(m.shown, uptime+now+ahead.Monotonic)
-	return m.shown, epoch + now + ahead.Wall
+	return m.shown, m.world.epoch() + now + ahead.Wall
 }
 
 // showClocks sets the time that the thread reads by itself, and returns how often it may do so.

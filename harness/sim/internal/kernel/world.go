@@ -48,6 +48,7 @@ type Config struct {
 	Processor  x86.Processor
 	Shared     *tracee.Shared
 	Pages      string    // the file with Shared, as every machine sees it
+	Date       time.Time // see history.Test
 	Since      time.Time // real; the files that are not older have been written by this run
 	Scans      *x86.Cache
 	Journal    io.Writer  // gets the calls of all machines but the harness's

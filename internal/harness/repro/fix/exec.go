@@ -101,7 +101,7 @@ func (c Comparison) testSchedules(ctx context.Context, p *trial.Pool, e history.
 // testStates tries the crash states of the new build, until one has the run's violation.
 func (c Comparison) testStates(ctx context.Context, p *trial.Pool, e history.Exec) (Result, error) {
 	t := c.Run.Test
-	plan, err := commands.Survey(ctx, p, runspec.Options{Name: replay.Name, Seed: t.Seed, Disk: t.Disk}, []history.Exec{e})
+	plan, err := commands.Survey(ctx, p, runspec.Options{Name: replay.Name, Seed: t.Seed, Disk: t.Disk, Date: runspec.Date{Time: replay.Of(t, c.New).Test.Date}}, []history.Exec{e})
 	if err != nil {
 		return Result{}, err
 	}
