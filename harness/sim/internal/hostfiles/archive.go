@@ -140,7 +140,7 @@ func (f *File) keep(from, dir, sibling string) error {
 	}
 	if has, _ := hashFile(to, io.Discard); has != sum {
 		_ = os.Remove(to) // it may be a link to a file that has changed
-		if sum, err = copyFile(from, to, f.Mode.Perm()|0o644); err != nil {
+		if sum, err = copyFile(from, to, f.Mode.Perm()|0o600); err != nil {
 			return err
 		}
 	}

@@ -30,7 +30,7 @@ func (r Record) Export(dir string) error {
 				target, _ = filepath.Rel(filepath.Dir(path), target)
 			}
 			err = root.Symlink(target, "."+path)
-		case f.Read:
+		case f.Read && f.From != "":
 			err = exportFile(root, "."+path, f.From)
 		}
 		if err != nil && !errors.Is(err, fs.ErrPermission) {

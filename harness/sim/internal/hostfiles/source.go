@@ -108,8 +108,8 @@ func (s *Source) List(dir string) *Listing {
 }
 
 // Open returns where this machine has the content of a file. If an earlier run has not saved it,
-// this machine's is used, and [Source.Find] describes that from now on. If there is none, the error
-// is [fs.ErrNotExist].
+// this machine's is used, and [Source.Find] describes that from now on. If there is none, and no
+// stand-in, the error is [fs.ErrNotExist].
 func (s *Source) Open(path string) (real string, err error) {
 	if real, ok := s.opened[path]; ok {
 		return real, nil
@@ -117,6 +117,11 @@ func (s *Source) Open(path string) (real string, err error) {
 	f := s.Find(path)
 	if f.From == "" {
 		here := s.live.find(path)
+		if saved := s.saved[path]; here.From == "" && saved != nil && saved.StandIn != "" {
+			real = filepath.Join(s.Scratch, fmt.Sprint(len(s.opened)))
+			s.opened[path], f.Read, f.StandIn = real, true, saved.StandIn
+			return real, os.WriteFile(real, []byte(f.StandIn), f.Mode.Perm())
+		}
 		if here.From == "" {
 			return "", fs.ErrNotExist
 		}
