@@ -2,6 +2,7 @@ package riftcmd
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/harness/runspec"
 	"rift/internal/harness/trial"
 )
 
@@ -32,6 +34,8 @@ func TestMain(m *testing.M) {
 	if slices.Contains(os.Args, trial.WorkerCommand) { // a command in a test's process has started it
 		Main()
 	}
+	// Some tests compare two runs of a seed, and a new hour may begin between them.
+	os.Setenv(runspec.DateVariable, cmp.Or(os.Getenv(runspec.DateVariable), "2036-06-15"))
 	os.Exit(built.Main(m))
 }
 

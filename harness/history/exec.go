@@ -23,10 +23,14 @@ type Exec struct {
 	// the test runner that the program is built with: GoTests, RustTests, or empty
 	Runner string   `json:"runner,omitempty"`
 	Env    []string `json:"env,omitempty"`
-	// the names of further variables, whose values are secret and come from Rift's environment
+	// the names of further variables, whose values may be secret and come from Rift's environment
 	Secrets []string `json:"secrets,omitempty"`
-	UID     uint32   `json:"uid,omitempty"`
-	GID     uint32   `json:"gid,omitempty"`
+	// the lengths of those values by name, and of the secrets in Args and Check by placeholder
+	Lengths map[string]int `json:"lengths,omitempty"`
+	// the system file that has the command with its secrets, if there is one
+	File string `json:"file,omitempty"`
+	UID  uint32 `json:"uid,omitempty"`
+	GID  uint32 `json:"gid,omitempty"`
 	// the results directory, which the command does not see
 	Hidden string `json:"hidden,omitempty"`
 	// the command is known to pass under some schedule, apart from the tests listed below

@@ -34,7 +34,7 @@ func (f File) Secrets() secret.Set {
 		Role{Run: a.Run, Env: a.HTTP.Headers}.findSecrets(&all)
 	}
 	for _, o := range f.Options {
-		if o.IsSecret(o.Default) {
+		if len(o.Allowed) == 0 && secret.Is(o.Name, o.Default) {
 			all.Add(o.Name, o.Default)
 		}
 	}
@@ -52,8 +52,12 @@ func (f File) Secrets() secret.Set {
 	return all
 }
 
-// IsSecret reports whether a value of the option is a secret. One from Allowed never is.
-func (o Option) IsSecret(value string) bool { return len(o.Allowed) == 0 && secret.Is(o.Name, value) }
+// IsSecret reports whether a value of the option is or has a secret. One from Allowed has none.
+func (o Option) IsSecret(value string) bool {
+	var inside secret.Set
+	inside.Scan(o.Name, value)
+	return len(o.Allowed) == 0 && (secret.Is(o.Name, value) || len(inside) > 0 || value == secret.Placeholder(secret.OptionName(o.Name)))
+}
 
 // addTemplate adds the value of a setting if its name calls it a secret, and it uses no variables.
 func addTemplate(all *secret.Set, name, template string) {
@@ -81,7 +85,7 @@ func (r Role) findSecrets(all *secret.Set) {
 	}
 	for _, m := range r.Container.Mounts {
 		for _, f := range m.Files {
-			if path := m.Target + "/" + f.Path; f.Mode.IsRegular() && secret.IsFile(baseName(path)) {
+			if path := m.Target + "/" + f.Path; f.Mode.IsRegular() && (secret.IsFile(baseName(path)) || secret.IsPrivate(baseName(path), f.Mode)) {
 				all.Add(baseName(path), string(f.Content))
 			}
 		}

@@ -45,8 +45,21 @@ func CheckFlag(c *cobra.Command, check *string) {
 }
 
 // TakeCommand returns the command under test, which follows a -- or is in a system file. It returns
-// nil if the subject is a system with nodes. store is the results directory.
+// nil if the subject is a system with nodes. store is the results directory. The command has
+// placeholders for its secrets, and so has --check from now on, so both may be recorded.
 func TakeCommand(c *cobra.Command, store string) (*suite.Command, error) {
+	given, err := givenCommand(c, store)
+	if given == nil || err != nil {
+		return nil, err
+	}
+	cmd, err := given.Concealed()
+	if err == nil && c.Flags().Changed("check") {
+		err = c.Flags().Set("check", cmd.Check)
+	}
+	return &cmd, err
+}
+
+func givenCommand(c *cobra.Command, store string) (*suite.Command, error) {
 	check, _ := c.Flags().GetString("check") // empty for a command without the flag
 	system, _ := c.Flags().GetString("system")
 	before, args := SplitAtDash(c)
@@ -70,7 +83,8 @@ func TakeCommand(c *cobra.Command, store string) (*suite.Command, error) {
 		if check == "" {
 			check = f.Check
 		}
-		return &suite.Command{Args: f.Command, Dir: filepath.Dir(system), Check: check, Store: store}, err
+		file, _ := filepath.Abs(system) // building the command reports an unknown directory
+		return &suite.Command{Args: f.Command, Dir: filepath.Dir(system), Check: check, File: file, Store: store}, err
 	}
 	if check != "" {
 		return nil, usage.Errorf("--check needs a command after --, as in `rift %s --check './tool verify' -- ./tool import data.csv`", c.Name())

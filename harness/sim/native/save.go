@@ -62,7 +62,7 @@ func (s *supervisor) saveTape() (err error) {
 			m.Name, m.Body, m.Start = "", "", nil
 		}
 	}
-	part.Clean(nil)
+	part.Clean(nil, false)
 	return errors.Join(err, part.Save(s.Dir))
 }
 

@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 )
 
 var (
@@ -13,7 +12,11 @@ var (
 		`|(^|_)(PASS|PW|AUTH|SALT)$|._PWD$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEY$`)
 	// plainName matches the names of settings that are about a secret at most.
 	plainName = regexp.MustCompile(`(^|_)(FILE|PATH|DIR|METHOD|MODE|TYPE|TTL|TIMEOUT|ENABLED?|ENCRYPTION|PLUGIN|POLICY|LENGTH|USER|USERNAME|NAME|DB|DATABASE` +
-		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL)$|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|HOME)$`)
+		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL|COUNT|SIZE|LIMIT|RATE)$|^(MAX|MIN)_|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|HOME)$`)
+	// keyName matches the names of settings that hold a secret if their value looks random, unless
+	// dataKey matches too.
+	keyName     = regexp.MustCompile(`._KEY$|(^|_)PAT$|WEBHOOK`)
+	dataKey     = regexp.MustCompile(`(PUB|PUBLIC|GPG|CACHE|PRIMARY|FOREIGN|PARTITION|SHARD|SORT|ROW|ROUTING|IDEMPOTENCY|START|END|FIRST|LAST)_KEY$`)
 	switchValue = regexp.MustCompile(`(?i)^(true|false|yes|no|on|off|none|null|enabled|disabled)$`)
 	pathValue   = regexp.MustCompile(`^(/|(\.{0,2}/[a-z0-9_.-]+)+/?|[\w./-]+\.(key|pem|crt|txt|json))$`)
 	// numberValue matches numbers, sizes, durations, versions and addresses.
@@ -29,26 +32,14 @@ func IsName(name string) bool {
 // Is reports whether a setting's value is a secret, judging by its name. Booleans and paths are
 // not.
 func Is(name, value string) bool {
-	return IsName(name) && value != "" && !switchValue.MatchString(value) && !pathValue.MatchString(value)
+	name = normalize(name)
+	named := IsName(name) || keyName.MatchString(name) && !dataKey.MatchString(name) && isGenerated(value)
+	return named && value != "" && !switchValue.MatchString(value) && !pathValue.MatchString(value)
 }
 
 // IsPlain reports whether a setting is clearly not a secret, such as a port or a user name.
 func IsPlain(name, value string) bool {
 	return !Is(name, value) && (plainName.MatchString(normalize(name)) || switchValue.MatchString(value) || pathValue.MatchString(value) || numberValue.MatchString(value))
-}
-
-// IsFile reports whether a file's name suggests that the whole file is a secret.
-func IsFile(path string) bool {
-	name, ext := filepath.Base(path), filepath.Ext(path)
-	if slices.Contains([]string{".key", ".p12", ".pfx", ".jks", ".keystore", ".keytab", ".env", ".netrc", ".pgpass", ".npmrc", ".htpasswd"}, ext) {
-		return true
-	}
-	return !isCode(path) && (IsName(name) || IsName(strings.TrimSuffix(name, ext)) || strings.HasPrefix(name, ".env.") || strings.HasSuffix(name, "keyfile"))
-}
-
-// isCode reports whether a file is the source of a program, in which a bare word is not a value.
-func isCode(path string) bool {
-	return slices.Contains([]string{".py", ".js", ".mjs", ".ts", ".go", ".rb", ".lua", ".java", ".rs", ".c", ".h", ".php", ".sql"}, filepath.Ext(path))
 }
 
 const (
@@ -59,8 +50,9 @@ const (
 )
 
 var (
-	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----`)
+	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----.*?-----END [A-Z ]*PRIVATE KEY(?: BLOCK)?-----`)
 	commentOut = regexp.MustCompile(`(?m)^[ \t]*(#|//|;|-- ).*$`)
+	passedTest = regexp.MustCompile(`(?m)(^|--- |["'])PASS: `)
 	variable   = regexp.MustCompile(`^\$[A-Za-z_{(]|\$\{|\$\(|\{\{|\$[A-Z][A-Z_]+\b`)
 	// Each of these matches a name and then a value.
 	settings = []*regexp.Regexp{
@@ -74,20 +66,81 @@ var (
 	credentials = []*regexp.Regexp{
 		regexp.MustCompile(`://[^/\s:@]*:([^/\s@]+)@`),
 		regexp.MustCompile(`\b(?:Bearer|Basic) ([\w.~+/-]{8,}=*)`),
+		regexp.MustCompile(`(?i)\bauthorization["']?[ \t]*[=:][ \t]*["']?(?:bearer|basic|token|apikey)[ \t]+([\w.~+/-]+=*)`),
+		regexp.MustCompile(`\bhttps?://([\w-]{20,})(?::[\w-]*)?@`),
+		regexp.MustCompile(`\w:([^\s:@]+)@(?:tcp|unix)\(`),
 		regexp.MustCompile(`\bcurl\b[^\n|;&]*\s(?:-u|--user)\s+["']?[^\s:"']+:([^\s"']+)`),
 		regexp.MustCompile(`\b(?:redis|valkey)-cli\b[^\n|;&]*\s-a\s+["']?([^\s"']+)`),
 		regexp.MustCompile(`\b(?:mysql|mariadb)[\w-]*(?:\s[^\n|;&]*?)?\s-p["']?([^\s"'-][^\s"']*)`),
 		regexp.MustCompile(`(?m)\buser\s+\S+\s+on\s[^\n]*?>(\S+)`),
 	}
+	// issued matches the tokens of well-known services, and JSON Web Tokens.
+	issued = regexp.MustCompile(`\b(?:(?:` + strings.Join(issuedPrefixes, "|") + `)[\w-]{12,}|eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]{8,})`)
 )
 
-// Scan adds the secrets in a command or in the text of a file: private keys, passwords in URLs, and
-// the values of settings whose names say so. Source is the name of the file or the field.
+var (
+	issuedPrefixes = strings.Fields("ghp_ gho_ ghs_ ghu_ ghr_ github_pat_ glpat- xoxb- xoxp- sk_live_ sk_test_ rk_live_ sk- whsec_ npm_ pypi- AKIA AIza")
+	// hints has a lowercase part of whatever Scan can find within a line.
+	hints = strings.Fields("pass secret token credential cookie key auth pw salt pat webhook identified @ bearer basic curl -cli mysql mariadb user eyj " +
+		strings.ToLower(strings.Join(issuedPrefixes, " ")))
+)
+
+// maxScanned limits the secrets that are taken from one text, since each slows down all redaction.
+const maxScanned = 500
+
+// Scan adds the secrets in a command or in the text of a file: private keys, well-known kinds of
+// token, passwords in URLs, and the values of settings whose names say so. Source is the name of
+// the file or the field.
 func (s *Set) Scan(source, text string) {
 	for _, key := range privateKey.FindAllString(text, -1) {
 		s.Add(filepath.Base(source), key)
 	}
-	text = commentOut.ReplaceAllString(text, "")
+	var active, comments strings.Builder
+	for line := range strings.Lines(text) {
+		switch lower := strings.ToLower(line); {
+		case !slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }):
+		case commentOut.MatchString(line):
+			comments.WriteString(line)
+		default:
+			active.WriteString(line)
+		}
+	}
+	// Most passwords in comments are examples.
+	former := Set(scanLines(source, comments.String())).Generated()
+	limit := len(*s) + maxScanned
+	for _, one := range append(scanLines(source, active.String()), former...) {
+		if len(*s) < limit {
+			s.Add(one.Name, one.Value)
+		}
+	}
+}
+
+// ScanArgs is like [Set.Scan] for the arguments of a command.
+func (s *Set) ScanArgs(args []string) {
+	for i, arg := range args {
+		name, value, joined := strings.Cut(arg, "=")
+		if !joined && strings.HasPrefix(arg, "-") && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+			value = args[i+1]
+		}
+		isScript := !strings.HasPrefix(arg, "-") && strings.ContainsAny(arg, " \n")
+		if !isScript && Is(name, value) {
+			s.Add(name, Credential(value))
+		}
+	}
+	s.Scan("key", strings.Join(args, " "))
+}
+
+// scanLines returns the secrets that lie within single lines. They may repeat.
+func scanLines(source, text string) (found []Secret) {
+	add := func(name, value string) {
+		if strings.EqualFold(name, "identified by") {
+			name = "password"
+		}
+		if value = Credential(value); Is(name, value) && !variable.MatchString(value) {
+			found = append(found, Secret{name, value})
+		}
+	}
+	text = passedTest.ReplaceAllString(placeholder.ReplaceAllLiteralString(text, "${}"), "$1")
 	for _, pattern := range settings {
 		// A setting may begin inside the value of another, as in OPTS="-Dpassword=x".
 		for rest := text; ; {
@@ -98,7 +151,7 @@ func (s *Set) Scan(source, text string) {
 			name := rest[at[2]:at[3]]
 			for group := 2; 2*group < len(at); group++ {
 				if from, to := at[2*group], at[2*group+1]; from >= 0 && (group < 4 || !isCode(source)) {
-					s.addSetting(name, rest[from:to])
+					add(name, rest[from:to])
 				}
 			}
 			rest = rest[at[3]:]
@@ -106,19 +159,15 @@ func (s *Set) Scan(source, text string) {
 	}
 	for _, pattern := range credentials {
 		for _, m := range pattern.FindAllStringSubmatch(text, -1) {
-			s.addSetting("password", m[1])
+			add("password", m[1])
 		}
 	}
-}
-
-// addSetting adds a value that was found in a text, unless it only refers to a variable.
-func (s *Set) addSetting(name, value string) {
-	if strings.EqualFold(name, "identified by") {
-		name = "password"
+	for _, token := range issued.FindAllString(text, -1) {
+		if isGenerated(token) {
+			add("token", token)
+		}
 	}
-	if value = Credential(value); Is(name, value) && !variable.MatchString(value) {
-		s.Add(name, value)
-	}
+	return found
 }
 
 var scheme = regexp.MustCompile(`(?i)^(bearer|basic|token|apikey)(\s+|$)`)
@@ -129,19 +178,4 @@ func Credential(header string) string { return scheme.ReplaceAllString(header, "
 // In reports whether some content has one of the set's distinctive values.
 func (s Set) In(content string) bool {
 	return slices.ContainsFunc(find(s.forms(), content, plainWord), func(found span) bool { return found.form.strength != weak })
-}
-
-// InFile reports whether a file has one of the set's secrets, or seems to have another. In the
-// source of a program, a default such as password="postgres" does not count.
-func (s Set) InFile(path, content string) bool {
-	if IsFile(path) || strings.Contains(content, "kind: Secret") {
-		return true
-	}
-	all := slices.Clone(s)
-	if utf8.ValidString(content) {
-		all.Scan(path, content)
-	}
-	return slices.ContainsFunc(find(all.forms(), content, plainWord), func(found span) bool {
-		return found.form.strength != weak || !isCode(path) && !strings.HasPrefix(content, "#!") && utf8.ValidString(content)
-	})
 }

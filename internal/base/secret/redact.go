@@ -2,25 +2,34 @@ package secret
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"io"
+	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"rift/internal/base/atomicfile"
 )
 
 // A Redactor replaces each byte of a secret with an asterisk, so that offsets in a log stay valid.
 // It is safe for concurrent use.
-type Redactor struct{ forms []form }
+type Redactor struct {
+	forms    []form
+	patterns []*regexp.Regexp // see Preserving
+	names    []string         // likewise
+}
 
 // Redactor returns a Redactor for the set's secrets. It also redacts the individual lines of
-// multi-line secrets, and the password inside basic authentication credentials.
+// multi-line secrets, the password inside basic authentication credentials, and both ends of a
+// token that was shortened.
 func (s Set) Redactor() *Redactor {
 	all := slices.Clone(s)
 	for _, one := range s {
@@ -32,31 +41,116 @@ func (s Set) Redactor() *Redactor {
 		if strings.Contains(one.Value, "\n") {
 			all.Scan(one.Name, one.Value)
 		}
-		if decoded, err := base64.StdEncoding.DecodeString(one.Value); err == nil {
+		if decoded, err := url.PathUnescape(one.Value); err == nil {
+			all.Add(one.Name, decoded)
+		}
+		if decoded, err := base64.StdEncoding.DecodeString(one.Value); err == nil && utf8.Valid(decoded) {
 			_, password, _ := strings.Cut(string(decoded), ":")
 			all.Add(one.Name, password)
 		}
 	}
-	return &Redactor{all.forms()}
+	const partLength = 12
+	forms := all.forms()
+	for _, f := range forms { // the parts come last, so that a whole secret goes first
+		if len(f.text) <= partLength || !isGenerated(f.text) {
+			continue
+		}
+		if f.head = f.text[:partLength]; !phrase.MatchString(f.head) || isGenerated(f.head) {
+			forms = append(forms, f)
+		}
+		if f.head, f.text = "", f.text[len(f.text)-partLength:]; isGenerated(f.text) {
+			forms = append(forms, f)
+		}
+	}
+	return &Redactor{forms: forms}
+}
+
+// Preserving returns a Redactor that does not change what a checker reads in a line: which of some
+// patterns it matches, and the names of tests. Where asterisks would change a match, it writes
+// letters and zeros. It keeps a value only if a pattern spells it out, or if it is part of a name
+// and does not look random.
+func (r *Redactor) Preserving(patterns []*regexp.Regexp, names []string) *Redactor {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return !slices.ContainsFunc(r.forms, func(f form) bool { return strings.Contains(name, f.text) })
+	})
+	return &Redactor{r.forms, patterns, names}
 }
 
 // Text redacts free text.
 func (r *Redactor) Text(text string) string { return r.redact(text, plainWord) }
 
 func (r *Redactor) redact(text string, anywhere strength) string {
-	return replace(text, find(r.forms, text, anywhere), func(f form) string { return strings.Repeat("*", len(f.text)) })
+	spans := slices.DeleteFunc(find(r.forms, text, anywhere), func(s span) bool { return r.inName(text, s) })
+	if len(spans) == 0 {
+		return text
+	}
+	if masked := replace(text, spans, func(s span) string { return asterisks(text[s.from:s.to]) }); r.matchAlike(text, masked) {
+		return masked
+	}
+	for _, s := range spans {
+		for _, mask := range []func(string) string{asterisks, outline} {
+			if masked := text[:s.from] + mask(text[s.from:s.to]) + text[s.to:]; r.matchAlike(text, masked) {
+				text = masked
+				break
+			}
+		}
+	}
+	return text
+}
+
+func asterisks(value string) string { return strings.Repeat("*", len(value)) }
+
+// outline returns a value with only the kinds of its characters.
+func outline(value string) string {
+	b := []byte(value)
+	for i, c := range b {
+		switch c := rune(c); {
+		case c >= utf8.RuneSelf || unicode.IsLower(c):
+			b[i] = 'a'
+		case unicode.IsUpper(c):
+			b[i] = 'A'
+		case unicode.IsDigit(c):
+			b[i] = '0'
+		}
+	}
+	return string(b)
+}
+
+func (r *Redactor) matchAlike(a, b string) bool {
+	a, b = strings.TrimRight(a, "\r\n"), strings.TrimRight(b, "\r\n")
+	return !slices.ContainsFunc(r.patterns, func(p *regexp.Regexp) bool { return p.MatchString(a) != p.MatchString(b) })
+}
+
+// inName reports whether a span is an ordinary part of one of the names to preserve.
+func (r *Redactor) inName(text string, s span) bool {
+	return slices.ContainsFunc(r.names, func(name string) bool {
+		return strings.Contains(text[max(0, min(s.from, s.to-len(name))):min(len(text), s.from+len(name))], name) &&
+			strings.Contains(name, s.form.text) && !isGenerated(s.form.text)
+	})
+}
+
+// mayChange reports quickly whether some lines may have a secret. JSON may escape one in any way.
+func (r *Redactor) mayChange(lines string) bool {
+	escapes := strings.Contains(lines, `\`)
+	return slices.ContainsFunc(r.forms, func(f form) bool {
+		part := cmp.Or(f.head, f.text)
+		if end := strings.IndexFunc(part, func(c rune) bool { return c < ' ' || c > '~' || strings.ContainsRune(`"\/<>&`, c) }); escapes && end >= 0 {
+			part = part[:end]
+		}
+		return strings.Contains(lines, part)
+	})
 }
 
 var (
 	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(\s*:)?`)
 	// structural are the members of records that checkers go by, and that have no free text.
-	structural = []string{"type", "f", "key", "node", "nodes", "kind", "step", "name", "state", "leader", "target", "phase", "process"}
+	structural = []string{"type", "f", "key", "node", "nodes", "kind", "step", "name", "state", "leader", "target", "phase", "process", "path", "function"}
 )
 
 // Record redacts a line of JSON. It changes only string values, and leaves alone those that
 // identify the record, such as its type.
 func (r *Redactor) Record(line string) string {
-	if !slices.ContainsFunc(r.forms, func(f form) bool { return strings.Contains(line, f.text) }) && !strings.Contains(line, `\`) {
+	if !r.mayChange(line) {
 		return line
 	}
 	member := ""
@@ -77,6 +171,9 @@ func (r *Redactor) Record(line string) string {
 	})
 }
 
+// maxPreview is the size up to which a file is searched as a whole, to avoid rewriting it.
+const maxPreview = 16 << 20
+
 // File redacts a file line by line: as records if its name ends with .jsonl, and else as text.
 func (r *Redactor) File(path string) (err error) {
 	redact := r.Text
@@ -88,6 +185,11 @@ func (r *Redactor) File(path string) (err error) {
 		return err
 	}
 	defer in.Close()
+	if info, err := in.Stat(); err == nil && info.Size() <= maxPreview {
+		if content, err := os.ReadFile(path); err == nil && !r.mayChange(string(content)) {
+			return nil
+		}
+	}
 	out, err := atomicfile.Create(path)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"maps"
@@ -12,10 +13,12 @@ import (
 
 // encodings are the forms in which a value may occur, by their names in placeholders.
 var encodings = map[string]func(string) string{
-	"":          func(v string) string { return v },
-	":template": func(v string) string { return strings.ReplaceAll(v, "$", "$$") },
-	":url":      url.QueryEscape,
-	":base64":   func(v string) string { return base64.StdEncoding.EncodeToString([]byte(v)) },
+	"":           func(v string) string { return v },
+	":template":  func(v string) string { return strings.ReplaceAll(v, "$", "$$") },
+	":url":       url.QueryEscape,
+	":xml":       strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace,
+	":attribute": strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&quot;").Replace,
+	":base64":    func(v string) string { return base64.StdEncoding.EncodeToString([]byte(v)) },
 	":json": func(v string) string {
 		b, _ := json.Marshal(v) // a string always can be
 		return string(b[1 : len(b)-1])
@@ -31,10 +34,13 @@ const (
 	distinctive                 // a secret wherever it occurs
 )
 
-// common are default passwords that are also the names of programs, users and things.
+// common are default passwords that are also the names of programs, users and things, and the
+// words by which the results of tests are read.
 var common = strings.Fields(`postgres postgresql mariadb mongodb rabbitmq elastic valkey cassandra clickhouse bitnami
 	password secret default example docker cluster master primary replica replicator replication
-	leader database server client testing localhost`)
+	leader database server client testing localhost
+	passed failed failure failures ignored skipped running should stdout version subtest
+	testcase testsuite testsuites classname message encoding`)
 
 var (
 	onlyLettersOrDigits = regexp.MustCompile(`^([A-Za-z]{1,15}|\d{1,15})$`)
@@ -58,6 +64,7 @@ type form struct {
 	text, placeholder string
 	name              string
 	strength          strength
+	head              string // if not empty, the form also counts when it is cut off after this
 }
 
 // forms returns the forms of all secrets, the longest first.
@@ -67,7 +74,7 @@ func (s Set) forms() (all []form) {
 		for _, encoding := range slices.Sorted(maps.Keys(encodings)) {
 			text := encodings[encoding](one.Value)
 			if encoding == "" || text != one.Value && (strength != weak || encoding != ":base64") {
-				all = append(all, form{text, "{secret:" + one.Name + encoding + "}", one.Name, strength})
+				all = append(all, form{text, "{secret:" + one.Name + encoding + "}", one.Name, strength, ""})
 			}
 		}
 	}
@@ -86,11 +93,14 @@ type span struct {
 func find(forms []form, text string, anywhere strength) (found []span) {
 	for _, f := range forms {
 		for at := 0; ; {
-			i := strings.Index(text[at:], f.text)
+			i := strings.Index(text[at:], cmp.Or(f.head, f.text))
 			if i < 0 {
 				break
 			}
-			s := span{at + i, at + i + len(f.text), f}
+			s := span{at + i, at + i, f}
+			for s.to < min(len(text), s.from+len(f.text)) && text[s.to] == f.text[s.to-s.from] {
+				s.to++
+			}
 			at = s.to
 			if s.isSecret(text, anywhere) && !slices.ContainsFunc(found, func(o span) bool { return o.from < s.to && s.from < o.to }) {
 				found = append(found, s)
@@ -124,14 +134,14 @@ func inWord(text string, i int) bool {
 }
 
 // replace replaces the spans of a text.
-func replace(text string, spans []span, with func(form) string) string {
+func replace(text string, spans []span, with func(span) string) string {
 	if len(spans) == 0 {
 		return text
 	}
 	var b strings.Builder
 	at := 0
 	for _, s := range spans {
-		b.WriteString(text[at:s.from] + with(s.form))
+		b.WriteString(text[at:s.from] + with(s))
 		at = s.to
 	}
 	return b.String() + text[at:]
@@ -148,7 +158,25 @@ func (s Set) Conceal(key, text string) string {
 			return strings.Replace(text, value, f.placeholder, 1)
 		}
 	}
-	return replace(text, find(forms, text, plainWord), func(f form) string { return f.placeholder })
+	return replace(text, find(forms, text, plainWord), func(s span) string { return s.form.placeholder })
+}
+
+// ConcealArgs returns a copy of a command's arguments with placeholders for their secrets.
+func (s Set) ConcealArgs(args []string) []string {
+	concealed, previous := slices.Clone(args), ""
+	for i, arg := range args {
+		concealed[i], previous = s.Conceal(previous, arg), arg
+	}
+	return concealed
+}
+
+// RevealArgs is the inverse of [Set.ConcealArgs].
+func (s Set) RevealArgs(args []string) []string {
+	revealed := slices.Clone(args)
+	for i, arg := range args {
+		revealed[i] = s.Reveal(arg)
+	}
+	return revealed
 }
 
 // placeholder matches what Conceal writes.

@@ -49,8 +49,12 @@ func (s *Set) Add(name, value string) {
 		return
 	}
 	stem := cmp.Or(normalize(name), "SECRET")
+	taken := make(map[string]bool, len(*s))
+	for _, one := range *s {
+		taken[one.Name] = true
+	}
 	name = stem
-	for n := 2; slices.ContainsFunc(*s, func(o Secret) bool { return o.Name == name }); n++ {
+	for n := 2; taken[name]; n++ {
 		name = fmt.Sprint(stem, "_", n)
 	}
 	*s = append(*s, Secret{name, value})
@@ -64,8 +68,21 @@ func (s Set) Values() (values []string) {
 	return values
 }
 
+// Get returns the value of the secret with a name, or "".
+func (s Set) Get(name string) string {
+	if i := slices.IndexFunc(s, func(one Secret) bool { return one.Name == name }); i >= 0 {
+		return s[i].Value
+	}
+	return ""
+}
+
+const variablePrefix = "RIFT_SECRET_"
+
+// IsVariable reports whether an environment variable is the [Variable] of some secret.
+func IsVariable(name string) bool { return strings.HasPrefix(name, variablePrefix) }
+
 // Variable returns the environment variable that supplies the secret of this name to a replay.
-func Variable(name string) string { return "RIFT_SECRET_" + normalize(name) }
+func Variable(name string) string { return variablePrefix + normalize(name) }
 
 // FromEnv returns a secret from its Variable, or from the file that the variable with the suffix
 // _FILE names. It is empty if neither is set.

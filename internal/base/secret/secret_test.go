@@ -26,8 +26,15 @@ func TestScan(t *testing.T) {
 		"mysql -uroot -pone":                           "one",
 		"CREATE USER me IDENTIFIED BY 'one'":           "one",
 		"Authorization: Bearer abcdefgh1":              "abcdefgh1",
+		"AUTHORIZATION: basic one":                     "one",
+		"me:one@tcp(db)/app":                           "one",
+		"MAPS_KEY=q8Zr2LmX0pTb":                        "q8Zr2LmX0pTb",
+		"push glpat-q8Zr2LmX0pTb":                      "glpat-q8Zr2LmX0pTb",
+		"# password = q8Zr2LmX0pTb":                    "q8Zr2LmX0pTb",
 		"cert\n" + key:                                 key,
 
+		"CACHE_KEY=q8Zr2LmX0pTb HOT_KEY=user":      "",
+		"db://me:{secret:A}@db {secret:B:url}":     "",
 		"# requirepass commented":                  "",
 		`kv --password "$PASSWORD" --token=${T}`:   "",
 		`mysqladmin --password="$(cat /run/pw)"`:   "",
@@ -64,11 +71,12 @@ func TestConcealAndReveal(t *testing.T) {
 }
 
 func TestRedact(t *testing.T) {
-	r := Of("1", "timeout", `to"ken-9`, "line-one-1\nline-two-2", "bWU6aHVudGVyMg==").Redactor()
+	r := Of("1", "timeout", `to"ken-9`, "line-one-1\nline-two-2", "bWU6aHVudGVyMg==", "q8Zr2LmX0pTb7Hs4Kd9Wn3Vc6Yf1Ge5").Redactor()
 	for text, want := range map[string]string{
-		"n1 term 1: password=1":    "n1 term 1: password=*",
-		"got timeout, line-two-2":  "got *******, **********",
-		"me logs in with hunter2.": "me logs in with *******.",
+		"n1 term 1: password=1":        "n1 term 1: password=*",
+		"q8Zr2LmX0pTb7...Wn3Vc6Yf1Ge5": "*************...************",
+		"got timeout, line-two-2":      "got *******, **********",
+		"me logs in with hunter2.":     "me logs in with *******.",
 	} {
 		if got := r.Text(text); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -2,8 +2,10 @@ package runner
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
 	"rift/harness/sim/native"
@@ -16,8 +18,15 @@ func (made unchecked) saveFiles() error {
 	if made.files == nil {
 		return nil
 	}
-	known := secret.Of(made.secrets...)
-	if err := native.SaveFiles(made.dir, made.files, func(path, real string) bool { return isPrivate(known, path, real) }); err != nil {
+	known, private := made.secrets.known, make(map[string]bool)
+	for path, f := range made.files {
+		if private[path] = f.Read && isPrivate(known, path, f.From, f.Mode); private[path] && f.Size <= maxScanned {
+			if content, err := os.ReadFile(f.From); err == nil {
+				f.StandIn = slices.Concat(known, made.secrets.possible).StandInFile(string(content))
+			}
+		}
+	}
+	if err := native.SaveFiles(made.dir, made.files, func(path, _ string) bool { return private[path] }); err != nil {
 		return fmt.Errorf("save the files that the run has used: %w", err)
 	}
 	return nil
@@ -27,35 +36,56 @@ var (
 	// packaged matches the paths of installed software, whose names and text often mention secrets
 	// without having any.
 	packaged = regexp.MustCompile(`^/(usr|lib\w*|s?bin|nix|snap)/|/(node_modules|site-packages|gems|lib/python[\d.]+)/`)
-	// public matches the system's settings of that kind.
+	// project matches the places among those where container images have the user's own files.
+	project = regexp.MustCompile(`^/usr/(local/)?(src|app)/`)
+	// public matches the system's settings that only mention secrets.
 	public = regexp.MustCompile(`^/etc/(passwd$|(ssl|pki/tls)/(openssl\.cnf$|certs/)|java[^/]*/security/java\.)`)
 	// compiledPython matches a cache file, and the parts of its source's path.
 	compiledPython = regexp.MustCompile(`^(.*)/__pycache__/([^/.]+)\.[^/]*pyc$`)
 )
 
+// maxScanned is the size up to which a file is searched for secrets that are not known yet.
+const maxScanned = 8 << 20
+
+// isPackaged reports whether a file is part of installed software, rather than the user's.
+func isPackaged(path string, mode fs.FileMode) bool {
+	own := strings.Contains(path, "/etc/") || project.MatchString(path) && !packaged.MatchString(strings.TrimPrefix(path, "/usr"))
+	return (packaged.MatchString(path) && !own || public.MatchString(path)) && mode&0o004 != 0
+}
+
+// pythonSource returns the source of a file, if that is one of Python's caches.
+func pythonSource(path string) (string, bool) {
+	return compiledPython.ReplaceAllString(path, "$1/$2.py"), compiledPython.MatchString(path)
+}
+
 // isPrivate reports whether a file has a secret, or seems to. path is where a simulated machine has
 // it, and real where this machine does.
-func isPrivate(known secret.Set, path, real string) bool {
-	const maxScanned = 8 << 20
+func isPrivate(known secret.Set, path, real string, mode fs.FileMode) bool {
 	info, err := os.Stat(real)
-	if err != nil {
+	switch {
+	case err != nil || secret.IsPrivate(path, mode):
 		return true
+	case isPackaged(path, mode):
+		return known.InLargeFile(real)
+	case info.Size() > maxScanned:
+		return secret.IsFile(path) || known.InLargeFile(real)
 	}
-	isPackaged := (packaged.MatchString(path) && !strings.Contains(path, "/etc/") || public.MatchString(path)) && info.Mode()&0o004 != 0
-	if isPackaged && len(known) == 0 {
-		return false
-	}
-	if info.Size() > maxScanned {
-		return !isPackaged && secret.IsFile(path)
+	if source, ok := pythonSource(real); ok {
+		return isPrivate(known, source, source, mode)
 	}
 	content, err := os.ReadFile(real)
-	switch m := compiledPython.FindStringSubmatch(real); {
-	case err != nil:
-		return true
-	case isPackaged:
-		return known.In(string(content))
-	case m != nil:
-		return isPrivate(known, m[2]+".py", m[1]+"/"+m[2]+".py")
+	return err != nil || known.InFile(path, string(content))
+}
+
+// dropHashes removes the hashes of files with secrets from what a run depends on, since a short
+// password could be guessed from one.
+func dropHashes(out native.Outcome) {
+	for path, f := range out.Files {
+		if out.Depends[path] == "" || isPackaged(path, f.Mode) {
+			continue
+		}
+		if f.StandIn != "" || secret.IsFile(path) || secret.IsPrivate(path, f.Mode) || len(secretsInFile(path, f.From, f.Mode)) > 0 {
+			out.Depends[path] = fmt.Sprint(f.Size, " bytes")
+		}
 	}
-	return known.InFile(path, string(content))
 }

@@ -18,7 +18,9 @@ func TestFilesWithSecretsAreNotSaved(t *testing.T) {
 		mode          fs.FileMode
 		private       bool
 	}{
-		{"/rift/system/settings.ini", "port = 80", 0o600, false},
+		{"/rift/system/settings.ini", "port = 80", 0o640, false},
+		{"/usr/src/app/settings.ini", setting, 0o644, true},
+		{"/usr/src/app/node_modules/db/settings.ini", setting, 0o644, false},
 		{"/rift/system/settings.ini", setting, 0o644, true},
 		{"/rift/system/server.key", "", 0o644, true},
 		{"/rift/system/libstore.so", "\x7fELF\xff " + known + " ", 0o755, true},
@@ -39,7 +41,7 @@ func TestFilesWithSecretsAreNotSaved(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(real), 0o755), os.WriteFile(real, []byte(c.content), 0o600), os.Chmod(real, c.mode)); err != nil {
 			t.Fatal(err)
 		}
-		if got := isPrivate(secret.Of(known), c.path, real); got != c.private {
+		if got := isPrivate(secret.Of(known), c.path, real, c.mode); got != c.private {
 			t.Errorf("%s (%s) with %q: got %t", c.path, c.mode, c.content, got)
 		}
 	}

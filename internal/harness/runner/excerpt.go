@@ -35,7 +35,7 @@ func (r Runner) simulateTaped(ctx context.Context, s runspec.Spec, world sim.Spe
 func (u unchecked) saveExcerpt(checked judge.Outcome) error {
 	run := checked.Run
 	kept := u.tape.Decode().Around(reports.Moments(run, checked.Report))
-	kept.Clean(u.redactor)
+	kept.Clean(u.secrets.redactor(), u.secrets.given)
 	if err := kept.Save(u.dir); err != nil {
 		return fmt.Errorf("save the messages around the violation: %w", err)
 	}

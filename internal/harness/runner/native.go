@@ -26,8 +26,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	if s.Origin.Env == nil {
 		s.Origin.Env = guestEnv()
 	}
-	_, secrets, err := takeSecrets(&s)
-	if err != nil {
+	if _, err := takeSecrets(&s); err != nil {
 		return out, err
 	}
 	j, paths, err := r.job(ctx, s, dir)
@@ -48,16 +47,15 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		return fmt.Sprintf("simulated %s so far; the run is its set-up, %s of load, and the final checks", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
-	j.Secret, j.Brief = secrets != nil, s.Test.Brief
+	j.Secret, j.Brief = s.Test.Exec == nil && secretsOf(s, nil).given, s.Test.Brief
 	out, failed := r.runJob(ctx, j, func(now time.Duration) {
 		if live.Change(func() { simulated = now }); r.OnSimulated != nil {
 			r.OnSimulated(now)
 		}
 	})
 	live.End()
-	if secrets != nil {
-		failed, err = secrets.Error(failed), redact(dir, secrets)
-	}
+	failed, err = secretsOf(s, out.Files).redact(dir, failed)
+	dropHashes(out)
 	var recorded history.Test
 	if err = errors.Join(err, readJSON(filepath.Join(dir, history.TestFile), &recorded)); err == nil {
 		err = errors.Join(

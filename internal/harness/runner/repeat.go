@@ -130,7 +130,7 @@ func readRecords(dir, name string) ([]byte, error) {
 }
 
 // firstDifference returns the first line, from 1, in which two files differ, or 0 if they are
-// equal.
+// equal. A masked byte equals any other, since two machines may know different secrets.
 func firstDifference(a, b []byte) int {
 	if bytes.Equal(a, b) {
 		return 0
@@ -138,8 +138,11 @@ func firstDifference(a, b []byte) int {
 	for line := 1; ; line++ {
 		x, restX, moreX := bytes.Cut(a, []byte("\n"))
 		y, restY, moreY := bytes.Cut(b, []byte("\n"))
-		if !bytes.Equal(x, y) || moreX != moreY {
+		if !slices.EqualFunc(x, y, func(c, d byte) bool { return c == d || c == '*' || d == '*' }) || moreX != moreY {
 			return line
+		}
+		if !moreX {
+			return 0
 		}
 		a, b = restX, restY
 	}

@@ -73,7 +73,7 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	if err := harness.CheckStore(r.Store); err != nil {
 		return judge.Outcome{}, err
 	}
-	shown, secrets, err := takeSecrets(&s)
+	shown, err := takeSecrets(&s)
 	if err != nil {
 		return judge.Outcome{}, err
 	}
@@ -94,11 +94,8 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	}
 	failed := r.execute(ctx, prepared{s, shown}, owner.Tag, dir)
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	if secrets != nil {
-		failed = secrets.Error(failed)
-		if err := redact(dir, secrets); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			failed = errors.Join(failed, fmt.Errorf("remove secrets from %s: %w", dir, err))
-		}
+	if failed, err = secretsOf(s, nil).redact(dir, failed); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		failed = errors.Join(failed, fmt.Errorf("remove secrets from %s: %w", dir, err))
 	}
 	release()
 	if err := owner.Release(); err != nil {

@@ -34,7 +34,7 @@ func TestNoSecretStaysInARunsDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown, redactor, err := takeSecrets(&s)
+	shown, err := takeSecrets(&s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestNoSecretStaysInARunsDirectory(t *testing.T) {
 	if err := (Runner{Store: store}).writeDir(dir, &run, s.Plan()); err != nil {
 		t.Fatal(err)
 	}
-	if err := redact(dir, redactor); err != nil {
+	if _, err := secretsOf(s, nil).redact(dir, nil); err != nil {
 		t.Fatal(err)
 	}
 	if want := "--set mode=b --set 'token={secret:SET_TOKEN}'"; !strings.Contains(run.Test.Command, want) {

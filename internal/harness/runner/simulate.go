@@ -15,7 +15,6 @@ import (
 	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/base/scratch"
-	"rift/internal/base/secret"
 	"rift/internal/cli/interrupt"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
@@ -110,8 +109,7 @@ type unchecked struct {
 	dir      string
 	faults   int          // planned
 	files    native.Files // of this machine, which it has used
-	secrets  []string
-	redactor *secret.Redactor // of the system's secrets; nil if it has none
+	secrets  secrets
 	tape     *tape.Tape
 	restored bool // it has begun at a snapshot
 }
@@ -133,7 +131,7 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 		return made, err
 	}
 	defer release()
-	shown, redactor, err := takeSecrets(&s)
+	shown, err := takeSecrets(&s)
 	if err != nil {
 		return made, err
 	}
@@ -141,10 +139,9 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 	if err := keepInputs(made.dir, &p); err != nil {
 		return made, err
 	}
-	made.faults, made.secrets = len(s.Plan().Faults), secretsOf(p.Spec)
-	made.redactor, made.tape = redactor, new(tape.Tape)
+	made.faults, made.tape = len(s.Plan().Faults), new(tape.Tape)
 	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early, Tape: made.tape})
-	made.files, made.restored = out.Files, out.Restored
+	made.files, made.restored, made.secrets = out.Files, out.Restored, secretsOf(p.Spec, out.Files)
 	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
 	}

@@ -63,6 +63,10 @@ func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, stop
 	if err != nil {
 		return err
 	}
+	if err := os.Chmod(stop.Dir, 0o700); err != nil {
+		return err
+	}
+	fmt.Fprintln(r.Err, "rift: note: the nodes' files and memory are saved with any secrets in them; remove them before you share the run")
 	fmt.Fprintf(r.Out, "stopped at %.6f s; the directory of each node in %s has its files (data), "+
 		"the last system calls and the open descriptors (threads.txt), and its core files\n", out.StoppedAt.Seconds(), stop.Dir)
 	for i, c := range out.Cores {

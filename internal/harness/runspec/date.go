@@ -25,6 +25,9 @@ const DateVariable = "RIFT_DATE"
 // Following a later file would expire certificates, so the simulation shows it as older instead.
 const maxSkew = 48 * time.Hour
 
+// DateSyntax describes the values of a [Date].
+const DateSyntax = "a date in the years 1980 to 2200, such as 2030-06-15 or 2030-06-15T14:00:00Z"
+
 // A Date is the value of --date. The zero value lets Rift choose.
 type Date struct{ time.Time }
 
@@ -36,7 +39,7 @@ func (d *Date) Set(text string) error {
 			return nil
 		}
 	}
-	return errors.New("must be a date in the years 1980 to 2200, such as 2030-06-15 or 2030-06-15T14:00:00Z")
+	return errors.New("must be " + DateSyntax)
 }
 
 // String returns the date in a form that Set accepts, or "" for the zero value.

@@ -41,12 +41,6 @@ type execSystem struct {
 
 func (s execSystem) Name() string { return s.exec.Name }
 
-// Secrets returns nothing, since those of a command are among the ones in Rift's environment.
-func (execSystem) Secrets(history.Test) []string { return nil }
-
-// TakeSecrets does nothing, since a command has no options.
-func (execSystem) TakeSecrets(*history.Test) (map[string]string, error) { return nil, nil }
-
 // newExec is like New for options that have a command. Most of the others do not apply.
 func newExec(o Options) (s Spec, err error) {
 	s = Spec{Workload: execWorkload, System: execSystem{exec: o.Exec}}

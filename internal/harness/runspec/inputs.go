@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -68,7 +69,7 @@ func (in *inputs) below(path string) (string, bool) {
 	return below, err == nil && filepath.IsLocal(below)
 }
 
-// keep copies one file, unless it has a secret.
+// keep copies one file, unless it is private or has a secret.
 func (in *inputs) keep(dir, path string, secrets secret.Set) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -79,12 +80,12 @@ func (in *inputs) keep(dir, path string, secrets secret.Set) error {
 		return err
 	}
 	below, _ := in.below(path)
-	if in.Files[below] = ""; secrets.InFile(path, string(content)) {
+	if in.Files[below] = ""; secret.IsPrivate(path, info.Mode()) || secrets.InFile(path, string(content)) {
 		return nil
 	}
 	in.Files[below] = fmt.Sprintf("%x", sha256.Sum256(content))
 	to := filepath.Join(inputsDir(dir), below)
-	return errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, content, info.Mode().Perm()|0o644))
+	return errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, content, info.Mode().Perm()|0o600))
 }
 
 // inputsOf returns the absolute paths of a system's inputs, and of directories that must exist.
@@ -126,6 +127,30 @@ func inputsOf(f systemfile.File) (files, dirs []string) {
 	slices.Sort(files)
 	return slices.Compact(files), dirs
 }
+
+// LikelyInputs returns the files that a system's programs may read on real nodes, where Rift cannot
+// observe that: its inputs, the files beside its system file, and those that its nodes are given.
+func (s Spec) LikelyInputs() []string {
+	f := fileOf(s.System)
+	if !IsSystemFile(s.Test.SystemFile) {
+		return nil
+	}
+	f.Path = absolute(f.Path)
+	files, _ := inputsOf(f)
+	entries, _ := os.ReadDir(filepath.Dir(f.Path)) // then its programs cannot list it either
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && info.Size() <= maxScript {
+			files = append(files, filepath.Join(filepath.Dir(f.Path), e.Name()))
+		}
+	}
+	for _, r := range f.Roles {
+		words := slices.Concat(r.Run.Args, []string{r.Run.Script}, slices.Sorted(maps.Values(r.Env)))
+		files = append(files, absolutePath.FindAllString(strings.Join(words, " "), -1)...)
+	}
+	return slices.DeleteFunc(files, func(path string) bool { return strings.HasPrefix(path, "/proc/") || !isFile(path) })
+}
+
+var absolutePath = regexp.MustCompile(`\B(/[\w.+-]+)+`)
 
 // walkTree returns a walk of all files below a directory.
 func walkTree(root string) func(visit func(string, fs.DirEntry) error) error {

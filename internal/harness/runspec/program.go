@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/secret"
 	"rift/internal/cli/usage"
 )
 
@@ -34,7 +35,7 @@ func KeepProgram(dir, program string, t *history.Test) error {
 		return fmt.Errorf("--bin: %w", err)
 	}
 	t.Program = &history.Program{Path: path, SHA256: sum}
-	if err := keepFile(path, filepath.Join(dir, history.ProgramFile)); err != nil {
+	if err := keepFile(path, filepath.Join(dir, history.ProgramFile), nil); err != nil {
 		return fmt.Errorf("--bin: %w", err)
 	}
 	return nil
@@ -49,10 +50,10 @@ func absolute(path string) string {
 }
 
 // keepFile saves a program as a hard link, which takes no space, or as a copy if it is small.
-// Scripts are always copied, because they are often edited in place.
-func keepFile(path, to string) error {
+// Scripts are always copied, because they are often edited in place. One with a secret is left out.
+func keepFile(path, to string, secrets secret.Set) error {
 	info, err := os.Stat(path)
-	if err != nil {
+	if err != nil || hasSecret(path, append(secret.InEnvironment().Known.Generated(), secrets...)) {
 		return err
 	}
 	if file, err := filepath.EvalSymlinks(path); err == nil && info.Size() > maxScript && os.Link(file, to) == nil {
@@ -65,7 +66,7 @@ func keepFile(path, to string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, b, 0o755)
+	return os.WriteFile(to, b, info.Mode().Perm()|0o700)
 }
 
 // testedProgram returns the program for rerunning a run: the given one, or else an identical copy

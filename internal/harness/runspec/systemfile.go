@@ -110,7 +110,7 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 	if k.File.Path, err = filepath.Abs(k.File.Path); err != nil {
 		return err
 	}
-	secrets := k.File.Secrets()
+	secrets := append(k.File.Secrets(), secret.InEnvironment().Known.Generated()...)
 	for _, path := range programsOf(&k.File) {
 		if *path, err = filepath.Abs(*path); err != nil {
 			return err
@@ -121,10 +121,7 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 		}
 		if !slices.ContainsFunc(k.Programs, func(p history.Program) bool { return p.Path == *path }) {
 			k.Programs = append(k.Programs, history.Program{Path: *path, SHA256: sum})
-			if hasSecret(*path, secrets) {
-				continue
-			}
-			if err := keepFile(*path, keptPath(dir, k.Programs[len(k.Programs)-1])); err != nil {
+			if err := keepFile(*path, keptPath(dir, k.Programs[len(k.Programs)-1]), secrets); err != nil {
 				return fmt.Errorf("save the programs of %s: %w", k.File.Name, err)
 			}
 		}

@@ -5,6 +5,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -25,11 +26,29 @@ type Command struct {
 	Args  []string
 	Dir   string // the working directory; empty: the current one
 	Check string // see history.Exec
+	File  string // likewise
 	Store string // the results directory
 }
 
-// Build returns the programs of a command, at least one. A compiler's messages go to progress.
+// Build returns the programs of a command, at least one. They have no secrets, so they may be
+// stored. A compiler's messages go to progress.
 func Build(ctx context.Context, c Command, progress io.Writer) ([]history.Exec, error) {
+	c, err := c.Concealed()
+	if err != nil {
+		return nil, err
+	}
+	c, used, err := c.revealed()
+	if err != nil {
+		return nil, err
+	}
+	programs, err := c.build(ctx, progress)
+	for i := range programs {
+		err = cmp.Or(err, conceal(&programs[i], used))
+	}
+	return programs, secret.InEnvironment().Known.Redactor().Error(err)
+}
+
+func (c Command) build(ctx context.Context, progress io.Writer) ([]history.Exec, error) {
 	e, err := c.exec()
 	if err != nil {
 		return nil, err
@@ -54,7 +73,7 @@ func (c Command) exec() (e history.Exec, err error) {
 	if len(c.Args) == 0 || c.Args[0] == "" {
 		return e, usage.Errorf("missing command after --, such as `rift soak -- go test ./...`")
 	}
-	e = history.Exec{Name: filepath.Base(c.Args[0]), Args: c.Args, Typed: c.Args, Check: c.Check, UID: uint32(os.Getuid()), GID: uint32(os.Getgid())}
+	e = history.Exec{Name: filepath.Base(c.Args[0]), Args: c.Args, Typed: c.Args, Check: c.Check, File: c.File, UID: uint32(os.Getuid()), GID: uint32(os.Getgid())}
 	if e.Dir, err = realPath(c.Dir); err != nil {
 		return e, usage.Errorf("find the command's working directory: %w", err)
 	}
@@ -105,24 +124,18 @@ func findProgram(name, dir string) (string, error) {
 
 // incidental lists the variables that differ between two shells of one user. They would give a seed
 // another run in each.
-var incidental = []string{"_", "OLDPWD", "SHLVL", "SSH_CLIENT", "SSH_CONNECTION", "SSH_TTY", "TMUX", "TMUX_PANE", "WINDOWID"}
+var incidental = []string{"_", "OLDPWD", "SHLVL", "SSH_CLIENT", "SSH_CONNECTION", "SSH_TTY", "TMUX", "TMUX_PANE", "WINDOWID", "RIFT_DATE", "RIFT_TYPED"}
 
-// setEnv sets the environment of a command, without the values of its secrets. Of several values of
-// a variable, the last counts.
+// setEnv sets the environment of a command. Of several values of a variable, the last counts.
 func setEnv(e *history.Exec, env []string) {
-	e.Env, e.Secrets = nil, nil
+	e.Env = nil
 	seen := make(map[string]bool)
 	for _, variable := range slices.Backward(env) {
-		switch name, value, ok := strings.Cut(variable, "="); {
-		case !ok || seen[name] || slices.Contains(incidental, name):
-		case secret.Is(name, value):
-			e.Secrets, seen[name] = append(e.Secrets, name), true
-		default:
+		if name, _, ok := strings.Cut(variable, "="); ok && !seen[name] && !slices.Contains(incidental, name) && !secret.IsVariable(name) {
 			e.Env, seen[name] = append(e.Env, variable), true
 		}
 	}
 	slices.Sort(e.Env)
-	slices.Sort(e.Secrets)
 }
 
 // ForRun returns a command as it is started: with the values of its secrets, and limited to the
@@ -130,11 +143,11 @@ func setEnv(e *history.Exec, env []string) {
 // Python writes no caches, which would count as the command's own file calls.
 func ForRun(e history.Exec, report string) history.Exec {
 	const pytest = "PYTEST_ADDOPTS="
+	e, _, _ = reveal(e)
 	options := pytest + "--tb=short"
 	if at := slices.IndexFunc(e.Env, func(v string) bool { return strings.HasPrefix(v, pytest) }); at >= 0 {
 		options += " " + strings.TrimPrefix(e.Env[at], pytest)
 	}
-	e.Args, e.Env = slices.Clone(e.Args), slices.Clone(e.Env)
 	switch function, _, _ := strings.Cut(e.Only, "["); {
 	case e.Only == "":
 	case e.Runner == history.GoTests:
@@ -144,11 +157,6 @@ func ForRun(e history.Exec, report string) history.Exec {
 		e.Args = append(slices.DeleteFunc(e.Args, func(arg string) bool { return arg == "--exact" }), "--exact", e.Only)
 	default:
 		options += " -k " + function[strings.LastIndexByte(function, '.')+1:]
-	}
-	for _, name := range e.Secrets {
-		if value, ok := os.LookupEnv(name); ok {
-			e.Env = append(e.Env, name+"="+value)
-		}
 	}
 	e.Env = append(e.Env, options+" --junitxml="+report, "PYTHONDONTWRITEBYTECODE=1")
 	return e

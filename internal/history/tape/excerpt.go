@@ -77,9 +77,9 @@ func (e Excerpt) Between(from, to time.Duration) (part Excerpt) {
 	return part
 }
 
-// Clean shortens long strings. If there are secrets, it redacts them first, and removes the
-// bodies and bytes of messages, which may have tokens that were derived from them.
-func (e Excerpt) Clean(secrets *secret.Redactor) {
+// Clean shortens long strings. If secrets is not nil, it redacts them first. If confidential is
+// set, it removes the bodies and bytes of messages, which may have tokens derived from secrets.
+func (e Excerpt) Clean(secrets *secret.Redactor, confidential bool) {
 	clean := func(s *string) {
 		if secrets != nil {
 			*s = secrets.Text(*s)
@@ -91,7 +91,7 @@ func (e Excerpt) Clean(secrets *secret.Redactor) {
 	}
 	for i := range e.Messages {
 		m := &e.Messages[i]
-		if secrets != nil {
+		if confidential || secrets != nil && secrets.Text(m.Body) != m.Body {
 			m.Body, m.Start = "", nil
 		}
 		clean(&m.Name)

@@ -165,7 +165,7 @@ func TestAnExcerptHasNoSecrets(t *testing.T) {
 	r.SetThread(1)
 	fmt.Fprintln(r.Log(web, io.Discard), strings.Repeat(" ", maxShown-7), password)
 	all := r.Decode()
-	all.Clean(secret.Of(password).Redactor())
+	all.Clean(secret.Of(password).Redactor(), true)
 	got := fmt.Sprint(all.Messages[0].Name, all.Messages[0].Body, string(all.Messages[0].Start), all.Output[0].Text)
 	if !strings.HasPrefix(got, "POST /") || strings.Contains(got, password[:5]) || strings.Contains(got, "token") {
 		t.Errorf("it has %q", got)

@@ -13,6 +13,7 @@ import (
 	"rift/internal/cli/shell"
 	"rift/internal/cli/terminal"
 	"rift/internal/cli/usage"
+	"rift/internal/harness/repro/replay"
 	"rift/internal/harness/runspec"
 )
 
@@ -20,6 +21,9 @@ import (
 // executed, and asks for permission unless the simulation confines all of that.
 func (a app) load(ctx context.Context, dir string, o repeatFlags) (*history.Run, runspec.Spec, error) {
 	run, spec, err := runspec.LoadSame(dir, o.program)
+	if lacks := replay.Lacks(spec.Test); lacks != "" {
+		fmt.Fprintln(a.Err, "rift: note:", lacks)
+	}
 	if err != nil || o.trust || runspec.MadeHere(run) {
 		return run, spec, err
 	}

@@ -113,6 +113,8 @@ func expectedBy(f *pflag.Flag) string {
 		return "true or false"
 	case "stringToString":
 		return "name=value"
+	case runspec.Date{}.Type():
+		return runspec.DateSyntax
 	case part.Part{}.Type():
 		return part.Syntax
 	}

@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -34,6 +35,7 @@ func newShell(t *testing.T) *shell {
 	sh := &shell{dir: t.TempDir(), logs: t.TempDir()}
 	sh.env = append(os.Environ(),
 		"PATH="+filepath.Join(sh.dir, "bin")+":"+os.Getenv("PATH"),
+		"RIFT_DATE="+cmp.Or(os.Getenv("RIFT_DATE"), "2036-06-15"),
 		"DESTDIR="+t.TempDir(), // for make install
 		"MAKEFLAGS=",           // those of make test, such as BIN=DIR, are not the reader's
 	)

@@ -1,8 +1,10 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -10,15 +12,39 @@ import (
 	"rift/internal/cli/terminal"
 	"rift/internal/harness/finding"
 	"rift/internal/harness/runner"
+	"rift/internal/harness/suite"
 	"rift/internal/harness/trial"
 	"rift/internal/prose"
 )
 
-// isExplained reports whether this machine's files explain why the replay of a simulated run is not
-// identical, or the difference is only in its system calls.
+// isExplained reports whether this machine's files or variables explain why the replay of a
+// simulated run is not identical, or the difference is only in its system calls.
 func isExplained(run *history.Run, made trial.Outcome) bool {
 	harmless := run.Test.Engine == history.Native && runner.SameRecords(run, made.Dir)
-	return len(run.Problems) == 0 && (harmless || native.Changed(run.Simulation.Depends, made.Run.Simulation.Depends) != "")
+	lacking := Lacks(run.Test) != "" && made.Report.Verdict == checker.Invalid
+	return len(run.Problems) == 0 && (harmless || lacking || native.Changed(run.Simulation.Depends, made.Run.Simulation.Depends) != "")
+}
+
+// Lacks says which values of a recorded command this environment lacks, or returns "".
+func Lacks(t history.Test) string {
+	if t.Exec == nil {
+		return ""
+	}
+	names := suite.Lacks(*t.Exec)
+	if len(names) == 0 {
+		return ""
+	}
+	return "these variables may be secrets, so they were not stored, and here they are unset or different: " +
+		terminal.Escape(strings.Join(names, ", ")) + ". The command gets stand-ins; set any that the failure depends on"
+}
+
+// withLacks adds to the error of a replay that a variable may be its cause.
+func withLacks(run *history.Run, err error) error {
+	if e := run.Test.Exec; e == nil || len(e.Secrets)+len(e.Lengths) == 0 {
+		return err
+	}
+	unsure := "the variables under exec.secrets in " + history.TestFile + " were not stored, and may have other values here"
+	return fmt.Errorf("%w.\n%s", err, prose.Capitalize(cmp.Or(Lacks(run.Test), unsure)))
 }
 
 // elsewhere concludes such a replay of a failing run. If it has missed the violation, elsewhere
@@ -39,7 +65,7 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, 
 		fmt.Fprintln(out, "the same seed misses the violation here; trying other timing")
 		var err error
 		if made, err = r.failingNeighbour(ctx, run, b, wanted); err != nil {
-			return checker.Unknown, err
+			return checker.Unknown, withLacks(run, err)
 		}
 		how = fmt.Sprint("with seed ", made.Run.Test.Seed)
 	}

@@ -131,7 +131,7 @@ func (r Replay) repeat(ctx context.Context, run *history.Run, t trial.Trial, wan
 				if len(wanted) > 0 && isExplained(run, made) {
 					return &made, nil
 				}
-				return nil, err
+				return nil, withLacks(run, err)
 			}
 			line = "byte-identical; " + line
 		} else if n > 0 && !one.Reproduced {
