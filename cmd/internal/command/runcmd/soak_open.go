@@ -163,6 +163,9 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	if record.Generation > soak.Generation {
 		return nil, usage.Errorf("cannot resume %s: it was started by the newer rift %s", dir, record.Rift)
 	}
+	if record.Command != nil { // if it is given again, it supplies the secrets that the record lacks
+		_, _ = command.TakeCommand(c, now.store)
+	}
 	begun := &cobra.Command{}
 	var o soakFlags
 	o.add(begun)
