@@ -41,12 +41,6 @@ type execSystem struct {
 
 func (s execSystem) Name() string { return s.exec.Name }
 
-// Secrets returns nothing, since those of a command are among the ones in Rift's environment.
-func (execSystem) Secrets(history.Test) []string { return nil }
-
-// TakeSecrets does nothing, since a command has no options.
-func (execSystem) TakeSecrets(*history.Test) (map[string]string, error) { return nil, nil }
-
 // newExec is like New for options that have a command. Most of the others do not apply.
 func newExec(o Options) (s Spec, err error) {
 	s = Spec{Workload: execWorkload, System: execSystem{exec: o.Exec}}
@@ -62,6 +56,9 @@ func newExec(o Options) (s Spec, err error) {
 	s.Test = history.Test{
 		Name: o.Name, System: exec.Name, Workload: execWorkload.Name, Exec: &exec, Cluster: history.Simulated, Engine: o.Engine, Nodes: 1,
 		Time: history.Duration(o.Time), Plan: o.Plan, Holds: o.Holds, Seed: o.Seed, Version: build.Version(),
+	}
+	if s.Test.Date, err = o.Date.For(s.Test); err != nil {
+		return s, err
 	}
 	faults, err := nemesis.Expand(o.Plan, o.Seed, o.Time)
 	if err != nil {
@@ -97,7 +94,7 @@ func checkExecFaults(faults []history.PlannedFault, exec history.Exec) error {
 // execArgs is like [Args] for a command.
 func execArgs(t history.Test, planFile string) []string {
 	e := t.Exec
-	args := append([]string{"sim", "--seed", fmt.Sprint(t.Seed)}, faultArgs(t, planFile)...)
+	args := slices.Concat([]string{"sim", "--seed", fmt.Sprint(t.Seed)}, dateArgs(t), faultArgs(t, planFile))
 	if d := e.Delays; d != nil {
 		args = append(args, "--"+DelaysFlag, fmt.Sprintf("%d,%d,%s", d.Skip, d.Count, d.Last))
 	}

@@ -39,7 +39,9 @@ const Name = store.ReplayName
 
 // Of returns the trial of a test that repeats another, on a build.
 func Of(t history.Test, b trial.Build) trial.Trial {
-	t.Name = Name
+	if t.Name = Name; !b.Origin.Files.Exact {
+		t.Date = runspec.DateForOtherBuild(t, b.SystemFile)
+	}
 	return trial.Trial{Test: t, Build: b}
 }
 
@@ -129,7 +131,7 @@ func (r Replay) repeat(ctx context.Context, run *history.Run, t trial.Trial, wan
 				if len(wanted) > 0 && isExplained(run, made) {
 					return &made, nil
 				}
-				return nil, err
+				return nil, withLacks(run, err)
 			}
 			line = "byte-identical; " + line
 		} else if n > 0 && !one.Reproduced {
