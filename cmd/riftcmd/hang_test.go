@@ -12,15 +12,33 @@ import (
 	"rift/harness/sim/native"
 )
 
+// compileC builds a program in a new directory, and returns its path.
+func compileC(t *testing.T, source, name string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), name)
+	if out, err := exec.CommandContext(t.Context(), need.Program(t, "cc"), "-w", "-pthread", "-o", program, source, "-lrt").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return program
+}
+
+func TestACommandHangsOnlyIfNothingCanReleaseIt(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	store := inProject(t, map[string]string{"waits": read(t, compileC(t, "testdata/commands/waits.c", "waits"))})
+	for _, c := range []struct{ how, limit, hang string }{
+		{"requests", "2s", "is deadlocked"}, {"timer", "1m", "is deadlocked"}, {"spin", "1m", "spins in a loop"},
+	} {
+		args := []string{"sim", "--store", store, "--seed", "1", "--holds", history.WakeUps, "--time", c.limit, "--", "./waits", c.how}
+		runRift(t, exitValid, args)
+		runRift(t, exitInvalid, append(args, "forever"), c.hang)
+	}
+}
+
 func TestASimulatedNodeThatHangsIsAViolation(t *testing.T) {
 	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
 	t.Parallel()
-	dir := t.TempDir()
-	build := exec.CommandContext(t.Context(), need.Program(t, "cc"), "-w", "-pthread", "-o", filepath.Join(dir, "kv"), "testdata/hang.c")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	dir := filepath.Dir(compileC(t, "testdata/hang.c", "kv"))
 	const kill = "at 1s kill one for 100ms\n"
 	for how, want := range map[string]string{"spin": "kv spins in a loop", "deadlock": "kv is deadlocked"} {
 		file := filepath.Join(dir, how+".yaml")

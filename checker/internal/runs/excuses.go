@@ -218,3 +218,25 @@ func excuseBacklog(spent time.Duration) excuse {
 		"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
 	}
 }
+
+// excuseHolds returns an excuse for a wait that is within the declared time, apart from the time in
+// which the simulation held the threads of one node.
+func (c Recovery) excuseHolds(from, took time.Duration) excuse {
+	byNode := make(map[string][]interval)
+	for _, h := range c.Holds {
+		if during := (interval{max(from, h.Time), min(from+took, h.Time+h.For)}); during.from < during.to {
+			byNode[h.Node] = append(byNode[h.Node], during)
+		}
+	}
+	var held time.Duration
+	for _, holds := range byNode {
+		held = max(held, length(holds))
+	}
+	if took-held > c.Within {
+		return excuse{}
+	}
+	return excuse{
+		fmt.Sprintf("for %s of that time, the simulation was holding a node's threads", words.Lasting(held)),
+		"Run the test again with --holds none.",
+	}
+}

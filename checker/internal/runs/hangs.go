@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -85,7 +86,8 @@ func (c Recovery) checkHangs(r *verdict.Result, h history.History, back *history
 	case worst != nil && c.Remote:
 		conclude(r, c.explainHang(worst), excuse{"Rift cannot measure whether the node's machine stalled", "Check the load of that machine, or run the test on this one."})
 	case worst != nil:
-		conclude(r, c.explainHang(worst), c.excuseTime(back.Short, worst.able, c.Within+history.SpareInterval))
+		busy := c.excuseTime(back.Short, worst.able, c.Within+history.SpareInterval)
+		conclude(r, c.explainHang(worst), cmp.Or(busy, c.excuseHolds(worst.ops[0].Invoked, worst.took())))
 	case hung > 0 && !c.Remote:
 		r.Summary += fmt.Sprintf(" %s hung for up to %s while no fault was active, which is within the declared recovery time.",
 			words.Count(hung, "request"), words.Lasting(longest))

@@ -40,6 +40,9 @@ type Recovery struct {
 	Alone bool
 	Exits []history.NodeExit
 	Views []history.View
+
+	// Holds are the delays that a simulation has added. Their time is not the system's fault.
+	Holds []history.Hold
 }
 
 // The anomalies of recovery.
@@ -186,7 +189,7 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 	if worst.took-worst.backlog <= c.Within {
 		e = excuseBacklog(worst.backlog)
 	}
-	conclude(r, a, e)
+	conclude(r, a, cmp.Or(e, c.excuseHolds(worst.from, worst.took)))
 }
 
 // quoted is how many lines from the end of a log are considered.

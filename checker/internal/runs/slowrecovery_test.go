@@ -132,3 +132,18 @@ func TestAnOutageThatAHealWaitsForCountsAgainstRecovery(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSimulationsOwnDelaysAreNotASlowRecovery(t *testing.T) {
+	const s = time.Second
+	// A second hold adds nothing if it overlaps the first, or comes before the outage.
+	for second, want := range map[time.Duration]verdict.Verdict{23 * s: verdict.Unknown, 20 * s: verdict.Invalid, 10 * s: verdict.Invalid} {
+		r := Recovery{
+			Phases:   []history.Phase{{Name: history.QuiescePhase, Start: 20 * s, Recovery: &history.Recovery{Served: true, Took: 8 * s, Able: 8 * s}}},
+			Evidence: faultOn(1, "kill", "n1", 1, 2), Within: 5 * s, Survives: []string{"kill"},
+			Holds: []history.Hold{{Node: "n1", Time: 20 * s, For: 2 * s}, {Node: "n1", Time: second, For: 2 * s}},
+		}.Check(t.Context(), nil)
+		if r.Verdict != want {
+			t.Errorf("with a hold at %s: %s: %s", second, r.Verdict, r.Summary)
+		}
+	}
+}

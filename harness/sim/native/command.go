@@ -4,6 +4,7 @@ package native
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -171,7 +172,7 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 	for _, f := range s.faults {
 		traps = append(traps, c.setTrap(ctx, f, s.stage))
 	}
-	e.Hang = c.await(ctx, p, e.Start+time.Duration(c.supervisor.Test.Time))
+	e.Hang = c.await(ctx, p)
 	c.machine.Kill()
 	e.End, e.Code, e.Unsynced = world.Now(), host.ExitCode(syscall.WaitStatus(p.Status)), c.unsynced()
 	for _, t := range traps {
@@ -185,12 +186,18 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 	return e, err
 }
 
-// await waits until a process has exited. If it hangs instead, await says how.
-func (c *commandRun) await(ctx context.Context, p *kernel.Process, deadline time.Duration) (hang string) {
+// await waits until a process has exited. If it hangs instead, await says how. The time in which
+// Rift has held its threads does not count toward its limit.
+func (c *commandRun) await(ctx context.Context, p *kernel.Process) (hang string) {
 	const interval = time.Second
+	const maxSlowdown = 100 // since some thread of a busy program may be held at all times
+	world, limit := c.supervisor.world, time.Duration(c.supervisor.Test.Time)
+	start, delayed := world.Now(), c.machine.Delayed()
 	for hang == "" && !sched.WaitFor(ctx, p.Done(), interval) {
-		if hang = c.machine.Hang(); hang == "" && c.supervisor.world.Now() >= deadline {
-			hang = fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time)
+		took := world.Now() - start
+		own := max(took-(c.machine.Delayed()-delayed), took/maxSlowdown)
+		if how, final := c.machine.Hang(); final || own >= limit {
+			hang = cmp.Or(how, fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time))
 		}
 	}
 	if hang != "" { // Go and Python then print where they are

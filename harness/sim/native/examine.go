@@ -50,7 +50,7 @@ func (s *supervisor) noteFailure(f kernel.Failure) {
 
 // noteHang describes how a node hangs, if it does, and records its stacks.
 func (n *node) noteHang() string {
-	how := n.machine.Hang()
+	how, _ := n.machine.Hang()
 	if how != "" {
 		n.supervisor.addStacks(n.machine.Stacks()...)
 	}

@@ -100,7 +100,7 @@ func checkersOf(r *history.Run) []checker.Named {
 			Phases: r.Phases, Evidence: r.Evidence, Within: time.Duration(r.Test.Recovery), Survives: r.Test.Survives,
 			Restarts: r.Test.Restarts, Nodes: servingNodes(r), Logs: r.Logs,
 			Remote: len(r.Test.Hosts) > 0 || r.Test.Cluster == history.Kubernetes,
-			Alone:  r.Test.Nodes == 1, Exits: r.Exits, Views: r.Views,
+			Alone:  r.Test.Nodes == 1, Exits: r.Exits, Views: r.Views, Holds: r.Holds,
 		}})
 	}
 	if slices.ContainsFunc(r.Evidence, func(e history.Evidence) bool {

@@ -116,8 +116,5 @@ func (f *FunctionTrap) block(t *thread) {
 // blockInCode blocks a thread that stands at a breakpoint, until done returns true.
 func (t *thread) blockInCode(done func() bool) {
 	t.stopInCode()
-	t.process.blocked(t)
-	for !done() && !t.dead {
-		t.block()
-	}
+	t.blockForFault(done)
 }

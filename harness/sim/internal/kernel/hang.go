@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -30,7 +31,9 @@ type spin struct {
 	at        uint64        // the instruction at which the thread stands
 	place     string        // that instruction in its file; set once the wait is long
 	length    time.Duration // of all pauses so far
+	excused   time.Duration // the part of length in which a fault held another thread
 	until     time.Duration // the end of the latest pause
+	alone     bool          // nothing else could run when the latest pause began
 	preempted bool          // the Go runtime has interrupted it, and will probably resume it
 }
 
@@ -66,8 +69,11 @@ func (t *thread) spin(spun *time.Duration) bool {
 			"It may be deadlocked; if not, configure it not to spin, or use `rift run`", t, maxSpin, t.place(), callName(t.nr))
 	case s.preempted: // other goroutines wait for the processor
 		pause = min(pause, idleNap)
-	case *spun > maxSpin:
+	case *spun-s.excused > maxSpin:
 		pause = *spun / 8
+	}
+	if t.machine.caught > 0 {
+		s.excused += pause
 	}
 	if *spun > longSpin && s.place == "" {
 		s.place = t.place()
@@ -75,6 +81,7 @@ func (t *thread) spin(spun *time.Duration) bool {
 	}
 	*spun += pause
 	s.thread, s.at, s.length, s.until = t, t.Regs.Rip, *spun, t.world.now+pause
+	s.alone = t.isAlone()
 	return t.sleep(pause) == 0
 }
 
@@ -116,34 +123,53 @@ func (t *thread) halt() bool {
 }
 
 // Hang describes how the machine's program hangs: a thread has long been in a loop without a system
-// call, or all are deadlocked. It returns "" if neither is so.
-func (m *Machine) Hang() string {
+// call, or all are deadlocked. It returns "" if neither is so. The hang is final unless another
+// thread or a timer may still end the loop.
+func (m *Machine) Hang() (how string, final bool) {
 	var locked *Process // one that waits for a lock
 	alive := false
 	for _, p := range m.processes {
+		var spinner *thread
 		switch s := p.spin; {
 		case p.visitor:
 			continue
 		case p.halted:
-			return p.program + " computes without end, and makes no system call"
-		case s.length > hungSpin && m.world.now < s.until+longSpin:
-			return fmt.Sprintf("%s spins in a loop without a system call, at %s", p.program, s.place)
+			return p.program + " computes without end, and makes no system call", true
+		case s.length-s.excused > hungSpin && m.world.now < s.until+longSpin:
+			how = cmp.Or(how, fmt.Sprintf("%s spins in a loop without a system call, at %s", p.program, s.place))
+			if m.world.now < s.until && s.alone {
+				spinner = s.thread
+			}
 		}
+		alive = alive || p.hasTimer()
 		for _, t := range p.threads {
-			switch {
-			case !t.untimed || t.runnable || p.alarm != nil:
-				alive = true
-			case t.nr == unix.SYS_FUTEX || t.nr == unix.SYS_FLOCK || t.nr == unix.SYS_FCNTL:
+			alive = alive || t != spinner && !t.isStuck()
+			if t.nr == unix.SYS_FUTEX {
 				locked = p
-			case !slices.Contains(awaitsOwnMachine, t.nr):
-				alive = true
 			}
 		}
 	}
-	if alive || locked == nil {
-		return ""
+	if how == "" && !alive && locked != nil {
+		how = locked.program + " is deadlocked: it waits for a lock, and no thread or timer can release it"
 	}
-	return locked.program + " is deadlocked: it waits for a lock, and no thread or timer can release it"
+	return how, how != "" && !alive
+}
+
+// isStuck reports whether the thread waits for something that only its own machine can do.
+func (t *thread) isStuck() bool {
+	return t.untimed && !t.runnable && (t.nr == unix.SYS_FUTEX || slices.Contains(awaitsOwnMachine, t.nr))
+}
+
+// isAlone reports whether all other threads of the machine are stuck, and no timer is set.
+func (t *thread) isAlone() bool {
+	return !slices.ContainsFunc(t.machine.processes, func(p *Process) bool {
+		return p.hasTimer() || slices.ContainsFunc(p.threads, func(other *thread) bool { return other != t && !other.isStuck() })
+	})
+}
+
+// hasTimer reports whether a timer is going to send the process a signal.
+func (p *Process) hasTimer() bool {
+	return p.alarm != nil || slices.ContainsFunc(p.timers.all, func(t *posixTimer) bool { return t.next != nil && t.Notify != notifyNobody })
 }
 
 // awaitsOwnMachine lists the calls, besides those for locks, that no other machine can end.

@@ -119,6 +119,8 @@ type holding struct {
 	afterWake budget
 	active    []*activeHold
 	spins     int
+	delayed   time.Duration // see Machine.Delayed
+	lastEnd   time.Duration // of any hold so far
 }
 
 // A budget limits the time during which any thread of a machine is held. A share of all time

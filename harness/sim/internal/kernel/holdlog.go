@@ -45,6 +45,9 @@ func (w *World) Held() (all []history.Hold) {
 	return all
 }
 
+// Delayed returns for how long any of the machine's threads has been held so far.
+func (m *Machine) Delayed() time.Duration { return m.delayed }
+
 // hold makes the thread wait at a place, or after a wake-up if that is nil.
 func (t *thread) hold(p *place, d time.Duration) { t.holdAs(history.WakeUps, p, d) }
 
@@ -70,6 +73,7 @@ func (t *thread) holdAs(name string, p *place, d time.Duration) {
 	}
 	w.holds.list = append(w.holds.list[max(0, len(w.holds.list)+1-maxHolds):], a.Hold)
 	h.active = append(h.active, a)
+	h.delayed, h.lastEnd = h.delayed+max(0, w.now+d-max(w.now, h.lastEnd)), max(h.lastEnd, w.now+d)
 	t.sleep(d)
 	h.active = remove(h.active, a)
 	for address := range a.watched {

@@ -37,6 +37,7 @@ type Machine struct {
 	paused    bool
 	throttled bool          // it waits for the next period of a Throttle
 	hold      *Hold         // waits for a thread; may be nil
+	caught    int           // threads that faults are holding
 	undelayed int           // calls that do work before the next one that is delayed
 	shown     time.Duration // the latest reading of its monotonic clock
 	entropy   *rand.ChaCha8
@@ -206,8 +207,15 @@ func (h *Hold) catch(t *thread) {
 	}
 	h.machine.hold, h.thread = nil, t
 	h.Thread = fmt.Sprintf("thread %d of %s before %s", t.ID, t.process.program, callName(t.nr))
+	t.blockForFault(func() bool { return h.thread == nil })
+}
+
+// blockForFault blocks a thread that a fault has caught, until done returns true.
+func (t *thread) blockForFault(done func() bool) {
 	t.process.blocked(t)
-	for h.thread != nil && !t.dead {
+	t.machine.caught++
+	for !done() && !t.dead {
 		t.block()
 	}
+	t.machine.caught--
 }

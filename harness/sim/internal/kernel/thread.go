@@ -26,7 +26,7 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
-	untimed  bool  // it is blocked without a deadline
+	untimed  bool  // its call waits without a deadline; never set while Rift delays it
 	urgent   bool  // it keeps its turn after this call, as it must to take a signal
 	signaled bool  // a signal may be pending
 	idle     int   // calls in a row that have achieved nothing
@@ -308,7 +308,9 @@ func (t *thread) await(deadline time.Duration, done func() bool, queues ...*queu
 			t.blockWorker()
 			continue
 		}
+		t.untimed = deadline == never
 		t.block()
+		t.untimed = false
 		t.wakeLate()
 	}
 }
@@ -325,9 +327,7 @@ func (t *thread) watch(deadline time.Duration, queues []*queue) (stop func()) {
 	t.idle = 0
 	t.process.blocked(t)
 	began := t.world.now
-	t.untimed = deadline == never
 	return func() {
-		t.untimed = false
 		t.busy.blocked(t.world.now - began)
 		t.world.cancel(alarm)
 		for _, q := range queues {
