@@ -31,7 +31,7 @@ type spin struct {
 	at        uint64        // the instruction at which the thread stands
 	place     string        // that instruction in its file; set once the wait is long
 	length    time.Duration // of all pauses so far
-	excused   time.Duration // the part of length in which a fault held another thread
+	excused   time.Duration // the part of length in which Rift held another thread
 	until     time.Duration // the end of the latest pause
 	alone     bool          // nothing else could run when the latest pause began
 	preempted bool          // the Go runtime has interrupted it, and will probably resume it
@@ -72,8 +72,10 @@ func (t *thread) spin(spun *time.Duration) bool {
 	case *spun-s.excused > maxSpin:
 		pause = *spun / 8
 	}
-	if t.machine.caught > 0 {
+	if m := t.machine; m.caught > 0 {
 		s.excused += pause
+	} else if s.preempted { // its pauses are short enough to sample the holds
+		s.excused += min(pause, max(0, m.lastEnd-t.world.now))
 	}
 	if *spun > longSpin && s.place == "" {
 		s.place = t.place()
@@ -137,6 +139,9 @@ func (m *Machine) Hang() (how string, final bool) {
 			return p.program + " computes without end, and makes no system call", true
 		case s.length-s.excused > hungSpin && m.world.now < s.until+longSpin:
 			how = cmp.Or(how, fmt.Sprintf("%s spins in a loop without a system call, at %s", p.program, s.place))
+			if s.preempted { // Go's runtime always has a timer, and each second of this costs a real one
+				return how, true
+			}
 			if m.world.now < s.until && s.alone {
 				spinner = s.thread
 			}
