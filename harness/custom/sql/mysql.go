@@ -51,13 +51,13 @@ func (c mysqlConnection) exec(ctx context.Context, statement string, parameters 
 	for i, p := range parameters {
 		values[i] = driver.NamedValue{Ordinal: i + 1, Value: p}
 	}
-	if strings.HasPrefix(statement, "SELECT") || strings.HasPrefix(statement, "SHOW") {
+	if !onlyCounts(statement) {
 		rows, err := c.Conn.(driver.QueryerContext).QueryContext(ctx, statement, values)
 		if err != nil {
 			return result{}, err
 		}
-		all, err := readRows(rows)
-		return result{rows: all}, errors.Join(err, rows.Close())
+		got, err := readRows(rows.(driver.RowsNextResultSet))
+		return got, errors.Join(err, rows.Close())
 	}
 	done, err := c.Conn.(driver.ExecerContext).ExecContext(ctx, statement, values)
 	if err != nil {
@@ -67,27 +67,35 @@ func (c mysqlConnection) exec(ctx context.Context, statement string, parameters 
 	return result{matched: matched}, err
 }
 
-func readRows(rows driver.Rows) (all [][]string, err error) {
-	values := make([]driver.Value, len(rows.Columns()))
-	for {
-		switch err := rows.Next(values); {
-		case errors.Is(err, io.EOF):
-			return all, nil
-		case err != nil:
-			return nil, err
+// readRows returns the rows of all result sets, of which a procedure may send several.
+func readRows(rows driver.RowsNextResultSet) (got result, err error) {
+	for err == nil {
+		values := make([]driver.Value, len(rows.Columns()))
+		if err = rows.Next(values); errors.Is(err, io.EOF) {
+			err = rows.NextResultSet()
+		} else if err == nil {
+			got.add(asText(values))
 		}
-		texts := make([]string, len(values))
-		for i, value := range values {
-			switch v := value.(type) {
-			case nil:
-			case []byte:
-				texts[i] = string(v)
-			default:
-				texts[i] = fmt.Sprint(v)
-			}
-		}
-		all = append(all, texts)
 	}
+	if !errors.Is(err, io.EOF) {
+		return result{}, err
+	}
+	return got, nil
+}
+
+// asText formats the values of a row. Only NULL becomes nil.
+func asText(values []driver.Value) [][]byte {
+	row := make([][]byte, len(values))
+	for i, value := range values {
+		switch v := value.(type) {
+		case nil:
+		case []byte:
+			row[i] = append([]byte{}, v...)
+		default:
+			row[i] = fmt.Append([]byte{}, v)
+		}
+	}
+	return row
 }
 
 func (c mysqlConnection) usable() bool { return c.Conn.(driver.Validator).IsValid() }

@@ -1,9 +1,11 @@
 package sql
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -37,11 +39,13 @@ func (o *Own) Execute(ctx context.Context, statements []string) (json.RawMessage
 		}
 	}
 	var last result
-	execute := func() (err error) {
-		for i := 0; i < len(statements) && err == nil; i++ {
-			last, err = c.exec(ctx, statements[i])
+	var failed error // of a statement
+	sent := 0
+	execute := func() error {
+		for ; sent < len(statements) && failed == nil; sent++ {
+			last, failed = c.exec(ctx, statements[sent])
 		}
-		return err
+		return failed
 	}
 	var err error
 	if len(statements) == 1 {
@@ -49,13 +53,17 @@ func (o *Own) Execute(ctx context.Context, statements []string) (json.RawMessage
 	} else {
 		err = c.transact(ctx, true, execute)
 	}
+	if err != nil && !c.driver.refused(err) && slices.ContainsFunc(statements[:sent], mayCommit) {
+		// It does not wrap the cause, which may be marked as a definite failure.
+		return nil, explain(fmt.Errorf("%v; a part may have been committed", cmp.Or(failed, err)), err)
+	}
 	if err != nil && (certain(err) || c.driver.refused(err)) {
 		return nil, explain(ops.ChangedNothing(err), err)
 	}
 	if err != nil {
 		return nil, explain(err, err)
 	}
-	return rowsAsJSON(last.rows)
+	return rowsAsJSON(last)
 }
 
 // explain marks err as a mistake in the system file if its cause is an invalid statement.
@@ -73,13 +81,9 @@ func explain(err, cause error) error {
 	return err
 }
 
-func rowsAsJSON(rows [][]string) (json.RawMessage, error) {
-	all := make([]any, len(rows))
-	for i, row := range rows {
-		values := make([]json.RawMessage, len(row))
-		for j, text := range row {
-			values[j] = ops.AsJSON(text)
-		}
+func rowsAsJSON(r result) (json.RawMessage, error) {
+	all := make([]any, len(r.rows))
+	for i, values := range r.cells(func(text string) any { return ops.AsJSON(text) }) {
 		if all[i] = values; len(values) == 1 {
 			all[i] = values[0]
 		}

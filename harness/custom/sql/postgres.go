@@ -65,11 +65,7 @@ func (c postgresConnection) exec(ctx context.Context, statement string, paramete
 	}
 	r := result{matched: got.CommandTag.RowsAffected()}
 	for _, row := range got.Rows {
-		texts := make([]string, len(row))
-		for i, value := range row {
-			texts[i] = string(value)
-		}
-		r.rows = append(r.rows, texts)
+		r.add(row)
 	}
 	return r, nil
 }

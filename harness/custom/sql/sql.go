@@ -167,7 +167,7 @@ func (d *Driver) Query(ctx context.Context, n harness.Node, statement string) ([
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(got.rows)
+	return json.Marshal(got.cells(func(text string) any { return text }))
 }
 
 // connection is one connection to a server.
@@ -177,10 +177,4 @@ type connection interface {
 	// usable reports whether the connection can take another statement.
 	usable() bool
 	close()
-}
-
-// result is the result of a statement.
-type result struct {
-	rows    [][]string // NULL is the empty string
-	matched int64      // rows matched, whether or not they changed
 }
