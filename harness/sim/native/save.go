@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -81,8 +82,9 @@ func (n *node) recordChange(c lossyfs.Change) {
 }
 
 // copyTree copies the directories, files and symbolic links below from, or from itself if it is a
-// file. Their owner may read and write the copies.
+// file. Their owner may read and write the copies. Hard links among them stay links.
 func copyTree(from, to string) error {
+	copies := make(map[[2]uint64]string) // by device and inode
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -99,6 +101,13 @@ func copyTree(from, to string) error {
 			_ = os.Remove(target) // of an earlier attempt
 			return errors.Join(err, os.Symlink(link, target))
 		case 0:
+			if st := info.Sys().(*syscall.Stat_t); st.Nlink > 1 {
+				id := [2]uint64{st.Dev, st.Ino}
+				if first, ok := copies[id]; ok && os.Link(first, target) == nil { // unless the file system has none
+					return nil
+				}
+				copies[id] = target
+			}
 			return copyFile(path, target, info.Mode().Perm()|0o600)
 		}
 		return nil

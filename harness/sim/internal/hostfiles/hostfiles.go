@@ -18,6 +18,10 @@ type File struct {
 	// Modified is in nanoseconds since 1970. If it is 0, the file is as old as the simulation.
 	Modified int64  `json:"modified,omitempty"`
 	Target   string `json:"target,omitempty"` // of a symbolic link
+	// Links is the number of names of a file that has several. Same is then the first of them that
+	// the run has used.
+	Links int    `json:"links,omitempty"`
+	Same  string `json:"same,omitempty"`
 	// Writable marks a directory that each machine has its own of, such as /tmp.
 	Writable bool     `json:"writable,omitempty"`
 	Listing  *Listing `json:"listing,omitempty"` // of a directory that was listed

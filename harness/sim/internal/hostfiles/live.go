@@ -1,11 +1,13 @@
 package hostfiles
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // A Bind shows a file or directory of this machine at a path of the simulated ones. Such a file is
@@ -18,15 +20,17 @@ type Bind struct {
 
 // live is this machine, as the simulated ones see it.
 type live struct {
-	hidden []string          // see Config
-	own    []string          // likewise
-	binds  map[string]string // From by To
-	above  map[string]bool   // the directories that lead to those
-	copies []fs.FileInfo     // the files among them
+	hidden []string             // see Config
+	own    []string             // likewise
+	binds  map[string]string    // From by To
+	above  map[string]bool      // the directories that lead to those
+	copies []fs.FileInfo        // the files among them
+	linked map[[2]uint64]string // File.Same, by device and inode
 }
 
 func newLive(c Config) *live {
 	l := &live{hidden: slices.Concat(c.Own, c.Hidden), own: c.Own, binds: make(map[string]string), above: make(map[string]bool)}
+	l.linked = make(map[[2]uint64]string)
 	for _, dir := range c.Own {
 		l.lead(dir)
 	}
@@ -102,6 +106,10 @@ func (l *live) find(path string) *File {
 		f := &File{Mode: info.Mode().Perm(), Size: info.Size(), Modified: info.ModTime().UnixNano(), From: from}
 		if slices.ContainsFunc(l.copies, func(other fs.FileInfo) bool { return os.SameFile(info, other) }) {
 			f.Modified = 0
+		} else if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Nlink > 1 {
+			id := [2]uint64{uint64(st.Dev), st.Ino}
+			l.linked[id] = cmp.Or(l.linked[id], path)
+			f.Links, f.Same = int(st.Nlink), l.linked[id]
 		}
 		return f
 	}

@@ -72,6 +72,7 @@ func (s *Source) Find(path string) *File {
 	f := s.live.find(path)
 	if saved := s.saved[path]; saved != nil && (f.Missing || s.Earlier.Exact && !(saved.Missing && s.live.needs(path))) {
 		f = &File{Missing: saved.Missing, Mode: saved.Mode, Size: saved.Size, Modified: saved.Modified, Target: saved.Target, Writable: saved.Writable}
+		f.Links, f.Same = saved.Links, saved.Same
 		if f.SHA256 = saved.SHA256; f.SHA256 != "" {
 			f.From = copyPath(s.Earlier.Dir, saved.From)
 		}

@@ -29,9 +29,10 @@ type mirror struct {
 	back     string   // has the root's files without its mounts, so that all can be written
 	writable []string // the machine may write in the directories above these paths
 	entries  map[fileID]*entry
-	asked    map[string]bool // the paths that have been looked up in the source
-	disk     string          // see UseDisk; may be empty
-	volumes  []string        // the directories that are on it
+	asked    map[string]bool        // the paths that have been looked up in the source
+	disk     string                 // see UseDisk; may be empty
+	volumes  []string               // the directories that are on it
+	linked   map[string]*linkedFile // by hostfiles.File.Same
 }
 
 type fileID struct{ device, inode uint64 }
@@ -65,7 +66,7 @@ func within(dir, path string) bool {
 func (r *Root) mountMirror(s Spec) error {
 	r.mirror = &mirror{
 		source: s.Source, back: filepath.Join(r.dir, "files"), writable: slices.Concat(s.Needs, own, []string{"/etc"}),
-		entries: make(map[fileID]*entry), asked: make(map[string]bool),
+		entries: make(map[fileID]*entry), asked: make(map[string]bool), linked: make(map[string]*linkedFile),
 	}
 	if err := errors.Join(os.Mkdir(r.back, 0o755), os.Mkdir(r.Path, 0o755), unix.Mount(r.back, r.Path, "", unix.MS_BIND, "")); err != nil {
 		return err
@@ -169,7 +170,13 @@ func (r *Root) create(at, path string, f *hostfiles.File, parent *entry) (err er
 			err = mount(real, r.Path+at, attributes(!e.writable))
 		}
 	default:
-		err = errors.Join(unix.Mknod(real, unix.S_IFREG|0o600, 0), describe(real, f))
+		linked := f.Same != "" && r.onDisk(at)
+		if l := r.linked[f.Same]; linked && l != nil && l.unvisited > 0 {
+			return l.name(real) // it shares the entry of its first name
+		}
+		if err = errors.Join(unix.Mknod(real, unix.S_IFREG|0o600, 0), describe(real, f)); err == nil && linked {
+			err = r.reserveLinks(real, f)
+		}
 	}
 	if err != nil {
 		return err
