@@ -62,6 +62,9 @@ const (
 	CheckLog   = "check.log"
 )
 
+// MaxExecOutput is how many bytes of the output of a command, and of its checks, are kept.
+const MaxExecOutput = 64 << 20
+
 // MaxExecCalls limits [Execution.Calls].
 const MaxExecCalls = 20_000
 
@@ -79,6 +82,8 @@ type Execution struct {
 	Stopped string `json:"stopped,omitempty"`
 	// where its output begins in its log
 	Logged int64 `json:"logged,omitempty"`
+	// how many bytes of its output were dropped after [MaxExecOutput]
+	Dropped int64 `json:"dropped,omitempty"`
 	// the last line that it wrote to its standard output
 	Printed string `json:"printed,omitempty"`
 	// its first calls that change the lossy disk, if it has one; left out for a command with faults

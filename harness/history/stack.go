@@ -14,6 +14,10 @@ type StackDump struct {
 	Program string        `json:"program"`
 	// Signal is the one that has ended it, such as SIGSEGV. It is empty for a hang.
 	Signal string `json:"signal,omitempty"`
+	// Masked means that the node's exit code may not show the signal: a handler has ended the
+	// process, or it was not the node's first. Logged is then the size of the node's log.
+	Masked bool  `json:"masked,omitempty"`
+	Logged int64 `json:"logged,omitempty"`
 	// Threads has the thread that got the signal, or else all.
 	Threads []Stack `json:"threads"`
 }

@@ -69,32 +69,34 @@ const aboutCgo = "Go application under test compiled with CGO enabled"
 const maxAssertionLine = 1 << 20
 
 // readAssertions calls use for each assertion in a file, holding one line in memory at a time. It
-// returns the number of unreadable lines.
-func readAssertions(ctx context.Context, path string, use func(assertionLine)) (unread int, err error) {
+// returns the number of unreadable lines, and how many of those are too long.
+func readAssertions(ctx context.Context, path string, use func(assertionLine)) (unread, long int, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	defer f.Close()
-	in := bufio.NewReaderSize(f, maxAssertionLine)
+	in := bufio.NewReader(f)
 	for ctx.Err() == nil {
-		text, err := readLogLine(in)
+		text, cut, err := readLogLine(in, maxAssertionLine)
 		if errors.Is(err, io.EOF) {
-			return unread, nil
+			return unread, long, nil
 		}
 		if err != nil {
-			return unread, fmt.Errorf("%s: %w", filepath.Base(path), err)
+			return unread, long, fmt.Errorf("%s: %w", filepath.Base(path), err)
 		}
 		if strings.TrimSpace(text) == "" {
 			continue
 		}
 		var line assertionLine
 		switch err := json.Unmarshal([]byte(text), &line); {
+		case cut:
+			unread, long = unread+1, long+1
 		case err != nil, line.Assert != nil && (line.kind() == "" || line.Assert.Message == ""):
 			unread++
 		case line.Assert != nil && line.Assert.Message != aboutCgo:
 			use(line)
 		}
 	}
-	return unread, ctx.Err()
+	return unread, long, ctx.Err()
 }

@@ -59,19 +59,24 @@ var assertionColumns = []string{"assertion", "kind", "finding"}
 func (c Assertions) Check(ctx context.Context, _ history.History) verdict.Result {
 	r := verdict.Result{Checker: "assertions", Category: verdict.Assertion, Verdict: verdict.Valid, Counts: make(map[string]int)}
 	all := make(map[string]*assertion)
+	cut := 0
 	for _, file := range c.Files {
 		node := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-		unread, err := readAssertions(ctx, file, func(l assertionLine) { c.add(all, l, node, &r) })
+		unread, long, err := readAssertions(ctx, file, func(l assertionLine) { c.add(all, l, node, &r) })
 		if err != nil {
 			return verdict.Result{Checker: r.Checker, Category: r.Category, Summary: fmt.Sprintf("Cannot read the assertions: %v.", err)}
 		}
 		r.Counts["lines that cannot be read"] += unread
+		cut += long
 	}
 	r.Table = &verdict.Table{Columns: assertionColumns}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		r.Table.Rows = append(r.Table.Rows, []string{all[key].message, all[key].kind, all[key].finding()})
 	}
-	c.conclude(&r)
+	if c.conclude(&r); cut > 0 && r.Verdict == verdict.Valid {
+		r.Verdict, r.Advice = verdict.Unknown, "Give the assertions smaller details."
+		r.Summary = fmt.Sprintf("Rift could not read %s of more than %d MiB.", words.Count(cut, "assertion"), maxAssertionLine>>20)
+	}
 	return r
 }
 

@@ -12,7 +12,9 @@ import (
 
 // logLine is a line of a log.
 type logLine struct {
-	text   string
+	text   string // its beginning
+	whole  string
+	cut    bool  // even whole lacks its end
 	number int   // from 1
 	end    int64 // the offset of its last byte
 }
@@ -48,9 +50,11 @@ func newLogReader(in io.Reader) *logReader {
 // peek returns the line that follows the current one after i others.
 func (l *logReader) peek(i int) (text string, ok bool) {
 	for len(l.ahead) <= i && l.err == nil {
-		if text, l.err = readLogLine(l.in); l.err == nil {
+		var cut bool
+		if text, cut, l.err = readLogLine(l.in, maxSearched); l.err == nil {
 			l.lines++
-			l.ahead = append(l.ahead, logLine{text, l.lines, l.source.n - int64(l.in.Buffered()) - 1})
+			start := strings.ToValidUTF8(text[:min(len(text), maxLogLine)], "")
+			l.ahead = append(l.ahead, logLine{start, text, cut, l.lines, l.source.n - int64(l.in.Buffered()) - 1})
 		}
 	}
 	if len(l.ahead) <= i {

@@ -85,6 +85,9 @@ func (n NodeLogs) checkExits(stressed []stress, found *findings) {
 		firstFault = spans[0].from
 	}
 	for _, e := range n.ownExits() {
+		if slices.Contains(found.afterSignal, e.record) {
+			continue
+		}
 		s := stop{kind: plainExit, unprovoked: e.served && e.seen < firstFault && e.noOOMKill}
 		how := fmt.Sprintf("with %s %s", e.status, words.At(e.seen))
 		if e.status == "" {

@@ -75,11 +75,12 @@ func DefaultLogPatterns() []LogPattern {
 		`^(fatal error: |fatal runtime error: |Fatal Python error: |# A fatal error has been detected by the Java Runtime)`,
 		`^(\*\*\* (stack smashing|buffer overflow) detected|double free or corruption|corrupted (size vs|double-linked))`,
 		`^(free|malloc|realloc|munmap_chunk)\(\): (invalid|corrupted|double free|unaligned|memory corruption)`)
-	const signal = `(Segmentation fault|Aborted|Bus error|Illegal instruction|Floating point exception)`
+	const signal = `(` + signalWords + `)`
 	return append(all,
 		// bash, other shells, and PostgreSQL, for a child process
 		LogPattern{crashSignal, `^\S+: line \d+: +\d+ ` + signal + `|^` + signal + ` \(core dumped\)$|^(Segmentation fault|Bus error|Illegal instruction)$|` +
 			`\(PID \d+\) was terminated by signal \d+: ` + signal, verdict.Invalid, 1, crashRule},
+		LogPattern{crashSignal, fatalSignal + `|` + caughtSignal.String(), verdict.Invalid, 1, crashRule},
 		LogPattern{fatalLog, `\bPANIC:  `, verdict.Invalid, 1, "A node must not log a PostgreSQL PANIC."},
 		LogPattern{fatalLog, fatalLevel, verdict.Unknown, 1, "A node must not log a fatal error."},
 		LogPattern{caughtPanic, recoveredPanic, verdict.Valid, 1, "A panic that a node catches is reported, but is not a violation."})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,8 +27,9 @@ const quotedAtExit = 3
 type logScan struct {
 	logRules
 	node     string
-	views    []history.View     // of this node
-	exits    []history.NodeExit // that the scan has not reached yet
+	views    []history.View      // of this node
+	exits    []history.NodeExit  // that the scan has not reached yet
+	masked   []history.StackDump // likewise
 	stressed []stress
 	parts    []logStress
 	found    *findings
@@ -42,7 +44,8 @@ type logScan struct {
 type report struct {
 	stop
 	first   logLine
-	lines   int // how many belong to it at most
+	at      time.Duration // in place of first, for a signal that no line has reported
+	lines   int           // how many belong to it at most
 	verdict verdict.Verdict
 	quoted  *finding // nil if it is expected or only counted
 }
@@ -58,6 +61,9 @@ func (s *logScan) scan(ctx context.Context, file string) error {
 	for start := int64(0); ctx.Err() == nil && in.next(); start = in.current.end + 1 {
 		s.reach(start)
 		s.found.counts["lines"]++
+		if in.current.cut {
+			s.found.counts[countCut]++
+		}
 		s.read(in)
 		if s.recent = append(s.recent, in.current); len(s.recent) > lastWords {
 			s.recent = s.recent[1:]
@@ -66,9 +72,7 @@ func (s *logScan) scan(ctx context.Context, file string) error {
 	if in.err != nil && !errors.Is(in.err, io.EOF) {
 		return fmt.Errorf("%s: %w", filepath.Base(file), in.err)
 	}
-	for len(s.exits) > 0 {
-		s.reach(s.exits[0].Logged)
-	}
+	s.reach(math.MaxInt64)
 	return ctx.Err()
 }
 
@@ -79,7 +83,7 @@ func (s *logScan) read(in *logReader) {
 		s.faulted = line
 	}
 	within := s.last != nil && line.number < s.last.first.number+s.last.lines
-	rule := s.find(line.text)
+	rule := s.find(line.whole)
 	if rule == nil || within && (rule.guessed() || in.continues()) || rule.Kind == uncaught && in.handled(s.views) {
 		if within && s.last.quoted != nil {
 			s.last.quoted.Steps = append(s.last.quoted.Steps, line.text)
@@ -93,8 +97,11 @@ func (s *logScan) read(in *logReader) {
 	case caughtPanic:
 		s.found.caught(a.Summary)
 		return
-	case crashSignal: // of a child process, as its parent reports it
-		r.signal = signalIn(line.text)
+	case crashSignal: // of a child process, as its parent reports it, or from a handler
+		if caughtSignal.MatchString(line.whole) && responses(s.views, line.end) >= enoughResponses {
+			return // the handler has dealt with it
+		}
+		r.signal = signalIn(line.whole)
 		if !s.explain(&r.stop, s.loggedBefore(line)) {
 			return
 		}
@@ -116,32 +123,53 @@ func (s *logScan) read(in *logReader) {
 	r.quoted, s.last = s.found.addStop(r.stop, a, r.verdict), r
 }
 
-// reach examines the exits that came before an offset in the log.
+// reach examines the exits and the masked crashes that came before an offset in the log.
 func (s *logScan) reach(offset int64) {
-	for len(s.exits) > 0 && s.exits[0].Logged <= offset {
-		e := s.exits[0]
-		crash := stop{kind: crashSignal, signal: e.Signal(), mayBeAbort: e.Init}
-		name := crashSignals[crash.signal]
-		summary := fmt.Sprintf("%s crashed with %s (%s) %s.", s.node, crash.signal, strings.ToLower(name), words.At(e.Time))
+	for {
 		switch {
-		case name == "":
-			for _, line := range s.recent[max(0, len(s.recent)-quotedAtExit):] {
-				s.found.lastLines[e] = append(s.found.lastLines[e], s.node+": "+line.text)
-			}
-		case !s.explain(&crash, e.Time):
-			if s.last.signal == crash.signal && s.last.quoted != nil { // a wrapper's line has no time
-				s.last.quoted.Summary, s.last.quoted.Quote = summary, ""
-			}
+		case len(s.masked) > 0 && s.masked[0].Logged <= offset && (len(s.exits) == 0 || s.masked[0].Time <= s.exits[0].Time):
+			d := s.masked[0]
+			s.crashed(stop{kind: crashSignal, signal: d.Signal}, d.Time)
+			s.masked = s.masked[1:]
+		case len(s.exits) > 0 && s.exits[0].Logged <= offset:
+			s.exited(s.exits[0])
+			s.exits, s.recent, s.last, s.faulted = s.exits[1:], nil, nil, logLine{}
 		default:
-			crash.listed = slices.ContainsFunc(s.stops, crash.has)
-			a := verdict.Anomaly{Kind: crashSignal, Node: s.node, Rule: crashRule, Summary: summary}
-			for _, line := range s.recent {
-				a.Steps = append(a.Steps, line.text)
-			}
-			s.found.addStop(crash, a, crash.under(strainDuring(s.stressed, s.node, interval{e.Time, e.Time})))
+			return
 		}
-		s.exits, s.recent, s.last, s.faulted = s.exits[1:], nil, nil, logLine{}
 	}
+}
+
+// exited examines an exit of the node.
+func (s *logScan) exited(e history.NodeExit) {
+	switch {
+	case crashSignals[e.Signal()] != "":
+		s.crashed(stop{kind: crashSignal, signal: e.Signal(), mayBeAbort: e.Init}, e.Time)
+	case s.last != nil && s.last.kind == crashSignal && s.last.verdict == verdict.Invalid:
+		s.found.afterSignal = append(s.found.afterSignal, e)
+	default:
+		for _, line := range s.recent[max(0, len(s.recent)-quotedAtExit):] {
+			s.found.lastLines[e] = append(s.found.lastLines[e], s.node+": "+line.text)
+		}
+	}
+}
+
+// crashed counts a fatal signal, unless the log has already reported it.
+func (s *logScan) crashed(crash stop, at time.Duration) {
+	summary := fmt.Sprintf("%s crashed with %s (%s) %s.", s.node, crash.signal, strings.ToLower(crashSignals[crash.signal]), words.At(at))
+	if !s.explain(&crash, at) {
+		if s.last.signal == crash.signal && s.last.quoted != nil { // a line of the log has no time
+			s.last.quoted.Summary, s.last.quoted.Quote = summary, ""
+		}
+		return
+	}
+	crash.listed = slices.ContainsFunc(s.stops, crash.has)
+	a := verdict.Anomaly{Kind: crashSignal, Node: s.node, Rule: crashRule, Summary: summary}
+	for _, line := range s.recent {
+		a.Steps = append(a.Steps, line.text)
+	}
+	v := crash.under(strainDuring(s.stressed, s.node, interval{at, at}))
+	s.last = &report{stop: crash, at: at, verdict: v, quoted: s.found.addStop(crash, a, v)}
 }
 
 // loggedBefore returns a time before the first view that includes a line, or Never.
@@ -159,7 +187,7 @@ func (s *logScan) explain(crash *stop, at time.Duration) bool {
 	responded := slices.DeleteFunc(slices.Clone(s.views), func(v history.View) bool { return v.State == history.Unreachable || v.Time > at })
 	outlived := func(line logLine) bool { return responses(responded, line.end) >= enoughResponses }
 	last := s.last
-	if last != nil && outlived(last.first) {
+	if last != nil && (last.at == 0 && outlived(last.first) || last.at > 0 && at != history.Never && at-last.at > stopTime) {
 		last = nil
 	}
 	if last == nil || last.kind == fatalLog {
@@ -172,14 +200,4 @@ func (s *logScan) explain(crash *stop, at time.Duration) bool {
 	same := crash.aborts() || crash.traps() || last.signal == crash.signal ||
 		crash.signal == "SIGBUS" && last.busError() || crash.signal == "SIGSEGV" && last.has(segfault)
 	return !same && last.verdict != verdict.Invalid
-}
-
-// signalIn returns the crash signal that a line names in words.
-func signalIn(line string) string {
-	for signal, name := range crashSignals {
-		if strings.Contains(line, name) {
-			return signal
-		}
-	}
-	return ""
 }

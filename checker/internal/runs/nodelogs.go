@@ -4,7 +4,9 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,6 +38,8 @@ type NodeLogs struct {
 	// crash that logs nothing looks like any other exit.
 	Phases []history.Phase
 	Exits  []history.NodeExit
+	// Stacks has the crashes that a simulation has seen, even if no exit code shows them.
+	Stacks []history.StackDump
 }
 
 // DamagedNodes returns the nodes whose files a fault has corrupted or whose disks it has failed.
@@ -55,7 +59,8 @@ func DamagedNodes(plan history.Plan, evidence []history.Evidence) (nodes []strin
 
 // Limits on what is read and reported.
 const (
-	maxLogLine    = 4 << 10 // bytes examined per line
+	maxLogLine    = 4 << 10 // bytes quoted per line
+	maxSearched   = 4 << 20 // bytes examined per line
 	maxLogReports = 4       // findings reported per kind; the rest are only counted
 )
 
@@ -94,6 +99,9 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		node := nodeOf(file)
 		s := logScan{logRules: rules, node: node, exits: n.exitsOf(node), stressed: stressed, found: found}
 		s.views = slices.DeleteFunc(slices.Clone(n.Views), func(v history.View) bool { return v.Node != node })
+		s.masked = slices.DeleteFunc(slices.Clone(n.Stacks), func(d history.StackDump) bool {
+			return d.Node != node || !d.Masked || crashSignals[d.Signal] == ""
+		})
 		s.parts = inLog(node, stressed, logSamples(s.views, s.exits))
 		if err := s.scan(ctx, file); err != nil {
 			r.Summary = fmt.Sprintf("Cannot read the logs: %v.", err)
@@ -102,6 +110,11 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 	}
 	n.checkExits(stressed, found)
 	if found.conclude(&r, rules); len(r.Anomalies) > 0 {
+		return r
+	}
+	if cut := r.Counts[countCut]; cut > 0 {
+		r.Verdict, r.Advice = verdict.Unknown, "Make the nodes log shorter lines."
+		r.Summary = fmt.Sprintf("Only the first %d MiB of %s could be searched for crashes.", maxSearched>>20, words.Count(cut, "log line"))
 		return r
 	}
 	r.Summary = fmt.Sprintf("No crashes, data races or fatal errors in %s of %s", words.Count(r.Counts["lines"], "line"), words.Count(len(n.Files), "log"))
@@ -160,6 +173,9 @@ func nodeOf(file string) string { return strings.TrimSuffix(filepath.Base(file),
 // CountCaughtPanics names the count of panics that the nodes caught.
 const CountCaughtPanics = "caught_panics"
 
+// countCut names the count of lines that are too long to be read in full.
+const countCut = "cut_lines"
+
 // countStops names the count of deliberate stops.
 const countStops = "expected_stops"
 
@@ -177,6 +193,8 @@ type findings struct {
 	firstCaught string         // describes the first panic that a node caught
 	// lastLines has the end of the log at each exit that was not a crash.
 	lastLines map[history.NodeExit][]string
+	// afterSignal has the exits that only follow a fatal signal, which has been counted.
+	afterSignal []history.NodeExit
 }
 
 // addStop adds a stop with its verdict. It returns nil if the stop is expected or only counted.
@@ -264,12 +282,17 @@ func (r logRules) find(line string) *logRule {
 	return &r.faults[at]
 }
 
-// readLogLine reads one line, truncated to the reader's buffer size.
-func readLogLine(in *bufio.Reader) (string, error) {
-	b, more, err := in.ReadLine()
-	line := strings.ToValidUTF8(string(b), "\uFFFD")
-	for more && err == nil {
-		_, more, err = in.ReadLine()
+// readLogLine reads one line, and reports whether it was cut at the limit.
+func readLogLine(in *bufio.Reader, limit int) (text string, cut bool, err error) {
+	var line []byte
+	for more := true; more && err == nil; {
+		var part []byte
+		part, more, err = in.ReadLine()
+		room := limit - len(line)
+		line, cut = append(line, part[:min(len(part), room)]...), cut || len(part) > room
 	}
-	return line, err
+	if len(line) > 0 && errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return strings.ToValidUTF8(string(line), "\uFFFD"), cut, err
 }

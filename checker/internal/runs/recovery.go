@@ -239,7 +239,7 @@ func lastLines(path string, limit int) (lines []string, err error) {
 	defer f.Close()
 	in := bufio.NewReaderSize(f, maxLogLine)
 	for {
-		line, err := readLogLine(in)
+		line, _, err := readLogLine(in, maxLogLine)
 		if err != nil {
 			return lines, nil
 		}

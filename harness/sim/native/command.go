@@ -32,9 +32,6 @@ import (
 // outputFile is where a check finds what its command has printed.
 const outputFile = "/rift/output"
 
-// maxLog is how much of the output of a command, and of its checks, is kept.
-const maxLog = 64 << 20
-
 // A commandRun is the run of a command in progress.
 type commandRun struct {
 	*node
@@ -111,12 +108,13 @@ func (c *commandRun) runAll(ctx context.Context) error {
 		}
 	}
 	log := &limitedWriter{to: c.log}
-	printed := io.MultiWriter(log, &limitedWriter{to: &c.printed})
+	input := &limitedWriter{to: &c.printed} // of the check, which could fail on a part of it
+	printed := io.MultiWriter(log, input)
 	e, err := c.execute(ctx, step{Command: c.command(c.Path, c.Args, nil), out: printed, log: log, stage: history.StageServing, faults: own})
 	for _, f := range atExit {
 		err = errors.Join(err, c.crashAtExit(ctx, f))
 	}
-	if err != nil || c.Check == "" || e.Hang != "" {
+	if err != nil || c.Check == "" || e.Hang != "" || input.dropped > 0 {
 		return err
 	}
 	return c.runChecks(ctx, e, inCheck)
@@ -179,6 +177,7 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 		e.Crashed = e.Crashed || t.crashed
 		err = errors.Join(err, c.endTrap(ctx, t))
 	}
+	e.Dropped, s.log.dropped = s.log.dropped, 0
 	if !e.Check {
 		e.Printed = lastLine(c.printed.Bytes())
 	}
@@ -235,14 +234,16 @@ func (c *commandRun) save(complete bool) error {
 		tape.SaveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
 }
 
-// A limitedWriter drops what follows the first maxLog bytes.
+// A limitedWriter drops what follows the first [history.MaxExecOutput] bytes.
 type limitedWriter struct {
 	to      io.Writer
 	written int64
+	dropped int64
 }
 
 func (w *limitedWriter) Write(p []byte) (int, error) {
-	n, err := w.to.Write(p[:min(int64(len(p)), maxLog-w.written)])
+	n, err := w.to.Write(p[:min(int64(len(p)), history.MaxExecOutput-w.written)])
 	w.written += int64(n)
+	w.dropped += int64(len(p) - n)
 	return len(p), err
 }

@@ -10,7 +10,10 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/harness/sim/internal/kernel"
 	"rift/internal/debugger"
 )
@@ -31,14 +34,18 @@ type crashPlace struct {
 }
 
 // maxCrashes limits how many crashes of a run are unwound, since a node may crash at every start.
+// It does not apply to masked crashes, of which there is no other record.
 const maxCrashes = 32
 
 // noteFailure records the stack of a crash that is new, and stops the run if the job waits for it.
 func (s *supervisor) noteFailure(f kernel.Failure) {
-	if f.Signal != 0 && len(s.crashes) < maxCrashes {
+	if f.Signal != 0 && (len(s.crashes) < maxCrashes || s.isMasked(f)) {
 		dump := f.Stack()
 		place := crashPlace{dump.Node, dump.Signal, fmt.Sprint(dump.Threads[0].Frames)}
-		if !slices.Contains(s.crashes, place) {
+		if dump.Masked = s.isMasked(f); dump.Masked {
+			dump.Logged = host.NewExit(runDir, dump.Node, 0).Logged
+		}
+		if dump.Masked || !slices.Contains(s.crashes, place) {
 			s.addStacks(dump)
 		}
 		s.crashes = append(s.crashes, place)
@@ -46,6 +53,18 @@ func (s *supervisor) noteFailure(f kernel.Failure) {
 	if stop := s.Stop; stop != nil && stop.AtFailure && f.Machine.Name == stop.Node && s.world.Now()-s.origin >= stop.At {
 		s.stop()
 	}
+}
+
+// isMasked reports whether a node's exit code may not show a crash. It leaves out an illegal
+// instruction in a child process, which is a way to probe the processor.
+func (s *supervisor) isMasked(f kernel.Failure) bool {
+	if s.Test.Exec != nil {
+		return false
+	}
+	if slices.ContainsFunc(s.nodes, func(n *node) bool { return n.process == f.Process() }) {
+		return f.Handled
+	}
+	return f.Signal != unix.SIGILL
 }
 
 // noteHang describes how a node hangs, if it does, and records its stacks.

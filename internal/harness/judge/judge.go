@@ -24,7 +24,7 @@ import (
 // the report.
 func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...string) checker.Report {
 	if r.Test.Exec != nil {
-		return checker.NewReport([]checker.Result{execResult(r)}, append(notes, r.Problems...))
+		return addLimits(r, checker.NewReport([]checker.Result{execResult(r)}, append(notes, r.Problems...)))
 	}
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
@@ -142,7 +142,7 @@ func checkersOf(r *history.Run) []checker.Named {
 		checker.Named{Name: "evidence", Checker: evidence},
 		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{
 			Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Evidence: r.Evidence, Views: r.Views, Stops: r.Test.Stops,
-			Phases: r.Phases, Exits: r.Exits,
+			Phases: r.Phases, Exits: r.Exits, Stacks: r.Stacks,
 		}},
 	)
 }

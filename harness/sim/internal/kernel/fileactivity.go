@@ -135,6 +135,6 @@ func (l *fileLog) callers(t *thread) []history.Frame {
 		u = &unwinder{process: t.process, mappings: t.Mappings(), files: l.files}
 		l.unwinders[t.process] = u
 	}
-	own := slices.DeleteFunc(u.frames(t), func(f history.Frame) bool { return f.Runtime || f.Function == "" })
+	own := slices.DeleteFunc(u.frames(t, t.unwindState()), func(f history.Frame) bool { return f.Runtime || f.Function == "" })
 	return slices.Clone(own[:min(len(own), most)])
 }

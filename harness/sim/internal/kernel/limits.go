@@ -159,3 +159,16 @@ func (l *limits) String() string {
 	}
 	return text
 }
+
+// checkCapacity ends the run if the current call has run out of space because of the simulation's
+// limit, and not because of a fault. Whatever followed would be blamed on the program.
+func (t *thread) checkCapacity() {
+	needed := uint64(1)
+	if t.nr == unix.SYS_FALLOCATE {
+		needed = t.args[3]
+	}
+	var st unix.Statfs_t
+	if unix.Statfs(t.machine.files.Disks()[0], &st) == nil && (st.Bavail*uint64(st.Bsize) < needed || st.Ffree == 0) {
+		t.world.Fail(fmt.Errorf("%s has reached the simulation's limit of %d GiB or a million files; make it write less", t, rootfs.Capacity>>30))
+	}
+}

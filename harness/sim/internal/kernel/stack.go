@@ -25,11 +25,11 @@ func (m *Machine) Stacks() (all []history.StackDump) {
 }
 
 func (p *Process) dumpStacks(threads ...*thread) history.StackDump {
-	u := unwinder{process: p, mappings: threads[0].Mappings(), files: make(map[string]*code.File)}
+	u := threads[0].newUnwinder()
 	defer u.close()
 	dump := history.StackDump{Time: p.machine.world.now, Node: p.machine.Name, Program: p.program}
 	for _, t := range threads {
-		dump.Threads = append(dump.Threads, history.Stack{Thread: t.name(), Frames: u.frames(t)})
+		dump.Threads = append(dump.Threads, history.Stack{Thread: t.name(), Frames: u.frames(t, t.unwindState())})
 	}
 	return dump
 }
@@ -44,6 +44,12 @@ type unwinder struct {
 	process  *Process
 	mappings []tracee.Mapping
 	files    map[string]*code.File // by their real paths; nil if one cannot be read
+
+	interrupted []code.Registers // by the signals whose handlers it has passed, the innermost first
+}
+
+func (t *thread) newUnwinder() *unwinder {
+	return &unwinder{process: t.process, mappings: t.Mappings(), files: make(map[string]*code.File)}
 }
 
 func (u *unwinder) close() {
@@ -57,15 +63,20 @@ func (u *unwinder) close() {
 // returnsFromSignal is the code to which a signal handler returns.
 const returnsFromSignal = "\x48\xc7\xc0\x0f\x00\x00\x00\x0f\x05" // mov rax, SYS_rt_sigreturn; syscall
 
-// frames returns the innermost calls of a thread.
-func (u *unwinder) frames(t *thread) (all []history.Frame) {
-	const most = 40
+// unwindState returns the registers from which the thread's stack is unwound.
+func (t *thread) unwindState() code.Registers {
 	v := t.View()
-	r := code.Registers{v.Rax, v.Rdx, v.Rcx, v.Rbx, v.Rsi, v.Rdi, v.Rbp, v.Rsp, v.R8, v.R9, v.R10, v.R11, v.R12, v.R13, v.R14, v.R15, v.Rip}
+	return code.Registers{v.Rax, v.Rdx, v.Rcx, v.Rbx, v.Rsi, v.Rdi, v.Rbp, v.Rsp, v.R8, v.R9, v.R10, v.R11, v.R12, v.R13, v.R14, v.R15, v.Rip}
+}
+
+// frames returns the innermost calls of a thread, starting from some registers.
+func (u *unwinder) frames(t *thread, r code.Registers) (all []history.Frame) {
+	const most = 40
 	for called := uint64(0); r[code.PC] != 0 && len(all) < most; called = 1 {
 		if string(tracee.ReadAll[byte](t.Thread, r[code.PC], len(returnsFromSignal))) == returnsFromSignal {
 			v := t.Interruption(r[code.SP])
 			r, called = code.Registers{v.Rax, v.Rdx, v.Rcx, v.Rbx, v.Rsi, v.Rdi, v.Rbp, v.Rsp, v.R8, v.R9, v.R10, v.R11, v.R12, v.R13, v.R14, v.R15, v.Rip}, 0
+			u.interrupted = append(u.interrupted, r)
 		}
 		at := r[code.PC] - called // a return address may be that of the next line or function
 		which := u.codeAt(at)

@@ -43,6 +43,8 @@ type thread struct {
 
 	futexValue uint32 // what its futex held when it began to wait
 
+	faults []handledFault // the latest
+
 	// Its current call.
 	nr      int
 	args    [6]uint64
@@ -171,6 +173,9 @@ func (t *thread) serve() {
 	}
 	if t.idle == idle && !c.waits {
 		t.idle = 0
+	}
+	if result == failure(unix.ENOSPC) {
+		t.checkCapacity()
 	}
 	t.record(result)
 	if !t.dead && result != pass && result != finished {

@@ -1,0 +1,28 @@
+package riftcmd
+
+import (
+	"testing"
+
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+func TestASignalIsFatalIfItsHandlerEndsTheProcess(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	store := inProject(t, map[string]string{
+		"kv":      read(t, compileC(t, "testdata/hang.c", "kv")),
+		"handler": read(t, compileC(t, "testdata/handler.c", "handler")),
+		"start":   "#!/bin/sh\ncd $(dirname $0)\n./handler $2 &\nexec ./kv $1 spin\n",
+		"kv.yaml": "program: ./start\nrun: [$DATA, $HOW]\noptions: {how: exit}\nport: 8080\nnodes: 1\n" +
+			"http: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n",
+	})
+	sim := func(how string) []string {
+		return []string{"sim", "kv.yaml", "--store", store, "--seed", "1", "--time", "2s", "--rate", "100", "--holds", "none", "--set", "how=" + how}
+	}
+	for _, how := range []string{"exit", "abort", "kill"} {
+		runRift(t, exitInvalid, sim(how), `n1 crashed with SIGSEGV`, `in\s+touch`)
+	}
+	for _, how := range []string{"jump", "return"} {
+		runRift(t, exitValid, sim(how))
+	}
+}
