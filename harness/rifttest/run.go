@@ -17,9 +17,18 @@ import (
 )
 
 const (
-	store       = "store" // the directory for results, beside the test
-	exitInvalid = 1       // rift has found a violation
+	uncached    = ".uncached" // a file in the directory for results; see newResults
+	exitInvalid = 1           // rift has found a violation
 )
+
+// resultsRoot returns the directory for results, beside the test. It is not the user's own store.
+func resultsRoot() string {
+	entries, err := os.ReadDir("store")
+	if _, unmarked := os.Stat(filepath.Join("store", uncached)); unmarked != nil && (len(entries) > 0 || err != nil && !os.IsNotExist(err)) {
+		return "rift-store"
+	}
+	return "store"
+}
 
 // unsafe matches what needs quotes in a shell.
 var unsafe = regexp.MustCompile(`[^\w./-]`)
@@ -64,9 +73,10 @@ func run(t testing.TB, pattern string, args []string) (found []Finding) {
 
 // newResults creates a results directory for a test.
 func newResults(test string) (string, error) {
+	store := resultsRoot()
 	// Go cannot see the files that rift reads, so its cache would pass a store that has changed. It
 	// caches no test that has opened a file which is this new.
-	marker, future := filepath.Join(store, ".uncached"), time.Now().Add(24*time.Hour)
+	marker, future := filepath.Join(store, uncached), time.Now().Add(24*time.Hour)
 	if err := errors.Join(os.MkdirAll(store, 0o755), os.WriteFile(marker, nil, 0o644), os.Chtimes(marker, future, future)); err != nil {
 		return "", err
 	}

@@ -139,8 +139,3 @@ func Alias(c *cobra.Command, alias, name string) {
 		return earlier(f, given)
 	})
 }
-
-// StoreFlag adds --store to c.
-func StoreFlag(c *cobra.Command, store *string) {
-	c.Flags().StringVar(store, "store", "store", "results directory")
-}

@@ -6,11 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"rift/harness/history"
 	"rift/internal/cli/nearest"
 	"rift/internal/cli/plural"
 	"rift/internal/cli/usage"
+	"rift/internal/history/resultsdir"
 	"rift/reports"
 )
 
@@ -63,9 +65,13 @@ func Has(dir, name string) bool {
 // SuggestRun returns a suffix for an error about a run directory that does not exist. It suggests a
 // run of that name in the default results directory, or else a similar name next to dir.
 func SuggestRun(dir string) string {
-	tests, _ := os.ReadDir("store")
+	store := resultsdir.Default(".")
+	if rest, ok := strings.CutPrefix(dir, resultsdir.Usual+"/"); ok && Has(store, rest) {
+		return " (did you mean " + filepath.Join(store, rest) + "?)"
+	}
+	tests, _ := os.ReadDir(store)
 	for _, test := range tests {
-		if path := filepath.Join("store", test.Name(), filepath.Base(dir)); Has(path, history.HistoryFile) {
+		if path := filepath.Join(store, test.Name(), filepath.Base(dir)); Has(path, history.HistoryFile) {
 			return " (did you mean " + path + "?)"
 		}
 	}
@@ -73,10 +79,10 @@ func SuggestRun(dir string) string {
 		return other
 	}
 	here, err := os.Getwd()
-	if err != nil || filepath.IsAbs(dir) || Has(here, "store") {
+	if err != nil || filepath.IsAbs(dir) || Has(here, store) {
 		return ""
 	}
-	return fmt.Sprintf(" in %s; runs are saved under store/ in the directory where rift was started", here)
+	return fmt.Sprintf(" in %s; runs are saved under %s/ in the directory where rift was started", here, store)
 }
 
 // suggestSibling returns a suffix for an error about a path that does not exist. It suggests a

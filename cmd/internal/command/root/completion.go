@@ -13,6 +13,7 @@ import (
 	"rift/harness/system"
 	"rift/internal/harness/runner"
 	"rift/internal/harness/runspec"
+	"rift/internal/history/resultsdir"
 	"rift/nemesis"
 	"rift/reports"
 	"rift/workloads"
@@ -136,7 +137,10 @@ func optionNames(c *cobra.Command) (names []string) {
 
 // runDirs returns the run directories under --store, newest first.
 func runDirs(c *cobra.Command) []string {
-	store := valueOf(c, "store", "store")
+	store := resultsdir.Default(".")
+	if c.Flags().Changed("store") {
+		store = valueOf(c, "store", store)
+	}
 	tests, _ := filepath.Glob(filepath.Join(store, "*", "*", history.TestFile)) // the pattern is well formed
 	var dirs []string
 	for _, test := range tests {

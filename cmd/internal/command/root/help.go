@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"rift/cmd/internal/command"
 	"rift/internal/cli/terminal"
 )
 
@@ -69,7 +70,7 @@ func arrangeHelp(root *cobra.Command) {
 		if *all && c.Name() != "help" {
 			return pflag.ErrHelp
 		}
-		return nil
+		return command.ChooseStore(c)
 	}
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
 		if c.Parent() == root && commonFlags[c.Name()] != "" && !*all {

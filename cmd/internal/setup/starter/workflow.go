@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"rift/internal/cli/shell"
+	"rift/internal/history/resultsdir"
 )
 
 const (
@@ -65,30 +66,30 @@ jobs:
       # The last night's record tells Rift which failures are new.
       - uses: actions/cache/restore@v5
         with:
-          path: store/last/soak.json
+          path: %[4]s/last/soak.json
           key: rift-${{ env.SOAK }}
           restore-keys: rift-
       - name: Soak
         run: |
-          mkdir -p store/last ~/.cache # or root would own them
+          mkdir -p %[4]s/last ~/.cache # or root would own them
           # sudo drops the job's variables; even with -E it drops PATH, PYTHONPATH and LD_LIBRARY_PATH.
           export -p | sudo bash -c 'eval "$(cat)"; exec "$@"' bash \
-            rift soak %[2]s --name "$SOAK" --time "$SOAK_TIME" --known %[3]s --disk-budget 2GB
+            rift soak %[2]s --name "$SOAK" --time "$SOAK_TIME" --known %[3]s --disk-budget 2GB --store %[4]s
       - name: Summary
         if: always()
         run: |
-          cat "store/$SOAK/soak.md" >> "$GITHUB_STEP_SUMMARY"
-          cp "store/$SOAK/soak.json" store/last/
+          cat "%[4]s/$SOAK/soak.md" >> "$GITHUB_STEP_SUMMARY"
+          cp "%[4]s/$SOAK/soak.json" %[4]s/last/
       - uses: actions/cache/save@v5
         if: always() && github.event_name == 'schedule'
         with:
-          path: store/last/soak.json
+          path: %[4]s/last/soak.json
           key: rift-${{ env.SOAK }}
       - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: rift
-          path: store/${{ env.SOAK }}
+          path: %[4]s/${{ env.SOAK }}
           if-no-files-found: ignore
-`, p.buildSteps(), shell.Quote(p.Name+".yaml"), knownFile)
+`, p.buildSteps(), shell.Quote(p.Name+".yaml"), knownFile, resultsdir.Default(p.Dir))
 }

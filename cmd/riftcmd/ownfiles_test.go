@@ -1,0 +1,61 @@
+package riftcmd
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+func TestAUsersOwnStoreIsNeitherHiddenNorWrittenInto(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.MkdirAll("store/testdata", 0o755), os.WriteFile("store/testdata/x", nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	sim := func(flags ...string) []string {
+		return append(append([]string{"sim", "--seed", "1"}, flags...), "--", "cat", "store/testdata/x")
+	}
+	runRift(t, exitValid, sim(), `results are in rift-store/, because store/testdata`)
+	runRift(t, exitValid, []string{"sim", "--", "test", "!", "-e", "rift-store"})
+	runRift(t, exitUsage, []string{"report", "store/latest"}, `did you mean rift-store/latest`)
+	if entries, err := os.ReadDir("store"); len(entries) != 1 {
+		t.Errorf("store has %v (%v)", entries, err)
+	}
+	runRift(t, exitValid, sim("--store", "store"))
+	runRift(t, exitValid, sim(), `results are in store/ with the earlier ones`)
+}
+
+func TestHardLinksStayLinks(t *testing.T) {
+	const power = "at 0s power all loss=all for 1ms\n"
+	store := inProject(t, map[string]string{"a": "old", "dir/b": "old", "copy": "old", "plan": power})
+	if err := errors.Join(os.Remove("dir/b"), os.Link("a", "dir/b")); err != nil {
+		t.Fatal(err)
+	}
+	sim := func(code int, script string, flags ...string) {
+		t.Helper()
+		runRift(t, code, append(append([]string{"sim", "--seed", "1", "--store", store}, flags...), "--", "sh", "-ec", script))
+	}
+	sim(exitValid, `test $(stat -c %h a) = 2; test a -ef dir/b; test $(stat -c %h a) = 2; echo new >dir/b; grep new a; grep old copy`)
+	sim(exitValid, `echo new >a; rm a; grep new dir/b; test $(stat -c %h dir/b) = 1`)
+	backup := []string{"--plan", "plan", "--check", "grep -x old dir/b"}
+	sim(exitValid, `echo new >>a`, backup...)
+	sim(exitValid, `echo new >next; mv next a; sync`, backup...)
+	sim(exitInvalid, `echo new >a; sync`, backup...)
+
+	// A replay has the links of its run.
+	if err := errors.Join(os.Remove("dir/b"), os.WriteFile("dir/b", []byte("old"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	runRift(t, exitInvalid, []string{"replay", filepath.Join(store, "latest"), "--store", store}, "byte-identical")
+}
+
+func TestARunThatALimitHasCutIsUnknown(t *testing.T) {
+	sim := []string{"sim", "--seed", "1", "--holds", "none", "--store", inProject(t, map[string]string{})}
+	runRift(t, exitUnknown, append(sim, "--", "sh", "-c", need.Program(t, "fallocate")+" -l 5G f || true"), `limit of 4 GiB`)
+	need.Full(t)
+	runRift(t, exitUnknown, append(sim, "--check", "true", "--", "dd", "if=/dev/zero", "bs=1M", "count=65"), `limit of 64 MiB`)
+}
