@@ -357,4 +357,11 @@ manual: docs systems ## also regenerate the output that the README and docs/star
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 20m ./cmd/internal/dev/manual -run TestPictures -pictures
 
 clean: ## remove the build and the stored runs
-	rm -rf $(BIN) store
+	rm -rf $(BIN)
+	@# Only runs and soaks: a directory named store may also have files that are not Rift's.
+	@for store in store rift-store; do \
+	  for soak in $$store/{*,*/*}/soak.json; do [ ! -f "$$soak" ] || rm -rf "$${soak%/*}"; done; \
+	  for run in $$store/{*,*/*}/[0-9]*T[0-9]*-*/test.json; do \
+	    [ ! -f "$$run" ] || { rm -rf "$${run%/*}"; rmdir "$${run%/*/*}" 2>/dev/null; }; done; \
+	  [ -e $$store/latest ] || [ ! -L $$store/latest ] || rm $$store/latest; \
+	  [ ! -e $$store ] || rmdir $$store 2>/dev/null || echo "kept the other files in $$store"; done

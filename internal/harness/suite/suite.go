@@ -17,6 +17,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/secret"
 	"rift/internal/cli/usage"
+	"rift/internal/history/resultsdir"
 	"rift/internal/systemfile"
 )
 
@@ -62,7 +63,7 @@ func (c Command) exec() (e history.Exec, err error) {
 		return e, err
 	}
 	_ = os.MkdirAll(c.Store, 0o755) // the first run reports an error
-	if store, err := realPath(c.Store); err == nil && !strings.HasPrefix(e.Dir+"/", strings.TrimSuffix(store, "/")+"/") {
+	if store, err := realPath(c.Store); err == nil && !strings.HasPrefix(e.Dir+"/", strings.TrimSuffix(store, "/")+"/") && resultsdir.Examine(store).Foreign == "" {
 		e.Hidden = store
 	}
 	setEnv(&e, append(os.Environ(), "PWD="+e.Dir))
