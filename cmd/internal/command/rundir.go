@@ -65,7 +65,7 @@ func Has(dir, name string) bool {
 // SuggestRun returns a suffix for an error about a run directory that does not exist. It suggests a
 // run of that name in the default results directory, or else a similar name next to dir.
 func SuggestRun(dir string) string {
-	store := resultsdir.Default(".")
+	store := resultsdir.Default()
 	if rest, ok := strings.CutPrefix(dir, resultsdir.Usual+"/"); ok && Has(store, rest) {
 		return " (did you mean " + filepath.Join(store, rest) + "?)"
 	}

@@ -21,7 +21,7 @@ func ChooseStore(c *cobra.Command) error {
 	if f == nil || f.Changed {
 		return nil
 	}
-	dir, usual := resultsdir.Default("."), resultsdir.Examine(resultsdir.Usual)
+	dir, usual := resultsdir.Default(), resultsdir.Examine(resultsdir.Usual)
 	note := func(format string, args ...any) {
 		fmt.Fprintf(c.ErrOrStderr(), "note: %s; choose another directory with --store\n", terminal.Escape(fmt.Sprintf(format, args...)))
 	}

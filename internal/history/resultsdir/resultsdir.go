@@ -16,8 +16,8 @@ const (
 
 // Default returns the name of a project's results directory. One that has results stays in
 // use even if the user adds files, since its link to the latest run would otherwise go stale.
-func Default(project string) string {
-	if c := Examine(filepath.Join(project, Usual)); c.Foreign != "" && !c.Results {
+func Default() string {
+	if c := Examine(Usual); c.Foreign != "" && !c.Results {
 		return Fallback
 	}
 	return Usual

@@ -137,7 +137,7 @@ func optionNames(c *cobra.Command) (names []string) {
 
 // runDirs returns the run directories under --store, newest first.
 func runDirs(c *cobra.Command) []string {
-	store := resultsdir.Default(".")
+	store := resultsdir.Default()
 	if c.Flags().Changed("store") {
 		store = valueOf(c, "store", store)
 	}

@@ -32,7 +32,8 @@ func (p Plan) buildSteps() string {
 	return b.String()
 }
 
-// workflow returns the contents of the GitHub Actions workflow.
+// workflow returns the contents of the GitHub Actions workflow. Its results stay out of any
+// directory named store that the project has, or gets later.
 func (p Plan) workflow() string {
 	return fmt.Sprintf(`# Soaks the store for three minutes on each pull request, and for two hours each night.
 # The job fails on any violation that %[3]s does not list.
@@ -91,5 +92,5 @@ jobs:
           name: rift
           path: %[4]s/${{ env.SOAK }}
           if-no-files-found: ignore
-`, p.buildSteps(), shell.Quote(p.Name+".yaml"), knownFile, resultsdir.Default(p.Dir))
+`, p.buildSteps(), shell.Quote(p.Name+".yaml"), knownFile, resultsdir.Fallback)
 }
