@@ -76,6 +76,10 @@ type Test struct {
 	Swarm bool `json:"swarm,omitempty"`
 	// faults always leave a majority of the nodes healthy
 	KeepQuorum bool `json:"keep_quorum,omitempty"`
+	// --keep-quorum=false has overridden the system file
+	MayLoseQuorum bool `json:"may_lose_quorum,omitempty"`
+	// a digest of the plan that the user gave; see HasWrittenPlan
+	Written string `json:"written,omitempty"`
 	// how long the system gets to recover between generated faults
 	Pace Pace `json:"pace,omitempty"`
 	// kinds of fault that a swarm left out because they cannot be injected here, with the reasons

@@ -117,6 +117,8 @@ func faultArgs(t history.Test, planFile string) (args []string) {
 	}
 	if t.KeepQuorum {
 		args = append(args, "--keep-quorum")
+	} else if t.MayLoseQuorum {
+		args = append(args, "--keep-quorum=false")
 	}
 	if t.Upgrade != "" {
 		args = append(args, "--upgrade", t.Upgrade)
