@@ -115,7 +115,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 			err = errors.Join(err, fmt.Errorf("tear down the cluster: %w; run `rift sweep`", closed))
 		}
 	}()
-	defer func() { err = errors.Join(err, r.savePoints(), r.saveRequests()) }()
+	defer func() { err = errors.Join(err, r.savePoints(), r.saveRequests(), r.saveNarrowed()) }()
 	stop := r.report()
 	defer stop()
 	ctx, lost := untilLost(ctx, s.Hosts)

@@ -112,6 +112,15 @@ func (r *run) saveRequests() error {
 	return history.WriteJSON(filepath.Join(r.Dir, history.RequestsFile), requests)
 }
 
+// saveNarrowed writes which faults of the test's plan have hit less than their targets.
+func (r *run) saveNarrowed() error {
+	narrowed := r.faults.Narrowed()
+	if len(narrowed) == 0 || r.Test.Plan == "" {
+		return nil
+	}
+	return history.WriteJSON(filepath.Join(r.Dir, history.NarrowedFile), narrowed)
+}
+
 // splitAtStart returns the faults of the first start, and those of the main phase.
 func splitAtStart(plan []history.PlannedFault) (start, main []history.PlannedFault) {
 	for _, f := range inPhase(plan, "") {

@@ -63,9 +63,10 @@ type Runner struct {
 	pause     pause
 	optional  atomic.Int64 // one more than the optional faults that are left; 0 if the plan has none
 
-	mu     sync.Mutex
-	active map[int]*activeFault
-	lanes  int // that have been numbered
+	mu       sync.Mutex
+	active   map[int]*activeFault
+	narrowed []history.Narrowing
+	lanes    int // that have been numbered
 }
 
 // activeFault is a fault that was begun, and not yet healed.
@@ -249,15 +250,17 @@ func (r *Runner) inject(ctx context.Context, a *activeFault, latest time.Duratio
 	for {
 		sched.Lock(ctx, &a.mu)
 		attempt()
-		e, err := a.fault.Inject(ctx, r.Cluster, random)
+		narrowing := history.Narrowing{Fault: a.planned.ID}
+		e, err := a.fault.Inject(fault.WithNarrowing(ctx, &narrowing), r.Cluster, random)
 		a.mu.Unlock()
 		if errors.Is(err, fault.ErrNoLeader) || errors.Is(err, ErrQuorum) || errors.Is(err, ErrNoMove) {
 			e, err = fault.Skip(err.Error()), nil
 		}
-		e = r.addSpared(a, e)
+		e = r.addSpared(a, e, &narrowing)
 		if !e.Skipped || err != nil || r.Record.Now() > latest || !r.waitUntil(ctx, r.Record.Now()+again) || r.paused() {
 			if a.skipped = e.Skipped; !e.Skipped && err == nil {
 				r.announce(a, e.Nodes) // if it has not used Pick
+				r.noteNarrowing(narrowing)
 			}
 			return e, err
 		}
@@ -266,10 +269,11 @@ func (r *Runner) inject(ctx context.Context, a *activeFault, latest time.Duratio
 
 // addSpared adds to the evidence the nodes that a fault spared to keep a quorum. A skipped fault
 // releases its claims on the board.
-func (r *Runner) addSpared(a *activeFault, e history.Evidence) history.Evidence {
+func (r *Runner) addSpared(a *activeFault, e history.Evidence, n *history.Narrowing) history.Evidence {
 	board := r.Cluster.Board()
 	if nodes := board.Spared(a.planned.ID); len(nodes) > 0 {
 		e.Summary += "; spared to keep a quorum: " + fault.Joined(nodes)
+		n.Quorum = true
 	}
 	if e.Skipped {
 		board.Relieve(a.planned.ID)

@@ -33,11 +33,16 @@ func Expand(text string, seed int64, length time.Duration) ([]history.PlannedFau
 // CutOff returns the numbers of the lines of a valid plan, from 1, for which [Expand] returns no
 // fault because they start after the main phase.
 func CutOff(text string, seed int64, length time.Duration) []int {
-	_, cut, _ := expandLines(text, seed, length)
+	var cut []int
+	for _, l := range Lines(text, seed, length) {
+		if len(l.Faults) == 0 {
+			cut = append(cut, l.Number)
+		}
+	}
 	return cut
 }
 
-func expandLines(text string, seed int64, length time.Duration) (plan []history.PlannedFault, cut []int, err error) {
+func expandLines(text string, seed int64, length time.Duration) (plan []history.PlannedFault, lines []PlanLine, err error) {
 	var problems []error
 	var previous line
 	text = strings.ReplaceAll(text, "\u00a0", " ") // a no-break space, as pasted from web pages
@@ -59,15 +64,13 @@ func expandLines(text string, seed int64, length time.Duration) (plan []history.
 			continue
 		}
 		faults := l.expand(history.Rand(seed, fmt.Sprintf("nemesis/line/%d", i)), length)
-		if plan = append(plan, faults...); len(faults) == 0 {
-			cut = append(cut, i+1)
-		}
+		plan, lines = append(plan, faults...), append(lines, PlanLine{Number: i + 1, Faults: faults, Late: max(0, max(l.times, 1)-len(faults))})
 	}
 	if err := errors.Join(problems...); err != nil {
 		return nil, nil, err
 	}
 	plan = numbered(plan)
-	return plan, cut, checkLanes(plan)
+	return plan, lines, checkLanes(plan)
 }
 
 // follow gives a line with "then" the lane and the time of the line before it, unless it has its

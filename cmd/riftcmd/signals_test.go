@@ -3,12 +3,14 @@ package riftcmd
 import (
 	"testing"
 
+	"rift/harness/built"
 	"rift/harness/need"
 	"rift/harness/sim/native"
 )
 
 func TestASignalIsFatalIfItsHandlerEndsTheProcess(t *testing.T) {
 	need.Machine(t, native.Able(t.Context()))
+	built.Program(t, "rift") // before the test leaves its directory
 	store := inProject(t, map[string]string{
 		"kv":      read(t, compileC(t, "testdata/hang.c", "kv")),
 		"handler": read(t, compileC(t, "testdata/handler.c", "handler")),
@@ -20,9 +22,9 @@ func TestASignalIsFatalIfItsHandlerEndsTheProcess(t *testing.T) {
 		return []string{"sim", "kv.yaml", "--store", store, "--seed", "1", "--time", "2s", "--rate", "100", "--holds", "none", "--set", "how=" + how}
 	}
 	for _, how := range []string{"exit", "abort", "kill"} {
-		runRift(t, exitInvalid, sim(how), `n1 crashed with SIGSEGV`, `in\s+touch`)
+		riftIn(t, ".", exitInvalid, "n1 got SIGSEGV in touch", sim(how)...)
 	}
 	for _, how := range []string{"jump", "return"} {
-		runRift(t, exitValid, sim(how))
+		riftIn(t, ".", exitValid, "VALID", sim(how)...)
 	}
 }

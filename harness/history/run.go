@@ -47,6 +47,7 @@ const (
 	HoldsFile       = "holds.jsonl"
 	StacksFile      = "stacks.jsonl"
 	ChecksFile      = "checks.jsonl"
+	NarrowedFile    = "narrowed.json"
 	RequestsFile    = "requests.json"
 	SimulationFile  = "simulation.json"
 	ExecutionsFile  = "executions.jsonl"
@@ -134,6 +135,7 @@ type Run struct {
 	Executions   []Execution    // empty unless the test has an Exec
 	Observations []Observation  // of the system file's checks
 	Requests     []RequestCount // empty unless faults have waited for requests
+	Narrowed     []Narrowing    // empty unless the test has a plan
 	Replays      *Replays       // nil: the run was never replayed
 	Branches     Branches       // nil: the run was never branched
 	Activities   []Activity     // empty unless the run is a Sibling
@@ -191,6 +193,9 @@ func (r *Run) readAsked() {
 	}
 	if _, err := os.Stat(filepath.Join(r.Dir, RequestsFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(RequestsFile, &r.Requests)
+	}
+	if _, err := os.Stat(filepath.Join(r.Dir, NarrowedFile)); !errors.Is(err, fs.ErrNotExist) {
+		r.readJSON(NarrowedFile, &r.Narrowed)
 	}
 }
 

@@ -21,8 +21,8 @@ func TestALongLineHidesNothing(t *testing.T) {
 		{logs, strings.Repeat("x", maxSearched), verdict.Valid},
 		{logs, strings.Repeat("x", maxLogLine) + "doomed", verdict.Invalid},
 		{logs, strings.Repeat("x", maxSearched) + "doomed", verdict.Unknown},
-		{CodeAssertions{Files: files}, holds, verdict.Valid},
-		{CodeAssertions{Files: files}, holds + strings.Repeat("x", maxAssertionLine+1), verdict.Unknown},
+		{Assertions{Files: files}, holds, verdict.Valid},
+		{Assertions{Files: files}, holds + strings.Repeat("x", maxAssertionLine+1), verdict.Unknown},
 	} {
 		if err := os.WriteFile(files[0], []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)

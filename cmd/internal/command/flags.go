@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +35,7 @@ func (t *TestFlags) Add(c *cobra.Command) {
 	f.StringVar(&t.PlanFile, "plan", "", "file with a fault plan to use instead of --nemesis; see 'rift help plan'")
 	f.StringVar(&t.OpsFile, "ops", "", "file of operations to run instead of generated ones, as written by 'rift shrink'")
 	f.BoolVar(&t.Swarm, "swarm", false, "inject a random subset of the --nemesis faults, at a random rate; without --nemesis, choose from all faults and also vary the system's options")
-	f.BoolVar(&t.KeepQuorum, "keep-quorum", false, "always leave a majority of the nodes running and connected")
+	f.BoolVar(&t.KeepQuorum, "keep-quorum", false, "always leave a majority of the nodes running and connected (default: from the system file)")
 	f.StringVar(&t.Upgrade, "upgrade", "", "program or image that the upgrade fault switches nodes to")
 	f.StringVar(&t.UpgradeFrom, "upgrade-from", "", "older program or image to start the nodes with; they are upgraded during the run, and a soak does that in a third of its runs")
 	f.DurationVar(&t.Liveness, "liveness", 0, "at the end of the run, leave faults on a minority of the nodes, and require the rest to complete operations within this time")
@@ -95,7 +96,12 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 		cluster, _ := c.Flags().GetString("cluster") // empty for a command without the flag
 		return runspec.New(t.Vary().WithoutUnfit(t.Set, cluster))
 	}
-	return runspec.New(t.Options)
+	s, err := runspec.New(t.Options)
+	// The plan in a run directory must still reproduce its run.
+	if err == nil && t.PlanFile != "" && !Has(filepath.Dir(t.PlanFile), history.PlanFile) {
+		err = s.CheckQuorum()
+	}
+	return s, err
 }
 
 // ReadFiles reads the plan and the operations, if the flags name files with them.
@@ -106,6 +112,7 @@ func (t *TestFlags) ReadFiles() error {
 			return usage.Errorf("--plan: %w", err)
 		}
 		t.Plan = cmp.Or(string(text), "\n") // an empty file is a plan too
+		t.Written = history.PlanDigest(t.Plan)
 	}
 	if t.OpsFile != "" {
 		text, err := textfile.ReadFile(t.OpsFile)
@@ -125,6 +132,7 @@ func Fixed(flags *pflag.FlagSet) runspec.Fixed {
 	return runspec.Fixed{
 		Workload: set("workload"), Time: set("time"), Nodes: set("nodes"), Spares: set("spares"), Clients: set("concurrency"),
 		Rate: set("rate"), Clump: set("clump"), OpTimeout: set("op-timeout"), Disk: set("disk"), DurableAfter: set("durable-after"),
+		KeepQuorum: set("keep-quorum"),
 	}
 }
 

@@ -24,7 +24,7 @@ import (
 // the report.
 func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...string) checker.Report {
 	if r.Test.Exec != nil {
-		return addLimits(r, checker.NewReport([]checker.Result{execResult(r)}, append(notes, r.Problems...)))
+		return addLimits(r, checker.NewReport(append([]checker.Result{execResult(r)}, checkPlan(r)...), append(notes, r.Problems...)))
 	}
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
@@ -77,7 +77,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 				strings.Join(never, "; ")))
 		}
 	}
-	report := checker.NewReport(results, append(notes, r.Problems...))
+	report := checker.NewReport(append(results, checkPlan(r)...), append(notes, r.Problems...))
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)
 	return report

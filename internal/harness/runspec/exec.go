@@ -61,7 +61,7 @@ func newExec(o Options) (s Spec, err error) {
 	exec.Program = cmp.Or(absolute(o.Program), exec.Program)
 	s.Test = history.Test{
 		Name: o.Name, System: exec.Name, Workload: execWorkload.Name, Exec: &exec, Cluster: history.Simulated, Engine: o.Engine, Nodes: 1,
-		Time: history.Duration(o.Time), Plan: o.Plan, Holds: o.Holds, Seed: o.Seed, Version: build.Version(),
+		Time: history.Duration(o.Time), Plan: o.Plan, Written: o.Written, Holds: o.Holds, Seed: o.Seed, Version: build.Version(),
 	}
 	faults, err := nemesis.Expand(o.Plan, o.Seed, o.Time)
 	if err != nil {

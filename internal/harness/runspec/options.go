@@ -35,6 +35,7 @@ type Options struct {
 	Workload     string
 	Nemesis      []string
 	Plan         string              // contents of --plan
+	Written      string              // see history.Test
 	Ops          []history.TimedOp   // replace the generated operations of the main phase
 	Holds        []string            // see history.Test
 	KnownPoints  history.CrashPoints // see history.Test
@@ -71,7 +72,7 @@ type Options struct {
 // Fixed says which options must keep their values. The others may give way to the defaults of a
 // system, or vary between the runs of a search.
 type Fixed struct {
-	Workload, Time, Nodes, Spares, Clients, Rate, Clump, OpTimeout, Disk, DurableAfter bool
+	Workload, Time, Nodes, Spares, Clients, Rate, Clump, OpTimeout, Disk, DurableAfter, KeepQuorum bool
 }
 
 // FillForSystem applies the system's defaults to the options that are not fixed. If the system does

@@ -10,6 +10,7 @@ import (
 	"rift/harness"
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/cli/usage"
 	"rift/nemesis"
 	"rift/workloads"
 )
@@ -53,6 +54,18 @@ func (s Spec) Faults() []history.PlannedFault {
 		return faults
 	}
 	return s.withUpgrade(s.generated())
+}
+
+// CheckQuorum returns an error if the test keeps a quorum that its plan is certain to take away.
+func (s Spec) CheckQuorum() error {
+	t := s.Test
+	for _, l := range nemesis.Lines(t.Plan, t.Seed, time.Duration(t.Time)) {
+		if t.KeepQuorum && len(l.Faults) > 0 && nemesis.StopsQuorum(l.Faults[0], t.Nodes) {
+			return usage.Errorf("plan line %d: %s %s would leave no majority, but the test has keep-quorum; "+
+				"pass --keep-quorum=false, or choose fewer nodes", l.Number, l.Faults[0].Kind, l.Faults[0].Target)
+		}
+	}
+	return nil
 }
 
 // generated returns the faults of a test without a written plan.

@@ -92,7 +92,7 @@ func FromTest(t history.Test, program string) (Spec, error) {
 	s, err := New(Options{
 		Name: t.Name, System: cmp.Or(t.SystemFile, t.System), Exec: t.Exec, Program: program, Workload: t.Workload,
 		Nemesis: t.Nemesis, Plan: t.Plan, Ops: t.Ops, KnownPoints: t.KnownPoints, Holds: t.Holds, Swarm: t.Swarm, KeepQuorum: t.KeepQuorum,
-		Upgrade: t.Upgrade, UpgradeFrom: t.UpgradeFrom, Versions: t.Versions,
+		Upgrade: t.Upgrade, UpgradeFrom: t.UpgradeFrom, Versions: t.Versions, Written: t.Written, Fixed: Fixed{KeepQuorum: t.MayLoseQuorum},
 		Liveness: time.Duration(t.Liveness), Disk: t.Disk, DurableAfter: time.Duration(t.DurableAfter), Bugs: t.Bugs,
 		Time: time.Duration(t.Time), OpTimeout: time.Duration(t.OpTimeout), Nodes: t.Nodes, Spares: t.Spares, Concurrency: fmt.Sprint(t.Concurrency),
 		Rate: t.Rate, Clump: min(time.Duration(t.Clump), time.Duration(t.Time)), Seed: t.Seed, Set: t.Options, Engine: t.Engine,

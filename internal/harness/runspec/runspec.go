@@ -146,7 +146,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 	t := history.Test{
 		Name: o.Name, System: s.System.Name(), Workload: s.Workload.Name, Nodes: o.Nodes, Spares: o.Spares, Concurrency: clients, Rate: o.Rate,
 		Clump: history.Duration(o.Clump), Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
-		KnownPoints: o.KnownPoints, Holds: o.Holds, Swarm: o.Swarm, Promises: o.Promises,
+		KnownPoints: o.KnownPoints, Holds: o.Holds, Swarm: o.Swarm, Promises: o.Promises, Written: o.Written,
 		Liveness: history.Duration(o.Liveness),
 		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
 	}
@@ -172,7 +172,8 @@ func (o Options) setGuarantees(s *Spec) error {
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
 	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Exempt
 	s.Test.Reads = slices.Concat(s.Workload.Reads, file.Reads(s.Workload.Name))
-	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum
+	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum && !o.Fixed.KeepQuorum
+	s.Test.MayLoseQuorum = file.KeepQuorum && !s.Test.KeepQuorum
 	return nil
 }
 

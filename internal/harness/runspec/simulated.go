@@ -113,6 +113,9 @@ func (o Options) Simulable() (simulated Options, missing []string, err error) {
 		return true
 	})
 	plan, more := SimulablePlan(o.Plan, "")
+	if o.Written != "" && len(more) > 0 {
+		return o, nil, fmt.Errorf("the simulation does not support these faults of the plan: %s", strings.Join(more, ", "))
+	}
 	o.Plan, missing = plan, append(missing, more...)
 	planned, err := nemesis.Expand(o.Plan, o.Seed, o.Time)
 	if err != nil {

@@ -279,6 +279,14 @@ func (b *Board) Free(node string) bool {
 	return !taken && !kept && !b.protected[node]
 }
 
+// Busy reports whether a fault holds the node, other than by keeping it down.
+func (b *Board) Busy(node string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c, taken := b.claims[node]
+	return taken && c.state != Killed && c.state != "down"
+}
+
 // FreeDisk reports whether no fault needs the files of a node that is down.
 func (b *Board) FreeDisk(node string) bool {
 	b.mu.Lock()

@@ -75,7 +75,15 @@ func Pick(ctx context.Context, c Cluster, target string, r *rand.Rand) ([]string
 
 // PickAmong is like Pick, but returns only nodes for which canHit is true.
 func PickAmong(ctx context.Context, c Cluster, target string, r *rand.Rand, canHit func(node string) bool) ([]string, error) {
-	nodes, err := pickAmong(ctx, c, target, r, canHit)
+	var busy []string
+	nodes, err := pickAmong(ctx, c, target, r, func(node string) bool {
+		can := canHit(node)
+		if !can && target != Random && c.Board().Busy(node) {
+			busy = append(busy, node)
+		}
+		return can
+	})
+	Narrowing(ctx).Busy = busy
 	if picked, ok := ctx.Value(pickedKey{}).(func([]string)); ok && len(nodes) > 0 {
 		picked(nodes)
 	}

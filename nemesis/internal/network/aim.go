@@ -43,7 +43,9 @@ func (a aim) choose(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet
 	if err != nil || a.harmless || a.planned.Target == fault.Clients {
 		return found, err
 	}
-	return found.mark(c.Board(), a.planned.ID, order)
+	marked, err := found.mark(c.Board(), a.planned.ID, order)
+	fault.Narrowing(ctx).Quorum = !slices.Equal(marked.links, found.links)
+	return marked, err
 }
 
 // find returns the links that the plan names or that its target selects, and the node order that
