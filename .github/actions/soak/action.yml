@@ -30,11 +30,6 @@ inputs:
 runs:
   using: composite
   steps:
-    - if: inputs.package == ''
-      uses: actions/setup-go@v7
-      with:
-        go-version-file: ${{ github.action_path }}/../../../go.mod
-        cache: false
     - name: Install Rift
       shell: bash
       env:
@@ -45,18 +40,41 @@ runs:
           curl -fsSL -o "$RUNNER_TEMP/rift.deb" "$PACKAGE"
           sudo apt-get install -y --no-install-recommends "$RUNNER_TEMP/rift.deb"
         else
-          make -C "$GITHUB_ACTION_PATH/../../.." build stores
-          sudo env PATH=/usr/bin:/bin make -C "$GITHUB_ACTION_PATH/../../.." install GO=none
+          # This Go is private to the step. The job's own toolchain, settings and caches stay as they are.
+          source=$GITHUB_ACTION_PATH/../../.. private=$RUNNER_TEMP/rift-go
+          mkdir -p "$private"
+          curl -fsSL "https://dl.google.com/go/go$(sed -n 's/^go //p' "$source/go.mod").linux-$(dpkg --print-architecture).tar.gz" |
+            tar -xz -C "$private"
+          unset GOROOT GOOS GOARCH GOAMD64 GOEXPERIMENT GO111MODULE GOMODCACHE GOCACHEPROG
+          PATH=$private/go/bin:$PATH GOENV=off GOWORK=off GOTOOLCHAIN=local GOFLAGS=-modcacherw GOPATH=$private/path GOCACHE=$private/cache \
+            make -C "$source" build stores
+          sudo env PATH=/usr/bin:/bin make -C "$source" install GO=none
         fi
+    # Rift runs as the job's user, for whom Ubuntu allows user namespaces only with a profile.
+    - name: Allow user namespaces
+      shell: bash
+      run: |
+        if [ "$(sysctl -n kernel.apparmor_restrict_unprivileged_userns 2>/dev/null)" = 1 ]; then
+          echo "abi <abi/4.0>, profile rift-action \"$(realpath "$(command -v rift)")\" flags=(unconfined) { userns, }" |
+            sudo apparmor_parser -r
+        fi
+    - name: Choose the results directory
+      id: results
+      shell: bash
+      run: |
+        dir=store
+        [ ! -e store ] || [ -f store/last/soak.json ] || [ -L store/latest ] || dir=rift-store # store is the project's own
+        echo "dir=$dir" | tee -a "$GITHUB_OUTPUT"
     # The last soak's record tells Rift which failures are new.
     - uses: actions/cache/restore@v5
       with:
-        path: store/last/soak.json
+        path: ${{ steps.results.outputs.dir }}/last/soak.json
         key: ${{ inputs.name }}-soak-${{ github.run_id }}-${{ github.run_attempt }}
         restore-keys: ${{ inputs.name }}-soak-
     - name: Soak
       shell: bash
       env:
+        RESULTS_DIR: ${{ steps.results.outputs.dir }}
         SOAK: ${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
         SYSTEM: ${{ inputs.system }}
         COMMAND: ${{ inputs.command }}
@@ -65,30 +83,29 @@ runs:
         KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
       run: |
-        mkdir -p store/last ~/.cache # or root would own them
+        mkdir -p "$RESULTS_DIR/last"
         read -ra flags <<<"$FLAGS"
         [ -z "$KNOWN" ] || flags+=(--known "$KNOWN")
         [ -z "$CHECK" ] || flags+=(--check "$CHECK")
         [ -n "$SYSTEM" ] || eval "flags+=(-- ${COMMAND:?set system or command})"
-        # sudo drops the job's variables; even with -E it drops PATH, PYTHONPATH and LD_LIBRARY_PATH.
-        export -p | sudo bash -c 'eval "$(cat)"; exec "$@"' bash \
-          rift soak ${SYSTEM:+"$SYSTEM"} --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
+        rift soak ${SYSTEM:+"$SYSTEM"} --store "$RESULTS_DIR" --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
     - name: Summary
       if: always()
       shell: bash
       env:
+        RESULTS_DIR: ${{ steps.results.outputs.dir }}
         SOAK: ${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
       run: |
-        cat "store/$SOAK/soak.md" >> "$GITHUB_STEP_SUMMARY"
-        cp "store/$SOAK/soak.json" store/last/
+        cat "$RESULTS_DIR/$SOAK/soak.md" >> "$GITHUB_STEP_SUMMARY"
+        cp "$RESULTS_DIR/$SOAK/soak.json" "$RESULTS_DIR/last/"
     - if: always() && github.event_name == 'schedule'
       uses: actions/cache/save@v5
       with:
-        path: store/last/soak.json
+        path: ${{ steps.results.outputs.dir }}/last/soak.json
         key: ${{ inputs.name }}-soak-${{ github.run_id }}-${{ github.run_attempt }}
     - if: always()
       uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.name }}
-        path: store/${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
+        path: ${{ steps.results.outputs.dir }}/${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
         if-no-files-found: ignore

@@ -27,18 +27,27 @@ type process struct {
 	contained bool
 }
 
+const (
+	restricted       = "sys/kernel/apparmor_restrict_unprivileged_userns" // from Ubuntu 24.04 on
+	containerProfile = "rift-container"
+	startContainer   = "start the container with --security-opt seccomp=unconfined --security-opt systempaths=unconfined --security-opt apparmor="
+)
+
 func (p process) remedy() remedy.Remedy {
 	switch {
 	case p.has("sys/user/max_user_namespaces", "0"):
 		return sysctl("user.max_user_namespaces=10000")
-	case p.contained:
+	case p.contained && p.has(restricted, "1"): // it applies to an unconfined container too
 		return remedy.Remedy{
-			Text: "start the container with --security-opt seccomp=unconfined --security-opt systempaths=unconfined --security-opt apparmor=unconfined",
+			Text:    startContainer + containerProfile + ", after adding that AppArmor profile on the host",
+			Command: addProfile(containerProfile, ""),
 		}
+	case p.contained:
+		return remedy.Remedy{Text: startContainer + "unconfined"}
 	case p.root:
 	case p.has("sys/kernel/unprivileged_userns_clone", "0"):
 		return sysctl("kernel.unprivileged_userns_clone=1")
-	case p.has("sys/kernel/apparmor_restrict_unprivileged_userns", "1") && p.has("self/attr/apparmor/current", "unconfined"):
+	case p.has(restricted, "1") && p.has("self/attr/apparmor/current", "unconfined"):
 		return appArmor(p.program)
 	}
 	return remedy.Remedy{}
@@ -63,10 +72,16 @@ var (
 func appArmor(program string) remedy.Remedy {
 	name := "rift" + notInName.ReplaceAllString(strings.TrimSuffix(program, "/rift"), "-")
 	pattern := special.ReplaceAllStringFunc(program, func(c string) string { return fmt.Sprintf(`\%03o`, c[0]) })
-	profile := fmt.Sprintf(`abi <abi/4.0>, profile %s "%s" flags=(unconfined) { userns, }`, name, pattern)
-	file := "/etc/apparmor.d/" + name
-	return remedy.Remedy{
-		Text:    "add an AppArmor profile that allows user namespaces for Rift",
-		Command: fmt.Sprintf(`printf '%%s\n' %s | sudo tee %s && sudo apparmor_parser -r %[2]s`, shell.Quote(profile), file),
+	return remedy.Remedy{Text: "add an AppArmor profile that allows user namespaces for Rift", Command: addProfile(name, pattern)}
+}
+
+// addProfile returns the command that installs a profile for the programs that match a pattern.
+// Without one, the profile applies only where it is named.
+func addProfile(name, pattern string) string {
+	head := name
+	if pattern != "" {
+		head += ` "` + pattern + `"`
 	}
+	profile := fmt.Sprintf(`abi <abi/4.0>, profile %s flags=(unconfined) { userns, }`, head)
+	return fmt.Sprintf(`printf '%%s\n' %s | sudo tee %s && sudo apparmor_parser -r %[2]s`, shell.Quote(profile), "/etc/apparmor.d/"+name)
 }

@@ -30,7 +30,8 @@ func TestTheRemedyFitsTheCause(t *testing.T) {
 		"Ubuntu":                {files: files{ubuntu: "1", profile: "unconfined"}, want: appArmor},
 		"Ubuntu, as root":       {files: files{ubuntu: "1", profile: "unconfined"}, root: true, want: nothing},
 		"Ubuntu with a profile": {files: files{ubuntu: "1", profile: "rift-usr-bin (unconfined)"}, want: nothing},
-		"a container on Ubuntu": {files: files{ubuntu: "1", profile: "unconfined"}, contained: true, want: "seccomp=unconfined"},
+		"a container on Ubuntu": {files: files{ubuntu: "1", profile: "unconfined"}, contained: true, want: "apparmor=rift-container"},
+		"another container":     {contained: true, want: "apparmor=unconfined"},
 	} {
 		proc := make(fstest.MapFS)
 		for file, value := range c.files {

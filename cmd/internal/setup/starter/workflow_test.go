@@ -66,7 +66,7 @@ func TestTheSoakKeepsTheJobsEnvironment(t *testing.T) {
 		const token = "two\nlines, a ' and a $HOME"
 		path := dir + ":/usr/bin:/bin"
 		cmd := exec.CommandContext(t.Context(), bash, "-e", "-c", script)
-		cmd.Dir, cmd.Env = dir, []string{"PATH=" + path, "HOME=" + dir, "SYSTEM=kv.yaml", "TOKEN=" + token}
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + path, "HOME=" + dir, "SYSTEM=kv.yaml", "RESULTS_DIR=store", "TOKEN=" + token}
 		out, err := cmd.CombinedOutput()
 		if want := "soak|kv.yaml|" + path + "|" + token + "|"; string(out) != want || cmd.ProcessState.ExitCode() != 1 {
 			t.Errorf("%s: got %q, %v; want %q and rift's exit code", name, out, err, want)
