@@ -142,6 +142,22 @@ func TestReleasedFindings(t *testing.T) {
 	}
 }
 
+// TestReleasedCommandSoaks checks that the findings of a command keep their IDs and verdicts.
+func TestReleasedCommandSoaks(t *testing.T) {
+	t.Parallel()
+	for _, archive := range need.Released(t, "soak-command.tar.gz") {
+		dir := need.Unpack(t, archive)
+		record, err := reports.ReadSoak(filepath.Join(dir, "check"))
+		if err != nil || len(record.Failures) == 0 {
+			t.Fatalf("%s has no findings: %v", archive, err)
+		}
+		for _, f := range record.Failures {
+			riftIn(t, dir, exitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "check", "--format", "findings")
+			riftIn(t, dir, exitInvalid, "INVALID", "check", filepath.Join("check", f.Dir))
+		}
+	}
+}
+
 // TestReleasedFindingsReplay replays each finding, and adds a run to its soak.
 func TestReleasedFindingsReplay(t *testing.T) {
 	need.Full(t)
