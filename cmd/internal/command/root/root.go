@@ -47,15 +47,23 @@ func New(a *command.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "rift",
 		Short: "Test whether a distributed store keeps its guarantees under faults",
-		Long: `Rift tests whether a store keeps its guarantees under crashes, partitions and
-disk faults. It runs clients against the store, injects faults, and checks the
-recorded history.
+		Long: `Rift is a Jepsen-style chaos harness. It runs clients against a store, injects
+crashes, partitions and other faults, and checks the recorded history.
 
-From a store to a confirmed fix:
+With the included Raft store, in Rift's source directory:
+  make chaos                         run one short test, as in CI
+  make soak                          run random tests for a night
+  xdg-open store/latest/report.html  read the last run's report
+  make chaos CHAOS_SEED=42           reproduce a run from its seed
+
+From your own store to a confirmed fix:
   rift init                          describe the store in a system file
   rift soak kv.yaml                  find bugs, each with its cause
   rift replay DIR --bin ./fixed      find out whether a new build fixes one
   rift adopt DIR                     keep it as a regression test
+
+For a plain command:
+  rift soak -- go test ./...         find flaky tests
 
 Exit codes:
   0   valid: no violation was found

@@ -19,7 +19,7 @@ func TestChecksHaveEveryExampleOfTheREADME(t *testing.T) {
 		t.Fatal(err)
 	}
 	var shown []string
-	for _, match := range regexp.MustCompile(`(?m)^ +\$ (rift [^#\n]*)`).FindAllSubmatch(readme, -1) {
+	for _, match := range regexp.MustCompile(`(?m)^ +\$ bin/(rift [^#\n]*)`).FindAllSubmatch(readme, -1) {
 		shown = append(shown, strings.TrimSpace(string(match[1])))
 	}
 	if checked := []string{bugExample, runExample, simExample, replayExample}; !slices.Equal(shown, checked) {

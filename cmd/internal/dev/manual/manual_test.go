@@ -37,7 +37,7 @@ var (
 	// experiment may take hours, and its exit code is a verdict.
 	experiment = regexp.MustCompile(`^(bin/)?rift (run|sim|soak|replay|shrink)\b`)
 	// realNodes has output that depends on timing.
-	realNodes = regexp.MustCompile(`^(rift run|curl) `)
+	realNodes = regexp.MustCompile(`^((bin/)?rift run|curl) `)
 	// interpreted simulates a store in Python, whose history depends on the reader's interpreter.
 	interpreted = regexp.MustCompile(`\bkv\.yaml\b`)
 	// harmlessSudo changes nothing outside the scratch directories.
