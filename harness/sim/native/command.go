@@ -4,6 +4,7 @@ package native
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,9 +31,6 @@ import (
 
 // outputFile is where a check finds what its command has printed.
 const outputFile = "/rift/output"
-
-// maxLog is how much of the output of a command, and of its checks, is kept.
-const maxLog = 64 << 20
 
 // A commandRun is the run of a command in progress.
 type commandRun struct {
@@ -110,12 +108,13 @@ func (c *commandRun) runAll(ctx context.Context) error {
 		}
 	}
 	log := &limitedWriter{to: c.log}
-	printed := io.MultiWriter(log, &limitedWriter{to: &c.printed})
+	input := &limitedWriter{to: &c.printed} // of the check, which could fail on a part of it
+	printed := io.MultiWriter(log, input)
 	e, err := c.execute(ctx, step{Command: c.command(c.Path, c.Args, nil), out: printed, log: log, stage: history.StageServing, faults: own})
 	for _, f := range atExit {
 		err = errors.Join(err, c.crashAtExit(ctx, f))
 	}
-	if err != nil || c.Check == "" || e.Hang != "" {
+	if err != nil || c.Check == "" || e.Hang != "" || input.dropped > 0 {
 		return err
 	}
 	return c.runChecks(ctx, e, inCheck)
@@ -171,13 +170,14 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 	for _, f := range s.faults {
 		traps = append(traps, c.setTrap(ctx, f, s.stage))
 	}
-	e.Hang = c.await(ctx, p, e.Start+time.Duration(c.supervisor.Test.Time))
+	e.Hang = c.await(ctx, p)
 	c.machine.Kill()
 	e.End, e.Code, e.Unsynced = world.Now(), host.ExitCode(syscall.WaitStatus(p.Status)), c.unsynced()
 	for _, t := range traps {
 		e.Crashed = e.Crashed || t.crashed
 		err = errors.Join(err, c.endTrap(ctx, t))
 	}
+	e.Dropped, s.log.dropped = s.log.dropped, 0
 	if !e.Check {
 		e.Printed = lastLine(c.printed.Bytes())
 	}
@@ -185,12 +185,18 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 	return e, err
 }
 
-// await waits until a process has exited. If it hangs instead, await says how.
-func (c *commandRun) await(ctx context.Context, p *kernel.Process, deadline time.Duration) (hang string) {
+// await waits until a process has exited. If it hangs instead, await says how. The time in which
+// Rift has held its threads does not count toward its limit.
+func (c *commandRun) await(ctx context.Context, p *kernel.Process) (hang string) {
 	const interval = time.Second
+	const maxSlowdown = 100 // since some thread of a busy program may be held at all times
+	world, limit := c.supervisor.world, time.Duration(c.supervisor.Test.Time)
+	start, delayed := world.Now(), c.machine.Delayed()
 	for hang == "" && !sched.WaitFor(ctx, p.Done(), interval) {
-		if hang = c.machine.Hang(); hang == "" && c.supervisor.world.Now() >= deadline {
-			hang = fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time)
+		took := world.Now() - start
+		own := max(took-(c.machine.Delayed()-delayed), took/maxSlowdown)
+		if how, final := c.machine.Hang(); final || own >= limit {
+			hang = cmp.Or(how, fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time))
 		}
 	}
 	if hang != "" { // Go and Python then print where they are
@@ -228,14 +234,16 @@ func (c *commandRun) save(complete bool) error {
 		tape.SaveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
 }
 
-// A limitedWriter drops what follows the first maxLog bytes.
+// A limitedWriter drops what follows the first [history.MaxExecOutput] bytes.
 type limitedWriter struct {
 	to      io.Writer
 	written int64
+	dropped int64
 }
 
 func (w *limitedWriter) Write(p []byte) (int, error) {
-	n, err := w.to.Write(p[:min(int64(len(p)), maxLog-w.written)])
+	n, err := w.to.Write(p[:min(int64(len(p)), history.MaxExecOutput-w.written)])
 	w.written += int64(n)
+	w.dropped += int64(len(p) - n)
 	return len(p), err
 }

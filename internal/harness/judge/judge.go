@@ -24,7 +24,7 @@ import (
 // the report.
 func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...string) checker.Report {
 	if r.Test.Exec != nil {
-		return checker.NewReport([]checker.Result{execResult(r)}, append(notes, r.Problems...))
+		return addLimits(r, checker.NewReport(append([]checker.Result{execResult(r)}, checkPlan(r)...), append(notes, r.Problems...)))
 	}
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
@@ -77,7 +77,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 				strings.Join(never, "; ")))
 		}
 	}
-	report := checker.NewReport(results, append(notes, r.Problems...))
+	report := checker.NewReport(append(results, checkPlan(r)...), append(notes, r.Problems...))
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)
 	return report
@@ -100,7 +100,7 @@ func checkersOf(r *history.Run) []checker.Named {
 			Phases: r.Phases, Evidence: r.Evidence, Within: time.Duration(r.Test.Recovery), Survives: r.Test.Survives,
 			Restarts: r.Test.Restarts, Nodes: servingNodes(r), Logs: r.Logs,
 			Remote: len(r.Test.Hosts) > 0 || r.Test.Cluster == history.Kubernetes,
-			Alone:  r.Test.Nodes == 1, Exits: r.Exits, Views: r.Views,
+			Alone:  r.Test.Nodes == 1, Exits: r.Exits, Views: r.Views, Holds: r.Holds,
 		}})
 	}
 	if slices.ContainsFunc(r.Evidence, func(e history.Evidence) bool {
@@ -142,7 +142,7 @@ func checkersOf(r *history.Run) []checker.Named {
 		checker.Named{Name: "evidence", Checker: evidence},
 		checker.Named{Name: "node-logs", Checker: checker.NodeLogs{
 			Files: r.Logs, Patterns: checker.FatalLogPatterns(r.Test.Fatal), Evidence: r.Evidence, Views: r.Views, Stops: r.Test.Stops,
-			Phases: r.Phases, Exits: r.Exits,
+			Phases: r.Phases, Exits: r.Exits, Stacks: r.Stacks,
 		}},
 	)
 }

@@ -26,7 +26,7 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
-	untimed  bool  // it is blocked without a deadline
+	untimed  bool  // its call waits without a deadline; never set while Rift delays it
 	urgent   bool  // it keeps its turn after this call, as it must to take a signal
 	signaled bool  // a signal may be pending
 	idle     int   // calls in a row that have achieved nothing
@@ -42,6 +42,8 @@ type thread struct {
 	atOnce  int           // calls at that instant
 
 	futexValue uint32 // what its futex held when it began to wait
+
+	faults []handledFault // the latest
 
 	// Its current call.
 	nr      int
@@ -171,6 +173,9 @@ func (t *thread) serve() {
 	}
 	if t.idle == idle && !c.waits {
 		t.idle = 0
+	}
+	if result == failure(unix.ENOSPC) {
+		t.checkCapacity()
 	}
 	t.record(result)
 	if !t.dead && result != pass && result != finished {
@@ -308,7 +313,9 @@ func (t *thread) await(deadline time.Duration, done func() bool, queues ...*queu
 			t.blockWorker()
 			continue
 		}
+		t.untimed = deadline == never
 		t.block()
+		t.untimed = false
 		t.wakeLate()
 	}
 }
@@ -325,9 +332,7 @@ func (t *thread) watch(deadline time.Duration, queues []*queue) (stop func()) {
 	t.idle = 0
 	t.process.blocked(t)
 	began := t.world.now
-	t.untimed = deadline == never
 	return func() {
-		t.untimed = false
 		t.busy.blocked(t.world.now - began)
 		t.world.cancel(alarm)
 		for _, q := range queues {

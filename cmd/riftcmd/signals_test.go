@@ -1,0 +1,30 @@
+package riftcmd
+
+import (
+	"testing"
+
+	"rift/harness/built"
+	"rift/harness/need"
+	"rift/harness/sim/native"
+)
+
+func TestASignalIsFatalIfItsHandlerEndsTheProcess(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	built.Program(t, "rift") // before the test leaves its directory
+	store := inProject(t, map[string]string{
+		"kv":      read(t, compileC(t, "testdata/hang.c", "kv")),
+		"handler": read(t, compileC(t, "testdata/handler.c", "handler")),
+		"start":   "#!/bin/sh\ncd $(dirname $0)\n./handler $2 &\nexec ./kv $1 spin\n",
+		"kv.yaml": "program: ./start\nrun: [$DATA, $HOW]\noptions: {how: exit}\nport: 8080\nnodes: 1\n" +
+			"http: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n",
+	})
+	sim := func(how string) []string {
+		return []string{"sim", "kv.yaml", "--store", store, "--seed", "1", "--time", "2s", "--rate", "100", "--holds", "none", "--set", "how=" + how}
+	}
+	for _, how := range []string{"exit", "abort", "kill"} {
+		riftIn(t, ".", exitInvalid, "n1 got SIGSEGV in touch", sim(how)...)
+	}
+	for _, how := range []string{"jump", "return"} {
+		riftIn(t, ".", exitValid, "VALID", sim(how)...)
+	}
+}
