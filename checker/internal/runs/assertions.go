@@ -74,7 +74,7 @@ func (c Assertions) Check(ctx context.Context, _ history.History) verdict.Result
 		r.Table.Rows = append(r.Table.Rows, []string{all[key].message, all[key].kind, all[key].finding()})
 	}
 	if c.conclude(&r); cut > 0 && r.Verdict == verdict.Valid {
-		r.Verdict, r.Advice = verdict.Unknown, "Give the assertions smaller details."
+		r.Verdict, r.Advice, r.Counts[countCut] = verdict.Unknown, "Give the assertions smaller details.", cut
 		r.Summary = fmt.Sprintf("Rift could not read %s of more than %d MiB.", words.Count(cut, "assertion"), maxAssertionLine>>20)
 	}
 	return r

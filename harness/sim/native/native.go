@@ -150,23 +150,24 @@ type Stop struct {
 
 // Outcome describes a run that has ended.
 type Outcome struct {
-	Depends    map[string]string // see history.Simulation
-	Refused    []string          // likewise
-	Features   [2]uint32         // likewise
-	Processors int               // likewise
-	Coverage   history.Coverage  // likewise
-	Gaps       history.Gaps      // likewise
-	Work       time.Duration     // likewise
-	SetUpWork  time.Duration     // likewise
-	SharedWork time.Duration     // likewise
-	CrashState string            // see history.Simulation
-	KnownState bool              // likewise
-	Restored   bool              // it has begun at a snapshot
-	Files      Files             // of this machine, as far as the run has used them
-	Stopped    bool              // as Job.Stop has asked
-	StoppedAt  time.Duration     // of the run's time
-	Debuggee   *debugger.Target  // of a stop for a debugger; nil if its node is down
-	Cores      []Core            // of a run that was stopped
+	Depends     map[string]string // see history.Simulation
+	Refused     []string          // likewise
+	RefusedWith map[string]string // likewise
+	Features    [2]uint32         // likewise
+	Processors  int               // likewise
+	Coverage    history.Coverage  // likewise
+	Gaps        history.Gaps      // likewise
+	Work        time.Duration     // likewise
+	SetUpWork   time.Duration     // likewise
+	SharedWork  time.Duration     // likewise
+	CrashState  string            // see history.Simulation
+	KnownState  bool              // likewise
+	Restored    bool              // it has begun at a snapshot
+	Files       Files             // of this machine, as far as the run has used them
+	Stopped     bool              // as Job.Stop has asked
+	StoppedAt   time.Duration     // of the run's time
+	Debuggee    *debugger.Target  // of a stop for a debugger; nil if its node is down
+	Cores       []Core            // of a run that was stopped
 }
 
 // A Core is the core file of a process.

@@ -113,6 +113,7 @@ func (s *supervisor) runWithJournal() error {
 		return err
 	}
 	s.outcome.Depends, s.outcome.Files, s.outcome.Refused = s.depends(), s.files.Record(), s.world.Refused()
+	s.outcome.RefusedWith = s.world.RefusedWith
 	if len(s.Harness) > 0 {
 		delete(s.outcome.Files, s.Harness[0]) // a replay has its own
 	}

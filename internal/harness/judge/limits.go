@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -36,4 +37,9 @@ func addLimits(r *history.Run, report checker.Report) checker.Report {
 		}
 	}
 	return report
+}
+
+// WasCut reports whether a limit has kept a check from reading all of a run.
+func WasCut(report checker.Report) bool {
+	return slices.ContainsFunc(report.Results, func(r checker.Result) bool { return r.Checker == "limits" || r.Counts["cut_lines"] > 0 })
 }

@@ -61,7 +61,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(runspec.WithLoad(recorded, s.Test), s.Test)),
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{
-				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused,
+				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused, RefusedWith: out.RefusedWith,
 				Features: out.Features, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
 				Work: history.Duration(out.Work), SetUpWork: history.Duration(out.SetUpWork), SharedWork: history.Duration(out.SharedWork),
 				CrashState: out.CrashState, KnownState: out.KnownState,

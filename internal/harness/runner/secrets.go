@@ -140,7 +140,7 @@ func significant(dir string) (patterns []*regexp.Regexp, names []string) {
 	if t.Exec != nil {
 		log, _ := os.ReadFile(filepath.Join(dir, history.NodesDir, history.CommandLog)) // then it names no tests
 		report, _ := os.ReadFile(filepath.Join(dir, history.TestsFile))
-		for _, test := range testlog.Parse(string(log), report) {
+		for _, test := range testlog.Parse(t.Exec.Args, string(log), report).Tests {
 			name, _, _ := strings.Cut(test.Name, "[") // its parameters may be secrets
 			names = append(names, strings.Split(name, ".")...)
 		}

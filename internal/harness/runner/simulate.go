@@ -55,6 +55,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 		outcome, err = r.confirm(ctx, s, outcome, made.restored)
 	}
 	if differs, ok := errors.AsType[snapshotDiffers](err); ok {
+		fmt.Fprintf(r.Err, "rift: warning: seed %d failed from a snapshot, but %v; only a run from boot counts\n", s.Test.Seed, differs)
 		r.Snapshots.Distrust(differs.Error(), r.Err)
 		if err := os.RemoveAll(made.dir); err != nil {
 			return judge.Outcome{}, err

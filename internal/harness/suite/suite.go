@@ -153,7 +153,7 @@ func ForRun(e history.Exec, report string) history.Exec {
 	case e.Only == "":
 	case e.Runner == history.GoTests:
 		e.Args = slices.DeleteFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.run=") })
-		e.Args = slices.Insert(e.Args, 1, "-test.run=^"+e.Only+"$")
+		e.Args = slices.Insert(e.Args, 1, "-test.run="+goPattern(e.Only))
 	case e.Runner == history.RustTests:
 		e.Args = append(slices.DeleteFunc(e.Args, func(arg string) bool { return arg == "--exact" }), "--exact", e.Only)
 	default:

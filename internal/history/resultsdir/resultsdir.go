@@ -33,7 +33,7 @@ var (
 	// incidental matches the files of version control, and Rift's temporary ones.
 	incidental = regexp.MustCompile(`^(\.(git.*|keep|DS_Store|uncached|probe-.*|request-.*)|lost\+found|latest\..*|bugs\.jsonl)$`)
 	// result matches a run directory, and the record of a soak.
-	result = regexp.MustCompile(`^(\d{8}T\d{6}[.\d]*--?\d+|soak\.json)$`)
+	result = regexp.MustCompile(`^(\d{8}T\d{6}[.\d]*--?\d+|soak\.json|ledger\.jsonl)$`)
 )
 
 // Examine returns the contents of a directory. A file in its place is foreign.

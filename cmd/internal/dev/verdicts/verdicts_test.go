@@ -38,6 +38,8 @@ var (
 	rift  = flag.String("rift", "", "the program to test (default: this checkout's)")
 )
 
+func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
+
 func TestGeneratedCases(t *testing.T) {
 	need.Machine(t, native.Able(t.Context()))
 	path, count := *rift, 4
@@ -136,7 +138,7 @@ func (c *session) list(found []finding) {
 		symptoms := strings.Join(f.Symptoms, "\n")
 		lines = append(lines, pick(c.r, cmp.Or(f.ID, symptoms), symptoms))
 	}
-	path := filepath.Join(c.store, "known.txt")
+	path := filepath.Join(c.TempDir(), "known.txt")
 	c.write(path, strings.Join(lines, "\n"))
 	code := c.soak(0, "--known", path)
 	if c.check(code, true); code == 1 && len(c.listed) == len(c.findings()) && len(c.program.tests) > 0 {

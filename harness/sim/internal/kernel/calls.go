@@ -147,6 +147,9 @@ func (t *thread) refuse(what string, errno unix.Errno) int64 {
 	t.lack(&t.machine.lacks.Calls, what)
 	if what = fmt.Sprintf("%s (%s)", what, t.process.program); !t.machine.Harness && !slices.Contains(t.world.refused, what) {
 		t.world.refused = append(t.world.refused, what)
+		if errno != 0 {
+			t.world.RefusedWith[what] = errno.Error()
+		}
 	}
 	return failure(errno)
 }

@@ -99,12 +99,14 @@ type World struct {
 	journal    *journal.Writer
 	requests   map[uint64]*request
 	refused    []string // see Refused
-	watchdog   watchdog
-	work       time.Duration // see Work
-	failure    error
-	snapshots  snapshot.Stack
-	paused     pause
-	debugging  *debugging // may be nil
+	// RefusedWith is as in [history.Simulation].
+	RefusedWith map[string]string
+	watchdog    watchdog
+	work        time.Duration // see Work
+	failure     error
+	snapshots   snapshot.Stack
+	paused      pause
+	debugging   *debugging // may be nil
 
 	stuck         *Loop
 	needsPatience bool
@@ -121,7 +123,7 @@ type temper struct {
 
 // New returns a world without machines. There can be only one in a process.
 func New(c Config) (*World, error) {
-	w := &World{
+	w := &World{RefusedWith: make(map[string]string),
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
 		codeFiles: make(map[string]*codeFile), known: make(map[string]*knownFile),

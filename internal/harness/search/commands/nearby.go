@@ -123,11 +123,11 @@ func (f *Fix) Classify(made trial.Outcome) trial.Result {
 }
 
 // Around implements [fix.Subject].
-func (f *Fix) Around(ctx context.Context, _ *trial.Build, _ *history.Run) (fix.Variations, error) {
+func (f *Fix) Around(ctx context.Context, _ *trial.Build, own *history.Run) (fix.Variations, error) {
 	if f.states = new(States); f.program.Check == "" {
 		return f, nil
 	}
-	c, err := Survey(ctx, f.pool, runspec.Options{Name: replay.Name, Seed: f.test.Seed, Disk: f.test.Disk}, []history.Exec{f.program})
+	c, err := Survey(ctx, f.pool, runspec.Options{Name: replay.Name, Seed: f.test.Seed, Disk: f.test.Disk, Date: runspec.Date{Time: own.Test.Date}}, []history.Exec{f.program})
 	f.states, f.untested = c.States, strings.Join(c.Programs[0].untested, " ")
 	return f, err
 }

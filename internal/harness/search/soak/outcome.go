@@ -96,7 +96,7 @@ func (s *Soak) note(ctx context.Context, run *record.Run, made trial.Outcome, fa
 	}
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
 	run.Violations, run.Alike, run.Failures = store.Violations(report), finding.Causes(report), finding.Of(loaded, report)
-	run.Dir, run.Cost, run.Incomplete = filepath.Base(made.Dir), history.Duration(trial.Cost(loaded)), finding.HasMore(report)
+	run.Dir, run.Cost, run.Incomplete = filepath.Base(made.Dir), history.Duration(trial.Cost(loaded)), finding.HasMore(report) || judge.WasCut(report)
 	run.Size = s.size(run)
 	for _, r := range report.Results {
 		if r.Checker == "stats" {
