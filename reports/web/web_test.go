@@ -59,7 +59,8 @@ func TestTheIndexSaysFirstWhatFailedLastNight(t *testing.T) {
 	page = strings.NewReplacer("<span>", "", "</span>", "").Replace(page) // of a command's words
 	for _, want := range []string{
 		"2 of 4 runs failed; 1 new finding", "set-full (lost)", "Element 4711 was acknowledged by n3",
-		"rift run --workload set-full --system node --time 1m0s --seed 1", "All 56 runs", "known since Mon 7 Dec",
+		"rift run --workload set-full --system node --time 1m0s --seed 1", "All 56 runs",
+		"known since " + when(lastNight.AddDate(0, 0, -10))[:len("Mon 7 Dec")], // later years show the year
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the index lacks %q", want)
