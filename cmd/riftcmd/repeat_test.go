@@ -42,9 +42,10 @@ var keptFlags = map[string]struct {
 	"nemesis":           {value: "kill:leader,power"},
 	"nodes":             {value: "4"},
 	"op-timeout":        {value: "3s"},
-	"engine":            {}, // these four need the simulation, whose replays are compared byte for byte
+	"engine":            {}, // these five need the simulation, whose replays are compared byte for byte
 	"schedule":          {},
 	"holds":             {},
+	"date":              {},
 	"known-points":      {},
 	"ops":               {value: "ops.jsonl"},
 	"plan":              {value: "faults.plan"},

@@ -77,7 +77,7 @@ func TestAReplayNeedsOnlyTheSecretsThatItsFailureDependsOn(t *testing.T) {
 	t.Setenv("API_TOKEN", "hush4other")
 	runRift(t, exitInvalid, replay, `byte-identical; reproduced`, `different: API_TOKEN, RIFT_SECRET_ARG_PASSWORD\.`)
 	t.Setenv("FLAVOUR", "")
-	runRift(t, exitFailed, replay, `(?s)not identical.*different: API_TOKEN, FLAVOUR`)
+	runRift(t, exitFailed, replay, `(?s)did not occur.*different: API_TOKEN, FLAVOUR`)
 	checkNoSecrets(t, store)
 }
 
