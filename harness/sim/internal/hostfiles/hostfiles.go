@@ -27,7 +27,7 @@ type File struct {
 	SHA256 string `json:"sha256,omitempty"` // of the copy
 	// Original is where the copy was taken from, unless that was the copy of an earlier run.
 	Original string `json:"original,omitempty"`
-	// StandIn replaces content that was not saved because of its secrets, where the file is missing.
+	// StandIn replaces content that was not saved, on a machine that lacks the file.
 	StandIn string `json:"stand_in,omitempty"`
 }
 
