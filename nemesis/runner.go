@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sort"
 	"sync"
 	"sync/atomic"
@@ -273,7 +274,7 @@ func (r *Runner) addSpared(a *activeFault, e history.Evidence, n *history.Narrow
 	board := r.Cluster.Board()
 	if nodes := board.Spared(a.planned.ID); len(nodes) > 0 {
 		e.Summary += "; spared to keep a quorum: " + fault.Joined(nodes)
-		n.Quorum = true
+		n.Quorum = slices.ContainsFunc(nodes, func(node string) bool { return !slices.Contains(e.Nodes, node) })
 	}
 	if e.Skipped {
 		board.Relieve(a.planned.ID)

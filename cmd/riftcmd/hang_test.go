@@ -13,10 +13,11 @@ import (
 )
 
 // compileC builds a program in a new directory, and returns its path.
-func compileC(t *testing.T, source, name string) string {
+func compileC(t *testing.T, source, name string, flags ...string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), name)
-	if out, err := exec.CommandContext(t.Context(), need.Program(t, "cc"), "-w", "-pthread", "-o", program, source, "-lrt").CombinedOutput(); err != nil {
+	flags = append(flags, "-w", "-pthread", "-o", program, source, "-lrt")
+	if out, err := exec.CommandContext(t.Context(), need.Program(t, "cc"), flags...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return program

@@ -9,11 +9,20 @@ import (
 )
 
 func TestASignalIsFatalIfItsHandlerEndsTheProcess(t *testing.T) {
+	testHandlers(t, "-DMASKING=SA_NODEFER")
+}
+
+func TestASignalIsFatalWithoutUnwindTables(t *testing.T) {
+	need.Full(t)
+	testHandlers(t, "-DMASKING=0", "-fno-asynchronous-unwind-tables", "-fomit-frame-pointer")
+}
+
+func testHandlers(t *testing.T, flags ...string) {
 	need.Machine(t, native.Able(t.Context()))
 	built.Program(t, "rift") // before the test leaves its directory
 	store := inProject(t, map[string]string{
 		"kv":      read(t, compileC(t, "testdata/hang.c", "kv")),
-		"handler": read(t, compileC(t, "testdata/handler.c", "handler")),
+		"handler": read(t, compileC(t, "testdata/handler.c", "handler", flags...)),
 		"start":   "#!/bin/sh\ncd $(dirname $0)\n./handler $2 &\nexec ./kv $1 spin\n",
 		"kv.yaml": "program: ./start\nrun: [$DATA, $HOW]\noptions: {how: exit}\nport: 8080\nnodes: 1\n" +
 			"http: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n",

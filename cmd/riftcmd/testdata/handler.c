@@ -22,7 +22,7 @@ void touch(void) { *page = 1; }
 int main(int argc, char **argv) {
   how = argv[1], page = mmap(0, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, 0);
-  sigaction(SIGSEGV, &(struct sigaction){.sa_handler = handle, .sa_flags = SA_NODEFER | SA_ONSTACK}, 0);
+  sigaction(SIGSEGV, &(struct sigaction){.sa_handler = handle, .sa_flags = MASKING | SA_ONSTACK}, 0);
   sleep(1);
   if (!sigsetjmp(safe, 1)) touch();
   return 1;

@@ -3,11 +3,13 @@
 package kernel
 
 import (
+	"bytes"
 	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/code"
+	"rift/harness/sim/internal/tracee"
 )
 
 // Many servers catch a segfault, report it, and exit. Runtimes such as the JVM and Go also catch
@@ -43,5 +45,22 @@ func (t *thread) fatalFault() *handledFault {
 			}
 		}
 	}
+	// Code without unwind tables, such as musl, ends that walk early. Most handlers block their signal.
+	for i, f := range t.faults {
+		if t.Mask()&bit(f.signal) != 0 && u.hasSignalFrame(t, f) {
+			return &t.faults[i]
+		}
+	}
 	return nil
+}
+
+// hasSignalFrame reports whether the thread's stack has the registers that the kernel saved for a
+// fault. That alone proves little, since they may be left over from a handler that has returned.
+func (u *unwinder) hasSignalFrame(t *thread, f handledFault) bool {
+	const searched = 64 << 10
+	top := t.View().Rsp
+	saved := tracee.Bytes([]uint64{f.at[code.SP], f.at[code.PC]}) // as in a ucontext
+	return slices.ContainsFunc(u.mappings, func(m tracee.Mapping) bool {
+		return m.Start <= top && top < m.End && bytes.Contains(tracee.ReadAll[byte](t.Thread, top, int(min(m.End-top, searched))), saved)
+	})
 }

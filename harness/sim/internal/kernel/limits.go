@@ -160,15 +160,25 @@ func (l *limits) String() string {
 	return text
 }
 
-// checkCapacity ends the run if the current call has run out of space because of the simulation's
-// limit, and not because of a fault. Whatever followed would be blamed on the program.
+// growsPlainFile reports whether the current call may need space for a file outside a lossy disk.
+func (t *thread) growsPlainFile() bool {
+	switch t.nr {
+	case unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2, unix.SYS_FALLOCATE:
+		return is[*plainFile](t.object(0))
+	}
+	return false
+}
+
+// checkCapacity ends the run if the current call lacks space because of the simulation's limit,
+// and not because of a fault. Whatever followed would be blamed on the program.
 func (t *thread) checkCapacity() {
-	needed := uint64(1)
-	if t.nr == unix.SYS_FALLOCATE {
-		needed = t.args[3]
+	needed := int64(1)
+	var file unix.Stat_t
+	if t.nr == unix.SYS_FALLOCATE && t.args[1]&^unix.FALLOC_FL_KEEP_SIZE == 0 && unix.Stat(t.Proc(fmt.Sprint("fd/", t.int(0))), &file) == nil {
+		needed = int64(t.args[3]) - file.Blocks*512
 	}
 	var st unix.Statfs_t
-	if unix.Statfs(t.machine.files.Disks()[0], &st) == nil && (st.Bavail*uint64(st.Bsize) < needed || st.Ffree == 0) {
+	if unix.Statfs(t.machine.files.Disks()[0], &st) == nil && (int64(st.Bavail)*st.Bsize < needed || st.Ffree == 0) {
 		t.world.Fail(fmt.Errorf("%s has reached the simulation's limit of %d GiB or a million files; make it write less", t, rootfs.Capacity>>30))
 	}
 }

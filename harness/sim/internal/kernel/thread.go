@@ -174,7 +174,7 @@ func (t *thread) serve() {
 	if t.idle == idle && !c.waits {
 		t.idle = 0
 	}
-	if result == failure(unix.ENOSPC) {
+	if result == failure(unix.ENOSPC) || result == pass && t.growsPlainFile() {
 		t.checkCapacity()
 	}
 	t.record(result)
