@@ -33,10 +33,11 @@ func (t *thread) disguiseOutput(st *unix.Stat_t) {
 
 // commandHolds is the state of a command's holds.
 type commandHolds struct {
-	first   float64       // the chance of a hold when a place is first hit
-	longest time.Duration // of any hold
-	limit   *history.Delays
-	count   int // of the holds so far
+	first      float64       // the chance of a hold when a place is first hit
+	longest    time.Duration // of any hold
+	oversleeps bool          // see thread.oversleep
+	limit      *history.Delays
+	count      int // of the holds so far
 
 	// A command may be much slower than usual, but not so slow that any timeout passes. Each hold
 	// adds to its debt, which its calls and half of all time pay off.
@@ -69,6 +70,7 @@ func (w *World) HoldCommand(limit *history.Delays, names []string) {
 		c.first, c.longest = one(0.01, 0.05, 0.2, 0.5), time.Duration(one(2, 20, 200))*time.Millisecond
 		t.processors, t.delays = int(one(1, 2, mostProcessors, mostProcessors)), one(0, 0.001, 0.01, 0.05)
 		t.holds = holdStyle{every: int(one(3, 12, 40)), rare: c.first, late: one(0, 0.02, 0.2), share: 1}
+		c.oversleeps = r.IntN(4) > 0
 	}
 	w.holds.on = w.temper.holds.share > 0
 }
@@ -115,6 +117,19 @@ func (t *thread) delayCall() {
 		return
 	}
 	t.holdAs(history.SlowCall+callName(t.nr), nil, link.RandomTime(t.machine.random, timerSlack, c.longest))
+}
+
+// oversleep may prolong the sleep of a command's background thread, which has just ended. Tests often
+// wait a fixed time for such a thread, and it makes too few calls for other holds to hit it. The
+// sleeps of Go's threads are its runtime's own.
+func (t *thread) oversleep() {
+	c, p := t.world.holds.command, t.process
+	if c == nil || !c.oversleeps || t.dead || t.ID == p.id || p.monitor.exists || t.nr != unix.SYS_NANOSLEEP && t.nr != unix.SYS_CLOCK_NANOSLEEP {
+		return
+	}
+	if t.machine.picks.IntN(4) > 0 {
+		t.hold(nil, link.RandomTime(t.machine.picks, commonHold, longestRare/2))
+	}
 }
 
 // lateTime returns by how much a thread wakes late.

@@ -318,6 +318,7 @@ func (t *thread) claim(p *place) {
 
 // wakeLate may make a thread wait that has just been woken.
 func (t *thread) wakeLate() {
+	t.oversleep()
 	w, h, style := t.world, &t.machine.holding, t.world.temper.holds
 	if !w.holds.on || style.late == 0 || t.machine.Harness || t.dead || t.process.visitor ||
 		t.process.monitor.thread == t || t.process.monitor.exists && w.temper.processors == 1 {

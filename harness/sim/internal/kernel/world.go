@@ -74,6 +74,7 @@ type Config struct {
 // A World is a set of machines, their network and their time.
 type World struct {
 	Config
+	RefusedWith map[string]string // see [history.Simulation]
 	scheduler
 	network
 
@@ -99,14 +100,12 @@ type World struct {
 	journal    *journal.Writer
 	requests   map[uint64]*request
 	refused    []string // see Refused
-	// RefusedWith is as in [history.Simulation].
-	RefusedWith map[string]string
-	watchdog    watchdog
-	work        time.Duration // see Work
-	failure     error
-	snapshots   snapshot.Stack
-	paused      pause
-	debugging   *debugging // may be nil
+	watchdog   watchdog
+	work       time.Duration // see Work
+	failure    error
+	snapshots  snapshot.Stack
+	paused     pause
+	debugging  *debugging // may be nil
 
 	stuck         *Loop
 	needsPatience bool
@@ -123,10 +122,10 @@ type temper struct {
 
 // New returns a world without machines. There can be only one in a process.
 func New(c Config) (*World, error) {
-	w := &World{RefusedWith: make(map[string]string),
+	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		codeFiles: make(map[string]*codeFile), known: make(map[string]*knownFile),
+		codeFiles: make(map[string]*codeFile), known: make(map[string]*knownFile), RefusedWith: make(map[string]string),
 		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
 		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}

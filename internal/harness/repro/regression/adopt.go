@@ -251,6 +251,9 @@ func copySystem(run, to string) (string, error) {
 	if err := os.RemoveAll(to); err != nil {
 		return "", err
 	}
+	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.Mkdir(to, 0o700)); err != nil { // the copies lose their modes
+		return "", err
+	}
 	err := os.CopyFS(filepath.Join(to, history.ProgramsDir), os.DirFS(filepath.Join(run, history.ProgramsDir)))
 	for _, name := range []string{history.SystemFile, history.SimulationFile} {
 		content, unread := os.ReadFile(filepath.Join(run, name))

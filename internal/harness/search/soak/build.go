@@ -15,8 +15,9 @@ import (
 )
 
 // Evidence counts only for the build that has given it. A build is the subject's own files, and all
-// others that its simulated runs read, except for those of the system and for caches.
-var notOfBuild = regexp.MustCompile(`^/(usr|lib\w*|s?bin|etc|proc|sys|dev|run|rift|var/(lib|cache|log))/|/(\.git|\.\w*cache|__pycache__)/`)
+// others that its simulated runs read, except for those of the system and of other tools.
+var notOfBuild = regexp.MustCompile(`^/(usr|lib\w*|s?bin|etc|proc|sys|dev|run|rift|var/(lib|cache|log))/|` +
+	`/(\.git|\.config|\.local/(share|state)|\.\w*cache|go-build|__pycache__)/`)
 
 // Reads returns the files of its build that a run has read.
 func Reads(run *history.Run) (files []string) {
