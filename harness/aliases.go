@@ -10,7 +10,7 @@ import (
 	"rift/harness/internal/local"
 	"rift/harness/internal/samples"
 	"rift/harness/internal/tags"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/remote/sidecar"
 )
 
 // This file exports names from internal packages. Since go doc does not show the members of an

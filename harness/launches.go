@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/cli/shell"
 	"rift/internal/base/secret"
-	"rift/internal/cli/shell"
 )
 
 // hidden takes the place of a secret in a command line.

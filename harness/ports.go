@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis"
 )
 

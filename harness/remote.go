@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"rift/harness/internal/ssh"
-	"rift/internal/remote"
-	"rift/internal/remote/sshconn"
+	"rift/internal/base/remote"
+	"rift/internal/base/remote/sshconn"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )

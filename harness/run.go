@@ -18,8 +18,8 @@ import (
 	"rift/harness/internal/samples"
 	"rift/harness/internal/script"
 	"rift/harness/internal/sparetime"
+	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/sched"
-	"rift/internal/cli/interrupt"
 	"rift/internal/history/exchange"
 	"rift/nemesis"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/interrupt"
+	"rift/internal/base/cli/interrupt"
 	"rift/nemesis"
 )
 

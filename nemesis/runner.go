@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 )
 

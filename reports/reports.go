@@ -25,9 +25,9 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/finding"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/page"
 	"rift/reports/internal/render"
 )

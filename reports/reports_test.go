@@ -16,7 +16,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/prose"
 	"rift/reports/internal/page"
 )

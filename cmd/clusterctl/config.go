@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rift/internal/base/cli/nearest"
 	"rift/internal/base/textfile"
-	"rift/internal/cli/nearest"
 )
 
 // A config describes a cluster on this machine.

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/program/manual"
-	"rift/internal/cli/interrupt"
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/cli/nearest"
 )
 
 func main() {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // A member is a member of the cluster, as its nodes know it.

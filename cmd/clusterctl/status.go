@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 )
 
 // A nodeStatus is the status of one node.

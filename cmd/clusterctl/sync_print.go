@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/internal/gitsync"
 )
 

@@ -19,7 +19,7 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/spf13/cobra"
 
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 	"rift/node"
 )
 

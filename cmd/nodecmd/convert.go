@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/node"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/docker/go-units"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 	"rift/node"
 )
 

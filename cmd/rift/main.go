@@ -6,7 +6,7 @@ import (
 	"rift/cmd/internal/program/wasmnode"
 	"rift/cmd/riftcmd"
 	"rift/internal/base/build"
-	"rift/internal/harness/runner"
+	"rift/internal/search/trial/runner"
 )
 
 // version is set when a release is built: -ldflags "-X main.version=1.2.3".

@@ -10,7 +10,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/need"
-	"rift/internal/harness/repro/regression"
+	"rift/internal/search/regression"
 )
 
 func TestMain(m *testing.M) { os.Exit(built.Main(m)) }

@@ -10,7 +10,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
-	"rift/internal/harness/judge"
+	"rift/internal/search/trial/judge"
 	"rift/nemesis"
 	"rift/workloads"
 )

@@ -11,7 +11,7 @@ import (
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/system"
-	"rift/internal/harness/judge"
+	"rift/internal/search/trial/judge"
 	"rift/nemesis"
 	"rift/workloads"
 )

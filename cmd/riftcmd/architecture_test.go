@@ -32,9 +32,9 @@ var layers = []layer{
 	{"nemesis", []string{"nemesis"}, []string{"helpers", "history"}},
 	{"system files", []string{"internal/systemfile"}, []string{"helpers", "history", "checker", "workloads", "nemesis"}},
 	{"harness", []string{"harness"}, []string{"helpers", "history", "checker", "workloads", "nemesis", "system files"}},
-	{"findings", []string{"internal/harness/finding", "internal/harness/search/record", "internal/prose"}, []string{"helpers", "history", "checker"}},
+	{"findings", []string{"internal/search/ledger", "internal/prose"}, []string{"helpers", "history", "checker"}},
 	{"reports", []string{"reports"}, []string{"helpers", "history", "checker", "findings"}},
-	{"trials", []string{"internal/harness"}, belowTrials},
+	{"trials", []string{"internal/search"}, belowTrials},
 	{"commands", []string{"cmd"}, append(belowTrials, "trials")},
 }
 
@@ -77,6 +77,16 @@ func TestImportsFollowTheLayers(t *testing.T) {
 			if !mayImport(pkg, imported) {
 				t.Errorf("%s must not import %s; see docs/internals/architecture.md", pkg, imported)
 			}
+		}
+	}
+}
+
+func TestTheEnginesImportNeitherSubject(t *testing.T) {
+	imports := sourceImports(t)
+	for _, engine := range []string{"ledger", "soak", "shrinker", "fix"} {
+		all := imports["internal/search/"+engine]
+		if len(all) == 0 || slices.ContainsFunc(all, regexp.MustCompile(`^internal/search/(stores|commands)`).MatchString) {
+			t.Errorf("%s imports %q", engine, all)
 		}
 	}
 }

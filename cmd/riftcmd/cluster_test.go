@@ -15,8 +15,8 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/trial"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
 )
 
 // needCluster marks a test that needs real nodes. Such tests mostly wait, so they run in parallel.

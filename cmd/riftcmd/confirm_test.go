@@ -8,10 +8,10 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/harness/judge"
-	"rift/internal/harness/repro/fix"
-	"rift/internal/harness/repro/regression"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/fix"
+	"rift/internal/search/regression"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
 	"rift/reports"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runspec"
 )
 
 func TestARunBeginsAfterItsFilesAndKeepsItsDate(t *testing.T) {

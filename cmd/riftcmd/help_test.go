@@ -11,7 +11,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 )
 
 func TestEveryCommandHasHelpWithExamples(t *testing.T) {

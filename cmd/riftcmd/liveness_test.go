@@ -12,8 +12,8 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/harness/judge"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
 )
 
 // TestACoreThatCannotServeIsCaught runs a liveness phase whose core is not a majority, as if no

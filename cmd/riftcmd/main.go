@@ -32,12 +32,12 @@ import (
 	"rift/cmd/nodecmd"
 	"rift/harness"
 	"rift/harness/system"
-	"rift/internal/cli/interrupt"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/remote/sidecar"
 	"rift/internal/gitsync/corenode"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/trial"
-	"rift/internal/remote/sidecar"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runner"
 )
 
 // Main registers the additions, runs the command in os.Args, and exits. It never returns.

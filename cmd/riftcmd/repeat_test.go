@@ -15,7 +15,7 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
 	"rift/harness/history"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runspec"
 )
 
 // keptFlags lists the flags of `rift run`, each with a non-default value and the other flags that

@@ -10,7 +10,7 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/harness/repro/regression"
+	"rift/internal/search/regression"
 )
 
 // simRun returns the directory of a short simulated run with a stale read. Most seeds produce one,

@@ -15,7 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/history"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runspec"
 )
 
 // The documented exit codes.

@@ -10,7 +10,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runspec"
 )
 
 func TestAWrittenPlanRunsAsWrittenOrIsNotValid(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"rift/harness"
 	"rift/harness/custom/web"
 	"rift/harness/history"
-	quoting "rift/internal/cli/shell"
+	quoting "rift/internal/base/cli/shell"
 	"rift/internal/systemfile"
 )
 

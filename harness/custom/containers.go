@@ -14,8 +14,8 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/host"
-	"rift/internal/cli/usage"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/container/containerspec"
 	"rift/internal/systemfile"
 )
 

@@ -16,10 +16,10 @@ import (
 	"rift/harness"
 	"rift/harness/custom/process"
 	"rift/harness/internal/docker"
-	"rift/internal/cli/usage"
-	"rift/internal/container/debian"
-	"rift/internal/container/dockerfile"
-	"rift/internal/remote/sshconn"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/container/debian"
+	"rift/internal/base/container/dockerfile"
+	"rift/internal/base/remote/sshconn"
 	"rift/internal/systemfile"
 )
 

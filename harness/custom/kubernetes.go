@@ -6,8 +6,8 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/cli/usage"
-	"rift/internal/container/kubectl"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/container/kubectl"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 )

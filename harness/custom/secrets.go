@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/usage"
 	"rift/internal/base/secret"
-	"rift/internal/cli/usage"
 	"rift/internal/systemfile"
 )
 

@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 )
 
 // maxLine is the max length of a line, in bytes.

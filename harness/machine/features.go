@@ -16,7 +16,7 @@ import (
 	rtnetlink "github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"rift/internal/host/scope"
+	"rift/internal/base/host/scope"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/lossyfs"
 	"rift/nemesis/netfilter"

@@ -9,7 +9,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 )
 
 var _ harness.Restorable = Reference{}

@@ -16,7 +16,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/harness/internal/syncnet"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 	"rift/internal/systemfile"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"rift/internal/base/cli/nearest"
 	"rift/internal/base/textfile"
 	"rift/internal/base/yamlconf"
-	"rift/internal/cli/nearest"
 )
 
 // A Config maps directories of a repository to key prefixes of a store. The fields are documented

@@ -11,7 +11,7 @@ import (
 
 	"rift/harness/built"
 	"rift/harness/need"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 )
 
 const example = "../../docs/examples/network/"

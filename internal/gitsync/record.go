@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"rift/internal/base/cli/plural"
 	"rift/internal/base/sched"
-	"rift/internal/cli/plural"
 	"rift/internal/gitsync/gitrepo"
 )
 

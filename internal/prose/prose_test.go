@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 )
 
 func TestWordsForPeople(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 func TestComposeFileOfAKnownStoreNeedsNothingMore(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"rift/internal/base/container/containerspec"
 	"rift/internal/base/secret"
-	"rift/internal/container/containerspec"
 )
 
 // A File is a validated system file with its defaults filled in. Paths are written relative to the

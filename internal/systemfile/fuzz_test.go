@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"rift/internal/base/cli/usage"
 	"rift/internal/base/yamlconf"
-	"rift/internal/cli/usage"
 )
 
 // pieces are what mistakes are made of.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // maxBound is the max size in bytes of a bound directory that nodes get a copy of.

@@ -14,10 +14,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"rift/internal/base/cli/nearest"
+	"rift/internal/base/cli/usage"
 	"rift/internal/base/textfile"
 	"rift/internal/base/yamlconf"
-	"rift/internal/cli/nearest"
-	"rift/internal/cli/usage"
 	"rift/internal/systemfile/builtin"
 )
 

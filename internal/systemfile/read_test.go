@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"rift/internal/base/cli/usage"
 	"rift/internal/base/yamlconf"
-	"rift/internal/cli/usage"
 )
 
 // write makes a folder with the given files, and returns the path of the first.

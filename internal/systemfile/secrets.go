@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/container/containerspec"
 	"rift/internal/base/secret"
-	"rift/internal/container/containerspec"
 )
 
 // Secrets returns the file's secrets, both those from outside (see [File.Given]) and those written

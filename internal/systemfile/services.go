@@ -11,7 +11,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // service converts one service to a role.

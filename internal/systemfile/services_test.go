@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // composed reads a Compose file through a system file with these further lines. More are the names

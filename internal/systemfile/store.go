@@ -10,7 +10,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 )
 
 // services converts the store in a Docker Compose file, and the services that it depends on, to

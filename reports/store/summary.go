@@ -9,7 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/harness/finding"
+	"rift/internal/search/ledger/finding"
 )
 
 // summaryVersion is the format version of summary.json. Summaries of other versions are rebuilt

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"rift/checker"
-	"rift/internal/harness/finding"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports"
 	"rift/reports/store"
 )

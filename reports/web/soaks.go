@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 	"rift/reports"
 	"rift/reports/store"
 )

@@ -22,7 +22,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 	"rift/reports"
 	"rift/reports/store"
 )

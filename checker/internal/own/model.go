@@ -17,7 +17,7 @@ import (
 	"rift/checker/linear"
 	"rift/checker/verdict"
 	"rift/harness/history"
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // Limits of a model.

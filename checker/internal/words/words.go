@@ -10,7 +10,7 @@ import (
 
 	"rift/checker/internal/decode"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 )
 
 // Count returns a number with its noun: "1 key", "12,345 operations".

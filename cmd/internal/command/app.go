@@ -3,7 +3,7 @@
 //
 // The subcommands are in the packages below this one, one package for each area,
 // and package root assembles them. They only parse flags and print. Most of the work is done below
-// internal/harness.
+// internal/search.
 package command
 
 import (
@@ -14,8 +14,8 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/program/reexec"
 	"rift/harness/history"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/trial"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runner"
 )
 
 // The exit codes of every command.

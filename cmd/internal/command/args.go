@@ -8,8 +8,8 @@ import (
 
 	"rift/harness"
 	"rift/harness/system"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile"
 )
 

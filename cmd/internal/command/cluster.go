@@ -10,11 +10,11 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/usage"
-	"rift/internal/container/kubectl"
-	"rift/internal/harness/runner"
-	"rift/internal/remote/sshconn"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/container/kubectl"
+	"rift/internal/base/remote/sshconn"
+	"rift/internal/search/trial/runner"
 )
 
 // AddHostsFlags adds --hosts to every subcommand of root that has --cluster, and validates the two

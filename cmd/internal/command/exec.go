@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"rift/internal/cli/shell"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/suite"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/suite"
 	"rift/internal/systemfile"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"rift/cmd/internal/check/promise"
 	"rift/harness/history"
+	"rift/internal/base/cli/usage"
 	"rift/internal/base/textfile"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runspec"
 )
 
 // TestFlags are the flags that describe a test. The commands run, sim, soak and plan share them.

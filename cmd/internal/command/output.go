@@ -10,8 +10,8 @@ import (
 
 	"rift/cmd/internal/program/reexec"
 	"rift/internal/base/atomicfile"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
 )
 
 // A Pipe is standard output when that is not a terminal. If the reader closes it early, as head

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"rift/harness/history"
-	"rift/internal/cli/nearest"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/nearest"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/usage"
 	"rift/internal/history/resultsdir"
 	"rift/reports"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/history/resultsdir"
 )
 

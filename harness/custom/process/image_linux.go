@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"rift/internal/host/userns"
+	"rift/internal/base/host/userns"
 )
 
 // A client that runs in an image begins as this program under another name, in a mount namespace of

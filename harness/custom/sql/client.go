@@ -8,7 +8,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/ops"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/internal/history/exchange"
 )
 

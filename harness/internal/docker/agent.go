@@ -22,7 +22,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/tags"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/remote/sidecar"
 )
 
 // agentVolume holds the data of nodes whose cluster an agent started. The agent's container and

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/internal/tags"
-	"rift/internal/cli/interrupt"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/remote/sidecar"
 	"rift/nemesis/netspace"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/tags"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 	"rift/nemesis/cgroup"
 )
 

@@ -21,7 +21,7 @@ import (
 
 	"rift/harness/internal/bridge"
 	"rift/harness/internal/host"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/remote/sidecar"
 	"rift/nemesis"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/lossyfs"

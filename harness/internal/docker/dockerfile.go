@@ -18,7 +18,7 @@ import (
 	"github.com/moby/go-archive"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"rift/internal/container/dockerfile"
+	"rift/internal/base/container/dockerfile"
 )
 
 // packedDockerfile is the Dockerfile's name in the archive that the engine gets.

@@ -18,7 +18,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/tags"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // textFile returns a text file. Scripts are executable.

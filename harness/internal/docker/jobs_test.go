@@ -12,7 +12,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/need"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // script returns a launch that runs a script of builtin commands. `read _` waits forever.

@@ -16,7 +16,7 @@ import (
 	dockerclient "github.com/docker/docker/client"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"rift/internal/container/dockerfile"
+	"rift/internal/base/container/dockerfile"
 )
 
 // mockEngine returns a client of an engine that refuses pulls without credentials, and has no

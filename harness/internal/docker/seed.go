@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"rift/harness/internal/host"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // seed gives the mounts of a container their initial content, unless they have had it. The content

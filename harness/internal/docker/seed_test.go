@@ -18,8 +18,8 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/hosttest"
 	"rift/harness/need"
-	"rift/internal/container/containerspec"
-	"rift/internal/container/dockerfile"
+	"rift/internal/base/container/containerspec"
+	"rift/internal/base/container/dockerfile"
 	"rift/nemesis/lossyfs"
 )
 

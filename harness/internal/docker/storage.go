@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"rift/harness/internal/host"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // storage lays out the mounts of a container on this machine.

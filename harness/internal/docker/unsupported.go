@@ -9,8 +9,8 @@ import (
 	dockerclient "github.com/docker/docker/client"
 
 	"rift/harness/internal/host"
-	"rift/internal/container/dockerfile"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/container/dockerfile"
+	"rift/internal/base/remote/sidecar"
 )
 
 // errLinux is the error for everything in this package. On this platform, engines run containers in

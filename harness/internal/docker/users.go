@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"rift/harness/internal/host"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // The files in which a container's users and groups are.

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
-	"rift/internal/container/containerspec"
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/containerspec"
+	"rift/internal/base/container/kubectl"
 	"rift/nemesis"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // Now returns the launch to use for the node's current data, and whether that is First. data is the

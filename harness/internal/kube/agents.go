@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"rift/internal/container/kubectl"
-	"rift/internal/container/selfimage"
-	"rift/internal/remote"
+	"rift/internal/base/container/kubectl"
+	"rift/internal/base/container/selfimage"
+	"rift/internal/base/remote"
 )
 
 // agentTime limits how long a machine may take to pull the image and start its agent.

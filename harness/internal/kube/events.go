@@ -9,7 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/internal/host"
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/kubectl"
 )
 
 // OnEvent registers f to be called for everything that Kubernetes does to a node. f must not call

@@ -10,7 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/internal/host"
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/kubectl"
 )
 
 func runningPod(name string) (p kubectl.Pod) {

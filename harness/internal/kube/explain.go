@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/kubectl"
 )
 
 // explain adds the reasons why pods are not ready to a setup timeout.

@@ -12,8 +12,8 @@ import (
 	"slices"
 
 	"rift/harness/internal/podagent"
-	"rift/internal/container/kubectl"
-	"rift/internal/remote"
+	"rift/internal/base/container/kubectl"
+	"rift/internal/base/remote"
 	"rift/nemesis"
 )
 

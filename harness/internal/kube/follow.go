@@ -13,7 +13,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/podagent"
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/kubectl"
 	"rift/nemesis"
 )
 

@@ -17,9 +17,9 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/internal/podagent"
-	"rift/internal/container/kubectl"
-	"rift/internal/container/selfimage"
-	"rift/internal/remote"
+	"rift/internal/base/container/kubectl"
+	"rift/internal/base/container/selfimage"
+	"rift/internal/base/remote"
 )
 
 // requestTime is the timeout for requests that have no other.

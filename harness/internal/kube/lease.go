@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
+	"rift/internal/base/container/kubectl"
 	"rift/internal/base/sched"
-	"rift/internal/container/kubectl"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/podagent"
-	"rift/internal/container/kubectl"
-	"rift/internal/remote"
+	"rift/internal/base/container/kubectl"
+	"rift/internal/base/remote"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"text/template"
 
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/kubectl"
 )
 
 //go:embed objects.tmpl

@@ -10,7 +10,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/podagent"
-	"rift/internal/container/kubectl"
+	"rift/internal/base/container/kubectl"
 )
 
 // Prepare creates the agents and the system's objects, and returns when each node has a pod that is

@@ -9,7 +9,7 @@ import (
 	"log/slog"
 
 	"rift/harness/internal/host"
-	"rift/internal/host/scope"
+	"rift/internal/base/host/scope"
 	"rift/nemesis/cgroup"
 )
 

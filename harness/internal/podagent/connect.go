@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 )
 
 // The variables in which the kubelet gives each container the address of the API server.

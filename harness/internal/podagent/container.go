@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/procfs"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/container/selfimage"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/container/selfimage"
-	"rift/internal/remote"
 	"rift/nemesis/cgroup"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/internal/host"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/lossyfs"
 )
 

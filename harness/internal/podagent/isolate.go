@@ -14,7 +14,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/netfilter"
 )
 

@@ -17,8 +17,8 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/tags"
+	"rift/internal/base/container/selfimage"
 	"rift/internal/base/sched"
-	"rift/internal/container/selfimage"
 )
 
 // pollInterval is the time between checks of something that sends no notifications.

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"rift/harness/history"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis"
 )
 

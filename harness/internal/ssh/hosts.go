@@ -11,9 +11,9 @@ import (
 	"sync"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/remote"
+	"rift/internal/base/remote/sshconn"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
-	"rift/internal/remote/sshconn"
 )
 
 // hosts runs nodes on the machines of agents, in turn: n1 on the first, n2 on the second.

@@ -14,7 +14,7 @@ import (
 
 	"rift/harness/internal/docker"
 	"rift/harness/internal/host"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 )
 
 // UseImages makes the nodes run in containers, and copies images from the local engine to machines

@@ -16,7 +16,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/internal/libraries"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 )
 
 // install copies to a node's machine what a launch needs, and returns the launch for there.

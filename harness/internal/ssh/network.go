@@ -14,7 +14,7 @@ import (
 	"slices"
 
 	"rift/harness/internal/bridge"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 )
 
 // Bridge returns this machine's device on the nodes' network.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )

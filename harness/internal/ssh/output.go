@@ -15,8 +15,8 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/internal/host"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 )
 
 // followOutput fetches a node's output every second, so that little is missing if its machine is

@@ -19,7 +19,7 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/local"
 	"rift/harness/internal/tags"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 )
 
 // site is the part of a cluster that is on one machine. It lives in that machine's agent, and has a

@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"rift/harness/internal/host"
-	"rift/internal/remote/sshconn"
+	"rift/internal/base/remote/sshconn"
 )
 
 // New fails on this platform, and closes the agents.

@@ -15,7 +15,7 @@ import (
 	"rift/harness/sim/internal/fault"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/packets"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/plural"
 	"rift/internal/base/sched"
-	"rift/internal/cli/plural"
 	"rift/nemesis/lossyfs"
 )
 

@@ -12,7 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/fault"
 	"rift/harness/sim/internal/kernel"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis"
 )
 

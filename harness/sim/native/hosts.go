@@ -16,7 +16,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/sim/internal/kernel"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 )

@@ -16,8 +16,8 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/rootfs"
+	"rift/internal/base/container/containerspec"
 	"rift/internal/base/sched"
-	"rift/internal/container/containerspec"
 )
 
 // This file runs the one-shot services of a Compose file. Each has a machine of its own, without a

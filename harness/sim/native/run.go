@@ -19,9 +19,9 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
+	"rift/internal/base/host/userns"
 	"rift/internal/base/scratch"
 	"rift/internal/debugger"
-	"rift/internal/host/userns"
 )
 
 // supervisorName is the os.Args[0] of the supervisor.

@@ -16,7 +16,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/internal/snapshot"
-	"rift/internal/host/memory"
+	"rift/internal/base/host/memory"
 )
 
 // Snapshots runs jobs like [Run], but spares them what they share with earlier ones. Jobs that

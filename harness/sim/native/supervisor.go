@@ -28,8 +28,8 @@ import (
 	"rift/harness/sim/internal/rootfs"
 	"rift/harness/sim/internal/tracee"
 	"rift/harness/sim/internal/x86"
+	"rift/internal/base/remote"
 	"rift/internal/history/tape"
-	"rift/internal/remote"
 )
 
 func init() {

@@ -16,7 +16,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/harness/sim/internal/kernel"
-	"rift/internal/container/containerspec"
+	"rift/internal/base/container/containerspec"
 )
 
 // A volume is a directory of a node's disk.

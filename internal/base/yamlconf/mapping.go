@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // A Field is a field of an [Object] that is read into an S.

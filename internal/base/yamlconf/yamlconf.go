@@ -23,7 +23,7 @@ import (
 	"strings"
 	"unicode"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // An Error is one error in a file.

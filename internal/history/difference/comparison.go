@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/terminal"
 )
 
 // File is the file in a run directory that has its [Comparison].

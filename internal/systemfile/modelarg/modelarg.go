@@ -14,7 +14,7 @@ import (
 
 	"rift/checker"
 	"rift/checker/txn"
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 	"rift/workloads"
 )
 

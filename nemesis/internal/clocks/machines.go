@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/vdso"
 )

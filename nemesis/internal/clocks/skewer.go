@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/vdso"
 )

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )

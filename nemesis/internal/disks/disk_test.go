@@ -12,7 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/lossyfs"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/proc"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )

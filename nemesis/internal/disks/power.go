@@ -14,10 +14,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/cli/plural"
 	"rift/internal/diskmodel"
-	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/internal/proc"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/sockets"
 )

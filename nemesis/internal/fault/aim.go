@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // Range of the duration of a generated fault. An election takes a few hundred milliseconds, so even

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // Arguments of several kinds.

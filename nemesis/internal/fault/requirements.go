@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/cgroup"
 )
 

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"

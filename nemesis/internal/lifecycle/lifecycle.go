@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/proc"

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )

@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/reach"
 	"rift/nemesis/netfilter"

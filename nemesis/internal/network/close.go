@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/sockets"
 )

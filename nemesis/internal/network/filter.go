@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/packets"
 )

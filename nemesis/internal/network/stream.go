@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
 )

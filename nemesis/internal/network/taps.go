@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/internal/wire"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/packets"

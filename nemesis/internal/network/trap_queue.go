@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/packets"
 )

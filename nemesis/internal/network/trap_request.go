@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/internal/wire"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/sockets"

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 )
 
 // Held is a set of process handles on any machine. The caller must close it.

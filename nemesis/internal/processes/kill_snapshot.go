@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/remote"
 	"rift/internal/base/sched"
-	"rift/internal/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )

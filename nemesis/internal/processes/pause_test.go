@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/internal/proc"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync/atomic"
 
-	"rift/internal/remote"
+	"rift/internal/base/remote"
 	"rift/nemesis/internal/fault"
 )
 

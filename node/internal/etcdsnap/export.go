@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/node/internal/backup"
 	"rift/node/internal/state"
 )

@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/node/internal/backup"
 	"rift/node/internal/kv"
 	"rift/node/internal/state"

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 	"rift/node/internal/api/httpcodec"
 	"rift/node/internal/gateway/router"
 	"rift/node/internal/gateway/upstream"

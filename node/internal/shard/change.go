@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 	"rift/node/internal/kv"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
 	"rift/reports/internal/render"
 )

@@ -11,9 +11,9 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/harness/finding"
 	"rift/internal/history/logline"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/internal/history/logline"
 	"rift/internal/prose"
 )

@@ -7,7 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 	"rift/reports/internal/render"
 )
 

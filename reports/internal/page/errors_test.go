@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 )
 
 func TestKindsOfErrors(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/prose"
 	"rift/reports/internal/render"
 )

@@ -12,9 +12,9 @@ import (
 	"rift/checker/txn"
 	"rift/checker/verdict"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/finding"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/render"
 	"rift/reports/store"
 )

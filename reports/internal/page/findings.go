@@ -8,7 +8,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/harness/finding"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/render"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/finding"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 )
 
 // HeldThreads describes the holds that may explain the first violation of a run; see

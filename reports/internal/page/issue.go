@@ -12,10 +12,10 @@ import (
 	"rift/checker"
 	"rift/checker/verdict"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/shell"
-	"rift/internal/harness/finding"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/nodelog"
 	"rift/reports/internal/render"
 )

@@ -7,8 +7,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/harness/finding"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/render"
 )
 

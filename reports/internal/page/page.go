@@ -12,10 +12,10 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/finding"
+	"rift/internal/base/cli/plural"
 	"rift/internal/history/logline"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/prose"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"

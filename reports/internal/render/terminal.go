@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"rift/checker"
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/prose"
 )
 

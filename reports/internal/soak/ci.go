@@ -8,29 +8,29 @@ import (
 	"time"
 
 	"rift/checker"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/search/record"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
 )
 
 // WriteMarkdown writes soak.md, a summary for a CI job's page.
-func WriteMarkdown(w io.Writer, soak *record.Soak) error {
+func WriteMarkdown(w io.Writer, soak *ledger.Soak) error {
 	s := summary{soak}
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s %s: %s\n\n%s\n\n%s.\n\n",
 		prose.Mark(s.Verdict), s.Verdict, render.MarkdownText(s.Name), render.MarkdownText(s.Reason), render.MarkdownText(s.Counts.String()))
 	for _, part := range []struct {
 		head   string
-		groups []record.Group
+		groups []ledger.Group
 	}{{failuresHeading, s.Failures}, {unprovenHeading, s.Unproven}} {
 		if len(part.groups) == 0 {
 			continue
 		}
 		fmt.Fprintf(&b, "### %s\n\n", part.head)
 		for _, g := range part.groups {
-			first := record.Example(s.Soak, g)
+			first := ledger.Example(s.Soak, g)
 			if g.Title == "" {
 				fmt.Fprintf(&b, "**%s** in %s. %s\n\n", render.MarkdownText(title(g)), s.numbers(g), render.MarkdownText(first.Reason))
 			} else {
@@ -54,7 +54,7 @@ func WriteMarkdown(w io.Writer, soak *record.Soak) error {
 	rows := [][]string{{"run", "outcome", "workload", "faults", "seed", "operations", "duration"}}
 	for _, r := range s.Runs {
 		rows = append(rows, []string{
-			fmt.Sprint(r.Number), r.Outcome.Sign() + " " + record.Word(r.Outcome), r.Workload, strings.Join(r.Faults, ", "), fmt.Sprint(r.Seed),
+			fmt.Sprint(r.Number), r.Outcome.Sign() + " " + ledger.Word(r.Outcome), r.Workload, strings.Join(r.Faults, ", "), fmt.Sprint(r.Seed),
 			plural.Thousands(r.Succeeded),
 			time.Duration(r.Took).Round(time.Second).String(),
 		})
@@ -68,14 +68,14 @@ func WriteMarkdown(w io.Writer, soak *record.Soak) error {
 }
 
 // WriteJUnit writes soak.xml, with a test case for each finished run.
-func WriteJUnit(w io.Writer, soak *record.Soak) error {
+func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 	s := summary{soak}
 	suite := render.JUnitSuite{
 		Name:       "rift." + s.Name,
 		Time:       render.JUnitTime(time.Duration(s.Worked)),
 		Properties: render.JUnitProperties(s.Verdict, s.Reason, s.facts()),
 	}
-	unexcused := record.UnexcusedRuns(s.Soak, s.Failures...)
+	unexcused := ledger.UnexcusedRuns(s.Soak, s.Failures...)
 	for _, r := range s.Runs {
 		if !r.Ended() {
 			continue
@@ -92,15 +92,15 @@ func WriteJUnit(w io.Writer, soak *record.Soak) error {
 			}
 		}
 		switch {
-		case r.Outcome == record.OutcomeValid:
+		case r.Outcome == ledger.OutcomeValid:
 			c.Out = r.Reason
-		case r.Outcome == record.OutcomeInvalid && !slices.Contains(unexcused, r.Number):
+		case r.Outcome == ledger.OutcomeInvalid && !slices.Contains(unexcused, r.Number):
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: "listed as known: " + r.Alike, Type: string(r.Outcome), Body: body}
-		case r.Outcome == record.OutcomeInvalid:
+		case r.Outcome == ledger.OutcomeInvalid:
 			suite.Failures++
 			c.Failure = &render.JUnitProblem{Message: r.Alike, Type: string(r.Outcome), Body: body}
-		case r.Outcome == record.OutcomeInterrupted:
+		case r.Outcome == ledger.OutcomeInterrupted:
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: r.Reason, Type: string(r.Outcome)}
 		default:
@@ -109,14 +109,14 @@ func WriteJUnit(w io.Writer, soak *record.Soak) error {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
-	if record.LacksParts(s.Soak) {
+	if ledger.LacksParts(s.Soak) {
 		suite.Errors++
-		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(record.OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
+		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(ledger.OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "all parts", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
-	if why := record.Shortfall(s.Soak); why != "" && s.Gate() == checker.Unknown && !record.LacksParts(s.Soak) {
+	if why := ledger.Shortfall(s.Soak); why != "" && s.Gate() == checker.Unknown && !ledger.LacksParts(s.Soak) {
 		suite.Errors++
-		problem := &render.JUnitProblem{Message: why, Type: string(record.OutcomeUnknown)}
+		problem := &render.JUnitProblem{Message: why, Type: string(ledger.OutcomeUnknown)}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
 	suite.Tests = len(suite.Cases)

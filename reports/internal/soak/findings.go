@@ -8,16 +8,16 @@ import (
 	"strings"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/shell"
-	"rift/internal/harness/finding"
-	"rift/internal/harness/search/record"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/render"
 )
 
 // title returns a group's name, with its status if it has one.
-func title(g record.Group) string {
+func title(g ledger.Group) string {
 	if g.Status == "" {
 		return g.Name()
 	}
@@ -25,20 +25,20 @@ func title(g record.Group) string {
 }
 
 // story returns the sentences that describe a group.
-func (s summary) story(g record.Group) []string {
+func (s summary) story(g ledger.Group) []string {
 	if len(g.Example.Story) == 0 {
-		return []string{record.Example(s.Soak, g).Reason}
+		return []string{ledger.Example(s.Soak, g).Reason}
 	}
 	return g.Example.Story
 }
 
 // extent says in which runs a finding showed, and how.
-func (s summary) extent(g record.Group) string {
+func (s summary) extent(g ledger.Group) string {
 	const most = 5
 	if s.Command != nil {
 		return s.extentOfCommand(g) + s.listingNotes(g)
 	}
-	symptoms := strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], record.CauseSeparator)
+	symptoms := strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], ledger.CauseSeparator)
 	if len(g.Symptoms) > most {
 		symptoms += " and others"
 	}
@@ -46,11 +46,11 @@ func (s summary) extent(g record.Group) string {
 }
 
 // extentOfCommand says how often a finding of a command showed, among the runs of its program.
-func (s summary) extentOfCommand(g record.Group) string {
-	program := record.RunOf(s.Soak, g.Runs[0]).Workload
+func (s summary) extentOfCommand(g ledger.Group) string {
+	program := ledger.RunOf(s.Soak, g.Runs[0]).Workload
 	runs := s.Omitted.Checked[program]
 	for _, r := range s.Runs {
-		if r.Workload == program && record.Checked(r) {
+		if r.Workload == program && ledger.Checked(r) {
 			runs++
 		}
 	}
@@ -62,25 +62,25 @@ func (s summary) extentOfCommand(g record.Group) string {
 
 // listingNotes returns sentences on how the list of known findings matches a finding, if that needs
 // the user's attention.
-func (s summary) listingNotes(g record.Group) (notes string) {
+func (s summary) listingNotes(g ledger.Group) (notes string) {
 	listed := func(id string) bool { return slices.Contains(s.Listed, id) }
 	if at := slices.IndexFunc(g.OtherIDs, listed); at >= 0 && g.ID != "" && !listed(g.ID) {
 		notes = fmt.Sprintf(" Warning: %s is an ID of an earlier release, which may hide other bugs. List %s instead.", g.OtherIDs[at], g.ID)
 	}
-	if g.Status == record.PartlyListed {
-		notes += fmt.Sprintf(" Its ID is listed as known, but does not excuse %s, where the cause was not confirmed.", numbered("run", record.UnexcusedRuns(s.Soak, g)))
+	if g.Status == ledger.PartlyListed {
+		notes += fmt.Sprintf(" Its ID is listed as known, but does not excuse %s, where the cause was not confirmed.", numbered("run", ledger.UnexcusedRuns(s.Soak, g)))
 	}
 	return notes
 }
 
 // numbers lists a group's runs, or in a search their seeds.
-func (s summary) numbers(g record.Group) string {
+func (s summary) numbers(g ledger.Group) string {
 	if !s.IsSearch() {
 		return numbered("run", g.Runs)
 	}
 	var seeds []int64
 	for _, number := range g.Runs {
-		seeds = append(seeds, record.RunOf(s.Soak, number).Seed)
+		seeds = append(seeds, ledger.RunOf(s.Soak, number).Seed)
 	}
 	return numbered("seed", seeds)
 }
@@ -94,13 +94,13 @@ func numbered[T int | int64](unit string, numbers []T) string {
 	if len(numbers) > 1 {
 		unit += "s"
 	}
-	return unit + " " + prose.FirstFew(names, record.MaxShown)
+	return unit + " " + prose.FirstFew(names, ledger.MaxShown)
 }
 
 // shrinkCommand returns the command line that shrinks a finding of the soak in dir, or "" if that
 // has been done or cannot be.
-func (s summary) shrinkCommand(g record.Group, dir string) string {
-	r := record.Example(s.Soak, g)
+func (s summary) shrinkCommand(g ledger.Group, dir string) string {
+	r := ledger.Example(s.Soak, g)
 	if g.Title == "" || g.Example.Minimal || g.Example.Anomaly == finding.BrokenTest || !replayable(r) {
 		return ""
 	}
@@ -112,17 +112,17 @@ func (s summary) shrinkCommand(g record.Group, dir string) string {
 }
 
 // replayable reports whether `rift replay` accepts the run directory without further flags.
-func replayable(r record.Run) bool {
+func replayable(r ledger.Run) bool {
 	if strings.Contains(r.Command, " --hosts ") {
 		return false
 	}
 	simulated := strings.HasPrefix(r.Command, "rift sim ")
-	return r.Report() != "" && (r.Outcome == record.OutcomeInvalid || simulated && r.Outcome == record.OutcomeUnknown)
+	return r.Report() != "" && (r.Outcome == ledger.OutcomeInvalid || simulated && r.Outcome == ledger.OutcomeUnknown)
 }
 
 // again returns the command line that reproduces a run of the soak in dir. It works in the current
 // directory.
-func again(r record.Run, dir string) string {
+func again(r ledger.Run, dir string) string {
 	if replayable(r) {
 		return shell.Rift("replay", filepath.Join(dir, r.Dir))
 	}
@@ -131,7 +131,7 @@ func again(r record.Run, dir string) string {
 
 // commands returns the command lines that reproduce a run, the shortest first. Summaries may be
 // read on another machine, so each says where it works.
-func (s summary) commands(r record.Run) (list []render.Command) {
+func (s summary) commands(r ledger.Run) (list []render.Command) {
 	if replayable(r) {
 		list = append(list, render.Command{Name: "Replay", Doc: "in the soak’s directory", Value: shell.Line([]string{"rift", "replay", r.Dir})})
 	}
@@ -145,7 +145,7 @@ func (s summary) commands(r record.Run) (list []render.Command) {
 }
 
 // commandLines returns a run's commands as a shell script, with their names as comments.
-func (s summary) commandLines(r record.Run) (lines []string) {
+func (s summary) commandLines(r ledger.Run) (lines []string) {
 	for _, c := range s.commands(r) {
 		lines = append(lines, "# "+strings.TrimSuffix(c.Name+", "+c.Doc, ", "), prose.Visible(c.Value))
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/search/record"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
 )
@@ -26,12 +26,12 @@ var pageTemplate = template.Must(template.New("soak.tmpl").Funcs(template.FuncMa
 	"join":     strings.Join,
 	"line":     render.CommandHTML,
 	"sentence": render.SentenceHTML,
-	"outcome":  record.Word,
+	"outcome":  ledger.Word,
 	"sign":     prose.Mark,
 }).ParseFS(assets, "assets/soak.tmpl"))
 
 // WriteHTML writes soak.html. Its links to the runs' reports are relative to the soak's directory.
-func WriteHTML(w io.Writer, s *record.Soak) error {
+func WriteHTML(w io.Writer, s *ledger.Soak) error {
 	css, err := assets.ReadFile("assets/soak.css")
 	if err != nil {
 		return err
@@ -60,13 +60,13 @@ type page struct {
 // section is a list of groups with a heading.
 type section struct {
 	Head, ID string
-	Groups   []record.Group
+	Groups   []ledger.Group
 }
 
 // heatRow is a row of the table of workloads and faults.
 type heatRow struct {
 	Workload string
-	Cells    []record.Counts
+	Cells    []ledger.Counts
 }
 
 // newPage returns the data for the page, with the runs counted by workload and kind of fault.
@@ -80,17 +80,17 @@ func newPage(s summary) page {
 	slices.Sort(names)
 	slices.Sort(p.Kinds)
 	p.Kinds = slices.Compact(p.Kinds)
-	ineffective := record.Ineffective(s.Soak)
+	ineffective := ledger.Ineffective(s.Soak)
 	for _, name := range slices.Compact(names) {
-		row := heatRow{Workload: name, Cells: make([]record.Counts, len(p.Kinds))}
+		row := heatRow{Workload: name, Cells: make([]ledger.Counts, len(p.Kinds))}
 		for _, r := range s.Runs {
 			for _, kind := range r.Faults {
 				switch at, _ := slices.BinarySearch(p.Kinds, kind); {
 				case r.Workload != name:
-				case r.Outcome == record.OutcomeValid && slices.Contains(ineffective, kind):
-					record.Count(&row.Cells[at], record.OutcomeUnknown)
+				case r.Outcome == ledger.OutcomeValid && slices.Contains(ineffective, kind):
+					ledger.Count(&row.Cells[at], ledger.OutcomeUnknown)
 				default:
-					record.Count(&row.Cells[at], r.Outcome)
+					ledger.Count(&row.Cells[at], r.Outcome)
 				}
 			}
 		}
@@ -100,21 +100,21 @@ func newPage(s summary) page {
 }
 
 // Run returns a run of the soak by its number.
-func (p page) Run(number int) record.Run { return record.RunOf(p.Soak, number) }
+func (p page) Run(number int) ledger.Run { return ledger.RunOf(p.Soak, number) }
 
 // Example returns the run that shows a group best.
-func (p page) Example(g record.Group) record.Run { return record.Example(p.Soak, g) }
+func (p page) Example(g ledger.Group) ledger.Run { return ledger.Example(p.Soak, g) }
 
 // Story returns the sentences that describe a group.
-func (p page) Story(g record.Group) []string { return p.story(g) }
+func (p page) Story(g ledger.Group) []string { return p.story(g) }
 
 // Again returns the shortest command that reproduces that run.
-func (p page) Again(g record.Group) render.Command { return p.commands(record.Example(p.Soak, g))[0] }
+func (p page) Again(g ledger.Group) render.Command { return p.commands(ledger.Example(p.Soak, g))[0] }
 
 // Workloads returns the workloads of a group's runs.
-func (p page) Workloads(g record.Group) (names []string) {
+func (p page) Workloads(g ledger.Group) (names []string) {
 	for _, number := range g.Runs {
-		if name := record.RunOf(p.Soak, number).Workload; !slices.Contains(names, name) {
+		if name := ledger.RunOf(p.Soak, number).Workload; !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}

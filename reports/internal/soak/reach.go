@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"rift/internal/cli/plural"
-	"rift/internal/harness/search/record"
+	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
 )
 
 // reachHeading is the heading above what a soak has reached, and what it has not.
@@ -52,8 +52,8 @@ func (s summary) reach() []string {
 
 // repeats says whether the simulated runs that ran twice repeated exactly.
 func (s summary) repeats() (lines []string) {
-	twice := slices.DeleteFunc(slices.Clone(s.Runs), func(r record.Run) bool { return !r.Repeated })
-	differing := slices.DeleteFunc(slices.Clone(twice), func(r record.Run) bool { return r.Difference == "" })
+	twice := slices.DeleteFunc(slices.Clone(s.Runs), func(r ledger.Run) bool { return !r.Repeated })
+	differing := slices.DeleteFunc(slices.Clone(twice), func(r ledger.Run) bool { return r.Difference == "" })
 	if len(twice) > 0 {
 		lines = append(lines, fmt.Sprintf("Of %s that ran twice, %d repeated exactly.", plural.Count(len(twice), "run"), len(twice)-len(differing)))
 	}
@@ -74,7 +74,7 @@ func (s summary) trend() []string {
 	line := fmt.Sprintf("The store showed %s (kinds of log line, error, role change and crash point).", plural.Count(len(s.Behaviours), "behaviour"))
 	trend := fmt.Sprintf("%d of the last %d runs showed a new one", fruitful, len(recent))
 	switch {
-	case len(s.Behaviours) >= record.MaxBehaviours:
+	case len(s.Behaviours) >= ledger.MaxBehaviours:
 		line += " That is the limit, so later runs were not compared."
 	case len(counts) < minRuns:
 		line += fmt.Sprintf(" It takes %d runs to see whether that has levelled off.", minRuns)
@@ -95,13 +95,13 @@ func (s summary) unreached() (lines []string) {
 		}
 	}
 	var unrun, undecided, unplanned []string
-	ineffective := record.Ineffective(s.Soak)
+	ineffective := ledger.Ineffective(s.Soak)
 	for _, w := range s.Workloads {
 		switch {
-		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool { return r.Workload == w && r.Ended() && r.Outcome != record.OutcomeInterrupted }):
+		case !slices.ContainsFunc(s.Runs, func(r ledger.Run) bool { return r.Workload == w && r.Ended() && r.Outcome != ledger.OutcomeInterrupted }):
 			unrun = append(unrun, w)
-		case !slices.ContainsFunc(s.Runs, func(r record.Run) bool {
-			return r.Workload == w && (r.Outcome == record.OutcomeValid || r.Outcome == record.OutcomeInvalid)
+		case !slices.ContainsFunc(s.Runs, func(r ledger.Run) bool {
+			return r.Workload == w && (r.Outcome == ledger.OutcomeValid || r.Outcome == ledger.OutcomeInvalid)
 		}):
 			undecided = append(undecided, w)
 		}

@@ -10,14 +10,14 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/harness/finding"
-	"rift/internal/harness/search/record"
 	"rift/internal/history/crashstate"
+	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 )
 
 // TestASoakTellsWhatNeverHeld has an assertion that holds in one of two runs, and one in none.
 func TestASoakTellsWhatNeverHeld(t *testing.T) {
-	var s record.Soak
+	var s ledger.Soak
 	s.AddAssertions([]string{"one leader"}, []string{"it changes", "a snapshot is sent"})
 	s.AddAssertions([]string{"it changes"}, []string{"a snapshot is sent"})
 	s.AddAssertions(nil, []string{"it changes"})
@@ -28,13 +28,13 @@ func TestASoakTellsWhatNeverHeld(t *testing.T) {
 
 func TestAFrequentViolationDoesNotHideAnotherInItsRuns(t *testing.T) {
 	first, rare := history.Violation{Checker: "changes", Anomaly: "missed-event"}, history.Violation{Checker: "changes", Anomaly: "repeated-event"}
-	s := &record.Soak{Runs: []record.Run{
-		{Number: 1, Outcome: record.OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first}},
-		{Number: 2, Outcome: record.OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first, rare}},
+	s := &ledger.Soak{Runs: []ledger.Run{
+		{Number: 1, Outcome: ledger.OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first}},
+		{Number: 2, Outcome: ledger.OutcomeInvalid, Alike: first.String(), Violations: []history.Violation{first, rare}},
 	}}
 	s.Sum()
-	for name, write := range map[string]func(io.Writer, *record.Soak) error{
-		"text": func(w io.Writer, s *record.Soak) error { return WriteText(w, "", s) }, "HTML": WriteHTML, "Markdown": WriteMarkdown,
+	for name, write := range map[string]func(io.Writer, *ledger.Soak) error{
+		"text": func(w io.Writer, s *ledger.Soak) error { return WriteText(w, "", s) }, "HTML": WriteHTML, "Markdown": WriteMarkdown,
 	} {
 		var out strings.Builder
 		if err := write(&out, s); err != nil || !regexp.MustCompile(`(?s)Missed event.*Repeated event`).MatchString(out.String()) || len(s.Failures[1].Runs) != 1 {
@@ -52,9 +52,9 @@ func TestAdviceDependsOnTheLastQuarter(t *testing.T) {
 		{40, 31, "1 of the last 10 runs showed a new one, so a longer soak would find more"},
 		{19, 1, "It takes 20 runs"},
 	} {
-		var s record.Soak
+		var s ledger.Soak
 		for number := 1; number <= c.runs; number++ {
-			s.Runs = append(s.Runs, record.Run{Number: number, Outcome: record.OutcomeValid})
+			s.Runs = append(s.Runs, ledger.Run{Number: number, Outcome: ledger.OutcomeValid})
 			s.AddBehaviour(fmt.Sprint("log: ", min(number, c.lastNew)), number)
 		}
 		got := strings.Join(summary{&s}.reach(), "\n")
@@ -76,7 +76,7 @@ func TestAllStatesAreClaimedOnlyIfNothingIsMissing(t *testing.T) {
 		"not recorded": {},
 		"given up":     {Recorded: true, Problem: "run 2 had no verdict"},
 	} {
-		s := record.Soak{Enumeration: crashstate.Enumeration{Setups: []crashstate.Setup{with(crashstate.Valid), other}}}
+		s := ledger.Soak{Enumeration: crashstate.Enumeration{Setups: []crashstate.Setup{with(crashstate.Valid), other}}}
 		if line := (summary{&s}).states()[0]; strings.Contains(line, "recovered from all") != (name == "valid") {
 			t.Errorf("%s: %s", name, line)
 		}
@@ -88,9 +88,9 @@ func TestASummarySaysHowAListedIDMatches(t *testing.T) {
 	shrunk := whole
 	shrunk.Minimal, shrunk.Shrunk, shrunk.Cause = true, "../small", &finding.Cause{Files: []string{"log"}}
 	for listed, warns := range map[string]bool{"bug-f0673f": true, shrunk.IDs()[0]: false} { // the first is a released ID
-		s := summary{&record.Soak{Listed: []string{listed}}}
+		s := summary{&ledger.Soak{Listed: []string{listed}}}
 		for i, f := range []finding.Failure{shrunk, whole} {
-			s.Runs = append(s.Runs, record.Run{Number: i + 1, Outcome: record.OutcomeInvalid, Failures: []finding.Failure{f}})
+			s.Runs = append(s.Runs, ledger.Run{Number: i + 1, Outcome: ledger.OutcomeInvalid, Failures: []finding.Failure{f}})
 			s.Sum()
 			text, excused := s.extent(s.Failures[0]), s.Gate() == checker.Valid
 			if excused != f.Minimal || excused == strings.Contains(text, "does not excuse run 2") || strings.Contains(text, "List "+s.Failures[0].ID+" instead") != warns {

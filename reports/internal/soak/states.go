@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/harness/search/record"
+	"rift/internal/base/cli/plural"
 	"rift/internal/history/crashstate"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
 )
 
 // StatesHeading returns the heading above the result of the enumeration.
@@ -61,7 +61,7 @@ func (s summary) states() (lines []string) {
 }
 
 // statesOfCommand is like states for a command with a check.
-func (s summary) statesOfCommand(c *record.Command) []string {
+func (s summary) statesOfCommand(c *ledger.Command) []string {
 	tried := s.Counts.Valid + s.Counts.Invalid - s.Build.Inherited
 	line := fmt.Sprintf("Tried %s of %s and disk errors, at %s.", plural.Thousands(tried), plural.Count(c.States, "crash state"), plural.Count(c.Calls, "file call"))
 	if c.Skipped > 0 {

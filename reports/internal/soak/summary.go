@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/shell"
-	"rift/internal/harness/search/record"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
 	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
 )
@@ -35,15 +35,15 @@ const (
 )
 
 // A summary is a soak's record, with the methods that describe it in any format.
-type summary struct{ *record.Soak }
+type summary struct{ *ledger.Soak }
 
 // Write saves a soak's record and its summaries in dir. The record comes first, since the summaries
 // can be regenerated from it.
-func Write(dir string, s *record.Soak) error {
-	if err := history.WriteJSON(filepath.Join(dir, record.File), s); err != nil {
+func Write(dir string, s *ledger.Soak) error {
+	if err := history.WriteJSON(filepath.Join(dir, ledger.File), s); err != nil {
 		return err
 	}
-	for name, write := range map[string]func(io.Writer, *record.Soak) error{
+	for name, write := range map[string]func(io.Writer, *ledger.Soak) error{
 		HTMLFile: WriteHTML, junitFile: WriteJUnit, markdownFile: WriteMarkdown,
 	} {
 		var b bytes.Buffer
@@ -73,7 +73,7 @@ func (s summary) facts() []render.Fact {
 	}
 	add("runs", "Runs", s.Counts.String())
 	if n := s.Omitted.Counts.Ended(); n > 0 {
-		add("omitted", "Not listed", fmt.Sprintf("%s, which %s has", plural.Count(n, "older run"), record.LedgerFile))
+		add("omitted", "Not listed", fmt.Sprintf("%s, which %s has", plural.Count(n, "older run"), ledger.EntriesFile))
 	}
 	add("made in", "Duration", s.pace())
 	if s.Shrinking > 0 {
@@ -132,18 +132,18 @@ func (s summary) state() string {
 		resumable = ""
 	}
 	switch s.State {
-	case record.Done:
+	case ledger.Done:
 		return "done"
-	case record.Failed:
+	case ledger.Failed:
 		return "gave up after repeated errors" + resumable
-	case record.Stopped:
+	case ledger.Stopped:
 		return "stopped early" + resumable
 	}
 	return "running, or killed (if so, it can be resumed)"
 }
 
 // WriteText writes the summary for a terminal. Findings come last.
-func WriteText(w io.Writer, dir string, soak *record.Soak) error {
+func WriteText(w io.Writer, dir string, soak *ledger.Soak) error {
 	s := summary{soak}
 	p := render.NewPrinter(w)
 	p.Line("")
@@ -161,20 +161,20 @@ func WriteText(w io.Writer, dir string, soak *record.Soak) error {
 	if p.Line(""); s.Kept() {
 		p.Line("summary %s", filepath.Join(dir, HTMLFile))
 	}
-	if s.State != record.Done && !s.IsSearch() {
+	if s.State != ledger.Done && !s.IsSearch() {
 		p.Command("resume  ", resumeCommand(dir))
 	}
 	p.Verdict(s.Verdict, s.Reason)
 	return p.Err
 }
 
-func printGroups(p *render.Printer, head, dir string, s summary, groups []record.Group) {
+func printGroups(p *render.Printer, head, dir string, s summary, groups []ledger.Group) {
 	if len(groups) == 0 {
 		return
 	}
 	p.Heading(head)
 	for i, g := range groups {
-		first := record.Example(s.Soak, g)
+		first := ledger.Example(s.Soak, g)
 		if g.Title == "" {
 			p.Line("  %s: %s", p.Style("1", title(g)), s.numbers(g))
 			p.Line("    %s", first.Reason)

@@ -9,7 +9,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/history/foreign"
 	"rift/harness/history/jepsen"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 )
 
 // writers maps each output format to the constructor of its writer.

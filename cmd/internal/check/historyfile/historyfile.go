@@ -13,8 +13,8 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/history/foreign"
+	"rift/internal/base/cli/usage"
 	"rift/internal/base/textfile"
-	"rift/internal/cli/usage"
 )
 
 // standardInput is the path that means standard input.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"rift/checker/txn"
-	"rift/internal/cli/nearest"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/nearest"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
 )
 
 // arguments holds the values of a promise's settings by name. Its methods parse them, and keep the

@@ -8,7 +8,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/history/foreign"
-	"rift/internal/harness/judge"
+	"rift/internal/search/trial/judge"
 	"rift/reports"
 )
 

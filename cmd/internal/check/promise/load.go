@@ -12,7 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/history/foreign"
 	"rift/internal/base/atomicfile"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 )
 
 // Keys of Test.Subject that record how a file was read, so that its directory can be checked again.

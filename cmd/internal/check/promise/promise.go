@@ -10,8 +10,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history/foreign"
-	"rift/internal/cli/nearest"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/nearest"
+	"rift/internal/base/cli/usage"
 	"rift/workloads"
 )
 

@@ -12,9 +12,9 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/setup/faulttrial"
 	"rift/harness"
-	"rift/internal/cli/plural"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
 

@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/bughunt"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/bughunt"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runner"
+	"rift/internal/search/trial/runspec"
 )
 
 // bugsFlags are the flags of rift bugs.

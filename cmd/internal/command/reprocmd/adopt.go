@@ -12,11 +12,11 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/repro/regression"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/regression"
+	"rift/internal/search/trial"
 )
 
 func (a app) adoptCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/harness/trial"
+	"rift/internal/search/trial"
 )
 
 type app struct{ *command.App }

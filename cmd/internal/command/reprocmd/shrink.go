@@ -8,9 +8,9 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/repro/shrinker"
-	"rift/internal/harness/search/commands"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/commands"
+	"rift/internal/search/shrinker"
 )
 
 // shrinkFlags are the flags of rift shrink.

@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"rift/harness/history"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/replay"
+	"rift/internal/search/trial/runspec"
 )
 
 // load reads a run in order to repeat it. If the run comes from elsewhere, it says what will be

@@ -18,11 +18,11 @@ import (
 	"rift/cmd/internal/check/promise"
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/judge"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile/modelarg"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"rift/cmd/internal/check/historyfile"
 	"rift/harness/history"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 )
 
 func (a app) convertCommand() *cobra.Command {

@@ -10,7 +10,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 	"rift/reports"
 )
 

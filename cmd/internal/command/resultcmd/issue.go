@@ -16,8 +16,8 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/atomicfile"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/usage"
 	"rift/reports"
 )
 

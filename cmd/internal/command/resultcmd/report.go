@@ -14,9 +14,9 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
 	"rift/reports"
 )
 

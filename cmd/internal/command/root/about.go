@@ -12,7 +12,7 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/program/docsgen"
 	"rift/internal/base/build"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 )
 
 func versionCommand(a *command.App) *cobra.Command {

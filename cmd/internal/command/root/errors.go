@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
-	"rift/internal/cli/nearest"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/part"
+	"rift/internal/base/cli/nearest"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/soak/part"
+	"rift/internal/search/trial/runspec"
 )
 
 // fail prints the error of command c and returns the exit code for it.

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/terminal"
 )
 
 // A section is a heading in the help, with the names of the commands or flags below it.

@@ -18,7 +18,7 @@ import (
 	"rift/cmd/internal/command/runcmd"
 	"rift/cmd/internal/command/setupcmd"
 	"rift/cmd/internal/program/manual"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 )
 
 // Run runs a command line, given without the program's name, and returns its exit code.

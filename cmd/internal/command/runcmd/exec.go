@@ -16,14 +16,14 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/base/build"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/commands"
-	"rift/internal/harness/search/record"
-	"rift/internal/harness/search/soak"
-	"rift/internal/harness/suite"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/commands"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/suite"
 )
 
 // This file has what rift soak and rift sim do differently for a command.
@@ -47,7 +47,7 @@ func (a app) build(ctx context.Context, c suite.Command) ([]history.Exec, error)
 }
 
 // survey builds a command, and plans its test.
-func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, limits trial.Limits) (*commands.Subject, *record.Command, error) {
+func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, limits trial.Limits) (*commands.Subject, *ledger.Command, error) {
 	programs, err := a.build(ctx, c)
 	if err != nil {
 		return nil, nil, err
@@ -62,7 +62,7 @@ func (a app) survey(ctx context.Context, c suite.Command, o runspec.Options, lim
 		return plan, nil, err
 	}
 	dir, err := filepath.Abs(c.Dir)
-	return plan, &record.Command{Args: c.Args, Dir: dir, Check: c.Check}, err
+	return plan, &ledger.Command{Args: c.Args, Dir: dir, Check: c.Check}, err
 }
 
 // checkCommand is like check, for the soak of a command.
@@ -155,9 +155,9 @@ func (a app) searchCommand(c *cobra.Command, o *simFlags, cmd suite.Command, opt
 	if !plan.Searchable() {
 		return usage.Errorf("--seeds needs a single test program, none of whose tests always fails; use `%s`", shell.Rift(append([]string{"soak", "--"}, cmd.Args...)...))
 	}
-	s := &soak.Soak{Subject: plan, Dir: filepath.Join(o.store, options.Name), Record: &record.Soak{
-		Version: record.Version, Generation: soak.Generation, Name: options.Name, Seeds: seeds.String(), System: shell.Line(cmd.Args), Command: surveyed,
-		Wanted: seeds.Len(), Flags: givenFlags(c.Flags()), Rift: build.Version(), Started: time.Now(), State: record.Running,
+	s := &soak.Soak{Subject: plan, Dir: filepath.Join(o.store, options.Name), Record: &ledger.Soak{
+		Version: ledger.Version, Generation: soak.Generation, Name: options.Name, Seeds: seeds.String(), System: shell.Line(cmd.Args), Command: surveyed,
+		Wanted: seeds.Len(), Flags: givenFlags(c.Flags()), Rift: build.Version(), Started: time.Now(), State: ledger.Running,
 	}}
 	s.Log, s.Limits = a.Logger(), o.search.limits(c.Flags())
 	s.Pool = a.Pool(history.Simulated, o.store, trial.Limits{Jobs: o.search.jobs, Time: o.search.giveUp, Steady: true})

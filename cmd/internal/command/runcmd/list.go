@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
 )
 
 func (a app) listCommand() *cobra.Command {

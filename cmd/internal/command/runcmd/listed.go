@@ -9,7 +9,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 	"rift/workloads"

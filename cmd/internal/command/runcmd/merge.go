@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/search/merge"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/soak/merge"
 )
 
 func (a app) mergeCommand() *cobra.Command {

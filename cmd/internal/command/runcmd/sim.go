@@ -18,11 +18,11 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/sim/native"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/repro/replay"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/replay"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runner"
+	"rift/internal/search/trial/runspec"
 )
 
 // engineHelp describes --engine.

@@ -11,11 +11,11 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/bughunt"
-	"rift/internal/harness/search/soak"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/bughunt"
+	"rift/internal/search/soak"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
 )
 
 // simBugsFlags are the flags of rift sim bugs.

@@ -13,15 +13,15 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/part"
-	"rift/internal/harness/search/pick"
-	"rift/internal/harness/search/record"
-	"rift/internal/harness/search/soak"
-	"rift/internal/harness/search/stores"
-	"rift/internal/harness/suite"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
+	"rift/internal/search/stores"
+	"rift/internal/search/stores/pick"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/suite"
 	"rift/reports"
 )
 
@@ -51,7 +51,7 @@ type soakFlags struct {
 
 	checkScript string          // --check
 	command     *suite.Command  // nil unless the soak tests one
-	surveyed    *record.Command // its record
+	surveyed    *ledger.Command // its record
 }
 
 // defaultSoakTime is the --time of a soak that has no other limit.

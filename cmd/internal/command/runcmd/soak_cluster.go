@@ -9,11 +9,11 @@ import (
 	"rift/cmd/internal/program/reexec"
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runner"
+	"rift/internal/search/trial/runspec"
 )
 
 // fallbackCost is what a soak loses outside the simulation.

@@ -17,13 +17,13 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness/history"
 	"rift/internal/base/build"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/search/record"
-	"rift/internal/harness/search/soak"
-	"rift/internal/harness/search/stores"
-	"rift/internal/harness/suite"
-	"rift/internal/harness/trial"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/stores"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/suite"
 	"rift/internal/systemfile"
 	"rift/reports"
 )
@@ -80,7 +80,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if _, err := os.Lstat(filepath.Join(dir, reports.SoakFile)); err == nil {
 		return nil, usage.Errorf("a soak named %q already exists in %s; continue it with --resume, or choose another --name", o.test.Name, dir)
 	}
-	_ = os.Remove(filepath.Join(dir, record.LedgerFile)) // its soak never began, or was deleted
+	_ = os.Remove(filepath.Join(dir, ledger.EntriesFile)) // its soak never began, or was deleted
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the soak's directory: %w", err)
 	}

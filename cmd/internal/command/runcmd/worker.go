@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/harness/history"
-	"rift/internal/harness/trial"
+	"rift/internal/search/trial"
 )
 
 // workerCommand runs the trials of the command that has started this process.

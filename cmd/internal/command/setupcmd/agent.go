@@ -14,12 +14,12 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness"
 	"rift/internal/base/atomicfile"
-	"rift/internal/cli/interrupt"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/container/selfimage"
-	"rift/internal/remote"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/container/selfimage"
+	"rift/internal/base/remote"
+	"rift/internal/base/remote/sidecar"
 )
 
 // enterArgument makes the agent exec the command that it was sent.

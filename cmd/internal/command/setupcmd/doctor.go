@@ -11,11 +11,11 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/setup/doctor"
 	"rift/harness"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
-	"rift/internal/harness/runspec"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/remote/sidecar"
+	"rift/internal/search/trial/runspec"
 )
 
 func (a app) doctorCommand() *cobra.Command {

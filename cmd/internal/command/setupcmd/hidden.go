@@ -7,8 +7,8 @@ import (
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/internal/setup/echo"
 	"rift/harness"
-	"rift/internal/cli/interrupt"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/cli/usage"
 )
 
 // enclosedCommand runs in newly created namespaces. It sets them up, and then runs the rift command

@@ -13,9 +13,9 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/setup/starter"
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
 	"rift/internal/systemfile"
 )
 

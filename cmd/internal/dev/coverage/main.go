@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"rift/cmd/internal/dev/tool"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/soak"
+	"rift/internal/search/soak"
+	"rift/internal/search/trial/runspec"
 )
 
 var (

@@ -9,10 +9,10 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/harness"
-	"rift/internal/harness/runspec"
-	"rift/internal/harness/search/pick"
-	"rift/internal/harness/search/soak"
-	"rift/internal/harness/search/stores"
+	"rift/internal/search/soak"
+	"rift/internal/search/stores"
+	"rift/internal/search/stores/pick"
+	"rift/internal/search/trial/runspec"
 )
 
 // nightRuns is about how many runs `rift soak --time 8h` has.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/container/kubectl"
-	"rift/internal/container/selfimage"
+	"rift/internal/base/container/kubectl"
+	"rift/internal/base/container/selfimage"
 )
 
 func TestStoppedOperatorReplacesNoPod(t *testing.T) {

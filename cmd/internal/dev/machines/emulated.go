@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"rift/cmd/internal/dev/machines/internal/qemu"
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 )
 
 // emulated is a whole machine, with a kernel and a processor of its own.

@@ -92,7 +92,7 @@ END`},
 
 	"docs/internals/benchmarks.md": {programs: []string{"jq"}},
 
-	"cmd/internal/dev/score/findings.md": {before: "make stores STORES='badger bbolt pebble'"},
+	"docs/bugs/findings.md": {before: "make stores STORES='badger bbolt pebble'"},
 }
 
 func (s setting) prepare(t *testing.T, sh *shell) {

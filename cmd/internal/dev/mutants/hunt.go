@@ -9,7 +9,7 @@ import (
 
 	"rift/cmd/internal/dev/soakuntil"
 	"rift/cmd/internal/dev/tool"
-	"rift/internal/harness/search/part"
+	"rift/internal/search/soak/part"
 	"rift/reports"
 )
 

@@ -20,8 +20,8 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/sim/native"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runner"
+	"rift/internal/search/trial/runspec"
 	"rift/reports/store"
 )
 

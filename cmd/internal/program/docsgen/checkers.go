@@ -248,7 +248,7 @@ var checkerRows = []checkerRow{
 		code: "replicas.EachGroup", name: "convergence, invariants",
 		guarantee: "both, within each group of a sharded system",
 		cost:      "O(n)",
-		rejects:   "internal/harness/judge/groups_test.go",
+		rejects:   "internal/search/trial/judge/groups_test.go",
 	},
 	{
 		code: "runs.Availability", name: "availability",

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 )

@@ -13,9 +13,9 @@ import (
 	"syscall"
 
 	"rift/harness"
-	"rift/internal/cli/interrupt"
-	"rift/internal/host/userns"
-	"rift/internal/remote/sshconn"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/host/userns"
+	"rift/internal/base/remote/sshconn"
 )
 
 // EnclosedCommand is the hidden subcommand that runs in newly created namespaces. It sets them up,

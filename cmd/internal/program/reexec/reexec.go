@@ -14,8 +14,8 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/cli/terminal"
-	"rift/internal/remote/sidecar"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/remote/sidecar"
 )
 
 // ErrNowhere means that this machine can run nodes neither in Docker nor in network namespaces.

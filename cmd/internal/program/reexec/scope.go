@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"rift/harness"
-	"rift/internal/host/scope"
+	"rift/internal/base/host/scope"
 )
 
 // An ordinary user's nodes get cgroups only in a scope of systemd. That must be entered before the

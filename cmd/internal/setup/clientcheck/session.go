@@ -16,7 +16,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/custom/process"
 	"rift/harness/history"
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 	"rift/internal/systemfile"
 )
 

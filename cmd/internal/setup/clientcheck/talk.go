@@ -14,7 +14,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 )
 
 // Talk is an interactive session with the nodes of a system.

@@ -11,8 +11,8 @@ import (
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/internal/setup/faulttrial"
 	"rift/harness"
-	"rift/internal/harness/runner"
-	"rift/internal/remote"
+	"rift/internal/base/remote"
+	"rift/internal/search/trial/runner"
 )
 
 // Clusters lists where faults can be tried.

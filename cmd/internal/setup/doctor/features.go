@@ -12,9 +12,9 @@ import (
 	"rift/harness"
 	"rift/harness/machine"
 	"rift/harness/sim/native"
-	"rift/internal/host/remedy"
-	"rift/internal/host/userns"
-	"rift/internal/remote"
+	"rift/internal/base/host/remedy"
+	"rift/internal/base/host/userns"
+	"rift/internal/base/remote"
 )
 
 // thisMachine is the Where of this machine's features.

@@ -6,7 +6,7 @@ import (
 
 	"rift/cmd/internal/setup/faulttrial"
 	"rift/harness/history"
-	"rift/internal/host/remedy"
+	"rift/internal/base/host/remedy"
 	"rift/nemesis"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"rift/internal/cli/shell"
-	"rift/internal/cli/terminal"
+	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
 )
 
 // Findings holds all that a doctor has found.

@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"rift/harness"
-	"rift/internal/remote"
-	"rift/internal/remote/sshconn"
+	"rift/internal/base/remote"
+	"rift/internal/base/remote/sshconn"
 )
 
 // examineHosts tries the features of each machine of --hosts, and then all faults across them.

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/machine"
-	"rift/internal/host/remedy"
-	"rift/internal/host/scope"
+	"rift/internal/base/host/remedy"
+	"rift/internal/base/host/scope"
 	"rift/nemesis"
 )
 

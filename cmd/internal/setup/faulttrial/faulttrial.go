@@ -16,8 +16,8 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
-	"rift/internal/harness/runner"
-	"rift/internal/harness/runspec"
+	"rift/internal/search/trial/runner"
+	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
 

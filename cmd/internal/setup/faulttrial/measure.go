@@ -16,7 +16,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/build"
-	"rift/internal/harness/runner"
+	"rift/internal/search/trial/runner"
 )
 
 // Measurements are the results of `rift bench --faults`, shown in docs/internals/benchmarks.md.

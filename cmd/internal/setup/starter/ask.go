@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 	"rift/internal/systemfile"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 	"rift/internal/systemfile"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"rift/internal/cli/usage"
+	"rift/internal/base/cli/usage"
 	"rift/internal/systemfile"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"rift/internal/cli/shell"
+	"rift/internal/base/cli/shell"
 	"rift/internal/history/resultsdir"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 	"rift/node/internal/api/request"
 	"rift/node/internal/kv"
 	"rift/node/internal/peers"

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"slices"
 
-	"rift/internal/cli/nearest"
+	"rift/internal/base/cli/nearest"
 	"rift/node/internal/kv"
 	"rift/node/internal/shard"
 )

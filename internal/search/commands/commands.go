@@ -1,0 +1,238 @@
+// Package commands proposes the trials that test a command: the first and the next ones of a soak,
+// smaller ones for the shrinker, and nearby ones for the test of a fix.
+//
+// [Survey] first runs the command without delays or faults. For one with a check, that lists its
+// file calls, from which its crash [States] follow. For any other, it shows which tests fail under
+// every schedule, so that the further runs can look for the flaky ones.
+package commands
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"rift/harness/history"
+	"rift/internal/history/testlog"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/judge"
+)
+
+// A Subject is a command as the [soak.Subject].
+type Subject struct {
+	Programs []Program
+	States   *States // nil unless it has a check
+
+	record *ledger.Soak
+	part   part.Part
+	seeds  soak.Seeds // of a search
+}
+
+// A Program is one of the programs of a command, and what the survey has found.
+type Program struct {
+	Name string
+	// Test is what its runs do, each with a seed of its own. It is nil if nothing passes.
+	Test *history.Test
+
+	plain             bool     // it names no tests
+	tests, reported   int      // how many tests run, and how many its runner reports on
+	required, sighted []string // see [soak.Plan]
+	trials            []ledger.Trial
+	first             []soak.Run
+	untested          []string // see [ledger.Command]
+	files             []string // that it is made of
+	owed              int      // how many runs it has had past the soak's limits
+}
+
+// statesSource is the only source of a command that has a check.
+const statesSource = "faults"
+
+// wholeRun is what a program must show besides its tests, which a runner need not name.
+func wholeRun(program string) string { return "a complete run of " + program }
+
+// Searchable reports whether the seeds of a search can stand for the runs of the command.
+func (c *Subject) Searchable() bool {
+	p := c.Programs[0]
+	return len(c.Programs) == 1 && p.Test != nil && !slices.ContainsFunc(p.first, func(r soak.Run) bool { return len(r.Test.Exec.Broken) > 0 })
+}
+
+// Build implements [soak.Subject]. Crash states are numbered by the file calls, so those are facts.
+func (c *Subject) Build(context.Context) (files, facts []string) {
+	for _, p := range c.Programs {
+		files = append(files, p.files...)
+	}
+	if c.States != nil {
+		facts = []string{fmt.Sprint(c.States.calls)}
+	}
+	return files, facts
+}
+
+// Begin implements [soak.Subject].
+func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
+	r := s.Record
+	c.record, c.part, plan.Smaller = r, s.Part, Smaller
+	for _, p := range c.Programs {
+		plan.Required, plan.Sighted = append(plan.Required, p.required...), append(plan.Sighted, p.sighted...)
+		plan.Trials, plan.First = append(plan.Trials, p.trials...), append(plan.First, p.first...)
+		r.Command.Tests, r.Command.Untested = r.Command.Tests+p.tests, append(r.Command.Untested, p.untested...)
+	}
+	if r.IsSearch() {
+		plan.First = nil // each number stands for a seed
+		c.seeds, err = soak.ParseSeeds(r.Seeds)
+	} else if c.States != nil {
+		// A known finding must not hide the states that only look like it.
+		c.States.Part, c.States.TryAll, plan.Required = s.Part, len(r.Listed) > 0, append(plan.Required, c.States.classes()...)
+		err = c.resumeStates(s.Dir)
+	}
+	if len(r.Runs) > 0 && r.Required == nil && r.Runs[0].Build == "" && r.Build.Restarts == 0 {
+		plan.Required = nil // an earlier release did not record what its runs showed
+	}
+	return plan, err
+}
+
+// resumeStates tells the states which of them the soak in dir has tried with this build.
+func (c *Subject) resumeStates(dir string) error {
+	restarts := 0
+	_, err := ledger.Scan(dir, 0, func(e ledger.Entry) {
+		if e.Build != nil {
+			restarts = e.Build.Restarts
+		}
+		r := e.Run
+		if r == nil || !r.Ended() || ledger.Unfinished(*r) || restarts != c.record.Build.Restarts || len(r.Tried) > 0 && r.Key != "" {
+			return
+		}
+		run := new(history.Run)
+		if r.Discovered > 0 || r.Key == "" {
+			run = history.LoadRecords(filepath.Join(dir, r.Dir))
+		}
+		if i, ok := c.States.find(*r); ok {
+			c.States.Learn(i, run, r.Outcome == ledger.OutcomeInvalid)
+		}
+	})
+	return err
+}
+
+// Sources implements [soak.Subject].
+func (c *Subject) Sources() (all []soak.Source) {
+	if s := c.States; s != nil {
+		if i, ok := s.Next(); ok {
+			all = []soak.Source{{Name: statesSource, Next: func(int) (soak.Run, error) { return s.run(i), nil }}}
+		}
+		c.record.Command.Calls, c.record.Command.States, c.record.Command.Skipped = len(s.calls), s.Len(), s.skipped
+	}
+	for _, p := range c.Programs {
+		if p.Test != nil {
+			all = append(all, soak.Source{Name: p.Name, Weight: 1, Opening: 1, Next: func(number int) (soak.Run, error) {
+				return c.run(p, number, c.record.Turns[p.Name]), nil
+			}})
+		}
+	}
+	return all
+}
+
+// run returns the run of a program that has a turn, and a number in the soak.
+func (c *Subject) run(p Program, number, turn int) soak.Run {
+	t := *p.Test
+	if t.Seed = c.seeds.First + int64(number-1); !c.record.IsSearch() {
+		t.Seed = int64(history.Rand(c.record.Seed, fmt.Sprintf("soak/%s/%d", p.Name, c.part.Number(turn))).Uint32())
+	}
+	return soak.Run{Test: t, Source: p.Name, Turn: turn}
+}
+
+// Again implements [soak.Subject].
+func (c *Subject) Again(was ledger.Run) (soak.Run, error) {
+	if c.States != nil {
+		if i, ok := c.States.find(was); ok && !c.States.all[i].taken {
+			return c.States.run(i), nil
+		}
+	}
+	for _, p := range c.Programs {
+		if p.Name == was.Workload && p.Test != nil {
+			return c.run(p, was.Number, was.Turn), nil
+		}
+	}
+	return soak.Run{}, soak.ErrNoRun
+}
+
+// Owed implements [soak.Subject]. The first states have every class.
+func (c *Subject) Owed(number int) (soak.Run, error) {
+	const tries = 8 // a known finding may end most runs early
+	lacks := func(name string) bool { return ledger.Lacks(c.record, name) }
+	if s := c.States; s != nil {
+		if i, ok := s.Next(); ok && s.all[i].leads {
+			return s.run(i), nil
+		}
+	}
+	for i, p := range c.Programs {
+		running := slices.ContainsFunc(c.record.Runs, func(r ledger.Run) bool { return r.Source == p.Name && !r.Ended() })
+		if p.Test != nil && p.owed < tries && !running && slices.ContainsFunc(p.required, lacks) {
+			c.Programs[i].owed++
+			return c.run(p, number, c.record.Turns[p.Name]), nil
+		}
+	}
+	return soak.Run{}, soak.ErrNoRun
+}
+
+// Examine implements [soak.Subject].
+func (c *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
+	return func(r *ledger.Run) {
+		switch at := slices.IndexFunc(c.Programs, func(p Program) bool { return p.Name == r.Source }); {
+		case ledger.Unfinished(*r):
+			for _, t := range made.Tests.With(testlog.Failed) {
+				if e := made.Run.Test.Exec; !slices.Contains(e.Ignored, t.Name) && !ledger.HasFailed(c.record, judge.TestName(e, t.Name)) {
+					r.Incomplete, r.Reason = true, "a test had failed when the run was stopped"
+				}
+			}
+		case c.States != nil:
+			i, _ := c.States.find(*r)
+			if r.Showed = []string{c.States.all[i].class()}; c.States.Learn(i, made.Run, r.Outcome == ledger.OutcomeInvalid) {
+				r.Discovered++
+			}
+			// Only a fault without an effect explains why there is no verdict.
+			check, checked := made.Run.LastCheck()
+			r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown && (!checked || check.Failed() || check.Stopped != "")
+		case at >= 0:
+			c.Programs[at].examine(r, made.Tests)
+		default: // it has repeated a failure of the survey
+			r.Incomplete = r.Incomplete || !ledger.Checked(*r)
+		}
+	}
+}
+
+// examine sets what a run of the program has shown. Some tests get another name in each run, so the
+// full number of results stands for all of them.
+func (p Program) examine(r *ledger.Run, log testlog.Log) {
+	whole := !log.Partial && !log.Cached && reported(p.Test.Exec, log) >= p.reported
+	if r.Showed = ran(p.Test.Exec, log); whole && len(r.Showed)+log.Unnamed >= p.tests {
+		r.Showed = slices.Clone(p.required)
+	} else if whole {
+		r.Showed = append(r.Showed, wholeRun(p.Name))
+	}
+	if r.Outcome == ledger.OutcomeValid && !whole {
+		r.Outcome, r.Reason = ledger.OutcomeUnknown, "The command reported on fewer tests than in its first run."
+	}
+	r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown
+}
+
+// ran returns the tests of a program that have passed or failed, without subtests and ignored ones.
+func ran(e *history.Exec, log testlog.Log) (names []string) {
+	for _, t := range log.With(testlog.Passed, testlog.Failed) {
+		if !slices.Contains(e.Ignored, t.Name) && !isSubtest(e, t) {
+			names = append(names, judge.TestName(e, t.Name))
+		}
+	}
+	return names
+}
+
+// reported returns the number of tests in a log, without subtests.
+func reported(e *history.Exec, log testlog.Log) int {
+	return len(slices.DeleteFunc(slices.Clone(log.Tests), func(t testlog.Test) bool { return isSubtest(e, t) })) + log.Unnamed
+}
+
+func isSubtest(e *history.Exec, t testlog.Test) bool {
+	return e.Runner == history.GoTests && strings.Contains(t.Name, "/")
+}

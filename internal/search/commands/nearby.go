@@ -1,0 +1,151 @@
+package commands
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/base/cli/usage"
+	"rift/internal/history/testlog"
+	"rift/internal/search/fix"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/replay"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/suite"
+	"rift/workloads"
+)
+
+// A Fix is a new build of a command as the [fix.Subject]. A check must pass in all crash states of
+// the new build, whose calls may differ. A test must pass under the schedules that fail the old one.
+type Fix struct {
+	pool     *trial.Pool
+	test     history.Test // that the old build has failed
+	symptoms []finding.Symptom
+	program  history.Exec // of the new build
+	bug      struct {
+		Tests   []string `json:"tests,omitempty"` // that have failed
+		Ran     int      `json:"ran,omitempty"`   // how many tests ran
+		Place   string   `json:"place,omitempty"` // of the first one's assertion
+		Message string   `json:"message,omitempty"`
+	}
+	states   *States
+	untested string // see [fix.Variations]
+}
+
+// NewFix returns the subject for a test that has had some symptoms, given the programs of a build.
+func NewFix(p *trial.Pool, t history.Test, symptoms []finding.Symptom, programs []history.Exec) (*Fix, error) {
+	old := t.Exec
+	at := slices.IndexFunc(programs, func(e history.Exec) bool { return e.Name == old.Name || len(programs) == 1 })
+	if at < 0 {
+		return nil, usage.Errorf("the command does not run the tests of %s, which is what has failed", old.Name)
+	}
+	e := programs[at]
+	if len(e.Skipped) == 0 && len(old.Skipped)+len(old.Ignored) > 0 {
+		e, _ = suite.Without(e, slices.Concat(old.Skipped, old.Ignored))
+	}
+	e.Name, e.Passes, e.Broken, e.Ignored, e.IgnoredCode, e.Only = old.Name, old.Passes, old.Broken, old.Ignored, old.IgnoredCode, old.Only
+	return &Fix{pool: p, test: t, symptoms: symptoms, program: e}, nil
+}
+
+// Bug implements [fix.Subject].
+func (f *Fix) Bug() any { return &f.bug }
+
+// Study implements [fix.Subject].
+func (f *Fix) Study(ctx context.Context, run *history.Run, _ *trial.Build) error {
+	report, log := judge.Run(ctx, run, workloads.Workload{}), judge.Tests(run)
+	for _, a := range report.Results[0].Anomalies {
+		f.bug.Tests = append(f.bug.Tests, a.Key)
+	}
+	f.bug.Ran = len(ran(run.Test.Exec, log)) + log.Unnamed
+	f.bug.Place, f.bug.Message = assertionOf(report, f.symptoms[0])
+	return nil
+}
+
+// Narrow implements [fix.Subject]. A test needs only to run, which Classify sees.
+func (*Fix) Narrow(*history.Run) {}
+
+// Missed implements [fix.Subject], likewise.
+func (*Fix) Missed(*history.Run) func() []string { return func() []string { return nil } }
+
+// Limits implements [fix.Subject].
+func (f *Fix) Limits() fix.Limits {
+	if f.program.Check != "" {
+		return fix.Limits{Variations: math.MaxInt}
+	}
+	return fix.Limits{Tries: 300}
+}
+
+// Renew implements [fix.Subject].
+func (f *Fix) Renew(t history.Test) history.Test {
+	e := f.program
+	e.Delays, t.Exec = t.Exec.Delays, &e
+	return t
+}
+
+// Timing implements [fix.Subject]. Every other try holds threads only where the run did, if it names
+// such places.
+func (f *Fix) Timing(n int, isNew bool) (history.Test, error) {
+	t, e := trial.Trial{Test: f.test}.WithLaterSeed(n).Test, *f.test.Exec
+	if t.Exec, e.Delays = &e, nil; n%2 == 1 && t.NamesHolds() {
+		t.Holds = nil
+	}
+	if isNew {
+		return f.Renew(t), nil
+	}
+	return t, nil
+}
+
+// Classify implements [fix.Subject]. A test that is skipped or gone has not passed, and one that fails
+// another assertion has another violation. A fix may move an assertion or reword it, but not both.
+func (f *Fix) Classify(made trial.Outcome) trial.Result {
+	result, log := trial.Classify(made.Report, f.symptoms), made.Tests
+	if result == trial.Failed && len(f.symptoms) == 1 && f.symptoms[0].IsTest() {
+		if place, message := assertionOf(made.Report, f.symptoms[0]); place != f.bug.Place && message != f.bug.Message {
+			return trial.FailedOtherwise
+		}
+	}
+	missing := slices.ContainsFunc(f.bug.Tests, func(name string) bool {
+		if name == "" || log.Unnamed > 0 {
+			return len(ran(&f.program, log))+log.Unnamed < f.bug.Ran
+		}
+		return !slices.ContainsFunc(log.With(testlog.Passed), func(t testlog.Test) bool { return t.Name == name })
+	})
+	if result == trial.Passed && (missing || made.Report.Verdict != checker.Valid) {
+		return trial.Inconclusive
+	}
+	return result
+}
+
+// Around implements [fix.Subject].
+func (f *Fix) Around(ctx context.Context, _ *trial.Build, own *history.Run) (fix.Variations, error) {
+	if f.states = new(States); f.program.Check == "" {
+		return f, nil
+	}
+	c, err := Survey(ctx, f.pool, runspec.Options{Name: replay.Name, Seed: f.test.Seed, Disk: f.test.Disk, Date: runspec.Date{Time: own.Test.Date}}, []history.Exec{f.program})
+	f.states, f.untested = c.States, strings.Join(c.Programs[0].untested, " ")
+	return f, err
+}
+
+// Next implements [fix.Variations].
+func (f *Fix) Next() (fix.Variation, bool) {
+	i, ok := f.states.Next()
+	if !ok {
+		return fix.Variation{}, false
+	}
+	run := f.states.run(i)
+	what := fmt.Sprintf("with the %s fault %s", strings.Join(run.Faults, " and "), run.Style)
+	return fix.Variation{Test: run.Test, What: what, Learn: func(made trial.Outcome, r trial.Result) {
+		if f.states.Learn(i, made.Run, false); r == trial.Inconclusive {
+			f.untested = fmt.Sprintf("The new build has no verdict %s. %s", what, made.Report.Reason)
+		}
+	}}, true
+}
+
+// Left implements [fix.Variations].
+func (f *Fix) Left() (int, string) { return len(f.states.queue), f.untested }

@@ -1,0 +1,294 @@
+package commands
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/diskmodel"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+	"rift/nemesis/lossyfs"
+)
+
+// A command's run is exact, so its nth file call is the same in every run with the same seed. A
+// crash comes right before a call. The files are then as after the call before it, and the command
+// has acknowledged as much as it will by then.
+
+// Limits on the states.
+const (
+	maxAlike      = 2  // failures of one fault at one kind of call; further such states are skipped
+	maxRecoveries = 20 // different series of calls with which the check recovers
+	maxInRecovery = 50 // calls of one of those at which it is crashed
+)
+
+// A state is the faults of one run.
+type state struct {
+	faults []history.PlannedFault
+	call   int    // the index of the call that the last fault waits for
+	kind   string // is the same for the same fault at the same kind of call
+	rank   int    // is lower for a milder fault
+	leads  bool   // it is the first of its class
+	taken  bool   // it has begun, or was skipped
+}
+
+// crashes reports whether the state begins with a crash, rather than with a disk error.
+func (s state) crashes() bool { return s.faults[0].Kind != "disk-error" }
+
+// class names the state's kind of fault. A valid soak has tried a state of each class.
+func (s state) class() string {
+	switch f := s.faults[0]; {
+	case f.Kind != "power":
+		return "a " + f.Kind + " fault"
+	case f.Trigger == nil:
+		return "a power failure after the exit"
+	default:
+		return "a power failure with loss=" + f.Args["loss"]
+	}
+}
+
+// States are the crash states and disk errors of a command. Those that crash the check come last,
+// since they follow from the runs of the others.
+type States struct {
+	Part   part.Part // the share of them to try
+	TryAll bool      // even those that are like others which have failed
+
+	test    history.Test
+	calls   []history.ExecCall
+	counts  map[string]int // of each kind of call, as the states are added
+	all     []state
+	first   int   // how many of them do not crash the check
+	queue   []int // the indexes of those that may be left, in the order in which to try them
+	skipped int
+	failed  map[string]int  // by the kind of the state
+	killed  map[int]bool    // the calls at which a mere kill has failed
+	ways    map[string]bool // in which the check has changed the command's files
+}
+
+func newStates(t history.Test, command history.Execution) *States {
+	s := &States{
+		test: t, calls: command.Calls, counts: make(map[string]int),
+		failed: make(map[string]int), killed: make(map[int]bool), ways: make(map[string]bool),
+	}
+	atExit := history.Duration(command.End.Truncate(time.Millisecond) + time.Millisecond)
+	for i, c := range s.calls {
+		s.counts[c.Call]++
+		s.addCrashes(i, c)
+		s.addErrors(i, c, atExit)
+	}
+	for rank, loss := range s.losses(command.Unsynced) {
+		s.add(len(s.calls), rank+1, "exit "+loss, afterExit(loss, atExit))
+	}
+	// A short soak should get to every kind of call, so the first and the last of each come first.
+	first, last := make(map[string]int), make(map[string]int)
+	for _, one := range slices.Backward(s.all) {
+		first[one.kind], last[one.kind] = one.call, max(last[one.kind], one.call)
+	}
+	round := func(one state) int { return min(1, one.call-first[one.kind], last[one.kind]-one.call) }
+	slices.SortStableFunc(s.all, func(a, b state) int { return cmp.Or(round(a)-round(b), a.rank-b.rank) })
+	s.first = len(s.all)
+	seen := make(map[string]bool)
+	for i, one := range s.all {
+		s.all[i].leads, seen[one.class()], s.queue = !seen[one.class()], true, append(s.queue, i)
+	}
+	// The first of each class come before all others, since the verdict needs those.
+	place := func(i int) int { return map[bool]int{false: 1}[s.all[i].leads] }
+	slices.SortStableFunc(s.queue, func(a, b int) int { return place(a) - place(b) })
+	return s
+}
+
+func (s *States) add(call, rank int, kind string, faults ...history.PlannedFault) {
+	s.all = append(s.all, state{faults: faults, call: call, kind: kind, rank: rank})
+}
+
+// addCrashes adds the crashes before a call, except for those that leave the same files as another
+// at the next call.
+func (s *States) addCrashes(i int, c history.ExecCall) {
+	isLast := i == len(s.calls)-1
+	if c.Call != lossyfs.CallSync && i > 0 { // the survey has tried the first
+		s.add(i, 0, fmt.Sprint("kill ", c.Call, c.Path), crashAt(i, "", ""))
+	}
+	for rank, loss := range s.losses(c.Unsynced) {
+		if losesWrite := loss == string(diskmodel.All) || loss == string(diskmodel.Data); !losesWrite || c.Call != lossyfs.CallWrite || isLast || s.calls[i+1].Syncs != c.Syncs {
+			s.add(i, rank+1, fmt.Sprint(loss, " ", c.Call, c.Path), crashAt(i, loss, ""))
+		}
+	}
+}
+
+// losses returns the kinds of loss that can leave different files.
+func (s *States) losses(u history.Unsynced) (all []string) {
+	add := func(applies bool, losses ...diskmodel.Loss) {
+		for _, l := range losses {
+			if applies {
+				all = append(all, string(l))
+			}
+		}
+	}
+	add(u.Names || u.Files > 0, diskmodel.All)
+	add(u.Names && u.Files > 0, diskmodel.Data, diskmodel.Names)
+	add(u.Names && s.test.Disk == string(diskmodel.Strict), diskmodel.OlderNames)
+	add(u.Pages > 0, diskmodel.FirstHalf, diskmodel.SecondHalf, diskmodel.Length)
+	add(u.Pages > 2, diskmodel.RandomPages)
+	return all
+}
+
+// addErrors adds the ways in which a call can fail. Only a power failure shows what a failed sync
+// has dropped.
+func (s *States) addErrors(i int, c history.ExecCall, atExit history.Duration) {
+	const rank = 2 // after the loss of everything
+	failures := []lossyfs.Failure{lossyfs.IOError}
+	if c.Call == lossyfs.CallWrite {
+		failures = append(failures, lossyfs.NoSpace, lossyfs.ShortWrite)
+	}
+	for _, how := range failures {
+		faults := []history.PlannedFault{crashAt(i, "", "")}
+		faults[0].Trigger.Call, faults[0].Trigger.Nth = c.Call, s.counts[c.Call]
+		faults[0].Kind, faults[0].Args = "disk-error", map[string]string{"op": "call", "error": string(how)}
+		if c.Call == lossyfs.CallSync {
+			faults = append(faults, afterExit(string(diskmodel.All), atExit))
+		}
+		s.add(i, rank, fmt.Sprint(how, " ", c.Call, c.Path), faults...)
+	}
+}
+
+// crashAt returns a crash before the call with an index, in a stage. It is a power failure with a
+// kind of loss, or a kill if that is empty.
+func crashAt(call int, loss, stage string) history.PlannedFault {
+	f := history.PlannedFault{Kind: "kill", Target: "one", For: history.Duration(time.Millisecond)}
+	if f.Trigger = (&history.Trigger{On: history.OnBefore, Call: "any", Nth: call + 1, Stage: stage}); loss != "" {
+		f.Kind, f.Args = "power", map[string]string{"loss": loss}
+	}
+	return f
+}
+
+// afterExit returns a power failure after the command has exited.
+func afterExit(loss string, at history.Duration) history.PlannedFault {
+	f := crashAt(0, loss, "")
+	f.At, f.Trigger = at, nil
+	return f
+}
+
+func (s *States) with(faults ...history.PlannedFault) history.Test {
+	t := s.test
+	t.Plan = nemesis.Text(faults)
+	return t
+}
+
+// Len returns the number of states that are known so far.
+func (s *States) Len() int { return len(s.all) }
+
+// Test returns the test of the state with an index.
+func (s *States) Test(i int) history.Test { return s.with(s.all[i].faults...) }
+
+// Describe names the state with an index: "loss=all at call 3: sync log".
+func (s *States) Describe(i int) string {
+	one := s.all[i]
+	last := one.faults[len(one.faults)-1]
+	where := "after the exit"
+	switch {
+	case i >= s.first:
+		where = fmt.Sprintf("then at call %d of the check", one.call+1)
+	case one.call < len(s.calls):
+		last, where = one.faults[0], fmt.Sprintf("at call %d: %s %s", one.call+1, s.calls[one.call].Call, s.calls[one.call].Path)
+	}
+	for _, name := range []string{"loss", "error"} {
+		if value := last.Args[name]; value != "" {
+			return fmt.Sprintf("%s=%s %s", name, value, where)
+		}
+	}
+	return where
+}
+
+func (s *States) classes() (all []string) {
+	for _, one := range s.all {
+		if one.leads {
+			all = append(all, one.class())
+		}
+	}
+	return all
+}
+
+// Next returns the index of the next state that is worth a run. It returns false if there is none,
+// or none until the runs in progress have ended.
+func (s *States) Next() (int, bool) {
+	for ; len(s.queue) > 0; s.queue = s.queue[1:] {
+		i := s.queue[0]
+		switch one := &s.all[i]; {
+		case one.taken, i < s.first && !s.Part.Has(i+1):
+		case s.TryAll || s.failed[one.kind] < maxAlike && !(i < s.first && s.killed[one.call] && one.crashes()): // milder ones come first
+			return i, true
+		default:
+			one.taken, s.skipped = true, s.skipped+1
+		}
+	}
+	return 0, false
+}
+
+// run returns the run of the state with an index, which Next then leaves out.
+func (s *States) run(i int) soak.Run {
+	s.all[i].taken = true
+	return soak.Run{Test: s.Test(i), Source: statesSource, Turn: i, Style: s.Describe(i), Faults: runspec.FaultKinds(s.all[i].faults)}
+}
+
+// find returns the index of a run's state. Those that crash the check have no fixed one.
+func (s *States) find(r ledger.Run) (int, bool) {
+	if r.Turn < s.first || r.Turn < len(s.all) && soak.Key(s.Test(r.Turn)) == r.Key {
+		return r.Turn, true
+	}
+	for i := s.first; i < len(s.all); i++ {
+		if soak.Key(s.Test(i)) == r.Key {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// Learn records the run of the state with an index. If its check has recovered in a new way, Learn
+// adds the states that crash it, and returns true.
+func (s *States) Learn(i int, run *history.Run, failed bool) bool {
+	one := s.all[i]
+	if s.all[i].taken = true; failed {
+		s.failed[one.kind]++
+		s.killed[one.call] = s.killed[one.call] || i < s.first && one.faults[0].Kind == "kill"
+	}
+	check, _ := run.LastCheck()
+	var points []history.CrashPoint
+	var calls []int
+	for n, c := range check.Calls {
+		if len(calls) < maxInRecovery && s.concerns(c) {
+			points, calls = append(points, c.Point("")), append(calls, n)
+		}
+	}
+	way := fmt.Sprint(slices.Compact(points))
+	if failed || i >= s.first || !one.crashes() || len(calls) == 0 || s.ways[way] || len(s.ways) == maxRecoveries {
+		return false
+	}
+	s.ways[way] = true
+	s.addRecovery(one, check, calls)
+	return true
+}
+
+// concerns reports whether a call of the check is on one of the command's files.
+func (s *States) concerns(c history.ExecCall) bool {
+	return slices.ContainsFunc(s.calls, func(own history.ExecCall) bool { return own.Path == c.Path })
+}
+
+// addRecovery adds the states that follow another with a crash at some calls of its check.
+func (s *States) addRecovery(after state, check history.Execution, calls []int) {
+	for _, n := range calls {
+		c := check.Calls[n]
+		losses := s.losses(history.Unsynced{Names: c.Unsynced.Names, Files: c.Unsynced.Files}) // those that tear no file
+		if n > 0 {
+			losses = slices.Insert(losses, 0, "")
+		}
+		for _, loss := range losses {
+			s.queue = append(s.queue, len(s.all))
+			s.add(n, 0, fmt.Sprint("recovery ", loss, " ", c.Call, c.Path), append(slices.Clone(after.faults), crashAt(n, loss, history.StageRecovery))...)
+		}
+	}
+}

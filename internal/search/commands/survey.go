@@ -1,0 +1,224 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/base/cli/usage"
+	"rift/internal/history/testlog"
+	"rift/internal/prose"
+	"rift/internal/search/soak"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/suite"
+)
+
+// A surveyor runs one program of a command.
+type surveyor struct {
+	Program
+	pool    *trial.Pool
+	options runspec.Options
+}
+
+// Survey plans the test of a command's programs. Of the options, it uses the name, the seed, the
+// disk, the holds, and the time if that is fixed. It returns an error if there is nothing to test.
+func Survey(ctx context.Context, p *trial.Pool, o runspec.Options, programs []history.Exec) (*Subject, error) {
+	if !o.Fixed.Time {
+		o.Time = runspec.ExecTime
+	}
+	p.Showf("running %s without delays or faults", plural.Count(len(programs), "program"))
+	c := &Subject{Programs: make([]Program, len(programs))}
+	all, ctx := errgroup.WithContext(ctx)
+	all.SetLimit(p.Jobs)
+	for i, e := range programs {
+		all.Go(func() (err error) {
+			s := surveyor{Program{Name: e.Name, files: []string{cmp.Or(e.Program, e.Path)}}, p, o}
+			if e.Check != "" { // it is the only program
+				c.States, err = s.listStates(ctx, e)
+			} else {
+				err = s.listTests(ctx, e)
+			}
+			c.Programs[i] = s.Program
+			return err
+		})
+	}
+	err := all.Wait()
+	if err == nil && c.States == nil && !slices.ContainsFunc(c.Programs, func(p Program) bool { return len(p.required)+len(p.sighted) > 0 }) {
+		err = fmt.Errorf("nothing can be tested. %s", terminal.Escape(strings.Join(c.Programs[0].untested, " ")))
+	}
+	return c, err
+}
+
+// undelayed returns the test of a program that has no delays.
+func (s *surveyor) undelayed(e history.Exec) (history.Test, error) {
+	o := s.options
+	o.Exec, o.Holds = &e, []string{history.NoHolds}
+	spec, err := runspec.New(o)
+	return spec.Test, err
+}
+
+// limited returns a test that counts as hung much later than a run of it has ended. Delays
+// add time in proportion to its work.
+func (s *surveyor) limited(t history.Test, run *history.Run) history.Test {
+	const factor, least = 10, 2 * time.Minute
+	if !s.options.Fixed.Time {
+		t.Time = history.Duration(max(factor*(run.Length()+time.Duration(run.Simulation.Work)), least).Round(time.Second))
+	}
+	return t
+}
+
+// try runs a test, and notes it for the ledger.
+func (s *surveyor) try(ctx context.Context, t history.Test) (trial.Outcome, error) {
+	made, err := s.pool.Run(ctx, trial.Trial{Test: t})
+	if err == nil && len(made.Run.Executions) == 0 {
+		err = errors.New(made.Report.Reason)
+	}
+	if err == nil && len(s.trials) == 0 {
+		s.files = append(s.files, soak.Reads(made.Run)...)
+	}
+	s.trials = append(s.trials, soak.TrialOf("survey", trial.Trial{Test: t}, made, err))
+	return made, err
+}
+
+// A sample is a run of the survey.
+type sample struct {
+	trial.Outcome
+	test   history.Test
+	failed []string // the names of the tests that did not pass, other than the ignored ones
+}
+
+// listTests surveys a program without a check. A test that ends the program hides those after it,
+// so that may take several rounds, each without the tests that have always failed.
+func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
+	const maxRounds = 10
+	for range maxRounds {
+		samples, always, err := s.sample(ctx, e)
+		if err != nil {
+			return err
+		}
+		if err := s.sortOut(ctx, samples, always); err != nil {
+			return err
+		}
+		last := samples[len(samples)-1]
+		if len(always) == 0 {
+			s.require(e, last)
+			return nil
+		}
+		if slices.Contains(always, "") {
+			break
+		}
+		var skips bool
+		if e, skips = suite.Without(e, always); !skips {
+			e.Ignored = slices.Concat(e.Ignored, always)
+		}
+	}
+	if !s.plain { // tests may be hidden
+		s.required = []string{wholeRun(e.Name)}
+	}
+	return nil
+}
+
+// sample runs a program with a few seeds, and returns the tests that have failed with each.
+func (s *surveyor) sample(ctx context.Context, e history.Exec) (samples []sample, always []string, _ error) {
+	const seeds = 4
+	t, err := s.undelayed(e)
+	for i := 0; err == nil && i < seeds && (i == 0 || len(always) > 0); i++ {
+		one := sample{test: trial.Trial{Test: t}.WithLaterSeed(i).Test}
+		if one.Outcome, err = s.try(ctx, one.test); err != nil {
+			break
+		}
+		for _, test := range judge.Blamed(one.Run, one.Tests) {
+			if !slices.Contains(e.Ignored, test.Name) {
+				one.failed = append(one.failed, test.Name)
+			}
+		}
+		if samples = append(samples, one); i == 0 {
+			s.plain = one.Tests.Len() == 0 && !one.Tests.Partial && e.Runner == ""
+		}
+		always = neverPassed(samples)
+	}
+	return samples, always, err
+}
+
+// neverPassed returns the tests that have failed in a sample, and passed in none. A test has not
+// passed merely because another has ended the program before it.
+func neverPassed(samples []sample) (names []string) {
+	for _, one := range samples {
+		for _, name := range one.failed {
+			passed := slices.ContainsFunc(samples, func(other sample) bool {
+				named := slices.ContainsFunc(other.Tests.With(testlog.Passed), func(t testlog.Test) bool { return t.Name == name })
+				return !slices.Contains(other.failed, name) && (named || !other.Tests.Partial)
+			})
+			if !passed && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// require sets the test of a program's further runs, and what they must show, given one like them.
+func (s *surveyor) require(e history.Exec, like sample) {
+	var skipped []string
+	for _, t := range like.Tests.With(testlog.Skipped) {
+		skipped = append(skipped, t.Name)
+	}
+	if len(skipped) > 0 {
+		s.untested = append(s.untested, fmt.Sprintf("%s skips %s.", e.Name, prose.FirstFew(skipped, maxNamed)))
+	}
+	names := ran(&e, like.Tests)
+	if s.tests = len(names) + like.Tests.Unnamed; s.tests == 0 && !s.plain && !like.Tests.Partial {
+		s.untested = append(s.untested, e.Name+" has no other test to run.")
+		return
+	}
+	if s.required = append(names, wholeRun(e.Name)); like.Tests.Cached {
+		s.untested = append(s.untested, like.Report.Reason)
+	}
+	if e.Passes = true; len(e.Ignored) > 0 && len(like.failed) == 0 && len(like.Tests.With(testlog.Failed)) == len(e.Ignored) {
+		e.IgnoredCode = &like.Run.Executions[0].Code
+	}
+	t := like.test
+	t.Exec, t.Holds, s.reported = &e, s.options.Holds, reported(&e, like.Tests)
+	s.Test = new(s.limited(t, like.Run))
+}
+
+// listStates surveys a command that has a check.
+func (s *surveyor) listStates(ctx context.Context, e history.Exec) (*States, error) {
+	t, err := s.undelayed(e)
+	if err != nil {
+		return nil, err
+	}
+	made, err := s.try(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	if made.Report.Verdict != checker.Valid {
+		return nil, usage.Errorf("cannot try crash states. %s", terminal.Escape(made.Report.Reason))
+	}
+	command := made.Run.Executions[0]
+	if len(command.Calls) == 0 {
+		return nil, usage.Errorf("cannot try crash states: the command changes no file, except perhaps below /dev, /etc or /run")
+	}
+	states := newStates(s.limited(t, made.Run), command)
+	if command.More {
+		s.required = []string{"the file calls beyond the limit"}
+		s.untested = append(s.untested, fmt.Sprintf("Only the first %s get faults.", plural.Count(len(command.Calls), "file call")))
+	}
+	if made, err = s.try(ctx, states.with(crashAt(0, "", ""))); err == nil && made.Report.Verdict == checker.Invalid {
+		return nil, usage.Errorf("cannot try crash states. The check fails on the files as they are before the command has changed any, "+
+			"but a crash may come that early. It should expect only what the command has printed. %s", terminal.Escape(made.Report.Reason))
+	}
+	return states, err
+}

@@ -1,0 +1,40 @@
+package ledger
+
+import (
+	"fmt"
+
+	"rift/internal/base/cli/plural"
+)
+
+// A Command is the command of a soak, as the user gave it, and what was learned about it.
+type Command struct {
+	Args  []string `json:"args"`
+	Dir   string   `json:"dir"`
+	Check string   `json:"check,omitempty"`
+	// Tests is how many tests it has, if its runner says so.
+	Tests int `json:"tests,omitempty"`
+	// Calls counts the calls with which it changes files, and States the faults that are tried
+	// there or in its check. Skipped is how many of those were like others that had failed.
+	Calls   int `json:"calls,omitempty"`
+	States  int `json:"states,omitempty"`
+	Skipped int `json:"skipped,omitempty"`
+	// Untested says what the soak leaves out, and why, in sentences.
+	Untested []string `json:"untested,omitempty"`
+}
+
+// triedOfCommand is like tried, for the soak of a command.
+func (s *Soak) triedOfCommand() (text string) {
+	c, ended := s.Command, s.Counts.Valid+s.Counts.Invalid-s.Build.Inherited
+	switch {
+	case c.Check != "":
+		text = fmt.Sprintf("Tried %s of %s and disk errors, at %s.", plural.Thousands(ended), plural.Count(c.States, "crash state"), plural.Count(c.Calls, "file call"))
+	case c.Tests > 0:
+		text = fmt.Sprintf("Tried %s of %s.", plural.Count(ended, "schedule"), plural.Count(c.Tests, "test"))
+	default:
+		text = fmt.Sprintf("Tried %s.", plural.Count(ended, "schedule"))
+	}
+	if len(c.Untested) > 0 {
+		text += " Some of it could not be tested; the summary says what."
+	}
+	return text
+}

@@ -1,0 +1,72 @@
+package ledger
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"rift/internal/base/cli/plural"
+	"rift/internal/prose"
+)
+
+// basicKinds are the kinds of fault without which a soak says little about a store that they apply
+// to.
+var basicKinds = []string{"kill", "power", "partition"}
+
+// Offer records the kinds of fault that a soak's runs pick from.
+func (s *Soak) Offer(kinds []string) {
+	for _, kind := range kinds {
+		s.AddFault(kind, false)
+	}
+	s.Basic = slices.DeleteFunc(slices.Clone(basicKinds), func(kind string) bool { return !slices.Contains(kinds, kind) })
+}
+
+// sentence shortens an error, and ends it with a full stop.
+func sentence(text string) string {
+	const limit = 200
+	return strings.TrimSuffix(prose.Clip(text, limit), ".") + "."
+}
+
+// tried says in a sentence how much the runs have tried, of what there is to try.
+func (s *Soak) tried() string {
+	if s.Command != nil {
+		return s.triedOfCommand()
+	}
+	var parts []string
+	of := func(tried, all int, unit string) {
+		if all > 0 {
+			parts = append(parts, fmt.Sprintf("%s of %s", plural.Thousands(tried), unit))
+		}
+	}
+	operations := s.Omitted.Succeeded
+	for _, r := range s.Runs {
+		operations += r.Succeeded
+	}
+	states := s.Enumeration.Counts()
+	of(countTrue(s.Faults), len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
+	if len(s.Enumeration.Requests()) == 0 {
+		of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
+	}
+	of(countTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
+	if len(parts) == 0 {
+		return fmt.Sprintf("The runs had %s.", plural.Count(operations, "successful operation"))
+	}
+	return fmt.Sprintf("Tried %s, with %s.", prose.List(parts), plural.Count(operations, "successful operation"))
+}
+
+func countTrue(all map[string]bool) (n int) {
+	for _, is := range all {
+		if is {
+			n++
+		}
+	}
+	return n
+}
+
+// Ineffective returns the kinds of fault that some run planned, and that took effect in none.
+func Ineffective(s *Soak) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool {
+		return s.Faults[kind] || !slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Ended() && !Unfinished(r) && slices.Contains(r.Faults, kind) })
+	})
+}

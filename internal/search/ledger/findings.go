@@ -1,0 +1,84 @@
+package ledger
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"rift/internal/search/ledger/finding"
+)
+
+// A Place identifies a failure in a soak.
+type Place struct {
+	Run   int // its number
+	Index int // among the run's failures
+}
+
+// Findings returns the findings among the soak's groups of failures.
+func (s *Soak) Findings() (all []finding.Finding) {
+	for _, g := range s.Failures {
+		all = append(all, g.Finding)
+	}
+	return all
+}
+
+// AllFailures returns the failures of all runs, and their places. The Members of the soak's
+// findings are indexes into both.
+func (s *Soak) AllFailures() (all []finding.Failure, places []Place) {
+	for _, r := range s.Runs {
+		if r.Outcome != OutcomeInvalid {
+			continue
+		}
+		failures := r.Failures
+		if len(failures) == 0 {
+			failures = finding.Parse(r.symptoms(), r.Reason, r.Faults)
+		}
+		for i, f := range failures {
+			all, places = append(all, f), append(places, Place{r.Number, i})
+		}
+	}
+	return all, places
+}
+
+// symptoms returns the run's Alike, which has each checker's first kind of violation, with the
+// other kinds.
+func (r Run) symptoms() string {
+	all := r.Alike
+	for _, v := range r.Violations {
+		if !strings.Contains(all, v.String()) {
+			all += CauseSeparator + v.String()
+		}
+	}
+	return all
+}
+
+// findings groups the failures of all runs by cause.
+func (s *Soak) findings() []Group {
+	groups := []Group{}
+	failures, places := s.AllFailures()
+	for _, f := range finding.Group(failures) {
+		first := RunOf(s, places[f.Members[0]].Run)
+		g := Group{What: strings.Join(f.Symptoms, CauseSeparator), Reason: first.Reason, Finding: f, example: first.Number}
+		if first.Dir != "" {
+			g.Dir = path.Join(first.Dir, f.Example.Shrunk)
+		}
+		for _, i := range f.Members {
+			g.Runs = append(g.Runs, places[i].Run)
+		}
+		slices.Sort(g.Runs)
+		g.Runs = slices.Compact(g.Runs)
+		groups = append(groups, g)
+	}
+	s.excuse(groups, failures)
+	return groups
+}
+
+// Example returns the run that shows a group best. For a finding that has been shrunk, its Dir is
+// that of the smaller run.
+func Example(s *Soak, g Group) Run {
+	r := RunOf(s, g.example)
+	if g.Example.Shrunk != "" && g.Dir != "" {
+		r.Dir, r.Thinned = g.Dir, false
+	}
+	return r
+}

@@ -1,0 +1,131 @@
+package ledger
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"rift/internal/search/ledger/finding"
+)
+
+// CauseSeparator separates the symptoms in [Run.Alike], and in the What of a finding.
+const CauseSeparator = finding.CauseSeparator
+
+// Follow makes the findings of an earlier soak known to s, with those that it knew itself. A
+// finding is known by its ID, or else by its symptoms.
+func (s *Soak) Follow(earlier *Soak) {
+	s.Previous, s.Known = earlier.Name, make(map[string]string)
+	for _, g := range earlier.Failures {
+		names := []string{g.ID}
+		if g.ID == "" {
+			names = strings.Split(g.What, CauseSeparator)
+		} else if g.Example.Minimal && g.Example.Cause == nil { // an earlier release has joined them
+			names = g.ids()
+		}
+		for _, name := range names {
+			s.Known[name] = earlier.Name
+		}
+	}
+	maps.Copy(s.Known, earlier.Known)
+}
+
+// listed reports whether the user has listed an ID or a symptom as known.
+func (s *Soak) listed(name string) bool { return slices.Contains(s.Listed, name) }
+
+// ids returns the IDs by which a finding may be known.
+func (g Group) ids() []string {
+	if g.ID == "" {
+		return g.OtherIDs
+	}
+	return append([]string{g.ID}, g.OtherIDs...)
+}
+
+// listedByID reports whether the user has listed one of a finding's IDs.
+func (s *Soak) listedByID(g Group) bool { return slices.ContainsFunc(g.ids(), s.listed) }
+
+// known reports whether the user's list excuses a failure of g, which is one of the soak's findings.
+// An entry excuses only the failure that it names, and no other of the same run. An ID excuses only
+// what is shown to have its cause, and not what looks like it.
+func (s *Soak) known(f finding.Failure, g Group, findings []Group) bool {
+	unlisted := func(id string) bool {
+		return !slices.ContainsFunc(findings, func(g Group) bool { return g.ID == id && s.listedByID(g) })
+	}
+	return s.listed(f.Symptom.String()) || s.listed(f.Parent().String()) || slices.ContainsFunc(f.IDs(), s.listed) ||
+		s.listedByID(g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted)
+}
+
+// excuse sets the statuses of some findings.
+func (s *Soak) excuse(groups []Group, failures []finding.Failure) {
+	for at := range groups {
+		g := &groups[at]
+		g.unexcused = slices.DeleteFunc(slices.Clone(g.Members), func(i int) bool { return len(s.Listed) > 0 && s.known(failures[i], *g, groups) })
+		g.Status = s.status(*g)
+	}
+}
+
+// Doubtful returns the failures that may turn out to be listed as known once they are shrunk, as
+// indexes into [Soak.AllFailures]. It returns none if the soak has a bug that is certainly not.
+func (s *Soak) Doubtful() (failures []int) {
+	if !slices.ContainsFunc(s.Listed, finding.IDPattern.MatchString) {
+		return nil
+	}
+	for _, g := range s.Failures {
+		if g.ID != "" && len(g.unexcused) > 0 && !s.listedByID(g) {
+			return nil
+		}
+		failures = append(failures, g.unexcused...)
+	}
+	return failures
+}
+
+// UnexcusedRuns returns the numbers of the runs with a failure, among some groups, that the list of
+// known findings does not excuse.
+func UnexcusedRuns(s *Soak, groups ...Group) (runs []int) {
+	_, places := s.AllFailures()
+	for _, g := range groups {
+		for _, i := range g.unexcused {
+			runs = append(runs, places[i].Run)
+		}
+	}
+	slices.Sort(runs)
+	return slices.Compact(runs)
+}
+
+// listedAsKnown is the status of a finding that does not affect the exit code.
+const listedAsKnown = "listed as known"
+
+// PartlyListed is the status of a finding whose ID is listed, but does not excuse all of its runs.
+const PartlyListed = "partly listed as known"
+
+// status says whether a finding is new. It is empty if there is nothing to compare with. Symptoms
+// count only where either side lacks IDs.
+func (s *Soak) status(g Group) string {
+	names := g.Symptoms
+	if g.ID != "" && slices.ContainsFunc(slices.Collect(maps.Keys(s.Known)), finding.IDPattern.MatchString) {
+		known := slices.IndexFunc(g.ids(), func(id string) bool { return s.Known[id] != "" })
+		names = g.ids()[max(0, known):][:1]
+	}
+	if len(g.unexcused) == 0 {
+		return listedAsKnown
+	}
+	if s.listedByID(g) {
+		return PartlyListed
+	}
+	since := ""
+	for _, name := range names {
+		switch first, known := s.Known[name]; {
+		case known:
+			since = first
+		case slices.Contains(s.Listed, name):
+		case s.Previous == "" && s.Flags["known"] == "":
+			return ""
+		default:
+			return "new"
+		}
+	}
+	return "known since " + since
+}
+
+// Name returns a group's ID and title, or else what happened in its runs.
+func (g Group) Name() string { return strings.TrimSpace(g.ID + " " + cmp.Or(g.Title, g.What)) }

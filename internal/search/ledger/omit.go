@@ -1,0 +1,78 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// RecentRuns is how many of its latest runs a record always lists.
+const RecentRuns = 1000
+
+// Omitted sums up the runs that only the ledger lists, so that a record stays small.
+type Omitted struct {
+	Through   int    `json:"through"` // none has a higher number
+	Counts    Counts `json:"counts"`
+	Succeeded int    `json:"succeeded,omitempty"` // operations
+	// Checked counts those with a verdict by workload, and Failures their failures by finding ID.
+	Checked  map[string]int `json:"checked,omitempty"`
+	Failures map[string]int `json:"failures,omitempty"`
+}
+
+// Omit takes older runs out of the record if may allows that, and returns them. It leaves the first
+// examples of each result, so the verdict stays the same under any list of known findings. Sum must
+// be called next.
+func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
+	seen, older, o := make(map[string]int), len(s.Runs)-RecentRuns, &s.Omitted
+	s.Runs = slices.DeleteFunc(s.Runs, func(r Run) bool {
+		if older--; older < 0 || !r.Ended() || Unfinished(r) || r.Discovered > 0 || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
+			return false
+		}
+		results, needed := []string{fmt.Sprint(r.Outcome, r.Incomplete, r.Difference != "", r.Workload, r.Alike)}, false
+		for _, f := range r.Failures {
+			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout))
+			needed = needed || len(f.IDs())+len(f.GoneWithout) == 0 && !r.Thinned // shrinking may yet explain it
+		}
+		if needed {
+			return false
+		}
+		for _, result := range results {
+			seen[result]++
+			needed = needed || seen[result] <= MaxShown
+		}
+		if needed || !may(r) {
+			return false
+		}
+		o.add(r)
+		omitted = append(omitted, r)
+		return true
+	})
+	return omitted
+}
+
+func (o *Omitted) add(r Run) {
+	o.Through, o.Succeeded = max(o.Through, r.Number), o.Succeeded+r.Succeeded
+	if o.Counts.add(r.Outcome, 1); Checked(r) {
+		increase(&o.Checked, r.Workload, 1)
+	}
+	for _, f := range r.Failures {
+		increase(&o.Failures, cmp.Or(slices.Concat(f.IDs(), f.GoneWithout, []string{"unexplained"})...), 1)
+	}
+}
+
+// AddPart adds the evidence of one part to a merged record, and counts the runs that it omits.
+func AddPart(all, part *Soak) {
+	all.Required, all.Shown, all.Sighted = union(all.Required, part.Required), union(all.Shown, part.Shown), union(all.Sighted, part.Sighted)
+	if all.Build.Mixed = cmp.Or(all.Build.Mixed, part.Build.Mixed); part.Build.Programs != all.Build.Programs {
+		all.Build.Mixed = "its parts have tested different builds; give all of them the same files"
+	}
+	o, more := &all.Omitted, part.Omitted
+	o.Through, o.Succeeded = max(o.Through, more.Through), o.Succeeded+more.Succeeded
+	o.Counts = Counts{Valid: o.Counts.Valid + more.Counts.Valid, Invalid: o.Counts.Invalid + more.Counts.Invalid, Unknown: o.Counts.Unknown + more.Counts.Unknown}
+	for name, n := range more.Checked {
+		increase(&o.Checked, name, n)
+	}
+	for id, n := range more.Failures {
+		increase(&o.Failures, id, n)
+	}
+}

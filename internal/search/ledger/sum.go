@@ -1,0 +1,151 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"rift/internal/base/cli/plural"
+	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
+)
+
+// Group is a group of runs that ended the same way.
+type Group struct {
+	What   string `json:"what"`   // what happened in these runs
+	Reason string `json:"reason"` // the reason of the first run
+	Runs   []int  `json:"runs"`   // their numbers
+	// Status says whether a failure is new or known. It is empty if there was nothing to compare.
+	Status string `json:"status,omitempty"`
+	// Finding describes a group of failures. Dir is the directory of its example, relative to the
+	// soak's.
+	finding.Finding
+	Dir string `json:"dir,omitempty"`
+
+	example   int   // the number of the example's run
+	unexcused []int // the Members that are not shown to be listed as known
+}
+
+// MaxShown is how many runs of a group a summary names. The others are only counted.
+const MaxShown = 10
+
+// Shown returns the first runs of a group, which are those that summaries list.
+func (g Group) Shown() []int { return g.Runs[:min(len(g.Runs), MaxShown)] }
+
+// Sum counts and groups the runs, and sets the overall verdict.
+func (s *Soak) Sum() {
+	s.Counts, s.Failures, s.Unproven = s.Omitted.Counts, s.findings(), []Group{}
+	for _, r := range s.Runs {
+		Count(&s.Counts, r.Outcome)
+		switch r.Outcome {
+		case OutcomeUnknown:
+			s.Unproven = join(s.Unproven, "unknown verdict", r)
+		case OutcomeUnmade:
+			s.Unproven = join(s.Unproven, "could not run", r)
+		}
+	}
+	for _, groups := range [][]Group{s.Failures, s.Unproven} {
+		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
+	}
+	s.Verdict, s.Reason = s.verdict()
+}
+
+// Count adds a run with some outcome to c.
+func Count(c *Counts, o Outcome) { c.add(o, 1) }
+
+func (c *Counts) add(o Outcome, n int) {
+	switch o {
+	case OutcomeValid:
+		c.Valid += n
+	case OutcomeInvalid:
+		c.Invalid += n
+	case OutcomeUnknown:
+		c.Unknown += n
+	case OutcomeInterrupted:
+		c.Interrupted += n
+	case OutcomeUnmade:
+		c.Unmade += n
+	}
+}
+
+// untested returns a sentence with the kinds of fault that never took effect, or "". A single run
+// may pass without one of its kinds.
+func (s *Soak) untested() string {
+	if kinds := Ineffective(s); len(kinds) > 0 {
+		return fmt.Sprintf(" Planned, but never took effect: %s.", prose.List(kinds))
+	}
+	return ""
+}
+
+// mainCause returns a sentence with the most common reason for inconclusive runs, or "".
+func (s *Soak) mainCause() string {
+	if len(s.Unproven) == 0 {
+		return ""
+	}
+	return " Most common cause: " + s.Unproven[0].Reason
+}
+
+// join adds a run to the group named what whose reason is like its own.
+func join(groups []Group, what string, r Run) []Group {
+	why := withoutFigures(r.Reason)
+	at := slices.IndexFunc(groups, func(g Group) bool { return g.What == what && withoutFigures(g.Reason) == why })
+	if at < 0 {
+		at, groups = len(groups), append(groups, Group{What: what, Reason: r.Reason, example: r.Number})
+	}
+	groups[at].Runs = append(groups[at].Runs, r.Number)
+	return groups
+}
+
+// figures matches what may differ between two runs that ended the same way: numbers, times and node
+// names.
+var figures = regexp.MustCompile(`\b(0x)?[0-9][0-9a-f.,:]*( ?(ns|µs|ms|s|m|h)\b)?|\bn[0-9]\b`)
+
+// withoutFigures replaces the figures in a sentence.
+func withoutFigures(s string) string { return figures.ReplaceAllString(s, "…") }
+
+// Ended returns the number of finished runs.
+func (c Counts) Ended() int { return c.Valid + c.Invalid + c.Unknown + c.Interrupted + c.Unmade }
+
+// Enough reports whether at least half of the runs are valid.
+func (c Counts) Enough() bool { return c.Valid > 0 && 2*c.Valid >= c.Ended() }
+
+// String formats the counts: "12 runs: 10 valid, 1 invalid, 1 unknown".
+func (c Counts) String() string {
+	var parts []string
+	for _, p := range []struct {
+		n    int
+		what string
+	}{{c.Valid, "valid"}, {c.Invalid, "invalid"}, {c.Unknown, "unknown"}, {c.Interrupted, "interrupted"}, {c.Unmade, "could not run"}} {
+		if p.n > 0 {
+			parts = append(parts, fmt.Sprintf("%s %s", plural.Thousands(p.n), p.what))
+		}
+	}
+	if len(parts) == 0 {
+		return "no run has finished"
+	}
+	return plural.Count(c.Ended(), "run") + ": " + strings.Join(parts, ", ")
+}
+
+// RunOf returns a run by its number. One part of a soak has only some of the numbers.
+func RunOf(s *Soak, number int) Run {
+	i, _ := IndexOf(s, number)
+	return s.Runs[i]
+}
+
+// IndexOf returns where the run with a number is among the soak's runs, or where it belongs.
+func IndexOf(s *Soak, number int) (index int, found bool) {
+	return slices.BinarySearchFunc(s.Runs, number, func(r Run, n int) int { return r.Number - n })
+}
+
+// Worst returns the most severe outcome that was counted.
+func (c Counts) Worst() Outcome {
+	switch {
+	case c.Invalid > 0:
+		return OutcomeInvalid
+	case c.Valid > 0:
+		return OutcomeValid
+	}
+	return OutcomeUnknown
+}

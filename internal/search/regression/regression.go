@@ -1,0 +1,186 @@
+// Package regression saves violations found in the simulation as regression tests.
+package regression
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/search/fix"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/replay"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+	"rift/reports/store"
+)
+
+// Dir is where `go test ./cmd/rift -run Regressions` looks for cases, from the top of the
+// repository.
+const Dir = "cmd/rift/testdata/regressions"
+
+// InCheckout reports whether the current directory is the root of a Rift checkout.
+func InCheckout() bool {
+	info, err := os.Stat(Dir)
+	return err == nil && info.IsDir()
+}
+
+// Case is a regression test: a simulated run and the violation that it must reproduce.
+type Case struct {
+	Doc string `json:"doc"` // what the violation is, in a sentence
+	// Test includes the faults, as a plan, and the operations. Its system file, if any, is relative
+	// to the case.
+	Test history.Test `json:"test"`
+	// Violation is what the run must reproduce. If it is zero, the run must have no violation.
+	Violation history.Violation `json:"violation,omitzero"`
+	// Symptom is how that violation shows. Cases of earlier releases lack it.
+	Symptom finding.Symptom `json:"symptom,omitzero"`
+	// Fixed has the symptoms of the bug that a case without a Violation guards against. Such a case
+	// is a [fix.Guard], with Tries and Bug. Cases of earlier releases lack the Bug.
+	Fixed []finding.Symptom `json:"fixed,omitempty"`
+	Tries int               `json:"tries,omitempty"`
+	Bug   json.RawMessage   `json:"bug,omitempty"`
+}
+
+// Read reads a case. Errors name the file and the field.
+func Read(path string) (Case, error) {
+	var c Case
+	b, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(b, &c)
+	}
+	if err != nil {
+		return c, fmt.Errorf("case %s: %w", path, err)
+	}
+	if c.Test.System == "" || c.Test.Workload == "" {
+		return c, fmt.Errorf("case %s: invalid test (system %q, workload %q): must name both", path, c.Test.System, c.Test.Workload)
+	}
+	if file := c.Test.SystemFile; file != "" && !filepath.IsAbs(file) {
+		c.Test.SystemFile, err = filepath.Abs(filepath.Join(filepath.Dir(path), file))
+	}
+	if e := c.Test.Exec; e != nil {
+		e.TypedIn = filepath.Join(filepath.Dir(path), e.TypedIn)
+	}
+	return c, err
+}
+
+// Check reruns a case with the node binary at path, or with the system's own if path is empty. The
+// case must reproduce its violation with its planted bugs, and have none without them. Check
+// returns a description of the result. The error is a [*Failure] if the case ran, but did not pass.
+func Check(ctx context.Context, p *trial.Pool, c Case, path string) (shown string, err error) {
+	if shown, err = c.check(ctx, p, path); err != nil || len(c.Test.Bugs) == 0 || c.Tries > 0 {
+		return shown, err
+	}
+	if _, err := c.withoutBugs().check(ctx, p, path); err != nil {
+		return shown, fmt.Errorf("without %v: %w", c.Test.Bugs, err)
+	}
+	return shown, nil
+}
+
+// withoutBugs is the case without its planted bugs, which must show no violation.
+func (c Case) withoutBugs() Case {
+	c.Test.Bugs, c.Violation, c.Symptom = nil, history.Violation{}, finding.Symptom{}
+	return c
+}
+
+// check reruns the case as it is.
+func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown string, err error) {
+	c.Test.Cluster = history.Simulated
+	b := &trial.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
+	s, err := subject(ctx, p, c.Test, c.Fixed, commandOf(c.Test))
+	if err != nil {
+		return "", err
+	}
+	if c.Test = s.Renew(c.Test); c.Tries > 0 {
+		return c.guard(ctx, p, b, s)
+	}
+	if c.Violation != (history.Violation{}) {
+		return c.reproduce(ctx, p, b)
+	}
+	made, err := p.Run(ctx, replay.Of(c.Test, *b))
+	if err == nil && made.Report.Verdict == checker.Unknown && c.Test.Exec != nil { // a shrunk run of a store is too short for a verdict
+		return "", &Failure{Verdict: checker.Unknown, Reason: made.Report.Reason}
+	}
+	if err != nil || made.Report.Verdict != checker.Invalid {
+		return made.Report.Reason, err
+	}
+	saved, err := p.Keep(ctx, replay.Of(c.Test, *b))
+	if err != nil {
+		fmt.Fprintf(p.Err, "rift: warning: cannot keep the run: %v\n", err)
+	}
+	return "", violated(made.Report, saved.Dir)
+}
+
+// guard checks that a fixed bug has not come back.
+func (c Case) guard(ctx context.Context, p *trial.Pool, b *trial.Build, s fix.Subject) (shown string, err error) {
+	result, err := fix.Guard{Test: c.Test, Subject: s, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
+	switch verdict := result.Outcome.Verdict(); {
+	case err != nil:
+		return "", err
+	case verdict == checker.Invalid:
+		return "", violated(result.Report, result.Dir)
+	case verdict == checker.Unknown:
+		return "", &Failure{Verdict: verdict, Reason: result.Reason, Dir: result.Dir}
+	}
+	return result.Reason, nil
+}
+
+// maxSeeds is how many consecutive seeds to try before concluding that a case does not reproduce
+// its violation. A different build of the node makes different random choices.
+const maxSeeds = 5
+
+// errNotReproduced is wrapped by the error of a case that lacks the violation that it expects.
+var errNotReproduced = errors.New("not reproduced")
+
+// reproduce looks for the violation that the case expects, and returns the verdict's reason.
+func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (string, error) {
+	var found []history.Violation
+	for made, err := range p.All(ctx, maxSeeds, replay.Of(c.Test, *b).WithLaterSeed) {
+		if err != nil {
+			return "", err
+		}
+		if found = store.Violations(made.Report); c.shownBy(made.Report) {
+			return made.Report.Reason, nil
+		}
+	}
+	return "", fmt.Errorf("%v was %w with any of %d seeds; the last one found %v", c.Violation, errNotReproduced, maxSeeds, found)
+}
+
+// shownBy reports whether a report has the failure that the case expects.
+func (c Case) shownBy(report checker.Report) bool {
+	if c.Symptom.Checker == "" { // an earlier release saved too little to compare symptoms
+		return slices.Contains(store.Violations(report), c.Violation)
+	}
+	return finding.Shows(report, c.Symptom)
+}
+
+// A Failure is the error of a case that must have no violation, and has not passed.
+type Failure struct {
+	// Verdict is invalid if it had a violation, and unknown if the build was not put to the test.
+	Verdict checker.Verdict
+	Reason  string
+	Dir     string // a run that shows it; may be empty
+}
+
+// Error returns the reason.
+func (f *Failure) Error() string { return f.Reason }
+
+func violated(report checker.Report, dir string) error {
+	reason := fmt.Sprintf("expected no violation, but found %v: %s", store.Violations(report), report.Reason)
+	return &Failure{Verdict: checker.Invalid, Reason: reason, Dir: dir}
+}
+
+// origin returns the files that a case has brought along, for the program at path. It is zero
+// unless the case was adopted without its system file.
+func (c Case) origin(path string) runspec.Origin {
+	o := runspec.OriginOfFile(c.Test.SystemFile)
+	if path != "" {
+		return o.ForOtherBuild()
+	}
+	return o
+}

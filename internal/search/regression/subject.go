@@ -1,0 +1,66 @@
+package regression
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"rift/harness/history"
+	"rift/internal/search/commands"
+	"rift/internal/search/fix"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/replay"
+	"rift/internal/search/stores/nearby"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/suite"
+)
+
+// SubjectOf returns the subject that tests a fix of a run with some symptoms. For a command, it
+// builds c; if that is nil, the command stays the same.
+func SubjectOf(ctx context.Context, p *trial.Pool, run *history.Run, symptoms []finding.Symptom, c *suite.Command) (fix.Subject, error) {
+	t, err := pattern(run)
+	if err != nil {
+		return nil, err
+	}
+	return subject(ctx, p, t, symptoms, c)
+}
+
+func subject(ctx context.Context, p *trial.Pool, t history.Test, symptoms []finding.Symptom, c *suite.Command) (_ fix.Subject, err error) {
+	if t.Exec == nil {
+		return nearby.New(p, t, symptoms)
+	}
+	programs := []history.Exec{*t.Exec}
+	if c != nil {
+		c.Check, c.Store = cmp.Or(c.Check, t.Exec.Check), p.Store
+		if programs, err = suite.Build(ctx, *c, p.Err); err != nil {
+			return nil, err
+		}
+	}
+	return commands.NewFix(p, t, symptoms, programs)
+}
+
+// pattern returns a run's test with its faults as a plan, as those of a command always are.
+func pattern(run *history.Run) (history.Test, error) {
+	if run.Test.Exec != nil {
+		return run.Test, nil
+	}
+	return replay.Pattern(run)
+}
+
+// commandOf returns the command that builds the program of a test, or nil if it tests a store.
+func commandOf(t history.Test) *suite.Command {
+	if t.Exec == nil {
+		return nil
+	}
+	return &suite.Command{Args: t.Exec.Typed, Dir: cmp.Or(t.Exec.TypedIn, t.Exec.Dir), Check: t.Exec.Check}
+}
+
+// portable returns what a case in a directory keeps of a program: how to build it, and which of its
+// tests matter. All else is taken from the machine that runs the case.
+func portable(e history.Exec, dir string) *history.Exec {
+	in, _ := filepath.Rel(dir, cmp.Or(e.TypedIn, e.Dir)) // both are absolute
+	return &history.Exec{
+		Name: e.Name, Typed: e.Typed, TypedIn: in, Check: e.Check, Passes: e.Passes, Broken: e.Broken, Skipped: e.Skipped,
+		Ignored: e.Ignored, IgnoredCode: e.IgnoredCode, Only: e.Only, Delays: e.Delays,
+	}
+}

@@ -1,0 +1,40 @@
+package soak
+
+import (
+	"context"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+)
+
+// timeLeft returns how much of the soak's time is left, and false if it has no limit.
+func (s *Soak) timeLeft() (time.Duration, bool) {
+	return time.Duration(s.Record.Time - s.Record.Worked), s.Record.Time > 0
+}
+
+func (s *Soak) overtime() bool {
+	left, limited := s.timeLeft()
+	return limited && left <= 0
+}
+
+// untilTimeUp returns a context that ends when the soak's time does.
+func (s *Soak) untilTimeUp(ctx context.Context) (context.Context, context.CancelFunc) {
+	if left, limited := s.timeLeft(); limited {
+		return context.WithTimeout(ctx, left)
+	}
+	return context.WithCancel(ctx)
+}
+
+// seemsToHang reports whether a run that was stopped had taken much longer than any other. Being
+// stopped then does not explain why it has no verdict.
+func (s *Soak) seemsToHang(run ledger.Run) bool {
+	const factor, least = 10, history.Duration(5 * time.Second)
+	var longest history.Duration
+	for _, other := range s.Record.Runs {
+		if ledger.Checked(other) {
+			longest = max(longest, other.Took)
+		}
+	}
+	return longest > 0 && run.Took > max(factor*longest, least)
+}

@@ -1,0 +1,111 @@
+package soak
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+)
+
+// next returns the next run and its number, or [ErrNoRun] if none should begin now. The verdict
+// depends on some runs, so those must finish even after the time is up.
+func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
+	r := s.Record
+	if number = s.firstMissing(); s.halted() {
+		return run, 0, false, ErrNoRun
+	}
+	for len(s.plan.First) > 0 {
+		run, s.plan.First = s.plan.First[0], s.plan.First[1:]
+		if slices.ContainsFunc(ledger.Unconfirmed(r), func(test string) bool { return slices.Contains(run.Confirms, test) }) {
+			return run, number, true, nil
+		}
+	}
+	for len(s.again) > 0 {
+		was := s.again[0]
+		wanted := ledger.Unexplained(was) || s.wanted()
+		if s.again = s.again[1:]; !wanted {
+			continue
+		}
+		if run, err = s.Subject.Again(was); !errors.Is(err, ErrNoRun) {
+			s.remove([]ledger.Run{was})
+			run.Source, run.Turn = was.Source, was.Turn
+			return run, was.Number, ledger.Unexplained(was), err
+		}
+	}
+	switch {
+	case s.wanted():
+		from := schedule(s.Subject.Sources(), r.Runs)
+		run, err = from.Next(number)
+		run.Source = from.Name
+		return run, number, len(r.Turns) == 0, err
+	// If all findings are listed, their runs may have used up --runs.
+	case (s.hasRunsLeft() || r.Counts.Invalid > 0) && len(r.Untried()) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0:
+		run, err = s.Subject.Owed(number)
+		return run, number, true, err
+	}
+	return run, 0, false, ErrNoRun
+}
+
+// firstMissing returns the number of the first run that has not begun.
+func (s *Soak) firstMissing() int {
+	for s.passed = max(s.passed, s.Part.Share(s.Record.Omitted.Through)); ; s.passed++ {
+		if _, found := ledger.IndexOf(s.Record, s.Part.Number(s.passed)); !found {
+			return s.Part.Number(s.passed)
+		}
+	}
+}
+
+// nextRun records the next run, and returns the job that runs it. The error may be [ErrNoRun].
+func (s *Soak) nextRun() (job, error) {
+	run, number, mustFinish, err := s.next()
+	if err != nil {
+		return job{}, err
+	}
+	inputs, search := s.inputs(number), s.Record.IsSearch()
+	t := trial.Trial{Build: trial.Build{Program: run.Program}, Store: filepath.Dir(s.Dir), EndEarly: search, HasSiblings: run.HasSiblings}
+	if run.Test.Cluster != history.Simulated {
+		t.Known = s.Record.Points
+	} else if run.PicksPoints && !search {
+		run.Test.KnownPoints = s.Record.Points
+	}
+	t.Test, t.Repeat = run.Test, trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1, IfNew: true, Seen: s.symptoms}
+	entry := run.Entry(number)
+	entry.Command, entry.Started, entry.Build = run.Command(inputs), time.Now(), s.Record.Build.Digest
+	s.running++
+	return job{purpose: "branch", of: entry, mustFinish: mustFinish, do: func(ctx context.Context, pool *trial.Pool) func() error {
+		var made trial.Outcome
+		var err error
+		if t.Test.Plan != "" || len(t.Test.Ops) > 0 || len(t.Test.KnownPoints) > 0 {
+			err = errors.Join(os.MkdirAll(inputs, 0o755), runspec.WriteInputs(inputs, t.Test))
+		}
+		if err == nil && run.Do != nil {
+			made, err = run.Do(ctx, pool, t)
+		} else if err == nil {
+			made, err = s.Pool.Run(ctx, t)
+		}
+		return s.finish(ctx, entry, made, err)
+	}}, s.ledger.Append(ledger.Entry{Run: &entry})
+}
+
+// repeatEvery says which seeds of a search run twice even if they are valid, to check that
+// unmodified programs repeat.
+const repeatEvery = 20
+
+// inputs returns the directory with the files that a run's command names, until the run has its own
+// copies.
+func (s *Soak) inputs(number int) string {
+	name := fmt.Sprint(".inputs-", number)
+	if !s.Record.Kept() { // other searches may share its directory
+		name += fmt.Sprint("-", s.Record.Started.UnixNano())
+	}
+	return filepath.Join(s.Dir, name)
+}

@@ -1,0 +1,57 @@
+package soak
+
+import (
+	"fmt"
+	"time"
+
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/terminal"
+	"rift/internal/history/difference"
+	"rift/internal/search/ledger"
+)
+
+// showProgress updates the progress line from the record.
+func (s *Soak) showProgress() {
+	r, since := s.Record, time.Now()
+	line, left, limited := r.Counts.String(), time.Duration(r.Time-r.Worked), r.Time > 0
+	if ended := r.Counts.Ended(); ended > 0 && r.Worked > 0 {
+		line += fmt.Sprintf("  %.0f runs/h", float64(ended)/time.Duration(r.Worked).Hours())
+	}
+	if r.Wanted > 0 {
+		line += "  " + plural.Count(max(0, r.Wanted-r.Counts.Ended()), "run") + " left"
+	}
+	for _, one := range s.shrinking {
+		line += fmt.Sprint("  shrinking run ", one.Run)
+	}
+	s.Pool.Show(func() string {
+		if !limited {
+			return line
+		}
+		return fmt.Sprintf("%s  %s left", line, max(0, left-time.Since(since)).Round(time.Second))
+	})
+}
+
+// printRun prints a run that has ended.
+func (s *Soak) printRun(r *ledger.Run) {
+	line := r.Line()
+	if columns := terminal.Columns(s.Pool.Out); columns > 0 && terminal.Width(line) > columns {
+		run, more := r.Parts()
+		line = run + "\n    " + more
+	}
+	s.Pool.Print(func() { fmt.Fprintln(s.Pool.Out, line) })
+}
+
+// printShrunk prints the finding that a run turned out to show, unless nothing was learned about a
+// finding that is understood.
+func (s *Soak) printShrunk(r *ledger.Run, g ledger.Group, minimal bool) {
+	if outcome := map[bool]string{true: "shrunk", false: "not shrunk"}[minimal]; minimal || !g.Example.Minimal {
+		s.Pool.Print(func() { fmt.Fprintf(s.Pool.Out, "run %-4d %-11s %s\n", r.Number, outcome, terminal.Escape(g.Name())) })
+	}
+}
+
+// printComparison prints how the shrunk run in a directory differs from runs that pass, if it does.
+func (s *Soak) printComparison(dir string) {
+	if c := difference.Load(dir); c != nil && len(c.Differences) > 0 {
+		s.Pool.Print(func() { c.Write(s.Pool.Out) })
+	}
+}

@@ -1,0 +1,99 @@
+package soak
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+	"rift/internal/search/shrinker"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+)
+
+// A Subject is what a soak tests: a store or a command. It proposes runs and says what they show.
+// It has no say in the verdict.
+type Subject interface {
+	// Build returns the files that the subject is made of, and any other facts that identify it.
+	Build(context.Context) (files, facts []string)
+	// Begin prepares the subject to continue the record of a soak.
+	Begin(*Soak) (Plan, error)
+	// Sources returns those that can start a run now.
+	Sources() []Source
+	// Again returns the run that repeats an unfinished one, or [ErrNoRun].
+	Again(ledger.Run) (Run, error)
+	// Owed returns a run that may show something that the record still lacks, or [ErrNoRun]. The
+	// soak is past its limits, so there must be few of those.
+	Owed(number int) (Run, error)
+	// Examine reads a run that has ended, and may be called concurrently. The function that it
+	// returns completes the run's entry, and may use the record.
+	Examine(trial.Outcome) func(*ledger.Run)
+}
+
+// ErrNoRun means that a subject has no such run to propose.
+var ErrNoRun = errors.New("no such run")
+
+// A Plan is what a subject knows before the first run.
+type Plan struct {
+	Required, Sighted []string // see [ledger.Soak]
+	// Trials are those that the subject has run to find that out.
+	Trials []ledger.Trial
+	// First has runs that repeat their failures. They take place whatever the soak's limits are.
+	First []Run
+	// Smaller is as in [shrinker.Options].
+	Smaller func(*shrinker.Search)
+}
+
+// A Source is a sequence of runs. A soak divides its time among the sources of its subject.
+type Source struct {
+	Name    string
+	Weight  int // its share of the time
+	Opening int // how many of its runs the soak begins with
+	// Narrows means that its next run helps to shrink a new failure.
+	Narrows bool
+	// Next returns its next run, which gets a number in the soak.
+	Next func(number int) (Run, error)
+}
+
+// Run describes a run that has yet to start.
+type Run struct {
+	Test    history.Test
+	Program string   // --bin
+	Source  string   // see [ledger.Run]
+	Turn    int      // likewise
+	Style   string   // how its faults were picked; may be empty
+	Faults  []string // kinds that are planned
+	States  int      // how many crash states it is meant to try
+	// PicksPoints means that some of its faults pick a crash point while it runs.
+	PicksPoints bool
+	HasSiblings bool // see [trial.Trial]
+	// Confirms lists the tests that have failed in a trial like this run.
+	Confirms []string
+	// Do, if not nil, runs it in place of [trial.Pool.Run]. It may run other trials first.
+	Do func(context.Context, *trial.Pool, trial.Trial) (trial.Outcome, error)
+}
+
+// Command returns the run's command line, given the directory of the files that it may name.
+func (r Run) Command(inputs string) string {
+	return runspec.Command(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
+}
+
+// Entry returns the entry for the run, with a number, in the record of its soak.
+func (r Run) Entry(number int) ledger.Run {
+	t := r.Test
+	if t.Workload == history.CommandWorkload {
+		t.Workload, t.Nodes = t.System, 0
+	}
+	return ledger.Run{
+		Number: number, Workload: t.Workload, Seed: t.Seed, Key: Key(t), Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
+		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States, Source: r.Source, Turn: r.Turn,
+	}
+}
+
+// Key returns the [ledger.Run.Key] of a test.
+func Key(t history.Test) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(t.System+"\n"+t.Plan)))
+}

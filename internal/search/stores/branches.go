@@ -1,0 +1,114 @@
+package stores
+
+import (
+	"context"
+	"time"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/stores/crashes"
+	"rift/internal/search/trial"
+)
+
+// In the simulation, a run of the enumeration stands for a group of branches. The soak keeps only
+// one of them: the first with a new failure, or else the last that was valid. That one always
+// reads back all keys.
+
+// groupCost is the cost after which a group begins no further branch, so that other sources get
+// their turns.
+const groupCost = 6 * time.Second
+
+// timesConfirmed is how many states with the same failure get a run of their own. One bug may break
+// most states.
+const timesConfirmed = 2
+
+// A group is the branches of one run.
+type group struct {
+	branches []crashes.Branch
+	// confirmed has the failures that need no further run, each with the number of one.
+	confirmed map[string]int
+
+	tried  []trial.Outcome // of the first branches
+	kept   int             // the index of the branch that is the run
+	failed bool            // that branch has had a violation
+}
+
+// confirmedFailures returns the value of group.confirmed in a soak. If that has a list of known
+// findings, every failure gets a run, since it may only look like one of those.
+func confirmedFailures(s *ledger.Soak) map[string]int {
+	times, confirmed := make(map[string]int), make(map[string]int)
+	for _, r := range s.Runs {
+		if r.Source == statesSource && r.Outcome == ledger.OutcomeInvalid && len(s.Listed) == 0 {
+			if times[r.Alike]++; times[r.Alike] == timesConfirmed {
+				confirmed[r.Alike] = r.Number
+			}
+		}
+	}
+	return confirmed
+}
+
+// run tries the group's branches, and returns the one that is kept. t is the trial of the first.
+func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial.Outcome, error) {
+	t.HasSiblings = true
+	var cost time.Duration
+	for i := 0; len(g.branches) > 1 && i < len(g.branches) && cost < groupCost; i++ {
+		branch := t
+		branch.Test.Plan, branch.Test.Brief, branch.Store = g.branches[i].Options.Plan, g.branches[i].Brief, ""
+		made, err := pool.Run(ctx, branch)
+		if _, known := g.confirmed[finding.Causes(made.Report)]; err != nil || made.Report.Verdict == checker.Invalid && !known {
+			g.kept, g.failed = i, err == nil
+			break
+		}
+		if made.Report.Verdict == checker.Valid {
+			g.branches[i].Share(made.Run, g.branches[i+1:])
+		}
+		if made.Run.Simulation.KnownState {
+			made.Report.Verdict = checker.Valid
+		}
+		if g.tried, cost = append(g.tried, made), cost+branchCost(made.Run); made.Report.Verdict == checker.Valid {
+			g.kept = i
+		}
+	}
+	t.Test.Plan = g.branches[g.kept].Options.Plan
+	return pool.Run(ctx, t)
+}
+
+// branchCost returns the cost of a run from its snapshot on.
+func branchCost(run *history.Run) time.Duration {
+	return trial.Cost(run) - trial.SharedCost(run)
+}
+
+// learnGroup records the outcomes of a run's branches. kept is the result of the run itself.
+func (s *Subject) learnGroup(g *group, run *ledger.Run, kept crashes.Result) {
+	b, interrupted := s.enumeration.brancher, run.Outcome == ledger.OutcomeInterrupted
+	if run.States = 0; g.failed && interrupted {
+		run.Incomplete, run.Reason = true, "it was stopped while it was confirming a violation"
+	}
+	for i, branch := range g.branches {
+		r, isKept := kept, i == g.kept && !interrupted
+		switch {
+		case isKept:
+		case i >= len(g.tried) || interrupted && g.tried[i].Report.Verdict != checker.Valid:
+			b.Release(branch)
+			continue
+		default:
+			made := g.tried[i]
+			r = crashes.Result{Number: run.Number, Run: made.Run, Verdict: made.Report.Verdict, Reason: made.Report.Reason}
+			if r.Verdict == checker.Invalid {
+				r.Number = g.confirmed[finding.Causes(made.Report)]
+			}
+			run.Cost += history.Duration(branchCost(made.Run))
+			s.addFaults(run, made.Run, r.Verdict != checker.Unknown)
+			s.record.Functions = s.record.Functions.Merge(made.Run.Simulation.Coverage)
+		}
+		if b.Learn(branch, r, isKept); !branch.Records {
+			run.States++
+		}
+	}
+	if s.enumeration.leads {
+		run.Style, run.States = "requests", 0
+	}
+	s.record.AddRequests(s.record.Enumeration.Requests())
+}

@@ -1,0 +1,42 @@
+package pick
+
+import (
+	"slices"
+
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+)
+
+// candidates returns the options of the largest run, and the faults that it can have.
+func (s Series) candidates() (runspec.Options, []string, error) {
+	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
+	if err != nil {
+		return runspec.Options{}, nil, err
+	}
+	o := s.largest(system)
+	spec, _ := runspec.New(o.WithoutUnfit(s.Options.Set, s.Cluster)) // without a test there are no candidates
+	return o, spec.Test.Nemesis, nil
+}
+
+// Kinds returns the kinds of fault that the runs pick from.
+func (s Series) Kinds() (kinds []string, err error) {
+	_, candidates, err := s.candidates()
+	for _, candidate := range candidates {
+		if kind := kindOf(candidate); !nemesis.Composite(kind) && kind != runspec.NoFaults {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds, err
+}
+
+// Only returns a series of short runs that have just some of its kinds of fault.
+func (s Series) Only(kinds []string) (Series, error) {
+	o, candidates, err := s.candidates()
+	o.Nemesis, o.Swarm = slices.DeleteFunc(candidates, func(candidate string) bool { return !slices.Contains(kinds, kindOf(candidate)) }), false
+	if !o.Fixed.Time {
+		o.Time = min(o.Time, max(shortLength[0].value, o.FittingTime()))
+	}
+	o.Fixed.Nodes = true
+	s.Options, s.Workloads = o, s.Workloads[:1]
+	return s, err
+}

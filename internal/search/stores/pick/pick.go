@@ -1,0 +1,244 @@
+// Package pick picks the options of each run of a soak or a search. [Series.Run] does that from the
+// tables in weights.go. Its picks are ordinary options, so a run's command line states them all.
+package pick
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+)
+
+// A Series is what the runs of a soak or a search have in common.
+type Series struct {
+	// Options are those of all runs. Their seed orders the styles, workloads and cluster sizes. If
+	// they have no swarm, the faults do not vary.
+	Options   runspec.Options
+	Workloads []string
+	Cluster   string // where nodes run, or history.Simulated
+}
+
+// Run returns the options of the run that follows the first n and has a seed, and the name of its
+// style. They depend on nothing else. [runspec.New] reports most errors in them.
+func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err error) {
+	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
+	if err != nil {
+		return o, "", err
+	}
+	styles := deck[*style]{seed: s.Options.Seed, stream: "styles", cards: s.styles(system)}
+	picked := styles.card(n)
+	o, name = s.configure(picked, turn{
+		style:    styles.count(n, func(other *style) bool { return other == picked }),
+		name:     styles.count(n, func(other *style) bool { return other.name == picked.name }),
+		workload: s.workload(styles, n),
+	}, system, seed)
+	return o, name, nil
+}
+
+// A turn is what a run has by its place in the series, rather than by its seed.
+type turn struct {
+	style, name uint64 // how many earlier runs had its style, and any style of that name
+	workload    string
+}
+
+// configure returns the options of a run, and the name of its style. That is empty if the run's
+// other settings rule out the style's faults.
+func (s Series) configure(picked *style, t turn, system harness.System, seed int64) (o runspec.Options, name string) {
+	r := history.Rand(seed, "soak/style")
+	o = s.Options.WithWorkload(t.workload)
+	o.Seed = seed
+	if length := picked.lengths.pick(r); length > 0 && !s.Options.Fixed.Time {
+		switch {
+		case picked.idle:
+			o.Time = length
+		case picked.scenarios:
+			o.Time = min(o.Time, time.Duration(float64(length)*runspec.Slowness(system)))
+		default:
+			o.Time = min(o.Time, max(length, o.FittingTime()))
+		}
+	}
+	if sizes := s.sizes(picked, system); len(sizes) > 0 {
+		size := deck[string]{seed: s.Options.Seed, stream: "nodes/" + picked.name, cards: sizes}.card(t.style)
+		o = o.Resized(values{size}.Pick(r))
+	}
+	if s.variesFaults() {
+		// The settings decide which faults fit, and those decide whether there is a disk to vary.
+		c := s.choice(s.vary(o, system))
+		c.turn, c.random = t.name, r
+		styled := o
+		if styled.Nemesis = picked.faults(c); styled.Nemesis != nil && isValid(s.vary(styled, system)) {
+			o, name = styled, picked.name
+		}
+		if picked.opening == perPortion && !s.Options.Fixed.Time {
+			o.Time = min(o.Time, time.Duration(float64(portionLength(len(o.Nemesis)))*runspec.Slowness(system)))
+		}
+	}
+	limits := picked.thresholds.pick(r)
+	switch o = s.vary(o, system); limits {
+	case allVaried:
+		o = o.WithExtremes(system, s.Options.Set, 0)
+	case manyLowest:
+		o = o.WithExtremes(system, s.Options.Set, 0.5)
+	case lowLimits, usualLimits:
+		o = o.WithLimits(system, s.Options.Set, limits == lowLimits)
+	}
+	if picked.scenarios && o.Workload == "values" {
+		o = withFewBytes(o, picked, limits)
+	}
+	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
+		o.Holds = []string{history.AllHolds}
+	}
+	l := picked.loads.pick(r)
+	if s.Cluster == history.Simulated {
+		l.real = l.simulated
+	}
+	return o.WithLoad(system, l.real).WithoutUnfit(s.Options.Set, s.Cluster), name
+}
+
+// OnWasm reports whether the nodes run as WebAssembly.
+func (s Series) OnWasm() bool {
+	return s.Cluster == history.Simulated && s.Options.Engine != history.Native
+}
+
+// variesFaults reports whether styles pick the faults. They do not if the user has asked for a
+// style, such as lag, or for a planted bug.
+func (s Series) variesFaults() bool {
+	o := s.Options
+	return o.Swarm && len(o.Bugs) == 0 && !slices.ContainsFunc(o.Nemesis, func(candidate string) bool {
+		return nemesis.Composite(kindOf(candidate)) || candidate == runspec.NoFaults
+	})
+}
+
+// tables returns the styles for the series' kind of system.
+func (s Series) tables(system harness.System) tables {
+	switch own := len(s.Workloads) == 1 && s.Workloads[0] == history.OwnWorkload; {
+	case s.OnWasm():
+		return tables{search: wasm, fixed: fixedWasm}
+	case len(s.Workloads) == 1 && s.Workloads[0] == history.TemplatesWorkload:
+		return tables{commands, slices.Concat(commandScenarios, commands), fixedCommands}
+	case own && hasSeveral(harness.RolesOf(system, history.Test{Nodes: s.Options.Nodes})):
+		return tables{applications, slices.Concat(applications, applicationScenarios), fixedApplications}
+	}
+	return tables{unmodified, slices.Concat(scenarios, unmodified), fixedUnmodified}
+}
+
+// styles returns one round of the styles of [Series.Run].
+func (s Series) styles(system harness.System) []*style {
+	t := s.tables(system)
+	if !s.variesFaults() || len(s.choice(s.largest(system)).candidates) == 0 {
+		return t.fixed.cards()
+	}
+	return s.fitting(t.search, system)
+}
+
+// fitting returns those styles of a table that fit the series, each as often as its weight says.
+func (s Series) fitting(table weights[*style], system harness.System) []*style {
+	largest := s.largest(system)
+	c := s.choice(largest)
+	c.random = history.Rand(0, "") // only whether there are faults matters
+	mayIdle := s.Cluster == history.Simulated && !largest.Fixed.Time && !largest.Fixed.Rate && !runspec.SetsLoad(system)
+	return slices.DeleteFunc(table.cards(), func(st *style) bool {
+		return largest.Nodes < st.minNodes || st.idle && !mayIdle || st.faults(c) == nil
+	})
+}
+
+// largest returns the options of the first workload on the largest cluster.
+func (s Series) largest(system harness.System) runspec.Options {
+	o := s.Options.WithWorkload(s.Workloads[0])
+	if !s.Options.Fixed.Nodes {
+		for _, size := range s.Options.Sizes(system) {
+			o = o.Resized(strconv.Itoa(max(o.Nodes, upperBound(size))))
+		}
+	}
+	return o
+}
+
+// choice returns the faults that a run with some options can have.
+func (s Series) choice(o runspec.Options) choice {
+	spec, _ := runspec.New(o) // without a test there are no candidates
+	named := len(o.Nemesis) > 0
+	o.Nemesis = []string{nemesis.CrashPoints}
+	c := newChoice(spec.Test.Nemesis, named, !s.OnWasm() && isValid(o))
+	o.Nemesis = []string{nemesis.MessageSweep}
+	several := hasSeveral(spec.Test.Roles) && len(spec.Test.Groups) == 0 || runspec.IsOwn(o.Workload)
+	c.sweeps = several && !named && !s.OnWasm() && s.Cluster != history.Kubernetes && isValid(o)
+	return c
+}
+
+// hasSeveral reports whether some nodes have different roles.
+func hasSeveral(roles []string) bool {
+	return slices.ContainsFunc(roles, func(role string) bool { return role != roles[0] })
+}
+
+func isValid(o runspec.Options) bool {
+	_, err := runspec.New(o)
+	return err == nil
+}
+
+// vary returns the options with random settings of the system and of Rift itself.
+func (s Series) vary(o runspec.Options, system harness.System) runspec.Options {
+	if s.OnWasm() {
+		return o.VaryWasm(system)
+	}
+	o.Fixed.Nodes = true // the style has picked them
+	return o.Vary()
+}
+
+// sizes returns the cluster sizes that a style picks from, or nil if the size does not vary.
+func (s Series) sizes(st *style, system harness.System) []string {
+	if _, sized := system.(harness.Sized); sized || s.Options.Fixed.Nodes || s.OnWasm() && !s.variesFaults() {
+		return nil
+	}
+	all := s.Options.Sizes(system)
+	if s.OnWasm() {
+		all = values{strconv.Itoa(s.Options.Nodes)}
+		if st.maxNodes > 0 {
+			all = values{strconv.Itoa(min(st.maxNodes, s.Options.Nodes))}
+		}
+	}
+	all = slices.DeleteFunc(all, func(size string) bool { return upperBound(size) < st.minNodes })
+	if small := slices.DeleteFunc(slices.Clone(all), func(size string) bool { return upperBound(size) > st.maxNodes }); len(small) > 0 {
+		all = small
+	}
+	if st.opening == perPortion { // some faults need a cluster
+		return values{strconv.Itoa(upperBound(slices.MaxFunc(all, func(a, b string) int { return upperBound(a) - upperBound(b) })))}
+	}
+	return all
+}
+
+// upperBound returns the largest number of nodes that a size or a range of sizes allows.
+func upperBound(size string) int {
+	n, _ := strconv.Atoi(size[strings.LastIndex(size, ".")+1:]) // the system file's reader has checked it
+	return n
+}
+
+// workload returns the workload of the run that follows the first n.
+func (s Series) workload(styles deck[*style], n uint64) string {
+	picked := styles.card(n)
+	if own := s.preferred(picked); own != nil {
+		turn := styles.count(n, func(other *style) bool { return slices.Equal(s.preferred(other), own) })
+		return deck[string]{seed: s.Options.Seed, stream: "preferred", cards: own}.card(turn)
+	}
+	return s.broadWorkload(styles.count(n, func(other *style) bool { return s.preferred(other) == nil }))
+}
+
+// broadWorkload returns the workload that follows the first n, when all take turns.
+func (s Series) broadWorkload(n uint64) string {
+	return deck[string]{s.Options.Seed, "workloads", byBreadth(s.Workloads), broadestFirst}.card(n)
+}
+
+// preferred returns the workloads that a style uses in place of all, or nil.
+func (s Series) preferred(st *style) []string {
+	for _, group := range st.workloads {
+		able := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return !slices.Contains(s.Workloads, name) })
+		if len(able) > 0 && !s.Options.Fixed.Workload {
+			return able
+		}
+	}
+	return nil
+}

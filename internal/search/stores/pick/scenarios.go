@@ -1,0 +1,97 @@
+package pick
+
+import (
+	"maps"
+	"time"
+
+	"rift/internal/search/trial/runspec"
+	"rift/workloads"
+)
+
+// Scenarios need only a few operations between their faults. They have enough clients that some are
+// free when the others wait for a node that does not respond.
+var (
+	few = load{
+		real:      runspec.Traffic{Clients: values{"12..24"}, Rate: values{"200..600"}},
+		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"40..70"}},
+	}
+	fewAtOnce = load{
+		real:      crowded.real,
+		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"60..120"}, Clump: values{"40ms..120ms"}},
+	}
+	// Virtual time costs little while nothing happens, and lets timers of minutes fire.
+	seldom       = load{simulated: runspec.Traffic{Clients: values{"8..16"}, Rate: values{"2"}, Clump: values{"20s..70s"}}}
+	scenarioLoad = weights[load]{{1, few}, {1, fewAtOnce}}
+	// The final reads cover every write on every node, so crashes get still fewer.
+	crashLoad = weights[load]{
+		{1, load{few.real, runspec.Traffic{Clients: values{"8..16"}, Rate: values{"25..35"}}}},
+		{1, load{crowded.real, runspec.Traffic{Clients: values{"8..16"}, Rate: values{"30..45"}, Clump: values{"80ms..160ms"}}}},
+	}
+)
+
+var (
+	// These notice a stale read as well as a lost write.
+	orderDetectors = [][]string{{"register", "values", "list-append", "set-full"}}
+	// These notice any one lost write. The first is the cheapest to read at the end.
+	writeDetectors = [][]string{{"set", "values", "list-append"}, {"durability"}}
+	// The same, beginning with the one whose writes span sectors.
+	tearDetectors = [][]string{{"values", "set", "list-append"}, {"durability"}}
+)
+
+// withFewBytes returns the options of a run of scenarios with the values workload. Large values
+// cost most of such a run's time, above all if the store keeps rewriting them. Values that span
+// several sectors are still needed for a torn write.
+func withFewBytes(o runspec.Options, st *style, limits thresholds) runspec.Options {
+	set := map[string]string{workloads.LargestOption: workloads.SmallValues}
+	if st.torn && limits == usualLimits {
+		set = map[string]string{workloads.MixOption: workloads.CrashMix}
+	}
+	maps.Copy(set, o.Set)
+	o.Set = set
+	return o
+}
+
+// portionLength returns how long it takes to inject so many faults one after another.
+func portionLength(faults int) time.Duration { return max(6, 2*time.Duration(faults)) * time.Second }
+
+// idleGroup names the scenarios that leave a store alone for minutes.
+const idleGroup = "idle"
+
+// staged returns a style for scenarios, most of whose runs have some length.
+func staged(length time.Duration, st style) *style {
+	st.scenarios, st.maxNodes = true, 3
+	st.lengths = weights[time.Duration]{{5, length}, {1, 2 * length}}
+	if st.opening == never {
+		st.opening = once
+	}
+	if st.loads == nil {
+		st.loads = scenarioLoad
+	}
+	st.thresholds = weights[thresholds]{{2, usualLimits}, {2, lowLimits}, {1, allVaried}, {1, manyLowest}}
+	return &st
+}
+
+// scenarios holds the styles with which a soak begins, in that order. They come before those of
+// [unmodified].
+var scenarios = weights[*style]{
+	{9, staged(24*time.Second, style{name: "failovers", faults: scenarioGroup("failovers"), minNodes: 3, workloads: orderDetectors, usualFirst: true})},
+	{4, staged(14*time.Second, style{name: "crashes", faults: scenarioGroup("crashes"), workloads: writeDetectors, loads: crashLoad, opening: perDisk, torn: true})},
+	{2, staged(10*time.Second, style{name: "disk errors", faults: scenarioGroup("disk-errors"), workloads: tearDetectors, loads: crashLoad, usualFirst: true, torn: true})},
+	{2, staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: orderDetectors, opening: perPortion})},
+	{8, staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), minNodes: 3, workloads: orderDetectors, usualFirst: true})},
+	{1, staged(10*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})},
+	{1, &style{
+		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
+		lengths: weights[time.Duration]{{3, 6 * time.Minute}, {1, 16 * time.Minute}}, loads: weights[load]{{1, seldom}}, thresholds: anyThresholds,
+	}},
+}
+
+// The same for applications and test templates.
+var (
+	applicationScenarios = weights[*style]{
+		{1, staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, loads: applicationLoad, opening: perPortion})},
+	}
+	commandScenarios = weights[*style]{
+		{1, staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, loads: commandLoad, opening: perPortion})},
+	}
+)

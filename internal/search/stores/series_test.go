@@ -1,0 +1,48 @@
+package stores
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/stores/pick"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+)
+
+// newSeries returns a series of the reference node on real nodes.
+func newSeries(workloads []string) Series {
+	return Series{Series: pick.Series{
+		Options:   runspec.Options{Name: "all", System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second},
+		Workloads: workloads, Cluster: "local",
+	}}
+}
+
+func TestASeedOfASearchDoesNotDependOnItsRange(t *testing.T) {
+	command := func(seeds soak.Seeds, n int) string {
+		s := newSeries([]string{"set", "register", "bank"})
+		s.Seeds, s.Options.Swarm, s.Options.Seed = &seeds, true, seeds.First
+		run, err := s.Run(n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return run.Command("")
+	}
+	if alone, later := command(soak.Seeds{First: 7, Last: 7}, 1), command(soak.Seeds{First: -2, Last: 100}, 10); alone != later || !strings.HasSuffix(alone, "--seed 7") {
+		t.Errorf("seed 7 is\n%s\nand in a wider range\n%s", alone, later)
+	}
+}
+
+func TestASoakSumsUpCrashPoints(t *testing.T) {
+	s := &Subject{record: &ledger.Soak{}}
+	for range 2 {
+		points := history.CrashPoints{{CrashPoint: history.CrashPoint{Call: "sync"}, Count: 3, Tried: map[string]int{"kill": 1}}}
+		s.Examine(trial.Outcome{Run: &history.Run{Points: points}})(new(ledger.Run))
+	}
+	if p := s.record.Points; len(p) != 1 || p[0].Count != 6 || p[0].Tries() != 2 {
+		t.Errorf("got %v", p)
+	}
+}

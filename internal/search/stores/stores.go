@@ -1,0 +1,151 @@
+// Package stores proposes the runs with which a soak or a search tests a store:
+//
+//	err := series.Prepare()
+//	s := &soak.Soak{Subject: stores.New(series, os.Stderr), ...}
+package stores
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+
+	"rift/harness/custom"
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
+	"rift/internal/search/trial/runspec"
+)
+
+// A Run is a run that has yet to start.
+type Run = soak.Run
+
+// A Subject is a store as the [soak.Subject].
+type Subject struct {
+	series       Series
+	progress     io.Writer
+	record       *ledger.Soak
+	part         part.Part
+	styles       []style
+	enumeration  *Enumeration // nil in a search
+	siblings     []Run        // that are yet to begin
+	siblingsEach int          // see siblingsAfter
+	hadBasics    bool         // see Owed
+}
+
+// basicStyle is the style of the run that [Series.Basics] returns.
+const basicStyle = "basic faults"
+
+// New returns the subject of a prepared series. Building its images writes to progress.
+func New(series Series, progress io.Writer) *Subject {
+	return &Subject{series: series, progress: progress}
+}
+
+// Build implements [soak.Subject]. The facts are the store's images.
+func (s *Subject) Build(ctx context.Context) (files, facts []string) {
+	o := s.series.Options
+	system, _ := runspec.FindSystem(o.System, o.Program) // the series is prepared
+	if c, ok := system.(*custom.System); ok && slices.Contains([]string{history.Simulated, "docker"}, s.series.Cluster) {
+		_ = c.Provide(ctx, "docker", s.progress) // the runs report an error
+		facts = slices.Sorted(maps.Values(c.Images()))
+	}
+	return runspec.FilesOf(system, o), facts
+}
+
+// Begin implements [soak.Subject]. A store must survive the basic kinds of fault that apply to it,
+// and those that the user has named.
+func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
+	r := k.Record
+	s.record, s.part, r.Workloads = r, k.Part, s.series.Workloads
+	if s.styles, err = s.series.sources(); err != nil || r.IsSearch() {
+		return plan, err
+	}
+	if s.enumeration, err = s.series.Enumeration(&r.Enumeration, k.Part); err != nil {
+		return plan, err
+	}
+	kinds, err := s.series.Kinds()
+	if s.series.OnlyStates {
+		r.Workloads, s.styles = nil, nil // most are not meant to run
+		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind != "kill" && kind != "power" })
+	}
+	if len(r.Turns) == 0 { // an earlier release may not have recorded what its runs tried
+		r.Offer(kinds)
+		if plan.Required = r.Basic; len(s.series.Options.Nemesis) > 0 {
+			plan.Required = kinds
+		}
+	}
+	return plan, err
+}
+
+// Sources implements [soak.Subject].
+func (s *Subject) Sources() (all []soak.Source) {
+	if s.record.IsSearch() {
+		return []soak.Source{{Next: s.series.Run}}
+	}
+	if len(s.siblings) > 0 {
+		return []soak.Source{{Name: s.siblings[0].Source, Next: func(int) (run Run, _ error) {
+			run, s.siblings = s.siblings[0], s.siblings[1:]
+			return run, nil
+		}}}
+	}
+	for _, st := range s.styles {
+		all = append(all, soak.Source{Name: st.Name, Weight: st.Weight, Opening: st.Opening, Next: func(int) (Run, error) {
+			run, err := s.draw(st)
+			run.Source = st.Name
+			return s.withSiblings(run), err
+		}})
+	}
+	e := s.enumeration
+	if !e.available() {
+		return all
+	}
+	states := soak.Source{Name: statesSource, Weight: e.weight, Opening: 1, Narrows: s.narrowsNewFailure()}
+	if states.Next = func(number int) (Run, error) { return e.next(number, s.record) }; e.leads {
+		states.Opening = 3 // its recording, and the first faults at its requests
+		return slices.Insert(all, 0, states)
+	}
+	return append(all, states)
+}
+
+// Again implements [soak.Subject]. The enumeration has taken back the states of an interrupted run.
+func (s *Subject) Again(was ledger.Run) (run Run, err error) {
+	switch at := slices.IndexFunc(s.styles, func(st style) bool { return st.Name == was.Source }); {
+	case s.record.IsSearch():
+		return s.series.Run(was.Number)
+	case was.Style == basicStyle:
+		return s.series.Basics(was.Number, was.Faults)
+	case was.Source == statesSource && s.enumeration.available():
+		return s.enumeration.next(was.Number, s.record)
+	case at >= 0:
+		run, err = s.styles[at].Run(s.part.Number(was.Turn))
+		run.Test.Seed = was.Seed // it may be a sibling
+		return run, err
+	}
+	return run, soak.ErrNoRun
+}
+
+// Owed implements [soak.Subject]. One short run has all the missing kinds of fault.
+func (s *Subject) Owed(number int) (Run, error) {
+	if s.hadBasics || s.series.OnlyStates || slices.ContainsFunc(s.record.Runs, func(r ledger.Run) bool { return !r.Ended() }) {
+		return Run{}, soak.ErrNoRun
+	}
+	s.hadBasics = true
+	return s.series.Basics(number, s.record.Untried())
+}
+
+// narrowsNewFailure reports whether the enumeration is looking for the state behind a failure that
+// has not been shrunk. That is part of shrinking it, so it goes before all but the opening runs.
+func (s *Subject) narrowsNewFailure() bool {
+	if !s.enumeration.narrowing() {
+		return false
+	}
+	for _, run := range slices.Backward(s.record.Runs) {
+		if run.States > 0 && run.Outcome == ledger.OutcomeInvalid {
+			return slices.ContainsFunc(s.record.Failures, func(g ledger.Group) bool {
+				return g.Example.Shrunk == "" && slices.Contains(g.Runs, run.Number)
+			})
+		}
+	}
+	return false
+}

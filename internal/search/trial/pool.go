@@ -1,0 +1,224 @@
+package trial
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"log/slog"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runner"
+	"rift/internal/search/trial/runspec"
+)
+
+// MaxJobs limits parallel simulations. Each uses several hundred megabytes.
+const MaxJobs = 64
+
+// Overtime is how much longer than its main phase a trial may take by default.
+const Overtime = 15 * time.Minute
+
+// ErrTimeout is the error of a trial that has exceeded its time limit.
+var ErrTimeout = errors.New("the run exceeded its time limit, and was stopped")
+
+// Limits bound what the trials of a pool may take.
+type Limits struct {
+	// Jobs is how many simulations may run at once; 0 means one for each core. Runs on real nodes
+	// take turns, since they would disturb each other's timing.
+	Jobs int
+	// Time is the limit for a trial, from its start to its verdict; 0 means its main phase and
+	// [Overtime].
+	Time time.Duration
+	// Steady promises that all jobs stay busy, so that each may have a core to itself.
+	Steady bool
+}
+
+// A Pool runs trials in worker processes, so that its own process survives whatever happens to
+// them. It shows the trials in progress, and passes on their warnings. Its methods may be called
+// concurrently.
+type Pool struct {
+	Out, Err io.Writer // for results and warnings
+	Cluster  string    // where nodes run, or history.Simulated
+	Store    string    // the results directory
+	Jobs     int       // how many trials its user should run at once
+
+	// Observe, if not nil, gets each trial that has ended. It may be called concurrently.
+	Observe func(Trial, Outcome, error)
+
+	*crew
+	shared bool         // see Share
+	spent  atomic.Int64 // see Spent
+	booted sync.Map     // has the boot seeds of its trials
+}
+
+// A crew is the workers of a pool.
+type crew struct {
+	runner  runner.Runner
+	limit   time.Duration
+	display *display
+
+	turns chan struct{} // has an element for each busy worker
+	mu    sync.Mutex
+	idle  []*worker // the one that was used last comes last
+}
+
+// NewPool returns a pool with the cluster, hosts, results directory and output of r. Workers start
+// when they are needed. Close must be called.
+func NewPool(r runner.Runner, l Limits) *Pool {
+	jobs := 1
+	if r.Cluster == history.Simulated {
+		jobs = cmp.Or(l.Jobs, min(defaultJobs(), MaxJobs))
+	}
+	c := &crew{runner: r, limit: l.Time, display: newDisplay(r.Progress, r.Err), turns: make(chan struct{}, jobs)}
+	for i := range jobs {
+		w := &worker{core: anyCore, display: c.display, verbose: r.Log.Enabled(context.Background(), slog.LevelDebug)}
+		// A simulation stays on the core on which it starts, so two could share one while another
+		// is idle. If cores are left over, the kernel knows better which are free.
+		if l.Steady && jobs > 1 && jobs >= runtime.NumCPU() {
+			w.core = i
+		}
+		c.idle = append(c.idle, w)
+	}
+	return &Pool{Out: r.Out, Err: r.Err, Cluster: r.Cluster, Store: r.Store, Jobs: jobs, crew: c}
+}
+
+// Share returns the pool for one of several tasks that use it side by side. Such a task runs one
+// trial at a time, and prints nothing.
+func (p *Pool) Share() *Pool {
+	return &Pool{Out: io.Discard, Err: io.Discard, Cluster: p.Cluster, Store: p.Store, Jobs: 1, Observe: p.Observe, crew: p.crew, shared: true}
+}
+
+// Close lets the workers exit. No trial may be in progress.
+func (p *Pool) Close() {
+	for _, w := range p.idle {
+		_ = w.close() // its trials have been reported
+	}
+	p.display.live.End()
+}
+
+// Run runs a trial as soon as a worker is free. If the context ends or the time is up, the run is
+// interrupted as if by Ctrl-C, and the error is [harness.ErrInterrupted] or [ErrTimeout]. The
+// outcome has a Dir whenever the worker has reported one, even with an error.
+func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
+	if p.Observe != nil {
+		defer func() { p.Observe(t, made, err) }()
+	}
+	r := request{Trial: t, Listed: t.Test.Ops != nil, Hosts: p.runner.Hosts, Namespace: p.runner.Namespace}
+	if !t.simulated() {
+		r.Store = cmp.Or(t.Store, p.Store)
+	} else if t.Store == "" {
+		if r.Scratch, err = runner.ScratchDir(); err != nil {
+			return made, err
+		}
+		defer os.RemoveAll(r.Scratch)
+	}
+	result, err := p.send(ctx, r)
+	if made.Dir = result.Dir; err != nil {
+		return made, err
+	}
+	made.Report = result.Report
+	if made.Run, err = history.Load(cmp.Or(made.Dir, r.Scratch)); err == nil {
+		made.Tests = judge.Tests(made.Run)
+		p.spend(made.Run, t.Store == "")
+	}
+	return made, err
+}
+
+// Keep is like Run, but keeps the run in the pool's results directory.
+func (p *Pool) Keep(ctx context.Context, t Trial) (Outcome, error) {
+	t.Store = p.Store
+	return p.Run(ctx, t)
+}
+
+// send has the next free worker handle a request.
+func (c *crew) send(ctx context.Context, r request) (response, error) {
+	select {
+	case c.turns <- struct{}{}:
+		defer func() { <-c.turns }()
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		return response{}, harness.ErrInterrupted
+	}
+	c.mu.Lock()
+	w := c.takeWorker(runspec.BootSeed(r.Test.Seed))
+	c.mu.Unlock()
+	defer func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.idle = append(c.idle, w)
+	}()
+	if r.simulated() { // the worker limits its own time
+		defer interrupt.Allow(ctx, 2*interrupt.SaveTime+interrupt.Grace)()
+	} else {
+		defer interrupt.Allow(ctx, interrupt.CleanupTime)()
+	}
+	limited, cancel := context.WithTimeout(ctx, cmp.Or(c.limit, time.Duration(r.Test.Time)+Overtime))
+	defer cancel()
+	result, err := w.handle(limited, r)
+	if ctx.Err() != nil {
+		err = harness.ErrInterrupted
+	} else if limited.Err() != nil {
+		err = ErrTimeout
+	}
+	return result, err
+}
+
+// takeWorker returns the idle worker that was used last, unless another may have a snapshot for a
+// boot seed. The crew is locked.
+func (c *crew) takeWorker(boot int64) *worker {
+	at := len(c.idle) - 1
+	for i, w := range c.idle {
+		if w.boot == boot {
+			at = i
+		}
+	}
+	w := c.idle[at]
+	w.boot, c.idle = boot, slices.Delete(c.idle, at, at+1)
+	return w
+}
+
+// All runs the trials 0 to n-1, Jobs at a time, and yields their outcomes in order. If the caller
+// stops early, it ends the later trials that have begun, and removes their runs.
+func (p *Pool) All(ctx context.Context, n int, nth func(i int) Trial) iter.Seq2[Outcome, error] {
+	type result struct {
+		made Outcome
+		err  error
+	}
+	return func(yield func(Outcome, error) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		var begun []chan result
+		defer func() {
+			cancel()
+			for _, unwanted := range begun {
+				if r := <-unwanted; r.made.Dir != "" {
+					_ = os.RemoveAll(r.made.Dir) // it does no harm
+				}
+			}
+		}()
+		for i := range n {
+			for len(begun) < min(p.Jobs, n-i) {
+				t, done := nth(i+len(begun)), make(chan result, 1)
+				begun = append(begun, done)
+				go func() {
+					made, err := p.Run(ctx, t)
+					done <- result{made, err}
+				}()
+			}
+			r := <-begun[0]
+			if begun = begun[1:]; !yield(r.made, r.err) {
+				return
+			}
+		}
+	}
+}

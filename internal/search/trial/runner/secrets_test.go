@@ -1,0 +1,56 @@
+package runner
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rift/harness/history"
+	"rift/internal/search/trial/runspec"
+)
+
+func TestNoSecretStaysInARunsDirectory(t *testing.T) {
+	store := t.TempDir()
+	dir, path := filepath.Join(store, "run"), filepath.Join(t.TempDir(), "kv.yaml")
+	files := map[string]string{
+		path:                                    "image: kv\nredis: {password: hush-1}\noptions: {token: '', mode: a}\n",
+		filepath.Join(dir, "nodes", "n1.log"):   "started with hush-1 and hush-2",
+		filepath.Join(dir, "clients", "n1.log"): "hush-3\n",
+		filepath.Join(dir, history.HistoryFile): `{"error":"wrong password hush-1"}` + "\n",
+	}
+	for name, text := range files {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("CLIENT_TOKEN", "hush-3")
+	s, err := runspec.New(runspec.Options{
+		System: path, Workload: "register", Nodes: 1, Concurrency: "1", Time: 1e9, OpTimeout: 1e9, Set: map[string]string{"token": "hush-2", "mode": "b"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown, err := takeSecrets(&s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := prepared{s, shown}
+	if err := (Runner{Store: store}).writeDir(dir, &run, s.Plan()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := secretsOf(s, nil).redact(dir, nil); err != nil {
+		t.Fatal(err)
+	}
+	if want := "--set mode=b --set 'token={secret:SET_TOKEN}'"; !strings.Contains(run.Test.Command, want) {
+		t.Errorf("the command is %s; want %s in it", run.Test.Command, want)
+	}
+	for _, name := range []string{history.TestFile, history.SystemFile, history.HistoryFile, "nodes/n1.log", "clients/n1.log"} {
+		if b, err := os.ReadFile(filepath.Join(dir, name)); err != nil || len(b) == 0 || strings.Contains(string(b), "hush") {
+			t.Errorf("%s: %v: %s", name, err, b)
+		}
+	}
+}

@@ -1,0 +1,237 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"rift/checker"
+	"rift/harness"
+	"rift/harness/history"
+	"rift/harness/sim"
+	"rift/harness/sim/native"
+	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/usage"
+	"rift/internal/base/scratch"
+	"rift/internal/history/tape"
+	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
+	"rift/reports/store"
+)
+
+// Simulate runs one simulated test and checks it. The run goes to completion unless early stops it.
+func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Program, early sim.Early) (judge.Outcome, error) {
+	fmt.Fprintf(r.Out, "seed %d\n", s.Test.Seed)
+	began := time.Now()
+	made, err := r.simulateOnly(ctx, s, program, early)
+	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
+		if made.dir != "" {
+			err = r.reportFailure(ctx, made.dir, err)
+		}
+		return judge.Outcome{Dir: made.dir}, err
+	}
+	if err := r.pointLatest(made.dir); err != nil {
+		return judge.Outcome{}, err
+	}
+	if e := s.Test.Exec; e != nil {
+		fmt.Fprintf(r.Out, "directory %s\nsimulated %q in %.1f s\n", made.dir, e.Name, time.Since(began).Seconds())
+	} else {
+		fmt.Fprintf(r.Out, "directory %s\nworkload %q on system %q: %s, %s, %s planned; simulated %s in %.1f s\n", made.dir, s.Test.Workload, s.Test.System,
+			plural.Count(s.Test.Nodes, "node"), plural.Count(s.Test.Concurrency, "client"), plural.Count(made.faults, "fault"),
+			time.Duration(s.Test.Time), time.Since(began).Seconds())
+	}
+	interrupted := err != nil
+	outcome, err := checkSimulated(ctx, made.dir, interrupted)
+	if err == nil && outcome.Report.Verdict == checker.Invalid {
+		err = errors.Join(made.saveFiles(), made.saveExcerpt(outcome))
+	}
+	doubtful := made.restored && outcome.Report.Verdict == checker.Invalid
+	if err == nil && !interrupted && (doubtful || r.repeats(s, outcome.Report)) {
+		outcome, err = r.confirm(ctx, s, outcome, made.restored)
+	}
+	if differs, ok := errors.AsType[snapshotDiffers](err); ok {
+		fmt.Fprintf(r.Err, "rift: warning: seed %d failed from a snapshot, but %v; only a run from boot counts\n", s.Test.Seed, differs)
+		r.Snapshots.Distrust(differs.Error(), r.Err)
+		if err := os.RemoveAll(made.dir); err != nil {
+			return judge.Outcome{}, err
+		}
+		r.Snapshots = nil
+		return r.Simulate(ctx, s, program, early)
+	}
+	if err != nil {
+		return judge.Outcome{Dir: made.dir}, err
+	}
+	return outcome, outcome.PrintBriefly(r.Out)
+}
+
+// checkSimulated checks the run in a directory, even after Ctrl-C.
+func checkSimulated(ctx context.Context, dir string, interrupted bool) (judge.Outcome, error) {
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
+	return judge.Folder(context.WithoutCancel(ctx), dir, interrupted)
+}
+
+// repeats reports whether a run is repeated before its verdict is printed.
+func (r Runner) repeats(s runspec.Spec, report checker.Report) bool {
+	if s.Test.Engine != history.Native {
+		return false
+	}
+	return r.Repeats == nil && report.Verdict == checker.Invalid || r.Repeats != nil && r.Repeats(report)
+}
+
+// snapshotDiffers reports where a run from a snapshot differs from its repetition from boot.
+type snapshotDiffers string
+
+func (d snapshotDiffers) Error() string { return "a run from one differs at " + string(d) }
+
+// confirm repeats a run of unmodified programs, and adds the result to its reports. restored says
+// whether the run has begun at a snapshot.
+func (r Runner) confirm(ctx context.Context, s runspec.Spec, first judge.Outcome, restored bool) (judge.Outcome, error) {
+	fmt.Fprintln(r.Out, "running the seed again, to check that the violation repeats")
+	difference, err := r.Repeat(ctx, s, first.Run)
+	if err != nil {
+		return first, err
+	}
+	if difference != "" && restored {
+		return first, snapshotDiffers(difference)
+	}
+	if difference != "" {
+		fmt.Fprintf(r.Err, "rift: the violation is real, but this seed does not repeat exactly: the runs first differ at %s.\n", difference)
+	}
+	return checkSimulated(ctx, first.Dir, false)
+}
+
+// An unchecked run has been simulated, but not checked yet.
+type unchecked struct {
+	dir      string
+	faults   int          // planned
+	files    native.Files // of this machine, which it has used
+	secrets  secrets
+	tape     *tape.Tape
+	restored bool // it has begun at a snapshot
+}
+
+// simulateOnly runs one simulated test without checking it.
+func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.Program, early sim.Early) (made unchecked, err error) {
+	if err := r.prepareSimulation(ctx, s); err != nil {
+		return made, err
+	}
+	if err := harness.CheckStore(r.Store); err != nil {
+		return made, err
+	}
+	s.Test.Cluster = history.Simulated
+	if made.dir, err = createDir(r.Store, &s.Test); err != nil {
+		return made, err
+	}
+	release, err := store.Hold(made.dir)
+	if err != nil {
+		return made, err
+	}
+	defer release()
+	shown, err := takeSecrets(&s)
+	if err != nil {
+		return made, err
+	}
+	p := prepared{s, shown}
+	if err := keepInputs(made.dir, &p); err != nil {
+		return made, err
+	}
+	made.faults, made.tape = len(s.Plan().Faults), new(tape.Tape)
+	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early, Tape: made.tape})
+	made.files, made.restored, made.secrets = out.Files, out.Restored, secretsOf(p.Spec, out.Files)
+	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
+		err = errors.New("interrupted before the simulation could save its history")
+	}
+	return made, err
+}
+
+// createDir sets the start of a test, and creates a run directory that no other run has. Replays
+// share their seed, and may start in the same millisecond.
+func createDir(store string, t *history.Test) (string, error) {
+	for t.Started = time.Now(); ; t.Started = t.Started.Add(time.Millisecond) {
+		dir, err := history.Create(store, *t)
+		if err != nil {
+			return "", err
+		}
+		claim, err := os.OpenFile(filepath.Join(dir, history.PlanTextFile), os.O_CREATE|os.O_EXCL, 0o644)
+		if !errors.Is(err, fs.ErrExist) {
+			return dir, errors.Join(err, claim.Close())
+		}
+	}
+}
+
+// prepareSimulation returns an error if a test cannot be simulated, and obtains its images.
+func (r Runner) prepareSimulation(ctx context.Context, s runspec.Spec) error {
+	if s.Test.Engine == history.Native {
+		return r.ProvideImages(ctx, s.System)
+	}
+	if _, ok := s.System.(harness.Simulated); !ok {
+		return usage.Errorf("%s cannot be simulated: it has no WebAssembly build", s.System.Name())
+	}
+	return nil
+}
+
+// Try runs and checks a simulated test without keeping it. The directory of world must come from
+// [ScratchDir]. A run that ends at a known crash state gets an empty report.
+func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checker.Report, error) {
+	if err := r.prepareSimulation(ctx, s); err != nil {
+		return checker.Report{}, err
+	}
+	s.Test.Cluster = history.Simulated
+	out, err := r.simulateIn(ctx, s, world)
+	if err != nil || out.KnownState {
+		return checker.Report{}, err
+	}
+	run, err := history.Load(world.Dir)
+	if err != nil {
+		return checker.Report{}, err
+	}
+	report := judge.Run(ctx, run, s.Workload)
+	if r.Confirms && out.Restored && report.Verdict == checker.Invalid {
+		r.Snapshots = nil
+		if err := errors.Join(os.RemoveAll(world.Dir), os.MkdirAll(filepath.Join(world.Dir, history.NodesDir), 0o700)); err != nil {
+			return checker.Report{}, err
+		}
+		return r.Try(ctx, s, world)
+	}
+	return report, nil
+}
+
+// ScratchDir creates a temporary run directory, which the caller must remove.
+func ScratchDir() (string, error) {
+	dir, err := scratch.Dir()
+	if err != nil {
+		return "", fmt.Errorf("create a temporary run directory: %w", err)
+	}
+	return dir, os.Mkdir(filepath.Join(dir, history.NodesDir), 0o755)
+}
+
+// simulateIn runs a simulated test with the program and directory in world. The outcome is zero for
+// WebAssembly nodes.
+func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (out native.Outcome, err error) {
+	if s.Test.Engine == history.Native {
+		return r.simulateTaped(ctx, s, world)
+	}
+	plan := s.Plan()
+	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {
+		return out, err
+	}
+	defer interrupt.Allow(ctx, interrupt.SaveTime)()
+	defer interrupt.AbortIfFrozen()()
+	world.Test, world.Plan, world.Main, world.Final, world.System = s.Test, plan, s.Main(), s.Final(), s.System.(harness.Simulated)
+	return out, sim.Run(ctx, world)
+}
+
+// EarlyEnd stops a run at its first violation: immediately if a node's log shows a broken
+// invariant, and soon after if the workload has an incremental checker.
+func EarlyEnd(s runspec.Spec) sim.Early {
+	early := sim.Early{Line: checker.NewGroupWatch(s.Test).Line}
+	if check := judge.EarlyFor(s.Workload, s.Test); check != nil {
+		early.History = func(h history.History) bool { return check(context.Background(), h).Verdict == checker.Invalid }
+	}
+	return early
+}
