@@ -54,8 +54,8 @@ func TestHardLinksStayLinks(t *testing.T) {
 }
 
 func TestARunThatALimitHasCutIsUnknown(t *testing.T) {
-	sim := []string{"sim", "--seed", "1", "--holds", "none", "--store", inProject(t, map[string]string{})}
+	sim := []string{"sim", "--seed", "1", "--holds", "none", "--store", inProject(t, map[string]string{"plan": "at 0s power all for 1ms\n"})}
 	runRift(t, exitUnknown, append(sim, "--", "sh", "-c", need.Program(t, "fallocate")+" -l 5G f || true"), `limit of 4 GiB`)
 	need.Full(t)
-	runRift(t, exitUnknown, append(sim, "--check", "true", "--", "dd", "if=/dev/zero", "bs=1M", "count=65"), `limit of 64 MiB`)
+	runRift(t, exitUnknown, append(sim, "--plan", "plan", "--check", "true", "--", "dd", "if=/dev/zero", "bs=1M", "count=65"), `limit of 64 MiB`)
 }

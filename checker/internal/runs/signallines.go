@@ -15,14 +15,14 @@ const (
 	signalName  = `SIG(?:SEGV|ABRT|BUS|ILL|FPE)`
 	anySignal   = `(?:(?i:signal):? \(?(?:4|6|7|8|11|` + signalName + `|` + signalWords + `)|` + signalName + `)\b`
 
-	// fatalSignal matches the crash reports of Redis, nginx, glog, Abseil, Seastar, and Go in C code.
+	// fatalSignal matches the crash reports of Redis, nginx, glog, Abseil, Seastar and cgo.
 	fatalSignal = `\b(?:crashed (?:by|with)|exited on) ` + anySignal + `|\*\*\* ` + signalName + ` .*received|` +
 		`^Segmentation fault on shard|^` + signalName + `: [a-z -]+$`
 )
 
 var (
-	// caughtSignal matches those of MySQL, MongoDB, Ceph and RocksDB. A program that continues after
-	// the signal may log the same.
+	// caughtSignal matches those of MySQL, MongoDB, Ceph and RocksDB. A program that continues
+	// after the signal may log the same.
 	caughtSignal = regexp.MustCompile(`\b(?i:got|caught|received|fatal) ` + anySignal)
 
 	namedSignal = regexp.MustCompile(`(?i:signal):? \(?(\d+)|` + signalName + `|` + signalWords)

@@ -69,10 +69,12 @@ func SuggestRun(dir string) string {
 	if rest, ok := strings.CutPrefix(dir, resultsdir.Usual+"/"); ok && Has(store, rest) {
 		return " (did you mean " + filepath.Join(store, rest) + "?)"
 	}
-	tests, _ := os.ReadDir(store)
-	for _, test := range tests {
-		if path := filepath.Join(store, test.Name(), filepath.Base(dir)); Has(path, history.HistoryFile) {
-			return " (did you mean " + path + "?)"
+	for _, results := range []string{store, resultsdir.Usual} {
+		tests, _ := os.ReadDir(results)
+		for _, test := range tests {
+			if path := filepath.Join(results, test.Name(), filepath.Base(dir)); Has(path, history.HistoryFile) {
+				return " (did you mean " + path + "?)"
+			}
 		}
 	}
 	if other := suggestSibling(dir); other != "" {

@@ -45,7 +45,8 @@ func (t *thread) fatalFault() *handledFault {
 			}
 		}
 	}
-	// Code without unwind tables, such as musl, ends that walk early. Most handlers block their signal.
+	// Code without unwind tables, such as musl, ends that walk early. But most handlers run with
+	// their signal blocked.
 	for i, f := range t.faults {
 		if t.Mask()&bit(f.signal) != 0 && u.hasSignalFrame(t, f) {
 			return &t.faults[i]
