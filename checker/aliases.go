@@ -450,8 +450,8 @@ type KeyService = runs.KeyService
 type Liveness = runs.Liveness
 
 // Recovery checks that all nodes run and serve again once every fault is healed, and that requests
-// do not hang while no fault is active. Its fields Phases, Evidence, Exits, Views and Logs come
-// from the [history.Run]; the others are:
+// do not hang while no fault is active. Its fields Phases, Evidence, Exits, Views, Holds and Logs
+// come from the [history.Run]; the others are:
 //
 //	Within   time.Duration // the declared recovery time; 0: none
 //	Survives []string      // the fault kinds that the system claims to survive
@@ -476,6 +476,7 @@ type Refusals = runs.Refusals
 //	Damaged  []string     // nodes whose files were damaged at an unknown time
 //	Phases   []history.Phase // to find nodes that exited by themselves
 //	Exits    []history.NodeExit // when and how they did; may be empty
+//	Stacks   []history.StackDump // the crashes that a simulation has seen
 type NodeLogs = runs.NodeLogs
 
 // CountCaughtPanics names the count of panics that the nodes caught, in a [NodeLogs] result. They

@@ -84,6 +84,10 @@ func TestASoakIsGroupedByWhatHappened(t *testing.T) {
 			s.Runs[i].Outcome = OutcomeValid
 		}
 	}
+	if s.Sum(); s.Verdict != checker.Unknown {
+		t.Errorf("with a run that could not run it is %s", s.Verdict)
+	}
+	s.Runs[5].Outcome = OutcomeUnknown
 	if s.Sum(); s.Verdict != checker.Valid {
 		t.Errorf("without a violation it is %s", s.Verdict)
 	}

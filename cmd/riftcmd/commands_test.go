@@ -166,7 +166,7 @@ func TestCrashStatesOfATool(t *testing.T) {
 	checkSchemas(store)
 	dir := exampleOf(t, out, "Failed check")
 	runRift(t, exitInvalid, []string{"replay", "--store", store, dir}, `byte-identical; reproduced`)
-	runRift(t, exitValid, []string{"replay", "--store", store, dir, "--bin", "safe"}, `FIXED  The new build passed \d\d of`)
+	runRift(t, exitValid, []string{"replay", "--store", store, dir, "--bin", "safe"}, `FIXED  The new build passed all \d\d crash states`)
 	runRift(t, exitInvalid, soakOf(store, "--name", "careless", "--runs", "8", "--check", check, "--", "./careless", "blue"), `after a disk error \(write of value.new\)`)
 }
 

@@ -125,8 +125,12 @@ func TestAKilledSoakGoesOn(t *testing.T) {
 		t.Fatalf("the run had ended before the soak was killed: %v", err)
 	}
 	expect(t, exitUsage, "cannot change --rate to 5", append(args, "--resume", "--rate", "5")...)
+	if err := os.WriteFile(filepath.Join(dir, history.PinFile), nil, 0o644); err != nil { // or its repetition replaces it
+		t.Fatal(err)
+	}
 	out, exit, record := signalSecondRun(t, append(args, "--resume"), store, syscall.SIGINT)
-	if exit != exitUnknown || record.State != reports.SoakStopped && record.State != reports.SoakDone || record.Resumed != 1 || len(record.Runs) != 2 {
+	checkComplete(t, dir)
+	if exit != exitUnknown || record.State != reports.SoakStopped || record.Resumed != 1 || len(record.Runs) != 1 {
 		t.Fatalf("exit %d, %+v\n%s", exit, record, out)
 	}
 	for _, r := range record.Runs {
@@ -142,7 +146,7 @@ func TestAllRunsOfAKilledSoakAreChecked(t *testing.T) {
 	store := t.TempDir()
 	args := soakArgs(built.Program(t, "node.wasm"), store, "--runs", "2", "--run-time", "30m", "--jobs", "2")
 	signalSecondRun(t, args, store, syscall.SIGKILL)
-	out, _, record := soaked(t, append(args, "--resume"))
+	out, _, record := soaked(t, append(args, "--resume", "--time", "1ns")) // which leaves no time to repeat them
 	if record.Counts.Interrupted != 2 || len(record.Runs) != 2 || record.State != reports.SoakDone {
 		t.Fatalf("%s: %+v\n%s", record.State, record.Counts, out)
 	}

@@ -19,7 +19,7 @@ suites: ## run other projects' tests on Linux and in the simulation, and compare
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
 
 verdicts: rift ## check the exit codes of CASES (1000) generated suites and stores: docs/internals/benchmarks.md
-	$(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
+	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart: docs/reference/findings.md
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs ./cmd/riftcmd -ids

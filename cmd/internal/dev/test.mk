@@ -7,7 +7,7 @@ TEST_JOBS    ?= $(shell expr $(CORES) + 4)
 SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 
 # Packages that `test` does not even link: all their tests are long, or they are tools for measuring Rift itself.
-LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|kubelab|machines|mutants|score))$$
+LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|kubelab|machines|mutants|score|verdicts))$$
 
 # Without the race detector, the tests use the simulation engine of `build`. They share its compiled packages and, once they know its
 # version, its compiled node. With the race detector, each process would sleep for a second at its end unless told otherwise.

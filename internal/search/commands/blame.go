@@ -23,7 +23,7 @@ const maxNamed = 5
 // sortOut decides what each failure in some samples means. A test that has also passed is flaky, and
 // one that fails outside the simulation too is broken. Both get a run that shows it. Any other is
 // excused only if there is evidence against the simulation.
-func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []string) error {
+func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []string) (unexplained bool, _ error) {
 	e := *samples[0].test.Exec
 	outside, unable := s.outside(ctx, samples[0], always)
 	for _, name := range always {
@@ -35,7 +35,7 @@ func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []strin
 		others := slices.DeleteFunc(slices.Clone(always), func(other string) bool { return other == name || slices.Contains(outside, other) })
 		evidence, err := s.evidence(ctx, one, name, len(others) == 0)
 		if err != nil {
-			return err
+			return false, err
 		}
 		test := judge.TestName(&e, name)
 		switch e.Ignored = append(slices.Clip(e.Ignored), name); {
@@ -45,6 +45,7 @@ func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []strin
 			s.untested = append(s.untested, fmt.Sprintf("%s fails only in the simulation: %s.", test, evidence))
 			continue
 		default:
+			unexplained = true
 			s.untested = append(s.untested, fmt.Sprintf("%s fails in the simulation, and passed once outside it. No refused call explains that, "+
 				"so it may be flaky, or assume that computing takes time. Fix it, or skip it.%s", test, lastLines(one, name)))
 		}
@@ -62,7 +63,7 @@ func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []strin
 			s.first = append(s.first, run)
 		}
 	}
-	return ctx.Err()
+	return unexplained, ctx.Err()
 }
 
 // outside returns the tests that fail on the real kernel, if any have always failed in the

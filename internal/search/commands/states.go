@@ -232,7 +232,7 @@ func (s *States) Next() (int, bool) {
 // run returns the run of the state with an index, which Next then leaves out.
 func (s *States) run(i int) soak.Run {
 	s.all[i].taken = true
-	return soak.Run{Test: s.Test(i), Source: statesSource, Turn: i, Style: s.Describe(i), Faults: runspec.FaultKinds(s.all[i].faults)}
+	return soak.Run{Test: s.Test(i), Source: statesSource, Turn: i, Style: s.Describe(i), Faults: runspec.FaultKinds(s.all[i].faults), MustFinish: s.all[i].leads}
 }
 
 // find returns the index of a run's state. Those that crash the check have no fixed one.

@@ -104,14 +104,10 @@ type sample struct {
 func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
 	const maxRounds = 10
 	for range maxRounds {
-		samples, always, err := s.sample(ctx, e)
+		last, always, err := s.round(ctx, e)
 		if err != nil {
 			return err
 		}
-		if err := s.sortOut(ctx, samples, always); err != nil {
-			return err
-		}
-		last := samples[len(samples)-1]
 		if len(always) == 0 {
 			s.require(e, last)
 			return nil
@@ -130,9 +126,27 @@ func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
 	return nil
 }
 
-// sample runs a program with a few seeds, and returns the tests that have failed with each.
-func (s *surveyor) sample(ctx context.Context, e history.Exec) (samples []sample, always []string, _ error) {
-	const seeds = 4
+// round samples a program, and sorts out its failures. It returns the last sample, and the tests
+// that have always failed. If nothing explains one of those, it may only fail often, so the round
+// starts again with more seeds.
+func (s *surveyor) round(ctx context.Context, e history.Exec) (last sample, always []string, err error) {
+	before := s.Program
+	for _, seeds := range []int{4, 12} {
+		var samples []sample
+		s.sighted, s.first, s.untested = before.sighted, before.first, before.untested
+		if samples, always, err = s.sample(ctx, e, seeds); err != nil {
+			break
+		}
+		last = samples[len(samples)-1]
+		if unexplained, err := s.sortOut(ctx, samples, always); !unexplained || err != nil {
+			return last, always, err
+		}
+	}
+	return last, always, err
+}
+
+// sample runs a program with some seeds, and returns the tests that have failed with each.
+func (s *surveyor) sample(ctx context.Context, e history.Exec, seeds int) (samples []sample, always []string, _ error) {
 	t, err := s.undelayed(e)
 	for i := 0; err == nil && i < seeds && (i == 0 || len(always) > 0); i++ {
 		one := sample{test: trial.Trial{Test: t}.WithLaterSeed(i).Test}
@@ -180,7 +194,7 @@ func (s *surveyor) require(e history.Exec, like sample) {
 	}
 	names := ran(&e, like.Tests)
 	if s.tests = len(names) + like.Tests.Unnamed; s.tests == 0 && !s.plain && !like.Tests.Partial {
-		s.untested = append(s.untested, e.Name+" has no other test to run.")
+		s.untested = append(s.untested, e.Name+" has no test left to run.")
 		return
 	}
 	if s.required = append(names, wholeRun(e.Name)); like.Tests.Cached {

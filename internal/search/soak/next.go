@@ -46,7 +46,7 @@ func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
 		from := schedule(s.Subject.Sources(), r.Runs)
 		run, err = from.Next(number)
 		run.Source = from.Name
-		return run, number, len(r.Turns) == 0, err
+		return run, number, run.MustFinish || len(r.Turns) == 0, err
 	// If all findings are listed, their runs may have used up --runs.
 	case (s.hasRunsLeft() || r.Counts.Invalid > 0) && len(r.Untried()) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0:
 		run, err = s.Subject.Owed(number)

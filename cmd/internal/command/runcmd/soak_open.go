@@ -161,8 +161,16 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	if record.Generation > soak.Generation {
 		return nil, usage.Errorf("cannot resume %s: it was started by the newer rift %s", dir, record.Rift)
 	}
-	if record.Command != nil { // if it is given again, it supplies the secrets that the record lacks
-		_, _ = command.TakeCommand(c, now.store)
+	// A command that is given again also supplies the secrets that the record lacks.
+	if len(c.Flags().Args()) > 0 || record.Command != nil && c.Flags().Changed("system") {
+		if _, err := now.takeSubject(c); err != nil {
+			return nil, err
+		}
+		system, _ := c.Flags().GetString("system")
+		if now.command != nil && (record.Command == nil || now.test.System != record.System || now.command.Check != "" && now.command.Check != record.Command.Check) ||
+			now.command == nil && system != record.System {
+			return nil, usage.Errorf("cannot resume %s with another system, command or check: it tests %q; choose another --name", dir, record.System)
+		}
 	}
 	begun := &cobra.Command{}
 	var o soakFlags

@@ -38,7 +38,7 @@ var (
 
 // besideTheCode lists the pages outside docs that have commands for a reader.
 var besideTheCode = []string{
-	"docs/bugs/findings.md", "cmd/internal/dev/kubelab/README.md",
+	"cmd/internal/dev/kubelab/README.md",
 	"cmd/internal/dev/machines/README.md", "nemesis/lossyfs/README.md",
 }
 

@@ -33,7 +33,7 @@ import (
 )
 
 var (
-	cases = flag.Int("cases", 0, "how many cases to generate (default: a few)")
+	cases = flag.Int("cases", 0, "how many cases to generate (default: a sample)")
 	first = flag.Int("first", 1, "the seed of the first case")
 	rift  = flag.String("rift", "", "the program to test (default: this checkout's)")
 )
@@ -41,13 +41,11 @@ var (
 func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
 
 func TestGeneratedCases(t *testing.T) {
+	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
-	path, count := *rift, 4
+	path, count := *rift, 16
 	if path == "" {
 		path = built.Program(t, "rift")
-	}
-	if os.Getenv("RIFT_FULL") == "1" {
-		count = 16
 	}
 	for seed := *first; seed < *first+cmp.Or(*cases, count); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

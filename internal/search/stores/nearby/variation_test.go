@@ -31,7 +31,7 @@ func TestATryWaitsForTheCounterpartOfAMissingStep(t *testing.T) {
 	made := testWith(t, "at 1s before truncate:log kill one for 1s\n")
 	made.change = change{old: oldWork, new: work("write wal", "truncate wal,write image")}
 	const want = "at 1s before truncate:wal kill one for 1s\n"
-	if got, err := made.neighbour(1); err != nil || got.Plan != want {
+	if got, err := made.Timing(1, true); err != nil || got.Plan != want {
 		t.Errorf("got %q, %v; want %q", got.Plan, err, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -38,7 +39,7 @@ func TestACommandRunsOutsideWithMountsBelowItsDirectory(t *testing.T) {
 	}
 	run := func(script string) []string {
 		args := append([]string{"sh", "-ec", script, "sh"}, files...)
-		failed, err := Outside(t.Context(), history.Exec{Path: "/bin/sh", Args: args, Dir: dir, Env: []string{"PATH=" + os.Getenv("PATH")}})
+		failed, err := Outside(t.Context(), history.Exec{Path: "/bin/sh", Args: args, Dir: dir, Env: []string{"PATH=" + os.Getenv("PATH")}}, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}

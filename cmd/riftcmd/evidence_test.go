@@ -1,0 +1,154 @@
+package riftcmd
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"rift/harness/need"
+)
+
+// These tests check that a green verdict is earned. Package verdicts generates many more cases.
+
+const (
+	goModule = "module demo\n\ngo 1.22\n"
+	coin     = "[ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ]"
+	pipeTest = "mkfifo p && echo ok 1 - pipe || { echo not ok 1 - pipe; code=1; }\n" // the simulation refuses it
+)
+
+func goTests(body string) string {
+	return "package demo\nimport (\"math/rand\"; \"os\"; \"syscall\"; \"testing\")\nvar _, _, _ = rand.Int, os.Exit, syscall.Exit\n" + body
+}
+
+func TestASuiteIsValidOnlyOnEvidence(t *testing.T) {
+	for name, c := range map[string]struct {
+		script, runs string
+		exit         int
+		says         string
+	}{
+		"a refused call":            {"echo 1..2\n" + pipeTest + "echo ok 2; exit $code", "1", exitValid, "pipe fails only in the simulation: it refused mknodat"},
+		"a crash beside it":         {"echo 1..2\n" + pipeTest + "echo ok 2; kill -SEGV $$", "1", exitInvalid, "SIGSEGV"},
+		"tests behind it":           {"echo 1..3; echo ok 2\n" + pipeTest + "[ $code ] && echo 'Bail out!' && exit 1; echo ok 3", "1", exitUnknown, "before it had run all its tests"},
+		"a failure without a cause": {"echo 1..2; echo ok 1; test -d /rift && printf 'not '; echo ok 2 - odd", "1", exitUnknown, "odd failed in a trial, and nothing explains that"},
+		"a cached result":           {`printf 'ok  \tdemo\t(cached)\n'`, "1", exitUnknown, "from its cache"},
+		"an early exit":             {"echo 1..2; echo ok 1; " + coin + " || echo ok 2", "8", exitUnknown, "before it had run all its tests"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c.exit == exitUnknown {
+				need.Full(t)
+			}
+			runRift(t, c.exit, soakOf(inProject(t, map[string]string{"suite": c.script}), "--runs", c.runs, "--", "sh", "suite"), c.says)
+		})
+	}
+}
+
+func TestAKnownSymptomExcusesOnlyItself(t *testing.T) {
+	const old = `tests (broken-test), "old"` + "\n"
+	store := inProject(t, map[string]string{
+		"suite": "echo 1..3; echo ok 1; echo not ok 2 - old; echo not ok 3 - new; exit 1", "one": old, "both": old + `tests (broken-test), "new"`,
+	})
+	night := soakOf(store, "--resume", "--name", "night", "--runs", "1", "--known")
+	runRift(t, exitInvalid, slices.Concat(night, []string{"one", "--", "sh", "suite"}), `\[new\] .*: new`)
+	runRift(t, exitValid, slices.Concat(night, []string{"both"}))
+	runRift(t, exitUsage, slices.Concat(night, []string{"both", "--", "false"}), "with another system, command or check")
+}
+
+func TestEveryPackageAndSubtestCounts(t *testing.T) {
+	need.Full(t)
+	need.Program(t, "go")
+	store := inProject(t, map[string]string{
+		"go.mod": goModule, "a/a_test.go": goTests("func TestA(t *testing.T) {}"), "b/b_test.go": goTests("func TestB(t *testing.T) {}"),
+		"c/c_test.go": goTests(`func TestC(t *testing.T) {
+			t.Run("pipe", func(t *testing.T) { if err := syscall.Mkfifo("p", 0o600); err != nil { t.Fatal(err) } })
+			t.Run("stuck", func(t *testing.T) { select {} })
+		}`),
+	})
+	runRift(t, exitUnknown, soakOf(store, "--name", "two", "--runs", "1", "--", "go", "test", "./a", "./b"), "no result for TestB in demo/b")
+	runRift(t, exitInvalid, soakOf(store, "--runs", "1", "--", "go", "test", "-timeout", "1s", "./..."), "always fails: TestC/stuck", "TestC/pipe in demo/c fails only")
+}
+
+func TestAFlakyTestIsFixedOnlyIfItPasses(t *testing.T) {
+	need.Full(t)
+	need.Program(t, "go")
+	store := inProject(t, map[string]string{"go.mod": goModule, "a_test.go": goTests(`
+		func init() { if os.Getenv("BUILD") == "p" { panic(1) } }
+		func TestOther(t *testing.T) {}
+		func TestIt(t *testing.T) {
+			if os.Getenv("BUILD") == "s" { t.Skip() }
+			if os.Getenv("BUILD") == "o" { t.Fatal("another assertion") }
+			if os.Getenv("BUILD") == "" && rand.Intn(2) == 0 { t.Fatal("unlucky") }
+		}`)})
+	dir := exampleOf(t, runRift(t, exitInvalid, soakOf(store, "--runs", "8", "--", "go", "test")), "TestIt")
+	for _, c := range []struct {
+		build string
+		exit  int
+		says  string
+	}{{"p", exitInvalid, "NOT FIXED"}, {"s", exitUnknown, "no verdict"}, {"o", exitInvalid, "another violation"}, {"f", exitValid, "✓ FIXED"}} {
+		t.Setenv("BUILD", c.build)
+		runRift(t, c.exit, []string{"replay", "--store", store, dir, "--", "go", "test"}, c.says)
+	}
+	cases := t.TempDir()
+	runRift(t, exitValid, []string{"adopt", "--store", store, dir, "--into", cases})
+	runRift(t, exitValid, []string{"regress", "--store", store, cases})
+	t.Setenv("BUILD", "")
+	runRift(t, exitInvalid, []string{"regress", "--store", store, cases}, "TestIt in demo failed")
+}
+
+func TestFromTheCrashOfAToolToItsRegressionCase(t *testing.T) {
+	need.Full(t)
+	const unsafe, safe = "echo new >f", "echo new >t && sync t && mv t f"
+	store, cases := inProject(t, map[string]string{"f": "old", "save": unsafe}), t.TempDir()
+	build := func(script string) {
+		if err := os.WriteFile("save", []byte(script), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	night := func(runs string) []string {
+		return soakOf(store, "--resume", "--name", "night", "--runs", runs, "--check", "test -s f", "--", "sh", "save")
+	}
+	build(safe)
+	runRift(t, exitUnknown, night("1"), "no result for .*a power failure")
+	runRift(t, exitValid, night("9"), `Tried 9 of \d\d crash states`)
+	build(unsafe)
+	dir := exampleOf(t, runRift(t, exitInvalid, night("1"), "the build has changed"), "Failed check")
+	runRift(t, exitValid, []string{"report", dir, "--format", "issue"}, "(?s)sh save.*killed.*test -s f")
+	need.Program(t, "gdb")
+	if exit, out := builtRift(t, "replay", "--store", store, "--debug", dir, "--", "-nx", "-batch", "-ex", "backtrace"); exit != exitValid || !strings.Contains(out, "#0") {
+		t.Errorf("exit code %d\n%s", exit, out)
+	}
+	build(safe)
+	runRift(t, exitValid, []string{"adopt", "--store", store, dir, "--into", cases, "--mended"})
+	build(unsafe)
+	runRift(t, exitInvalid, []string{"regress", "--store", store, cases}, "The check exited")
+}
+
+// A wrapper compiles for the usual target, so that no other toolchain is needed.
+func TestCargoRunsNoTestItselfForAnyTarget(t *testing.T) {
+	need.Full(t)
+	need.Program(t, "cargo")
+	store := inProject(t, map[string]string{
+		"Cargo.toml":         "[package]\nname = 'demo'\nversion = '0.1.0'\n",
+		".cargo/config.toml": "[build]\ntarget = 'x86_64-unknown-linux-musl'\nrustc-wrapper = './wrap'\n[target.x86_64-unknown-linux-musl]\nrunner = 'env'\n",
+		"wrap":               "#!/bin/bash\nexec \"${@/#x86_64-unknown-linux-musl/x86_64-unknown-linux-gnu}\"\n",
+		"src/lib.rs":         `#[test] fn writes() { std::fs::write("written", "").unwrap() }`,
+	})
+	runRift(t, exitValid, soakOf(store, "--runs", "1", "--", "cargo", "test"), "of 1 test")
+}
+
+func TestATestThatSleepsInsteadOfJoiningFails(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{"nap.c": `#include <pthread.h>
+		#include <unistd.h>
+		_Atomic int done;
+		void *work(void *p) { usleep(1000); done = 1; return p; }
+		int main(int argc, char **argv) { pthread_t t; pthread_create(&t, 0, work, 0); argc > 1 ? pthread_join(t, 0) : usleep(15000); return !done; }`})
+	program := filepath.Join(t.TempDir(), "nap")
+	if out, err := exec.Command(need.Program(t, "cc"), "-pthread", "-o", program, "nap.c").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	runRift(t, exitInvalid, []string{"sim", "--store", store, "--seeds", "1..30", "--", program})
+	runRift(t, exitValid, []string{"sim", "--store", store, "--seeds", "1..8", "--", program, "join"})
+}
