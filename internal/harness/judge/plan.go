@@ -44,6 +44,8 @@ func deviation(r *history.Run, l nemesis.PlanLine) (how, advice string) {
 			how, advice = fmt.Sprintf("%s left out %s, which another fault was using", f.Kind, strings.Join(r.Narrowed[narrowed].Busy, ", ")), moveFault
 		case f.Trigger.MayMiss():
 			ran = true
+		case injected < 0 && r.Test.Workload == history.TemplatesWorkload: // its commands may pause faults
+			ran = true
 		case injected < 0:
 			how, advice = "the run ended before its "+f.Kind, moreTime
 		case r.Evidence[injected].Skipped:
