@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -219,11 +220,8 @@ func (c *Cluster) keepQuorum() {
 // that are exempt from faults.
 func (c *Cluster) Nodes() []string { return slices.DeleteFunc(namesOf(c.Belonging()), c.test.IsExempt) }
 
-func namesOf(nodes []Node) (names []string) {
-	for _, n := range nodes {
-		names = append(names, n.Name)
-	}
-	return names
+func namesOf(nodes []Node) []string {
+	return lists.Map(nodes, func(n Node) string { return n.Name })
 }
 
 // Host returns the node's running process, or false if the node is down.

@@ -8,6 +8,7 @@ import (
 
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis"
 )
@@ -52,11 +53,5 @@ func (r *run) livenessPhase(ctx context.Context) error {
 
 // inPhase returns the faults of one phase of a plan.
 func inPhase(plan []history.PlannedFault, phase string) []history.PlannedFault {
-	var faults []history.PlannedFault
-	for _, f := range plan {
-		if f.Phase == phase {
-			faults = append(faults, f)
-		}
-	}
-	return faults
+	return lists.Filter(plan, func(f history.PlannedFault) bool { return f.Phase == phase })
 }

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/nemesis"
 )
@@ -69,11 +69,7 @@ func (c *Cluster) wrongPort(nodes []Node) string {
 		if slices.Contains(open, want) || len(open) == 0 || len(open) == 1 && open[0] == c.Peer(n.Name) {
 			continue
 		}
-		var names []string
-		for _, at := range open {
-			names = append(names, at.String())
-		}
-		return fmt.Sprintf("%s listens on %s, but not on %s", n.Name, strings.Join(names, ", "), want)
+		return fmt.Sprintf("%s listens on %s, but not on %s", n.Name, lists.Join(open, ", ", netip.AddrPort.String), want)
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/internal/sparetime"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis"
 )
@@ -153,10 +154,7 @@ func patienceFor(s System, t history.Test) time.Duration {
 // nodes that stay down because their data was damaged: the fault's evidence and the views show
 // those.
 func recovered(restarts []history.Restart) string {
-	var started []string
-	for _, r := range restarts {
-		started = append(started, r.Node)
-	}
+	started := lists.Map(restarts, func(r history.Restart) string { return r.Node })
 	slices.Sort(started)
 	if len(started) == 0 {
 		return ""

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Roster tracks which nodes belong to a cluster as its membership changes, and the identities by
@@ -26,12 +27,7 @@ func NewRoster(nodes, spares []Node) *Roster { return &Roster{nodes: nodes, spar
 
 // Node returns the node or spare with the given name.
 func (r *Roster) Node(name string) (Node, bool) {
-	for _, n := range r.All() {
-		if n.Name == name {
-			return n, true
-		}
-	}
-	return Node{}, false
+	return lists.Find(r.All(), func(n Node) bool { return n.Name == name })
 }
 
 // All returns the initial members followed by the spares.

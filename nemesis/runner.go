@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/fault"
@@ -123,13 +124,8 @@ func (r *Runner) HasOptional() bool { return r.optional.Load() > 0 }
 // healed or have given up.
 func (r *Runner) Exhausted() bool { return r.optional.Load() == 1 }
 
-func countOptional(plan []history.PlannedFault) (n int64) {
-	for _, p := range plan {
-		if p.Trigger.MayMiss() {
-			n++
-		}
-	}
-	return n
+func countOptional(plan []history.PlannedFault) int64 {
+	return int64(lists.Count(plan, func(p history.PlannedFault) bool { return p.Trigger.MayMiss() }))
 }
 
 // Hold injects all faults at once, ignoring their times, and returns when each has been attempted.

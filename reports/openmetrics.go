@@ -11,6 +11,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/reports/internal/chart"
 	"rift/reports/internal/fault"
 )
@@ -44,11 +45,7 @@ func (m *metrics) register(c prometheus.Collector) {
 
 // wellFormed returns label values without invalid UTF-8.
 func wellFormed(values []string) []string {
-	out := make([]string, len(values))
-	for i, v := range values {
-		out[i] = strings.ToValidUTF8(v, "\uFFFD")
-	}
-	return out
+	return lists.Map(values, func(v string) string { return strings.ToValidUTF8(v, "\uFFFD") })
 }
 
 func writeOpenMetrics(w io.Writer, run *history.Run, rep checker.Report) error {

@@ -26,6 +26,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/page"
@@ -158,11 +159,8 @@ type Command struct {
 
 // Commands returns the command lines that replay, shrink or recheck a run, as far as they apply.
 // folder is the path of the run directory, or empty if the run's history has been removed.
-func Commands(run *history.Run, verdict checker.Verdict, folder string) (list []Command) {
-	for _, c := range page.Commands(run, verdict, folder) {
-		list = append(list, Command{c.Name, c.Value, c.Doc})
-	}
-	return list
+func Commands(run *history.Run, verdict checker.Verdict, folder string) []Command {
+	return lists.Map(page.Commands(run, verdict, folder), func(c render.Command) Command { return Command{c.Name, c.Value, c.Doc} })
 }
 
 // Style returns the style sheet of the HTML report, for pages that should look the same.

@@ -17,6 +17,7 @@ import (
 	"rift/checker"
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Params are the inputs of a workload's generators.
@@ -75,26 +76,15 @@ var All = []Workload{
 // Fitting returns the workloads that a client with the given functions can run, possibly none. The
 // first is the default.
 func Fitting(functions []string) []Workload {
-	var fitting []Workload
-	for _, w := range All {
-		if len(missing(w.Needs, functions)) == 0 {
-			fitting = append(fitting, w)
-		}
-	}
-	return fitting
+	return lists.Filter(All, func(w Workload) bool { return len(missing(w.Needs, functions)) == 0 })
 }
 
 // Without returns the workload's optional functions that are not among the given ones.
 func (w Workload) Without(functions []string) []string { return missing(w.Optional, functions) }
 
 // missing returns the wanted functions that are not in functions.
-func missing(wanted, functions []string) (lacking []string) {
-	for _, f := range wanted {
-		if !slices.Contains(functions, f) {
-			lacking = append(lacking, f)
-		}
-	}
-	return lacking
+func missing(wanted, functions []string) []string {
+	return lists.Filter(wanted, func(f string) bool { return !slices.Contains(functions, f) })
 }
 
 // only returns the Checkers of a workload that has a single one.
@@ -109,9 +99,6 @@ func onEachNode(reads ...gen.Op) func(Params, []string, int) gen.Generator {
 
 // eachKey generates the final read of each key, and retries those that fail.
 func eachKey(keys []string, read func(key string) gen.Op) gen.Generator {
-	reads := make([]gen.Op, len(keys))
-	for i, key := range keys {
-		reads[i] = read(key)
-	}
+	reads := lists.Map(keys, read)
 	return gen.UntilOK(finalAttempts, reads...)
 }

@@ -12,6 +12,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 const (
@@ -132,10 +133,7 @@ func (c cause) object() string {
 
 // possible describes the possible states at the point where the search is stuck.
 func (c cause) possible() string {
-	words := make([]string, 0, len(c.states))
-	for _, s := range c.states {
-		words = append(words, c.model.describe(s))
-	}
+	words := lists.Map(c.states, c.model.describe)
 	sort.Strings(words)
 	const few = 8
 	if len(words) > few {

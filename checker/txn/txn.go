@@ -50,6 +50,7 @@
 package txn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -126,12 +127,8 @@ type Checker struct {
 // dependencies could be inferred, or if the step budget ran out before the expected model was
 // decided.
 func (c Checker) Check(ctx context.Context, h history.History) verdict.Result {
-	if c.Expect == "" {
-		c.Expect = StrictSerial
-	}
-	if c.Steps == 0 {
-		c.Steps = DefaultSteps
-	}
+	c.Expect = cmp.Or(c.Expect, StrictSerial)
+	c.Steps = cmp.Or(c.Steps, DefaultSteps)
 	if b, ok := bounded[c.Expect]; ok {
 		return c.checkBounded(ctx, h, b)
 	}

@@ -13,6 +13,7 @@
 package verdict
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Verdict is the outcome of a check.
@@ -199,10 +201,7 @@ type Report struct {
 // NewReport merges results into a run's verdict. The reason is the summary of the first result with
 // that verdict.
 func NewReport(results []Result, notes []string) Report {
-	verdicts := make([]Verdict, len(results))
-	for i, r := range results {
-		verdicts[i] = r.Verdict
-	}
+	verdicts := lists.Map(results, func(r Result) Verdict { return r.Verdict })
 	report := Report{Version: 1, Verdict: Merge(verdicts...), Reason: "No checker ran.", Notes: notes, Results: results}
 	for _, r := range results {
 		if r.Verdict == report.Verdict {
@@ -257,9 +256,7 @@ func Safely(ctx context.Context, h history.History, c Named) (r Result) {
 		return Result{Checker: c.Name, Summary: fmt.Sprintf("The %s checker was canceled before it started: %v.", c.Name, err)}
 	}
 	r = c.Check(ctx, h)
-	if r.Checker == "" {
-		r.Checker = c.Name
-	}
+	r.Checker = cmp.Or(r.Checker, c.Name)
 	return r
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 	"rift/internal/base/textfile"
 )
 
@@ -195,11 +196,7 @@ func installedRift() (path string, found bool) {
 }
 
 func (c *config) aliases() []string {
-	var names []string
-	for _, r := range c.replicas {
-		names = append(names, r.alias)
-	}
-	return names
+	return lists.Map(c.replicas, func(r replica) string { return r.alias })
 }
 
 // founder returns the node that bootstraps the cluster.

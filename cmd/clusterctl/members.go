@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 )
 
 // A member is a member of the cluster, as its nodes know it.
@@ -66,10 +67,7 @@ have a live majority. A removed node exits, either now or when it next starts. T
 			if err != nil {
 				return err
 			}
-			var ids []string
-			for _, m := range list.Members {
-				ids = append(ids, m.ID)
-			}
+			ids := lists.Map(list.Members, func(m member) string { return m.ID })
 			if !slices.Contains(ids, args[0]) {
 				return usagef("unknown member %q%s", args[0], nearest.Hint(args[0], ids))
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 )
 
@@ -263,10 +264,7 @@ func (p *parser) shard(c *config, s sharding, directories map[string]int) {
 
 // groupFlag returns the flag that points a gateway to this cluster.
 func (c *config) groupFlag() []string {
-	var addresses []string
-	for _, r := range c.replicas {
-		addresses = append(addresses, r.http)
-	}
+	addresses := lists.Map(c.replicas, func(r replica) string { return r.http })
 	if c.name == metaName {
 		return []string{"-meta", strings.Join(addresses, ",")}
 	}

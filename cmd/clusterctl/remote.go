@@ -11,6 +11,8 @@ import (
 	"text/template"
 
 	"github.com/spf13/cobra"
+
+	"rift/internal/base/lists"
 )
 
 // A remote describes a command that sends one request to the cluster.
@@ -47,21 +49,14 @@ func (a *app) remote(r remote) *cobra.Command {
 // route returns the request function of a command whose arguments replace each %s in the path.
 func route(method, pattern string) func([]string) (request, error) {
 	return func(args []string) (request, error) {
-		var escaped []any
-		for _, arg := range args {
-			escaped = append(escaped, url.PathEscape(arg))
-		}
+		escaped := lists.Map(args, func(arg string) any { return url.PathEscape(arg) })
 		return request{method: method, path: fmt.Sprintf(pattern, escaped...)}, nil
 	}
 }
 
 var templateFuncs = template.FuncMap{
 	"join": func(list []any) string {
-		texts := make([]string, len(list))
-		for i, v := range list {
-			texts[i] = fmt.Sprint(v)
-		}
-		return strings.Join(texts, ", ")
+		return lists.Join(list, ", ", func(v any) string { return fmt.Sprint(v) })
 	},
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 )
 
@@ -72,10 +73,7 @@ func (a *app) changeShard(c *cobra.Command, r shardRequest) error {
 
 // move returns the move with an ID, and whether it is listed.
 func (m *shardMap) move(id uint64) (shardMove, bool) {
-	if i := slices.IndexFunc(m.Moves, func(v shardMove) bool { return v.ID == id }); i >= 0 {
-		return m.Moves[i], true
-	}
-	return shardMove{}, false
+	return lists.Find(m.Moves, func(v shardMove) bool { return v.ID == id })
 }
 
 // awaitMove reports on a move until it ends, and returns the map after it.

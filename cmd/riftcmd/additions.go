@@ -10,6 +10,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/judge"
 	"rift/nemesis"
 	"rift/workloads"
@@ -25,10 +26,7 @@ type Addition func() error
 func System(make func(bin string) harness.System) Addition {
 	return func() error {
 		s := make("")
-		var names []string
-		for _, known := range system.All {
-			names = append(names, known("").Name())
-		}
+		names := lists.Map(system.All, func(known func(bin string) harness.System) string { return known("").Name() })
 		if err := checkAddition("system", s.Name(), names, missing{"Doc": s.Doc() == "", "Functions": len(s.Functions()) == 0}); err != nil {
 			return err
 		}
@@ -41,10 +39,7 @@ func System(make func(bin string) harness.System) Addition {
 // Checkers are required.
 func Workload(w workloads.Workload) Addition {
 	return func() error {
-		var names []string
-		for _, known := range workloads.All {
-			names = append(names, known.Name)
-		}
+		names := lists.Map(workloads.All, func(known workloads.Workload) string { return known.Name })
 		err := checkAddition("workload", w.Name, names, missing{
 			"Doc": w.Doc == "", "Needs": len(w.Needs) == 0, "Main": w.Main == nil, "Checkers": w.Checkers == nil,
 		})
@@ -60,10 +55,7 @@ func Workload(w workloads.Workload) Addition {
 // are required.
 func Fault(k nemesis.Kind) Addition {
 	return func() error {
-		var names []string
-		for _, known := range nemesis.Kinds {
-			names = append(names, known.Name)
-		}
+		names := lists.Map(nemesis.Kinds, func(known nemesis.Kind) string { return known.Name })
 		err := checkAddition("fault", k.Name, names, missing{
 			"Doc": k.Doc == "", "Targets": len(k.Targets) == 0, "Draw": k.Draw == nil, "New": k.New == nil,
 		})
@@ -79,10 +71,7 @@ func Fault(k nemesis.Kind) Addition {
 // the checker for a run, or nil to skip that run.
 func Checker(name string, of func(r *history.Run) checker.Checker) Addition {
 	return func() error {
-		var names []string
-		for _, known := range judge.Further {
-			names = append(names, known.Name)
-		}
+		names := lists.Map(judge.Further, func(known judge.ForRun) string { return known.Name })
 		if err := checkAddition("checker", name, names, missing{"function": of == nil}); err != nil {
 			return err
 		}

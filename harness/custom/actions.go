@@ -21,6 +21,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 	"rift/internal/history/exchange"
 	"rift/internal/systemfile"
 )
@@ -232,10 +233,7 @@ func reportsError(complaints []byte) bool {
 func (s *System) localVariables(n harness.Node, t history.Test) map[string]string {
 	all, v := s.now().all, s.file.OptionVariables(t.Options)
 	address := func(n harness.Node) string { return netip.AddrPortFrom(n.IP, s.ports(n).Client).String() }
-	var nodes []string
-	for _, other := range s.serving(all) {
-		nodes = append(nodes, other.Name+"="+address(other))
-	}
+	nodes := lists.Map(s.serving(all), func(other harness.Node) string { return other.Name + "=" + address(other) })
 	v["NODE"], v["ADDRESS"], v["NODES"] = n.Name, address(n), strings.Join(nodes, ",")
 	for _, r := range s.file.Roles {
 		if r.Name != "" {

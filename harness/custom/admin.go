@@ -11,6 +11,7 @@ import (
 	"rift/harness"
 	"rift/harness/custom/web"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 	"rift/nemesis"
 )
@@ -136,11 +137,8 @@ func (s *System) step(ctx context.Context, n harness.Node, step systemfile.Step,
 }
 
 // adminKinds returns the names of the admin operations that a store must survive.
-func (s *System) adminKinds() (names []string) {
-	for _, o := range s.file.Admin {
-		names = append(names, o.Name)
-	}
-	return names
+func (s *System) adminKinds() []string {
+	return lists.Map(s.file.Admin, func(o systemfile.Operation) string { return o.Name })
 }
 
 var _ harness.Snapshotter = (*System)(nil)

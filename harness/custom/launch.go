@@ -11,6 +11,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/templates"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -125,11 +126,8 @@ func texts(r systemfile.Role, v map[string]string) (map[string]string, error) {
 }
 
 // environment returns variables as a process gets them.
-func environment(v map[string]string) (env []string) {
-	for _, name := range slices.Sorted(maps.Keys(v)) {
-		env = append(env, name+"="+v[name])
-	}
-	return env
+func environment(v map[string]string) []string {
+	return lists.Map(slices.Sorted(maps.Keys(v)), func(name string) string { return name + "=" + v[name] })
 }
 
 func expandAll(args []string, v map[string]string) (expanded []string, err error) {

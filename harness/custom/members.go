@@ -16,6 +16,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/directory"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/internal/systemfile"
 	"rift/nemesis"
@@ -248,10 +249,7 @@ func (s *System) Remove(ctx context.Context, via harness.Node, identity string) 
 
 // Transfer makes a member the leader. If to is empty, that is the next node.
 func (s *System) Transfer(ctx context.Context, leader harness.Node, to string) error {
-	var voters []member
-	for _, n := range s.serving(s.now().all) {
-		voters = append(voters, member{node: n})
-	}
+	voters := lists.Map(s.serving(s.now().all), func(n harness.Node) member { return member{node: n} })
 	if s.members().List.Steps != nil {
 		listed, err := s.list(ctx, leader)
 		if err != nil {

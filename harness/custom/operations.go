@@ -11,6 +11,7 @@ import (
 	"rift/harness"
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -45,10 +46,7 @@ func (c ownClient) Close() error { return c.close() }
 var _ harness.Client = ownClient{}
 
 func (s *System) operation(name string) (systemfile.OwnOperation, bool) {
-	if at := slices.IndexFunc(s.file.Operations, func(o systemfile.OwnOperation) bool { return o.Name == name }); at >= 0 {
-		return s.file.Operations[at], true
-	}
-	return systemfile.OwnOperation{}, false
+	return lists.Find(s.file.Operations, func(o systemfile.OwnOperation) bool { return o.Name == name })
 }
 
 // recentOperations is among how many of the latest acknowledged operations Bind picks, so that

@@ -12,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/internal/templates"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -85,9 +86,5 @@ func (s *System) ofRole(role string, all []harness.Node, t history.Test) []harne
 }
 
 func joinIPs(nodes []harness.Node) string {
-	var ips []string
-	for _, n := range nodes {
-		ips = append(ips, n.IP.String())
-	}
-	return strings.Join(ips, ",")
+	return lists.Join(nodes, ",", func(n harness.Node) string { return n.IP.String() })
 }

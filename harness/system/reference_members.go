@@ -13,6 +13,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis"
 )
@@ -75,10 +76,7 @@ func (s Reference) membersAt(ctx context.Context, n harness.Node, query url.Valu
 
 // LaunchMember returns how to start a node as a learner that joins the others.
 func (s Reference) LaunchMember(n harness.Node, identity string, others []harness.Node, t history.Test) (harness.Launch, error) {
-	var join []string
-	for _, other := range others {
-		join = append(join, advertised(other, referenceHTTP))
-	}
+	join := lists.Map(others, func(other harness.Node) string { return advertised(other, referenceHTTP) })
 	return s.launch(n, identity, []string{"-learner", "-join", strings.Join(join, ",")}, t)
 }
 

@@ -13,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 )
 
 // transactions has the functions that use POST /v1/txn.
@@ -243,10 +244,7 @@ func (c *referenceClient) balances(ctx context.Context, op history.Op) (json.Raw
 	if err := json.Unmarshal(op.Value, &accounts); err != nil || len(accounts) == 0 {
 		return nil, ops.Unusable(op, "an array of accounts")
 	}
-	keys := make([]string, len(accounts))
-	for i, a := range accounts {
-		keys[i] = ops.BankPrefix + a
-	}
+	keys := lists.Map(accounts, func(a string) string { return ops.BankPrefix + a })
 	results, _, err := c.readKeys(ctx, keys...)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/nemesis"
 )
 
@@ -175,11 +176,7 @@ func withRole(nodes []harness.Node, role string) []harness.Node {
 
 // addresses returns the nodes' HTTP addresses, with commas between them.
 func addresses(nodes []harness.Node) string {
-	var list []string
-	for _, n := range nodes {
-		list = append(list, address(n, referenceHTTP))
-	}
-	return strings.Join(list, ",")
+	return lists.Join(nodes, ",", func(n harness.Node) string { return address(n, referenceHTTP) })
 }
 
 // PeerPort returns the raft port.

@@ -17,6 +17,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/syncnet"
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -37,12 +38,7 @@ func optionOf(s interface{ Options() []history.Option }, t history.Test, name st
 	if value, told := t.Options[name]; told {
 		return value
 	}
-	for _, o := range s.Options() {
-		if o.Name == name {
-			return o.Usual
-		}
-	}
-	return ""
+	return lists.First(s.Options(), func(o history.Option) bool { return o.Name == name }).Usual
 }
 
 // fileSystem is a system that one of Rift's own files describes. Its nodes run a program of this

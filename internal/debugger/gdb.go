@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"rift/internal/base/lists"
 )
 
 // Responses of the protocol.
@@ -126,11 +128,7 @@ func (g *server) query(request string) string {
 	case "C":
 		return fmt.Sprintf("QC%x", g.Thread)
 	case "fThreadInfo":
-		var ids []string
-		for _, t := range g.Threads {
-			ids = append(ids, fmt.Sprintf("%x", t.ID))
-		}
-		return "m" + strings.Join(ids, ",")
+		return "m" + lists.Join(g.Threads, ",", func(t Thread) string { return fmt.Sprintf("%x", t.ID) })
 	case "sThreadInfo":
 		return "l"
 	case "ThreadExtraInfo":

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"rift/checker"
+	"rift/internal/base/lists"
 )
 
 // Lead returns the first sentence of a verdict's reason.
@@ -72,11 +73,7 @@ func Moment(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()
 
 // Pairs formats a map as "key=value, key=value", sorted by key.
 func Pairs(m map[string]string) string {
-	words := make([]string, 0, len(m))
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		words = append(words, k+"="+m[k])
-	}
-	return strings.Join(words, ", ")
+	return lists.Join(slices.Sorted(maps.Keys(m)), ", ", func(k string) string { return k + "=" + m[k] })
 }
 
 // Seconds formats a duration: "12.345 s", "857 ms", "3.2 ms", "70 µs". It rounds to milliseconds
@@ -133,11 +130,7 @@ func Mark(v checker.Verdict) string {
 
 // JoinInts formats numbers as "1, 2, 3".
 func JoinInts(list []int) string {
-	words := make([]string, len(list))
-	for i, n := range list {
-		words[i] = strconv.Itoa(n)
-	}
-	return strings.Join(words, ", ")
+	return lists.Join(list, ", ", strconv.Itoa)
 }
 
 // List joins items as in a sentence: "a", "a and b", "a, b, and c".

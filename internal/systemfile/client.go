@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 )
 
@@ -136,12 +137,7 @@ func (t *TLS) Config() (*tls.Config, error) {
 
 // ClientPorts returns the ports of the nodes that clients talk to.
 func (f File) ClientPorts() Ports {
-	for _, r := range f.Roles {
-		if r.Name == f.Clients {
-			return r.Ports
-		}
-	}
-	return Ports{}
+	return lists.First(f.Roles, func(r Role) bool { return r.Name == f.Clients }).Ports
 }
 
 // TellsLeader reports whether the client can ask a node for the leader. A view request with a

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 	"rift/internal/systemfile/builtin"
 	"rift/nemesis"
@@ -85,10 +86,7 @@ func (r *reader) roles(f *File, only Role) {
 		}
 		return
 	}
-	names := make([]string, len(f.Roles))
-	for i, role := range f.Roles {
-		names[i] = role.Name
-	}
+	names := lists.Map(f.Roles, func(role Role) string { return role.Name })
 	if f.Clients == "" {
 		f.Clients = names[len(names)-1]
 	} else if !slices.Contains(names, f.Clients) {
@@ -142,12 +140,8 @@ func (r *Role) defaults() {
 }
 
 // only returns which of several mutually exclusive fields are set, and reports a second one.
-func (r *reader) only(at string, fields []string) (given []string) {
-	for _, name := range fields {
-		if r.Has(yamlconf.Join(at, name)) {
-			given = append(given, name)
-		}
-	}
+func (r *reader) only(at string, fields []string) []string {
+	given := lists.Filter(fields, func(name string) bool { return r.Has(yamlconf.Join(at, name)) })
 	slices.SortStableFunc(given, func(a, b string) int { return r.Line(yamlconf.Join(at, a)) - r.Line(yamlconf.Join(at, b)) })
 	if len(given) > 1 {
 		second := yamlconf.Join(at, given[1])

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"rift/internal/base/lists"
 )
 
 // A knownImage is the image of a store for which Rift has a built-in client.
@@ -38,12 +40,7 @@ var knownImages = []knownImage{
 func known(g group) knownImage {
 	name, _, _ := strings.Cut(path.Base(g.image), ":")
 	name, _, _ = strings.Cut(name, "@")
-	for _, k := range knownImages {
-		if slices.Contains(strings.Fields(k.names), name) {
-			return k
-		}
-	}
-	return knownImage{}
+	return lists.First(knownImages, func(k knownImage) bool { return slices.Contains(strings.Fields(k.names), name) })
 }
 
 // speak sets up the clients of a known store, and reports whether it is one.

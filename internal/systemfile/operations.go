@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 	"rift/internal/wire"
 )
@@ -37,19 +38,13 @@ type OwnOperation struct {
 }
 
 // OperationSpecs returns what a workload needs to generate the file's own operations.
-func (f File) OperationSpecs() (all []history.OwnOperation) {
-	for _, o := range f.Operations {
-		all = append(all, o.OwnOperation)
-	}
-	return all
+func (f File) OperationSpecs() []history.OwnOperation {
+	return lists.Map(f.Operations, func(o OwnOperation) history.OwnOperation { return o.OwnOperation })
 }
 
 // OperationNames returns the names of the file's own operations.
-func (f File) OperationNames() (all []string) {
-	for _, o := range f.Operations {
-		all = append(all, o.Name)
-	}
-	return all
+func (f File) OperationNames() []string {
+	return lists.Map(f.Operations, func(o OwnOperation) string { return o.Name })
 }
 
 // Reads returns the names of a workload's own operations that only read: GET requests, and queries
@@ -227,11 +222,8 @@ func setOperations(d *document, all []yamlconf.Named[OwnOperation]) {
 	}
 }
 
-func (o OwnOperation) argumentNames() (names []string) {
-	for _, a := range o.Arguments {
-		names = append(names, a.Name)
-	}
-	return names
+func (o OwnOperation) argumentNames() []string {
+	return lists.Map(o.Arguments, func(a history.Argument) string { return a.Name })
 }
 
 // findOperation returns the operation that a field names, and reports an unknown one.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 )
 
@@ -76,9 +77,6 @@ func Fields() map[string][]Documented {
 	}
 }
 
-func documented[S any](fields []yamlconf.Field[S]) (all []Documented) {
-	for _, f := range fields {
-		all = append(all, Documented{f.Name, f.What, f.Doc})
-	}
-	return all
+func documented[S any](fields []yamlconf.Field[S]) []Documented {
+	return lists.Map(fields, func(f yamlconf.Field[S]) Documented { return Documented{f.Name, f.What, f.Doc} })
 }

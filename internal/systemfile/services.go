@@ -12,6 +12,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"rift/internal/base/container/containerspec"
+	"rift/internal/base/lists"
 )
 
 // service converts one service to a role.
@@ -59,11 +60,8 @@ func replicas(s types.ServiceConfig) int {
 // escape protects a string from [Expand].
 func escape(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
-func literal(args []string) (escaped []string) {
-	for _, a := range args {
-		escaped = append(escaped, escape(a))
-	}
-	return escaped
+func literal(args []string) []string {
+	return lists.Map(args, escape)
 }
 
 // names returns the host names under which other services find one.

@@ -11,6 +11,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 )
 
 // services converts the store in a Docker Compose file, and the services that it depends on, to
@@ -57,11 +58,7 @@ func (r *reader) services(f *File, d *document) {
 	}
 	c.notRunning(store)
 	f.Given = c.given
-	for _, w := range c.warnings {
-		if !slices.Contains(f.Warnings, w) {
-			f.Warnings = append(f.Warnings, w)
-		}
-	}
+	f.Warnings = lists.AddOnce(f.Warnings, c.warnings...)
 }
 
 // notRunning warns about the services that are not part of the test.
@@ -177,12 +174,7 @@ func (c *composition) store(all []group, f *File) (group, bool) {
 		}
 		return applications[0], true
 	}
-	var stores []group
-	for _, g := range all {
-		if known(g).protocol != "" {
-			stores = append(stores, g)
-		}
-	}
+	stores := lists.Filter(all, func(g group) bool { return known(g).protocol != "" })
 	if len(stores) > 1 {
 		stores = slices.DeleteFunc(stores, func(g group) bool { return known(g).variant })
 	}
@@ -195,11 +187,8 @@ func (c *composition) store(all []group, f *File) (group, bool) {
 // isBackground reports whether a group is a known store, or has no port for users to connect to.
 func isBackground(g group) bool { return known(g).protocol != "" || len(targets(g.services[0])) == 0 }
 
-func groupNames(all []group) (names []string) {
-	for _, g := range all {
-		names = append(names, g.name)
-	}
-	return names
+func groupNames(all []group) []string {
+	return lists.Map(all, func(g group) string { return g.name })
 }
 
 // override applies the system file's node fields to the store.

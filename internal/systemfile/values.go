@@ -11,6 +11,7 @@ import (
 
 	"rift/checker/txn"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 	"rift/internal/systemfile/modelarg"
 	"rift/nemesis"
@@ -38,7 +39,7 @@ var (
 	patterns   = yamlconf.List("a list of regular expressions", yamlconf.Regexp)
 	labels     = yamlconf.StringMap("labels, such as {app: kv}", labelName, yamlconf.String)
 
-	isolationLevel = yamlconf.OneOf(levels()...).Described("an isolation level, such as snapshot-isolation")
+	isolationLevel = yamlconf.OneOf(lists.Strings(txn.Models())...).Described("an isolation level, such as snapshot-isolation")
 	protocol       = yamlconf.OneOf(protocols...)
 
 	durability = yamlconf.Scalar("true, false or OPTION=VALUE", map[string]any{"type": []string{"boolean", "string"}, "pattern": "="},
@@ -57,20 +58,9 @@ var (
 	accesses = []string{"primary-key", "secondary-key", "scan", "mixed"}
 )
 
-// levels returns the isolation levels that transactions can be checked against.
-func levels() (all []string) {
-	for _, m := range txn.Models() {
-		all = append(all, string(m))
-	}
-	return all
-}
-
 // kinds returns the names of the built-in fault kinds.
-func kinds() (all []string) {
-	for _, k := range nemesis.Kinds {
-		all = append(all, k.Name)
-	}
-	return all
+func kinds() []string {
+	return lists.Map(nemesis.Kinds, func(k nemesis.Kind) string { return k.Name })
 }
 
 // reservedNames returns the names that an admin operation cannot have.
@@ -78,11 +68,8 @@ func reservedNames() []string {
 	return append(kinds(), strings.Fields("crash-point lag none at lane every times for before after on nth by to from during plus stall within latest")...)
 }
 
-func workloadNames() (all []string) {
-	for _, w := range workloads.All {
-		all = append(all, w.Name)
-	}
-	return all
+func workloadNames() []string {
+	return lists.Map(workloads.All, func(w workloads.Workload) string { return w.Name })
 }
 
 // functions returns every function that a client can implement.

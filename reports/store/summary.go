@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
 )
 
@@ -72,10 +73,7 @@ func (s Summary) AllFailures() []finding.Failure {
 	if len(s.Failures) > 0 || s.Verdict != checker.Invalid {
 		return s.Failures
 	}
-	var kinds []string
-	for _, k := range s.Faults {
-		kinds = append(kinds, k.Kind)
-	}
+	kinds := lists.Map(s.Faults, func(k FaultKind) string { return k.Kind })
 	return finding.Parse(s.Signature(), s.Reason, kinds)
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/reports"
 	"rift/reports/store"
 )
@@ -81,11 +82,7 @@ func asked(a, b history.Test) []compared {
 }
 
 func pairs(m map[string]string) string {
-	words := make([]string, 0, len(m))
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		words = append(words, k+" "+m[k])
-	}
-	return strings.Join(words, ", ")
+	return lists.Join(slices.Sorted(maps.Keys(m)), ", ", func(k string) string { return k + " " + m[k] })
 }
 
 // figures compares the measurements of two runs.
@@ -136,10 +133,7 @@ func change(a, b float64) string {
 
 // effects compares how many faults had an effect.
 func effects(a, b store.Run) []compared {
-	var kinds []string
-	for _, k := range append(slices.Clone(a.Faults), b.Faults...) {
-		kinds = append(kinds, k.Kind)
-	}
+	kinds := lists.Map(append(slices.Clone(a.Faults), b.Faults...), func(k store.FaultKind) string { return k.Kind })
 	slices.Sort(kinds)
 	told := func(r store.Run, kind string) string {
 		for _, k := range r.Faults {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports"
@@ -147,13 +148,8 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request, runs []store.Run)
 }
 
 // going returns how many runs are running.
-func going(runs []store.Run) (n int) {
-	for _, r := range runs {
-		if r.State == store.Running {
-			n++
-		}
-	}
-	return n
+func going(runs []store.Run) int {
+	return lists.Count(runs, func(r store.Run) bool { return r.State == store.Running })
 }
 
 // going returns how many runs of the store are running, for pages that do not list them.

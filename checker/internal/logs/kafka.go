@@ -11,6 +11,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Kafka checks logs in the style of Kafka, with the operations and anomalies of Jepsen's,
@@ -109,11 +110,8 @@ func (r record) String() string {
 }
 
 // proof returns the operations of the records.
-func proof(records ...record) (ops []history.Operation) {
-	for _, r := range records {
-		ops = append(ops, r.op.Operation)
-	}
-	return ops
+func proof(records ...record) []history.Operation {
+	return lists.Map(records, func(r record) history.Operation { return r.op.Operation })
 }
 
 // findSends finds the sends of each message, and the indeterminate ones that a poll proves.

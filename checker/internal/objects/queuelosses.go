@@ -10,6 +10,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // lost finds values that were never dequeued, although the queue was found empty after they were
@@ -58,10 +59,7 @@ func (q *queueHistory) unaccounted() int {
 // emptyTooEarly finds the last dequeue that found the queue empty, although it held more of the
 // missing values than indeterminate dequeues could have taken.
 func (q *queueHistory) emptyTooEarly(missing []*queued) (empty timeline.Span, excused int, found bool) {
-	acked := make([]int32, len(missing))
-	for i, item := range missing {
-		acked[i] = item.in.End
-	}
+	acked := lists.Map(missing, func(item *queued) int32 { return item.in.End })
 	slices.Sort(acked)
 	for _, e := range q.empty {
 		in, _ := slices.BinarySearch(acked, e.Start)

@@ -18,6 +18,7 @@ import (
 	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 )
 
 // Limits of a model.
@@ -110,10 +111,7 @@ func describe(def *syntax.DefStmt, c starlark.Callable) function {
 
 // fits returns an error unless each function belongs to an operation, and one has a result.
 func (m *model) fits(operations []string) error {
-	var names []string
-	for _, o := range operations {
-		names = append(names, functionName(o))
-	}
+	names := lists.Map(operations, functionName)
 	returns := false
 	for _, name := range slices.Sorted(maps.Keys(m.functions)) {
 		if returns = returns || m.functions[name].returns; !slices.Contains(names, name) {

@@ -12,6 +12,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // ambiguous reports whether a history has a cas, or reads that do not identify their writes.
@@ -98,10 +99,7 @@ func (s Sequential) search(ctx context.Context, h history.History, b *breach.Lis
 	case in.budget < 0:
 		r.Summary = fmt.Sprintf("The search found neither a valid order nor a contradiction within %s steps.", words.Thousands(s.steps(len(in.steps))))
 	default:
-		var ops []history.Operation
-		for _, i := range in.stuck {
-			ops = append(ops, in.Operation(in.steps[i].Span))
-		}
+		ops := lists.Map(in.stuck, func(i int32) history.Operation { return in.Operation(in.steps[i].Span) })
 		b.Add(nonsequential, ops, "No order of the %s that preserves process order explains every response. "+
 			"After %s of them, whichever comes next leaves a response unexplained.", words.Count(total, "operation"), words.Thousands(total-in.fewest))
 		b.Settle(&r)

@@ -10,6 +10,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Invariants checks Raft's safety properties on the state transitions that nodes log (Ongaro and
@@ -49,11 +50,8 @@ var assertions = []breach.Guarantee{
 }
 
 // Assertions returns the names of all invariants.
-func Assertions() (names []string) {
-	for _, p := range assertions {
-		names = append(names, p.Kind)
-	}
-	return names
+func Assertions() []string {
+	return lists.Map(assertions, func(p breach.Guarantee) string { return p.Kind })
 }
 
 // Check implements Checker. It ignores the history, and takes O(n) time for n transitions.

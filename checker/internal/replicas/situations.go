@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // A situation is a state of affairs in which stores are known to fail. A search that never reached
@@ -47,11 +48,8 @@ var situations = []situation{
 }
 
 // Situations returns the names of all situations that Met detects.
-func Situations() (names []string) {
-	for _, s := range situations {
-		names = append(names, s.name)
-	}
-	return names
+func Situations() []string {
+	return lists.Map(situations, func(s situation) string { return s.name })
 }
 
 // Met returns how often a run reached each situation, omitting those it never reached. Transitions
@@ -158,13 +156,8 @@ func (w *runEvents) healed(fault int) time.Duration {
 	return forever
 }
 
-func (w *runEvents) count(is func(timed) bool) (n int) {
-	for _, t := range w.transitions {
-		if is(t) {
-			n++
-		}
-	}
-	return n
+func (w *runEvents) count(is func(timed) bool) int {
+	return lists.Count(w.transitions, is)
 }
 
 // overlaps counts the times when a node took on a role while another had it.

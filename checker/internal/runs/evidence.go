@@ -13,6 +13,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // The default thresholds of Evidence.
@@ -118,10 +119,7 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 			words.Count(under, "operation"), when, minUnder), moreLoad})
 	}
 	if len(problems) > 0 {
-		var all []string
-		for _, p := range problems {
-			all = append(all, p.what)
-		}
+		all := lists.Map(problems, func(p problem) string { return p.what })
 		r.Summary, r.Advice = fmt.Sprintf("The run is inconclusive: %s.", strings.Join(all, "; ")), problems[0].advice
 		return r
 	}

@@ -10,6 +10,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 const hungRequest = "hung-request"
@@ -145,10 +146,7 @@ func (c Recovery) hangs(ops []history.Operation, running bool) []*hang {
 
 // series groups the requests that waited in vain between faults, by node and function.
 func (c Recovery) series(ops []history.Operation) (all []*hang) {
-	var faults []interval
-	for _, f := range faultSpans(c.Evidence) {
-		faults = append(faults, f.interval)
-	}
+	faults := lists.Map(faultSpans(c.Evidence), func(f faultSpan) interval { return f.interval })
 	faults = append(merge(faults), interval{history.Never, history.Never})
 	open, calm := make(map[[2]string]*hang), time.Duration(0)
 	for _, o := range ops {

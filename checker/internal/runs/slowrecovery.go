@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/backlog"
 )
 
@@ -30,10 +31,7 @@ func (c Recovery) times(h history.History, end history.Phase) []recoveryTime {
 			main = interval{p.Start, p.End}
 		}
 	}
-	var spans []interval
-	for _, f := range faultSpans(c.Evidence) {
-		spans = append(spans, f.interval)
-	}
+	spans := lists.Map(faultSpans(c.Evidence), func(f faultSpan) interval { return f.interval })
 	if spans = merge(spans); len(spans) > 0 {
 		last = c.withHeal(last, max(main.to, spans[len(spans)-1].to))
 	}

@@ -20,6 +20,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/harness/internal/shims"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -160,10 +161,7 @@ func (d *Driver) end() error {
 
 // environment returns the variables that all processes have.
 func (d *Driver) environment(all []harness.Node, t history.Test) []string {
-	var nodes []string
-	for _, n := range all {
-		nodes = append(nodes, n.Name+"="+d.address(n))
-	}
+	nodes := lists.Map(all, func(n harness.Node) string { return n.Name + "=" + d.address(n) })
 	env := []string{"NODES=" + strings.Join(nodes, ",")}
 	for name, value := range d.file.OptionVariables(t.Options) {
 		env = append(env, name+"="+value)

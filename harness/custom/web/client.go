@@ -191,9 +191,7 @@ func (d *Driver) redirected(from *url.URL, got *http.Response) (*url.URL, error)
 	if to.Path == "" || to.Path == "/" { // it names only the node
 		to.Path, to.RawPath = from.Path, from.RawPath
 	}
-	if to.RawQuery == "" {
-		to.RawQuery = from.RawQuery
-	}
+	to.RawQuery = cmp.Or(to.RawQuery, from.RawQuery)
 	to.Scheme, to.User = from.Scheme, nil
 	return to, nil
 }

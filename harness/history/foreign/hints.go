@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // KeysInValues reports whether every value appears to begin with a key, as jepsen.independent
@@ -86,10 +87,7 @@ func Respell(h history.History) history.History {
 			o.Value = json.RawMessage(other)
 		}
 		if all := elements(o.Value); len(all) > 0 {
-			parts := make([]string, len(all))
-			for k, v := range all {
-				parts[k] = cmp.Or(known.respell(v), string(v))
-			}
+			parts := lists.Map(all, func(v json.RawMessage) string { return cmp.Or(known.respell(v), string(v)) })
 			o.Value = json.RawMessage("[" + strings.Join(parts, ",") + "]")
 		}
 	}

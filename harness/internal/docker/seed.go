@@ -18,6 +18,7 @@ import (
 
 	"rift/harness/internal/host"
 	"rift/internal/base/container/containerspec"
+	"rift/internal/base/lists"
 )
 
 // seed gives the mounts of a container their initial content, unless they have had it. The content
@@ -47,10 +48,7 @@ func (d *Hosts) seed(ctx context.Context, n *node) error {
 
 // seedMount fills a mount with what a job has left, or with its files, or from the image.
 func (d *Hosts) seedMount(ctx context.Context, s *storage, m mount) (err error) {
-	var files []containerspec.File
-	for _, f := range m.Files {
-		files = append(files, s.owned(f))
-	}
+	files := lists.Map(m.Files, s.owned)
 	fromImage := len(files) == 0
 	if d.prepared[m.Volume] && m.Place != containerspec.Shared {
 		left, err := containerspec.ReadFiles(s.sharedPlace(m.Mount))

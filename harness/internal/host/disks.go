@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"rift/internal/base/lists"
 	"rift/nemesis/lossyfs"
 )
 
@@ -19,14 +20,7 @@ type DiskOptions struct {
 }
 
 // DiskModels lists the names of the lossy disk models; see package lossyfs.
-var DiskModels = diskModels()
-
-func diskModels() (names []string) {
-	for _, m := range lossyfs.Models {
-		names = append(names, string(m))
-	}
-	return names
-}
+var DiskModels = lists.Strings(lossyfs.Models)
 
 // Disks manages the lossy file systems on the nodes' data directories. Each is mounted before its
 // node first starts. The backing files are in a sibling directory, and are removed with the run's

@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 	"rift/internal/history/exchange"
 )
 
@@ -155,11 +156,7 @@ func answerText(answer any) string {
 	case string:
 		return strconv.Quote(a)
 	case []any:
-		var elements []string
-		for _, element := range a[:min(len(a), exchange.MaxText)] {
-			elements = append(elements, answerText(element))
-		}
-		return "[" + strings.Join(elements, ", ") + "]"
+		return "[" + lists.Join(a[:min(len(a), exchange.MaxText)], ", ", answerText) + "]"
 	}
 	return fmt.Sprint(answer)
 }

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 
 	"rift/harness/internal/attempt"
+	"rift/internal/base/lists"
 )
 
 // A Client runs scenarios on one node, one at a time.
@@ -142,10 +143,7 @@ func (s stream) answers(number string) (response, error) {
 			byID[id] = answer
 		}
 	}
-	var all []any
-	for _, id := range slices.Sorted(maps.Keys(byID)) {
-		all = append(all, byID[id])
-	}
+	all := lists.Map(slices.Sorted(maps.Keys(byID)), func(id int64) any { return byID[id] })
 	return response{body: all}, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/internal/base/remote/sshconn"
 	"rift/internal/base/sched"
@@ -127,10 +128,7 @@ func (h *hosts) Prepare(ctx context.Context, launches map[string]host.Launch) er
 func (h *hosts) Describe() map[string]string {
 	about := make(map[string]string)
 	for _, m := range h.machines {
-		var facts []string
-		for _, n := range m.info.Nodes {
-			facts = append(facts, n.Name)
-		}
+		facts := lists.Map(m.info.Nodes, func(n host.Node) string { return n.Name })
 		facts = append(facts, m.info.About["engine"], "kernel "+m.info.About["kernel"])
 		about["machine "+m.Name()] = strings.Join(facts, ", ")
 	}

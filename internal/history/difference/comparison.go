@@ -12,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 )
 
 // File is the file in a run directory that has its [Comparison].
@@ -56,10 +57,7 @@ func (c *Comparison) Summary() string {
 	if c.Passing == 0 {
 		return fmt.Sprintf("No run passed among %d that branched at %s, so there is nothing to compare with.", c.Failing, from)
 	}
-	var changes []string
-	for _, change := range c.Changes {
-		changes = append(changes, fmt.Sprintf("%s (%d)", change.What, change.Runs))
-	}
+	changes := lists.Map(c.Changes, func(change Change) string { return fmt.Sprintf("%s (%d)", change.What, change.Runs) })
 	text := fmt.Sprintf("Rift compared %s with %s, from %s on. What made them pass: %s.",
 		plural.Count(c.Failing, "failing run"), plural.Count(c.Passing, "passing run"), from, strings.Join(changes, ", "))
 	if c.Until > 0 {
@@ -134,9 +132,5 @@ func (d Difference) Verb() string {
 
 // Subject returns the rest of the description: a log line, or places in the code.
 func (d Difference) Subject() string {
-	var places []string
-	for _, f := range d.Frames {
-		places = append(places, f.String())
-	}
-	return d.Line + strings.Join(places, ", called from ")
+	return d.Line + lists.Join(d.Frames, ", called from ", history.Frame.String)
 }

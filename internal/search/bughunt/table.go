@@ -12,6 +12,7 @@ import (
 	"rift/harness"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -103,10 +104,7 @@ func tableRow(b harness.Bug, schedule string, attempts []Attempt) (row []string,
 
 // median returns the median of a value over the attempts; for an even count, the lower one.
 func median[T cmp.Ordered](attempts []Attempt, of func(Attempt) T) T {
-	var all []T
-	for _, c := range attempts {
-		all = append(all, of(c))
-	}
+	all := lists.Map(attempts, of)
 	slices.Sort(all)
 	return all[(len(all)-1)/2]
 }

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/shrink"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 	"rift/reports/store"
@@ -137,13 +138,8 @@ func nearEvent(id int, evidence []history.Evidence) bool {
 }
 
 // unfired counts the triggers of a run that never fired.
-func unfired(run *history.Run) (n int) {
-	for _, e := range run.Evidence {
-		if e.Unfired {
-			n++
-		}
-	}
-	return n
+func unfired(run *history.Run) int {
+	return lists.Count(run.Evidence, func(e history.Evidence) bool { return e.Unfired })
 }
 
 // Diverged returns the time in the main phase at which two nodes first reported different

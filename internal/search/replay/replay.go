@@ -20,6 +20,7 @@ import (
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/judge"
@@ -190,10 +191,7 @@ func compare(made trial.Outcome, wanted []finding.Symptom) history.Replay {
 
 // describe is the outcome of a replay in a sentence.
 func describe(r history.Replay) string {
-	var shown []string
-	for _, v := range r.Violations {
-		shown = append(shown, v.String())
-	}
+	shown := lists.Map(r.Violations, history.Violation.String)
 	switch {
 	case r.Reproduced:
 		return fmt.Sprintf("reproduced: %s; %s", strings.Join(shown, ", "), r.Dir)

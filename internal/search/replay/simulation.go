@@ -107,8 +107,6 @@ func simulable(warnings io.Writer, run *history.Run, o runspec.Options) history.
 	t := run.Test
 	t.Nemesis, t.Swarm, t.Plan, t.Cluster, t.Engine = nil, false, plan, history.Simulated, o.Engine
 	t.Liveness = 0 // the simulation has no liveness phase
-	if t.Rate == 0 {
-		t.Rate = o.Rate
-	}
+	t.Rate = cmp.Or(t.Rate, o.Rate)
 	return t
 }

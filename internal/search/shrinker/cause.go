@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/shrink"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
 	"rift/nemesis"
@@ -162,10 +163,7 @@ func (s *Shrinker) workBefore(run *history.Run, own history.CrashPoint) (work []
 
 // countOf returns how often the nodes of a run passed a crash point.
 func countOf(run *history.Run, p history.CrashPoint) int {
-	if at := slices.IndexFunc(run.Points, func(c history.PointCount) bool { return c.CrashPoint == p }); at >= 0 {
-		return run.Points[at].Count
-	}
-	return 0
+	return lists.First(run.Points, func(c history.PointCount) bool { return c.CrashPoint == p }).Count
 }
 
 // pointHit returns the crash point at or just after which a fault of a run's case was injected.

@@ -15,6 +15,7 @@ import (
 	"rift/checker"
 	"rift/checker/txn"
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 	"rift/workloads"
 )
 
@@ -110,11 +111,7 @@ func keyAssumption(s string) (txn.KeyAssumption, error) {
 
 // Names returns the names of all arguments.
 func Names() []string {
-	var names []string
-	for _, a := range arguments {
-		names = append(names, a.name)
-	}
-	return names
+	return lists.Map(arguments, func(a argument) string { return a.name })
 }
 
 // Of returns the names of the arguments that a workload takes.

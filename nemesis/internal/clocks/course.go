@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"rift/nemesis/vdso"
@@ -42,12 +43,7 @@ func (c course) firstSkewed() int {
 
 // skewsMonotonic reports whether the monotonic clock is wrong in any segment.
 func (c course) skewsMonotonic() bool {
-	for _, s := range c {
-		if s.skew.Monotonic != (vdso.Clock{}) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c, func(s segment) bool { return s.skew.Monotonic != (vdso.Clock{}) })
 }
 
 // check returns an error if a clock would exceed its limits, or if all clocks would be right for

@@ -15,6 +15,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
 	"rift/internal/diskmodel"
@@ -73,10 +74,7 @@ func newPower(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	loss := cmp.Or(p.Args[argLoss], string(lossyfs.All))
-	var allowed []string
-	for _, l := range diskmodel.Losses {
-		allowed = append(allowed, string(l))
-	}
+	allowed := lists.Strings(diskmodel.Losses)
 	if !slices.Contains(allowed, loss) {
 		return nil, fault.UnknownError{Field: "power argument loss", Given: loss, Allowed: allowed}
 	}

@@ -3,6 +3,7 @@ package members
 import (
 	"slices"
 
+	"rift/internal/base/lists"
 	"rift/nemesis/internal/fault"
 )
 
@@ -15,12 +16,7 @@ type Member struct {
 }
 
 func findMember(members []Member, identity string) (Member, bool) {
-	for _, m := range members {
-		if m.Identity == identity {
-			return m, true
-		}
-	}
-	return Member{}, false
+	return lists.Find(members, func(m Member) bool { return m.Identity == identity })
 }
 
 // votersOf returns the identities of the members that vote.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
@@ -136,13 +137,8 @@ func (k *leaderKill) killLeader(ctx context.Context, c fault.Cluster) (took time
 }
 
 // countUp returns how many of the nodes run, and are not taken by a fault.
-func countUp(c fault.Cluster, nodes []string) (n int) {
-	for _, node := range nodes {
-		if fault.Available(c, node) {
-			n++
-		}
-	}
-	return n
+func countUp(c fault.Cluster, nodes []string) int {
+	return lists.Count(nodes, func(node string) bool { return fault.Available(c, node) })
 }
 
 // run kills each new leader, and starts the killed nodes again when their time has come. It ends

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/reach"
 	"rift/nemesis/netfilter"
@@ -62,10 +63,7 @@ func CheckLinks(p history.PlannedFault, nodes []string) error {
 
 // OnLinks returns the planned fault, retargeted at the given links.
 func OnLinks(p history.PlannedFault, links [][2]string) history.PlannedFault {
-	var words []string
-	for _, l := range links {
-		words = append(words, l[0]+">"+l[1])
-	}
+	words := lists.Map(links, func(l [2]string) string { return l[0] + ">" + l[1] })
 	p.Target, p.Args = Links, maps.Clone(p.Args)
 	if p.Args == nil {
 		p.Args = make(map[string]string)
@@ -144,9 +142,5 @@ func uncut(c fault.Cluster, links []link) ([]link, error) {
 }
 
 func addresses(c fault.Cluster, links []link) []netfilter.Link {
-	var list []netfilter.Link
-	for _, l := range links {
-		list = append(list, reach.Address(c, l))
-	}
-	return list
+	return lists.Map(links, func(l link) netfilter.Link { return reach.Address(c, l) })
 }

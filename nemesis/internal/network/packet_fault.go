@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/fault"
@@ -163,10 +164,7 @@ func (f *packetFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 
 // receivers are the nodes at the ends of the links, sorted.
 func (f *packetFault) receivers() []string {
-	var nodes []string
-	for _, l := range f.hit.links {
-		nodes = append(nodes, l[1])
-	}
+	nodes := lists.Map(f.hit.links, func(l link) string { return l[1] })
 	slices.Sort(nodes)
 	return slices.Compact(nodes)
 }

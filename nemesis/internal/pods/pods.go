@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -101,9 +102,7 @@ func (o *outage) takeMachines(ctx context.Context, c fault.Cluster, r *rand.Rand
 		return nil, err
 	}
 	for _, v := range o.victims {
-		if !slices.Contains(machines, v.pod.Machine) {
-			machines = append(machines, v.pod.Machine)
-		}
+		machines = lists.AddOnce(machines, v.pod.Machine)
 	}
 	for _, node := range c.Nodes() {
 		if !slices.Contains(machines, kubernetesOf(c).Pod(node).Machine) {
@@ -155,10 +154,8 @@ func (o *outage) release(c fault.Cluster, nodes ...string) {
 	o.victims = slices.DeleteFunc(o.victims, func(v victim) bool { return slices.Contains(nodes, v.Node) })
 }
 
-func (o *outage) nodes() (names []string) {
-	for _, v := range o.victims {
-		names = append(names, v.Node)
-	}
+func (o *outage) nodes() []string {
+	names := lists.Map(o.victims, func(v victim) string { return v.Node })
 	slices.Sort(names)
 	return names
 }

@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -62,16 +63,10 @@ func (c Cause) Parts() []Cause {
 
 func (c *Cause) add(kind, key string) {
 	c.Total++
-	c.addKind(kind)
+	c.Kinds = lists.AddOnce(c.Kinds, kind)
 	if key != "" {
 		c.keys[key] = true
 		c.Keys = len(c.keys)
-	}
-}
-
-func (c *Cause) addKind(kind string) {
-	if !slices.Contains(c.Kinds, kind) {
-		c.Kinds = append(c.Kinds, kind)
 	}
 }
 
@@ -84,7 +79,7 @@ func (c *Cause) include(state Cause) {
 	maps.Copy(c.keys, state.keys)
 	c.Keys = len(c.keys)
 	for _, kind := range state.Kinds {
-		c.addKind(kind)
+		c.Kinds = lists.AddOnce(c.Kinds, kind)
 	}
 }
 

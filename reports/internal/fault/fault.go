@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -126,11 +127,7 @@ func newFault(p history.PlannedFault, planned string, steps []history.Evidence, 
 			f.Sentences = append(f.Sentences, "The last file calls: "+e.Event.Calls+".")
 		}
 		f.Sentences = append(f.Sentences, sentence(e))
-		for _, n := range Nodes(e) {
-			if !slices.Contains(f.Nodes, n) {
-				f.Nodes = append(f.Nodes, n)
-			}
-		}
+		f.Nodes = lists.AddOnce(f.Nodes, Nodes(e)...)
 		switch e.Step {
 		case history.StepInject:
 			f.Start, f.Summary, f.effects = e.Time, e.Summary, e.Effects

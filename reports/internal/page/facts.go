@@ -13,6 +13,7 @@ import (
 	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/render"
@@ -101,10 +102,7 @@ func facts(run *history.Run, rep checker.Report) []render.Fact {
 		add("replays", "Replays", run.Replays.Summary())
 	}
 	add("rift", "Rift", t.Version)
-	var environment []string
-	for _, k := range slices.Sorted(maps.Keys(t.Subject)) {
-		environment = append(environment, k+": "+t.Subject[k])
-	}
+	environment := lists.Map(slices.Sorted(maps.Keys(t.Subject)), func(k string) string { return k + ": " + t.Subject[k] })
 	add("subject", "Environment", strings.Join(environment, "; "))
 	return list
 }

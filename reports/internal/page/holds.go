@@ -2,12 +2,12 @@ package page
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 )
@@ -50,9 +50,5 @@ func holdsText(run *history.Run, rep checker.Report) string {
 
 // gapsText says which programs got no holds or no coverage, and why.
 func gapsText(gaps history.Gaps) string {
-	var all []string
-	for _, g := range gaps {
-		all = append(all, g.String()+".")
-	}
-	return strings.Join(all, " ")
+	return lists.Join(gaps, " ", func(g history.Gap) string { return g.String() + "." })
 }

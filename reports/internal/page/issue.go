@@ -14,6 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/nodelog"
@@ -81,10 +82,7 @@ func (b *issue) numbered(items []string) {
 
 // quote writes the first lines of some output.
 func (b *issue) quote(lines []string) {
-	var shown []string
-	for _, line := range lines[:min(len(lines), issueLines)] {
-		shown = append(shown, prose.Clip(line, issueRunes))
-	}
+	shown := lists.Map(lines[:min(len(lines), issueLines)], func(line string) string { return prose.Clip(line, issueRunes) })
 	if more := len(lines) - issueLines; more > 0 {
 		shown = append(shown, "… and "+plural.Count(more, "more line"))
 	}

@@ -8,6 +8,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/reports/internal/render"
 )
@@ -74,10 +75,7 @@ func markdown(p Page) string {
 		b.WriteString(render.MarkdownTable(latencyRows(p.Latencies)))
 	}
 	b.WriteString("</details>\n\n")
-	var commands []string
-	for _, c := range p.Commands {
-		commands = append(commands, c.Value)
-	}
+	commands := lists.Map(p.Commands, func(c render.Command) string { return c.Value })
 	if len(commands) > 0 {
 		b.WriteString("Run these in the run directory (in CI, download the job's artifact first):\n\n" + render.MarkdownCode("sh", commands))
 	}

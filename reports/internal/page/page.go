@@ -13,6 +13,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/history/logline"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
@@ -146,10 +147,8 @@ func (p Page) HasTimeline() bool {
 }
 
 // clearest returns the numbers of the clearest violations of the first few causes.
-func (p *Page) clearest() (numbers []int) {
-	for _, c := range p.states() {
-		numbers = append(numbers, c.Numbers[0])
-	}
+func (p *Page) clearest() []int {
+	numbers := lists.Map(p.states(), func(c blame.Cause) int { return c.Numbers[0] })
 	return numbers[:min(len(numbers), maxNear)]
 }
 
@@ -197,13 +196,7 @@ func (p *Page) addLogs(run *history.Run, logs []logline.Log) {
 
 // notes returns the report's notes and the run's problems, without duplicates.
 func notes(run *history.Run, rep checker.Report) []string {
-	all := slices.Clone(rep.Notes)
-	for _, p := range run.Problems {
-		if !slices.Contains(all, p) {
-			all = append(all, p)
-		}
-	}
-	return all
+	return lists.AddOnce(slices.Clone(rep.Notes), run.Problems...)
 }
 
 // Limits of what a page shows of one result.

@@ -12,6 +12,8 @@ import (
 	"html/template"
 	"regexp"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 // Style is the style sheet that all HTML pages share.
@@ -42,11 +44,7 @@ type Fact struct {
 
 // FactRows returns facts as the rows of a table.
 func FactRows(list []Fact) [][]string {
-	rows := make([][]string, len(list))
-	for i, f := range list {
-		rows[i] = []string{f.Name, f.Value}
-	}
-	return rows
+	return lists.Map(list, func(f Fact) []string { return []string{f.Name, f.Value} })
 }
 
 // A Command is a command line that a report suggests.

@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
 	"rift/reports/internal/fault"
@@ -38,7 +39,7 @@ func WriteMarkdown(w io.Writer, soak *ledger.Soak) error {
 					render.MarkdownText(title(g)), render.MarkdownSteps(s.story(g)), render.MarkdownText(g.Basis+" "+s.extent(g)))
 			}
 			if output := g.Example.Output; len(output) > 0 {
-				b.WriteString(render.MarkdownCode("text", visible(output)) + "\n")
+				b.WriteString(render.MarkdownCode("text", lists.Map(output, prose.Visible)) + "\n")
 			}
 			b.WriteString(render.MarkdownCode("sh", s.commandLines(first)) + "\n")
 		}
@@ -87,7 +88,7 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		}
 		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(s.commandLines(r), "\n"))
 		for _, f := range r.Failures {
-			for _, line := range visible(f.Output) {
+			for _, line := range lists.Map(f.Output, prose.Visible) {
 				body += line + "\n"
 			}
 		}
@@ -121,12 +122,4 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 	}
 	suite.Tests = len(suite.Cases)
 	return render.WriteJUnit(w, suite)
-}
-
-// visible returns lines of output with their control characters escaped.
-func visible(lines []string) (escaped []string) {
-	for _, line := range lines {
-		escaped = append(escaped, prose.Visible(line))
-	}
-	return escaped
 }

@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
@@ -78,19 +79,13 @@ func (s summary) numbers(g ledger.Group) string {
 	if !s.IsSearch() {
 		return numbered("run", g.Runs)
 	}
-	var seeds []int64
-	for _, number := range g.Runs {
-		seeds = append(seeds, ledger.RunOf(s.Soak, number).Seed)
-	}
+	seeds := lists.Map(g.Runs, func(number int) int64 { return ledger.RunOf(s.Soak, number).Seed })
 	return numbered("seed", seeds)
 }
 
 // numbered lists the first few of some numbers: "run 3", "runs 1, 2".
 func numbered[T int | int64](unit string, numbers []T) string {
-	var names []string
-	for _, n := range numbers {
-		names = append(names, fmt.Sprint(n))
-	}
+	names := lists.Map(numbers, func(n T) string { return fmt.Sprint(n) })
 	if len(numbers) > 1 {
 		unit += "s"
 	}

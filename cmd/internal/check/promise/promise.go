@@ -6,12 +6,12 @@ package promise
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"rift/checker"
 	"rift/harness/history/foreign"
 	"rift/internal/base/cli/nearest"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/workloads"
 )
 
@@ -64,11 +64,7 @@ func assignment(name, value string) string {
 
 // Options lists the flags of the promise's settings on one line.
 func (p Promise) Options() string {
-	var all []string
-	for _, s := range p.Settings {
-		all = append(all, s.Flag())
-	}
-	return strings.Join(all, ", ")
+	return lists.Join(p.Settings, ", ", Setting.Flag)
 }
 
 // Find returns the promise or workload with the given name. If both exist, the promise wins: it is
@@ -76,10 +72,7 @@ func (p Promise) Options() string {
 func Find(name string) (Promise, error) {
 	all := promisesAndWorkloads()
 	if name == "" {
-		var names []string
-		for _, p := range all {
-			names = append(names, p.Name)
-		}
+		names := lists.Map(all, func(p Promise) string { return p.Name })
 		return Promise{}, usage.Errorf("--workload is required for a history file%s", nearest.Hint("", names))
 	}
 	if p, ok := findForeign(name); ok {
@@ -116,10 +109,7 @@ func (p Promise) withDefaults(given map[string]string) map[string]string {
 // checkersFor returns the promise's checkers for the given settings. It rejects unknown settings
 // and invalid values.
 func (p Promise) checkersFor(given map[string]string) ([]checker.Named, error) {
-	var names []string
-	for _, s := range p.Settings {
-		names = append(names, s.Name)
-	}
+	names := lists.Map(p.Settings, func(s Setting) string { return s.Name })
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		switch {
 		case len(names) == 0:

@@ -11,15 +11,13 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/reports"
 )
 
 func (a app) exportCommand() *cobra.Command {
 	var format, table, out string
-	var tables []string
-	for _, t := range reports.Tables {
-		tables = append(tables, fmt.Sprintf("  %-12s %s", t.Name, t.Doc))
-	}
+	tables := lists.Map(reports.Tables, func(t reports.Table) string { return fmt.Sprintf("  %-12s %s", t.Name, t.Doc) })
 	c := &cobra.Command{
 		Use:   "export DIR...",
 		Short: "Export runs as JSON lines or CSV",

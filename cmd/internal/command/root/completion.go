@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/harness/system"
+	"rift/internal/base/lists"
 	"rift/internal/history/resultsdir"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
@@ -65,11 +66,8 @@ func listOf(values func(c *cobra.Command) []string) cobra.CompletionFunc {
 	}
 }
 
-func workloadNames(*cobra.Command) (names []string) {
-	for _, w := range workloads.All {
-		names = append(names, w.Name+"\t"+w.Doc)
-	}
-	return names
+func workloadNames(*cobra.Command) []string {
+	return lists.Map(workloads.All, func(w workloads.Workload) string { return w.Name + "\t" + w.Doc })
 }
 
 func systemNames(*cobra.Command) (names []string) {
@@ -91,11 +89,8 @@ func faultNames(*cobra.Command) (names []string) {
 	return names
 }
 
-func formatNames(*cobra.Command) (names []string) {
-	for _, f := range reports.Formats {
-		names = append(names, f.Name)
-	}
-	return names
+func formatNames(*cobra.Command) []string {
+	return lists.Map(reports.Formats, func(f reports.Format) string { return f.Name })
 }
 
 // valueOf returns the current value of a flag, or none if c does not have that flag.
@@ -142,10 +137,7 @@ func runDirs(c *cobra.Command) []string {
 		store = valueOf(c, "store", store)
 	}
 	tests, _ := filepath.Glob(filepath.Join(store, "*", "*", history.TestFile)) // the pattern is well formed
-	var dirs []string
-	for _, test := range tests {
-		dirs = append(dirs, filepath.Dir(test))
-	}
+	dirs := lists.Map(tests, filepath.Dir)
 	slices.SortFunc(dirs, func(a, b string) int { return cmp.Compare(filepath.Base(b), filepath.Base(a)) })
 	if len(dirs) > 0 {
 		dirs = append([]string{filepath.Join(store, "latest")}, dirs...)

@@ -9,6 +9,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile"
 	"rift/nemesis"
@@ -23,11 +24,8 @@ type section struct {
 	entries []entry
 }
 
-func (s section) names() (all []string) {
-	for _, e := range s.entries {
-		all = append(all, e.name)
-	}
-	return all
+func (s section) names() []string {
+	return lists.Map(s.entries, func(e entry) string { return e.name })
 }
 
 // An entry is one item in a section.
@@ -124,10 +122,7 @@ func aboutSystem(s harness.System) entry {
 	e := entry{name: s.Name(), doc: s.Doc()}
 	e.add("workloads", runspec.WorkloadsOf(s)...)
 	e.addOptions(runspec.OptionsOf(workloads.Workload{}, s))
-	var bugs []string
-	for _, b := range s.Bugs() {
-		bugs = append(bugs, b.Name)
-	}
+	bugs := lists.Map(s.Bugs(), func(b harness.Bug) string { return b.Name })
 	e.add("bugs", bugs...)
 	if b, ok := s.(harness.Breakable); ok {
 		for _, f := range b.OwnFaults() {

@@ -24,6 +24,7 @@ import (
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/base/scratch"
 	"rift/internal/history/exchange"
 	"rift/internal/search/trial/runner"
@@ -292,10 +293,7 @@ func printCalls(out io.Writer, calls []history.Call) {
 // printFitting lists the workloads that a client supports, and the optional functions that it
 // lacks.
 func printFitting(out io.Writer, functions []string, fit []workloads.Workload) {
-	var names []string
-	for _, w := range fit {
-		names = append(names, w.Name)
-	}
+	names := lists.Map(fit, func(w workloads.Workload) string { return w.Name })
 	if len(names) == 0 {
 		fmt.Fprintln(out, shell.Advice("the client supports no workload; `rift list workloads` shows the functions that each one needs"))
 		return

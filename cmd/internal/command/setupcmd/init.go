@@ -16,6 +16,7 @@ import (
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -118,10 +119,7 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 		return a.firstRun(c.Context(), plan, dir, system)
 	}
 	fmt.Fprintln(a.Out, "\nNext:")
-	var next []string
-	for _, line := range plan.Builds() {
-		next = append(next, within(dir, line))
-	}
+	next := lists.Map(plan.Builds(), func(line string) string { return within(dir, line) })
 	for _, line := range append(next, shell.Rift("client", system, "--check"), shell.Rift("run", system)) {
 		if err := terminal.PrintCommand(a.Out, "  ", line); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/harness"
+	"rift/internal/base/lists"
 	"rift/internal/search/soak"
 	"rift/internal/search/stores"
 	"rift/internal/search/stores/pick"
@@ -82,10 +83,7 @@ func features(r soak.Run) []string {
 // fewest returns few of the runs that together have all their features. It takes the one with the
 // most new features until none is left.
 func fewest(runs []soak.Run) (picked []soak.Run) {
-	left := make([][]string, len(runs))
-	for i, r := range runs {
-		left[i] = features(r)
-	}
+	left := lists.Map(runs, features)
 	for {
 		best := 0
 		for i := range left {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
 )
 
@@ -16,10 +17,7 @@ func diskStates() (string, error) {
 	}
 	rows, reasons := [][]string{header}, []string(nil)
 	for _, s := range diskmodel.States {
-		var losses []string
-		for _, l := range s.Losses {
-			losses = append(losses, fmt.Sprintf("`%s`", l))
-		}
+		losses := lists.Map(s.Losses, func(l diskmodel.Loss) string { return fmt.Sprintf("`%s`", l) })
 		row := []string{s.Text, strings.Join(losses, ", ")}
 		for _, m := range diskmodel.Real {
 			switch grounds := s.On[m]; grounds {

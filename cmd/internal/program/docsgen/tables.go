@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/cmd/internal/check/promise"
 	"rift/harness/system"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 	"rift/workloads"
 )
@@ -76,10 +77,7 @@ func models() (string, error) {
 func workloadTable() (string, error) {
 	rows := [][]string{{"Workload", "Operations", "Checker"}}
 	for _, w := range workloads.All {
-		var names []string
-		for _, c := range w.Checkers() {
-			names = append(names, "`"+c.Name+"`")
-		}
+		names := lists.Map(w.Checkers(), func(c checker.Named) string { return "`" + c.Name + "`" })
 		rows = append(rows, []string{"`" + w.Name + "`", w.Doc, strings.Join(names, ", ")})
 	}
 	return table(rows), nil

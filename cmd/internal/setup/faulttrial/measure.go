@@ -16,6 +16,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/build"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/runner"
 )
 
@@ -165,10 +166,5 @@ func Read(path string) (m Measurements, err error) {
 
 // Of returns the measurements of a kind of fault, if it took effect at least once.
 func (m Measurements) Of(kind string) (Fault, bool) {
-	for _, f := range m.Faults {
-		if f.Kind == kind && f.Proven > 0 {
-			return f, true
-		}
-	}
-	return Fault{}, false
+	return lists.Find(m.Faults, func(f Fault) bool { return f.Kind == kind && f.Proven > 0 })
 }

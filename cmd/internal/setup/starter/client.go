@@ -1,6 +1,7 @@
 package starter
 
 import (
+	"rift/internal/base/lists"
 	"rift/internal/systemfile/builtin"
 )
 
@@ -44,11 +45,8 @@ checks:
 const ownOperations = "operations"
 
 // Clients returns the values of --client.
-func Clients() (names []string) {
-	for _, c := range clients {
-		names = append(names, c.name)
-	}
-	return names
+func Clients() []string {
+	return lists.Map(clients, func(c client) string { return c.name })
 }
 
 // Speak selects a client. For a well-known protocol, it also selects the default port.
@@ -60,12 +58,7 @@ func (p *Plan) Speak(client string) {
 }
 
 func clientNamed(name string) client {
-	for _, c := range clients {
-		if c.name == name {
-			return c
-		}
-	}
-	return client{}
+	return lists.First(clients, func(c client) bool { return c.name == name })
 }
 
 // source returns the client's template.

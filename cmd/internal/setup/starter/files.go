@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 // Files returns the files of a plan.
@@ -33,13 +35,8 @@ func (p Plan) Files() ([]File, error) {
 }
 
 // Builds returns the commands that build the node program and the client.
-func (p Plan) Builds() (commands []string) {
-	for _, b := range []string{p.Build, clientNamed(p.Client).build} {
-		if b != "" {
-			commands = append(commands, b)
-		}
-	}
-	return commands
+func (p Plan) Builds() []string {
+	return lists.Filter([]string{p.Build, clientNamed(p.Client).build}, func(b string) bool { return b != "" })
 }
 
 // system returns the contents of the system file.
@@ -99,9 +96,5 @@ func scalar(text string) string {
 
 // list formats strings as a YAML list on one line.
 func list(texts []string) string {
-	quoted := make([]string, len(texts))
-	for i, t := range texts {
-		quoted[i] = scalar(t)
-	}
-	return "[" + strings.Join(quoted, ", ") + "]"
+	return "[" + lists.Join(texts, ", ", scalar) + "]"
 }

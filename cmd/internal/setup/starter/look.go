@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -152,11 +153,8 @@ func (p Plan) Application(dir string) (args []string) {
 	return append(args, "--compose", p.Value, "--service", service.Name, "--client", ownOperations, "--name", p.Name+"-app")
 }
 
-func serviceNames(all []systemfile.Service) (names []string) {
-	for _, s := range all {
-		names = append(names, s.Name)
-	}
-	return names
+func serviceNames(all []systemfile.Service) []string {
+	return lists.Map(all, func(s systemfile.Service) string { return s.Name })
 }
 
 // exposed matches the first port that a Dockerfile names.

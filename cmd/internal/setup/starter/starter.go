@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -56,10 +57,7 @@ func Absent(dir string, paths ...string) error {
 
 // Write creates the files in dir. If any of them exists, it writes none.
 func Write(dir string, files []File) error {
-	var paths []string
-	for _, f := range files {
-		paths = append(paths, f.Path)
-	}
+	paths := lists.Map(files, func(f File) string { return f.Path })
 	if err := Absent(dir, paths...); err != nil {
 		return err
 	}

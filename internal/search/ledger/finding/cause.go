@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -82,12 +83,7 @@ func exitedDuring(run *history.Run, e history.Evidence) bool {
 // tells a sync that is missing from one that comes too late.
 func steadyCalls(run *history.Run, files []string) (calls []string) {
 	const opsPerCall = 30 // one call may serve a batch of operations
-	succeeded := 0
-	for _, op := range run.History {
-		if op.Type == history.OK {
-			succeeded++
-		}
-	}
+	succeeded := lists.Count(run.History, func(op history.Op) bool { return op.Type == history.OK })
 	for _, p := range run.Points {
 		if (p.Call == "write" || p.Call == "sync") && slices.Contains(files, p.Path) && p.Count*opsPerCall >= succeeded && Ordinary(p.CrashPoint, run.Points) {
 			calls = append(calls, p.Call)

@@ -3,11 +3,11 @@ package finding
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -103,9 +103,5 @@ func calledFrom(frames []history.Frame) string {
 	if len(frames) == 0 {
 		return "code that could not be traced"
 	}
-	var calls []string
-	for _, f := range frames {
-		calls = append(calls, f.String())
-	}
-	return strings.Join(calls, ", called from ")
+	return lists.Join(frames, ", called from ", history.Frame.String)
 }

@@ -18,6 +18,7 @@ import (
 	"rift/checker"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/logline"
 )
 
@@ -106,11 +107,8 @@ func distinct(report checker.Report) []sighting {
 func HasMore(report checker.Report) bool { return len(families(report)) > len(distinct(report)) }
 
 // Symptoms returns the symptom of each failure in a report, in the order of [Of].
-func Symptoms(report checker.Report) (all []Symptom) {
-	for _, s := range distinct(report) {
-		all = append(all, s.Symptom)
-	}
-	return all
+func Symptoms(report checker.Report) []Symptom {
+	return lists.Map(distinct(report), func(s sighting) Symptom { return s.Symptom })
 }
 
 // Of returns the failures of a checked run, the most severe first. For those that have been shrunk,

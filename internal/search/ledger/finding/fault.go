@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // A Fault is a class of faults that a failure had, with the place where they hit.
@@ -123,10 +124,7 @@ func injected(run *history.Run) []history.Evidence {
 
 // argsOf returns the arguments that were planned for a fault.
 func argsOf(run *history.Run, e history.Evidence) map[string]string {
-	if at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }); at >= 0 {
-		return run.Plan.Faults[at].Args
-	}
-	return nil
+	return lists.First(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }).Args
 }
 
 // faultsOf returns the classes of a run's faults up to some time. points says which crash points

@@ -11,6 +11,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -37,10 +38,8 @@ func keyFaults(run *history.Run, a checker.Anomaly, p period) map[int]event {
 // faultEvents describes the faults that were active in a period, and the earlier ones too if a
 // short plan has named them. Of many, it describes only the key ones, or else the first and the
 // last.
-func faultEvents(run *history.Run, p period, key map[int]event) (events []event) {
-	for _, id := range slices.Sorted(maps.Keys(key)) {
-		events = append(events, key[id])
-	}
+func faultEvents(run *history.Run, p period, key map[int]event) []event {
+	events := lists.Map(slices.Sorted(maps.Keys(key)), func(id int) event { return key[id] })
 	all := slices.DeleteFunc(injected(run), func(e history.Evidence) bool { _, told := key[e.Fault]; return told || e.Time > p.to })
 	told := all
 	if len(all)+len(key) > maxTold || run.Test.Plan == "" {
@@ -83,9 +82,7 @@ func healed(run *history.Run, inject history.Evidence) time.Duration {
 func count(faults []history.Evidence) string {
 	var kinds []string
 	for _, e := range faults {
-		if !slices.Contains(kinds, e.Kind) {
-			kinds = append(kinds, e.Kind)
-		}
+		kinds = lists.AddOnce(kinds, e.Kind)
 	}
 	return fmt.Sprintf("%s (%s)", plural.Count(len(faults), "more fault"), prose.List(kinds))
 }

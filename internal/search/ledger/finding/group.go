@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // A Finding is a group of failures that probably have one cause. docs/reference/findings.md
@@ -73,30 +74,21 @@ func (g *Finding) describe(failures, examples []Failure) {
 	var own []Failure
 	for _, i := range g.Members {
 		f := failures[i]
-		own, g.Symptoms = append(own, f), addOnce(g.Symptoms, f.Symptom.String())
+		own, g.Symptoms = append(own, f), lists.AddOnce(g.Symptoms, f.Symptom.String())
 		if id := f.releasedID(); id != "" && id != g.ID {
-			g.OtherIDs = addOnce(g.OtherIDs, id)
+			g.OtherIDs = lists.AddOnce(g.OtherIDs, id)
 		}
 		if f.Minimal {
-			g.Shown = addOnce(g.Shown, f.Symptom)
+			g.Shown = lists.AddOnce(g.Shown, f.Symptom)
 		}
 		if f.Cause != nil {
-			g.Points = addOnce(g.Points, f.Cause.Window...)
+			g.Points = lists.AddOnce(g.Points, f.Cause.Window...)
 		}
 	}
 	g.Example, g.Title, g.Basis = own[0], own[0].title(), basis(own)
 	if at := slices.IndexFunc(examples, func(e Failure) bool { return e.mayExplain(own[0]) }); g.ID == "" && at >= 0 {
 		g.Basis += fmt.Sprintf(" It may be another symptom of %s, whose faults it had.", examples[at].id())
 	}
-}
-
-func addOnce[T comparable](all []T, more ...T) []T {
-	for _, v := range more {
-		if !slices.Contains(all, v) {
-			all = append(all, v)
-		}
-	}
-	return all
 }
 
 // Has reports whether one of the finding's failures has been shown to have its cause. The others

@@ -7,6 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 )
 
 // An Option is a setting of the system that a failure needs.
@@ -27,10 +28,7 @@ func (o Option) String() string {
 // RecordOptions begins the story of a shrunk failure with the options that it needs, in the
 // directories of some runs. It skips those that have the result of another shrinking.
 func RecordOptions(s Symptom, needed []Option, shrunk string, others ...string) error {
-	var sentences []string
-	for _, o := range needed {
-		sentences = append(sentences, o.String())
-	}
+	sentences := lists.Map(needed, Option.String)
 	story := recorded(shrunk, s).Story
 	for _, dir := range append(others, shrunk) {
 		all := readShrunk(dir)

@@ -10,6 +10,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // ShrunkFile is the file in a run directory that lists the run's failures that have been shrunk.
@@ -62,10 +63,7 @@ func RecordGone(run *history.Run, f Failure, findings []string) error {
 // recorded returns the failure of a directory's [ShrunkFile] that has a symptom, or the zero one.
 func recorded(dir string, s Symptom) Failure {
 	all := readShrunk(dir)
-	if at := slices.IndexFunc(all, func(other Failure) bool { return other.family() == s.family() }); at >= 0 {
-		return all[at]
-	}
-	return Failure{}
+	return lists.First(all, func(other Failure) bool { return other.family() == s.family() })
 }
 
 // addShrunk adds a failure to a directory's [ShrunkFile]. It replaces an earlier result for that

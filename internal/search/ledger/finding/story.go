@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -90,10 +91,7 @@ func LeadUp(run *history.Run, a checker.Anomaly, traces []Trace) (sentences []st
 		sentences = append(sentences, e.text)
 	}
 	if stack := frames(a.Steps); len(stack) > 0 {
-		var calls []string
-		for _, f := range stack[:min(len(stack), maxFrames)] {
-			calls = append(calls, f.String())
-		}
+		calls := lists.Map(stack[:min(len(stack), maxFrames)], frame.String)
 		sentences = append(sentences, fmt.Sprintf("%s failed in %s.", cmp.Or(a.Node, "A node"), strings.Join(calls, ", called from ")))
 	} else if crash := crashSentence(run, a); crash != "" {
 		sentences = append(sentences, crash)

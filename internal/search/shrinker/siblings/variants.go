@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/reports/store"
 )
@@ -118,10 +119,7 @@ func injections(run *history.Run) []history.Evidence {
 
 // planned returns the plan of a fault, or the zero one.
 func planned(run *history.Run, e history.Evidence) history.PlannedFault {
-	if at := slices.IndexFunc(run.Plan.Faults, func(p history.PlannedFault) bool { return p.ID == e.Fault }); at >= 0 {
-		return run.Plan.Faults[at]
-	}
-	return history.PlannedFault{}
+	return lists.First(run.Plan.Faults, func(p history.PlannedFault) bool { return p.ID == e.Fault })
 }
 
 // due returns a time until which a sibling can still change a fault: before it begins to wait for

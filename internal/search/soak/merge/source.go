@@ -11,6 +11,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak/part"
 )
@@ -86,10 +87,7 @@ func (f *finder) visit(path string, d fs.DirEntry, err error) error {
 
 // named returns the sources with the given name. If name is empty, all must have the same one.
 func named(sources []source, name string) ([]source, error) {
-	var names []string
-	for _, s := range sources {
-		names = append(names, s.name)
-	}
+	names := lists.Map(sources, func(s source) string { return s.name })
 	slices.Sort(names)
 	if names = slices.Compact(names); name == "" && len(names) > 1 {
 		return nil, fmt.Errorf("--name is required: found parts of %s", strings.Join(names, ", "))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/search/replay"
 )
 
@@ -76,12 +77,7 @@ func conditionsOf(run *history.Run) (all []Condition) {
 			all = append(all, Condition{Step: c.Step})
 		}
 	}
-	for _, c := range others {
-		if !slices.Contains(all, c) {
-			all = append(all, c)
-		}
-	}
-	return all
+	return lists.AddOnce(all, others...)
 }
 
 // effective returns the evidence of the injections in a run that took effect.
@@ -99,10 +95,7 @@ func effective(run *history.Run) (all []history.Evidence) {
 
 // triggerOf returns the trigger of an injected fault, or nil.
 func triggerOf(run *history.Run, e history.Evidence) *history.Trigger {
-	if at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }); at >= 0 {
-		return run.Plan.Faults[at].Trigger
-	}
-	return nil
+	return lists.First(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }).Trigger
 }
 
 // meets reports whether a run of the new build with some conditions has met one that the bug needs,

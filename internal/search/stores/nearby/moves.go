@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/nemesis/lossyfs"
 )
 
@@ -47,11 +48,7 @@ func (t *Subject) firstMoves(s survey) []move {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Or(a.rank-b.rank, syncsFirst(a.point)-syncsFirst(b.point)) })
-	moves := make([]move, len(all))
-	for i, r := range all {
-		moves[i] = r.move
-	}
-	return moves
+	return lists.Map(all, func(r ranked) move { return r.move })
 }
 
 // syncsFirst orders crash points. Just before a sync, the most is at stake, and most fixes add or

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // A Step is a kind of file call on a kind of file, in a stage of a node's life. It has a crash
@@ -55,10 +56,7 @@ func workAt(points history.CrashPoints) (w Work) {
 }
 
 func (w Work) find(s Step) (StepCount, bool) {
-	if at := slices.IndexFunc(w, func(c StepCount) bool { return c.Step == s }); at >= 0 {
-		return w[at], true
-	}
-	return StepCount{}, false
+	return lists.Find(w, func(c StepCount) bool { return c.Step == s })
 }
 
 func (w Work) has(s Step) bool {

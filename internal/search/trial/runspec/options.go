@@ -15,6 +15,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 	"rift/workloads"
 )
@@ -338,9 +339,6 @@ func hasTransactions(w workloads.Workload) bool {
 }
 
 // Levels returns the names of the isolation levels.
-func Levels() (names []string) {
-	for _, m := range txn.Models() {
-		names = append(names, string(m))
-	}
-	return names
+func Levels() []string {
+	return lists.Strings(txn.Models())
 }

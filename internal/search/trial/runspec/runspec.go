@@ -17,6 +17,7 @@ import (
 	"rift/harness/system"
 	"rift/internal/base/build"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 	"rift/internal/systemfile/modelarg"
 	"rift/nemesis"
@@ -93,9 +94,7 @@ func New(o Options) (Spec, error) {
 	if c, ok := s.System.(*custom.System); ok && o.Nodes < c.LeastNodes() {
 		return s, usage.Errorf("invalid --nodes %d: must be at least %d for %s, which has several roles", o.Nodes, c.LeastNodes(), o.System)
 	}
-	if o.Name == "" {
-		o.Name = s.Workload.Name
-	}
+	o.Name = cmp.Or(o.Name, s.Workload.Name)
 	if err := checkName(o.Name); err != nil {
 		return s, err
 	}
@@ -331,11 +330,7 @@ func FindSystem(name, program string) (harness.System, error) {
 
 // WorkloadsOf returns the names of the workloads that the system's client supports.
 func WorkloadsOf(s harness.System) []string {
-	var names []string
-	for _, w := range workloads.Fitting(harness.FunctionsOf(s)) {
-		names = append(names, w.Name)
-	}
-	return names
+	return lists.Map(workloads.Fitting(harness.FunctionsOf(s)), func(w workloads.Workload) string { return w.Name })
 }
 
 // RunsOn returns an error if the named workload cannot run on a kind of cluster.

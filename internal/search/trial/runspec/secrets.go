@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/systemfile"
 )
@@ -49,10 +50,7 @@ func (k *kept) reveal(dir string) error {
 // cannot be found.
 func currentSecrets(dir string, recorded systemfile.File) secret.Set {
 	name := filepath.Base(recorded.Path)
-	var paths []string
-	for _, home := range homes(dir, recorded.Path) {
-		paths = append(paths, filepath.Join(home, name))
-	}
+	paths := lists.Map(homes(dir, recorded.Path), func(home string) string { return filepath.Join(home, name) })
 	for _, path := range append(paths, name) { // a bare name may be a built-in system
 		if f, err := systemfile.Read(path); err == nil && f.Name == recorded.Name {
 			return f.Secrets()

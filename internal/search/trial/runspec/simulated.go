@@ -14,6 +14,7 @@ import (
 	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/nemesis"
 	"rift/workloads"
 )
@@ -125,9 +126,7 @@ func (o Options) Simulable() (simulated Options, missing []string, err error) {
 		return o, nil, fmt.Errorf("the simulation supports none of the requested faults: %s", strings.Join(missing, ", "))
 	}
 	// An unlimited rate would take very long in virtual time.
-	if o.Rate == 0 {
-		o.Rate = SimRate
-	}
+	o.Rate = cmp.Or(o.Rate, SimRate)
 	return o, missing, o.FillForSimulation()
 }
 
@@ -144,9 +143,7 @@ func SimulablePlan(text, engine string) (simulable string, missing []string) {
 	for line := range strings.Lines(text) {
 		faults, err := nemesis.Expand(line, 0, time.Hour)
 		if err == nil && len(faults) > 0 && lacks(faults[0]) {
-			if !slices.Contains(missing, faults[0].Kind) {
-				missing = append(missing, faults[0].Kind)
-			}
+			missing = lists.AddOnce(missing, faults[0].Kind)
 			continue
 		}
 		lines = append(lines, line)
