@@ -18,9 +18,11 @@
 package linear
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"runtime"
 	"slices"
@@ -170,10 +172,7 @@ func (l Linearizable) each(keys []*keyResult, f func(*keyResult)) {
 }
 
 func (l Linearizable) steps() int {
-	if l.Steps == 0 {
-		return DefaultSteps
-	}
-	return l.Steps
+	return cmp.Or(l.Steps, DefaultSteps)
 }
 
 // check checks one key within a budget. If the model panics, the verdict is unknown.
@@ -312,10 +311,7 @@ func unknownSummary(ctx context.Context, unknown []keyResult, keys int) string {
 
 // listMethods formats the methods as "zones (12), search (3)", most used first.
 func listMethods(uses map[string]int) string {
-	names := make([]string, 0, len(uses))
-	for name := range uses {
-		names = append(names, name)
-	}
+	names := slices.Collect(maps.Keys(uses))
 	sort.Slice(names, func(i, j int) bool {
 		if uses[names[i]] != uses[names[j]] {
 			return uses[names[i]] > uses[names[j]]

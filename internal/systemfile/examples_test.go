@@ -36,13 +36,13 @@ func fakeServers(t *testing.T) {
 
 func TestReadySystemsBringTheirFiles(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	if _, err := Ready("bbolt"); err == nil || !strings.Contains(err.Error(), "make stores") {
+	if _, err := ReadyWith("bbolt", ""); err == nil || !strings.Contains(err.Error(), "make stores") {
 		t.Errorf("without its server: %v", err)
 	}
 	fakeServers(t)
 	t.Chdir(t.TempDir())
 	for _, name := range builtin.Names() {
-		if f, err := Ready(name); err != nil || f.Name != name || f.Doc == "" || f.Doc != ReadyDoc(name) {
+		if f, err := ReadyWith(name, ""); err != nil || f.Name != name || f.Doc == "" || f.Doc != ReadyDoc(name) {
 			t.Errorf("%s: got %q, %q, %v", name, f.Name, f.Doc, err)
 		}
 	}

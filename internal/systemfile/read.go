@@ -48,10 +48,8 @@ func ReadWith(path, program string) (File, error) {
 // IsReady reports whether name is that of a ready system: one whose file is part of Rift.
 func IsReady(name string) bool { return slices.Contains(builtin.Names(), name) }
 
-// Ready reads the file of a ready system, even if the working directory has one of the same name.
-func Ready(name string) (File, error) { return ReadyWith(name, "") }
-
-// ReadyWith is like [Ready], with a program as in [ReadWith].
+// ReadyWith reads the file of a ready system, even if the working directory has one of the same
+// name. The program is as in [ReadWith].
 func ReadyWith(name, program string) (File, error) {
 	path, err := builtin.Unpack(name)
 	if err != nil {
@@ -60,7 +58,7 @@ func ReadyWith(name, program string) (File, error) {
 	return ReadWith(path, program)
 }
 
-// ReadyDoc returns the description of a ready system. Unlike [Ready], it needs no programs.
+// ReadyDoc returns the description of a ready system. Unlike [ReadyWith], it needs no programs.
 func ReadyDoc(name string) string {
 	var file struct{ Doc string }
 	text, _ := builtin.Systems.ReadFile("systems/" + name + ".yaml")
@@ -68,7 +66,7 @@ func ReadyDoc(name string) string {
 	return file.Doc
 }
 
-// Builtin is like [Ready] for a system that needs no other files. It writes nothing.
+// Builtin is like [ReadyWith] for a system that needs no other files. It writes nothing.
 func Builtin(name string) (File, error) {
 	text, err := builtin.Systems.ReadFile("systems/" + name + ".yaml")
 	if err != nil {

@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"rift/internal/base/sched"
 )
 
 const (
@@ -139,12 +141,7 @@ func (c *child) await() {
 
 // runs reports whether the process is still running.
 func (c *child) runs() bool {
-	select {
-	case <-c.ended:
-		return false
-	default:
-		return true
-	}
+	return !sched.Closed(c.ended)
 }
 
 // kill kills the process and its group.

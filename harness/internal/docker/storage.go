@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"rift/harness/internal/host"
+	"rift/internal/base/atomicfile"
 	"rift/internal/base/container/containerspec"
 )
 
@@ -253,7 +254,7 @@ func (s *storage) wipe() error {
 			errs = append(errs, os.RemoveAll(place))
 		}
 	}
-	return errors.Join(append(errs, host.SyncFolder(s.disk))...)
+	return errors.Join(append(errs, atomicfile.SyncDir(s.disk))...)
 }
 
 // sharesMounts returns an error if containers would not see new mounts below a directory. They do

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"rift/internal/base/atomicfile"
 	"rift/internal/base/lists"
 	"rift/nemesis/lossyfs"
 )
@@ -112,14 +113,5 @@ func EmptyFolder(dir string) error {
 	for _, e := range entries {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, e.Name())))
 	}
-	return errors.Join(append(errs, SyncFolder(dir))...)
-}
-
-// SyncFolder syncs a directory.
-func SyncFolder(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(append(errs, atomicfile.SyncDir(dir))...)
 }

@@ -3,6 +3,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,8 +85,5 @@ func Thaw(path string) error {
 
 // StopSignal returns the signal that asks the program to stop.
 func (l Launch) StopSignal() unix.Signal {
-	if signal := unix.SignalNum(l.Stop); signal != 0 {
-		return signal
-	}
-	return unix.SIGTERM
+	return cmp.Or(unix.SignalNum(l.Stop), unix.SIGTERM)
 }

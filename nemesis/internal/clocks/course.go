@@ -1,6 +1,7 @@
 package clocks
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,12 +34,7 @@ func (c course) index(elapsed time.Duration) int {
 
 // firstSkewed returns the index of the first segment in which a clock is wrong, or -1.
 func (c course) firstSkewed() int {
-	for i, s := range c {
-		if s.skew != (vdso.Skew{}) {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(c, func(s segment) bool { return s.skew != (vdso.Skew{}) })
 }
 
 // skewsMonotonic reports whether the monotonic clock is wrong in any segment.
@@ -86,10 +82,7 @@ func (s segment) monotonicRate() float64 { return rateOrOne(s.skew.Monotonic.Rat
 
 // rateOrOne returns the rate that a field of vdso.Clock means, where 0 stands for 1.
 func rateOrOne(rate float64) float64 {
-	if rate == 0 {
-		return 1
-	}
-	return rate
+	return cmp.Or(rate, 1)
 }
 
 // segmentJSON is a segment on its way to another machine.

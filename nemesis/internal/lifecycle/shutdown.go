@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -16,10 +17,7 @@ const ShutDownTime = 5 * time.Second
 
 // StopSignal returns the signal that asks a node to shut down.
 func StopSignal(h fault.Host) unix.Signal {
-	if s := unix.SignalNum(h.Stop); s != 0 {
-		return s
-	}
-	return unix.SIGTERM
+	return cmp.Or(unix.SignalNum(h.Stop), unix.SIGTERM)
 }
 
 // A terminator is a simulated cluster, which has no processes that could be signalled.

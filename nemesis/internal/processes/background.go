@@ -25,7 +25,7 @@ func inBackground(ctx context.Context, do func(ctx context.Context, stop <-chan 
 
 // end stops the work and waits for its result, or until the context is done.
 func (b *background) end(ctx context.Context) error {
-	if !stopped(b.stop) {
+	if !sched.Closed(b.stop) {
 		close(b.stop)
 	}
 	if !sched.Wait(ctx, b.ended) {
@@ -36,13 +36,3 @@ func (b *background) end(ctx context.Context) error {
 
 // errStillGoing reports that background work did not stop in time.
 var errStillGoing = errors.New("the fault's background work has not finished")
-
-// stopped reports whether a background has to end.
-func stopped(stop <-chan struct{}) bool {
-	select {
-	case <-stop:
-		return true
-	default:
-		return false
-	}
-}

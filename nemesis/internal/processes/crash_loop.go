@@ -124,7 +124,7 @@ func (f *crashLoop) crash(ctx context.Context, c fault.Cluster, node string, sto
 		if crashes == 2 {
 			twice()
 		}
-		if stopped(stop) {
+		if sched.Closed(stop) {
 			return nil
 		}
 		if _, err := lifecycle.Start(ctx, c, node); err != nil {

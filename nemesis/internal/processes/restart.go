@@ -140,7 +140,7 @@ func (f *restart) order(ctx context.Context, c fault.Cluster, r *rand.Rand) ([]s
 func (f *restart) roll(ctx context.Context, c fault.Cluster, nodes []string, r *rand.Rand, stop <-chan struct{}) error {
 	for round := 1; ; round++ {
 		for _, node := range nodes {
-			if stopped(stop) {
+			if sched.Closed(stop) {
 				return nil
 			}
 			awaitQuorum(ctx, c, node, f.planned.ID, stop)
@@ -148,7 +148,7 @@ func (f *restart) roll(ctx context.Context, c fault.Cluster, nodes []string, r *
 				return err
 			}
 		}
-		if round == f.rounds || stopped(stop) {
+		if round == f.rounds || sched.Closed(stop) {
 			return nil
 		}
 		var err error
@@ -163,7 +163,7 @@ func (f *restart) roll(ctx context.Context, c fault.Cluster, nodes []string, r *
 func awaitQuorum(ctx context.Context, c fault.Cluster, node string, id int, stop <-chan struct{}) {
 	const interval = 100 * time.Millisecond
 	for errors.Is(c.Board().Claim(node, id, "restarting"), board.ErrQuorum) {
-		if stopped(stop) || !sched.Sleep(ctx, interval) {
+		if sched.Closed(stop) || !sched.Sleep(ctx, interval) {
 			return
 		}
 	}

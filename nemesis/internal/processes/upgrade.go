@@ -177,7 +177,7 @@ const retryInterval = 100 * time.Millisecond
 // roll upgrades the remaining nodes with some time between them, and reports each. A node that is
 // down goes to the back.
 func (f *upgrade) roll(ctx context.Context, c fault.Cluster, between time.Duration, stop <-chan struct{}) error {
-	for wait := between; len(f.left) > 0 && !sched.WaitFor(ctx, stop, wait) && !stopped(stop) && ctx.Err() == nil; {
+	for wait := between; len(f.left) > 0 && !sched.WaitFor(ctx, stop, wait) && !sched.Closed(stop) && ctx.Err() == nil; {
 		node, began := f.left[0], sched.Now(ctx)
 		to := f.next(c.(Upgradable), node)
 		if f.left = f.left[1:]; to == "" || c.Board().Kept(node) != "" { // it has been replaced or lost
@@ -296,9 +296,7 @@ func (f *upgrade) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 		}
 		e.Nodes, e.Proven = append(e.Nodes, node), e.Proven && one.Proven
 		e.Applied += one.Applied
-		for name, value := range one.Measures {
-			e.Measures[name] = value
-		}
+		maps.Copy(e.Measures, one.Measures)
 		said = append(said, one.Summary)
 	}
 	e.Summary = strings.Join(said, "; ")

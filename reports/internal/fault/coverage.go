@@ -114,10 +114,7 @@ func lastResponse(views []history.View) (history.View, bool) {
 }
 
 func sameMembers(a, b []string) bool {
-	a, b = slices.Clone(a), slices.Clone(b)
-	slices.Sort(a)
-	slices.Sort(b)
-	return slices.Equal(a, b)
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
 // hitA reports whether the fault hit a node that was in the given state.

@@ -50,7 +50,7 @@ func causeOf(s Shrinking, f Failure, a checker.Anomaly) *Cause {
 	faults := slices.DeleteFunc(injected(run), func(e history.Evidence) bool { return e.Time > until })
 	for _, e := range faults {
 		if x := faultOf(run, e, s.From.Points); x.failsCall() && x.Point != "" && c.Call.Call == "" {
-			c.Call, c.Error, c.Exited = e.Event.Point, strings.TrimPrefix(argsOf(run, e)["error"], "eio"), exitedDuring(run, e)
+			c.Call, c.Error, c.Exited = e.Event.Point, strings.TrimPrefix(Planned(run, e).Args["error"], "eio"), exitedDuring(run, e)
 		}
 		c.Files, c.Names = append(c.Files, e.LostFiles...), append(c.Names, e.LostNames...)
 	}

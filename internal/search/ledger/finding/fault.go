@@ -122,9 +122,9 @@ func injected(run *history.Run) []history.Evidence {
 	return all
 }
 
-// argsOf returns the arguments that were planned for a fault.
-func argsOf(run *history.Run, e history.Evidence) map[string]string {
-	return lists.First(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }).Args
+// Planned returns the fault in a run's plan that some evidence belongs to, or the zero fault.
+func Planned(run *history.Run, e history.Evidence) history.PlannedFault {
+	return lists.First(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault })
 }
 
 // faultsOf returns the classes of a run's faults up to some time. points says which crash points
@@ -139,7 +139,7 @@ func faultsOf(run *history.Run, points history.CrashPoints, until time.Duration)
 }
 
 func faultOf(run *history.Run, e history.Evidence, points history.CrashPoints) Fault {
-	f := Fault{Class: classOf(e, argsOf(run, e)), Lost: e.LostFiles}
+	f := Fault{Class: classOf(e, Planned(run, e).Args), Lost: e.LostFiles}
 	if event := e.Event; event != nil && !event.Nearest && event.Point.Call != "" && (f.kills() || f.failsCall()) {
 		f.Point, f.During = event.Point.String(), during(event.Point, points)
 	}

@@ -126,7 +126,7 @@ func FaultStory(run *history.Run, e history.Evidence) []string {
 	if len(unsynced) > 0 {
 		sentences = append(sentences, fmt.Sprintf("No node synced %s while serving, in the whole run.", prose.List(unsynced)))
 	}
-	if note := realStates(run.Test.Disk, argsOf(run, e)["loss"], e.Calls); note != "" {
+	if note := realStates(run.Test.Disk, Planned(run, e).Args["loss"], e.Calls); note != "" {
 		sentences = append(sentences, note)
 	}
 	return sentences

@@ -33,7 +33,7 @@ func Suspect(run *history.Run, f Failure, known []Finding) Suspects {
 		for _, hit := range injected(run) {
 			args, seen := s.Faults[hit.Fault]
 			if !seen {
-				args = argsOf(run, hit)
+				args = Planned(run, hit).Args
 			}
 			if instead, causes := g.without(run, hit, args); causes {
 				if suspect = true; !seen || args != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/base/lists"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/reports/store"
 )
 
@@ -60,7 +60,7 @@ func (s *search) variants(at, until time.Duration) (all [][]variant) {
 	faults := slices.DeleteFunc(injections(s.Run), func(e history.Evidence) bool { return due(s.Run, e) < at || e.Time > until })
 	var omissions [][]variant
 	for _, e := range slices.Backward(faults[max(0, len(faults)-fewFaults):]) {
-		f := fault{planned(s.Run, e), e.Time}
+		f := fault{finding.Planned(s.Run, e), e.Time}
 		all = append(all, f.milder(), f.shorter(), f.later())
 		omissions = append(omissions, []variant{f.with(history.FaultChange{Omit: true}, "leaving out %s")})
 	}
@@ -113,19 +113,14 @@ func (f fault) later() (all []variant) {
 func injections(run *history.Run) []history.Evidence {
 	start, end := store.MainPhase(run)
 	return slices.DeleteFunc(slices.Clone(run.Evidence), func(e history.Evidence) bool {
-		return e.Step != history.StepInject || e.Skipped || e.Time < start || e.Time > end || planned(run, e).ID == 0
+		return e.Step != history.StepInject || e.Skipped || e.Time < start || e.Time > end || finding.Planned(run, e).ID == 0
 	})
-}
-
-// planned returns the plan of a fault, or the zero one.
-func planned(run *history.Run, e history.Evidence) history.PlannedFault {
-	return lists.First(run.Plan.Faults, func(p history.PlannedFault) bool { return p.ID == e.Fault })
 }
 
 // due returns a time until which a sibling can still change a fault: before it begins to wait for
 // its event, if it has one.
 func due(run *history.Run, e history.Evidence) time.Duration {
-	p := planned(run, e)
+	p := finding.Planned(run, e)
 	if p.Trigger == nil {
 		return e.Time
 	}

@@ -86,9 +86,6 @@ const maxBranches = 48
 // branchLoad is how much of a recording costs as much as a typical branch.
 const branchLoad = 200 * time.Millisecond
 
-// Finished reports whether no branch is left or in progress.
-func (b *Brancher) Finished() bool { return b.planner.Finished() }
-
 // Ready reports whether Next has any branches.
 func (b *Brancher) Ready() bool { return len(b.free()) > 0 }
 

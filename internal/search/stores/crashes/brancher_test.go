@@ -25,7 +25,7 @@ func simulatedSetups(t *testing.T) []Setup {
 func (f *fake) branch(t *testing.T, setups []Setup, adjust func(*history.Run)) (record *crashstate.Enumeration, all []Branch) {
 	t.Helper()
 	record = new(crashstate.Enumeration)
-	for b := NewBrancher(setups, record, 1); !b.Finished(); {
+	for b := NewBrancher(setups, record, 1); !b.planner.Finished(); {
 		group := append(b.Next(), b.Next()...)
 		if all = append(all, group...); len(group) == 0 || len(all) > 500 {
 			t.Fatalf("the enumeration does not end: %v", record.Counts())
@@ -109,8 +109,8 @@ func TestOnlyValidStatesAreKnownToLaterBranches(t *testing.T) {
 func TestAReleasedBranchComesAgain(t *testing.T) {
 	b := NewBrancher(simulatedSetups(t), new(crashstate.Enumeration), 1)
 	first := b.Next()
-	if b.Ready() || b.Finished() {
-		t.Errorf("while the recording runs: ready %t, finished %t", b.Ready(), b.Finished())
+	if b.Ready() || b.planner.Finished() {
+		t.Errorf("while the recording runs: ready %t, finished %t", b.Ready(), b.planner.Finished())
 	}
 	if b.Release(first[0]); b.Next()[0].Options.Plan != first[0].Options.Plan {
 		t.Error("another branch came first")

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/search/ledger/finding"
 	"rift/nemesis/lossyfs"
 )
 
@@ -50,8 +51,8 @@ func hitsOf(run *history.Run) (all []Hit) {
 		}
 		h := Hit{Fault: e.Fault, At: stepAt(e.Event.Point)}
 		if e.Event.Nearest { // it may be long past
-			h.At.Stage = stageOf(triggerOf(run, e))
-		} else if triggerOf(run, e).Aimed() {
+			h.At.Stage = stageOf(finding.Planned(run, e).Trigger)
+		} else if finding.Planned(run, e).Trigger.Aimed() {
 			h.Harmed = append(h.Harmed, h.At)
 		}
 		files, names := make(map[string]bool), 0

@@ -6,6 +6,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/replay"
 )
 
@@ -57,7 +58,7 @@ func conditionsOf(run *history.Run) (all []Condition) {
 	stages := []string{history.StageServing}
 	for _, e := range effective(run) {
 		others = append(others, Condition{Fault: e.Kind})
-		t := triggerOf(run, e)
+		t := finding.Planned(run, e).Trigger
 		switch {
 		case e.Event == nil || e.Event.Nearest || !t.Aimed():
 		case t.AtCall():
@@ -91,11 +92,6 @@ func effective(run *history.Run) (all []history.Evidence) {
 		}
 	}
 	return all
-}
-
-// triggerOf returns the trigger of an injected fault, or nil.
-func triggerOf(run *history.Run, e history.Evidence) *history.Trigger {
-	return lists.First(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }).Trigger
 }
 
 // meets reports whether a run of the new build with some conditions has met one that the bug needs,
