@@ -13,7 +13,7 @@ import (
 	"rift/internal/base/sched"
 )
 
-const lists = 50
+const listsPerNode = 50
 
 // finalReads carries out the final phase of a run with many lists on each of two nodes, and returns
 // how many were read, and how the phase ended.
@@ -32,7 +32,7 @@ func finalReads(t *testing.T, call clientFunc) (read int64, phase history.Phase)
 			Spec: Spec{
 				Test: history.Test{Nodes: 2, Time: history.Duration(10 * time.Second)},
 				Final: func([]string) gen.Generator {
-					return gen.EachNode(gen.UntilOK(10, slices.Repeat([]gen.Op{list}, lists)...))
+					return gen.EachNode(gen.UntilOK(10, slices.Repeat([]gen.Op{list}, listsPerNode)...))
 				},
 			},
 			record: record, driver: d, phase: phaseClock{record: record},
@@ -59,8 +59,8 @@ func TestLongListsAreReadInTheEnd(t *testing.T) {
 		}
 		return json.RawMessage("[]"), nil
 	})
-	if read != 2*lists || phase.Note != "" {
-		t.Errorf("%d lists were read, want %d; the phase notes %q", read, 2*lists, phase.Note)
+	if read != 2*listsPerNode || phase.Note != "" {
+		t.Errorf("%d lists were read, want %d; the phase notes %q", read, 2*listsPerNode, phase.Note)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestAFollowerThatRefusesIsLeftAlone(t *testing.T) {
 		}
 		return json.RawMessage("[]"), nil
 	})
-	if took := phase.End - phase.Start; read != lists || phase.Note != "" || took > refusalTime+2*maxRetryDelay {
+	if took := phase.End - phase.Start; read != listsPerNode || phase.Note != "" || took > refusalTime+2*maxRetryDelay {
 		t.Errorf("%d lists were read; the phase took %s and notes %q", read, took, phase.Note)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/internal/base/sched"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 )
@@ -23,7 +24,7 @@ func TestRestartGoesRound(t *testing.T) {
 			if !e.Proven || len(e.Nodes) != 1 || e.Measures[e.Nodes[0]+"_down_ms"] <= 0 {
 				t.Fatalf("inject: %+v, want the first node restarted", e)
 			}
-			faulttest.Await(t, "two rounds", func() bool { return stopped(f.(*restart).rolling.ended) })
+			faulttest.Await(t, "two rounds", func() bool { return sched.Closed(f.(*restart).rolling.ended) })
 			healed := faulttest.Heal(t, f, c)
 			if !healed.Proven || !slices.Equal(healed.Nodes, c.Nodes()) || healed.Measures["restarts"] != 6 || c.Board().Taken() != nil {
 				t.Errorf("heal: %+v, board %v", healed, c.Board().Taken())
@@ -68,7 +69,7 @@ func TestRestartKeepsAQuorum(t *testing.T) {
 		t.Errorf("a restart during the recovery of %s: %+v, want it skipped", first, e)
 	}
 	lagging.Store(false)
-	faulttest.Await(t, "the round", func() bool { return stopped(rolling.(*restart).rolling.ended) })
+	faulttest.Await(t, "the round", func() bool { return sched.Closed(rolling.(*restart).rolling.ended) })
 	if e := faulttest.Heal(t, rolling, c); !slices.Equal(e.Nodes, c.Nodes()) || c.Board().Taken() != nil {
 		t.Errorf("heal: %+v, board %v; want all nodes restarted", e, c.Board().Taken())
 	}
