@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"rift/internal/base/atomicfile"
+	"rift/internal/base/lists"
 	"rift/nemesis/lossyfs"
 )
 
@@ -19,14 +21,7 @@ type DiskOptions struct {
 }
 
 // DiskModels lists the names of the lossy disk models; see package lossyfs.
-var DiskModels = diskModels()
-
-func diskModels() (names []string) {
-	for _, m := range lossyfs.Models {
-		names = append(names, string(m))
-	}
-	return names
-}
+var DiskModels = lists.Strings(lossyfs.Models)
 
 // Disks manages the lossy file systems on the nodes' data directories. Each is mounted before its
 // node first starts. The backing files are in a sibling directory, and are removed with the run's
@@ -118,14 +113,5 @@ func EmptyFolder(dir string) error {
 	for _, e := range entries {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, e.Name())))
 	}
-	return errors.Join(append(errs, SyncFolder(dir))...)
-}
-
-// SyncFolder syncs a directory.
-func SyncFolder(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(append(errs, atomicfile.SyncDir(dir))...)
 }

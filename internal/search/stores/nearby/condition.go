@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/replay"
 )
 
@@ -56,7 +58,7 @@ func conditionsOf(run *history.Run) (all []Condition) {
 	stages := []string{history.StageServing}
 	for _, e := range effective(run) {
 		others = append(others, Condition{Fault: e.Kind})
-		t := triggerOf(run, e)
+		t := finding.Planned(run, e).Trigger
 		switch {
 		case e.Event == nil || e.Event.Nearest || !t.Aimed():
 		case t.AtCall():
@@ -76,12 +78,7 @@ func conditionsOf(run *history.Run) (all []Condition) {
 			all = append(all, Condition{Step: c.Step})
 		}
 	}
-	for _, c := range others {
-		if !slices.Contains(all, c) {
-			all = append(all, c)
-		}
-	}
-	return all
+	return lists.AddOnce(all, others...)
 }
 
 // effective returns the evidence of the injections in a run that took effect.
@@ -95,14 +92,6 @@ func effective(run *history.Run) (all []history.Evidence) {
 		}
 	}
 	return all
-}
-
-// triggerOf returns the trigger of an injected fault, or nil.
-func triggerOf(run *history.Run, e history.Evidence) *history.Trigger {
-	if at := slices.IndexFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault }); at >= 0 {
-		return run.Plan.Faults[at].Trigger
-	}
-	return nil
 }
 
 // meets reports whether a run of the new build with some conditions has met one that the bug needs,
