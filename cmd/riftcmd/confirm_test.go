@@ -1,6 +1,7 @@
 package riftcmd
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -34,7 +35,7 @@ func TestAWrongFixIsNotConfirmed(t *testing.T) {
 	if err != nil || record.Old == nil || record.Result.Outcome != fix.Unknown {
 		t.Fatalf("the record is %+v: %v", record, err)
 	}
-	p.expect(exitUnknown, "the new build never got as far as", "regress", p.saveCase(&record.Old.Bug), "--bin", "./new")
+	p.expect(exitUnknown, "the new build never got as far as", "regress", p.saveCase(record.Old.Bug), "--bin", "./new")
 }
 
 func TestALongerTimeoutIsNoFix(t *testing.T) {
@@ -59,7 +60,7 @@ func TestACaseOfAnEarlierReleaseFindsAMovedBug(t *testing.T) {
 
 // saveCase saves the case that guards against the project's bug, without the runs that rift adopt
 // takes to confirm a fix. It returns the case's path.
-func (p project) saveCase(bug *fix.Bug) string {
+func (p project) saveCase(bug json.RawMessage) string {
 	p.t.Helper()
 	run, s, err := runspec.Load(filepath.Join(p.dir, p.run), "")
 	if err != nil {

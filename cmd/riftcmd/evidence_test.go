@@ -77,7 +77,7 @@ func TestAFlakyTestIsFixedOnlyIfItPasses(t *testing.T) {
 		func init() { if os.Getenv("BUILD") == "p" { panic(1) } }
 		func TestOther(t *testing.T) {}
 		func TestIt(t *testing.T) {
-			if os.Getenv("BUILD") == "s" { t.Skip() }
+			if os.Getenv("BUILD") == "s" { (*testing.T).SkipNow(t) }
 			if os.Getenv("BUILD") == "o" { t.Fatal("another assertion") }
 			if os.Getenv("BUILD") == "" && rand.Intn(2) == 0 { t.Fatal("unlucky") }
 		}`)})

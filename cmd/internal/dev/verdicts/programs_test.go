@@ -63,7 +63,7 @@ var golang = language{
 	source: "package demo\nimport (\"math/rand\"; \"syscall\"; \"testing\")\nvar _, _ = rand.Int, syscall.Exit\nTESTS",
 	test:   "func Test_NAME(t *testing.T) { BODY }\n", coin: "if rand.Intn(2) == 0 { BODY }", mark: `println("MARK"); BODY`,
 	bodies: map[behaviour]string{
-		fails: `t.Fatal("wrong")`, crashes: `panic("oops")`, exits: "syscall.Exit(0)", skips: "t.Skip()", hangs: "select {}",
+		fails: `t.Fatal("wrong")`, crashes: `panic("oops")`, exits: "syscall.Exit(0)", skips: "(*testing.T).SkipNow(t)", hangs: "select {}",
 		refused: `if err := syscall.Mkfifo("NAME.pipe", 0o600); err != nil { t.Fatal(err) }`,
 		waits:   "c := make(chan int); for i := range 9 { go func() { c <- i }() }; n := 0; for range 9 { n += <-c }; if n != 36 { t.Fatal(n) }",
 	},
