@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/scenarios"
 )
@@ -83,9 +84,7 @@ func HasScenarios(t history.Test) bool {
 // ScenarioKinds returns the kinds of fault in those scenarios of a group that some choices allow.
 func ScenarioKinds(group string, choices []Choice) (kinds []string) {
 	for _, f := range slices.Concat(drawRound(history.Rand(0, ""), []string{group}, choices)...) {
-		if !slices.Contains(kinds, f.Kind) {
-			kinds = append(kinds, f.Kind)
-		}
+		kinds = lists.AddOnce(kinds, f.Kind)
 	}
 	return kinds
 }

@@ -169,11 +169,7 @@ func (c cause) context(ops []int) []int {
 }
 
 func invocations(spans []timeline.Span) []int {
-	places := make([]int, len(spans))
-	for i, s := range spans {
-		places[i] = int(s.Start)
-	}
-	return places
+	return lists.Map(spans, func(s timeline.Span) int { return int(s.Start) })
 }
 
 // operations returns the key's operations, split by whether they were invoked before the culprit

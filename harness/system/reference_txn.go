@@ -128,10 +128,7 @@ func (c *referenceClient) commit(ctx context.Context, read map[string]uint64, st
 // readKeys reads several keys at one revision. It changes nothing, so if it fails, the operation
 // did not happen.
 func (c *referenceClient) readKeys(ctx context.Context, keys ...string) (results []stepResult, read map[string]uint64, err error) {
-	steps := make([]step, len(keys))
-	for i, key := range keys {
-		steps[i] = get(key)
-	}
+	steps := lists.Map(keys, get)
 	a, err := c.transact(ctx, transaction{Then: steps})
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 )
 
@@ -139,9 +140,7 @@ func (g Group) Clear(ctx context.Context) (found []int, err error) {
 			if err := g.kill(pid); err != nil {
 				return found, err
 			}
-			if !slices.Contains(found, pid) {
-				found = append(found, pid)
-			}
+			found = lists.AddOnce(found, pid)
 		}
 		if err := wait(ctx, "kill the processes of", g.Path); err != nil {
 			return found, err

@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"rift/internal/base/lists"
 )
 
 // Probe is one attempt to connect over TCP.
@@ -100,10 +102,7 @@ func (t Trace) quantile(q float64) time.Duration {
 	if len(t.Arrivals) == 0 {
 		return 0
 	}
-	var took []time.Duration
-	for _, a := range t.Arrivals {
-		took = append(took, a.Took())
-	}
+	took := lists.Map(t.Arrivals, Arrival.Took)
 	slices.Sort(took)
 	return took[int(q*float64(len(took)-1))]
 }

@@ -2,7 +2,11 @@
 
 package vdso
 
-import "bytes"
+import (
+	"bytes"
+
+	"rift/internal/base/lists"
+)
 
 // pad is a landing pad: an instruction at which an indirect call must arrive if the processor
 // protects branches. It stays at the start of its function, and the jump to the shim follows it.
@@ -16,10 +20,5 @@ type pad struct {
 
 // padAt returns the landing pad with which a function begins.
 func padAt(function []byte) pad {
-	for _, p := range pads {
-		if bytes.HasPrefix(function, []byte(p.code)) {
-			return p
-		}
-	}
-	return pad{}
+	return lists.First(pads, func(p pad) bool { return bytes.HasPrefix(function, []byte(p.code)) })
 }

@@ -6,15 +6,14 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Violations returns the violations in a report without duplicates, the most severe first.
 func Violations(r checker.Report) []history.Violation {
 	var all []history.Violation
 	add := func(v history.Violation) {
-		if !slices.Contains(all, v) {
-			all = append(all, v)
-		}
+		all = lists.AddOnce(all, v)
 	}
 	for _, result := range r.Results {
 		if result.Verdict != checker.Invalid {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Played is an object that operations are carried out on.
@@ -128,9 +129,7 @@ func PlaySet(again int) Played {
 			if f == "list" {
 				return "[" + strings.Join(there, ",") + "]"
 			}
-			if !slices.Contains(there, in) {
-				there = append(there, in)
-			}
+			there = lists.AddOnce(there, in)
 			return in
 		},
 	}

@@ -10,6 +10,7 @@ import (
 	"rift/checker/internal/timeline"
 	"rift/checker/internal/words"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // access is a successful read of a register, or a write that may have taken effect.
@@ -171,11 +172,7 @@ func (a *accesses) value(x access) string {
 
 // operations returns the full operations of the accesses.
 func (a *accesses) operations(places ...int32) []history.Operation {
-	ops := make([]history.Operation, len(places))
-	for i, p := range places {
-		ops[i] = a.Operation(a.all[p].Span)
-	}
-	return ops
+	return lists.Map(places, func(p int32) history.Operation { return a.Operation(a.all[p].Span) })
 }
 
 // name describes an access briefly: "process 3's write of 7 to key x".

@@ -7,6 +7,7 @@ import (
 
 	"rift/checker/internal/breach"
 	"rift/checker/internal/words"
+	"rift/internal/base/lists"
 )
 
 // maxTried is how many links are tried in the search for a shortest cycle; maxProof is the most
@@ -177,7 +178,5 @@ func (p *proof) tellLink(l link) {
 // say adds a sentence, once.
 func (p *proof) say(format string, args ...any) {
 	s := words.Capital(fmt.Sprintf(format, args...))
-	if !slices.Contains(p.steps, s) {
-		p.steps = append(p.steps, s)
-	}
+	p.steps = lists.AddOnce(p.steps, s)
 }

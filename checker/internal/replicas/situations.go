@@ -253,11 +253,8 @@ func (w *runEvents) partitioned(at time.Duration) bool {
 }
 
 // unsynced counts the power failures that lost data.
-func (w *runEvents) unsynced() (n int) {
-	for _, e := range w.run.Evidence {
-		if e.Kind == "power" && e.Step == history.StepInject && e.Measures["lost_bytes"] > 0 {
-			n++
-		}
-	}
-	return n
+func (w *runEvents) unsynced() int {
+	return lists.Count(w.run.Evidence, func(e history.Evidence) bool {
+		return e.Kind == "power" && e.Step == history.StepInject && e.Measures["lost_bytes"] > 0
+	})
 }

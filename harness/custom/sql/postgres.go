@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
+	"rift/internal/base/lists"
 )
 
 var postgres = dialect{dial: dialPostgres, statements: postgresStatements, view: postgresView, leader: postgresLeader}
@@ -52,10 +53,7 @@ func dialPostgres(ctx context.Context, a account, n harness.Node) (connection, e
 var errRolledBack = fmt.Errorf("the server rolled back the transaction (%w)", harness.ErrDidNotHappen)
 
 func (c postgresConnection) exec(ctx context.Context, statement string, parameters ...string) (result, error) {
-	values := make([][]byte, len(parameters))
-	for i, p := range parameters {
-		values[i] = []byte(p)
-	}
+	values := lists.Map(parameters, func(p string) []byte { return []byte(p) })
 	got := c.ExecParams(ctx, statement, values, nil, nil, nil).Read()
 	if got.Err != nil {
 		return result{}, got.Err

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 // A table holds the keys that exist.
@@ -42,13 +44,8 @@ func (s *store) at(revision uint64) table {
 }
 
 // bound returns the keys of a lease.
-func (s *store) bound(lease string) (keys []string) {
-	for _, key := range slices.Sorted(maps.Keys(s.keys)) {
-		if s.keys[key].Lease == lease {
-			keys = append(keys, key)
-		}
-	}
-	return keys
+func (s *store) bound(lease string) []string {
+	return lists.Filter(slices.Sorted(maps.Keys(s.keys)), func(key string) bool { return s.keys[key].Lease == lease })
 }
 
 // A draft is a write that has not been committed to its store.

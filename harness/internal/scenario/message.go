@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
+
+	"rift/internal/base/lists"
 )
 
 // The JSON of messages is protobuf's, but readable: bytes are Latin-1 and not base64, and all
@@ -82,11 +84,7 @@ func valueOf(f protoreflect.FieldDescriptor, v protoreflect.Value) any {
 	case protoreflect.BoolKind, protoreflect.StringKind:
 		return v.Interface()
 	case protoreflect.BytesKind:
-		var text []rune
-		for _, b := range v.Bytes() {
-			text = append(text, rune(b))
-		}
-		return string(text)
+		return string(lists.Map(v.Bytes(), func(b byte) rune { return rune(b) }))
 	case protoreflect.EnumKind:
 		if known := f.Enum().Values().ByNumber(v.Enum()); known != nil {
 			return string(known.Name())

@@ -22,6 +22,7 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/rootfs"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/internal/history/tape"
 )
@@ -84,10 +85,7 @@ func (c *commandRun) createMachine(s *supervisor) (err error) {
 		return fmt.Errorf("create the command's disk: %w", err)
 	}
 	if c.disk != nil {
-		var volumes []kernel.Volume
-		for _, dir := range dirs {
-			volumes = append(volumes, kernel.Volume{Target: dir, Dir: dir[1:]})
-		}
+		volumes := lists.Map(dirs, func(dir string) kernel.Volume { return kernel.Volume{Target: dir, Dir: dir[1:]} })
 		c.machine.SetDisk(c.disk, volumes)
 	}
 	return errors.Join(c.root.Write(outputFile, "", 0o644), c.machine.SetRoot(c.root))

@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"rift/harness/internal/host"
 	"rift/harness/sim/internal/clock"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
 	"rift/internal/wire"
@@ -71,10 +71,7 @@ func (r nodeRequest[A, R]) do(ctx context.Context, node string, arg A) error {
 }
 
 func (s *supervisor) node(name string) *node {
-	if at := slices.IndexFunc(s.nodes, func(n *node) bool { return n.Name == name }); at >= 0 {
-		return s.nodes[at]
-	}
-	return nil
+	return lists.First(s.nodes, func(n *node) bool { return n.Name == name })
 }
 
 // address returns the address of a node, or that of the clients.

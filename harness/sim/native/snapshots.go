@@ -17,6 +17,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/snapshot"
 	"rift/internal/base/host/memory"
+	"rift/internal/base/lists"
 )
 
 // Snapshots runs jobs like [Run], but spares them what they share with earlier ones. Jobs that
@@ -111,10 +112,7 @@ func (c *Snapshots) wants(key jobKey, more bool) bool {
 }
 
 func (c *Snapshots) find(key jobKey) *savedWorld {
-	if at := slices.IndexFunc(c.worlds, func(w *savedWorld) bool { return w.key == key }); at >= 0 {
-		return c.worlds[at]
-	}
-	return nil
+	return lists.First(c.worlds, func(w *savedWorld) bool { return w.key == key })
 }
 
 func (c *Snapshots) remove(w *savedWorld) {

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 )
 
 // A Field is a field of an [Object] that is read into an S.
@@ -56,11 +57,7 @@ func Embed[S, T any](fields []Field[T], part func(*S) *T) (all []Field[S]) {
 
 // Names returns the names of fields.
 func Names[S any](fields []Field[S]) []string {
-	names := make([]string, len(fields))
-	for i, f := range fields {
-		names[i] = f.Name
-	}
-	return names
+	return lists.Map(fields, func(f Field[S]) string { return f.Name })
 }
 
 // Object returns the type of mappings with the given fields. Other fields are errors, except that

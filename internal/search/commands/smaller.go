@@ -10,6 +10,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/behaviour"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/shrinker"
@@ -100,10 +101,7 @@ func (x search) acceptAnySeed(t history.Test) bool {
 // the one next to passes, and then as many at once as there are workers.
 func (x search) bisect(passes, fails int, with func(limit int) history.Delays) int {
 	for limits := []int{passes + cmp.Compare(fails, passes)}; max(fails-passes, passes-fails) > 1; {
-		var tests []history.Test
-		for _, n := range limits {
-			tests = append(tests, x.limited(new(with(n))))
-		}
+		tests := lists.Map(limits, func(n int) history.Test { return x.limited(new(with(n))) })
 		if at := x.First(tests...); at >= 0 {
 			fails, limits = limits[at], limits[:at]
 		}

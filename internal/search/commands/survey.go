@@ -16,6 +16,7 @@ import (
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/history/testlog"
 	"rift/internal/prose"
 	"rift/internal/search/soak"
@@ -185,10 +186,7 @@ func neverPassed(samples []sample) (names []string) {
 
 // require sets the test of a program's further runs, and what they must show, given one like them.
 func (s *surveyor) require(e history.Exec, like sample) {
-	var skipped []string
-	for _, t := range like.Tests.With(testlog.Skipped) {
-		skipped = append(skipped, t.Name)
-	}
+	skipped := lists.Map(like.Tests.With(testlog.Skipped), func(t testlog.Test) string { return t.Name })
 	if len(skipped) > 0 {
 		s.untested = append(s.untested, fmt.Sprintf("%s skips %s.", e.Name, prose.FirstFew(skipped, maxNamed)))
 	}

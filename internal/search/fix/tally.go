@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial"
 )
 
@@ -97,13 +98,8 @@ func (t *tally) count() counts {
 	return c
 }
 
-func failures(failed []bool) (n int) {
-	for _, f := range failed {
-		if f {
-			n++
-		}
-	}
-	return n
+func failures(failed []bool) int {
+	return lists.Count(failed, func(f bool) bool { return f })
 }
 
 // stuck reports whether so many tries have ended alike, without a pass, that more would too. A need

@@ -14,6 +14,7 @@ import (
 	"rift/checker"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
@@ -63,9 +64,7 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, made trial.Outcome, f
 
 func (s *Soak) addSymptoms(run ledger.Run) {
 	for _, f := range run.Failures {
-		if !slices.Contains(s.symptoms, f.Symptom) {
-			s.symptoms = append(s.symptoms, f.Symptom)
-		}
+		s.symptoms = lists.AddOnce(s.symptoms, f.Symptom)
 	}
 }
 

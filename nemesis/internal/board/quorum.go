@@ -60,10 +60,5 @@ func whole(chosen []string, parts []part, cut func(one, other string) bool) []st
 }
 
 func reaches(node string, others []string, cut func(one, other string) bool) bool {
-	for _, other := range others {
-		if cut(node, other) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(others, func(other string) bool { return cut(node, other) })
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/remote"
 	"rift/internal/wire"
 	"rift/nemesis/internal/fault"
@@ -51,10 +52,7 @@ func (ts *Taps) Set(c fault.Cluster) (err error) {
 	if ts.all == nil {
 		ts.all = make(map[string]tap)
 	}
-	var services []netip.AddrPort
-	for _, node := range c.Nodes() {
-		services = append(services, c.Peer(node))
-	}
+	services := lists.Map(c.Nodes(), c.Peer)
 	for _, node := range c.Nodes() {
 		if simulated {
 			ts.all[node] = tap{Ref: own.TapRequests(node, services)}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/disks"
@@ -324,9 +325,7 @@ func (f *restart) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, 
 func (f *restart) summarize(e *history.Evidence) {
 	var longest restarted
 	for _, r := range f.done {
-		if !slices.Contains(e.Nodes, r.node) {
-			e.Nodes = append(e.Nodes, r.node)
-		}
+		e.Nodes = lists.AddOnce(e.Nodes, r.node)
 		name := r.node + "_down_ms"
 		e.Measures[name] = max(e.Measures[name], fault.Milliseconds(r.down))
 		if r.down >= longest.down {

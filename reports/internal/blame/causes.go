@@ -151,10 +151,7 @@ func (g *grouping) list() []Cause {
 		first := func(c *Cause) int { return min(slices.Min(c.Numbers), 2) }
 		return cmp.Or(cmp.Compare(first(a), first(b)), cmp.Compare(b.Total, a.Total))
 	})
-	list := make([]Cause, len(g.causes))
-	for i, c := range g.causes {
-		list[i] = *c
-	}
+	list := lists.Map(g.causes, func(c *Cause) Cause { return *c })
 	return merge(merge(list, wrongResponse), earlyResponse)
 }
 

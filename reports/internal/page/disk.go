@@ -6,6 +6,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -49,9 +50,7 @@ func newOutages(run *history.Run, verdict checker.Verdict) (all []outage) {
 
 func newOutage(calls []history.FileCall) (o outage) {
 	for _, c := range calls {
-		if !slices.Contains(o.Files, c.File) {
-			o.Files = append(o.Files, c.File)
-		}
+		o.Files = lists.AddOnce(o.Files, c.File)
 	}
 	for _, c := range calls {
 		cell := diskCell{c.Call, c.Fate}

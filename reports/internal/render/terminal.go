@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -78,10 +79,7 @@ func (p *Printer) Table(head []string, rows [][]string) {
 	}
 	t := terminal.Table{Indent: 2, Head: head}
 	for _, row := range rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			cells[i] = terminal.EscapeCommands(prose.Visible(cell))
-		}
+		cells := lists.Map(row, func(cell string) string { return terminal.EscapeCommands(prose.Visible(cell)) })
 		t.Rows = append(t.Rows, cells)
 	}
 	p.Err = t.Write(p.w)

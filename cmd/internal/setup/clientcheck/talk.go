@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 )
 
 // Talk is an interactive session with the nodes of a system.
@@ -154,9 +155,5 @@ func ParseOperation(line string, functions []string) (op history.Op, err error) 
 }
 
 func raw(values []json.RawMessage) [][]byte {
-	all := make([][]byte, len(values))
-	for i, v := range values {
-		all[i] = v
-	}
-	return all
+	return lists.Map(values, func(v json.RawMessage) []byte { return v })
 }

@@ -3,10 +3,10 @@
 package kernel
 
 import (
-	"slices"
 	"time"
 
 	"rift/harness/sim/internal/link"
+	"rift/internal/base/lists"
 )
 
 // After a pause, the threads of a real machine race to read what has piled up on its connections.
@@ -29,9 +29,7 @@ func (m *Machine) postpones(sender *socket) bool {
 	if !m.paused || sender.machine == m {
 		return false
 	}
-	if !slices.Contains(m.backlog, sender) {
-		m.backlog = append(m.backlog, sender)
-	}
+	m.backlog = lists.AddOnce(m.backlog, sender)
 	return true
 }
 

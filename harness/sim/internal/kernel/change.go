@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/internal/base/inode"
+	"rift/internal/base/lists"
 )
 
 // This file turns the calls that change files into inotify events. It does nothing on a machine
@@ -38,9 +39,7 @@ func (m *Machine) addWatcher(f *inotifyFile) {
 			}
 		}
 	}
-	if !slices.Contains(m.watchers, f) {
-		m.watchers = append(m.watchers, f)
-	}
+	m.watchers = lists.AddOnce(m.watchers, f)
 }
 
 // noteWriter remembers the file of a descriptor for reportCloses, if it is open for writing.

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
+	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
 )
 
@@ -62,10 +63,7 @@ func (t *thread) unguard(addr uint64) (found bool) {
 
 // inodeAt returns the inode number of the file that is mapped at an address, or 0.
 func inodeAt(all []tracee.Mapping, addr uint64) uint64 {
-	if i := slices.IndexFunc(all, func(m tracee.Mapping) bool { return m.Start <= addr && addr < m.End }); i >= 0 {
-		return all[i].Inode
-	}
-	return 0
+	return lists.First(all, func(m tracee.Mapping) bool { return m.Start <= addr && addr < m.End }).Inode
 }
 
 // pruneGuards forgets the guards of unmapped pages, before their addresses are used again.

@@ -14,6 +14,7 @@ import (
 	"rift/harness/sim/internal/code"
 	"rift/harness/sim/internal/journal"
 	"rift/harness/sim/internal/tracee"
+	"rift/internal/base/lists"
 )
 
 // This file names and records holds. In a run whose holds are named, it also describes them.
@@ -38,11 +39,8 @@ type activeHold struct {
 }
 
 // Held returns the holds so far. Their times are the world's.
-func (w *World) Held() (all []history.Hold) {
-	for _, h := range w.holds.list {
-		all = append(all, *h)
-	}
-	return all
+func (w *World) Held() []history.Hold {
+	return lists.Map(w.holds.list, func(h *history.Hold) history.Hold { return *h })
 }
 
 // Delayed returns for how long any of the machine's threads has been held so far.
@@ -126,9 +124,7 @@ func (m *module) namedPlaces(fn code.Function, all []code.Place) (named []code.P
 		if at < 0 {
 			return all
 		}
-		if !slices.Contains(named, all[at]) {
-			named = append(named, all[at])
-		}
+		named = lists.AddOnce(named, all[at])
 	}
 	return named
 }

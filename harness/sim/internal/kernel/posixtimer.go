@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
+	"rift/internal/base/lists"
 )
 
 // fromTimer is the code of a POSIX timer's signal. Such a signal has the timer's ID in place of a
@@ -49,10 +50,7 @@ type processTimers struct {
 
 // find returns the timer with an ID, or nil.
 func (p *processTimers) find(id int32) *posixTimer {
-	if at := slices.IndexFunc(p.all, func(t *posixTimer) bool { return t.id == id }); at >= 0 {
-		return p.all[at]
-	}
-	return nil
+	return lists.First(p.all, func(t *posixTimer) bool { return t.id == id })
 }
 
 func (p *processTimers) deleteAll() {

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
+	"rift/internal/base/lists"
 )
 
 // An Image is a state of a child process that runs this program: its private memory, and the
@@ -177,10 +178,7 @@ func (im *Image) remap(r *tracee.Remote) {
 
 // mappingAt returns the mapping that has an address, or the zero Mapping.
 func mappingAt(all []tracee.Mapping, at uint64) tracee.Mapping {
-	if i := slices.IndexFunc(all, func(m tracee.Mapping) bool { return m.Start <= at && at < m.End }); i >= 0 {
-		return all[i]
-	}
-	return tracee.Mapping{}
+	return lists.First(all, func(m tracee.Mapping) bool { return m.Start <= at && at < m.End })
 }
 
 // zeros is what clearNewer writes.

@@ -1,15 +1,15 @@
 // Package shell formats commands that users can paste into a POSIX shell.
 package shell
 
-import "strings"
+import (
+	"strings"
+
+	"rift/internal/base/lists"
+)
 
 // Line joins args into a command line, quoting them where needed.
 func Line(args []string) string {
-	quoted := make([]string, len(args))
-	for i, arg := range args {
-		quoted[i] = Quote(arg)
-	}
-	return strings.Join(quoted, " ")
+	return lists.Join(args, " ", Quote)
 }
 
 // Quote quotes arg if a shell would otherwise split or expand it.

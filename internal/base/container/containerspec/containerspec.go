@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"regexp"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 // Options are the settings of a container. The zero value is a container with the defaults.
@@ -103,9 +105,6 @@ func (m AddressMap) Replace(s string) string {
 }
 
 // ReplaceAll returns a copy of a list with the addresses and subnets replaced.
-func (m AddressMap) ReplaceAll(list []string) (replaced []string) {
-	for _, s := range list {
-		replaced = append(replaced, m.Replace(s))
-	}
-	return replaced
+func (m AddressMap) ReplaceAll(list []string) []string {
+	return lists.Map(list, m.Replace)
 }

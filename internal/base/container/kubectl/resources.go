@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"rift/internal/base/lists"
 )
 
 // The types of this file have those fields of the API that Rift reads.
@@ -38,11 +40,7 @@ func (l Labels) Has(wanted Labels) bool {
 
 // String returns the labels as a selector: "app=kv,tier=data".
 func (l Labels) String() string {
-	var pairs []string
-	for _, name := range slices.Sorted(maps.Keys(l)) {
-		pairs = append(pairs, name+"="+l[name])
-	}
-	return strings.Join(pairs, ",")
+	return lists.Join(slices.Sorted(maps.Keys(l)), ",", func(name string) string { return name + "=" + l[name] })
 }
 
 // Query returns the query of a URL that selects by the labels.
@@ -82,12 +80,7 @@ type Condition struct{ Type, Status, Reason, Message string }
 
 // Condition returns the condition of a type, or the zero Condition.
 func (p Pod) Condition(name string) Condition {
-	for _, c := range p.Status.Conditions {
-		if c.Type == name {
-			return c
-		}
-	}
-	return Condition{}
+	return lists.First(p.Status.Conditions, func(c Condition) bool { return c.Type == name })
 }
 
 // Ready reports whether all containers of the pod run and pass their probes.
@@ -114,12 +107,7 @@ func (p Pod) Container(name string) Container {
 	if name == "" {
 		name = cmp.Or(p.MainContainers()...)
 	}
-	for _, c := range p.Status.ContainerStatuses {
-		if c.Name == name {
-			return c
-		}
-	}
-	return Container{}
+	return lists.First(p.Status.ContainerStatuses, func(c Container) bool { return c.Name == name })
 }
 
 // Container is the status of a container.

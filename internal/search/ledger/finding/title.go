@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -22,9 +23,7 @@ func (f Failure) title() string {
 		if f.stops() || x.failsCall() { // other places give the same finding
 			x.During = ""
 		}
-		if !slices.Contains(names, x.name()) {
-			names = append(names, x.name())
-		}
+		names = lists.AddOnce(names, x.name())
 	}
 	switch held := f.heldFunctions(); {
 	case !f.Minimal:

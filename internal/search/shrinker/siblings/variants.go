@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/store"
@@ -33,12 +34,9 @@ func (v variant) describe(run, sibling *history.Run) string {
 
 // missed returns the first fault of a run that another with the same plan has not injected.
 func missed(run, other *history.Run) (history.Evidence, bool) {
-	for _, e := range injections(run) {
-		if !slices.ContainsFunc(injections(other), func(own history.Evidence) bool { return own.Fault == e.Fault }) {
-			return e, true
-		}
-	}
-	return history.Evidence{}, false
+	return lists.Find(injections(run), func(e history.Evidence) bool {
+		return !slices.ContainsFunc(injections(other), func(own history.Evidence) bool { return own.Fault == e.Fault })
+	})
 }
 
 // until returns the earliest end of a sibling's main phase. That of a shrunk run ends with its last

@@ -165,12 +165,9 @@ func (t *Subject) alone(index int) (m move) {
 
 // reached returns the evidence of the moved fault in a run, if it hit its crash point.
 func (m move) reached(run *history.Run) (history.Evidence, bool) {
-	for _, e := range effective(run) {
-		if e.Kind == m.as.Kind && e.Event != nil && !e.Event.Nearest && e.Event.Point == m.point.CrashPoint {
-			return e, true
-		}
-	}
-	return history.Evidence{}, false
+	return lists.Find(effective(run), func(e history.Evidence) bool {
+		return e.Kind == m.as.Kind && e.Event != nil && !e.Event.Nearest && e.Event.Point == m.point.CrashPoint
+	})
 }
 
 // others returns the moves that put other faults at the same call, given the evidence of this one.

@@ -22,6 +22,7 @@ import (
 	"rift/internal/base/atomicfile"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/base/scratch"
 	"rift/internal/base/usercache"
 )
@@ -267,9 +268,7 @@ func Without(e history.Exec, tests []string) (history.Exec, bool) {
 
 // goPattern returns the pattern that selects some tests or subtests of Go.
 func goPattern(tests ...string) string {
-	var all []string
-	for _, name := range tests {
-		all = append(all, "^"+strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^")+"$")
-	}
-	return strings.Join(all, "|")
+	return lists.Join(tests, "|", func(name string) string {
+		return "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
+	})
 }
