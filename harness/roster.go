@@ -110,10 +110,7 @@ func (r *Roster) owner(identity string) string {
 // ByNode replaces the identities in v with node names.
 func (r *Roster) ByNode(v history.View) history.View {
 	v.Leader = r.owner(v.Leader)
-	voters := make([]string, len(v.Voters))
-	for i, identity := range v.Voters {
-		voters[i] = r.owner(identity)
-	}
+	voters := lists.Map(v.Voters, r.owner)
 	if v.Voters != nil {
 		v.Voters = voters
 	}

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -62,9 +63,7 @@ func TraitsOf(s System) Traits {
 	if s, ok := s.(interface{ Traits() Traits }); ok {
 		t = s.Traits()
 	}
-	if t.MaxNodes == 0 {
-		t.MaxNodes = math.MaxInt
-	}
+	t.MaxNodes = cmp.Or(t.MaxNodes, math.MaxInt)
 	if s, ok := s.(Optioned); ok {
 		t.Options = s.Options()
 	}

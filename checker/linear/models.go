@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rift/checker/internal/decode"
+	"rift/internal/base/lists"
 )
 
 // Models returns every built-in model, with default parameters.
@@ -50,10 +51,7 @@ func sortedItems(b json.RawMessage) (items, error) {
 	if err := json.Unmarshal(b, &list); err != nil {
 		return "", fmt.Errorf("invalid value %.60s: must be an array", b)
 	}
-	values := make([]string, len(list))
-	for i, element := range list {
-		values[i] = decode.Text(element)
-	}
+	values := lists.Map(list, decode.Text)
 	slices.Sort(values)
 	return join(values), nil
 }

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"fmt"
+	"slices"
 
 	"rift/harness/history"
 )
@@ -69,10 +70,5 @@ func (a *analysis) older(read, version int32) bool {
 		onChain := at == a.chains[op.key()]
 		return onChain && (a.place[version] > n || (a.place[version] == 0 && !a.observed[version]))
 	}
-	for _, l := range a.known.next(saw) {
-		if l.to == version && l.why == followsRead {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(a.known.next(saw), func(l link) bool { return l.to == version && l.why == followsRead })
 }

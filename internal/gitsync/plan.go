@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/gitsync/gitrepo"
 )
 
@@ -187,10 +188,7 @@ func (p *plan) toStore() (changes []*Change) {
 // listFiles fills in an area's files.
 func (s *Syncer) listFiles(ctx context.Context, a *areaPlan) error {
 	if s.listed != a.to {
-		var folders []string
-		for _, b := range s.areas {
-			folders = append(folders, b.Folder)
-		}
+		folders := lists.Map(s.areas, func(b Area) string { return b.Folder })
 		files, err := s.clone.Files(ctx, a.to, folders)
 		if err != nil {
 			return err
@@ -215,10 +213,7 @@ func (s *Syncer) listFiles(ctx context.Context, a *areaPlan) error {
 // readFiles fills in the content of changes.
 func (s *Syncer) readFiles(ctx context.Context, changes []*Change) error {
 	changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.id == "" })
-	ids := make([]string, len(changes))
-	for i, c := range changes {
-		ids[i] = c.id
-	}
+	ids := lists.Map(changes, func(c *Change) string { return c.id })
 	blobs, err := s.clone.Blobs(ctx, ids, maxValue)
 	if err != nil {
 		return err

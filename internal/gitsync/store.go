@@ -1,6 +1,7 @@
 package gitsync
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,9 +154,7 @@ func list(ctx context.Context, store *clientv3.Client, prefix string, visit func
 		for _, kv := range r.Kvs {
 			visit(kv)
 		}
-		if revision == 0 {
-			revision = r.Header.Revision
-		}
+		revision = cmp.Or(revision, r.Header.Revision)
 		if !r.More {
 			return revision, nil
 		}

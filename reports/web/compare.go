@@ -143,9 +143,5 @@ func effects(a, b store.Run) []compared {
 		}
 		return "none"
 	}
-	var all []compared
-	for _, kind := range slices.Compact(kinds) {
-		all = append(all, compared{Name: kind, A: told(a, kind), B: told(b, kind)})
-	}
-	return all
+	return lists.Map(slices.Compact(kinds), func(kind string) compared { return compared{Name: kind, A: told(a, kind), B: told(b, kind)} })
 }

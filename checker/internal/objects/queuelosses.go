@@ -44,12 +44,7 @@ func (q *queueHistory) lost() (open int) {
 // unaccounted returns the number of acknowledged values that were never dequeued, if the
 // indeterminate dequeues cannot account for them. Otherwise it returns 0.
 func (q *queueHistory) unaccounted() int {
-	missing := 0
-	for _, i := range q.order {
-		if i.ok && i.out.Start == timeline.Never {
-			missing++
-		}
-	}
+	missing := lists.Count(q.order, func(i *queued) bool { return i.ok && i.out.Start == timeline.Never })
 	if missing <= len(q.pending) {
 		return 0
 	}
@@ -82,12 +77,7 @@ func (q *queueHistory) heldBack(e timeline.Span) bool {
 	if q.drained {
 		return true
 	}
-	there := 0
-	for _, i := range q.order {
-		if i.ok && i.in.End < e.Start && i.out.Start > e.End {
-			there++
-		}
-	}
+	there := lists.Count(q.order, func(i *queued) bool { return i.ok && i.in.End < e.Start && i.out.Start > e.End })
 	return there <= q.doubtful(e.End)
 }
 

@@ -3,6 +3,7 @@ package registers
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"rift/checker/internal/breach"
 	"rift/checker/internal/words"
@@ -87,12 +88,9 @@ const nothingShared = "No read saw another process's write, so nothing was teste
 
 // shared reports whether any process saw a write of another one.
 func (a *accesses) shared() bool {
-	for _, x := range a.all {
-		if !x.write && x.source != initial && a.all[x.source].process != x.process {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(a.all, func(x access) bool {
+		return !x.write && x.source != initial && a.all[x.source].process != x.process
+	})
 }
 
 // check checks one read. Other writes to its key that precede it must also precede the write that

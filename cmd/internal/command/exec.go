@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -80,9 +81,7 @@ func givenCommand(c *cobra.Command, store string) (*suite.Command, error) {
 	}
 	if runspec.IsSystemFile(system) && systemfile.HasCommand(system) {
 		f, err := systemfile.Read(system)
-		if check == "" {
-			check = f.Check
-		}
+		check = cmp.Or(check, f.Check)
 		file, _ := filepath.Abs(system) // building the command reports an unknown directory
 		return &suite.Command{Args: f.Command, Dir: filepath.Dir(system), Check: check, File: file, Store: store}, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 )
 
 // optionAccess is the option that sets how transactions find their rows.
@@ -119,9 +120,5 @@ func (r rows) between(ctx context.Context, from, to int64) (json.RawMessage, err
 	if err != nil {
 		return nil, err
 	}
-	found := make([]ops.Row, len(got.rows))
-	for i, row := range got.rows {
-		found[i] = ops.Row{Key: row[0], Value: row[1]}
-	}
-	return ops.Rows(found), nil
+	return ops.Rows(lists.Map(got.rows, func(row []string) ops.Row { return ops.Row{Key: row[0], Value: row[1]} })), nil
 }

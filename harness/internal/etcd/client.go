@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -214,9 +215,7 @@ func (c *client) list(ctx context.Context, set string) (json.RawMessage, error) 
 		if !got.More || len(got.KVs) == 0 {
 			return json.Marshal(elements)
 		}
-		if ask.Revision == 0 {
-			ask.Revision = got.Header.Revision
-		}
+		ask.Revision = cmp.Or(ask.Revision, got.Header.Revision)
 		ask.Key = append(slices.Clone(got.KVs[len(got.KVs)-1].Key), 0)
 	}
 }

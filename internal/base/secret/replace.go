@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 // encodings are the forms in which a value may occur, by their names in placeholders.
@@ -186,11 +188,8 @@ var placeholder = regexp.MustCompile(`\{secret:([A-Z0-9_]+)(:[a-z0-9]+)?\}`)
 func Placeholder(name string) string { return "{secret:" + normalize(name) + "}" }
 
 // Names returns the names of the secrets whose placeholders occur in a string.
-func Names(text string) (names []string) {
-	for _, m := range placeholder.FindAllStringSubmatch(text, -1) {
-		names = append(names, m[1])
-	}
-	return names
+func Names(text string) []string {
+	return lists.Map(placeholder.FindAllStringSubmatch(text, -1), func(m []string) string { return m[1] })
 }
 
 // Reveal replaces the placeholders of the set's secrets with their values.

@@ -15,6 +15,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 // Secret is a value that must not be stored.
@@ -61,19 +63,13 @@ func (s *Set) Add(name, value string) {
 }
 
 // Values returns the values.
-func (s Set) Values() (values []string) {
-	for _, one := range s {
-		values = append(values, one.Value)
-	}
-	return values
+func (s Set) Values() []string {
+	return lists.Map(s, func(one Secret) string { return one.Value })
 }
 
 // Get returns the value of the secret with a name, or "".
 func (s Set) Get(name string) string {
-	if i := slices.IndexFunc(s, func(one Secret) bool { return one.Name == name }); i >= 0 {
-		return s[i].Value
-	}
-	return ""
+	return lists.First(s, func(one Secret) bool { return one.Name == name }).Value
 }
 
 const variablePrefix = "RIFT_SECRET_"

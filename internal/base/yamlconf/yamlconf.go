@@ -24,6 +24,7 @@ import (
 	"unicode"
 
 	"rift/internal/base/cli/nearest"
+	"rift/internal/base/lists"
 )
 
 // An Error is one error in a file.
@@ -51,11 +52,7 @@ type Errors []Error
 
 // Error returns one line per error.
 func (all Errors) Error() string {
-	lines := make([]string, len(all))
-	for i, e := range all {
-		lines[i] = e.Error()
-	}
-	return strings.Join(lines, "\n")
+	return lists.Join(all, "\n", Error.Error)
 }
 
 // A Reader collects the errors in one file, and knows the line of each field that it has read.

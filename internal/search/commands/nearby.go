@@ -10,6 +10,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/history/testlog"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
@@ -59,9 +60,7 @@ func (f *Fix) Bug() any { return &f.bug }
 // Study implements [fix.Subject].
 func (f *Fix) Study(ctx context.Context, run *history.Run, _ *trial.Build) error {
 	report, log := judge.Run(ctx, run, workloads.Workload{}), judge.Tests(run)
-	for _, a := range report.Results[0].Anomalies {
-		f.bug.Tests = append(f.bug.Tests, a.Key)
-	}
+	f.bug.Tests = lists.Map(report.Results[0].Anomalies, func(a checker.Anomaly) string { return a.Key })
 	f.bug.Ran = len(ran(run.Test.Exec, log)) + log.Unnamed
 	f.bug.Place, f.bug.Message = assertionOf(report, f.symptoms[0])
 	return nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
@@ -123,10 +124,8 @@ func (s *States) addCrashes(i int, c history.ExecCall) {
 // losses returns the kinds of loss that can leave different files.
 func (s *States) losses(u history.Unsynced) (all []string) {
 	add := func(applies bool, losses ...diskmodel.Loss) {
-		for _, l := range losses {
-			if applies {
-				all = append(all, string(l))
-			}
+		if applies {
+			all = append(all, lists.Strings(losses)...)
 		}
 	}
 	add(u.Names || u.Files > 0, diskmodel.All)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
 )
 
@@ -15,11 +16,8 @@ type Place struct {
 }
 
 // Findings returns the findings among the soak's groups of failures.
-func (s *Soak) Findings() (all []finding.Finding) {
-	for _, g := range s.Failures {
-		all = append(all, g.Finding)
-	}
-	return all
+func (s *Soak) Findings() []finding.Finding {
+	return lists.Map(s.Failures, func(g Group) finding.Finding { return g.Finding })
 }
 
 // AllFailures returns the failures of all runs, and their places. The Members of the soak's

@@ -122,11 +122,8 @@ func (s *Soak) noteTrial(j job, t trial.Trial, made trial.Outcome, failed error)
 
 // TrialOf returns the ledger's entry for a trial that has ended.
 func TrialOf(purpose string, t trial.Trial, made trial.Outcome, failed error) ledger.Trial {
-	entry := ledger.Trial{Purpose: purpose, Seed: t.Test.Seed, Outcome: outcome(made.Report, failed)}
-	for _, s := range finding.Symptoms(made.Report) {
-		entry.Symptoms = append(entry.Symptoms, s.String())
-	}
-	return entry
+	symptoms := lists.Map(finding.Symptoms(made.Report), finding.Symptom.String)
+	return ledger.Trial{Purpose: purpose, Seed: t.Test.Seed, Outcome: outcome(made.Report, failed), Symptoms: symptoms}
 }
 
 // salvage reads as much of a run directory as it can, and checks the run if its worker has not.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
 )
@@ -52,11 +53,7 @@ func nextOpening(sources []Source, runs []ledger.Run) (Source, bool) {
 	for _, r := range runs {
 		had[r.Source]++
 	}
-	at := slices.IndexFunc(sources, func(s Source) bool { return had[s.Name] < s.Opening })
-	if at < 0 {
-		return Source{}, false
-	}
-	return sources[at], true
+	return lists.Find(sources, func(s Source) bool { return had[s.Name] < s.Opening })
 }
 
 // charges returns what each source is charged for some runs, and their average cost, in seconds.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 )
 
@@ -52,12 +53,7 @@ func (s *Subject) avoidable() (all []ledger.Avoidance) {
 	for _, what := range slices.Sorted(maps.Keys(failed)) {
 		runs := failed[what]
 		conditions := slices.DeleteFunc(common(runs), func(c string) bool { return slices.Contains(always, c) })
-		matching := 0
-		for _, has := range checked {
-			if includes(has, conditions) {
-				matching++
-			}
-		}
+		matching := lists.Count(checked, func(has []string) bool { return includes(has, conditions) })
 		if len(runs) >= minFailures && len(conditions) > 0 && 2*len(runs) >= matching {
 			all = append(all, ledger.Avoidance{What: what, Conditions: conditions, Skipped: 1})
 		}

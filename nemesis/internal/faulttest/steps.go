@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"testing"
@@ -17,9 +18,7 @@ func Random() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 func MakeFault(t *testing.T, k fault.Kind, p history.PlannedFault) fault.Fault {
 	t.Helper()
 	p.Kind = k.Name
-	if p.ID == 0 {
-		p.ID = 1
-	}
+	p.ID = cmp.Or(p.ID, 1)
 	f, err := k.New(p)
 	if err != nil {
 		t.Fatal(err)

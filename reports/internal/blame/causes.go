@@ -78,9 +78,7 @@ func (c *Cause) include(state Cause) {
 	c.Total += state.Total
 	maps.Copy(c.keys, state.keys)
 	c.Keys = len(c.keys)
-	for _, kind := range state.Kinds {
-		c.Kinds = lists.AddOnce(c.Kinds, kind)
-	}
+	c.Kinds = lists.AddOnce(c.Kinds, state.Kinds...)
 }
 
 // grouping sorts violations into causes.

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -113,10 +114,7 @@ func (p textline) faultLines() [][]string {
 			on[b.Kind][c] = '━'
 		}
 	}
-	var rows [][]string
-	for _, k := range kinds[:min(len(kinds), timelineFaults)] {
-		rows = append(rows, []string{k, "│" + string(on[k]) + "│"})
-	}
+	rows := lists.Map(kinds[:min(len(kinds), timelineFaults)], func(k string) []string { return []string{k, "│" + string(on[k]) + "│"} })
 	if more := len(kinds) - timelineFaults; more > 0 {
 		rows = append(rows, []string{fmt.Sprintf("and %s", plural.Count(more, "more kind"))})
 	}

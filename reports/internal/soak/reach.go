@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
 )
@@ -163,11 +165,8 @@ func (s summary) functions() (lines []string) {
 }
 
 // gaps says which programs got no holds or no coverage, and why.
-func (s summary) gaps() (lines []string) {
-	for _, g := range s.Gaps {
-		lines = append(lines, g.String()+".")
-	}
-	return lines
+func (s summary) gaps() []string {
+	return lists.Map(s.Gaps, func(g history.Gap) string { return g.String() + "." })
 }
 
 // avoided returns a sentence for each failure that the soak has avoided.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/reports"
 )
 
@@ -80,10 +81,8 @@ func logged(runDir string, bugs []bug) (matches []string) {
 
 // find returns the CPU time until the end of the first run that shows a bug.
 func (r result) find(b bug) (cpu time.Duration, found bool) {
-	if i := slices.IndexFunc(r.Runs, b.shownBy); i >= 0 {
-		return r.Runs[i].CPU, true
-	}
-	return 0, false
+	run, ok := lists.Find(r.Runs, b.shownBy)
+	return run.CPU, ok
 }
 
 // within reports whether a bug was found within a limit, and whether the soak ran for long enough

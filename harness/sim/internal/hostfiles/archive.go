@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // MaxSize is the most bytes that [Save] keeps for a run.
@@ -70,13 +71,8 @@ func (f *File) valid() bool {
 }
 
 // Unsaved returns the sorted paths of the files that were read, but whose content was not saved.
-func (r Record) Unsaved() (paths []string) {
-	for _, path := range slices.Sorted(maps.Keys(r)) {
-		if r[path].Read && r[path].SHA256 == "" {
-			paths = append(paths, path)
-		}
-	}
-	return paths
+func (r Record) Unsaved() []string {
+	return lists.Filter(slices.Sorted(maps.Keys(r)), func(path string) bool { return r[path].Read && r[path].SHA256 == "" })
 }
 
 // Edited returns the sorted paths of this machine's files that differ from their saved copies.

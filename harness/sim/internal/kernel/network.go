@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/link"
+	"rift/internal/base/lists"
 	"rift/internal/wire"
 	"rift/nemesis"
 	"rift/nemesis/packets"
@@ -147,11 +148,6 @@ func (all Connections) Close(half bool) {
 }
 
 // Noticed counts the connections whose other ends are no longer established.
-func (all Connections) Noticed() (n int) {
-	for _, s := range all {
-		if s.peer.ended || s.peer.closed {
-			n++
-		}
-	}
-	return n
+func (all Connections) Noticed() int {
+	return lists.Count(all, func(s *socket) bool { return s.peer.ended || s.peer.closed })
 }

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"rift/harness"
+	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 )
 
 // progress shows the status of a run. On a terminal it updates one line; elsewhere it prints a line
@@ -54,10 +56,7 @@ func (p *progress) line(s harness.Status) string {
 	if s.Left > 0 {
 		left = fmt.Sprintf(", %s left", s.Left.Round(time.Second))
 	}
-	var faults []string
-	for _, f := range s.Faults {
-		faults = append(faults, strings.TrimSpace(f.Kind+" "+f.Target))
-	}
+	faults := lists.Map(s.Faults, func(f history.PlannedFault) string { return strings.TrimSpace(f.Kind + " " + f.Target) })
 	sort.Strings(faults)
 	leader := ""
 	if s.Leader != "" {
