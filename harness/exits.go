@@ -2,13 +2,16 @@ package harness
 
 import (
 	"context"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"rift/harness/history"
 	"rift/harness/internal/host"
+	"rift/internal/base/lists"
 )
 
 // recordExits records the exits of the nodes, if the hosts report them, until endExits is called.
@@ -101,6 +104,14 @@ func (w *exitWatch) look(ctx context.Context, now time.Duration) (hopeless []his
 		}
 	}
 	return hopeless
+}
+
+// restarting returns the nodes that exited at their previous start, and have only just been started
+// again. They run, but have not had the time to exit.
+func (w *exitWatch) restarting(now time.Duration) []string {
+	return lists.Filter(slices.Sorted(maps.Keys(w.nodes)), func(node string) bool {
+		return w.nodes[node].count > 0 && now-w.cluster.lastStart(node) < time.Second
+	})
 }
 
 // pause returns how long to wait before the nodes are started again. Starts can be expensive, so a

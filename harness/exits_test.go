@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -64,5 +65,14 @@ func TestAFailingNodeIsStartedLessOften(t *testing.T) {
 		if got := w.pause(test.now); got != test.want {
 			t.Errorf("%+v: got a pause of %s", test, got)
 		}
+	}
+}
+
+func TestANodeThatKeepsExitingIsDownRightAfterAStart(t *testing.T) {
+	const now = time.Minute
+	c := &Cluster{startedAt: map[string]time.Duration{"looping": now - time.Millisecond, "healed": now - 9*time.Second, "killed": now}}
+	w := exitWatch{cluster: c, nodes: map[string]*exits{"looping": {count: 2}, "healed": {count: 2}, "killed": {}}}
+	if got := w.restarting(now); !slices.Equal(got, []string{"looping"}) {
+		t.Errorf("restarting = %q, want only looping", got)
 	}
 }

@@ -99,7 +99,7 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 		}
 		pause := exits.pause(now)
 		if len(recovery.Exits) > 0 || !sched.Sleep(waiting, between+pause) {
-			recovery.Down = r.cluster.down()
+			recovery.Down = lists.AddOnce(r.cluster.down(), exits.restarting(r.record.Now())...)
 			break
 		}
 		paused += pause
