@@ -3,7 +3,7 @@
   <testsuite name="rift.night" tests="7" failures="2" errors="3" skipped="1" time="420.000">
     <properties>
       <property name="verdict" value="invalid"></property>
-      <property name="reason" value="2 of 6 runs violated a guarantee (1 finding)."></property>
+      <property name="reason" value="2 of 5 runs violated a guarantee (1 finding)."></property>
       <property name="system" value="node"></property>
       <property name="seed" value="7"></property>
       <property name="runs" value="7 runs: 1 valid, 2 invalid, 2 unknown, 1 interrupted, 1 could not run"></property>
