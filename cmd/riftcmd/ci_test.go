@@ -30,16 +30,13 @@ type workflow struct {
 // TestWorkflowsAndUnitsNameWhatIsThere parses the workflows and systemd units, and every rift
 // command in them.
 func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
-	makefile, err := os.ReadFile("../../Makefile")
-	if err != nil {
-		t.Fatal(err)
-	}
+	makefile := read(t, "../../Makefile") + read(t, "../internal/dev/build.mk") + read(t, "../internal/dev/dev.mk")
 	files, err := filepath.Glob("../../.github/workflows/*.yml")
 	if err != nil || len(files) < 2 {
 		t.Fatalf("workflows: %v, %v", files, err)
 	}
 	for _, file := range append(files, "../../docs/examples/parts/matrix.yml") {
-		checkWorkflow(t, file, string(makefile))
+		checkWorkflow(t, file, makefile)
 	}
 	if n := checkCommands(t, "the action", strings.ReplaceAll(read(t, "../../.github/actions/soak/action.yml"), "  rift soak", "bin/rift soak")); n == 0 {
 		t.Error("the action has no command of rift")
