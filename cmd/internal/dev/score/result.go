@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/base/lists"
 	"rift/reports"
 )
 
@@ -81,8 +80,10 @@ func logged(runDir string, bugs []bug) (matches []string) {
 
 // find returns the CPU time until the end of the first run that shows a bug.
 func (r result) find(b bug) (cpu time.Duration, found bool) {
-	run, ok := lists.Find(r.Runs, b.shownBy)
-	return run.CPU, ok
+	if i := slices.IndexFunc(r.Runs, b.shownBy); i >= 0 {
+		return r.Runs[i].CPU, true
+	}
+	return 0, false
 }
 
 // within reports whether a bug was found within a limit, and whether the soak ran for long enough
