@@ -111,10 +111,13 @@ func TestFromTheCrashOfAToolToItsRegressionCase(t *testing.T) {
 	}
 	build(safe)
 	runRift(t, exitUnknown, night("1"), "no result for .*a power failure")
-	runRift(t, exitValid, night("9"), `Tried 9 of \d\d crash states`)
+	runRift(t, exitValid, night("11"), `Tried 11 of \d\d crash states`)
 	build(unsafe)
 	dir := exampleOf(t, runRift(t, exitInvalid, night("1"), "the build has changed"), "Failed check")
 	runRift(t, exitValid, []string{"report", dir, "--format", "issue"}, "(?s)sh save.*killed.*test -s f")
+	if archives, _ := filepath.Glob("rift-*.tar.gz"); len(archives) != 1 || os.Remove(archives[0]) != nil {
+		t.Errorf("the issue comes with %q, want one archive", archives)
+	}
 	need.Program(t, "gdb")
 	if exit, out := builtRift(t, "replay", "--store", store, "--debug", dir, "--", "-nx", "-batch", "-ex", "backtrace"); exit != exitValid || !strings.Contains(out, "#0") {
 		t.Errorf("exit code %d\n%s", exit, out)
@@ -151,4 +154,12 @@ func TestATestThatSleepsInsteadOfJoiningFails(t *testing.T) {
 	}
 	runRift(t, exitInvalid, []string{"sim", "--store", store, "--seeds", "1..30", "--", program})
 	runRift(t, exitValid, []string{"sim", "--store", store, "--seeds", "1..8", "--", program, "join"})
+}
+
+func TestRunningNoTestIsNoFixForACrashInTheFirst(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{"old": "echo 1..1; exit 3", "empty": "exit 0", "new": "echo 1..1; echo ok 1 - first"})
+	dir := exampleOf(t, runRift(t, exitInvalid, soakOf(store, "--runs", "1", "--", "sh", "old")), "Test that always fails")
+	runRift(t, exitUnknown, []string{"replay", "--store", store, dir, "--", "sh", "empty"})
+	runRift(t, exitValid, []string{"replay", "--store", store, dir, "--", "sh", "new"}, "FIXED")
 }

@@ -52,11 +52,11 @@ func TestASoakThatGaveUpIsNotValidAndResumes(t *testing.T) {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
 	rebuild(t, program, "mistake = argv[3];", "return 1;")
-	if out, exit, record := resume("40"); exit != exitUnknown || len(record.Runs) != 11 || !strings.Contains(out, "gave up") {
+	if out, exit, record := resume("40"); exit != exitUnknown || record.Counts.Unmade != 5 || record.Counts.Valid != 0 || !strings.Contains(out, "gave up") {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
 	rebuild(t, program, "", "")
-	if out, exit, record := resume("13"); exit != exitValid || record.Counts.Valid != 8 {
+	if out, exit, record := resume("2"); exit != exitValid || record.Counts.Valid != 2 {
 		t.Errorf("exit %d\n%s", exit, out)
 	}
 }

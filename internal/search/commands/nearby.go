@@ -61,7 +61,9 @@ func (f *Fix) Bug() any { return &f.bug }
 func (f *Fix) Study(ctx context.Context, run *history.Run, _ *trial.Build) error {
 	report, log := judge.Run(ctx, run, workloads.Workload{}), judge.Tests(run)
 	f.bug.Tests = lists.Map(report.Results[0].Anomalies, func(a checker.Anomaly) string { return a.Key })
-	f.bug.Ran = len(ran(run.Test.Exec, log)) + log.Unnamed
+	if f.bug.Ran = len(ran(run.Test.Exec, log)) + log.Unnamed; log.Partial {
+		f.bug.Ran = max(f.bug.Ran, 1) // the runner may have died in its first test
+	}
 	f.bug.Place, f.bug.Message = assertionOf(report, f.symptoms[0])
 	return nil
 }

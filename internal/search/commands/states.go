@@ -44,6 +44,8 @@ func (s state) crashes() bool { return s.faults[0].Kind != "disk-error" }
 // class names the state's kind of fault. A valid soak has tried a state of each class.
 func (s state) class() string {
 	switch f := s.faults[0]; {
+	case !s.crashes() && (f.Trigger.Call == lossyfs.CallWrite || f.Trigger.Call == lossyfs.CallSync):
+		return "a failed " + f.Trigger.Call
 	case f.Kind != "power":
 		return "a " + f.Kind + " fault"
 	case f.Trigger == nil:

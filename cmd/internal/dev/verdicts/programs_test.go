@@ -175,7 +175,7 @@ func (l language) suite(r *rand.Rand) generator {
 
 // tool generates a script that replaces a file. A faulty one leaves out a sync.
 func tool(r *rand.Rand) generator {
-	runs := pick(r, 2, 4, 9)
+	runs := pick(r, 2, 4, 11)
 	return func(faulty bool) program {
 		steps := []string{"echo blue >new", "sync new", "mv new colour", "sync .", "echo saved"}
 		if faulty {
@@ -183,7 +183,7 @@ func tool(r *rand.Rand) generator {
 			steps = slices.Insert(steps, len(steps)-1, "test ! -e new || mv new colour")
 		}
 		return program{
-			kind: "tool", needs: []string{"sh", "-c", "true"}, faulty: faulty, certain: faulty, provable: runs == 9,
+			kind: "tool", needs: []string{"sh", "-c", "true"}, faulty: faulty, certain: faulty, provable: runs == 11,
 			files: map[string]string{"colour": "red\n", "save.sh": strings.Join(steps, "\n")},
 			args:  []string{"--runs", fmt.Sprint(runs), "--check", "grep -q blue colour || ! grep -q saved", "--", "sh", "-e", "save.sh"},
 		}
