@@ -110,7 +110,7 @@ func TestFromTheCrashOfAToolToItsRegressionCase(t *testing.T) {
 		return soakOf(store, "--resume", "--name", "night", "--runs", runs, "--check", "test -s f", "--", "sh", "save")
 	}
 	build(safe)
-	runRift(t, exitUnknown, night("1"), "no result for .*a power failure")
+	runRift(t, exitUnknown, night("1"), "no result for .*a failed write and 7 more")
 	runRift(t, exitValid, night("11"), `Tried 11 of \d\d crash states`)
 	build(unsafe)
 	dir := exampleOf(t, runRift(t, exitInvalid, night("1"), "the build has changed"), "Failed check")
