@@ -164,7 +164,7 @@ func parseTAP(lines []string) Log {
 		return Log{}
 	}
 	var l list
-	var nested []string // the lines of the subtests, which come before their parent's result
+	var nested []string // what a test and its subtests print before its result
 	current := ""
 	for _, line := range lines {
 		m := tapResult.FindStringSubmatch(line)
@@ -182,10 +182,10 @@ func parseTAP(lines []string) Log {
 			nested = nil
 		case strings.HasPrefix(line, "# Subtest") || tapStart.MatchString(line):
 			current = ""
-		case current != "":
+		case current != "" && strings.IndexAny(line, "# \t") == 0: // a diagnostic
 			t := l.get(current)
 			t.Output = append(t.Output, line)
-		case strings.HasPrefix(line, " "):
+		default:
 			nested = append(nested, line)
 		}
 	}

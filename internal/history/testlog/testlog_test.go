@@ -12,6 +12,7 @@ func TestParse(t *testing.T) {
 		name, output, junit string
 		want                string // each test with its outcome, and the output of those that are blamed
 	}{
+		{name: "TAP with plain output", output: "1..2\nnot ok 1 - a\n# wrong\ndenied\nnot ok 2 - b\n", want: `a:2 b:2 ["# wrong"] ["denied"]`},
 		{name: "unknown", output: "ok\nFAIL: something\nnot ok 1\n--- FAIL: TestA (0.00s)\n"},
 		{
 			name: "go",
