@@ -20,9 +20,9 @@ import (
 // maxNamed is how many tests or calls a sentence names.
 const maxNamed = 5
 
-// sortOut decides what each failure in some samples means. A test that has also passed is flaky, and
-// one that fails outside the simulation too is broken. Both get a run that shows it. Any other is
-// excused only if there is evidence against the simulation.
+// sortOut decides what each failure in some samples means. A test that has also passed is flaky,
+// and one that fails outside the simulation too is broken. Both get a run that shows it. Any other
+// is excused only if there is evidence against the simulation.
 func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []string) (unexplained bool, _ error) {
 	e := *samples[0].test.Exec
 	outside, unable := s.outside(ctx, samples[0], always)

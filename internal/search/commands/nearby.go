@@ -23,7 +23,8 @@ import (
 )
 
 // A Fix is a new build of a command as the [fix.Subject]. A check must pass in all crash states of
-// the new build, whose calls may differ. A test must pass under the schedules that fail the old one.
+// the new build, whose calls may differ. A test must pass under the schedules that fail the old
+// one.
 type Fix struct {
 	pool     *trial.Pool
 	test     history.Test // that the old build has failed
@@ -89,8 +90,8 @@ func (f *Fix) Renew(t history.Test) history.Test {
 	return t
 }
 
-// Timing implements [fix.Subject]. Every other try holds threads only where the run did, if it names
-// such places.
+// Timing implements [fix.Subject]. Every other try holds threads only where the run did, if it
+// names such places.
 func (f *Fix) Timing(n int, isNew bool) (history.Test, error) {
 	t, e := trial.Trial{Test: f.test}.WithLaterSeed(n).Test, *f.test.Exec
 	if t.Exec, e.Delays = &e, nil; n%2 == 1 && t.NamesHolds() {
@@ -102,8 +103,9 @@ func (f *Fix) Timing(n int, isNew bool) (history.Test, error) {
 	return t, nil
 }
 
-// Classify implements [fix.Subject]. A test that is skipped or gone has not passed, and one that fails
-// another assertion has another violation. A fix may move an assertion or reword it, but not both.
+// Classify implements [fix.Subject]. A test that is skipped or gone has not passed, and one that
+// fails another assertion has another violation. A fix may move an assertion or reword it, but not
+// both.
 func (f *Fix) Classify(made trial.Outcome) trial.Result {
 	result, log := trial.Classify(made.Report, f.symptoms), made.Tests
 	if result == trial.Failed && len(f.symptoms) == 1 && f.symptoms[0].IsTest() {

@@ -44,9 +44,9 @@ func (g Group) ids() []string {
 // listedByID reports whether the user has listed one of a finding's IDs.
 func (s *Soak) listedByID(g Group) bool { return slices.ContainsFunc(g.ids(), s.listed) }
 
-// known reports whether the user's list excuses a failure of g, which is one of the soak's findings.
-// An entry excuses only the failure that it names, and no other of the same run. An ID excuses only
-// what is shown to have its cause, and not what looks like it.
+// known reports whether the user's list excuses a failure of g, which is one of the soak's
+// findings. An entry excuses only the failure that it names, and no other of the same run. An ID
+// excuses only what is shown to have its cause, and not what looks like it.
 func (s *Soak) known(f finding.Failure, g Group, findings []Group) bool {
 	unlisted := func(id string) bool {
 		return !slices.ContainsFunc(findings, func(g Group) bool { return g.ID == id && s.listedByID(g) })

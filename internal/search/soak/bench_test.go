@@ -14,8 +14,8 @@ import (
 )
 
 // BenchmarkLongSoak has 64 stand-in workers perform 50,000 runs, each as long as that of a trivial
-// command. Every tenth fails. It reports how busy they were, and compares the process's CPU time and
-// heap late in the soak with those early in it.
+// command. Every tenth fails. It reports how busy they were, and compares the process's CPU time
+// and heap late in the soak with those early in it.
 func BenchmarkLongSoak(b *testing.B) {
 	const runs, early, span, length = 50_000, 2000, 5000, 160 * time.Millisecond
 	for b.Loop() {

@@ -1,5 +1,5 @@
-// Package soak runs the tests that a [Subject] proposes, and shrinks their failures. It is the engine
-// of soaks, and of searches, which are soaks with a given seed for each run.
+// Package soak runs the tests that a [Subject] proposes, and shrinks their failures. It is the
+// engine of soaks, and of searches, which are soaks with a given seed for each run.
 //
 // A soak has a directory for its runs and its ledger. Each run is in the ledger before it starts,
 // so a soak can be resumed no matter when it was killed:

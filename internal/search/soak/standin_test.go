@@ -36,6 +36,7 @@ type standIn struct {
 func (s *standIn) Build(context.Context) (files, facts []string) {
 	return strings.Fields(s.program), nil
 }
+
 func (s *standIn) Sources() []Source               { return []Source{{Weight: 1, Opening: s.opening, Next: s.next}} }
 func (s *standIn) Again(r ledger.Run) (Run, error) { return s.next(r.Number) }
 func (s *standIn) Owed(int) (Run, error)           { return Run{}, ErrNoRun }

@@ -80,7 +80,8 @@ type job struct {
 	purpose    string // of the trials in its pool
 	of         ledger.Run
 	mustFinish bool // even after the soak's time is up
-	// do has a goroutine of its own, and must not use the record. The function that it returns does.
+	// do has a goroutine of its own, and must not use the record. The function that it returns
+	// does.
 	do func(context.Context, *trial.Pool) func() error
 }
 

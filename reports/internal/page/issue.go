@@ -148,7 +148,8 @@ func (b *issue) crashes(p Page) {
 	}
 }
 
-// command gives the steps of a command's run: its command line, its faults or delays, and its check.
+// command gives the steps of a command's run: its command line, its faults or delays, and its
+// check.
 func (b *issue) command(run *history.Run) {
 	e := run.Test.Exec
 	b.text("Run the command:")

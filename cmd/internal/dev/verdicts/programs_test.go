@@ -122,7 +122,8 @@ type program struct {
 	build string   // a script that compiles them
 	args  []string // of its soak
 	tests []test   // if it is a suite
-	// faulty means that some run can fail, and certain that a soak which has tested enough has such a run.
+	// faulty means that some run can fail, and certain that a soak which has tested enough has
+	// such a run.
 	faulty, certain bool
 	// provable means that a soak which runs to its end has the evidence for a verdict.
 	provable bool

@@ -1,6 +1,6 @@
-// Package verdicts tests the exit codes of rift on generated suites, tools and stores, whose truth is
-// known by construction. Each case interrupts, kills, resumes or splits a soak, lists its findings as
-// known, and swaps its build, at random. Whatever happens:
+// Package verdicts tests the exit codes of rift on generated suites, tools and stores, whose truth
+// is known by construction. Each case interrupts, kills, resumes or splits a soak, lists its
+// findings as known, and swaps its build, at random. Whatever happens:
 //
 //   - a failure that has occurred never ends in exit code 0, unless it is listed;
 //   - a correct program never ends in exit code 1.

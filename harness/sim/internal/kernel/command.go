@@ -119,9 +119,9 @@ func (t *thread) delayCall() {
 	t.holdAs(history.SlowCall+callName(t.nr), nil, link.RandomTime(t.machine.random, timerSlack, c.longest))
 }
 
-// oversleep may prolong the sleep of a command's background thread, which has just ended. Tests often
-// wait a fixed time for such a thread, and it makes too few calls for other holds to hit it. The
-// sleeps of Go's threads are its runtime's own.
+// oversleep may prolong the sleep of a command's background thread, which has just ended. Tests
+// often wait a fixed time for such a thread, and it makes too few calls for other holds to hit it.
+// The sleeps of Go's threads are its runtime's own.
 func (t *thread) oversleep() {
 	c, p := t.world.holds.command, t.process
 	if c == nil || !c.oversleeps || t.dead || t.ID == p.id || p.monitor.exists || t.nr != unix.SYS_NANOSLEEP && t.nr != unix.SYS_CLOCK_NANOSLEEP {

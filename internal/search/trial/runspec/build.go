@@ -11,8 +11,8 @@ import (
 // Digest returns the SHA-256 of a file, in hex.
 func Digest(path string) (string, error) { return digestOf(path) }
 
-// FilesOf returns the absolute paths of the files that a system is made of, as far as they are known
-// without running it.
+// FilesOf returns the absolute paths of the files that a system is made of, as far as they are
+// known without running it.
 func FilesOf(s harness.System, o Options) []string {
 	files := []string{o.Program, o.Upgrade, o.UpgradeFrom}
 	if c, ok := s.(*custom.System); ok {
