@@ -11,6 +11,7 @@ import (
 
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial/judge"
@@ -100,13 +101,10 @@ func (s *surveyor) evidence(ctx context.Context, one sample, name string, only b
 	if stopped := one.Run.Executions[0].Stopped; stopped != "" && output == "" {
 		return stopped, nil
 	}
-	var calls []string
-	for _, call := range one.Run.Simulation.Refused {
+	calls := lists.Filter(one.Run.Simulation.Refused, func(call string) bool {
 		message := one.Run.Simulation.RefusedWith[call]
-		if message != "" && strings.Contains(output, message) || only && message == syscall.EPERM.Error() && !showsErrors(one) {
-			calls = append(calls, call)
-		}
-	}
+		return message != "" && strings.Contains(output, message) || only && message == syscall.EPERM.Error() && !showsErrors(one)
+	})
 	if len(calls) == 0 {
 		return "", nil
 	}

@@ -205,13 +205,8 @@ func (s *States) Describe(i int) string {
 	return where
 }
 
-func (s *States) classes() (all []string) {
-	for _, one := range s.all {
-		if one.leads {
-			all = append(all, one.class())
-		}
-	}
-	return all
+func (s *States) classes() []string {
+	return lists.Map(lists.Filter(s.all, func(one state) bool { return one.leads }), state.class)
 }
 
 // Next returns the index of the next state that is worth a run. It returns false if there is none,

@@ -97,11 +97,7 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 	run.Violations, run.Alike, run.Failures = store.Violations(report), finding.Causes(report), finding.Of(loaded, report)
 	run.Dir, run.Cost, run.Incomplete = filepath.Base(made.Dir), history.Duration(trial.Cost(loaded)), finding.HasMore(report) || judge.WasCut(report)
 	run.Size = s.size(run)
-	for _, r := range report.Results {
-		if r.Checker == "stats" {
-			run.Succeeded = r.Counts["ok"]
-		}
-	}
+	run.Succeeded = lists.First(report.Results, func(r checker.Result) bool { return r.Checker == "stats" }).Counts["ok"]
 	return made
 }
 

@@ -4,7 +4,7 @@
 // A soak has a directory for its runs and its ledger. Each run is in the ledger before it starts,
 // so a soak can be resumed no matter when it was killed:
 //
-//	s := &soak.Soak{Subject: subject, Dir: dir, Record: record, Pool: pool, Limits: limits, Log: log}
+//	s := &soak.Soak{Subject: subject, Dir: dir, Record: record, Pool: pool, ...}
 //	err := s.Lock()
 //	defer s.Unlock()
 //	err = s.Work(ctx)
