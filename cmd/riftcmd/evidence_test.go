@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -162,4 +163,17 @@ func TestRunningNoTestIsNoFixForACrashInTheFirst(t *testing.T) {
 	dir := exampleOf(t, runRift(t, exitInvalid, soakOf(store, "--runs", "1", "--", "sh", "old")), "Test that always fails")
 	runRift(t, exitUnknown, []string{"replay", "--store", store, dir, "--", "sh", "empty"})
 	runRift(t, exitValid, []string{"replay", "--store", store, dir, "--", "sh", "new"}, "FIXED")
+}
+
+func TestAListedFailureDoesNotExcuseAnEarlyExit(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{
+		"suite": "echo 1..2; " + coin + " && echo not ok 1 - old && exit 0; echo ok 1 - old; echo ok 2",
+	})
+	id := regexp.MustCompile(`bug-\w+`).FindString(runRift(t, exitInvalid, soakOf(store, "--name", "night", "--runs", "6", "--", "sh", "suite")))
+	known := filepath.Join(store, "known")
+	if err := os.WriteFile(known, []byte(id), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	runRift(t, exitUnknown, soakOf(store, "--resume", "--name", "night", "--known", known), "may hide a failure")
 }

@@ -197,10 +197,18 @@ func (c *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown && (!checked || check.Failed() || check.Stopped != "")
 		case at >= 0:
 			c.Programs[at].examine(r, made.Tests)
+			r.Incomplete = r.Incomplete || quitEarly(made)
 		default: // it has repeated a failure of the survey
-			r.Incomplete = r.Incomplete || !ledger.Checked(*r)
+			r.Incomplete = r.Incomplete || !ledger.Checked(*r) || quitEarly(made)
 		}
 	}
+}
+
+// quitEarly reports whether a runner exited with 0 before its last test. No failure explains that.
+func quitEarly(made trial.Outcome) bool {
+	return made.Tests.Partial && !made.Tests.GaveUp && slices.ContainsFunc(made.Run.Executions, func(e history.Execution) bool {
+		return e.Code == 0 && e.Hang == "" && e.Stopped == ""
+	})
 }
 
 // examine sets what a run of the program has shown. Some tests get another name in each run, so the

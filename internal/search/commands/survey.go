@@ -159,6 +159,9 @@ func (s *surveyor) sample(ctx context.Context, e history.Exec, seeds int) (sampl
 				one.failed = append(one.failed, test.Name)
 			}
 		}
+		if quitEarly(one.Outcome) {
+			s.sighted = lists.AddOnce(s.sighted, wholeRun(e.Name))
+		}
 		if samples = append(samples, one); i == 0 {
 			s.plain = one.Tests.Len() == 0 && !one.Tests.Partial && e.Runner == ""
 		}
