@@ -48,6 +48,8 @@ type Exec struct {
 	IgnoredCode *int `json:"ignored_code,omitempty"`
 	// the only test that runs, as in a shrunk run; empty: all
 	Only string `json:"only,omitempty"`
+	// if not 0, a command that stays busy after this time is slowed down, since it probably hangs
+	Overdue Duration `json:"overdue,omitzero"`
 	// limits the holds, as in a shrunk run; nil: all take effect
 	Delays *Delays `json:"delays,omitempty"`
 }
@@ -109,6 +111,9 @@ func (e Execution) Failed() bool { return e.Hang != "" || e.Code != 0 && !e.Cras
 
 // Status says how the process ended: "code 1", "SIGSEGV".
 func (e Execution) Status() string { return NodeExit{Code: e.Code}.Status() }
+
+// WholeDisk is the [ExecCall.Path] of sync(2) and syncfs(2).
+const WholeDisk = "/"
 
 // An ExecCall is a call that changes a lossy disk.
 type ExecCall struct {

@@ -140,6 +140,9 @@ type Run struct {
 	Branches     Branches       // nil: the run was never branched
 	Activities   []Activity     // empty unless the run is a Sibling
 	Problems     []string       // missing or damaged files, one sentence each
+
+	// Files stands in for Dir if the run has none. It has their contents by their relative paths.
+	Files map[string][]byte
 }
 
 // Load reads a run directory. It returns an error only if there is no history to check.

@@ -14,11 +14,16 @@ const (
 	SectorSize = 512  // what a disk writes at a time
 )
 
-// File is the live content of a regular file.
-type File interface {
+// Editable is the content of a regular file, as a power failure changes it.
+type Editable interface {
 	io.ReaderAt
 	io.WriterAt
 	Truncate(size int64) error
+}
+
+// File is the live content of a regular file.
+type File interface {
+	Editable
 	// NextData returns the first range at or after an offset that is not a hole. It returns io.EOF
 	// if there is none.
 	NextData(off int64) (start, end int64, err error)
@@ -183,7 +188,7 @@ func (c *Content) setLength(size int64, now moment) {
 	}
 	c.set.shortest, c.set.last, c.set.latest = min(c.set.shortest, size), size, now
 	shorter, _ := slices.BinarySearch(c.passed, size)
-	c.passed = append(c.passed[:shorter], size)
+	c.passed = append(c.lengthsUpTo(shorter), size)
 }
 
 // commitLength makes the last set length durable. Where the file was shorter in between, it has
@@ -277,7 +282,16 @@ func (c *Content) cut(size int64) {
 	c.damage(size/PageSize, func(before *page) { clear(before[size%PageSize:]) })
 	c.size = min(c.size, size)
 	longer, _ := slices.BinarySearch(c.passed, size+1)
-	c.passed = c.passed[:longer]
+	c.passed = c.lengthsUpTo(longer)
+}
+
+// lengthsUpTo returns the first n of passed. Appending to that does not overwrite the others, which
+// a copy of the inode may share.
+func (c *Content) lengthsUpTo(n int) []int64 {
+	if n == len(c.passed) {
+		return c.passed
+	}
+	return c.passed[:n:n]
 }
 
 // Clean reports whether the live content is durable.

@@ -34,6 +34,7 @@ type Disk struct {
 	clock Clock
 
 	transaction atomic.Uint64 // the journal's open transaction, from 1
+	versions    atomic.Uint64 // the latest of any inode
 	began       atomic.Int64  // of its first change, in Unix nanoseconds; 0 if it has none
 
 	changed   map[*Inode]struct{} // directories with entries that are not durable
@@ -42,6 +43,7 @@ type Disk struct {
 	relogged  []*Inode            // btrfs: files that were renamed after they had been logged
 	newest    []Entry             // those of the latest directory change, unless it was of a directory
 	order     order
+	exact     [][]int64 // of the exact loss in progress: the last choices that were used, and the rest
 }
 
 // Clock is the time of a file system.
@@ -75,6 +77,7 @@ type Inode struct {
 	sync.Mutex // guards the fields below
 	Content    Content
 	touched    [changes]uint64 // the last transaction with a change of each kind
+	version    uint64          // see Version
 	written    int64           // the tick of the last write
 }
 
@@ -97,9 +100,16 @@ func (n *Inode) Removed() bool { return n.removed }
 // entry does not durably exist. The caller must not modify the map.
 func (n *Inode) Saved() map[string]*Inode { return n.saved }
 
+// Version returns a number that grows with each change of the file's content, from 0.
+func (n *Inode) Version() uint64 { return n.version }
+
+// NoteChange gives an inode a new version. The caller holds its lock.
+func (d *Disk) NoteChange(n *Inode) { n.version = d.versions.Add(1) }
+
 // Write records that length bytes of a file are about to be written at an offset. The caller holds
 // the inode's lock until it has written them.
 func (d *Disk) Write(n *Inode, f File, off, length int64) error {
+	d.NoteChange(n)
 	now, live := d.clock.Now(), n.Owner.Size()
 	if err := n.Content.miss(f, off, length, now); err != nil {
 		return err
@@ -135,6 +145,7 @@ func (d *Disk) Write(n *Inode, f File, off, length int64) error {
 // Truncate records that a file is about to get a new length, by truncate or fallocate. The caller
 // holds the inode's lock until it has set the length, and then calls Resized.
 func (d *Disk) Truncate(n *Inode, f File, size int64) error {
+	d.NoteChange(n)
 	if err := n.Content.resize(f, n.Owner.Size(), size, d.clock.Now()); err != nil {
 		return err
 	}
@@ -144,6 +155,7 @@ func (d *Disk) Truncate(n *Inode, f File, size int64) error {
 
 // Discard records that part of a file is about to become a hole. The caller holds the inode's lock.
 func (d *Disk) Discard(n *Inode, f File, off, length int64) error {
+	d.NoteChange(n)
 	return n.Content.discard(f, off, length, d.clock.Now())
 }
 

@@ -99,7 +99,7 @@ func (c *Content) commitPart(f *Flush, live int64) {
 		d.before, d.since = f.pages[i], f.first
 		c.pages[i] = d
 	}
-	c.passed = slices.DeleteFunc(c.passed, func(size int64) bool { return size <= f.size })
+	c.passed = slices.DeleteFunc(slices.Clone(c.passed), func(size int64) bool { return size <= f.size })
 	if c.size, c.resized = f.size, f.first; live == f.size {
 		c.resized = time.Time{}
 	}

@@ -2,7 +2,6 @@ package diskmodel
 
 import (
 	"cmp"
-	"math/rand/v2"
 	"slices"
 )
 
@@ -29,7 +28,7 @@ func (c *Content) between(size int64) []int64 {
 
 // survivingSize picks the length after a power failure. A growing file may be shorter than its
 // written pages reach.
-func (c *Content) survivingSize(m Model, live int64, how Loss, r *rand.Rand) int64 {
+func (c *Content) survivingSize(m Model, live int64, how Loss, r chooser) int64 {
 	switch {
 	case c.resized.IsZero():
 		return live

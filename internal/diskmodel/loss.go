@@ -1,7 +1,5 @@
 package diskmodel
 
-import "math/rand/v2"
-
 // Loss says how much of what is not durable a power failure loses.
 type Loss string
 
@@ -26,14 +24,14 @@ const (
 	OlderNames Loss = "older-names"
 )
 
-// Losses lists all kinds of loss.
+// Losses lists all kinds of loss but the exact ones; see [Loss.Exact].
 var Losses = []Loss{All, RandomPages, TornSectors, Data, FirstHalf, SecondHalf, Length, Names, OlderNames}
 
 func (l Loss) random() bool { return l == RandomPages || l == TornSectors }
 
 // takesUnit decides whether a power failure loses a page or sector, which is at index i of a file's
 // n changed ones.
-func (l Loss) takesUnit(i, n int, r *rand.Rand) bool {
+func (l Loss) takesUnit(i, n int, r chooser) bool {
 	switch l {
 	case FirstHalf:
 		return i < (n+1)/2
@@ -46,7 +44,8 @@ func (l Loss) takesUnit(i, n int, r *rand.Rand) bool {
 // BeginLoss makes durable the directory change that a loss spares. The caller calls it before it
 // looks at the saved entries.
 func (d *Disk) BeginLoss(l Loss) {
-	if l != OlderNames || d.model != Strict {
+	d.order.lost, d.order.kept, d.exact = false, false, l.groups()
+	if l.ofNames() != OlderNames || d.model != Strict {
 		return
 	}
 	for _, e := range d.newest {

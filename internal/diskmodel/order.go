@@ -24,6 +24,7 @@ type order struct {
 // TakesNames decides whether a power failure undoes the directory changes that are not durable. If
 // there are any, the caller asks before it restores the files.
 func (d *Disk) TakesNames(l Loss, r *rand.Rand) bool {
+	l = l.ofNames()
 	d.order.lost = l == All || l == Names || l == OlderNames || l.random() && r.IntN(2) == 0
 	d.order.kept = !d.order.lost
 	return d.order.lost
@@ -31,7 +32,7 @@ func (d *Disk) TakesNames(l Loss, r *rand.Rand) bool {
 
 // keepOrder limits what a power failure does to a file, given what it did to the directory changes.
 // It returns the loss that picks the file's length, and the longest length that it may pick.
-func (d *Disk) keepOrder(n *Inode, how Loss, r *rand.Rand) (ofLength Loss, longest int64) {
+func (d *Disk) keepOrder(n *Inode, how Loss, r chooser) (ofLength Loss, longest int64) {
 	c, live, oldest := &n.Content, n.Owner.Size(), d.order.oldest.Load()
 	if d.model == Strict {
 		if c.truncated() && (how == Length || how.random() && r.IntN(3) == 0) {
@@ -61,7 +62,7 @@ func (c *Content) truncated() bool { return c.set != nil && c.set.shortest < c.s
 
 // settleTruncation decides whether a pending truncation survives. What is written afterwards gets
 // new blocks, so it never mixes with what was cut off. It returns the loss that picks the length.
-func (c *Content) settleTruncation(live int64, how Loss, r *rand.Rand) Loss {
+func (c *Content) settleTruncation(live int64, how Loss, r chooser) Loss {
 	switch {
 	case !c.truncated() || how == All || how == Data:
 	case how.random() && r.IntN(3) == 0:

@@ -12,8 +12,30 @@ import (
 
 // Restore changes a file as a power failure may. It returns how many bytes it changed, cut off or
 // brought back. The inode's Content must not be used afterwards.
-func (d *Disk) Restore(n *Inode, file File, how Loss, r *rand.Rand) (lost int64, err error) {
-	c, live := &n.Content, n.Owner.Size()
+func (d *Disk) Restore(n *Inode, file Editable, how Loss, r *rand.Rand) (lost int64, err error) {
+	return d.restore(n, file, d.lossOfFile(how, r))
+}
+
+// A fileLoss is one of [Losses], with what makes its choices.
+type fileLoss struct {
+	Loss
+	chooser
+}
+
+// lossOfFile returns what a loss means for the next file that is restored.
+func (d *Disk) lossOfFile(l Loss, r *rand.Rand) fileLoss {
+	if d.exact == nil {
+		return fileLoss{l, r}
+	}
+	c := new(choices)
+	if len(d.exact) > 1 {
+		c.made, d.exact = d.exact[1], d.exact[1:]
+	}
+	return fileLoss{c.of(fileLosses), c}
+}
+
+func (d *Disk) restore(n *Inode, file Editable, l fileLoss) (lost int64, err error) {
+	c, live, how, r := &n.Content, n.Owner.Size(), l.Loss, l.chooser
 	ofLength, longest := d.keepOrder(n, how, r)
 	size := min(c.survivingSize(d.model, live, ofLength, r), longest)
 	tears, err := c.changes(file, size)
@@ -60,13 +82,13 @@ type tear struct {
 
 // changes returns a tear without any loss for each page below a length that is not durable, in
 // order.
-func (c *Content) changes(file File, size int64) (tears []tear, err error) {
+func (c *Content) changes(file io.ReaderAt, size int64) (tears []tear, err error) {
+	var now page
 	for _, i := range slices.Sorted(maps.Keys(c.pages)) {
 		if i*PageSize >= size {
 			break
 		}
-		now, err := readPage(file, i)
-		if err != nil {
+		if err := now.read(file, i); err != nil {
 			return nil, err
 		}
 		t := tear{page: i}
@@ -96,7 +118,7 @@ func (d dirty) units(m Model, how Loss) []sectors {
 }
 
 // lose picks the lost sectors of some pages. live is the length of the file.
-func (c *Content) lose(m Model, tears []tear, live int64, how Loss, r *rand.Rand) {
+func (c *Content) lose(m Model, tears []tear, live int64, how Loss, r chooser) {
 	total := 0
 	for _, t := range tears {
 		for _, unit := range c.pages[t.page].units(m, how) {
@@ -105,10 +127,14 @@ func (c *Content) lose(m Model, tears []tear, live int64, how Loss, r *rand.Rand
 			}
 		}
 	}
+	_, exact := r.(*choices)
 	earlier := 0 // changed units before this one
 	for i, t := range tears {
 		d := c.pages[t.page]
 		for _, unit := range d.units(m, how) {
+			if exact && t.changed&unit == 0 { // there is nothing to choose
+				continue
+			}
 			if t.page*PageSize >= live || d.doomed || how.takesUnit(earlier, total, r) {
 				tears[i].lost |= t.changed & unit
 			}
@@ -119,11 +145,18 @@ func (c *Content) lose(m Model, tears []tear, live int64, how Loss, r *rand.Rand
 	}
 }
 
-func readPage(file File, i int64) (p page, err error) {
-	if _, err = file.ReadAt(p[:], i*PageSize); errors.Is(err, io.EOF) {
-		err = nil
-	}
+func readPage(file io.ReaderAt, i int64) (p page, err error) {
+	err = p.read(file, i)
 	return p, err
+}
+
+// read reads the page with a number. Beyond the end of the file, it has zeros.
+func (p *page) read(file io.ReaderAt, i int64) error {
+	n, err := file.ReadAt(p[:], i*PageSize)
+	if clear(p[n:]); errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 // mixed returns the page with some sectors of another.

@@ -64,6 +64,14 @@ func (v *volume) intercept(p *points) {
 	})
 }
 
+// SyncDisk is like SyncAll, but passes the points of a sync of the top directory. If a trap makes
+// it fail, it syncs nothing.
+func (c Caller) SyncDisk() error {
+	return c.at(".", func(w *watched, h fuse.InHeader) fuse.Status {
+		return w.pass(newCall(CallSync, c.Killed, &h, ""), func() fuse.Status { return fuse.ToStatus(w.syncAll()) })
+	})
+}
+
 // SyncAll does what sync(2) does.
 func (c Caller) SyncAll() error {
 	v := c.FS.volume

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
 	"rift/internal/base/inode"
+	"rift/internal/diskmodel"
 )
 
 // keep links a file into the directory of removed files before it loses a name, if a power failure
@@ -30,28 +32,31 @@ func (v *volume) keep(n *node) error {
 	return nil
 }
 
-// lostNames returns the sorted paths whose live node is not the durable one, and the paths of nodes
-// that would come back.
-func (v *volume) lostNames() (lost []string, where map[*node]string) {
-	where = make(map[*node]string)
+// pendingNames returns the entries whose live node is not the durable one, sorted by path, and the
+// paths of nodes that would come back.
+func (v *volume) pendingNames() (all []diskmodel.PendingName, where map[*node]string) {
 	for changed := range v.disk.Changed() {
 		dir := ownerOf(changed)
+		path := v.path(dir)
 		for name, target := range dir.Saved() {
-			was := ownerOf(target)
-			var st unix.Stat_t
-			err := inode.Fstatat(dir.fd, name, &st, unix.AT_SYMLINK_NOFOLLOW)
-			if live := err == nil; live == (was != nil) && (!live || st.Ino == was.ino) {
-				continue
+			n := diskmodel.PendingName{Dir: dir.ino, Name: name, Path: filepath.Join(path, name), Spared: v.disk.Spares(dir.entry(name))}
+			if st := new(unix.Stat_t); inode.Fstatat(dir.fd, name, st, unix.AT_SYMLINK_NOFOLLOW) == nil {
+				n.Live = st.Ino
 			}
-			where[was] = name
-			if path := v.path(dir); path != "" {
-				where[was] = filepath.Join(path, name)
+			if target != nil {
+				n.Durable = ownerOf(target).ino
 			}
-			lost = append(lost, where[was])
+			if n.Live != n.Durable {
+				all = append(all, n)
+			}
 		}
 	}
-	slices.Sort(lost)
-	return lost, where
+	slices.SortFunc(all, func(a, b diskmodel.PendingName) int { return strings.Compare(a.Path, b.Path) })
+	where = make(map[*node]string)
+	for _, n := range all {
+		where[v.byIno[n.Durable]] = n.Path
+	}
+	return all, where
 }
 
 // rebuild replaces the live tree by the durable one, atomically: if the process is killed, one of

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
 )
 
@@ -27,7 +28,7 @@ func (f *FS) PowerFail(how Loss, r *rand.Rand) (Lost, error) { return f.PowerFai
 // content, as if the kernel had just written it. The patterns are like Filter.Path. With the same
 // r, the other files lose what they would in PowerFail.
 func (f *FS) PowerFailKeeping(patterns []string, how Loss, r *rand.Rand) (Lost, error) {
-	if !slices.Contains(diskmodel.Losses, diskmodel.Loss(how)) {
+	if !diskmodel.Loss(how).Valid() {
 		return Lost{}, fmt.Errorf("cut the power of %s: invalid loss %q: must be one of %q", f.options.Mountpoint, how, diskmodel.Losses)
 	}
 	f.life.Lock()
@@ -39,9 +40,11 @@ func (f *FS) PowerFailKeeping(patterns []string, how Loss, r *rand.Rand) (Lost, 
 	if err := v.abort(); err != nil {
 		return Lost{}, fmt.Errorf("cut the power of %s: %w", f.options.Mountpoint, err)
 	}
-	f.volume = nil
 	unseen := v.noteMapped()
-	v.expire(f.options.now())
+	if v.expire(f.options.now()); f.beforeLoss != nil {
+		f.beforeLoss()
+	}
+	f.volume = nil
 	lost, err := v.lose(patterns, how, r)
 	f.points.mu.Lock()
 	lost.Calls, f.points.recent = f.points.recent.withFates(how, lost), nil
@@ -56,9 +59,9 @@ func (f *FS) PowerFailKeeping(patterns []string, how Loss, r *rand.Rand) (Lost, 
 func (v *volume) lose(keep []string, how Loss, r *rand.Rand) (Lost, error) {
 	var lost Lost
 	v.disk.BeginLoss(diskmodel.Loss(how))
-	names, where := v.lostNames()
+	names, where := v.pendingNames()
 	if len(names) > 0 && v.disk.TakesNames(diskmodel.Loss(how), r) {
-		lost.Names = names
+		lost.Names = lists.Map(names, func(n diskmodel.PendingName) string { return n.Path })
 	}
 	if err := v.loseContent(keep, how, r, where, &lost); err != nil {
 		return lost, err
@@ -87,7 +90,7 @@ func (v *volume) loseContent(keep []string, how Loss, r *rand.Rand, where map[*n
 		}
 		files = append(files, file{cmp.Or(v.path(n), where[n], n.linked), n})
 	}
-	slices.SortFunc(files, func(a, b file) int { return strings.Compare(a.path, b.path) })
+	slices.SortFunc(files, func(a, b file) int { return cmp.Or(strings.Compare(a.path, b.path), cmp.Compare(a.id, b.id)) })
 	for _, f := range files {
 		dropped := len(f.Content.Dropped(0, math.MaxInt64)) > 0
 		kept := slices.ContainsFunc(keep, func(pattern string) bool { return matchesFile(pattern, f.path, Generalize(f.path)) })

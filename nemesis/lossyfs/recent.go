@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"rift/internal/diskmodel"
 )
 
 // A RecentCall is one or more consecutive calls of a kind on a file.
@@ -115,7 +117,7 @@ func (r recentCalls) fateOfContent(file string, how Loss, lost Lost) Fate {
 		return ""
 	case synced || !slices.ContainsFunc(lost.Files, func(f LostFile) bool { return f.Path == file }):
 		return FateKept
-	case how == All || how == Data || how == Names || how == OlderNames:
+	case !diskmodel.Loss(how).Tears():
 		return FateLost
 	}
 	return FateTorn

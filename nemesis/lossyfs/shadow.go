@@ -62,8 +62,13 @@ func (n *node) notePage(file backingFile, off int64) error {
 	n.volume.faults.usage.writes.Add(1)
 	n.Lock()
 	defer n.Unlock()
-	err := n.volume.disk.Write(n.inode(), shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
-	n.Content.Mapped(off)
+	return n.writePage(n.volume.disk, n.inode(), file, off)
+}
+
+// writePage records that change in the node's own inode, or in a copy.
+func (n *node) writePage(disk *diskmodel.Disk, to *diskmodel.Inode, file backingFile, off int64) error {
+	err := disk.Write(to, shadowFile{file, n.mapped}, off, min(diskmodel.PageSize, n.Size()-off))
+	to.Content.Mapped(off)
 	return err
 }
 

@@ -67,6 +67,7 @@ type node struct {
 	failures   int    // of its syncs
 	renamed    string // its old name, if it was renamed with data that has not been synced since
 	linked     string // the path of its latest link, if it got one
+	unnamed    string // stands for its path if it has never had one
 	uses       int    // by intercepted calls that have not returned, and by open directories
 
 	opens int

@@ -3,6 +3,7 @@
 package lossyfs
 
 import (
+	"cmp"
 	"path"
 	"sync/atomic"
 
@@ -108,7 +109,7 @@ func (w *watched) locate(id uint64, entry string) (file, general string) {
 	n, names := w.node(id), w.names.Load()
 	at := n.cached.Load()
 	if at == nil || at.names != names {
-		file := w.path(n)
+		file := cmp.Or(w.path(n), n.unnamed)
 		at = &cachedPath{file, Generalize(file), names}
 		n.cached.Store(at)
 	}

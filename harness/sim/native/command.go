@@ -41,6 +41,7 @@ type commandRun struct {
 	running    *history.Execution // nil between two
 	executions []history.Execution
 	evidence   []history.Evidence
+	restoring  *moment // nil except during restoreCrash
 }
 
 // runCommand runs the job's command and its check, or stops early as the job asks.
@@ -55,7 +56,17 @@ func (s *supervisor) runCommand() error {
 	var failed error
 	s.world.Go(func() { failed, ended = c.runAll(s.world.Context()), true })
 	s.tidy = c.root.RemovePlaceholders
-	err := s.world.Run(func() bool { return ended || s.stopIfDue() || !s.interrupted.IsZero() })
+	err := s.runWorld(func() bool {
+		if startUp := s.world.StartUp(); startUp > 0 && !s.ready {
+			s.ready, s.readyAt, s.outcome.SetUpWork = true, s.world.Now(), startUp
+		}
+		return ended || s.stopIfDue() || !s.interrupted.IsZero()
+	})
+	if s.InMemory && err == nil && failed == nil {
+		return c.collect(ended)
+	} else if s.InMemory || errors.As(err, new(unsavedError)) {
+		return cmp.Or(err, failed)
+	}
 	if err != nil && c.running != nil { // the other tests of a suite may still be simulated
 		c.running.End, c.running.Stopped = s.world.Now(), "the simulation could not continue: "+err.Error()
 		c.executions = append(c.executions, *c.running)
@@ -74,21 +85,25 @@ func (c *commandRun) createMachine(s *supervisor) (err error) {
 	if c.node, err = s.addNode(CommandNode); err != nil {
 		return err
 	}
-	c.showPath = c.shown
-	spec := s.rootSpec(c.Node.Name, c.dir())
-	spec.Needs = []string{c.Dir}
-	if c.root, err = rootfs.Build(spec); err != nil {
-		return err
-	}
-	dirs, err := c.root.UseDisk(c.backing(), c.Dir)
-	if err != nil {
-		return fmt.Errorf("create the command's disk: %w", err)
+	isNew := c.root == nil
+	if c.showPath = c.shown; isNew {
+		spec := s.rootSpec(c.Node.Name, c.dir())
+		spec.Needs = []string{c.Dir}
+		if c.root, err = rootfs.Build(spec); err != nil {
+			return err
+		}
+		if err := c.root.UseDisk(c.backing(), c.Dir); err != nil {
+			return fmt.Errorf("create the command's disk: %w", err)
+		}
 	}
 	if c.disk != nil {
-		volumes := lists.Map(dirs, func(dir string) kernel.Volume { return kernel.Volume{Target: dir, Dir: dir[1:]} })
+		volumes := lists.Map(c.root.Volumes(), func(dir string) kernel.Volume { return kernel.Volume{Target: dir, Dir: dir[1:]} })
 		c.machine.SetDisk(c.disk, volumes)
 	}
-	return errors.Join(c.root.Write(outputFile, "", 0o644), c.machine.SetRoot(c.root))
+	if err = errors.Join(c.root.Write(outputFile, "", 0o644), c.machine.SetRoot(c.root)); isNew && s.stays() {
+		c.root.Watch()
+	}
+	return err
 }
 
 // runAll runs the command with its faults. Then it runs the check once for each of that one's
@@ -105,10 +120,20 @@ func (c *commandRun) runAll(ctx context.Context) error {
 			own = append(own, f)
 		}
 	}
+	if m := c.supervisor.recordedCrash(); m != nil {
+		if err := c.restoreCrash(ctx, m, c.supervisor.Faults[0]); err != nil {
+			return err
+		}
+		return c.runChecks(ctx, c.executions[0], inCheck)
+	}
 	log := &limitedWriter{to: c.log}
 	input := &limitedWriter{to: &c.printed} // of the check, which could fail on a part of it
 	printed := io.MultiWriter(log, input)
 	e, err := c.execute(ctx, step{Command: c.command(c.Path, c.Args, nil), out: printed, log: log, stage: history.StageServing, faults: own})
+	if r := c.supervisor.records; r != nil {
+		r.finish(c, e)
+		return err
+	}
 	for _, f := range atExit {
 		err = errors.Join(err, c.crashAtExit(ctx, f))
 	}
@@ -132,6 +157,9 @@ func (c *commandRun) runChecks(ctx context.Context, command history.Execution, f
 	check := c.command("/bin/sh", args, []string{"RIFT_OUTPUT=" + outputFile, "RIFT_EXIT=" + code})
 	for i := 0; err == nil && i <= len(faults); i++ {
 		sched.Sleep(ctx, CheckPause)
+		seed := history.Rand(c.supervisor.Test.Seed, fmt.Sprint("command/check/", i)).Int64()
+		c.supervisor.seeds = append(c.supervisor.seeds, seed) // so it runs alike on a recorded disk
+		c.machine.Reseed(seed)
 		if err = c.root.Write(outputFile, c.printed.String(), 0o644); err == nil {
 			_, err = c.execute(ctx, step{Command: check, out: log, log: log, stage: history.StageRecovery, faults: faults[i:min(i+1, len(faults))]})
 		}
@@ -190,9 +218,13 @@ func (c *commandRun) await(ctx context.Context, p *kernel.Process) (hang string)
 	const maxSlowdown = 100 // since some thread of a busy program may be held at all times
 	world, limit := c.supervisor.world, time.Duration(c.supervisor.Test.Time)
 	start, delayed := world.Now(), c.machine.Delayed()
-	for hang == "" && !sched.WaitFor(ctx, p.Done(), interval) {
+	inTime := world.Work() // until it was overdue
+	for hang == "" && !c.waitFor(ctx, p, interval, world.Work()-inTime > maxOverdueWork) {
 		took := world.Now() - start
 		own := max(took-(c.machine.Delayed()-delayed), took/maxSlowdown)
+		if c.Overdue == 0 || own < time.Duration(c.Overdue) {
+			inTime = world.Work()
+		}
 		if how, final := c.machine.Hang(); final || own >= limit {
 			hang = cmp.Or(how, fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time))
 		}
@@ -204,6 +236,24 @@ func (c *commandRun) await(ctx context.Context, p *kernel.Process) (hang string)
 	return hang
 }
 
+// maxOverdueWork is how much CPU time an overdue command may take at full speed.
+const maxOverdueWork = time.Second
+
+// waitFor waits for some time, and reports whether a process has exited. If slowly is set, that
+// runs for only a small share of the time. Its deadlines still pass, but its polling costs less.
+func (c *commandRun) waitFor(ctx context.Context, p *kernel.Process, d time.Duration, slowly bool) bool {
+	const period, running = 50 * time.Millisecond, 500 * time.Microsecond
+	if !slowly {
+		return sched.WaitFor(ctx, p.Done(), d)
+	}
+	for ; d > 0 && !sched.WaitFor(ctx, p.Done(), running); d -= period {
+		c.machine.Pause(true)
+		sched.Sleep(ctx, period-running)
+		c.machine.Pause(false)
+	}
+	return sched.Closed(p.Done())
+}
+
 func lastLine(output []byte) string {
 	const limit = 200
 	output = bytes.TrimRight(output, "\r\n")
@@ -211,14 +261,18 @@ func lastLine(output []byte) string {
 	return strings.ToValidUTF8(string(line[:min(len(line), limit)]), "?")
 }
 
-// save writes the records of the run. Only a complete one has a final phase.
-func (c *commandRun) save(complete bool) error {
+// phases returns those of the run. Only a complete one has a final phase.
+func (c *commandRun) phases(complete bool) []history.Phase {
 	now := c.supervisor.world.Now()
-	phases := []history.Phase{{Name: history.MainPhase, End: now, Note: "interrupted"}}
-	if complete {
-		end := c.executions[0].End
-		phases = []history.Phase{{Name: history.MainPhase, End: end}, {Name: history.FinalPhase, Start: end, End: now}}
+	if !complete {
+		return []history.Phase{{Name: history.MainPhase, End: now, Note: "interrupted"}}
 	}
+	end := c.executions[0].End
+	return []history.Phase{{Name: history.MainPhase, End: end}, {Name: history.FinalPhase, Start: end, End: now}}
+}
+
+// save writes the records of the run.
+func (c *commandRun) save(complete bool) error {
 	var err error
 	for _, name := range []string{history.HistoryFile, history.EvidenceFile, history.ViewsFile} { // every run has them
 		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, name), nil, 0o644))
@@ -227,7 +281,7 @@ func (c *commandRun) save(complete bool) error {
 		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, history.TestsFile), []byte(tests), 0o644))
 	}
 	return errors.Join(err,
-		tape.SaveLines(filepath.Join(runDir, history.PhasesFile), phases),
+		tape.SaveLines(filepath.Join(runDir, history.PhasesFile), c.phases(complete)),
 		tape.SaveLines(filepath.Join(runDir, history.EvidenceFile), c.evidence),
 		tape.SaveLines(filepath.Join(runDir, history.ExecutionsFile), c.executions))
 }

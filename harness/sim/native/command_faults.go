@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,7 +14,9 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
+	"rift/internal/diskmodel"
 	"rift/nemesis/lossyfs"
 )
 
@@ -35,6 +38,7 @@ func (c *commandRun) recordCalls(e *history.Execution, stage string) {
 		}
 		if e.More = len(e.Calls) == history.MaxExecCalls; !e.More {
 			e.Calls = append(e.Calls, history.ExecCall{Call: call, Path: c.general(path), Unsynced: history.Unsynced(u), Syncs: syncs})
+			c.supervisor.records.add(c, call, path)
 		}
 	})
 }
@@ -50,6 +54,9 @@ func (c *commandRun) unsynced() history.Unsynced {
 func (c *commandRun) shown(path string) string {
 	if path == "" {
 		return ""
+	}
+	if path == "." {
+		return history.WholeDisk
 	}
 	if inside, ok := rebase("/"+path, c.Dir, "."); ok {
 		return inside
@@ -158,19 +165,27 @@ func (c *commandRun) crash(ctx context.Context, f history.PlannedFault, e histor
 		return nil
 	}
 	sched.Sleep(ctx, time.Millisecond) // the calls of the killed threads return
-	var keep []string
-	for pattern := range strings.SplitSeq(f.Args["keep"], ",") {
-		if pattern != "" {
-			keep = append(keep, c.onDisk(pattern))
-		}
-	}
 	r := history.Rand(c.supervisor.Test.Seed, fmt.Sprint("command/power/", *cmp.Or(f.Trigger, new(history.Trigger))))
-	lost, err := c.disk.PowerFailKeeping(keep, lossyfs.Loss(cmp.Or(f.Args["loss"], string(lossyfs.All))), r)
-	if err == nil {
-		err = cmp.Or(c.disk.Remount(), c.root.Remount())
-	}
+	lost, err := c.loseData(f, r)
 	e.Summary = fmt.Sprintf("%s lost power %s, and the disk lost %s", who, when, c.describe(lost, &e))
 	return err
+}
+
+// loseData leaves on the disk what survives a power failure.
+func (c *commandRun) loseData(f history.PlannedFault, r *rand.Rand) (lossyfs.Lost, error) {
+	loss := cmp.Or(diskmodel.Loss(f.Args["loss"]), diskmodel.All)
+	if m := c.restoring; m != nil {
+		return c.install(m, m.Pending.After(loss, r))
+	}
+	keep := lists.Map(strings.FieldsFunc(f.Args["keep"], func(r rune) bool { return r == ',' }), c.onDisk)
+	lost, err := c.disk.PowerFailKeeping(keep, lossyfs.Loss(loss), r)
+	if err == nil {
+		err = c.disk.Remount()
+	}
+	if err == nil && len(lost.Names) > 0 { // the directories have been replaced
+		err = c.root.Remount()
+	}
+	return lost, err
 }
 
 // describe says what a power failure has lost, and adds that to its evidence.

@@ -23,6 +23,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/fault"
 	"rift/internal/debugger"
+	"rift/internal/diskmodel"
 	"rift/nemesis"
 )
 
@@ -79,6 +80,11 @@ type Job struct {
 
 	// Faults is the plan of a test that has a command, and therefore no harness.
 	Faults []history.PlannedFault
+	// InMemory means that the run of a command writes no files, and returns [Records] instead.
+	InMemory bool
+	// ListsDisks adds its crash states to those. It must have no faults.
+	ListsDisks bool
+
 	// Functions lists those that the plan's faults wait for.
 	Functions []string
 
@@ -163,11 +169,23 @@ type Outcome struct {
 	CrashState  string            // see history.Simulation
 	KnownState  bool              // likewise
 	Restored    bool              // it has begun at a snapshot
-	Files       Files             // of this machine, as far as the run has used them
+	Files       Files             // of this machine, as far as the run has used them; see resident
 	Stopped     bool              // as Job.Stop has asked
 	StoppedAt   time.Duration     // of the run's time
 	Debuggee    *debugger.Target  // of a stop for a debugger; nil if its node is down
 	Cores       []Core            // of a run that was stopped
+	Records     *Records          // of a run in memory
+}
+
+// Records are what the run of a command would write to its directory.
+type Records struct {
+	Executions []history.Execution
+	Evidence   []history.Evidence
+	Phases     []history.Phase
+	Files      map[string][]byte // the logs and the report on tests, by their relative paths
+	// Listings has an element for each file call, and one for the exit. It is nil where the disk
+	// could not be recorded.
+	Listings []*diskmodel.Listing
 }
 
 // A Core is the core file of a process.

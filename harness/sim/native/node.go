@@ -71,8 +71,10 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 		n.Data = imageData
 	}
 	n.machine = s.world.AddMachine(kernel.MachineConfig{Name: name, Addresses: []netip.Addr{n.IP}, SyncTime: s.world.Conditions.Syncs[i], SDKDir: host.SDKDir})
-	if err := errors.Join(rootfs.MountMemory(n.dir()), os.Mkdir(n.backing(), 0o755), assertions.Make(name)); err != nil {
-		return nil, err
+	if n.root, s.spare = s.spare, nil; n.root == nil {
+		if err := errors.Join(rootfs.MountMemory(n.dir()), os.Mkdir(n.backing(), 0o755), assertions.Make(name)); err != nil {
+			return nil, err
+		}
 	}
 	if n.restored = i == 0 && s.Disk != ""; n.restored {
 		if err := copyDisk(s.Disk, n.backing()); err != nil {

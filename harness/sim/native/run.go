@@ -51,6 +51,7 @@ type report struct {
 	Failed        bool            `json:",omitempty"` // the simulation itself has stopped
 	Unavailable   bool            `json:",omitempty"` // the error is this machine's
 	Errno         syscall.Errno   `json:",omitempty"` // that has caused the error
+	Resident      bool            `json:",omitempty"` // it can take another attempt
 	Interrupted   bool            `json:",omitempty"`
 }
 

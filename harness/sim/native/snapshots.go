@@ -33,6 +33,9 @@ type Snapshots struct {
 	worlds             []*savedWorld // the one that was used last comes last
 	seen               []jobKey      // of the last jobs that were not saved
 	restores, failures int
+
+	resident  *process // runs the jobs in memory that use no snapshot; may be nil
+	residence int      // how many it has run
 }
 
 // Limits on what Snapshots remembers.
@@ -58,8 +61,11 @@ type saved struct {
 // it will follow. If a world cannot be saved, Run says so once, and starts from boot.
 func (c *Snapshots) Run(ctx context.Context, j Job, more bool, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
 	return retry(j, func(a attempt) (report, error) {
+		if j.InMemory && (len(j.Updates) == 0 || !more || c.givenUp()) {
+			return c.runResident(ctx, a, progress, warnings)
+		}
 		key := a.key()
-		if len(j.Updates) == 0 && j.Debug == nil || c.givenUp() || !c.wants(key, more) {
+		if shares := len(j.Updates) > 0 && (j.Test.Exec == nil || j.InMemory); !shares && j.Debug == nil || c.givenUp() || !c.wants(key, more) {
 			return a.run(ctx, progress, warnings)
 		}
 		last, problem := c.run(ctx, a, key, progress, warnings)
@@ -90,6 +96,7 @@ func (c *Snapshots) givenUp() bool { return raceDetector || c.failures > 1+c.res
 
 // Close frees all snapshots.
 func (c *Snapshots) Close() {
+	_ = c.closeResident() // its jobs have been reported
 	for len(c.worlds) > 0 {
 		c.remove(c.worlds[0])
 	}

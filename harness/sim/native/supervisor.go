@@ -22,7 +22,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
-	"rift/harness/sim/internal/hostfiles"
 	"rift/harness/sim/internal/kernel"
 	"rift/harness/sim/internal/link"
 	"rift/harness/sim/internal/rootfs"
@@ -59,12 +58,9 @@ type supervisor struct {
 	attempt
 	progress
 	examined
-	orders  *json.Decoder
-	world   *kernel.World
-	files   *hostfiles.Source
-	server  *remote.Server
-	reports *json.Encoder
-	signals chan os.Signal
+	*resident
+	world  *kernel.World
+	server *remote.Server
 
 	harness     *kernel.Process
 	begun       bool          // the run has an origin
@@ -75,18 +71,31 @@ type supervisor struct {
 	jobs        []string // the one-shot services that have been started
 	tape        tape.Tape
 	outcome     Outcome
+	records     *commandRecording // that this run fills; may be nil
+	closed      bool              // another world may follow its own
 }
 
-// supervise runs the attempt that it reads, and reports on it. It returns when its input ends,
-// unless its parent rewinds it to a snapshot before that.
+// supervise runs the attempt that it reads, and reports on it. After one in memory, it takes the
+// next. It returns when its input ends, unless its parent rewinds it to a snapshot before that.
 func supervise(orders *json.Decoder, reports *json.Encoder) {
-	s := &supervisor{server: remote.NewServer(), orders: orders, reports: reports, signals: make(chan os.Signal, 1)}
-	signal.Notify(s.signals, unix.SIGTERM)
-	err := orders.Decode(&s.attempt)
-	if err == nil {
-		err = s.runWithJournal()
+	r := &resident{orders: orders, reports: reports, signals: make(chan os.Signal, 1)}
+	signal.Notify(r.signals, unix.SIGTERM)
+	for more := true; more; {
+		s := &supervisor{resident: r, server: remote.NewServer()}
+		err := orders.Decode(&s.attempt)
+		if err == nil && s.InMemory {
+			err = s.runInMemory()
+		} else if err == nil {
+			err = s.runWithJournal()
+		}
+		_ = reports.Encode(s.lastReport(err)) // nobody else could be told
+		more = orders.More() && s.closed
 	}
-	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.world == nil}
+}
+
+// lastReport returns the report on a run that has ended with some error.
+func (s *supervisor) lastReport(err error) report {
+	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.latest == nil, Resident: s.closed}
 	if err != nil {
 		last.Error, last.Failed = err.Error(), errors.As(err, new(tracee.Error))
 		last.NeedsCopy, last.Unsaved = errors.Is(err, rootfs.ErrOverlay), errors.As(err, new(unsavedError))
@@ -95,8 +104,7 @@ func supervise(orders *json.Decoder, reports *json.Encoder) {
 	if s.world != nil {
 		last.Stuck, last.NeedsPatience = s.world.Stuck(), s.world.NeedsPatience()
 	}
-	_ = reports.Encode(last) // nobody else could be told
-	orders.More()
+	return last
 }
 
 func (s *supervisor) runWithJournal() error {
@@ -125,25 +133,12 @@ func (s *supervisor) runWithJournal() error {
 }
 
 func (s *supervisor) createWorld(journal io.Writer) error {
-	if err := rootfs.Enter(); err != nil {
-		return err
-	}
-	files, err := rootfs.NewSource(s.Binds, s.Earlier)
-	if err != nil {
-		return err
-	}
-	s.files = files
-	shared, err := tracee.CreatePages(pagesFile)
-	if err != nil {
-		return err
-	}
-	first, err := os.Stat(pagesFile)
-	if err != nil {
+	if err := s.prepare(s.Job); err != nil {
 		return err
 	}
 	w, err := kernel.New(kernel.Config{
 		Seed: s.Test.Seed, Date: s.Test.Date, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
-		Shared: shared, Pages: rootfs.PagesFile, Since: first.ModTime(), Scans: &x86.Cache{Dir: s.Cache}, Journal: journal, Tick: s.tick, Resolve: s.resolve,
+		Shared: s.shared, Pages: rootfs.PagesFile, Since: s.since, Scans: s.scans, Earlier: s.latest, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
 		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure, Tape: &s.tape,
 		Serve: func(ctx context.Context, request []byte) []byte {
@@ -153,7 +148,7 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	if err != nil {
 		return err
 	}
-	s.world = w
+	s.world, s.latest = w, w
 	s.tape.Start(w.Now)
 	s.tape.Name(clientAddress, tape.Clients)
 	if s.Debug != nil {

@@ -18,7 +18,7 @@ import (
 
 // progress is how far a run has come with its updates.
 type progress struct {
-	ready   bool          // the harness has asked for the first
+	ready   bool          // the harness has asked for the first, or a command has started up
 	readyAt time.Duration // on the run's clock
 	applied int
 	seeds   []int64 // that have replaced the job's
@@ -95,6 +95,9 @@ func (s *supervisor) runWorld(done func() bool) error {
 func (s *supervisor) apply(u Update) {
 	if u.Seed != 0 {
 		s.seeds = append(s.seeds, u.Seed)
+	}
+	if u.Seed != 0 && s.Test.Exec != nil {
+		s.world.Branch(u.Seed, s.Test.Holds)
 	}
 	if u.Record {
 		s.world.RecordActivities()

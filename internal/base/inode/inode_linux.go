@@ -48,3 +48,6 @@ func Fstat(fd int, st *unix.Stat_t) error { return translate(st, unix.Fstat(fd, 
 func Fstatat(dir int, path string, st *unix.Stat_t, flags int) error {
 	return translate(st, unix.Fstatat(dir, path, st, flags))
 }
+
+// Forget undoes all calls of [Inherit], once their file systems are gone.
+func Forget() { clear(originals) }

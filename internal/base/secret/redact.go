@@ -221,3 +221,14 @@ type redactedError struct {
 
 func (e redactedError) Error() string { return e.message }
 func (e redactedError) Unwrap() error { return e.err }
+
+// Lines is like File for a log in memory.
+func (r *Redactor) Lines(log []byte) (redacted []byte) {
+	if !r.mayChange(string(log)) {
+		return log
+	}
+	for line := range strings.Lines(string(log)) {
+		redacted = append(redacted, r.Text(line)...)
+	}
+	return redacted
+}

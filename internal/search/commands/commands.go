@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"rift/harness/history"
 	"rift/internal/history/replication"
@@ -22,6 +23,7 @@ import (
 	"rift/internal/search/soak/part"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/runspec"
 )
 
 // A Subject is a command as the [soak.Subject].
@@ -32,6 +34,7 @@ type Subject struct {
 
 	record *ledger.Soak
 	part   part.Part
+	jobs   int
 	seeds  soak.Seeds // of a search
 }
 
@@ -46,9 +49,10 @@ type Program struct {
 	required, sighted []string // see [soak.Plan]
 	trials            []ledger.Trial
 	first             []soak.Run
-	untested          []string // see [ledger.Command]
-	files             []string // that it is made of
-	owed              int      // how many runs it has had past the soak's limits
+	untested          []string      // see [ledger.Command]
+	files             []string      // that it is made of
+	work, startUp     time.Duration // see [history.Simulation]; of a run without delays
+	owed              int           // how many runs it has had past the soak's limits
 }
 
 // statesSource is the only source of a command that has a check.
@@ -69,7 +73,7 @@ func (c *Subject) Build(context.Context) (files, facts []string) {
 		files = append(files, p.files...)
 	}
 	if c.States != nil {
-		facts = []string{fmt.Sprint(c.States.calls)}
+		facts = []string{fmt.Sprint(c.States.calls, c.States.first)}
 	}
 	return files, facts
 }
@@ -78,6 +82,7 @@ func (c *Subject) Build(context.Context) (files, facts []string) {
 func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
 	r := s.Record
 	c.record, c.part, plan.Smaller, r.Scope = r, s.Part, Smaller, c.Scope
+	c.jobs = s.Pool.Jobs
 	for _, p := range c.Programs {
 		plan.Required, plan.Sighted = append(plan.Required, p.required...), append(plan.Sighted, p.sighted...)
 		plan.Trials, plan.First = append(plan.Trials, p.trials...), append(plan.First, p.first...)
@@ -89,7 +94,7 @@ func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
 	} else if c.States != nil {
 		// A known finding must not hide the states that only look like it.
 		c.States.Part, c.States.TryAll, plan.Required = s.Part, len(r.Listed) > 0, append(plan.Required, c.States.classes()...)
-		err = c.resumeStates(s.Dir)
+		r.Command.Bound, err = c.States.bound, c.resumeStates(s)
 	}
 	if len(r.Runs) > 0 && r.Required == nil && r.Runs[0].Build == "" && r.Build.Restarts == 0 {
 		plan.Required = nil // an earlier release did not record what its runs showed
@@ -97,10 +102,10 @@ func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
 	return plan, err
 }
 
-// resumeStates tells the states which of them the soak in dir has tried with this build.
-func (c *Subject) resumeStates(dir string) error {
+// resumeStates tells the states which of them a soak has tried with this build.
+func (c *Subject) resumeStates(s *soak.Soak) error {
 	restarts := 0
-	_, err := ledger.Scan(dir, 0, func(e ledger.Entry) {
+	_, err := ledger.Scan(s.Dir, 0, func(e ledger.Entry) {
 		if e.Build != nil {
 			restarts = e.Build.Restarts
 		}
@@ -108,9 +113,9 @@ func (c *Subject) resumeStates(dir string) error {
 		if r == nil || !r.Ended() || ledger.Unfinished(*r) || restarts != c.record.Build.Restarts || len(r.Tried) > 0 && r.Key != "" {
 			return
 		}
-		run := new(history.Run)
-		if r.Discovered > 0 || r.Key == "" {
-			run = history.LoadRecords(filepath.Join(dir, r.Dir))
+		run := &history.Run{Executions: []history.Execution{{Check: true, Calls: r.Recovery}}}
+		if r.Key == "" { // as in the ledger of an earlier release
+			run = history.LoadRecords(filepath.Join(s.Dir, r.Dir))
 		}
 		if i, ok := c.States.find(*r); ok {
 			c.States.Learn(i, run, r.Outcome == ledger.OutcomeInvalid)
@@ -137,13 +142,41 @@ func (c *Subject) Sources() (all []soak.Source) {
 	return all
 }
 
+// When runs are worth a shortcut.
+const (
+	// A program that takes longer gains little in memory, and would pay twice for each failure.
+	maxScreened = 3 * time.Second
+	// The runs of one that takes longer to start up branch from a snapshot, unless there are too
+	// many programs to keep one for each. A boot decides hash seeds, addresses and the number of
+	// processors, so it serves only a few runs of each worker.
+	slowStartUp, maxBranching, runsPerBoot = 10 * time.Millisecond, 4, 32
+)
+
 // run returns the run of a program that has a turn, and a number in the soak.
 func (c *Subject) run(p Program, number, turn int) soak.Run {
-	t := *p.Test
-	if t.Seed = c.seeds.First + int64(number-1); !c.record.IsSearch() {
-		t.Seed = int64(history.Rand(c.record.Seed, fmt.Sprintf("soak/%s/%d", p.Name, c.part.Number(turn))).Uint32())
+	run := soak.Run{Test: *p.Test, Source: p.Name, Turn: turn, Screen: p.work < maxScreened}
+	seedOf := func(turn int) int64 {
+		return int64(history.Rand(c.record.Seed, fmt.Sprintf("soak/%s/%d", p.Name, c.part.Number(turn))).Uint32())
 	}
-	return soak.Run{Test: t, Source: p.Name, Turn: turn}
+	switch {
+	case c.record.IsSearch():
+		run.Test.Seed = c.seeds.First + int64(number-1)
+	case run.Screen && p.startUp >= slowStartUp && len(c.Programs) <= maxBranching:
+		branch := branchOf(turn, c.jobs)
+		run.Test.Seed, run.HasSiblings = runspec.WithSameBoot(seedOf(turn-branch), branch+1), true
+	default:
+		run.Test.Seed = seedOf(turn)
+	}
+	return run
+}
+
+// branchOf returns how many runs before a turn have had its boot. The first boots serve fewer, so
+// that a short soak has several.
+func branchOf(turn, jobs int) int {
+	for runs := runsPerBoot / 4; runs < runsPerBoot && turn >= runs*jobs; runs *= 2 {
+		turn -= runs * jobs
+	}
+	return turn % (runsPerBoot * jobs)
 }
 
 // Again implements [soak.Subject].
@@ -155,7 +188,9 @@ func (c *Subject) Again(was ledger.Run) (soak.Run, error) {
 	}
 	for _, p := range c.Programs {
 		if p.Name == was.Workload && p.Test != nil {
-			return c.run(p, was.Number, was.Turn), nil
+			run := c.run(p, was.Number, was.Turn)
+			run.Test.Seed = was.Seed // it may have had another number of jobs
+			return run, nil
 		}
 	}
 	return soak.Run{}, soak.ErrNoRun
@@ -193,7 +228,8 @@ func (c *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 		case c.States != nil:
 			i, _ := c.States.find(*r)
 			if r.Showed = []string{c.States.all[i].class()}; c.States.Learn(i, made.Run, r.Outcome == ledger.OutcomeInvalid) {
-				r.Discovered++
+				check, _ := made.Run.LastCheck()
+				r.Discovered, r.Recovery = 1, check.Calls[:slices.Max(c.States.recoveryCalls(check))+1]
 			}
 			r.Evidence = guarantee.Observe(made.Run, made.Report, replication.Summary{})
 			r.Evidence.Credit(r.Number, 1)

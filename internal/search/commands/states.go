@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -34,6 +33,7 @@ type state struct {
 	call   int    // the index of the call that the last fault waits for
 	kind   string // is the same for the same fault at the same kind of call
 	rank   int    // is lower for a milder fault
+	round  int    // see rounds
 	leads  bool   // it is the first of its class
 	taken  bool   // it has begun, or was skipped
 }
@@ -51,7 +51,7 @@ func (s state) class() string {
 	case f.Trigger == nil:
 		return "a power failure after the exit"
 	default:
-		return "a power failure with loss=" + f.Args["loss"]
+		return "a power failure with loss=" + kindOf(diskmodel.Loss(f.Args["loss"]))
 	}
 }
 
@@ -64,7 +64,8 @@ type States struct {
 	test    history.Test
 	kinds   []string
 	calls   []history.ExecCall
-	counts  map[string]int // of each kind of call, as the states are added
+	bound   string          // see [ledger.Command]
+	paths   map[string]bool // of those
 	all     []state
 	first   int   // how many of them do not crash the check
 	queue   []int // the indexes of those that may be left, in the order in which to try them
@@ -74,37 +75,14 @@ type States struct {
 	ways    map[string]bool // in which the check has changed the command's files
 }
 
-// newStates returns the states with some kinds of fault, or with all if none is given.
-func newStates(t history.Test, command history.Execution, kinds ...string) *States {
-	s := &States{
-		test: t, kinds: kinds, calls: command.Calls, counts: make(map[string]int),
-		failed: make(map[string]int), killed: make(map[int]bool), ways: make(map[string]bool),
+// crashAt returns a crash before the call with an index, in a stage. It is a power failure with a
+// kind of loss, or a kill if that is empty.
+func crashAt(call int, loss, stage string) history.PlannedFault {
+	f := history.PlannedFault{Kind: "kill", Target: "one", For: history.Duration(time.Millisecond)}
+	if f.Trigger = (&history.Trigger{On: history.OnBefore, Call: "any", Nth: call + 1, Stage: stage}); loss != "" {
+		f.Kind, f.Args = "power", map[string]string{"loss": loss}
 	}
-	atExit := history.Duration(command.End.Truncate(time.Millisecond) + time.Millisecond)
-	for i, c := range s.calls {
-		s.counts[c.Call]++
-		s.addCrashes(i, c)
-		s.addErrors(i, c, atExit)
-	}
-	for rank, loss := range s.losses(command.Unsynced) {
-		s.add(len(s.calls), rank+1, "exit "+loss, afterExit(loss, atExit))
-	}
-	// A short soak should get to every kind of call, so the first and the last of each come first.
-	first, last := make(map[string]int), make(map[string]int)
-	for _, one := range slices.Backward(s.all) {
-		first[one.kind], last[one.kind] = one.call, max(last[one.kind], one.call)
-	}
-	round := func(one state) int { return min(1, one.call-first[one.kind], last[one.kind]-one.call) }
-	slices.SortStableFunc(s.all, func(a, b state) int { return cmp.Or(round(a)-round(b), a.rank-b.rank) })
-	s.first = len(s.all)
-	seen := make(map[string]bool)
-	for i, one := range s.all {
-		s.all[i].leads, seen[one.class()], s.queue = !seen[one.class()], true, append(s.queue, i)
-	}
-	// The first of each class come before all others, since the verdict needs those.
-	place := func(i int) int { return map[bool]int{false: 1}[s.all[i].leads] }
-	slices.SortStableFunc(s.queue, func(a, b int) int { return place(a) - place(b) })
-	return s
+	return f
 }
 
 func (s *States) add(call, rank int, kind string, faults ...history.PlannedFault) {
@@ -119,73 +97,7 @@ func (s *States) add(call, rank int, kind string, faults ...history.PlannedFault
 
 func (s *States) allows(kind string) bool { return len(s.kinds) == 0 || slices.Contains(s.kinds, kind) }
 
-// addCrashes adds the crashes before a call, except for those that leave the same files as another
-// at the next call.
-func (s *States) addCrashes(i int, c history.ExecCall) {
-	isLast := i == len(s.calls)-1
-	if c.Call != lossyfs.CallSync && i > 0 { // the survey has tried the first
-		s.add(i, 0, fmt.Sprint("kill ", c.Call, c.Path), crashAt(i, "", ""))
-	}
-	for rank, loss := range s.losses(c.Unsynced) {
-		if losesWrite := loss == string(diskmodel.All) || loss == string(diskmodel.Data); !losesWrite || c.Call != lossyfs.CallWrite || isLast || s.calls[i+1].Syncs != c.Syncs {
-			s.add(i, rank+1, fmt.Sprint(loss, " ", c.Call, c.Path), crashAt(i, loss, ""))
-		}
-	}
-}
-
-// losses returns the kinds of loss that can leave different files.
-func (s *States) losses(u history.Unsynced) (all []string) {
-	add := func(applies bool, losses ...diskmodel.Loss) {
-		if applies {
-			all = append(all, lists.Strings(losses)...)
-		}
-	}
-	add(u.Names || u.Files > 0, diskmodel.All)
-	add(u.Names && u.Files > 0, diskmodel.Data, diskmodel.Names)
-	add(u.Names && s.test.Disk == string(diskmodel.Strict), diskmodel.OlderNames)
-	add(u.Pages > 0, diskmodel.FirstHalf, diskmodel.SecondHalf, diskmodel.Length)
-	add(u.Pages > 2, diskmodel.RandomPages)
-	return all
-}
-
-// addErrors adds the ways in which a call can fail. Only a power failure shows what a failed sync
-// has dropped.
-func (s *States) addErrors(i int, c history.ExecCall, atExit history.Duration) {
-	const rank = 2 // after the loss of everything
-	failures := []lossyfs.Failure{lossyfs.IOError}
-	if c.Call == lossyfs.CallWrite {
-		failures = append(failures, lossyfs.NoSpace, lossyfs.ShortWrite)
-	}
-	for _, how := range failures {
-		faults := []history.PlannedFault{crashAt(i, "", "")}
-		faults[0].Trigger.Call, faults[0].Trigger.Nth = c.Call, s.counts[c.Call]
-		faults[0].Kind, faults[0].Args = "disk-error", map[string]string{"op": "call", "error": string(how)}
-		if c.Call == lossyfs.CallSync && s.allows("power") {
-			faults = append(faults, afterExit(string(diskmodel.All), atExit))
-		}
-		s.add(i, rank, fmt.Sprint(how, " ", c.Call, c.Path), faults...)
-	}
-}
-
-// crashAt returns a crash before the call with an index, in a stage. It is a power failure with a
-// kind of loss, or a kill if that is empty.
-func crashAt(call int, loss, stage string) history.PlannedFault {
-	f := history.PlannedFault{Kind: "kill", Target: "one", For: history.Duration(time.Millisecond)}
-	if f.Trigger = (&history.Trigger{On: history.OnBefore, Call: "any", Nth: call + 1, Stage: stage}); loss != "" {
-		f.Kind, f.Args = "power", map[string]string{"loss": loss}
-	}
-	return f
-}
-
-// afterExit returns a power failure after the command has exited.
-func afterExit(loss string, at history.Duration) history.PlannedFault {
-	f := crashAt(0, loss, "")
-	f.At, f.Trigger = at, nil
-	return f
-}
-
-func (s *States) with(faults ...history.PlannedFault) history.Test {
-	t := s.test
+func withFaults(t history.Test, faults ...history.PlannedFault) history.Test {
 	t.Plan = nemesis.Text(faults)
 	return t
 }
@@ -194,7 +106,7 @@ func (s *States) with(faults ...history.PlannedFault) history.Test {
 func (s *States) Len() int { return len(s.all) }
 
 // Test returns the test of the state with an index.
-func (s *States) Test(i int) history.Test { return s.with(s.all[i].faults...) }
+func (s *States) Test(i int) history.Test { return withFaults(s.test, s.all[i].faults...) }
 
 // Describe names the state with an index: "loss=all at call 3: sync log".
 func (s *States) Describe(i int) string {
@@ -238,11 +150,19 @@ func (s *States) Next() (int, bool) {
 // run returns the run of the state with an index, which Next then leaves out.
 func (s *States) run(i int) soak.Run {
 	s.all[i].taken = true
-	return soak.Run{Test: s.Test(i), Source: statesSource, Turn: i, Style: s.Describe(i), Faults: runspec.FaultKinds(s.all[i].faults), MustFinish: s.all[i].leads}
+	return soak.Run{Test: s.Test(i), Source: statesSource, Turn: i, Style: s.Describe(i), Faults: runspec.FaultKinds(s.all[i].faults), MustFinish: s.all[i].leads, Screen: true}
 }
 
 // find returns the index of a run's state. Those that crash the check have no fixed one.
 func (s *States) find(r ledger.Run) (int, bool) {
+	if r.Key == "" { // an earlier release has numbered them differently
+		for i, one := range s.all[:s.first] {
+			if s.Describe(i) == r.Style && slices.Equal(runspec.FaultKinds(one.faults), r.Faults) {
+				return i, true
+			}
+		}
+		return 0, false
+	}
 	if r.Turn < s.first || r.Turn < len(s.all) && soak.Key(s.Test(r.Turn)) == r.Key {
 		return r.Turn, true
 	}
@@ -263,14 +183,8 @@ func (s *States) Learn(i int, run *history.Run, failed bool) bool {
 		s.killed[one.call] = s.killed[one.call] || i < s.first && one.faults[0].Kind == "kill"
 	}
 	check, _ := run.LastCheck()
-	var points []history.CrashPoint
-	var calls []int
-	for n, c := range check.Calls {
-		if len(calls) < maxInRecovery && s.concerns(c) {
-			points, calls = append(points, c.Point("")), append(calls, n)
-		}
-	}
-	way := fmt.Sprint(slices.Compact(points))
+	calls := s.recoveryCalls(check)
+	way := fmt.Sprint(slices.Compact(lists.Map(calls, func(n int) history.CrashPoint { return check.Calls[n].Point("") })))
 	if failed || i >= s.first || !one.crashes() || len(calls) == 0 || s.ways[way] || len(s.ways) == maxRecoveries {
 		return false
 	}
@@ -279,16 +193,26 @@ func (s *States) Learn(i int, run *history.Run, failed bool) bool {
 	return true
 }
 
-// concerns reports whether a call of the check is on one of the command's files.
-func (s *States) concerns(c history.ExecCall) bool {
-	return slices.ContainsFunc(s.calls, func(own history.ExecCall) bool { return own.Path == c.Path })
+// recoveryCalls returns the indexes of a check's first calls on the command's files.
+func (s *States) recoveryCalls(check history.Execution) (calls []int) {
+	for n, c := range check.Calls {
+		if len(calls) < maxInRecovery && s.paths[c.Path] {
+			calls = append(calls, n)
+		}
+	}
+	return calls
 }
 
 // addRecovery adds the states that follow another with a crash at some calls of its check.
 func (s *States) addRecovery(after state, check history.Execution, calls []int) {
 	for _, n := range calls {
 		c := check.Calls[n]
-		losses := s.losses(history.Unsynced{Names: c.Unsynced.Names, Files: c.Unsynced.Files}) // those that tear no file
+		u := history.Unsynced{Names: c.Unsynced.Names, Files: c.Unsynced.Files} // so that no file is torn
+		if after.faults[0].Kind == "kill" {                                     // on a recorded disk, the check has seen only its own
+			left := s.calls[after.call].Unsynced
+			u.Names, u.Files = u.Names || left.Names, max(u.Files, left.Files)
+		}
+		losses := lists.Strings(s.likely(u))
 		if n > 0 {
 			losses = slices.Insert(losses, 0, "")
 		}

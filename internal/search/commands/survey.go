@@ -17,6 +17,7 @@ import (
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
+	"rift/internal/diskmodel"
 	"rift/internal/history/testlog"
 	"rift/internal/prose"
 	"rift/internal/search/soak"
@@ -74,9 +75,11 @@ func (s *surveyor) undelayed(e history.Exec) (history.Test, error) {
 // limited returns a test that counts as hung much later than a run of it has ended. Delays
 // add time in proportion to its work.
 func (s *surveyor) limited(t history.Test, run *history.Run) history.Test {
-	const factor, least = 10, 2 * time.Minute
+	const factor, leastOverdue, least = 10, 5 * time.Second, 2 * time.Minute
 	if !s.options.Fixed.Time {
-		t.Time = history.Duration(max(factor*(run.Length()+time.Duration(run.Simulation.Work)), least).Round(time.Second))
+		limit := (factor * (run.Length() + time.Duration(run.Simulation.Work))).Round(time.Second)
+		t.Exec, t.Time = new(*t.Exec), history.Duration(max(limit, least))
+		t.Exec.Overdue = history.Duration(max(limit, leastOverdue))
 	}
 	return t
 }
@@ -207,7 +210,7 @@ func (s *surveyor) require(e history.Exec, like sample) {
 	}
 	t := like.test
 	t.Exec, t.Holds, s.reported = &e, s.options.Holds, reported(&e, like.Tests)
-	s.Test = new(s.limited(t, like.Run))
+	s.Test, s.work, s.startUp = new(s.limited(t, like.Run)), time.Duration(like.Run.Simulation.Work), time.Duration(like.Run.Simulation.SetUpWork)
 }
 
 // listStates surveys a command that has a check.
@@ -227,17 +230,33 @@ func (s *surveyor) listStates(ctx context.Context, e history.Exec) (*States, err
 	if len(command.Calls) == 0 {
 		return nil, usage.Errorf("cannot try crash states: the command changes no file, except perhaps below /dev, /etc or /run")
 	}
-	states := newStates(s.limited(t, made.Run), command, s.options.Nemesis...)
-	if states.Len() == 0 {
-		return nil, usage.Errorf("cannot try crash states: no %s fault changes the files that the command leaves; allow other faults", strings.Join(s.options.Nemesis, " or "))
-	}
 	if command.More {
 		s.required = []string{"the file calls beyond the limit"}
 		s.untested = append(s.untested, fmt.Sprintf("Only the first %s get faults.", plural.Count(len(command.Calls), "file call")))
 	}
-	if made, err = s.try(ctx, states.with(crashAt(0, "", ""))); err == nil && made.Report.Verdict == checker.Invalid {
+	t = s.limited(t, made.Run)
+	early, err := s.try(ctx, withFaults(t, crashAt(0, "", "")))
+	if err != nil {
+		return nil, err
+	} else if early.Report.Verdict == checker.Invalid {
 		return nil, usage.Errorf("cannot try crash states. The check fails on the files as they are before the command has changed any, "+
-			"but a crash may come that early. It should expect only what the command has printed. %s", terminal.Escape(made.Report.Reason))
+			"but a crash may come that early. It should expect only what the command has printed. %s", terminal.Escape(early.Report.Reason))
 	}
-	return states, err
+	found := recorded{Execution: command, listings: s.listDisks(ctx, t, command), whole: made.Run.Simulation.Work, fixed: early.Run.Simulation.Work}
+	states := newStates(t, found, s.options.Nemesis...)
+	if states.Len() == 0 {
+		return nil, usage.Errorf("cannot try crash states: no %s fault changes the files that the command leaves; allow other faults", strings.Join(s.options.Nemesis, " or "))
+	}
+	return states, ctx.Err()
+}
+
+// listDisks returns the disks that a crash can leave at each moment of a command. It returns none
+// if the command cannot be recorded, or then makes other calls.
+func (s *surveyor) listDisks(ctx context.Context, t history.Test, command history.Execution) []*diskmodel.Listing {
+	s.pool.Showf("recording the disk at %s", plural.Count(len(command.Calls), "file call"))
+	made, err := s.pool.ListDisks(ctx, trial.Trial{Test: t})
+	if err != nil || !slices.Equal(made.Run.Executions[0].Calls, command.Calls) {
+		return nil
+	}
+	return made.Listings
 }

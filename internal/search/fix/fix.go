@@ -53,7 +53,7 @@ func (t *test) count() counts { return t.tally.count() }
 // trialOf returns the trial of a test on a build. Only the new build's violations are reported.
 func (t *test) trialOf(one history.Test, b *trial.Build) trial.Trial {
 	tried := replay.Of(one, *b)
-	tried.Confirm = b == t.new
+	tried.Confirm, tried.Screen = b == t.new, b == t.new
 	return tried
 }
 

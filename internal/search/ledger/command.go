@@ -18,6 +18,8 @@ type Command struct {
 	Calls   int `json:"calls,omitempty"`
 	States  int `json:"states,omitempty"`
 	Skipped int `json:"skipped,omitempty"`
+	// Bound says which states are left out because there are too many, in sentences.
+	Bound string `json:"bound,omitempty"`
 	// Untested says what the soak leaves out, and why, in sentences.
 	Untested []string `json:"untested,omitempty"`
 }
@@ -32,6 +34,9 @@ func (s *Soak) triedOfCommand() (text string) {
 		text = fmt.Sprintf("Tried %s of %s.", plural.Count(ended, "schedule"), plural.Count(c.Tests, "test"))
 	default:
 		text = fmt.Sprintf("Tried %s.", plural.Count(ended, "schedule"))
+	}
+	if c.Bound != "" {
+		text += " " + c.Bound
 	}
 	if len(c.Untested) > 0 {
 		text += " Some of it could not be tested; the summary says what."

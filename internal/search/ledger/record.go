@@ -180,6 +180,8 @@ type Run struct {
 	Cost history.Duration `json:"cost,omitempty"`
 	// Discovered counts the behaviours and crash states that no earlier run had shown or tried.
 	Discovered int `json:"discovered,omitempty"`
+	// Recovery has the first file calls of a command's check, if that has recovered in a new way.
+	Recovery []history.ExecCall `json:"recovery,omitempty"`
 	// Disk and Options are those of the run's [history.Test]. Earlier releases did not record them.
 	Disk    string            `json:"disk,omitempty"`
 	Options map[string]string `json:"options,omitempty"`

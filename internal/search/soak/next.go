@@ -77,14 +77,15 @@ func (s *Soak) nextRun() (job, error) {
 	} else if run.PicksPoints && !search {
 		run.Test.KnownPoints = s.Record.Points
 	}
-	t.Test, t.Repeat = run.Test, trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1, IfNew: true, Seen: s.symptoms, Later: run.RepeatsLater}
+	t.Test, t.Repeat = run.Test, trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1 && (!run.Screen || number <= repeatEvery), IfNew: true, Seen: s.symptoms, Later: run.RepeatsLater}
+	t.Screen = run.Screen && !s.Limits.KeepValid
 	entry := run.Entry(number)
 	entry.Command, entry.Started, entry.Build = run.Command(inputs), time.Now(), s.Record.Build.Digest
 	s.running++
 	return job{purpose: "branch", of: entry, mustFinish: mustFinish, do: func(ctx context.Context, pool *trial.Pool) func() error {
 		var made trial.Outcome
 		var err error
-		if t.Test.Plan != "" || len(t.Test.Ops) > 0 || len(t.Test.KnownPoints) > 0 {
+		if t.Test.Plan != "" && t.Test.Exec == nil || len(t.Test.Ops) > 0 || len(t.Test.KnownPoints) > 0 {
 			err = errors.Join(os.MkdirAll(inputs, 0o755), runspec.WriteInputs(inputs, t.Test))
 		}
 		if err == nil && run.Do != nil {

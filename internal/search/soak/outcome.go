@@ -27,12 +27,19 @@ import (
 // errKilled is the error of a run that was in progress when its soak was killed.
 var errKilled = errors.New("the run was killed along with the soak")
 
+// Runs that pass in memory end by the hundred each second. So only some of them cause a review, and
+// only the first are printed.
+const reviewEvery, maxPrinted = 64, 1000
+
 // finish reads a run that has ended, and returns the function that records it.
 func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made trial.Outcome, failed error) func() error {
-	made = s.note(ctx, &run, made, failed)
+	suspected := made.Suspected
+	if made = s.note(ctx, &run, made, failed); suspected && run.Outcome != ledger.OutcomeInvalid {
+		run.Incomplete, run.Reason = true, "it failed in memory, and no run from boot has confirmed that"
+	}
 	learn, reads, timeUp := s.Subject.Examine(made), Reads(made.Run), errors.Is(ctx.Err(), context.DeadlineExceeded)
 	return func() error {
-		s.running, s.unreviewed = s.running-1, s.unreviewed+1
+		s.running--
 		if s.errors++; run.Outcome != ledger.OutcomeUnmade {
 			s.errors = 0
 		}
@@ -60,7 +67,11 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made t
 			s.latest = s.folder(&run)
 		}
 		err := errors.Join(s.addFiles(reads), s.ledger.Append(ledger.Entry{Run: &run}))
-		if !cutShort {
+		routine := made.Dir == "" && run.Outcome == ledger.OutcomeValid
+		if !routine || s.Record.Counts.Valid%reviewEvery == 0 {
+			s.unreviewed++
+		}
+		if !cutShort && (!routine || s.Record.Counts.Valid <= maxPrinted) {
 			s.printRun(&run)
 		}
 		return err
@@ -94,9 +105,12 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 		}
 	}
 	if made.Dir == "" {
+		if failed == nil {
+			run.Length, run.Cost = history.Duration(loaded.Length()), history.Duration(trial.Cost(loaded))
+		}
 		return made
 	}
-	if _, err := os.Stat(s.inputs(run.Number)); err == nil && loaded.Test.Command != "" {
+	if _, err := os.Stat(s.inputs(run.Number)); (err == nil || loaded.Test.Exec != nil) && loaded.Test.Command != "" {
 		run.Command = loaded.Test.Command
 		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
 	}

@@ -31,7 +31,7 @@ import (
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
-const Generation = 10
+const Generation = 11
 
 // Soak is a directory of runs, and what is needed to add more.
 type Soak struct {
@@ -65,6 +65,8 @@ type Limits struct {
 	Size int64 // max bytes of all runs together
 	// DropValid removes the directories of valid runs at once.
 	DropValid bool
+	// KeepValid gives a directory even to the runs that need none; see [Run.Screen].
+	KeepValid bool
 	// UntilFailure starts no run after an invalid one.
 	UntilFailure bool
 }

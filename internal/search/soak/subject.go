@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/shell"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
 	"rift/internal/search/shrinker"
@@ -76,6 +78,7 @@ type Run struct {
 	// PicksPoints means that some of its faults pick a crash point while it runs.
 	PicksPoints bool
 	HasSiblings bool // see [trial.Trial]
+	Screen      bool // likewise
 	// RepeatsLater means that a new violation is recorded at once, and the run is repeated when the
 	// soak has time for that.
 	RepeatsLater bool
@@ -88,6 +91,10 @@ type Run struct {
 
 // Command returns the run's command line, given the directory of the files that it may name.
 func (r Run) Command(inputs string) string {
+	if t := r.Test; t.Exec != nil && t.Plan != "" { // it may never have a directory
+		lines := strings.Split(strings.TrimSpace(t.Plan), "\n")
+		return shell.Line(append([]string{"printf", `%s\n`}, lines...)) + " | " + runspec.Command(t, r.Program, "/dev/stdin")
+	}
 	return runspec.Command(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
 }
 

@@ -11,6 +11,7 @@ import (
 const (
 	runCost     = 150 * time.Millisecond // to start and check it
 	restoreCost = 40 * time.Millisecond  // likewise, from a snapshot
+	memoryCost  = 5 * time.Millisecond   // likewise, in memory
 	eventCost   = 50 * time.Microsecond  // to record and check an event of its history
 	wasmCost    = 500 * time.Microsecond // for each event, on WebAssembly nodes
 )
@@ -22,6 +23,8 @@ func Cost(run *history.Run) time.Duration {
 	switch {
 	case run.Test.Cluster != history.Simulated:
 		return max(run.Length(), time.Second)
+	case run.Test.Exec != nil && run.Dir == "":
+		return memoryCost + time.Duration(run.Simulation.Work)
 	case run.Test.OnWasm():
 		return runCost + events*wasmCost
 	}
@@ -43,7 +46,7 @@ func (p *Pool) Spent() time.Duration { return time.Duration(p.spent.Load()) }
 // spend adds a run to [Pool.Spent]. One that is not kept shares its boot with earlier ones.
 func (p *Pool) spend(run *history.Run, shares bool) {
 	cost := Cost(run)
-	if _, booted := p.booted.LoadOrStore(runspec.BootSeed(run.Test.Seed), true); booted && shares {
+	if _, booted := p.booted.LoadOrStore(runspec.BootSeed(run.Test.Seed), true); booted && shares && run.Test.Exec == nil {
 		cost -= time.Duration(run.Simulation.SetUpWork)
 	}
 	p.spent.Add(int64(cost))

@@ -63,9 +63,10 @@ type Pool struct {
 
 // A crew is the workers of a pool.
 type crew struct {
-	runner  runner.Runner
-	limit   time.Duration
-	display *display
+	runner    runner.Runner
+	limit     time.Duration
+	display   *display
+	screening screening
 
 	turns chan struct{} // has an element for each busy worker
 	mu    sync.Mutex
@@ -113,6 +114,13 @@ func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 	if p.Observe != nil {
 		defer func() { p.Observe(t, made, err) }()
 	}
+	if t.Screen && t.Test.Exec != nil && !t.Repeat.Always && !p.screening.distrusted.Load() {
+		return p.screen(ctx, t)
+	}
+	return p.runInDirectory(ctx, t)
+}
+
+func (p *Pool) runInDirectory(ctx context.Context, t Trial) (made Outcome, err error) {
 	r := request{Trial: t, Listed: t.Test.Ops != nil, Hosts: p.runner.Hosts, Namespace: p.runner.Namespace}
 	if !t.simulated() {
 		r.Store = cmp.Or(t.Store, p.Store)
@@ -136,7 +144,7 @@ func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 
 // Keep is like Run, but keeps the run in the pool's results directory.
 func (p *Pool) Keep(ctx context.Context, t Trial) (Outcome, error) {
-	t.Store = p.Store
+	t.Store, t.Screen = p.Store, false
 	return p.Run(ctx, t)
 }
 

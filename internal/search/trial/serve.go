@@ -22,11 +22,12 @@ import (
 // A request asks a worker for a trial, or to cancel the one in progress.
 type request struct {
 	Trial
-	Cancel    bool
-	Listed    bool   // the test has a list of operations, which JSON drops if it is empty
-	Scratch   string // the directory for a run that is not kept
-	Hosts     []string
-	Namespace history.Namespace
+	Cancel               bool
+	InMemory, ListsDisks bool   // see [runner.Runner.InMemory]
+	Listed               bool   // the test has a list of operations, which JSON drops if it is empty
+	Scratch              string // the directory for a run that is not kept
+	Hosts                []string
+	Namespace            history.Namespace
 }
 
 // A response reports the progress of a trial, or its end.
@@ -36,6 +37,7 @@ type response struct {
 	Dir      string
 	Restored bool
 	Report   checker.Report `json:",omitzero"`
+	InMemory *Outcome       `json:",omitempty"`
 	Error    *remoteError
 }
 
@@ -84,7 +86,11 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, r runner.Runner) er
 		if err == nil {
 			made, err = s.run(next.ctx, next.request)
 		}
-		if err := s.respond(response{Done: true, Dir: made.Dir, Restored: made.Restored, Report: made.Report, Error: remote(err)}); err != nil || ctx.Err() != nil {
+		last := response{Done: true, Dir: made.Dir, Restored: made.Restored, Report: made.Report, Error: remote(err)}
+		if next.InMemory && made.Run != nil {
+			last.InMemory, last.Report, made.Run.Test = &made, checker.Report{}, history.Test{} // the pool has the test
+		}
+		if err := s.respond(last); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}
@@ -127,6 +133,7 @@ type server struct {
 	runner    runner.Runner
 	programs  map[string]*sim.Program // for WebAssembly nodes, by path
 	snapshots native.Snapshots
+	read      runner.ReadFiles
 
 	mu        sync.Mutex
 	responses *json.Encoder
@@ -154,6 +161,9 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 	}
 	r.OnSimulated = func(t time.Duration) { _ = s.respond(response{Progress: fmt.Sprintf("%.1fs simulated", t.Seconds())}) } // likewise
 	r.Snapshots, r.HasSiblings, r.Confirms = &s.snapshots, t.HasSiblings || t.Scratch != "" && !t.Alone, t.Confirm
+	if r.Read = &s.read; t.InMemory {
+		return r.InMemory(ctx, spec, t.ListsDisks)
+	}
 	program := s.programs[spec.Program]
 	if program == nil {
 		if program, err = runner.LoadProgram(ctx, spec.Test.Engine, spec.Program); err != nil {

@@ -48,6 +48,10 @@ type Trial struct {
 	// The worker saves a run that is not kept, unless it is Alone. It saves a kept one if it
 	// HasSiblings: later trials that are the same for a while.
 	Alone, HasSiblings bool
+
+	// Screen means that the test of a command runs in memory first. If it passes there, it usually
+	// does not run again, and then has no directory even if it has a Store.
+	Screen bool
 }
 
 // Repeat says when a kept simulation of unmodified programs runs a second time, to check that it

@@ -105,7 +105,7 @@ func (w *worker) stopWith(ctx context.Context, r request) (stop func() (interrup
 	responded, interrupted := make(chan struct{}), make(chan bool)
 	go func() {
 		signal := ctx.Done()
-		if r.Scratch != "" {
+		if r.Scratch != "" || r.InMemory {
 			patience, cancel := context.WithCancel(context.Background())
 			defer cancel()
 			select {

@@ -25,7 +25,7 @@ import (
 	"rift/nemesis/lossyfs"
 )
 
-// argLoss says how much unsynced data a power failure loses: one of diskmodel.Losses.
+// argLoss says how much unsynced data a power failure loses: a diskmodel.Loss.
 const argLoss = "loss"
 
 // argKeep lists patterns, separated by commas, for the files that lose none of their content.
@@ -74,9 +74,8 @@ func newPower(p history.PlannedFault) (fault.Fault, error) {
 		return nil, err
 	}
 	loss := cmp.Or(p.Args[argLoss], string(lossyfs.All))
-	allowed := lists.Strings(diskmodel.Losses)
-	if !slices.Contains(allowed, loss) {
-		return nil, fault.UnknownError{Field: "power argument loss", Given: loss, Allowed: allowed}
+	if !diskmodel.Loss(loss).Valid() {
+		return nil, fault.UnknownError{Field: "power argument loss", Given: loss, Allowed: lists.Strings(diskmodel.Losses)}
 	}
 	keep := strings.FieldsFunc(p.Args[argKeep], func(r rune) bool { return r == ',' })
 	for _, pattern := range keep {

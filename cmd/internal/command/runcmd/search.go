@@ -70,7 +70,7 @@ func (o searchFlags) limits(given *pflag.FlagSet) soak.Limits {
 		DropValid: !o.keep, UntilFailure: !o.keepGoing && (o.part.Whole() || given.Changed("keep-going")),
 	}
 	if o.keep {
-		l.Keep = math.MaxInt
+		l.Keep, l.KeepValid = math.MaxInt, true
 	}
 	return l
 }

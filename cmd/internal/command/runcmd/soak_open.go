@@ -140,6 +140,7 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (s *soak.Soa
 		s.Pool = a.soakPool(o)
 	}
 	s.Log, s.Limits, record.Listed = a.Runner(o.cluster, o.store).Log, soak.Limits{Keep: o.keep, Size: o.maxBytes}, o.listed
+	s.Limits.KeepValid = record.Flags["keep"] != "" && o.keep > 0
 	return s, nil
 }
 

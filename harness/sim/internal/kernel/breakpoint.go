@@ -136,12 +136,16 @@ func (w *World) codeFile(file, name, sum string) *codeFile {
 	b, known := w.codeFiles[sum]
 	if !known {
 		k := w.known[sum]
-		var f *code.File
-		if f, k.err = code.Open(file, sum, w.Scans.Dir); k.err == nil {
-			b = &codeFile{
-				File: f, name: path.Base(name), sum: sum, interpreter: k.Interprets(name), coverage: newCoverage(f),
-				disassembled: make(map[int][]code.Place), described: make(map[uint64]string),
+		if k.unused == nil && k.err == nil {
+			var f *code.File
+			if f, k.err = code.Open(file, sum, w.Scans.Dir); k.err == nil {
+				k.unused = &codeFile{File: f, sum: sum, coverage: newCoverage(f), disassembled: make(map[int][]code.Place)}
 			}
+		}
+		if k.err == nil {
+			b = new(*k.unused)
+			b.name, b.interpreter, b.described = path.Base(name), k.Interprets(name), make(map[uint64]string)
+			b.reached, b.common = make([]bool, len(b.Functions)), make([]uint8, len(b.Functions))
 		}
 		w.codeFiles[sum] = b
 	}

@@ -37,7 +37,9 @@ type commandHolds struct {
 	longest    time.Duration // of any hold
 	oversleeps bool          // see thread.oversleep
 	limit      *history.Delays
-	count      int // of the holds so far
+	count      int  // of the holds so far
+	startUp    int  // see World.StartUp
+	branched   bool // see World.Branch
 
 	// A command may be much slower than usual, but not so slow that any timeout passes. Each hold
 	// adds to its debt, which its calls and half of all time pay off.

@@ -25,7 +25,7 @@ type coverage struct {
 func newCoverage(f *code.File) coverage {
 	const perName = 50 // even a stripped program exports a few
 	named := 0
-	c := coverage{entries: make(map[uint64]int), reached: make([]bool, len(f.Functions)), common: make([]uint8, len(f.Functions))}
+	c := coverage{entries: make(map[uint64]int)}
 	for i, fn := range f.Functions {
 		if fn.Own {
 			c.entries[fn.Entry()], c.ownSize = i, c.ownSize+int(fn.Size)
@@ -39,6 +39,9 @@ func newCoverage(f *code.File) coverage {
 }
 
 func (m *module) armUnreached() {
+	if h := m.machine.world.holds; h.command != nil && !h.on { // only its holds use its coverage
+		return
+	}
 	for i, fn := range m.Functions {
 		if fn.Own && !m.reached[i] {
 			m.arm(fn.Entry())

@@ -118,7 +118,9 @@ func (t *thread) link() int64 {
 	from, fromDisk := t.pathOnDisk(int(int32(a[0])), a[1], t.nr == unix.SYS_LINKAT && a[4]&unix.AT_SYMLINK_FOLLOW != 0)
 	to, toDisk := t.entry(int(int32(a[2])), a[3])
 	onDisk := fromDisk && toDisk && from.volume == to.volume
-	if onDisk && !from.slash && !to.slash && t.mayEnter(from, unix.S_IXUSR) && !t.exists(to) {
+	if open := t.linkedDescriptor(); open != nil && toDisk && !to.slash && !t.exists(to) {
+		result = t.linkOpen(open, to)
+	} else if onDisk && !from.slash && !to.slash && t.mayEnter(from, unix.S_IXUSR) && !t.exists(to) {
 		result = t.diskResult(0, t.disk().Link(from.name, to.name))
 	}
 	return t.renamed(result, a[2:4]...)

@@ -68,7 +68,7 @@ func (t *thread) diskResult(n int64, err error) int64 {
 
 func (t *thread) openOnDisk(o opening, p diskPath) int64 {
 	if o.flags&unix.O_TMPFILE == unix.O_TMPFILE {
-		return t.refuse("O_TMPFILE", unix.EOPNOTSUPP)
+		return t.openUnnamed(o, p)
 	}
 	var st unix.Stat_t
 	real, handled := filepath.Join(t.machine.disk.Mountpoint(), p.name), uint64(unix.O_TRUNC)
@@ -326,7 +326,11 @@ func (t *thread) syncAll() int64 {
 	if errno := t.awaitDisk(); errno != 0 || !concerned {
 		return failure(errno)
 	}
-	return t.diskResult(0, t.disk().SyncAll())
+	err := t.disk().SyncDisk()
+	if err != nil && t.nr == unix.SYS_SYNC && !t.dead { // it cannot report an error, so it gets none
+		err = t.disk().SyncAll()
+	}
+	return t.diskResult(0, err)
 }
 
 // fadvise evicts the whole pages that the caller no longer needs.

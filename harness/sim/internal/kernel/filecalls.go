@@ -9,7 +9,7 @@ func fileCalls() []call {
 	return []call{
 		simulate("open openat creat", (*thread).open).opening().reporting(creating).
 			except("`O_DIRECT` has an effect only on a lossy disk, whose sectors have 512 bytes, and `F_GETFL` does not show it. " +
-				"A lossy disk refuses `O_TMPFILE`, and does not work with paths of more than about 4,000 bytes."),
+				"A lossy disk does not work with paths of more than about 4,000 bytes."),
 		simulate("stat lstat fstat newfstatat", (*thread).stat).looking().
 			except("All files belong to the caller. The change time is the modification time, and so is the access time unless a program sets it."),
 		simulate("statfs fstatfs", (*thread).statfs).except("Every file system is a large, half empty ext4."),
@@ -23,6 +23,7 @@ func fileCalls() []call {
 		simulate("truncate", (*thread).truncate).reporting(writing),
 		simulate("ftruncate", (*thread).ftruncate).reporting(writing),
 		simulate("fallocate", (*thread).fallocate).reporting(writing),
+		simulate("copy_file_range", (*thread).copyRange).except("It reads and writes, so it shares no blocks, and works across file systems."),
 		simulate("fsync fdatasync", (*thread).fsync),
 		simulate("sync syncfs", (*thread).syncAll),
 		simulate("mmap", (*thread).mapMemory).except("`MAP_HUGETLB` fails with `ENOMEM`."),
@@ -51,7 +52,7 @@ func fileCalls() []call {
 		simulate("getxattr lgetxattr fgetxattr", onAttributes(looks, (*thread).getAttribute)).
 			except("The files of an image, and your own, begin without attributes."),
 		simulate("listxattr llistxattr flistxattr", onAttributes(looks, (*thread).listAttributes)).except("As `getxattr`."),
-		refuse("statx openat2 fchmodat2 futimesat copy_file_range cachestat name_to_handle_at", unix.ENOSYS),
+		refuse("statx openat2 fchmodat2 futimesat cachestat name_to_handle_at", unix.ENOSYS),
 		refuse("mknod mknodat open_by_handle_at fanotify_init fanotify_mark", unix.EPERM),
 	}
 }

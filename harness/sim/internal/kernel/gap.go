@@ -12,7 +12,8 @@ import (
 // A knownFile is a program or library that a node has mapped.
 type knownFile struct {
 	code.Identity
-	err error // why its functions could not be read
+	unused *codeFile // of which each world gets a copy; nil until one needs it
+	err    error     // why its functions could not be read
 }
 
 // identify returns the file with a sum, which this process can read at a path.

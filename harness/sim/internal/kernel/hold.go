@@ -179,7 +179,7 @@ func (m *module) addPlaces(function int) {
 	const sampleSize, leastShare = 150 << 10, 0.04 // a binary with less code has all of its places
 	w, fn := m.machine.world, m.Functions[function]
 	named := len(w.Holds) > 0
-	if !w.holds.on || m.Go && w.temper.processors == 1 || named && !m.isNamed(fn) {
+	if !w.holds.on || m.machine.windsDown() || m.Go && w.temper.processors == 1 || named && !m.isNamed(fn) {
 		return
 	}
 	places := m.placesOf(function)
@@ -209,7 +209,7 @@ func (b *codeFile) placesOf(function int) []code.Place {
 func (m *Machine) rearm() {
 	const mostAtOnce = 8
 	w, h := m.world, &m.holding
-	if !w.holds.on || h.calls < h.next && w.now < h.nextTime || h.spins >= maxSpins {
+	if !w.holds.on || h.calls < h.next && w.now < h.nextTime || h.spins >= maxSpins || m.windsDown() {
 		return
 	}
 	style := w.temper.holds

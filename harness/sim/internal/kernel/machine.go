@@ -102,7 +102,7 @@ type Volume struct {
 func (w *World) AddMachine(c MachineConfig) *Machine {
 	m := &Machine{
 		MachineConfig: c, world: w, number: len(w.machines), rootFD: -1,
-		entropy: rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, w.Seed, "/", c.Name))), random: w.Rand("sim/" + c.Name),
+		entropy: newEntropy(w.Seed, c.Name), random: w.Rand("sim/" + c.Name),
 		holding: holding{picks: w.Rand("sim/holds/" + c.Name)},
 		ports:   ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
 		inodes: make(map[fileID]uint64), procInodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
@@ -119,12 +119,18 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 	return m
 }
 
+func newEntropy(seed int64, machine string) *rand.ChaCha8 {
+	return rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, seed, "/", machine)))
+}
+
 // SetRoot sets the machine's root directory.
 func (m *Machine) SetRoot(r *rootfs.Root) (err error) {
 	if m.rootFD, err = unix.Open(r.Path, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0); err != nil {
 		return fmt.Errorf("open the root directory of %s: %w", m.Name, err)
 	}
-	m.files, m.root = r, r.Path
+	if m.files, m.root = r, r.Path; r.Watched() { // an earlier machine has furnished it
+		return m.numberDisks()
+	}
 	return errors.Join(m.numberDisks(), m.describeNetwork())
 }
 

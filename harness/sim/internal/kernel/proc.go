@@ -51,10 +51,14 @@ const clockTick = 10 * time.Millisecond
 
 // listProcess adds a process to /proc. Without the link, it is only hidden.
 func (m *Machine) listProcess(id int) {
+	defer m.files.OwnChanges()()
 	_ = os.Symlink(fmt.Sprint(rootfs.RealProc, "/", id), fmt.Sprint(m.root, "/proc/", id))
 }
 
-func (m *Machine) unlistProcess(id int) { _ = os.Remove(fmt.Sprint(m.root, "/proc/", id)) }
+func (m *Machine) unlistProcess(id int) {
+	defer m.files.OwnChanges()()
+	_ = os.Remove(fmt.Sprint(m.root, "/proc/", id))
+}
 
 // openSpecial opens the files that must not be the real ones.
 func (t *thread) openSpecial(o opening, name string) (result int64, special bool) {
@@ -115,6 +119,7 @@ func (t *thread) reopen(o opening, fd int) (result int64, special bool) {
 
 // openGenerated opens a file that has some content.
 func (t *thread) openGenerated(o opening, content string) int64 {
+	defer t.machine.files.OwnChanges()()
 	real := t.machine.root + rootfs.GeneratedFile
 	fd, err := unix.Open(real, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC, 0o444)
 	if err == nil {

@@ -186,6 +186,7 @@ func (t *thread) clone() int64 {
 		p = p.fork(traced.ID, flags&unix.CLONE_VM != 0)
 	}
 	child := p.newThread(traced)
+	t.noteClone(flags)
 	if flags&unix.CLONE_CHILD_CLEARTID != 0 {
 		child.clearID = t.args[3]
 	}

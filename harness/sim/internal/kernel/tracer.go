@@ -21,6 +21,13 @@ const (
 	stackSize = 8 << 20
 )
 
+// A tracer is what the worlds of one process share. No program can change any of it.
+type tracer struct {
+	ids        ids
+	procDevice uint64                // of the real /proc
+	known      map[string]*knownFile // by their sums
+}
+
 // prepareTracer gives this process the state that all programs inherit, so that it does not depend
 // on how Rift was started.
 func prepareTracer() error {

@@ -56,7 +56,9 @@ type Config struct {
 	Holds      []string   // see history.Test
 	Functions  []string   // that faults will wait for
 	Loops      []Loop     // in which earlier attempts at this run got stuck
-	Patient    bool       // see [World.NeedsPatience]
+	// Earlier is the last world of this process, which must have been closed. It may be nil.
+	Earlier *World
+	Patient bool // see [World.NeedsPatience]
 	// Recovery is the system's declared recovery time. A thread may compute for at least that long.
 	Recovery time.Duration
 	// Serve handles a request that the harness has made with [Exchange]. It may block through
@@ -75,6 +77,7 @@ type Config struct {
 type World struct {
 	Config
 	RefusedWith map[string]string // see [history.Simulation]
+	*tracer
 	scheduler
 	network
 
@@ -89,14 +92,11 @@ type World struct {
 
 	futexes    map[futexKey][]*thread
 	files      files
-	procDevice uint64                // of the real /proc
-	programs   map[string]string     // see Programs
-	codeFiles  map[string]*codeFile  // by their sums; nil if a file cannot be read
-	known      map[string]*knownFile // by their sums
-	gaps       history.Gaps          // see Gaps
+	programs   map[string]string    // see Programs
+	codeFiles  map[string]*codeFile // by their sums; nil if a file cannot be read
+	gaps       history.Gaps         // see Gaps
 	holds      holdLog
 	activities *activityLog // nil unless they are recorded
-	ids        ids
 	journal    *journal.Writer
 	requests   map[uint64]*request
 	refused    []string // see Refused
@@ -120,16 +120,18 @@ type temper struct {
 	holds      holdStyle
 }
 
-// New returns a world without machines. There can be only one in a process.
+func pickSwitches(r *rand.Rand) float64 { return []float64{0.02, 0.1, 0.3, 0.6}[r.IntN(4)] }
+
+// New returns a world without machines. A process can have only one at a time.
 func New(c Config) (*World, error) {
 	w := &World{
 		Config: c, random: c.Rand("sim/threads"), journal: journal.NewWriter(c.Journal),
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
-		codeFiles: make(map[string]*codeFile), known: make(map[string]*knownFile), RefusedWith: make(map[string]string),
+		codeFiles: make(map[string]*codeFile), RefusedWith: make(map[string]string),
 		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
 		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
-	w.temper = temper{switches: []float64{0.02, 0.1, 0.3, 0.6}[w.random.IntN(4)], delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
+	w.temper = temper{switches: pickSwitches(w.random), delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
 	w.temper.processors, w.temper.holds = pickHolds(c.Rand(holdsStream), c.Holds)
 	if !(history.Test{Holds: c.Holds}).NamesHolds() {
 		w.Holds = nil // from here on, it lists only places
@@ -137,10 +139,31 @@ func New(c Config) (*World, error) {
 	if len(c.Functions) > 0 { // the other goroutines must run while one is blocked
 		w.temper.processors = mostProcessors
 	}
+	if c.Earlier != nil {
+		w.tracer, w.Earlier, *w.Shared = c.Earlier.tracer, nil, tracee.Shared{}
+		return w, w.resumeWatchdog()
+	}
 	var proc unix.Stat_t
 	err := unix.Stat("/proc", &proc)
-	w.procDevice = proc.Dev
+	w.tracer = &tracer{procDevice: proc.Dev, known: make(map[string]*knownFile)}
 	return w, errors.Join(err, w.ids.open(), prepareTracer(), w.startWatchdog())
+}
+
+// Close frees a world whose processes have exited, so that another can follow. It fails if the
+// real kernel still has one.
+func (w *World) Close() error {
+	for w.changed = true; w.runDue(); { // the coroutines return
+	}
+	w.stopWatchdog()
+	for _, m := range w.machines {
+		if unix.Close(m.rootFD); m.ipc.Namespace != 0 {
+			unix.Close(m.ipc.Namespace)
+		}
+	}
+	if _, err := unix.Wait4(-1, nil, unix.WALL|unix.WNOHANG, nil); err != unix.ECHILD {
+		return errors.New("a process has outlived its run")
+	}
+	return w.failure
 }
 
 // Calm reports whether a seed picks one processor and no holds.

@@ -29,8 +29,9 @@ var system = []string{
 }
 
 // UseDisk moves directories of the machine into an empty real one, under their own paths, and makes
-// them writable. It returns those directories, which include work. Programs must not have run yet.
-func (r *Root) UseDisk(disk, work string) (volumes []string, err error) {
+// them writable. Those include work. Programs must not have run yet.
+func (r *Root) UseDisk(disk, work string) (err error) {
+	var volumes []string
 	for _, name := range r.source.List("/").Dirs {
 		if !slices.Contains(system, "/"+name) {
 			volumes = append(volumes, "/"+name)
@@ -43,10 +44,10 @@ func (r *Root) UseDisk(disk, work string) (volumes []string, err error) {
 	}
 	for _, dir := range volumes {
 		if _, err := r.Make(dir, true); err != nil {
-			return nil, err
+			return err
 		}
 		if err := errors.Join(os.MkdirAll(disk+dir, 0o755), os.Chmod(disk+dir, r.source.Find(dir).Mode.Perm()|0o700)); err != nil {
-			return nil, err
+			return err
 		}
 		maps.DeleteFunc(r.asked, func(path string, _ bool) bool { return within(dir, path) })
 	}
@@ -54,7 +55,7 @@ func (r *Root) UseDisk(disk, work string) (volumes []string, err error) {
 	if err = r.Remount(); err == nil {
 		_, err = r.Make(work, true)
 	}
-	return volumes, err
+	return err
 }
 
 // Remount mounts the disk anew, after its directories have been replaced by copies.
@@ -122,6 +123,7 @@ func (r *Root) copyInto(placeholder, real string, e *entry) error {
 	if err = errors.Join(err, out.Truncate(size), out.Close()); err != nil {
 		return fmt.Errorf("copy %s: %w", e.path, err)
 	}
+	defer r.watcher.addCopy(placeholder, e)
 	if e.modified = r.source.Find(e.path).Modified; e.modified == 0 {
 		return nil
 	}

@@ -129,6 +129,7 @@ func (r *Root) Read(path string) string {
 
 // Write writes one of the machine's files. If that is one of this machine's, it gets a copy.
 func (r *Root) Write(path, content string, mode fs.FileMode) error {
+	defer r.OwnChanges()()
 	write := func(real string) error {
 		return errors.Join(os.WriteFile(real, []byte(content), mode), os.Chmod(real, mode))
 	}

@@ -44,6 +44,7 @@ type entry struct {
 	dated    bool         // it is a file with a time of its own
 	look     *unix.Stat_t // of a file that has been mounted: its placeholder
 	copied   bool         // it is a file on the disk that has its content
+	intact   bool         // that content is watched, and has not changed
 	modified int64        // of such a file, if it is dated
 }
 
@@ -53,14 +54,15 @@ var own = []string{"/proc", "/sys", "/dev", "/tmp", "/var/tmp", "/run", "/rift",
 // NewSource returns the source of the files of all machines that have no image. Call [Enter] first.
 func NewSource(binds []hostfiles.Bind, earlier hostfiles.Earlier) (*hostfiles.Source, error) {
 	const copies = Base + "/.copies"
-	if err := os.Mkdir(copies, 0o755); err != nil {
+	if err := errors.Join(os.RemoveAll(copies), os.Mkdir(copies, 0o755)); err != nil {
 		return nil, err
 	}
 	return hostfiles.New(hostfiles.Config{Binds: binds, Own: own, Hidden: hiddenSettings, Earlier: earlier, Scratch: copies})
 }
 
 func within(dir, path string) bool {
-	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
+	rest, ok := strings.CutPrefix(path, strings.TrimSuffix(dir, "/"))
+	return ok && (rest == "" || rest[0] == '/')
 }
 
 func (r *Root) mountMirror(s Spec) error {
@@ -159,6 +161,7 @@ func (r *Root) find(dir, name string, st *unix.Stat_t) (found bool, err error) {
 
 // create creates the entry for a path of the source.
 func (r *Root) create(at, path string, f *hostfiles.File, parent *entry) (err error) {
+	defer r.OwnChanges()()
 	e, real := &entry{path: path, dated: f.Modified != 0}, r.behind(at)
 	switch f.Mode.Type() {
 	case fs.ModeSymlink:
@@ -168,6 +171,9 @@ func (r *Root) create(at, path string, f *hostfiles.File, parent *entry) (err er
 		err = errors.Join(os.Mkdir(real, 0o700), os.Chmod(real, f.Mode.Perm()|0o700))
 		if err == nil && e.writable != parent.writable {
 			err = mount(real, r.Path+at, attributes(!e.writable))
+		}
+		if e.writable && !r.onDisk(at) {
+			r.watcher.addDir(real)
 		}
 	default:
 		linked := f.Same != "" && r.onDisk(at)
@@ -203,6 +209,7 @@ func describe(placeholder string, f *hostfiles.File) error {
 
 // mountContent mounts a file over its placeholder. It removes the placeholder if there is no file.
 func (r *Root) mountContent(at string, e *entry) error {
+	defer r.OwnChanges()()
 	placeholder := r.behind(at)
 	real, err := r.source.Open(e.path)
 	var content fs.FileInfo

@@ -72,7 +72,8 @@ type Root struct {
 	bound    map[string]string // the real paths of its mounts
 	copies   int               // files that have been bound over this machine's
 	overlays bool
-	*mirror  // nil for an image
+	watcher  *watcher // may be nil
+	*mirror           // nil for an image
 }
 
 // Build builds a root directory.

@@ -29,6 +29,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/harness/sim/internal/rootfs"
 	"rift/harness/sim/internal/tracee"
 )
 
@@ -151,18 +152,10 @@ func check(err error, format string, args ...any) {
 }
 
 // list returns the names in a directory.
-func list(dir string) (names []string) {
-	fd, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	check(err, "open %s", dir)
-	defer unix.Close(fd)
-	var buffer [8 << 10]byte
-	for {
-		n, err := unix.Getdents(fd, buffer[:])
-		if check(err, "list %s", dir); n == 0 {
-			return names
-		}
-		_, _, names = unix.ParseDirent(buffer[:n], -1, names)
-	}
+func list(dir string) []string {
+	names, err := rootfs.Names(dir)
+	check(err, "list %s", dir)
+	return names
 }
 
 // numbers returns the names in a directory that are numbers.

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/diskmodel"
 )
 
 // A Fault is a class of faults that a failure had, with the place where they hit.
@@ -87,15 +88,12 @@ func (f Fault) covers(other Fault) bool {
 	return f.Class == other.Class
 }
 
-// tearing lists the kinds of loss that keep parts of what a file was given.
-var tearing = []string{"random-pages", "torn-sectors", "first-half", "second-half", "length"}
-
 // classOf returns the class of an injected fault with some arguments.
 func classOf(e history.Evidence, args map[string]string) string {
 	switch bytes, measured := e.Measures["lost_bytes"]; {
 	case e.Has(history.EffectAdmin), e.Kind == "wipe":
 		return e.Kind
-	case e.Kind == power && bytes > 0 && slices.Contains(tearing, args["loss"]):
+	case e.Kind == power && bytes > 0 && diskmodel.Loss(args["loss"]).Tears():
 		return tornWrite
 	case e.Kind == power && (!measured || bytes+e.Measures["lost_names"] > 0):
 		return power

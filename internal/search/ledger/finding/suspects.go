@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/diskmodel"
 )
 
 // Suspects says how to take the causes of some findings out of a run. If it still fails then, it
@@ -62,7 +63,7 @@ func (g Finding) without(run *history.Run, hit history.Evidence, args map[string
 	case c.Call.Call != "":
 		return nil, x.failsCall() && (x.Point == "" || hit.Event.Point == c.Call)
 	case len(c.Files) > 0 && torn:
-		return with("loss", "all"), hit.Kind == power && slices.Contains(tearing, args["loss"])
+		return with("loss", "all"), hit.Kind == power && diskmodel.Loss(args["loss"]).Tears()
 	case len(c.Files) > 0:
 		return with("keep", KeepPatterns(args["keep"], c.Files...)), hit.Kind == power
 	case len(c.Names) > 0:

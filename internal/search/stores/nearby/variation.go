@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/diskmodel"
 	"rift/internal/search/replay"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -209,7 +210,7 @@ func otherLosses(f history.PlannedFault, e history.Evidence) (all []history.Plan
 	if own != lossyfs.All || bytes && names {
 		losses = append(losses, lossyfs.All, lossyfs.Data, lossyfs.Names)
 	}
-	if bytes && !slices.Contains([]lossyfs.Loss{lossyfs.All, lossyfs.Data, lossyfs.Names, lossyfs.OlderNames}, own) {
+	if bytes && diskmodel.Loss(own).Tears() {
 		losses = append(losses, lossyfs.FirstHalf, lossyfs.SecondHalf, lossyfs.Length)
 	}
 	for _, loss := range losses {

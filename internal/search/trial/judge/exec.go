@@ -36,9 +36,18 @@ func execResult(r *history.Run) checker.Result {
 	return result
 }
 
-// readLog returns a log of a run from some offset. One that is missing is empty.
+// readFile returns a file of a run. One that is missing is empty.
+func readFile(r *history.Run, name string) []byte {
+	if r.Files != nil {
+		return r.Files[name]
+	}
+	content, _ := os.ReadFile(filepath.Join(r.Dir, name))
+	return content
+}
+
+// readLog returns a log of a run from some offset.
 func readLog(r *history.Run, name string, from int64) string {
-	b, _ := os.ReadFile(filepath.Join(r.Dir, history.NodesDir, name))
+	b := readFile(r, filepath.Join(history.NodesDir, name))
 	return strings.ToValidUTF8(string(b[min(from, int64(len(b))):]), "?")
 }
 
@@ -47,8 +56,7 @@ func Tests(r *history.Run) testlog.Log {
 	if r.Test.Exec == nil || r.Test.Exec.Check != "" {
 		return testlog.Log{}
 	}
-	junit, _ := os.ReadFile(filepath.Join(r.Dir, history.TestsFile)) // few runners write one
-	return testlog.Parse(r.Test.Exec.Args, readLog(r, history.CommandLog, 0), junit)
+	return testlog.Parse(r.Test.Exec.Args, readLog(r, history.CommandLog, 0), readFile(r, history.TestsFile))
 }
 
 // Blamed returns the tests that did not pass in the run of a command, even if they are ignored.

@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/diskmodel"
 	"rift/internal/history/testlog"
 	"rift/internal/search/trial/runspec"
 	"rift/reports"
@@ -24,6 +25,10 @@ type Outcome struct {
 	Tests  testlog.Log // see [Tests]; only the outcome of a trial has it
 	// Restored means that the run has begun at a snapshot, and has not been repeated from boot.
 	Restored bool
+	// Suspected means that the run has failed in memory, and no run from boot has confirmed that.
+	Suspected bool
+	// Listings has the crash states of a command, if its trial has asked for them.
+	Listings []*diskmodel.Listing
 }
 
 // Print prints the outcome, and the path of its report if it has a run directory.

@@ -19,7 +19,12 @@ func execJob(s runspec.Spec, dir string) native.Job {
 	if e.Program != "" {
 		binds = append(binds, native.Bind{From: e.Program, To: e.Path})
 	}
+	var updates []native.Update
+	if boot := runspec.BootSeed(t.Seed); boot != t.Seed && e.Check == "" {
+		updates, t.Seed = []native.Update{{Seed: t.Seed}}, boot
+	}
 	return native.Job{
-		Test: t, Dir: dir, Faults: s.Faults(), Binds: binds, Earlier: s.Origin.Files, Features: s.Origin.Features, Cache: usercache.Dir("instructions"),
+		Updates: updates,
+		Test:    t, Dir: dir, Faults: s.Faults(), Binds: binds, Earlier: s.Origin.Files, Features: s.Origin.Features, Cache: usercache.Dir("instructions"),
 	}
 }

@@ -140,11 +140,7 @@ func significant(dir string) (patterns []*regexp.Regexp, names []string) {
 	if t.Exec != nil {
 		log, _ := os.ReadFile(filepath.Join(dir, history.NodesDir, history.CommandLog)) // then it names no tests
 		report, _ := os.ReadFile(filepath.Join(dir, history.TestsFile))
-		for _, test := range testlog.Parse(t.Exec.Args, string(log), report).Tests {
-			name, _, _ := strings.Cut(test.Name, "[") // its parameters may be secrets
-			names = append(names, strings.Split(name, ".")...)
-		}
-		return nil, names
+		return nil, testNames(testlog.Parse(t.Exec.Args, string(log), report))
 	}
 	lines := slices.Concat(t.Stops, checker.DefaultExpectedLines())
 	for _, p := range slices.Concat(checker.DefaultLogPatterns(), checker.FatalLogPatterns(t.Fatal)) {
@@ -156,4 +152,13 @@ func significant(dir string) (patterns []*regexp.Regexp, names []string) {
 		}
 	}
 	return patterns, nil
+}
+
+// testNames returns the parts of the names of some tests.
+func testNames(log testlog.Log) (names []string) {
+	for _, test := range log.Tests {
+		name, _, _ := strings.Cut(test.Name, "[") // its parameters may be secrets
+		names = append(names, strings.Split(name, ".")...)
+	}
+	return names
 }
