@@ -108,14 +108,14 @@ func (r *run) driveAfterFaults(ctx context.Context) {
 }
 
 // enoughSuccesses is a little more than the operations that a run needs for a verdict.
-const enoughSuccesses = 120
+const enoughSuccesses, barelyEnough = 120, 102
 
 // optionalOver returns a function that reports whether a plan with optional faults needs no more
 // load. That is when they are used up, and enough operations have succeeded since then, and in all,
 // for a verdict. It is also when nothing succeeds because a node is down, and no fault that is left
 // would restart it.
 func (r *run) optionalOver() func() bool {
-	const since = 24
+	const since, sinceIfSampled = 24, 4
 	var enough atomic.Int64
 	return func() bool {
 		if !r.faults.HasOptional() {
@@ -130,6 +130,9 @@ func (r *run) optionalOver() func() bool {
 			return false
 		}
 		ok := r.driver.counts.OK.Load()
+		if r.sample != nil && r.sample.applies {
+			enough.CompareAndSwap(0, max(ok+sinceIfSampled, barelyEnough))
+		}
 		enough.CompareAndSwap(0, max(ok+since, enoughSuccesses))
 		return ok >= enough.Load()
 	}

@@ -8,8 +8,9 @@ import (
 
 // How many keys a run with [history.Brief.Sampled] reads back.
 const (
-	keysAtFault = 10 // that were used last before each injection and each heal
-	otherKeys   = 10 // at even distances among all
+	keysAtFault = 6  // that were used last before each injection and each heal
+	otherKeys   = 6  // at even distances among all
+	maxDistance = 16 // between those
 )
 
 // A keySample picks the keys that faults are most likely to have harmed.
@@ -37,7 +38,7 @@ func (s *keySample) of(keys []string) []string {
 	if s == nil || !s.applies {
 		return keys
 	}
-	step := len(keys)/otherKeys + 1
+	step := min(len(keys)/otherKeys+1, maxDistance)
 	for i := len(keys) % step; i < len(keys); i += step { // so that runs differ
 		s.picked[keys[i]] = true
 	}

@@ -18,7 +18,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -29,6 +28,7 @@ import (
 	"rift/cmd/internal/command/resultcmd"
 	"rift/cmd/internal/command/root"
 	"rift/cmd/internal/command/setupcmd"
+	"rift/cmd/internal/early"
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/nodecmd"
 	"rift/harness"
@@ -67,9 +67,6 @@ func Main(additions ...Addition) {
 		stop()
 		os.Exit(0)
 	}
-	// With a small heap, Go would collect dozens of times for each run. This makes the heap look
-	// larger, and takes no memory, since nothing touches it.
-	defer runtime.KeepAlive(make([]byte, 32<<20))
 	signal.Ignore(syscall.SIGPIPE) // a closed pipe must not prevent healing
 	interrupt.Program{
 		Name: "rift", Signals: []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP}, Forced: command.ExitFailed, Stopping: announceStop,
@@ -95,3 +92,5 @@ func hasRun(args []string) bool {
 	quiet := []string{reexec.EnclosedCommand, resultcmd.ServeName, harness.AgentCommand, trial.WorkerCommand}
 	return !sidecar.Inside() && (len(words) == 0 || !slices.Contains(quiet, words[0]))
 }
+
+func init() { early.End() }

@@ -23,6 +23,8 @@ type Brief struct {
 	// The run ends there if that leaves one of the Known states; see [Simulation.CrashState].
 	PowerFailure int      `json:"power_failure,omitempty"`
 	Known        []string `json:"known,omitempty"`
+	// Lists means that it finds out what else that one could have lost; see [Simulation.Losses].
+	Lists bool `json:"lists,omitempty"`
 }
 
 // A Change is what the harness of a simulation learns in the middle of its main phase.

@@ -38,6 +38,8 @@ type Simulation struct {
 	// a [Brief] run. KnownState means that it was known, so that the run ended there.
 	CrashState string `json:"crash_state,omitempty"`
 	KnownState bool   `json:"known_state,omitempty"`
+	// Losses has the losses that leave different disks at that power failure.
+	Losses *Losses `json:"losses,omitempty"`
 	// Repeated means that the run was repeated at once. Difference says how the repetition
 	// differed, and is empty if it did not.
 	Repeated   bool   `json:"repeated,omitempty"`
@@ -63,4 +65,11 @@ func LoadSimulation(dir string) (s Simulation) {
 		return Simulation{}
 	}
 	return s
+}
+
+// Losses lists values for the argument loss of a power failure, each of which loses something else.
+type Losses struct {
+	Likely  []string `json:"likely,omitempty"`
+	Others  []string `json:"others,omitempty"`
+	Partial bool     `json:"partial,omitempty"` // there are more than these
 }

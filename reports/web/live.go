@@ -146,7 +146,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, run store.Run) {
 	defer tick.Stop()
 	for run.State == store.Running {
 		var b bytes.Buffer
-		if err := pages.ExecuteTemplate(&b, "live", s.live.look(run)); err != nil {
+		if err := pages().ExecuteTemplate(&b, "live", s.live.look(run)); err != nil {
 			s.Log.Error("write live view", "error", err)
 			return
 		}

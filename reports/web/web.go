@@ -18,6 +18,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"rift/checker"
@@ -45,23 +46,25 @@ type Server struct {
 //go:embed assets
 var assets embed.FS
 
-var pages = template.Must(template.New("").Funcs(template.FuncMap{
-	"seconds": reports.Seconds,
-	"rough":   rough,
-	"grouped": reports.Grouped,
-	"counted": reports.Counted,
-	"when":    when,
-	"path":    runPath,
-	"report":  reportPath,
-	"rate":    rate,
-	"night":   nightText,
-	"size":    size,
-	"join":    strings.Join,
-	"lead":    reports.Lead,
-	"line":    reports.Line,
-	"rest":    reports.Rest,
-	"advice":  shell.Advice,
-}).ParseFS(assets, "assets/*.tmpl"))
+var pages = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{
+		"seconds": reports.Seconds,
+		"rough":   rough,
+		"grouped": reports.Grouped,
+		"counted": reports.Counted,
+		"when":    when,
+		"path":    runPath,
+		"report":  reportPath,
+		"rate":    rate,
+		"night":   nightText,
+		"size":    size,
+		"join":    strings.Join,
+		"lead":    reports.Lead,
+		"line":    reports.Line,
+		"rest":    reports.Rest,
+		"advice":  shell.Advice,
+	}).ParseFS(assets, "assets/*.tmpl"))
+})
 
 // Handler returns the handler for all pages. Live views end when the context is cancelled.
 func (s *Server) Handler(ctx context.Context) http.Handler {
@@ -108,7 +111,7 @@ func (s *Server) show(w http.ResponseWriter, name string, f frame) {
 
 func (s *Server) showAs(w http.ResponseWriter, status int, name string, f frame) {
 	var b bytes.Buffer
-	if err := pages.ExecuteTemplate(&b, name, f); err != nil {
+	if err := pages().ExecuteTemplate(&b, name, f); err != nil {
 		s.Log.Error("write page", "page", name, "error", err)
 		http.Error(w, "Cannot render the page.", http.StatusInternalServerError)
 		return

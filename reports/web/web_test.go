@@ -76,7 +76,7 @@ func TestAFindingShowsItsOwnViolation(t *testing.T) {
 	f := failure{Best: store.Run{Summary: store.Summary{Reason: "A watch missed an event."}}}
 	f.Example.Story = []string{"A notification came early."}
 	var page strings.Builder
-	must(t, pages.ExecuteTemplate(&page, "failure", f))
+	must(t, pages().ExecuteTemplate(&page, "failure", f))
 	if got := page.String(); !strings.Contains(got, "came early") || strings.Contains(got, "missed an event") {
 		t.Errorf("got %s", got)
 	}

@@ -14,6 +14,9 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"rift/harness/history"
+	"rift/internal/diskmodel"
 )
 
 var noteRestart = onNode("restart", func(_ context.Context, n *node, acknowledged int64) (none, error) {
@@ -36,6 +39,31 @@ func (n *node) noteRestart(acknowledged int64) error {
 	s.outcome.CrashState = fmt.Sprintf("%.12x", sum.Sum(nil))
 	s.outcome.KnownState = slices.Contains(s.Brief.Known, s.outcome.CrashState)
 	return nil
+}
+
+// listLosses lists what the job's power failure could lose, if the node is having that one.
+func (n *node) listLosses() {
+	const tries, maxPages = 12, 4096
+	s := n.supervisor
+	if !s.Brief.Lists || n.machine.Outages() != s.Brief.PowerFailure || n.disk.Unsynced().Pages > maxPages {
+		return
+	}
+	pending, err := n.disk.Pending(new(diskmodel.PageSet))
+	if err != nil { // the likely ones need no list
+		return
+	}
+	outcomes, complete := pending.Outcomes(tries)
+	all, asKill := &history.Losses{Partial: !complete}, pending.After(diskmodel.Nothing, nil).Sum()
+	for _, o := range outcomes {
+		switch {
+		case o.Sum() == asKill:
+		case o.Likely:
+			all.Likely = append(all.Likely, string(o.Loss))
+		default:
+			all.Others = append(all.Others, string(o.Loss))
+		}
+	}
+	s.outcome.Losses = all
 }
 
 // hashTree writes the names and the content of the files below a directory to w.

@@ -168,6 +168,7 @@ type Outcome struct {
 	SharedWork  time.Duration     // likewise
 	CrashState  string            // see history.Simulation
 	KnownState  bool              // likewise
+	Losses      *history.Losses   // likewise
 	Restored    bool              // it has begun at a snapshot
 	Files       Files             // of this machine, as far as the run has used them; see resident
 	Stopped     bool              // as Job.Stop has asked

@@ -89,6 +89,9 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 			Backing: n.backing(), Model: lossyfs.Model(t.Disk), DurableAfter: time.Duration(t.DurableAfter), OnChange: n.recordChange,
 		})
 	}
+	if n.disk != nil {
+		n.disk.BeforeLoss(n.listLosses)
+	}
 	s.tape.Name(n.IP, name)
 	s.nodes = append(s.nodes, n)
 	return n, err

@@ -72,6 +72,8 @@ type Point struct {
 	At history.Duration `json:"at,omitempty"`
 	// Steady means that the node passes it all the time.
 	Steady bool `json:"steady,omitempty"`
+	// Partial means that a power failure there may leave other disks than those of its states.
+	Partial bool `json:"partial,omitempty"`
 	// Admin is the admin operation that led there, if any.
 	Admin string `json:"admin,omitempty"`
 	// Cause holds the faults that led to the point. If it is empty, any crash leads to a point of a
@@ -95,6 +97,8 @@ type State struct {
 	Fault
 	Nth   int  `json:"nth"`             // the occurrence, from 1
 	Later bool `json:"later,omitempty"` // the point has states at an earlier one
+	// Unlikely means that its loss is none of the usual ones, so that it is tried last.
+	Unlikely bool `json:"unlikely,omitempty"`
 	// Early means that it is reached only if no other fault comes before it. In the simulation, it
 	// is reached only at the time of its point.
 	Early bool `json:"early,omitempty"`

@@ -6,6 +6,7 @@
 package tape
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/gob"
 	"errors"
@@ -138,18 +139,28 @@ func (t *Tape) Save(path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(gob.NewEncoder(f).Encode(t.content), f.Close())
+	out := gob.NewEncoder(f)
+	err = out.Encode(content{Origin: t.Origin, Names: t.Names})
+	for _, chunk := range t.Chunks { // one by one, since the encoder copies each value
+		err = cmp.Or(err, out.Encode(chunk))
+	}
+	return errors.Join(err, f.Close())
 }
 
-// Load reads a file that Save has written.
-func (t *Tape) Load(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
+// Load reads what Save has written.
+func (t *Tape) Load(from io.Reader) error {
 	t.content = content{}
-	return gob.NewDecoder(f).Decode(&t.content)
+	in := gob.NewDecoder(from)
+	for err := in.Decode(&t.content); !errors.Is(err, io.EOF); {
+		if err != nil {
+			return err
+		}
+		var chunk []byte
+		if err = in.Decode(&chunk); err == nil {
+			t.Chunks = append(t.Chunks, chunk)
+		}
+	}
+	return nil
 }
 
 type kind byte

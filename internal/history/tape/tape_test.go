@@ -1,9 +1,12 @@
 package tape
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -115,7 +118,8 @@ func TestATapeKeepsLostMessagesAndFileCalls(t *testing.T) {
 	if err := r.Save(path); err != nil {
 		t.Fatal(err)
 	}
-	if err := loaded.Load(path); err != nil {
+	saved, err := os.ReadFile(path)
+	if err := errors.Join(err, loaded.Load(bytes.NewReader(saved))); err != nil {
 		t.Fatal(err)
 	}
 	all := loaded.Decode()

@@ -240,7 +240,7 @@ func (s *Shrinker) trialOf(c shrink.Case) (trial.Trial, error) {
 		t.Plan = nemesis.RepeatedText(c.Faults, c.Period, c.Rounds)
 	}
 	t.Ops, t.Time, t.Nodes, t.Concurrency, t.Seed = c.Ops, history.Duration(c.Time), c.Nodes, c.Clients, c.Seed
-	t.Holds = c.Holds
+	t.Holds, t.Brief = c.Holds, history.Brief{}
 	candidate := trial.Trial{Test: t, Build: trial.BuildOf(s.spec)}
 	_, err := candidate.Spec()
 	return candidate, err

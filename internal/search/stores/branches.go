@@ -68,6 +68,10 @@ func (g *group) confirmedBy(made trial.Outcome) int {
 
 // run tries the group's branches, and returns the one that is kept. t is the trial of the first.
 func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial.Outcome, error) {
+	if first := g.branches[0]; first.Records && first.Brief.Sampled { // most lead to no branches
+		t.Test.Brief = first.Brief
+		return pool.Run(ctx, t)
+	}
 	t.HasSiblings = true
 	var cost time.Duration
 	for i := 0; len(g.branches) > 1 && i < len(g.branches) && cost < groupCost; i++ {

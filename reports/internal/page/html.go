@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"unicode"
 
 	"rift/checker"
@@ -31,18 +32,20 @@ var scripts = []string{
 	"commands.js", "page.js",
 }
 
-var pageTemplate = template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
-	"seconds": prose.Seconds,
-	"grouped": plural.Thousands,
-	"counted": plural.Count,
-	"heading": heading,
-	"lead":    prose.Lead,
-	"line":    render.CommandHTML,
-	"rest":    prose.Rest,
-	"drawing": drawing,
-	"spaced":  prose.Spaced,
-	"brief":   func(s string) string { return digest.ReplaceAllString(s, "$1") },
-}).ParseFS(assets, sections...))
+var pageTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
+		"seconds": prose.Seconds,
+		"grouped": plural.Thousands,
+		"counted": plural.Count,
+		"heading": heading,
+		"lead":    prose.Lead,
+		"line":    render.CommandHTML,
+		"rest":    prose.Rest,
+		"drawing": drawing,
+		"spaced":  prose.Spaced,
+		"brief":   func(s string) string { return digest.ReplaceAllString(s, "$1") },
+	}).ParseFS(assets, sections...))
+})
 
 // digest matches that of an image. Its group has as many digits as Docker shows.
 var digest = regexp.MustCompile(`\bsha256:([0-9a-f]{12})[0-9a-f]{52}\b`)
@@ -68,7 +71,7 @@ func WriteHTML(w io.Writer, run *history.Run, rep checker.Report) error {
 		return err
 	}
 	var page strings.Builder
-	err = pageTemplate.Execute(&page, struct {
+	err = pageTemplate().Execute(&page, struct {
 		Page
 		Program string // as it was typed
 		Folder  string // the run directory, relative to the results directory

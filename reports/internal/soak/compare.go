@@ -112,7 +112,7 @@ func (c Comparison) Write(w io.Writer, format string) error {
 	}
 	switch t, sides := c.Table(), c.Sides(); format {
 	case "html":
-		return pageTemplate.ExecuteTemplate(w, "compare.tmpl", struct {
+		return pageTemplate().ExecuteTemplate(w, "compare.tmpl", struct {
 			Comparison
 			frame
 		}{c, newFrame(c.Title())})

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"rift/harness/history"
@@ -19,20 +20,22 @@ import (
 //go:embed assets
 var assets embed.FS
 
-var pageTemplate = template.Must(template.New("soak.tmpl").Funcs(template.FuncMap{
-	"grouped":  plural.Thousands,
-	"counted":  plural.Count,
-	"minutes":  func(d history.Duration) string { return time.Duration(d).Round(time.Second).String() },
-	"join":     strings.Join,
-	"line":     render.CommandHTML,
-	"sentence": render.SentenceHTML,
-	"outcome":  ledger.Word,
-	"sign":     prose.Mark,
-}).ParseFS(assets, "assets/*.tmpl"))
+var pageTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("soak.tmpl").Funcs(template.FuncMap{
+		"grouped":  plural.Thousands,
+		"counted":  plural.Count,
+		"minutes":  func(d history.Duration) string { return time.Duration(d).Round(time.Second).String() },
+		"join":     strings.Join,
+		"line":     render.CommandHTML,
+		"sentence": render.SentenceHTML,
+		"outcome":  ledger.Word,
+		"sign":     prose.Mark,
+	}).ParseFS(assets, "assets/*.tmpl"))
+})
 
 // WriteHTML writes soak.html. Its links to the runs' reports are relative to the soak's directory.
 func WriteHTML(w io.Writer, s *ledger.Soak) error {
-	return pageTemplate.Execute(w, newPage(summary{s}))
+	return pageTemplate().Execute(w, newPage(summary{s}))
 }
 
 // frame is the data that all pages have.

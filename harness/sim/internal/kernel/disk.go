@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -178,10 +179,13 @@ func (t *thread) writeDisk(f *diskFile) int64 {
 		return pass
 	}
 	defer t.keepOpen()()
-	data, errno := t.gather(&x, x.size)
-	if errno != 0 {
-		return failure(errno)
+	data := slices.Grow(t.world.spareBuffer[:0], x.size)[:x.size]
+	t.world.spareBuffer = nil // the call may block
+	defer func() { t.world.spareBuffer = data }()
+	if t.Gather(data, x.spans...) < len(data) {
+		return failure(unix.EFAULT)
 	}
+	t.moved(data)
 	unlock, ok := t.lockFile(f.id)
 	if !ok {
 		return failure(unix.EINTR)

@@ -44,6 +44,7 @@ func (w *World) Save(skip string, limit int64) (size int64, err error) {
 	// No finalizer may close a descriptor until Continue, and the less memory there is to copy, the
 	// faster a restore is.
 	w.paused = pause{*w.Shared, debug.SetGCPercent(-1)}
+	w.spareBuffer = nil
 	debug.FreeOSMemory()
 	w.stopWatchdog()
 	return w.snapshots.Push(real, limit)

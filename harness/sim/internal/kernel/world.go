@@ -90,22 +90,23 @@ type World struct {
 	streak   int    // how many more times last keeps its turn, although another thread can run
 	rounds   uint64 // of offers so far
 
-	futexes    map[futexKey][]*thread
-	files      files
-	programs   map[string]string    // see Programs
-	codeFiles  map[string]*codeFile // by their sums; nil if a file cannot be read
-	gaps       history.Gaps         // see Gaps
-	holds      holdLog
-	activities *activityLog // nil unless they are recorded
-	journal    *journal.Writer
-	requests   map[uint64]*request
-	refused    []string // see Refused
-	watchdog   watchdog
-	work       time.Duration // see Work
-	failure    error
-	snapshots  snapshot.Stack
-	paused     pause
-	debugging  *debugging // may be nil
+	futexes     map[futexKey][]*thread
+	files       files
+	programs    map[string]string    // see Programs
+	codeFiles   map[string]*codeFile // by their sums; nil if a file cannot be read
+	gaps        history.Gaps         // see Gaps
+	holds       holdLog
+	activities  *activityLog // nil unless they are recorded
+	journal     *journal.Writer
+	requests    map[uint64]*request
+	refused     []string // see Refused
+	watchdog    watchdog
+	work        time.Duration // see Work
+	spareBuffer []byte        // for the next write to a disk
+	failure     error
+	snapshots   snapshot.Stack
+	paused      pause
+	debugging   *debugging // may be nil
 
 	stuck         *Loop
 	needsPatience bool

@@ -37,6 +37,10 @@ const (
 // caches describes the first-level caches for data and code, the second and the third level.
 var caches = []Registers{{0x121, 0x01c0003f, 0x3f, 0}, {0x122, 0x01c0003f, 0x3f, 0}, {0x143, 0x01c0003f, 0x1ff, 0}, {0x163, 0x03c0003f, 0x1fff, 0}}
 
+// cacheCodes describes the same caches with one byte each. If it only referred to the table above,
+// glibc would search that a dozen times in every process, with a stop for each entry.
+var cacheCodes = Registers{A: 0x21_30_2c_01, B: 0xe4}
+
 // Processor answers CPUID for a simulated processor with a single core.
 type Processor struct{ Features Features }
 
@@ -60,7 +64,7 @@ func (p Processor) CPUID(leaf, subleaf uint32) Registers {
 	case leaf == 1:
 		return Registers{signature, oneCore, p.Features[0], features1D}
 	case leaf == 2:
-		return Registers{A: 0xff01} // see leaf 4
+		return cacheCodes
 	case leaf == 4 && subleaf < uint32(len(caches)):
 		return caches[subleaf]
 	case leaf == 7 && subleaf == 0:

@@ -85,6 +85,7 @@ func (s Setup) branch(t task) Branch {
 	b.Brief.Sampled = !s.risksOldData(t)
 	b.class = stateClass{s.Name, b.Brief.Sampled, own < len(faults)-1}
 	if s.options.Nodes == 1 && t.state.Kind == power {
+		b.Brief.Lists = t.state.Fault == s.crash()
 		for _, f := range slices.Concat(plan, faults[:own+1]) {
 			if f.Kind == power {
 				b.Brief.PowerFailure++
@@ -109,7 +110,7 @@ func (t task) inRareWork() bool {
 // risksOldData reports whether a task's state is likely to harm any key, and not just the newest.
 // Those are the states of rare work, such as a compaction, that keep or lose a file as a whole.
 func (s Setup) risksOldData(t task) bool {
-	return s.requests || t.inRareWork() && t.state.Kind != diskError && !slices.Contains(tearing, t.state.Fault)
+	return s.requests || t.inRareWork() && t.state.Kind != diskError && !tears(t.state.Fault)
 }
 
 // branchFaults returns the faults of a task, with times from its branch, and which is at its point.
@@ -156,7 +157,18 @@ func (s Setup) secondCrash(t task, outage time.Duration) (f history.PlannedFault
 	}
 	// What the first crash leaves at a frequent point, the recording has recovered from twice. A
 	// crash in a recovery is a second one already.
+	f.Trigger.Nth = s.fewCalls(t.record)
 	return f, state.Fault != s.crash()
+}
+
+// fewCalls returns how many calls a node makes before the second crash of a branch. For a single
+// node, those of a few operations are enough to build on what the recovery has left.
+func (s Setup) fewCalls(record *crashstate.Setup) int {
+	const operations, least = 4, 8
+	if s.HasPeers() {
+		return someCalls
+	}
+	return min(max(record.Calls*operations/someOperations, least), someCalls)
 }
 
 // trunk returns the faults of a recording before its crashes.

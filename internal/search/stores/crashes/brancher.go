@@ -55,7 +55,7 @@ func NewBrancher(setups []Setup, record *crashstate.Enumeration, seed int64) *Br
 type Branch struct {
 	Options runspec.Options // with its plan and its seed
 	Records bool
-	// Brief is what it may leave out, unless it is kept.
+	// Brief is what it may leave out, unless it tries a state and is kept.
 	Brief history.Brief
 
 	key   stateKey
@@ -104,7 +104,9 @@ func (b *Brancher) Next() (group []Branch) {
 	setup := b.planner.setup(first.setup)
 	setup.options.Seed = b.seedOf(setup)
 	if b.claimed[first.key()] = true; first.point == nil {
-		return []Branch{{Options: setup.recording(first.record.Problem == ""), Records: true, key: first.key()}}
+		// If a later one finds rare work, the branches there read all keys.
+		brief := history.Brief{Sampled: first.setup > 0 && !setup.HasPeers()}
+		return []Branch{{Options: setup.recording(first.record.Problem == ""), Records: true, Brief: brief, key: first.key()}}
 	}
 	tasks = slices.DeleteFunc(tasks, func(t task) bool { return t.setup != first.setup || t.rank > first.rank })
 	tasks = tasks[:min(len(tasks), maxBranches)]
@@ -193,6 +195,6 @@ func (s Setup) creditBranch(a attempt, b Branch, r Result, confirmed bool) {
 		state.Outcome = crashstate.Suspect
 	}
 	if first && state.Fault == s.crash() && !s.requests {
-		s.expand(a.point, *state, a.evidence)
+		s.expand(a.point, *state, a.evidence, r.Run.Simulation.Losses)
 	}
 }

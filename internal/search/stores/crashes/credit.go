@@ -61,7 +61,7 @@ func (p *Planner) credit(s Setup, record *crashstate.Setup, r Result) {
 		switch state.Narrowing = narrow && a.reached; {
 		case a.reached:
 			if settle(state, r, len(reached) == 1); first && state.Outcome != crashstate.Untried && state.Fault == s.crash() {
-				s.expand(a.point, *state, a.evidence)
+				s.expand(a.point, *state, a.evidence, nil)
 			}
 		// A store that has failed cannot reach the states after that.
 		case first && (r.Verdict == checker.Valid || len(reached) == 0):

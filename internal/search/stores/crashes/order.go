@@ -25,17 +25,18 @@ type task struct {
 // atStart reports whether the task is a state of a first start.
 func (t task) atStart() bool { return t.point != nil && t.point.Stage == history.StageStart }
 
-// The ranks of tasks. Each setup adds its own to the last four.
+// The ranks of tasks. Each setup adds its own to those from firstRank on.
 const (
 	// The states that may have caused a violation go before all others. Those that take no other
 	// crash come first, since that other crash may be the cause.
 	servingSuspectRank = iota - 2
 	suspectRank
 
-	firstRank  // every point once
-	secondRank // the other crashes there, and failed syncs
-	thirdRank  // other failed calls
-	lastRank   // the states that are least likely to differ from the others
+	firstRank                   // every point once
+	secondRank                  // the other crashes there, and failed syncs
+	thirdRank                   // other failed calls
+	lastRank                    // the states that are least likely to differ from the others
+	unlikelyRank = lastRank + 2 // after those of all setups
 )
 
 // narrows reports whether the task looks for the state behind a violation.
@@ -78,9 +79,18 @@ func (p *Planner) tasks() (all []task) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b task) int {
-		return cmp.Or(a.rank-b.rank, cmp.Compare(a.usage(), b.usage()), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
+		return cmp.Or(a.rank-b.rank, p.waits(a)-p.waits(b), cmp.Compare(a.usage(), b.usage()), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
 	})
 	return all
+}
+
+// waits returns 1 for a task that waits for the others of its rank, and else 0. That is a further
+// recording in the simulation, unless it is sure to lead to states.
+func (p *Planner) waits(t task) int {
+	if s := &p.setups[t.setup]; t.point == nil && s.options.Engine == history.Native && s.differs == inOptions {
+		return 1
+	}
+	return 0
 }
 
 // usage makes the setups take turns within a rank. The nth gets an nth of the time of the first.
@@ -100,6 +110,9 @@ func (t task) rarity() int {
 func (s Setup) rankOf(p *crashstate.Point, state *crashstate.State) int {
 	if s.requests {
 		return s.requestRank(state)
+	}
+	if state.Unlikely {
+		return unlikelyRank
 	}
 	rank := s.faultRank(p, state.Fault)
 	if state.Later {

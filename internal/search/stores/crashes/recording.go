@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/search/trial/runspec"
 	"rift/reports/store"
@@ -21,7 +22,7 @@ func (s Setup) recording(clean bool) runspec.Options {
 	}
 	plan, at := s.trunk(), s.quiet+time.Duration(len(s.admin))*adminEvery
 	faults := []history.PlannedFault{s.anyCrash(0)}
-	if clean && slices.Contains(s.kinds, restart) {
+	if clean && !s.seeksRareWork && slices.Contains(s.kinds, restart) {
 		const outage = spareTime / 4 // it is not known yet
 		faults = append(faults, s.cleanRestart(outage), s.anyCrash(outage))
 	}
@@ -60,7 +61,13 @@ func (p *Planner) noteRecording(setup Setup, record *crashstate.Setup, r Result)
 	p.dropHopeless()
 }
 
-// dropHopeless gives up the other setups if the first has no crash points.
+// hasRareWork reports whether a setup has a point that its nodes seldom pass while they serve.
+func hasRareWork(record *crashstate.Setup) bool {
+	return slices.ContainsFunc(record.Points, func(p crashstate.Point) bool { return p.Stage == history.StageServing && !p.Steady && !p.IsRead() })
+}
+
+// dropHopeless gives up the other setups if the first has no crash points. If it has no rare
+// work, it gives up the one that repeats such work after a crash.
 func (p *Planner) dropHopeless() {
 	if len(p.setups) == 0 {
 		return
@@ -68,13 +75,17 @@ func (p *Planner) dropHopeless() {
 	if first := p.recordOf(p.setups[0]); first.Recorded && !first.Failed && len(first.Points) == 0 {
 		p.setups = p.setups[:1]
 		p.record.Setups = slices.DeleteFunc(p.record.Setups, func(s crashstate.Setup) bool { return !s.Recorded })
+	} else if past, ok := lists.Find(p.setups, func(s Setup) bool { return s.differs == inPast }); ok && len(first.Points) > 0 && !hasRareWork(first) {
+		p.recordOf(past).Recorded = true
 	}
 }
+
+// someOperations is how many it takes for a crash to have something to lose.
+const someOperations = 40
 
 // notePace records how much time and how many file calls a run's first operations took, and the
 // longest time in its main phase without a successful one.
 func (s Setup) notePace(record *crashstate.Setup, run *history.Run) {
-	const someOperations = 40 // for a crash to have something to lose
 	enough, longest := someOperations, usualQuiet/2
 	if s.branches() { // they share these, and need 100 for a verdict
 		enough, longest = 90, usualQuiet*4/5

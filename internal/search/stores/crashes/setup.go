@@ -19,14 +19,15 @@ import (
 type Setup struct {
 	Name string
 
-	options runspec.Options
-	differs difference    // from the first setup
-	rank    int           // added to those of its states
-	quiet   time.Duration // how long its recording leaves the store alone
-	kinds   []string      // of kill, power, disk-error and restart
-	roles   []string      // the targets besides one node
-	admin   []history.PlannedFault
-	starts  bool // its first start can be crashed
+	options       runspec.Options
+	differs       difference    // from the first setup
+	rank          int           // added to those of its states
+	quiet         time.Duration // how long its recording leaves the store alone
+	kinds         []string      // of kill, power, disk-error and restart
+	roles         []string      // the targets besides one node
+	admin         []history.PlannedFault
+	seeksRareWork bool // it differs from the first setup only in the size or the length of its load
+	starts        bool // its first start can be crashed
 
 	requests bool     // its points are the requests between nodes
 	ownNodes []string // those that run the user's own code
@@ -56,6 +57,9 @@ const (
 	usualQuiet = 5 * time.Second
 	longQuiet  = 30 * time.Second
 )
+
+// largeValues ends the name of the setup that has those.
+const largeValues = ", large values"
 
 // detectors lists the workloads that notice any one lost write. Each stores data in another way,
 // except for the last two, which only stand in for the others.
@@ -104,7 +108,7 @@ func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]S
 		bulk := base
 		bulk.Set = maps.Clone(base.Set)
 		bulk.Set[workloads.MixOption] = workloads.BulkMix
-		b.add(bulk, inOptions, ", large values", usualQuiet)
+		b.add(bulk, inOptions, largeValues, usualQuiet)
 	}
 	b.add(base, inOptions, ", for "+longQuiet.String(), longQuiet)
 	return b.setups, nil
@@ -170,6 +174,7 @@ func (b *builder) add(o runspec.Options, differs difference, suffix string, quie
 		Name:    fmt.Sprintf("%s on %s with %s%s", o.Workload, plural.Count(o.Nodes, "node"), o.Disk, suffix),
 		options: o, differs: differs, rank: min(len(b.setups), 1), quiet: quiet, starts: spec.ResumesFirstStart(),
 	}
+	s.seeksRareWork = s.branches() && len(b.setups) > 0 && (quiet == longQuiet || suffix == largeValues)
 	if quiet == longQuiet {
 		s.rank = lastRank
 	}

@@ -1,38 +1,36 @@
 package runner
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
-	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/search/trial/judge"
-	"rift/internal/search/trial/runspec"
 	"rift/reports"
 	"rift/reports/store"
 )
 
-// simulateTaped runs a test on unmodified programs, and fills the world's tape if it has one.
-func (r Runner) simulateTaped(ctx context.Context, s runspec.Spec, world sim.Spec) (native.Outcome, error) {
-	if world.Tape == nil {
-		return r.simulateNative(ctx, s, world.Dir, nil)
+// takeTape takes the tape of unmodified programs out of the run's directory, since it may have
+// secrets. Few runs need it, so it is only opened.
+func (u *unchecked) takeTape() (err error) {
+	path := filepath.Join(u.dir, native.TapeFile)
+	if u.tapeFile, err = os.Open(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
-	path := filepath.Join(world.Dir, native.TapeFile)
-	defer os.Remove(path)
-	out, err := r.simulateNative(ctx, s, world.Dir, func(j *native.Job) { j.Taped = true })
-	if unread := world.Tape.Load(path); err == nil && unread != nil && !errors.Is(unread, fs.ErrNotExist) {
-		err = fmt.Errorf("read the run's messages: %w", unread)
-	}
-	return out, err
+	return errors.Join(err, os.Remove(path))
 }
 
 // saveExcerpt keeps the messages, file calls and log lines around a run's violations, and adds
 // them to its reports.
 func (u unchecked) saveExcerpt(checked judge.Outcome) error {
+	if u.tapeFile != nil {
+		if err := u.tape.Load(u.tapeFile); err != nil {
+			return fmt.Errorf("read the run's messages: %w", err)
+		}
+	}
 	run := checked.Run
 	kept := u.tape.Decode().Around(reports.Moments(run, checked.Report))
 	kept.Clean(u.secrets.redactor(), u.secrets.given)

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,7 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	fmt.Fprintf(r.Out, "seed %d\n", s.Test.Seed)
 	began := time.Now()
 	made, err := r.simulateOnly(ctx, s, program, early)
+	defer made.tapeFile.Close()
 	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
 		if made.dir != "" {
 			err = r.reportFailure(ctx, made.dir, err)
@@ -115,7 +117,8 @@ type unchecked struct {
 	files    native.Files // of this machine, which it has used
 	secrets  secrets
 	tape     *tape.Tape
-	restored bool // it has begun at a snapshot
+	tapeFile *os.File // has the content of that; may be nil
+	restored bool     // it has begun at a snapshot
 }
 
 // simulateOnly runs one simulated test without checking it.
@@ -145,6 +148,7 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 	}
 	made.faults, made.tape = len(s.Plan().Faults), new(tape.Tape)
 	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early, Tape: made.tape})
+	err = cmp.Or(err, made.takeTape())
 	made.files, made.restored, made.secrets = out.Files, out.Restored, secretsOf(p.Spec, out.Files)
 	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
@@ -217,7 +221,7 @@ func ScratchDir() (string, error) {
 // WebAssembly nodes.
 func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (out native.Outcome, err error) {
 	if s.Test.Engine == history.Native {
-		return r.simulateTaped(ctx, s, world)
+		return r.simulateNative(ctx, s, world.Dir, func(j *native.Job) { j.Taped = world.Tape != nil })
 	}
 	plan := s.Plan()
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {

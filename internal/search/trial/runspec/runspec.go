@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"rift/harness"
@@ -316,10 +317,13 @@ func FindSystem(name, program string) (harness.System, error) {
 		return readSystem(name, program)
 	}
 	var names []string
-	for _, make := range system.All {
-		s := make(program)
-		if names = append(names, s.Name()); s.Name() == name {
-			return s, nil
+	for i, make := range system.All {
+		own, known := systemNames.Load(i)
+		if !known {
+			own, _ = systemNames.LoadOrStore(i, make("").Name())
+		}
+		if names = append(names, own.(string)); own == name {
+			return make(program), nil
 		}
 	}
 	if hasFile(name) {
@@ -327,6 +331,9 @@ func FindSystem(name, program string) (harness.System, error) {
 	}
 	return nil, usage.OneOf("--system", name, append(names, ReadySystems()...))
 }
+
+// systemNames has the names of [system.All] by index. Some of those must parse a file to tell.
+var systemNames sync.Map
 
 // WorkloadsOf returns the names of the workloads that the system's client supports.
 func WorkloadsOf(s harness.System) []string {
