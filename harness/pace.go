@@ -115,7 +115,7 @@ const enoughSuccesses, barelyEnough = 120, 102
 // for a verdict. It is also when nothing succeeds because a node is down, and no fault that is left
 // would restart it.
 func (r *run) optionalOver() func() bool {
-	const since, sinceIfSampled = 24, 4
+	const since = 24
 	var enough atomic.Int64
 	return func() bool {
 		if !r.faults.HasOptional() {
@@ -130,8 +130,8 @@ func (r *run) optionalOver() func() bool {
 			return false
 		}
 		ok := r.driver.counts.OK.Load()
-		if r.sample != nil && r.sample.applies {
-			enough.CompareAndSwap(0, max(ok+sinceIfSampled, barelyEnough))
+		if r.sample.isUsed() {
+			enough.CompareAndSwap(0, max(ok+history.BriefOperations, barelyEnough))
 		}
 		enough.CompareAndSwap(0, max(ok+since, enoughSuccesses))
 		return ok >= enough.Load()

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -372,8 +373,18 @@ func (r *run) mainPhase(ctx context.Context) error {
 	until := func() time.Duration { return length + r.faults.Delay() }
 	var diverged atomic.Bool
 	over := r.optionalOver()
+	// A power failure leaves some operations waiting for their timeouts, and a sampled run does not.
+	abandon := sync.OnceFunc(func() {
+		sched.Go(driving, func() {
+			sched.Sleep(driving, sampledPatience)
+			cancel()
+		})
+	})
 	load := untilEnd{g: withoutBacklog{g: r.Main, throttle: &r.driver.throttle}, end: func() time.Duration {
 		if diverged.Load() || over() {
+			if r.sample.isUsed() && r.Test.Nodes == 1 {
+				abandon()
+			}
 			return 0
 		}
 		return until()

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"slices"
+	"time"
 
 	"rift/harness/history"
 )
@@ -12,6 +13,9 @@ const (
 	otherKeys   = 6  // at even distances among all
 	maxDistance = 16 // between those
 )
+
+// sampledPatience is how long such a run waits for the operations that are pending after its load.
+const sampledPatience = 100 * time.Millisecond
 
 // A keySample picks the keys that faults are most likely to have harmed.
 type keySample struct {
@@ -33,9 +37,12 @@ func (s *keySample) note(op history.Op) {
 	}
 }
 
+// isUsed reports whether the run reads back only the sample. s may be nil.
+func (s *keySample) isUsed() bool { return s != nil && s.applies }
+
 // of returns the sample of all keys, or all of them unless it applies. s may be nil.
 func (s *keySample) of(keys []string) []string {
-	if s == nil || !s.applies {
+	if !s.isUsed() {
 		return keys
 	}
 	step := min(len(keys)/otherKeys+1, maxDistance)

@@ -23,9 +23,16 @@ type Brief struct {
 	// The run ends there if that leaves one of the Known states; see [Simulation.CrashState].
 	PowerFailure int      `json:"power_failure,omitempty"`
 	Known        []string `json:"known,omitempty"`
+	// Loss, if not empty, replaces the one that the plan gives to that power failure. Runs that
+	// differ only in this can begin at a snapshot of that moment, so that only the recovery is left.
+	Loss string `json:"loss,omitempty"`
 	// Lists means that it finds out what else that one could have lost; see [Simulation.Losses].
 	Lists bool `json:"lists,omitempty"`
 }
+
+// BriefOperations is how many operations follow the last fault of a run with [Brief.Sampled],
+// besides its final reads.
+const BriefOperations = 4
 
 // A Change is what the harness of a simulation learns in the middle of its main phase.
 type Change struct {

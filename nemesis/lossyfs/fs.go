@@ -23,7 +23,7 @@ type FS struct {
 	faults       injector
 	points       points
 	stopWatchdog func()
-	beforeLoss   func() // see BeforeLoss; may be nil
+	beforeLoss   func(Loss) Loss // see BeforeLoss; may be nil
 
 	life sync.Mutex // guards the fields below
 	// the directory of removed files, locked so that no other FS uses the same backing directory;

@@ -17,8 +17,8 @@ import (
 )
 
 // BeforeLoss makes an intercepted file system call do in each power failure, just before that
-// loses anything.
-func (f *FS) BeforeLoss(do func()) { f.beforeLoss = do }
+// loses anything. do gets the kind of loss, and returns the one to use.
+func (f *FS) BeforeLoss(do func(Loss) Loss) { f.beforeLoss = do }
 
 // Pending returns a copy of what a power failure of an intercepted file system could lose now. It
 // identifies files by their inode numbers, and has no effect on the file system.

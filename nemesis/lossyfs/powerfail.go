@@ -42,7 +42,7 @@ func (f *FS) PowerFailKeeping(patterns []string, how Loss, r *rand.Rand) (Lost, 
 	}
 	unseen := v.noteMapped()
 	if v.expire(f.options.now()); f.beforeLoss != nil {
-		f.beforeLoss()
+		how = f.beforeLoss(how)
 	}
 	f.volume = nil
 	lost, err := v.lose(patterns, how, r)

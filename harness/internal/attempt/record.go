@@ -90,7 +90,7 @@ func message(start string, header http.Header, body []byte) string {
 }
 
 // hints are parts of the names in credentials. Searching for them is much faster than matching.
-var hints = []string{"auth", "cookie", "token", "secret", "passw", "api", "credential", "signature"}
+var hints = []string{"auth", "cookie", "token", "secret", "passw", "apikey", "api_key", "api-key", "credential", "signature"}
 
 // redact replaces what follows the first group in each match.
 func redact(text string, secret *regexp.Regexp) string {

@@ -3,6 +3,7 @@
 package native
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -17,6 +18,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/diskmodel"
+	"rift/nemesis/lossyfs"
 )
 
 var noteRestart = onNode("restart", func(_ context.Context, n *node, acknowledged int64) (none, error) {
@@ -41,11 +43,23 @@ func (n *node) noteRestart(acknowledged int64) error {
 	return nil
 }
 
-// listLosses lists what the job's power failure could lose, if the node is having that one.
+// beforeLoss returns the loss of the power failure that the node is having, given the planned one.
+func (n *node) beforeLoss(planned lossyfs.Loss) lossyfs.Loss {
+	brief := n.supervisor.Brief
+	if n.machine.Outages() != brief.PowerFailure {
+		return planned
+	}
+	if brief.Lists {
+		n.listLosses()
+	}
+	return cmp.Or(lossyfs.Loss(brief.Loss), planned)
+}
+
+// listLosses lists what that power failure could lose.
 func (n *node) listLosses() {
-	const tries, maxPages = 12, 4096
+	const tries, maxPages = 64, 4096
 	s := n.supervisor
-	if !s.Brief.Lists || n.machine.Outages() != s.Brief.PowerFailure || n.disk.Unsynced().Pages > maxPages {
+	if n.disk.Unsynced().Pages > maxPages {
 		return
 	}
 	pending, err := n.disk.Pending(new(diskmodel.PageSet))

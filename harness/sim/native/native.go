@@ -114,6 +114,9 @@ type Update struct {
 	Record bool
 	// NoHolds means that no thread is held from here on.
 	NoHolds bool
+	// Outage, unless it is 0, makes it an update that the harness never sees. It takes effect after
+	// all others, once the first node has lost its power so often. It only provides a snapshot.
+	Outage int
 }
 
 // An Image is an unpacked container image.

@@ -90,7 +90,7 @@ func (s *supervisor) addNode(name string) (n *node, err error) {
 		})
 	}
 	if n.disk != nil {
-		n.disk.BeforeLoss(n.listLosses)
+		n.disk.BeforeLoss(n.beforeLoss)
 	}
 	s.tape.Name(n.IP, name)
 	s.nodes = append(s.nodes, n)

@@ -234,6 +234,9 @@ func (w *savedWorld) usable(j Job) int {
 			continue
 		}
 		all := inOrder(j.Updates, s.ReadyAt)
+		if s.Outage > 0 && (len(all) <= s.Applied || all[s.Applied].Outage != s.Outage) { // its Brief may concern an earlier one
+			return i
+		}
 		if len(all) < s.Applied || !reflect.DeepEqual(all[:s.Applied], s.applied) || len(all) > s.Applied && all[s.Applied].due(s.ReadyAt) < s.Due {
 			return i
 		}

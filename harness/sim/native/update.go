@@ -30,13 +30,20 @@ type progress struct {
 type place struct {
 	Applied int           // updates
 	Due     time.Duration // the time of the next one, on the run's clock
+	Outage  int           // of that one
 	ReadyAt time.Duration
 	Turn    uint64 // the last of the debugger's process, if there is a debugger
 	Size    int64  // in bytes, without the supervisor's image
 }
 
 // due returns when an update takes effect, if the first was asked for at some time.
-func (u Update) due(readyAt time.Duration) time.Duration { return max(readyAt+u.After, u.At) }
+func (u Update) due(readyAt time.Duration) time.Duration {
+	const afterAll = 1 << 60
+	if u.Outage > 0 {
+		return afterAll + time.Duration(u.Outage)
+	}
+	return max(readyAt+u.After, u.At)
+}
 
 // inOrder returns updates in the order in which they take effect.
 func inOrder(all []Update, readyAt time.Duration) []Update {
@@ -48,7 +55,8 @@ var awaitUpdate = onWorld("update", func(ctx context.Context, s *supervisor, n i
 		s.ready, s.readyAt = true, s.world.Now()-s.origin
 		s.Updates = inOrder(s.Updates, s.readyAt)
 	}
-	if s.world.Await(func() bool { return n < s.applied || ctx.Err() != nil }); n >= s.applied {
+	arrived := func() bool { return n < s.applied && s.Updates[n].Outage == 0 }
+	if s.world.Await(func() bool { return arrived() || ctx.Err() != nil }); !arrived() {
 		return nil, ctx.Err()
 	}
 	return s.Updates[n].Input, nil
@@ -68,6 +76,9 @@ func (s *supervisor) nextDue() (time.Duration, bool) {
 
 func (s *supervisor) updateIsDue() bool {
 	at, pending := s.nextDue()
+	if pending && s.Updates[s.applied].Outage > 0 {
+		return s.nodes[0].machine.Outages() >= s.Updates[s.applied].Outage
+	}
 	return pending && s.world.Now() >= at
 }
 
@@ -128,7 +139,7 @@ type order struct {
 // saveBeforeUpdate saves the world before the next update, if the attempt wants that. It replaces
 // an earlier snapshot before the same update.
 func (s *supervisor) saveBeforeUpdate() error {
-	here := place{Applied: s.applied, Due: s.Updates[s.applied].due(s.readyAt), ReadyAt: s.readyAt}
+	here := place{Applied: s.applied, Due: s.Updates[s.applied].due(s.readyAt), Outage: s.Updates[s.applied].Outage, ReadyAt: s.readyAt}
 	last := len(s.saved) - 1
 	replaces := last >= 0 && s.saved[last].Applied == here.Applied
 	if s.Memory <= 0 || replaces && s.saved[last].Due == here.Due {

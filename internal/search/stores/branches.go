@@ -74,9 +74,13 @@ func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial
 	}
 	t.HasSiblings = true
 	var cost time.Duration
-	for i := 0; len(g.branches) > 1 && i < len(g.branches) && cost < groupCost; i++ {
+	for i := 0; i < len(g.branches) && cost < groupCost; i++ {
+		if i == len(g.branches)-1 && (i == 0 || len(g.confirmed) == 0 && g.kept == i-1) { // it would run twice
+			g.kept = i
+			break
+		}
 		branch := t
-		branch.Test.Plan, branch.Test.Brief, branch.Store = g.branches[i].Options.Plan, g.branches[i].Brief, ""
+		branch.Test.Plan, branch.Test.Brief, branch.Store = g.branches[i].Plan, g.branches[i].Brief, ""
 		made, err := pool.Run(ctx, branch)
 		if err != nil || made.Report.Verdict == checker.Invalid && g.confirmedBy(made) == 0 {
 			g.kept, g.failed = i, err == nil
@@ -92,7 +96,10 @@ func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial
 			g.kept = i
 		}
 	}
-	t.Test.Plan = g.branches[g.kept].Options.Plan
+	kept := g.branches[g.kept]
+	if t.Test.Plan = kept.Options.Plan; kept.Brief.Lists && !g.failed {
+		t.Test.Brief = history.Brief{PowerFailure: kept.Brief.PowerFailure, Lists: true}
+	}
 	return pool.Run(ctx, t)
 }
 

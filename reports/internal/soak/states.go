@@ -70,7 +70,7 @@ func (s summary) statesOfCommand(c *ledger.Command) []string {
 	if tried+s.Counts.Unknown+c.Skipped < c.States {
 		line += " A longer soak would try the rest."
 	}
-	return []string{line}
+	return []string{strings.TrimSpace(line + " " + c.Bound)}
 }
 
 // progress counts the states and their points. points says whether each has been tried.

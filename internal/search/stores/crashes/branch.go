@@ -99,6 +99,10 @@ func (s Setup) branch(t task) Branch {
 		plan = append(plan, f)
 	}
 	b.Options = s.with(plan, s.quiet+branchTime)
+	if b.Brief.PowerFailure > 0 {
+		b.Brief.Loss, plan[b.fault-1].Args = t.state.Loss, s.planned(s.crash(), nil).Args
+	}
+	b.Plan = nemesis.Text(plan)
 	return b
 }
 
@@ -131,6 +135,9 @@ func (s Setup) branchFaults(t task) (faults []history.PlannedFault, own int) {
 	}
 	state.Early = false
 	rest, own := s.faultsFor(task{point: &point, state: &state}, outage)
+	if len(point.Cause) == 0 && own > 0 && !t.state.Early { // any crash or restart leads there
+		rest[0].Trigger.Nth = s.fewCalls(t.record)
+	}
 	faults, own = append(slices.Clip(faults), rest...), own+len(faults)
 	for i := 1; i < len(faults); i++ {
 		faults[i].At = max(faults[i].At, faults[i-1].At)
@@ -151,6 +158,8 @@ func (s Setup) secondCrash(t task, outage time.Duration) (f history.PlannedFault
 		return s.lastCrash(t.record), true
 	case state.Kind == diskError: // it has one already
 		return f, false
+	case !s.HasPeers() && (state.Unlikely || state.Later && tears(state.Fault)): // others like it have one
+		return f, false
 	case whole && t.inRareWork():
 		f.At = min(t.point.Wait, history.Duration(maxRepeat)) // the work may meet its own remains
 		return f, true
@@ -161,8 +170,8 @@ func (s Setup) secondCrash(t task, outage time.Duration) (f history.PlannedFault
 	return f, state.Fault != s.crash()
 }
 
-// fewCalls returns how many calls a node makes before the second crash of a branch. For a single
-// node, those of a few operations are enough to build on what the recovery has left.
+// fewCalls returns how many calls a node makes before a crash of a branch that is aimed at no
+// point. For a single node, a few operations are enough to build on what a recovery has left.
 func (s Setup) fewCalls(record *crashstate.Setup) int {
 	const operations, least = 4, 8
 	if s.HasPeers() {

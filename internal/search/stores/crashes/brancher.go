@@ -8,6 +8,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/search/trial/runspec"
 )
@@ -58,6 +59,9 @@ type Branch struct {
 	// Brief is what it may leave out, unless it tries a state and is kept.
 	Brief history.Brief
 
+	// Plan is that of Options, or else one for use with Brief.Loss.
+	Plan string
+
 	key   stateKey
 	fault int // the ID of the state's own
 	class stateClass
@@ -81,7 +85,7 @@ func (b Branch) Share(run *history.Run, later []Branch) {
 }
 
 // maxBranches limits a group.
-const maxBranches = 48
+const maxBranches = 96
 
 // branchLoad is how much of a recording costs as much as a typical branch.
 const branchLoad = 200 * time.Millisecond
@@ -117,7 +121,26 @@ func (b *Brancher) Next() (group []Branch) {
 		branch.Brief.Known = b.valid[branch.class]
 		group = append(group, branch)
 	}
-	return group
+	return shareFailures(group)
+}
+
+// shareFailures lets the branches that differ only in their loss begin at their power failure, if
+// they are enough to pay for a snapshot. It moves those next to each other.
+func shareFailures(group []Branch) (ordered []Branch) {
+	const enough = 3
+	for len(group) > 0 {
+		first := group[0]
+		alike := func(b Branch) bool { return b.Plan == first.Plan && b.class == first.class }
+		same := lists.Filter(group, alike)
+		for _, b := range same {
+			if len(same) < enough {
+				b.Plan, b.Brief.Loss = b.Options.Plan, ""
+			}
+			ordered = append(ordered, b)
+		}
+		group = slices.DeleteFunc(group, alike)
+	}
+	return ordered
 }
 
 // seedOf returns the seed of a setup. It is a calm one, since all of its branches would pay for a

@@ -58,7 +58,7 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		if point.Steady { // it needs nothing to lead there
 			point.Wait, point.Admin, point.Cause = interval(c), "", nil
 		}
-		for i, nth := range occurrences(c, point.Steady) {
+		for i, nth := range s.occurrences(c, point.Steady) {
 			if !sameAsNext(c, passed) {
 				point.States = append(point.States, crashstate.State{Fault: s.crash(), Nth: nth, Later: i > 0})
 			}
@@ -128,7 +128,10 @@ func sameAsNext(p history.PointCount, all history.CrashPoints) bool {
 
 // occurrences returns the calls at a point that get states. A store often makes the same call
 // several times for one step, such as a sync of its data and then one of its header.
-func occurrences(p history.PointCount, steady bool) []int {
+func (s Setup) occurrences(p history.PointCount, steady bool) []int {
+	if steady && s.branches() { // they follow the warm-up
+		return []int{1, 2, 3}
+	}
 	if steady { // a tenth of a second in, so that there is something to lose
 		first := max(1, min(p.Count/p.Seconds/10, 20))
 		return []int{first, first + 1, first + 2}

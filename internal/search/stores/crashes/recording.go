@@ -88,7 +88,7 @@ const someOperations = 40
 func (s Setup) notePace(record *crashstate.Setup, run *history.Run) {
 	enough, longest := someOperations, usualQuiet/2
 	if s.branches() { // they share these, and need 100 for a verdict
-		enough, longest = 90, usualQuiet*4/5
+		enough, longest = 100, usualQuiet*4/5
 	}
 	var warmUp, outage history.Duration
 	start, end := store.MainPhase(run)

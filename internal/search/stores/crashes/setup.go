@@ -58,6 +58,9 @@ const (
 	longQuiet  = 30 * time.Second
 )
 
+// idleRate limits the operations per second of the long recording, in the simulation.
+const idleRate = 40
+
 // largeValues ends the name of the setup that has those.
 const largeValues = ", large values"
 
@@ -109,6 +112,9 @@ func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]S
 		bulk.Set = maps.Clone(base.Set)
 		bulk.Set[workloads.MixOption] = workloads.BulkMix
 		b.add(bulk, inOptions, largeValues, usualQuiet)
+	}
+	if b.setups[0].branches() && !o.Fixed.Rate { // it waits for timers, and only operations cost time
+		base.Rate = min(base.Rate, idleRate)
 	}
 	b.add(base, inOptions, ", for "+longQuiet.String(), longQuiet)
 	return b.setups, nil

@@ -131,6 +131,9 @@ func checkersOf(r *history.Run) []checker.Named {
 	if runspec.IsOwn(r.Test.Workload) && len(r.Test.Roles) > 0 {
 		evidence.Nodes = 1 // an application may need every one
 	}
+	if r.Test.Brief.Sampled {
+		evidence.LeastUnderFault = history.BriefOperations
+	}
 	if r.Test.Workload == history.TemplatesWorkload { // a single command may last the whole run
 		evidence.Nodes, evidence.LeastOperations, evidence.LeastUnderFault = 1, 1, 1
 	} else {

@@ -188,7 +188,7 @@ func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checke
 	if err := r.prepareSimulation(ctx, s); err != nil {
 		return checker.Report{}, err
 	}
-	s.Test.Cluster = history.Simulated
+	s.Test.Cluster, s.Unkept = history.Simulated, true
 	out, err := r.simulateIn(ctx, s, world)
 	if err != nil || out.KnownState {
 		return checker.Report{}, err

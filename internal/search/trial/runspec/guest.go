@@ -48,6 +48,7 @@ type Placement struct {
 
 // Guest returns the spec for a simulation, and where that must show files of this machine.
 func (s Spec) Guest() (g Guest, _ Placement, err error) {
+	s.Unkept = true // the harness generates the operations itself
 	g = Guest{Test: WithIdentity(s.Test, history.Test{}), Plan: s.Plan()}
 	var p placer
 	var earlier history.GuestPaths

@@ -35,7 +35,7 @@ func (s Spec) Plan() history.Plan {
 	if faults == nil {
 		faults = []history.PlannedFault{}
 	}
-	if t.Exec != nil {
+	if t.Exec != nil || s.Unkept {
 		return history.Plan{Version: 1, Seed: t.Seed, Faults: faults, Streams: []history.Stream{}}
 	}
 	return history.Plan{

@@ -103,6 +103,9 @@ func (g Guest) Split() (boot Guest, updates []native.Update) {
 		}
 		updates = append(updates, native.Update{After: time.Duration(first), Input: encode(history.Change{Faults: late, Sampled: g.Test.Brief.Sampled})})
 	}
+	if b := g.Test.Brief; b.Loss != "" {
+		updates = append(updates, native.Update{Outage: b.PowerFailure})
+	}
 	return boot, updates
 }
 
