@@ -63,6 +63,14 @@ func (l Loss) groups() (all [][]int64) {
 // Exact reports whether a loss spells out its choices, rather than being one of [Losses].
 func (l Loss) Exact() bool { return l.groups() != nil }
 
+// Kind returns the name of a loss, which is the same for all exact ones.
+func (l Loss) Kind() string {
+	if l.Exact() {
+		return exactPrefix
+	}
+	return string(l)
+}
+
 // Valid reports whether a loss is an exact one, or one of [Losses].
 func (l Loss) Valid() bool { return slices.Contains(Losses, l) || l.Exact() }
 

@@ -143,10 +143,12 @@ func (s *States) likely(u history.Unsynced) []diskmodel.Loss {
 	return diskmodel.Likely(diskmodel.Model(s.test.Disk), diskmodel.Unsynced(u))
 }
 
-// addUnlikely adds the other power failures, up to a limit. The calls take turns. Where some are
+// The limit on the states whose loss is not a likely one.
+const unlikelyBase, unlikelyPerCall = 256, 4
+
+// addUnlikely adds the other power failures, up to that limit. The calls take turns. Where some are
 // left out, a random loss stands for them.
 func (e enumerator) addUnlikely() {
-	const base, perCall = 256, 4
 	type candidate struct {
 		call, turn int
 		loss       diskmodel.Loss
@@ -165,7 +167,7 @@ func (e enumerator) addUnlikely() {
 	}
 	slices.SortStableFunc(all, func(a, b candidate) int { return a.turn - b.turn })
 	for n, c := range all {
-		if n < base+perCall*len(e.calls) {
+		if n < unlikelyBase+unlikelyPerCall*len(e.calls) {
 			e.addPower(c.call, c.loss, unlikelyRank)
 		} else {
 			e.partial[c.call] = true
@@ -184,18 +186,10 @@ func (e enumerator) addPower(i int, loss diskmodel.Loss, rank int) {
 		rank = allLostRank
 	}
 	if i == len(e.calls) {
-		e.add(i, rank, fmt.Sprint("exit ", kindOf(loss), loss.Tears()), e.afterExit(loss))
+		e.add(i, rank, fmt.Sprint("exit ", loss.Kind(), loss.Tears()), e.afterExit(loss))
 	} else {
-		e.add(i, rank, fmt.Sprint(kindOf(loss), loss.Tears(), e.calls[i].Call, e.calls[i].Path), crashAt(i, string(loss), ""))
+		e.add(i, rank, fmt.Sprint(loss.Kind(), loss.Tears(), e.calls[i].Call, e.calls[i].Path), crashAt(i, string(loss), ""))
 	}
-}
-
-// kindOf returns the name of a loss, which is the same for all exact ones.
-func kindOf(l diskmodel.Loss) string {
-	if l.Exact() {
-		return "exact"
-	}
-	return string(l)
 }
 
 // afterExit returns a power failure after the command has exited.

@@ -51,7 +51,7 @@ func (s state) class() string {
 	case f.Trigger == nil:
 		return "a power failure after the exit"
 	default:
-		return "a power failure with loss=" + kindOf(diskmodel.Loss(f.Args["loss"]))
+		return "a power failure with loss=" + diskmodel.Loss(f.Args["loss"]).Kind()
 	}
 }
 

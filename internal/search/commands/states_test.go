@@ -12,9 +12,9 @@ import (
 // appends is a command that appends to a log twice, and syncs it.
 func appends() *States {
 	dirty := history.Unsynced{Files: 1, Pages: 1}
-	return newStates(history.Test{Disk: "ext4"}, history.Execution{Calls: []history.ExecCall{
+	return newStates(history.Test{Disk: "ext4"}, recorded{Execution: history.Execution{Calls: []history.ExecCall{
 		{Call: "write", Path: "log"}, {Call: "write", Path: "log", Unsynced: dirty}, {Call: "sync", Path: "log", Unsynced: dirty},
-	}})
+	}}})
 }
 
 // tryAll returns the descriptions of the states that are tried.
@@ -59,10 +59,12 @@ func TestAFailedCrashHidesOnlyHarsherOnesAtItsCall(t *testing.T) {
 func TestTheCheckIsCrashedOnceForEachWayToRecover(t *testing.T) {
 	s := appends()
 	tried := tryAll(s, never, history.ExecCall{Call: "truncate", Path: "log"}, history.ExecCall{Call: "write", Path: "scratch"}, history.ExecCall{Call: "write", Path: "log"})
-	if got, want := tried[s.first:], []string{"then at call 3 of the check"}; !slices.Equal(got, want) {
+	// The first way follows a kill, which has left the log unsynced.
+	want := []string{"loss=all then at call 1 of the check", "then at call 3 of the check", "loss=all then at call 3 of the check"}
+	if got := tried[s.first:]; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if plan := s.Test(s.first).Plan; strings.Count(plan, "\n") != 2 || !strings.Contains(plan, "nth 3 during recovery") {
+	if plan := s.Test(s.first + 1).Plan; strings.Count(plan, "\n") != 2 || !strings.Contains(plan, "nth 3 during recovery") {
 		t.Errorf("its plan:\n%s", plan)
 	}
 }
@@ -89,5 +91,15 @@ func TestEachClassComesBeforeASecondStateOfAny(t *testing.T) {
 	}
 	if !slices.Equal(first, s.classes()) || len(first) < 3 {
 		t.Errorf("the first states have %q, and the classes are %q", first, s.classes())
+	}
+}
+
+func TestALongCommandGetsErrorsAtItsRareCalls(t *testing.T) {
+	calls := slices.Repeat([]history.ExecCall{{Call: "write", Path: "log"}}, 1000)
+	calls[500] = history.ExecCall{Call: "rename", Path: "log"}
+	s := newStates(history.Test{}, recorded{Execution: history.Execution{Calls: calls}, whole: 1000, fixed: 1}, "disk-error")
+	tried := tryAll(s, never)
+	if at := slices.Index(tried, "error=eio at call 501: rename log"); at < 0 || at > 3 || len(tried) > 100 || !strings.Contains(s.bound, "Only 32 of the calls") {
+		t.Errorf("the rename is state %d of %d, and the bound is %q", at, len(tried), s.bound)
 	}
 }

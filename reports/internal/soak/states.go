@@ -33,13 +33,20 @@ func (s summary) states() (lines []string) {
 	}
 	e := &s.Enumeration
 	counts, points := e.Counts(), make(map[history.CrashPoint]bool)
+	partial := make(map[history.CrashPoint]bool)
 	for _, p := range e.Points() {
+		if p.Partial {
+			partial[p.CrashPoint] = true
+		}
 		if len(p.States) > 0 {
 			points[p.CrashPoint] = points[p.CrashPoint] || p.Counts().Tried() > 0
 		}
 	}
 	if counts.Total() > 0 {
 		lines = append(lines, s.progress(counts, points))
+	}
+	if len(partial) > 0 {
+		lines = append(lines, fmt.Sprintf("At %s, a power failure may leave more states than these, which are the likeliest.", plural.Count(len(partial), "crash point")))
 	}
 	lines = slices.Concat(lines, s.named(crashstate.Unknown, "No verdict"), s.named(crashstate.Unreached, "Not reached again"))
 	for _, setup := range e.Setups {

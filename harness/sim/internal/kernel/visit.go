@@ -44,7 +44,7 @@ var pathCalls = map[int]pathArguments{
 	unix.SYS_MKDIR: {false, []int{0}, looks}, unix.SYS_MKDIRAT: {true, []int{1}, looks}, unix.SYS_RMDIR: {false, []int{0}, removes},
 	unix.SYS_SYMLINK: {false, []int{1}, looks}, unix.SYS_SYMLINKAT: {true, []int{2}, looks},
 	unix.SYS_CHOWN: {false, []int{0}, looks}, unix.SYS_LCHOWN: {false, []int{0}, looks}, unix.SYS_FCHOWNAT: {true, []int{1}, looks},
-	unix.SYS_UNLINK: {false, []int{0}, looks}, unix.SYS_UNLINKAT: {true, []int{1}, removes},
+	unix.SYS_UNLINK: {false, []int{0}, removes}, unix.SYS_UNLINKAT: {true, []int{1}, removes},
 
 	unix.SYS_OPEN: {false, []int{0}, opens}, unix.SYS_CREAT: {false, []int{0}, opens}, unix.SYS_OPENAT: {true, []int{1}, opens},
 	unix.SYS_TRUNCATE: {false, []int{0}, opens}, unix.SYS_CHMOD: {false, []int{0}, opens}, unix.SYS_FCHMODAT: {true, []int{1}, opens},

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -51,6 +52,9 @@ type Moment struct {
 
 	remains kernel.Remains
 	volumes map[string]uint64
+	// linked has the paths of unchanged files with several names. The first that is visited decides
+	// the inode number.
+	linked []string
 	// files has the files by their inode numbers. It lacks those that are as this machine has them.
 	files map[uint64]*file
 }
@@ -130,6 +134,9 @@ func (r *Recorder) visit(m *Moment, real, origin string) (id uint64, inPlace boo
 	case kind == unix.S_IFDIR:
 		err = r.list(m, f, real)
 	case inPlace && r.last[st.Ino] == nil && f.isOriginal() && !f.metadata.Touched() && r.Disk.Changes(st.Ino) == 0 && (st.Nlink == 1 || f.origin.Linked):
+		if f.origin.Linked {
+			m.linked = append(m.linked, strings.TrimPrefix(real, r.Disk.Mountpoint()))
+		}
 		return st.Ino, true, nil
 	case kind == unix.S_IFLNK:
 		f.target, err = os.Readlink(real)

@@ -94,6 +94,10 @@ func (s State) Install(on Machine) (err error) {
 	for _, path := range in.withheld {
 		on.Root.Withhold(path)
 	}
+	for _, path := range s.linked {
+		_, failed := on.Root.Visit(path, false)
+		err = errors.Join(err, failed)
+	}
 	on.SetRemains(s.remains)
 	return err
 }

@@ -81,6 +81,11 @@ func (r *Root) onDisk(path string) bool {
 // VisitNames visits the names in a directory of the disk, and those further down if deep is set.
 // That must be done before the directory is removed or moved. path comes from [Root.Visit].
 func (r *Root) VisitNames(path string, deep bool) error {
+	if r.mirror != nil && r.disk != "" && path != "" && !r.onDisk(path) {
+		// A file that is mounted cannot be removed. That must not depend on who has opened it before.
+		_, err := r.Visit(path, true)
+		return err
+	}
 	var st unix.Stat_t
 	if r.mirror == nil || !r.onDisk(path) || inode.Lstat(r.Path+path, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFDIR {
 		return nil

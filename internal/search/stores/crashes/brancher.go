@@ -173,6 +173,7 @@ func (b *Brancher) Learn(branch Branch, r Result, confirmed bool) {
 	}
 	record.Spent += history.Duration(branchLoad * time.Duration(setup.options.Nodes))
 	if a, ok := branch.attempt(record, r.Run); ok {
+		limitUnlikely(r.Run.Simulation.Losses, record)
 		setup.creditBranch(a, branch, r, confirmed)
 	}
 	if left := r.Run.Simulation; r.Verdict == checker.Valid && left.CrashState != "" && !left.KnownState {
@@ -181,6 +182,20 @@ func (b *Brancher) Learn(branch Branch, r Result, confirmed bool) {
 	prune(p.record, record)
 	if r.Verdict != checker.Invalid { // a store that has failed may pass points that no other run can
 		p.discover(setup, record, r.Run)
+	}
+}
+
+// maxUnlikely limits the unlikely states of a setup, so that its enumeration ends.
+const maxUnlikely = 256
+
+// limitUnlikely leaves a list of losses half of the room that a setup still has. It may be nil.
+func limitUnlikely(listed *history.Losses, record *crashstate.Setup) {
+	room := maxUnlikely
+	for _, p := range record.Points {
+		room -= lists.Count(p.States, func(s crashstate.State) bool { return s.Unlikely })
+	}
+	if share := max(0, room/2); listed != nil && len(listed.Others) > share {
+		listed.Others, listed.Partial = listed.Others[:share], true
 	}
 }
 

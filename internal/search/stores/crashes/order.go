@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/diskmodel"
 	"rift/internal/history/crashstate"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -57,11 +58,12 @@ func (p *Planner) tasks() (all []task) {
 		if !record.Recorded {
 			all = append(all, task{setup: i, record: record, rank: behind, cost: s.quiet})
 		}
+		turns := s.turnsOf(record)
 		for j := range record.Points {
 			point := &record.Points[j]
 			for k := range point.States {
 				state := &point.States[k]
-				t := task{i, record, point, state, behind + s.rankOf(point, state), costOf(point, state)}
+				t := task{i, record, point, state, behind + min(s.rankOf(point, state), turns.next(point, state)), costOf(point, state)}
 				switch {
 				case state.Narrowing && point.Stage == history.StageServing:
 					t.rank = servingSuspectRank
@@ -82,6 +84,51 @@ func (p *Planner) tasks() (all []task) {
 		return cmp.Or(a.rank-b.rank, p.waits(a)-p.waits(b), cmp.Compare(a.usage(), b.usage()), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
 	})
 	return all
+}
+
+// turns counts the states of a setup by their kinds. A store may have hundreds of points, so the
+// first state of each kind has the first rank, the second has the second, and so on.
+type turns map[stateKind]int
+
+// A stateKind is a fault in some stage. A failed call is another kind for each call.
+type stateKind struct {
+	fault       crashstate.Fault
+	stage, call string
+}
+
+func kindOf(p *crashstate.Point, state *crashstate.State) stateKind {
+	k := stateKind{fault: state.Fault, stage: p.Stage}
+	if k.fault.Loss = diskmodel.Loss(state.Loss).Kind(); state.Kind == diskError {
+		k.call = p.Call
+	}
+	return k
+}
+
+// turnsOf counts the states that have had their turns. It returns nil unless each state has a cheap
+// run of its own.
+func (s Setup) turnsOf(record *crashstate.Setup) turns {
+	if !s.branches() || s.HasPeers() {
+		return nil
+	}
+	t := make(turns)
+	for i := range record.Points {
+		for _, state := range record.Points[i].States {
+			if state.Outcome != crashstate.Untried {
+				t[kindOf(&record.Points[i], &state)]++
+			}
+		}
+	}
+	return t
+}
+
+// next counts a state, and returns the latest rank that it may have.
+func (t turns) next(p *crashstate.Point, state *crashstate.State) int {
+	if t == nil || state.Outcome != crashstate.Untried || state.Unlikely || p.Stage == history.StageStart {
+		return unlikelyRank
+	}
+	k := kindOf(p, state)
+	t[k]++
+	return firstRank + t[k] - 1
 }
 
 // waits returns 1 for a task that waits for the others of its rank, and else 0. That is a further
@@ -131,6 +178,8 @@ func (s Setup) faultRank(p *crashstate.Point, f crashstate.Fault) int {
 	// its power failures.
 	opposite := f.Kind == kill && f.Target == nemesis.One && p.Stage == history.StageServing
 	switch {
+	case diskmodel.Loss(f.Loss).Exact():
+		return lastRank
 	case f == s.crash(), opposite, s.differs == inDisk && f.Kind == power:
 		return firstRank
 	case f.Kind == diskError && !atSync:
