@@ -14,7 +14,7 @@ FAULT_TRIALS ?= 20
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 
-.PHONY: score restores suites ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
+.PHONY: score cost shortcuts restores suites ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
 
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
@@ -49,6 +49,12 @@ $(BIN)/rift-%:
 score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real and planted bugs: docs/internals/score.md
 	$(GO) run ./$(SCORE) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -dir $(BIN)/score/results -jobs $(CORES) \
 	  $(LIST:%=-list %) $(if $(filter replication,$(LIST)),-cpu 5m) $(if $(QUICK),-seeds 1 -cpu 1m -controls 30s) $(SCORE_FLAGS)
+
+cost: rift $(EARLIER:%=$(BIN)/rift-%) ## measure what a trial costs, beside the same work without Rift: docs/internals/benchmarks.md
+	$(GO) run ./cmd/internal/dev/cost $(COST_FLAGS) $(RIFT) $(EARLIER:%=$(BIN)/rift-%)
+
+shortcuts: ## compare 5,000 trials in memory with runs from boot, and the crash states of 100 programs with a slow twin
+	$(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) ./internal/search/commands -trials 2500 -programs 100
 
 restores: ## check that RESTORES (100) runs from snapshots equal those from boot, for each simulated run in RUNS
 	$(GO) run ./cmd/internal/dev/restores -n $(or $(RESTORES),100) $(RUNS)

@@ -60,6 +60,8 @@ func (r *commandRecording) add(c *commandRun, call, file string) {
 func (r *commandRecording) finish(c *commandRun, e history.Execution) {
 	if r.add(c, "", ""); e.Failed() || e.Dropped > 0 {
 		clear(r.moments)
+	} else if e.More { // it has missed the calls in between
+		r.moments[len(r.moments)-1].Moment = nil
 	}
 	e.Calls, e.More = nil, false
 	r.recorder, r.printed, r.whole = nil, c.printed.Bytes(), e

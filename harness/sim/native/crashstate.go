@@ -45,9 +45,12 @@ func (n *node) noteRestart(acknowledged int64) error {
 
 // beforeLoss returns the loss of the power failure that the node is having, given the planned one.
 func (n *node) beforeLoss(planned lossyfs.Loss) lossyfs.Loss {
-	brief := n.supervisor.Brief
-	if n.machine.Outages() != brief.PowerFailure {
+	s, brief := n.supervisor, n.supervisor.Brief
+	if n.machine.Outages() != brief.PowerFailure || s.outcome.CrashState != "" {
 		return planned
+	}
+	if last := len(s.Updates) - 1; last >= s.applied && s.Updates[last].Outage > 0 { // it is too late for that snapshot
+		s.Updates = s.Updates[:last]
 	}
 	if brief.Lists {
 		n.listLosses()

@@ -87,14 +87,12 @@ var errUnsupported = errors.New("the disk cannot be recorded")
 // the command has left something behind that it cannot hold, such as a file in /dev/shm.
 func (r *Recorder) Capture() *Moment {
 	remains, ok := r.Remains()
-	if r.work += r.Disk.Unsynced().Pages; !ok || r.Root.Tainted() || !r.hasRoom(r.Disk.Unsynced().Pages) {
-		return nil
-	}
+	unsynced := r.Disk.Unsynced().Pages
 	if r.last == nil {
 		r.last = make(map[uint64]*file)
 	}
 	m := &Moment{remains: remains, volumes: make(map[string]uint64), files: make(map[uint64]*file)}
-	if r.fill(m) != nil {
+	if r.work += unsynced; !ok || r.Root.Tainted() || !r.hasRoom(unsynced) || r.fill(m) != nil {
 		r.work = maxWork // later moments would not know all that has been provided
 		return nil
 	}
@@ -216,7 +214,7 @@ func (r *Recorder) read(f *file, real string, st *unix.Stat_t) (err error) {
 	switch now := (version{r.Disk.Changes(st.Ino), st.Size, st.Mtim}); {
 	case f.origin.Linked: // its other names may not have been visited
 		return errUnsupported
-	case f.origin.Path != "" && !f.origin.Copied, f.content != nil && f.version == now:
+	case f.origin.Path != "" && !f.origin.Copied && now.changes == 0, f.content != nil && f.version == now:
 	case !r.hasRoom(int(st.Blocks * diskmodel.SectorSize / diskmodel.PageSize)):
 		return errUnsupported
 	default:

@@ -99,7 +99,8 @@ func (s Setup) branch(t task) Branch {
 		plan = append(plan, f)
 	}
 	b.Options = s.with(plan, s.quiet+branchTime)
-	if b.Brief.PowerFailure > 0 {
+	// A node may exit after a failed call, and would then not count the next power failure.
+	if b.Brief.PowerFailure > 0 && !t.failsCall() {
 		b.Brief.Loss, plan[b.fault-1].Args = t.state.Loss, s.planned(s.crash(), nil).Args
 	}
 	b.Plan = nemesis.Text(plan)

@@ -172,6 +172,9 @@ func (b *Brancher) Learn(branch Branch, r Result, confirmed bool) {
 		return
 	}
 	record.Spent += history.Duration(branchLoad * time.Duration(setup.options.Nodes))
+	if loss := r.Run.Test.Brief.Loss; loss != "" { // the way to a new point needs the real one
+		r.Run.Plan.Faults[branch.fault-1].Args = map[string]string{"loss": loss}
+	}
 	if a, ok := branch.attempt(record, r.Run); ok {
 		limitUnlikely(r.Run.Simulation.Losses, record)
 		setup.creditBranch(a, branch, r, confirmed)

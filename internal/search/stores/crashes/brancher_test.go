@@ -1,6 +1,8 @@
 package crashes
 
 import (
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,7 +71,7 @@ func TestBranchesDifferOnlyInTheirLastUpdate(t *testing.T) {
 	loads := make(map[string]bool)
 	for _, b := range all[1:] {
 		spec, _ := runspec.New(b.Options) // it has been checked
-		spec.Test.Brief = b.Brief
+		spec.Test.Brief, spec.Test.Brief.Loss = b.Brief, ""
 		g, _, err := spec.Guest()
 		if _, updates := g.Split(); err != nil || len(updates) != 2 {
 			t.Fatalf("%d updates (%v) for\n%s", len(updates), err, b.Options.Plan)
@@ -79,6 +81,25 @@ func TestBranchesDifferOnlyInTheirLastUpdate(t *testing.T) {
 	}
 	if len(loads) != 1 {
 		t.Errorf("%d branches have %d loads", len(all)-1, len(loads))
+	}
+}
+
+func TestBranchesThatDifferOnlyInTheirLossHaveTheSameUpdates(t *testing.T) {
+	_, all := new(fake).branch(t, simulatedSetups(t), nil)
+	losses := make(map[string][]string)
+	for _, b := range all[1:] {
+		spec, _ := runspec.New(b.Options) // it has been checked
+		spec.Test.Plan, spec.Test.Brief = b.Plan, b.Brief
+		g, _, _ := spec.Guest()
+		if _, updates := g.Split(); b.Brief.Loss != "" {
+			losses[fmt.Sprint(updates)] = append(losses[fmt.Sprint(updates)], b.Brief.Loss)
+		}
+		if b.Plan != b.Options.Plan && b.Brief.Loss != b.key.fault.Loss {
+			t.Errorf("the branch for %s has loss %q and the plan\n%s", b.key.fault, b.Brief.Loss, b.Plan)
+		}
+	}
+	if groups := slices.Collect(maps.Values(losses)); len(groups) == 0 || slices.ContainsFunc(groups, func(g []string) bool { return len(g) < 3 }) {
+		t.Errorf("these losses share their updates: %v", groups)
 	}
 }
 
