@@ -111,10 +111,10 @@ func TestFromTheCrashOfAToolToItsRegressionCase(t *testing.T) {
 		return soakOf(store, "--resume", "--name", "night", "--runs", runs, "--check", "test -s f", "--", "sh", "save")
 	}
 	build(safe)
-	runRift(t, exitUnknown, night("1"), "no result for .*a failed write and 7 more")
-	runRift(t, exitValid, night("11"), `Tried 11 of \d\d crash states`)
+	runRift(t, exitUnknown, night("1"), "no result for .*a failed write and 3 more")
+	runRift(t, exitValid, night("7"), `Tried 7 of 11 crash states`)
 	build(unsafe)
-	dir := exampleOf(t, runRift(t, exitInvalid, night("1"), "the build has changed"), "Failed check")
+	dir := exampleOf(t, runRift(t, exitInvalid, night("2"), "the build has changed"), "Failed check")
 	runRift(t, exitValid, []string{"report", dir, "--format", "issue"}, "(?s)sh save.*killed.*test -s f")
 	if archives, _ := filepath.Glob("rift-*.tar.gz"); len(archives) != 1 || os.Remove(archives[0]) != nil {
 		t.Errorf("the issue comes with %q, want one archive", archives)
