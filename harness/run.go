@@ -373,7 +373,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 	until := func() time.Duration { return length + r.faults.Delay() }
 	var diverged atomic.Bool
 	over := r.optionalOver()
-	// A power failure leaves some operations waiting for their timeouts, and a sampled run does not.
+	// After a power failure, a sampled run does not wait for its open operations to time out.
 	abandon := sync.OnceFunc(func() {
 		sched.Go(driving, func() {
 			sched.Sleep(driving, sampledPatience)

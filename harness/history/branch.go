@@ -24,7 +24,7 @@ type Brief struct {
 	PowerFailure int      `json:"power_failure,omitempty"`
 	Known        []string `json:"known,omitempty"`
 	// Loss, if not empty, replaces the one that the plan gives to that power failure. Runs that
-	// differ only in this can begin at a snapshot of that moment, so that only the recovery is left.
+	// differ only in this can begin at a snapshot of that moment, and run only the recovery.
 	Loss string `json:"loss,omitempty"`
 	// Lists means that it finds out what else that one could have lost; see [Simulation.Losses].
 	Lists bool `json:"lists,omitempty"`

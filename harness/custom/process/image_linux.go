@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -43,8 +44,9 @@ func enterImage(cmd *exec.Cmd, image string) error {
 
 // becomeClient executes a command in an image. It returns only if that fails.
 func becomeClient(image string, args []string) error {
+	env, unread := os.ReadFile("/proc/self/environ") // other initializers may have changed os.Environ
 	home, err := os.Getwd()
-	if err != nil {
+	if err = cmp.Or(err, unread); err != nil {
 		return err
 	}
 	root, err := mountImage(image)
@@ -69,7 +71,7 @@ func becomeClient(image string, args []string) error {
 	if err != nil {
 		return err
 	}
-	return unix.Exec(program, args, os.Environ())
+	return unix.Exec(program, args, strings.FieldsFunc(string(env), func(r rune) bool { return r == 0 }))
 }
 
 // mountImage mounts an image so that all changes go to memory, and returns where.

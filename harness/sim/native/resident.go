@@ -108,7 +108,7 @@ func (s *supervisor) runUnsaved() error {
 	return s.runCommand()
 }
 
-// stays reports whether other jobs may follow in the process. One with snapshots is rewound instead.
+// stays reports whether other jobs may follow in the process. One with snapshots is rewound.
 func (s *supervisor) stays() bool { return s.InMemory && s.Memory == 0 && len(s.saved) == 0 }
 
 // collect puts the records of a run into its outcome. If it is complete, that closes its world.

@@ -82,7 +82,7 @@ func (r *Root) onDisk(path string) bool {
 // That must be done before the directory is removed or moved. path comes from [Root.Visit].
 func (r *Root) VisitNames(path string, deep bool) error {
 	if r.mirror != nil && r.disk != "" && path != "" && !r.onDisk(path) {
-		// A file that is mounted cannot be removed. That must not depend on who has opened it before.
+		// A mounted file cannot be removed. That must not depend on who has opened it before.
 		_, err := r.Visit(path, true)
 		return err
 	}

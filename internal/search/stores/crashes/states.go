@@ -51,8 +51,8 @@ func straddle(p *crashstate.Point, s *crashstate.State) int {
 	return min(most, int(longest/max(1, time.Duration(p.Wait))))
 }
 
-// following returns the faults that are worth trying where the first crash has lost something, given
-// the other losses there.
+// following returns the faults that are worth trying where the first crash has lost something,
+// given the other losses there.
 func (s Setup) following(p *crashstate.Point, first crashstate.State, lost diskmodel.Unsynced, losses []string) (faults []crashstate.Fault) {
 	own := !p.Repeated
 	add := func(differs bool, f ...crashstate.Fault) {

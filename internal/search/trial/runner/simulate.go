@@ -30,7 +30,9 @@ func (r Runner) Simulate(ctx context.Context, s runspec.Spec, program *sim.Progr
 	fmt.Fprintf(r.Out, "seed %d\n", s.Test.Seed)
 	began := time.Now()
 	made, err := r.simulateOnly(ctx, s, program, early)
-	defer made.tapeFile.Close()
+	if made.tapeFile != nil {
+		defer made.tapeFile.Close()
+	}
 	if err != nil && !errors.Is(err, harness.ErrInterrupted) {
 		if made.dir != "" {
 			err = r.reportFailure(ctx, made.dir, err)

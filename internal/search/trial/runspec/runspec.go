@@ -27,7 +27,7 @@ import (
 
 // A Spec is a test with its names resolved, validated as far as possible before anything starts.
 type Spec struct {
-	// Unkept means that nobody will replay the run, so that its plan need not describe its operations.
+	// Unkept means that nobody will replay the run, so its plan need not describe its operations.
 	Unkept bool
 
 	Test     history.Test
