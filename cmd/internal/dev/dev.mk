@@ -45,7 +45,7 @@ $(BIN)/rift-%:
 	@rm -r $@.part
 
 # EARLIER is a commit to compare with. QUICK=1 takes at most about 30 CPU minutes for each build.
-# LIST=replication measures the faults that need several nodes.
+# LIST=replication measures the faults that need several nodes, and LIST=deep the bugs that need several ordered steps.
 score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real and planted bugs: docs/internals/score.md
 	$(GO) run ./$(SCORE) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -dir $(BIN)/score/results -jobs $(CORES) \
 	  $(LIST:%=-list %) $(if $(filter replication,$(LIST)),-cpu 5m) $(if $(QUICK),-seeds 1 -cpu 1m -controls 30s) $(SCORE_FLAGS)
@@ -62,6 +62,11 @@ restores: ## check that RESTORES (100) runs from snapshots equal those from boot
 $(BIN)/score/planted-raft: $(wildcard $(SCORE)/planted/raft/*.[ch])
 	@mkdir -p $(@D)
 	$(CC) -O1 -g -o $@ $(SCORE)/planted/raft/*.c -lpthread
+
+$(BIN)/score/planted-vr: $(wildcard $(SCORE)/planted/vr/*.[ch]) \
+  $(addprefix $(SCORE)/planted/raft/,base.h buf.c file.c http.c kv.c net.c thread.c)
+	@mkdir -p $(@D)
+	$(CC) -O1 -g -o $@ $(filter %.c,$^) -lpthread
 
 $(BIN)/score/planted-quorum: $(wildcard $(SCORE)/planted/quorum/*.go)
 	$(GO) build -o $@ ./$(SCORE)/planted/quorum

@@ -16,24 +16,26 @@ var lists embed.FS
 
 // A bug is an entry of one of the lists. real.yaml describes its fields.
 type bug struct {
-	Name, System, What, Report  string
-	Make, Flags, Control, Proof string
-	Planted, Aside, Minority    bool
-	Symptom, Shows, Unless, Log *regexp.Regexp
+	Name, System, What, Report     string
+	Make, Flags, Control, Proof    string
+	Planted, Aside, Deep, Minority bool
+	Symptom, Shows, Unless, Log    *regexp.Regexp
 
 	setting    bool // it is documented behaviour, and counts in no share
 	replicated bool // it is in replication.yaml
+	onlyDeep   bool // it is in deep.yaml
 }
 
 // The values of -list.
 const (
 	generalList     = "general"
 	replicationList = "replication"
+	deepList        = "deep"
 )
 
 // readBugs returns the entries of all lists.
 func readBugs() (all []bug, err error) {
-	for _, name := range []string{"planted.yaml", "real.yaml", "settings.yaml", "replication.yaml"} {
+	for _, name := range []string{"planted.yaml", "real.yaml", "settings.yaml", "replication.yaml", "deep.yaml"} {
 		file, err := lists.Open(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -52,17 +54,31 @@ func readBugs() (all []bug, err error) {
 			if b.replicated && (b.Shows == nil || b.Proof == "" || b.Control == "") {
 				return nil, fmt.Errorf("%s: invalid bug %d: must have shows, proof and control", name, i+1)
 			}
+			if b.onlyDeep = name == "deep.yaml"; b.onlyDeep && (b.Proof == "" || b.Planted && b.Control == "") {
+				return nil, fmt.Errorf("%s: invalid bug %d: must have proof and, if it is planted, control", name, i+1)
+			}
 			all = append(all, b)
 		}
 	}
 	return all, nil
 }
 
+// in reports whether the bug belongs to a list.
+func (b bug) in(list string) bool {
+	switch list {
+	case deepList:
+		return b.onlyDeep || b.Deep
+	case replicationList:
+		return b.replicated
+	}
+	return !b.onlyDeep && !b.replicated
+}
+
 // pick returns the bugs of a list and a set whose names match a pattern. Settings need one that is
 // not empty.
 func pick(all []bug, list, set, pattern string) ([]bug, error) {
-	if list != generalList && list != replicationList {
-		return nil, fmt.Errorf("invalid -list %q: must be general or replication", list)
+	if list != generalList && list != replicationList && list != deepList {
+		return nil, fmt.Errorf("invalid -list %q: must be general, replication or deep", list)
 	}
 	if !slices.Contains([]string{"tune", "aside", "all"}, set) {
 		return nil, fmt.Errorf("invalid -set %q: must be tune, aside or all", set)
@@ -72,7 +88,7 @@ func pick(all []bug, list, set, pattern string) ([]bug, error) {
 		return nil, fmt.Errorf("invalid -only: %w", err)
 	}
 	picked := slices.DeleteFunc(slices.Clone(all), func(b bug) bool {
-		return b.replicated != (list == replicationList) || !names.MatchString(b.Name) ||
+		return !b.in(list) || !names.MatchString(b.Name) ||
 			b.setting && pattern == "" || set != "all" && b.Aside != (set == "aside")
 	})
 	if len(picked) == 0 {

@@ -47,7 +47,7 @@ func TestTheListsAreFair(t *testing.T) {
 }
 
 func TestBugsSetAsideAndSettingsMustBeAskedFor(t *testing.T) {
-	all := []bug{{Name: "a"}, {Name: "b", Aside: true}, {Name: "c", setting: true}, {Name: "d", replicated: true}}
+	all := []bug{{Name: "a"}, {Name: "b", Aside: true}, {Name: "c", setting: true}, {Name: "d", replicated: true}, {Name: "e", onlyDeep: true}}
 	for _, test := range []struct{ set, only, want string }{
 		{"tune", "", "a"},
 		{"tune", ".", "ac"},
@@ -143,6 +143,31 @@ func TestAThirdOfTheReplicationFaultsIsSetAsideByTheRule(t *testing.T) {
 		}
 		if bugs[0].Aside != aside {
 			t.Errorf("%s: aside must be %t", bugs[0].Name, aside)
+		}
+	}
+}
+
+func TestTheDeepListBorrowsBugsFromTheOthers(t *testing.T) {
+	all := []bug{{Name: "a"}, {Name: "b", Deep: true}, {Name: "c", Deep: true, replicated: true}, {Name: "d", onlyDeep: true}}
+	for list, want := range map[string]string{generalList: "ab", replicationList: "c", deepList: "bcd"} {
+		bugs, err := pick(all, list, "all", "")
+		got := ""
+		for _, b := range bugs {
+			got += b.Name
+		}
+		if got != want {
+			t.Errorf("%s: got %q, %v, want %q", list, got, err, want)
+		}
+	}
+}
+
+func TestAThirdOfThePlantedDeepBugsIsSetAsideByTheRule(t *testing.T) {
+	bugs := slices.DeleteFunc(listed(t), func(b bug) bool { return !b.onlyDeep || !b.Planted })
+	hash := func(b bug) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(b.Flags))) }
+	slices.SortFunc(bugs, func(a, b bug) int { return strings.Compare(hash(a), hash(b)) })
+	for i, b := range bugs {
+		if aside := i < len(bugs)/3; b.Aside != aside {
+			t.Errorf("%s: aside must be %t", b.Name, aside)
 		}
 	}
 }

@@ -26,7 +26,7 @@ var (
 	rift     = flag.String("rift", "bin/rift", "the rift program to measure")
 	earlier  = flag.String("earlier", "", "a rift program to compare it with")
 	only     = flag.String("only", "", "a regular expression for the names of the bugs; documented behaviour runs only if it matches")
-	list     = flag.String("list", generalList, "which list of bugs: general or replication")
+	list     = flag.String("list", generalList, "which list of bugs: general, replication or deep")
 	set      = flag.String("set", "tune", "which bugs to search for: tune, aside or all")
 	seeds    = flag.Int("seeds", 3, "how many soaks each bug gets")
 	limit    = flag.Duration("cpu", 10*time.Minute, "the CPU time after which a soak is stopped")
@@ -35,7 +35,7 @@ var (
 	dir      = flag.String("dir", "bin/score/results", "the directory for the soaks and their results")
 	saved    = flag.Bool("saved", false, "run nothing, and report the saved results")
 	cost     = flag.Bool("cost", false, "measure the CPU time per operation of fixed runs instead")
-	prove    = flag.Bool("prove", false, "run each bug's proof instead, and the same on its control")
+	prove    = flag.Bool("prove", false, "run each bug's proof instead, and the same on its control if it has one")
 	page     = flag.String("write", "", "a Markdown file in which to replace the results, such as docs/internals/score.md")
 	require  = flag.Bool("require", false, "fail if -rift misses a bug, or if a correct version fails or has no verdict")
 )
@@ -90,8 +90,8 @@ func score(ctx context.Context) error {
 		}
 	}
 	part := "score"
-	if *list == replicationList {
-		part = replicationList
+	if *list != generalList {
+		part = *list
 	}
 	return errors.Join(err, publish(part, report(builds, bugs)))
 }

@@ -48,11 +48,11 @@ func proveAll(ctx context.Context, program string, bugs []bug) (err error) {
 	return err
 }
 
-// prove returns the first seed with which the bug's proof shows it. It returns an error unless the
-// control has a verdict with the same seed, and passes. The last runs are left in dir.
+// prove returns the first seed with which the bug's proof shows it. If the bug has a control, that
+// must have a verdict with the same seed, and pass. The last runs are left in dir.
 func (b bug) prove(ctx context.Context, program, dir string) (seed int, err error) {
-	if seed, err = b.find(ctx, program, filepath.Join(dir, "bug")); err != nil {
-		return 0, err
+	if seed, err = b.find(ctx, program, filepath.Join(dir, "bug")); err != nil || b.Control == "" {
+		return seed, err
 	}
 	r, err := b.simulate(ctx, program, fmt.Sprint(b.Control, " --seed ", seed), filepath.Join(dir, "control"))
 	if err == nil && (r.Outcome == reports.OutcomeUnknown || b.failsControl(r)) {

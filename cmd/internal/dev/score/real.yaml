@@ -3,10 +3,11 @@
 #
 #   planted  true for a mistake that we made on purpose
 #   aside    true if the bug must not be looked at while the search is tuned
+#   deep     true if it also belongs to the list of deep.yaml
 #   make     the arguments of the make that builds its programs
 #   flags    the system and the flags of its soak: a version or a setting, never a workload or fault
 #   control  the flags of a correct version, which gets a soak of its own
-#   proof    further flags with which `rift sim` shows it, and with which its control passes
+#   proof    further flags with which `rift sim` shows it, and with which any control passes
 #   symptom  a regular expression for this text about an invalid run; a planted bug needs none:
 #            "CAUSES; faults: KINDS; workload: NAME; nodes: N; options: map[NAME:VALUE ...]; REASON"
 #   unless   one for the same text, which rules out runs that may show another bug of the release
@@ -76,6 +77,7 @@
   system: etcd 3.5.4
   what: a paused leader serves a stale read
   report: https://github.com/etcd-io/etcd/issues/20418
+  deep: true
   make: bin/etcd-3.5.4
   flags: etcd --bin bin/etcd-3.5.4
   symptom: stale-read.*faults:.*(pause|freeze)
@@ -138,6 +140,7 @@
   system: hashicorp/raft 1.3.10
   what: a non-voter with a higher term deposes every leader
   report: https://github.com/hashicorp/raft/issues/524
+  deep: true
   make: bin/score/raft-1.3.10 bin/score/raft-1.3.11
   flags: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.3.10
   control: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.3.11

@@ -94,6 +94,7 @@
   system: etcd 3.4.23 (Debian's)
   what: a deposed leader revokes leases that were renewed
   report: https://github.com/etcd-io/etcd/issues/15247
+  deep: true
   make: bin/systems/etcd bin/etcd-3.5.36
   flags: etcd --bin bin/systems/etcd/usr/bin/etcd
   control: etcd --bin bin/etcd-3.5.36
@@ -105,6 +106,7 @@
   system: NATS 2.15.3
   what: a power failure on one node loses acknowledged messages
   report: https://github.com/nats-io/nats-server/issues/7567
+  deep: true
   make: stores STORES=nats
   flags: nats --set sync-interval=2m
   control: nats --set sync-interval=always

@@ -9,16 +9,21 @@ import (
 
 const notMeasured = "not measured"
 
-// groups are the rows of the summary. A bug that is set aside also counts in one other row.
-var groups = []struct {
+// A group is a row of the summary.
+type group struct {
 	name string
 	has  func(bug) bool
-}{
-	{"Planted", func(b bug) bool { return b.Planted && !b.replicated }},
-	{"Real", func(b bug) bool { return !b.Planted && !b.setting && !b.replicated }},
-	{"Replication", func(b bug) bool { return !b.Planted && b.replicated }},
-	{"Applications", func(b bug) bool { return b.Planted && b.replicated }},
-	{"Set aside", func(b bug) bool { return b.Aside }},
+}
+
+// groups returns the rows for a list. A bug that is set aside also counts in one other row.
+func groups(list string) []group {
+	planted := func(b bug) bool { return b.Planted }
+	genuine := func(b bug) bool { return !b.Planted && !b.setting }
+	aside := group{"Set aside", func(b bug) bool { return b.Aside }}
+	if list == replicationList {
+		return []group{{"Replication", genuine}, {"Applications", planted}, aside}
+	}
+	return []group{{"Planted", planted}, {"Real", genuine}, aside}
 }
 
 // report returns the saved results for some bugs as Markdown.
@@ -57,11 +62,11 @@ func results(build build, b bug) (all []result) {
 
 func summary(builds []build, bugs []bug) string {
 	head, limits := []string{"Bugs", "Build", "1 CPU minute", "3 CPU minutes", "10 CPU minutes"}, []time.Duration{1, 3, 10}
-	if bugs[0].replicated {
+	if *list == replicationList {
 		head[4], limits[2] = "5 CPU minutes", 5
 	}
 	var rows [][]string
-	for _, g := range groups {
+	for _, g := range groups(*list) {
 		members := slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return !g.has(b) })
 		if len(members) == 0 {
 			continue

@@ -64,6 +64,14 @@ func TestAReportCountsMissesAndAdmitsWhatItLacks(t *testing.T) {
 	}
 }
 
+func TestTheDeepListCountsAllRealBugsTogether(t *testing.T) {
+	change(t, list, deepList)
+	got := summary([]build{{dir: t.TempDir()}}, []bug{{Deep: true, replicated: true}, {Deep: true}, {onlyDeep: true}})
+	if !strings.Contains(got, "| Real (3) |") || !strings.Contains(got, "10 CPU minutes") {
+		t.Errorf("want three real bugs, and up to 10 CPU minutes:\n%s", got)
+	}
+}
+
 func TestOnlyWhatIsMissingRunsAgain(t *testing.T) {
 	change(t, seeds, 1)
 	lost, stale := bug{Flags: "kv", Symptom: regexp.MustCompile("lost")}, bug{Flags: "kv", Symptom: regexp.MustCompile("stale")}

@@ -1,5 +1,5 @@
 // Byte strings, and the encoding of numbers and strings in them.
-#include "raft.h"
+#include "base.h"
 
 // put appends n bytes to b.
 void put(Buf *b, const void *p, size_t n) {

@@ -72,9 +72,10 @@ static void become_leader(void) {
 		p->next = r.last + 1;
 		p->match = p->due = p->round = p->lease = 0;
 		p->probing = true;
+		if (r.bug != PAUSED_FOLLOWER) p->paused = false;
 	}
 	// Entries of earlier terms are committed only by one of this term.
-	log_append(r.term, (Buf){0});
+	if (r.bug != OLD_TERM_COMMIT) log_append(r.term, (Buf){0});
 	log_sync();
 	advance_commit();
 	pthread_cond_broadcast(&r.work);
@@ -90,7 +91,7 @@ void request_vote(Peer *p) {
 	Msg m = {"VOTE", .term = term, .index = r.last, .log_term = term_at(r.last)};
 	if (!call(p, &m, (Buf){0})) return;
 	p->asked = term;
-	if (m.ok && r.role == CANDIDATE && r.term == term) count_vote();
+	if (m.ok && r.role == CANDIDATE && (r.term == term || r.bug == LATE_VOTE)) count_vote();
 }
 
 static void campaign(void) {

@@ -1,5 +1,5 @@
 // Files of checksummed records, in the current directory. These functions need no lock.
-#include "raft.h"
+#include "base.h"
 
 #include <fcntl.h>
 

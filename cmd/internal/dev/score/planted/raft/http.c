@@ -5,7 +5,7 @@
 //	GET /status                the leader, the term, the applied index and a hash of the data
 //
 // Status 503 means that a request had no effect, and 504 that its outcome is unknown.
-#include "raft.h"
+#include "base.h"
 
 #include <sys/socket.h>
 
@@ -39,9 +39,10 @@ static bool read_request(int fd, Buf *in, Buf *body) {
 static int report_status(Buf *result) {
 	char json[160], leader[24] = "";
 	lock();
-	if (r.leader) snprintf(leader, sizeof leader, "n%lu", r.leader);
+	Status s = node_status();
+	if (s.leader) snprintf(leader, sizeof leader, "n%lu", s.leader);
 	snprintf(json, sizeof json, "{\"leader\":\"%s\",\"term\":%lu,\"applied\":%lu,\"hash\":\"%lx\"}",
-	         leader, r.term, r.applied, kv_hash());
+	         leader, s.term, s.applied, kv_hash());
 	unlock();
 	put(result, json, strlen(json));
 	return 200;

@@ -1,6 +1,6 @@
 // The state machine: a hash table of strings. A command is an operation, a key, a value and the
 // value that a cas expects. A set is stored as its elements, separated by commas.
-#include "raft.h"
+#include "base.h"
 
 typedef struct Item {
 	Buf key, value;

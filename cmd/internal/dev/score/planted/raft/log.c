@@ -96,12 +96,19 @@ void log_compact(u64 index, u64 term) {
 void log_load(void) {
 	Buf file = read_file("log"), rest = borrow(file), record;
 	bool superseded = false;
+	u64 previous = 0;
 	for (u64 offset = 0; take_record(&rest, &record); offset = file.len - rest.len) {
 		u64 index = take_u64(&record), term = take_u64(&record);
+		if (r.bug == INSTALL_LEAVES_LOG && previous && index > previous + 1) {
+			errno = EBADMSG;
+			die("gap in the log");
+		}
+		previous = index;
 		if (index == r.base && term != r.base_term) superseded = true;
 		if (index == r.last + 1 && !superseded) push(term, take_bytes(&record), offset);
 	}
-	if (r.bug == TORN_TAIL && rest.len) {
+	bool obsolete = previous && previous < r.base && !rest.len;
+	if ((r.bug == TORN_TAIL && rest.len) || (r.bug == INSTALL_LEAVES_LOG && obsolete)) {
 		size = file.len;
 		reopen();
 	} else {

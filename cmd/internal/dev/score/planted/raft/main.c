@@ -7,7 +7,7 @@ enum { CLIENT_PORT = 8080, PEER_PORT = 9000 };
 
 Raft r = {
 	.heartbeat = 75, .election = 400, .snapshot_every = 1000, .batch = 64,
-	.mu = PTHREAD_MUTEX_INITIALIZER, .work = PTHREAD_COND_INITIALIZER,
+	.work = PTHREAD_COND_INITIALIZER,
 	.progress = PTHREAD_COND_INITIALIZER, .grown = PTHREAD_COND_INITIALIZER,
 };
 
@@ -25,7 +25,16 @@ static const char *const bug_names[BUGS] = {
 	[FOLLOWER_NO_SYNC] = "follower-no-sync",
 	[TORN_TAIL] = "torn-tail",
 	[SYNC_ERROR_IGNORED] = "sync-error-ignored",
+	[OLD_TERM_COMMIT] = "old-term-commit",
+	[LATE_VOTE] = "late-vote",
+	[INSTALL_LEAVES_LOG] = "install-leaves-log",
+	[INSTALL_RACE] = "install-race",
+	[PAUSED_FOLLOWER] = "paused-follower",
 };
+
+u64 node_id(void) { return r.id; }
+
+Status node_status(void) { return (Status){r.leader, r.term, r.applied}; }
 
 static _Noreturn void usage(void) {
 	fputs("usage: planted-raft -i ID -p IP,IP,... -d DIR [-b BUG] [-h HEARTBEAT_MS]\n"

@@ -1,5 +1,5 @@
 // TCP connections, and the framing of messages.
-#include "raft.h"
+#include "base.h"
 
 #include <netinet/tcp.h>
 #include <stddef.h>
@@ -68,7 +68,7 @@ bool receive_all(int fd, Buf *b, size_t n) {
 }
 
 bool send_msg(int fd, Msg m, Buf body) {
-	m.from = r.id;
+	m.from = node_id();
 	m.len = body.len;
 	m.body_sum = checksum(body.p, body.len);
 	m.sum = checksum(&m, offsetof(Msg, sum));

@@ -1,4 +1,5 @@
-// The threads that talk to other nodes. A connection carries one request at a time.
+// The threads that talk to other nodes. A connection carries one request at a time: VOTE, APND,
+// SNAP or FRWD.
 #include "raft.h"
 
 // call sends a request and replaces m with the response. It releases the lock while it waits.
@@ -21,9 +22,10 @@ void *peer_loop(void *peer) {
 	Peer *p = peer;
 	lock();
 	for (;;) {
+		bool behind = p->next <= r.last && !p->paused;
 		if (r.role == CANDIDATE && p->asked != r.term) request_vote(p);
-		else if (r.role != LEADER) pthread_cond_wait(&r.work, &r.mu);
-		else if (p->next <= r.last || p->round < r.round || now() >= p->due) replicate(p);
+		else if (r.role != LEADER) pthread_cond_wait(&r.work, &mutex);
+		else if (behind || p->round < r.round || now() >= p->due) replicate(p);
 		else wait_until(&r.work, p->due);
 	}
 	return NULL;

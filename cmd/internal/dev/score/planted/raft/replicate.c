@@ -3,10 +3,16 @@
 
 // advance_commit commits the last entry of the leader's term that a majority has.
 void advance_commit(void) {
-	for (u64 index = r.last; index > r.commit && term_at(index) == r.term; index--) {
+	for (u64 index = r.last; index > r.commit; index--) {
+		if (term_at(index) != r.term && r.bug != OLD_TERM_COMMIT) break;
 		u64 copies = 1;
 		for (u64 i = 1; i <= r.nodes; i++) copies += r.peers[i].match >= index;
 		if (copies > r.nodes / 2) commit_to(index);
+	}
+	if (r.bug == OLD_TERM_COMMIT && r.commit >= r.last && term_at(r.last) != r.term) {
+		log_append(r.term, (Buf){0}); // Reads wait for an entry of this term.
+		log_sync();
+		pthread_cond_broadcast(&r.work);
 	}
 }
 
@@ -41,6 +47,9 @@ bool on_append(const Msg *m, Buf body, u64 *index) {
 
 // next_request returns what a peer needs next: the snapshot, entries, or an empty probe.
 static Msg next_request(const Peer *p, Buf *body) {
+	// A snapshot is not wasted on a peer that may be down.
+	bool unreachable = r.bug == PAUSED_FOLLOWER && p->next <= r.base && p->fd < 0;
+	if (p->paused || unreachable) return (Msg){"APND", .term = r.term};
 	if (p->next <= r.base) {
 		put(body, r.snapshot.p, r.snapshot.len);
 		return (Msg){"SNAP", .term = r.term, .index = r.base, .log_term = r.base_term};
@@ -59,10 +68,13 @@ void replicate(Peer *p) {
 	u64 term = r.term, round = r.round, sent = clock_ms(CLOCK_REALTIME);
 	Buf body = {0};
 	Msg m = next_request(p, &body);
+	bool snapshot = !strcmp(m.type, "SNAP");
+	if (snapshot) p->paused = true;
 	p->due = now() + r.heartbeat;
 	bool responded = call(p, &m, body);
 	release(&body);
 	if (r.term != term) return;
+	if (snapshot) p->paused = false;
 	p->probing = !responded || !m.ok;
 	if (!responded) return;
 

@@ -31,11 +31,39 @@ void snapshot_load(void) {
 	release(&file);
 }
 
+// install_unlocked installs a snapshot, and releases the lock while it writes. A request that the
+// leader repeats waits for the first, but that of a new leader does not.
+static bool install_unlocked(const Msg *m, Buf dump) {
+	static u64 busy; // the term of the snapshot that is being written
+	while (busy == m->term) sleep_ms(r.heartbeat);
+	if (m->term < r.term) return false;
+	if (m->index <= r.applied) return true;
+	char name[40];
+	snprintf(name, sizeof name, "received-%lu.tmp", m->term);
+	busy = m->term;
+	unlock();
+	write_snapshot(name, m->index, m->log_term, dump);
+	lock();
+	if (busy == m->term) busy = 0;
+	if (m->index > r.applied) {
+		rename_file(name, "snapshot");
+		log_compact(m->index, m->log_term);
+		keep(dump);
+		r.commit = r.applied = m->index;
+	} else {
+		unlink(name);
+	}
+	kv_clear();
+	kv_restore(dump);
+	return true;
+}
+
 // on_snapshot installs a snapshot from the leader, unless the node has applied all of it already.
 bool on_snapshot(const Msg *m, Buf dump) {
 	if (!follow(m)) return false;
 	if (m->index <= r.applied) return true;
 	fprintf(stderr, "installing a snapshot at %lu\n", m->index);
+	if (r.bug == INSTALL_RACE) return install_unlocked(m, dump);
 	write_snapshot("received.tmp", m->index, m->log_term, dump);
 	rename_file("received.tmp", "snapshot");
 	log_compact(m->index, m->log_term);
@@ -71,7 +99,7 @@ void *snapshot_loop(void *unused) {
 	lock();
 	for (;;) {
 		if (r.applied >= r.base + r.snapshot_every) take_snapshot();
-		else pthread_cond_wait(&r.grown, &r.mu);
+		else pthread_cond_wait(&r.grown, &mutex);
 	}
 	return unused;
 }

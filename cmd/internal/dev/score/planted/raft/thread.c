@@ -1,5 +1,7 @@
 // Threads, the lock and clocks.
-#include "raft.h"
+#include "base.h"
+
+pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 // die logs errno and exits. A node cannot continue once its disk has failed.
 void die(const char *what) {
@@ -15,14 +17,14 @@ u64 clock_ms(clockid_t clock) {
 
 u64 now(void) { return clock_ms(CLOCK_MONOTONIC); }
 
-void lock(void) { pthread_mutex_lock(&r.mu); }
+void lock(void) { pthread_mutex_lock(&mutex); }
 
-void unlock(void) { pthread_mutex_unlock(&r.mu); }
+void unlock(void) { pthread_mutex_unlock(&mutex); }
 
 // wait_until waits for c, and reports whether it was signalled before the deadline.
 bool wait_until(pthread_cond_t *c, u64 deadline) {
 	struct timespec t = {deadline / 1000, deadline % 1000 * 1000000};
-	return pthread_cond_clockwait(c, &r.mu, CLOCK_MONOTONIC, &t) == 0;
+	return pthread_cond_clockwait(c, &mutex, CLOCK_MONOTONIC, &t) == 0;
 }
 
 // sleep_ms releases the lock for the given time.
