@@ -1,5 +1,5 @@
 # Bugs that need three or more ordered steps. real.yaml describes the fields. Each entry must have a
-# proof, and a planted one a control. Entries of other lists belong here too if they have deep: true.
+# proof, and a planted one a control. Entries of other lists belong here if they have deep: true.
 
 - name: deep-raft-install-leaves-log
   system: planted Raft

@@ -25,7 +25,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=lease-wall-clock
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/lease-wall-clock.plan -w register --time 4s --rate 50 -c 2n
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/lease-wall-clock.plan -w register --time 6s --rate 50 -c 2n
 
 - name: raft-read-old-ack
   system: planted Raft
