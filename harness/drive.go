@@ -183,6 +183,9 @@ func (d *driver) work(ctx context.Context, s *source, id int) {
 		if !ok {
 			return
 		}
+		if resumed, _ := d.throttle.stopped(); resumed != nil && !sched.Wait(ctx, resumed) {
+			return
+		}
 		if d.final != nil && !sched.Sleep(ctx, d.final.delay(step.Op)) {
 			return
 		}

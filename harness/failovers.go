@@ -81,7 +81,7 @@ func (f *failovers) Await(ctx context.Context, fault int) bool {
 	if replaced() {
 		return true
 	}
-	if budget := max(waitFactor*time.Duration(f.Test.Time), minWaitBudget); f.Test.Plan == "" && (!paced(f.Test) || f.gaveUp.Load() || f.waited() > budget) {
+	if budget := max(waitFactor*time.Duration(f.Test.Time), minWaitBudget); f.Test.Plan == "" && (!f.paced() || f.gaveUp.Load() || f.waited() > budget) {
 		return true
 	}
 	if !f.wait(ctx, f.failoverLimit(fault), replaced) {

@@ -22,10 +22,11 @@ const (
 	minRestBudget = time.Minute
 )
 
-// paced reports whether the faults of a test wait for the system. The faults of a written plan
-// keep their times, and so do faults among listed operations.
-func paced(t history.Test) bool {
-	return (t.Pace == history.AutoPace || t.Pace.Fixed() > 0) && t.Plan == "" && t.Ops == nil
+// paced reports whether the faults of the run wait for the system. The faults of a written plan
+// keep their times unless it has chains, and so do faults among listed operations.
+func (r *run) paced() bool {
+	t := r.Test
+	return (t.Pace == history.AutoPace || t.Pace.Fixed() > 0) && (t.Plan == "" || nemesis.HasChains(r.Plan.Faults)) && t.Ops == nil
 }
 
 // rest lets the system recover before the next fault. No fault has been in force since the given
@@ -33,6 +34,10 @@ func paced(t history.Test) bool {
 func (r *run) rest(ctx context.Context, since time.Duration) {
 	started, _ := r.cluster.startDown(ctx, r.cluster.Nodes()) // the recovery reports nodes that fail
 	r.noteRestarts(started)
+	if nemesis.HasChains(r.Plan.Faults) {
+		r.restAfterChain(ctx, since)
+		return
+	}
 	if fixed := r.Test.Pace.Fixed(); fixed > 0 {
 		sched.Sleep(ctx, since+fixed-r.record.Now())
 		return
@@ -92,8 +97,9 @@ func (r *run) awaitQuietly(ctx context.Context, done func() bool) bool {
 func (r *run) driveAfterFaults(ctx context.Context) {
 	last := r.driver.lastSuccess()
 	unseen := last < r.faults.LastHeal() && (r.Final == nil || r.record.Now()-last >= maxOutage)
-	tooFew := func() bool { return nemesis.HasScenarios(r.Test) && r.driver.counts.OK.Load() < enoughSuccesses }
-	if !paced(r.Test) || len(r.driver.nodes) == 0 || !unseen && !tooFew() {
+	staged := nemesis.HasScenarios(r.Test) || nemesis.HasChains(r.Plan.Faults)
+	tooFew := func() bool { return staged && r.driver.counts.OK.Load() < enoughSuccesses }
+	if !r.paced() || len(r.driver.nodes) == 0 || !unseen && !tooFew() {
 		return
 	}
 	ctx, cancel := sched.WithTimeout(ctx, maxOutage+2*r.driver.opTimeout)
@@ -166,7 +172,8 @@ func (r *run) watchOutages(ctx context.Context) (spare []time.Duration) {
 	for due := sched.Now(ctx).Add(sparetime.Interval); sched.Sleep(ctx, due.Sub(sched.Now(ctx))) && ctx.Err() == nil; {
 		now, began := r.record.Now(), sched.Now(ctx)
 		idle, waiting := now-r.driver.lastSuccess() > sparetime.Interval, r.driver.pendingSince(now-sparetime.Interval)
-		if (idle || waiting) && len(r.faults.Active()) == 0 && len(r.cluster.down()) == 0 && sparetime.Probe(ctx, r.Dir, due) {
+		resumed, _ := r.driver.throttle.stopped()
+		if idle = idle && resumed == nil; (idle || waiting) && len(r.faults.Active()) == 0 && len(r.cluster.down()) == 0 && sparetime.Probe(ctx, r.Dir, due) {
 			if idle {
 				spare = append(spare, now)
 			}

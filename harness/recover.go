@@ -43,11 +43,14 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 		note = recovered(recovery.Restarted)
 		remaining := r.cluster.remaining(r.cluster.Belonging())
 		r.driver.nodes = r.cluster.serving(remaining)
+		if nemesis.HasChains(r.Plan.Faults) { // as after the earlier ones
+			r.agreeQuietly(ctx)
+		}
 		r.driveAfterFaults(ctx)
 		if s, ok := r.cluster.system.(laggard); ok {
 			s.CatchUp(ctx, remaining)
 		}
-		r.settle(ctx)
+		r.recordStall(r.settle(ctx))
 	default:
 		note = fmt.Sprintf("the cluster did not recover within %s after the last fault was healed: %s", recovery.Took.Round(time.Second), recovery.Missing)
 		r.driver.nodes = r.cluster.serving(r.cluster.answering(ctx))

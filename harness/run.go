@@ -82,7 +82,9 @@ type run struct {
 	restarted []history.Restart // nodes that had exited by themselves, and were started again
 	spare     []time.Duration   // see history.Recovery
 	// when the system did not recover between faults, after which they no longer wait for it
-	stuck time.Duration
+	stuck   time.Duration
+	stalled bool        // a replica has failed to catch up, so the run no longer waits for that
+	decided atomic.Bool // the main phase has shown a failure, which further faults could only hide
 }
 
 // ErrNotHealed reports that a run stopped because a fault could not be healed. Its history can
@@ -178,7 +180,7 @@ func (r *run) configureFaults() {
 	f, t := r.faults, r.Test
 	f.Seed, f.Branch, f.Known, f.Pausable = t.Seed, t.Branch, r.Known, t.Workload == history.TemplatesWorkload
 	r.failovers = newFailovers(r)
-	if f.Failovers, f.Rest, f.Serial = r.failovers, nil, false; paced(t) {
+	if f.Failovers, f.Rest, f.Serial = r.failovers, nil, false; r.paced() {
 		f.Rest, f.Serial = r.rest, t.Nodes <= nemesis.SmallCluster
 	}
 }
@@ -350,6 +352,9 @@ func (r *run) phases(ctx context.Context) error {
 
 // watch records the nodes' views until the context ends, and the clocks and metrics of real ones.
 func (r *run) watch(ctx context.Context) {
+	if nemesis.HasChains(r.Plan.Faults) {
+		r.watcher.pace = r.Test.Pace.Fixed()
+	}
 	if !r.cluster.virtual() {
 		defer sched.Start(ctx, func(ctx context.Context) { samples.WatchClocks(ctx, r.cluster, r.record) })()
 		defer sched.Start(ctx, func(ctx context.Context) { samples.WatchMetrics(ctx, r.cluster, r.cluster.metrics(), r.record) })()
@@ -371,7 +376,6 @@ func (r *run) mainPhase(ctx context.Context) error {
 	stopHolds := r.cluster.allowHolds()
 	r.loaded = r.record.Now()
 	until := func() time.Duration { return length + r.faults.Delay() }
-	var diverged atomic.Bool
 	over := r.optionalOver()
 	// After a power failure, a sampled run does not wait for its open operations to time out.
 	abandon := sync.OnceFunc(func() {
@@ -381,7 +385,7 @@ func (r *run) mainPhase(ctx context.Context) error {
 		})
 	})
 	load := untilEnd{g: withoutBacklog{g: r.Main, throttle: &r.driver.throttle}, end: func() time.Duration {
-		if diverged.Load() || over() {
+		if r.decided.Load() || over() {
 			if r.sample.isUsed() && r.Test.Nodes == 1 {
 				abandon()
 			}
@@ -401,7 +405,11 @@ func (r *run) mainPhase(ctx context.Context) error {
 		defer sched.Start(driving, func(ctx context.Context) { r.spare = r.watchOutages(ctx) })()
 	}
 	if r.sim == nil {
-		defer sched.Start(driving, func(ctx context.Context) { diverged.Store(r.compareRestarted(ctx)) })()
+		defer sched.Start(driving, func(ctx context.Context) {
+			if r.compareRestarted(ctx) {
+				r.decided.Store(true)
+			}
+		})()
 	}
 	var err error
 	// If a heal fails, what the clients see is no longer due to the plan.

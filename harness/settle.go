@@ -41,7 +41,8 @@ func (r *run) lastViews(ctx context.Context) {
 // settle waits until all nodes are at the same revision, or have made no progress for too long.
 // It returns their last views, and the first ones that were like these.
 func (r *run) settle(ctx context.Context) (since, views []history.View) {
-	const between = 50 * time.Millisecond
+	// A long wait needs fewer looks.
+	between := func() time.Duration { return min(50*time.Millisecond+(r.record.Now()-since[0].Time)/8, time.Second) }
 	look := func() []history.View {
 		views := r.cluster.Views(ctx)
 		for i := range views {
@@ -56,7 +57,7 @@ func (r *run) settle(ctx context.Context) (since, views []history.View) {
 		down := r.cluster.down()
 		return Level(slices.DeleteFunc(slices.Clone(views), func(v history.View) bool { return slices.Contains(down, v.Node) }))
 	}
-	for !level() && r.record.Now()-since[0].Time < patienceWith(views) && sched.Sleep(ctx, between) {
+	for !r.stalled && !level() && r.record.Now()-since[0].Time < patienceWith(views) && sched.Sleep(ctx, between()) {
 		if views = look(); !noProgress(since, views) {
 			since = views
 		}

@@ -23,9 +23,10 @@ const (
 type watcher struct {
 	cluster  *Cluster
 	record   *Recorder
-	leader   atomic.Value // string
-	complete atomic.Int64 // when all nodes that should run last responded
-	applying atomic.Int64 // when a node was last seen to apply a backlog
+	pace     time.Duration // of a run with chains, whose views would otherwise cost more than its load
+	leader   atomic.Value  // string
+	complete atomic.Int64  // when all nodes that should run last responded
+	applying atomic.Int64  // when a node was last seen to apply a backlog
 }
 
 // run polls until the context ends.
@@ -37,6 +38,7 @@ func (w *watcher) run(ctx context.Context) {
 	if w.cluster.simulated() {
 		interval = repeatInterval // a view costs as much processor time as an operation
 	}
+	interval = max(interval, min(w.pace, repeatInterval))
 	for waited := false; ; {
 		asked, steady := w.record.Now(), true
 		views := w.cluster.endRecoveries(ctx, w.cluster.Views)

@@ -32,10 +32,11 @@ const (
 // occasion is an event that has occurred.
 type occasion struct {
 	history.Event
-	leads    bool          // see fault.Occasion
-	trap     *disks.Trap   // blocks the call, if the event is one
-	message  *network.Trap // holds the message, if the event is one
-	function FunctionTrap  // blocks the thread, if the event is a function
+	leads   bool          // see fault.Occasion
+	trap    *disks.Trap   // blocks the call, if the event is one
+	message *network.Trap // holds the message, if the event is one
+	// blocks the thread, if the event is a function or rare code
+	function interface{ Release() bool }
 }
 
 // blocks reports whether the node waits at the event.
@@ -56,13 +57,12 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 		t.armed()
 		return t.awaitLeader(ctx), nil
 	case history.OnFault:
-		t.armed()
 		return t.awaitFault(ctx), nil
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	nodes := t.watched(ctx)
-	if !trigger.AtCall() && !trigger.AtFunction() {
+	if !trigger.AtCall() && !trigger.AtFunction() && !trigger.AtRare() {
 		t.armed()
 	}
 	defer sched.Start(ctx, func(ctx context.Context) {
@@ -77,6 +77,8 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 		o, err = t.awaitMessage(ctx, nodes)
 	case trigger.AtRequest():
 		o, err = t.awaitRequest(ctx, nodes)
+	case trigger.AtRare():
+		o, err = t.awaitRare(ctx, nodes)
 	case trigger.AtFunction():
 		o = t.awaitFunction(ctx, nodes, FunctionFilter{Name: trigger.Match, Nth: trigger.Nth})
 	default:
@@ -92,6 +94,9 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 // fault has blocked a call in vain, until that node is free: its holder may be waiting for it.
 func (t *triggered) watched(ctx context.Context) []string {
 	nodes := []string{cmp.Or(t.planned.Trigger.Node, t.series.node)}
+	if t.planned.Trigger.AtRare() { // other nodes react to a fault too
+		nodes[0] = t.planned.Trigger.Node
+	}
 	if nodes[0] == "" {
 		nodes = slices.Clone(fault.Candidates(ctx, t.Cluster, network.NodeTarget(t.planned.Target)))
 	}
@@ -207,6 +212,7 @@ func (t *triggered) awaitFault(ctx context.Context) *occasion {
 	all.mu.Lock()
 	all.all = append(all.all, l)
 	all.mu.Unlock()
+	t.armed()
 	heard := sched.Wait(ctx, l.heard)
 	all.mu.Lock()
 	defer all.mu.Unlock()

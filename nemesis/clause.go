@@ -24,7 +24,7 @@ import (
 // The words that begin the fields of a trigger. One of eventFields names the event.
 var (
 	eventFields   = []string{history.OnBefore, history.OnAfter, "on"}
-	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "by", "to", "from", "during", "plus", "stall", "within", "latest"})
+	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "by", "to", "from", "during", "since", "plus", "stall", "within", "latest"})
 )
 
 // The words of a trigger that take no value.
@@ -36,7 +36,7 @@ const (
 // namedEvents are the events that follow "on".
 var namedEvents = []string{
 	history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive, history.OnFunction,
-	history.OnRequest, history.OnResponse,
+	history.OnRequest, history.OnResponse, history.OnRareCode, history.OnRareMessage, history.OnRareSync,
 }
 
 // anyCall stands for every kind of file call.
@@ -82,6 +82,10 @@ func (l *line) setTrigger(field, value string) (err error) {
 	case "during":
 		if t.Stage = value; !slices.Contains(stages, value) {
 			return fault.UnknownError{Field: "during", Given: value, Allowed: stages}
+		}
+	case "since":
+		if t.SinceHeal = true; value != history.StepHeal {
+			return fmt.Errorf("invalid since %q: must be %s", value, history.StepHeal)
 		}
 	case "plus", "stall":
 		if t.Delay > 0 {
@@ -129,7 +133,7 @@ func parseEvent(t *history.Trigger, field, value string) (err error) {
 		if t.Match == "" {
 			return errors.New("missing name after function: use function:NAME, as in function:(*store).compact")
 		}
-	case history.OnRequest, history.OnResponse: // any name may come
+	case history.OnRequest, history.OnResponse, history.OnRareCode, history.OnRareMessage, history.OnRareSync: // any name may come
 	case history.OnFault:
 		_, err = Find(t.Match)
 	case history.OnSend, history.OnReceive:
@@ -171,6 +175,10 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`%s would be at both ends of the message: name the node that it is sent or received "by"`, t.Peer)
 	case t.On == history.OnPoint && t.Nth > 0:
 		return errors.New(`"nth" cannot be used with crash-point, which picks the occurrence itself`)
+	case t.On == history.OnRareCode && t.Nth > 0:
+		return errors.New(`"nth" cannot be used with rare-code, which sees each place only once; use "on function"`)
+	case t.SinceHeal && !t.Then:
+		return errors.New(`"since heal" needs "then", which names the fault`)
 	case t.Then && l.every > 0:
 		return errors.New(`"then" follows one fault, so it cannot have "every"`)
 	case t.Then && t.AtStart():
@@ -218,6 +226,9 @@ func triggerText(t history.Trigger) string {
 	}
 	if t.Stage != "" {
 		text += " during " + t.Stage
+	}
+	if t.SinceHeal {
+		text += " since " + history.StepHeal
 	}
 	switch {
 	case t.Stall:

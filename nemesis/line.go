@@ -23,6 +23,7 @@ type line struct {
 	times              int              // at most; 0: until the main phase ends
 	trigger            *history.Trigger // nil: the fault comes at its time
 	untilFailover      bool
+	untilNext          bool
 	given              []string // names of the fields and arguments seen so far
 }
 
@@ -90,8 +91,8 @@ func parseLine(words []string) (line, error) {
 	return l, err
 }
 
-// wordFailover follows "until".
-const wordFailover = "failover"
+// The words that follow "until".
+const wordFailover, wordNext = "failover", "next"
 
 // lineFields are the words that begin a field of a line.
 var lineFields = slices.Concat([]string{"at", "every", "times", "for", "until", "lane"}, triggerFields)
@@ -105,7 +106,7 @@ func (l *line) take(words []string) ([]string, error) {
 		return words[1:], cmp.Or(l.once(word), l.setTrigger(word, ""))
 	case (word == wordOptional || word == wordThen) && l.kind == "" && !isKind(word):
 		return nil, fmt.Errorf(`%q needs an event right after it, as in "%[1]s before sync:*.log"`, word)
-	case slices.Contains(lineFields, word):
+	case slices.Contains(lineFields, word) && (word != "since" || l.kind != "" || !isKind(word)): // a user's fault may have that name
 		if len(words) < 2 {
 			return nil, fmt.Errorf("missing value after %q", word)
 		}
@@ -158,8 +159,8 @@ func (l *line) set(field, value string) (err error) {
 			err = fmt.Errorf("invalid times %q: must be an integer of at least 1", value)
 		}
 	case "until":
-		if l.untilFailover = true; value != wordFailover {
-			err = fmt.Errorf("invalid until %q: must be %s", value, wordFailover)
+		if l.untilFailover, l.untilNext = value == wordFailover, value == wordNext; !l.untilFailover && !l.untilNext {
+			err = fmt.Errorf("invalid until %q: must be %s or %s", value, wordFailover, wordNext)
 		}
 	case "lane":
 		l.lane = value
@@ -219,7 +220,7 @@ func parsePositive(field, text string) (time.Duration, error) {
 func (l line) fault() history.PlannedFault {
 	return history.PlannedFault{
 		Lane: l.lane, Kind: l.kind, Target: l.target, Args: l.args, Trigger: l.trigger,
-		At: history.Duration(l.at.Min), For: history.Duration(l.length.Min), UntilFailover: l.untilFailover,
+		At: history.Duration(l.at.Min), For: history.Duration(l.length.Min), UntilFailover: l.untilFailover, UntilNext: l.untilNext,
 	}
 }
 

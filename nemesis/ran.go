@@ -85,6 +85,9 @@ func (s carriedOut) describe(p history.PlannedFault, start time.Duration, earlie
 		s.inject.Nodes = s.heal.Nodes
 	}
 	f := aimedAtHit(p, s.inject)
+	if p.Lane == history.ChainLane { // its faults overlap
+		f, earliest = unchained(f), 0
+	}
 	f.UntilFailover = false // its time includes the wait
 	f.At = max(earliest, history.Duration((s.inject.Time - start).Truncate(exact)))
 	if s.healed {
@@ -128,6 +131,9 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 	}
 	if event.Function != "" {
 		t.On, t.Match, t.Stage, lead = history.OnFunction, event.Function, "", time.Millisecond
+	}
+	if t.AtRare() {
+		t.Match, t.Nth = event.Code, planned.Nth
 	}
 	if t.AtRequest() {
 		t.Match, lead = event.Request, event.Lead

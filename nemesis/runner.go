@@ -65,6 +65,7 @@ type Runner struct {
 	points    tries
 	requests  requests
 	pause     pause
+	inRoutine atomic.Bool  // see endRoutine
 	optional  atomic.Int64 // one more than the optional faults that are left; 0 if the plan has none
 
 	mu       sync.Mutex
@@ -98,6 +99,9 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 	start := r.Record.Now()
 	names, lanes := splitLanes(plan)
 	first := r.newLanes(len(names))
+	if WaitsForRareCode(plan) {
+		r.inRoutine.Store(true)
+	}
 	if n := countOptional(plan); n > 0 {
 		r.optional.Store(n + 1)
 	}
@@ -191,7 +195,7 @@ func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) e
 	if r.paused() {
 		return nil
 	}
-	r.armNext(ctx, s, "")
+	r.beforeInjection(ctx, s, "")
 	at, length, extra := start+r.Delay()+time.Duration(p.At), time.Duration(p.For), r.extraWait(p)
 	a, err := r.begin(ctx, p, s.lane, at+length/2+extra)
 	if err != nil {
@@ -200,8 +204,7 @@ func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) e
 	if extra > 0 && !a.skipped { // it lasts its time, however long it has waited
 		at = max(at, time.Duration(a.tried.Load()))
 	}
-	r.keep(ctx, a, at+length)
-	return r.heal(ctx, a)
+	return r.keepFirst(ctx, s, a, at+length)
 }
 
 // begin creates a fault and tries to inject it, until the latest time. It returns an error only if

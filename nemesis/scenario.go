@@ -23,7 +23,7 @@ const Scenario = "scenario"
 // EachFault is a target of [Scenario].
 const EachFault = "each"
 
-var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), Overlaps, EachFault), Named: []string{scenarios.Idle}}
+var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), Overlaps, EachFault), Named: []string{scenarios.Idle, Chains}}
 
 // ScenarioGroups returns the targets of [Scenario].
 func ScenarioGroups() []string { return slices.Concat(scenario.Targets, scenario.Named) }
@@ -53,6 +53,9 @@ func drawScenarios(seed int64, length time.Duration, choices []Choice) (plan []h
 	groups := choices[at].Targets
 	choices = slices.DeleteFunc(slices.Clone(choices), func(c Choice) bool { return Composite(c.Kind.Name) })
 	r, last := history.Rand(seed, "nemesis/scenario"), history.Duration(length-length/32)
+	if slices.Contains(groups, Chains) {
+		return drawChains(r, length, choices), nil
+	}
 	start := history.Duration(min(minLength, length/8))
 	for start < last {
 		round := drawRound(r, groups, choices)
@@ -90,6 +93,9 @@ func HasScenarios(t history.Test) bool {
 
 // ScenarioKinds returns the kinds of fault in those scenarios of a group that some choices allow.
 func ScenarioKinds(group string, choices []Choice) (kinds []string) {
+	if group == Chains {
+		return slices.Compact(lists.Map(newChainer(nil, choices).all, func(c Choice) string { return c.Kind.Name }))
+	}
 	for _, f := range slices.Concat(drawRound(history.Rand(0, ""), []string{group}, choices)...) {
 		kinds = lists.AddOnce(kinds, f.Kind)
 	}
@@ -190,6 +196,9 @@ func Stretch(plan []history.PlannedFault, factor float64) []history.PlannedFault
 		f := &plan[i]
 		if f.At, f.For = stretch(f.At), stretch(f.For); f.Trigger != nil {
 			trigger := *f.Trigger
+			if f.Lane == history.ChainLane {
+				trigger.Delay = stretch(trigger.Delay)
+			}
 			trigger.Within, f.Trigger = stretch(trigger.Within), &trigger
 		}
 	}

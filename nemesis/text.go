@@ -143,6 +143,8 @@ func repeatedLine(f history.PlannedFault, repeat string) string {
 	}
 	if fmt.Fprintf(&b, " for %s", f.For); f.UntilFailover {
 		b.WriteString(" until " + wordFailover)
+	} else if f.UntilNext {
+		b.WriteString(" until " + wordNext)
 	}
 	return b.String()
 }

@@ -83,12 +83,12 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 		sched.Sleep(waiting, rearmTime)
 	}
 	if p.Trigger.Anyway && ctx.Err() == nil {
-		r.armNext(ctx, s, s.node)
+		r.beforeInjection(ctx, s, s.node)
 		t.open()
 		r.add(a)
 		r.countTurn(1)
 		near := ctx
-		if s.node != "" {
+		if s.node != "" && !p.Trigger.AtRare() {
 			near = fault.OnOccasion(ctx, fault.Occasion{Fault: p.ID, Node: s.node})
 		}
 		e, err := r.inject(near, a, r.Record.Now()+time.Duration(p.For/2))
@@ -106,8 +106,7 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 // last keeps an injected fault in force for its time, and heals it.
 func (t *triggered) last(ctx context.Context) error {
 	defer t.endTurn(t.planned)
-	t.keep(ctx, t.activeFault, time.Duration(t.tried.Load())+time.Duration(t.planned.For))
-	return t.heal(ctx, t.activeFault)
+	return t.keepFirst(ctx, t.series, t.activeFault, time.Duration(t.tried.Load())+time.Duration(t.planned.For))
 }
 
 // fire injects the fault on an occasion. It returns false if the fault found no target, and should
@@ -129,7 +128,7 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 	if !sched.Sleep(ctx, time.Duration(t.planned.Trigger.Delay)) {
 		return false
 	}
-	t.armNext(ctx, t.series, o.Node)
+	t.beforeInjection(ctx, t.series, o.Node)
 	t.open()
 	t.add(t.activeFault)
 	t.countTurn(1)

@@ -66,6 +66,8 @@ type PlannedFault struct {
 	Trigger *Trigger `json:"trigger,omitempty"`
 	// halfway through For, the plan waits until the cluster has replaced the fault's nodes
 	UntilFailover bool `json:"until_failover,omitempty"`
+	// it is healed early when the next fault of its lane, which has Then, is injected
+	UntilNext bool `json:"until_next,omitempty"`
 }
 
 // MeasureNoFailover is a measure of the heal of a fault with [PlannedFault.UntilFailover]. It says

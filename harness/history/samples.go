@@ -23,6 +23,9 @@ type View struct {
 	Named bool `json:"named,omitempty"`
 	// it is ready to replace its leader by itself; only some clients can tell
 	Elects bool `json:"elects,omitempty"`
+	// for how many nanoseconds no node had made progress, without faults and without requests; set
+	// only if Rift has given up waiting for the nodes to reach the same revision
+	Stalled time.Duration `json:"stalled,omitempty"`
 	// the size of its log file in bytes, used to date log lines
 	Logged int64 `json:"logged,omitempty"`
 	// in a sharded system, the replica group that the node is compared with

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // Simulation describes a run of the engine [Native]. It is stored in [SimulationFile].
@@ -26,6 +27,8 @@ type Simulation struct {
 	Processors int `json:"processors,omitempty"`
 	// Coverage says which functions of the nodes' programs ran.
 	Coverage Coverage `json:"coverage,omitempty"`
+	// RareCode lists the rare code that the nodes ran, if faults have waited for such code.
+	RareCode []RareCode `json:"rare_code,omitempty"`
 	// Gaps lists the programs that got no holds or no coverage, and why.
 	Gaps Gaps `json:"gaps,omitempty"`
 	// Work estimates the CPU time of the run from what it did, so it is the same in every replay.
@@ -72,4 +75,11 @@ type Losses struct {
 	Likely  []string `json:"likely,omitempty"`
 	Others  []string `json:"others,omitempty"`
 	Partial bool     `json:"partial,omitempty"` // there are more than these
+}
+
+// RareCode is a place in a node's code that has run only once faults had begun.
+type RareCode struct {
+	Name string `json:"name"` // as in a trigger
+	// when it first ran, in nanoseconds since the start of the run
+	Time time.Duration `json:"time"`
 }

@@ -22,7 +22,17 @@ const (
 	OnFunction = "function"      // a thread of a simulated node enters a function
 	OnRequest  = "request"       // a node sends a request to another, before it leaves the node's host
 	OnResponse = "response"      // the response to such a request is on its way
+
+	OnRareCode    = "rare-code"    // a simulated node runs code that the healthy cluster did not
+	OnRareMessage = "rare-message" // it sends a message to another node after such code
+	OnRareSync    = "rare-sync"    // it has synced a file after such code
 )
+
+// ChainLane is the lane of the faults that form chains; see rift/nemesis.Chains.
+const ChainLane = "chain"
+
+// SameCode is the Match of a trigger that waits for the same rare code as the last one like it.
+const SameCode = "same"
 
 // The stages in the life of a node.
 const (
@@ -35,12 +45,15 @@ const (
 // A Trigger makes a planned fault wait for an event. The wait begins at the fault's time, or when
 // the previous fault of its lane has been healed. The fault's duration counts from the event.
 type Trigger struct {
-	On string `json:"on"` // before, after, crash-point, log, leader-change, fault, send, receive, function, request or response
+	// before, after, crash-point, log, leader-change, fault, send, receive, function, request,
+	// response, rare-code, rare-message or rare-sync
+	On string `json:"on"`
 	// before and after: the kind of file call, such as sync, or any
 	Call string `json:"call,omitempty"`
 	// before and after: a pattern for the path; log: a regular expression; fault: its kind; send
 	// and receive: text that the message contains, or bytes such as 0x0a1f; function: its name;
-	// request and response: the beginning of the request's name, or empty to let Rift pick
+	// request and response: the beginning of the request's name, or empty to let Rift pick;
+	// rare events: a function or a place in it, same, or empty to let Rift pick
 	Match string `json:"match,omitempty"`
 	// send and receive: the node at the other end, or clients; empty: any other node
 	Peer string `json:"peer,omitempty"`
@@ -63,6 +76,8 @@ type Trigger struct {
 	// the wait begins as the previous fault of the lane is injected, on the node of that fault's
 	// event; if that fault is never injected, neither is this one
 	Then bool `json:"then,omitempty"`
+	// with Then, the wait begins as that fault is healed
+	SinceHeal bool `json:"since_heal,omitempty"`
 	// the run counts even if the event never occurs
 	Optional bool `json:"optional,omitempty"`
 }
@@ -78,16 +93,24 @@ func (t *Trigger) AtMessage() bool { return t != nil && (t.On == OnSend || t.On 
 // AtRequest reports whether the trigger waits for a request or its response. It is false for nil.
 func (t *Trigger) AtRequest() bool { return t != nil && (t.On == OnRequest || t.On == OnResponse) }
 
-// Picks reports whether Rift picks the crash point or the request for which the trigger waits. It
-// is false for nil.
-func (t *Trigger) Picks() bool { return t != nil && t.On == OnPoint || t.AtRequest() && t.Match == "" }
+// Picks reports whether Rift picks the crash point, the request or the code for which the trigger
+// waits. It is false for nil.
+func (t *Trigger) Picks() bool {
+	return t != nil && t.On == OnPoint || t.AtRequest() && t.Match == "" || t.AtRare() && (t.Match == "" || t.Match == SameCode)
+}
+
+// AtRare reports whether the trigger waits for rare code, or for a message or a sync that follows
+// it. It is false for nil.
+func (t *Trigger) AtRare() bool {
+	return t != nil && (t.On == OnRareCode || t.On == OnRareMessage || t.On == OnRareSync)
+}
 
 // AtFunction reports whether the trigger waits for a function. It is false for nil.
 func (t *Trigger) AtFunction() bool { return t != nil && t.On == OnFunction }
 
 // AtNode reports whether the event occurs on one node, which Node may name. It is false for nil.
 func (t *Trigger) AtNode() bool {
-	return t.AtCall() || t.AtMessage() || t.AtRequest() || t.AtFunction() || t != nil && t.On == OnLog
+	return t.AtCall() || t.AtMessage() || t.AtRequest() || t.AtFunction() || t.AtRare() || t != nil && t.On == OnLog
 }
 
 // AtStart reports whether the trigger waits in the first start, and so before the main phase. It is
@@ -134,6 +157,12 @@ func (t Trigger) String() string {
 		text = "at the start of " + t.Match
 	case OnFunction:
 		text = "on entering " + t.Match
+	case OnRareCode, OnRareMessage, OnRareSync:
+		code := t.Match
+		if t.Picks() {
+			code = "rare code"
+		}
+		text = map[string]string{OnRareCode: "in ", OnRareMessage: "at a message after ", OnRareSync: "at a sync after "}[t.On] + code
 	case OnRequest, OnResponse:
 		if text = "at a " + t.On; t.Match != "" {
 			text = fmt.Sprintf("at the %s %q", strings.Replace(t.On, OnResponse, "response to", 1), t.Match)
@@ -184,6 +213,8 @@ type Event struct {
 	Request string `json:"request,omitempty"`
 	// the function that a thread entered, if that is the event
 	Function string `json:"function,omitempty"`
+	// the place that the node reached, if the event is rare code or follows it
+	Code string `json:"code,omitempty"`
 	// the crash point, if the event is a file call
 	Point CrashPoint `json:"point,omitzero"`
 	File  string     `json:"file,omitempty"` // the call's path in the data directory

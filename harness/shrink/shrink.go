@@ -109,7 +109,7 @@ func (s Search) Smallest(ctx context.Context, found Found, starts ...Case) (Resu
 		return slices.ContainsFunc(starts, func(c Case) bool { return h.start(c, found) }) ||
 			slices.ContainsFunc(starts, h.accept) // unchanged: maybe nothing can be removed
 	}
-	if !begin() && !h.withAllSeeds(begin) && !(s.OnlyNeeds && h.luckySeed(starts[0])) {
+	if !h.lastChains(starts[0], found) && !begin() && !h.withAllSeeds(begin) && !(s.OnlyNeeds && h.luckySeed(starts[0])) {
 		return Result{Runs: h.runs}, cmp.Or(h.err, ErrNotReproduced)
 	}
 	if h.best.Rounds > 0 {

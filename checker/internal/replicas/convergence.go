@@ -44,6 +44,7 @@ func (c Convergence) Check(_ context.Context, h history.History) verdict.Result 
 		breach.Guarantee{Kind: divergedLists, Rule: "Once all faults are healed, all replicas return the same elements."},
 	)
 	compared, members := c.hashes(b), c.members(b)
+	c.stalls(b)
 	lists, err := c.lists(h, b)
 	if err != nil {
 		return breach.Unreadable(r, err)

@@ -11,6 +11,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // settled returns each node's views after the final phase, when faults and writes have stopped,
@@ -65,6 +66,22 @@ func (c Convergence) members(b *breach.List) (compared int) {
 		}
 	}
 	return len(nodes)
+}
+
+// stalls reports the nodes that were stuck while the clients were quiet, although later requests
+// have made them catch up.
+func (c Convergence) stalls(b *breach.List) {
+	stalled := lists.Filter(c.Views, func(v history.View) bool { return v.Stalled >= history.CatchUpTime && v.Counts() && v.Revision > 0 })
+	reported := make(map[string]bool)
+	for _, views := range c.settled() { // members reports those
+		reported[views[0].Node] = stoodFor(views) >= history.CatchUpTime
+	}
+	for _, v := range stalled {
+		if ahead, ok := lists.Find(stalled, func(o history.View) bool { return o.Time == v.Time && o.Revision > v.Revision }); ok && !reported[v.Node] {
+			reported[v.Node] = true
+			b.Merge(leftBehind, 1, func() verdict.Anomaly { return stuck(v, ahead, v.Stalled) })
+		}
+	}
 }
 
 // stuck describes a node that has not caught up. A leader is not blamed, since it cannot commit

@@ -96,6 +96,7 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 		tested = tested || k.proven > 0 && !k.otherPhase
 		switch p := e.shortfall(k, h, minUnder); {
 		case p.what == "":
+		case k.chained && k.proven > 0: // the load continues between the chains
 		case k.mayMiss && k.restarts && k.proven > 0 && slices.ContainsFunc(kinds, func(other faultKind) bool {
 			return other.restarts && other.proven > 0 && other.loadAround(h, minUnder) == ""
 		}): // an early crash is followed by one that has something to lose

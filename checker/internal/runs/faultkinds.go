@@ -36,6 +36,7 @@ type faultKind struct {
 	optional   bool   // it is an admin operation that accompanies a swarm or optional faults
 	picked     bool   // all its faults are optional, or wait for crash points and so get their kind at random
 	mayMiss    bool   // all its faults are optional
+	chained    bool   // its faults hit a cluster that is still reacting to others
 	restarts   bool   // it makes processes exit
 	// mayStall is set for crashes and rolling restarts, after which a store may take any time to
 	// fail over. It is not set for an upgrade, where mixed versions must serve.
@@ -130,6 +131,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 		k := &kinds[at]
 		k.picked = (k.picked || k.planned == 0) && (planned.Trigger.Picks() || planned.Trigger.MayMiss())
 		k.mayMiss = (k.mayMiss || k.planned == 0) && planned.Trigger.MayMiss()
+		k.chained = k.chained || planned.Lane == history.ChainLane
 		k.planned++
 		admin := slices.ContainsFunc(steps[planned.ID], func(s history.Evidence) bool { return s.Has(history.EffectAdmin) })
 		k.optional = k.optional || generated && (admin || planned.Lane == adminLane)

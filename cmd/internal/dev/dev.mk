@@ -89,7 +89,7 @@ SERVERS := badger2=github.com/dgraph-io/badger/v2 buntdb=github.com/tidwall/bunt
 $(BIN)/score/%: SERVER = $(firstword $(subst -, ,$*))
 $(BIN)/score/%: RELEASE = $(patsubst $(SERVER)=%,%,$(filter $(SERVER)=%,$(SERVERS)))@v$(patsubst $(SERVER)-%,%,$*)
 $(BIN)/score/%: MODFILE = -C $(SCORE)/servers -modfile=$(abspath $@).part/go.mod
-$(BIN)/score/%:
+$(BIN)/score/%: $(wildcard $(SCORE)/servers/internal/*/*.go)
 	@mkdir -p $@.part && cp $(SCORE)/servers/go.mod $(SCORE)/servers/go.sum $@.part
 	$(GO) get $(MODFILE) $(RELEASE)
 	$(GO) build $(MODFILE) -mod=mod -buildvcs=false -ldflags '-s -w' -o $(abspath $@) ./$(SERVER)

@@ -34,6 +34,7 @@ var _ interface {
 	nemesis.RequestTapper
 	nemesis.ThreadHolder
 	nemesis.FunctionTrapper
+	nemesis.RareTrapper
 } = (*cluster)(nil)
 
 // NewFault returns the simulated form of a fault.

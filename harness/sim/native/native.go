@@ -87,6 +87,7 @@ type Job struct {
 
 	// Functions lists those that the plan's faults wait for.
 	Functions []string
+	RareTraps bool // some of them wait for rare code
 
 	// Messages, unless it is zero, is the span of the run's time whose messages are recorded.
 	Messages [2]time.Duration
@@ -159,26 +160,27 @@ type Stop struct {
 
 // Outcome describes a run that has ended.
 type Outcome struct {
-	Depends     map[string]string // see history.Simulation
-	Refused     []string          // likewise
-	RefusedWith map[string]string // likewise
-	Features    [2]uint32         // likewise
-	Processors  int               // likewise
-	Coverage    history.Coverage  // likewise
-	Gaps        history.Gaps      // likewise
-	Work        time.Duration     // likewise
-	SetUpWork   time.Duration     // likewise
-	SharedWork  time.Duration     // likewise
-	CrashState  string            // see history.Simulation
-	KnownState  bool              // likewise
-	Losses      *history.Losses   // likewise
-	Restored    bool              // it has begun at a snapshot
-	Files       Files             // of this machine, as far as the run has used them; see resident
-	Stopped     bool              // as Job.Stop has asked
-	StoppedAt   time.Duration     // of the run's time
-	Debuggee    *debugger.Target  // of a stop for a debugger; nil if its node is down
-	Cores       []Core            // of a run that was stopped
-	Records     *Records          // of a run in memory
+	Depends     map[string]string  // see history.Simulation
+	Refused     []string           // likewise
+	RefusedWith map[string]string  // likewise
+	Features    [2]uint32          // likewise
+	Processors  int                // likewise
+	Coverage    history.Coverage   // likewise
+	RareCode    []history.RareCode // likewise
+	Gaps        history.Gaps       // likewise
+	Work        time.Duration      // likewise
+	SetUpWork   time.Duration      // likewise
+	SharedWork  time.Duration      // likewise
+	CrashState  string             // see history.Simulation
+	KnownState  bool               // likewise
+	Losses      *history.Losses    // likewise
+	Restored    bool               // it has begun at a snapshot
+	Files       Files              // of this machine, as far as the run has used them; see resident
+	Stopped     bool               // as Job.Stop has asked
+	StoppedAt   time.Duration      // of the run's time
+	Debuggee    *debugger.Target   // of a stop for a debugger; nil if its node is down
+	Cores       []Core             // of a run that was stopped
+	Records     *Records           // of a run in memory
 }
 
 // Records are what the run of a command would write to its directory.

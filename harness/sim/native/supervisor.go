@@ -129,6 +129,10 @@ func (s *supervisor) runWithJournal() error {
 	if s.outcome.Processors, s.outcome.Gaps = s.world.Processors(), s.world.Gaps(); !s.outcome.KnownState {
 		s.outcome.Coverage = s.world.Coverage()
 	}
+	s.outcome.RareCode = s.world.RareCode()
+	for i := range s.outcome.RareCode {
+		s.outcome.RareCode[i].Time -= s.origin
+	}
 	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 
@@ -137,9 +141,9 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 		return err
 	}
 	w, err := kernel.New(kernel.Config{
-		Seed: s.Test.Seed, Date: s.Test.Date, Rand: s.rand, Conditions: link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares),
+		Seed: s.Test.Seed, Date: s.Test.Date, Rand: s.rand, Conditions: s.conditions(),
 		Shared: s.shared, Pages: rootfs.PagesFile, Since: s.since, Scans: s.scans, Earlier: s.latest, Journal: journal, Tick: s.tick, Resolve: s.resolve,
-		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, Loops: s.Loops,
+		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, RareTraps: s.RareTraps, Loops: s.Loops,
 		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure, Tape: &s.tape,
 		Serve: func(ctx context.Context, request []byte) []byte {
 			return s.server.Handle(context.WithValue(ctx, supervisorKey{}, s), request)
@@ -155,6 +159,16 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 		w.Debug(*s.Debug, s.askDebugger)
 	}
 	return nil
+}
+
+// conditions returns the speeds of the world's disks and links. Faults in rare code can leave nodes
+// in an endless exchange of messages, which would take minutes to simulate on the fastest links.
+func (s *supervisor) conditions() link.Conditions {
+	c := link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares)
+	if s.RareTraps {
+		c.Latency, c.Spread = max(c.Latency, time.Millisecond), max(c.Spread, time.Millisecond)
+	}
+	return c
 }
 
 // run runs the world until the harness exits, or until the job's stop.

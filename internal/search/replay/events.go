@@ -41,6 +41,17 @@ func Injected(run *history.Run) ([]history.PlannedFault, error) {
 		}
 		for _, f := range ran { // none, if it was not injected
 			f.ID, f.Seed = planned.ID, planned.Seed
+			if planned.Lane == history.ChainLane { // each follows the one before it, wherever that leads
+				at := f.At
+				if f = nemesis.Pinned(planned, run.Evidence); f.Trigger.Follows() && previous[f.Lane].ID > 0 {
+					f.At = previous[f.Lane].At
+				} else {
+					f.At = max(at, earliest[f.Lane])
+					earliest[f.Lane] = f.At + f.For
+				}
+				previous[f.Lane], faults = f, append(faults, f)
+				continue
+			}
 			if !f.Trigger.AtStart() { // keep the lane in order
 				f.At = max(f.At, earliest[f.Lane])
 				if earliest[f.Lane] = f.At; f.Trigger == nil {

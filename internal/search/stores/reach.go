@@ -58,6 +58,7 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 		if run.Test.UpgradeFrom == "" {
 			r.SystemVersion = cmp.Or(run.Test.Subject["version"], r.SystemVersion)
 		}
+		s.keepChains(entry, run)
 		s.boots.note(entry, run)
 		s.learn(entry, run)
 	}

@@ -5,11 +5,13 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
 	"maps"
 	"slices"
+	"time"
 
 	"rift/harness/custom"
 	"rift/harness/history"
@@ -18,6 +20,8 @@ import (
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
+	"rift/internal/search/stores/corpus"
+	"rift/internal/search/stores/pick"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -33,7 +37,8 @@ type Subject struct {
 	styles      []style
 	enumeration *Enumeration // nil in a search
 	boots       boots
-	hadBasics   bool // see Owed
+	corpus      *corpus.Corpus // nil without chains
+	hadBasics   bool           // see Owed
 
 	dir        string
 	log        *slog.Logger
@@ -82,6 +87,7 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 		r.Workloads, s.styles = nil, nil // most are not meant to run
 		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind != "kill" && kind != "power" })
 	}
+	s.openCorpus(system.Name())
 	if r.Scope = s.scope(system, kinds); len(r.Turns) == 0 { // an earlier release may not have recorded what its runs tried
 		r.Offer(kinds)
 		if plan.Required = r.Basic; len(s.series.Options.Nemesis) > 0 {
@@ -132,6 +138,9 @@ func (s *Subject) searchSources() (all []soak.Source) {
 			return s.boots.share(run), err
 		}})
 	}
+	if from, ok := s.kept(); ok {
+		all = append(all, from)
+	}
 	e := s.enumeration
 	if !e.available() {
 		return all
@@ -150,10 +159,25 @@ func (s *Subject) adapt() {
 	if learned == s.series.Learned || len(s.styles) == 0 {
 		return
 	}
-	s.series.Learned = learned
+	s.series.Learned, s.series.Failover = learned, usualFailover(s.record.Runs)
 	if styles, err := s.series.sources(); err == nil { // it has succeeded before
 		s.styles = styles
 	}
+}
+
+// usualFailover returns how long a failover has usually taken in some runs, or 0. Each records only
+// its slowest, and chains prolong theirs.
+func usualFailover(runs []ledger.Run) time.Duration {
+	var times []time.Duration
+	for _, r := range runs {
+		if took := cmp.Or(r.Replication.Failover, r.Replication.Eviction); took > 0 && r.Style != pick.ChainsStyle && r.Style != keptSource {
+			times = append(times, time.Duration(took))
+		}
+	}
+	if slices.Sort(times); len(times) == 0 {
+		return 0
+	}
+	return times[(len(times)-1)/3]
 }
 
 // owesLastRun reports whether the next run is the last that --runs allows, and a replicated store
@@ -178,6 +202,10 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 		}
 	case was.Source == cellsSource:
 		return s.series.aimed(aim{was.Style, faultclass.OfKinds(was.Faults).Class(), []string{was.Workload}}, 0, s.part.Number(was.Turn))
+	case was.Source == keptSource:
+		if from, ok := s.kept(); ok {
+			return from.Next(was.Number)
+		}
 	case was.Style == basicStyle:
 		return s.series.Basics(was.Number, slices.Concat(was.Faults, s.record.Untried()))
 	case was.Source == statesSource && s.enumeration.available():

@@ -56,6 +56,13 @@ func OnPicked(ctx context.Context, picked func(nodes []string)) context.Context 
 	return context.WithValue(ctx, pickedKey{}, picked)
 }
 
+// Picked reports the nodes that a fault is about to hit. Pick calls it.
+func Picked(ctx context.Context, nodes ...string) {
+	if picked, ok := ctx.Value(pickedKey{}).(func([]string)); ok {
+		picked(nodes)
+	}
+}
+
 // CanHit is like Available, but a fault that has waited for an event may also hit a node that
 // another fault shares on the board.
 func CanHit(ctx context.Context, c Cluster, node string) bool {

@@ -84,8 +84,8 @@ func PickAmong(ctx context.Context, c Cluster, target string, r *rand.Rand, canH
 		return can
 	})
 	Narrowing(ctx).Busy = busy
-	if picked, ok := ctx.Value(pickedKey{}).(func([]string)); ok && len(nodes) > 0 {
-		picked(nodes)
+	if len(nodes) > 0 {
+		Picked(ctx, nodes...)
 	}
 	return nodes, err
 }

@@ -19,7 +19,7 @@ var Transfer = fault.Kind{
 	Targets:  transferTargets,
 	Harmless: true,
 	Effects:  []history.Effect{history.EffectChange},
-	How:      "a request to the leader, as an administrator would send",
+	How:      "a request to the leader, as an administrator would send, and a second if that fails",
 	Needs:    "a system that supports leadership transfer",
 	Proof:    "another node reports that it is the leader, in a higher term",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
@@ -94,6 +94,7 @@ func (t transfer) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	if err != nil {
 		return history.Evidence{}, err
 	}
+	fault.InForce(ctx) // the nodes must be free to respond
 	before, err := standing(ctx, l)
 	if err != nil {
 		return history.Evidence{}, err
@@ -102,19 +103,28 @@ func (t transfer) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	if err != nil {
 		return fault.Skip(err.Error()), nil
 	}
+	fault.Picked(ctx, before.Leader)
 	elapsed := fault.Stopwatch(ctx)
-	asking, cancel := fault.Bound(ctx, answerTime)
-	asked := l.Transfer(asking, before.Leader, to)
-	cancel()
+	asked := requestTransfer(ctx, l, before, to)
 	if errors.Is(asked, ErrRefused) {
 		return fault.Skip(fmt.Sprintf("%s refused to transfer leadership: %v", before.Leader, asked)), nil
 	}
 	e := history.Evidence{Nodes: []string{before.Leader}, Applied: elapsed()}
 	var after Standing
-	e.Proven = fault.Seen(ctx, func() bool {
+	moved := func() bool {
 		after, err = standing(ctx, l)
 		return err == nil && after.Leader != before.Leader && (after.Term > before.Term || before.Term == 0) // 0: it reports no terms
-	})
+	}
+	limit := fault.ProofTime
+	if asked != nil {
+		limit = fault.LeaderWait
+	}
+	waiting, cancel := fault.Bound(ctx, limit)
+	defer cancel()
+	// Each look costs every node a request, so they become less frequent.
+	for e.Proven = moved(); !e.Proven && fault.Wait(waiting, 2*time.Millisecond+(elapsed()-e.Applied)/4); {
+		e.Proven = moved()
+	}
 	if !e.Proven && err == nil {
 		err = asked
 	}
@@ -125,6 +135,24 @@ func (t transfer) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hi
 	e.Measures = map[string]float64{"term_before": float64(before.Term), "term_after": float64(after.Term), "led_ms": fault.Milliseconds(elapsed())}
 	e.Summary = fmt.Sprintf("leadership moved from %s (term %d) to %s (term %d)", before.Leader, before.Term, after.Leader, after.Term)
 	return e, nil
+}
+
+// requestTransfer asks a leader for a transfer. Like an administrator, it asks again if that fails
+// and the leader has not changed.
+func requestTransfer(ctx context.Context, l Leadership, before Standing, to string) error {
+	ask := func() error {
+		ctx, cancel := fault.Bound(ctx, answerTime)
+		defer cancel()
+		return l.Transfer(ctx, before.Leader, to)
+	}
+	err := ask()
+	if err == nil || errors.Is(err, ErrRefused) {
+		return err
+	}
+	if now, _ := standing(ctx, l); now == before && ask() == nil {
+		return nil
+	}
+	return err
 }
 
 // standing is l.Standing with a time limit.

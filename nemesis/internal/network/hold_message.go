@@ -23,7 +23,7 @@ func newMessageHold(p history.PlannedFault) (fault.Fault, error) {
 	if err := fault.Check(p, []string{fault.One, fault.Leader}, []string{argMode}); err != nil {
 		return nil, err
 	}
-	if !p.Trigger.AtMessage() && !p.Trigger.AtRequest() || p.Trigger.Anyway {
+	if t := p.Trigger; t == nil || !t.AtMessage() && !t.AtRequest() && t.On != history.OnRareMessage || t.Anyway {
 		return nil, fmt.Errorf(`%s %s=%s needs a message to wait for, as in "on send to n2", without "latest"`, p.Kind, argMode, oneMessage)
 	}
 	return &messageHold{planned: p}, nil

@@ -59,6 +59,11 @@ type Trap struct {
 	once      sync.Once
 }
 
+// Caught returns the trap for a message of a node that a catcher holds already.
+func Caught(node string, c Catcher, m packets.Message) *Trap {
+	return &Trap{node: node, catcher: c, message: m}
+}
+
 // A MessageFilter says which message of a node to catch.
 type MessageFilter struct {
 	Outgoing bool

@@ -27,7 +27,7 @@ func newBuild(program string) (build, error) {
 
 var punctuation = regexp.MustCompile(`[^\w.]+`)
 
-// soakDir returns the directory of a soak. Its result is beside it.
+// soakDir returns the results directory of a soak. Its result is beside it.
 func (b build) soakDir(flags string, seed int) string {
 	name := punctuation.ReplaceAllString(flags, "-")
 	return filepath.Join(b.dir, fmt.Sprintf("%s-%.3x", name[max(0, len(name)-50):], sha256.Sum256([]byte(flags))), fmt.Sprint("seed-", seed))

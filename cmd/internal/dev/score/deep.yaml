@@ -84,3 +84,33 @@
   flags: cmd/internal/dev/score/planted/vr/store.yaml --bin bin/score/planted-vr --set bug=view-before-log
   control: cmd/internal/dev/score/planted/vr/store.yaml --bin bin/score/planted-vr
   proof: --plan cmd/internal/dev/score/planted/vr/plans/view-before-log.plan -w durability --time 4s --rate 30
+
+- name: raft-695
+  system: hashicorp/raft 1.8.0
+  what: a heartbeat raises the term while the main thread acts on the old one, and replicas diverge
+  report: https://github.com/hashicorp/raft/issues/695
+  make: bin/score/raft-1.3.10 bin/score/raft-1.8.0
+  flags: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.8.0
+  symptom: diverged
+  unless: 'faults:[^;]*(wipe|unsafe-remove)'
+  proof: --plan cmd/internal/dev/score/servers/plans/raft-695.plan -w register --holds none --time 12s --rate 20 -c 12
+
+- name: raft-696
+  system: hashicorp/raft 1.8.0
+  what: a transfer of leadership gets stuck, and the node refuses all requests when it leads again
+  report: https://github.com/hashicorp/raft/issues/696
+  make: bin/score/raft-1.3.10 bin/score/raft-1.8.0
+  flags: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.8.0
+  symptom: 'no-recovery.*leadership transfer in progress'
+  proof: --plan cmd/internal/dev/score/servers/plans/raft-696.plan -w register --holds none --time 21s --rate 15 -c 12
+
+- name: raft-697
+  system: hashicorp/raft 1.8.0
+  what: a follower with a conflicting log installs the same snapshot without end
+  report: https://github.com/hashicorp/raft/issues/697
+  make: bin/score/raft-1.3.10 bin/score/raft-1.8.0
+  flags: cmd/internal/dev/score/servers/raft.yaml --bin bin/score/raft-1.8.0
+  symptom: 'left-behind|slow-recovery|no-recovery'
+  log: 'skipping application of old log|failed to get previous log'
+  unless: 'leadership transfer in progress|faults:[^;]*(disk-(error|full)|membership)'
+  proof: --plan cmd/internal/dev/score/servers/plans/raft-697.plan -w register --holds none --time 19s --rate 10 -c 56 --clump 4s --set snapshot-threshold=10 --set trailing-logs=10

@@ -68,7 +68,12 @@ func (s *soak) run(ctx context.Context, all []bug) error {
 	if now, err := newBuild(s.build.program); err != nil || now != s.build {
 		return cmp.Or(err, fmt.Errorf("%s has changed during the measurement", s.build.program))
 	}
-	r, dir := s.build.load(s.flags, s.seed), s.build.soakDir(s.flags, s.seed)
+	// Each soak has its own results directory, or it would build on those with other seeds.
+	r, store := s.build.load(s.flags, s.seed), s.build.soakDir(s.flags, s.seed)
+	dir := filepath.Join(store, "soak")
+	if _, err := os.Stat(dir); err != nil { // it cannot be resumed
+		r.Runs = nil
+	}
 	if len(r.Runs) == 0 { // nothing is lost by starting again, and no time goes uncounted
 		r = result{}
 		if err := os.RemoveAll(dir); err != nil {
@@ -85,7 +90,7 @@ func (s *soak) run(ctx context.Context, all []bug) error {
 	if valid, _, invalid := r.outcomes(r.CPU); errors.Is(err, soakuntil.ErrGaveUp) && valid+invalid > 0 {
 		err = nil // the system can run, so this is a miss
 	} else if errors.Is(err, soakuntil.ErrGaveUp) {
-		return errors.Join(err, os.RemoveAll(dir+".json"))
+		return errors.Join(err, os.RemoveAll(store+".json"))
 	}
 	r.Ended = err == nil && !s.complete(r)
 	fmt.Fprintf(os.Stderr, "%s: %s\n", s, s.describe(r))

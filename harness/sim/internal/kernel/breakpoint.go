@@ -18,7 +18,7 @@ import (
 )
 
 // Breakpoints stop a thread inside the store's own code. They are set for a whole machine, and each
-// process brings its memory up to date before it runs. Coverage, activities, holds and function
+// process brings its memory up to date before it runs. Coverage, activities, holds and
 // traps use them. A breakpoint at which no thread waits has no effect on the run.
 
 // A codeFile is a program or library in which breakpoints can be set.
@@ -28,6 +28,7 @@ type codeFile struct {
 	interpreter bool // see code.Identity.Interprets
 	coverage
 	blockLog
+	siteLog
 	modules      []*module
 	disassembled map[int][]code.Place // by the index of their function
 	described    map[uint64]string    // places, by their addresses
@@ -160,6 +161,7 @@ func (m *Machine) module(b *codeFile) *module {
 	m.modules, b.modules = append(m.modules, added), append(b.modules, added)
 	added.armUnreached()
 	added.armAwaited()
+	added.armSites()
 	added.addAllPlaces()
 	return added
 }
@@ -305,6 +307,9 @@ func (t *thread) reach(m *module, address uint64) (wait func()) {
 	t.noteCode(m.codeFile, address)
 	t.passWatches(m, address)
 	if wait := t.passFunctionTraps(m, address); wait != nil {
+		return wait
+	}
+	if wait := t.passSite(m.sites[address]); wait != nil {
 		return wait
 	}
 	return t.passPlace(m.places[address])

@@ -84,6 +84,7 @@ func (s *socket) deliver() {
 
 func (s *socket) readConnection(limit int, peek bool) (m message) {
 	before := s.size
+	s.machine.lastRead = s.machine.world.now
 	if s.kind == unix.SOCK_SEQPACKET {
 		m = s.next(limit, peek)
 	} else {

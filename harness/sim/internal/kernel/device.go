@@ -22,6 +22,7 @@ func (*output) room() (int, unix.Errno) { return unlimited, 0 }
 
 func (o *output) write(m message) unix.Errno {
 	o.world.noteOutput(m.data)
+	o.world.passLines(m.data)
 	if _, err := o.to.Write(m.data); err != nil {
 		o.world.Fail(fmt.Errorf("save the output of a program: %w", err))
 	}

@@ -96,6 +96,9 @@ func (t *thread) awaitFutex(key futexKey, bitset bool) int64 {
 	clock := relative
 	if t.wakeMask = anyWaiter; bitset {
 		clock, t.wakeMask = t.futexClock(), uint32(a[5])
+	} else if d > 0 && t.machine.caught > 0 && t.process.monitor.exists {
+		// To stop the world, the Go runtime would look for a blocked thread every 100 µs.
+		d = max(d, longestNap)
 	}
 	switch began, errno := t.world.now, t.queueOnFutex(key, uint32(a[2]), clock, d); {
 	case errno == unix.EINTR && d < 0:

@@ -152,6 +152,9 @@ func (w *World) BeginHolds() error {
 	if err := w.checkNames(); err != nil {
 		return err
 	}
+	if w.RareTraps {
+		w.watchSites()
+	}
 	w.holds.on = w.temper.holds.share > 0
 	for _, m := range w.machines {
 		m.began = m.calls

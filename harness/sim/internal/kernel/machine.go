@@ -52,6 +52,8 @@ type Machine struct {
 	position debugger.Position // of that thread's process
 
 	modules       []*module
+	rare          rareHits
+	lastRead      time.Duration // from a connection
 	functionTraps []*FunctionTrap
 	trapped       *FunctionTrap // the last one that has caught a thread, until that continues
 	holding

@@ -67,6 +67,7 @@ func (p packet) carry(arrive func()) {
 		carry = l.CarryOnce
 	}
 	p.passTraps(true)
+	p.passRareTraps()
 	carry(p.data, func() {
 		if w.hosts[p.to.Addr()].misses(p, resend) {
 			return

@@ -106,7 +106,7 @@ func (t *thread) offer() {
 		return
 	}
 	all.Count, all.Budget, all.Turn, all.Filled, all.State = 0, 0, int64(t.world.streak), 0, always
-	if !p.text.accepts || m.hold != nil {
+	if !p.text.accepts || m.hold != nil || t.rareTrap != nil {
 		return
 	}
 	all.Budget = int64(min(m.undelayed, tracee.MaxAccepted))

@@ -26,13 +26,14 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
-	untimed  bool  // its call waits without a deadline; never set while Rift delays it
-	urgent   bool  // it keeps its turn after this call, as it must to take a signal
-	signaled bool  // a signal may be pending
-	idle     int   // calls in a row that have achieved nothing
-	unpaid   int   // incidental calls in a row
-	laps     int   // iterations of a known loop since its last call
-	heldBy   *Hold // at a function
+	untimed  bool      // its call waits without a deadline; never set while Rift delays it
+	urgent   bool      // it keeps its turn after this call, as it must to take a signal
+	signaled bool      // a signal may be pending
+	idle     int       // calls in a row that have achieved nothing
+	unpaid   int       // incidental calls in a row
+	laps     int       // iterations of a known loop since its last call
+	rareTrap *RareTrap // blocks it at its next call; may be nil
+	heldBy   *Hold     // at a function
 	busy     busyLoop
 	clearID  uint64
 	futex    *futexKey // on which it waits
@@ -196,6 +197,12 @@ func (t *thread) disturb(c call) {
 		}
 		return
 	}
+	if t.rareTrap != nil {
+		if t.rareTrap.block(); t.dead {
+			return
+		}
+	}
+	t.passSync()
 	if !c.waits {
 		if d := t.busy.pause(); d > 0 && t.sleep(d) != 0 {
 			return

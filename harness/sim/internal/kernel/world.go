@@ -55,6 +55,7 @@ type Config struct {
 	Tape       *tape.Tape // gets the messages; may be nil
 	Holds      []string   // see history.Test
 	Functions  []string   // that faults will wait for
+	RareTraps  bool       // faults will wait for rare code
 	Loops      []Loop     // in which earlier attempts at this run got stuck
 	// Earlier is the last world of this process, which must have been closed. It may be nil.
 	Earlier *World
@@ -96,6 +97,7 @@ type World struct {
 	codeFiles   map[string]*codeFile // by their sums; nil if a file cannot be read
 	gaps        history.Gaps         // see Gaps
 	holds       holdLog
+	rare        rareLog
 	activities  *activityLog // nil unless they are recorded
 	journal     *journal.Writer
 	requests    map[uint64]*request
@@ -139,6 +141,8 @@ func New(c Config) (*World, error) {
 	}
 	if len(c.Functions) > 0 { // the other goroutines must run while one is blocked
 		w.temper.processors = mostProcessors
+	} else if c.RareTraps {
+		w.temper.processors = max(w.temper.processors, 2)
 	}
 	if c.Earlier != nil {
 		w.tracer, w.Earlier, *w.Shared = c.Earlier.tracer, nil, tracee.Shared{}

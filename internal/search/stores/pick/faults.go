@@ -15,6 +15,7 @@ type choice struct {
 	candidates []string // as --nemesis takes them; without crash points
 	points     []string // what --nemesis needs for crash points; nil if the run can have none
 	sweeps     bool     // the run can have a message sweep
+	seesCode   bool     // its faults can wait for rare code
 	turn       uint64   // how many runs of the style came before
 	random     *rand.Rand
 }
@@ -191,6 +192,15 @@ func (c choice) overlaps() []string {
 		return nil
 	}
 	return append([]string{nemesis.Scenario + ":" + nemesis.Overlaps}, faults...)
+}
+
+// chains needs the simulation, and a fault that takes a node away.
+func (c choice) chains() []string {
+	kinds := c.kindsOf(nemesis.Chains)
+	if !c.seesCode || len(kinds) == 0 {
+		return nil
+	}
+	return append([]string{nemesis.Scenario + ":" + nemesis.Chains}, c.only(kinds...)...)
 }
 
 // kindsOf returns the kinds of fault that a group of scenarios would have.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -23,6 +24,8 @@ type Series struct {
 	Cluster   string // where nodes run, or history.Simulated
 	// Learned is what the runs of a soak have shown so far. It is zero in a search.
 	Learned replication.Summary
+	// Failover is how long one has usually taken in those runs, or 0.
+	Failover time.Duration
 }
 
 // Run returns the options of the run that follows the first n and has a seed, and the name of its
@@ -95,7 +98,11 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
 		o.Holds = []string{history.AllHolds}
 	}
-	l := picked.loads.pick(r)
+	loads := picked.loads
+	if name == ChainsStyle {
+		o, loads = s.forChains(o)
+	}
+	l := loads.pick(r)
 	if s.Cluster == history.Simulated {
 		l.real = l.simulated
 	}
@@ -169,6 +176,7 @@ func (s Series) choice(o runspec.Options) choice {
 	named := len(o.Nemesis) > 0
 	o.Nemesis = []string{nemesis.CrashPoints}
 	c := newChoice(spec.Test.Nemesis, named, !s.OnWasm() && isValid(o))
+	c.seesCode = s.Cluster == history.Simulated && !s.OnWasm()
 	o.Nemesis = []string{nemesis.MessageSweep}
 	several := hasSeveral(spec.Test.Roles) && len(spec.Test.Groups) == 0 || runspec.IsOwn(o.Workload)
 	c.sweeps = several && !named && !s.OnWasm() && s.Cluster != history.Kubernetes && isValid(o)

@@ -99,6 +99,7 @@ var scenarios = weights[*style]{
 	{8, staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), waits: true, minNodes: 3, workloads: orderDetectors, usualFirst: true})},
 	{1, staged(10*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})},
 	{24, staged(7*time.Second, style{name: "each workload", faults: choice.plainFailovers, waits: true, opening: perWorkload})},
+	{56, chains},
 	{1, &style{
 		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
 		lengths: weights[time.Duration]{{3, 6 * time.Minute}, {1, 16 * time.Minute}}, loads: weights[load]{{1, seldom}}, thresholds: anyThresholds,

@@ -18,6 +18,9 @@ func checkPlan(r *history.Run) []checker.Result {
 		return nil
 	}
 	for _, l := range nemesis.Lines(r.Test.Plan, r.Test.Seed, time.Duration(r.Test.Time)) {
+		if len(l.Faults) > 0 && l.Faults[0].Lane == history.ChainLane && nemesis.HasChains(r.Plan.Faults) {
+			continue // which of them run depends on the store
+		}
 		if how, advice := deviation(r, l); how != "" {
 			summary := fmt.Sprintf("Line %d of the plan did not run as written: %s.", l.Number, how)
 			return []checker.Result{{Checker: "plan", Summary: summary, Advice: advice}}

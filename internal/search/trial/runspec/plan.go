@@ -85,6 +85,9 @@ func (s Spec) generated() []history.PlannedFault {
 func (s Spec) scenarios() []history.PlannedFault {
 	t, length := s.Test, time.Duration(s.Test.Time)
 	plan := nemesis.Schedule(t.Seed, length, s.faults)
+	if slowness := nemesis.Slowness(t); nemesis.HasChains(plan) {
+		plan = nemesis.Stretch(nemesis.Schedule(t.Seed, time.Duration(float64(length)/slowness), s.faults), slowness)
+	}
 	if admin, _ := nemesis.SplitAdmin(s.faults); t.Swarm {
 		return nemesis.WithAdmin(t.Seed, length, plan, admin)
 	}

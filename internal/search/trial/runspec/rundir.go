@@ -119,7 +119,7 @@ func PlannedFaults(run *history.Run) []history.PlannedFault {
 // is longer than planned if they had to wait for the system to recover, or for a failover.
 func RanLength(run *history.Run) time.Duration {
 	length := time.Duration(run.Test.Time)
-	if start, end := store.MainPhase(run); run.Test.Plan == "" && !run.Test.OnWasm() || WaitsForFailover(run.Plan.Faults) {
+	if start, end := store.MainPhase(run); run.Test.Plan == "" && !run.Test.OnWasm() || WaitsForFailover(run.Plan.Faults) || nemesis.HasChains(run.Plan.Faults) {
 		return max(length, (end - start).Truncate(time.Second))
 	}
 	return length
@@ -134,7 +134,7 @@ func TimedPlan(run *history.Run) string {
 		timed.Evidence[i].Event = nil
 	}
 	timed.Plan.Faults = slices.DeleteFunc(slices.Clone(run.Plan.Faults), func(f history.PlannedFault) bool {
-		return f.Trigger.AtStart() || f.Args["op"] == "call" || f.Args["mode"] == "call"
+		return f.Trigger.AtStart() || f.Args["op"] == "call" || f.Args["mode"] == "call" || f.Args["mode"] == "message"
 	})
 	return RanPlan(&timed)
 }

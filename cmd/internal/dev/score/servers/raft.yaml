@@ -9,7 +9,7 @@ http:
   delete: {delete: /key/$KEY, follow: true}
   cas:    {post: "/key/$KEY?old=$OLD", body: $NEW, follow: true}
   create: {post: /key/$KEY, body: $NEW, follow: true}
-  view:   {get: /status, value: .leader, term: .term, revision: .applied}
+  view:   {get: /status, value: .leader, term: .term, revision: .command, hash: .hash}
 fail: [node is not the leader, timed out enqueuing]
 options:
   snapshot-threshold: {default: "8192", vary: 10..1000, doc: how many entries start a snapshot}

@@ -3,6 +3,7 @@ package raftkv
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -15,7 +16,10 @@ import (
 const timeout = time.Second
 
 // api serves a node over HTTP.
-type api struct{ node *raft.Raft }
+type api struct {
+	node *raft.Raft
+	fsm  *hashing
+}
 
 func (a api) handler() http.Handler {
 	mux := http.NewServeMux()
@@ -60,8 +64,10 @@ func (a api) apply(w http.ResponseWriter, r *http.Request) {
 }
 
 func (a api) status(w http.ResponseWriter, _ *http.Request) {
+	d := a.fsm.digest.Load()
 	json.NewEncoder(w).Encode(map[string]any{
 		"leader": a.leader(), "term": json.Number(a.node.Stats()["term"]), "applied": a.node.AppliedIndex(),
+		"command": d.Index, "hash": fmt.Sprintf("%08x", d.Hash),
 	})
 }
 

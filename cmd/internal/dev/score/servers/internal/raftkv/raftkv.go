@@ -46,11 +46,12 @@ func Main(open func(dir string) (Log, error)) {
 		local := &localReads{state: state{}}
 		fsm, handler = local, local.handler
 	}
-	node, err := start(store, fsm)
+	hashed := newHashing(fsm)
+	node, err := start(store, hashed)
 	if err != nil {
 		log.Fatalf("start the node: %v", err)
 	}
-	log.Fatal(http.ListenAndServe(net.JoinHostPort(*ip, clientPort), handler(api{node})))
+	log.Fatal(http.ListenAndServe(net.JoinHostPort(*ip, clientPort), handler(api{node, hashed})))
 }
 
 // start starts a node, and bootstraps its cluster if that is new.

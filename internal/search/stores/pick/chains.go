@@ -1,0 +1,43 @@
+package pick
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+)
+
+// ChainsStyle is the name of the style whose faults are those of [nemesis.Chains].
+const ChainsStyle = "chains"
+
+// Few operations pass between two faults of a chain, so a node needs a snapshot only if the store's
+// limits are very low.
+var chains = &style{
+	name: ChainsStyle, faults: choice.chains, minNodes: 3, maxNodes: 3,
+	workloads: [][]string{{"set", "register", "list-append", "set", "register", "durability"}}, lengths: weights[time.Duration]{{1, long}},
+	thresholds: weights[thresholds]{{1, usualLimits}, {1, lowLimits}, {2, manyLowest}},
+}
+
+// forChains fits a run of chains to the time that the store takes for a failover, and returns its
+// load. A chain needs time rather than operations, and virtual time is cheap while there are few.
+// Clumps still leave a node with many unconfirmed writes.
+func (s Series) forChains(o runspec.Options) (runspec.Options, weights[load]) {
+	const failovers, quickest, longest = 80, 300 * time.Millisecond, 5 * time.Minute
+	pace := max(cmp.Or(o.Pace.Fixed(), s.Failover, nemesis.ChainPace), quickest).Round(100 * time.Millisecond)
+	if o.Pace = cmp.Or(o.Pace, history.Pace(pace.String())); !s.Options.Fixed.Time {
+		o.Time = min(failovers*pace, longest)
+	}
+	if o.Holds == nil { // its own holds are aimed
+		o.Holds = []string{history.NoHolds}
+	}
+	least := max(2, int(10/pace.Seconds()))
+	rate := values{fmt.Sprint(least, "..", least*5/2)}
+	clump := values{fmt.Sprint(pace.Milliseconds()/4, "ms..", pace.Milliseconds()*3/2, "ms")}
+	return o, weights[load]{
+		{2, load{simulated: runspec.Traffic{Clients: values{"12..30"}, Rate: rate}}},
+		{1, load{simulated: runspec.Traffic{Clients: values{"24..56"}, Rate: rate, Clump: clump}}},
+	}
+}
