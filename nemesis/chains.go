@@ -100,14 +100,63 @@ func (c chainer) fill(length time.Duration, next func() []history.PlannedFault) 
 			f.At = at
 			plan = append(plan, f)
 		}
-		at += chain[0].For + perFault*history.Duration(len(chain)-1)
+		at += max(chain[0].For+perFault, perFault*history.Duration(len(chain)))
 	}
 	return plan
 }
 
-// chain generates one chain.
+// chain generates one chain. Independent choices would seldom repeat the same idea often enough,
+// so most chains follow a pattern.
 func (c chainer) chain() []history.PlannedFault {
-	return c.extend([]history.PlannedFault{c.opener()}, 1+c.IntN(5))
+	switch chain := []history.PlannedFault{c.opener()}; c.IntN(8) {
+	case 0, 1:
+		return c.relay(chain)
+	case 2, 3, 4, 5:
+		return c.interruptions(chain)
+	default:
+		return c.extend(chain, 2+c.IntN(4))
+	}
+}
+
+// relay moves the first fault of a chain from node to node, each time in the middle of a
+// transition. A majority always remains, but never the same one for long.
+func (c chainer) relay(chain []history.PlannedFault) []history.PlannedFault {
+	choice := lists.First(c.takers, func(c Choice) bool { return c.Kind.Name == chain[0].Kind })
+	for range 3 + c.IntN(5) {
+		last, f := &chain[len(chain)-1], c.link(choice)
+		if f.Trigger.Within = history.Duration(3 * ChainPace); last.Trigger != nil && c.IntN(4) == 0 {
+			f.Trigger.On, f.Trigger.Match, f.Trigger.Nth = last.Trigger.On, history.SameCode, last.Trigger.Nth
+		}
+		if slices.Contains(choice.Targets, IsolateOne) {
+			f.Target, f.Args = IsolateOne, nil
+		}
+		last.For, last.UntilNext = history.Duration(longFault.Max), true
+		chain = append(chain, f)
+	}
+	return chain
+}
+
+// interruptions interrupts the reaction to the first fault of a chain, and then takes the leader
+// away, so that the nodes have to continue with what is left of it.
+func (c chainer) interruptions(chain []history.PlannedFault) []history.PlannedFault {
+	from := lists.Filter(c.all, func(c Choice) bool {
+		return c.Kind.Name != network.Partition.Name && c.Kind.Name != processes.Pause.Name
+	})
+	if len(from) == 0 {
+		from = c.all
+	}
+	f := c.link(c.oneOf(from))
+	if chain[0].For = max(chain[0].For, c.length(longFault)); f.Kind != members.Transfer.Name {
+		f.Trigger.SinceHeal = c.IntN(4) > 0
+	}
+	switch {
+	case holds(f.Kind):
+		f.For = max(c.length(longFault), c.length(longFault))
+		return append(chain, f, c.overtaker(f))
+	case crashes(f.Kind) && c.IntN(2) == 0:
+		return append(chain, f, c.overtaker(f))
+	}
+	return c.add(chain, f)
 }
 
 // opener generates a fault that makes the cluster react. Most are partitions, since a node that is
@@ -133,7 +182,7 @@ func (c chainer) add(chain []history.PlannedFault, f history.PlannedFault) []his
 
 // extend adds n faults to a chain, of only a few kinds.
 func (c chainer) extend(chain []history.PlannedFault, n int) []history.PlannedFault {
-	from, repeats := make([]Choice, 1+c.IntN(3)), c.IntN(4) == 0
+	from := make([]Choice, 1+c.IntN(3))
 	for i := range from {
 		from[i] = c.oneOf(c.all)
 	}
@@ -144,8 +193,6 @@ func (c chainer) extend(chain []history.PlannedFault, n int) []history.PlannedFa
 		f, last := c.link(c.oneOf(from)), &chain[len(chain)-1]
 		switch n := c.IntN(4); {
 		case last.For < history.Duration(longFault.Min):
-		case repeats && last.Trigger.AtRare() && last.Trigger.On == f.Trigger.On: // one node after another fails at the same step
-			f.Trigger.Match, last.UntilNext = history.SameCode, true
 		case n < 2: // it hits the catch-up
 			f.Trigger.SinceHeal = true
 		case n == 2: // a majority remains, but not the same one
@@ -182,11 +229,11 @@ func (c chainer) link(choice Choice) history.PlannedFault {
 	return f
 }
 
-// overtaker generates a fault that changes the cluster while a thread or a message is held, so that
-// this is out of date when it continues.
+// overtaker generates a fault that takes the leader away while another has interrupted some work,
+// so that this is out of date when it continues.
 func (c chainer) overtaker(hold history.PlannedFault) history.PlannedFault {
 	f := following(hold, c.fault(c.oneOf(c.takers), true), 0)
-	if f.For = min(f.For, hold.For*2/3); crashes(f.Kind) {
+	if f.For = min(f.For, max(hold.For*2/3, history.Duration(longFault.Min))); crashes(f.Kind) {
 		f.For = c.length(briefFault)
 	}
 	return f

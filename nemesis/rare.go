@@ -8,6 +8,7 @@ import (
 
 	"rift/harness/history"
 	"rift/nemesis/internal/network"
+	"rift/nemesis/internal/processes"
 	"rift/nemesis/packets"
 )
 
@@ -23,6 +24,7 @@ type RareFilter struct {
 	Nodes []string
 	Name  string // of the code, as in a plan; if it is empty, Seed picks the code
 	Seed  int64
+	Races bool   // without a Name, it picks only code at which other threads can overtake
 	Again bool   // without a Name, it waits for the code that the last such trap has picked
 	On    string // as in a trigger
 	Nth   int    // of the messages or syncs that follow the code; 0 means the first
@@ -66,7 +68,7 @@ func (t *triggered) awaitRare(ctx context.Context, nodes []string) (*occasion, e
 	}
 	trigger := t.planned.Trigger
 	f := RareFilter{Nodes: nodes, Name: trigger.Match, Seed: t.random.Int64(), On: trigger.On, Nth: trigger.Nth}
-	if f.Name == history.SameCode {
+	if f.Races = t.planned.Kind == processes.HoldThread.Name; f.Name == history.SameCode {
 		f.Name, f.Again = "", true
 	}
 	trap := c.TrapRare(f)

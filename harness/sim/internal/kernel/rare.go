@@ -16,10 +16,10 @@ import (
 // This file tells the code that a healthy cluster runs from the rare code of its elections,
 // catch-ups and other transitions.
 //
-// A site is the entry of a function, or the target of a branch in one that has run. It is routine
-// if it runs before the first RareTrap is set, and rare otherwise. A hit removes its breakpoint on
-// that machine, and each new trap sets those of the rare sites again. So a loop or a retry costs
-// one stop, and gets no more faults than code that runs once.
+// A site is the entry of a function, the target of a branch, or a place next to a lock. It is
+// routine if it runs before the first RareTrap is set, and rare otherwise. A hit removes its
+// breakpoint on that machine, and each new trap sets those of the rare sites again. So a loop or a
+// retry costs one stop, and gets no more faults than code that runs once.
 
 const (
 	// A program with more code than this has enough functions, so its branches get no sites.
@@ -35,9 +35,10 @@ type site struct {
 	address  uint64
 	line     string
 
-	routine bool
-	reached bool           // as a rare site
-	seen    [stepKinds]int // how often it has led to each kind of step, while a trap was set
+	unlocked bool // see code.Place.Sync
+	routine  bool
+	reached  bool           // as a rare site
+	seen     [stepKinds]int // how often it has led to each kind of step, while a trap was set
 }
 
 // name returns the name of the site in a plan.
@@ -133,13 +134,13 @@ func (b *codeFile) addSite(function int, address uint64) *site {
 }
 
 func (b *codeFile) addBranches(function int) {
-	if b.ownSize > maxBranchedSize || b.branched[function] {
+	if b.branched[function] {
 		return
 	}
 	b.branched[function] = true
 	for _, p := range b.placesOf(function) {
-		if p.Branch {
-			b.addSite(function, p.Address)
+		if p.Sync || p.Branch && b.ownSize <= maxBranchedSize {
+			b.addSite(function, p.Address).unlocked = p.Sync
 		}
 	}
 }
@@ -208,7 +209,7 @@ func (t *thread) passSite(s *site) (wait func()) {
 // isOwn reports whether the site is in the store's source, and was not added by the compiler.
 func (s *site) isOwn() bool {
 	fn := s.file.Functions[s.function]
-	return s.address == fn.Entry() || !s.file.Go || s.file.IsOwnBranch(fn, s.address)
+	return s.address == fn.Entry() || s.unlocked || !s.file.Go || s.file.IsOwnBranch(fn, s.address)
 }
 
 // passLines treats the lines that the running thread logs as sites, if its code has none.

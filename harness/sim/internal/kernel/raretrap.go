@@ -41,6 +41,7 @@ type step int
 
 const (
 	inCode step = iota
+	atLock      // in code at which other threads can overtake this one
 	atMessage
 	afterSync
 	stepKinds
@@ -65,6 +66,9 @@ func (o odds) eagerness() float64 {
 func (w *World) TrapRare(f nemesis.RareFilter) *RareTrap {
 	r := &RareTrap{Caught: make(chan struct{}), world: w, filter: f, random: rand.New(rand.NewPCG(uint64(f.Seed), 0))}
 	r.step = map[string]step{history.OnRareMessage: atMessage, history.OnRareSync: afterSync}[f.On]
+	if r.step == inCode && f.Races && f.Name == "" {
+		r.step = atLock
+	}
 	w.rare.set, w.rare.traps = w.rare.set+1, append(w.rare.traps, r)
 	w.rearmSites()
 	return r
@@ -120,7 +124,7 @@ func (r *RareTrap) names(s *site) bool {
 // sites until it knows more.
 func (r *RareTrap) chance(s *site) float64 {
 	o := r.world.rare.odds[r.step]
-	sites := max(o.sites, [stepKinds]float64{inCode: 50, atMessage: 8, afterSync: 4}[r.step])
+	sites := max(o.sites, [stepKinds]float64{inCode: 50, atLock: 4, atMessage: 8, afterSync: 4}[r.step])
 	return min(0.7, o.eagerness()*s.weight()*float64(r.world.rare.set)/float64(s.seen[r.step])/sites)
 }
 
@@ -176,6 +180,9 @@ func (t *thread) passRareTraps(s *site) (wait func()) {
 		}
 	}
 	r := m.takeStep(inCode)
+	if m.rare.causes[atLock] = s; r == nil && (s.unlocked || s.file == nil || s.file.stripped) {
+		r = m.takeStep(atLock)
+	}
 	if r == nil {
 		return nil
 	}

@@ -18,7 +18,7 @@ const ChainsStyle = "chains"
 var chains = &style{
 	name: ChainsStyle, faults: choice.chains, minNodes: 3, maxNodes: 3,
 	workloads: [][]string{{"set", "register", "list-append", "set", "register", "durability"}}, lengths: weights[time.Duration]{{1, long}},
-	thresholds: weights[thresholds]{{1, usualLimits}, {1, lowLimits}, {2, manyLowest}},
+	thresholds: weights[thresholds]{{1, usualLimits}, {1, lowLimits}, {1, manyLowest}, {2, mostLowest}},
 }
 
 // forChains fits a run of chains to the time that the store takes for a failover, and returns its

@@ -89,6 +89,8 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 		o = o.WithExtremes(system, s.Options.Set, 0)
 	case manyLowest:
 		o = o.WithExtremes(system, s.Options.Set, 0.5)
+	case mostLowest:
+		o = o.WithExtremes(system, s.Options.Set, 0.85)
 	case lowLimits, usualLimits:
 		o = o.WithLimits(system, s.Options.Set, limits == lowLimits)
 	}

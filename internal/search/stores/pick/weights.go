@@ -85,6 +85,7 @@ const (
 	someDefault thresholds = iota // half of them keep their default
 	allVaried                     // with its defaults, a store never fills a log in a short run
 	manyLowest                    // half of them are at their lower bound
+	mostLowest                    // nearly all are
 	lowLimits                     // see [runspec.Options.WithLimits]
 	usualLimits                   // no compaction or snapshot then hides what a fault did to a log
 )
