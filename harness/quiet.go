@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 )
 
@@ -25,8 +26,8 @@ func (r *run) restAfterChain(ctx context.Context, since time.Duration) {
 	}
 }
 
-// agreeQuietly stops the clients until the replicas have the same revision, and records their
-// views. It returns false if one has stalled or diverged.
+// agreeQuietly stops the clients until the replicas have the same revision. It returns false if one
+// has stalled or diverged, and has then recorded their views.
 func (r *run) agreeQuietly(ctx context.Context) bool {
 	if len(r.cluster.down()) > 0 {
 		return true
@@ -34,30 +35,47 @@ func (r *run) agreeQuietly(ctx context.Context) bool {
 	defer r.driver.throttle.stop()()
 	ctx, cancel := sched.WithTimeout(ctx, maxSettleTime)
 	defer cancel()
-	since, views := r.settle(ctx)
-	if ctx.Err() != nil || r.recordStall(since, views) {
-		return ctx.Err() != nil
+	views := r.awaitCatchUp(ctx)
+	if ctx.Err() != nil || !Level(views) || len(r.Test.Groups) > 0 {
+		return !r.stalled
 	}
-	if !Level(views) || r.driver.pendingSince(r.record.Now()+1) && views[0].StateHash == "" {
+	views = lists.Filter(views, history.View.Counts)
+	if hashed := lists.Filter(views, func(v history.View) bool { return v.StateHash != "" }); len(hashed) > 0 {
+		r.recordViews(hashed)
+		return !differ(hashed)
+	}
+	hasher, ok := r.cluster.system.(Hasher)
+	if !ok || len(views) == 0 || views[0].Revision == 0 {
 		return true
 	}
-	r.cluster.addHashes(ctx, views)
-	r.recordViews(views)
-	return !differ(slices.DeleteFunc(views, func(v history.View) bool { return v.StateHash == "" || !v.Counts() }))
+	hashed, err := r.hashesAt(ctx, hasher.StateHash, views, views[0].Revision)
+	return err != nil || !differ(hashed) || !r.confirm(ctx, hasher.StateHash, hashed)
 }
 
-// recordStall records the result of settle if all nodes respond, and some have not caught up. It
-// reports whether that is so.
-func (r *run) recordStall(since, views []history.View) bool {
-	stalled := views[0].Time - since[0].Time
-	if stalled < history.CatchUpTime || Level(views) || len(r.cluster.down()) > 0 ||
-		slices.ContainsFunc(views, func(v history.View) bool { return v.Counts() && v.State == history.Unreachable }) {
-		return false
+// awaitCatchUp is like settle, and returns the last views. If all nodes respond and some stay
+// behind, it records that. They get twice the usual time, like those that are still behind after
+// the final reads, and at least the system's recovery time.
+func (r *run) awaitCatchUp(ctx context.Context) []history.View {
+	since, views := r.settle(ctx)
+	for ctx.Err() == nil && r.isStalled(since, views) {
+		if stalled := views[0].Time - since[0].Time; stalled >= max(2*settleTime, time.Duration(r.Test.Recovery)) {
+			for _, v := range views {
+				v.Time, v.Stalled = views[0].Time, stalled
+				r.record.View(v)
+			}
+			r.stalled = true
+			break
+		}
+		var later []history.View
+		if later, views = r.settle(ctx); !noProgress(since, later) {
+			since = later
+		}
 	}
-	r.stalled = true
-	for _, v := range views {
-		v.Time, v.Stalled = views[0].Time, stalled
-		r.record.View(v)
-	}
-	return true
+	return views
+}
+
+// isStalled reports whether settle has waited in vain, although all nodes report a revision.
+func (r *run) isStalled(since, views []history.View) bool {
+	return len(views) > 0 && views[0].Time-since[0].Time >= settleTime && !Level(views) && len(r.cluster.down()) == 0 &&
+		!slices.ContainsFunc(views, func(v history.View) bool { return (v.Counts() || v.Group != "") && v.Revision == 0 })
 }

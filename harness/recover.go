@@ -50,7 +50,7 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 		if s, ok := r.cluster.system.(laggard); ok {
 			s.CatchUp(ctx, remaining)
 		}
-		r.recordStall(r.settle(ctx))
+		r.awaitCatchUp(ctx)
 	default:
 		note = fmt.Sprintf("the cluster did not recover within %s after the last fault was healed: %s", recovery.Took.Round(time.Second), recovery.Missing)
 		r.driver.nodes = r.cluster.serving(r.cluster.answering(ctx))

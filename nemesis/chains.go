@@ -67,7 +67,9 @@ type chainer struct {
 func newChainer(r *rand.Rand, choices []Choice) chainer {
 	c := chainer{Rand: r}
 	for _, kind := range chainKinds {
-		c.all = append(c.all, lists.Filter(choices, func(c Choice) bool { return c.Kind.Name == kind })...)
+		c.all = append(c.all, lists.Filter(choices, func(c Choice) bool {
+			return c.Kind.Name == kind && (!holds(kind) || slices.Contains(c.Targets, One))
+		})...)
 	}
 	if c.takers = lists.Filter(c.all, func(c Choice) bool { return takesNodes(c.Kind) && !holds(c.Kind.Name) }); len(c.takers) == 0 {
 		c.all = nil

@@ -12,8 +12,9 @@ import (
 	"rift/nemesis/packets"
 )
 
-// A RareTrapper is a cluster that notices when a node runs rare code: code that has not run between
-// the start of the main phase and the first trap. A [Runner] sets one before its first fault.
+// A RareTrapper is a cluster that notices when a node runs rare code: code that it has not kept
+// running from the start of the main phase to the first trap. A [Runner] sets one before its first
+// fault.
 type RareTrapper interface {
 	// TrapRare sets a trap, which the caller must release.
 	TrapRare(RareFilter) RareTrap

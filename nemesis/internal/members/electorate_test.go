@@ -25,6 +25,7 @@ type electorate struct {
 	electing    sync.Mutex // guards leader and term
 	leader      string
 	term        uint64
+	transfers   int
 	transferErr error // if set, transfers fail with it
 
 	lose   map[changeKind]int // number of answers to lose, after the change was made
@@ -73,7 +74,7 @@ func (c *electorate) Standing(context.Context) (Standing, error) {
 func (c *electorate) Transfer(_ context.Context, _, to string) error {
 	c.electing.Lock()
 	defer c.electing.Unlock()
-	if c.transferErr != nil {
+	if c.transfers++; c.transferErr != nil {
 		return c.transferErr
 	}
 	if to == "" {

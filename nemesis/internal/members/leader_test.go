@@ -41,6 +41,9 @@ func TestTransferWithoutEffect(t *testing.T) {
 	if e, err := f.Inject(faulttest.Brief(t), c, faulttest.Random()); e.Proven || e.Skipped || !errors.Is(err, c.transferErr) {
 		t.Errorf("the leader has not changed: %+v, %v", e, err)
 	}
+	if c.transfers != 3 {
+		t.Errorf("%d requests, want one that was refused and two that failed", c.transfers)
+	}
 	for _, to := range []string{leader, "n9"} {
 		named := faulttest.MakeFault(t, Transfer, history.PlannedFault{Target: to})
 		if e := faulttest.Inject(t, named, c); !e.Skipped {

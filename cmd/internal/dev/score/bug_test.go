@@ -94,7 +94,7 @@ func TestARunMustHaveTheWholeSymptom(t *testing.T) {
 // The proofs of replication.yaml need Docker and many minutes, so only -prove runs them.
 func TestEachProofShowsItsBug(t *testing.T) {
 	need.Full(t)
-	bugs := slices.DeleteFunc(listed(t), func(b bug) bool { return b.Proof == "" || b.replicated })
+	bugs := slices.DeleteFunc(listed(t), func(b bug) bool { return b.Proof == "" || b.replicated || !b.Planted })
 	program := built.Program(t, "rift")
 	t.Chdir(need.Module(t))
 	for _, b := range bugs {

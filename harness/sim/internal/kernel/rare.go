@@ -17,9 +17,9 @@ import (
 // catch-ups and other transitions.
 //
 // A site is the entry of a function, the target of a branch, or a place next to a lock. It is
-// routine if it runs before the first RareTrap is set, and rare otherwise. A hit removes its
-// breakpoint on that machine, and each new trap sets those of the rare sites again. So a loop or a
-// retry costs one stop, and gets no more faults than code that runs once.
+// routine if it runs repeatedly before the first RareTrap is set, and rare otherwise. A hit removes
+// its breakpoint on that machine, and each new trap sets those of the rare sites again. So a loop
+// or a retry costs one stop, and gets no more faults than code that runs once.
 
 const (
 	// A program with more code than this has enough functions, so its branches get no sites.
@@ -35,10 +35,11 @@ type site struct {
 	address  uint64
 	line     string
 
-	unlocked bool // see code.Place.Sync
-	routine  bool
-	reached  bool           // as a rare site
-	seen     [stepKinds]int // how often it has led to each kind of step, while a trap was set
+	place      code.Place // zero for most entries
+	ranHealthy bool
+	routine    bool
+	reached    bool           // as a rare site
+	seen       [stepKinds]int // how often it has led to each kind of step, while a trap was set
 }
 
 // name returns the name of the site in a plan.
@@ -59,7 +60,11 @@ func (s *site) describe() string {
 		return fmt.Sprintf("the code that logs %q", s.line)
 	}
 	fn := s.file.Functions[s.function]
-	if line := s.file.SourceLine(s.address); line != "" && fn.Name != "" {
+	line := s.file.SourceLine(s.address)
+	if s.place.Sync {
+		line = s.file.Line(fn, s.place)
+	}
+	if line != "" && fn.Name != "" {
 		return fmt.Sprintf("%s (%s)", shapes.ReplaceAllString(code.Short(fn.Name), "[...]"), line)
 	}
 	return s.name()
@@ -77,7 +82,8 @@ func (s *site) weight() float64 {
 // rareLog is what a world knows about its sites.
 type rareLog struct {
 	watching bool
-	set      int // traps so far
+	set      int     // traps so far
+	onTrial  []*site // see learn
 	lines    map[string]*site
 	reached  []history.RareCode
 	traps    []*RareTrap
@@ -140,7 +146,7 @@ func (b *codeFile) addBranches(function int) {
 	b.branched[function] = true
 	for _, p := range b.placesOf(function) {
 		if p.Sync || p.Branch && b.ownSize <= maxBranchedSize {
-			b.addSite(function, p.Address).unlocked = p.Sync
+			b.addSite(function, p.Address).place = p
 		}
 	}
 }
@@ -166,11 +172,35 @@ func (w *World) rearmSites() {
 	}
 }
 
-// makeRoutine removes the breakpoints of a site that no machine has passed.
-func (s *site) makeRoutine() {
-	s.routine = true
-	for i := 0; s.file != nil && i < len(s.file.modules); i++ {
-		s.file.modules[i].disarm(s.address)
+// setRoutine removes or restores the breakpoints of a site that no machine has passed.
+func (s *site) setRoutine(routine bool) {
+	if s.routine = routine; s.file == nil {
+		return
+	}
+	for _, m := range s.file.modules {
+		if routine {
+			m.disarm(s.address)
+		} else {
+			m.arm(s.address)
+		}
+	}
+}
+
+// learn notes that a site has run in the healthy cluster. Even there a node may lag once, so a
+// site stays routine only if it runs again after a while.
+func (w *World) learn(s *site) {
+	const while = 300 * time.Millisecond
+	if s.setRoutine(true); s.ranHealthy {
+		return
+	}
+	log := &w.rare
+	if s.ranHealthy, log.onTrial = true, append(log.onTrial, s); len(log.onTrial) == 1 {
+		w.Schedule(while, func() {
+			for _, s := range log.onTrial {
+				s.setRoutine(false)
+			}
+			log.onTrial = nil
+		})
 	}
 }
 
@@ -184,8 +214,12 @@ func (t *thread) passSite(s *site) (wait func()) {
 	if s.file != nil {
 		s.file.addBranches(s.function)
 	}
-	if log.set == 0 || s.file != nil && !s.reached && !s.isOwn() {
-		s.makeRoutine()
+	if log.set == 0 {
+		t.world.learn(s)
+		return nil
+	}
+	if s.file != nil && !s.reached && !s.isOwn() {
+		s.setRoutine(true)
 		return nil
 	}
 	if m.rare.passed == nil {
@@ -209,7 +243,7 @@ func (t *thread) passSite(s *site) (wait func()) {
 // isOwn reports whether the site is in the store's source, and was not added by the compiler.
 func (s *site) isOwn() bool {
 	fn := s.file.Functions[s.function]
-	return s.address == fn.Entry() || s.unlocked || !s.file.Go || s.file.IsOwnBranch(fn, s.address)
+	return s.address == fn.Entry() || s.place.Sync || !s.file.Go || s.file.IsOwnBranch(fn, s.address)
 }
 
 // passLines treats the lines that the running thread logs as sites, if its code has none.

@@ -180,7 +180,7 @@ func (t *thread) passRareTraps(s *site) (wait func()) {
 		}
 	}
 	r := m.takeStep(inCode)
-	if m.rare.causes[atLock] = s; r == nil && (s.unlocked || s.file == nil || s.file.stripped) {
+	if m.rare.causes[atLock] = s; r == nil && (s.place.Sync || s.file == nil || s.file.stripped) {
 		r = m.takeStep(atLock)
 	}
 	if r == nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis"
 )
 
@@ -16,6 +17,7 @@ type choice struct {
 	points     []string // what --nemesis needs for crash points; nil if the run can have none
 	sweeps     bool     // the run can have a message sweep
 	seesCode   bool     // its faults can wait for rare code
+	unpromised []string // the classes of faults for which the store promises nothing
 	turn       uint64   // how many runs of the style came before
 	random     *rand.Rand
 }
@@ -194,8 +196,12 @@ func (c choice) overlaps() []string {
 	return append([]string{nemesis.Scenario + ":" + nemesis.Overlaps}, faults...)
 }
 
-// chains needs the simulation, and a fault that takes a node away.
+// chains needs the simulation, and a fault that takes a node away. It leaves out the faults that
+// would excuse a violation, since a retry without them would seldom reach the same state.
 func (c choice) chains() []string {
+	c.candidates = c.where(func(candidate string) bool {
+		return !slices.Contains(c.unpromised, string(faultclass.Of(kindOf(candidate))))
+	})
 	kinds := c.kindsOf(nemesis.Chains)
 	if !c.seesCode || len(kinds) == 0 {
 		return nil

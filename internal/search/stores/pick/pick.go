@@ -178,6 +178,9 @@ func (s Series) choice(o runspec.Options) choice {
 	named := len(o.Nemesis) > 0
 	o.Nemesis = []string{nemesis.CrashPoints}
 	c := newChoice(spec.Test.Nemesis, named, !s.OnWasm() && isValid(o))
+	if system, ok := spec.System.(interface{ Unpromised(history.Test) []string }); ok {
+		c.unpromised = system.Unpromised(spec.Test)
+	}
 	c.seesCode = s.Cluster == history.Simulated && !s.OnWasm()
 	o.Nemesis = []string{nemesis.MessageSweep}
 	several := hasSeveral(spec.Test.Roles) && len(spec.Test.Groups) == 0 || runspec.IsOwn(o.Workload)
