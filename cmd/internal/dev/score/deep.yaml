@@ -113,4 +113,4 @@
   symptom: 'left-behind|slow-recovery|no-recovery'
   log: 'skipping application of old log|failed to get previous log'
   unless: 'leadership transfer in progress|faults:[^;]*(disk-(error|full)|membership)'
-  proof: --plan cmd/internal/dev/score/servers/plans/raft-697.plan -w register --holds none --time 19s --rate 10 -c 56 --clump 4s --set snapshot-threshold=10 --set trailing-logs=10
+  proof: --plan cmd/internal/dev/score/servers/plans/raft-697.plan -w register --holds none --time 25s --rate 10 -c 56 --clump 4s --set snapshot-threshold=60 --set trailing-logs=10
