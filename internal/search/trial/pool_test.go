@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,14 +28,18 @@ func TestMain(m *testing.M) {
 	if !slices.Contains(os.Args, WorkerCommand) {
 		os.Exit(m.Run())
 	}
-	for r := range readRequests(context.Background(), os.Stdin) {
+	// Like a real worker, it responds after SIGTERM, so the pool learns of the run's directory.
+	terminated, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	for r := range readRequests(terminated, os.Stdin) {
 		fmt.Fprintln(os.Stderr, "a warning")
 		result := response{Done: true, Error: remote(usage.Errorf("process %d: %w", os.Getpid(), syscall.ENOSPC))}
 		switch r.Test.Name {
 		case "crash":
 			os.Exit(7)
 		case "hang":
-			time.Sleep(time.Hour)
+			<-terminated.Done()
+			os.Exit(1)
 		case "wait":
 			fmt.Fprintln(os.Stderr, "waiting")
 			<-r.ctx.Done()
