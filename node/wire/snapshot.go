@@ -3,7 +3,6 @@ package wire
 import (
 	"errors"
 	"io"
-	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -16,6 +15,10 @@ var errOutdated = errors.New("this node has already applied more than the snapsh
 // until the next commit. A late snapshot arrives when a member is removed and added again: the
 // leader finally sends the one meant for the removed member.
 //
+// The transport also skips entries that this node has applied, if its log can no longer confirm
+// them. Raft would reject those and all later ones, and the leader would send the same snapshot
+// without end (hashicorp/raft issue 697).
+//
 // Applied returns the index of the last applied entry. Has reports whether the log still has an
 // entry.
 func (t *Transport) SkipSnapshots(applied func() uint64, has func(index, term uint64) bool) {
@@ -23,16 +26,22 @@ func (t *Transport) SkipSnapshots(applied func() uint64, has func(index, term ui
 }
 
 type skipper struct {
-	applied   func() uint64
-	has       func(index, term uint64) bool
-	installed atomic.Uint64 // the last entry of the last snapshot that another node sent
+	applied func() uint64
+	has     func(index, term uint64) bool
 }
 
-// outdated reports whether a snapshot can be skipped. The leader must be able to continue after it:
-// it sends the following entries, which the log accepts if it has the snapshot's last one. A leader
-// that still replicates to this node never sends an older snapshot after a newer one.
-func (s *skipper) outdated(r *raft.InstallSnapshotRequest) bool {
-	return s.applied() > r.LastLogIndex && (r.LastLogIndex <= s.installed.Load() || s.has(r.LastLogIndex, r.LastLogTerm))
+// skipApplied makes a request continue after the last applied entry, if a snapshot has replaced the
+// entry that it follows. Applied entries are committed, so they need no comparison: every leader
+// whose term raft accepts has the same ones.
+func (s *skipper) skipApplied(r *raft.AppendEntriesRequest) {
+	applied := s.applied()
+	if r.PrevLogEntry == 0 || r.PrevLogEntry > applied || s.has(r.PrevLogEntry, r.PrevLogTerm) {
+		return
+	}
+	r.Entries = r.Entries[min(applied-r.PrevLogEntry, uint64(len(r.Entries))):]
+	r.PrevLogEntry, r.PrevLogTerm = 0, 0
+	// The log may continue with entries of a deposed leader, which must not be committed.
+	r.LeaderCommitIndex = min(r.LeaderCommitIndex, applied+uint64(len(r.Entries)))
 }
 
 // A snapshotReader feeds a snapshot to Raft. It checks whether the snapshot is outdated at the
@@ -40,15 +49,15 @@ func (s *skipper) outdated(r *raft.InstallSnapshotRequest) bool {
 // rest.
 type snapshotReader struct {
 	io.Reader
-	request       *raft.InstallSnapshotRequest
-	skip          *skipper // nil: nothing is skipped
-	begun, unread bool
+	request *raft.InstallSnapshotRequest
+	skip    *skipper // nil: nothing is skipped
+	begun   bool
 }
 
 func (r *snapshotReader) Read(b []byte) (int, error) {
 	if !r.begun {
 		r.begun = true
-		if r.unread = r.skip != nil && r.skip.outdated(r.request); r.unread {
+		if r.skip != nil && r.skip.applied() > r.request.LastLogIndex {
 			return 0, errOutdated
 		}
 	}
@@ -57,13 +66,8 @@ func (r *snapshotReader) Read(b []byte) (int, error) {
 
 // answer turns Raft's result into the response for the sender.
 func (r *snapshotReader) answer(a raft.RPCResponse) raft.RPCResponse {
-	said, ok := a.Response.(*raft.InstallSnapshotResponse)
-	switch {
-	case !ok || r.skip == nil:
-	case r.unread && errors.Is(a.Error, errOutdated):
+	if said, ok := a.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(a.Error, errOutdated) {
 		return raft.RPCResponse{Response: &raft.InstallSnapshotResponse{Term: said.Term, Success: true}}
-	case a.Error == nil && said.Success:
-		r.skip.installed.Store(r.request.LastLogIndex)
 	}
 	return a
 }

@@ -35,7 +35,7 @@ func TestOutdatedSnapshotsAreSkipped(t *testing.T) {
 		{"installed before, and more applied since", 12, 10, 12},
 		{"older than one that was installed", 12, 8, 12},
 		{"its last entry is in the log", 25, logged, 25},
-		{"its last entry is not in the log: the leader could not go on", 25, 15, 15},
+		{"its last entry is not in the log", 25, 15, 25},
 	} {
 		applied.Store(c.applied)
 		var said raft.InstallSnapshotResponse

@@ -106,9 +106,14 @@ func (t *Transport) serve(conn net.Conn) error {
 			return err
 		}
 		var snapshot *snapshotReader
-		if s, ok := request.Command.(*raft.InstallSnapshotRequest); ok {
-			snapshot = &snapshotReader{Reader: io.LimitReader(in, s.Size), request: s, skip: t.skip.Load()}
+		switch r := request.Command.(type) {
+		case *raft.InstallSnapshotRequest:
+			snapshot = &snapshotReader{Reader: io.LimitReader(in, r.Size), request: r, skip: t.skip.Load()}
 			request.Reader = snapshot
+		case *raft.AppendEntriesRequest:
+			if skip := t.skip.Load(); skip != nil {
+				skip.skipApplied(r)
+			}
 		}
 		if q, ok := request.Command.(*[]byte); ok {
 			answers <- t.own(*q)

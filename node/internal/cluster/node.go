@@ -193,7 +193,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 			return err
 		}
 	}
-	snapshots := n.disk.Snapshots(timedSnapshots{n.storage.Snapshots, n.Metrics.snapshots})
+	snapshots := replacingSnapshots{n.disk.Snapshots(timedSnapshots{n.storage.Snapshots, n.Metrics.snapshots}), logs}
 	skimmed := &skimmedLog{n.logs, n.storage.Header, last}
 	machine := completingMachine{n.Machine, skimmed, n.Fail}
 	n.raft, err = raft.NewRaft(configuration, machine, skimmed, stable, snapshots, completingTransport{n.transport, skimmed})
@@ -202,7 +202,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	}
 	n.transport.SkipSnapshots(n.raft.AppliedIndex, func(index, term uint64) bool {
 		var entry raft.Log
-		return n.logs.GetLog(index, &entry) == nil && entry.Term == term
+		return logs.GetLog(index, &entry) == nil && entry.Term == term
 	})
 	n.trace.follow(n.raft)
 	n.disk.Start()
