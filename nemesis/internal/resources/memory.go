@@ -26,7 +26,7 @@ var Memory = fault.Kind{
 	Effects: []history.Effect{history.EffectStarve},
 	How:     "a memory limit on the node's cgroup; the heal restarts nodes that were OOM-killed",
 	Needs:   "writable cgroups with the memory controller",
-	Proof:   "a probe process in the cgroup allocates more than the headroom and hits the limit; after the heal the allocation succeeds",
+	Proof:   "a probe process in the cgroup allocates more than the headroom and hits the limit; after the heal it hits none",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argHeadroom: fmt.Sprint(1 << (1 + r.IntN(6)))}
@@ -90,7 +90,11 @@ func (l *memoryLimit) lower(ctx context.Context, h fault.Host) (fault.Proof, err
 		return fault.Proof{}, err
 	}
 	applied := time.Since(start)
-	u, err := useMemory(ctx, g, l.limit+memoryExcess)
+	var u memoryUse
+	fault.Seen(ctx, func() bool { // a machine that is short of memory may reclaim the probe's early
+		u, err = useMemory(ctx, g, l.limit+memoryExcess)
+		return err != nil || u.hits > 0
+	})
 	if err != nil {
 		return fault.Proof{}, err
 	}

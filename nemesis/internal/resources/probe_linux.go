@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -48,12 +49,28 @@ func probe(bytes string) error {
 	for size == 0 {
 		unix.Getppid() // any work will do
 	}
-	// One call fills the memory, so that on a busy machine the probe needs only one turn.
-	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_POPULATE)
-	for i := 0; i < len(memory); i += os.Getpagesize() {
-		memory[i] = 1 // the call does not report pages that it could not get
+	return fillMemory(size)
+}
+
+// fillMemory uses size bytes, and lets the kernel reclaim them. They count against a limit until it
+// is hit, but cause no OOM kill. The kernel could follow the probe's kill with the node's, since it
+// does not wait until all of a victim's memory is free.
+func fillMemory(size int) error {
+	const step = 256 << 10 // well below the min headroom
+	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
+	if err != nil {
+		return err
 	}
-	return err
+	_ = unix.Madvise(memory, unix.MADV_NOHUGEPAGE) // it fails if the kernel has no huge pages
+	for part := range slices.Chunk(memory, step) {
+		for i := 0; i < len(part); i += os.Getpagesize() {
+			part[i] = 1
+		}
+		if err := unix.Madvise(part, unix.MADV_FREE); err != nil {
+			return fmt.Errorf("mark memory as reclaimable: %w", err)
+		}
+	}
+	return nil
 }
 
 // run runs the probe until it exits or enough returns true. It returns the exit status, or -1 if

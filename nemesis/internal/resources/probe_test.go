@@ -34,9 +34,9 @@ func TestProbesNeedNoShell(t *testing.T) {
 	}
 }
 
-// The kubelet gives the processes of most pods the same oom_score_adj as the probe has. Of two such
-// processes, the kernel kills the larger.
-func TestMemoryProbeIsKilledBeforeTheNode(t *testing.T) {
+// The kubelet gives the processes of most pods the same oom_score_adj as the probe has, so the
+// kernel would kill the larger one.
+func TestTheMemoryProbeCausesNoKill(t *testing.T) {
 	const size = 96 * mebibyte
 	c := faulttest.NewGroupCluster(t, 1)
 	// It holds its buffer until all of that has been read.
@@ -51,7 +51,7 @@ func TestMemoryProbeIsKilledBeforeTheNode(t *testing.T) {
 	faulttest.Check(t, err)
 
 	f := faulttest.MakeFault(t, Memory, history.PlannedFault{Target: fault.All, Args: map[string]string{argHeadroom: "8"}})
-	if e := faulttest.Inject(t, f, c); !e.Proven {
+	if e := faulttest.Inject(t, f, c); !e.Proven || e.Measures["n1_killed"] > 0 {
 		t.Errorf("inject: %+v", e)
 	}
 	faulttest.Heal(t, f, c)
