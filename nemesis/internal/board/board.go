@@ -46,6 +46,9 @@ type claim struct {
 // Killed is the state of a node that a fault keeps down without touching its files.
 const Killed = "killed"
 
+// Changing is the state of a node that a change of membership adds, removes or wipes.
+const Changing = "changing membership"
+
 // ErrQuorum reports that a fault would leave no quorum, in a test that keeps one.
 var ErrQuorum = errors.New("it would leave no quorum")
 
@@ -314,12 +317,18 @@ func (b *Board) HoldStart(node string) (release func()) {
 
 // Damage marks a node's data as damaged for the rest of the run. nodes is the size of the node's
 // role. Damage fails if more than a minority of them would be damaged, since data held by a
-// majority must stay intact somewhere. It returns ErrQuorum if no quorum would be left.
+// majority must stay intact somewhere. It also fails while one of them is [Changing], and so may
+// have no data. It returns ErrQuorum if no quorum would be left.
 func (b *Board) Damage(node string, fault, nodes int) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, already := b.damaged[node]; already {
 		return nil
+	}
+	for other, c := range b.claims {
+		if c.state == Changing && b.role(other) == b.role(node) {
+			return errors.New("a change of membership is in progress, so a majority could lose its data")
+		}
 	}
 	damaged := 0
 	for other := range b.damaged {

@@ -271,3 +271,17 @@ func TestTheBoardKeepsDamageToAMinority(t *testing.T) {
 		}
 	}
 }
+
+func TestNoDataIsDamagedDuringAChangeOfMembership(t *testing.T) {
+	var b Board
+	if err := b.Claim("n1", 1, Changing); err != nil {
+		t.Fatal(err)
+	}
+	if b.Damage("n2", 2, 3) == nil || b.Damaged("n2") {
+		t.Error("n2 was damaged while n1 may have no data")
+	}
+	b.Release("n1", 1)
+	if err := b.Damage("n2", 2, 3); err != nil {
+		t.Errorf("after the change: %v", err)
+	}
+}

@@ -3,10 +3,13 @@ package members
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 
+	"rift/internal/base/lists"
+	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 )
 
@@ -27,10 +30,15 @@ func (f *membership) choose(ctx context.Context, o operator, r *rand.Rand) (err 
 		return errors.New(fault.SkipTarget(o.cluster, f.planned.Target+", node "+f.wanted).Summary)
 	}
 	chosen := candidates[r.IntN(len(candidates))]
-	if err := o.cluster.Board().Claim(chosen.Node, f.planned.ID, "changing membership"); err != nil {
+	if err := o.cluster.Board().Claim(chosen.Node, f.planned.ID, board.Changing); err != nil {
 		return err
 	}
 	f.node = chosen.Node
+	if f.planned.Target != Grow {
+		if err := f.checkIntactMajority(o.cluster.Board()); err != nil {
+			return err
+		}
+	}
 	switch f.planned.Target {
 	case Grow:
 		return o.check(ctx, change{addLearner, chosen}, "")
@@ -41,6 +49,16 @@ func (f *membership) choose(ctx context.Context, o operator, r *rand.Rand) (err 
 		f.oldIdentity = chosen.Identity
 		return o.check(ctx, change{removeMember, chosen}, chosen.Node)
 	}
+}
+
+// checkIntactMajority returns an error if damaged data leaves no majority without the fault's node.
+func (f *membership) checkIntactMajority(b *board.Board) error {
+	voters := lists.Filter(f.before, func(m Member) bool { return m.Voter })
+	damaged := lists.Filter(voters, func(m Member) bool { return m.Node != f.node && b.Damaged(m.Node) })
+	if len(damaged) > 0 && len(damaged) >= (len(voters)-1)/2 {
+		return fmt.Errorf("%s has damaged data, so a majority needs that of %s", damaged[0].Node, f.node)
+	}
+	return nil
 }
 
 // candidates returns the voters, or for Grow the spare nodes, that the fault may change. They are

@@ -164,3 +164,21 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 		}
 	}
 }
+
+func TestAMajorityKeepsIntactData(t *testing.T) {
+	for _, target := range []string{Wipe, Replace} {
+		for _, want := range []struct {
+			nodes   int
+			damaged string
+			skipped bool
+		}{{3, "n2", true}, {3, "n3", false}, {5, "n2", false}} {
+			c := newElectorate(t, want.nodes)
+			faulttest.Check(t, c.Board().Damage(want.damaged, 99, want.nodes))
+			f := faulttest.MakeFault(t, Change, history.PlannedFault{Target: target, Args: map[string]string{"node": "n3"}})
+			if e := faulttest.Inject(t, f, c); e.Skipped != want.skipped {
+				t.Errorf("%s n3 with %+v: %+v", target, want, e)
+			}
+			faulttest.Heal(t, f, c)
+		}
+	}
+}

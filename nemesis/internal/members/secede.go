@@ -11,6 +11,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/fault"
 )
@@ -110,7 +111,7 @@ func (f *secession) prepare(ctx context.Context, o operator, r *rand.Rand) (requ
 		if !live(m.Node) || o.cluster.Board().Damaged(m.Node) {
 			return nil, fmt.Errorf("%s is down, damaged, cut off or held by another fault", m.Node)
 		}
-		if err := o.cluster.Board().Claim(m.Node, f.planned.ID, "changing membership"); err != nil {
+		if err := o.cluster.Board().Claim(m.Node, f.planned.ID, board.Changing); err != nil {
 			return nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -159,7 +160,7 @@ func (f *unsafeRemove) choose(ctx context.Context, o operator, r *rand.Rand) ([]
 		f.killed = append(f.killed, m.Node)
 	}
 	for _, m := range voters {
-		if err := o.cluster.Board().Claim(m.Node, f.planned.ID, "changing membership"); err != nil {
+		if err := o.cluster.Board().Claim(m.Node, f.planned.ID, board.Changing); err != nil {
 			return nil, err
 		}
 	}
