@@ -77,7 +77,14 @@ func TestDoctorProvesEveryFault(t *testing.T) {
 		for _, k := range nemesis.Kinds {
 			want = append(want, fmt.Sprintf(`"where":"ssh","name":%q,"available":true`, k.Name))
 		}
-		l.rift("doctor", "--json").want(0, want...)
+		doctor := l.rift("doctor", "--json")
+		<-doctor.ended
+		for line := range strings.Lines(doctor.out.String()) { // first, since CI cuts long output short
+			if strings.Contains(line, `"available":false`) && !strings.Contains(line, `"spare":true`) {
+				l.Error(line)
+			}
+		}
+		doctor.want(0, want...)
 	})
 }
 

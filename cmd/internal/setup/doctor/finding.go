@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"rift/cmd/internal/setup/faulttrial"
-	"rift/harness/history"
 	"rift/internal/base/host/remedy"
 	"rift/nemesis"
 )
@@ -46,26 +45,11 @@ func findingOf(cluster string, t faulttrial.Trial) Finding {
 	if f.Available {
 		return f
 	}
-	f.Saw, f.Get = "", t.Kind.Needs
-	switch {
-	case t.System == "": // its cluster did not start, whatever the fault needs
-		f.Why, f.Get = t.Err.Error(), ""
-	case t.Err != nil:
-		f.Why = t.Err.Error()
-	case !t.Inject.Proven:
-		f.Why = notProven(t.Inject)
-	default:
-		f.Why = notProven(t.Heal)
+	f.Saw, f.Why = "", t.Failure()
+	if t.System != "" { // or else its cluster did not start, whatever the fault needs
+		f.Get = t.Kind.Needs
 	}
 	return f
-}
-
-// notProven describes a step that did not take effect.
-func notProven(e history.Evidence) string {
-	if e.Error != "" {
-		return e.Step + ": " + e.Error
-	}
-	return e.Step + ": " + e.Summary
 }
 
 // String formats the finding as one line, without its remedy.

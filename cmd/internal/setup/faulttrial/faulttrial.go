@@ -38,6 +38,18 @@ type Trial struct {
 	harness.Trial
 }
 
+// Failure says why a trial is not proven.
+func (t Trial) Failure() string {
+	if t.Err != nil {
+		return t.Err.Error()
+	}
+	e := t.Inject
+	if e.Proven {
+		e = t.Heal
+	}
+	return e.Step + ": " + cmp.Or(e.Error, e.Summary)
+}
+
 // InjectMS returns how many milliseconds it took to inject the fault.
 func (t Trial) InjectMS() float64 { return milliseconds(duration(t.Inject)) }
 

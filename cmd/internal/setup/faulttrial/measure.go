@@ -90,7 +90,9 @@ func Measure(ctx context.Context, r runner.Runner, w Wanted, program string) (Me
 		if len(trials) > 0 && trials[0].Kind.Name != t.Kind.Name {
 			kindEnds()
 		}
-		trials = append(trials, t)
+		if trials = append(trials, t); !t.Proven() {
+			fmt.Fprintf(r.Err, "%s was not verified: %s\n", t.Kind.Name, t.Failure())
+		}
 	})
 	kindEnds()
 	if err != nil || len(w.Kinds) > 0 {
