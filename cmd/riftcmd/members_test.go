@@ -19,20 +19,21 @@ func TestMembersAndLeadersChangeUnderLoad(t *testing.T) {
 	need.Full(t)
 	needCluster(t)
 	plan := filepath.Join(t.TempDir(), "members.plan")
+	// A change needs a leader. In one lane, the kills wait for the changes, however late those are.
 	text := `
-at 500ms membership replace for 2s
-at 3s membership shrink for 1500ms
-at 5s membership promote for 1500ms
-at 7s membership wipe for 1s
-at 8500ms membership grow for 1s
+lane a at 500ms membership replace for 2s
+lane a at 3s membership shrink for 1500ms
+lane a at 5s membership promote for 1500ms
+lane a at 7s membership wipe for 1s
+lane a at 8500ms membership grow for 1s
 at 2s transfer any for 6s
-at 9s leader-kill leader every=1s down=500ms for 4s
+lane a at 10s leader-kill leader every=1s down=500ms for 10s
 `
 	if err := os.WriteFile(plan, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	store := t.TempDir()
-	code, out, errOut := process(t, "run", "--workload", "set", "--rate", "100", "--time", "13s", "--seed", "1", "--plan", plan,
+	code, out, errOut := process(t, "run", "--workload", "set", "--rate", "100", "--time", "20s", "--seed", "1", "--plan", plan,
 		"--spares", "1", "--cluster", "local", "--bin", built.Program(t, "node"), "--store", store)
 	checkKept(t, code, out, errOut)
 	evidence := read(t, filepath.Join(store, "latest", history.EvidenceFile))
