@@ -36,13 +36,18 @@ func (srv *Server) forControllers(h handler) handler {
 	})
 }
 
-// showGroup serves GET /v1/group from this node's own state.
-func (srv *Server) showGroup(w http.ResponseWriter, _ *http.Request) error {
-	o := srv.Node.Machine.State().Shards
-	if o == nil {
+// showGroup serves GET /v1/group from this node's own state, unless a header asks for the latest.
+func (srv *Server) showGroup(w http.ResponseWriter, r *http.Request) (err error) {
+	s := srv.Node.Machine.State()
+	if r.Header.Get(shard.LinearizableHeader) != "" {
+		if s, err = srv.Node.View(r.Context()); err != nil {
+			return err
+		}
+	}
+	if s.Shards == nil {
 		return state.NoGroupError()
 	}
-	httpcodec.WriteJSON(w, http.StatusOK, o)
+	httpcodec.WriteJSON(w, http.StatusOK, s.Shards)
 	return nil
 }
 

@@ -228,3 +228,34 @@ func TestLockOnARing(t *testing.T) {
 		contending.Wait()
 	}
 }
+
+func TestNewSessionsAndLeasedKeysSurviveMoves(t *testing.T) {
+	t.Parallel()
+	groups, _ := shards(t, false)
+	g := startGateway(t, groups)
+	g.expect("PUT /v1/leases/0000000000000001?ttl=1h")
+	g.expect("PUT /v1/kv/a?lease=0000000000000001")
+	c, ctx := g.grpc(), testContext(t)
+	var done atomic.Bool
+	var working sync.WaitGroup
+	defer working.Wait()
+	defer done.Store(true)
+	for range 8 {
+		working.Go(func() {
+			for !done.Load() {
+				opened := regexp.MustCompile(`"session":"(\w+)"`).FindStringSubmatch(g.do("POST /v1/sessions?ttl=1h"))
+				if opened == nil {
+					t.Error("no session was opened")
+					return
+				}
+				must(c.Get(ctx, "a")) // it waits for a frozen shard
+				g.expect("POST /v1/sessions/"+opened[1]+"/keepalive?ttl=1h", `"ttl"`)
+				g.expect("GET /v1/leases/0000000000000001", `"keys":["a"]`)
+			}
+		})
+	}
+	for range 4 {
+		g.reshard(`move {"key":"a","to":"g2"}`)
+		g.reshard(`move {"key":"a","to":"g1"}`)
+	}
+}

@@ -5,6 +5,10 @@ import (
 	"time"
 )
 
+// LinearizableHeader makes GET /v1/group a linearizable read. It is no parameter, since older nodes
+// would refuse that.
+const LinearizableHeader = "Rift-Linearizable"
+
 // The types in this file are in the log and in snapshots as JSON. Never change their names there.
 
 // A Transfer is a group's part in its latest move.

@@ -33,6 +33,9 @@ func Broadcast[T any](ctx context.Context, r *Router, request *upstream.Request,
 	}
 	e := *kv.ErrorOf(cmp.Or(failed, worst(errs)))
 	e.Definite = request.ReadOnly || !slices.ContainsFunc(errs, func(err error) bool { return err == nil || !kv.ErrorOf(err).Definite })
+	if e.Code == kv.CodeBadRequest && len(answers) == 0 { // a group that did not respond refuses it too
+		e.Definite = true
+	}
 	return nil, &e
 }
 

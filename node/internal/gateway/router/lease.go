@@ -80,7 +80,7 @@ func (r *Router) Revoke(ctx context.Context, id string) (Lease, error) {
 
 // Lease describes a lease.
 func (r *Router) Lease(ctx context.Context, id string) (Lease, error) {
-	return r.lease(ctx, upstream.Get(pathOf("leases", id)), "")
+	return betweenHandovers(ctx, r, func() (Lease, error) { return r.lease(ctx, upstream.Get(pathOf("leases", id)), "") })
 }
 
 func (r *Router) lease(ctx context.Context, request *upstream.Request, ignore kv.Code) (Lease, error) {
@@ -93,6 +93,10 @@ func (r *Router) lease(ctx context.Context, request *upstream.Request, ignore kv
 
 // Leases describes all leases, in the order of their IDs.
 func (r *Router) Leases(ctx context.Context) ([]Lease, error) {
+	return betweenHandovers(ctx, r, func() ([]Lease, error) { return r.leases(ctx) })
+}
+
+func (r *Router) leases(ctx context.Context) ([]Lease, error) {
 	answers, err := Broadcast[struct{ Leases []Lease }](ctx, r, upstream.Get("/v1/leases"), "")
 	copies := map[string][]Lease{}
 	for _, a := range answers {
@@ -126,7 +130,8 @@ func mergeLease(copies []Lease) Lease {
 
 // OpenSession opens a session.
 func (r *Router) OpenSession(ctx context.Context, ttl Duration) (Session, error) {
-	return r.session(ctx, create("sessions", "", ttl))
+	// Nobody learns the ID of an attempt that is repeated, and that session expires.
+	return betweenHandovers(ctx, r, func() (Session, error) { return r.session(ctx, create("sessions", "", ttl)) })
 }
 
 // RenewSession keeps a session alive. It fails if the session has ended in any group.

@@ -25,6 +25,8 @@ type Controller interface {
 	Refresh(ctx context.Context) (*shard.Map, error)
 	// Raise makes a group's revision at least the given one.
 	Raise(ctx context.Context, group string, revision uint64) error
+	// Transfer returns a group's part in its latest move, linearizably.
+	Transfer(ctx context.Context, group string) (shard.Transfer, error)
 }
 
 // A Router routes requests. Its fields must not change once it is in use.
@@ -46,6 +48,10 @@ type fixedMap struct{ m *shard.Map }
 
 func (f fixedMap) Map() *shard.Map                           { return f.m }
 func (fixedMap) Raise(context.Context, string, uint64) error { return nil }
+
+func (fixedMap) Transfer(context.Context, string) (shard.Transfer, error) {
+	return shard.Transfer{}, nil
+}
 
 func (fixedMap) Refresh(context.Context) (*shard.Map, error) {
 	return nil, kv.Definite(kv.CodeWrongShard, "the cluster is a group of shards; start the gateway with -meta, not -cluster")

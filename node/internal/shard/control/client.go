@@ -47,6 +47,7 @@ type call struct {
 	method, target string
 	in, out        any
 	token          string
+	linearizable   bool          // see shard.LinearizableHeader
 	slow           time.Duration // how long the node may work on it, besides the timeout
 }
 
@@ -102,6 +103,9 @@ func (c *client) send(ctx context.Context, address string, x call) error {
 		return err
 	}
 	r.Header.Set(peers.HeaderJoinToken, c.joinToken)
+	if x.linearizable {
+		r.Header.Set(shard.LinearizableHeader, "true")
+	}
 	if x.token != "" {
 		r.Header.Set("Authorization", "Bearer "+x.token)
 	}

@@ -56,6 +56,13 @@ func (c *Controller) awaitStall(ctx context.Context, v shard.Move) bool {
 	}
 }
 
+// Transfer returns a group's part in its latest move, linearizably.
+func (c *Controller) Transfer(ctx context.Context, group string) (shard.Transfer, error) {
+	var o shard.Ownership
+	err := c.client.do(ctx, c.group(group), call{method: http.MethodGet, target: "/v1/group", out: &o, linearizable: true})
+	return o.Transfer, err
+}
+
 // carryOut takes a move from wherever it is to its end.
 func (c *Controller) carryOut(ctx context.Context, v shard.Move) error {
 	target, err := c.step(ctx, v.Target, shard.Receive, v)
