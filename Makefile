@@ -47,7 +47,7 @@ install: ## install rift and clusterctl with man pages and completion under PREF
 
 test: ## run the quick tests of every area, after each change
 test-all: ## run all tests at full length, including the slow kernel and Docker suites and the whole manual
-race: ## like test-all, with the race detector
+race: ## run the quick tests of the concurrent packages with the race detector
 
 lint: ## run vet, staticcheck, gofumpt and the comment width check, and build for macOS and arm64
 	$(GO) vet ./...

@@ -43,7 +43,7 @@ func twice(seed int64) trial {
 }
 
 // TestSameSeedSameBytes runs each seed in this process, the first beside a core that is kept busy,
-// and again in another one, without a tape. Under `make race`, the two have different engines.
+// and again in another one, without a tape. Under `go test`, the two have different engines.
 func TestSameSeedSameBytes(t *testing.T) {
 	p := node(t)
 	here, seen := make(map[int64]string), make(map[string]int64)

@@ -1,7 +1,11 @@
 # How `make test`, `make test-all` and `make race` run the tests. The Makefile includes this.
 
 TEST_FLAGS   ?=
-TEST_JOBS    ?= $(shell expr $(CORES) + 4)
+
+# Quick tests mostly wait, so many run at once. Long ones keep a core busy, and would starve each other's nodes.
+FULL          = $(filter 1,$(RIFT_FULL))
+TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,4))
+PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
 
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
 SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
@@ -9,23 +13,31 @@ SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./nod
 # Packages that `test` does not even link: all their tests are long, or they are tools for measuring Rift itself.
 LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|kubelab|machines|mutants|score|verdicts))$$
 
+# The race detector gets the packages that start goroutines. It cannot see into the programs that
+# a test starts, so it leaves out the packages whose tests mainly do that.
+CONCURRENT = $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=testdata '^\s*go \w+[.(]|\.Go\(' \
+  checker harness internal nemesis node reports workloads | xargs -n1 dirname | sort -u | grep -Ev '$(START_PROGRAMS)' | sed 's,^,./,')
+START_PROGRAMS := ^(harness/(sim|rifttest)|internal/(stores|search/commands))(/|$$)
+
 # Without the race detector, the tests use the simulation engine of `build`. They share its compiled packages and, once they know its
 # version, its compiled node. With the race detector, each process would sleep for a second at its end unless told otherwise.
 WAZERO := github.com/tetratelabs/wazero
 test test-all: LINK = -X $(WAZERO)/internal/version.version=$$($(GO) list -m -f '{{.Version}}' $(WAZERO))
 test test-all: ENGINE = $$([ ! -f $(BIN)/engine/go.mod ] || echo -modfile=$(BIN)/engine/go.mod)
-test test-all: GO_TEST = $(GO) test -p $(TEST_JOBS) -parallel $$(($(CORES) + 2))
+test test-all: GO_TEST = $(GO) test -p $(TEST_JOBS) -parallel $(PARALLEL)
 test test-all: export RIFT_SIM_QUICK := yes
-test-all race: export RIFT_FULL := 1
-test: LEAVE_OUT = | grep -Ev '$(LONG_ONLY)'
-race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p $(CORES)
+test test-all: TESTED = $(SLOW_TESTS) ./...
+test-all: export RIFT_FULL := 1
+race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p $$(($(CORES) + 1))
+race: TESTED = $(CONCURRENT)
+LEAVE_OUT = $(if $(FULL),,| grep -Ev '$(LONG_ONLY)')
 
 # `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.
 test test-all race: build
 	@$(MAKE) --no-print-directory -k systems || true
 	@$(RIFT) sim --nodes 1 --time 1ms --store $(BIN)/warm >/dev/null; rm -rf $(BIN)/warm # compiles the simulated node once for all tests
 	@skipped=$$(mktemp) && trap "rm -f $$skipped" EXIT && export RIFT_SKIPPED=$$skipped RIFT_TEST_BIN=$(abspath $(BIN)); \
-	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(SLOW_TESTS) ./... $(LEAVE_OUT)) || exit 1; \
+	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(TESTED) $(LEAVE_OUT)) || exit 1; \
 	  (cd harness/rifttest && PATH=$(abspath $(BIN)):$$PATH $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) .) & rifttest=$$!; \
 	  $(GO_TEST) $(ENGINE) -vet=off -ldflags "-s $(LINK)" -timeout 70m $(TEST_FLAGS) $$packages; exit=$$?; \
 	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) || exit=1; wait $$rifttest || exit=1; \
