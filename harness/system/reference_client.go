@@ -39,6 +39,8 @@ type referenceClient struct {
 	known  map[string]bool   // users known to exist
 	token  string            // sent with requests; empty: none
 	user   string            // whose token is sent otherwise; empty: nobody's
+	// authLags means that some groups may not require tokens yet, although a login succeeds.
+	authLags bool
 
 	scenarios func() []scenario.Scenario
 	scripted  *scenario.Client

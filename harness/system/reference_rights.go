@@ -119,6 +119,12 @@ func (c *referenceClient) createUsers(ctx context.Context, user string) error {
 			return err
 		}
 	}
+	if c.authLags { // once any change is acknowledged, all groups have the earlier ones too
+		if _, err := c.as(ctx, admin, putAuth("roles/"+rightRole, rightPermissions)); err != nil {
+			return err
+		}
+		c.authLags = false
+	}
 	if c.login(ctx, user) == nil {
 		return nil
 	}

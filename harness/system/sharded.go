@@ -62,7 +62,9 @@ func (s Sharded) Options() []history.Option {
 }
 
 // oneShardWorkloads are the workloads that need several keys in the same shard.
-var oneShardWorkloads = []string{"list-append", "rw-register", "bank", "long-fork", "write-skew", "lock", "revisions", "watch", "prefix", "scenarios"}
+var oneShardWorkloads = []string{
+	"list-append", "rw-register", "bank", "long-fork", "write-skew", "lock", "revisions", "watch", "prefix", "scenarios", "permission",
+}
 
 // Fits returns an error if the options may separate keys that a workload needs in one shard.
 func (Sharded) Fits(workload string, options map[string]string) error {
@@ -196,7 +198,7 @@ func (Sharded) ClientPort() uint16 { return referenceHTTP }
 // Open returns a client of a gateway. Its first call opens the connection.
 func (s Sharded) Open(_ context.Context, n harness.Node, t history.Test) (harness.Client, error) {
 	c := s.Node.client(n, t)
-	c.scenarios = shardedScenarios
+	c.scenarios, c.authLags = shardedScenarios, true
 	return c, nil
 }
 
