@@ -15,9 +15,9 @@ import (
 // These tests check that a green verdict is earned. Package verdicts generates many more cases.
 
 const (
-	goModule = "module demo\n\ngo 1.22\n"
-	coin     = "[ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ]"
-	pipeTest = "mkfifo p && echo ok 1 - pipe || { echo not ok 1 - pipe; code=1; }\n" // the simulation refuses it
+	goModule    = "module demo\n\ngo 1.22\n"
+	coin        = "[ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ]"
+	refusedTest = "unshare true && echo ok 1 - refused || { echo not ok 1 - refused; code=1; }\n" // the simulation refuses it
 )
 
 func goTests(body string) string {
@@ -30,9 +30,9 @@ func TestASuiteIsValidOnlyOnEvidence(t *testing.T) {
 		exit         int
 		says         string
 	}{
-		"a refused call":            {"echo 1..2\n" + pipeTest + "echo ok 2; exit $code", "1", exitValid, "pipe fails only in the simulation: it refused mknodat"},
-		"a crash beside it":         {"echo 1..2\n" + pipeTest + "echo ok 2; kill -SEGV $$", "1", exitInvalid, "SIGSEGV"},
-		"tests behind it":           {"echo 1..3; echo ok 2\n" + pipeTest + "[ $code ] && echo 'Bail out!' && exit 1; echo ok 3", "1", exitUnknown, "before it had run all its tests"},
+		"a refused call":            {"echo 1..2\n" + refusedTest + "echo ok 2; exit $code", "1", exitValid, "refused fails only in the simulation: it refused unshare"},
+		"a crash beside it":         {"echo 1..2\n" + refusedTest + "echo ok 2; kill -SEGV $$", "1", exitInvalid, "SIGSEGV"},
+		"tests behind it":           {"echo 1..3; echo ok 2\n" + refusedTest + "[ $code ] && echo 'Bail out!' && exit 1; echo ok 3", "1", exitUnknown, "before it had run all its tests"},
 		"a failure without a cause": {"echo 1..2; echo ok 1; test -d /rift && printf 'not '; echo ok 2 - odd", "1", exitUnknown, "odd failed in a trial, and nothing explains that"},
 		"a cached result":           {`printf 'ok  \tdemo\t(cached)\n'`, "1", exitUnknown, "from its cache"},
 		"an early exit":             {"echo 1..2; echo ok 1; " + coin + " || echo ok 2", "8", exitUnknown, "before it had run all its tests"},
@@ -63,7 +63,7 @@ func TestEveryPackageAndSubtestCounts(t *testing.T) {
 	store := inProject(t, map[string]string{
 		"go.mod": goModule, "a/a_test.go": goTests("func TestA(t *testing.T) {}"), "b/b_test.go": goTests("func TestB(t *testing.T) {}"),
 		"c/c_test.go": goTests(`func TestC(t *testing.T) {
-			t.Run("pipe", func(t *testing.T) { if err := syscall.Mkfifo("p", 0o600); err != nil { t.Fatal(err) } })
+			t.Run("pipe", func(t *testing.T) { if err := syscall.Mknod("p", syscall.S_IFREG, 0); err != nil { t.Fatal(err) } })
 			t.Run("stuck", func(t *testing.T) { select {} })
 		}`),
 	})

@@ -52,6 +52,8 @@ type Exec struct {
 	Overdue Duration `json:"overdue,omitzero"`
 	// limits the holds, as in a shrunk run; nil: all take effect
 	Delays *Delays `json:"delays,omitempty"`
+	// its time of day, its time zone, and the order of its files, tests and ports
+	Surroundings Surroundings `json:"surroundings,omitzero"`
 }
 
 // The values of [Exec.Runner].
@@ -66,12 +68,22 @@ type Delays struct {
 	Skip  int `json:"skip,omitempty"` // nor do so many of the first
 	// if not 0, the last of those takes no longer than this
 	Last Duration `json:"last,omitzero"`
+	// only those in the program's code count and take effect, and no late wake-ups or slow calls
+	InCode bool `json:"in_code,omitempty"`
 }
+
+// ReportFD is a descriptor that no process has. What the simulation's hooks in a command write to
+// it becomes [Execution.Report], whatever has become of the command's output.
+const ReportFD = 0x7269_6674
+
+// MaxReport is how many bytes of that are kept.
+const MaxReport = 1 << 20
 
 // The logs of a command and of its check, in [NodesDir].
 const (
 	CommandLog = "command.log"
 	CheckLog   = "check.log"
+	ThreadsLog = "threads.log" // has the command's [Execution.Report], if there is one
 )
 
 // MaxExecOutput is how many bytes of the output of a command, and of its checks, are kept.
@@ -90,6 +102,11 @@ type Execution struct {
 	Crashed bool `json:"crashed,omitempty"`
 	// how it hung, if it had to be stopped for that
 	Hang string `json:"hang,omitempty"`
+	// what its programs have printed about their threads when it hung, or about the goroutines that
+	// could never wake when it exited
+	Report string `json:"report,omitempty"`
+	// the stacks of its other programs when it hung
+	Stacks []Stack `json:"stacks,omitempty"`
 	// why the simulation could not continue, if it could not
 	Stopped string `json:"stopped,omitempty"`
 	// where its output begins in its log

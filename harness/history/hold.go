@@ -28,7 +28,7 @@ type Hold struct {
 	For    time.Duration `json:"for"`  // in nanoseconds
 	Node   string        `json:"node"` // or the program, in the run of a command
 	Thread int           `json:"thread"`
-	// a function and an offset in it, as --holds takes them, or wake-ups
+	// a function and an offset in it or a file and a line, as --holds takes them, or wake-ups
 	Place string `json:"place"`
 	// in a run with --holds, the place in words, with its file and line if the program has them
 	In string `json:"in,omitempty"`

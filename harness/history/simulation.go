@@ -29,6 +29,8 @@ type Simulation struct {
 	Coverage Coverage `json:"coverage,omitempty"`
 	// RareCode lists the rare code that the nodes ran, if faults have waited for such code.
 	RareCode []RareCode `json:"rare_code,omitempty"`
+	// Readings counts the first readings of the clock by a command's own code, if it had no holds.
+	Readings int `json:"readings,omitempty"`
 	// Gaps lists the programs that got no holds or no coverage, and why.
 	Gaps Gaps `json:"gaps,omitempty"`
 	// Work estimates the CPU time of the run from what it did, so it is the same in every replay.

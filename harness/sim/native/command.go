@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,6 +26,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/internal/history/tape"
+	"rift/internal/history/testlog"
 )
 
 // This file runs a test that has a command. That needs no clients, so the supervisor does it
@@ -42,12 +44,17 @@ type commandRun struct {
 	executions []history.Execution
 	evidence   []history.Evidence
 	restoring  *moment // nil except during restoreCrash
+	dumping    bool    // see dumpWriter
 }
 
 // runCommand runs the job's command and its check, or stops early as the job asks.
 func (s *supervisor) runCommand() error {
 	c := &commandRun{Exec: *s.Test.Exec}
 	s.world.HoldCommand(c.Delays, s.Test.Holds)
+	if c.Check == "" && (c.Surroundings.Midnight > 0 || slices.Contains(s.Test.Holds, history.NoHolds)) {
+		s.world.WatchReadings()
+	}
+	s.world.OnReport = c.report
 	if err := c.createMachine(s); err != nil {
 		return err
 	}
@@ -62,7 +69,7 @@ func (s *supervisor) runCommand() error {
 		}
 		return ended || s.stopIfDue() || !s.interrupted.IsZero()
 	})
-	if s.InMemory && err == nil && failed == nil {
+	if s.outcome.Readings = s.world.Readings(); s.InMemory && err == nil && failed == nil {
 		return c.collect(ended)
 	} else if s.InMemory || errors.As(err, new(unsavedError)) {
 		return cmp.Or(err, failed)
@@ -100,7 +107,10 @@ func (c *commandRun) createMachine(s *supervisor) (err error) {
 		volumes := lists.Map(c.root.Volumes(), func(dir string) kernel.Volume { return kernel.Volume{Target: dir, Dir: dir[1:]} })
 		c.machine.SetDisk(c.disk, volumes)
 	}
-	if err = errors.Join(c.root.Write(outputFile, "", 0o644), c.machine.SetRoot(c.root)); isNew && s.stays() {
+	for _, name := range slices.Sorted(maps.Keys(s.Modules)) {
+		err = errors.Join(err, c.root.Write(filepath.Join(PythonDir, name), s.Modules[name], 0o644))
+	}
+	if err = errors.Join(err, c.root.Write(outputFile, "", 0o644), c.machine.SetRoot(c.root)); isNew && s.stays() {
 		c.root.Watch()
 	}
 	return err
@@ -184,12 +194,12 @@ type step struct {
 func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, error) {
 	world := c.supervisor.world
 	e := history.Execution{Check: s.stage == history.StageRecovery, Start: world.Now(), Logged: s.log.written}
-	s.Output = s.out
+	s.Output = dumpWriter{s.out, c}
 	p, err := c.machine.Start(s.Command)
 	if err != nil {
 		return e, err
 	}
-	p.SetErrors(s.log)
+	p.SetErrors(dumpWriter{s.log, c})
 	c.running = &e
 	c.recordCalls(&e, s.stage)
 	var traps []*callTrap
@@ -229,11 +239,47 @@ func (c *commandRun) await(ctx context.Context, p *kernel.Process) (hang string)
 			hang = cmp.Or(how, fmt.Sprintf("it has not exited after %s of simulated time", c.supervisor.Test.Time))
 		}
 	}
-	if hang != "" { // Go and Python then print where they are
-		p.Signal(map[bool]unix.Signal{true: unix.SIGQUIT, false: unix.SIGINT}[c.Runner == history.GoTests])
-		sched.WaitFor(ctx, p.Done(), 10*interval)
+	if hang == "" {
+		return ""
 	}
+	if c.Check == "" {
+		world.EndHolds()
+		c.dumping, c.running.Stacks = true, c.machine.DumpThreads()
+		sched.WaitFor(ctx, p.Done(), interval/2)
+		c.dumping = false
+	}
+	p.Signal(unix.SIGINT) // pytest then writes its report
+	sched.WaitFor(ctx, p.Done(), 10*interval)
 	return hang
+}
+
+// report adds to the report of the running execution.
+func (c *commandRun) report(data []byte) {
+	if e := c.running; e != nil && len(e.Report)+len(data) <= history.MaxReport {
+		e.Report += strings.ToValidUTF8(string(data), "?")
+	}
+}
+
+// A dumpWriter diverts a command's output to its report, while its programs print their threads.
+type dumpWriter struct {
+	io.Writer
+	run *commandRun
+}
+
+func (w dumpWriter) Write(p []byte) (int, error) {
+	if !w.run.dumping {
+		return w.Writer.Write(p)
+	}
+	w.run.report(p)
+	return len(p), nil
+}
+
+// testReports returns the JUnit reports that the command has written.
+func (c *commandRun) testReports() string {
+	if own := c.root.Read(TestsFile); own != "" || c.Runner != "" {
+		return own
+	}
+	return testlog.Reports(c.machine.Written(), c.Dir, c.root.Read)
 }
 
 // maxOverdueWork is how much CPU time an overdue command may take at full speed.
@@ -277,7 +323,10 @@ func (c *commandRun) save(complete bool) error {
 	for _, name := range []string{history.HistoryFile, history.EvidenceFile, history.ViewsFile} { // every run has them
 		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, name), nil, 0o644))
 	}
-	if tests := c.root.Read(TestsFile); tests != "" {
+	if len(c.executions) > 0 && c.executions[0].Report != "" {
+		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, history.NodesDir, history.ThreadsLog), []byte(c.executions[0].Report), 0o644))
+	}
+	if tests := c.testReports(); tests != "" {
 		err = errors.Join(err, os.WriteFile(filepath.Join(runDir, history.TestsFile), []byte(tests), 0o644))
 	}
 	return errors.Join(err,

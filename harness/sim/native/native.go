@@ -36,6 +36,9 @@ const (
 // TestsFile is where a command may write a JUnit report, which its run then keeps.
 const TestsFile = "/rift/tests.xml"
 
+// PythonDir has the modules that a command may import from the simulation: [Job.Modules].
+const PythonDir = "/rift/python"
+
 // TapeFile is the file in a run directory with the raw record of messages, file calls and log
 // lines. It may have secrets, so the caller must remove it.
 const TapeFile = "tape.tmp"
@@ -80,6 +83,8 @@ type Job struct {
 
 	// Faults is the plan of a test that has a command, and therefore no harness.
 	Faults []history.PlannedFault
+	// Modules has the source of such a command's files in [PythonDir], by their names.
+	Modules map[string]string
 	// InMemory means that the run of a command writes no files, and returns [Records] instead.
 	InMemory bool
 	// ListsDisks adds its crash states to those. It must have no faults.
@@ -174,6 +179,7 @@ type Outcome struct {
 	CrashState  string             // see history.Simulation
 	KnownState  bool               // likewise
 	Losses      *history.Losses    // likewise
+	Readings    []time.Duration    // of the clock by a command; see history.Simulation
 	Restored    bool               // it has begun at a snapshot
 	Files       Files              // of this machine, as far as the run has used them; see resident
 	Stopped     bool               // as Job.Stop has asked

@@ -116,7 +116,7 @@ func (c *commandRun) collect(complete bool) error {
 	s := c.supervisor
 	r := &Records{Executions: c.executions, Evidence: c.evidence, Phases: c.phases(complete), Files: make(map[string][]byte)}
 	if s.outcome.Records = r; c.Check == "" {
-		r.Files[history.TestsFile] = []byte(c.root.Read(TestsFile))
+		r.Files[history.TestsFile] = []byte(c.testReports())
 	}
 	for _, log := range []string{history.CommandLog, history.CheckLog} {
 		name := filepath.Join(history.NodesDir, log)

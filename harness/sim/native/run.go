@@ -59,7 +59,7 @@ type report struct {
 // time, and copies the harness's warnings to warnings. If the context ends early, the error is
 // [harness.ErrInterrupted], and the recorded part can be checked.
 func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
-	return retry(j, func(a attempt) (report, error) { return a.run(ctx, progress, warnings) })
+	return retry(placeMidnight(ctx, j), func(a attempt) (report, error) { return a.run(ctx, progress, warnings) })
 }
 
 // retry runs attempts at a job until one needs no other.

@@ -4,6 +4,7 @@ package native
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -140,8 +141,12 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	if err := s.prepare(s.Job); err != nil {
 		return err
 	}
+	around, date := cmp.Or(s.Test.Exec, new(history.Exec)).Surroundings, s.Test.Date
+	if around.Later != 0 {
+		date = s.Test.SimulatedStart().Add(time.Duration(around.Later))
+	}
 	w, err := kernel.New(kernel.Config{
-		Seed: s.Test.Seed, Date: s.Test.Date, Rand: s.rand, Conditions: s.conditions(),
+		Seed: s.Test.Seed, Date: date, Surroundings: around, Rand: s.rand, Conditions: s.conditions(),
 		Shared: s.shared, Pages: rootfs.PagesFile, Since: s.since, Scans: s.scans, Earlier: s.latest, Journal: journal, Tick: s.tick, Resolve: s.resolve,
 		Processor: x86.NewProcessor(s.Features), Holds: s.Test.Holds, Functions: s.Functions, RareTraps: s.RareTraps, Loops: s.Loops,
 		Patient: s.Patient, Recovery: time.Duration(s.Test.Recovery), OnFailure: s.noteFailure, Tape: &s.tape,

@@ -1,7 +1,6 @@
 package testlog
 
 import (
-	"encoding/xml"
 	"fmt"
 	"regexp"
 	"slices"
@@ -32,38 +31,6 @@ func (t *Test) set(o Outcome) {
 	if t.Outcome != Failed {
 		t.Outcome = o
 	}
-}
-
-func parseJUnit(report []byte) []Test {
-	type problem struct {
-		Text string `xml:",chardata"`
-	}
-	var suites struct {
-		Cases []struct {
-			Class    string    `xml:"classname,attr"`
-			Name     string    `xml:"name,attr"`
-			Failures []problem `xml:"failure"`
-			Errors   []problem `xml:"error"`
-			Skipped  *problem  `xml:"skipped"`
-		} `xml:"testsuite>testcase"`
-	}
-	if xml.Unmarshal(report, &suites) != nil {
-		return nil
-	}
-	var l list
-	for _, c := range suites.Cases {
-		if c.Class+c.Name == "" { // it was interrupted
-			continue
-		}
-		t := l.get(strings.Trim(c.Class+"."+c.Name, "."))
-		if t.set(Passed); c.Skipped != nil {
-			t.set(Skipped)
-		}
-		for _, p := range slices.Concat(c.Failures, c.Errors) {
-			t.Outcome, t.Output = Failed, append(t.Output, strings.Split(p.Text, "\n")...)
-		}
-	}
-	return l.all
 }
 
 // goFrame matches the lines with which a Go test marks its events under -test.v=test2json.
@@ -120,7 +87,7 @@ func count(lines []string, pattern *regexp.Regexp) (matches, sum int) {
 }
 
 var (
-	rustStart  = regexp.MustCompile(`^running \d+ tests?$`)
+	rustStart  = regexp.MustCompile(`^running \d+ tests?( \(shuffle seed: \d+\))?$`)
 	rustResult = regexp.MustCompile(`^test (\S+)(?: - should panic)? \.\.\. (ok|FAILED|ignored)?`)
 	rustEnd    = regexp.MustCompile(`^test result: `)
 	rustOutput = regexp.MustCompile(`^---- (\S+) stdout ----$`)
@@ -193,6 +160,60 @@ func parseTAP(lines []string) Log {
 	results, _ := count(lines, tapResult)
 	bailedOut := slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "Bail out!") })
 	return Log{Tests: l.all, Partial: plans == 0 || results < planned, GaveUp: bailedOut}
+}
+
+var (
+	specResult = regexp.MustCompile(`^([✔✖﹣⚠▶]) (.*?) \([\d.]+ms\)( # (?i:skip|todo))?`)
+	specEnd    = regexp.MustCompile(`^ℹ tests \d+$`)
+)
+
+// parseSpec reads the reporter that Node.js uses from version 23 on. Like TAP, it names the
+// outermost tests and suites.
+func parseSpec(lines []string) Log {
+	end := slices.IndexFunc(lines, specEnd.MatchString)
+	var l list
+	var nested []string // what a suite has printed before its result
+	var failed string   // the test whose error follows
+	for _, line := range lines[:max(0, end)] {
+		m := specResult.FindStringSubmatch(line)
+		switch {
+		case m != nil:
+			t := l.get(m[2])
+			fails := m[1] == "✖" || m[1] == "▶" && slices.ContainsFunc(nested, func(line string) bool { return strings.Contains(line, " ✖ ") })
+			if t.set(Passed); m[1] == "﹣" || m[3] != "" {
+				t.set(Skipped)
+			} else if fails {
+				t.Outcome, t.Output = Failed, append(t.Output, nested...)
+			}
+			nested, failed = nil, map[bool]string{true: m[2]}[fails]
+		case strings.HasPrefix(line, "▶ "):
+			nested, failed = nil, ""
+		case failed != "":
+			t := l.get(failed)
+			t.Output = append(t.Output, line)
+		default:
+			nested = append(nested, line)
+		}
+	}
+	if details := slices.Index(lines, "✖ failing tests:"); details >= 0 { // later versions print the errors only there
+		for _, t := range (Log{Tests: l.all}).With(Failed) {
+			l.get(t.Name).Output = append(t.Output, specErrors(t, lines[details:])...)
+		}
+	}
+	return Log{Tests: l.all}
+}
+
+// specErrors returns the lines of the list of failures that concern a test or its subtests.
+func specErrors(t Test, details []string) (own []string) {
+	concerns := false
+	for _, line := range details {
+		if m := specResult.FindStringSubmatch(line); m != nil {
+			concerns = m[2] == t.Name || slices.ContainsFunc(t.Output, func(nested string) bool { return strings.TrimSpace(nested) == line })
+		} else if concerns && strings.HasPrefix(line, " ") && !slices.Contains(t.Output, line) {
+			own = append(own, line)
+		}
+	}
+	return own
 }
 
 var (

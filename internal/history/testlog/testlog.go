@@ -1,7 +1,7 @@
 // Package testlog reads the results of single tests from what a test runner has written.
 //
-// It knows the JUnit report of pytest, the framed output of a Go test, Rust's test harness, TAP,
-// and Python's unittest.
+// It knows the JUnit report of any runner, the framed output of a Go test, Rust's test harness, TAP,
+// the default reporter of Node.js, and Python's unittest.
 package testlog
 
 import (
@@ -39,6 +39,8 @@ type Log struct {
 	Partial, GaveUp bool
 	// Cached means that it has repeated earlier results instead of running some tests.
 	Cached bool
+	// Pytest means that the runner is pytest.
+	Pytest bool
 }
 
 var (
@@ -52,18 +54,21 @@ var (
 	pytestStop        = regexp.MustCompile(`(?m)^!+ .*(stopping after \d+ failures|during collection|Interrupt|Exit).* !+$`)
 )
 
-// Parse returns the tests in the JUnit report of a command, or else in its output. It returns none
-// if it knows neither format.
+// Parse returns the tests in the JUnit reports of a command, or else in its output, which may be
+// such a report too. It returns none if it knows no format of either.
 func Parse(command []string, output string, junit []byte) Log {
-	l, line := Log{Tests: parseJUnit(junit)}, strings.Join(command, " ")+" "
+	l, line := parseJUnit(string(junit)), strings.Join(command, " ")+" "
 	if stop := pytestStop.FindString(output); stop != "" && len(junit) > 0 {
 		l.Partial, l.GaveUp = true, strings.Contains(stop, "failures") || strings.Contains(stop, "collection")
 	}
 	lines := strings.Split(strings.TrimRight(output, "\n"), "\n")
-	for _, parse := range []func([]string) Log{parseGo, parseRust, parseTAP, parseUnittest} {
+	for _, parse := range []func([]string) Log{parseGo, parseRust, parseTAP, parseSpec, parseUnittest} {
 		if l.Len() == 0 && !l.Partial {
 			l = parse(lines)
 		}
+	}
+	if l.Len() == 0 && !l.Partial {
+		l = parseJUnit(output)
 	}
 	if !l.Partial && failFast.MatchString(line) && len(l.With(Failed)) > 0 {
 		l.Partial, l.GaveUp = true, true

@@ -42,6 +42,22 @@ func TestParse(t *testing.T) {
 			want:   `b:2 test 2:1 c:3 ["    not ok 1 - inner" "  error: wrong"]`,
 		},
 		{
+			name: "the reporter of Node.js",
+			output: "✔ a (1.2ms)\n▶ b\n  ✔ fine (0.1ms)\n  ✖ inner (0.3ms)\n✖ b (2ms)\n﹣ c (0.1ms) # SKIP\nℹ tests 4\n\n" +
+				"✖ failing tests:\n\ntest at a.js:3:1\n✖ inner (0.3ms)\n  Error: wrong\n",
+			want: `a:1 b:2 c:3 ["  ✔ fine (0.1ms)" "  ✖ inner (0.3ms)" "  Error: wrong"]`,
+		},
+		{
+			name:   "JUnit in the output",
+			output: `<?xml version="1.0"?><testsuites><testcase name="a" classname="test"/><testsuite name="b"><testcase name="c" classname="test"><failure message="wrong"/></testcase></testsuite></testsuites>`,
+			want:   `a:1 b.c:2 ["wrong"]`,
+		},
+		{
+			name:  "a JUnit report for each class, with a retry",
+			junit: `<testsuite name="A"><testcase name="a" classname="A"/></testsuite>` + "\n" + `<testsuite><testcase name="b" classname="B"><flakyFailure message="once"/></testcase></testsuite>`,
+			want:  `A.a:1 B.b:2 ["once"]`,
+		},
+		{
 			name:   "unittest",
 			output: ".F\nFAIL: test_a (m.C.test_a)\n" + strings.Repeat("-", 70) + "\nwrong\nRan 2 tests in 0.1s\nFAILED (failures=1)\n",
 			want:   `m.C.test_a:2 ["wrong"]`,
@@ -100,5 +116,18 @@ func TestCachedResultsAreRecognized(t *testing.T) {
 		if got := Parse(nil, output, nil).Cached; got != want {
 			t.Errorf("%q: cached is %t", output, got)
 		}
+	}
+}
+
+func TestReportsLeavesOutTheDataOfTests(t *testing.T) {
+	read := func(name string) string {
+		if strings.Contains(name, "pom") {
+			return "<project/>"
+		}
+		return `<?xml version="1.0"?><testsuite name="` + name + `"/>`
+	}
+	got := Reports([]string{"/tmp/fixture.xml", "/tmp/project/a.txt", "/tmp/project/out/a.xml", "/tmp/project/pom.xml", "/work/b.xml"}, "/tmp/project", read)
+	if want := "<testsuite name=\"/tmp/project/out/a.xml\"/>\n<testsuite name=\"/work/b.xml\"/>\n"; got != want {
+		t.Errorf("got %q", got)
 	}
 }

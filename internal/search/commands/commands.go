@@ -15,9 +15,11 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/replication"
 	"rift/internal/history/testlog"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
@@ -52,7 +54,8 @@ type Program struct {
 	untested          []string      // see [ledger.Command]
 	files             []string      // that it is made of
 	work, startUp     time.Duration // see [history.Simulation]; of a run without delays
-	owed              int           // how many runs it has had past the soak's limits
+	variety           variety
+	owed              int // how many runs it has had past the soak's limits
 }
 
 // statesSource is the only source of a command that has a check.
@@ -158,16 +161,31 @@ func (c *Subject) run(p Program, number, turn int) soak.Run {
 	seedOf := func(turn int) int64 {
 		return int64(history.Rand(c.record.Seed, fmt.Sprintf("soak/%s/%d", p.Name, c.part.Number(turn))).Uint32())
 	}
+	branches := run.Screen && p.startUp >= slowStartUp && len(c.Programs) <= maxBranching
+	midnight := p.variety.midnight(c.part.Number(turn)-1, branches)
 	switch {
 	case c.record.IsSearch():
 		run.Test.Seed = c.seeds.First + int64(number-1)
-	case run.Screen && p.startUp >= slowStartUp && len(c.Programs) <= maxBranching:
+		return run
+	case midnight > 0:
+		run.Test.Seed = seedOf(turn)
+	case branches:
 		branch := branchOf(turn, c.jobs)
 		run.Test.Seed, run.HasSiblings = runspec.WithSameBoot(seedOf(turn-branch), branch+1), true
 	default:
 		run.Test.Seed = seedOf(turn)
 	}
+	run.Test = p.surround(run.Test, midnight)
 	return run
+}
+
+// surround returns a test with the surroundings of its boot, or else with a midnight.
+func (p Program) surround(t history.Test, midnight int) history.Test {
+	t.Exec = new(*p.Test.Exec)
+	if t.Exec.Surroundings.Midnight = midnight; midnight == 0 {
+		t.Exec.Surroundings = p.variety.pick(history.Rand(runspec.BootSeed(t.Seed), "command/surroundings"))
+	}
+	return t
 }
 
 // branchOf returns how many runs before a turn have had its boot. The first boots serve fewer, so
@@ -189,7 +207,9 @@ func (c *Subject) Again(was ledger.Run) (soak.Run, error) {
 	for _, p := range c.Programs {
 		if p.Name == was.Workload && p.Test != nil {
 			run := c.run(p, was.Number, was.Turn)
-			run.Test.Seed = was.Seed // it may have had another number of jobs
+			if run.Test.Seed = was.Seed; !c.record.IsSearch() { // it may have had another number of jobs
+				run.Test = p.surround(run.Test, run.Test.Exec.Surroundings.Midnight)
+			}
 			return run, nil
 		}
 	}
@@ -238,11 +258,21 @@ func (c *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown && (!checked || check.Failed() || check.Stopped != "")
 		case at >= 0:
 			c.Programs[at].examine(r, made.Tests)
+			r.Leaks = c.newLeaks(made.Run)
 			r.Incomplete = r.Incomplete || quitEarly(made)
 		default: // it has repeated a failure of the survey
 			r.Incomplete = r.Incomplete || !ledger.Checked(*r) || quitEarly(made)
 		}
 	}
+}
+
+// newLeaks returns the leaks of a run that the soak does not have, as far as it has room for them.
+func (c *Subject) newLeaks(run *history.Run) (leaks []string) {
+	const most = 50
+	for _, e := range run.Executions {
+		leaks = lists.Filter(finding.Leaks(e), func(leak string) bool { return !slices.Contains(c.record.Leaks, leak) })
+	}
+	return leaks[:min(len(leaks), max(0, most-len(c.record.Leaks)))]
 }
 
 // quitEarly reports whether a runner exited with 0 before its last test. No failure explains that.

@@ -86,16 +86,21 @@ func (f *Fix) Limits() fix.Limits {
 // Renew implements [fix.Subject].
 func (f *Fix) Renew(t history.Test) history.Test {
 	e := f.program
-	e.Delays, t.Exec = t.Exec.Delays, &e
+	e.Delays, e.Surroundings, t.Exec = t.Exec.Delays, t.Exec.Surroundings, &e
 	return t
 }
 
 // Timing implements [fix.Subject]. Every other try holds threads only where the run did, if it
-// names such places.
+// names such places. The others move its midnight, since a new build may read the clock more or
+// less often before that.
 func (f *Fix) Timing(n int, isNew bool) (history.Test, error) {
 	t, e := trial.Trial{Test: f.test}.WithLaterSeed(n).Test, *f.test.Exec
 	if t.Exec, e.Delays = &e, nil; n%2 == 1 && t.NamesHolds() {
 		t.Holds = nil
+	}
+	const nearby = 9
+	if s := &e.Surroundings; s.Midnight > 0 && n%2 == 0 {
+		s.Midnight = max(1, s.Midnight+n/2%nearby-nearby/2)
 	}
 	if isNew {
 		return f.Renew(t), nil

@@ -2,8 +2,7 @@ package commands
 
 import (
 	"cmp"
-	"os"
-	"path/filepath"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -65,17 +64,47 @@ func (x search) limited(d *history.Delays) history.Test {
 
 // findDelay finds the fewest delays that make a test fail, and shortens the last of them.
 func (x search) findDelay() {
-	x.isolateTest()
-	if x.cutLater(); len(x.Best.Holds) > 1 && !x.Best.Test.NamesHolds() && x.holdOnlyLast() {
+	x.dropSurroundings(x.accept)
+	if x.Best.Test.Exec.Surroundings.Tests == 0 || !x.accept(x.limited(new(history.Delays))) { // or it may need the other tests
+		x.isolateTest()
+	}
+	x.cutLater()
+	if n := len(x.Best.Holds); n > 0 && x.Best.Holds[n-1].In == "" && x.acceptAnySeed(x.limited(&history.Delays{Count: math.MaxInt32, InCode: true})) {
+		x.cutLater()
+	}
+	if len(x.Best.Holds) == 0 { // other surroundings give a seed another order of threads
+		x.dropSurroundings(x.acceptAnySeed)
+	}
+	if len(x.Best.Holds) > 1 && !x.Best.Test.NamesHolds() && x.holdOnlyLast() {
 		x.cutLater()
 	}
 	if x.cutEarlier() {
 		x.cutLater()
 	}
+	if len(x.Best.Holds) > 0 {
+		x.dropSurroundings(x.accept)
+	}
 	for n := len(x.Best.Holds); n > 0 && x.Best.Test.Exec.Delays != nil && x.Best.Holds[n-1].For > finding.ShortDelay; {
 		d := *x.Best.Test.Exec.Delays
 		if d.Last = history.Duration(x.Best.Holds[n-1].For / 2); !x.accept(x.limited(&d)) {
 			break
+		}
+	}
+}
+
+// dropSurroundings makes as many parts of the surroundings the usual ones as try allows.
+func (x search) dropSurroundings(try func(history.Test) bool) {
+	with := func(s history.Surroundings) bool {
+		t := x.limited(x.Best.Test.Exec.Delays)
+		t.Exec.Surroundings = s
+		return try(t)
+	}
+	if parts := len(x.Best.Test.Exec.Surroundings.Fewer()); parts == 0 || with(history.Surroundings{}) {
+		return
+	}
+	for kept := 0; len(x.Best.Test.Exec.Surroundings.Fewer()) > max(kept, 1); {
+		if !with(x.Best.Test.Exec.Surroundings.Fewer()[kept]) {
+			kept++
 		}
 	}
 }
@@ -118,9 +147,8 @@ func (x search) bisect(passes, fails int, with func(limit int) history.Delays) i
 
 // isolateTest leaves out the other tests of a suite, which makes all further runs cheaper.
 func (x search) isolateTest() {
-	_, notPytest := os.Stat(filepath.Join(x.Best.Dir, history.TestsFile))
 	t := x.limited(nil)
-	if t.Exec.Only == "" && x.Report.Results[0].Counts[judge.CountTests] > 1 && (t.Exec.Runner != "" || notPytest == nil) {
+	if t.Exec.Only == "" && x.Report.Results[0].Counts[judge.CountTests] > 1 && (t.Exec.Runner != "" || judge.Tests(x.Best).Pytest) {
 		if t.Exec.Only = finding.Anomalies(x.Report, x.Symptom)[0].Key; t.Exec.Only != "" {
 			x.acceptAnySeed(t)
 		}
@@ -137,10 +165,13 @@ func (x search) holdOnlyLast() bool {
 // cutLater bisects the number of holds that take effect. Up to the first that does not, a run is
 // the same as with all of them. So the last one that is left decides whether the run fails.
 func (x search) cutLater() {
-	skip := cmp.Or(x.Best.Test.Exec.Delays, new(history.Delays)).Skip
-	fails := x.bisect(-1, len(x.Best.Holds), func(n int) history.Delays { return history.Delays{Skip: skip, Count: skip + n} })
-	if d := x.Best.Test.Exec.Delays; d == nil || d.Count != skip+fails { // the limit makes the run describe its last hold
-		x.accept(x.limited(&history.Delays{Skip: skip, Count: skip + fails}))
+	was := cmp.Or(x.Best.Test.Exec.Delays, new(history.Delays))
+	first := func(n int) history.Delays {
+		return history.Delays{Skip: was.Skip, Count: was.Skip + n, InCode: was.InCode}
+	}
+	limit := first(x.bisect(-1, len(x.Best.Holds), first))
+	if d := x.Best.Test.Exec.Delays; d == nil || d.Count != limit.Count { // the limit makes the run describe its last hold
+		x.accept(x.limited(&limit))
 	}
 }
 
@@ -151,7 +182,7 @@ func (x search) cutEarlier() bool {
 		return false
 	}
 	d := *x.Best.Test.Exec.Delays
-	return x.bisect(d.Count, d.Skip, func(n int) history.Delays { return history.Delays{Skip: n, Count: d.Count} }) > d.Skip
+	return x.bisect(d.Count, d.Skip, func(n int) history.Delays { return history.Delays{Skip: n, Count: d.Count, InCode: d.InCode} }) > d.Skip
 }
 
 // findFault makes the faults of a run milder, and finds where the failure begins.

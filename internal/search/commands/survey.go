@@ -209,6 +209,7 @@ func (s *surveyor) require(e history.Exec, like sample) {
 		e.IgnoredCode = &like.Run.Executions[0].Code
 	}
 	t := like.test
+	s.variety = varietyOf(e, s.options, like)
 	t.Exec, t.Holds, s.reported = &e, s.options.Holds, reported(&e, like.Tests)
 	s.Test, s.work, s.startUp = new(s.limited(t, like.Run)), time.Duration(like.Run.Simulation.Work), time.Duration(like.Run.Simulation.SetUpWork)
 }

@@ -38,6 +38,9 @@ func (s *Soak) triedOfCommand() (text string) {
 	if c.Bound != "" {
 		text += " " + c.Bound
 	}
+	if len(s.Leaks) > 0 {
+		text += fmt.Sprintf(" Goroutines leak at %s, which is no violation.", plural.Count(len(s.Leaks), "place"))
+	}
 	if len(c.Untested) > 0 {
 		text += " Some of it could not be tested; the summary says what."
 	}

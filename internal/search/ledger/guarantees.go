@@ -84,6 +84,9 @@ func casesOf(r Run, f finding.Failure) []guarantee.Case {
 // tests of a command have none.
 func (s *Soak) sumGuarantees() {
 	if s.Guarantees = nil; s.IsSearch() || s.Command != nil && s.Scope == nil {
+		if s.Command != nil {
+			slices.SortStableFunc(s.Failures, func(a, b Group) int { return finding.TestRank(a.Finding) - finding.TestRank(b.Finding) })
+		}
 		return
 	}
 	for _, c := range Cases(s) {

@@ -164,7 +164,7 @@ func (s *Soak) apply(e Entry) {
 		increase(&s.Turns, r.Source, max(0, r.Turn-s.Turns[r.Source])+1)
 	}
 	if s.Counts.add(r.Outcome, 1); r.Build == s.Build.Digest {
-		s.Shown = union(s.Shown, r.Showed)
+		s.Shown, s.Leaks = union(s.Shown, r.Showed), union(s.Leaks, r.Leaks)
 	}
 }
 
@@ -178,6 +178,7 @@ func (s *Soak) forgetEvidence() {
 	s.Omitted, s.Counts, s.Worked, s.Shrinking = omitted, Counts{Invalid: s.Counts.Invalid}, 0, 0
 	s.Required, s.Shown, s.Turns, s.Faults, s.Requests, s.Assertions, s.Situations = nil, nil, nil, nil, nil, nil, nil
 	s.Enumeration, s.Points, s.Behaviours, s.Functions, s.Gaps, s.Avoided = crashstate.Enumeration{}, nil, nil, nil, nil, nil
+	s.Leaks = nil
 }
 
 // union adds some names to a sorted set.

@@ -97,6 +97,8 @@ type Soak struct {
 	Functions history.Coverage `json:"functions,omitempty"`
 	// Gaps lists the programs that got no holds or no coverage in a simulated run, and why.
 	Gaps history.Gaps `json:"gaps,omitempty"`
+	// Leaks says where goroutines of a command could never wake, in sorted sentences.
+	Leaks []string `json:"leaks,omitempty"`
 	// Situations counts the runs that reached each rare situation of the reference node.
 	Situations map[string]int `json:"situations,omitempty"`
 	// Workloads lists those that the runs pick from.
@@ -211,6 +213,8 @@ type Run struct {
 	Key string `json:"key,omitempty"`
 	// Showed lists the required things for which it was the first evidence.
 	Showed []string `json:"showed,omitempty"`
+	// Leaks has those of the soak that it was the first to show.
+	Leaks []string `json:"leaks,omitempty"`
 	// Incomplete means that it seemed to hang, or that some of its results are missing.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Thinned means that only the plan and the results were kept.

@@ -61,6 +61,6 @@ func portable(e history.Exec, dir string) *history.Exec {
 	in, _ := filepath.Rel(dir, cmp.Or(e.TypedIn, e.Dir)) // both are absolute
 	return &history.Exec{
 		Name: e.Name, Typed: e.Typed, TypedIn: in, Check: e.Check, Passes: e.Passes, Broken: e.Broken, Skipped: e.Skipped,
-		Ignored: e.Ignored, IgnoredCode: e.IgnoredCode, Only: e.Only, Delays: e.Delays,
+		Ignored: e.Ignored, IgnoredCode: e.IgnoredCode, Only: e.Only, Delays: e.Delays, Surroundings: e.Surroundings,
 	}
 }

@@ -58,7 +58,12 @@ func (p printer) failure(f failure) {
 	if f.Elsewhere() != "" {
 		p.Line("  In the shrunk run:")
 	}
-	if p.Steps(2, f.Example.Story); !f.Example.Minimal && len(f.Example.Faults) > 0 || f.Example.Minimal && f.Example.IsTest() {
+	if p.Steps(2, f.Example.Story); f.Example.Minimal && f.Example.IsTest() {
+		for _, line := range f.Example.Output {
+			p.Line("     | %s", line)
+		}
+	}
+	if !f.Example.Minimal && len(f.Example.Faults) > 0 || f.Example.Minimal && f.Example.IsTest() {
 		p.Line("  %s", p.Style("2", f.Basis))
 	}
 }

@@ -42,7 +42,7 @@ const (
 // reach says what the runs have tested and what they have not, and what to change.
 func (s summary) reach() []string {
 	if s.Command != nil {
-		return slices.Concat(s.Command.Untested, s.repeats())
+		return slices.Concat(s.Command.Untested, s.Leaks, s.repeats())
 	}
 	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
 		return nil

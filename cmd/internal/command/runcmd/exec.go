@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +35,7 @@ const defaultTestTime = "5m"
 // The flags that apply to a command, besides those that always do.
 var (
 	execSoakFlags = []string{"time", "runs", "jobs", "part", "run-time", "keep", "disk-budget", "give-up", "known", "resume", "crash-states", "nemesis"}
-	execSimFlags  = []string{"time", "plan", "holds", runspec.DelaysFlag, runspec.OnlyFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
+	execSimFlags  = []string{"time", "plan", "holds", runspec.DelaysFlag, runspec.OnlyFlag, runspec.SurroundingsFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
 )
 
 // build returns the programs of a command, if this machine can simulate them.
@@ -122,10 +123,14 @@ func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, fl
 		s, err := runspec.FromTest(plan.States.Test(history.Rand(o.Seed, "command/state").IntN(plan.States.Len())), "")
 		return []runspec.Spec{s}, err
 	}
+	around, err := history.ParseSurroundings(flags.surroundings)
+	if err != nil {
+		return nil, usage.Errorf("--%s: %w", runspec.SurroundingsFlag, err)
+	}
 	programs, err := a.build(ctx, c)
 	for _, e := range programs {
 		var s runspec.Spec
-		if e.Only = flags.onlyTest; err == nil && flags.delays != "" {
+		if e.Only, e.Surroundings = flags.onlyTest, around; err == nil && flags.delays != "" {
 			e.Delays, err = parseDelays(flags.delays)
 		}
 		if o.Exec = &e; err == nil {
@@ -139,6 +144,7 @@ func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, fl
 func parseDelays(text string) (*history.Delays, error) {
 	var d history.Delays
 	var last string
+	text, d.InCode = strings.CutSuffix(text, runspec.InCodeSuffix)
 	if _, err := fmt.Sscanf(text, "%d,%d,%s", &d.Skip, &d.Count, &last); err != nil || d.Last.UnmarshalText([]byte(last)) != nil {
 		return nil, usage.Errorf("invalid --%s %q: must be two counts and a duration, such as 10,12,1ms", runspec.DelaysFlag, text)
 	}

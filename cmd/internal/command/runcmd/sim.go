@@ -33,15 +33,16 @@ const dateHelp = "when the simulated clocks of unmodified programs begin, such a
 
 // simFlags are the flags of rift sim. rift run has all but from and search.
 type simFlags struct {
-	test     command.TestFlags
-	schedule string
-	from     string
-	points   string // a file with the test's known crash points
-	delays   string // see history.Delays
-	onlyTest string // see history.Exec
-	check    string
-	store    string
-	search   searchFlags
+	test         command.TestFlags
+	schedule     string
+	from         string
+	points       string // a file with the test's known crash points
+	delays       string // see history.Delays
+	onlyTest     string // see history.Exec
+	surroundings string // likewise
+	check        string
+	store        string
+	search       searchFlags
 }
 
 func (a app) simCommand() *cobra.Command {
@@ -60,7 +61,7 @@ A system file runs its unmodified programs, one thread at a time, on Linux for
 x86-64 (--engine native). The reference node runs as WebAssembly by default,
 which is faster and works on any machine (--engine wasm).
 
-A command after -- runs once, as one run of 'rift soak' would. With --check, the
+A command after -- runs once, with the schedule of its seed. With --check, the
 seed picks one of its crash states, unless there is a --plan.
 
 Faults of native: ` + strings.Join(native.Kinds(), ", ") + `, and those of the system file.
@@ -100,7 +101,8 @@ func (o *simFlags) add(c *cobra.Command) {
 	command.CheckFlag(c, &o.check)
 	c.Flags().StringVar(&o.delays, runspec.DelaysFlag, "", "which of a command's holds take effect, and the longest time of the last")
 	c.Flags().StringVar(&o.onlyTest, runspec.OnlyFlag, "", "the only one of a command's tests that runs")
-	_ = errors.Join(c.Flags().MarkHidden(runspec.DelaysFlag), c.Flags().MarkHidden(runspec.OnlyFlag)) // the flags exist
+	c.Flags().StringVar(&o.surroundings, runspec.SurroundingsFlag, "", "a command's time of day, its time zone, and its order of files, tests and ports")
+	_ = errors.Join(c.Flags().MarkHidden(runspec.DelaysFlag), c.Flags().MarkHidden(runspec.OnlyFlag), c.Flags().MarkHidden(runspec.SurroundingsFlag)) // they exist
 	command.Alias(c, "run-time", "time")
 	useSimDefaults(c.Flags())
 }

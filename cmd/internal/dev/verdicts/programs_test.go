@@ -53,7 +53,7 @@ type language struct {
 
 var python = map[behaviour]string{
 	passes: "pass", fails: "assert 1 == 2", crashes: "os.abort()", exits: "os._exit(0)", skips: "raise unittest.SkipTest('no')",
-	hangs: "l = threading.Lock(); l.acquire(); l.acquire()", refused: "os.mkfifo('NAME.pipe')",
+	hangs: "l = threading.Lock(); l.acquire(); l.acquire()", refused: "os.mknod('NAME.file')",
 	waits: "l = []; t = threading.Thread(target=lambda: l.append(1)); t.start(); t.join(); assert l",
 }
 
@@ -64,7 +64,7 @@ var golang = language{
 	test:   "func Test_NAME(t *testing.T) { BODY }\n", coin: "if rand.Intn(2) == 0 { BODY }", mark: `println("MARK"); BODY`,
 	bodies: map[behaviour]string{
 		fails: `t.Fatal("wrong")`, crashes: `panic("oops")`, exits: "syscall.Exit(0)", skips: "(*testing.T).SkipNow(t)", hangs: "select {}",
-		refused: `if err := syscall.Mkfifo("NAME.pipe", 0o600); err != nil { t.Fatal(err) }`,
+		refused: `if err := syscall.Mknod("NAME.file", syscall.S_IFREG, 0); err != nil { t.Fatal(err) }`,
 		waits:   "c := make(chan int); for i := range 9 { go func() { c <- i }() }; n := 0; for range 9 { n += <-c }; if n != 36 { t.Fatal(n) }",
 	},
 }
@@ -82,7 +82,7 @@ var languages = []language{
 		test:   "r=ok note=; BODY\necho \"$r NUMBER - NAME$note\"; [ \"$r\" = ok ] || code=1\n",
 		coin:   "if [ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ]; then BODY; fi", mark: "echo MARK >&2; BODY",
 		bodies: map[behaviour]string{
-			passes: ":", waits: "sleep 0.01 & wait", skips: "note=' # SKIP'", refused: "mkfifo NAME.pipe || r='not ok'",
+			passes: ":", waits: "sleep 0.01 & wait", skips: "note=' # SKIP'", refused: "unshare true || r='not ok'",
 			fails: "r='not ok'", hangs: "exec sleep 9999", crashes: "kill -SEGV $$", exits: "exit 0",
 		},
 	},
@@ -96,7 +96,7 @@ var languages = []language{
 		test: "#[test] fn NAME() { BODY }\n", coin: "if coin() { BODY }", mark: `stderr().write(b"MARK\n"); BODY`,
 		bodies: map[behaviour]string{
 			fails: "assert_eq!(1, 2)", crashes: "abort()", exits: "exit(0)", hangs: "loop { thread::park() }", skips: "#![ignore]",
-			refused: `assert!(Command::new("mkfifo").arg("NAME.pipe").status().unwrap().success())`,
+			refused: `assert!(Command::new("unshare").arg("true").status().unwrap().success())`,
 			waits:   "assert_eq!(thread::spawn(|| 1).join().unwrap(), 1)",
 		},
 	},

@@ -11,7 +11,7 @@ import (
 )
 
 // cacheVersion must change whenever this package may read something else from the same file.
-const cacheVersion = 2
+const cacheVersion = 5
 
 // cached returns what read returns, and keeps that in a directory, which may be empty. what names
 // the result, and sum identifies the content of the file that it describes.

@@ -32,6 +32,37 @@ const (
 type Identity struct {
 	Role    Role
 	Library bool
+	Java    bool // it starts Java's virtual machine, or is a native library of the JDK
+	// Exports has the offsets in the file of those functions below that it defines.
+	Exports map[string]uint64
+}
+
+// The functions through which the simulation installs its hooks in a language's runtime.
+const (
+	ThreadStart     = "pthread_create"
+	ClassDefinition = "JVM_DefineClassWithSource"
+)
+
+// PythonExports are those of CPython 3.
+var PythonExports = []string{"PyGILState_Check", "PyDict_New", "PyRun_StringFlags", "PyErr_Clear"}
+
+// IsPython reports whether the file has the interpreter of CPython 3.
+func (id Identity) IsPython() bool { return id.Exports[PythonExports[0]] != 0 }
+
+func exportsOf(file *elf.File) map[string]uint64 {
+	offsets := make(map[string]uint64)
+	symbols, _ := file.DynamicSymbols() // a static program has none
+	for _, s := range symbols {
+		if s.Section == elf.SHN_UNDEF || s.Name != ThreadStart && s.Name != ClassDefinition && !slices.Contains(PythonExports, s.Name) {
+			continue
+		}
+		for _, segment := range codeSegments(file) {
+			if segment.Contains(s.Value) {
+				offsets[s.Name] = segment.Offset + s.Value - segment.Address
+			}
+		}
+	}
+	return offsets
 }
 
 // A mark is a dynamic symbol that only the files of one role define. One that ends in an
@@ -75,8 +106,12 @@ func Identify(path, sum, cache string) (Identity, error) {
 			return Identity{}, err
 		}
 		defer file.Close()
-		id := Identity{Library: isLibrary(file)}
+		id := Identity{Library: isLibrary(file), Exports: exportsOf(file)}
 		id.Role = roleOf(file, id.Library)
+		imported, _ := file.ImportedLibraries() // a static program has none
+		id.Java = id.Role != Application && slices.ContainsFunc(imported, func(name string) bool {
+			return name == "libjli.so" || name == "libjvm.so" || name == "libjava.so"
+		})
 		return id, nil
 	})
 }

@@ -60,12 +60,13 @@ func isOwnGo(name, source, module string) bool {
 	return !generated && (inModule || !slices.Contains(standard, root) && !plumbing.MatchString(name))
 }
 
-// foreignC matches the symbols of sanitizers, of the C library and of cgo's runtime.
-var foreignC = regexp.MustCompile(`^(__|_start$|_dl_|_IO_|_cgo_|x_cgo_|crosscall)`)
+// foreignC matches the symbols of sanitizers, of the C library and of cgo's runtime, and those with
+// which Rust runs tests and prints stacks.
+var foreignC = regexp.MustCompile(`^(__|_start$|_dl_|_IO_|_cgo_|x_cgo_|crosscall|[<&]*(test|getopts|gimli|addr2line|rustc_demangle|miniz_oxide|std::backtrace_rs)::)`)
 
 // library matches the standard libraries of C++ and Rust. Their functions may contain the store's,
 // inlined.
-var library = regexp.MustCompile(`^[<&]*(std|core|alloc|hashbrown|gimli|addr2line|rustc_demangle|miniz_oxide|object)::`)
+var library = regexp.MustCompile(`^[<&]*(std|core|alloc|hashbrown|object)::`)
 
 // InLibrary reports whether a function belongs to the standard library of C++ or Rust.
 func (f Function) InLibrary() bool { return library.MatchString(f.Name) }

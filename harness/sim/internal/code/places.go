@@ -17,6 +17,7 @@ type Place struct {
 	Op    uint64 // the address of that operation, or of the call; 0 if there is none
 	// Branch means that a conditional jump leads to the place, if it is taken or if it is not.
 	Branch bool
+	Access bool // it is only a place because of its access to memory; see [File.WithAccesses]
 }
 
 // Places returns the places of a function, in order. It returns none unless the whole function can

@@ -139,7 +139,11 @@ func (f *File) Line(fn Function, p Place) string {
 // Relation says what a place is next to, such as "after Unlock". It returns "" if there is nothing.
 func (f *File) Relation(fn Function, p Place) string {
 	when := "before "
-	switch {
+	switch access, _ := f.Access(p.Address); {
+	case p.Access && access.Updates:
+		return "between the read and the write of an update"
+	case p.Access:
+		return "between two accesses to memory"
 	case p.Op == 0 && p.Address == fn.Entry():
 		return "at its start"
 	case p.Op == 0:

@@ -146,11 +146,16 @@ func (b *codeFile) frameAt(fn code.Function, address uint64) history.Frame {
 // run that does not name their places, some would differ by chance.
 func (t *thread) noteHold(p *place) {
 	l := t.world.activities
-	if l == nil || p == nil || len(t.world.Holds) == 0 || !l.isNew(history.HeldThread, p.module.sum, p.Address) {
+	if l == nil || p == nil || len(t.world.Holds) == 0 || !l.isNew(history.HeldThread, p.name()) {
 		return
 	}
-	fn := p.module.Functions[p.function]
-	frame := history.Frame{Function: code.Short(fn.Name), Line: p.module.Line(fn, p.Place), File: p.module.name, Address: p.Address}
+	var frame history.Frame
+	if p.line != nil {
+		frame = history.Frame{Function: p.line.function, Line: p.line.at, File: t.process.program}
+	} else {
+		fn := p.module.Functions[p.function]
+		frame = history.Frame{Function: code.Short(fn.Name), Line: p.module.Line(fn, p.Place), File: p.module.name, Address: p.Address}
+	}
 	l.note(t.machine, history.Activity{Kind: history.HeldThread, Frames: []history.Frame{frame}})
 }
 

@@ -29,8 +29,8 @@ func asyncCalls() []call {
 		simulate("io_cancel", onContext((*thread).aioCancel)),
 		simulate("io_destroy", onContext((*thread).aioDestroy)),
 		simulate("io_uring_setup", (*thread).ringSetup).opening().
-			except("`SQPOLL`, `IOPOLL`, `R_DISABLED`, large entries and the program's own memory are refused. " +
-				"`SINGLE_ISSUER` is not enforced, and `DEFER_TASKRUN` defers nothing. A mapping does not keep a ring open."),
+			except("`SQPOLL`, `R_DISABLED`, large entries and the program's own memory are refused. " +
+				"`IOPOLL` has no effect, `SINGLE_ISSUER` is not enforced, and `DEFER_TASKRUN` defers nothing. A mapping does not keep a ring open."),
 		simulate("io_uring_enter", onRing((*thread).ringEnter)).
 			except("Provided buffers, direct descriptors, multishot requests other than polls, updates of polls and of linked timeouts, " +
 				"zero-copy, `MSG_RING`, `URING_CMD`, `OPENAT2`, `SPLICE`, `TEE`, extended attributes and reading a signalfd are refused. " +

@@ -17,9 +17,19 @@ var shells = []string{"sh", "dash", "bash", "busybox", "zsh"}
 
 // noteClone notes that the thread has started another, or a process.
 func (t *thread) noteClone(flags uint64) {
+	r := &t.process.text.runtime
+	if r.startsJava = r.startsJava && (r.java == nil || len(r.java.passed) == 0); r.startsJava {
+		return
+	}
 	if c := t.world.holds.command; c != nil && c.startUp == 0 && flags&unix.CLONE_VFORK == 0 && !slices.Contains(shells, t.process.program) {
 		c.startUp = t.machine.calls
 	}
+}
+
+// startsUp reports whether the machine runs only a Java command whose own code has started no
+// thread. The threads of the virtual machine would use up the delays.
+func (m *Machine) startsUp() bool {
+	return m.world.holds.command != nil && len(m.processes) == 1 && m.processes[0].text.runtime.startsJava
 }
 
 // StartUp estimates the CPU time of the calls that a command made before it became concurrent. It

@@ -31,6 +31,7 @@ type codeFile struct {
 	siteLog
 	modules      []*module
 	disassembled map[int][]code.Place // by the index of their function
+	withAccesses map[int][]code.Place // likewise
 	described    map[uint64]string    // places, by their addresses
 }
 
@@ -82,6 +83,8 @@ type text struct {
 	loader    [2]uint64       // where the dynamic loader's code begins and ends
 	generated generated
 	gaps      history.Gaps // of its files
+	virtual   bool         // it has an interpreter or a virtual machine
+	runtime   languageRuntime
 
 	sites   map[uint64]int // how often calls that may get offers have stopped at each address
 	detours tracee.Detours
@@ -93,6 +96,7 @@ func newText() *text { return &text{loops: make(map[uint64]byte), sites: make(ma
 func (x *text) clone() *text {
 	c := &text{loops: maps.Clone(x.loops), loader: x.loader, generated: x.generated, gaps: x.gaps}
 	c.sites, c.detours, c.accepts = maps.Clone(x.sites), x.detours, x.accepts
+	c.virtual, c.runtime = x.virtual, x.runtime.clone()
 	for _, i := range x.images {
 		c.images = append(c.images, &image{i.module, i.Segment, i.shift, maps.Clone(i.patched), i.applied, i.gone})
 	}
@@ -116,8 +120,11 @@ func (t *thread) addImage(file string, m tracee.Mapping, sum string) {
 	if t.process.visitor {
 		return
 	}
+	t.addExports(id.Identity, m)
+	x.virtual = x.virtual || id.Role == code.Interpreter || id.Role == code.VirtualMachine
 	var b *codeFile
-	if id.Wanted(name) {
+	hasLines := id.IsPython() || id.Java // threads are held there instead
+	if id.Wanted(name) && (!hasLines || t.world.namesFunctions()) {
 		b = t.world.codeFile(file, name, sum)
 	}
 	if reason := id.gap(name, b); reason != "" {
@@ -141,6 +148,7 @@ func (w *World) codeFile(file, name, sum string) *codeFile {
 			var f *code.File
 			if f, k.err = code.Open(file, sum, w.Scans.Dir); k.err == nil {
 				k.unused = &codeFile{File: f, sum: sum, coverage: newCoverage(f), disassembled: make(map[int][]code.Place)}
+				k.unused.withAccesses = make(map[int][]code.Place)
 			}
 		}
 		if k.err == nil {
@@ -269,20 +277,28 @@ func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait fun
 	for ; ; sig = 0 {
 		t.updateBreakpoints()
 		stop = t.runTurn(sig)
-		if stop.Event != tracee.Signaled || stop.Status.StopSignal() != unix.SIGTRAP || len(x.images)+len(x.loops) == 0 ||
-			t.SignalInfo().Code != fromKernel {
+		if stop.Event != tracee.Signaled || stop.Status.StopSignal() != unix.SIGTRAP ||
+			len(x.images)+len(x.loops)+len(x.runtime.entries) == 0 || t.SignalInfo().Code != fromKernel {
 			return stop, nil
 		}
 		t.LoadRegs()
 		at := t.Regs.Rip - 1
 		original, isLoop := x.loops[at]
 		which := slices.IndexFunc(x.images, func(i *image) bool { return i.patched[at-i.shift] && !i.gone })
-		if !isLoop && which < 0 {
+		entry, isEntry := x.runtime.entries[at]
+		if !isLoop && !isEntry && which < 0 {
 			return stop, nil
 		}
 		t.Regs.Rip = at
 		t.RegsChanged()
 		t.world.work += stopWork
+		if isEntry {
+			if wait := entry.enter(t); wait != nil {
+				return stop, wait
+			}
+			t.stepOver(entry.original)
+			continue
+		}
 		if isLoop {
 			if t.stepOver(original); t.lap() {
 				return tracee.Stop{ID: t.ID, Event: tracee.Spinning}, nil

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"io"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -34,9 +35,12 @@ func (t *thread) disguiseOutput(st *unix.Stat_t) {
 // commandHolds is the state of a command's holds.
 type commandHolds struct {
 	first      float64       // the chance of a hold when a place is first hit
+	stay       float64       // the chance that a place at which nobody was held gets the next hit too
+	gates      bool          // a place that has held a thread becomes a gate
 	longest    time.Duration // of any hold
 	oversleeps bool          // see thread.oversleep
 	limit      *history.Delays
+	stayed     int  // how often a place has stayed
 	count      int  // of the holds so far
 	startUp    int  // see World.StartUp
 	branched   bool // see World.Branch
@@ -48,9 +52,18 @@ type commandHolds struct {
 	at    time.Duration // likewise
 }
 
+// A gate is a place that holds each thread for the same time. Many threads may run the same code,
+// and a race can need all of them to be in its window.
+type gate struct {
+	time time.Duration // 0 if the place is no gate
+	held int           // threads so far
+}
+
 // The limits on a command's holds.
 const (
 	maxDebt    = 500 * time.Millisecond
+	maxGated   = 256  // threads at one gate
+	freeStays  = 1000 // since each costs a stop; every call allows one more
 	callCredit = 100 * time.Microsecond
 	// Once there is some debt, a longer hold is as much rarer, so that short ones have room.
 	commonHold = 5 * time.Millisecond
@@ -73,35 +86,56 @@ func (w *World) HoldCommand(limit *history.Delays, names []string) {
 		t.processors, t.delays = int(one(1, 2, mostProcessors, mostProcessors)), one(0, 0.001, 0.01, 0.05)
 		t.holds = holdStyle{every: int(one(3, 12, 40)), rare: c.first, late: one(0, 0.02, 0.2), share: 1}
 		c.oversleeps = r.IntN(4) > 0
+		c.stay, c.gates, t.accesses = one(0, 0.5, 0.8), r.IntN(3) == 0, r.IntN(3) > 0
 	}
 	w.holds.on = w.temper.holds.share > 0
 }
 
-// holdTime returns for how long a command is held at a place that is not named, or 0.
-func (c *commandHolds) holdTime(h *holding, p *place) time.Duration {
-	if !p.again && h.picks.Float64() >= c.first {
-		return 0
+// holdTime is like [thread.holdTime] for a place that is not named, on a machine with some calls.
+func (c *commandHolds) holdTime(r *rand.Rand, p *place, calls int) (d time.Duration, stays bool) {
+	switch g := &p.gate; {
+	case g.time > 0 && g.held < maxGated:
+		d, stays, g.held = g.time, true, g.held+1
+	case !p.again && r.Float64() >= c.first:
+		stays = r.Float64() < c.stay
+	default:
+		if d = link.RandomTime(r, timerSlack, c.longest); c.gates && !p.again && g.time == 0 {
+			g.time, stays = d, true
+		}
 	}
-	return link.RandomTime(h.picks, timerSlack, c.longest)
+	if stays = stays && c.stayed < freeStays+calls; stays {
+		c.stayed++
+	}
+	return d, stays
 }
 
-// allow counts a hold on a machine, and returns how long it may take. That is 0 if it must not take
-// effect. last means that no other will.
-func (c *commandHolds) allow(m *Machine, d time.Duration) (allowed time.Duration, last bool) {
+// allow counts a hold on a machine at a place, which may be nil, and returns how long it may take.
+// That is 0 if it must not take effect. last means that no other will.
+func (c *commandHolds) allow(m *Machine, p *place, d time.Duration) (allowed time.Duration, last bool) {
 	if c == nil {
 		return d, false
 	}
-	now := m.world.now
-	c.debt, c.calls, c.at = max(0, c.debt-time.Duration(m.calls-c.calls)*callCredit-(now-c.at)/2), m.calls, now
-	if c.debt+d > maxDebt || c.debt > maxDebt/4 && m.picks.Int64N(int64(d)) > int64(commonHold) {
+	if m.startsUp() {
 		return 0, false
 	}
-	c.debt += d
+	now := m.world.now
+	c.debt, c.calls, c.at = max(0, c.debt-time.Duration(m.calls-c.calls)*callCredit-(now-c.at)/2), m.calls, now
+	cost := d
+	if p != nil && p.gate.held > 0 { // its threads wait side by side
+		cost = min(d, max(1, now+d-m.lastEnd))
+	}
+	if c.debt+cost > maxDebt || c.debt > maxDebt/4 && m.picks.Int64N(int64(cost)) > int64(commonHold) {
+		return 0, false
+	}
+	if c.limit != nil && c.limit.InCode && p == nil {
+		return 0, false
+	}
+	c.debt += cost
 	switch c.count++; {
 	case c.limit == nil:
 		return d, false
 	case c.count <= c.limit.Skip:
-		c.debt -= d / 2 // as if its time had passed, so that the later holds stay the same
+		c.debt -= cost / 2 // as if its time had passed, so that the later holds stay the same
 		return 0, false
 	case c.count > c.limit.Count:
 		return 0, false

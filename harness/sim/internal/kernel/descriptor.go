@@ -252,6 +252,9 @@ func (t *thread) ioctl() int64 {
 			return 0
 		}
 	default:
+		if y, ok := f.object.(interface{ ioctl(*thread) int64 }); ok {
+			return y.ioctl(t)
+		}
 		return onSocket((*thread).socketIoctl)(t)
 	}
 	return pass

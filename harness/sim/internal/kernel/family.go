@@ -19,6 +19,7 @@ type family struct {
 	children       []*Process // including the zombies
 	group, session int
 	executed       bool // it has replaced the program of its parent
+	changed        bool // it has stopped or continued, and no wait has reported that
 
 	exits       queue             // of its children
 	childSignal tracee.SignalInfo // describes the pending SIGCHLD
@@ -153,19 +154,46 @@ func (p *Process) noteExit(child *Process) {
 	if ignored, _ := t.Actions(); ignored&bit(unix.SIGCHLD) != 0 {
 		p.children = remove(p.children, child)
 	} else if t.Pending()&bit(unix.SIGCHLD) == 0 {
-		p.childSignal = child.exitInfo()
+		p.childSignal = child.changeInfo(child.Status)
 		_ = unix.Kill(p.id, unix.SIGCHLD) // it exists
 	}
 	p.noteSignal()
 	p.exits.notify(0)
 }
 
-// exitInfo describes the exit of a process, as SIGCHLD and waitid do.
-func (p *Process) exitInfo() tracee.SignalInfo {
-	const exited, killed = 1, 2
-	info := tracee.SignalInfo{Signal: int32(unix.SIGCHLD), Code: exited, PID: int32(p.id), Status: int32(p.Status.ExitStatus())}
-	if p.Status.Signaled() {
-		info.Code, info.Status = killed, int32(p.Status.Signal())
+// noteStop reports to its parent that the process has stopped or continued.
+func (p *Process) noteStop() {
+	if p.changed = true; p.parent != nil {
+		p.parent.exits.notify(0)
+	}
+}
+
+// waitStatus returns the latest change of the process, with the option that a wait needs for it.
+// That is 0 if it has none to report.
+func (p *Process) waitStatus() (status unix.WaitStatus, option uint64) {
+	const stopped, continued = 0x7f, 0xffff
+	switch {
+	case p.zombie():
+		return p.Status, unix.WEXITED
+	case !p.changed:
+		return 0, 0
+	case p.stopped:
+		return unix.WaitStatus(unix.SIGSTOP)<<8 | stopped, unix.WSTOPPED
+	}
+	return continued, unix.WCONTINUED
+}
+
+// changeInfo describes a change of the process, as SIGCHLD and waitid do.
+func (p *Process) changeInfo(s unix.WaitStatus) tracee.SignalInfo {
+	const exited, killed, stopped, continued = 1, 2, 5, 6
+	info := tracee.SignalInfo{Signal: int32(unix.SIGCHLD), Code: exited, PID: int32(p.id), Status: int32(s.ExitStatus())}
+	switch {
+	case s.Continued():
+		info.Code, info.Status = continued, int32(unix.SIGCONT)
+	case s.Stopped():
+		info.Code, info.Status = stopped, int32(unix.SIGSTOP)
+	case s.Signaled():
+		info.Code, info.Status = killed, int32(s.Signal())
 	}
 	return info
 }
@@ -181,9 +209,9 @@ func (p *Process) describeSignal(real tracee.SignalInfo) tracee.SignalInfo {
 	return real
 }
 
-// awaitChild waits for the exit of a child, and returns it. The child is selected as by wait4. It
+// awaitChild waits for a change of a child, and returns both. The child is selected as by wait4. It
 // is nil if the call must return result instead.
-func (t *thread) awaitChild(id int, options uint64) (child *Process, result int64) {
+func (t *thread) awaitChild(id int, options uint64) (child *Process, status unix.WaitStatus, result int64) {
 	p, deadline := t.process, never
 	if options&unix.WNOHANG != 0 {
 		deadline = t.world.now
@@ -191,11 +219,15 @@ func (t *thread) awaitChild(id int, options uint64) (child *Process, result int6
 	selected := func(c *Process) bool {
 		return id == -1 || c.id == id || c.group == -id || id == 0 && c.group == p.group
 	}
+	changed := func(c *Process) bool {
+		_, option := c.waitStatus()
+		return selected(c) && options&option != 0
+	}
 	done := func() bool {
 		if slices.ContainsFunc(p.children, (*Process).zombie) && t.dropsZombies() {
 			p.children = slices.DeleteFunc(p.children, (*Process).zombie)
 		}
-		if at := slices.IndexFunc(p.children, func(c *Process) bool { return selected(c) && c.zombie() && options&unix.WEXITED != 0 }); at >= 0 {
+		if at := slices.IndexFunc(p.children, changed); at >= 0 {
 			child = p.children[at]
 		} else if !slices.ContainsFunc(p.children, selected) {
 			result = failure(unix.ECHILD)
@@ -203,12 +235,17 @@ func (t *thread) awaitChild(id int, options uint64) (child *Process, result int6
 		return child != nil || result != 0
 	}
 	if t.await(deadline, done, &p.exits) == unix.EINTR {
-		return nil, t.restart(tracee.RestartIfAllowed)
+		return nil, 0, t.restart(tracee.RestartIfAllowed)
 	}
-	if options&unix.WNOWAIT == 0 {
-		p.children = remove(p.children, child)
+	if child == nil {
+		return nil, 0, result
 	}
-	return child, result
+	if status, _ = child.waitStatus(); options&unix.WNOWAIT == 0 {
+		if child.changed = false; child.zombie() {
+			p.children = remove(p.children, child)
+		}
+	}
+	return child, status, 0
 }
 
 // dropsZombies reports whether the thread's process has set SA_NOCLDWAIT.
@@ -227,11 +264,11 @@ func (t *thread) wait4() int64 {
 		return failure(unix.EINVAL)
 	}
 	store(t, a[3], unix.Rusage{})
-	child, result := t.awaitChild(t.int(0), options|unix.WEXITED)
+	child, status, result := t.awaitChild(t.int(0), options|unix.WEXITED)
 	if child == nil {
 		return result
 	}
-	store(t, a[1], child.Status)
+	store(t, a[1], status)
 	return int64(child.id)
 }
 
@@ -249,9 +286,9 @@ func (t *thread) waitid() int64 {
 	}
 	store(t, a[4], unix.Rusage{})
 	var info tracee.SignalInfo
-	child, result := t.awaitChild(id, options)
+	child, status, result := t.awaitChild(id, options)
 	if child != nil {
-		info = child.exitInfo()
+		info = child.changeInfo(status)
 	}
 	store(t, a[2], info)
 	return result

@@ -78,6 +78,9 @@ func (t *thread) open() int64 {
 	if result, special := t.openSpecial(o, path.Clean(name)); special {
 		return result
 	}
+	if p := t.namedPipe(o, name); p != nil {
+		return t.openNamedPipe(o, p)
+	}
 	if o.flags&unix.O_CREAT != 0 && strings.HasSuffix(name, "/") {
 		return pass // it fails
 	}
@@ -124,11 +127,15 @@ func (m *Machine) keepAssertions(name string) {
 	_ = unix.Rename(m.root+name, m.root+kept) // or this process is the first
 }
 
+// Written lists the files outside the machine's lossy disk that its programs have opened for
+// writing, sorted.
+func (m *Machine) Written() []string { return slices.Sorted(maps.Keys(m.written)) }
+
 // WrittenElsewhere lists the files outside the machine's lossy disk that its programs have written
 // within some time. It leaves out empty files.
 func (m *Machine) WrittenElsewhere(within time.Duration) (names []string) {
 	_, now := m.clocks()
-	for _, name := range slices.Sorted(maps.Keys(m.written)) {
+	for _, name := range m.Written() {
 		var st unix.Stat_t
 		if inode.Lstat(m.root+name, &st) != nil {
 			delete(m.written, name)
@@ -165,6 +172,7 @@ func (t *thread) stat() int64 {
 	if t.nr == unix.SYS_NEWFSTATAT {
 		at = t.args[2]
 	}
+	t.redirectTerminal()
 	if result := t.execute(); result != 0 {
 		return result
 	}

@@ -36,7 +36,8 @@ func fileCalls() []call {
 		direct("madvise").except("Advice that Linux 6.1 lacks fails with `EINVAL`."),
 		direct("lseek readahead sync_file_range"),
 		simulate("fadvise64", (*thread).fadvise),
-		simulate("getdents getdents64", (*thread).getdents).except("Names are listed in the order of their hashes, and small numbers in their own."),
+		simulate("getdents getdents64", (*thread).getdents).
+			except("Names are listed in the order of their hashes, and small numbers in their own. The soak of a command varies that order."),
 		simulate("access faccessat faccessat2 chdir", (*thread).visited).looking().asIncidental(),
 		simulate("chmod fchmod fchmodat", (*thread).visited).reporting(describing).asIncidental(),
 		direct("getcwd fchdir"),
@@ -53,6 +54,8 @@ func fileCalls() []call {
 			except("The files of an image, and your own, begin without attributes."),
 		simulate("listxattr llistxattr flistxattr", onAttributes(looks, (*thread).listAttributes)).except("As `getxattr`."),
 		refuse("statx openat2 fchmodat2 futimesat cachestat name_to_handle_at", unix.ENOSYS),
-		refuse("mknod mknodat open_by_handle_at fanotify_init fanotify_mark", unix.EPERM),
+		simulate("mknod mknodat", (*thread).mknod).reporting(adding).
+			except("All but named pipes are refused. A power failure does not lose those, and opening one needs no permission."),
+		refuse("open_by_handle_at fanotify_init fanotify_mark", unix.EPERM),
 	}
 }

@@ -35,10 +35,10 @@ func (k *knownFile) gap(name string, b *codeFile) history.GapReason {
 	switch {
 	case k.Role == code.Shell:
 		return history.GapShell
+	case (k.Role == code.Interpreter || k.Java) && !k.Library:
+		return history.GapInterpreter
 	case k.Role == code.VirtualMachine && !k.Library:
 		return history.GapVirtualMachine
-	case k.Role == code.Interpreter && !k.Library:
-		return history.GapInterpreter
 	case !k.Wanted(name), k.Interprets(name):
 		return ""
 	case errors.Is(k.err, code.ErrTooLarge):

@@ -55,6 +55,9 @@ func (t *thread) spin(spun *time.Duration) bool {
 	if t.laps == 0 {
 		t.machine.noteSpin()
 	}
+	if t.laps == 0 && t.world.holds.command != nil {
+		_ = t.world.setPace(quickTick) // the arguments are valid
+	}
 	t.LoadRegs()
 	s := &t.process.spin
 	if *spun == 0 && s.resumes(t) {

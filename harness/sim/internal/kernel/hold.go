@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/internal/code"
 	"rift/harness/sim/internal/link"
+	"rift/harness/sim/internal/tracee"
 )
 
 // A hold makes a thread wait inside its code, or after it has been woken, so that others overtake
@@ -69,15 +71,17 @@ const (
 	maxSpins = 8
 )
 
-// A place is a code.Place on one machine.
+// A place is a code.Place on one machine, or a line of Python or Java.
 type place struct {
 	code.Place
-	module   *module
-	function int // its index
+	module   *module     // nil for a line
+	line     *sourceLine // nil otherwise
+	function int         // its index
 	armed    bool
 	again    bool // it has been hit before
 	since    int  // the machine's calls when it was armed
 	retired  bool // see maxSpins
+	gate     gate
 
 	owner uint64        // the only thread or goroutine that has hit it, or 0
 	hit   time.Duration // when it was last hit
@@ -115,6 +119,8 @@ type holding struct {
 	next      int           // its calls when the next breakpoint is set again
 	nextTime  time.Duration // or when that is done anyway
 	pools     []*pool       // none is empty
+	lines     int           // the places of Python and Java that it has passed
+	nextLine  int           // like next, for those
 	inCode    budget
 	afterWake budget
 	active    []*activeHold
@@ -186,6 +192,12 @@ func (m *module) addPlaces(function int) {
 		return
 	}
 	places := m.placesOf(function)
+	if w.temper.accesses && !m.interpreter {
+		if _, known := m.withAccesses[function]; !known {
+			m.withAccesses[function] = m.WithAccesses(fn, places)
+		}
+		places = m.withAccesses[function]
+	}
 	if named {
 		places = m.namedPlaces(fn, places)
 	}
@@ -271,28 +283,43 @@ func (t *thread) passPlace(p *place) (wait func()) {
 	if p == nil || !p.armed {
 		return nil
 	}
-	p.armed = false
-	p.module.disarm(p.Address)
 	w, h := t.world, &t.machine.holding
-	if !w.holds.on || h.spins >= maxSpins {
-		return nil
-	}
-	if t.spinsLong() { // after each breakpoint, its loop would have to be noticed again
-		p.retired = true
-		return nil
-	}
-	style := w.temper.holds
-	named := len(w.Holds) > 0
-	rare := h.calls-p.since > rareWait && !named
-	if t.claim(p); rare {
-		h.addToPool(poolKey{rare: true}, p)
-	} else {
-		h.addToPool(poolKey{owner: p.owner, sync: p.Sync}, p)
-	}
 	var d time.Duration
+	switch p.armed = false; {
+	case !w.holds.on || h.spins >= maxSpins:
+	case t.spinsLong(): // after each breakpoint, its loop would have to be noticed again
+		p.retired = true
+	default:
+		rare := h.calls-p.since > rareWait && len(w.Holds) == 0
+		t.claim(p)
+		if d, p.armed = t.holdTime(p, rare); p.armed {
+			break
+		} else if rare {
+			h.addToPool(poolKey{rare: true}, p)
+		} else {
+			h.addToPool(poolKey{owner: p.owner, sync: p.Sync}, p)
+		}
+	}
+	if !p.armed {
+		p.module.disarm(p.Address)
+	}
+	if d == 0 {
+		return nil
+	}
+	return func() {
+		defer t.splitUpdate(p)()
+		t.hold(p, d)
+	}
+}
+
+// holdTime returns for how long the thread is held at a place, or 0. stays means that the next
+// thread must stop there too.
+func (t *thread) holdTime(p *place, rare bool) (d time.Duration, stays bool) {
+	w, h := t.world, &t.machine.holding
+	style, named := w.temper.holds, len(w.Holds) > 0
 	switch r := h.picks; {
 	case !named && w.holds.command != nil:
-		d = w.holds.command.holdTime(h, p)
+		d, stays = w.holds.command.holdTime(r, p, h.calls)
 	case named && r.IntN(4) == 0: // some threads must pass, to overtake the others
 	case rare && r.Float64() < style.rare, named && r.IntN(16) == 0:
 		d = link.RandomTime(r, longestHold/10, longestRare)
@@ -300,9 +327,28 @@ func (t *thread) passPlace(p *place) (wait func()) {
 		d = link.RandomTime(r, shortestHold, longestHold)
 	}
 	if d == 0 || !h.inCode.spend(d, w.now, style.share) {
-		return nil
+		d = 0
 	}
-	return func() { t.hold(p, d) }
+	return d, stays && !p.retired
+}
+
+// splitUpdate lets a thread that is about to be held read the memory that its next instruction
+// updates, as another processor would. finish puts that value back, so that the instruction
+// overwrites what other threads have written meanwhile.
+func (t *thread) splitUpdate(p *place) (finish func()) {
+	access, _ := p.module.Access(p.Address)
+	if !access.Updates || !t.world.temper.accesses {
+		return func() {}
+	}
+	r := t.Regs
+	at := access.Address(r.Rip, [...]uint64{r.Rax, r.Rcx, r.Rdx, r.Rbx, r.Rsp, r.Rbp, r.Rsi, r.Rdi, r.R8, r.R9, r.R10, r.R11, r.R12, r.R13, r.R14, r.R15})
+	read := func() []byte { return tracee.ReadAll[byte](t.Thread, at, access.Size) }
+	before := read()
+	return func() {
+		if !t.dead && !bytes.Equal(read(), before) {
+			t.Store(at, before)
+		}
+	}
 }
 
 // claim updates the owner of a place that the thread has hit.

@@ -52,7 +52,7 @@ func (t *thread) hold(p *place, d time.Duration) { t.holdAs(history.WakeUps, p, 
 // holdAs is like hold, with the name that the hold has if it has no place.
 func (t *thread) holdAs(name string, p *place, d time.Duration) {
 	w, h := t.world, &t.machine.holding
-	d, last := w.holds.command.allow(t.machine, d)
+	d, last := w.holds.command.allow(t.machine, p, d)
 	if d == 0 {
 		return
 	}
@@ -90,6 +90,9 @@ func (b *codeFile) functionName(fn code.Function) string {
 
 // name returns the name of a place for Config.Holds: its function, and its offset in that.
 func (p *place) name() string {
+	if p.line != nil {
+		return p.line.at
+	}
 	fn := p.module.Functions[p.function]
 	return fmt.Sprintf("%s+%#x", p.module.functionName(fn), p.Address-fn.Start)
 }
@@ -129,9 +132,16 @@ func (m *module) namedPlaces(fn code.Function, all []code.Place) (named []code.P
 	return named
 }
 
+// namesFunctions reports whether Config.Holds or Config.Functions names a compiled function.
+func (w *World) namesFunctions() bool {
+	return len(w.Functions) > 0 || slices.ContainsFunc(w.Holds, isFunctionName)
+}
+
+func isFunctionName(hold string) bool { return hold != history.WakeUps && !lineName.MatchString(hold) }
+
 // checkNames returns an error if Config.Holds or Config.Functions names an unknown function.
 func (w *World) checkNames() error {
-	if len(w.Holds)+len(w.Functions) == 0 {
+	if !w.namesFunctions() {
 		return nil
 	}
 	var all, own []string
@@ -145,7 +155,7 @@ func (w *World) checkNames() error {
 		}
 	}
 	for _, name := range w.Holds {
-		if function, _ := splitName(name); name != history.WakeUps {
+		if function, _ := splitName(name); isFunctionName(name) {
 			if err := w.findFunction(function, own); err != nil {
 				return fmt.Errorf("invalid --holds: %w", err)
 			}
@@ -217,6 +227,10 @@ func (a *activeHold) watch(at *place) {
 	if at == nil {
 		return
 	}
+	if at.line != nil {
+		a.In = at.line.describe()
+		return
+	}
 	m := at.module
 	a.In, a.module, a.watched = at.describe(), m, make(map[uint64]*place)
 	for step := 0; step < 2*farthest && len(a.watched) < most; step++ {
@@ -236,7 +250,6 @@ func (a *activeHold) watch(at *place) {
 // passWatches adds the place that the thread has reached to the holds that watch it, once for each
 // thread and function.
 func (t *thread) passWatches(m *module, address uint64) {
-	const most = 3
 	for _, a := range t.machine.holding.active {
 		p := a.watched[address]
 		if p == nil || a.module != m {
@@ -249,10 +262,15 @@ func (t *thread) passWatches(m *module, address uint64) {
 		if fn.InLibrary() && passed.Line != "" { // the store's code has been inlined there
 			passed.Function, passed.Line = passed.Line, ""
 		}
-		if len(a.Meanwhile) < most && !slices.ContainsFunc(a.Meanwhile, func(other history.Passage) bool {
-			return other.Thread == passed.Thread && other.Function == passed.Function
-		}) {
-			a.Meanwhile = append(a.Meanwhile, passed)
-		}
+		a.addPassage(passed)
+	}
+}
+
+func (a *activeHold) addPassage(passed history.Passage) {
+	const most = 3
+	if len(a.Meanwhile) < most && !slices.ContainsFunc(a.Meanwhile, func(other history.Passage) bool {
+		return other.Thread == passed.Thread && other.Function == passed.Function
+	}) {
+		a.Meanwhile = append(a.Meanwhile, passed)
 	}
 }

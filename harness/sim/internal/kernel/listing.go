@@ -5,6 +5,7 @@ package kernel
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -20,7 +21,8 @@ import (
 
 // Each file system, and each version of tmpfs, lists a directory in its own order. The simulation
 // lists it by the hashes of the names, as ext4 does. The real descriptor's offset is the hash of
-// the last name that was returned, so names may be added and removed meanwhile.
+// the last name that was returned, so names may be added and removed meanwhile. As on ext4, the
+// hashes may have a seed.
 
 // The offsets of the fields of a linux_dirent64.
 const lengthAt, typeAt, nameAt = 16, 18, 19
@@ -34,11 +36,16 @@ type dirEntry struct {
 	shown  uint64 // its inode number for programs, if it has not been visited
 }
 
-// offsetOf returns the place of a name in any listing. Numbers stay in order, as in /proc.
-func offsetOf(name string) uint32 {
+// offsetOf returns the place of a name in any listing. Without a seed, numbers stay in order, as in
+// /proc.
+func offsetOf(name string, seed int64) uint32 {
 	const numbers, largest = 1 << 24, 1<<31 - 1
 	if name == "." || name == ".." {
 		return uint32(len(name))
+	}
+	if seed != 0 {
+		sum := sha256.Sum256(fmt.Append(nil, seed, "/", name))
+		return numbers + binary.LittleEndian.Uint32(sum[:])%(largest-numbers)
 	}
 	if n, err := strconv.ParseUint(name, 10, 23); err == nil && strconv.FormatUint(n, 10) == name {
 		return 3 + uint32(n)
@@ -120,8 +127,12 @@ func (m *Machine) list(real string, id fileID) (all []dirEntry, errno unix.Errno
 	for _, u := range m.files.Unvisited(id.device, id.inode) {
 		all = append(all, dirEntry{name: u.Name, kind: kinds[u.Type], shown: u.Inode})
 	}
+	seed := m.world.Surroundings.Directories
+	if id.device == m.world.procDevice {
+		seed = 0
+	}
 	for i := range all {
-		all[i].offset = offsetOf(all[i].name)
+		all[i].offset = offsetOf(all[i].name, seed)
 	}
 	slices.SortStableFunc(all, func(a, b dirEntry) int { return cmp.Or(cmp.Compare(a.offset, b.offset), cmp.Compare(a.name, b.name)) })
 	return slices.CompactFunc(all, func(a, b dirEntry) bool { return a.name == b.name }), 0

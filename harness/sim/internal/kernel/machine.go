@@ -52,6 +52,7 @@ type Machine struct {
 	position debugger.Position // of that thread's process
 
 	modules       []*module
+	pythonLines   map[string]*place // by their functions, files and lines
 	rare          rareHits
 	lastRead      time.Duration // from a connection
 	functionTraps []*FunctionTrap
@@ -72,6 +73,8 @@ type Machine struct {
 	devices    map[uint64]uint64
 	written    map[string]bool // the paths of its plainFiles
 	attributes map[fileID]attributes
+	fifos      map[fileID]*pipe // the named pipes that its programs have created
+	terminals  []*terminal      // by their numbers
 	watching
 	lacks Lacks
 
@@ -108,7 +111,7 @@ func (w *World) AddMachine(c MachineConfig) *Machine {
 		holding: holding{picks: w.Rand("sim/holds/" + c.Name)},
 		ports:   ports{bound: make(map[port][]*socket)}, names: make(map[socketName]*socket),
 		inodes: make(map[fileID]uint64), procInodes: make(map[fileID]uint64), devices: make(map[uint64]uint64), written: make(map[string]bool),
-		attributes: make(map[fileID]attributes),
+		attributes: make(map[fileID]attributes), pythonLines: make(map[string]*place), fifos: make(map[fileID]*pipe),
 	}
 	for _, address := range c.Addresses {
 		w.hosts[address] = m

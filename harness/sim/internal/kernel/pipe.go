@@ -19,6 +19,10 @@ type pipe struct {
 	buffer
 	readers, writers int
 	resized          int // by F_SETPIPE_SZ; 0 if it is not
+
+	// Only for a named pipe:
+	readOpens, writeOpens int  // so far
+	unused                bool // it has had no writer since all its ends were closed
 }
 
 func (p *pipe) capacity() int { return cmp.Or(p.resized, pipeSize) }
@@ -54,7 +58,7 @@ func (p readEnd) events() (events uint32) {
 	if p.size > 0 {
 		events = unix.POLLIN
 	}
-	if p.writers == 0 {
+	if p.writers == 0 && !p.unused {
 		events |= unix.POLLHUP
 	}
 	return events
@@ -70,7 +74,7 @@ func (p readEnd) read(limit int, _ bool) (message, unix.Errno) {
 	return p.stream(limit, false), 0
 }
 
-func (p readEnd) reopen() { p.readers++ }
+func (p readEnd) reopen() { p.readers, p.readOpens = p.readers+1, p.readOpens+1 }
 
 func (p readEnd) close() {
 	if p.readers--; p.readers == 0 {
@@ -107,7 +111,7 @@ func (p writeEnd) write(m message) unix.Errno {
 	return 0
 }
 
-func (p writeEnd) reopen() { p.writers++ }
+func (p writeEnd) reopen() { p.writers, p.writeOpens = p.writers+1, p.writeOpens+1 }
 
 func (p writeEnd) close() {
 	if p.writers--; p.writers == 0 {

@@ -29,6 +29,7 @@ type ports struct {
 	streams  []*socket          // its open TCP connections
 	closing  []*socket          // its connections in TIME_WAIT, the oldest first
 	lastPort uint16
+	freed    []port // the last few that servers have given up, if the world reuses those
 }
 
 func (s *socket) port() port { return s.portOf(s.local.Port()) }
@@ -80,8 +81,15 @@ func (s *socket) bindPort(at netip.AddrPort) unix.Errno {
 	return 0
 }
 
-// freePort returns the next port for s that no socket is bound to, or 0.
+// freePort returns the next port for s that no socket is bound to, or 0. Linux picks one at random,
+// so it may also be one that has just become free.
 func (m *Machine) freePort(s *socket) uint16 {
+	for _, p := range slices.Backward(m.freed) {
+		has := func(other *socket) bool { return other.port() == p }
+		if p == s.portOf(p.number) && m.bound[p] == nil && !slices.ContainsFunc(m.streams, has) && !slices.ContainsFunc(m.closing, has) {
+			return p.number
+		}
+	}
 	for range ephemeralPorts {
 		if m.lastPort = (m.lastPort + 1) % ephemeralPorts; m.bound[s.portOf(firstEphemeral+m.lastPort)] == nil {
 			return firstEphemeral + m.lastPort
@@ -111,6 +119,10 @@ func (s *socket) unbindPort() {
 	m, p := s.machine, s.port()
 	if m.bound[p] = remove(m.bound[p], s); len(m.bound[p]) == 0 {
 		delete(m.bound, p)
+	}
+	const kept = 8
+	if m.world.Surroundings.Ports && p.number-firstEphemeral < ephemeralPorts && !s.remote.IsValid() {
+		m.freed = append(m.freed[max(0, len(m.freed)+1-kept):], p)
 	}
 }
 

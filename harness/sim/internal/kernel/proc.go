@@ -70,6 +70,9 @@ func (t *thread) openSpecial(o opening, name string) (result int64, special bool
 	} else if name == "/etc/mtab" {
 		name = "/proc/mounts"
 	}
+	if result, special := t.openTerminal(o, name); special {
+		return result, true
+	}
 	fd, isDescriptor := standardStreams[name]
 	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
 		fd, _ = strconv.Atoi(m[1]) // no descriptor has the number that an overflow gives
@@ -78,8 +81,6 @@ func (t *thread) openSpecial(o opening, name string) (result int64, special bool
 	switch {
 	case name == "/dev/urandom" || name == "/dev/random":
 		return t.attach(t.execute(), &randomDevice{machine: t.machine}, o.flags), true
-	case name == "/dev/tty": // no process has a terminal
-		return failure(unix.ENXIO), true
 	case isDescriptor:
 		return t.reopen(o, fd)
 	case !strings.HasPrefix(name, "/proc/"):
@@ -303,10 +304,14 @@ func (t *thread) readlink() int64 {
 		return pass
 	}
 	name = strings.TrimPrefix(path.Clean(t.absolute(int(int32(a[0])), name)), path.Dir(rootfs.RealProc))
+	var own object
 	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
-		name = t.Proc("fd/" + m[1])
+		fd, _ := strconv.Atoi(m[1]) // as in openSpecial
+		name, own = t.Proc("fd/"+m[1]), t.process.fds[fd].objectOrNil()
 	}
-	if name == "/proc/self" {
+	if slave, ok := own.(slaveSide); ok {
+		target = slave.path()
+	} else if name == "/proc/self" {
 		target = strconv.Itoa(t.process.id)
 	} else if processFile.MatchString(name) {
 		real, _ := os.Readlink(name) // the kernel reports any error

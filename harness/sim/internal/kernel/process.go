@@ -316,6 +316,7 @@ func (p *Process) reap(seen tracee.Stop) {
 	}
 	m.reportCloses()
 	p.repay()
+	p.leaveTerminal()
 	p.leaveFamily()
 	if p.OnExit != nil {
 		p.OnExit()

@@ -38,7 +38,7 @@ const ringFeatures = uring.FeatureSingleMmap | uring.FeatureNoDrop | uring.Featu
 	uring.FeatureNativeWorkers | uring.FeatureCQESkip | uring.FeatureLinkedFile
 
 func (t *thread) ringSetup() int64 {
-	const known = uring.SetupCQSize | uring.SetupClamp | uring.SetupAttachWQ | uring.SetupSubmitAll | uring.SetupCoopTaskRun |
+	const known = uring.SetupIOPoll | uring.SetupCQSize | uring.SetupClamp | uring.SetupAttachWQ | uring.SetupSubmitAll | uring.SetupCoopTaskRun |
 		uring.SetupTaskRunFlag | uring.SetupSingleIssuer | uring.SetupDeferTaskRun | uring.SetupNoSQArray
 	p := load[uring.Params](t, t.args[1])
 	switch {

@@ -28,6 +28,10 @@ func (t *thread) ringRegister(r *ring) int64 {
 			return failure(unix.EINVAL)
 		}
 		return t.updateFiles(r, int(u.Offset), u.FDs, n)
+	case uring.RegisterBuffers2, uring.RegisterFiles2:
+		return t.registerResources(r, op == uring.RegisterFiles2, load[uring.Resources](t, addr))
+	case uring.RegisterBuffersUpdate, uring.RegisterFilesUpdate2:
+		return t.updateResources(r, op == uring.RegisterFilesUpdate2, load[uring.ResourceUpdate](t, addr))
 	case uring.RegisterProbe:
 		if addr == 0 || n > maxProbed {
 			return failure(unix.EINVAL)
@@ -41,6 +45,54 @@ func (t *thread) ringRegister(r *ring) int64 {
 		return failure(errnoUnless(r.unregister(op), unix.ENXIO))
 	}
 	return t.refuse(fmt.Sprint("io_uring_register with the operation ", op), unix.EINVAL)
+}
+
+// hasTags reports whether any of n resources has a tag, given the address of those.
+func (t *thread) hasTags(addr uint64, n uint32) bool {
+	return addr != 0 && slices.Max(tracee.ReadAll[uint64](t.Thread, addr, int(n))) != 0
+}
+
+// How many resources a ring may have.
+const maxBuffers, maxRingFiles = 1 << 14, 1 << 20
+
+func (t *thread) registerResources(r *ring, files bool, all uring.Resources) int64 {
+	switch n, sparse := int(all.Count), all.Flags == uring.Sparse; {
+	case n == 0 || n > maxRingFiles || all.Reserved != 0 || all.Flags&^uring.Sparse != 0 || sparse && all.Data != 0:
+		return failure(unix.EINVAL)
+	case t.hasTags(all.Tags, all.Count):
+		return t.refuse("tags of io_uring's resources", unix.EINVAL)
+	case !sparse && files:
+		return failure(t.registerFiles(r, all.Data, n))
+	case !sparse:
+		return failure(t.registerBuffers(r, all.Data, n))
+	case files && r.files != nil, !files && r.buffers != nil:
+		return failure(unix.EBUSY)
+	case files:
+		r.files = make([]*file, n)
+	case n > maxBuffers:
+		return failure(unix.EINVAL)
+	default:
+		r.buffers = make([]tracee.Span, n)
+	}
+	return 0
+}
+
+func (t *thread) updateResources(r *ring, files bool, u uring.ResourceUpdate) int64 {
+	switch first, n := int(u.Offset), int(u.Count); {
+	case n == 0 || n > maxRingFiles || u.Reserved|u.Reserved2 != 0:
+		return failure(unix.EINVAL)
+	case t.hasTags(u.Tags, u.Count):
+		return t.refuse("tags of io_uring's resources", unix.EINVAL)
+	case files:
+		return t.updateFiles(r, first, u.Data, n)
+	case r.buffers == nil:
+		return failure(unix.ENXIO)
+	case first+n > len(r.buffers):
+		return failure(unix.EINVAL)
+	default:
+		buffers, errno := t.loadBuffers(u.Data, n)
+		return t.outcome(copy(r.buffers[first:], buffers), errno)
+	}
 }
 
 // unregister reports whether there was anything to unregister.
@@ -58,22 +110,26 @@ func (r *ring) unregister(op int) (had bool) {
 	return had
 }
 
-func (t *thread) registerBuffers(r *ring, addr uint64, n int) unix.Errno {
-	const most, largest = 1 << 14, 1 << 30
+func (t *thread) registerBuffers(r *ring, addr uint64, n int) (errno unix.Errno) {
 	switch {
 	case addr == 0:
 		return unix.EFAULT
 	case r.buffers != nil:
 		return unix.EBUSY
-	case n == 0 || n > most:
+	case n == 0 || n > maxBuffers:
 		return unix.EINVAL
 	}
+	r.buffers, errno = t.loadBuffers(addr, n)
+	return errno
+}
+
+func (t *thread) loadBuffers(addr uint64, n int) ([]tracee.Span, unix.Errno) {
+	const largest = 1 << 30
 	buffers := tracee.ReadAll[tracee.Span](t.Thread, addr, n)
 	if slices.ContainsFunc(buffers, func(b tracee.Span) bool { return (b.Addr == 0) != (b.Len == 0) || b.Len > largest }) {
-		return unix.EFAULT
+		return nil, unix.EFAULT
 	}
-	r.buffers = buffers
-	return 0
+	return buffers, 0
 }
 
 // hasBuffer reports whether some memory lies in the registered buffer with an index.
@@ -86,7 +142,6 @@ func (r *ring) hasBuffer(index uint16, s tracee.Span) bool {
 }
 
 func (t *thread) registerFiles(r *ring, addr uint64, n int) unix.Errno {
-	const most = 1 << 20
 	switch {
 	case addr == 0:
 		return unix.EFAULT
@@ -94,7 +149,7 @@ func (t *thread) registerFiles(r *ring, addr uint64, n int) unix.Errno {
 		return unix.EBUSY
 	case n == 0:
 		return unix.EINVAL
-	case n > most:
+	case n > maxRingFiles:
 		return unix.EMFILE
 	}
 	r.files = make([]*file, n)

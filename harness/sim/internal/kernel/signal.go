@@ -125,7 +125,10 @@ func (p *Process) control(sig unix.Signal) (send bool) {
 	case unix.SIGKILL:
 		p.Kill()
 	case unix.SIGSTOP, unix.SIGCONT:
-		p.stopped = sig == unix.SIGSTOP
+		if stops := sig == unix.SIGSTOP; stops != p.stopped {
+			p.stopped = stops
+			p.noteStop()
+		}
 		p.requeue()
 	}
 	return sig != unix.SIGKILL && sig != unix.SIGSTOP

@@ -17,7 +17,11 @@ func (t *thread) incidental() bool {
 	const patience = 1000
 	x := t.process.text
 	loads := x.loader[0] <= t.Regs.Rip && t.Regs.Rip < x.loader[1]
-	if t.machine.Harness || t.machine.hold != nil || !t.logs() && !loads && !callFor(t.nr).incidental && !t.mapsIncidentally() {
+	stops := callFor(t.nr).incidental || t.mapsIncidentally() || t.readsWatchedClock()
+	if t.asksForTerminal() {
+		return true
+	}
+	if t.machine.Harness || t.machine.hold != nil || !t.logs() && !loads && !stops {
 		t.unpaid = 0
 		return false
 	}

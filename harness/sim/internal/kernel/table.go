@@ -30,7 +30,7 @@ func processCalls() []call {
 		simulate("execve execveat", (*thread).exec).except("Set-user-ID bits and file capabilities have no effect."),
 		simulate("exit", (*thread).exitThread).except("If the first thread exits before the others, its robust mutexes stay locked."),
 		simulate("exit_group", (*thread).exit),
-		simulate("wait4", (*thread).wait4).except("It does not report stopped children, and their resource usage is zero."),
+		simulate("wait4", (*thread).wait4).except("The resource usage of children is zero. A child that stops or continues sends no `SIGCHLD`."),
 		simulate("waitid", (*thread).waitid).except("As `wait4`."),
 		simulate("futex", (*thread).futexCall).waiting().
 			except("Requeueing wakes the waiters instead. Requeueing to a priority-inheriting futex is refused."),
@@ -145,7 +145,9 @@ func descriptorCalls() []call {
 		simulate("dup dup2 dup3", (*thread).dup).opening().closing(),
 		simulate("fcntl", (*thread).fcntl).opening().
 			except("A waiter notices a free lock within 1 ms, and never gets `EDEADLK`. Leases, `F_NOTIFY` and `O_ASYNC` are refused."),
-		simulate("ioctl", (*thread).ioctl).except("There are no terminals. The network interfaces are `lo` and `eth0`."),
+		simulate("ioctl", (*thread).ioctl).
+			except("The network interfaces are `lo` and `eth0`. Pseudoterminals have echo, line editing, `SIGINT` and `SIGQUIT`, " +
+				"but no job control, flow control or `VTIME`."),
 		simulate("read readv pread64 preadv preadv2 recvfrom recvmsg", (*thread).receive).
 			except("`MSG_OOB` is refused, the error queue is always empty, and `MSG_WAITALL` has no effect with `MSG_PEEK`."),
 		simulate("write writev pwrite64 pwritev pwritev2 sendto sendmsg", (*thread).transmit).reporting(writing).

@@ -34,6 +34,7 @@ type thread struct {
 	laps     int       // iterations of a known loop since its last call
 	rareTrap *RareTrap // blocks it at its next call; may be nil
 	heldBy   *Hold     // at a function
+	lineWait func()    // what Python's hook is about to wait for; may be nil
 	busy     busyLoop
 	clearID  uint64
 	futex    *futexKey // on which it waits
@@ -157,8 +158,11 @@ func (t *thread) serve() {
 	t.world.work += stopWork
 	t.mask, t.sum, t.replaced, t.laps = nil, 0, false, 0
 	c := callFor(t.nr)
+	if t.serveHook() {
+		return
+	}
 	if t.incidental() {
-		t.urgent, c.waits, t.keepsOffers = true, true, t.logs()
+		t.urgent, c.waits, t.keepsOffers = true, true, t.logs() || t.asksForTerminal()
 	} else if t.disturb(c); t.dead {
 		return
 	} else if t.learn() {

@@ -49,6 +49,9 @@ func (t *thread) showClocks() (budget int64) {
 	monotonic, wall := t.machine.clocks()
 	c.Budget, c.Now, c.Step = maxReadings, monotonic, readingTime
 	c.Offsets = [...]time.Duration{wall - monotonic, 0, none, none, 0, wall - monotonic, 0, 0}
+	if t.world.readings.left > 0 {
+		c.Offsets[unix.CLOCK_REALTIME], c.Offsets[unix.CLOCK_REALTIME_COARSE] = none, none
+	}
 	if t.machine.Harness {
 		c.Budget, c.Step = 100*maxReadings, 0
 	}
@@ -209,7 +212,11 @@ func (t *thread) clockGettime() int64 {
 	if !isClock(t.int(0)) {
 		return failure(unix.EINVAL)
 	}
-	t.poll(readingsInARow)
+	if t.readsWatchedClock() {
+		defer t.noteReading()
+	} else {
+		t.poll(readingsInARow)
+	}
 	store(t, t.args[1], timespecOf(t.read(t.int(0))))
 	return 0
 }

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -26,6 +27,7 @@ type tracer struct {
 	ids        ids
 	procDevice uint64                // of the real /proc
 	known      map[string]*knownFile // by their sums
+	pace       time.Duration         // of the watchdog, which has no effect on a run
 }
 
 // prepareTracer gives this process the state that all programs inherit, so that it does not depend

@@ -42,6 +42,7 @@ var pathCalls = map[int]pathArguments{
 	unix.SYS_READLINK: {false, []int{0}, looks}, unix.SYS_READLINKAT: {true, []int{1}, looks},
 	unix.SYS_STATFS: {false, []int{0}, looks}, unix.SYS_CHDIR: {false, []int{0}, looks},
 	unix.SYS_MKDIR: {false, []int{0}, looks}, unix.SYS_MKDIRAT: {true, []int{1}, looks}, unix.SYS_RMDIR: {false, []int{0}, removes},
+	unix.SYS_MKNOD: {false, []int{0}, looks}, unix.SYS_MKNODAT: {true, []int{1}, looks},
 	unix.SYS_SYMLINK: {false, []int{1}, looks}, unix.SYS_SYMLINKAT: {true, []int{2}, looks},
 	unix.SYS_CHOWN: {false, []int{0}, looks}, unix.SYS_LCHOWN: {false, []int{0}, looks}, unix.SYS_FCHOWNAT: {true, []int{1}, looks},
 	unix.SYS_UNLINK: {false, []int{0}, removes}, unix.SYS_UNLINKAT: {true, []int{1}, removes},

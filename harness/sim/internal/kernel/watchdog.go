@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/signal"
@@ -21,6 +22,7 @@ import (
 // Real time decides only that, and never the course of a run.
 const (
 	tick       = 250 * time.Millisecond
+	quickTick  = 4 * time.Millisecond
 	maxDying   = time.Minute
 	maxBlocked = 3 * time.Second // asleep in the real kernel
 )
@@ -65,7 +67,14 @@ func (w *World) startWatchdog() error {
 func (w *World) resumeWatchdog() error {
 	w.watchdog.turns++
 	tracee.Interrupted = func(int) { w.watchdog.interrupted(w) }
-	_, err := unix.Setitimer(unix.ItimerReal, unix.MakeItimerval(tick, tick))
+	return w.setPace(w.pace)
+}
+
+// setPace sets the time between two signals. It is shorter after a command has been found spinning,
+// since it will probably do so again, and grows with each probe that finds nothing.
+func (w *World) setPace(pace time.Duration) error {
+	w.pace = min(cmp.Or(pace, tick), tick)
+	_, err := unix.Setitimer(unix.ItimerReal, unix.MakeItimerval(w.pace, w.pace))
 	return err
 }
 
@@ -91,7 +100,7 @@ func (d *watchdog) interrupted(w *World) {
 		if d.seen != d.turns {
 			d.seen, d.asleep = d.turns, 0
 		}
-		if d.asleep += tick; d.asleep > maxDying {
+		if d.asleep += w.pace; d.asleep > maxDying {
 			tracee.Failf("a process has not exited within %s; this is a bug in Rift, or the machine is overloaded", maxDying)
 		}
 		return
@@ -105,16 +114,17 @@ func (d *watchdog) interrupted(w *World) {
 		return
 	}
 	if state := string(stat[strings.LastIndexByte(string(stat), ')')+1:]); !strings.HasPrefix(state, " R") && !strings.HasPrefix(state, " D") {
-		d.asleep += tick
+		d.asleep += w.pace
 	}
 	switch computed := used - d.since; {
 	case computed > maxRepeating && computed > d.limit(t):
 		d.giveUp(t, computed)
 	case d.asleep > maxBlocked:
-		tracee.Failf("%s is blocked in %s, on something that is not simulated, such as a named pipe or a device; "+
+		tracee.Failf("%s is blocked in %s, on something that is not simulated, such as a device; "+
 			"configure it to do without that, or use `rift run`", t, callName(t.nr))
-	case computed > 2*d.probed+tick/2:
+	case computed > 2*d.probed+w.pace/2:
 		d.probed = computed
+		_ = w.setPace(4 * w.pace) // the arguments are valid
 		t.Probe()
 	}
 }

@@ -56,7 +56,9 @@ type Config struct {
 	Holds      []string   // see history.Test
 	Functions  []string   // that faults will wait for
 	RareTraps  bool       // faults will wait for rare code
-	Loops      []Loop     // in which earlier attempts at this run got stuck
+	// Surroundings are those of a command. The world varies its directories and its ports.
+	Surroundings history.Surroundings
+	Loops        []Loop // in which earlier attempts at this run got stuck
 	// Earlier is the last world of this process, which must have been closed. It may be nil.
 	Earlier *World
 	Patient bool // see [World.NeedsPatience]
@@ -78,6 +80,7 @@ type Config struct {
 type World struct {
 	Config
 	RefusedWith map[string]string // see [history.Simulation]
+	OnReport    func([]byte)      // gets what is written to [history.ReportFD]; may be nil
 	*tracer
 	scheduler
 	network
@@ -98,6 +101,7 @@ type World struct {
 	gaps        history.Gaps         // see Gaps
 	holds       holdLog
 	rare        rareLog
+	readings    readingLog
 	activities  *activityLog // nil unless they are recorded
 	journal     *journal.Writer
 	requests    map[uint64]*request
@@ -121,6 +125,7 @@ type temper struct {
 
 	processors int // that Go and Rust programs see
 	holds      holdStyle
+	accesses   bool // compiled code has places between its accesses to memory
 }
 
 func pickSwitches(r *rand.Rand) float64 { return []float64{0.02, 0.1, 0.3, 0.6}[r.IntN(4)] }
@@ -136,8 +141,10 @@ func New(c Config) (*World, error) {
 	}
 	w.temper = temper{switches: pickSwitches(w.random), delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
 	w.temper.processors, w.temper.holds = pickHolds(c.Rand(holdsStream), c.Holds)
-	if !(history.Test{Holds: c.Holds}).NamesHolds() {
+	if w.temper.accesses = true; !(history.Test{Holds: c.Holds}).NamesHolds() {
 		w.Holds = nil // from here on, it lists only places
+		// Those places are many, and would take most holds from the others.
+		w.temper.accesses = c.Rand("sim/accesses").IntN(4) == 0
 	}
 	if len(c.Functions) > 0 { // the other goroutines must run while one is blocked
 		w.temper.processors = mostProcessors

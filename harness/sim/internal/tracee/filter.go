@@ -36,7 +36,7 @@ func fail(errno unix.Errno) unix.SockFilter {
 }
 
 // Filter returns a seccomp filter that stops a thread at every call but the allowed ones. It also
-// allows the calls that only ask for a descriptor's flags or terminal. It stops at mmap only for
+// allows the calls that only ask for a descriptor's flags. It stops at mmap only for
 // shared memory, for code, for a heap, and for a [LargeMapping] without a fixed
 // address. Calls of other architectures fail, and so does advice that Linux 6.1 lacks.
 func Filter(allowed []int) []unix.SockFilter {
@@ -50,7 +50,7 @@ func Filter(allowed []int) []unix.SockFilter {
 	for _, nr := range allowed {
 		f = append(f, skip(unix.BPF_JEQ, uint32(nr), 0, 1), allow)
 	}
-	for _, query := range [][2]uint32{{unix.SYS_FCNTL, unix.F_GETFD}, {unix.SYS_FCNTL, unix.F_GETFL}, {unix.SYS_IOCTL, unix.TCGETS}} {
+	for _, query := range [][2]uint32{{unix.SYS_FCNTL, unix.F_GETFD}, {unix.SYS_FCNTL, unix.F_GETFL}} {
 		f = append(f, skip(unix.BPF_JEQ, query[0], 0, 4), load(arguments+1*8), skip(unix.BPF_JEQ, query[1], 0, 1), allow, load(number))
 	}
 	return append(f,

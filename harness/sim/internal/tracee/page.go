@@ -35,6 +35,7 @@ func CreatePages(path string) (*Shared, error) {
 	defer f.Close()
 	content := make([]byte, pageSize+sharedSize)
 	copy(content, vdso())
+	copy(content[HookAddress-vdsoAddress:], hookCode+returnCode)
 	copy(content[goAcceptAddress-vdsoAddress:], goMoves)
 	copy(content[acceptAddress-vdsoAddress:], acceptCode()[:])
 	if _, err := f.Write(content); err != nil {

@@ -146,6 +146,12 @@ func (t *Thread) LoadRegs() { t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&t
 // RegsChanged makes the thread continue with Regs.
 func (t *Thread) RegsChanged() { t.dirty = true }
 
+// Jump makes the thread continue with other registers, and without the call at which it may stand.
+func (t *Thread) Jump(r unix.PtraceRegs) {
+	t.Regs, t.dirty = r, true
+	t.Regs.Orig_rax = ^uint64(0)
+}
+
 // Run lets the thread continue, with a signal unless that is 0, until its next stop. If it stands
 // before a system call, the kernel executes that.
 func (t *Thread) Run(sig unix.Signal) Stop {

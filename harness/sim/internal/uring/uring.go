@@ -218,6 +218,30 @@ const (
 	RegisterProbe
 )
 
+// The operations of io_uring_register that take a [Resources] or a [ResourceUpdate].
+const (
+	RegisterFiles2 = 13 + iota
+	RegisterFilesUpdate2
+	RegisterBuffers2
+	RegisterBuffersUpdate
+)
+
+// Resources is a struct io_uring_rsrc_register.
+type Resources struct {
+	Count, Flags         uint32
+	Reserved, Data, Tags uint64
+}
+
+// Sparse is the flag of [Resources] whose slots are all empty.
+const Sparse = 1
+
+// A ResourceUpdate is a struct io_uring_rsrc_update2.
+type ResourceUpdate struct {
+	Offset, Reserved uint32
+	Data, Tags       uint64
+	Count, Reserved2 uint32
+}
+
 // An Update is a struct io_uring_files_update.
 type Update struct {
 	Offset, Reserved uint32

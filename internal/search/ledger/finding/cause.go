@@ -35,12 +35,14 @@ type Cause struct {
 	Operation string `json:"operation,omitempty"`
 	// Delay is that which makes one of a command's tests fail.
 	Delay *Delay `json:"delay,omitempty"`
+	// Surroundings has the parts of those that shrinking could not remove.
+	Surroundings history.Surroundings `json:"surroundings,omitzero"`
 }
 
 // causeOf returns the cause of a minimal failure.
 func causeOf(s Shrinking, f Failure, a checker.Anomaly) *Cause {
 	if f.IsTest() {
-		return &Cause{Delay: delayOf(s.To)}
+		return &Cause{Delay: delayOf(s.To), Surroundings: s.To.Test.Exec.Surroundings}
 	}
 	var c Cause
 	run, until := s.To, seenAt(s.To, a)

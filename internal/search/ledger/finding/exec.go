@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"strings"
 	"time"
 
 	"rift/checker/verdict"
@@ -51,7 +52,8 @@ const ShortDelay = 100 * time.Microsecond
 type Delay struct {
 	// Hold is the last delay that the failure needs. It is zero if it needs none.
 	Hold history.Hold `json:"hold,omitzero"`
-	// Others counts the delays before it, and Total sums them up. They may not be needed.
+	// Others counts the delays before it, and Total is the time that they cover. They may not be
+	// needed.
 	Others int           `json:"others,omitempty"`
 	Total  time.Duration `json:"total,omitempty"`
 }
@@ -59,15 +61,24 @@ type Delay struct {
 // delayOf returns the delay of a run whose holds have been shrunk.
 func delayOf(run *history.Run) *Delay {
 	var d Delay
+	var end time.Duration // of those before the last
 	for i, h := range run.Holds {
-		d.Hold, d.Others, d.Total = h, i, d.Total+d.Hold.For
+		last := d.Hold
+		d.Hold, d.Others, d.Total = h, i, d.Total+max(0, last.Time+last.For-max(last.Time, end))
+		end = max(end, last.Time+last.For)
 	}
 	return &d
 }
 
+// The delays that a busy machine causes, and an overloaded one.
+const busy, overloaded = 5 * time.Millisecond, 50 * time.Millisecond
+
+// isRace reports whether the delay only lets another thread get in between. A longer one must
+// outlast a sleep or a time limit, since computing takes no time.
+func (d *Delay) isRace() bool { return d.Hold.For <= time.Millisecond || d.Hold.For+d.Total <= busy }
+
 // String describes the delay in a few sentences.
 func (d *Delay) String() string {
-	const busy, overloaded = 5 * time.Millisecond, 50 * time.Millisecond
 	if d.Hold.For == 0 {
 		return "It needs no delay, only a certain order of threads or certain random numbers. That can happen on any machine."
 	}
@@ -77,6 +88,9 @@ func (d *Delay) String() string {
 	}
 	if d.Others > 0 {
 		text += fmt.Sprintf(" Shrinking also left %s before it, of %s in all.", plural.Count(d.Others, "delay"), prose.Seconds(d.Total))
+	}
+	if !d.isRace() {
+		text += " So it probably depends on a sleep or a time limit."
 	}
 	switch all := d.Hold.For + d.Total; {
 	case all <= busy:
@@ -89,7 +103,47 @@ func (d *Delay) String() string {
 
 // testTitle is the title of a failed test.
 func (f Failure) testTitle() string {
-	return map[string]string{FailedTest: "Failed test: ", FlakyTest: "Flaky test: ", BrokenTest: "Test that always fails: "}[f.Anomaly] + f.Detail
+	title := map[string]string{FailedTest: "Failed test: ", FlakyTest: "Flaky test: ", BrokenTest: "Test that always fails: "}[f.Anomaly] + f.Detail
+	switch c := f.Cause; {
+	case c == nil || c.Delay == nil:
+	case c.Delay.Hold.For > 0 && c.Delay.isRace():
+		title += " (race)"
+	case c.Delay.Hold.For > 0:
+		title += " (time limit)"
+	case c.Surroundings != history.Surroundings{}:
+		names, _ := partsOf(c.Surroundings)
+		title += " (" + strings.Join(names, ", ") + ")"
+	}
+	return title
+}
+
+// TestRank orders the findings of a command: first races and others that need no long delay, then
+// those of which that is not known, and last those that do.
+func TestRank(g Finding) int {
+	switch c := g.Example.Cause; {
+	case c == nil || c.Delay == nil:
+		return 1
+	case c.Delay.isRace():
+		return 0
+	}
+	return 2
+}
+
+// partsOf returns the name of each unusual part of some surroundings, and a clause that describes
+// it.
+func partsOf(s history.Surroundings) (names, clauses []string) {
+	add := func(isSet bool, name, clause string) {
+		if isSet {
+			names, clauses = append(names, name), append(clauses, clause)
+		}
+	}
+	add(s.Later != 0, "time of day", fmt.Sprintf("it begins %s after the soak's date", s.Later))
+	add(s.Midnight != 0, "time of day", "midnight comes right after it has read the clock")
+	add(s.Zone != "", "time zone", "it runs with TZ="+s.Zone)
+	add(s.Directories != 0, "order of files", "directories list their files in another order")
+	add(s.Tests != 0, "order of tests", fmt.Sprint("the tests are shuffled with the seed ", s.Tests))
+	add(s.Ports, "reused port", "a socket gets a port that has just become free")
+	return names, clauses
 }
 
 // testBasis is the basis of a failed test.
@@ -98,7 +152,15 @@ func (f Failure) testBasis() string {
 	case f.Anomaly == BrokenTest:
 		return "It fails without any delay, and outside the simulation too, so the other runs leave it out."
 	case f.Cause != nil && f.Cause.Delay != nil:
-		return f.Cause.Delay.String()
+		_, clauses := partsOf(f.Cause.Surroundings)
+		switch when := strings.Join(clauses, ", and "); {
+		case when == "":
+			return f.Cause.Delay.String()
+		case f.Cause.Delay.Hold.For == 0:
+			return "It needs no delay. It fails when " + when + ", and passes otherwise."
+		default:
+			return f.Cause.Delay.String() + " In this run " + when + ", which may matter too."
+		}
 	}
 	return "It has not been shrunk, so it is not known which delay matters."
 }

@@ -24,7 +24,7 @@ func (f frame) String() string {
 var (
 	goCall      = regexp.MustCompile(`^\s*([\w./~%-]+\.(?:\(\*?[^()\s]+\)\.)?[\w.\[\]]+)\([^()]*\)$`)
 	goLine      = regexp.MustCompile(`^\s+(\S+\.go:\d+)`)
-	pythonFrame = regexp.MustCompile(`^\s+File "(.+)", line (\d+), in (\S+)$`)
+	pythonFrame = regexp.MustCompile(`^\s+File "(.+)", line (\d+)(,?) in (\S+)$`) // a dump has no comma
 	// atFrame matches those of Java and JavaScript.
 	atFrame        = regexp.MustCompile(`^\s+at (?:async )?([\w$.<>/]+) ?\(([^()]*)\)$`)
 	sanitizerFrame = regexp.MustCompile(`^\s+#\d+ (?:0x[0-9a-f]+ in )?([^\s(]+)\S*(?: .*?([^\s:]+:\d+))?`)
@@ -41,7 +41,7 @@ func frames(lines []string) (all []frame) {
 		if m := goCall.FindStringSubmatch(line); m != nil && i+1 < len(lines) && goLine.MatchString(lines[i+1]) {
 			f = frame{m[1], goLine.FindStringSubmatch(lines[i+1])[1]}
 		} else if m := pythonFrame.FindStringSubmatch(line); m != nil {
-			f, outermostFirst = frame{m[3], m[1] + ":" + m[2]}, true
+			f, outermostFirst = frame{m[4], m[1] + ":" + m[2]}, m[3] != ""
 		} else if m := atFrame.FindStringSubmatch(line); m != nil {
 			f = frame{m[1], m[2]}
 		} else if m := sanitizerFrame.FindStringSubmatch(line); m != nil {

@@ -122,6 +122,7 @@ func (m *merger) soakRecord() *ledger.Soak {
 			}
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Functions = all.Functions.Merge(s.soak.Functions)
+			all.Leaks = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Leaks, s.soak.Leaks))))
 			all.Gaps = all.Gaps.Merge(s.soak.Gaps)
 			all.Enumeration.Merge(s.soak.Enumeration)
 			for name, runs := range s.soak.Situations {

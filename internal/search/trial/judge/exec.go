@@ -119,6 +119,9 @@ func TestName(exec *history.Exec, test string) string {
 // testAnomaly describes the failure of a test. One without a name stands for the whole command.
 func testAnomaly(exec *history.Exec, e history.Execution, t testlog.Test) checker.Anomaly {
 	a := checker.Anomaly{Kind: finding.FailedTest, Key: t.Name, Rule: "A test passes under every schedule.", Steps: excerpt(t.Output)}
+	if t.Outcome != testlog.Failed {
+		a.Steps = append(finding.Waits(e, t.Output), a.Steps...)
+	}
 	if slices.Contains(exec.Broken, t.Name) {
 		a.Kind = finding.BrokenTest
 	} else if exec.Passes {

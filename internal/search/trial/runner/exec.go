@@ -10,7 +10,7 @@ import (
 
 // execJob is like job for the test of a command.
 func execJob(s runspec.Spec, dir string) native.Job {
-	e, t := suite.ForRun(*s.Test.Exec, native.TestsFile), runspec.WithIdentity(s.Test, history.Test{})
+	e, t := suite.WithSurroundings(suite.ForRun(*s.Test.Exec, native.TestsFile), native.PythonDir), runspec.WithIdentity(s.Test, history.Test{})
 	t.Exec = &e
 	binds := []native.Bind{{From: "/tmp", To: "/tmp", Shared: true}, {From: "/var/tmp", To: "/var/tmp", Shared: true}, {From: e.Dir, To: e.Dir}}
 	if e.Hidden != "" {
@@ -24,7 +24,7 @@ func execJob(s runspec.Spec, dir string) native.Job {
 		updates, t.Seed = []native.Update{{Seed: t.Seed}}, boot
 	}
 	return native.Job{
-		Updates: updates,
-		Test:    t, Dir: dir, Faults: s.Faults(), Binds: binds, Earlier: s.Origin.Files, Features: s.Origin.Features, Cache: usercache.Dir("instructions"),
+		Updates: updates, Modules: suite.Modules(e),
+		Test: t, Dir: dir, Faults: s.Faults(), Binds: binds, Earlier: s.Origin.Files, Features: s.Origin.Features, Cache: usercache.Dir("instructions"),
 	}
 }

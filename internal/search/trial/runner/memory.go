@@ -62,8 +62,10 @@ func (r *ReadFiles) add(s runspec.Spec, files native.Files) *secret.Redactor {
 		r.files = make(native.Files)
 	}
 	known := len(r.files)
-	if maps.Copy(r.files, files); len(r.files) > known || !reflect.DeepEqual(r.exec, s.Test.Exec) {
-		r.exec, r.redactor = s.Test.Exec, secretsOf(s, r.files).redactor()
+	e := *s.Test.Exec
+	e.Surroundings = history.Surroundings{} // they have no secrets
+	if maps.Copy(r.files, files); len(r.files) > known || !reflect.DeepEqual(r.exec, &e) {
+		r.exec, r.redactor = &e, secretsOf(s, r.files).redactor()
 	}
 	return r.redactor
 }

@@ -50,6 +50,9 @@ func (d Date) String() string {
 	return d.Format(time.RFC3339)
 }
 
+// IsGiven reports whether the user has chosen a date, with the flag or with its variable.
+func (d Date) IsGiven() bool { return !d.IsZero() || os.Getenv(DateVariable) != "" }
+
 // Type names the value in help.
 func (Date) Type() string { return "date" }
 

@@ -51,13 +51,44 @@ func buildGo(ctx context.Context, e history.Exec, progress io.Writer) ([]history
 		}
 	}
 	return collect(ctx, e, progress, goTest, func(script string) (args, env []string) {
-		return slices.Insert(slices.Clone(e.Args[1:]), 1, "-vet=off", "-exec", "/bin/sh '"+script+"'"), nil
+		own := append(leakFlags(ctx, e, filepath.Dir(script)), "-vet=off", "-exec", "/bin/sh '"+script+"'")
+		return slices.Insert(slices.Clone(e.Args), goFlagsAt(e.Args), own...)[1:], nil
 	})
+}
+
+// goFlagsAt returns where further flags may be inserted into a go command, or 0 if that is not
+// `go test`. The flag -C must come first, before or after the word test.
+func goFlagsAt(args []string) (at int) {
+	skipDir := func() {
+		switch name, _, joined := strings.Cut(append(args[at:len(args):len(args)], "")[0], "="); {
+		case name != "-C" && name != "--C":
+		case joined:
+			at++
+		default:
+			at = min(at+2, len(args))
+		}
+	}
+	at = 1
+	if skipDir(); at == len(args) || args[at] != "test" {
+		return 0
+	}
+	at++
+	skipDir()
+	return at
+}
+
+// cargoFlagsAt is like goFlagsAt for `cargo test`. A toolchain and flags may precede that word.
+func cargoFlagsAt(args []string) int {
+	at := 1 + slices.IndexFunc(args[1:], func(arg string) bool { return strings.IndexAny(arg, "+-") != 0 })
+	if args[at] != "test" && args[at] != "t" {
+		return 0
+	}
+	return at + 1
 }
 
 func buildRust(ctx context.Context, e history.Exec, progress io.Writer) ([]history.Exec, error) {
 	args := slices.Clone(e.Args[1:])
-	after := slices.Index(args, "test") + 1
+	after := cargoFlagsAt(e.Args) - 1
 	if !slices.ContainsFunc(args, regexp.MustCompile(`^--(lib|bins?|tests?|examples?|bench(es)?|all-targets|doc)(=|$)`).MatchString) {
 		args = slices.Insert(args, after, "--tests") // most versions would run the doctests themselves
 	}
@@ -202,26 +233,31 @@ func goTest(e history.Exec) (history.Exec, error) {
 	// These flags name the temporary files of the go command, or change the form of the output.
 	replaced := regexp.MustCompile(`^--?test\.(testlogfile|gocoverdir|v)(=|$)`)
 	e.Args = slices.Insert(slices.DeleteFunc(slices.Clone(e.Args), replaced.MatchString), 1, "-test.v=test2json")
-	return keep(e, filepath.Base(e.Args[0]))
+	return keep(e, filepath.Join(programsDir, filepath.Base(e.Args[0])))
 }
 
-// rustTest prepares a compiled Rust test.
+// rustTest prepares a compiled Rust test. That stays in its directory, from which it may look for
+// the programs of its crate.
 func rustTest(e history.Exec) (history.Exec, error) {
 	e.Name, e.Runner = regexp.MustCompile(`-[0-9a-f]{16}$`).ReplaceAllString(filepath.Base(e.Args[0]), ""), history.RustTests
 	e.Args = slices.DeleteFunc(e.Args, regexp.MustCompile(`^(-q|--quiet|--format=terse)$`).MatchString) // they hide the names
-	return keep(e, e.Name)
+	dir := filepath.Dir(e.Args[0])
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(e.Dir, dir)
+	}
+	return keep(e, filepath.Join(dir, e.Name))
 }
 
-// keep copies a test program into the cache, and gives it a name in the simulation. So neither its
+// keep copies a test program into the cache, and gives it a path in the simulation. So neither its
 // temporary path nor another build changes the runs.
-func keep(e history.Exec, name string) (history.Exec, error) {
+func keep(e history.Exec, path string) (history.Exec, error) {
 	content, err := os.ReadFile(e.Path)
 	if err != nil {
 		return e, err
 	}
 	cache := usercache.Dir("tests")
 	dir := filepath.Join(cache, fmt.Sprintf("%.12x", sha256.Sum256(content)))
-	e.Program, e.Path = filepath.Join(dir, name), filepath.Join(programsDir, name)
+	e.Program, e.Path = filepath.Join(dir, filepath.Base(path)), path
 	e.Args = append([]string{e.Path}, e.Args[1:]...)
 	if kept, _ := os.ReadFile(e.Program); bytes.Equal(kept, content) {
 		return e, os.Chtimes(dir, time.Time{}, time.Now())
@@ -260,7 +296,7 @@ func Without(e history.Exec, tests []string) (history.Exec, bool) {
 		}
 		e.Skipped = slices.Concat(e.Skipped, tests)
 		return e, true
-	case has(`^(\S*/)?pytest(-3)?$`) && !has(`^--(maxfail=0)?$`):
+	case slices.ContainsFunc(e.Args, pytestArg.MatchString) && !has(`^--(maxfail=0)?$`):
 		e.Args = append(e.Args, noLimit)
 	}
 	return e, false

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -93,7 +94,7 @@ func runConfined(e history.Exec, limit time.Duration) (result outsideResult, err
 	}
 	defer log.Close()
 	cmd := &exec.Cmd{Path: e.Path, Args: e.Args, Dir: e.Dir, Env: e.Env, Stdout: log, Stderr: log}
-	if e.Program != "" {
+	if e.Program != "" && !showProgram(e) {
 		cmd.Path, cmd.Args[0] = e.Program, e.Program
 	}
 	// In a further namespace it is its own user again, and cannot undo the mounts.
@@ -101,7 +102,11 @@ func runConfined(e history.Exec, limit time.Duration) (result outsideResult, err
 		Cloneflags:  unix.CLONE_NEWUSER,
 		UidMappings: []syscall.SysProcIDMap{{ContainerID: int(e.UID), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{ContainerID: int(e.GID), Size: 1}},
 	}
-	if err = cmd.Start(); err != nil {
+	began, err := log.Stat()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
 		return result, err
 	}
 	timer := time.AfterFunc(limit, func() { _ = cmd.Process.Signal(os.Interrupt) }) // pytest then writes its report
@@ -110,10 +115,36 @@ func runConfined(e history.Exec, limit time.Duration) (result outsideResult, err
 	hung := !timer.Stop()
 	output, _ := os.ReadFile(log.Name()) // then it names no tests
 	report, _ := os.ReadFile(outsideReport)
+	if len(report) == 0 && e.Runner == "" {
+		report = []byte(writtenReports(e.Dir, began.ModTime()))
+	}
 	for _, t := range testlog.Parse(e.Args, string(output), report).Blamed(cmd.ProcessState.ExitCode(), hung || !cmd.ProcessState.Exited()) {
 		result.Failed = append(result.Failed, t.Name)
 	}
 	return result, nil
+}
+
+// showProgram gives a program the path that it has in the simulation, and reports whether it could.
+func showProgram(e history.Exec) bool {
+	content, err := os.ReadFile(e.Program)
+	return err == nil && os.WriteFile(e.Path, content, 0o755) == nil
+}
+
+// writtenReports returns the JUnit reports below a directory that are not older than some time.
+func writtenReports(dir string, since time.Time) string {
+	var written []string
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error { // it returns no error
+		if err == nil && filepath.Ext(path) == ".xml" {
+			if info, err := e.Info(); err == nil && !info.ModTime().Before(since) {
+				written = append(written, path)
+			}
+		}
+		return nil
+	})
+	return testlog.Reports(written, dir, func(name string) string {
+		content, _ := os.ReadFile(name) // then it is no report
+		return string(content)
+	})
 }
 
 // protectFiles makes all files read-only, and then covers the directories in which commands usually

@@ -59,9 +59,9 @@ func (c Command) build(ctx context.Context, progress io.Writer) ([]history.Exec,
 	}
 	switch tool := filepath.Base(c.Args[0]); {
 	case c.Check != "":
-	case tool == "go" && len(c.Args) > 1 && c.Args[1] == "test":
+	case tool == "go" && goFlagsAt(c.Args) > 0:
 		return buildGo(ctx, e, progress)
-	case tool == "cargo" && slices.Contains(c.Args[1:min(3, len(c.Args))], "test"): // perhaps after +nightly
+	case tool == "cargo" && cargoFlagsAt(c.Args) > 0:
 		return buildRust(ctx, e, progress)
 	case isGoTest(e):
 		if strings.Contains(e.Path, "/go-build") { // it comes from go test -exec, which removes it

@@ -47,7 +47,7 @@ func TestFlaky(t *testing.T) {
 func TestBroken(t *testing.T) { panic("always") }
 
 func TestUnsupported(t *testing.T) {
-	if err := syscall.Mkfifo(t.TempDir()+"/fifo", 0o600); err != nil {
+	if err := syscall.Mknod(t.TempDir()+"/file", syscall.S_IFREG, 0); err != nil {
 		t.Fatal(err)
 	}
 }

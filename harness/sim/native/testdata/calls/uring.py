@@ -73,6 +73,17 @@ def names():
 
 
 @group
+def sparse():
+    FILES2, FILES_UPDATE2, BUFFERS2, BUFFERS_UPDATE = range(13, 17)
+    r, fd, buffer = Ring(), create("sparse"), Memory(b"abc")
+    empty = lambda op, n, flags=1: r.register(op, pointer("IIQQQ", n, flags, 0, 0, 0), 32)
+    update = lambda op, slot, data: r.register(op, pointer("IIQQII", slot, 0, data, 0, 1, 0), 32)
+    yield empty(BUFFERS2, 0), empty(BUFFERS2, 2, 2), empty(BUFFERS2, 2), empty(BUFFERS2, 2), empty(FILES2, 2), empty(FILES2, 2)
+    yield [(update(BUFFERS_UPDATE, slot, vector((buffer, 3))), update(FILES_UPDATE2, slot, pointer("i", fd))) for slot in (1, 2)]
+    yield r.register(NO_BUFFERS), r.register(NO_FILES)
+
+
+@group
 def registered():
     r, fd, buffer, (out, into) = Ring(), create("registered"), Memory(b"abc"), os.pipe()
     yield r.register(NO_BUFFERS), r.register(NO_FILES), r.register(FILES, pointer("i", 99), 1), r.register(FILES, pointer("i", r.fd), 1)
