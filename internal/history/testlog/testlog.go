@@ -1,7 +1,7 @@
 // Package testlog reads the results of single tests from what a test runner has written.
 //
-// It knows the JUnit report of any runner, the framed output of a Go test, Rust's test harness, TAP,
-// the default reporter of Node.js, and Python's unittest.
+// It knows the JUnit report of any runner, the framed output of a Go test, Rust's test harness,
+// TAP, the default reporter of Node.js, and Python's unittest.
 package testlog
 
 import (

@@ -24,7 +24,7 @@ type languageRuntime struct {
 	free    tracee.Span  // see allocate
 	python  tracee.Span  // the interpreter's code
 	java    *javaProgram // nil until a class is defined
-	// startsJava means that it runs Java, and has started no thread since it first ran its own code.
+	// startsJava means that it runs Java, and its own code has started no thread.
 	startsJava bool
 	dumpsOn    unix.Signal // makes it print the stacks of its threads; may be 0
 }
