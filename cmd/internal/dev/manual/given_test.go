@@ -20,7 +20,7 @@ const (
 	// yourStore is the store of docs/start/your-store.md.
 	yourStore = "cp docs/examples/store/* .\n"
 	// failedRun is a simulated run in which that store loses writes, in store/latest and in DIR.
-	failedRun = yourStore + "rift sim kv.yaml --nemesis power --time 15s --rate 20 --seed 2 || cp -rL store/latest DIR\n"
+	failedRun = yourStore + "rift sim kv.yaml -w durability --nemesis power --time 15s --rate 20 --seed 2 || cp -rL store/latest DIR\n"
 	// threeNodes configures clusterctl for the addresses in docs/node/README.md.
 	threeNodes = `cat >config.yaml <<END
 leader: n1

@@ -53,7 +53,8 @@ func (sh *shell) clone(t *testing.T) {
 	must(t, err)
 	sh.env = append(sh.env, "REPOSITORY="+root)
 	sh.run(t, `[ -L bin ] || exit 0
-		tar -C "$REPOSITORY" -c --anchored --exclude=./{.git,bin,docs,store} . | tar -x
+		# Other tests write ignored files meanwhile.
+		git -C "$REPOSITORY" ls-files -coz --exclude-standard ':!docs' | tar -C "$REPOSITORY" -c --ignore-failed-read --null -T - | tar -x
 		built=$(readlink bin) && rm bin && cp -a "$built/." bin`)
 }
 
