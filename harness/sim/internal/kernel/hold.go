@@ -192,7 +192,7 @@ func (m *module) addPlaces(function int) {
 		return
 	}
 	places := m.placesOf(function)
-	if w.temper.accesses && !m.interpreter {
+	if m.splitsAccesses() {
 		if _, known := m.withAccesses[function]; !known {
 			m.withAccesses[function] = m.WithAccesses(fn, places)
 		}
@@ -208,6 +208,13 @@ func (m *module) addPlaces(function int) {
 			m.arm(p.Address)
 		}
 	}
+}
+
+// splitsAccesses reports whether the module has places between its accesses to memory. In a Go
+// server they would be so many that shrinking keeps some, and loses the place of the race.
+func (m *module) splitsAccesses() bool {
+	w := m.machine.world
+	return w.temper.accesses && !m.interpreter && (!m.Go || w.holds.command != nil)
 }
 
 // placesOf returns the places of a function.
@@ -337,7 +344,7 @@ func (t *thread) holdTime(p *place, rare bool) (d time.Duration, stays bool) {
 // overwrites what other threads have written meanwhile.
 func (t *thread) splitUpdate(p *place) (finish func()) {
 	access, _ := p.module.Access(p.Address)
-	if !access.Updates || !t.world.temper.accesses {
+	if !access.Updates || !p.module.splitsAccesses() {
 		return func() {}
 	}
 	r := t.Regs
