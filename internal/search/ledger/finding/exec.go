@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,6 +57,9 @@ type Delay struct {
 	// needed.
 	Others int           `json:"others,omitempty"`
 	Total  time.Duration `json:"total,omitempty"`
+	// Outlasts is set if one of them ends in the second half of the last delay. The last is then only
+	// so long because it waits for that thread.
+	Outlasts bool `json:"outlasts,omitempty"`
 }
 
 // delayOf returns the delay of a run whose holds have been shrunk.
@@ -67,6 +71,10 @@ func delayOf(run *history.Run) *Delay {
 		d.Hold, d.Others, d.Total = h, i, d.Total+max(0, last.Time+last.For-max(last.Time, end))
 		end = max(end, last.Time+last.For)
 	}
+	d.Outlasts = slices.ContainsFunc(run.Holds[:d.Others], func(h history.Hold) bool {
+		after := h.Time + h.For - d.Hold.Time
+		return d.Hold.For/2 <= after && after <= d.Hold.For
+	})
 	return &d
 }
 
@@ -75,7 +83,9 @@ const busy, overloaded = 5 * time.Millisecond, 50 * time.Millisecond
 
 // isRace reports whether the delay only lets another thread get in between. A longer one must
 // outlast a sleep or a time limit, since computing takes no time.
-func (d *Delay) isRace() bool { return d.Hold.For <= time.Millisecond || d.Hold.For+d.Total <= busy }
+func (d *Delay) isRace() bool {
+	return d.Outlasts || d.Hold.For <= time.Millisecond || d.Hold.For+d.Total <= busy
+}
 
 // String describes the delay in a few sentences.
 func (d *Delay) String() string {
@@ -88,6 +98,9 @@ func (d *Delay) String() string {
 	}
 	if d.Others > 0 {
 		text += fmt.Sprintf(" Shrinking also left %s before it, of %s in all.", plural.Count(d.Others, "delay"), prose.Seconds(d.Total))
+	}
+	if d.Outlasts {
+		return text + " The last delay only waits for one of those to end, so the order of threads matters, and not its length."
 	}
 	if !d.isRace() {
 		text += " So it probably depends on a sleep or a time limit."
