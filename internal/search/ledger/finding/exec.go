@@ -57,8 +57,8 @@ type Delay struct {
 	// needed.
 	Others int           `json:"others,omitempty"`
 	Total  time.Duration `json:"total,omitempty"`
-	// Outlasts is set if one of them ends in the second half of the last delay. The last is then only
-	// so long because it waits for that thread.
+	// Outlasts is set if one of them ends in the second half of the last delay. The last is then
+	// only so long because it waits for that thread.
 	Outlasts bool `json:"outlasts,omitempty"`
 }
 
