@@ -499,7 +499,8 @@ func TestEachBugShowsAndTheHealthyNodeDoesNot(t *testing.T) {
 		t.Run(bug.Name+"/buggy", func(t *testing.T) {
 			t.Parallel()
 			for range 10 { // a busy machine may spoil the moment
-				if scenario(cluster(t, bug.Name)) {
+				shown := false // a subtest stops its cluster, which would slow down the next one
+				if !t.Run("attempt", func(t *testing.T) { shown = scenario(cluster(t, bug.Name)) }) || shown {
 					return
 				}
 			}

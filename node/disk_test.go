@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"rift/node/internal/kv"
 	"rift/node/internal/nodetest"
@@ -12,7 +13,11 @@ import (
 
 // TestAFullClusterGoesOn fills a cluster up to its quota, and makes room again.
 func TestAFullClusterGoesOn(t *testing.T) {
-	c := newCluster(t, 2, func(c *Config) { c.QuotaBytes = 50_000 })
+	c := newCluster(t, 2, func(c *Config) {
+		c.QuotaBytes = 50_000
+		// Each response is checked, so the leader must keep its lease while the machine stalls.
+		c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = 3*time.Second, 3*time.Second, 3*time.Second
+	})
 	value := strings.Repeat("x", 5000)
 	session := c.call("n1", "POST", "/v1/sessions", "").body[len(`{"session":"`):][:16]
 	once := []string{headerSession, session, headerSequence, "1"}
