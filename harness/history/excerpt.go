@@ -3,7 +3,8 @@ package history
 import "time"
 
 // A simulated run with a violation keeps the messages, file calls and log lines around it, and
-// around the faults that led to it.
+// around the faults that led to it. Package tape has the limits. Messages have no bodies if the
+// system has secrets.
 
 // A Message is data that one simulated machine has sent to another. It is one line of
 // [MessagesFile]. Older runs have only the fields up to Start.

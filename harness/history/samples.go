@@ -7,7 +7,8 @@ type View struct {
 	// when the response arrived, in nanoseconds since the start of the run
 	Time time.Duration `json:"time"`
 	Node string        `json:"node"`
-	// leader, follower, candidate, ...; "unreachable" if it did not respond
+	// leader, follower, candidate, or "no member"; "unreachable" if it did not respond; "retired"
+	// if it refuses to start on damaged data
 	State     string   `json:"state"`
 	Leader    string   `json:"leader,omitempty"`
 	Term      uint64   `json:"term,omitempty"`
