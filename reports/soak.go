@@ -14,7 +14,7 @@ const SoakFile = ledger.File
 const SoakVersion = ledger.Version
 
 // A Soak is the content of soak.json: a series of runs generated from one seed, and their outcomes.
-// Its fields mirror the file, which docs/guides/soak.md describes.
+// Its fields mirror the file, which docs/schema/soak.schema.json describes.
 //
 // Name, Seed, System and Flags say how the soak was started, and State whether it has finished.
 // Points has the crash points that its runs have seen and tried.

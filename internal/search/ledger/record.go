@@ -43,7 +43,7 @@ const (
 )
 
 // Soak is the content of soak.json: a series of runs generated from one seed, and their outcomes.
-// docs/guides/soak.md describes each field.
+// docs/schema/soak.schema.json describes each field.
 type Soak struct {
 	Version int    `json:"version"`
 	Name    string `json:"name"`   // also the name of its directory
