@@ -81,7 +81,7 @@ func (p *Planner) tasks() (all []task) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b task) int {
-		return cmp.Or(a.rank-b.rank, p.waits(a)-p.waits(b), cmp.Compare(a.usage(), b.usage()), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
+		return cmp.Or(a.rank-b.rank, p.waits(a)-p.waits(b), cmp.Compare(p.usage(a), p.usage(b)), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
 	})
 	return all
 }
@@ -140,8 +140,12 @@ func (p *Planner) waits(t task) int {
 	return 0
 }
 
-// usage makes the setups take turns within a rank. The nth gets an nth of the time of the first.
-func (t task) usage() time.Duration {
+// usage makes the setups take turns within a rank. The nth gets an nth of the time of the first,
+// unless it has a disk that can leave other states at the same points.
+func (p *Planner) usage(t task) time.Duration {
+	if s := &p.setups[t.setup]; s.differs == inDisk && s.branches() {
+		return time.Duration(t.record.Spent) + usualQuiet
+	}
 	return (time.Duration(t.record.Spent) + usualQuiet) * time.Duration(t.setup+1)
 }
 
@@ -180,12 +184,19 @@ func (s Setup) faultRank(p *crashstate.Point, f crashstate.Fault) int {
 	switch {
 	case diskmodel.Loss(f.Loss).Exact():
 		return lastRank
-	case f == s.crash(), opposite, s.differs == inDisk && f.Kind == power:
+	case f == s.crash(), opposite, s.differs == inDisk && f.Kind == power, s.branches() && !s.HasPeers() && reorders(p, f):
 		return firstRank
 	case f.Kind == diskError && !atSync:
 		return thirdRank
 	}
 	return secondRank
+}
+
+// reorders reports whether a fault lets a directory change overtake earlier work, or the reverse.
+// Stores commit their work with such changes, so a missing sync usually shows there.
+func reorders(p *crashstate.Point, f crashstate.Fault) bool {
+	return slices.Contains([]string{lossyfs.CallCreate, lossyfs.CallRename, lossyfs.CallLink, lossyfs.CallUnlink}, p.Call) &&
+		slices.Contains([]diskmodel.Loss{diskmodel.Data, diskmodel.Names, diskmodel.OlderNames}, diskmodel.Loss(f.Loss))
 }
 
 // startRank ranks a state of a first start. Each takes a run of its own, so none has the first

@@ -181,8 +181,11 @@ func (b *builder) add(o runspec.Options, differs difference, suffix string, quie
 		options: o, differs: differs, rank: min(len(b.setups), 1), quiet: quiet, starts: spec.ResumesFirstStart(),
 	}
 	s.seeksRareWork = s.branches() && len(b.setups) > 0 && (quiet == longQuiet || suffix == largeValues)
-	if quiet == longQuiet {
+	switch {
+	case quiet == longQuiet:
 		s.rank = lastRank
+	case differs == inDisk && slices.ContainsFunc(b.setups, func(other Setup) bool { return other.differs == inDisk }):
+		s.rank++ // the disk that differs most from the default can leave most of its states too
 	}
 	s.chooseFaults(spec, b.user.Nemesis)
 	if s.crash().Kind != "" && !slices.ContainsFunc(b.setups, func(other Setup) bool { return other.Name == s.Name }) {
