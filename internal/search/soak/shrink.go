@@ -85,7 +85,8 @@ func budgetFor(run *ledger.Run, attempts int) time.Duration {
 func costOf(run ledger.Run) time.Duration { return time.Duration(cmp.Or(run.Cost, run.Took)) }
 
 // affords reports whether it is time to shrink a failure. A new one waits for the soak's opening
-// runs, unless other jobs continue with those or the soak is about to end.
+// runs, unless other jobs continue with those or the soak is about to end. It also waits until the
+// share for shrinking can pay for it, since it would otherwise take most of a young soak's time.
 func (s *Soak) affords(c candidate) bool {
 	var searched time.Duration
 	for _, run := range s.Record.Runs {
@@ -93,6 +94,7 @@ func (s *Soak) affords(c candidate) bool {
 	}
 	searched += searched / time.Duration(len(s.Record.Runs)) * time.Duration(s.Record.Omitted.Counts.Ended())
 	used := time.Duration(s.Record.Shrinking)
+	expected := min(shrinkRuns*costOf(*s.run(c.Run)), minBudget)
 	left, limited := s.timeLeft()
 	sources := s.Subject.Sources()
 	opening := Opening(sources, s.Record.Runs)
@@ -101,12 +103,13 @@ func (s *Soak) affords(c candidate) bool {
 		return c.promise >= unfinished && used < max(searched/newShare, minBudget)
 	case c.promise != unexplained:
 		return !opening && !slices.ContainsFunc(sources, isUrgent) && used < searched/knownShare
-	case limited && left <= min(usualShrinkRuns*c.waiting, s.lastShrinkTime()):
+	case limited && left <= min(max(usualShrinkRuns*c.waiting, 2*expected), s.lastShrinkTime()):
 		return true
 	case slices.ContainsFunc(sources, func(from Source) bool { return from.Narrows }): // its result is cheaper to shrink
 		return false
 	}
-	return used < searched/newShare && (!opening || s.Pool.Jobs > 1)
+	meanwhile := expected * time.Duration(s.Pool.Jobs-1) // what the other jobs will have searched
+	return used+expected <= (searched+meanwhile)/newShare && (!opening || s.Pool.Jobs > 1)
 }
 
 // lastShrinkTime returns how much of a soak's end may go to shrinking new failures. While it has

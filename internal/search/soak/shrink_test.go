@@ -32,6 +32,14 @@ func (s shrinkingSoak) add(kinds ...string) *ledger.Run {
 	return &r.Runs[len(r.Runs)-1]
 }
 
+// search adds some valid runs.
+func (s shrinkingSoak) search(runs int) {
+	for range runs {
+		r := s.add()
+		*r = ledger.Run{Number: r.Number, Took: r.Took, Cost: r.Cost, Outcome: ledger.OutcomeValid}
+	}
+}
+
 // expect checks which run is shrunk next, and lets that succeed at some cost.
 func (s shrinkingSoak) expect(why string, want int, cost time.Duration) {
 	s.t.Helper()
@@ -51,20 +59,22 @@ func TestWhatASoakShrinks(t *testing.T) {
 	s := newShrinkingSoak(t, 0)
 	s.expect("nothing has failed", 0, 0)
 	s.add("kill")
+	s.expect("the share for shrinking cannot pay for it yet", 0, 0)
+	s.search(2)
 	s.expect("the first failure is new", 1, 4*time.Minute)
 	s.add("kill", "pause")
 	s.expect("one that is explained waits", 0, 0)
 	for range 40 {
 		s.add("kill")
 	}
-	s.expect("now there is time for the one with another fault", 2, time.Second)
-	s.expect("and for one more sample", 3, time.Second)
+	s.expect("now there is time for the one with another fault", 4, time.Second)
+	s.expect("and for one more sample", 5, time.Second)
 	s.expect("but not for the rest", 0, 0)
 	s.add().Failures[0].Checker = "changes"
 	s.Record.Shrinking = history.Duration(20 * time.Minute)
 	s.expect("a new one waits while shrinking has had its share", 0, 0)
 	s.Record.Worked = s.Record.Time - history.Duration(5*time.Minute)
-	s.expect("but not at the end of the soak", 43, 0)
+	s.expect("but not at the end of the soak", 45, 0)
 	s.add().Failures[0].Checker = "values"
 	s.Record.Worked = s.Record.Time
 	s.expect("the time is up", 0, 0)
@@ -73,27 +83,50 @@ func TestWhatASoakShrinks(t *testing.T) {
 func TestAFailureThatDecidesTheExitCodeIsShrunkAfterTheTimeIsUp(t *testing.T) {
 	s := newShrinkingSoak(t, 0)
 	s.add("kill")
+	s.search(2)
 	s.expect("the first failure is new", 1, time.Hour)
 	s.add("kill")
 	s.Record.Worked = s.Record.Time
 	s.expect("nothing is listed", 0, 0)
 	s.Record.Listed = []string{s.Record.Failures[0].ID}
-	s.expect("it may be the listed bug", 2, 0)
+	s.expect("it may be the listed bug", 4, 0)
 }
 
 func TestShrinkingWaitsForTheOpeningUnlessAnotherJobContinuesIt(t *testing.T) {
-	s := newShrinkingSoak(t, 2)
+	s := newShrinkingSoak(t, 4)
 	s.add("kill")
+	s.search(2)
 	s.expect("with one job", 0, 0)
 	s.Pool.Jobs = 2
 	s.expect("with two", 1, 0)
+}
+
+func TestManyJobsPayForShrinkingSooner(t *testing.T) {
+	s := newShrinkingSoak(t, 0)
+	s.add("kill").Cost = history.Duration(2 * time.Second)
+	s.Pool.Jobs = 2
+	s.expect("with two jobs", 0, 0)
+	s.Pool.Jobs = 8
+	s.expect("with eight", 1, 0)
+}
+
+func TestAShortSoakShrinksBeforeItsEnd(t *testing.T) {
+	s := newShrinkingSoak(t, 0)
+	r := s.add("kill")
+	r.Cost, r.Took = history.Duration(time.Second), history.Duration(time.Second)
+	s.Record.Time, s.Record.Worked = history.Duration(2*time.Minute), history.Duration(time.Minute)
+	s.expect("a minute is left", 0, 0)
+	s.Record.Worked += history.Duration(20 * time.Second)
+	s.expect("the rest is just enough", 1, 0)
 }
 
 func TestAFindingThatWasNotShrunkInTimeIsTriedAgainLaterAndForLonger(t *testing.T) {
 	s := newShrinkingSoak(t, 0)
 	s.add("kill").Cost = history.Duration(3 * time.Second)
 	s.Record.Sum()
+	s.Pool.Jobs = 8
 	first, _ := s.nextShrink()
+	s.Pool.Jobs = 1
 	s.run(1).Tried, s.Record.Shrinking = []int{0}, history.Duration(first.budget)
 	s.add("kill").Cost = history.Duration(3 * time.Second)
 	s.expect("right after the first attempt", 0, 0)
