@@ -10,10 +10,11 @@ import (
 	"rift/internal/search/ledger"
 )
 
-// showProgress updates the progress line from the record.
-func (s *Soak) showProgress() {
-	r, since := s.Record, time.Now()
-	line, left, limited := r.Counts.String(), time.Duration(r.Time-r.Worked), r.Time > 0
+// showProgress updates the progress line from the record. The soak's time is up at end, if it has
+// a limit.
+func (s *Soak) showProgress(end time.Time) {
+	r := s.Record
+	line, limited := r.Counts.String(), r.Time > 0
 	if ended := r.Counts.Ended(); ended > 0 && r.Worked > 0 {
 		line += fmt.Sprintf("  %.0f runs/h", float64(ended)/time.Duration(r.Worked).Hours())
 	}
@@ -27,7 +28,7 @@ func (s *Soak) showProgress() {
 		if !limited {
 			return line
 		}
-		return fmt.Sprintf("%s  %s left", line, max(0, left-time.Since(since)).Round(time.Second))
+		return fmt.Sprintf("%s  %s left", line, max(0, time.Until(end)).Round(time.Second))
 	})
 }
 

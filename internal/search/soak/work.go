@@ -117,7 +117,7 @@ func (s *Soak) runAll(ctx context.Context) (err error) {
 		} else if err != nil {
 			stop()
 		}
-		s.showProgress()
+		s.showProgress(began.Add(time.Duration(s.Record.Time) - before))
 		select {
 		case event := <-events:
 			if s.Record.Worked = history.Duration(before + time.Since(began)); ctx.Err() != nil {
