@@ -42,7 +42,7 @@ type Subject struct {
 
 	dir        string
 	log        *slog.Logger
-	aimed      map[string]int // how many runs each untested cell has had, by their style
+	aimed      map[string]int // how many runs each untested cell or fault has had, by their style
 	impossible map[ledger.Retry]bool
 	lastRetry  Run // it may not have begun
 }
@@ -120,6 +120,9 @@ func (s *Subject) Sources() (all []soak.Source) {
 		all = append(all, from)
 	}
 	if from, ok := s.cells(opening); ok {
+		all = append(all, from)
+	}
+	if from, ok := s.untried(opening); ok {
 		all = append(all, from)
 	}
 	return all
@@ -202,6 +205,10 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 		}
 	case was.Source == cellsSource:
 		return s.series.aimed(aim{was.Style, faultclass.OfKinds(was.Faults).Class(), []string{was.Workload}}, 0, s.part.Number(was.Turn))
+	case was.Source == untriedSource:
+		if series, err := s.series.having(was.Style); err == nil {
+			return series.alone(was.Number, was.Style)
+		}
 	case was.Source == keptSource:
 		if from, ok := s.kept(); ok {
 			return from.Next(was.Number)
