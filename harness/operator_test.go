@@ -73,8 +73,12 @@ func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
 				}
 				return gen.Op{F: "read", Key: "name"}
 			}
+			test := history.Test{Nodes: 3, Concurrency: 1, Time: history.Duration(time.Minute), OpTimeout: length}
+			if tc.promoted == "" { // it never recovers, so there is no need to wait long
+				test.Recovery = history.Duration(formTime / 2)
+			}
 			if err := Run(t.Context(), Spec{
-				Test:   history.Test{Nodes: 3, Concurrency: 1, Time: history.Duration(time.Minute), OpTimeout: length},
+				Test:   test,
 				Plan:   history.Plan{Faults: []history.PlannedFault{{ID: 1, Kind: "kill", Target: "n1", For: length / 4}}},
 				Main:   gen.Limit(1, gen.Func(afterFault)),
 				System: s, Hosts: hosts, Tag: o.Tag, Dir: o.Dir, Log: o.Log,

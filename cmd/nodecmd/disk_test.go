@@ -222,6 +222,7 @@ func TestDisksThatFailOtherwise(t *testing.T) {
 // room for more. The node ends and says why, and leaves nothing running. Until then all that it
 // answers is right, and afterwards nothing is lost.
 func TestValuesOnADiskThatFails(t *testing.T) {
+	need.Full(t)
 	for name, faults := range map[string]lossyfs.Faults{
 		"reads fail": {ReadError: always, Path: "*.sst"},
 		"bits flip":  {FlipRead: always, Path: "*.sst"},
@@ -238,7 +239,6 @@ func TestValuesOnADiskThatFails(t *testing.T) {
 			t.Parallel()
 			storage := "memory"
 			if strings.HasPrefix(name, "lsm") {
-				need.Full(t)
 				storage = "lsm"
 			}
 			l := newLab(t, "", "-storage", storage, "-spill-bytes", "1", "-trace")

@@ -29,6 +29,7 @@ func regress(t *testing.T, path string) (exit int, out string) {
 // TestRegressions makes every violation that was adopted again: with its planted bug it shows, and
 // without it nothing does.
 func TestRegressions(t *testing.T) {
+	need.Full(t)
 	paths, err := filepath.Glob(filepath.Join("testdata", "regressions", "*.json"))
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("%d cases: %v", len(paths), err)

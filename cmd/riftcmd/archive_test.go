@@ -102,6 +102,7 @@ func TestAClientsInterpreterIsSavedToo(t *testing.T) {
 
 // The store loses every write when it is killed. Its library is found beside the program.
 func TestACompiledStoreReplaysWithoutItsDirectory(t *testing.T) {
+	need.Full(t)
 	need.Program(t, "cc")
 	t.Parallel()
 	home := filepath.Dir(tutorialStore(t))

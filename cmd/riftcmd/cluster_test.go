@@ -49,7 +49,7 @@ func checkKept(t *testing.T, code int, out, errOut string) {
 	}
 }
 
-// checkRunFiles checks that a run wrote every file listed in docs/reference/results.md.
+// checkRunFiles checks that a run wrote the files that every run has.
 func checkRunFiles(t *testing.T, dir string) {
 	t.Helper()
 	for _, name := range []string{

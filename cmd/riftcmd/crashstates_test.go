@@ -197,6 +197,7 @@ func BenchmarkCrashStates(b *testing.B) {
 }
 
 func TestANodeThatStopsServingAfterADiskErrorIsRestarted(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const plan = "at 1s before sync disk-error one op=call for 1ms"
 	file, args := crashStore(t, "log", "hang-on-error"), []string{"-w", "durability", "--time", "14s", "--rate", "40", "--op-timeout", "1s"}

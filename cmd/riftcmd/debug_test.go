@@ -52,6 +52,7 @@ func (p project) gdb(flags string, commands ...string) string {
 }
 
 func TestACrashHasAStackAndACore(t *testing.T) {
+	need.Full(t)
 	p, out := overflowProject(t, "[]")
 	inOrder(t, out, `n1 got SIGSEGV in report \(overflow.c:18\), called from main \(overflow.c:41\)\.`)
 	run, err := history.Load(filepath.Join(p.dir, p.run))
@@ -78,6 +79,7 @@ func TestAHangHasTheStacksOfAllThreads(t *testing.T) {
 }
 
 func TestTheDebuggerGoesBackToAWrite(t *testing.T) {
+	need.Full(t)
 	p, _ := overflowProject(t, "[]")
 	out := p.gdb("", "info threads", "print state.sum", "watch state.sum", "reverse-continue", "print request", "set var total = 7",
 		"delete", "up", "break report", "continue", "print request", "continue", "continue")

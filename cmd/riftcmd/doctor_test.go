@@ -19,6 +19,7 @@ import (
 // TestTheDoctorTriesEveryFault runs as root on a local cluster. Every fault must be available, and
 // nothing may be left behind.
 func TestTheDoctorTriesEveryFault(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	out, err := exec.Command(built.Program(t, "rift"), "doctor", "--cluster", "local", "--json").Output()
 	if err != nil {

@@ -68,6 +68,7 @@ const powerCut = "at 1s power one loss=all for 200ms\n"
 func briefly(file string) []string { return []string{file, "--workload", "durability", "--time", "2s"} }
 
 func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	dir := simulatePlan(t, exitInvalid, powerCut, briefly(tutorialStore(t))...)
 	if _, err := os.Stat(filepath.Join(dir, native.TapeFile)); err == nil {
@@ -274,6 +275,7 @@ if not os.path.exists(sys.argv[2] + "/once"):
 // TestNodesJoinAfterTheFirstOneLeads has nodes that ask only once to join. The first one admits
 // them after a second, or never.
 func TestNodesJoinAfterTheFirstOneLeads(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	need.Program(t, "/usr/bin/python3")
 	need.Machine(t, native.Able(t.Context()))

@@ -38,6 +38,7 @@ func standbyStore(t *testing.T, view bool) string {
 }
 
 func TestAScenarioWaitsForASlowFailoverAndItsPlanReplays(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file := standbyStore(t, false)
 	simulate := func(more ...string) *history.Run {
@@ -125,6 +126,7 @@ func TestASoakFindsTheWritesThatASlowFailoverLoses(t *testing.T) {
 
 // The nodes of this store respond, but none is the leader.
 func TestFaultsForTheLeaderHitSomeNodeIfThereIsNone(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file, store := standbyStore(t, true), t.TempDir()
 	text, _ := os.ReadFile(file)

@@ -12,6 +12,7 @@ import (
 )
 
 func TestASoakSaysWhyItLeavesTheSimulation(t *testing.T) {
+	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
 	needCluster(t)
 	dir := t.TempDir()

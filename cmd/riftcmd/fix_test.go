@@ -52,6 +52,7 @@ func rebuild(t *testing.T, program, old, new string) {
 }
 
 func TestALogLineNeitherFixesABugNorChangesTheHistory(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file := crashStore(t, "log", "sync-first")
 	dir := lostWrite(t, file)

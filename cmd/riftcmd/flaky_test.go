@@ -248,6 +248,7 @@ func TestRace(t *testing.T) {
 }
 
 func TestASoakReadsTheJUnitReportOfAnyRunner(t *testing.T) {
+	need.Full(t)
 	store := inProject(t, map[string]string{"runner": `mkdir -p out; code=0
 ` + coin + ` && failure='<failure message="unlucky"/>' code=1
 echo "<testsuite><testcase classname='A' name='steady'/></testsuite>" >out/A.xml

@@ -13,6 +13,7 @@ import (
 
 // TestStoresWithHabits runs a small store that imitates one quirk of real stores at a time.
 func TestStoresWithHabits(t *testing.T) {
+	need.Full(t)
 	need.Program(t, "/usr/bin/python3")
 	needCluster(t)
 	program, err := filepath.Abs("testdata/habits.py")
@@ -21,12 +22,12 @@ func TestStoresWithHabits(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		habit, lines, flags, plan string
-		elsewhere, long           bool
+		elsewhere                 bool
 		code                      int
 		says                      []string
 	}{
 		"a queue cannot be drained": {
-			habit: "stuck-queue", flags: "-w queue", long: true,
+			habit: "stuck-queue", flags: "-w queue",
 			code: exitUnknown, says: []string{"drain of q0", "the queue is stuck"},
 		},
 		"a queue redelivers": {
@@ -35,11 +36,11 @@ func TestStoresWithHabits(t *testing.T) {
 		},
 		"and its file says so": {habit: "redelivers", lines: "model: {at-least-once: true}", flags: "-w queue", code: exitValid},
 		"only the leader serves": {
-			habit: "leader-only", lines: "recovery: 5s", flags: "-w durability -n 3", plan: "at 1s partition n2 for 1s", long: true,
+			habit: "leader-only", lines: "recovery: 5s", flags: "-w durability -n 3", plan: "at 1s partition n2 for 1s",
 			code: exitValid,
 		},
 		"it exits at every start": {
-			habit: "breaks", plan: "at 2s power all for 200ms", long: true,
+			habit: "breaks", plan: "at 2s power all for 200ms",
 			code: exitInvalid, says: []string{"n1 cannot restart", "the journal is unreadable"},
 		},
 		"its data is elsewhere": {
@@ -47,18 +48,15 @@ func TestStoresWithHabits(t *testing.T) {
 			code: exitUnknown, says: []string{"has written nothing to its data directory", "/journal", "`volumes:`"},
 		},
 		"it stops itself when its disk fails": {
-			plan: "at 1500ms disk-error n1 op=fsync nth=1 for 1s", long: true,
+			plan: "at 1500ms disk-error n1 op=fsync nth=1 for 1s",
 			code: exitValid, says: []string{"stopped deliberately under a fault"},
 		},
 		"it starts more slowly than faults come": {
-			habit: "starts-slowly", flags: "--nemesis kill,power,pause --time 12s", long: true,
+			habit: "starts-slowly", flags: "--nemesis kill,power,pause --time 12s",
 			code: exitValid, says: []string{"Every fault kind"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.long {
-				need.Full(t)
-			}
 			t.Parallel()
 			dir, data := t.TempDir(), "$DATA"
 			if c.elsewhere {

@@ -24,6 +24,7 @@ func compileC(t *testing.T, source, name string, flags ...string) string {
 }
 
 func TestACommandHangsOnlyIfNothingCanReleaseIt(t *testing.T) {
+	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
 	store := inProject(t, map[string]string{"waits": read(t, compileC(t, "testdata/commands/waits.c", "waits"))})
 	for _, c := range []struct{ how, limit, hang string }{

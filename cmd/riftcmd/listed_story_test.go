@@ -4,11 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"rift/harness/need"
 	"rift/reports/store"
 )
 
 // A summary that is older than its run's results is rebuilt without the history.
 func TestAListedFailureHasTheStoryOfItsRun(t *testing.T) {
+	need.Full(t)
 	dir := t.TempDir()
 	expect(t, exitInvalid, "acknowledged", "sim", "--bug", "stale-read", "--seed", "2", "--time", "10s", "--store", dir)
 	runs, err := store.Open(dir).Runs()

@@ -191,6 +191,7 @@ func TestTheClientCheckTriesOwnOperations(t *testing.T) {
 }
 
 func TestALostResponseIsExplained(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const story = `while n2 (gateway) was serving the operation, the response to "POST /pay/#" was lost, and n2 (gateway) sent "POST /pay/#" again`
 	plan := file(t, "lose.plan", "at 500ms on response:POST close-connections one mode=message for 300ms\n")

@@ -30,6 +30,7 @@ func TestAUsersOwnStoreIsNeitherHiddenNorWrittenInto(t *testing.T) {
 }
 
 func TestHardLinksStayLinks(t *testing.T) {
+	need.Full(t)
 	const power = "at 0s power all loss=all for 1ms\n"
 	store := inProject(t, map[string]string{"a": "old", "dir/b": "old", "copy": "old", "plan": power})
 	if err := errors.Join(os.Remove("dir/b"), os.Link("a", "dir/b")); err != nil {

@@ -93,7 +93,7 @@ func TestRacesWithoutASystemCallAreFound(t *testing.T) {
 		{"stripped Go", "unlocked"},
 	} {
 		t.Run(c[0]+" "+c[1], func(t *testing.T) {
-			if c[1] != "gap" {
+			if c != [2]string{"stripped C", "gap"} {
 				need.Full(t)
 			}
 			t.Parallel()
@@ -140,6 +140,7 @@ func TestAShrunkRaceNamesItsPlace(t *testing.T) {
 
 // The length of a variable moves an interpreter's heap, and with it the places that a seed holds.
 func TestASeedDoesNotDependOnTheSearchPath(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	need.Machine(t, native.Able(t.Context()))
 	need.Program(t, "/usr/bin/python3")
@@ -164,6 +165,7 @@ func TestASeedDoesNotDependOnTheSearchPath(t *testing.T) {
 }
 
 func TestHoldsCanBeLimited(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	store := t.TempDir()
 	args := append([]string{"sim", "--seed", "1", "--store", store}, crowded(raceStore(t, "C", "none"))...)
@@ -187,6 +189,7 @@ func TestHoldsCanBeLimited(t *testing.T) {
 }
 
 func TestAFaultCanWaitForAFunction(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	args := crowded(raceStore(t, "C", "none"))
 	dir := simulatePlan(t, exitValid, "on function:tidy nth 2 hold-thread one for 200ms\n", args...)
@@ -206,6 +209,7 @@ func TestAFaultCanWaitForAFunction(t *testing.T) {
 }
 
 func TestRareFunctionsAreCrashPoints(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	plan := strings.Repeat("on crash-point during serving within 2s kill one for 10ms\n", 4)
 	dir := simulatePlan(t, exitInvalid, plan, append(crowded(raceStore(t, "C", "none")), "--time", "6s")...)
@@ -215,6 +219,7 @@ func TestRareFunctionsAreCrashPoints(t *testing.T) {
 }
 
 func TestASearchListsTheCodeThatNeverRan(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	args := append([]string{"sim", "--nemesis", "none", "--seeds", "1..2", "--store", t.TempDir()}, crowded(raceStore(t, "C", "none"))...)
 	if code, out := builtRift(t, args...); code != exitValid || !strings.Contains(out, "Functions that ran: 9 of 11 in kv.") ||

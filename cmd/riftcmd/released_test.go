@@ -125,6 +125,7 @@ func unpackFindings(t *testing.T, archive string) (dir string, record reports.So
 
 // TestReleasedFindings checks that findings keep their IDs, which users list as known.
 func TestReleasedFindings(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	for _, archive := range need.Released(t, "soak-own-store.tar.gz") {
 		dir, record := unpackFindings(t, archive)
@@ -179,6 +180,7 @@ func TestReleasedFindingsReplay(t *testing.T) {
 
 // TestReleasedRegressions runs cases that expect their store's bug, which has not been fixed.
 func TestReleasedRegressions(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	need.Machine(t, native.Able(t.Context()))
 	need.Program(t, "/usr/bin/python3")
@@ -189,6 +191,7 @@ func TestReleasedRegressions(t *testing.T) {
 
 // TestReleasedAPI compiles programs that use every Go name that a released version exported.
 func TestReleasedAPI(t *testing.T) {
+	need.Full(t)
 	args := []string{"list", "-export"} // compiles without linking
 	if _, err := os.Stat(built.Program(t, "engine/go.mod")); err == nil {
 		args = append(args, "-modfile="+built.Program(t, "engine/go.mod")) // reuses the build's packages

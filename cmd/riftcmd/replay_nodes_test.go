@@ -40,6 +40,7 @@ func realRun(t *testing.T) (dir string) {
 // TestARealRunIsMadeAgain takes one run on real nodes, replays it with its recorded faults, repeats
 // it in the simulation, and shrinks it on real nodes.
 func TestARealRunIsMadeAgain(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	dir := realRun(t)
 	for name, try := range map[string]func(t *testing.T, dir, store string){"as it ran": replayAsRan, "in the simulation": simFrom, "smaller": shrinkReal} {

@@ -15,6 +15,7 @@ import (
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -183,6 +184,7 @@ func TestTheWholePath(t *testing.T) {
 }
 
 func TestAnInterruptedRunIsJudgedAndCleanedUp(t *testing.T) {
+	need.Full(t)
 	needCluster(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()

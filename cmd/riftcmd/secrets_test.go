@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/internal/base/secret"
 )
 
@@ -51,6 +52,7 @@ func TestASoakStoresNoSecretOfItsCommand(t *testing.T) {
 }
 
 func TestAReplayNeedsOnlyTheSecretsThatItsFailureDependsOn(t *testing.T) {
+	need.Full(t)
 	store := inProject(t, map[string]string{})
 	for name, mode := range map[string]fs.FileMode{".env": 0o644, "own": 0o600, "shared": 0o640} {
 		content := map[string]string{".env": "export DB_PASSWORD='hush1file'\n", "own": "pin=4711\n", "shared": "colour=red\n"}[name]
@@ -93,6 +95,7 @@ func TestMaskingKeepsTheResultsOfTests(t *testing.T) {
 }
 
 func TestAStoreMayPrintTheSecretsOfItsFiles(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file := tutorialStore(t, "\nclass ", "\nprint('refused', open(__file__[:-2] + 'conf').read().split()[1], flush=True)\nclass ", "\nport:", "\nfatal: ['refused \\w+$']\nport:")
 	if err := os.WriteFile(filepath.Join(filepath.Dir(file), "kv.conf"), []byte("password: hush1store\n"), 0o644); err != nil {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestASignalIsFatalIfItsHandlerEndsTheProcess(t *testing.T) {
+	need.Full(t)
 	testHandlers(t, "-DMASKING=SA_NODEFER")
 }
 

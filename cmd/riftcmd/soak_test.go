@@ -43,6 +43,7 @@ func recordOf(t *testing.T, args []string, out string) *reports.Soak {
 }
 
 func TestAResumedSoakFindsAPlantedBug(t *testing.T) {
+	need.Full(t)
 	wasm, store := built.Program(t, "node.wasm"), t.TempDir()
 	_, _, first := soaked(t, soakArgs(wasm, store, "--runs", "1", "--keep", "0", "--bug", "stale-read"))
 	out, exit, record := soaked(t, soakArgs(wasm, store, "--runs", "3", "--resume"))

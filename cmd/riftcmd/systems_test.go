@@ -67,6 +67,7 @@ func TestAnUnmodifiedEtcdKeepsWhatItAcknowledged(t *testing.T) {
 // TestAnUnmodifiedRedisLosesWhatItDidNotSync expects Redis to lose everything if it never syncs,
 // and nothing if it syncs every write.
 func TestAnUnmodifiedRedisLosesWhatItDidNotSync(t *testing.T) {
+	need.Full(t)
 	bin := unpacked(t, "redis", "redis-server")
 	for option, want := range map[string]string{"no": "✗ set: ", "always": "✓ set: All "} {
 		code, out := powerOnce(t, "--system", "redis", "--bin", bin, "--nodes", "1", "--cluster", "local", "--time", "3s", "--set", "appendfsync="+option)

@@ -33,6 +33,7 @@ func versionedProject(t *testing.T, source string) project {
 const localVersions = "program: ./new\nrun: [$DATA]\nclient: ./new\n"
 
 func TestASoakFindsAnIncompatibleUpgrade(t *testing.T) {
+	need.Full(t)
 	p := versionedProject(t, localVersions)
 	soak := strings.Fields("soak kv.yaml --cluster sim --upgrade-from old --workloads durability --seed 1 --runs 1 --run-time 3s --rate 200")
 	if code, out := p.rift(soak...); code == exitInvalid || !strings.Contains(out, "1 run: 1 valid") || !strings.Contains(out, "upgrade") {
@@ -42,6 +43,7 @@ func TestASoakFindsAnIncompatibleUpgrade(t *testing.T) {
 }
 
 func TestAnUpgradeReplaysWithoutItsPrograms(t *testing.T) {
+	need.Full(t)
 	p := versionedProject(t, localVersions)
 	p.write("plan", "at 500ms upgrade all to=./forgetful then=stay for 500ms\n")
 	p.expect(exitInvalid, "", strings.Fields("sim kv.yaml --bin ./old --plan plan -w durability --time 2s --seed 1")...)
@@ -54,6 +56,7 @@ func TestAnUpgradeReplaysWithoutItsPrograms(t *testing.T) {
 }
 
 func TestVersionsThatCannotBeUsedAreErrors(t *testing.T) {
+	need.Full(t)
 	p := versionedProject(t, localVersions)
 	p.write("plan", "at 1s kill one for 1s\n")
 	for flags, mention := range map[string]string{
@@ -66,6 +69,7 @@ func TestVersionsThatCannotBeUsedAreErrors(t *testing.T) {
 }
 
 func TestASimulatedNodeIsWiped(t *testing.T) {
+	need.Full(t)
 	p := versionedProject(t, localVersions)
 	p.write("kv.yaml", localVersions+"port: 7000\n")
 	p.write("plan", "at 500ms wipe n1 for 100ms\n")

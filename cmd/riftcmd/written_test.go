@@ -10,10 +10,12 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/internal/search/trial/runspec"
 )
 
 func TestAWrittenPlanRunsAsWrittenOrIsNotValid(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const pause = "at 500ms pause n1 for 1s\n"
 	for _, c := range []struct {

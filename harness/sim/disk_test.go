@@ -173,6 +173,7 @@ func (d *twinDisks) powerFail(how lossyfs.Loss, luck constant) loss {
 
 // TestDisksLoseTheSameAsRealOnes makes the same random calls on both kinds of disk.
 func TestDisksLoseTheSameAsRealOnes(t *testing.T) {
+	need.Full(t)
 	need.FUSE(t)
 	for _, model := range lossyfs.Models {
 		t.Run(string(model), func(t *testing.T) {

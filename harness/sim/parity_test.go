@@ -83,7 +83,7 @@ optional on fault:kill nth 2 plus 1s power all loss=all for 100ms
 	}
 	for i, tt := range tests {
 		t.Run(tt.flags, func(t *testing.T) {
-			if i > 1 {
+			if i > 0 {
 				need.Full(t)
 			}
 			t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/need"
 	"rift/harness/sim/internal/scheduler"
 	"rift/internal/diskmodel"
 )
@@ -46,6 +47,7 @@ func threadsOutput(t *testing.T) func(seed int64, env ...string) string {
 }
 
 func TestThePatchedRuntimeSyncsConcurrentlyAndDelaysGoroutines(t *testing.T) {
+	need.Full(t)
 	run := threadsOutput(t)
 	if got := run(1); !strings.HasPrefix(got, "concurrent true\ndelayed false\n") {
 		t.Errorf("without delays: %s", got)

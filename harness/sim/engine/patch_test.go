@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rift/harness/need"
 )
 
 // TestTheChangesFit holds the changes against the version of wazero that go.mod names.
@@ -28,6 +30,7 @@ func TestTheChangesFit(t *testing.T) {
 
 // TestMissingModuleIsDownloaded begins without any module, as on a new machine.
 func TestMissingModuleIsDownloaded(t *testing.T) {
+	need.Full(t)
 	cache, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	if err != nil {
 		t.Fatal(err)

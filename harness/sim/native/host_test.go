@@ -20,6 +20,7 @@ import (
 // The tests in this file show that a simulated machine does not depend on this one.
 
 func TestEveryKernelAndProcessorLooksTheSame(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	need.Program(t, "cc")
 	const (
@@ -73,6 +74,7 @@ func imageScenario(ctx context.Context, _ []string) {
 
 // Before Linux 6.6, the first attempt fails, and the second one copies the image.
 func TestANodeReplacesADirectoryOfItsImage(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	need.Program(t, "cc")
 	image := tree(t, map[string]string{"old/file": "", "link": "->main.c", "main.c": `#include <stdio.h>

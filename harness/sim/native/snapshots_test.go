@@ -97,6 +97,7 @@ func TestDetoursLeaveNoTrace(t *testing.T) {
 }
 
 func TestDetoursWithRequestsInFlight(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	j := scenario(t, "updates", python, "-SB", must(filepath.Abs("testdata/inflight.py")), programData)
 	detours(t, j, []time.Duration{50 * time.Millisecond, 105 * time.Millisecond})

@@ -114,6 +114,7 @@ func TestACrashStateCostsOnlyItsCheck(t *testing.T) {
 }
 
 func TestMistakesFailAndTheirTwinsPass(t *testing.T) {
+	need.Full(t)
 	b := furnished(t)
 	const replaced, created = "grep -qxE 'b|blue' b", "test ! -e n || grep -qx blue n"
 	for _, c := range []struct{ check, wrong, right string }{

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"rift/harness/need"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
@@ -24,6 +25,7 @@ func TestEveryBuiltInFaultHasItsClass(t *testing.T) {
 }
 
 func TestEachUntestedCellGetsARunWithOnlyItsClass(t *testing.T) {
+	need.Full(t)
 	for _, file := range []string{replicated, "program: /bin/true\nredis: {}\nnodes: 1\nmax-nodes: 1\n"} {
 		s, record := New(simulatedFile(t, file), io.Discard), &ledger.Soak{Turns: make(map[string]int)}
 		if _, err := s.Begin(&soak.Soak{Record: record}); err != nil {

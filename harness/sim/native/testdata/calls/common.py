@@ -7,6 +7,7 @@ libc = ctypes.CDLL(None, use_errno=True)
 
 os.chdir(sys.argv[1])
 if sys.argv[2:] == ["linux"]:  # in a new network namespace, the loopback interface is down
+    os.closerange(3, 1024)  # the test may have inherited some, which would change the numbers of new ones
     SIOCSIFFLAGS, IFF_UP = 0x8914, 1
     fcntl.ioctl(socket.socket(), SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
 
