@@ -28,7 +28,6 @@ const (
 const justJudged = 10 * time.Second
 
 // Summary is the content of summary.json: the results of a checked run. Unknown values are 0.
-// docs/reference/results.md describes each field.
 type Summary struct {
 	Version  int             `json:"version"`
 	Name     string          `json:"name"` // of the test

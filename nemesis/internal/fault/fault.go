@@ -103,7 +103,7 @@ type Kind struct {
 	// Effects lists what the fault does to the nodes it hits. The runner copies it into the
 	// evidence, where checkers and reports read it.
 	Effects []history.Effect
-	How     string // how it works, for docs/reference/faults.md
+	How     string // how it works, for nemesis/README.md
 	// what it requires of the machine, cluster or system besides root, in a few words
 	Needs string
 	Proof string // how its effect is measured, in a few words

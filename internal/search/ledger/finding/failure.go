@@ -23,7 +23,7 @@ import (
 	"rift/internal/search/ledger/guarantee"
 )
 
-// A Failure is one thing that went wrong in a run. docs/reference/findings.md describes its fields.
+// A Failure is one thing that went wrong in a run.
 type Failure struct {
 	Symptom
 	// Also lists the run's other violations that probably show the same failure.
