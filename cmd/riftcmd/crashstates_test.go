@@ -1,6 +1,7 @@
 package riftcmd
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -142,6 +143,8 @@ func TestAReadOfARecoveryCanFail(t *testing.T) {
 	}
 }
 
+var allMistakes = flag.Bool("mistakes", false, "let TestCrashMistakesAreFound try all of them")
+
 func TestCrashMistakesAreFound(t *testing.T) {
 	for i, name := range []string{
 		"header one-sync", "log retry-fsync", "log hasty-shutdown", "log keep-torn-tail", "log short-write", "log marker-first",
@@ -153,7 +156,7 @@ func TestCrashMistakesAreFound(t *testing.T) {
 				need.Full(t)
 			}
 			if i > 2 {
-				need.Asked(t, os.Getenv("RIFT_ALL_MISTAKES") != "", "RIFT_ALL_MISTAKES=1")
+				need.Asked(t, *allMistakes, "make mistakes")
 			}
 			t.Parallel()
 			engine, mistake, _ := strings.Cut(name, " ")

@@ -139,7 +139,7 @@ func (p project) expect(want int, mention string, args ...string) string {
 // TestEveryFix shrinks the run of each bug, and tests each attempt to fix it with replay and with
 // regress. It takes about 20 minutes of CPU time.
 func TestEveryFix(t *testing.T) {
-	need.Asked(t, *allFixes, "go test ./cmd/riftcmd -run TestEveryFix -fixes -timeout 1h")
+	need.Asked(t, *allFixes, "make fixes")
 	for _, bug := range storeBugs {
 		t.Run(bug.name, func(t *testing.T) {
 			p := newProject(t, bug.name)

@@ -14,7 +14,7 @@ FAULT_TRIALS ?= 20
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 
-.PHONY: score cost races shortcuts restores suites ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
+.PHONY: score cost races mistakes fixes isolation shortcuts restores suites ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
 
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
@@ -55,6 +55,15 @@ cost: rift $(EARLIER:%=$(BIN)/rift-%) ## measure what a trial costs, beside the 
 
 races: rift ## search for ten textbook races each in Python and Java, and test their correct twins: docs/internals/benchmarks.md
 	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestTextbookRaces ./cmd/riftcmd -all-races
+
+mistakes: rift ## check that crash states reveal each of 16 planted mistakes in a store's use of its files
+	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) -run TestCrashMistakesAreFound ./cmd/riftcmd -mistakes
+
+fixes: rift ## check that `rift replay` and `rift regress` tell right fixes from wrong ones (20 CPU minutes)
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestEveryFix ./cmd/riftcmd -fixes
+
+isolation: ## compare the checker of transactions with brute force, also for the longer histories
+	$(GO) test -vet=off -count=1 -timeout 0 ./checker/txn -long
 
 shortcuts: ## compare 5,000 trials in memory with runs from boot, and the crash states of 100 programs with a slow twin
 	$(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) ./internal/search/commands -trials 2500 -programs 100
