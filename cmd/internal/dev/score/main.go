@@ -106,6 +106,7 @@ func runMissing(ctx context.Context, soaks []*soak, all []bug) error {
 	if err := runMake(ctx, targets...); err != nil {
 		return err
 	}
+	warmUp(ctx, soaks)
 	var group errgroup.Group
 	group.SetLimit(*jobs)
 	problems := make([]error, len(soaks))
@@ -123,6 +124,20 @@ func runMissing(ctx context.Context, soaks []*soak, all []bug) error {
 		})
 	}
 	return errors.Join(append(problems, group.Wait(), ctx.Err())...)
+}
+
+// warmUp starts each system that needs no make once. Rift then has its image, whose creation would
+// otherwise count as time of the first soak. That soak reports any error.
+func warmUp(ctx context.Context, soaks []*soak) {
+	store, started := filepath.Join(*dir, "warm-up"), make(map[string]bool)
+	defer os.RemoveAll(store)
+	for _, s := range soaks {
+		if system := strings.Fields(s.flags)[0]; !started[system] && s.targets[0] == "" {
+			started[system] = true
+			fmt.Fprintln(os.Stderr, "warm up", system)
+			_ = tool.Command(ctx, s.build.program, "sim", system, "--nemesis", "none", "--time", "1ms", "--store", store).Run()
+		}
+	}
 }
 
 // runMake runs make once for each distinct list of arguments.

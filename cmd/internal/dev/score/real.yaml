@@ -174,6 +174,31 @@
   symptom: '\((lost|stale|nonlinearizable).*faults:[^;]*power'
   unless: 'faults:[^;]*disk-(error|full)'
 
+- name: pebble-5825
+  system: Pebble 2.1.7
+  what: no restart if a new manifest's name is lost
+  report: https://github.com/cockroachdb/pebble/issues/5825
+  make: stores STORES=pebble
+  flags: pebble
+  symptom: 'no-restart.*(?i:manifest).*faults:.*power'
+
+- name: pogreb-recovery
+  system: pogreb 0.10.1
+  what: no restart after a failed recovery
+  report: https://github.com/akrylysov/pogreb/commit/90db0cc
+  make: bin/score/pogreb-0.10.1
+  flags: cmd/internal/dev/score/servers/pogreb.yaml --bin bin/score/pogreb-0.10.1
+  symptom: 'no-restart'
+
+- name: rosedb-reads
+  system: RoseDB 2.3.7
+  what: concurrent reads share a buffer
+  report: https://github.com/rosedblabs/wal/commit/4206c62
+  make: bin/score/rosedb-2.3.7
+  flags: cmd/internal/dev/score/servers/rosedb.yaml --bin bin/score/rosedb-2.3.7
+  symptom: 'exit-without-fault|foreign|damaged|stale|panic'
+  unless: 'faults:[^;]*(compact|disk-(error|full))'
+
 # Set aside
 #
 # docs/internals/score.md has the rule that picked these.
@@ -186,15 +211,6 @@
   make: stores STORES=goleveldb
   flags: goleveldb
   symptom: 'no-restart.*faults:[^;]*power'
-
-- name: pebble-5825
-  system: Pebble 2.1.7
-  what: no restart if a new manifest's name is lost
-  report: https://github.com/cockroachdb/pebble/issues/5825
-  aside: true
-  make: stores STORES=pebble
-  flags: pebble
-  symptom: 'no-restart.*(?i:manifest).*faults:.*power'
 
 - name: bbolt-153
   system: bbolt 1.3.2
@@ -234,22 +250,3 @@
   flags: cmd/internal/dev/score/servers/nutsdb.yaml --bin bin/score/nutsdb1-1.0.3
   symptom: 'exit-without-fault|node-logs|nil pointer'
   log: 'the store panicked'
-
-- name: pogreb-recovery
-  system: pogreb 0.10.1
-  what: no restart after a failed recovery
-  report: https://github.com/akrylysov/pogreb/commit/90db0cc
-  aside: true
-  make: bin/score/pogreb-0.10.1
-  flags: cmd/internal/dev/score/servers/pogreb.yaml --bin bin/score/pogreb-0.10.1
-  symptom: 'no-restart'
-
-- name: rosedb-reads
-  system: RoseDB 2.3.7
-  what: concurrent reads share a buffer
-  report: https://github.com/rosedblabs/wal/commit/4206c62
-  aside: true
-  make: bin/score/rosedb-2.3.7
-  flags: cmd/internal/dev/score/servers/rosedb.yaml --bin bin/score/rosedb-2.3.7
-  symptom: 'exit-without-fault|foreign|damaged|stale|panic'
-  unless: 'faults:[^;]*(compact|disk-(error|full))'
