@@ -201,7 +201,7 @@
 
 # Set aside
 #
-# docs/internals/score.md has the rule that picked these.
+# README.md has the rule that picked these.
 
 - name: goleveldb-335
   system: goleveldb 1.0.0
