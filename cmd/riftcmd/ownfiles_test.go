@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"rift/harness/need"
 	"rift/harness/sim/native"
@@ -27,6 +28,23 @@ func TestAUsersOwnStoreIsNeitherHiddenNorWrittenInto(t *testing.T) {
 	}
 	runRift(t, exitValid, sim("--store", "store"))
 	runRift(t, exitValid, sim(), `results are in store/ with the earlier ones`)
+}
+
+func TestSoaksThatStartInTheSameSecondGetDifferentNames(t *testing.T) {
+	need.Machine(t, native.Able(t.Context()))
+	t.Chdir(t.TempDir())
+	const taken = 60
+	start := time.Now().UTC()
+	for i := range taken {
+		dir := filepath.Join("results", start.Add(time.Duration(i)*time.Second).Format("soak-20060102T150405")+"-true")
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "soak.json"), []byte("{}"), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	runRift(t, exitValid, []string{"soak", "--runs", "1", "--store", "results", "--", "true"})
+	if soaks, _ := filepath.Glob("results/soak-*"); len(soaks) != taken+1 {
+		t.Errorf("there are %d soaks, want %d", len(soaks), taken+1)
+	}
 }
 
 func TestHardLinksStayLinks(t *testing.T) {

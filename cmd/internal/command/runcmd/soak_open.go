@@ -61,10 +61,11 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	now := time.Now()
 	if o.test.Name == "" {
-		o.test.Name = "soak-" + now.UTC().Format("20060102T150405")
+		suffix := ""
 		if o.command != nil { // go test -exec starts several at once
-			o.test.Name += "-" + systemfile.NameFor(filepath.Base(append(o.command.Args, "")[0]))
+			suffix = "-" + systemfile.NameFor(filepath.Base(append(o.command.Args, "")[0]))
 		}
+		o.test.Name = unusedSoakName(o.store, now, suffix)
 	}
 	var notes []string
 	if o.command == nil {
@@ -249,4 +250,15 @@ func changeFlags(begun, now *pflag.FlagSet, dir string) error {
 		}
 	}
 	return nil
+}
+
+// unusedSoakName returns the default name of a soak that starts at some time. If a soak in the
+// store has started within the same second, it takes the next second that is free.
+func unusedSoakName(store string, start time.Time, suffix string) string {
+	for ; ; start = start.Add(time.Second) {
+		name := "soak-" + start.UTC().Format("20060102T150405") + suffix
+		if _, err := os.Lstat(filepath.Join(store, name, reports.SoakFile)); err != nil {
+			return name
+		}
+	}
 }
