@@ -4,7 +4,6 @@ package kernel
 
 import (
 	"io"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -53,10 +52,11 @@ type commandHolds struct {
 }
 
 // A gate is a place that holds each thread for the same time. Many threads may run the same code,
-// and a race can need all of them to be in its window.
+// and a race can need all of them to be in its window. It stops doing so when one of them returns,
+// since holding each round of a loop would cost more than all else in a short run.
 type gate struct {
-	time time.Duration // 0 if the place is no gate
-	held int           // threads so far
+	time time.Duration // 0 if the place has never been a gate
+	held []uint64      // the threads so far; nil unless it is a gate now
 }
 
 // The limits on a command's holds.
@@ -91,19 +91,22 @@ func (w *World) HoldCommand(limit *history.Delays, names []string) {
 	w.holds.on = w.temper.holds.share > 0
 }
 
-// holdTime is like [thread.holdTime] for a place that is not named, on a machine with some calls.
-func (c *commandHolds) holdTime(r *rand.Rand, p *place, calls int) (d time.Duration, stays bool) {
-	switch g := &p.gate; {
-	case g.time > 0 && g.held < maxGated:
-		d, stays, g.held = g.time, true, g.held+1
+// holdTime is like [thread.holdTime] for a place that is not named.
+func (c *commandHolds) holdTime(t *thread, p *place) (d time.Duration, stays bool) {
+	r, g, id := t.machine.picks, &p.gate, t.idAt(p)
+	switch {
+	case len(g.held) == maxGated || slices.Contains(g.held, id):
+		g.held = nil
+	case g.held != nil:
+		d, stays, g.held = g.time, true, append(g.held, id)
 	case !p.again && r.Float64() >= c.first:
 		stays = r.Float64() < c.stay
 	default:
 		if d = link.RandomTime(r, timerSlack, c.longest); c.gates && !p.again && g.time == 0 {
-			g.time, stays = d, true
+			g.time, g.held, stays = d, []uint64{id}, true
 		}
 	}
-	if stays = stays && c.stayed < freeStays+calls; stays {
+	if stays = stays && c.stayed < freeStays+t.machine.calls; stays {
 		c.stayed++
 	}
 	return d, stays
@@ -121,7 +124,7 @@ func (c *commandHolds) allow(m *Machine, p *place, d time.Duration) (allowed tim
 	now := m.world.now
 	c.debt, c.calls, c.at = max(0, c.debt-time.Duration(m.calls-c.calls)*callCredit-(now-c.at)/2), m.calls, now
 	cost := d
-	if p != nil && p.gate.held > 0 { // its threads wait side by side
+	if p != nil && len(p.gate.held) > 1 { // its threads wait side by side
 		cost = min(d, max(1, now+d-m.lastEnd))
 	}
 	if c.debt+cost > maxDebt || c.debt > maxDebt/4 && m.picks.Int64N(int64(cost)) > int64(commonHold) {

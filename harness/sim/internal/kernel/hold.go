@@ -326,7 +326,7 @@ func (t *thread) holdTime(p *place, rare bool) (d time.Duration, stays bool) {
 	style, named := w.temper.holds, len(w.Holds) > 0
 	switch r := h.picks; {
 	case !named && w.holds.command != nil:
-		d, stays = w.holds.command.holdTime(r, p, h.calls)
+		d, stays = w.holds.command.holdTime(t, p)
 	case named && r.IntN(4) == 0: // some threads must pass, to overtake the others
 	case rare && r.Float64() < style.rare, named && r.IntN(16) == 0:
 		d = link.RandomTime(r, longestHold/10, longestRare)
@@ -358,12 +358,17 @@ func (t *thread) splitUpdate(p *place) (finish func()) {
 	}
 }
 
+// idAt identifies the thread, which stands at a place, or else the goroutine that it runs.
+func (t *thread) idAt(p *place) uint64 {
+	if p.module != nil && p.module.Go {
+		return t.Regs.R14 // from Go 1.17 on
+	}
+	return uint64(t.ID)
+}
+
 // claim updates the owner of a place that the thread has hit.
 func (t *thread) claim(p *place) {
-	id := uint64(t.ID)
-	if p.module.Go {
-		id = t.Regs.R14 // the goroutine, from Go 1.17 on
-	}
+	id := t.idAt(p)
 	if first := p.hit <= t.machine.processes[0].started; first { // since the node's last start
 		p.owner = id
 	} else if p.owner != id {
