@@ -274,9 +274,12 @@ func (t *thread) patch(i *image, address uint64, set bool) {
 // at one, it returns a function that does so instead.
 func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait func()) {
 	x := t.process.text
+	var lifted *place
 	for ; ; sig = 0 {
 		t.updateBreakpoints()
-		stop = t.runTurn(sig)
+		if stop = t.runTurn(sig); lifted != nil {
+			lifted.module.changes, lifted = append(lifted.module.changes, lifted.Address), nil
+		}
 		if stop.Event != tracee.Signaled || stop.Status.StopSignal() != unix.SIGTRAP ||
 			len(x.images)+len(x.loops)+len(x.runtime.entries) == 0 || t.SignalInfo().Code != fromKernel {
 			return stop, nil
@@ -313,8 +316,24 @@ func (t *thread) runPastBreakpoints(sig unix.Signal) (stop tracee.Stop, wait fun
 				}
 			}
 		}
-		t.leave(i)
+		if lifted = t.lift(i); lifted == nil {
+			t.leave(i)
+		}
 	}
+}
+
+// lift removes the breakpoint at which the thread stands, if only a place needs it, and returns
+// that place. The caller must set it again at the thread's next stop. No other thread runs until
+// then, and this saves the stop of a single step.
+func (t *thread) lift(i *image) *place {
+	address := t.Regs.Rip - i.shift
+	p := i.places[address]
+	if p == nil || !p.armed || i.wanted[address] > 1 {
+		return nil
+	}
+	t.updateBreakpoints()
+	t.patch(i, address, false)
+	return p
 }
 
 // reach informs the users of a breakpoint. It returns nil unless the thread must wait there.
