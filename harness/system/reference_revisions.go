@@ -73,6 +73,11 @@ func (c *referenceClient) readAt(ctx context.Context, op history.Op) (json.RawMe
 
 // compact compacts the history up to the revision that the operation names.
 func (c *referenceClient) compact(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	if c.revision == 0 { // compactions are too rare to waste one
+		if _, err := c.readAt(ctx, history.Op{}); err != nil {
+			return nil, ops.ChangedNothing(err)
+		}
+	}
 	revision, err := ops.Back(op, c.revision)
 	if err != nil {
 		return nil, err

@@ -66,6 +66,11 @@ func (c *client) readAt(ctx context.Context, op history.Op) (json.RawMessage, er
 
 // compact compacts the history up to the revision that the operation names.
 func (c *client) compact(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	if c.revision == 0 { // compactions are too rare to waste one
+		if _, err := c.readAt(ctx, history.Op{}); err != nil {
+			return nil, ops.ChangedNothing(err)
+		}
+	}
 	revision, err := ops.Back(op, c.revision)
 	if err != nil {
 		return nil, err

@@ -90,6 +90,11 @@ func (c *conn) readAt(ctx context.Context, op history.Op) (any, error) {
 }
 
 func (c *conn) compact(ctx context.Context, op history.Op) (any, error) {
+	if c.revision == 0 { // compactions are too rare to waste one
+		if _, err := c.readAt(ctx, history.Op{}); err != nil {
+			return nil, didNotHappen(err)
+		}
+	}
 	revision, err := c.back(op)
 	if err != nil {
 		return nil, err
