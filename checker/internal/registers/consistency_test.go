@@ -166,6 +166,13 @@ func TestWeakPromisesAgree(t *testing.T) {
 		a := kept(t, h)
 		sequential, convergent, causal := bruteSequential(a), bruteCausal(a, true), bruteCausal(a, false)
 		tally[fmt.Sprint(sequential, convergent, causal)]++
+		var settled verdict.Result
+		if settleAsLinearizable(t.Context(), h, 0, &settled); settled.Verdict == verdict.Valid {
+			tally["linearizable"]++
+		}
+		if settled.Verdict == verdict.Invalid || settled.Verdict == verdict.Valid && !sequential {
+			t.Fatalf("without a search it is %s, and by brute force %t:\n%s", settled.Verdict, sequential, checkertest.Lines(h))
+		}
 		for _, c := range []struct {
 			verdict.Checker
 			want bool
@@ -184,7 +191,7 @@ func TestWeakPromisesAgree(t *testing.T) {
 		}
 	}
 	t.Log(tally)
-	for _, kind := range []string{"true true true", "false true true", "false false true", "false false false", nonsequential, writeCORead, writeCOInitRead, cyclicCF} {
+	for _, kind := range []string{"linearizable", "true true true", "false true true", "false false true", "false false false", nonsequential, writeCORead, writeCOInitRead, cyclicCF} {
 		if tally[kind] == 0 {
 			t.Errorf("no history is %s: %v", kind, tally)
 		}

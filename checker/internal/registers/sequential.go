@@ -7,6 +7,7 @@ import (
 
 	"rift/checker/internal/breach"
 	"rift/checker/internal/words"
+	"rift/checker/linear"
 	"rift/checker/verdict"
 	"rift/harness/history"
 )
@@ -20,8 +21,9 @@ import (
 // memories", 1997), so the checker works from both sides. It derives the ordering constraints that
 // the reads imply, in rounds of O(n·p) time for n operations by p processes; a cycle proves a
 // violation. Otherwise it searches for an order by backtracking, preferring real-time order; a
-// complete order proves validity. If it finds neither within the budget, the verdict is unknown.
-// Histories with "cas" or with repeated values get only the search.
+// complete order proves validity. If it finds neither within the budget, the verdict is unknown,
+// unless the history is linearizable. Histories with "cas" or with repeated values get only the
+// search.
 type Sequential struct {
 	// Steps is the search budget, in addition to one step per operation; 0: DefaultOrderSteps.
 	Steps int
@@ -62,9 +64,19 @@ func (s Sequential) Check(ctx context.Context, h history.History) verdict.Result
 	case ctx.Err() != nil:
 		r.Summary = "The check was interrupted before it found an order."
 	default:
-		r.Summary = fmt.Sprintf("The search found neither a valid order nor a contradiction within %s steps.", words.Thousands(s.steps(len(a.all))))
+		settleAsLinearizable(ctx, h, s.steps(len(a.all)), &r)
 	}
 	return r
+}
+
+// settleAsLinearizable completes the result of a search that has used up its steps. A linearizable
+// history is sequentially consistent, and that is much easier to check.
+func settleAsLinearizable(ctx context.Context, h history.History, steps int, r *verdict.Result) {
+	if (linear.Linearizable{Model: linear.Register()}).Check(ctx, h).Verdict == verdict.Valid {
+		breach.Pass(r, "The history is linearizable, and so also sequentially consistent.")
+		return
+	}
+	r.Summary = fmt.Sprintf("The search found neither a valid order nor a contradiction within %s steps.", words.Thousands(steps))
 }
 
 func (s Sequential) steps(operations int) int { return operations + cmp.Or(s.Steps, DefaultOrderSteps) }
