@@ -168,7 +168,7 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 		return nil, usage.Errorf("cannot resume the part in %s: it was started by rift %s, and this is rift %s", dir, record.Rift, build.Version())
 	}
 	if record.Generation > soak.Generation {
-		return nil, usage.Errorf("cannot resume %s: it was started by the newer rift %s", dir, record.Rift)
+		return nil, usage.Errorf("cannot resume %s: it was last run by the newer rift %s", dir, record.Rift)
 	}
 	// A command that is given again also supplies the secrets that the record lacks.
 	if len(c.Flags().Args()) > 0 || record.Command != nil && c.Flags().Changed("system") {
@@ -192,7 +192,8 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	if err := changeFlags(begun.Flags(), c.Flags(), dir); err != nil {
 		return nil, err
 	}
-	o.store, o.test.Name, o.test.Seed, record.Generation = now.store, record.Name, record.Seed, soak.Generation
+	o.store, o.test.Name, o.test.Seed = now.store, record.Name, record.Seed
+	record.Generation, record.Rift = soak.Generation, build.Version()
 	if was := record.Command; was != nil {
 		o.command = &suite.Command{Args: was.Args, Dir: was.Dir, Check: was.Check, Store: o.store}
 		if record.Scope != nil {
