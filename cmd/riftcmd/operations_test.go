@@ -225,9 +225,7 @@ func TestNoFaultHitsAnExemptRole(t *testing.T) {
 	}
 }
 
-// TestTheApplicationsOfTheBenchmarkCanBeRead reads the files that docs/internals/benchmarks.md
-// soaks.
-func TestTheApplicationsOfTheBenchmarkCanBeRead(t *testing.T) {
+func TestTheSampleApplicationsCanBeRead(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata/applications")); err != nil {
 		t.Fatal(err)

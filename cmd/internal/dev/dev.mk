@@ -22,7 +22,7 @@ suites: ## run other projects' tests on Linux and in the simulation, and compare
 verdicts: rift ## check the exit codes of CASES (1000) generated suites and stores: docs/internals/benchmarks.md
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
 
-ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart: docs/reference/findings.md
+ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs ./cmd/riftcmd -ids
 
 fuzz: ## fuzz every parser for FUZZ_TIME (20s)

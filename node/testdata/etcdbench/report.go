@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
@@ -80,12 +81,21 @@ func (r *report) memory(systems []*system, what string) error {
 	return nil
 }
 
+// commit names the checkout that is measured.
+func commit() string {
+	name, err := exec.Command("git", "describe", "--always", "--abbrev=8", "--dirty").Output()
+	if err != nil {
+		return "unknown"
+	}
+	return strings.TrimSpace(string(name))
+}
+
 // markdown is the table as a page of its own.
 func (r *report) markdown() []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `# The node beside etcd
 
-Written by `+"`make etcdbench`"+` on %s. Three members each of etcd %s and of the reference node ran on one machine
+Written by `+"`make etcdbench`"+` at commit %s. Three members each of etcd %s and of the reference node ran on one machine
 (%d processors), with their default settings, so that each write is on a majority's disk before it is acknowledged. Values have %d bytes, the keys are %d. The
 clients, of which up to %d share a connection, use etcd's official Go client on both systems and talk to the leader, each with one request at a time. The systems were measured in turns, %d times for %s each.
 
@@ -93,7 +103,7 @@ The ratio is the node's figure divided by etcd's. The limit is the ratio of a gR
 share the processors with the servers, so no store on that library gets further. CPU is the processor time of all members for one request.
 Start-up is the mean time from starting three killed members until each serves a write and a linearizable read. `+"`bin/etcdbench -rows writes-1,start`"+` measures single rows.
 
-`, time.Now().Format(time.DateOnly), version.Version, runtime.NumCPU(), r.options.value, keys, (1000+connections-1)/connections, r.options.rounds, r.options.each)
+`, commit(), version.Version, runtime.NumCPU(), r.options.value, keys, (1000+connections-1)/connections, r.options.rounds, r.options.each)
 	line := func(cells []string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }
 	line(heading)
 	line(append([]string{"---"}, slices.Repeat([]string{"--:"}, len(heading)-1)...))
