@@ -2,6 +2,7 @@ package nodecmd
 
 import (
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"testing"
 	"time"
@@ -13,8 +14,10 @@ func TestGarbageIsBounded(t *testing.T) {
 			t.Errorf("%d bytes in use: GOGC %d, want %d", live, got, want)
 		}
 	}
-	boundGarbage()
 	data := make([]byte, 100<<20)
+	runtime.GC()
+	boundGarbage()
+	debug.SetGCPercent(1000) // the next collection must correct it; a small difference would stay
 	now := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
 		runtime.GC()
