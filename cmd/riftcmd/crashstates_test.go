@@ -146,15 +146,13 @@ func TestAReadOfARecoveryCanFail(t *testing.T) {
 var allMistakes = flag.Bool("mistakes", false, "let TestCrashMistakesAreFound try all of them")
 
 func TestCrashMistakesAreFound(t *testing.T) {
+	need.Full(t)
 	for i, name := range []string{
 		"header one-sync", "log retry-fsync", "log hasty-shutdown", "log keep-torn-tail", "log short-write", "log marker-first",
 		"log late-table-sync", "log pointer-in-place", "log empty-log-fatal", "log exclusive-temporary", "log empty-log-first",
 		"log ignore-fsync-error", "log no-checksum", "log sync-first", "segments newest-first", "slots unsynced-journal",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if i > 0 {
-				need.Full(t)
-			}
 			if i > 2 {
 				need.Asked(t, *allMistakes, "make mistakes")
 			}

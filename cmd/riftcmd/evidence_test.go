@@ -47,6 +47,7 @@ func TestASuiteIsValidOnlyOnEvidence(t *testing.T) {
 }
 
 func TestAKnownSymptomExcusesOnlyItself(t *testing.T) {
+	need.Full(t)
 	const old = `tests (broken-test), "old"` + "\n"
 	store := inProject(t, map[string]string{
 		"suite": "echo 1..3; echo ok 1; echo not ok 2 - old; echo not ok 3 - new; exit 1", "one": old, "both": old + `tests (broken-test), "new"`,

@@ -15,6 +15,7 @@ import (
 )
 
 func TestAReplayTestsAFix(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	file := crashStore(t, "log", "sync-first")
 	dir := lostWrite(t, file)

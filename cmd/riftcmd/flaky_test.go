@@ -82,6 +82,7 @@ func TestTextbookRaces(t *testing.T) {
 }
 
 func TestASoakFindsARaceBetweenTwoLinesOfPython(t *testing.T) {
+	need.Full(t)
 	store := inProject(t, map[string]string{"seats.py": `import threading
 free, booked = [1], []
 def book():

@@ -122,6 +122,7 @@ func TestARequestIsSentAgainAfterAnUnknownOutcome(t *testing.T) {
 }
 
 func TestAFailureOfOwnOperationsReplaysAndShrinks(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	dir, store := runOwn(t, "sim", bankFile(t, checkedBank), exitInvalid, "took effect 2 times", "--set", "mistake=twice"), t.TempDir()
 	if code, out := builtRift(t, "replay", dir, "--store", store); code != exitInvalid || !strings.Contains(out, "byte-identical") {
@@ -130,7 +131,6 @@ func TestAFailureOfOwnOperationsReplaysAndShrinks(t *testing.T) {
 	if code, out := builtRift(t, "check", dir); code != exitInvalid || !strings.Contains(out, "took effect 2 times") {
 		t.Errorf("check: exit code %d\n%s", code, out)
 	}
-	need.Full(t)
 	if _, out := builtRift(t, "shrink", dir, "--store", store); !strings.Contains(out, `{"order":1000`) {
 		t.Errorf("the shrunk steps lack the operation:\n%s", out)
 	}

@@ -83,6 +83,7 @@ func firstRace(t *testing.T, file string, except ...string) string {
 }
 
 func TestRacesWithoutASystemCallAreFound(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	for _, c := range [][2]string{
 		{"stripped C", "gap"},
@@ -93,9 +94,6 @@ func TestRacesWithoutASystemCallAreFound(t *testing.T) {
 		{"stripped Go", "unlocked"},
 	} {
 		t.Run(c[0]+" "+c[1], func(t *testing.T) {
-			if c != [2]string{"stripped C", "gap"} {
-				need.Full(t)
-			}
 			t.Parallel()
 			firstRace(t, raceStore(t, c[0], c[1]))
 		})

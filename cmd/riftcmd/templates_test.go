@@ -36,6 +36,7 @@ func commandsOf(t *testing.T, dir string) []history.Operation {
 }
 
 func TestCommandsRunAsTheirPrefixesSay(t *testing.T) {
+	need.Full(t)
 	t.Parallel()
 	const work = "sleep 0.2"
 	file := templateFile(t, "first_a", work, "parallel_driver_b", work, "serial_driver_c", work, "anytime_d", work, "finally_e", work, "helper_f", "exit 1")

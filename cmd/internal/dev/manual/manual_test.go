@@ -90,6 +90,9 @@ func runPages(t *testing.T, first bool) {
 			continue
 		}
 		t.Run(strings.ReplaceAll(strings.TrimPrefix(name, "docs/"), "/", "-"), func(t *testing.T) {
+			if name != "README.md" && !*update {
+				need.Full(t)
+			}
 			t.Parallel()
 			p.run(t)
 			if *update && first && !t.Failed() {
