@@ -34,6 +34,7 @@ func longRun(pace time.Duration) scenario {
 }
 
 func TestALongRunMakesASmallPageWithTheWholeViolation(t *testing.T) {
+	need.Full(t)
 	run, rep := longRun(long[1].pace).run()
 	html := written(t, HTML, run, rep)
 	if len(html) > mostBytes {

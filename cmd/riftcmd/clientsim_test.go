@@ -10,6 +10,7 @@ import (
 
 // The store needs a file beside its program, and its client must be told which keys are lists.
 func TestAClientIsCheckedInTheSimulation(t *testing.T) {
+	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
 	need.Program(t, "python3")
 	inProject(t, map[string]string{

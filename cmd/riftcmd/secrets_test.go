@@ -33,6 +33,7 @@ func checkNoSecrets(t *testing.T, store string) {
 }
 
 func TestASoakStoresNoSecretOfItsCommand(t *testing.T) {
+	need.Full(t)
 	store := inProject(t, map[string]string{
 		".env": "SMTP_LOGIN=hush1dotenv\n", "settings": "header = Authorization: token hush2header\n",
 		"tool.yaml": `command: [sh, -c, 'cat .env settings; env; echo "$@"; echo >f && echo done $LONG', sh, --passphrase, hush3;argument]`,

@@ -67,6 +67,7 @@ func TestConcurrentAttach(t *testing.T) {
 // A program with many threads can make an exec while it is being patched. The new program works,
 // and its clocks are right.
 func TestExecDuringAttach(t *testing.T) {
+	need.Full(t)
 	c := startChild(t, "busy")
 	stop, stopped := make(chan struct{}), make(chan error, 1)
 	go func() {

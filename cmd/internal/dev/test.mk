@@ -10,8 +10,12 @@ PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
 SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 
-# Packages that `test` does not even link: all their tests are long, or they are tools for measuring Rift itself.
-LONG_ONLY := ^rift/(harness/internal/(docker|ssh)|cmd/internal/dev/(coverage|kubelab|machines|mutants|score|verdicts))$$
+# Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
+# features of the reference node, which is complete.
+ALL_LONG    := harness/internal/(docker|ssh)
+TOOLS       := cmd/internal/dev/(coverage|kubelab|machines|mutants|score|soakuntil|verdicts)
+NODE_EXTRAS := cmd/nodecmd|internal/gitsync.*|node/(client|lock|values|internal/(console|etcdapi|etcdsnap|gateway.*|lsm|scratch))
+LONG_ONLY   := ^rift/($(ALL_LONG)|$(TOOLS)|$(NODE_EXTRAS))$$
 
 # The race detector gets the packages that start goroutines. It cannot see into the programs that
 # a test starts, so it leaves out the packages whose tests mainly do that.
@@ -30,6 +34,7 @@ test test-all: TESTED = $(SLOW_TESTS) ./...
 test-all: export RIFT_FULL := 1
 race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p $$(($(CORES) + 1))
 race: TESTED = $(CONCURRENT)
+race: LONG_ONLY := ^rift/$(ALL_LONG)$$
 LEAVE_OUT = $(if $(FULL),,| grep -Ev '$(LONG_ONLY)')
 
 # `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/harness/need"
 	"rift/internal/base/textfile"
 )
 
@@ -21,6 +22,7 @@ func (e endless) Read(p []byte) (int, error) {
 }
 
 func TestEndlessLinesAreRefused(t *testing.T) {
+	need.Full(t)
 	for head, format := range map[string]Format{
 		"\n{\"value\":\"": Formats[0],
 		"\nnote":          Formats[1],

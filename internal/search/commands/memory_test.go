@@ -88,6 +88,7 @@ func TestATrialSeesNothingOfEarlierOnes(t *testing.T) {
 }
 
 func TestARecordedCrashStateIsThatOfARunFromBoot(t *testing.T) {
+	need.Full(t)
 	b, r := furnished(t), history.Rand(1, "recorded")
 	wanted := cmp.Or(*trials, max(8, need.Rounds(24)))
 	for n, each := 0, min(wanted/2, 8); n < wanted; {

@@ -171,6 +171,7 @@ func (f *twinFile) contents(early bool) (all []string) {
 }
 
 func TestTheStatesAreAllThatTheSlowTwinLists(t *testing.T) {
+	need.Full(t)
 	b, total := newBench(t, fmt.Sprintf("printf '%%%ds' '' >a; printf b >b", sector+2)), 0
 	for seed := range cmp.Or(*programs, max(2, need.Rounds(6))) {
 		disk, r := []string{"ext4", "strict"}[seed%2], history.Rand(int64(seed), "twin")

@@ -37,6 +37,7 @@ func TestProbesNeedNoShell(t *testing.T) {
 // The kubelet gives the processes of most pods the same oom_score_adj as the probe has, so the
 // kernel would kill the larger one.
 func TestTheMemoryProbeCausesNoKill(t *testing.T) {
+	need.Full(t)
 	const size = 96 * mebibyte
 	c := faulttest.NewGroupCluster(t, 1)
 	// It holds its buffer until all of that has been read.

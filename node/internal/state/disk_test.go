@@ -120,6 +120,7 @@ func readAtRandom(t *testing.T, m *Machine, seed uint64) string {
 // TestLSMAgreesWithMemory applies the same entries to both storages, and compares results, reads,
 // hashes and snapshots. The buffers are flushed at every write, often, or as in a node.
 func TestLSMAgreesWithMemory(t *testing.T) {
+	need.Full(t)
 	for _, buffered := range []uint64{0, 4 << 10, bufferBytes} {
 		t.Run(fmt.Sprint(buffered), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(buffered, 1))

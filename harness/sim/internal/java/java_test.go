@@ -25,6 +25,7 @@ func run(t *testing.T, program string, args ...string) (out, errOut string) {
 }
 
 func TestInstrument(t *testing.T) {
+	need.Full(t)
 	dir, hook := t.TempDir(), t.TempDir()
 	run(t, "javac", "-J-XX:TieredStopAtLevel=1", "-g", "-d", dir, "testdata/Sample.java")
 	class := filepath.Join(dir, "Sample.class")

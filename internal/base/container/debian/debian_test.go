@@ -51,6 +51,7 @@ esac
 }
 
 func TestImageIsMadeOnce(t *testing.T) {
+	need.Full(t)
 	engine, err := dockerclient.NewClientWithOpts(dockerclient.FromEnv, dockerclient.WithAPIVersionNegotiation())
 	if err == nil {
 		_, err = engine.Ping(t.Context())
