@@ -19,7 +19,7 @@ BENCH_TIME   ?= 3x
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
 
-verdicts: rift ## check the exit codes of CASES (1000) generated suites and stores: docs/internals/benchmarks.md
+verdicts: rift ## check the exit codes of CASES (1000) generated suites and stores: CONTRIBUTING.md
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart
@@ -44,7 +44,7 @@ $(BIN)/rift-%:
 	cd $@.part && $(GO) build -buildvcs=false -o ../rift-$* ./cmd/rift
 	@rm -r $@.part
 
-# EARLIER is a commit to compare with. QUICK=1 takes at most about 30 CPU minutes for each build.
+# EARLIER is a commit to compare with. QUICK=1 gives each soak one seed and one CPU minute.
 # LIST=replication measures the faults that need several nodes, and LIST=deep the bugs that need several ordered steps.
 score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real and planted bugs: docs/internals/score.md
 	$(GO) run ./$(SCORE) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -dir $(BIN)/score/results -jobs $(CORES) \
@@ -53,7 +53,7 @@ score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real an
 cost: rift $(EARLIER:%=$(BIN)/rift-%) ## measure what a trial costs, beside the same work without Rift: docs/internals/benchmarks.md
 	$(GO) run ./cmd/internal/dev/cost $(COST_FLAGS) $(RIFT) $(EARLIER:%=$(BIN)/rift-%)
 
-races: rift ## search for ten textbook races each in Python and Java, and test their correct twins: docs/internals/benchmarks.md
+races: rift ## search for ten textbook races each in Python and Java, and test their correct twins
 	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestTextbookRaces ./cmd/riftcmd -all-races
 
 mistakes: rift ## check that crash states reveal each of 16 planted mistakes in a store's use of its files
