@@ -66,7 +66,7 @@ isolation: ## compare the checker of transactions with brute force, also for the
 	$(GO) test -vet=off -count=1 -timeout 0 ./checker/txn -long
 
 shortcuts: ## compare 5,000 trials in memory with runs from boot, and the crash states of 100 programs with a slow twin
-	$(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) ./internal/search/commands -trials 2500 -programs 100
+	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) ./internal/search/commands -trials 2500 -programs 100
 
 restores: ## check that RESTORES (100) runs from snapshots equal those from boot, for each simulated run in RUNS
 	$(GO) run ./cmd/internal/dev/restores -n $(or $(RESTORES),100) $(RUNS)
