@@ -217,14 +217,18 @@ func (l *listener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// Close ends Accept. Accepted connections stay open.
+// Close ends Accept, and resets the connections in the backlog. Accepted connections stay open.
 func (l *listener) Close() error {
 	l.mux.mu.Lock()
 	delete(l.mux.listeners, l.at)
-	l.mux.mu.Unlock()
 	l.mu.Lock()
-	l.closed = true
+	for _, c := range l.waiting {
+		delete(l.mux.conns, c.id)
+		l.mux.send(FrameReset, c.id, nil)
+	}
+	l.waiting, l.closed = nil, true
 	l.mu.Unlock()
+	l.mux.mu.Unlock()
 	l.changed.Broadcast()
 	return nil
 }

@@ -218,3 +218,20 @@ func TestALogKeepsWhatItAcknowledged(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestClosingAListenerResetsItsBacklog(t *testing.T) {
+	w := newWire()
+	m := newMux(w)
+	l, err := m.listen("10.0.0.1:80")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.next(t, FrameListen)
+	m.take(FrameAccept, 7, []byte("10.0.0.1:80 10.0.0.2:5"))
+	if l.Close(); len(w.sent) != 1 {
+		t.Fatal("the peer would wait for a response until it times out")
+	}
+	if id, _ := w.next(t, FrameReset); id != 7 {
+		t.Errorf("connection %d was reset", id)
+	}
+}
