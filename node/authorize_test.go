@@ -25,7 +25,7 @@ func (c *testCluster) as(token, id, method, target, body string) string {
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := c.net.client.Do(r)
 	if err != nil {
 		return err.Error()
 	}

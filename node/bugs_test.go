@@ -16,8 +16,8 @@ import (
 )
 
 // Each scenario reports whether clients of a fresh cluster saw something that the store promises
-// never to happen. It must show, sooner or later, on a node with the bug, and never on a healthy
-// one.
+// never to happen. It must show on a node with the bug, and never on a healthy one. Scenarios run
+// in virtual time.
 var scenarios = map[string]func(c *testCluster) bool{
 	"stale-read": func(c *testCluster) bool {
 		leader := c.leader()
@@ -340,35 +340,18 @@ var scenarios = map[string]func(c *testCluster) bool{
 			c.call(leader, "GET", "/v1/kv/x", "").value() == string(kv.CodeKeyNotFound)
 	},
 
-	// Connections from a follower to the leader break while a client appends through it.
+	// The connection from a follower breaks while the leader writes a forwarded append to its log.
 	"double-apply": func(c *testCluster) bool {
 		leader := c.leader()
 		follower := c.others(leader)[0]
-		c.must(follower, "GET", "/v1/kv?prefix=x", "")
-		stop, done := make(chan struct{}), make(chan struct{})
-		go func() {
-			defer close(done)
-			for {
-				select {
-				case <-stop:
-					return
-				default:
-					c.net.breakLink(follower, leader)
-				}
-			}
-		}()
-		for i := range 200 {
-			c.call(follower, "POST", "/v1/txn", fmt.Sprintf(`{"then":[{"op":"append","key":"l","value":"%d"}]}`, i))
-		}
-		close(stop)
-		<-done
-		var list []int
-		if err := json.Unmarshal([]byte(c.transact(c.leader(), `{"then":[{"op":"get","key":"l"}]}`)[0].Value), &list); err != nil {
-			return false // nothing came through
-		}
-		seen := len(list)
-		slices.Sort(list)
-		return len(slices.Compact(list)) < seen
+		c.must(follower, "PUT", "/v1/kv/l", "[]")
+		c.net.hang(leader, true)
+		time.AfterFunc(10*time.Millisecond, func() {
+			c.net.breakLink(follower, leader)
+			c.net.hang(leader, false)
+		})
+		c.call(follower, "POST", "/v1/txn", `{"then":[{"op":"append","key":"l","value":"1"}]}`)
+		return c.item(leader, "l").Value == "[1,1]"
 	},
 
 	"early-expiry": func(c *testCluster) bool {
@@ -476,9 +459,9 @@ func TestEachBugShowsAndTheHealthyNodeDoesNot(t *testing.T) {
 			}
 			continue
 		}
-		cluster := func(t *testing.T, bugs ...string) *testCluster {
+		shows := func(t *testing.T, bugs ...string) (shown bool) {
 			setBack := new(atomic.Bool)
-			c := newCluster(t, 3, func(c *Config) {
+			inVirtualTime(t, func(c *Config) {
 				c.Bugs = bugs
 				c.WallClock = func() time.Time {
 					if setBack.Load() {
@@ -486,25 +469,23 @@ func TestEachBugShowsAndTheHealthyNodeDoesNot(t *testing.T) {
 					}
 					return time.Now()
 				}
+			}, func(c *testCluster) {
+				c.setBack = setBack
+				shown = scenario(c)
 			})
-			c.setBack = setBack
-			return c
+			return shown
 		}
 		t.Run(bug.Name+"/healthy", func(t *testing.T) {
 			t.Parallel()
-			if scenario(cluster(t)) {
+			if shows(t) {
 				t.Error("a healthy cluster breaks its promise")
 			}
 		})
 		t.Run(bug.Name+"/buggy", func(t *testing.T) {
 			t.Parallel()
-			for range 10 { // a busy machine may spoil the moment
-				shown := false // a subtest stops its cluster, which would slow down the next one
-				if !t.Run("attempt", func(t *testing.T) { shown = scenario(cluster(t, bug.Name)) }) || shown {
-					return
-				}
+			if !shows(t, bug.Name) {
+				t.Error("the bug does not show")
 			}
-			t.Error("the bug does not show")
 		})
 	}
 }

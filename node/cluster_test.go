@@ -24,9 +24,12 @@ import (
 	"rift/node/internal/storage"
 )
 
-// A testNetwork carries the connections of a cluster inside this process, over loopback, and can
-// cut nodes off from each other. It keeps each node's ports and disks while the node is down.
+// A testNetwork carries the connections of a cluster inside this process, and can cut nodes off
+// from each other. It keeps each node's ports and disks while the node is down.
 type testNetwork struct {
+	sockets sockets
+	client  *http.Client
+
 	mu    sync.Mutex
 	ports map[string]*testPort        // by address
 	disks map[string]*storage.Storage // by data directory
@@ -76,8 +79,10 @@ type portView struct {
 	once   sync.Once
 }
 
-func newTestNetwork(t *testing.T) *testNetwork {
+func newTestNetwork(t *testing.T, s sockets) *testNetwork {
 	w := &testNetwork{ports: map[string]*testPort{}, disks: map[string]*storage.Storage{}, cut: map[[2]string]bool{}, conns: map[net.Conn][2]string{}, hangs: map[string]bool{}}
+	dial := func(ctx context.Context, _, address string) (net.Conn, error) { return s.dial(ctx, address) }
+	w.sockets, w.client = s, &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 	t.Cleanup(func() {
 		for _, p := range w.ports {
 			p.Close()
@@ -110,7 +115,7 @@ func (w *testNetwork) listen(id, address string) (net.Listener, error) {
 	defer w.mu.Unlock()
 	p := w.ports[address]
 	if p == nil {
-		l, err := net.Listen("tcp", address)
+		l, err := w.sockets.listen(address)
 		if err != nil {
 			return nil, err
 		}
@@ -183,8 +188,7 @@ func (w *testNetwork) dial(ctx context.Context, from, address string) (net.Conn,
 	if refused {
 		return nil, errors.New("cut off")
 	}
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := w.sockets.dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +221,6 @@ func (w *testNetwork) isolate(id string, others ...string) {
 
 // breakLink closes the connections that one node has made to another.
 func (w *testNetwork) breakLink(from, to string) {
-	time.Sleep(time.Millisecond) // let some requests through
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for conn, link := range w.conns {
@@ -255,7 +258,12 @@ type testCluster struct {
 // newCluster starts n nodes that form a cluster; tune may change each node's configuration.
 func newCluster(t *testing.T, n int, tune func(*Config)) *testCluster {
 	t.Helper()
-	c := &testCluster{t: t, net: newTestNetwork(t), configs: map[string]Config{}, nodes: map[string]*Node{}, tune: tune}
+	return newClusterOn(t, loopback{}, n, tune)
+}
+
+func newClusterOn(t *testing.T, s sockets, n int, tune func(*Config)) *testCluster {
+	t.Helper()
+	c := &testCluster{t: t, net: newTestNetwork(t, s), configs: map[string]Config{}, nodes: map[string]*Node{}, tune: tune}
 	t.Cleanup(func() {
 		for _, id := range c.ids {
 			c.crash(id)
@@ -397,7 +405,7 @@ func (c *testCluster) call(id, method, target, body string, headers ...string) a
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := c.net.client.Do(r)
 	if err != nil {
 		return answer{err: err}
 	}

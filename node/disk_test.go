@@ -60,7 +60,7 @@ func TestAFullClusterGoesOn(t *testing.T) {
 
 // newClusterWithDisks starts nodes whose free space the test sets.
 func newClusterWithDisks(t *testing.T, free []atomic.Uint64) *testCluster {
-	w := newTestNetwork(t)
+	w := newTestNetwork(t, loopback{})
 	c := &testCluster{t: t, net: w, configs: map[string]Config{}, nodes: map[string]*Node{}}
 	for i := range free {
 		free[i].Store(1 << 40)

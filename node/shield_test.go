@@ -266,7 +266,7 @@ func TestRenewedCertificatesAreShown(t *testing.T) {
 // TestAnEncryptedClusterOutlivesItsLeader cuts the leader off, so that connections end without a
 // word, and lets it come back.
 func TestAnEncryptedClusterOutlivesItsLeader(t *testing.T) {
-	ring, network := newKeyring(t, "ours"), newTestNetwork(t)
+	ring, network := newKeyring(t, "ours"), newTestNetwork(t, loopback{})
 	nodes, ids := map[string]*Node{}, []string{"n1", "n2", "n3"}
 	for _, id := range ids {
 		config := nodetest.Config(id)
