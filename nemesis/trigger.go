@@ -20,9 +20,10 @@ import (
 // Times of a fault with a trigger.
 const (
 	// How long a call stays blocked for a fault that does not take effect, perhaps because it needs
-	// that very thread. A kill never does, so it gets as long as a busy machine may need.
+	// that very thread. Kills, pauses and faults on the call itself never do, so they get as long
+	// as a busy machine may need.
 	blockTime     = time.Second
-	killBlockTime = 10 * time.Second
+	busyBlockTime = 10 * time.Second
 	// how long a call of a node that has just started stays blocked, until its starter releases it
 	handOverTime = time.Second
 	// between a skipped injection and the next wait
@@ -197,8 +198,9 @@ func (t *triggered) injectOn(ctx context.Context, o *occasion) (history.Evidence
 		return t.inject(t.occasionContext(ctx, o, nil), t.activeFault, t.Record.Now()+time.Duration(t.planned.For/2))
 	}
 	limit := blockTime
-	if slices.Contains(t.effects, history.EffectKill) && exclusive(t.planned) {
-		limit = killBlockTime
+	kills := slices.Contains(t.effects, history.EffectKill) && exclusive(t.planned)
+	if kills || slices.Contains(t.effects, history.EffectPause) || disks.OnCall(t.planned) {
+		limit = busyBlockTime
 	}
 	var inForce atomic.Bool
 	defer sched.Start(ctx, func(ctx context.Context) {

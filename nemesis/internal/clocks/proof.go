@@ -1,10 +1,12 @@
 package clocks
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"rift/nemesis/internal/fault"
@@ -92,6 +94,7 @@ func isNear(r vdso.Reading, want time.Duration) bool {
 
 // proveRate measures the rate of a clock, over an interval that grows until the rate is certain to
 // be the wanted one. It may differ by a quarter of the skew, or by 2 % if there should be no skew.
+// Any reading may be inexact on a busy machine, so the interval starts at the one that suits best.
 func proveRate(ctx context.Context, p *vdso.Process, clock string, want float64) (fault.Proof, error) {
 	offsetOf := func(r vdso.Reading) time.Duration { return r.Wall }
 	if clock == monotonicClock {
@@ -105,12 +108,14 @@ func proveRate(ctx context.Context, p *vdso.Process, clock string, want float64)
 	if err != nil {
 		return fault.Proof{}, err
 	}
-	for pause := readInterval; ; pause *= 2 {
+	earlier := []vdso.Reading{first}
+	for pause := readInterval; ; pause = min(2*pause, 4*readInterval) {
 		waited := fault.Wait(ctx, pause)
 		last, err := p.Read()
 		if err != nil {
 			return fault.Proof{}, err
 		}
+		first, earlier = bestStart(earlier, last), append(earlier, last)
 		passed := float64(last.At - first.At)
 		rate := 1 + float64(offsetOf(last)-offsetOf(first))/passed
 		maxError := float64(first.Within(rate)+last.Within(rate)) / passed
@@ -123,6 +128,12 @@ func proveRate(ctx context.Context, p *vdso.Process, clock string, want float64)
 			}, nil
 		}
 	}
+}
+
+// bestStart returns the earlier reading from which a rate up to the last one is the most exact.
+func bestStart(earlier []vdso.Reading, last vdso.Reading) vdso.Reading {
+	relativeError := func(r vdso.Reading) float64 { return float64(r.Error+last.Error) / float64(last.At-r.At) }
+	return slices.MinFunc(earlier, func(a, b vdso.Reading) int { return cmp.Compare(relativeError(a), relativeError(b)) })
 }
 
 // proveStrobe reads the wall clock until it was seen both ahead and behind by the amplitude. If the
