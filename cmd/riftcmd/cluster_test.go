@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,7 +14,6 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -31,7 +29,9 @@ func needCluster(t *testing.T) {
 }
 
 func TestMain(m *testing.M) {
-	if slices.Contains(os.Args, trial.WorkerCommand) { // a command in a test's process has started it
+	// A command in a test's process may start this program with any subcommand. Go test passes only
+	// flags.
+	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		Main()
 	}
 	// Some tests compare two runs of a seed, and a new hour may begin between them.
