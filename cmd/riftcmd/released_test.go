@@ -16,6 +16,7 @@ import (
 	"rift/harness/built"
 	"rift/harness/need"
 	"rift/harness/sim/native"
+	"rift/internal/search/ledger"
 	"rift/reports"
 )
 
@@ -140,6 +141,27 @@ func TestReleasedFindings(t *testing.T) {
 			t.Fatal(err)
 		}
 		riftIn(t, dir, exitValid, "[listed as known]", "soak", "--resume", "--name", "night", "--known", "known.txt")
+	}
+}
+
+// TestReleasedLedgers checks that a ledger has all runs of its soak, and that their findings keep
+// their IDs and verdicts.
+func TestReleasedLedgers(t *testing.T) {
+	t.Parallel()
+	for _, archive := range need.Released(t, "soak-with-ledger.tar.gz") {
+		dir, record := unpackFindings(t, archive)
+		ended := make(map[int]bool)
+		if _, err := ledger.Scan(filepath.Join(dir, "store/night"), 0, func(e ledger.Entry) {
+			if e.Run != nil && e.Run.Ended() {
+				ended[e.Run.Number] = true
+			}
+		}); err != nil || len(ended) != record.Counts.Ended() {
+			t.Errorf("%s: the ledger has %d of %s, %v", archive, len(ended), record.Counts, err)
+		}
+		for _, f := range record.Failures {
+			riftIn(t, dir, exitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "store/night", "--format", "findings")
+			riftIn(t, dir, exitInvalid, "INVALID", "check", filepath.Join("store/night", f.Dir))
+		}
 	}
 }
 
