@@ -219,6 +219,15 @@ func (Reference) Survives(history.Test) (within time.Duration, kinds []string) {
 	return 15 * time.Second, append(nemesis.Harmless(), powerFailure, "upgrade")
 }
 
+// Restarts returns the further kinds of fault after which a node must start again. It exits at a
+// disk error, and its log stays intact unless that is in bbolt; see docs/node/data.md.
+func (s Reference) Restarts(t history.Test) []string {
+	if optionOf(s, t, "log-store") != "wal" {
+		return nil
+	}
+	return []string{"disk-error", "disk-full"}
+}
+
 // Snapshot asks a node to write a snapshot.
 func (s Reference) Snapshot(ctx context.Context, n harness.Node) error {
 	return s.askAsAdmin(ctx, n, attempt.Request{Method: http.MethodPost, Path: "/v1/snapshot"})
