@@ -102,6 +102,18 @@ func ScenarioKinds(group string, choices []Choice) (kinds []string) {
 	return kinds
 }
 
+// WithoutCallTriggers returns the faults of scenarios for nodes whose file calls cannot trigger
+// one. A fault that would come even without its call does not wait, and any other is left out.
+func WithoutCallTriggers(plan []history.PlannedFault) []history.PlannedFault {
+	plan = lists.Filter(plan, func(f history.PlannedFault) bool { return !f.Trigger.AtCall() || f.Trigger.Anyway })
+	for i, f := range plan {
+		if f.Trigger.AtCall() {
+			plan[i].At, plan[i].Trigger = endOf(f)-f.For, nil
+		}
+	}
+	return numbered(plan)
+}
+
 // endOf returns when a fault of a scenario is healed. It assumes that its event comes halfway
 // through its wait.
 func endOf(f history.PlannedFault) history.Duration {

@@ -88,6 +88,9 @@ func (s Spec) scenarios() []history.PlannedFault {
 	if slowness := nemesis.Slowness(t); nemesis.HasChains(plan) {
 		plan = nemesis.Stretch(nemesis.Schedule(t.Seed, time.Duration(float64(length)/slowness), s.faults), slowness)
 	}
+	if t.OnWasm() && !nemesis.HasChains(plan) {
+		plan = nemesis.WithoutCallTriggers(plan)
+	}
 	if admin, _ := nemesis.SplitAdmin(s.faults); t.Swarm {
 		return nemesis.WithAdmin(t.Seed, length, plan, admin)
 	}
