@@ -8,7 +8,7 @@ SCORE        := cmd/internal/dev/score
 SYSTEMS_TIME ?= 60s
 CHAOS_TIME   ?= 30s
 CHAOS_SEED   ?=
-CHAOS_NEMESIS?= kill,partition,pause,clock
+CHAOS_NEMESIS?= kill:leader,partition,pause,clock
 SOAK_TIME    ?= 8h
 BUG_SEEDS    ?= 3
 BUG_TIME     ?= 45s
@@ -25,13 +25,18 @@ help-all: ## also list those that package and measure Rift
 help help-all:
 	@grep -hE '^[a-z-]+:.*## ' $(if $(filter help,$@),Makefile,$(MAKEFILE_LIST)) | awk -F ':.*## ' '{printf "  make %-16s %s\n", $$1, $$2}'
 
-# For a quick first verdict, a fresh clone builds only rift. Where real nodes probably cannot run, it needs the simulated node too.
-chaos: ## test the reference node for CHAOS_TIME (30s) under kills, partitions, pauses and skewed clocks
+# For a quick first verdict, a fresh clone builds only rift at first, unless real nodes probably cannot run. The gate's summary
+# includes the first run, which has its name and seed. If that run fails, no earlier summary may remain.
+chaos: SEED := $(or $(CHAOS_SEED),$(strip $(shell od -An -N4 -tu4 /dev/urandom)))
+chaos: ## test a change of the reference node: CHAOS_TIME (30s) on real nodes, then a minute in the simulation
+	@rm -f {store,rift-store}/chaos/{soak.*,ledger.jsonl}
 	@if [ ! -e $(BIN)/node.wasm ] && { unshare --user --map-root-user --net true || docker version; } >/dev/null 2>&1; then \
 	  $(MAKE) --no-print-directory rift; else $(MAKE) --no-print-directory build; fi
-	$(RIFT) run --name chaos --workload register --nemesis $(CHAOS_NEMESIS) --time $(CHAOS_TIME) $(if $(CHAOS_SEED),--seed $(CHAOS_SEED))
+	$(RIFT) run --name chaos --workload register --nemesis $(CHAOS_NEMESIS) --time $(CHAOS_TIME) --seed $(SEED)
+	@[ -e $(BIN)/node.wasm ] || $(MAKE) --no-print-directory build
+	$(RIFT) soak --gate --name chaos --seed $(SEED)
 
-soak: build ## run random tests for SOAK_TIME (8h), or resume a soak that was killed: docs/guides/soak.md
+soak: build ## test real and simulated nodes for SOAK_TIME (8h), or resume a killed soak: docs/guides/soak.md
 	$(RIFT) soak --resume --name soak-$$(date -d '12 hours ago' +%F 2>/dev/null || date -v-12H +%F) --time $(SOAK_TIME)
 
 rift: ## build only bin/rift, which tests your own store on real nodes and in the simulation

@@ -35,8 +35,8 @@ coverage: ## measure the share of the node's statements that a night's soak reac
 	  -o $(BIN)/coverage/ ./cmd/internal/dev/coverage/rift
 	$(GO) run ./cmd/internal/dev/coverage -dir $(BIN)/coverage $(COVERAGE_FLAGS)
 
-mutants: build ## measure the share of small mistakes in the node that a search finds: docs/node/testing.md
-	$(GO) run ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants -jobs $(CORES) $(MUTANTS_FLAGS)
+mutants: build ## measure the share of the node's planted bugs and mutants that `make chaos` finds: docs/node/testing.md
+	$(GO) run ./cmd/internal/dev/mutants -rift $(RIFT) -dir $(BIN)/mutants $(MUTANTS_FLAGS)
 
 # Rift as of a commit, without the WebAssembly node.
 $(BIN)/rift-%:

@@ -18,6 +18,17 @@ var basicKinds = []string{"kill", "power", "partition"}
 // having one, or by showing that the store has none.
 const Failover = "failover"
 
+// RealNodes is among [Soak.Required] if the soak also has simulated runs, which would outnumber
+// the others.
+const RealNodes = "real nodes"
+
+// LossyDisk is among [Soak.Required] if the machine cannot test power failures. No run shows it,
+// since a store that never syncs would pass.
+const LossyDisk = "lossy disk"
+
+// Requirement returns the name of a run's workload and deployment in [Soak.Required].
+func Requirement(r Run) string { return r.Workload + " on " + r.Deployment }
+
 // Offer records the kinds of fault that a soak's runs pick from.
 func (s *Soak) Offer(kinds []string) {
 	for _, kind := range kinds {

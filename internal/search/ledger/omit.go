@@ -36,6 +36,9 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 		if older--; older < 0 || !r.Ended() || Unfinished(r) || r.Discovered > 0 || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
 			return false
 		}
+		if !r.Simulated && slices.Contains(s.Required, RealNodes) { // they are few, and decide the next ones
+			return false
+		}
 		results, needed := []string{fmt.Sprint(r.Outcome, r.Incomplete, r.Difference != "", r.Workload, r.Alike)}, listed[r.Retry.Run] || slices.Contains(unsettled, r.Number)
 		for _, f := range r.Failures {
 			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout, f.Violates, r.Unpromised))

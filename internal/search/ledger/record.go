@@ -105,6 +105,8 @@ type Soak struct {
 	Workloads []string `json:"workloads,omitempty"`
 	// Faults records whether each kind of fault that the runs pick from took effect in any.
 	Faults map[string]bool `json:"faults,omitempty"`
+	// LeftOut says what the soak would have tested on another machine, or with other flags.
+	LeftOut []string `json:"left_out,omitempty"`
 	// Basic lists the kinds of fault that must take effect for a valid verdict.
 	Basic []string `json:"basic,omitempty"`
 	// Requests records whether message sweeps have tried each combination of request and fault.
@@ -175,6 +177,10 @@ type Run struct {
 	Took      history.Duration `json:"took,omitempty"`   // including the check
 	Length    history.Duration `json:"length,omitempty"` // by the run's own clock
 	Succeeded int              `json:"succeeded"`        // operations
+	// Deployment is that of the reference node, in a soak that tests several.
+	Deployment string `json:"deployment,omitempty"`
+	// Simulated is false for a run on real nodes, and for any run of an earlier release.
+	Simulated bool `json:"simulated,omitempty"`
 	// Source names the sequence of runs that it belongs to, and Turn is its place there, from 0.
 	Source string `json:"source,omitempty"`
 	Turn   int    `json:"turn,omitempty"`
@@ -224,6 +230,9 @@ type Run struct {
 
 // IsSearch reports whether the record is that of `rift sim --seeds`.
 func (s *Soak) IsSearch() bool { return s.Seeds != "" }
+
+// IsGate reports whether the record is that of `rift soak --gate`.
+func (s *Soak) IsGate() bool { return s.Flags["gate"] == "true" }
 
 // Kept reports whether the record is saved. That of a search is only if it has parts.
 func (s *Soak) Kept() bool { return !s.IsSearch() || s.Flags["part"] != "" || s.Merged != nil }
@@ -322,6 +331,9 @@ func (r Run) Parts() (run, more string) {
 	}
 	if r.Nodes > 0 {
 		more = strings.TrimSuffix(fmt.Sprintf("%s, %s, %s", plural.Count(r.Nodes, "node"), plural.Count(r.Clients, "client"), more), ", ")
+	}
+	if r.Deployment != "" {
+		more = r.Deployment + ", " + more
 	}
 	if r.Outcome != OutcomeValid {
 		more = strings.TrimPrefix(more+": "+prose.Clip(r.Reason, 160), ": ")

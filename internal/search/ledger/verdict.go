@@ -40,6 +40,7 @@ func Shortfall(s *Soak) string {
 		{s.Build.Mixed == "", fmt.Sprintf("The %s proves nothing, since %s.", s.kind(), s.Build.Mixed)},
 		{checked > s.Build.Inherited, "No run has a verdict." + s.mainCause()},
 		{!s.IsSearch() || checked+c.Unknown >= s.Wanted, plural.Count(s.Wanted-checked-c.Unknown, "seed") + " did not run to the end."},
+		{!s.IsGate() || s.State == Done || s.State == Failed || c.Unmade > 0, "The gate did not run to the end."},
 		{s.State != Failed, fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(gap.Reason))},
 		{!gap.Ended(), fmt.Sprintf("Run %d may hide a failure: %s", gap.Number, sentence(gap.Reason))},
 		{len(Unconfirmed(s)) == 0, fmt.Sprintf("%s failed in a trial, and nothing explains that.", prose.FirstFew(Unconfirmed(s), maxNamed))},
@@ -104,6 +105,9 @@ func HasFailed(s *Soak, test string) bool {
 
 func (s *Soak) whyUntried() string {
 	untried, ineffective := s.Untried(), Ineffective(s)
+	if slices.Contains(untried, LossyDisk) {
+		return "That proves little, since power failures need access to /dev/fuse. To pass without them, add --disk host."
+	}
 	if slices.Equal(untried, []string{Failover}) {
 		if why := s.Replication.WhyNoFailover(); why != "" {
 			return "That proves little, since there was no failover. " + why + " If the store needs longer, raise `recovery` in its system file."
@@ -111,7 +115,7 @@ func (s *Soak) whyUntried() string {
 		return "That proves little, since no run had a failover and a verdict; run longer."
 	}
 	switch untried = slices.DeleteFunc(untried, func(name string) bool { return name == Failover }); {
-	case len(s.Faults) == 0:
+	case slices.ContainsFunc(untried, func(name string) bool { _, isFault := s.Faults[name]; return !isFault }):
 		return fmt.Sprintf("That proves little, since there is no result for %s.", prose.FirstFew(untried, maxNamed))
 	case slices.ContainsFunc(untried, func(kind string) bool { return !slices.Contains(ineffective, kind) }):
 		return fmt.Sprintf("That proves little, since no run had a %s fault and a verdict; run longer.", strings.Join(untried, " or "))

@@ -57,7 +57,7 @@ func Previous(results, system string) (newest *ledger.Soak) {
 	paths, _ := filepath.Glob(filepath.Join(escapeGlob(results), "*", ledger.File)) // the pattern is valid
 	for _, path := range paths {
 		r, err := ledger.Read(filepath.Dir(path))
-		if err == nil && !r.IsSearch() && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
+		if err == nil && !r.IsSearch() && !r.IsGate() && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
 			newest = r
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
@@ -43,12 +44,16 @@ func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
 	}
 	switch {
 	case s.wanted():
-		from := schedule(s.Subject.Sources(), r.Runs)
+		sources, earlier := s.Subject.Sources(), r.Runs
+		if len(sources) > 1 && s.Pool.Cluster != history.Simulated { // they divide only the time of real nodes
+			earlier = lists.Filter(earlier, s.onRealNodes)
+		}
+		from := schedule(sources, earlier)
 		run, err = from.Next(number)
 		run.Source = from.Name
 		return run, number, run.MustFinish || len(r.Turns) == 0, err
 	// If all findings are listed, their runs may have used up --runs.
-	case (s.hasRunsLeft() || r.Counts.Invalid > 0) && len(r.Untried())+len(ledger.Unsettled(r)) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0:
+	case (s.hasRunsLeft() || r.IsGate() || r.Counts.Invalid > 0) && len(r.Untried())+len(ledger.Unsettled(r)) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0:
 		run, err = s.Subject.Owed(number)
 		return run, number, true, err
 	}

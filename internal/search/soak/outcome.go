@@ -50,9 +50,7 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made t
 			s.Record.AddAssertions(checker.Held(r), checker.NeverHeld(r))
 		}
 		learn(&run)
-		run.Showed = slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(run.Showed, func(name string) bool {
-			return !ledger.Checked(run) || ledger.HasUnpromised(run) || !ledger.Lacks(s.Record, name)
-		}))))
+		s.keepEvidence(&run)
 		if t.Repeat.Later && failed == nil && s.hasNewSymptom(run) {
 			t.Repeat.Of, run.Unconfirmed = trial.Unconfirmed{Dir: made.Dir, Restored: made.Restored}, made.Restored
 			s.repeats = append(s.repeats, repeat{run.Number, t})
@@ -63,7 +61,7 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made t
 		if cutShort || s.Limits.DropValid && run.Outcome == ledger.OutcomeValid && run.Difference == "" {
 			s.remove([]ledger.Run{run})
 			run.Dir, run.Size = "", 0
-		} else if run.Dir != "" {
+		} else if run.Dir != "" && s.isLatest(run) {
 			s.latest = s.folder(&run)
 		}
 		err := errors.Join(s.addFiles(reads), s.ledger.Append(ledger.Entry{Run: &run}))
@@ -71,11 +69,18 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made t
 		if !routine || s.Record.Counts.Valid%reviewEvery == 0 {
 			s.unreviewed++
 		}
-		if !cutShort && (!routine || s.Record.Counts.Valid <= maxPrinted) {
+		if !cutShort && !s.isQuiet(run) && (!routine || s.Record.Counts.Valid <= maxPrinted) {
 			s.printRun(&run)
 		}
 		return err
 	}
+}
+
+// keepEvidence reduces a run's Showed to what counts, and what the soak still lacks.
+func (s *Soak) keepEvidence(run *ledger.Run) {
+	run.Showed = slices.Compact(slices.Sorted(slices.Values(slices.DeleteFunc(run.Showed, func(name string) bool {
+		return !ledger.Checked(*run) || ledger.HasUnpromised(*run) || !ledger.Lacks(s.Record, name)
+	}))))
 }
 
 func (s *Soak) addSymptoms(run ledger.Run) {

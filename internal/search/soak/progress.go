@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/history/difference"
@@ -30,6 +31,13 @@ func (s *Soak) showProgress(end time.Time) {
 		}
 		return fmt.Sprintf("%s  %s left", line, max(0, time.Until(end)).Round(time.Second))
 	})
+}
+
+// isQuiet reports whether the progress line says enough about a run. It does for the many short
+// runs in a gate or between those on real nodes, unless they fail.
+func (s *Soak) isQuiet(r ledger.Run) bool {
+	short := s.Record.IsGate() || r.Simulated && s.Pool.Cluster != history.Simulated
+	return short && (r.Outcome == ledger.OutcomeValid || r.Outcome == ledger.OutcomeUnknown)
 }
 
 // printRun prints a run that has ended.

@@ -56,7 +56,7 @@ const (
 // a different finding.
 func (s *Soak) nextShrink() (next shrinking, ok bool) {
 	r := s.Record
-	if r.IsSearch() || r.Counts.Invalid == 0 {
+	if r.IsSearch() || r.IsGate() || r.Counts.Invalid == 0 {
 		return next, false
 	}
 	if place, ok := s.nextDoubtful(); ok {
@@ -261,7 +261,7 @@ func (s *Soak) shrinkJob(one shrinking) job {
 	if !one.decides {
 		o.Stall = one.budget / stallShare
 	}
-	if s.Pool.Cluster == history.Simulated {
+	if !s.onRealNodes(run) {
 		o.Trials = 2 // further seeds seldom change which faults are needed
 	}
 	purpose := map[bool]string{false: "shrink", true: "confirmation"}[one.decides]

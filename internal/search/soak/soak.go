@@ -31,7 +31,7 @@ import (
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
-const Generation = 14
+const Generation = 15
 
 // Soak is a directory of runs, and what is needed to add more.
 type Soak struct {
@@ -42,6 +42,8 @@ type Soak struct {
 	Pool    *trial.Pool // runs the tests, and gets a line for each
 	Limits  Limits
 	Log     *slog.Logger
+	// Preceding is the directory of a finished run that becomes the first of a gate, or "".
+	Preceding string
 
 	lock       *os.File
 	ledger     *ledger.Ledger
@@ -138,7 +140,7 @@ func Find(store, name string) (dir string, found *ledger.Soak, err error) {
 	}
 	for _, path := range paths {
 		r, err := ledger.Read(filepath.Dir(path))
-		if err == nil && !r.IsSearch() && r.State != ledger.Done && (found == nil || r.Started.After(found.Started)) {
+		if err == nil && !r.IsSearch() && !r.IsGate() && r.State != ledger.Done && (found == nil || r.Started.After(found.Started)) {
 			dir, found = filepath.Dir(path), r
 		}
 	}

@@ -65,14 +65,15 @@ type Source struct {
 
 // Run describes a run that has yet to start.
 type Run struct {
-	Test    history.Test
-	Program string       // --bin
-	Source  string       // see [ledger.Run]
-	Turn    int          // likewise
-	Style   string       // how its faults were picked; may be empty
-	Faults  []string     // kinds that are planned
-	States  int          // how many crash states it is meant to try
-	Retry   ledger.Retry // zero unless it repeats another run
+	Test       history.Test
+	Program    string       // --bin
+	Source     string       // see [ledger.Run]
+	Turn       int          // likewise
+	Deployment string       // likewise
+	Style      string       // how its faults were picked; may be empty
+	Faults     []string     // kinds that are planned
+	States     int          // how many crash states it is meant to try
+	Retry      ledger.Retry // zero unless it repeats another run
 	// Unpromised is recorded before the run begins, since the soak may be killed while it runs.
 	Unpromised faultclass.Set
 	// PicksPoints means that some of its faults pick a crash point while it runs.
@@ -107,6 +108,7 @@ func (r Run) Entry(number int) ledger.Run {
 	return ledger.Run{
 		Number: number, Workload: t.Workload, Seed: t.Seed, Key: Key(t), Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
 		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States, Source: r.Source, Turn: r.Turn, Retry: r.Retry, Unpromised: r.Unpromised,
+		Deployment: r.Deployment, Simulated: t.Cluster == history.Simulated,
 	}
 }
 

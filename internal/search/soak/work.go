@@ -72,7 +72,11 @@ func (s *Soak) open(ctx context.Context) (err error) {
 		err = errors.Join(err, s.ledger.Append(ledger.Entry{Trial: &t}))
 	}
 	s.again = slices.DeleteFunc(slices.Clone(r.Runs), func(run ledger.Run) bool { return !ledger.Unfinished(run) })
-	return errors.Join(err, s.ledger.Append(ledger.Entry{Required: s.plan.Required, Sighted: s.plan.Sighted}), s.review(), s.save())
+	err = errors.Join(err, s.ledger.Append(ledger.Entry{Required: s.plan.Required, Sighted: s.plan.Sighted}))
+	if err == nil && s.Preceding != "" {
+		err = s.addPreceding(ctx)
+	}
+	return errors.Join(err, s.review(), s.save())
 }
 
 // A job is a run, its repetition, or the shrinking of one of its failures.
@@ -101,14 +105,18 @@ func (s *Soak) runAll(ctx context.Context) (err error) {
 			if errors.Is(failed, ErrNoRun) {
 				break
 			} else if err = failed; err == nil {
-				busy++
+				workers := 1
+				if s.onRealNodes(j.of) { // no other job begins until it has ended
+					workers = s.Pool.Jobs
+				}
+				busy += workers
 				go func() {
 					pool := s.Pool.Share()
 					pool.Observe = func(t trial.Trial, made trial.Outcome, err error) {
 						events <- func() error { return s.noteTrial(j, t, made, err) }
 					}
 					done := j.do(map[bool]context.Context{true: running, false: limited}[j.mustFinish], pool)
-					events <- func() error { busy--; return done() }
+					events <- func() error { busy -= workers; return done() }
 				}()
 			}
 		}
@@ -130,6 +138,11 @@ func (s *Soak) runAll(ctx context.Context) (err error) {
 			timer.Reset(max(saveEvery, saveShare*time.Since(start)))
 		}
 	}
+}
+
+// onRealNodes reports whether a run uses real nodes.
+func (s *Soak) onRealNodes(run ledger.Run) bool {
+	return s.Pool.Cluster != history.Simulated && !run.Simulated
 }
 
 // nextJob returns the job for a free worker, or [ErrNoRun].

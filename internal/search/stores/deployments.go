@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/search/ledger"
+	"rift/internal/search/soak"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -35,4 +38,38 @@ func (s Series) deployment(n int) (Series, int, error) {
 	s.Workloads = slices.DeleteFunc(slices.Clone(s.Workloads), func(w string) bool { return !slices.Contains(able, w) })
 	err = s.Options.FillForSystem()
 	return s, turn/len(others) + 1, err
+}
+
+// beginRounds adds what the rounds test to the record, and what they must show to a plan.
+func (s *Subject) beginRounds(plan *soak.Plan) error {
+	r, rounds := s.record, s.series.Rounds
+	kinds, err := rounds.plain.Kinds()
+	r.Scope.Kinds, r.LeftOut = lists.AddOnce(r.Scope.Kinds, kinds...), rounds.leftOut
+	switch {
+	case err != nil:
+		return err
+	case s.series.Cluster != history.Simulated:
+		plan.Required = append(plan.Required, ledger.RealNodes)
+	case r.IsGate():
+		r.LeftOut = append(r.LeftOut, "Backups and Git sync, which the simulation cannot test.")
+		pairs, err := rounds.requirements(r.Wanted)
+		plan.Required = append(plan.Required, pairs...)
+		return err
+	}
+	return nil
+}
+
+// simulatesNext reports whether the next run is one of the rounds. Real nodes get half of a soak's
+// time, however many cores the simulation has.
+func (s *Subject) simulatesNext() bool {
+	if s.series.Rounds == nil {
+		return false
+	}
+	var onRealNodes history.Duration
+	for _, r := range s.record.Runs {
+		if !r.Simulated {
+			onRealNodes += r.Took
+		}
+	}
+	return s.series.Cluster == history.Simulated || 2*onRealNodes > s.record.Worked
 }

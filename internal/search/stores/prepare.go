@@ -24,6 +24,22 @@ import (
 // Prepare completes the series of a soak: it applies the defaults of the system, and picks the
 // workloads if there are none. It returns an error unless the first run of each is valid.
 func (s *Series) Prepare() error {
+	if err := s.complete(); err != nil {
+		return err
+	}
+	if err := s.checkWorkloads(); err != nil {
+		return err
+	}
+	setups, err := s.Setups()
+	if err == nil && s.OnlyStates && len(setups) == 0 {
+		return usage.Errorf("--crash-states needs kill or power faults on a lossy disk, which --nemesis, --disk host, " +
+			"--cluster kubernetes and WebAssembly nodes rule out; for the reference node in the simulation, add --engine native")
+	}
+	return err
+}
+
+// complete is like Prepare, but tries no run.
+func (s *Series) complete() error {
 	o := &s.Options
 	if err := o.FillForSystem(); err != nil {
 		return err
@@ -41,17 +57,6 @@ func (s *Series) Prepare() error {
 	err = exportSecrets(system, o.Set)
 	if err == nil && len(s.Workloads) == 0 {
 		err = s.pickWorkloads(system)
-	}
-	if err == nil {
-		err = s.checkWorkloads()
-	}
-	if err != nil {
-		return err
-	}
-	setups, err := s.Setups()
-	if err == nil && s.OnlyStates && len(setups) == 0 {
-		return usage.Errorf("--crash-states needs kill or power faults on a lossy disk, which --nemesis, --disk host, " +
-			"--cluster kubernetes and WebAssembly nodes rule out; for the reference node in the simulation, add --engine native")
 	}
 	return err
 }

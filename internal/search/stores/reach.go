@@ -53,6 +53,9 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 		if entry.Replication = cluster; cluster.FailedOver() || r.Replication.Plus(cluster).LacksFailover() {
 			entry.Showed = append(entry.Showed, ledger.Failover)
 		}
+		if entry.Showed = append(entry.Showed, ledger.Requirement(*entry)); !entry.Simulated {
+			entry.Showed = append(entry.Showed, ledger.RealNodes)
+		}
 		evidence.Credit(entry.Number, 0)
 		entry.Evidence = evidence
 		if run.Test.UpgradeFrom == "" {

@@ -110,6 +110,9 @@ func (s *Subject) retry(retry ledger.Retry) (Run, error) {
 	if was.Dir == "" || len(run.Phases) == 0 {
 		return Run{}, errors.New("its directory was not kept")
 	}
+	if was.Source == roundsSource {
+		return Run{}, errors.New("it is not a run on this soak's cluster")
+	}
 	faults, err := faultsWithin(run, retry.Faults)
 	if err != nil {
 		return Run{}, err

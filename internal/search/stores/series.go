@@ -18,8 +18,13 @@ type Series struct {
 	Seeds *soak.Seeds
 	// OnlyStates means that a soak tries only crash states, and ends when it has tried them all.
 	OnlyStates bool
+	// LacksDisk means that real nodes have no lossy disk, although the user has not ruled that out.
+	LacksDisk bool
 	// Deployments lets a soak of the reference node also run its other deployments.
 	Deployments bool
+	// Rounds, if not nil, has the simulated runs of such a soak. If its cluster has real nodes, it
+	// divides its time between those and the rounds.
+	Rounds *Rounds
 
 	Schedule  string            // of goroutines on WebAssembly nodes; empty for the default
 	Hosts     []string          // the machines of the cluster ssh
@@ -123,6 +128,9 @@ func (s Series) runOfSpec(spec runspec.Spec) Run {
 		t.Schedule = s.Schedule
 	}
 	run := Run{Test: t, Program: spec.Program, Faults: runspec.FaultKinds(spec.Faults()), PicksPoints: spec.PicksPoints()}
+	if s.Deployments {
+		run.Deployment = t.System
+	}
 	if s.Seeds == nil { // a search has no retries
 		run.Unpromised = unpromised(spec.System, t.Options)
 	}

@@ -39,6 +39,7 @@ type Subject struct {
 	boots       boots
 	corpus      *corpus.Corpus // nil without chains
 	hadBasics   bool           // see Owed
+	attempts    attempts       // of a gate
 
 	dir        string
 	log        *slog.Logger
@@ -95,9 +96,15 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 		}
 		promised := func(kind string) bool { return !r.Scope.Unpromised.Has(faultclass.Of(kind)) }
 		r.Basic, plan.Required = lists.Filter(r.Basic, promised), lists.Filter(plan.Required, promised)
+		if s.series.LacksDisk && s.series.Rounds == nil && !r.Scope.Unpromised.Has(faultclass.Power) {
+			plan.Required = append(plan.Required, ledger.LossyDisk)
+		}
 		if s.series.FailsOver() {
 			plan.Required = append(plan.Required, ledger.Failover)
 		}
+	}
+	if s.series.Rounds != nil && err == nil {
+		err = s.beginRounds(&plan)
 	}
 	return plan, err
 }
@@ -106,6 +113,11 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 func (s *Subject) Sources() (all []soak.Source) {
 	if s.record.IsSearch() {
 		return []soak.Source{{Next: s.series.Run}}
+	}
+	if s.simulatesNext() {
+		return []soak.Source{{Name: roundsSource, Next: func(int) (Run, error) {
+			return s.draw(style{pick.Style{Name: roundsSource}, s.series.Rounds.Run})
+		}}}
 	}
 	if s.owesLastRun() {
 		return []soak.Source{{Name: basicStyle, Next: func(number int) (Run, error) {
@@ -199,6 +211,8 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 	switch at := slices.IndexFunc(s.styles, func(st style) bool { return st.Name == was.Source }); {
 	case s.record.IsSearch():
 		return s.series.Run(was.Number)
+	case was.Source == roundsSource && s.series.Rounds != nil:
+		return s.series.Rounds.Run(s.part.Number(was.Turn))
 	case was.Source == retrySource:
 		if run, err = s.retry(was.Retry); err == nil {
 			return run, nil
@@ -229,10 +243,13 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 
 // Owed implements [soak.Subject]. One short run has all the missing kinds of fault.
 func (s *Subject) Owed(number int) (Run, error) {
+	if s.record.IsGate() {
+		return s.attempts.next(s.series.Rounds, s.record)
+	}
 	if run, ok := s.owedRetry(); ok {
 		return run, nil
 	}
-	if len(s.record.Untried()) == 0 || s.hadBasics || s.series.OnlyStates || slices.ContainsFunc(s.record.Runs, func(r ledger.Run) bool { return !r.Ended() }) {
+	if len(s.record.Untried()) == 0 || ledger.Lacks(s.record, ledger.LossyDisk) || s.hadBasics || s.series.OnlyStates || isBusy(s.record) {
 		return Run{}, soak.ErrNoRun
 	}
 	s.hadBasics = true

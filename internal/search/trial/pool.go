@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/cli/interrupt"
@@ -33,9 +35,11 @@ var ErrTimeout = errors.New("the run exceeded its time limit, and was stopped")
 
 // Limits bound what the trials of a pool may take.
 type Limits struct {
-	// Jobs is how many simulations may run at once; 0 means one for each core. Runs on real nodes
-	// take turns, since they would disturb each other's timing.
+	// Jobs is how many simulations may run at once; 0 means one for each core. A trial on real
+	// nodes runs alone, since any other would disturb its timing.
 	Jobs int
+	// Mixed means that a pool for real nodes also gets simulations.
+	Mixed bool
 	// Time is the limit for a trial, from its start to its verdict; 0 means its main phase and
 	// [Overtime].
 	Time time.Duration
@@ -68,21 +72,26 @@ type crew struct {
 	display   *display
 	screening screening
 
-	turns chan struct{} // has an element for each busy worker
-	mu    sync.Mutex
-	idle  []*worker // the one that was used last comes last
+	jobs    int
+	turns   *semaphore.Weighted // a simulation takes one of the jobs, and real nodes take all
+	verbose bool
+	mu      sync.Mutex
+	idle    []*worker // the one that was used last comes last
 }
 
 // NewPool returns a pool with the cluster, hosts, results directory and output of r. Workers start
 // when they are needed. Close must be called.
 func NewPool(r runner.Runner, l Limits) *Pool {
 	jobs := 1
-	if r.Cluster == history.Simulated {
+	if r.Cluster == history.Simulated || l.Mixed {
 		jobs = cmp.Or(l.Jobs, min(defaultJobs(), MaxJobs))
 	}
-	c := &crew{runner: r, limit: l.Time, display: newDisplay(r.Progress, r.Err), turns: make(chan struct{}, jobs)}
+	c := &crew{
+		runner: r, limit: l.Time, display: newDisplay(r.Progress, r.Err),
+		jobs: jobs, turns: semaphore.NewWeighted(int64(jobs)), verbose: r.Log.Enabled(context.Background(), slog.LevelDebug),
+	}
 	for i := range jobs {
-		w := &worker{core: anyCore, display: c.display, verbose: r.Log.Enabled(context.Background(), slog.LevelDebug)}
+		w := c.newWorker()
 		// A simulation stays on the core on which it starts, so two could share one while another
 		// is idle. If cores are left over, the kernel knows better which are free.
 		if l.Steady && jobs > 1 && jobs >= runtime.NumCPU() {
@@ -91,6 +100,10 @@ func NewPool(r runner.Runner, l Limits) *Pool {
 		c.idle = append(c.idle, w)
 	}
 	return &Pool{Out: r.Out, Err: r.Err, Cluster: r.Cluster, Store: r.Store, Jobs: jobs, crew: c}
+}
+
+func (c *crew) newWorker() *worker {
+	return &worker{core: anyCore, display: c.display, verbose: c.verbose}
 }
 
 // Share returns the pool for one of several tasks that use it side by side. Such a task runs one
@@ -150,22 +163,11 @@ func (p *Pool) Keep(ctx context.Context, t Trial) (Outcome, error) {
 
 // send has the next free worker handle a request.
 func (c *crew) send(ctx context.Context, r request) (response, error) {
-	select {
-	case c.turns <- struct{}{}:
-		defer func() { <-c.turns }()
-	case <-ctx.Done():
-	}
-	if ctx.Err() != nil {
+	w, release, err := c.await(ctx, r.Trial)
+	if err != nil {
 		return response{}, harness.ErrInterrupted
 	}
-	c.mu.Lock()
-	w := c.takeWorker(runspec.BootSeed(r.Test.Seed))
-	c.mu.Unlock()
-	defer func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.idle = append(c.idle, w)
-	}()
+	defer release()
 	if r.simulated() { // the worker limits its own time
 		defer interrupt.Allow(ctx, 2*interrupt.SaveTime+interrupt.Grace)()
 	} else {
@@ -180,6 +182,26 @@ func (c *crew) send(ctx context.Context, r request) (response, error) {
 		err = ErrTimeout
 	}
 	return result, err
+}
+
+// await returns the worker for a trial when it is that one's turn. Real nodes get a new worker,
+// which may use every core.
+func (c *crew) await(ctx context.Context, t Trial) (w *worker, release func(), err error) {
+	if all := int64(c.jobs); !t.simulated() {
+		return c.newWorker(), func() { c.turns.Release(all) }, c.turns.Acquire(ctx, all)
+	}
+	if err := c.turns.Acquire(ctx, 1); err != nil {
+		return nil, nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	w = c.takeWorker(runspec.BootSeed(t.Test.Seed))
+	return w, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.idle = append(c.idle, w)
+		c.turns.Release(1)
+	}, nil
 }
 
 // takeWorker returns the idle worker that was used last, unless another may have a snapshot for a

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"rift/harness"
@@ -113,5 +114,22 @@ func TestOutcomesComeInOrderAndUnwantedRunsAreRemoved(t *testing.T) {
 	}
 	if left, _ := filepath.Glob(filepath.Join(keep.Store, "*")); !slices.Equal(got, left[:min(5, len(left))]) || len(left) > 5 {
 		t.Errorf("got %v; the results directory has %v", got, left)
+	}
+}
+
+func TestRealNodesHaveTheMachineToThemselves(t *testing.T) {
+	simulated, onRealNodes := named(""), Trial{Test: history.Test{Cluster: "local"}}
+	for _, pair := range [][2]Trial{{simulated, simulated}, {simulated, onRealNodes}, {onRealNodes, simulated}, {onRealNodes, onRealNodes}} {
+		synctest.Test(t, func(t *testing.T) {
+			p := NewPool(runner.Runner{Cluster: "local", Progress: io.Discard, Log: slog.Default()}, Limits{Jobs: 2, Mixed: true})
+			defer p.Close()
+			_, release, _ := p.await(t.Context(), pair[0])
+			time.AfterFunc(time.Minute, release)
+			start := time.Now()
+			_, _, err := p.await(t.Context(), pair[1])
+			if together := time.Since(start) == 0; err != nil || together != (pair[0].simulated() && pair[1].simulated()) {
+				t.Errorf("%s beside %s: %t, %v", pair[1].Test.Cluster, pair[0].Test.Cluster, together, err)
+			}
+		})
 	}
 }

@@ -38,12 +38,55 @@ func (s summary) Overview() []render.Fact {
 	if excused := t.where(func(c cell) bool { return c.Look() == unpromised && !c.Implied }); len(excused) > 0 && broke == "" {
 		broke = "Only what was not promised: " + t.name(excused)
 	}
-	return []render.Fact{
+	facts := []render.Fact{
 		{ID: "tested", Name: "Tested", Value: s.tested()},
 		{ID: "broke", Name: "Violated", Value: cmp.Or(broke, "Nothing") + "."},
-		{ID: "new", Name: "New", Value: s.news(t)},
-		{ID: "untested", Name: "Not tested", Value: cmp.Or(t.name(t.where(isUntested)), "Every cell has a result") + "."},
 	}
+	if !s.IsGate() {
+		facts = append(facts, render.Fact{ID: "new", Name: "New", Value: s.news(t)})
+	}
+	facts = append(facts, render.Fact{ID: "untested", Name: "Not tested", Value: cmp.Or(t.name(t.where(isUntested)), "Every cell has a result") + "."})
+	return append(facts, s.deployments()...)
+}
+
+// deployments says which deployments of the reference node have a verdict, and what was left out.
+func (s summary) deployments() (facts []render.Fact) {
+	var names []string
+	for _, r := range s.Runs {
+		if r.Deployment != "" && ledger.Checked(r) {
+			names = lists.AddOnce(names, r.Deployment)
+		}
+	}
+	if slices.Sort(names); len(names) > 0 {
+		facts = append(facts, render.Fact{ID: "deployments", Name: "Deployments", Value: strings.Join(names, ", ") + "."})
+	}
+	if len(s.LeftOut) > 0 {
+		facts = append(facts, render.Fact{ID: "left-out", Name: "Left out", Value: strings.Join(s.LeftOut, " ")})
+	}
+	return facts
+}
+
+// realRuns counts the finished runs on real nodes, if the soak also has simulated ones.
+func (s summary) realRuns() int {
+	if !s.IsGate() && !slices.Contains(s.Required, ledger.RealNodes) {
+		return 0
+	}
+	return lists.Count(s.Runs, func(r ledger.Run) bool { return !r.Simulated && r.Ended() && !ledger.Unfinished(r) })
+}
+
+// held sums up a table without violations.
+func (t table) held() []render.Fact {
+	cells := t.where(func(c cell) bool { return c.Result == guarantee.Held })
+	guarantees := lists.AddOnce(nil, lists.Map(cells, func(c cell) string { return strings.ToLower(c.Guarantee.Title()) })...)
+	faults := lists.AddOnce(nil, lists.Map(cells, func(c cell) string { return c.Faults.Noun() })...)
+	facts := []render.Fact{
+		{Name: "Held", Value: prose.Capitalize(strings.Join(guarantees, "; ")) + "."},
+		{Name: "With", Value: prose.Capitalize(prose.List(faults)) + "."},
+	}
+	if untested := t.where(isUntested); len(untested) > 0 {
+		facts = append(facts, render.Fact{Name: "Not tested", Value: t.name(untested) + "."})
+	}
+	return facts
 }
 
 func isUntested(c cell) bool { return c.Result == guarantee.Untested }
@@ -55,7 +98,8 @@ func (s summary) tested() string {
 	for _, r := range lists.Filter(s.Runs, ledger.Checked) {
 		sizes, workloads, operations = append(sizes, r.Nodes), lists.AddOnce(workloads, r.Workload), operations+r.Succeeded
 	}
-	text := fmt.Sprintf("%s in %s", plural.Count(s.Counts.Valid+s.Counts.Invalid+s.Counts.Unknown, "run"), time.Duration(s.Worked).Round(time.Second))
+	finished := s.Counts.Valid + s.Counts.Invalid + s.Counts.Unknown
+	text := fmt.Sprintf("%s in %s", plural.Count(finished, "run"), time.Duration(s.Worked).Round(time.Second))
 	if len(sizes) == 0 || slices.Max(sizes) == 0 {
 		return text + "."
 	}
@@ -63,8 +107,15 @@ func (s summary) tested() string {
 	if slices.Min(sizes) < slices.Max(sizes) {
 		nodes = "up to " + nodes
 	}
+	where := "on " + nodes
+	if onReal := s.realRuns(); onReal > 0 {
+		where = fmt.Sprintf("%s on real nodes and %s simulated", plural.Thousands(onReal), plural.Thousands(finished-onReal))
+	}
 	tried := guarantee.Extent{Operations: operations, Failovers: s.Replication.Failovers, CrashStates: s.Enumeration.Counts().Tried()}
-	return strings.TrimSuffix(fmt.Sprintf("%s, on %s: %s, %s", text, nodes, plural.Count(len(workloads), "workload"), extent(tried)), ", ") + "."
+	if s.IsGate() { // its verdict has that
+		tried = guarantee.Extent{}
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%s, %s: %s, %s", text, where, plural.Count(len(workloads), "workload"), extent(tried)), ", ") + "."
 }
 
 func (s summary) news(t table) string {

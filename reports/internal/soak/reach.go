@@ -50,6 +50,9 @@ func (s summary) reach() []string {
 	if s.IsSearch() && s.Counts.Invalid > 0 { // it has what it was looking for
 		return slices.Concat(s.trend(), s.avoided(), s.repeats())
 	}
+	if s.IsGate() { // its length is fixed, so it needs no advice on that
+		return s.cluster()
+	}
 	return slices.Concat(s.cluster(), s.trend(), s.unreached(), s.functions(), s.gaps(), s.avoided(), s.repeats())
 }
 

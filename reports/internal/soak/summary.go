@@ -75,6 +75,10 @@ func (s summary) facts() []render.Fact {
 	if n := s.Omitted.Counts.Ended(); n > 0 {
 		add("omitted", "Not listed", fmt.Sprintf("%s, which %s has", plural.Count(n, "older run"), ledger.EntriesFile))
 	}
+	if onReal := s.realRuns(); onReal > 0 {
+		add("real", "On real nodes", plural.Count(onReal, "run"))
+	}
+	list = append(list, s.deployments()...)
 	add("made in", "Duration", s.pace())
 	if s.Shrinking > 0 {
 		add("shrinking", "Shrinking", time.Duration(s.Shrinking).Round(time.Second).String())
@@ -128,7 +132,7 @@ func (s summary) state() string {
 		return s.Merged.String()
 	}
 	resumable := "; can be resumed"
-	if !s.Kept() {
+	if !s.Kept() || s.IsGate() {
 		resumable = ""
 	}
 	switch s.State {
@@ -145,6 +149,9 @@ func (s summary) state() string {
 // WriteText writes the summary for a terminal. Guarantees come first, and findings last.
 func WriteText(w io.Writer, dir string, soak *ledger.Soak) error {
 	s := summary{soak}
+	if s.IsGate() {
+		return s.writeGate(w, dir)
+	}
 	p := render.NewPrinter(w)
 	p.Line("")
 	p.Verdict(s.Verdict, s.Reason)

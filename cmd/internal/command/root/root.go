@@ -51,10 +51,10 @@ func New(a *command.App) *cobra.Command {
 crashes, partitions and other faults, and checks the recorded history.
 
 With the included Raft store, in Rift's source directory:
-  make chaos                         run one short test, as in CI
+  make chaos                         test a change in two minutes, as in CI
   make soak                          run random tests for a night
   xdg-open store/latest/report.html  read the last run's report
-  make chaos CHAOS_SEED=42           reproduce a run from its seed
+  make chaos CHAOS_SEED=42           reproduce a failure from its seed
 
 From your own store to a confirmed fix:
   rift init                          describe the store in a system file

@@ -3,7 +3,6 @@ package runcmd
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/docker/go-units"
@@ -43,12 +42,16 @@ type soakFlags struct {
 	maxBytes   int64 // budget, parsed
 	giveUp     time.Duration
 	resume     bool
+	gate       bool
 	onlyStates bool
 	known      string        // the path of a file
 	listed     []string      // its failures
 	series     stores.Series // what check has made of the flags
 	subject    soak.Subject
 	pool       *trial.Pool // in which the store has started already; may be nil
+
+	onlyReal  bool // a resumed soak did not begin with both real and simulated nodes
+	lacksDisk bool // see [stores.Series]
 
 	checkScript string          // --check
 	command     *suite.Command  // nil unless the soak tests one
@@ -67,11 +70,6 @@ var sharedFlags = []string{
 	"pace", "disk", "durable-after", "bug", "op-timeout", "nodes", "spares", "concurrency", "rate", "clump", "seed", "set",
 }
 
-// plainFlags may not fit the reference node's other deployments. Any of them keeps a soak to one.
-var plainFlags = []string{
-	"system", "workloads", "nemesis", "nodes", "spares", "set", "bug", "upgrade", "upgrade-from", "liveness", "consistency-model", "model-arg",
-}
-
 func (a app) soakCommand() *cobra.Command {
 	var o soakFlags
 	c := &cobra.Command{
@@ -83,7 +81,12 @@ workloads, faults and settings, and prefers what keeps showing something new. It
 says which guarantees held, and lists one finding for each cause of a failure.
 
 Your store runs in the simulation, on all cores, if this machine can do that, and
-otherwise on real nodes. The reference node runs on real nodes by default.
+otherwise on real nodes. The reference node divides --time between both.
+
+--gate is the soak of 'make chaos'. It simulates each workload, deployment and
+storage engine of the reference node, and stops at the first failure. Its seed
+alone decides what it runs. It replaces the summary of an earlier gate with its
+--name, and includes a 'rift run' that has just had the same --name and --seed.
 
 A command after -- takes the place of a store. It runs in the simulation under
 many schedules, for five minutes by default, and each test that fails is a finding.
@@ -134,7 +137,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
 	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 10s to 24s. For a command, the simulated time after which it counts as hung")
-	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto)")
+	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto; both for the reference node)")
 	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
 	f.Var(&o.test.Date, "date", dateHelp)
@@ -146,6 +149,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")
+	f.BoolVar(&o.gate, "gate", false, "run one round of simulated tests of the reference node, and stop at the first failure")
 	command.CheckFlag(c, &o.checkScript)
 	command.StoreFlag(c, &o.store)
 }
@@ -157,7 +161,7 @@ func (o *soakFlags) checkLimits(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("invalid --time %s: must be positive", o.time)
 	case o.runs < 0:
 		return usage.Errorf("invalid --runs %d: must be at least 1", o.runs)
-	case o.time == 0 && o.runs == 0 && !o.onlyStates:
+	case o.time == 0 && o.runs == 0 && !o.onlyStates && !o.gate:
 		return usage.Errorf("--time or --runs must be positive, such as --time 8h")
 	case o.runs > 0 && o.part.Count > o.runs:
 		return usage.Errorf("invalid --part %s: there can be at most %d parts with --runs %[2]d", o.part, o.runs)
@@ -167,7 +171,7 @@ func (o *soakFlags) checkLimits(given *pflag.FlagSet) (err error) {
 		return usage.Errorf("invalid --run-time %s: must be positive", o.test.Time)
 	case given.Changed("jobs") && (o.jobs < 1 || o.jobs > trial.MaxJobs):
 		return usage.Errorf("invalid --jobs %d: must be 1 to %d", o.jobs, trial.MaxJobs)
-	case o.jobs > 1 && o.cluster != history.Simulated:
+	case o.jobs > 1 && o.cluster != history.Simulated && !o.hasRounds(given):
 		return usage.Errorf("--jobs %d needs --cluster sim: runs on real nodes would disturb each other's timing", o.jobs)
 	case o.keep < 0:
 		return usage.Errorf("invalid --keep %d: must not be negative", o.keep)
@@ -184,7 +188,7 @@ func (o *soakFlags) checkLimits(given *pflag.FlagSet) (err error) {
 }
 
 // check validates the flags before anything starts, and prepares the series of runs.
-func (o *soakFlags) check(given *pflag.FlagSet) error {
+func (o *soakFlags) check(ctx context.Context, given *pflag.FlagSet) (err error) {
 	if err := checkCluster(given, o.cluster); err != nil {
 		return err
 	}
@@ -198,13 +202,24 @@ func (o *soakFlags) check(given *pflag.FlagSet) error {
 	test.Fixed.Workload, test.Fixed.Time = given.Changed("workloads"), given.Changed("run-time")
 	o.series = stores.Series{
 		Series: pick.Series{Options: test, Workloads: o.workloads, Cluster: o.cluster}, Hosts: o.hosts, Namespace: o.namespace,
-		OnlyStates: o.onlyStates, Deployments: !slices.ContainsFunc(plainFlags, given.Changed),
+		OnlyStates: o.onlyStates, LacksDisk: o.lacksDisk, Deployments: o.hasDeployments(given),
+	}
+	if o.hasRounds(given) {
+		if o.series.Rounds, err = o.rounds(ctx, test); err != nil {
+			return err
+		}
+		o.series.Options.Bugs = nil // they may be those of any deployment
 	}
 	return o.series.Prepare()
 }
 
 // soak starts or resumes a soak.
 func (a app) soak(c *cobra.Command, o *soakFlags) error {
+	if o.gate {
+		if err := o.takeGate(c.Flags()); err != nil {
+			return err
+		}
+	}
 	if err := harness.CheckStore(o.store); err != nil {
 		return err
 	}

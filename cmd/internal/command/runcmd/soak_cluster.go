@@ -36,7 +36,7 @@ func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 	}
 	simulated := *o
 	simulated.cluster, simulated.test.Set = history.Simulated, maps.Clone(o.test.Set)
-	if err = simulated.check(c.Flags()); err == nil {
+	if err = simulated.check(c.Context(), c.Flags()); err == nil {
 		o.pool = a.soakPool(simulated)
 		if err = simulated.series.Starts(c.Context(), o.pool); err != nil {
 			o.pool.Close()
@@ -66,5 +66,6 @@ func chooseDisk(c *cobra.Command, o *soakFlags) string {
 		return ""
 	}
 	_ = flags.Set("disk", runspec.HostDisk) // so that it is recorded for --resume
-	return shell.Advice("running without power failures and disk errors, because /dev/fuse cannot be opened (`rift doctor` explains why)")
+	o.lacksDisk = true
+	return shell.Advice("real nodes run without power failures and disk errors, because /dev/fuse cannot be opened (`rift doctor` explains why)")
 }

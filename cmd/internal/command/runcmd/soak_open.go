@@ -53,7 +53,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		}
 		o.test.Seed = int64(rand.Uint32())
 	}
-	unlimited := !c.Flags().Changed("time") && !c.Flags().Changed("runs") && !o.onlyStates
+	unlimited := !c.Flags().Changed("time") && !c.Flags().Changed("runs") && !o.onlyStates && !o.gate
 	if unlimited {
 		if err := c.Flags().Set("time", limit); err != nil { // so that it is recorded for --resume
 			return nil, err
@@ -78,10 +78,9 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		return nil, err
 	}
 	dir := filepath.Join(o.store, o.test.Name)
-	if _, err := os.Lstat(filepath.Join(dir, reports.SoakFile)); err == nil {
+	if _, err := os.Lstat(filepath.Join(dir, reports.SoakFile)); err == nil && (!o.gate || !holdsGate(dir)) {
 		return nil, usage.Errorf("a soak named %q already exists in %s; continue it with --resume, or choose another --name", o.test.Name, dir)
 	}
-	_ = os.Remove(filepath.Join(dir, ledger.EntriesFile)) // its soak never began, or was deleted
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the soak's directory: %w", err)
 	}
@@ -93,7 +92,10 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if err != nil {
 		return nil, err
 	}
-	if previous := soak.Previous(o.store, o.test.System); previous != nil {
+	_ = os.Remove(filepath.Join(dir, ledger.EntriesFile)) // its soak never began, was deleted, or was a gate
+	if o.gate {
+		o.makeGate(s)
+	} else if previous := soak.Previous(o.store, o.test.System); previous != nil {
 		s.Record.Follow(previous)
 	}
 	for _, note := range notes {
@@ -126,7 +128,7 @@ func (a app) prepareSoak(c *cobra.Command, o *soakFlags) error {
 	if o.command != nil {
 		return a.checkCommand(c, o)
 	}
-	err := o.check(c.Flags())
+	err := o.check(c.Context(), c.Flags())
 	o.subject = stores.New(o.series, a.Err)
 	return err
 }
@@ -149,7 +151,7 @@ func (a app) newSoak(o soakFlags, dir string, record *reports.Soak) (s *soak.Soa
 func (a app) soakPool(o soakFlags) *trial.Pool {
 	r := a.Runner(o.cluster, o.store)
 	r.Hosts, r.Namespace = o.hosts, o.namespace
-	return trial.NewPool(r, trial.Limits{Jobs: o.jobs, Time: o.test.Time + o.giveUp, Steady: true})
+	return trial.NewPool(r, trial.Limits{Jobs: o.jobs, Mixed: o.series.Rounds != nil, Time: o.test.Time + o.giveUp, Steady: true})
 }
 
 // changeableFlags are the flags that may change when a soak is resumed.
@@ -160,6 +162,9 @@ var changeableFlags = []string{"time", "runs", "jobs", "keep", "disk-budget", "g
 func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *reports.Soak) (*soak.Soak, error) {
 	if record.Merged != nil {
 		return nil, usage.Errorf("cannot resume %s: it was merged from parts; resume those with --part, then merge again", dir)
+	}
+	if record.IsGate() {
+		return nil, usage.Errorf("cannot resume %s: it holds a gate; run that again with --gate --seed %d", dir, record.Seed)
 	}
 	if record.IsSearch() {
 		return nil, usage.Errorf("cannot resume %s: it holds a part of a search; repeat its `rift sim` command", dir)
@@ -193,6 +198,7 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 		return nil, err
 	}
 	o.store, o.test.Name, o.test.Seed = now.store, record.Name, record.Seed
+	o.onlyReal = !slices.Contains(record.Required, ledger.RealNodes)
 	record.Generation, record.Rift = soak.Generation, build.Version()
 	if was := record.Command; was != nil {
 		o.command = &suite.Command{Args: was.Args, Dir: was.Dir, Check: was.Check, Store: o.store}

@@ -35,7 +35,7 @@ const (
 
 // Commands of the Makefile and the README. A test compares them.
 const (
-	chaosCommand  = "rift run --name chaos --workload register --nemesis kill,partition,pause,clock --time 30s"
+	chaosCommand  = "rift run --name chaos --workload register --nemesis kill:leader,partition,pause,clock --time 30s"
 	bugExample    = "rift sim --bug stale-read --seed 2"
 	runExample    = "rift run kv.yaml --workload durability --nemesis power --time 5s --rate 200 --seed 2"
 	simExample    = "rift sim kv.yaml --workload durability --nemesis power --time 5s --seed 2"

@@ -36,7 +36,7 @@ func TestChecksHaveTheCommandOfMakeChaos(t *testing.T) {
 	for _, match := range regexp.MustCompile(`(?m)^(CHAOS_\w+) *\?= (.+)`).FindAllStringSubmatch(text, -1) {
 		text = strings.ReplaceAll(text, "$("+match[1]+")", match[2])
 	}
-	if !strings.Contains(text, "\t"+chaosCommand+" $(if $(CHAOS_SEED)") {
+	if !strings.Contains(text, "\t"+chaosCommand+" --seed ") {
 		t.Errorf("make chaos does not run %q", chaosCommand)
 	}
 }

@@ -20,24 +20,23 @@ import (
 // variable is the environment variable that names the mutant which a node runs as.
 const variable = "RIFT_MUTANT"
 
-// build builds one node with all mutants in a directory, and returns the program's path. The node's
-// source stays as it is.
-func build(ctx context.Context, all []mutant, dir string, real bool) (string, error) {
+// build builds one node with all mutants in a directory. The node's source stays as it is.
+func build(ctx context.Context, all []mutant, dir string, native bool) error {
 	program, command := filepath.Join(dir, "node"), []string{"build"}
-	if !real {
+	if !native {
 		program, command = program+".wasm", []string{"run", "-trimpath", "./harness/sim/engine", "-schedule", filepath.Join(dir, "runtime")}
 	}
 	overlay, err := writeOverlay(all, program+".source")
 	if err != nil {
-		return "", err
+		return err
 	}
 	command = append(command, "-overlay="+overlay, "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "./cmd/node")
 	cmd := exec.CommandContext(ctx, "go", command...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if printed, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the mutants: %w\n%s", err, printed)
+		return fmt.Errorf("build the mutants: %w\n%s", err, printed)
 	}
-	return program, nil
+	return nil
 }
 
 // writeOverlay writes the files with mutants into a directory, and returns the path for -overlay.

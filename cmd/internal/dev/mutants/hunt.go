@@ -3,90 +3,83 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
-	"time"
+	"slices"
 
-	"rift/cmd/internal/dev/soakuntil"
+	"rift/checker"
 	"rift/cmd/internal/dev/tool"
-	"rift/internal/search/soak/part"
+	"rift/harness"
+	"rift/harness/system"
+	"rift/internal/base/lists"
 	"rift/reports"
 )
 
-// A finding is the first run that failed.
-type finding struct {
-	real   bool // on real nodes
-	number int  // of the run, from 1
-	cause  string
-	dir    string
+// A defect is a mutant or a planted bug.
+type defect struct {
+	name, doc string
+	sets      []string // the rows of the report that count it
+	flags     []string // switch it on
 }
 
-// programs returns the path of the node with all mutants, and builds it the first time.
-type programs struct{ simulated, real func() (string, error) }
+// setAside is how many mutants at the end of the list no search may be tuned to.
+const setAside = 20
 
-// hunt searches for a mutant in the simulation, and then on real nodes. It returns nil if no run
-// within the budget is invalid.
-func hunt(ctx context.Context, m mutant, nodes programs) (*finding, error) {
-	if f, err := simulate(ctx, m, nodes.simulated); f != nil || err != nil || *realRuns == 0 {
-		return f, err
+// defects returns the planted bugs of the node and of shards, and some mutants.
+func defects(mutants []mutant) (all []defect) {
+	for _, s := range []harness.System{system.Reference{}, system.Sharded{}} {
+		for _, b := range s.Bugs() {
+			all = append(all, defect{b.Name, b.Doc, []string{"planted bugs (" + s.Name() + ")"}, []string{"--bug", b.Name}})
+		}
 	}
-	return soak(ctx, m, nodes.real)
-}
-
-// testArgs returns the flags for a mutant's runs. Only the environment depends on the mutant.
-func testArgs(m mutant, program string) []string {
-	return []string{"--system", "node", "--bin", program, "--set", "env=" + variable + "=" + m.name}
-}
-
-// seedsApart is the distance between the first seeds of two measurements.
-const seedsApart = 10_000
-
-// simulate starts or resumes a search, which ends at its first failure. Only a part has a record.
-func simulate(ctx context.Context, m mutant, build func() (string, error)) (*finding, error) {
-	if *seeds == 0 {
-		return nil, nil
+	for i, m := range mutants {
+		sets := []string{"mutants", "mutants (" + m.class + ")"}
+		if i >= len(mutants)-setAside {
+			sets = append(sets, "mutants set aside")
+		}
+		all = append(all, defect{m.name, m.doc, sets, []string{"--set", "env=" + variable + "=" + m.name}})
 	}
-	program, err := build()
+	return all
+}
+
+// install puts a copy of rift next to the nodes with all mutants, which it then prefers to its own.
+func install(ctx context.Context, all []mutant) error {
+	program, err := os.ReadFile(*rift)
 	if err != nil {
+		return err
+	}
+	return errors.Join(build(ctx, all, *dir, false), build(ctx, all, *dir, true), os.WriteFile(filepath.Join(*dir, "rift"), program, 0o755))
+}
+
+// hunt runs the gate with a defect, and returns its record.
+func hunt(ctx context.Context, d defect) (*reports.Soak, error) {
+	store := filepath.Join(*dir, fmt.Sprintf("seed-%d-runs-%d", *seed, *runs))
+	gate := filepath.Join(store, d.name)
+	if record, err := reports.ReadSoak(gate); *resume && err == nil && record.State == reports.SoakDone {
+		return record, nil
+	}
+	if err := os.RemoveAll(gate); err != nil {
 		return nil, err
 	}
-	first, name, whole := (*seed-1)*seedsApart+1, fmt.Sprint("search-", *seeds), part.Part{Index: 1, Count: 1}
-	store := filepath.Join(*dir, m.name)
-	cmd := tool.Command(ctx, *rift, append([]string{
-		"sim", "--seeds", fmt.Sprintf("%d..%d", first, first+int64(*seeds)-1), "--part", whole.String(), "--keep-going=false", "--jobs", "1",
-		"--name", name, "--time", length.String(), "--store", store,
-	}, testArgs(m, program)...)...)
-	out, _ := cmd.CombinedOutput() // the record says how it has ended
-	runs := filepath.Join(whole.Store(store), name)
-	record, err := reports.ReadSoak(runs)
+	args := []string{"soak", "--gate", "--name", d.name, "--store", store, "--seed", fmt.Sprint(*seed), "--runs", fmt.Sprint(*runs)}
+	out, _ := tool.Command(ctx, filepath.Join(*dir, "rift"), slices.Concat(args, d.flags)...).CombinedOutput() // the record says how it has ended
+	record, err := reports.ReadSoak(gate)
 	if err != nil || ctx.Err() != nil {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %s", err, out))
 	}
-	for _, r := range record.Runs {
-		if r.Outcome == reports.OutcomeInvalid || r.Outcome == reports.OutcomeUnmade && m.name == healthy.name {
-			return &finding{number: r.Number, cause: cmp.Or(r.Alike, r.Reason), dir: filepath.Join(runs, r.Dir)}, nil
-		}
-	}
-	return nil, nil
+	return record, nil
 }
 
-// soak starts or resumes a soak on real nodes, and stops it at its first failure.
-func soak(ctx context.Context, m mutant, build func() (string, error)) (*finding, error) {
-	program, err := build()
-	if err != nil {
-		return nil, err
+// describe returns the result of a defect's gate.
+func describe(d defect, gate *reports.Soak) string {
+	switch gate.Verdict {
+	case checker.Valid:
+		return "passed: " + d.doc
+	case checker.Invalid:
+		first := lists.First(gate.Runs, func(r reports.SoakRun) bool { return r.Outcome == reports.OutcomeInvalid })
+		return fmt.Sprintf("found in run %d: %s", first.Number, first.Alike)
 	}
-	record := filepath.Join(*dir, m.name, "soak")
-	args := append(testArgs(m, program), "--cluster", "local", "--seed", fmt.Sprint(*seed), "--runs", fmt.Sprint(*realRuns), "--run-time", length.String(), "--keep", "0")
-	var found *finding
-	err = soakuntil.Soak{Rift: *rift, Dir: record, Args: args}.Run(ctx, func(runs []reports.SoakRun, _ time.Duration) bool {
-		for _, r := range runs {
-			if r.Outcome == reports.OutcomeInvalid && r.Number <= *realRuns {
-				found = &finding{true, r.Number, r.Alike, filepath.Join(record, r.Dir)}
-				break
-			}
-		}
-		return found != nil
-	})
-	return found, err
+	return "unknown: " + gate.Reason
 }

@@ -1,8 +1,8 @@
-// Command mutants measures how many small mistakes in the reference node a search finds.
-// `make mutants` builds what it needs, and runs it.
+// Command mutants measures how many defects of the reference node the simulated part of `make
+// chaos` finds. `make mutants` builds what it needs, and runs it.
 //
-// It builds the node with all mistakes in mutants.txt, and searches for one at a time with the same
-// seeds and default settings. The node without a mistake goes first, and must pass.
+// It runs the same gate for each planted bug, and for each mutant in mutants.txt. The healthy node
+// goes first, and must pass.
 package main
 
 import (
@@ -15,33 +15,28 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sync"
-	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"rift/checker"
 	"rift/cmd/internal/dev/tool"
+	"rift/internal/base/lists"
 )
 
 var (
-	rift     = flag.String("rift", "bin/rift", "the rift program")
-	dir      = flag.String("dir", "bin/mutants", "the directory for the programs and runs")
-	seed     = flag.Int64("seed", 1, "which set of seeds to use, from 1")
-	seeds    = flag.Int("seeds", 100, "how many simulated runs each mutant gets")
-	realRuns = flag.Int("real", 5, "how many runs on real nodes it gets if those miss it")
-	length   = flag.Duration("run-time", 10*time.Second, "the length of each run")
-	jobs     = flag.Int("jobs", 2, "how many mutants to search for at once")
-	only     = flag.String("only", "", "a regular expression for the names of the mutants to search for")
-	resume   = flag.Bool("resume", false, "continue the last measurement")
+	rift   = flag.String("rift", "bin/rift", "the rift program")
+	dir    = flag.String("dir", "bin/mutants", "the directory for the programs and runs")
+	seed   = flag.Int64("seed", 1, "the seed of each gate")
+	runs   = flag.Int("runs", 0, "how many runs each gate has (default: as many as in make chaos)")
+	only   = flag.String("only", "", "a regular expression for the names of the defects to search for")
+	resume = flag.Bool("resume", false, "continue the last measurement")
 )
 
 // healthy is the control.
-var healthy = mutant{name: "healthy"}
+var healthy = defect{name: "healthy", doc: "Nothing is wrong."}
 
 func main() { tool.Main("mutants", measure) }
 
 func measure(ctx context.Context) error {
-	all, err := parse(list)
+	mutants, err := parse(list)
 	if err != nil {
 		return err
 	}
@@ -49,83 +44,44 @@ func measure(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
 	}
+	all := lists.Filter(defects(mutants), func(d defect) bool { return wanted.MatchString(d.name) })
+	if len(all) == 0 {
+		return fmt.Errorf("-only: no mutant or planted bug matches %q", *only)
+	}
 	if *dir, err = filepath.Abs(*dir); err != nil {
 		return err
 	}
-	every := slices.Clone(all)
-	nodes := programs{
-		simulated: sync.OnceValues(func() (string, error) { return build(ctx, every, *dir, false) }),
-		real:      sync.OnceValues(func() (string, error) { return build(ctx, every, *dir, true) }),
-	}
-	if all = slices.DeleteFunc(all, func(m mutant) bool { return !wanted.MatchString(m.name) }); len(all) == 0 {
-		return fmt.Errorf("-only: no mutant matches %q", *only)
-	}
-	var mu sync.Mutex
-	found := make(map[string]bool)
-	hunts, ctx := errgroup.WithContext(ctx)
-	hunts.SetLimit(max(1, *jobs))
-	for _, m := range append([]mutant{healthy}, all...) {
-		hunts.Go(func() error {
-			if !*resume && ctx.Err() == nil {
-				if err := os.RemoveAll(filepath.Join(*dir, m.name)); err != nil {
-					return err
-				}
-			}
-			f, err := hunt(ctx, m, nodes)
-			if err != nil {
-				return err
-			}
-			if m.name == healthy.name && f != nil {
-				return fmt.Errorf("the healthy node fails too, so a failure proves nothing: %s: %s", f.dir, f.cause)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			found[m.name] = f != nil
-			fmt.Printf("%2d/%d %-31s %s\n", len(found), len(all)+1, m.name, describe(m, f))
-			return nil
-		})
-	}
-	if err := hunts.Wait(); err != nil {
+	if err := install(ctx, mutants); err != nil {
 		return err
+	}
+	found := make(map[string]bool)
+	for i, d := range append([]defect{healthy}, all...) {
+		gate, err := hunt(ctx, d)
+		if err != nil {
+			return err
+		}
+		if d.name == healthy.name && gate.Verdict != checker.Valid {
+			return fmt.Errorf("the healthy node fails too, so a failure proves nothing: %s", describe(d, gate))
+		}
+		found[d.name] = gate.Verdict == checker.Invalid
+		fmt.Printf("%3d/%d %-31s %s\n", i, len(all), d.name, describe(d, gate))
 	}
 	report(os.Stdout, all, found)
 	return nil
 }
 
-// describe returns the result of one search.
-func describe(m mutant, f *finding) string {
-	switch {
-	case m.name == healthy.name:
-		return "no run is invalid"
-	case f == nil:
-		return "missed: " + m.doc
-	case f.real:
-		return fmt.Sprintf("found on real nodes in run %d: %s", f.number, f.cause)
-	}
-	return fmt.Sprintf("found in run %d: %s", f.number, f.cause)
-}
-
-// report prints the share of the mutants that was found, by class and in total.
-func report(w io.Writer, all []mutant, found map[string]bool) {
-	row := func(name string, counts func(mutant) bool) {
-		hits, total := 0, 0
-		for _, m := range all {
-			if counts(m) {
-				if total++; found[m.name] {
-					hits++
-				}
+// report prints the share of each set of defects that was found.
+func report(w io.Writer, all []defect, found map[string]bool) {
+	hits, totals := make(map[string]int), make(map[string]int)
+	for _, d := range all {
+		for _, set := range d.sets {
+			if totals[set]++; found[d.name] {
+				hits[set]++
 			}
 		}
-		fmt.Fprintf(w, "%-12s %3d %%  %2d of %2d\n", name, (200*hits+total)/max(2*total, 1), hits, total)
-	}
-	classes := make(map[string]bool)
-	for _, m := range all {
-		classes[m.class] = true
 	}
 	fmt.Fprintln(w)
-	for _, class := range slices.Sorted(maps.Keys(classes)) {
-		row(class, func(m mutant) bool { return m.class == class })
+	for _, set := range slices.Sorted(maps.Keys(totals)) {
+		fmt.Fprintf(w, "%-24s %3.0f %%  %2d of %2d\n", set, 100*float64(hits[set])/float64(totals[set]), hits[set], totals[set])
 	}
-	fmt.Fprintln(w)
-	row("all", func(mutant) bool { return true })
 }

@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rift/checker"
+	"rift/reports"
 )
 
 const root = "../../../.."
@@ -36,18 +39,19 @@ func TestEveryMutantStillApplies(t *testing.T) {
 	}
 }
 
-func TestTheReportShowsEachResultAndCountsByClass(t *testing.T) {
-	all, err := parse(strings.Repeat("a sync f.go\nIt is wrong.\n- x\n+\n\n", 2) + "b index f.go\nSo is this.\n- x\n+ y")
+func TestTheReportShowsEachResultAndCountsEachSet(t *testing.T) {
+	mutants, err := parse("b index f.go\nIt is wrong.\n- x\n+ y\n\n" + strings.Repeat("a sync f.go\nSo is this.\n- x\n+\n\n", setAside))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := describe(all[2], &finding{number: 3, cause: "set (lost)"}) + "; " + describe(all[0], nil); got != "found in run 3: set (lost); missed: It is wrong." {
+	failed := &reports.Soak{Verdict: checker.Invalid, Runs: []reports.SoakRun{{Number: 2}, {Number: 3, Outcome: reports.OutcomeInvalid, Alike: "set (lost)"}}}
+	if got := describe(healthy, failed) + "; " + describe(healthy, &reports.Soak{Reason: "Too short."}); got != "found in run 3: set (lost); unknown: Too short." {
 		t.Errorf("got %q", got)
 	}
 	var printed strings.Builder
-	report(&printed, all, map[string]bool{"b": true})
-	const want = "index 100 % 1 of 1 sync 0 % 0 of 2 all 33 % 1 of 3"
-	if got := strings.Join(strings.Fields(printed.String()), " "); got != want {
+	report(&printed, defects(mutants), map[string]bool{"b": true, "no-fsync": true})
+	const want = "mutants 5 % 1 of 21 mutants (index) 100 % 1 of 1 mutants (sync) 0 % 0 of 20 mutants set aside 0 % 0 of 20 planted bugs (node) 3 % 1 of"
+	if got := strings.Join(strings.Fields(printed.String()), " "); !strings.HasPrefix(got, want) {
 		t.Errorf("got %q", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak/part"
@@ -123,6 +124,7 @@ func (m *merger) soakRecord() *ledger.Soak {
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Functions = all.Functions.Merge(s.soak.Functions)
 			all.Leaks = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Leaks, s.soak.Leaks))))
+			all.LeftOut = lists.AddOnce(all.LeftOut, s.soak.LeftOut...)
 			all.Gaps = all.Gaps.Merge(s.soak.Gaps)
 			all.Enumeration.Merge(s.soak.Enumeration)
 			for name, runs := range s.soak.Situations {

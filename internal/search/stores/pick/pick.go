@@ -35,7 +35,16 @@ func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err e
 	if err != nil {
 		return o, "", err
 	}
-	styles := deck[*style]{seed: s.Options.Seed, stream: "styles", cards: s.styles(system)}
+	return s.runFrom(s.styles(system), n, seed)
+}
+
+// runFrom is like [Series.Run], given one round of styles.
+func (s Series) runFrom(round []*style, n uint64, seed int64) (o runspec.Options, name string, err error) {
+	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
+	if err != nil {
+		return o, "", err
+	}
+	styles := deck[*style]{seed: s.Options.Seed, stream: "styles", cards: round}
 	picked := styles.card(n)
 	o, name = s.configure(picked, turn{
 		style:    styles.count(n, func(other *style) bool { return other == picked }),
@@ -70,6 +79,9 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	if sizes := s.sizes(picked, system); len(sizes) > 0 {
 		size := deck[string]{seed: s.Options.Seed, stream: "nodes/" + picked.name, cards: sizes}.card(t.style)
 		o = o.Resized(values{size}.Pick(r))
+		if s.OnWasm() && picked.maxNodes == 1 { // the options name faults that need more nodes
+			o = o.OnOneNode()
+		}
 	}
 	if s.variesFaults() {
 		// The settings decide which faults fit, and those decide whether there is a disk to vary.
@@ -252,6 +264,9 @@ func (s Series) broadWorkload(n uint64) string {
 
 // preferred returns the workloads that a style uses in place of all, or nil.
 func (s Series) preferred(st *style) []string {
+	if st.allWorkloads {
+		return s.Workloads
+	}
 	for _, group := range st.workloads {
 		able := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return !slices.Contains(s.Workloads, name) })
 		if len(able) > 0 && !s.Options.Fixed.Workload {

@@ -101,6 +101,17 @@ func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 	return o
 }
 
+// WithoutCostly returns the options without the settings that multiply the cost of simulating the
+// reference node: held threads, and the options that need files. Those in given stay.
+func (o Options) WithoutCostly(given map[string]string) Options {
+	if o.Engine == history.Native {
+		o.Holds = []string{history.NoHolds}
+	}
+	o.Set = maps.Clone(o.Set)
+	maps.DeleteFunc(o.Set, func(name, _ string) bool { return slices.Contains(needFiles, name) && given[name] == "" })
+	return o
+}
+
 // clientOptions lists the options that change how the reference node's clients use it.
 var clientOptions = []string{"sessions", "locks", "transactions", "auth"}
 

@@ -114,6 +114,18 @@ func (o Options) Resized(nodes string) Options {
 	return resized
 }
 
+// OnOneNode returns the options for a single node, without the faults that need more.
+func (o Options) OnOneNode() Options {
+	o.Nodes, o.Spares, o.Fixed.Spares = 1, 0, true
+	o.Nemesis = slices.DeleteFunc(slices.Clone(o.Nemesis), func(fault string) bool {
+		alone := o
+		alone.Nemesis = []string{fault}
+		_, err := New(alone)
+		return err != nil
+	})
+	return o
+}
+
 // Vary returns the options with random settings for their seed, of the system and of Rift itself.
 // It keeps those that are fixed. The picks are ordinary options, so [Args] states them all.
 // [New] reports any error in the result.
