@@ -1,9 +1,10 @@
-# A minute of chaos for each pull request: see `make chaos`. The verdict decides the job, and the summary explains it.
+# Runs `make chaos` for each pull request and release. The verdict decides the job, and the summary explains it.
 name: chaos
 
 on:
   pull_request:
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -22,10 +23,13 @@ jobs:
       - name: Chaos
         run: |
           faults=$(sudo env "PATH=$PATH" "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY" .github/faults kill partition pause clock)
-          sudo env "PATH=$PATH" make chaos CHAOS_TIME=60s CHAOS_NEMESIS="$faults"
+          sudo env "PATH=$PATH" make chaos CHAOS_NEMESIS="${faults/kill/kill:leader}"
       - name: Summary
         if: always()
-        run: bin/rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
+        run: |
+          # If the run on real nodes has failed, there is only its own report.
+          cat store/chaos/soak.md >> "$GITHUB_STEP_SUMMARY" ||
+            bin/rift report store/latest --format markdown >> "$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@v7
         if: always()
         with:

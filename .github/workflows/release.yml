@@ -9,7 +9,14 @@ permissions:
   contents: write
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  chaos:
+    uses: ./.github/workflows/chaos.yml
+
   release:
+    needs: [test, chaos]
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     steps:

@@ -24,6 +24,6 @@ jobs:
       # Each run leaves out the faults that the runner does not support.
       - uses: ./.github/actions/soak
         with:
-          system: node
+          system: reference
           time: ${{ inputs.time || '5h' }}
           flags: --disk-budget 5GB

@@ -21,6 +21,8 @@ type workflow struct {
 	On   map[string]any `yaml:"on"`
 	Jobs map[string]struct {
 		RunsOn string `yaml:"runs-on"`
+		Uses   string // another workflow
+		Needs  any
 		Steps  []struct {
 			Uses, Run string
 		}
@@ -50,6 +52,19 @@ func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
 	}
 }
 
+func TestAReleaseWaitsForTheTestsAndTheLinters(t *testing.T) {
+	var w workflow
+	if err := yaml.Unmarshal([]byte(read(t, "../../.github/workflows/release.yml")), &w); err != nil {
+		t.Fatal(err)
+	}
+	var before strings.Builder
+	needs, _ := w.Jobs["release"].Needs.([]any)
+	for _, job := range needs {
+		before.WriteString(read(t, filepath.Join("../..", w.Jobs[job.(string)].Uses)))
+	}
+	inOrder(t, before.String(), "run: make lint", "run: make test", `" make chaos`)
+}
+
 // checkWorkflow parses a workflow, and checks its actions, make targets and rift commands.
 func checkWorkflow(t *testing.T, file, makefile string) {
 	t.Helper()
@@ -58,7 +73,7 @@ func checkWorkflow(t *testing.T, file, makefile string) {
 		t.Errorf("%s: %v, %+v", file, err, w)
 	}
 	for name, job := range w.Jobs {
-		if job.RunsOn == "" || len(job.Steps) == 0 {
+		if job.Uses == "" && (job.RunsOn == "" || len(job.Steps) == 0) {
 			t.Errorf("%s: job %s has no machine or no steps", file, name)
 		}
 		for _, step := range job.Steps {

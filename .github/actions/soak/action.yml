@@ -3,7 +3,7 @@ description: Runs random fault injection tests on a store or a command, and fail
 
 inputs:
   system:
-    description: A system file such as kv.yaml, or a name from `rift list`. Build the store's program in an earlier step.
+    description: A system file such as kv.yaml, or a name from `rift list`. Build the store's program in an earlier step. `reference` stands for all deployments of Rift's own node.
     default: ""
   command:
     description: A command to test instead of a system, such as `go test ./...`. Quote its words as for a shell.
@@ -88,6 +88,7 @@ runs:
         [ -z "$KNOWN" ] || flags+=(--known "$KNOWN")
         [ -z "$CHECK" ] || flags+=(--check "$CHECK")
         [ -n "$SYSTEM" ] || eval "flags+=(-- ${COMMAND:?set system or command})"
+        [ "$SYSTEM" != reference ] || SYSTEM=
         rift soak ${SYSTEM:+"$SYSTEM"} --store "$RESULTS_DIR" --name "$SOAK" --time "$SOAK_TIME" "${flags[@]}"
     - name: Summary
       if: always()
