@@ -142,7 +142,11 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 	start, process := time.Now(), sh.start(t, command)
 	if experiment.MatchString(command) && !stated && !firstPage(p.name) {
 		allowed = []int{0, 1, 2}
-		working := func() bool { return sh.recordedSince(start) || progress.MatchString(process.output(t)) }
+		working := func() bool {
+			out := process.output(t)
+			probing := soak.MatchString(command) && !strings.Contains(out, "\ndirectory ") // it would leave no summary
+			return !probing && (sh.recordedSince(start) || progress.MatchString(out))
+		}
 		if process.await(t, working) {
 			process.stop(t)
 			allowed = append(allowed, 3) // it may be interrupted before it has a verdict
