@@ -39,7 +39,7 @@ func onDisk(t *testing.T, config Config, f func(c *testCluster)) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &testCluster{t: t, configs: map[string]Config{"n1": *n.config}, nodes: map[string]*Node{"n1": n}, ids: []string{"n1"}}
+	c := &testCluster{t: t, net: newTestNetwork(t, loopback{}), configs: map[string]Config{"n1": *n.config}, nodes: map[string]*Node{"n1": n}, ids: []string{"n1"}}
 	c.awaitReady("n1")
 	f(c)
 	if err := n.Shutdown(); err != nil {

@@ -135,7 +135,7 @@ func TestAStoreThatCannotBeWrittenIsSaid(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, _, errOut := rift(t, "run", "--time", "1s", "--store", filepath.Join(file, "store"))
+	code, _, errOut := process(t, "run", "--time", "1s", "--store", filepath.Join(file, "store")) // without root, a child reports it
 	if code != exitFailed || !strings.Contains(errOut, "--store") {
 		t.Errorf("exit %d, %q", code, errOut)
 	}

@@ -77,12 +77,22 @@ func Inside(path string, f func() error) error {
 		return fmt.Errorf("enter network namespace: %w", err)
 	}
 	defer there.Close()
+	if isCurrent(there) { // entering even that one needs privileges
+		return f()
+	}
 	return away(func() error {
 		if err := unix.Setns(int(there.Fd()), unix.CLONE_NEWNET); err != nil {
 			return fmt.Errorf("enter network namespace %s: %w", path, err)
 		}
 		return nil
 	}, f)
+}
+
+// isCurrent reports whether the calling thread is in a network namespace.
+func isCurrent(namespace *os.File) bool {
+	there, err := namespace.Stat()
+	here, hereErr := os.Stat("/proc/thread-self/ns/net")
+	return err == nil && hereErr == nil && os.SameFile(here, there)
 }
 
 // InNew runs f on a thread in a new network namespace. The namespace ends when no socket or process

@@ -16,7 +16,6 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/program/reexec"
-	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
@@ -88,9 +87,6 @@ func (a app) run(c *cobra.Command, o *simFlags, cluster string) error {
 		return a.askForTheRest(ctx, o.test.System)
 	}
 	if err != nil {
-		return err
-	}
-	if err := harness.CheckStore(o.store); err != nil {
 		return err
 	}
 	cluster = runner.ClusterFor(cluster, spec.System)
