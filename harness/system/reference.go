@@ -90,7 +90,7 @@ func (Reference) Options() []history.Option {
 		{Name: "snapshot-threshold", Usual: "2000", Doc: "number of log entries between snapshots"},
 		{
 			Name: "storage", Usual: "mixed", Allowed: []string{"mixed", "disk", "lsm"},
-			Doc: "where a running node keeps values: disk (all on disk), mixed (large ones on disk) or lsm (keys on disk too); a simulation keeps all in memory",
+			Doc: "where a running node keeps values: disk (all on disk), mixed (large ones on disk) or lsm (keys on disk too); WebAssembly nodes keep all in memory",
 		},
 		{Name: "restore", Usual: "direct", Allowed: []string{"direct", "via-etcd"}, Doc: "via-etcd: convert each backup to an etcd snapshot and back before restoring it"},
 		{Name: "trace", Usual: "no", Allowed: []string{"no", "yes"}, Doc: "log state transitions, and check the invariants against them"},
@@ -151,7 +151,7 @@ func (s Reference) launch(n harness.Node, identity string, join []string, t hist
 	l.Args = append(l.Args, join...)
 	switch storage := optionOf(s, t, "storage"); {
 	case storage != "mixed" && t.OnWasm():
-		return harness.Launch{}, fmt.Errorf("invalid storage=%s: simulated nodes keep all values in memory", storage)
+		return harness.Launch{}, fmt.Errorf("invalid storage=%s: WebAssembly nodes keep all values in memory; add --engine native", storage)
 	case storage == "disk":
 		l.Args = append(l.Args, "--spill-bytes", "1")
 	case storage == "lsm":
@@ -214,18 +214,14 @@ func (Reference) ClientPort() uint16 { return referenceHTTP }
 const powerFailure = "power"
 
 // Survives returns the guarantees in docs/node/README.md. An election takes a second, and a
-// restarted node reads its log in a few seconds.
-func (Reference) Survives(history.Test) (within time.Duration, kinds []string) {
-	return 15 * time.Second, append(nemesis.Harmless(), powerFailure, "upgrade")
-}
-
-// Restarts returns the further kinds of fault after which a node must start again. It exits at a
-// disk error, and its log stays intact unless that is in bbolt; see docs/node/data.md.
-func (s Reference) Restarts(t history.Test) []string {
-	if optionOf(s, t, "log-store") != "wal" {
-		return nil
+// restarted node reads its log in a few seconds. A disk error leaves the log intact, unless that is
+// in bbolt; see docs/node/data.md.
+func (s Reference) Survives(t history.Test) (within time.Duration, kinds []string) {
+	kinds = append(nemesis.Harmless(), powerFailure, "upgrade")
+	if optionOf(s, t, "log-store") == "wal" {
+		kinds = append(kinds, "disk-error", "disk-full")
 	}
-	return []string{"disk-error", "disk-full"}
+	return 15 * time.Second, kinds
 }
 
 // Snapshot asks a node to write a snapshot.

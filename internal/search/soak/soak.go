@@ -69,7 +69,7 @@ type Limits struct {
 	DropValid bool
 	// KeepValid gives a directory even to the runs that need none; see [Run.Screen].
 	KeepValid bool
-	// UntilFailure starts no run after an invalid one.
+	// UntilFailure starts no run after an invalid one, nor in a gate after one that could not run.
 	UntilFailure bool
 }
 
@@ -117,7 +117,8 @@ func (s *Soak) hasRunsLeft() bool {
 
 // halted reports whether the soak starts no run at all.
 func (s *Soak) halted() bool {
-	return s.Limits.UntilFailure && s.Record.Counts.Invalid > 0 || s.errors >= maxErrors || s.Record.Build.Mixed != ""
+	failed := s.Record.Counts.Invalid > 0 || s.Record.IsGate() && s.Record.Counts.Unmade > 0
+	return s.Limits.UntilFailure && failed || s.errors >= maxErrors || s.Record.Build.Mixed != ""
 }
 
 // folder is the directory of a run.

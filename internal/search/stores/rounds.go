@@ -31,10 +31,10 @@ var plain = deployment{system: runspec.ReferenceSystems[0], engine: history.Wasm
 
 // others lists the deployments, storage engines and APIs that plain lacks.
 var others = []deployment{
-	{"sharded", history.Wasm, nil, []string{"values", "key-revisions", "set-full", "register", "list-append", "watch"}},
+	{"sharded", history.Wasm, nil, []string{"values", "key-revisions", "set-full", "register", "list-append"}},
 	{"node-gateway", history.Native, nil, []string{"watch", "register", "scenarios"}},
 	{"node-etcd", history.Native, nil, []string{"changes", "random-requests"}},
-	{"node-go", history.Native, nil, []string{"counter", "lock", "watch"}},
+	{"node-go", history.Native, nil, []string{"counter", "lock", "watch", "register", "values"}},
 	{"node", history.Native, map[string]string{"storage": "lsm"}, []string{"random-requests", "changes"}},
 	{"node", history.Native, map[string]string{"storage": "disk", "encryption": "yes"}, []string{"values"}},
 	{"node", history.Native, map[string]string{"log-store": "boltdb", "tls": "yes"}, []string{"list-append"}},

@@ -80,7 +80,7 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		Time:       render.JUnitTime(time.Duration(s.Worked)),
 		Properties: render.JUnitProperties(s.Verdict, s.Reason, s.facts()),
 	}
-	unexcused := ledger.UnexcusedRuns(s.Soak, s.Failures...)
+	unexcused, passes := ledger.UnexcusedRuns(s.Soak, s.Failures...), s.Gate() == checker.Valid
 	for _, r := range s.Runs {
 		if !r.Ended() {
 			continue
@@ -106,7 +106,7 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		case r.Outcome == ledger.OutcomeInvalid:
 			suite.Failures++
 			c.Failure = &render.JUnitProblem{Message: r.Alike, Type: string(r.Outcome), Body: body}
-		case r.Outcome == ledger.OutcomeInterrupted:
+		case r.Outcome == ledger.OutcomeInterrupted, passes:
 			suite.Skipped++
 			c.Skipped = &render.JUnitProblem{Message: r.Reason, Type: string(r.Outcome)}
 		default:

@@ -37,7 +37,7 @@ func (s summary) writeGate(w io.Writer, dir string) error {
 func (s summary) decides(g ledger.Group) bool {
 	return slices.ContainsFunc(g.Runs, func(number int) bool {
 		r := ledger.RunOf(s.Soak, number)
-		return ledger.Unexplained(r) || ledger.Lacks(s.Soak, ledger.Requirement(r))
+		return ledger.Unexplained(r) || s.State == ledger.Done && ledger.Lacks(s.Soak, ledger.Requirement(r))
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
+	"rift/workloads"
 )
 
 // This file has the styles of a simulated soak of the reference node. Its runs cost about a CPU
@@ -46,6 +47,9 @@ func (s Series) Mild(workload string, seed int64) (o runspec.Options, name strin
 func (s Series) alone(st *style, workload string, seed int64) (o runspec.Options, name string, err error) {
 	s.Workloads = []string{workload}
 	o, name, err = s.runFrom([]*style{st}, 0, seed)
+	if o.Set[workloads.LargestOption] == workloads.SmallValues { // large ones take other paths
+		o.Set[workloads.LargestOption] = "64kB"
+	}
 	return o.WithoutCostly(s.Options.Set), name, err
 }
 
@@ -60,6 +64,8 @@ var (
 	overlapping = weights[load]{{1, load{simulated: runspec.Traffic{Clients: values{"9..18"}, Rate: values{"60..90"}, Clump: values{"50ms..150ms"}}}}}
 	// Just enough operations for a verdict, where each is expensive.
 	frugal = weights[load]{{1, load{simulated: runspec.Traffic{Clients: values{"9..12"}, Rate: values{"50"}}}}}
+	// About as few, but back to back, so that they race as they do at full load.
+	volleys = weights[load]{{1, load{simulated: runspec.Traffic{Clients: values{"8..9"}, Rate: values{"80"}, Clump: values{"500ms..800ms"}}}}}
 	// Requests wait for a leader that is slow or has just been deposed.
 	pressing = weights[load]{{1, load{simulated: runspec.Traffic{Clients: values{"18..30"}, Rate: values{"100..160"}}}}}
 
@@ -71,7 +77,7 @@ var (
 )
 
 // only returns the [style.workloads] of a style that takes turns at some workloads.
-func only(workloads ...string) [][]string { return [][]string{workloads} }
+func only(names ...string) [][]string { return [][]string{names} }
 
 // brief completes a style for short runs. By default, they have three nodes that take snapshots
 // often, and operations that overlap.
@@ -89,7 +95,7 @@ func brief(length time.Duration, st style) *style {
 var (
 	broad = []*style{
 		brief(5*time.Second, style{name: "crashes", faults: scenarioGroups("crashes"), minNodes: 3, loads: frugal}),
-		brief(5*time.Second, style{name: "failovers", faults: among(scenarioGroups("failovers"), takeovers...), minNodes: 3, loads: frugal}),
+		brief(5*time.Second, style{name: "failovers", faults: among(scenarioGroups("failovers"), takeovers...), minNodes: 3, loads: volleys}),
 	}
 	mild = brief(4*time.Second, style{name: "mild faults", faults: among(scenarioGroups(nemesis.EachFault), "partition", "pause"), minNodes: 3, loads: frugal})
 )
