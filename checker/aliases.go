@@ -383,7 +383,7 @@ const CountChecked = replicas.CountChecked
 //	term, vote, role                 Term, and Candidate or Role
 //	apply                            Entries, Members, Index, Revision, Hash
 //	restore, snapshot, snapshot-end  Index, Revision, Hash
-//	stop                             Left, the number of leaked goroutines
+//	stop, fail                       Left, the number of leaked goroutines
 //	transfer, torn                   none
 type Transition = replicas.Transition
 

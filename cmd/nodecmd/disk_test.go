@@ -269,7 +269,7 @@ func TestValuesOnADiskThatFails(t *testing.T) {
 			said := l.node.errors.String()
 			// On a busy machine, a write may already wait for the flush that can never succeed.
 			abandoned := strings.HasSuffix(name, "no space") && strings.Contains(said, "was not closed within")
-			if !abandoned && !strings.Contains(said, "event=stop left=0") {
+			if !abandoned && !strings.Contains(said, "event=fail left=0") {
 				t.Errorf("goroutines are left:\n%.3000s", said[strings.Index(said, "node: keep"):])
 			}
 			l.powerCut()

@@ -46,18 +46,18 @@ func Run(ctx context.Context, host node.Host, args []string, stdout, stderr io.W
 		fmt.Fprintf(stderr, "node: %v\n", err)
 		return 1
 	}
-	code := 0
+	code, event := 0, "stop"
 	select {
 	case <-ctx.Done():
 	case err := <-n.Failed():
 		fmt.Fprintf(stderr, "node: %v\n", err)
-		code = 1
+		code, event = 1, "fail" // Raft may leave goroutines behind if its log has failed
 	}
 	if err := n.Shutdown(); err != nil {
 		logger.Warn("did not stop cleanly", "error", err)
 	}
 	if c.config.Trace {
-		logger.Info("trace", "node", c.config.ID, "event", "stop", "left", leakedGoroutines(before))
+		logger.Info("trace", "node", c.config.ID, "event", event, "left", leakedGoroutines(before))
 	}
 	return code
 }

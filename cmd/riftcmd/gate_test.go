@@ -61,6 +61,19 @@ func TestTheGateStopsABadChangeAndRepeatsItsFailure(t *testing.T) {
 	}
 }
 
+// The node's disk fails while it elects itself, or while it reads its log to apply that.
+func TestANodeThatExitsAtADiskErrorBreaksNoInvariant(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	for _, fault := range []string{"disk-full all", "disk-error all op=read share=1"} {
+		plan := filepath.Join(t.TempDir(), "plan")
+		if err := os.WriteFile(plan, []byte("at 2s every 6s kill all for 100ms\nat 2400ms every 6s "+fault+" for 1500ms\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		riftIn(t, t.TempDir(), exitValid, "VALID", "sim", "--plan", plan, "--nodes", "1", "--time", "24s", "--rate", "30", "--seeds", "1..12")
+	}
+}
+
 func TestTheGateRefusesWhatWouldChangeItsTests(t *testing.T) {
 	for args, want := range map[string]string{
 		"--time 1m": "--gate and --time", "--resume": "--gate and --resume", "etcd": "takes no system", "-- true": "takes no system",

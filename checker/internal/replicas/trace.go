@@ -17,7 +17,7 @@ import (
 type Transition struct {
 	Node string
 	At   time.Time // by the node's wall clock
-	// start, term, vote, role, apply, restore, snapshot, snapshot-end, transfer, torn, stop
+	// start, term, vote, role, apply, restore, snapshot, snapshot-end, transfer, torn, stop, fail
 	Event     string
 	Existing  bool    // start: the node has data from before
 	Term      uint64  // term, vote, role
@@ -28,7 +28,7 @@ type Transition struct {
 	Index     uint64  // apply, restore, snapshot, snapshot-end: the last log entry in the state
 	Revision  uint64  // of the state
 	Hash      string  // of the state
-	Left      int     // stop: leaked goroutines
+	Left      int     // stop, fail: leaked goroutines
 }
 
 // Entry is a log entry that was applied.
@@ -88,7 +88,7 @@ func ParseTransition(line string) (t Transition, err error) {
 	return t, nil
 }
 
-var traceEvents = []string{"start", "term", "vote", "role", "apply", "restore", "snapshot", "snapshot-end", "transfer", "torn", "stop"}
+var traceEvents = []string{"start", "term", "vote", "role", "apply", "restore", "snapshot", "snapshot-end", "transfer", "torn", "stop", "fail"}
 
 // set parses one attribute, and ignores unknown ones.
 func (t *Transition) set(name, value string) (err error) {

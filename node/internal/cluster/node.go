@@ -204,7 +204,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 		var entry raft.Log
 		return logs.GetLog(index, &entry) == nil && entry.Term == term
 	})
-	n.trace.follow(n.raft)
+	n.trace.follow(n.raft, n.disk.Failed)
 	n.disk.Start()
 	return nil
 }

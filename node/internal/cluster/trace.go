@@ -22,14 +22,15 @@ func (t roleTracer) vote(term uint64, candidate []byte) {
 
 // follow traces Raft's current role, which completes the start, and every later one. Raft calls the
 // filter synchronously on its main loop, so the term matches the role; a candidate enters its term
-// a moment later.
-func (t roleTracer) follow(r *raft.Raft) {
+// a moment later. Once the storage has failed, roles mean nothing: the node is silent, and Raft
+// may be in a term that was never stored.
+func (t roleTracer) follow(r *raft.Raft, failed func() bool) {
 	if t.Tracer == nil {
 		return
 	}
 	t.Write("role", "role", r.State(), "term", r.CurrentTerm())
 	r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
-		if role, ok := o.Data.(raft.RaftState); ok {
+		if role, ok := o.Data.(raft.RaftState); ok && !failed() {
 			t.Write("role", "role", role, "term", r.CurrentTerm())
 		}
 		return false
