@@ -51,7 +51,7 @@ func (s *Subject) beginRounds(plan *soak.Plan) error {
 	case s.series.Cluster != history.Simulated:
 		plan.Required = append(plan.Required, ledger.RealNodes)
 	case r.IsGate():
-		r.LeftOut = append(r.LeftOut, 
+		r.LeftOut = append(r.LeftOut,
 			"Backups and Git sync, which the simulation cannot test.", "Most workloads ran only on the plain node; a soak runs them everywhere.")
 		pairs, err := rounds.requirements(r.Wanted)
 		plan.Required = append(plan.Required, pairs...)

@@ -77,6 +77,7 @@ func NewRounds(o runspec.Options, noNative error) (r *Rounds, err error) {
 	if o.Bugs = nil; o.Disk == runspec.HostDisk { // that is for real nodes
 		o.Disk, o.Fixed.Disk = runspec.AutoDisk, false
 	}
+	o.Fixed.Rate = o.Fixed.Rate && o.Rate > 0 // likewise for an unlimited rate
 	if r.plain, err = plain.prepare(o); err != nil {
 		return nil, err
 	}
@@ -180,7 +181,7 @@ func (r *Rounds) again(n int, workload string, attempt int) (Run, error) {
 		if attempt == 1 && at.series != r.plain {
 			return s.Broad(workload, uint64(at.index), seed)
 		}
-		return s.Mild(workload, seed)
+		return s.Mild(workload, attempt, seed)
 	})
 }
 

@@ -1,10 +1,13 @@
 package stores
 
 import (
+	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
@@ -44,5 +47,17 @@ func TestASoakSumsUpCrashPoints(t *testing.T) {
 	}
 	if p := s.record.Points; len(p) != 1 || p[0].Count != 6 || p[0].Tries() != 2 {
 		t.Errorf("got %v", p)
+	}
+}
+
+func TestASoakWithoutALossyDiskCannotPassUnlessTheUserChoseThat(t *testing.T) {
+	for _, lacks := range []bool{false, true} {
+		s, r := newSeries([]string{"set"}), &ledger.Soak{Runs: []ledger.Run{{Number: 1, Outcome: ledger.OutcomeValid}}}
+		s.Options.Disk, s.LacksDisk = runspec.HostDisk, lacks
+		plan, err := New(s, io.Discard).Begin(&soak.Soak{Record: r, Dir: t.TempDir()})
+		r.Required, r.Shown = slices.Sorted(slices.Values(plan.Required)), []string{ledger.Failover, "kill", "partition"}
+		if r.Sum(); err != nil || (r.Verdict == checker.Valid) == lacks || strings.Contains(r.Reason, "--disk host") != lacks {
+			t.Errorf("%t: %s, %v", lacks, r.Reason, err)
+		}
 	}
 }

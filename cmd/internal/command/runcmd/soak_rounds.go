@@ -32,7 +32,7 @@ func (o *soakFlags) hasRounds(given *pflag.FlagSet) bool {
 	case !o.hasDeployments(given) || o.onlyStates:
 		return false
 	case o.cluster == history.Simulated:
-		return o.engine != history.Native
+		return o.engine != history.Native && o.test.Disk != runspec.HostDisk
 	case o.onlyReal || slices.ContainsFunc([]string{"cluster", "runs", "bin"}, given.Changed):
 		return false
 	}

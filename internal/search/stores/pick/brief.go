@@ -38,9 +38,9 @@ func (s Series) Broad(workload string, n uint64, seed int64) (o runspec.Options,
 }
 
 // Mild is like [Series.Broad], but no node exits, and the cluster is available for most of the run.
-// It is for a workload that had no verdict under harsher faults.
-func (s Series) Mild(workload string, seed int64) (o runspec.Options, name string, err error) {
-	return s.alone(mild, workload, seed)
+// It is for a workload that had no verdict under harsher faults. Each attempt is longer.
+func (s Series) Mild(workload string, attempt int, seed int64) (o runspec.Options, name string, err error) {
+	return s.alone(brief(time.Duration(1+attempt)*mild.lengths[0].value, *mild), workload, seed)
 }
 
 // alone returns a run of a style and a workload, without the settings that multiply its cost.
