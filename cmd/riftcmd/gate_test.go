@@ -61,6 +61,12 @@ func TestTheGateStopsABadChangeAndRepeatsItsFailure(t *testing.T) {
 	}
 }
 
+func TestTheGateStopsAtARunThatExceedsItsTime(t *testing.T) {
+	t.Parallel()
+	out := gate(t, t.TempDir(), exitFailed, "--engine", "wasm", "--jobs", "1", "--run-time", "1ms", "--give-up", "1ms")
+	inOrder(t, out, `endless loop`, `rift\S* sim `, `UNKNOWN`)
+}
+
 // The node's disk fails while it elects itself, or while it reads its log to apply that.
 func TestANodeThatExitsAtADiskErrorBreaksNoInvariant(t *testing.T) {
 	need.Full(t)

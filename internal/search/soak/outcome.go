@@ -107,6 +107,9 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 		run.Reason = strings.ReplaceAll(strings.Join(strings.Fields(failed.Error()), " "), cmp.Or(made.Dir, "RUN_DIR"), "RUN_DIR")
 		if errors.Is(failed, trial.ErrTimeout) {
 			run.Reason = "the run took longer than --give-up allows, and was stopped"
+			if run.Simulated {
+				run.Reason += "; the program may be in an endless loop"
+			}
 		}
 	}
 	if made.Dir == "" {

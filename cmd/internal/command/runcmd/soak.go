@@ -145,7 +145,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	command.NamespaceFlags(c, &o.namespace)
 	f.IntVar(&o.keep, "keep", defaultKeep, "number of recent runs without a violation to keep in full")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
-	f.DurationVar(&o.giveUp, "give-up", trial.Overtime, "kill a run that takes this much longer than its main phase")
+	f.DurationVar(&o.giveUp, "give-up", trial.Overtime, "kill a run that takes this much longer than its main phase; "+gateOvertime+" with --gate")
 	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")

@@ -11,15 +11,21 @@ import (
 	"rift/internal/search/soak"
 )
 
-// takeGate returns an error if a flag does not fit --gate, and otherwise selects the simulation.
+// gateOvertime is the default --give-up of a gate. Its runs take a few seconds, unless a
+// WebAssembly node is in an endless loop, which only this limit ends.
+const gateOvertime = "2m"
+
+// takeGate returns an error if a flag does not fit --gate, and otherwise sets a gate's defaults.
 func (o *soakFlags) takeGate(flags *pflag.FlagSet) error {
 	for _, name := range []string{"time", "resume", "part", "crash-states", "known"} {
 		if flags.Changed(name) {
 			return usage.Errorf("--gate and --%s cannot be used together: a gate runs a fixed list of tests until one fails", name)
 		}
 	}
-	if !flags.Changed("cluster") {
-		_ = flags.Set("cluster", history.Simulated) // the value is valid
+	for name, value := range map[string]string{"cluster": history.Simulated, "give-up": gateOvertime} {
+		if !flags.Changed(name) {
+			_ = flags.Set(name, value) // the value is valid
+		}
 	}
 	if flags.NArg() > 0 || o.cluster != history.Simulated || !o.hasRounds(flags) {
 		return usage.Errorf("--gate simulates all deployments of the reference node, so it takes no system, and no flag that chooses " +
