@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"rift/internal/base/bubble"
 	"rift/internal/base/sched"
 )
 
@@ -20,7 +20,7 @@ func (slowAdmin) Administer(ctx context.Context, _ string, _ Node) error {
 
 func TestAnAdminOperationEndsWhenItsNodeIsRestarted(t *testing.T) {
 	for _, restarted := range []string{"n1", "n2"} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			c := &Cluster{system: slowAdmin{}, Roster: NewRoster([]Node{{Name: "n1"}, {Name: "n2"}}, nil)}
 			time.AfterFunc(time.Second, func() {
 				c.mu.Lock()

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 )
 
 // hashingSystem has n2 a little behind the other nodes, with the hashes that a function returns.
@@ -57,7 +57,7 @@ func TestARestartedNodeIsComparedWithItsPeers(t *testing.T) {
 		{"no hashes", []string{"x"}, errors.ErrUnsupported, false},
 	} {
 		dir := t.TempDir()
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			record, err := NewRecorder(dir, nil)
 			if err != nil {
 				t.Fatal(err)

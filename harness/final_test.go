@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 	"rift/internal/base/sched"
 )
 
@@ -20,7 +20,7 @@ const listsPerNode = 50
 func finalReads(t *testing.T, call clientFunc) (read int64, phase history.Phase) {
 	t.Helper()
 	dir := t.TempDir()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		record, err := NewRecorder(dir, nil)
 		if err != nil {
 			t.Fatal(err)

@@ -6,10 +6,10 @@ import (
 	"io"
 	"log/slog"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 	"rift/nemesis"
 )
 
@@ -45,7 +45,7 @@ func TestTheLastViewsWaitForWhoIsBehind(t *testing.T) {
 		{time.Hour, 2, settleTime, 8},
 	} {
 		dir := t.TempDir()
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			record, err := NewRecorder(dir, nil)
 			if err != nil {
 				t.Fatal(err)

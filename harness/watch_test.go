@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 	"rift/nemesis"
 )
 
@@ -28,7 +28,7 @@ func (simulatedHosts) Attach(*Cluster, *nemesis.Runner, *Recorder) {}
 func TestSimulatedProgramsArePolledLessWhileNothingChanges(t *testing.T) {
 	dir := t.TempDir()
 	var polls []int64
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		record, err := NewRecorder(dir, nil)
 		if err != nil {
 			t.Fatal(err)

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/faulttest"
 )
@@ -228,7 +228,7 @@ func TestRestPostponesThePlan(t *testing.T) {
 	withKind(t, scripted{inject: good, heal: good})
 	kind := Kinds[len(Kinds)-1].Name
 	c := faulttest.NewProcessCluster(t, 1)
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		const second = history.Duration(time.Second)
 		record := &notes{start: time.Now()}
 		var since []time.Duration
@@ -260,7 +260,7 @@ func TestASerialPlanWaitsForAFaultThatIsLate(t *testing.T) {
 	kind := &Kinds[len(Kinds)-1]
 	kind.Exclusive = true
 	c := faulttest.NewProcessCluster(t, 1)
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		const second = history.Duration(time.Second)
 		record := &notes{start: time.Now()}
 		r := &Runner{Cluster: c, Record: record, Log: slog.New(slog.DiscardHandler), Serial: true}

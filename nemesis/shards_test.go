@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 	"rift/nemesis/internal/faulttest"
 	"rift/nemesis/internal/shards"
 )
@@ -89,7 +89,7 @@ func TestReshardIsProvenOnlyByItsEffect(t *testing.T) {
 		{"move", "no owner", "g2 does not confirm"},
 		{"move", "two owners", "g1 does not confirm"},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			f, err := shards.Reshard.New(history.PlannedFault{Target: c.target})
 			if err != nil {
 				t.Fatal(err)
@@ -106,7 +106,7 @@ func TestTargetsWaitForTheirStepOfAMove(t *testing.T) {
 	if err := LearnRoles([]string{"g1", "g2", "gateway"}); err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := &oneShard{moving: true, began: time.Now()}
 		for step, target := range []string{"source/leader@copy", "target/all@freeze", "gateway@clean"} {
 			reached := -1

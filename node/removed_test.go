@@ -10,7 +10,6 @@ import (
 )
 
 func TestARemovedNodeEnds(t *testing.T) {
-	t.Parallel()
 	for name, test := range map[string]struct{ leads, down, snapshot, noJoin bool }{
 		"a follower":           {},
 		"the leader":           {leads: true},
@@ -19,7 +18,6 @@ func TestARemovedNodeEnds(t *testing.T) {
 		"down without -join":   {down: true, noJoin: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			inVirtualTime(t, nil, func(c *testCluster) {
 				t := c.t
 				wantEnd := func(n *Node) {

@@ -7,17 +7,18 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc/test/bufconn"
+
+	"rift/internal/base/bubble"
 )
 
 // inVirtualTime runs a test of three nodes whose time passes only while all of them wait. So a busy
 // machine causes no elections, and no request times out that would otherwise succeed.
 func inVirtualTime(t *testing.T, tune func(*Config), test func(*testCluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // for the last timeouts of stopped nodes
 		test(newClusterOn(t, &memorySockets{listeners: make(map[string]*bufconn.Listener)}, 3, tune))
 	})

@@ -43,7 +43,7 @@ var belowTrials = []string{"helpers", "node", "history", "checker", "workloads",
 // testSupport are the packages that only tests may import. They belong to no layer.
 var testSupport = []string{
 	"checker/internal/checkertest", "harness/built", "harness/need", "harness/internal/hosttest",
-	"internal/browsertest", "nemesis/internal/faulttest", "node/internal/nodetest",
+	"internal/base/bubble", "internal/browsertest", "nemesis/internal/faulttest", "node/internal/nodetest",
 }
 
 // layerOf returns the layer of a package, or the zero layer if it has none.
@@ -161,6 +161,17 @@ func TestNobodySkipsInSilence(t *testing.T) {
 	if tests == 0 {
 		t.Error("no tests were found")
 	}
+}
+
+func TestVirtualTimeGoesThroughPackageBubble(t *testing.T) {
+	direct := regexp.MustCompile(`synctest\.Test\(`)
+	eachSource(t, func(path string) error {
+		source, err := os.ReadFile(path)
+		if strings.HasSuffix(path, "_test.go") && direct.Match(source) {
+			t.Errorf("%s may crash the race detector; call bubble.Test instead", path)
+		}
+		return err
+	})
 }
 
 // eachSource visits our sources in Go, tests included.

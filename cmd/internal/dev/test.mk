@@ -33,7 +33,7 @@ test test-all: export RIFT_SIM_QUICK := yes
 test test-all: TESTED = $(SLOW_TESTS) ./...
 test-all: export RIFT_FULL := 1
 race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p $$(($(CORES) + 1))
-race: TESTED = $(CONCURRENT)
+race: TESTED = $(CONCURRENT) ./internal/base/bubble
 race: LONG_ONLY := ^rift/$(ALL_LONG)$$
 LEAVE_OUT = $(if $(FULL),,| grep -Ev '$(LONG_ONLY)')
 

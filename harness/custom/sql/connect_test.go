@@ -13,11 +13,12 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 )
 
 func TestAStartingServerGetsOneConnectionAtATime(t *testing.T) {
 	first, second := harness.Node{IP: netip.MustParseAddr("10.0.0.1")}, harness.Node{IP: netip.MustParseAddr("10.0.0.2")}
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var dials atomic.Int64
 		var refusal error = &pgconn.PgError{Code: "57P03"}
 		d := &Driver{dialect: dialect{dial: func(context.Context, account, harness.Node) (connection, error) {

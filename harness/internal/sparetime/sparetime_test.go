@@ -3,8 +3,9 @@ package sparetime
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"rift/internal/base/bubble"
 )
 
 // TestNoTimeIsSparedWhereNothingCanBeWritten: a machine whose disk takes nothing is no measure of a
@@ -28,7 +29,7 @@ func TestWaitGrowsWithTheLoad(t *testing.T) {
 		{3, 3 * time.Second, time.Second},
 		{1e6, time.Second + maxBusy, 0},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			began, probes := time.Now(), 0
 			ctx, w := start(t.Context(), func() bool { probes++; return probes%c.every == 0 }, time.Second)
 			<-ctx.Done()

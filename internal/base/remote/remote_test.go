@@ -13,8 +13,9 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"rift/internal/base/bubble"
 )
 
 // released receives the values of keepName as they are released.
@@ -148,7 +149,7 @@ func TestAgentWaitsForCallsThatKeepSomething(t *testing.T) {
 }
 
 func TestSilenceClosesAConnection(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		conn, began := watch(ours), time.Now()
 		go func() {

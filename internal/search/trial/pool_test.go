@@ -14,11 +14,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/bubble"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/trial/runner"
 )
@@ -120,7 +120,7 @@ func TestOutcomesComeInOrderAndUnwantedRunsAreRemoved(t *testing.T) {
 func TestRealNodesHaveTheMachineToThemselves(t *testing.T) {
 	simulated, onRealNodes := named(""), Trial{Test: history.Test{Cluster: "local"}}
 	for _, pair := range [][2]Trial{{simulated, simulated}, {simulated, onRealNodes}, {onRealNodes, simulated}, {onRealNodes, onRealNodes}} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			p := NewPool(runner.Runner{Cluster: "local", Progress: io.Discard, Log: slog.Default()}, Limits{Jobs: 2, Mixed: true})
 			defer p.Close()
 			_, release, _ := p.await(t.Context(), pair[0])

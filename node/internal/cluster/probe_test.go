@@ -4,14 +4,15 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"rift/internal/base/bubble"
 )
 
 func TestReadsAskThePreviousMajorityFirst(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		q := quorum{self: "a", contacts: &contacts{last: map[raft.ServerID]contact{}}}
 		for i, round := range []struct {
 			voters, answering, asked string // a letter for each server

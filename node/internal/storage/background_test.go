@@ -3,16 +3,17 @@ package storage
 import (
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"rift/internal/base/bubble"
 )
 
 func always() bool { return true }
 
 func TestBackgroundWriteIsReadableBeforeItIsDurable(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		disk := &stallingStore{raft.NewInmemStore(), make(chan struct{})}
 		s := NewLogStore(disk, time.Second, always)
 		s.WriteInBackground(always)
@@ -39,7 +40,7 @@ func TestBackgroundWriteIsReadableBeforeItIsDurable(t *testing.T) {
 
 func TestWritesThatMustWaitForTheDisk(t *testing.T) {
 	for kind, allowed := range map[raft.LogType]bool{raft.LogConfiguration: true, raft.LogCommand: false} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			disk := &stallingStore{raft.NewInmemStore(), make(chan struct{})}
 			defer close(disk.release)
 			s := NewLogStore(disk, time.Second, always)

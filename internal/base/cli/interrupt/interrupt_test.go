@@ -10,8 +10,9 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"rift/internal/base/bubble"
 )
 
 const (
@@ -97,7 +98,7 @@ func TestTimeLimits(t *testing.T) {
 		"begins after":         {func(l *limits) { time.Sleep(101 * s); l.allow(10 * s) }, 11 * s},
 		"longer than in total": {func(l *limits) { l.allow(time.Hour) }, total},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			l := newLimits(2 * s)
 			go c.work(l)
 			time.Sleep(100 * s)

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rift/internal/base/bubble"
 	"rift/node/internal/kv"
 )
 
@@ -33,7 +34,7 @@ func TestWhatIsCached(t *testing.T) {
 		{"range written", key, func(c *Cache, _ *Read) { c.Invalidate(prefix.Keys) }, false},
 		{"key of a range written", prefix, func(c *Cache, _ *Read) { c.Invalidate(key.Keys) }, false},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			c, fetch := New(time.Second, 1<<20), counting()
 			c.Get(t.Context(), test.read, fetch)
 			test.between(c, &test.read)
@@ -63,7 +64,7 @@ func TestMaxBytes(t *testing.T) {
 }
 
 func TestCallersShareOnlyALaterFetch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		c, count := New(0, 0), counting()
 		results := make([]Result, 5)
 		for i := range results {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"rift/internal/base/bubble"
 	"rift/node/internal/kv"
 	"rift/node/internal/state"
 	"rift/node/internal/watch"
@@ -45,7 +46,7 @@ func expect(t *testing.T, w *Watcher, last uint64) {
 }
 
 func TestSlowWatcherCatchesUpAndRejoins(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		h := ticking(t)
 		var watching sync.WaitGroup
 		for _, want := range []int{1, 2} {
@@ -65,7 +66,7 @@ func TestSlowWatcherCatchesUpAndRejoins(t *testing.T) {
 }
 
 func TestErrorReachesOnlyItsRevision(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		h := ticking(t)
 		go func() {
 			if _, err := h.Watch(watch.Request{Revision: 1}, "").NextBefore(t.Context(), nil); !kv.HasCode(err, kv.CodeCompacted) {

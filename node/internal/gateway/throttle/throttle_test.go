@@ -5,10 +5,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"rift/internal/base/bubble"
 )
 
 func TestFlood(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		limit, began := New(100), time.Now()
 		var flood sync.WaitGroup
 		for range 200 {
