@@ -227,9 +227,10 @@ const (
 type StaleBound = registers.StaleBound
 
 // Durability checks that every acknowledged write survives to the final reads. It accepts registers
-// ("read" and "write", with values unique per key) or sets ("add" and "list"). Its field is:
+// ("read" and "write", with values unique per key) or sets ("add" and "list"). Its fields are:
 //
 //	EachNode bool // all nodes had caught up, so check each node's last read on its own
+//	Sampled  bool // only some registers were read back, on purpose
 type Durability = registers.Durability
 
 // Backup checks that each restored backup is the state at one moment while it was taken. The
@@ -298,7 +299,7 @@ type Kafka = logs.Kafka
 // values. Its fields are:
 //
 //	FIFO        bool // values must be dequeued in order
-//	AtLeastOnce bool // a value may be dequeued more than once
+//	AtLeastOnce bool // a value may be dequeued more than once; without FIFO, a poll may miss it
 type TotalQueue = objects.TotalQueue
 
 // MutualExclusion checks that a lock never has two holders at once. The functions are those of

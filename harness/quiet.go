@@ -48,8 +48,13 @@ func (r *run) agreeQuietly(ctx context.Context) bool {
 	if !ok || len(views) == 0 || views[0].Revision == 0 {
 		return true
 	}
-	hashed, err := r.hashesAt(ctx, hasher.StateHash, views, views[0].Revision)
-	return err != nil || !differ(hashed) || !r.confirm(ctx, hasher.StateHash, hashed)
+	hash := hasher.StateHash
+	hashed, err := r.hashesAt(ctx, hash, views, views[0].Revision)
+	if weaker, ok := r.cluster.system.(Digester); ok && err != nil {
+		hash = weaker.Digest
+		hashed, err = r.hashesAt(ctx, hash, views, views[0].Revision)
+	}
+	return err != nil || !differ(hashed) || !r.confirm(ctx, hash, hashed)
 }
 
 // awaitCatchUp is like settle, and returns the last views. If all nodes respond and some stay

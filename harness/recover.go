@@ -13,6 +13,7 @@ import (
 	"rift/harness/internal/sparetime"
 	"rift/internal/base/lists"
 	"rift/internal/base/sched"
+	"rift/internal/history/replication"
 	"rift/nemesis"
 )
 
@@ -27,6 +28,8 @@ const (
 	// formTime is how long a cluster may take to form before nodes that have exited are
 	// restarted.
 	formTime = 10 * time.Second
+	// splitTime is how long two nodes may both lead a system that states no recovery time.
+	splitTime = 20 * time.Second
 )
 
 // recoverPhase waits until the cluster serves again, once all faults are healed. If it does not,
@@ -82,6 +85,7 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 	exits := newExitWatch(r.cluster, r.Test)
 	exits.look(waiting, begun)
 	var backlog backlogWatch
+	var split splitWatch
 	var paused time.Duration // it is not the cluster's fault
 	for {
 		forming, cancel := sched.WithTimeout(waiting, formTime)
@@ -99,6 +103,12 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 		if missing := r.cluster.missing(err); !alike(missing, recovery.Missing) && (waiting.Err() == nil || recovery.Missing == "") {
 			recovery.Missing = missing
 			r.Log.Warn("the cluster is not serving yet", "missing", missing, "waiting_at_most", patience)
+		}
+		if leaders := r.lastingLeaders(&split); len(leaders) > 0 {
+			recovery.Missing = strings.Join(leaders, " and ") + " each claim to be the leader"
+			if s, ok := r.cluster.system.(Operated); r.Test.Recovery == 0 && (!ok || s.OperatorAfter() == 0) {
+				break
+			}
 		}
 		r.callOperator(waiting)
 		pause := exits.pause(now)
@@ -118,6 +128,25 @@ func (r *run) awaitRecovery(ctx context.Context, patience time.Duration) (recove
 	recovery.Took, recovery.Backlog = r.record.Now()-begun, backlog.total
 	recovery.Restarted, recovery.Spare = r.restarted, r.spare
 	return recovery
+}
+
+// A splitWatch remembers since when the same nodes have claimed to lead.
+type splitWatch struct {
+	leaders []string
+	since   time.Duration
+}
+
+// lastingLeaders returns the nodes that have all claimed to lead for splitTime, if those are
+// several, and the store had a single leader before its first fault.
+func (r *run) lastingLeaders(w *splitWatch) (leaders []string) {
+	r.record.tracker.with(func(t *replication.Tracker) { leaders = t.Rivals() })
+	if !slices.Equal(leaders, w.leaders) {
+		*w = splitWatch{leaders, r.record.Now()}
+	}
+	if r.record.Now()-w.since < splitTime {
+		return nil
+	}
+	return leaders
 }
 
 // noteRestarts records that nodes which had exited by themselves have just been started again.

@@ -94,16 +94,27 @@ func (c *Cluster) addHashes(ctx context.Context, views []history.View) {
 	if !ok {
 		return
 	}
+	hashed, supported := c.withHashes(ctx, hasher.StateHash, views)
+	if weaker, ok := c.system.(Digester); ok && !supported { // as after a compaction
+		hashed, _ = c.withHashes(ctx, weaker.Digest, views)
+	}
+	copy(views, hashed)
+}
+
+// withHashes returns a copy of views with hashes of one kind. If any node cannot compute those, it
+// returns nil and false.
+func (c *Cluster) withHashes(ctx context.Context, hashOf hashFunc, views []history.View) ([]history.View, bool) {
+	views = slices.Clone(views)
 	for i, v := range views {
 		n, known := c.Node(v.Node)
 		if !known || !v.Counts() || v.State == history.Unreachable || v.StateHash != "" {
 			continue
 		}
 		asking, cancel := sched.WithTimeout(ctx, hashTime)
-		hash, err := hasher.StateHash(asking, n, v.Revision)
+		hash, err := hashOf(asking, n, v.Revision)
 		cancel()
 		if errors.Is(err, errors.ErrUnsupported) {
-			return
+			return nil, false
 		}
 		if err != nil {
 			c.log.Warn("cannot get the hash of a node's data", "node", v.Node, "revision", v.Revision, "error", err)
@@ -111,6 +122,7 @@ func (c *Cluster) addHashes(ctx context.Context, views []history.View) {
 		}
 		views[i].StateHash = hash
 	}
+	return views, true
 }
 
 // Level reports whether all participating nodes respond and are at the same revision. In a

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -80,6 +81,26 @@ func TestTheLastViewsWaitForWhoIsBehind(t *testing.T) {
 		if last := n2[len(n2)-1]; last.Revision != tc.last || last.StateHash != fmt.Sprintf("hash of %d", tc.last) {
 			t.Errorf("behind for %s: in the end n2 was %+v", tc.behind, last)
 		}
+	}
+}
+
+// compactedSystem has one node that can no longer hash its history.
+type compactedSystem struct{ System }
+
+func (compactedSystem) StateHash(_ context.Context, n Node, _ uint64) (string, error) {
+	if n.Name == "n2" {
+		return "", errors.ErrUnsupported
+	}
+	return "hash", nil
+}
+
+func (compactedSystem) Digest(context.Context, Node, uint64) (string, error) { return "digest", nil }
+
+func TestReplicasAreComparedAfterACompaction(t *testing.T) {
+	c := &Cluster{system: compactedSystem{}, hosts: runningHosts{}, Roster: NewRoster([]Node{{Name: "n1"}, {Name: "n2"}}, nil)}
+	views := []history.View{{Node: "n1", State: "leader"}, {Node: "n2", State: "follower"}}
+	if c.addHashes(t.Context(), views); views[0].StateHash != "digest" || views[1].StateHash != "digest" {
+		t.Errorf("got %+v", views)
 	}
 }
 

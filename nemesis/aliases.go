@@ -87,6 +87,10 @@ type (
 	//
 	// These tell the rest of Rift how the fault behaves:
 	//   - Effects: what it does to its nodes, for checkers and reports; see [history.Effect].
+	//   - Class: its column in the table of guarantees; see [history.FaultClass].
+	//   - Milder: a kind without arguments that does only a part of what this one does.
+	//   - Simulated: it uses nothing but the cluster's methods, so the simulation can inject it.
+	//   - Base: the built-in kind that it is a copy of. Clear it if you replace New.
 	//   - Harmless: it damages no data, so a system can guarantee to recover from it.
 	//   - Exclusive: its nodes are down or paused, so other faults cannot hit them.
 	//   - Disk: it needs lossy disks; see [Disks].

@@ -187,7 +187,7 @@ func (l line) checkTrigger() error {
 		return errors.New(`"during start" comes before the main phase, so it cannot have "at" or "every"`)
 	case t.AtStart() && (strings.Contains(l.target, Leader) || strings.Contains(l.target, fault.Followers)):
 		return fmt.Errorf(`invalid target %q: there is no leader yet "during start"; use one, all or node names`, l.target)
-	case t.AtStart() && !slices.Contains(startKinds, l.kind):
+	case t.AtStart() && !slices.Contains(startKinds, BaseOf(l.kind)):
 		return fault.UnknownError{Field: `fault "during start"`, Given: l.kind, Allowed: startKinds}
 	}
 	return nil

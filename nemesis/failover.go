@@ -32,7 +32,7 @@ func takesNodes(k Kind) bool {
 // stand-in for the leader.
 func (r *Runner) aimed(ctx context.Context, a *activeFault) context.Context {
 	p := a.planned
-	if r.Failovers == nil || p.Kind == members.LeaderKill.Name || p.Kind == members.Transfer.Name || !p.UntilFailover && !needsLeader(p.Target) {
+	if r.Failovers == nil || BaseOf(p.Kind) == members.LeaderKill.Name || BaseOf(p.Kind) == members.Transfer.Name || !p.UntilFailover && !needsLeader(p.Target) {
 		return ctx
 	}
 	if node := r.Failovers.StandIn(p); node != "" {

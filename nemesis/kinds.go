@@ -40,7 +40,7 @@ import (
 )
 
 // Kinds lists the kinds of fault that work on any cluster, in display order. See also [AllKinds].
-var Kinds = []Kind{
+var Kinds = asBases([]Kind{
 	processes.Kill,
 	processes.Restart,
 	processes.Upgrade,
@@ -74,7 +74,7 @@ var Kinds = []Kind{
 	members.Transfer,
 	members.LeaderKill,
 	shards.Reshard,
-}
+})
 
 // builtInKinds holds Kinds as it was before any custom kind was added.
 var builtInKinds = slices.Clone(Kinds)
@@ -130,10 +130,10 @@ func AimLinks(ctx context.Context, c Cluster, p history.PlannedFault, r *rand.Ra
 
 // KubernetesKinds lists the kinds of fault that need Kubernetes. They are not in [Kinds], so a
 // swarm uses them only if they are named.
-var KubernetesKinds = []Kind{pods.Evict, pods.Delete, pods.Drain, pods.Lose, pods.StopOperator}
+var KubernetesKinds = asBases([]Kind{pods.Evict, pods.Delete, pods.Drain, pods.Lose, pods.StopOperator})
 
 // SimulatedKinds lists the kinds of fault that only the simulation of unmodified programs has.
-var SimulatedKinds = []Kind{processes.HoldThread}
+var SimulatedKinds = asBases([]Kind{processes.HoldThread})
 
 // AllKinds returns [Kinds], the faults that [Learn] has added, [SimulatedKinds] and
 // [KubernetesKinds].

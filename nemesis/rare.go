@@ -69,7 +69,7 @@ func (t *triggered) awaitRare(ctx context.Context, nodes []string) (*occasion, e
 	}
 	trigger := t.planned.Trigger
 	f := RareFilter{Nodes: nodes, Name: trigger.Match, Seed: t.random.Int64(), On: trigger.On, Nth: trigger.Nth}
-	if f.Races = t.planned.Kind == processes.HoldThread.Name; f.Name == history.SameCode {
+	if f.Races = BaseOf(t.planned.Kind) == processes.HoldThread.Name; f.Name == history.SameCode {
 		f.Name, f.Again = "", true
 	}
 	trap := c.TrapRare(f)

@@ -332,7 +332,10 @@ func (r *Runner) invoke(a *activeFault, step string) {
 func (r *Runner) record(a *activeFault, step string, began time.Duration, e history.Evidence, err error) {
 	p := a.planned
 	e.Fault, e.Kind, e.Step, e.Time, e.Took = p.ID, p.Kind, step, began, r.Record.Now()-began
-	e.Effects = a.effects
+	e.Effects, e.Class = a.effects, ClassOf(p.Kind)
+	if base := BaseOf(p.Kind); base != p.Kind {
+		e.Base = base
+	}
 	if step == history.StepInject {
 		r.addNearest(a, &e)
 	} else if step == history.StepHeal {

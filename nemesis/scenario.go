@@ -23,7 +23,14 @@ const Scenario = "scenario"
 // EachFault is a target of [Scenario].
 const EachFault = "each"
 
-var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), Overlaps, EachFault), Named: []string{scenarios.Idle, Chains}}
+// Further targets of [Scenario], which a soak uses for the checklists of its guarantees.
+const (
+	Takeovers    = "takeovers"     // each way to lose the leader, alone
+	Absences     = "absences"      // the same, for a minute and a half
+	FailingDisks = "failing-disks" // all nodes crash while their disks fail
+)
+
+var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), Overlaps, EachFault), Named: []string{scenarios.Idle, Chains, Takeovers, Absences, FailingDisks}}
 
 // ScenarioGroups returns the targets of [Scenario].
 func ScenarioGroups() []string { return slices.Concat(scenario.Targets, scenario.Named) }
@@ -92,7 +99,9 @@ func HasScenarios(t history.Test) bool {
 }
 
 // ScenarioKinds returns the kinds of fault in those scenarios of a group that some choices allow.
+// It names a copy as its Base.
 func ScenarioKinds(group string, choices []Choice) (kinds []string) {
+	choices, _ = withBases(choices)
 	if group == Chains {
 		return slices.Compact(lists.Map(newChainer(nil, choices).all, func(c Choice) string { return c.Kind.Name }))
 	}

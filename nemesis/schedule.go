@@ -44,6 +44,7 @@ type lane struct {
 // and all lanes share alternating noisy and quiet windows. Every kind occurs at least once, and
 // every fault is healed by the end of the phase. The result depends only on the arguments.
 func Schedule(seed int64, length time.Duration, choices []Choice) []history.PlannedFault {
+	choices, copies := withBases(choices)
 	windows := drawWindows(history.Rand(seed, "nemesis/windows"), length, defaultTempo)
 	points, choices := takeSweep(choices)
 	plan, choices := drawContinual(seed, length, choices)
@@ -54,7 +55,7 @@ func Schedule(seed int64, length time.Duration, choices []Choice) []history.Plan
 		l := lane{c.Kind.Name, []Choice{c}, defaultTempo}
 		plan = append(plan, l.draw(history.Rand(seed, "nemesis/lane/"+c.Kind.Name), windows)...)
 	}
-	return numbered(plan)
+	return copies.apply(numbered(plan))
 }
 
 // drawContinual fills the main phase with the faults of continual kinds, one right after the other.

@@ -16,19 +16,20 @@ import (
 // partitioned never reaches the states that only a pause exposes (Groce et al., Swarm Testing,
 // ISSTA 2012). The result depends only on the arguments.
 func Swarm(seed int64, length time.Duration, candidates []Choice) []history.PlannedFault {
+	candidates, copies := withBases(candidates)
 	if points, others := takeSweep(candidates); points != nil {
-		return points.swarm(seed, length, others)
+		return copies.apply(points.swarm(seed, length, others))
 	}
 	plan, candidates := drawContinual(seed, length, candidates)
 	if len(candidates) == 0 {
-		return numbered(plan)
+		return copies.apply(numbered(plan))
 	}
 	r := history.Rand(seed, "nemesis/swarm")
 	windows := drawWindows(r, length, drawTempo(r))
 	for _, l := range drawLanes(r, drawChoices(r, candidates)) {
 		plan = append(plan, l.draw(history.Rand(seed, "nemesis/swarm/lane/"+l.name), windows)...)
 	}
-	return numbered(plan)
+	return copies.apply(numbered(plan))
 }
 
 // drawChoices picks up to half of the candidates at random, each with a subset of its targets.

@@ -34,7 +34,7 @@ func Lines(text string, seed int64, length time.Duration) []PlanLine {
 
 // StopsQuorum reports whether a fault is certain to stop half or more of a cluster's nodes at once.
 func StopsQuorum(p history.PlannedFault, nodes int) bool {
-	if !slices.Contains([]string{"kill", "power", "pause", "freeze"}, p.Kind) {
+	if !slices.Contains([]string{"kill", "power", "pause", "freeze"}, BaseOf(p.Kind)) {
 		return false
 	}
 	return slices.Contains([]string{All, Majority, Followers}, p.Target) || 2*len(fault.NamedNodes(p.Target)) >= nodes

@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"rift/harness/history"
 	"rift/harness/need"
 	"rift/internal/browsertest"
 	"rift/internal/history/faultclass"
@@ -27,11 +29,13 @@ func morning(findings int) *Soak {
 	s.System, s.SystemVersion, s.State, s.Runs, s.Listed = "etcd", "3.5.4", SoakDone, s.Runs[:1], nil
 	s.Scope = &guarantee.Scope{Kinds: []string{"kill", "partition", "clock", "power", "disk-error", "bit-flip"}, Workloads: []string{"list-append", "lock"}, Nodes: 3, HasFile: true}
 	names := []guarantee.Name{"writes-survive", "reads-current", "isolation", "replicas-agree", "other-results", "no-crashes", "service-returns"}
+	s.Scope.Uses = []guarantee.Workload{{Name: "list-append", Feature: "lists", Tests: names[:5]}}
 	classes := []faultclass.Class{"power", "damage", "network", "disk-errors", "crashes", "none", "mixed"}
 	s.Runs[0].Nodes = 3
 	for _, c := range classes {
 		s.Runs[0].Evidence.Tallies = append(s.Runs[0].Evidence.Tallies, guarantee.Tally{
-			Faults: c, Held: names, Outages: guarantee.Outages{1200: 3, 14000: 1},
+			Faults: c, Held: names, Downtime: guarantee.Downtime{Outages: guarantee.Outages{1200: 3, 14000: 1}, Reads: history.Duration(time.Second), Writes: history.Duration(14 * time.Second)},
+			Done:   []guarantee.Item{{Test: guarantee.NoFault}, {Test: guarantee.Partition}, {Test: guarantee.Feature, Of: "lists"}},
 			Extent: guarantee.Extent{Runs: 1, Operations: 1234567, Injected: 9, Kinds: s.Scope.Kinds, Failovers: 4},
 		})
 	}

@@ -24,9 +24,11 @@ const (
 // backup takes backups while clients write, and one with the number 0 at the end. The harness then
 // restores some of them, each into a new cluster, and reads all keys there.
 var backup = Workload{
-	Name:  "backup",
-	Doc:   "takes backups during writes and restores them into new clusters; each is one point in time, with all earlier writes",
-	Needs: []string{"read", "write", history.BackupFunction},
+	Name:    "backup",
+	Doc:     "takes backups during writes and restores them into new clusters; each is one point in time, with all earlier writes",
+	Needs:   []string{"read", "write", history.BackupFunction},
+	Feature: "backups",
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			if k := int(math.Sqrt(float64(i / backupSpacing))); k > 0 && i == backupSpacing*k*k {

@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 const (
@@ -17,9 +18,11 @@ const (
 // counter adds to counters and reads them. A read must include every acknowledged add, and only
 // invoked ones.
 var counter = Workload{
-	Name:  "counter",
-	Doc:   "adds positive and negative amounts to counters and reads them; every read is within bounds",
-	Needs: []string{"increment", "read"},
+	Name:    "counter",
+	Doc:     "adds positive and negative amounts to counters and reads them; every read is within bounds",
+	Needs:   []string{"increment", "read"},
+	Feature: "counters",
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.PerKey(max(1, p.Concurrency/workersPerCounter), func(i int) gen.Generator {
 			key, seed := fmt.Sprintf("c%d", i), int64(gen.Draw(p.Seed, i))

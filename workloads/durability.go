@@ -5,6 +5,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // How often keys are written. Only the loss of a key's last write can be detected, so most keys are
@@ -29,9 +30,11 @@ func writesOf(i int) int {
 // durability only writes until the end, when every node must have each acknowledged write or a
 // newer one. Each key has one writer at a time, so its last write is known.
 var durability = Workload{
-	Name:  "durability",
-	Doc:   "writes registers and reads each on every node at the end; no acknowledged write is lost",
-	Needs: []string{"read", "write"},
+	Name:    "durability",
+	Doc:     "writes registers and reads each on every node at the end; no acknowledged write is lost",
+	Needs:   []string{"read", "write"},
+	Feature: history.Registers,
+	Tests:   []history.Guarantee{history.WritesSurvive},
 	Main: func(p Params) gen.Generator {
 		return gen.PerKey(p.Concurrency, func(i int) gen.Generator {
 			key := fmt.Sprintf("d%d", i)

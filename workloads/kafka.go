@@ -8,6 +8,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // kafka appends records to logs, polls them from recent and old offsets, and commits offsets. At
@@ -16,6 +17,8 @@ var kafka = Workload{
 	Name:  "kafka",
 	Doc:   "sends records to logs, polls them and commits offsets; none is lost, duplicated, reordered or skipped",
 	Needs: []string{"send", "poll", "read-log"}, Optional: []string{"commit", "committed"},
+	Feature: history.Logs,
+	Tests:   []history.Guarantee{history.WritesSurvive, history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		mix := logMixOf(p)
 		return gen.PerKey(max(1, p.Concurrency/mix.workers), func(i int) gen.Generator {

@@ -27,6 +27,8 @@ var leases = Workload{
 	Doc:   "grants, renews and revokes leases, mixed with plain writes to the same keys; a key ends exactly with its lease",
 	Needs: []string{"change", "scan", "grant"}, Optional: []string{"renew", "revoke", "open-watch", "read-watches", "compact", "flood"},
 	Options: []history.Option{largestValue},
+	Feature: history.Leases,
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		m := mixOf(p)
 		// Enough keys must be left alone until their leases end.

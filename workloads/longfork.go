@@ -5,6 +5,7 @@ import (
 
 	"rift/checker/txn"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // longFork writes each of a few registers once, while other clients read all of them. Of any two
@@ -12,9 +13,10 @@ import (
 // second, they disagree on the order of writes. That is a long fork, which parallel snapshot
 // isolation allows and snapshot isolation forbids. checker/txn reports it as G-nonadjacent.
 var longFork = Workload{
-	Name:  "long-fork",
-	Doc:   "single writes, and reads of a small group of registers; snapshot isolation",
-	Needs: []string{"txn"},
+	Name:    "long-fork",
+	Doc:     "single writes, and reads of a small group of registers; snapshot isolation",
+	Needs:   []string{"txn"},
+	Feature: history.Transactions,
 	Main: func(p Params) gen.Generator {
 		groups := max(1, p.Concurrency/workersPerFork)
 		return gen.PerKey(groups, func(i int) gen.Generator { return fork(fmt.Sprintf("f%d", i)) })

@@ -18,6 +18,7 @@ var operations = Workload{
 	Name:     history.OwnWorkload,
 	Doc:      "the system file's own operations; its checks hold",
 	Needs:    []string{history.OwnWorkload},
+	Feature:  "the system's own operations",
 	Main:     func(p Params) gen.Generator { return ownOperations{seed: p.Seed, all: p.Operations} },
 	Checkers: func() []checker.Named { return nil },
 }
@@ -27,6 +28,7 @@ var templates = Workload{
 	Name:     history.TemplatesWorkload,
 	Doc:      "the commands of Antithesis test templates; each succeeds, and its assertions hold",
 	Needs:    []string{history.TemplatesWorkload},
+	Feature:  "test commands",
 	Main:     func(Params) gen.Generator { return gen.Phases() },
 	Checkers: only("commands", checker.Commands{}),
 }

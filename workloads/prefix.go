@@ -5,6 +5,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // The shape of the workloads that read sets throughout: several small sets, one after another.
@@ -19,6 +20,7 @@ var prefix = Workload{
 	Name:     "prefix",
 	Doc:      "adds elements to sets and reads them on all nodes; consistent prefix",
 	Needs:    []string{"add", "list"},
+	Feature:  history.Sets,
 	Main:     func(p Params) gen.Generator { return growingSets(p, "p") },
 	Checkers: only("prefix", checker.Prefix{}),
 }

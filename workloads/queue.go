@@ -3,9 +3,11 @@ package workloads
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 const (
@@ -14,13 +16,15 @@ const (
 	lastingQueues   = 4 // max, if they are unordered
 )
 
-// queue enqueues and dequeues values on FIFO queues, and drains every queue at the end. It keeps
-// moving to new queues, since checking the order of a long history is expensive. Unordered queues
-// are used for the whole run, so that a client can create them beforehand.
+// queue enqueues and dequeues values on FIFO queues, and drains them on every node at the end. It
+// keeps moving to new queues, since checking the order of a long history is expensive. Unordered
+// queues are used for the whole run, so that a client can create them beforehand.
 var queue = Workload{
-	Name:  "queue",
-	Doc:   "enqueues and dequeues unique values, and drains the queues at the end; first in, first out",
-	Needs: []string{"enqueue", "dequeue", "drain"},
+	Name:    "queue",
+	Doc:     "enqueues and dequeues unique values, and drains the queues at the end; first in, first out",
+	Needs:   []string{"enqueue", "dequeue", "drain"},
+	Feature: history.Queues,
+	Tests:   []history.Guarantee{history.WritesSurvive, history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		queues, limit := max(1, p.Concurrency/workersPerQueue), opsPerQueue
 		if p.Unordered {
@@ -37,7 +41,9 @@ var queue = Workload{
 		})
 	},
 	Final: func(_ Params, keys []string, _ int) gen.Generator {
-		return eachKey(keys, func(key string) gen.Op { return gen.Op{F: "drain", Key: key} })
+		// A value may wait on the node that accepted it, or move while the nodes are drained.
+		drain := func(key string) gen.Op { return gen.Op{F: "drain", Key: key} }
+		return gen.Phases(eachKey(keys, drain), gen.EachNode(eachKey(slices.Repeat(keys, 2), drain)))
 	},
 	Checkers: only("total-queue", checker.TotalQueue{FIFO: true}),
 }

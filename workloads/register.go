@@ -8,6 +8,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // The shape of the register workload. Several workers use a key at once, which makes a history hard
@@ -25,6 +26,8 @@ var register = Workload{
 	Name:  "register",
 	Doc:   "reads, writes and compare-and-swaps of unique values on independent registers; linearizability",
 	Needs: []string{"read", "write"}, Optional: []string{"cas"},
+	Feature: history.Registers,
+	Tests:   []history.Guarantee{history.ReadsCurrent},
 	Main: func(p Params) gen.Generator {
 		groups := max(1, p.Concurrency/workersPerKey)
 		return gen.PerKey(groups, func(i int) gen.Generator { return registerKey(p, i) })

@@ -6,14 +6,17 @@ import (
 	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // replicaReads is list-append, with read-only transactions that each client sends to its own node,
 // which may be a replica that lags.
 var replicaReads = Workload{
-	Name:  "replica-reads",
-	Doc:   "list-append, plus read-only transactions on replicas; they may lag, but see whole transactions and all that those depend on",
-	Needs: []string{"txn", "replica-txn"},
+	Name:    "replica-reads",
+	Doc:     "list-append, plus read-only transactions on replicas; they may lag, but see whole transactions and all that those depend on",
+	Needs:   []string{"txn", "replica-txn"},
+	Feature: history.Lists,
+	Tests:   []history.Guarantee{history.Isolation},
 	Main: func(p Params) gen.Generator {
 		percent := []int{20, 35, 50}[gen.Below(gen.Draw(^p.Seed, 0), 3)]
 		return gen.PerKey(1, func(i int) gen.Generator {

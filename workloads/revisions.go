@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // reviseKeys are the keys to change. There are few, so that each is overwritten constantly.
@@ -18,6 +19,8 @@ var revisions = Workload{
 	Name:  "revisions",
 	Doc:   "writes one or more keys at a time and reads all keys at current and past revisions; every snapshot is exact",
 	Needs: []string{"revise", "read-at"}, Optional: []string{"compact"},
+	Feature: history.Revisions,
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		noCompact := slices.Contains(p.Without, "compact")
 		return gen.Func(func(i int) gen.Op {
@@ -41,9 +44,11 @@ var revisions = Workload{
 // watch changes keys while other clients watch them. Each client resumes where it left off, on
 // whichever node it is then connected to.
 var watch = Workload{
-	Name:  "watch",
-	Doc:   "writes one or more keys at a time while other clients watch; every change is delivered once and in order",
-	Needs: []string{"revise", "watch"},
+	Name:    "watch",
+	Doc:     "writes one or more keys at a time while other clients watch; every change is delivered once and in order",
+	Needs:   []string{"revise", "watch"},
+	Feature: history.Watches,
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			if draw := gen.Draw(p.Seed, i); draw%2 == 0 {

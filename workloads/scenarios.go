@@ -12,9 +12,11 @@ import (
 // scenarios runs a system's own scripts of requests, which reach the parts of its API that no
 // general workload uses. Each must get to its end once the faults are healed.
 var scenarios = Workload{
-	Name:  "scenarios",
-	Doc:   "runs the system's scripts of requests across its whole API, on private keys; every response is the expected one",
-	Needs: []string{history.ScenarioFunction},
+	Name:    "scenarios",
+	Doc:     "runs the system's scripts of requests across its whole API, on private keys; every response is the expected one",
+	Needs:   []string{history.ScenarioFunction},
+	Feature: "scripted requests",
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op { return scenario(gen.Below(gen.Draw(p.Seed, i), history.MaxScenarios)) })
 	},

@@ -5,6 +5,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // The shape of the workloads with plain reads and writes: all clients share a few keys at a time.
@@ -19,6 +20,7 @@ var sequential = Workload{
 	Name:     "sequential",
 	Doc:      "reads and writes of unique values on several registers; sequential consistency",
 	Needs:    []string{"read", "write"},
+	Feature:  history.Registers,
 	Main:     func(p Params) gen.Generator { return readsAndWrites(p.Seed, "q") },
 	Final:    readKeys,
 	Checkers: only("sequential", checker.Sequential{}),

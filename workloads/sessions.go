@@ -12,9 +12,10 @@ import (
 // sessions has each process write its own keys and read those of all processes, so that each key's
 // version order is known.
 var sessions = Workload{
-	Name:  "sessions",
-	Doc:   "each process writes its own registers and reads all; read-your-writes, monotonic reads and writes, writes-follow-reads",
-	Needs: []string{"read", "write"},
+	Name:    "sessions",
+	Doc:     "each process writes its own registers and reads all; read-your-writes, monotonic reads and writes, writes-follow-reads",
+	Needs:   []string{"read", "write"},
+	Feature: history.Registers,
 	Main: func(p Params) gen.Generator {
 		return ownKeys{seed: p.Seed, lives: make([]int, p.Concurrency)}
 	},

@@ -6,14 +6,17 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // set adds unique elements, and reads the whole set on every node at the end. Every node must have
 // all acknowledged elements, and none that was never added.
 var set = Workload{
-	Name:  "set",
-	Doc:   "adds unique elements and reads the set on every node at the end; no element is lost",
-	Needs: []string{"add", "list"},
+	Name:    "set",
+	Doc:     "adds unique elements and reads the set on every node at the end; no element is lost",
+	Needs:   []string{"add", "list"},
+	Feature: history.Sets,
+	Tests:   []history.Guarantee{history.WritesSurvive},
 	Main: func(Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			return gen.Op{F: "add", Value: json.RawMessage(strconv.Itoa(i))}

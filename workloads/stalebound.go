@@ -6,6 +6,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // maxStaleness is the staleness bound: long compared with replication, short compared with faults.
@@ -18,9 +19,10 @@ const staleKeys = 10
 // staleBound reads and writes several registers, and checks that no read is more than a second
 // stale. Use the system's options to request bounded-staleness reads from a store that has them.
 var staleBound = Workload{
-	Name:  "stale-bound",
-	Doc:   "reads and writes on several registers; no read is more than a second stale",
-	Needs: []string{"read", "write"},
+	Name:    "stale-bound",
+	Doc:     "reads and writes on several registers; no read is more than a second stale",
+	Needs:   []string{"read", "write"},
+	Feature: history.Registers,
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			draw := gen.Draw(p.Seed, i)

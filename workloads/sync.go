@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // The shape of the sync workload. Keys are retired quickly, so that later writes do not hide an
@@ -21,9 +22,11 @@ const (
 
 // gitSync changes the same keys in a Git repository and in a store that are kept in sync.
 var gitSync = Workload{
-	Name:  "sync",
-	Doc:   "writes the same keys in a Git repository and in the store; both sides match at the end",
-	Needs: []string{"git-write", "store-write", "secret-write", "forbidden-write", "apply", "read-both"},
+	Name:    "sync",
+	Doc:     "writes the same keys in a Git repository and in the store; both sides match at the end",
+	Needs:   []string{"git-write", "store-write", "secret-write", "forbidden-write", "apply", "read-both"},
+	Feature: "Git syncs",
+	Tests:   []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Stagger(p.Seed, syncRate, gen.Func(func(i int) gen.Op { return syncOp(p, i) }))
 	},

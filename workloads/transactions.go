@@ -8,6 +8,7 @@ import (
 	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // The shape of the transaction workloads. All clients contend for a few objects, which are soon
@@ -25,6 +26,8 @@ var listAppend = Workload{
 	Name:     "list-append",
 	Doc:      "transactions that append unique values to lists and read lists; strict serializability",
 	Needs:    []string{"txn"},
+	Feature:  history.Lists,
+	Tests:    []history.Guarantee{history.WritesSurvive, history.ReadsCurrent, history.Isolation},
 	Main:     func(p Params) gen.Generator { return groupsOfTxns(p.Seed, "append") },
 	Final:    readGroups,
 	Checkers: transactions(txn.Checker{Kind: txn.ListAppend}),
@@ -36,6 +39,8 @@ var rwRegister = Workload{
 	Name:     "rw-register",
 	Doc:      "transactions that write unique values to registers and read registers; strict serializability",
 	Needs:    []string{"txn"},
+	Feature:  history.Transactions,
+	Tests:    []history.Guarantee{history.ReadsCurrent, history.Isolation},
 	Main:     func(p Params) gen.Generator { return groupsOfTxns(p.Seed, "w") },
 	Final:    readGroups,
 	Checkers: transactions(txn.Checker{Kind: txn.Register}),

@@ -27,6 +27,8 @@ var values = Workload{
 	Doc:   "writes, deletes and scans hot and new keys, with checksummed values up to megabytes; none is torn, foreign or stale",
 	Needs: []string{"read", "write"}, Optional: []string{"delete", "scan"},
 	Options: []history.Option{largestValue, valueMix},
+	Feature: history.LargeValues,
+	Tests:   []history.Guarantee{history.WritesSurvive, history.ReadsCurrent},
 	Main: func(p Params) gen.Generator {
 		if mix := p.Options[valueMix.Name]; mix == CrashMix || mix == BulkMix {
 			return crashMix(p)

@@ -11,6 +11,7 @@
 package workloads
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -49,6 +50,11 @@ type Workload struct {
 	// Reads lists the functions that only read, if they are not standard ones such as "read". The
 	// story of a failure then does not take their responses for acknowledged writes.
 	Reads []string
+	// Feature is the part of the store that it uses. Tests lists the guarantees for which a passing
+	// run is evidence, and not those whose violations it easily misses: a register overwrites what
+	// it has lost. A workload that declares neither tests [history.OtherResults].
+	Feature history.Feature
+	Tests   []history.Guarantee
 	// Options declares the workload's options. Main and Final receive their values in Params.
 	Options []history.Option
 	// Main returns the generator for the main phase, which may be infinite.
@@ -60,6 +66,17 @@ type Workload struct {
 	Checkers func() []checker.Named
 	// OpTimeout is the default for --op-timeout, if operations are slow; 0: the usual default.
 	OpTimeout time.Duration
+}
+
+// Uses returns the workload's Feature, or else its name.
+func (w Workload) Uses() history.Feature { return cmp.Or(w.Feature, history.Feature(w.Name)) }
+
+// Guarantees returns the workload's Tests, or their default.
+func (w Workload) Guarantees() []history.Guarantee {
+	if w.Feature == "" && w.Tests == nil {
+		return []history.Guarantee{history.OtherResults}
+	}
+	return w.Tests
 }
 
 // All holds the built-in workloads, in the order in which they are listed.

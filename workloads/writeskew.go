@@ -5,6 +5,7 @@ import (
 
 	"rift/checker/txn"
 	"rift/harness/gen"
+	"rift/harness/history"
 )
 
 // writeSkew has two concurrent transactions read the same two registers, and each write one of
@@ -12,9 +13,11 @@ import (
 // snapshot isolation allows and serializability forbids; checker/txn reports it as G2-item. Each
 // pair of registers is used once.
 var writeSkew = Workload{
-	Name:  "write-skew",
-	Doc:   "pairs of transactions that read the same two registers and write one each; serializability",
-	Needs: []string{"txn"},
+	Name:    "write-skew",
+	Doc:     "pairs of transactions that read the same two registers and write one each; serializability",
+	Needs:   []string{"txn"},
+	Feature: history.Transactions,
+	Tests:   []history.Guarantee{history.Isolation},
 	Main: func(p Params) gen.Generator {
 		return gen.PerKey(max(1, p.Concurrency/2), func(i int) gen.Generator {
 			pair := fmt.Sprintf("p%d", i)

@@ -234,6 +234,7 @@ func (l Linearizable) reportViolations(ctx context.Context, v timeline.View, r *
 			return
 		}
 		opinions[opinion]++
+		a.Breaks = breach.Reads
 		r.Anomalies = append(r.Anomalies, a)
 	}
 	r.Verdict = verdict.Invalid

@@ -139,7 +139,15 @@ func (a *analysis) explain(expect Model) (out []verdict.Anomaly) {
 		}
 	}
 	for _, f := range append(first, rest...) {
-		out = append(out, a.anomaly(a.prepare(f)))
+		one := a.anomaly(a.prepare(f))
+		one.Breaks = []history.Guarantee{history.Isolation}
+		if strings.HasPrefix(f.kind, classNames[gSingle]+"-") { // it has missed an earlier transaction
+			one.Breaks = []history.Guarantee{history.ReadsCurrent, history.Isolation}
+		}
+		if !against(f) && len(first) > 0 {
+			one.Excuse = verdict.Allowed
+		}
+		out = append(out, one)
 	}
 	return out
 }

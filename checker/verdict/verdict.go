@@ -103,7 +103,9 @@ type Result struct {
 	// the checker's name: "linearizable", "set", "stats", ...
 	Checker  string   `json:"checker"`
 	Category Category `json:"category,omitempty"`
-	Verdict  Verdict  `json:"verdict"`
+	// the guarantee that it checks in any workload, unless its category implies that
+	Guarantee history.Guarantee `json:"guarantee,omitempty"`
+	Verdict   Verdict           `json:"verdict"`
 	// the verdict, explained in a sentence
 	Summary string `json:"summary"`
 	// for an unknown verdict, the change most likely to give a definite one
@@ -116,6 +118,30 @@ type Result struct {
 	Table *Table `json:"table,omitempty"`
 	// the results that were merged into this one
 	Parts []Result `json:"parts,omitempty"`
+}
+
+// Checks returns the guarantee that the result is about, or "" if that depends on the workload.
+func (r Result) Checks() history.Guarantee {
+	switch r.Category {
+	case Replicas:
+		return history.ReplicasAgree
+	case Crash:
+		return history.NoCrashes
+	case Outage:
+		return history.ServiceReturns
+	case Assertion, Command:
+		return history.Guarantee(r.Checker)
+	}
+	return r.Guarantee
+}
+
+// Breaks returns the guarantees that one of the result's anomalies breaks, or nil if neither of the
+// two declares any.
+func (r Result) Breaks(a Anomaly) []history.Guarantee {
+	if len(a.Breaks) == 0 && r.Checks() != "" {
+		return []history.Guarantee{r.Checks()}
+	}
+	return a.Breaks
 }
 
 // Table is a small table that reports show with a result.
@@ -131,6 +157,12 @@ type Anomaly struct {
 	Kind string `json:"kind"`
 	Key  string `json:"key,omitempty"` // the affected key
 	Rule string `json:"rule"`          // the violated guarantee, in a sentence
+	// the guarantees that it breaks; if a checker leaves them out, see Result.Breaks
+	Breaks []history.Guarantee `json:"breaks,omitempty"`
+	// by when it had occurred, in nanoseconds since the run's start; no later fault has caused it
+	Time time.Duration `json:"time,omitempty"`
+	// why it does not count against the system, if it does not
+	Excuse Excuse `json:"excuse,omitempty"`
 	// what happened, in a sentence with values, nodes and times
 	Summary string   `json:"summary"`
 	Steps   []string `json:"steps,omitempty"` // the proof, one sentence per step
@@ -154,6 +186,16 @@ type Anomaly struct {
 	SVG      string    `json:"svg,omitempty"`    // a self-contained diagram
 	Arrows   []Arrow   `json:"arrows,omitempty"` // dependencies between Ops, for the timeline
 }
+
+// An Excuse says why an anomaly does not count against the system. An anomaly without one is a
+// violation if its result is invalid, and otherwise misbehaviour that a person must look at.
+type Excuse string
+
+// The excuses.
+const (
+	Allowed Excuse = "allowed" // by the system file, or by the consistency model
+	Unsure  Excuse = "unsure"  // the test or the machine may be to blame
+)
 
 // OpName is the name by which an anomaly's text refers to an operation.
 type OpName struct {

@@ -53,7 +53,7 @@ func TestAStoreThatPromisesLessHasAGreenNightWithTheSameTable(t *testing.T) {
 		t.Errorf("the run was not repeated with kills:\n%s", out)
 	}
 	exit, out := builtRift(t, "report", filepath.Join(store, "first", "night"), filepath.Join(store, "second", "night"))
-	if exit != exitValid || !strings.Contains(out, "crashes: was untested, now held") || !strings.Contains(out, "Findings in both") {
+	if exit != exitValid || !strings.Contains(out, "Findings in both") {
 		t.Errorf("exit %d\n%s", exit, out)
 	}
 }

@@ -82,6 +82,7 @@ type run struct {
 type progress struct {
 	initialized bool   // the file's init and join have succeeded
 	prepared    bool   // clients can use the system
+	running     bool   // the set-up is over
 	manyLeaders bool   // several nodes accept writes while the cluster is healthy
 	refusals    bool   // some nodes refuse reads while the cluster is healthy
 	waiting     string // why the cluster is not ready

@@ -159,7 +159,7 @@ func (s *System) missing(ctx context.Context, all []harness.Node) error {
 			return err
 		}
 	}
-	if s.state().prepared && s.file.Recovery > 0 && s.hasRegisters() {
+	if p := s.state(); (p.running || p.prepared && s.file.Recovery > 0) && s.hasRegisters() {
 		_, err := s.mark(ctx, clients) // a store that only reads has not recovered
 		return err
 	}

@@ -40,6 +40,7 @@ func (s *System) Prepare(ctx context.Context, all []harness.Node, hosts harness.
 		return err
 	}
 	s.findRefusals(ctx, clients)
+	s.update(func(p *progress) { p.running = true })
 	return s.awaitMembers(ctx, clients)
 }
 

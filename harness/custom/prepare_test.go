@@ -90,12 +90,12 @@ func TestInitRunsOnceBeforeTheNodesServe(t *testing.T) {
 }
 
 func TestAStoreThatOnlyReadsHasNotRecovered(t *testing.T) {
-	s := served(t, "http: {read: GET /k, write: PUT /k}\nrecovery: 5s", func(w http.ResponseWriter, r *http.Request) {
+	s := served(t, "http: {read: GET /k, write: PUT /k}", func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
 			http.Error(w, "read-only", http.StatusServiceUnavailable)
 		}
 	})
-	s.update(func(p *progress) { p.prepared = true })
+	s.update(func(p *progress) { p.prepared, p.running = true, true })
 	if err := s.missing(t.Context(), []harness.Node{here}); err == nil || !strings.Contains(err.Error(), "no node accepts a write") {
 		t.Errorf("got %v", err)
 	}

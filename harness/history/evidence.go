@@ -1,8 +1,11 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 	"time"
+
+	"rift/internal/history/faultclass"
 )
 
 // The steps of a fault, as recorded in [Evidence].
@@ -20,6 +23,10 @@ type Evidence struct {
 	Step  string `json:"step"` // inject, reapply, change or heal
 	// what this kind of fault does to the nodes it hits: exit, kill, pause, cut, ...
 	Effects []Effect `json:"effects,omitempty"`
+	// the class of this kind of fault, in the table of guarantees; see FaultClass
+	Class FaultClass `json:"class,omitempty"`
+	// the built-in kind that this one is a copy of, if any
+	Base string `json:"base,omitempty"`
 	// when the step began, in nanoseconds since the start of the run
 	Time time.Duration `json:"time"`
 	// duration of the step, including measurement, in nanoseconds
@@ -51,6 +58,21 @@ type Evidence struct {
 	Measures map[string]float64 `json:"measures,omitempty"`
 	Error    string             `json:"error,omitempty"` // why the step failed
 }
+
+// A FaultClass is a column in a soak's table of guarantees. A kind of fault belongs to "crashes",
+// "network", "clocks", "power", "disk-errors", "damage" or "admin".
+type FaultClass = faultclass.Class
+
+// FaultClass returns the class of the fault, even if an earlier release has recorded it.
+func (e Evidence) FaultClass() FaultClass {
+	if e.Class == "" {
+		return faultclass.OfReleased(e.Kind)
+	}
+	return e.Class
+}
+
+// BaseKind returns the fault's Base, or else its Kind.
+func (e Evidence) BaseKind() string { return cmp.Or(e.Base, e.Kind) }
 
 // A FileCall is one or more consecutive calls of a kind on a file, before a power failure.
 type FileCall struct {

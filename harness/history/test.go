@@ -102,6 +102,9 @@ type Test struct {
 	Checks []Check `json:"checks,omitempty"`
 	// the workload's own functions that only read; see IsRead
 	Reads []string `json:"reads,omitempty"`
+	// the guarantees that the workload tests, and the feature that it uses
+	Guarantees []Guarantee `json:"guarantees,omitempty"`
+	Feature    Feature     `json:"feature,omitempty"`
 	// the roles that no fault hits
 	Exempt []string `json:"exempt,omitempty"`
 	// every assertion in the system that must hold at least once has to do so in this run

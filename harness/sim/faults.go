@@ -3,7 +3,6 @@ package sim
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"rift/harness"
@@ -32,8 +31,12 @@ var kinds = map[string]func(base) nemesis.Fault{
 }
 
 // Kinds returns the kinds of fault that work on WebAssembly nodes, sorted.
-func Kinds() []string {
-	all := slices.AppendSeq(slices.Collect(maps.Keys(kinds)), maps.Keys(fault.Kinds))
+func Kinds() (all []string) {
+	for _, k := range nemesis.Kinds {
+		if _, own := kinds[k.Base]; own || fault.Kinds[k.Base] != nil {
+			all = append(all, k.Name)
+		}
+	}
 	slices.Sort(all)
 	return all
 }
@@ -74,10 +77,10 @@ type cluster struct {
 // NewFault returns the simulated form of a fault.
 func (c *cluster) NewFault(p history.PlannedFault) (nemesis.Fault, error) {
 	b := fault.Base{Cluster: c, Planned: p}
-	if shared := fault.Kinds[p.Kind]; shared != nil {
+	if shared := fault.Kinds[nemesis.BaseOf(p.Kind)]; shared != nil {
 		return shared(b), nil
 	}
-	if own := kinds[p.Kind]; own != nil {
+	if own := kinds[nemesis.BaseOf(p.Kind)]; own != nil {
 		return own(base{b, c}), nil
 	}
 	return realFault(p)

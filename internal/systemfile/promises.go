@@ -77,7 +77,7 @@ func (r *reader) unpromised(f *File) {
 		return true
 	})
 	for _, kind := range f.Survives {
-		if class := faultclass.Of(kind); f.Unpromised.Has(class) {
+		if class := nemesis.ClassOf(kind); f.Unpromised.Has(class) {
 			r.Errorf("survives", "%s conflicts with %s%s: remove one of them", kind, faultclass.Negation, class)
 		}
 	}

@@ -8,10 +8,31 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // Guarantee is a rule that a checker enforces, with the kind of anomaly that violates it.
-type Guarantee struct{ Kind, Rule string }
+type Guarantee struct {
+	Kind, Rule string
+	// Breaks has the rows of the table of guarantees that such an anomaly violates.
+	Breaks []history.Guarantee
+}
+
+// The values of [Guarantee.Breaks].
+var (
+	Writes            = []history.Guarantee{history.WritesSurvive}
+	WritesAndReplicas = []history.Guarantee{history.WritesSurvive, history.ReplicasAgree}
+	Reads             = []history.Guarantee{history.ReadsCurrent}
+	Isolation         = []history.Guarantee{history.Isolation}
+	Results           = []history.Guarantee{history.OtherResults}
+	// Checked stands for what the result checks in any workload; see [verdict.Result.Checks].
+	Checked []history.Guarantee
+)
+
+// Breaking returns copies of some guarantees whose anomalies break other rows.
+func Breaking(rows []history.Guarantee, guarantees []Guarantee) []Guarantee {
+	return lists.Map(guarantees, func(g Guarantee) Guarantee { return Guarantee{Kind: g.Kind, Breaks: rows, Rule: g.Rule} })
+}
 
 // List collects one checker's anomalies. It keeps the first few of each kind, and counts all.
 type List struct {
@@ -75,7 +96,7 @@ func (b *List) Settle(r *verdict.Result) bool {
 	}
 	for _, p := range b.Guarantees {
 		for _, a := range b.few[p.Kind] {
-			a.Rule = p.Rule
+			a.Rule, a.Breaks = p.Rule, p.Breaks
 			r.Anomalies = append(r.Anomalies, a)
 		}
 		if n := b.Count[p.Kind]; n > 0 {
@@ -131,7 +152,7 @@ const (
 
 // SoundReads are the guarantees of every register, whatever its consistency model.
 var SoundReads = []Guarantee{
-	{Kind: PhantomValue, Rule: "A read returns a value that was written, or the initial value."},
-	{Kind: FutureRead, Rule: "A read never returns a value before it is written."},
-	{Kind: DirtyRead, Rule: "A failed write has no effect, so no read returns its value."},
+	{Kind: PhantomValue, Breaks: Reads, Rule: "A read returns a value that was written, or the initial value."},
+	{Kind: FutureRead, Breaks: Reads, Rule: "A read never returns a value before it is written."},
+	{Kind: DirtyRead, Breaks: Reads, Rule: "A failed write has no effect, so no read returns its value."},
 }

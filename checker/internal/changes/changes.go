@@ -50,24 +50,24 @@ const (
 )
 
 var guarantees = slices.Concat([]breach.Guarantee{
-	{Kind: damagedValue, Rule: "A value is returned exactly as it was written."},
-}, breach.SoundReads, []breach.Guarantee{
-	{Kind: movedChange, Rule: "A change has a single revision, the same for all of its keys and in every response."},
-	{Kind: sharedRevision, Rule: "Different changes have different revisions."},
-	{Kind: repeatedEvent, Rule: "A watch never delivers an event twice."},
-	{Kind: reorderedEvent, Rule: "A watch delivers events in revision order."},
-	{Kind: missedEvent, Rule: "A watch delivers every event from its first revision on, without gaps."},
-	{Kind: splitRevision, Rule: "A watch delivers all events of one revision in one message."},
-	{Kind: strayEvent, Rule: "A watch delivers only the keys, revisions and kinds of event that were requested."},
-	{Kind: earlyProgress, Rule: "A progress notification comes after all events up to its revision."},
-	{Kind: falseCompaction, Rule: "A watch fails as compacted only if it needs a revision that was compacted."},
-	{Kind: phantomChange, Rule: "A key changes only if a client changes it, or if the lease of its last put ends."},
-	{Kind: expiredEarly, Rule: "Unless it is revoked, a lease lasts for its TTL after it was granted or last renewed."},
-	{Kind: outlivedLease, Rule: "When a lease is revoked or expires, its keys are deleted."},
-	{Kind: missedChange, Rule: "The state at a revision includes every put and deletion up to that revision."},
-	{Kind: strayKey, Rule: "A scan returns each key once and in order, within its range, limit and revision."},
-	{Kind: revisionBack, Rule: "Once a client has seen a revision, later changes get higher ones, and later scans see no lower one."},
-	{Kind: wrongVersion, Rule: "A key's version is the number of puts since it was last created."},
+	{Kind: damagedValue, Breaks: breach.Writes, Rule: "A value is returned exactly as it was written."},
+}, breach.Breaking(breach.Results, breach.SoundReads), []breach.Guarantee{
+	{Kind: movedChange, Breaks: breach.Results, Rule: "A change has a single revision, the same for all of its keys and in every response."},
+	{Kind: sharedRevision, Breaks: breach.Results, Rule: "Different changes have different revisions."},
+	{Kind: repeatedEvent, Breaks: breach.Results, Rule: "A watch never delivers an event twice."},
+	{Kind: reorderedEvent, Breaks: breach.Results, Rule: "A watch delivers events in revision order."},
+	{Kind: missedEvent, Breaks: breach.Results, Rule: "A watch delivers every event from its first revision on, without gaps."},
+	{Kind: splitRevision, Breaks: breach.Results, Rule: "A watch delivers all events of one revision in one message."},
+	{Kind: strayEvent, Breaks: breach.Results, Rule: "A watch delivers only the keys, revisions and kinds of event that were requested."},
+	{Kind: earlyProgress, Breaks: breach.Results, Rule: "A progress notification comes after all events up to its revision."},
+	{Kind: falseCompaction, Breaks: breach.Results, Rule: "A watch fails as compacted only if it needs a revision that was compacted."},
+	{Kind: phantomChange, Breaks: breach.Results, Rule: "A key changes only if a client changes it, or if the lease of its last put ends."},
+	{Kind: expiredEarly, Breaks: breach.Results, Rule: "Unless it is revoked, a lease lasts for its TTL after it was granted or last renewed."},
+	{Kind: outlivedLease, Breaks: breach.Results, Rule: "When a lease is revoked or expires, its keys are deleted."},
+	{Kind: missedChange, Breaks: breach.Results, Rule: "The state at a revision includes every put and deletion up to that revision."},
+	{Kind: strayKey, Breaks: breach.Results, Rule: "A scan returns each key once and in order, within its range, limit and revision."},
+	{Kind: revisionBack, Breaks: breach.Results, Rule: "Once a client has seen a revision, later changes get higher ones, and later scans see no lower one."},
+	{Kind: wrongVersion, Breaks: breach.Results, Rule: "A key's version is the number of puts since it was last created."},
 })
 
 // check is the state of one check.

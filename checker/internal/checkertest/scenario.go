@@ -151,6 +151,11 @@ func RunScenarios(t *testing.T, dir string, checkerOf func(name string) verdict.
 			if verdict, _, _ := strings.Cut(name, "-"); r.Verdict.String() != verdict {
 				t.Errorf("verdict %s: %s", r.Verdict, r.Summary)
 			}
+			for _, a := range r.Anomalies {
+				if len(r.Breaks(a)) == 0 {
+					t.Errorf("the anomaly %s declares no guarantee that it breaks", a.Kind)
+				}
+			}
 			got := Render(r)
 			if *update && !t.Failed() {
 				if err := os.WriteFile(file, []byte(body+"\n---\n"+got), 0o644); err != nil {

@@ -38,19 +38,19 @@ const (
 )
 
 var guarantees = []breach.Guarantee{
-	{Kind: inconsistentOffsets, Rule: "All sends and polls agree on the value at an offset."},
-	{Kind: lostWrite, Rule: "A record that was acknowledged or polled stays in its log."},
-	{Kind: duplicate, Rule: "A send appends its value once."},
-	{Kind: abortedRead, Rule: "A failed send has no effect, so no poll returns its value."},
-	{Kind: breach.PhantomValue, Rule: "A poll returns only values that were sent."},
-	{Kind: breach.FutureRead, Rule: "A poll never returns a value before it is sent."},
-	{Kind: precommittedRead, Rule: "A transaction's sends are invisible until it commits, even to itself."},
-	{Kind: pollCycle, Rule: "Transactions poll only committed records, so they cannot poll each other's in a cycle."},
-	{Kind: pollSkip, Rule: "A consumer skips no record of a key that stays assigned to it."},
-	{Kind: nonmonotonicPoll, Rule: "A consumer's offsets increase while the key stays assigned to it."},
-	{Kind: nonmonotonicSend, Rule: "A producer's records are appended in the order in which it sent them."},
-	{Kind: phantomCommit, Rule: "A committed offset is never beyond all offsets that consumers committed."},
-	{Kind: lostCommit, Rule: "An acknowledged commit holds until another one replaces it."},
+	{Kind: inconsistentOffsets, Breaks: breach.Writes, Rule: "All sends and polls agree on the value at an offset."},
+	{Kind: lostWrite, Breaks: breach.Writes, Rule: "A record that was acknowledged or polled stays in its log."},
+	{Kind: duplicate, Breaks: breach.Results, Rule: "A send appends its value once."},
+	{Kind: abortedRead, Breaks: breach.Results, Rule: "A failed send has no effect, so no poll returns its value."},
+	{Kind: breach.PhantomValue, Breaks: breach.Results, Rule: "A poll returns only values that were sent."},
+	{Kind: breach.FutureRead, Breaks: breach.Results, Rule: "A poll never returns a value before it is sent."},
+	{Kind: precommittedRead, Breaks: breach.Results, Rule: "A transaction's sends are invisible until it commits, even to itself."},
+	{Kind: pollCycle, Breaks: breach.Results, Rule: "Transactions poll only committed records, so they cannot poll each other's in a cycle."},
+	{Kind: pollSkip, Breaks: breach.Results, Rule: "A consumer skips no record of a key that stays assigned to it."},
+	{Kind: nonmonotonicPoll, Breaks: breach.Results, Rule: "A consumer's offsets increase while the key stays assigned to it."},
+	{Kind: nonmonotonicSend, Breaks: breach.Results, Rule: "A producer's records are appended in the order in which it sent them."},
+	{Kind: phantomCommit, Breaks: breach.Results, Rule: "A committed offset is never beyond all offsets that consumers committed."},
+	{Kind: lostCommit, Breaks: breach.Writes, Rule: "An acknowledged commit holds until another one replaces it."},
 }
 
 // analysis holds what a history shows about its logs.

@@ -47,8 +47,8 @@ func (c Bank) Check(_ context.Context, h history.History) verdict.Result {
 		return breach.Unreadable(r, err)
 	}
 	b := breach.New(
-		breach.Guarantee{Kind: wrongTotal, Rule: "Transfers conserve money and reads are snapshots, so the total never changes."},
-		breach.Guarantee{Kind: overdrawn, Rule: "No account goes below zero."},
+		breach.Guarantee{Kind: wrongTotal, Breaks: breach.Isolation, Rule: "Transfers conserve money and reads are snapshots, so the total never changes."},
+		breach.Guarantee{Kind: overdrawn, Breaks: breach.Isolation, Rule: "No account goes below zero."},
 	)
 	r.Counts = map[string]int{verdict.CountOperations: len(all)}
 	var last *history.Operation // the last read with the correct total

@@ -58,8 +58,8 @@ func (CounterBounds) Check(_ context.Context, h history.History) verdict.Result 
 		return breach.Unreadable(r, err)
 	}
 	b := breach.New(
-		breach.Guarantee{Kind: tooLow, Rule: "A read includes every add that was acknowledged before the read began."},
-		breach.Guarantee{Kind: tooHigh, Rule: "A read includes only adds that were invoked before the read ended."},
+		breach.Guarantee{Kind: tooLow, Breaks: breach.Results, Rule: "A read includes every add that was acknowledged before the read began."},
+		breach.Guarantee{Kind: tooHigh, Breaks: breach.Results, Rule: "A read includes only adds that were invoked before the read ended."},
 	)
 	keys := v.Objects(all)
 	reads, widest, exact := 0, 0, 0

@@ -26,7 +26,7 @@ func (Echo) Check(_ context.Context, h history.History) verdict.Result {
 	if err != nil {
 		return breach.Unreadable(r, err)
 	}
-	b := breach.New(breach.Guarantee{Kind: wrongEcho, Rule: "A response repeats its request."})
+	b := breach.New(breach.Guarantee{Kind: wrongEcho, Breaks: breach.Results, Rule: "A response repeats its request."})
 	responses := 0
 	for _, s := range all {
 		o := v.Operation(s)

@@ -31,9 +31,9 @@ const (
 )
 
 var electionGuarantees = []breach.Guarantee{
-	{Kind: twoLeaders, Rule: "An election has one leader at a time."},
-	{Kind: wrongLeader, Rule: "While a process is the leader, every client sees its term."},
-	{Kind: oldTerm, Rule: "Terms increase, and a term that has ended never returns."},
+	{Kind: twoLeaders, Breaks: breach.Results, Rule: "An election has one leader at a time."},
+	{Kind: wrongLeader, Breaks: breach.Results, Rule: "While a process is the leader, every client sees its term."},
+	{Kind: oldTerm, Breaks: breach.Results, Rule: "Terms increase, and a term that has ended never returns."},
 }
 
 // sighting is an operation that observed a term. The zero value is none.

@@ -33,7 +33,7 @@ func (EventualCounter) Check(_ context.Context, h history.History) verdict.Resul
 		return breach.Unreadable(r, err)
 	}
 	b := breach.New(breach.Guarantee{
-		Kind: wrongFinalSum, Rule: "A final read is the sum of all acknowledged adds and some of the indeterminate ones.",
+		Kind: wrongFinalSum, Breaks: breach.Results, Rule: "A final read is the sum of all acknowledged adds and some of the indeterminate ones.",
 	})
 	reads, doubt := 0, ""
 	for _, object := range v.Objects(all) {

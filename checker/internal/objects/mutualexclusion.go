@@ -47,8 +47,8 @@ func (c MutualExclusion) Check(_ context.Context, h history.History) verdict.Res
 		return breach.Unreadable(r, err)
 	}
 	b := breach.New(
-		breach.Guarantee{Kind: twoHolders, Rule: "A lock has one holder at a time."},
-		breach.Guarantee{Kind: fenceReused, Rule: "Each acquisition of a lock gets a larger fencing token than all earlier ones."},
+		breach.Guarantee{Kind: twoHolders, Breaks: breach.Results, Rule: "A lock has one holder at a time."},
+		breach.Guarantee{Kind: fenceReused, Breaks: breach.Results, Rule: "Each acquisition of a lock gets a larger fencing token than all earlier ones."},
 	)
 	holds, handed := 0, 0
 	locks := v.Objects(all)

@@ -28,7 +28,7 @@ func TestScenarios(t *testing.T) {
 		},
 		"sync": func(string) verdict.Checker { return Sync{} },
 		"total-queue": func(name string) verdict.Checker {
-			return TotalQueue{FIFO: true, AtLeastOnce: strings.Contains(name, "at-least-once")}
+			return TotalQueue{FIFO: !strings.Contains(name, "unordered"), AtLeastOnce: strings.Contains(name, "at-least-once")}
 		},
 		"ttl":        func(string) verdict.Checker { return TTL{Bound: 5 * time.Second} },
 		"scenarios":  func(string) verdict.Checker { return Scenarios{} },

@@ -144,3 +144,17 @@ func (q *queueHistory) reordered() {
 			words.At(got.Completed), item.value, words.Lasting(late.Completed-got.Completed))
 	}
 }
+
+// keepLastDrain forgets that the queue was found empty, except by its last drain.
+func (q *queueHistory) keepLastDrain() {
+	drains := lists.Filter(q.empty, func(e timeline.Span) bool { return q.Operation(e).F == "drain" })
+	q.empty = drains[max(0, len(drains)-1):]
+}
+
+// isEmptied reports whether an earlier drain has left nothing for a removal to take.
+func (q *queueHistory) isEmptied(removal timeline.Span) bool {
+	return !q.asked.allowsEmptyPolls() && slices.ContainsFunc(q.empty, func(e timeline.Span) bool {
+		return e.End < removal.Start && q.Operation(e).F == "drain" &&
+			!slices.ContainsFunc(q.order, func(i *queued) bool { return i.ok && i.in.End > e.Start })
+	})
+}

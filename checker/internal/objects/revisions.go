@@ -46,15 +46,15 @@ const (
 )
 
 var revisionGuarantees = append([]breach.Guarantee{
-	{Kind: missedChange, Rule: "A read at a revision includes every change up to that revision."},
-	{Kind: missedEvent, Rule: "A watch delivers every change in the revisions that it covers."},
-	{Kind: earlyChange, Rule: "A read at a revision includes no later change."},
-	{Kind: strayEvent, Rule: "A watch delivers each change once, in revision order, and only for the revisions that it covers."},
-	{Kind: movedChange, Rule: "A change has a single revision, the same for all of its keys and in every response."},
-	{Kind: sharedRevision, Rule: "Different changes have different revisions."},
-	{Kind: revisionBack, Rule: "After a change is acknowledged, later changes get higher revisions, and later reads see no lower one."},
-	{Kind: wrongVersion, Rule: "A key's version is the number of times it has been written."},
-}, breach.SoundReads...)
+	{Kind: missedChange, Breaks: breach.Results, Rule: "A read at a revision includes every change up to that revision."},
+	{Kind: missedEvent, Breaks: breach.Results, Rule: "A watch delivers every change in the revisions that it covers."},
+	{Kind: earlyChange, Breaks: breach.Results, Rule: "A read at a revision includes no later change."},
+	{Kind: strayEvent, Breaks: breach.Results, Rule: "A watch delivers each change once, in revision order, and only for the revisions that it covers."},
+	{Kind: movedChange, Breaks: breach.Results, Rule: "A change has a single revision, the same for all of its keys and in every response."},
+	{Kind: sharedRevision, Breaks: breach.Results, Rule: "Different changes have different revisions."},
+	{Kind: revisionBack, Breaks: breach.Results, Rule: "After a change is acknowledged, later changes get higher revisions, and later reads see no lower one."},
+	{Kind: wrongVersion, Breaks: breach.Results, Rule: "A key's version is the number of times it has been written."},
+}, breach.Breaking(breach.Results, breach.SoundReads)...)
 
 // revision is one change, as far as it is known.
 type revision struct {

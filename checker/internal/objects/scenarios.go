@@ -27,7 +27,7 @@ func (Scenarios) Check(_ context.Context, h history.History) verdict.Result {
 	if err != nil {
 		return breach.Unreadable(r, err)
 	}
-	b := breach.New(breach.Guarantee{Kind: wrongResponse, Rule: "Each request gets the expected response, or an error that a fault explains."})
+	b := breach.New(breach.Guarantee{Kind: wrongResponse, Breaks: breach.Results, Rule: "Each request gets the expected response, or an error that a fault explains."})
 	names, responses, unit := make(map[string]bool), 0, "scenario"
 	for _, s := range all {
 		o := v.Operation(s)

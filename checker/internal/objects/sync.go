@@ -30,12 +30,12 @@ type SyncSides struct {
 }
 
 var syncGuarantees = []breach.Guarantee{
-	{Kind: "leaked-secret", Rule: "No commit contains a secret."},
-	{Kind: "forbidden-write", Rule: "A forbidden or failed write has no effect."},
-	{Kind: "lost-change", Rule: "An acknowledged value stays until a client replaces it or it moves to the conflict log."},
-	{Kind: "sides-differ", Rule: "At the end, Git and the store have the same contents, except for secrets."},
-	{Kind: "came-back", Rule: "A value that was deleted or replaced does not come back."},
-	{Kind: "unwritten-value", Rule: "A key has only values that were written to it."},
+	{Kind: "leaked-secret", Breaks: breach.Results, Rule: "No commit contains a secret."},
+	{Kind: "forbidden-write", Breaks: breach.Results, Rule: "A forbidden or failed write has no effect."},
+	{Kind: "lost-change", Breaks: breach.Writes, Rule: "An acknowledged value stays until a client replaces it or it moves to the conflict log."},
+	{Kind: "sides-differ", Breaks: breach.Results, Rule: "At the end, Git and the store have the same contents, except for secrets."},
+	{Kind: "came-back", Breaks: breach.Results, Rule: "A value that was deleted or replaced does not come back."},
+	{Kind: "unwritten-value", Breaks: breach.Results, Rule: "A key has only values that were written to it."},
 }
 
 // syncCheck is the state of one check.

@@ -26,6 +26,7 @@ type TotalQueue struct {
 	FIFO bool
 	// AtLeastOnce allows a value to be dequeued again. An indeterminate dequeue may hold one value
 	// back for a while, during which the queue may look empty and other values may overtake it.
+	// Without FIFO, any dequeue may then come back empty, since the values may be on other nodes.
 	AtLeastOnce bool
 }
 
@@ -38,11 +39,11 @@ const (
 )
 
 var queueGuarantees = []breach.Guarantee{
-	{Kind: queueLost, Rule: "Every enqueued value is dequeued before the queue is found empty."},
-	{Kind: queueUnexpected, Rule: "Only enqueued values are dequeued."},
-	{Kind: queueDuplicated, Rule: "No value is dequeued twice."},
-	{Kind: queueReordered, Rule: "First in, first out: a value that was enqueued earlier is dequeued earlier."},
-	{Kind: queueNotEmpty, Rule: "A dequeue finds the queue empty only if it is empty."},
+	{Kind: queueLost, Breaks: breach.Writes, Rule: "Every enqueued value is dequeued before the queue is found empty."},
+	{Kind: queueUnexpected, Breaks: breach.Results, Rule: "Only enqueued values are dequeued."},
+	{Kind: queueDuplicated, Breaks: breach.Results, Rule: "No value is dequeued twice."},
+	{Kind: queueReordered, Breaks: breach.Results, Rule: "First in, first out: a value that was enqueued earlier is dequeued earlier."},
+	{Kind: queueNotEmpty, Breaks: breach.Results, Rule: "A dequeue finds the queue empty only if it is empty."},
 }
 
 // queued is one value of a queue.
@@ -91,11 +92,16 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 				return breach.Unreadable(r, err)
 			}
 		}
+		if c.allowsEmptyPolls() {
+			q.keepLastDrain()
+		}
 		put, removed, open = put+len(q.order), removed+q.removed, open+q.lost()
 		if n := q.unaccounted(); n > 0 {
 			unseen = append(unseen, fmt.Sprintf("%s of %s", words.Count(n, "value"), named("queue", o.Key)))
 		}
-		q.notEmpty()
+		if !c.allowsEmptyPolls() {
+			q.notEmpty()
+		}
 		if c.FIFO {
 			q.reordered()
 		}
@@ -118,6 +124,8 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 	}
 	return r
 }
+
+func (c TotalQueue) allowsEmptyPolls() bool { return c.AtLeastOnce && !c.FIFO }
 
 // ruledOut names the anomalies that the checker looked for.
 func (c TotalQueue) ruledOut() string {
@@ -161,6 +169,8 @@ func (q *queueHistory) take(s timeline.Span) error {
 	case o.F != "dequeue" && o.F != "drain":
 		return decode.BadValue(o, decode.UnknownFunction(o.F, "enqueue", "dequeue", "drain"))
 	case o.Type == history.Fail:
+		return nil
+	case o.Type == history.Info && o.F == "drain" && q.isEmptied(s):
 		return nil
 	case o.Type == history.Info:
 		q.pending = append(q.pending, s.Start)

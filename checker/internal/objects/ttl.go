@@ -40,11 +40,11 @@ const (
 
 func (c TTL) guarantees() []breach.Guarantee {
 	return append([]breach.Guarantee{
-		{Kind: expiredEarly, Rule: "A key does not expire before its TTL."},
-		{Kind: cameBack, Rule: "An expired key stays absent until it is put again."},
-		{Kind: neverExpired, Rule: fmt.Sprintf("While no fault is active, a key expires at most %s after its TTL.", words.Lasting(c.Bound))},
-		{Kind: replacedRead, Rule: "A read never returns a value that was replaced before the read began."},
-	}, breach.SoundReads...)
+		{Kind: expiredEarly, Breaks: breach.Results, Rule: "A key does not expire before its TTL."},
+		{Kind: cameBack, Breaks: breach.Results, Rule: "An expired key stays absent until it is put again."},
+		{Kind: neverExpired, Breaks: breach.Results, Rule: fmt.Sprintf("While no fault is active, a key expires at most %s after its TTL.", words.Lasting(c.Bound))},
+		{Kind: replacedRead, Breaks: breach.Reads, Rule: "A read never returns a value that was replaced before the read began."},
+	}, breach.Breaking(breach.Results, breach.SoundReads)...)
 }
 
 // Check implements Checker.

@@ -25,7 +25,7 @@ func (UniqueIDs) Check(_ context.Context, h history.History) verdict.Result {
 	if err != nil {
 		return breach.Unreadable(r, err)
 	}
-	b := breach.New(breach.Guarantee{Kind: duplicateID, Rule: "No ID is generated twice."})
+	b := breach.New(breach.Guarantee{Kind: duplicateID, Breaks: breach.Results, Rule: "No ID is generated twice."})
 	first := make(map[string]timeline.Span, len(all))
 	for _, s := range all {
 		o := v.Operation(s)

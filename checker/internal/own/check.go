@@ -33,7 +33,7 @@ func (c Invariant) Name() string { return "check-" + c.Spec.Name }
 
 // Check implements Checker.
 func (c Invariant) Check(ctx context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: c.Name()}
+	r := verdict.Result{Checker: c.Name(), Guarantee: history.Guarantee(c.Name())}
 	if c.Spec.Kind == history.CheckModel {
 		return c.checkModel(ctx, h)
 	}

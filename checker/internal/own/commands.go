@@ -33,12 +33,12 @@ var (
 // Check implements Checker.
 func (Commands) Check(_ context.Context, h history.History) verdict.Result {
 	const firstShellCode = 126 // from here on, a shell reports a signal or a failure to start
-	r := verdict.Result{Checker: "commands"}
+	r := verdict.Result{Checker: "commands", Guarantee: "commands"}
 	all, err := h.Operations()
 	if err != nil {
 		return breach.Unreadable(r, err)
 	}
-	found := breach.New(breach.Guarantee{Kind: commandFailed, Rule: "A test command exits with 0."})
+	found := breach.New(breach.Guarantee{Kind: commandFailed, Breaks: breach.Checked, Rule: "A test command exits with 0."})
 	succeeded, crash := 0, ""
 	for _, o := range all {
 		var result history.CommandResult

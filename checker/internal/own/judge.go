@@ -107,10 +107,10 @@ func (j *judge) howOften() string {
 func (j *judge) examine(o history.Observation) (*breach.List, error) {
 	often := fmt.Sprintf("Each acknowledged %s takes effect %s.", j.Operation, j.howOften())
 	found := breach.New(
-		breach.Guarantee{Kind: duplicate, Rule: often},
-		breach.Guarantee{Kind: refused, Rule: fmt.Sprintf("A refused %s has no effect.", j.Operation)},
-		breach.Guarantee{Kind: missing, Rule: often},
-		breach.Guarantee{Kind: broken, Rule: fmt.Sprintf("The check %s holds.", j.Name)})
+		breach.Guarantee{Kind: duplicate, Breaks: breach.Checked, Rule: often},
+		breach.Guarantee{Kind: refused, Breaks: breach.Checked, Rule: fmt.Sprintf("A refused %s has no effect.", j.Operation)},
+		breach.Guarantee{Kind: missing, Breaks: breach.Checked, Rule: often},
+		breach.Guarantee{Kind: broken, Breaks: breach.Checked, Rule: fmt.Sprintf("The check %s holds.", j.Name)})
 	report := func(n int, format string, args ...any) {
 		summary := fmt.Sprintf("The check %s failed %s: %s.", j.Name, when(o), fmt.Sprintf(format, args...))
 		found.Merge(broken, n, func() verdict.Anomaly {

@@ -36,12 +36,12 @@ const (
 )
 
 var backupGuarantees = []breach.Guarantee{
-	{Kind: breach.PhantomValue, Rule: "A backup has only values that were written."},
-	{Kind: breach.FutureRead, Rule: "A backup has no write that began after the backup had ended."},
-	{Kind: breach.DirtyRead, Rule: "A failed write has no effect, so no backup has its value."},
-	{Kind: incompleteBackup, Rule: "A backup has every write that was acknowledged before it began, or a newer one."},
-	{Kind: inconsistentBackup, Rule: "A backup is one point in time: with a write, it has all that were acknowledged before that one began."},
-	{Kind: rejectedBackup, Rule: "A backup that succeeded can be restored."},
+	{Kind: breach.PhantomValue, Breaks: breach.Results, Rule: "A backup has only values that were written."},
+	{Kind: breach.FutureRead, Breaks: breach.Results, Rule: "A backup has no write that began after the backup had ended."},
+	{Kind: breach.DirtyRead, Breaks: breach.Results, Rule: "A failed write has no effect, so no backup has its value."},
+	{Kind: incompleteBackup, Breaks: breach.Results, Rule: "A backup has every write that was acknowledged before it began, or a newer one."},
+	{Kind: inconsistentBackup, Breaks: breach.Results, Rule: "A backup is one point in time: with a write, it has all that were acknowledged before that one began."},
+	{Kind: rejectedBackup, Breaks: breach.Results, Rule: "A backup that succeeded can be restored."},
 }
 
 // backupHistory is a history of writes, backups and restores.

@@ -29,9 +29,9 @@ const (
 )
 
 var causalGuarantees = append([]breach.Guarantee{
-	{Kind: writeCOInitRead, Rule: "A read that causally follows a write does not return the initial value."},
-	{Kind: writeCORead, Rule: "A read does not return a value that a causally earlier write has overwritten."},
-	{Kind: cyclicCF, Rule: "All processes see conflicting writes in the same order, consistent with causality."},
+	{Kind: writeCOInitRead, Breaks: breach.Reads, Rule: "A read that causally follows a write does not return the initial value."},
+	{Kind: writeCORead, Breaks: breach.Reads, Rule: "A read does not return a value that a causally earlier write has overwritten."},
+	{Kind: cyclicCF, Breaks: breach.Reads, Rule: "All processes see conflicting writes in the same order, consistent with causality."},
 }, breach.SoundReads...)
 
 // Check implements Checker.

@@ -27,6 +27,8 @@ type Durability struct {
 	// EachNode checks each node's last read of a key on its own, which finds a loss on a single
 	// node. Set it if all nodes had caught up before the final reads.
 	EachNode bool
+	// Sampled means that the run has read back only some of its registers, on purpose.
+	Sampled bool
 }
 
 // Check implements Checker.
@@ -51,9 +53,9 @@ func (d Durability) sets(r verdict.Result, h history.History) verdict.Result {
 
 func (d Durability) registers(r verdict.Result, h history.History) verdict.Result {
 	b := breach.New(append([]breach.Guarantee{
-		{Kind: breach.LostWrite, Rule: "An acknowledged write survives, unless a newer write replaces it."},
-		{Kind: lostOnNode, Rule: "An acknowledged write survives on every node, unless a newer write replaces it."},
-	}, breach.SoundReads...)...)
+		{Kind: breach.LostWrite, Breaks: breach.Writes, Rule: "An acknowledged write survives, unless a newer write replaces it."},
+		{Kind: lostOnNode, Breaks: breach.WritesAndReplicas, Rule: "An acknowledged write survives on every node, unless a newer write replaces it."},
+	}, breach.Breaking(breach.Writes, breach.SoundReads)...)...) // such a value has replaced the write
 	a, err := readAccesses(h, b)
 	if err != nil {
 		return breach.Unreadable(r, err)
@@ -78,6 +80,9 @@ func (d Durability) registers(r verdict.Result, h history.History) verdict.Resul
 		}
 	}
 	r.Counts = map[string]int{verdict.CountOperations: a.total, verdict.CountKeys: len(a.keys), "acknowledged": acked, "keys_unread": unread}
+	if d.Sampled && unread < len(finals) {
+		unread = 0
+	}
 	r = durable(r, b, acked, unread)
 	r.Summary += missing.summary()
 	return r

@@ -35,7 +35,7 @@ const DefaultOrderSteps = 1_000_000
 const nonsequential = "nonsequential"
 
 var sequentialGuarantees = append([]breach.Guarantee{
-	{Kind: nonsequential, Rule: "Sequential consistency: a single order of all operations explains every read and preserves each process's order."},
+	{Kind: nonsequential, Breaks: breach.Reads, Rule: "Sequential consistency: a single order of all operations explains every read and preserves each process's order."},
 }, breach.SoundReads...)
 
 // maxRounds limits the derivation of links, which stops earlier at a fixed point.

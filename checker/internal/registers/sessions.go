@@ -31,10 +31,10 @@ const (
 )
 
 var sessionGuarantees = []breach.Guarantee{
-	{Kind: ReadYourWrites, Rule: "Read your writes: a process sees its own earlier writes, or newer ones."},
-	{Kind: MonotonicReads, Rule: "Monotonic reads: a process never sees an older value than it has already read."},
-	{Kind: MonotonicWrites, Rule: "Monotonic writes: a process that sees a write also sees the writer's earlier writes."},
-	{Kind: WritesFollowReads, Rule: "Writes follow reads: a process that sees a write also sees what the writer had read before it."},
+	{Kind: ReadYourWrites, Breaks: breach.Reads, Rule: "Read your writes: a process sees its own earlier writes, or newer ones."},
+	{Kind: MonotonicReads, Breaks: breach.Reads, Rule: "Monotonic reads: a process never sees an older value than it has already read."},
+	{Kind: MonotonicWrites, Breaks: breach.Reads, Rule: "Monotonic writes: a process that sees a write also sees the writer's earlier writes."},
+	{Kind: WritesFollowReads, Breaks: breach.Reads, Rule: "Writes follow reads: a process that sees a write also sees what the writer had read before it."},
 }
 
 // need is the minimum version that a session's reads of a key must return, and why.

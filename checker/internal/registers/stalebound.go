@@ -33,7 +33,7 @@ const tooStale = "too-stale"
 // Check implements Checker.
 func (c StaleBound) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "stale-bound", Category: verdict.Data, Method: "compares each read with the writes that were definitely newer"}
-	b := breach.New(append([]breach.Guarantee{{Kind: tooStale, Rule: fmt.Sprintf("A read is at most %s stale.", words.Lasting(c.Bound))}},
+	b := breach.New(append([]breach.Guarantee{{Kind: tooStale, Breaks: breach.Reads, Rule: fmt.Sprintf("A read is at most %s stale.", words.Lasting(c.Bound))}},
 		breach.SoundReads...)...)
 	a, err := readAccesses(h, b)
 	if err != nil {

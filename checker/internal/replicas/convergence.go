@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"rift/checker/internal/breach"
 	"rift/checker/internal/words"
@@ -39,9 +40,9 @@ const (
 func (c Convergence) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "convergence", Category: verdict.Replicas, Method: "state hashes at equal revisions, revisions at the end, and final lists"}
 	b := breach.New(
-		breach.Guarantee{Kind: diverged, Rule: "Replicas that have applied the same changes have the same state."},
-		breach.Guarantee{Kind: leftBehind, Rule: "Once faults are healed and writes have stopped, every replica catches up."},
-		breach.Guarantee{Kind: divergedLists, Rule: "Once all faults are healed, all replicas return the same elements."},
+		breach.Guarantee{Kind: diverged, Breaks: breach.Checked, Rule: "Replicas that have applied the same changes have the same state."},
+		breach.Guarantee{Kind: leftBehind, Breaks: breach.Checked, Rule: "Once faults are healed and writes have stopped, every replica catches up."},
+		breach.Guarantee{Kind: divergedLists, Breaks: breach.Checked, Rule: "Once all faults are healed, all replicas return the same elements."},
 	)
 	compared, members := c.hashes(b), c.members(b)
 	c.stalls(b)
@@ -112,6 +113,7 @@ func divergence(revision uint64, hashes map[string][]history.View) verdict.Anoma
 	})
 	var who []string
 	var steps []string
+	var seen []time.Duration // each state first
 	for _, g := range groups {
 		var nodes []string
 		for _, v := range g {
@@ -119,10 +121,11 @@ func divergence(revision uint64, hashes map[string][]history.View) verdict.Anoma
 			steps = append(steps, fmt.Sprintf("%s reported state hash %s for revision %d %s.", v.Node, v.StateHash, revision, words.At(v.Time)))
 		}
 		slices.Sort(nodes)
+		seen = append(seen, g[0].Time)
 		who = append(who, strings.Join(nodes, ", "))
 	}
 	return verdict.Anomaly{
-		Kind: diverged, Node: groups[len(groups)-1][0].Node, Steps: steps,
+		Kind: diverged, Node: groups[len(groups)-1][0].Node, Steps: steps, Time: slices.Max(seen),
 		Summary: fmt.Sprintf("The replicas diverged: at revision %d they have %d different states (%s).", revision, len(groups), strings.Join(who, " | ")),
 	}
 }

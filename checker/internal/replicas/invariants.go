@@ -39,14 +39,14 @@ const CountChecked = "checked-"
 
 // assertions lists the invariants, most severe first.
 var assertions = []breach.Guarantee{
-	{Kind: entriesSame, Rule: "Every node applies the same entry at the same log index (state machine safety)."},
-	{Kind: entriesKept, Rule: "An entry that any node has applied is never lost (leader completeness)."},
-	{Kind: statesSame, Rule: "Nodes that have applied the log up to the same index have the same revision and state."},
-	{Kind: oneLeader, Rule: "At most one leader is elected in a term (election safety)."},
-	{Kind: oneVote, Rule: "A node votes for at most one candidate per term, even across restarts."},
-	{Kind: termForward, Rule: "A node's term never decreases, even across restarts, unless its disk was wiped."},
-	{Kind: stateForward, Rule: "A running node applies entries in log order, and its revision never decreases."},
-	{Kind: stopsClean, Rule: "A node that is asked to shut down exits without leaking goroutines."},
+	{Kind: entriesSame, Breaks: breach.Checked, Rule: "Every node applies the same entry at the same log index (state machine safety)."},
+	{Kind: entriesKept, Breaks: breach.WritesAndReplicas, Rule: "An entry that any node has applied is never lost (leader completeness)."},
+	{Kind: statesSame, Breaks: breach.Checked, Rule: "Nodes that have applied the log up to the same index have the same revision and state."},
+	{Kind: oneLeader, Breaks: breach.Checked, Rule: "At most one leader is elected in a term (election safety)."},
+	{Kind: oneVote, Breaks: breach.Checked, Rule: "A node votes for at most one candidate per term, even across restarts."},
+	{Kind: termForward, Breaks: breach.Checked, Rule: "A node's term never decreases, even across restarts, unless its disk was wiped."},
+	{Kind: stateForward, Breaks: breach.Checked, Rule: "A running node applies entries in log order, and its revision never decreases."},
+	{Kind: stopsClean, Breaks: breach.Checked, Rule: "A node that is asked to shut down exits without leaking goroutines."},
 }
 
 // Assertions returns the names of all invariants.

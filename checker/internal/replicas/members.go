@@ -124,5 +124,5 @@ func disagreement(kind string, v, newest history.View, format string, args ...an
 		}
 		steps = append(steps, step+".")
 	}
-	return verdict.Anomaly{Kind: kind, Node: v.Node, Summary: fmt.Sprintf(format, args...), Steps: steps}
+	return verdict.Anomaly{Kind: kind, Node: v.Node, Time: v.Time, Summary: fmt.Sprintf(format, args...), Steps: steps}
 }

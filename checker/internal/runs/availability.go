@@ -70,8 +70,8 @@ func (c Availability) Check(_ context.Context, h history.History) verdict.Result
 		return r
 	}
 	b := breach.New(
-		breach.Guarantee{Kind: unavailable, Rule: fmt.Sprintf("Some operation succeeds at least every %s.", words.Lasting(c.MostGap))},
-		breach.Guarantee{Kind: slowRecovery, Rule: fmt.Sprintf("Some operation succeeds within %s after a fault is healed.", words.Lasting(c.MostRecovery))},
+		breach.Guarantee{Kind: unavailable, Breaks: breach.Checked, Rule: fmt.Sprintf("Some operation succeeds at least every %s.", words.Lasting(c.MostGap))},
+		breach.Guarantee{Kind: slowRecovery, Breaks: breach.Checked, Rule: fmt.Sprintf("Some operation succeeds within %s after a fault is healed.", words.Lasting(c.MostRecovery))},
 	)
 	longest := slices.MaxFunc(outages, func(a, b outage) int { return cmp.Compare(a.length(), b.length()) })
 	faults := c.faults(s, outages)

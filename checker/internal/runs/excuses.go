@@ -8,12 +8,17 @@ import (
 	"time"
 
 	"rift/checker/internal/words"
+	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 )
 
 // An excuse is a reason why a failure to recover may not be a violation, with advice on how to find
 // out. The zero value is no excuse.
-type excuse struct{ why, advice string }
+type excuse struct {
+	why, advice string
+	kind        verdict.Excuse // empty if the system file says nothing about such a failure
+}
 
 // before returns the checker with only the evidence up to a time.
 func (c Recovery) before(t time.Duration) Recovery {
@@ -32,19 +37,33 @@ func (c Recovery) excuseFaults(promised []string) excuse {
 	for _, e := range c.Evidence {
 		switch {
 		case e.Step != history.StepInject || e.Skipped:
-		case !slices.Contains(promised, e.Kind):
-			return excuse{fmt.Sprintf("the system does not claim to survive %s faults", e.Kind), c.adviceOn(e.Kind)}
+		case !slices.Contains(promised, e.Kind) && !slices.Contains(promised, e.BaseKind()):
+			return excuse{fmt.Sprintf("the system does not claim to survive %s faults", e.Kind), c.adviceOn(e), c.allowance(promised)}
 		case !healed[e.Fault]:
-			return excuse{fmt.Sprintf("fault %d (%s) was not confirmed to be healed", e.Fault, e.Kind), "Run `rift doctor`, which tests that fault on its own."}
+			return excuse{fmt.Sprintf("fault %d (%s) was not confirmed to be healed", e.Fault, e.Kind), "Run `rift doctor`, which tests that fault on its own.", verdict.Unsure}
 		}
 	}
 	return excuse{}
 }
 
-// adviceOn returns how to make a failure after a kind of fault count.
-func (c Recovery) adviceOn(kind string) string {
+// allowance says whether a system may stay down after the faults that it does not claim to survive.
+// One with a recovery time has listed those that it does survive. Any system may refuse damaged
+// files, and power failures are among the promised faults unless its file has ruled them out.
+func (c Recovery) allowance(promised []string) verdict.Excuse {
+	if c.Within > 0 || slices.ContainsFunc(c.Evidence, func(e history.Evidence) bool {
+		class := e.FaultClass()
+		return !e.Skipped && (class == faultclass.Damage || class == faultclass.Power) && !slices.Contains(slices.Concat(promised, c.Restarts), e.BaseKind())
+	}) {
+		return verdict.Allowed
+	}
+	return ""
+}
+
+// adviceOn returns how to make a failure after a fault count.
+func (c Recovery) adviceOn(e history.Evidence) string {
+	kind := e.Kind
 	claim := fmt.Sprintf("list %s in `survives:` in the system file, along with the other faults that it survives", kind)
-	if kind == "power" {
+	if e.FaultClass() == faultclass.Power {
 		claim = "set `durable: true` in the system file"
 	}
 	if c.Within == 0 {
@@ -121,7 +140,7 @@ func (c Recovery) withoutPast(served map[string]time.Duration, at time.Duration)
 			return f.to+clockOffset(steps) <= at
 		}
 		// A node that ran out of a resource may have lost a thread for good.
-		return f.strain != starved && slices.Contains(c.Restarts, f.kind) && f.to+max(stopTime, clockOffset(steps)) <= at
+		return f.strain != starved && (slices.Contains(c.Restarts, f.kind) || slices.Contains(c.Restarts, heal.Base)) && f.to+max(stopTime, clockOffset(steps)) <= at
 	})
 }
 
@@ -130,10 +149,10 @@ func passes(f faultSpan, inject history.Evidence) bool {
 	switch {
 	case f.restarts || f.strain == corrupted || inject.Has(history.EffectChange):
 		return false
-	case f.kind == "corrupt": // a node may have stored what it received
+	case inject.BaseKind() == "corrupt": // a node may have stored what it received
 		return false
 	}
-	return f.kind == "clock" || f.strain != unstrained || inject.Has(history.EffectPause) || len(inject.Links) > 0
+	return f.class == faultclass.Clocks || f.strain != unstrained || inject.Has(history.EffectPause) || len(inject.Links) > 0
 }
 
 // clockOffset returns the largest offset that a clock fault is known to have caused, and 0 for
@@ -141,7 +160,7 @@ func passes(f faultSpan, inject history.Evidence) bool {
 func clockOffset(steps []history.Evidence) (offset time.Duration) {
 	for _, s := range steps {
 		for name, value := range s.Measures {
-			if s.Kind == "clock" && strings.HasSuffix(name, "_ms") {
+			if s.FaultClass() == faultclass.Clocks && strings.HasSuffix(name, "_ms") {
 				offset = max(offset, time.Duration(min(math.Abs(value), 1e12)*float64(time.Millisecond)))
 			}
 		}
@@ -173,7 +192,7 @@ func testedBy(f faultSpan, spans []faultSpan, node string) time.Duration {
 	for _, later := range spans {
 		switch {
 		case later.from < f.to || !later.restarts || !slices.Contains(later.nodes, node):
-		case later.kind == "power":
+		case later.class == faultclass.Power:
 			return later.to
 		default:
 			tested = min(tested, later.to)
@@ -201,11 +220,12 @@ func lastServed(h history.History) map[string]time.Duration {
 func (c Recovery) excuseTime(short string, able, needed time.Duration) excuse {
 	switch {
 	case short != "":
-		return excuse{"the machine ran low on " + short, "Run the test again with more memory or fewer nodes."}
+		return excuse{"the machine ran low on " + short, "Run the test again with more memory or fewer nodes.", verdict.Unsure}
 	case able < needed:
 		return excuse{
 			fmt.Sprintf("the machine was busy, and had spare capacity for only %s of the required %s", words.Lasting(able), words.Lasting(needed)),
 			"Run the test again on an idle machine, or with a lower --rate.",
+			verdict.Unsure,
 		}
 	}
 	return excuse{}
@@ -216,6 +236,7 @@ func excuseBacklog(spent time.Duration) excuse {
 	return excuse{
 		fmt.Sprintf("for %s of that time, the nodes were catching up on writes", words.Lasting(spent)),
 		"Run the test again with a lower --rate, or raise `recovery:` in the system file.",
+		verdict.Unsure,
 	}
 }
 
@@ -238,5 +259,6 @@ func (c Recovery) excuseHolds(from, took time.Duration) excuse {
 	return excuse{
 		fmt.Sprintf("for %s of that time, the simulation was holding a node's threads", words.Lasting(held)),
 		"Run the test again with --holds none.",
+		verdict.Unsure,
 	}
 }

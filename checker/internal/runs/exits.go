@@ -94,7 +94,7 @@ func (n NodeLogs) checkExits(stressed []stress, found *findings) {
 			how = "and was restarted " + words.At(e.when.to)
 		}
 		a := verdict.Anomaly{
-			Kind: plainExit, Node: e.node, Steps: found.lastLines[e.record], Rule: "A node exits only if a disk or resource fault gives it reason to.",
+			Kind: plainExit, Node: e.node, Time: e.when.to, Steps: found.lastLines[e.record], Rule: "A node exits only if a disk or resource fault gives it reason to.",
 			Summary: fmt.Sprintf("%s exited unexpectedly %s, with no disk or resource fault to explain it.", e.node, how),
 		}
 		if s.unprovoked {

@@ -30,7 +30,7 @@ func (c Recovery) failedStart(h history.History) (verdict.Anomaly, bool) {
 				Kind: noRestart, Node: exit.Node, Rule: restartRule, Quote: exit.LastLine(c.Logs),
 				Summary: fmt.Sprintf("%s failed to start after a %s fault, and exited with %s %s. A later start succeeded. %[1]s's log: %[5]s",
 					exit.Node, heal.Kind, exit.Status(), words.At(exit.Time), cmp.Or(exit.LastLine(c.Logs), "empty")),
-				Exited: true,
+				Exited: true, Time: exit.Time,
 			}, true
 		}
 	}

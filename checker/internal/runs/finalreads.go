@@ -65,6 +65,10 @@ func (c FinalReads) Check(_ context.Context, h history.History) verdict.Result {
 	r.Advice = "Check the client, as `rift help client` describes, and read the node's log. If the store is just slow, raise --op-timeout above 30s."
 	if e, tried := s.errors[first]; tried {
 		r.Summary += fmt.Sprintf(" Last error for %s: %s.", first, strings.TrimSuffix(e, " (did not happen)"))
+		r.Anomalies = []verdict.Anomaly{{
+			Kind: "unreadable", Key: first.key, Node: first.node, Breaks: breach.Writes, Summary: r.Summary,
+			Rule: "Once all faults are healed, the data can be read.", Quote: shorten(strings.TrimSuffix(e, " (did not happen)")),
+		}}
 	} else {
 		r.Summary += " The first of these was never attempted."
 	}

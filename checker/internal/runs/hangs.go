@@ -85,7 +85,7 @@ func (c Recovery) checkHangs(r *verdict.Result, h history.History, back *history
 	}
 	switch {
 	case worst != nil && c.Remote:
-		conclude(r, c.explainHang(worst), excuse{"Rift cannot measure whether the node's machine stalled", "Check the load of that machine, or run the test on this one."})
+		conclude(r, c.explainHang(worst), excuse{"Rift cannot measure whether the node's machine stalled", "Check the load of that machine, or run the test on this one.", verdict.Unsure})
 	case worst != nil:
 		busy := c.excuseTime(back.Short, worst.able, c.Within+history.SpareInterval)
 		conclude(r, c.explainHang(worst), cmp.Or(busy, c.excuseHolds(worst.ops[0].Invoked, worst.took())))

@@ -54,7 +54,7 @@ func (c KeyService) Check(_ context.Context, h history.History) verdict.Result {
 		return breach.Unreadable(r, err)
 	}
 	b := breach.New(breach.Guarantee{
-		Kind: keyUnavailable, Rule: fmt.Sprintf("While no fault is active, no key is unavailable for more than %s.", words.Lasting(c.Max)),
+		Kind: keyUnavailable, Breaks: breach.Checked, Rule: fmt.Sprintf("While no fault is active, no key is unavailable for more than %s.", words.Lasting(c.Max)),
 	})
 	outages, broken := keyOutages(ops), c.broken()
 	excused := merge(broken)

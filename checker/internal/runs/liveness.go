@@ -83,7 +83,7 @@ func (c Liveness) Check(_ context.Context, h history.History) verdict.Result {
 		return r
 	}
 	r.Counts = map[string]int{"ok": len(served)}
-	b := breach.New(breach.Guarantee{Kind: noProgress, Rule: fmt.Sprintf("A healthy majority serves its clients within %s, without the other nodes.",
+	b := breach.New(breach.Guarantee{Kind: noProgress, Breaks: breach.Checked, Rule: fmt.Sprintf("A healthy majority serves its clients within %s, without the other nodes.",
 		words.Lasting(c.Within))})
 	for _, f := range slices.Sorted(maps.Keys(tried.functions)) {
 		if t := tried.functions[f]; t.answered == 0 && (len(served) == 0 || tried.before[f] && t.tried >= enoughTries) {

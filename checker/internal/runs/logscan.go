@@ -92,6 +92,9 @@ func (s *logScan) read(in *logReader) {
 	}
 	r := &report{stop: stop{kind: rule.Kind, cause: in.cause(rule.Kind), guessed: rule.guessed()}, first: line, lines: rule.Lines}
 	a := verdict.Anomaly{Kind: rule.Kind, Node: s.node, Rule: rule.Doc, Steps: []string{line.text}, Quote: shorten(strings.Join(r.cause, " "))}
+	if a.Time = s.loggedBefore(line); len(s.exits) > 0 {
+		a.Time = min(a.Time, s.exits[0].Time)
+	}
 	a.Summary = fmt.Sprintf("Line %d of %s's log: %s", line.number, s.node, a.Quote)
 	switch rule.Kind {
 	case caughtPanic:
@@ -164,7 +167,7 @@ func (s *logScan) crashed(crash stop, at time.Duration) {
 		return
 	}
 	crash.listed = slices.ContainsFunc(s.stops, crash.has)
-	a := verdict.Anomaly{Kind: crashSignal, Node: s.node, Rule: crashRule, Summary: summary}
+	a := verdict.Anomaly{Kind: crashSignal, Node: s.node, Rule: crashRule, Summary: summary, Time: at}
 	for _, line := range s.recent {
 		a.Steps = append(a.Steps, line.text)
 	}

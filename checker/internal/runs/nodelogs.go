@@ -207,6 +207,7 @@ func (f *findings) addStop(s stop, a verdict.Anomaly, v verdict.Verdict) *findin
 		f.counts[countStops]++
 		return nil
 	case s.guessed:
+		a.Excuse = verdict.Unsure // if the node has exited, that is an anomaly of its own
 		advice = "No disk or resource fault explains this line. Fix its cause, or list the lines that really are fatal in `fatal:`."
 	case s.external():
 		a.Rule = "A node may leave an error of its environment uncaught only if that is how it is meant to stop."

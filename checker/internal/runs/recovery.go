@@ -121,7 +121,8 @@ func (c Recovery) checkExits(r *verdict.Result, h history.History, back *history
 	}
 	a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
 		exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
-	e := c.excuseRestart(h, exit.Node, c.failingSince(h, exit.Node))
+	a.Time = c.failingSince(h, exit.Node)
+	e := c.excuseRestart(h, exit.Node, a.Time)
 	if e.why == "" && exit.Line == "" {
 		e = c.excuseTime(back.Short, 0, 0) // the kernel may have killed it
 	}
@@ -155,17 +156,22 @@ func (c Recovery) checkOutage(r *verdict.Result, h history.History, end history.
 		e = excuse{
 			"the system declares no recovery time",
 			"Set `recovery:` in the system file, and add `durable: true` if the limit also applies after power failures.",
+			c.excuseTime(back.Short, back.Able, back.Took/longerTry).kind,
 		}
 	}
 	e = cmp.Or(e, c.excuseTime(back.Short, back.Able, longerTry*c.Within))
 	if back.Backlog > 0 && len(back.Down) == 0 && back.Took-back.Backlog < longerTry*c.Within {
 		e = cmp.Or(e, excuseBacklog(back.Backlog))
 	}
+	if c.Within == 0 && back.Backlog > back.Took/2 {
+		e.kind = verdict.Unsure
+	}
 	conclude(r, a, e)
 }
 
 // conclude sets the result to the anomaly. It is invalid, or unknown if there is an excuse.
 func conclude(r *verdict.Result, a verdict.Anomaly, e excuse) {
+	a.Excuse = e.kind
 	r.Verdict, r.Summary, r.Anomalies = verdict.Invalid, a.Summary, []verdict.Anomaly{a}
 	if e.why != "" {
 		r.Verdict, r.Advice = verdict.Unknown, e.advice
@@ -195,7 +201,7 @@ func (c Recovery) checkTimes(r *verdict.Result, h history.History, end history.P
 	}
 	worst := slices.MaxFunc(late, func(a, b recoveryTime) int { return cmp.Compare(a.able-a.backlog, b.able-b.backlog) })
 	a := verdict.Anomaly{
-		Kind: slowRecovery, Rule: c.rule(),
+		Kind: slowRecovery, Rule: c.rule(), Time: worst.from + worst.took,
 		Summary: fmt.Sprintf("The cluster was unavailable for %s after all faults were healed %s; its declared recovery time is %s.",
 			words.Lasting(worst.took), words.At(worst.from), words.Lasting(c.Within)),
 	}

@@ -21,7 +21,7 @@ const wronglyAccepted = "wrongly-accepted"
 // Check implements Checker. It ignores the history.
 func (c Refusals) Check(context.Context, history.History) verdict.Result {
 	r := verdict.Result{Checker: "refusals", Method: "the responses to requests that must be refused"}
-	b := breach.New(breach.Guarantee{Kind: wronglyAccepted, Rule: "A request that the system guarantees to refuse never succeeds."})
+	b := breach.New(breach.Guarantee{Kind: wronglyAccepted, Breaks: breach.Results, Rule: "A request that the system guarantees to refuse never succeeds."})
 	answered := 0
 	for _, e := range c.Evidence {
 		accepted, asked := e.Measures[history.MeasureAccepted]

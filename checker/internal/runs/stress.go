@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 )
 
 // strainOf returns the largest strain among a fault's effects.
@@ -72,6 +73,7 @@ type faultSpan struct {
 	interval
 	id       int
 	kind     string
+	class    faultclass.Class
 	nodes    []string
 	strain   strain
 	restarts bool
@@ -85,7 +87,7 @@ func faultSpans(evidence []history.Evidence) (spans []faultSpan) {
 		switch {
 		case e.Step == history.StepInject && !e.Skipped && !begun:
 			at[e.Fault] = len(spans)
-			spans = append(spans, faultSpan{interval{e.Time, history.Never}, e.Fault, e.Kind, e.Nodes, strainOf(e), restarts(e)})
+			spans = append(spans, faultSpan{interval{e.Time, history.Never}, e.Fault, e.Kind, e.FaultClass(), e.Nodes, strainOf(e), restarts(e)})
 		case e.Step == history.StepHeal && begun:
 			spans[i].to = e.Time + e.Took - outageIn(e)
 			if e.Unmet {

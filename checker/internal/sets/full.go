@@ -50,7 +50,7 @@ func (c SetFull) Check(_ context.Context, h history.History) verdict.Result {
 	}
 	b := breach.New()
 	for _, kind := range kinds {
-		b.Guarantees = append(b.Guarantees, breach.Guarantee{Kind: kind, Rule: setRules[kind]})
+		b.Guarantees = append(b.Guarantees, breach.Guarantee{Kind: kind, Breaks: setBreaks[kind], Rule: setRules[kind]})
 	}
 	var f fates
 	sets, lastAck := v.Objects(all), v.LastAck(all, "add")

@@ -47,9 +47,9 @@ func (c Prefix) Check(_ context.Context, h history.History) verdict.Result {
 		return breach.Unreadable(r, err)
 	}
 	b := breach.New(
-		breach.Guarantee{Kind: setUnexpected, Rule: setRules[setUnexpected]},
-		breach.Guarantee{Kind: longFork, Rule: "All replicas apply writes in the same order: of any two reads, one includes the other."},
-		breach.Guarantee{Kind: prefixGap, Rule: "A read that includes a write also includes every write acknowledged before that one was invoked."},
+		breach.Guarantee{Kind: setUnexpected, Breaks: breach.Results, Rule: setRules[setUnexpected]},
+		breach.Guarantee{Kind: longFork, Breaks: breach.Reads, Rule: "All replicas apply writes in the same order: of any two reads, one includes the other."},
+		breach.Guarantee{Kind: prefixGap, Breaks: breach.Reads, Rule: "A read that includes a write also includes every write acknowledged before that one was invoked."},
 	)
 	lists, different, tested := 0, 0, 0
 	sets, lastAck := v.Objects(all), v.LastAck(all, "add")

@@ -43,6 +43,11 @@ var setRules = map[string]string{
 	setDuplicated: "A read returns each element once.",
 }
 
+// setBreaks has the guarantees that each kind of anomaly breaks.
+var setBreaks = map[string][]history.Guarantee{
+	setLost: breach.Writes, setLostOnNode: breach.WritesAndReplicas, setStale: breach.Reads, setUnexpected: breach.Results, setDuplicated: breach.Results,
+}
+
 // Check implements Checker.
 func (c Set) Check(_ context.Context, h history.History) verdict.Result {
 	r := verdict.Result{Checker: "set", Category: verdict.Data, Method: "compares each node's final read with all adds"}
@@ -99,7 +104,7 @@ func FindLost(h history.History, eachNode bool) (a Acknowledged, err error) {
 	if err != nil {
 		return a, err
 	}
-	a.Lost = breach.New(breach.Guarantee{Kind: setLost, Rule: setRules[setLost]}, breach.Guarantee{Kind: setLostOnNode, Rule: setRules[setLostOnNode]})
+	a.Lost = breach.New(breach.Guarantee{Kind: setLost, Breaks: setBreaks[setLost], Rule: setRules[setLost]}, breach.Guarantee{Kind: setLostOnNode, Breaks: setBreaks[setLostOnNode], Rule: setRules[setLostOnNode]})
 	sets, lastAck := v.Objects(all), v.LastAck(all, "add")
 	a.Operations, a.Sets = len(all), len(sets)
 	for _, o := range sets {

@@ -111,7 +111,7 @@ func (s *setHistory) addTo(b *breach.List, key string, kinds ...string) {
 func (s *setHistory) anomaly(kind string, flaws []flaw) verdict.Anomaly {
 	first := flaws[0]
 	e, l := s.elements[first.element], s.listings[first.listing]
-	a := verdict.Anomaly{Kind: kind, Rule: setRules[kind], Node: words.Who(l.Operation)}
+	a := verdict.Anomaly{Kind: kind, Breaks: setBreaks[kind], Rule: setRules[kind], Node: words.Who(l.Operation)}
 	for _, f := range flaws[:min(len(flaws), maxProven)] {
 		a.Steps = append(a.Steps, s.sentence(kind, f))
 	}

@@ -28,7 +28,7 @@ func (c Permissions) Check(ctx context.Context, h history.History) verdict.Resul
 	if err != nil {
 		return breach.Unreadable(r, err)
 	}
-	found := breach.New(append([]breach.Guarantee{{Kind: forbiddenWrite, Rule: "A write that is denied has no effect."}}, breach.SoundReads...)...)
+	found := breach.New(append([]breach.Guarantee{{Kind: forbiddenWrite, Breaks: breach.Results, Rule: "A write that is denied has no effect."}}, breach.SoundReads...)...)
 	writes, denied := make(map[[2]string]history.Operation), 0
 	for _, o := range ops {
 		if o.F == "guarded-write" {

@@ -37,13 +37,13 @@ const (
 )
 
 var guarantees = slices.Concat([]breach.Guarantee{
-	{Kind: damagedValue, Rule: "A value is returned exactly as it was written."},
-	{Kind: foreignValue, Rule: "A key never has the value of another key."},
-}, breach.SoundReads, []breach.Guarantee{
-	{Kind: breach.LostWrite, Rule: "A key exists from its write until it is deleted."},
-	{Kind: resurrected, Rule: "A deleted key stays absent until it is written again."},
-	{Kind: breach.StaleRead, Rule: "A read never returns a value that was replaced before the read began."},
-	{Kind: strayKey, Rule: "A scan returns each key once and in order, within its range and limit."},
+	{Kind: damagedValue, Breaks: breach.Writes, Rule: "A value is returned exactly as it was written."},
+	{Kind: foreignValue, Breaks: breach.Writes, Rule: "A key never has the value of another key."},
+}, breach.Breaking(breach.Writes, breach.SoundReads), []breach.Guarantee{
+	{Kind: breach.LostWrite, Breaks: breach.Writes, Rule: "A key exists from its write until it is deleted."},
+	{Kind: resurrected, Breaks: breach.Writes, Rule: "A deleted key stays absent until it is written again."},
+	{Kind: breach.StaleRead, Breaks: breach.Reads, Rule: "A read never returns a value that was replaced before the read began."},
+	{Kind: strayKey, Breaks: breach.Results, Rule: "A scan returns each key once and in order, within its range and limit."},
 })
 
 // store holds the operations of a history by key.

@@ -78,5 +78,6 @@ func Apply(ops []Micro, state map[string]json.RawMessage) (writes map[string]jso
 
 // HasLists reports whether the keys of a test's transactions are lists, and not registers.
 func HasLists(t history.Test) bool {
-	return t.Workload == "list-append" || t.Workload == "replica-reads"
+	// A test that was built by hand may have only the name of its workload.
+	return t.Feature == history.Lists || t.Workload == "list-append" || t.Workload == "replica-reads"
 }

@@ -48,12 +48,12 @@ func (c *cluster) NewFault(p history.PlannedFault) (nemesis.Fault, error) {
 	case err != nil:
 		return nil, err
 	case p.Args["mode"] == "message": // it needs only a trap
-	case p.Kind == "cpu":
+	case kind.Base == "cpu":
 		return &slowdown{Base: b, throttled: &c.throttled}, nil
-	case fault.Kinds[p.Kind] != nil:
-		return fault.Kinds[p.Kind](b), nil
-	case fault.ConnectionKinds[p.Kind] != nil:
-		return fault.ConnectionKinds[p.Kind](b, c), nil
+	case fault.Kinds[kind.Base] != nil:
+		return fault.Kinds[kind.Base](b), nil
+	case fault.ConnectionKinds[kind.Base] != nil:
+		return fault.ConnectionKinds[kind.Base](b, c), nil
 	}
 	return real, nil
 }

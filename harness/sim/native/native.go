@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/harness/sim/internal/fault"
 	"rift/internal/debugger"
 	"rift/internal/diskmodel"
 	"rift/nemesis"
@@ -219,23 +218,20 @@ func Relocate(err error, dir string) error {
 	return errors.New(strings.ReplaceAll(err.Error(), RunDir, dir))
 }
 
-// ownKinds lists the kinds of fault that need nothing but the cluster's interfaces and its lossy
-// disks. They run the same code as on real nodes.
-var ownKinds = []string{
-	"kill", "restart", "crash-loop", "leader-kill", "transfer", "membership", "unsafe-remove", "reshard", "hold-thread", "upgrade", "wipe",
-	"power", "disk-error", "disk-full", "disk-slow", "bit-flip", "truncate", "bad-write",
-}
-
-// Kinds returns the built-in kinds of fault that can be simulated, sorted.
-func Kinds() []string {
-	all := slices.Concat(ownKinds, []string{"cpu"}, slices.Collect(maps.Keys(fault.Kinds)), slices.Collect(maps.Keys(fault.ConnectionKinds)))
-	slices.Sort(all)
-	return all
+// Kinds returns the kinds of fault that can be simulated, sorted, without a system file's own.
+func Kinds() (names []string) {
+	for _, k := range slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds) {
+		if k.Simulated {
+			names = append(names, k.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Check returns an error if a kind of fault, or a choice of --nemesis, cannot be simulated.
 func Check(kind string) error {
-	if slices.Contains(Kinds(), kind) || nemesis.Composite(kind) || nemesis.Learned(kind) {
+	if k, _ := nemesis.Find(kind); k.Simulated || nemesis.Composite(kind) {
 		return nil
 	}
 	return fmt.Errorf("fault %s cannot be simulated; use `rift run` for it", kind)

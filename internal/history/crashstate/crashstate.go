@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/diskmodel"
 )
 
 // An Enumeration is the progress of a soak through the crash states of its store.
@@ -39,7 +40,10 @@ type Setup struct {
 	Recorded bool `json:"recorded,omitempty"`
 	// Failed means that this run had a violation, which every run for its states would show too.
 	Failed bool `json:"failed,omitempty"`
-	// KillsOnly means that its states include no power failure, since the first had a violation.
+	// Undecided means that this run had no verdict, even when it was repeated.
+	Undecided bool `json:"undecided,omitempty"`
+	// KillsOnly means that its states include no power failure, since the first had a violation,
+	// or the store promises nothing for them.
 	KillsOnly bool `json:"kills_only,omitempty"`
 	// Problem says why its crash points are missing or incomplete; it is empty if they are not.
 	Problem string `json:"problem,omitempty"`
@@ -142,8 +146,17 @@ func (c Counts) Total() (n int) {
 	return n
 }
 
-// Tried returns the number of states that a run has reached.
-func (c Counts) Tried() int { return c[Valid] + c[Invalid] + c[Suspect] + c[Unknown] }
+// Tried returns the number of states that have a verdict.
+func (c Counts) Tried() int { return c[Valid] + c[Invalid] + c[Suspect] }
+
+// Requires reports whether the point's state at an index is on the checklists of guarantees. Those
+// have the usual faults at its first occurrence, on one node and on all. A first start has nothing
+// to lose, so one crash is enough there.
+func (p *Point) Requires(index int) bool {
+	s := p.States[index]
+	usual := !s.Later && !s.Unlikely && !diskmodel.Loss(s.Loss).Exact() && (s.Target == "one" || s.Target == "all")
+	return usual && (index == 0 && !p.Repeated || p.Stage != history.StageStart)
+}
 
 // Counts counts the states of the point.
 func (p *Point) Counts() Counts {
@@ -206,6 +219,19 @@ func (e *Enumeration) Counts() Counts {
 // Finished reports whether every setup has been recorded, and no state is left to try.
 func (e *Enumeration) Finished() bool {
 	return !slices.ContainsFunc(e.Setups, func(s Setup) bool { return !s.Recorded }) && e.Counts()[Untried] == 0
+}
+
+// LacksRequired reports whether a setup has yet to be recorded, or a state that its point requires
+// has yet to be tried.
+func (e *Enumeration) LacksRequired() bool {
+	for _, p := range e.Points() {
+		for i, s := range p.States {
+			if s.Outcome == Untried && p.Requires(i) {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(e.Setups, func(s Setup) bool { return !s.Recorded })
 }
 
 // Merge adds the enumeration of another part of the same soak. A setup that both list is taken from

@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 
-	"rift/harness/history"
 	"rift/internal/base/lists"
 )
 
@@ -59,23 +59,6 @@ func (c Class) Includes(milder Class) bool {
 	return milder == Network && c == Mixed
 }
 
-var kinds = map[Class][]string{
-	Crashes: {
-		"kill", "restart", "crash-loop", "kill-snapshot", "leader-kill", "pause", "freeze", "hold-thread", "cpu", "memory", "files", "disk-slow",
-		"evict", "delete-pod", "drain", "lose-node", "stop-operator",
-	},
-	Network:    {"partition", "delay", "loss", "duplicate", "reorder", "corrupt", "bandwidth", "hold-traffic", "close-connections"},
-	Clocks:     {"clock"},
-	Power:      {"power"},
-	DiskErrors: {"disk-error", "disk-full"},
-	Damage:     {"bit-flip", "truncate", "bad-write", "wipe"},
-}
-
-// Of returns the class of a kind of fault.
-func Of(kind string) Class {
-	return cmp.Or(lists.First(Single, func(c Class) bool { return slices.Contains(kinds[c], kind) }), Admin)
-}
-
 // A Set holds some of the classes in [Single]. In JSON, it is a list of their names.
 type Set uint8
 
@@ -88,9 +71,6 @@ func SetOf(classes ...Class) (s Set) {
 	}
 	return s
 }
-
-// OfKinds returns the classes of some kinds of fault.
-func OfKinds(kinds []string) Set { return SetOf(lists.Map(kinds, Of)...) }
 
 // Has reports whether c is in the set.
 func (s Set) Has(c Class) bool { return s&SetOf(c) != 0 }
@@ -114,6 +94,15 @@ func (s Set) Class() Class {
 		return list[0]
 	}
 	return Mixed
+}
+
+// Nouns names the classes in the set, as in "crashes and clock skew".
+func (s Set) Nouns() string {
+	nouns := lists.Map(s.List(), Class.Noun)
+	if last := len(nouns) - 1; last > 0 {
+		return strings.Join(nouns[:last], ", ") + " and " + nouns[last]
+	}
+	return s.Class().Noun()
 }
 
 // Widened adds crashes to a set with power failures, which do all that a crash does.
@@ -141,32 +130,4 @@ func (s *Set) UnmarshalJSON(b []byte) error {
 	err := json.Unmarshal(b, &classes)
 	*s = SetOf(classes...)
 	return err
-}
-
-// Effective returns the injections among some evidence, in order, without those that are known to
-// have had no effect. One that a node only ran into later is returned as Proven.
-func Effective(evidence []history.Evidence) (injections []history.Evidence) {
-	heals := make(map[int]history.Evidence)
-	for _, e := range evidence {
-		if e.Step == history.StepHeal {
-			heals[e.Fault] = e
-		}
-	}
-	for _, e := range evidence {
-		if heal := heals[e.Fault]; e.Step == history.StepInject && !e.Skipped && !(e.Unmet && heal.Unmet) {
-			e.Proven = e.Proven || e.Unmet && heal.Proven
-			injections = append(injections, e)
-		}
-	}
-	slices.SortStableFunc(injections, func(a, b history.Evidence) int { return cmp.Compare(a.Time, b.Time) })
-	return injections
-}
-
-// OfEffect returns the class of what an injected fault did. A power failure that lost nothing was
-// only a crash.
-func OfEffect(e history.Evidence) Class {
-	if bytes, measured := e.Measures["lost_bytes"]; Of(e.Kind) == Power && measured && bytes+e.Measures["lost_names"] == 0 && len(e.LostFiles) == 0 {
-		return Crashes
-	}
-	return Of(e.Kind)
 }

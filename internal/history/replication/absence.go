@@ -80,7 +80,7 @@ func (t *Tracker) inject(e history.Evidence) {
 			n.comeback.alone = false
 		}
 	}
-	if e.Proven && e.Kind == "membership" {
+	if e.Proven && e.BaseKind() == "membership" {
 		t.summary.MemberChanges++
 	}
 	if len(a.nodes) == 0 {
@@ -141,6 +141,9 @@ func (t *Tracker) heal(fault int) {
 	if a.first && a.alone && t.Awaits(fault) {
 		t.summary.Unreplaced = history.Duration(t.now - a.began)
 	}
+	if a.alone && t.now-a.began >= Patience && len(a.nodes) < len(t.members) && (len(a.leaders) > 0 || !t.summary.HasLeader) {
+		t.outlasted = append(t.outlasted, fault)
+	}
 	if a.alone && len(a.nodes) == len(t.members) && t.node(a.nodes[0]).down {
 		t.restarted = t.now
 	}
@@ -193,14 +196,16 @@ func (t *Tracker) resume(a *absence) {
 		t.failOver(a, a.nodes)
 		return
 	}
-	a.replaced = true
+	if a.replaced = true; !t.summary.HasLeader {
+		t.replaced = append(t.replaced, a.fault)
+	}
 	t.summary.Evictions++
 	t.summary.Eviction = max(t.summary.Eviction, history.Duration(t.now-a.began))
 }
 
 // failOver notes that the leaders among some absent nodes have been replaced.
 func (t *Tracker) failOver(a *absence, leaders []string) {
-	a.replaced = true
+	a.replaced, t.replaced = true, append(t.replaced, a.fault)
 	if t.summary.Failovers++; a.alone {
 		t.summary.Failover = max(t.summary.Failover, history.Duration(t.now-a.began))
 	}

@@ -15,9 +15,27 @@ import (
 )
 
 // Of sums up a recorded run. The result is zero unless the run has [Replicas].
-func Of(run *history.Run) Summary {
+func Of(run *history.Run) Summary { return follow(run).Summary }
+
+// An Outcome is what a run's faults have done to its cluster.
+type Outcome struct {
+	Summary
+	// Replaced has the IDs of the faults that caused a failover, or an eviction if there is no leader.
+	// Outlasted has those that kept such a node away for [Patience].
+	Replaced, Outlasted []int
+	Reads               Comparison
+}
+
+// Examine is like [Of], but returns more.
+func Examine(run *history.Run) Outcome {
+	o := follow(run)
+	o.Reads = CompareReads(run)
+	return o
+}
+
+func follow(run *history.Run) Outcome {
 	if len(Replicas(run.Test)) == 0 {
-		return Summary{}
+		return Outcome{}
 	}
 	t := NewTracker(run.Test)
 	views := slices.SortedStableFunc(slices.Values(run.Views), func(a, b history.View) int { return cmp.Compare(a.Time, b.Time) })
@@ -47,7 +65,7 @@ func Of(run *history.Run) Summary {
 			s.Snapshots, s.SnapshotAfter = s.Snapshots+1, leastPositive(s.SnapshotAfter, c.missed)
 		}
 	}
-	return s
+	return Outcome{Summary: s, Replaced: t.replaced, Outlasted: t.outlasted}
 }
 
 // snapshotLine matches the lines with which stores report that they get another node's whole state.

@@ -32,6 +32,8 @@ type Tracker struct {
 	restarted time.Duration
 	absences  []*absence // of the faults that are in force
 	returns   []*comeback
+
+	replaced, outlasted []int // see [Outcome]
 }
 
 // A node is what is known about one node.

@@ -2,6 +2,7 @@ package replication
 
 import (
 	"slices"
+	"time"
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
@@ -45,6 +46,16 @@ func (t *Tracker) hasResponded(name string) bool { return t.node(name).view.Stat
 // leading returns the nodes that claimed to lead in their latest views.
 func (t *Tracker) leading() []string {
 	return lists.Filter(t.names, func(name string) bool { return t.node(name).view.State == leader })
+}
+
+// Rivals returns the nodes that now claim to lead a store with a single leader, if several do.
+func (t *Tracker) Rivals() []string {
+	const recent = 3 * time.Second
+	leaders := lists.Filter(t.leading(), func(name string) bool { return t.now-t.node(name).view.Time <= recent })
+	if len(leaders) < 2 || t.summary.Writers != OneWriter || !t.summary.HasLeader {
+		return nil
+	}
+	return leaders
 }
 
 // promote notes that a node has begun to lead. known says whether it has had an earlier view.

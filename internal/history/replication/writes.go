@@ -49,7 +49,7 @@ func (t *Tracker) Op(op history.Op) {
 			t.catchUp(c)
 		}
 	}
-	if !t.isWrite(invoked) {
+	if !IsWrite(t.test, invoked) {
 		return
 	}
 	if n.acking = op.Type == history.OK; !n.acking {
@@ -75,7 +75,7 @@ func (t *Tracker) invoke(op history.Op) {
 	if w.pending == nil {
 		w.pending = make(map[int]history.Op)
 	}
-	if w.pending[op.Process] = op; !t.isWrite(op) {
+	if w.pending[op.Process] = op; !IsWrite(t.test, op) {
 		return
 	}
 	if !t.faulted {
@@ -88,12 +88,12 @@ func (t *Tracker) invoke(op history.Op) {
 	}
 }
 
-// isWrite reports whether an invocation asks for a change.
-func (t *Tracker) isWrite(op history.Op) bool {
+// IsWrite reports whether an invocation in a test asks for a change.
+func IsWrite(test history.Test, op history.Op) bool {
 	if op.F == "txn" {
 		return bytes.Contains(op.Value, []byte(`["append"`)) || bytes.Contains(op.Value, []byte(`["w"`))
 	}
-	return op.F != "" && !t.test.IsRead(op.F)
+	return op.F != "" && !test.IsRead(op.F)
 }
 
 // stall returns how long writes must fail or wait to have stalled.

@@ -97,6 +97,7 @@ func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
 	} else if c.States != nil {
 		// A known finding must not hide the states that only look like it.
 		c.States.Part, c.States.TryAll, plan.Required = s.Part, len(r.Listed) > 0, append(plan.Required, c.States.classes()...)
+		r.Command.Checklists = c.States.beginChecklists()
 		r.Command.Bound, err = c.States.bound, c.resumeStates(s)
 	}
 	if len(r.Runs) > 0 && r.Required == nil && r.Runs[0].Build == "" && r.Build.Restarts == 0 {
@@ -122,6 +123,7 @@ func (c *Subject) resumeStates(s *soak.Soak) error {
 		}
 		if i, ok := c.States.find(*r); ok {
 			c.States.Learn(i, run, r.Outcome == ledger.OutcomeInvalid)
+			c.States.finish(i)
 		}
 	})
 	return err
@@ -251,8 +253,11 @@ func (c *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 				check, _ := made.Run.LastCheck()
 				r.Discovered, r.Recovery = 1, check.Calls[:slices.Max(c.States.recoveryCalls(check))+1]
 			}
-			r.Evidence = guarantee.Observe(made.Run, made.Report, replication.Summary{})
+			r.Evidence = guarantee.Observe(made.Run, made.Report, replication.Outcome{})
 			r.Evidence.Credit(r.Number, 1)
+			if !ledger.Unfinished(*r) {
+				c.States.finish(i)
+			}
 			// Only a fault without an effect explains why there is no verdict.
 			check, checked := made.Run.LastCheck()
 			r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown && (!checked || check.Failed() || check.Stopped != "")

@@ -8,7 +8,9 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/soak"
 	"rift/internal/search/trial/suite"
+	"rift/nemesis"
 )
 
 // kinds lists the kinds of fault that a command with a check gets.
@@ -28,9 +30,9 @@ func ScopeOf(c suite.Command, named []string) (*guarantee.Scope, error) {
 		}
 	}
 	s := &guarantee.Scope{NamedKinds: len(named) > 0, Unpromised: c.Unpromised, HasFile: c.File != ""}
-	s.Kinds = lists.Filter(kinds, func(kind string) bool {
-		return !c.Unpromised.Has(faultclass.Of(kind)) && (len(named) == 0 || slices.Contains(named, kind))
-	})
+	soak.AddKinds(s, lists.Filter(kinds, func(kind string) bool {
+		return !c.Unpromised.Has(nemesis.ClassOf(kind)) && (len(named) == 0 || slices.Contains(named, kind))
+	}))
 	for _, class := range c.Unpromised.List() {
 		s.Survives = append(s.Survives, faultclass.Negation+string(class))
 	}

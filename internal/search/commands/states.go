@@ -8,7 +8,9 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
 	"rift/internal/search/trial/runspec"
@@ -36,6 +38,7 @@ type state struct {
 	round  int    // see rounds
 	leads  bool   // it is the first of its class
 	taken  bool   // it has begun, or was skipped
+	done   bool   // its run has ended
 }
 
 // crashes reports whether the state begins with a crash, rather than with a disk error.
@@ -73,6 +76,8 @@ type States struct {
 	failed  map[string]int  // by the kind of the state
 	killed  map[int]bool    // the calls at which a mere kill has failed
 	ways    map[string]bool // in which the check has changed the command's files
+
+	checklists map[faultclass.Class]guarantee.Checklist // nil outside a soak
 }
 
 // crashAt returns a crash before the call with an index, in a stage. It is a power failure with a
@@ -93,6 +98,32 @@ func (s *States) add(call, rank int, kind string, faults ...history.PlannedFault
 		s.queue = append(s.queue, len(s.all))
 	}
 	s.all = append(s.all, state{faults: faults, call: call, kind: kind, rank: rank})
+	s.count(len(s.all)-1, guarantee.Checklist{Total: 1})
+}
+
+// beginChecklists returns the counts of this part's states by class, and keeps them up to date.
+func (s *States) beginChecklists() map[faultclass.Class]guarantee.Checklist {
+	s.checklists = make(map[faultclass.Class]guarantee.Checklist)
+	for i := range s.all {
+		s.count(i, guarantee.Checklist{Total: 1})
+	}
+	return s.checklists
+}
+
+// finish notes that the run of the state with an index has ended.
+func (s *States) finish(i int) {
+	if !s.all[i].done {
+		s.all[i].done = true
+		s.count(i, guarantee.Checklist{Done: 1})
+	}
+}
+
+// count adds to the checklist that has the state with an index.
+func (s *States) count(i int, more guarantee.Checklist) {
+	if s.checklists != nil && (i >= s.first || s.Part.Has(i+1)) {
+		class := faultclass.SetOf(lists.Map(runspec.FaultKinds(s.all[i].faults), nemesis.ClassOf)...).Class()
+		s.checklists[class] = s.checklists[class].Plus(more)
+	}
 }
 
 func (s *States) allows(kind string) bool { return len(s.kinds) == 0 || slices.Contains(s.kinds, kind) }

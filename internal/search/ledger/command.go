@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"rift/internal/base/cli/plural"
+	"rift/internal/history/faultclass"
+	"rift/internal/search/ledger/guarantee"
 )
 
 // A Command is the command of a soak, as the user gave it, and what was learned about it.
@@ -18,6 +20,8 @@ type Command struct {
 	Calls   int `json:"calls,omitempty"`
 	States  int `json:"states,omitempty"`
 	Skipped int `json:"skipped,omitempty"`
+	// Checklists says how many of those states have been tried, by the class of their faults.
+	Checklists map[faultclass.Class]guarantee.Checklist `json:"checklists,omitempty"`
 	// Bound says which states are left out because there are too many, in sentences.
 	Bound string `json:"bound,omitempty"`
 	// Untested says what the soak leaves out, and why, in sentences.

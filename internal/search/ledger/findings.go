@@ -12,7 +12,7 @@ import (
 // A Place identifies a failure in a soak.
 type Place struct {
 	Run   int // its number
-	Index int // among the run's failures
+	Index int // among the run's failures, or its misbehaviour
 }
 
 // Findings returns the findings among the soak's groups of failures.
@@ -51,7 +51,7 @@ func (r Run) symptoms() string {
 }
 
 // findings groups the failures of all runs by cause.
-func (s *Soak) findings() []Group {
+func (s *Soak) findings(excuses map[Place]string) []Group {
 	groups := []Group{}
 	failures, places := s.AllFailures()
 	for _, f := range finding.Group(failures) {
@@ -62,13 +62,13 @@ func (s *Soak) findings() []Group {
 		}
 		for _, i := range f.Members {
 			g.Runs = append(g.Runs, places[i].Run)
-			g.cases = append(g.cases, casesOf(RunOf(s, places[i].Run), failures[i])...)
+			g.cases = append(g.cases, casesOf(RunOf(s, places[i].Run), failures[i], excuses[places[i]])...)
 		}
 		slices.Sort(g.Runs)
 		g.Runs = slices.Compact(g.Runs)
 		groups = append(groups, g)
 	}
-	s.excuse(groups, failures, places)
+	s.setStatuses(groups, failures, lists.Map(places, func(p Place) string { return excuses[p] }))
 	return groups
 }
 

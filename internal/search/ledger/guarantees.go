@@ -9,70 +9,47 @@ import (
 	"rift/internal/search/ledger/guarantee"
 )
 
-// A Retry says that a run repeats an invalid one, with only some classes of its faults.
-type Retry struct {
-	Run    int            `json:"run"`
-	Faults faultclass.Set `json:"faults"`
-	// Promised means that those are all the classes for which the store promises anything.
-	Promised bool `json:"promised,omitempty"`
-}
-
-// NotPromised is the status of a finding that needs faults for which the store promises nothing.
-const NotPromised = "not promised"
-
-// unpromised reports whether a failure of a run came after such a fault.
-func (r Run) unpromised(f finding.Failure) bool {
-	return r.Unpromised != 0 && !slices.ContainsFunc(finding.Violations(f), func(v guarantee.Violation) bool { return v.Faults&r.Unpromised == 0 })
-}
-
-// HasUnpromised reports whether a run has a failure that its store's promises may excuse.
-func HasUnpromised(r Run) bool {
-	return r.Outcome == OutcomeInvalid && slices.ContainsFunc(r.Failures, r.unpromised)
-}
-
-// Unsettled returns the runs with such a failure that have not been repeated without the faults
-// that excuse it. Each may hide a violation that needs only its other faults.
-func Unsettled(s *Soak) (runs []int) {
-	settled := make(map[int]bool)
-	for _, r := range slices.Backward(s.Runs) {
-		if r.Retry.Promised && r.Ended() && !Unfinished(r) {
-			settled[r.Retry.Run] = true
-		}
-		if s.isCurrent(r) && HasUnpromised(r) && !settled[r.Number] {
-			runs = append(runs, r.Number)
-		}
-	}
-	slices.Reverse(runs)
-	return runs
-}
-
 // isCurrent reports whether a run has tested the soak's present build.
 func (s *Soak) isCurrent(r Run) bool { return r.Build == s.Build.Digest || s.Merged != nil }
 
-// Cases returns the violations of a soak's findings, each placed in its class of faults.
+// Cases returns the violations of a soak's findings and its misbehaviour, each placed in its class
+// of faults.
 func Cases(s *Soak) (cases []guarantee.Case) {
-	retried := make(map[int][]faultclass.Class)
-	for _, r := range s.Runs {
-		if r.Retry.Run > 0 && r.Ended() && !Unfinished(r) {
-			retried[r.Retry.Run] = append(retried[r.Retry.Run], r.Retry.Faults.Class())
-		}
-	}
+	repeated := repeatsOf(s)
 	for at, g := range s.Failures {
 		for _, c := range g.cases {
-			c.Finding, c.Retried = at, retried[c.Run]
-			c.Minimal = c.Minimal || s.Command != nil // its milder states come first
+			c.Finding = at
+			for _, r := range repeated[c.Run] {
+				if r.Retry.Control || r.Retry.Attempt > 0 || !r.Ended() || Unfinished(*r) {
+					continue
+				}
+				if c.Retried = append(c.Retried, r.Retry.Faults.Class()); repeated.experiment(r.Retry, c.Harm).proven() {
+					c.Cleared = lists.AddOnce(c.Cleared, append(r.Retry.Faults.Widened().List(), faultclass.None)...)
+				}
+			}
+			if s.Command != nil { // its milder states come first, and do not depend on timing
+				c.Minimal, c.Cleared = true, faultclass.All
+			}
 			cases = append(cases, c)
 		}
+	}
+	for _, g := range s.Misbehaviour {
+		cases = append(cases, g.cases...)
 	}
 	guarantee.Place(cases)
 	return cases
 }
 
-// casesOf returns the cases of a run's failure. Any workload may notice the same wrong data, but
-// crashes and outages are told apart by their messages.
-func casesOf(r Run, f finding.Failure) []guarantee.Case {
+// casesOf returns the cases of a run's failure, given the status of its excuse. Any workload may
+// notice the same wrong data, but crashes and outages are told apart by their messages.
+func casesOf(r Run, f finding.Failure, excuse string) []guarantee.Case {
 	return lists.Map(finding.Violations(f), func(v guarantee.Violation) guarantee.Case {
-		c := guarantee.Case{Violation: v, Run: r.Number, Unpromised: r.Unpromised, Symptom: f.Function + f.Detail}
+		c := guarantee.Case{Violation: v, Run: r.Number, Symptom: f.Function + f.Detail, Harm: finding.Harm(f)}
+		if c.Unproven, c.Misbehaviour = excuse == CauseUnknown, r.Outcome != OutcomeInvalid; excuse != "" {
+			c.Unpromised = r.Unpromised
+		} else if r.unpromised(f) { // it has recurred without those faults
+			c.Faults, c.Minimal, c.Traced = v.Faults.Widened()&^r.Unpromised, false, 0
+		}
 		if v.Guarantee == guarantee.Results {
 			c.Symptom = f.Checker
 		}
@@ -90,13 +67,18 @@ func (s *Soak) sumGuarantees() {
 		return
 	}
 	for _, c := range Cases(s) {
+		if c.Misbehaviour {
+			continue
+		}
 		if g := &s.Failures[c.Finding]; g.Guarantee == "" || guarantee.CompareHarm(c, g.worst) < 0 {
 			g.worst, g.Guarantee, g.Faults = c, c.Guarantee, c.Class()
 		}
 	}
 	slices.SortStableFunc(s.Failures, func(a, b Group) int { return guarantee.CompareHarm(a.worst, b.worst) })
-	t := guarantee.Table{Scope: s.Scope, Cases: Cases(s), NeedsFailover: slices.Contains(s.Required, Failover) && !s.Replication.LacksFailover()}
+	t := guarantee.Table{Scope: s.Scope, Cases: Cases(s), Cluster: s.Replication, Effective: s.Faults, Enumeration: s.Enumeration}
+	t.LacksParts = s.Flags["part"] != "" || LacksParts(s)
 	if t.Evidence.Add(s.Omitted.Evidence); s.Command != nil { // it has passed its check before the first run
+		t.States = s.Command.Checklists
 		survey := guarantee.Tally{Faults: faultclass.None, Held: []guarantee.Name{guarantee.CommandCheck}, Extent: guarantee.Extent{Runs: 1}}
 		t.Evidence.Add(guarantee.Evidence{Tallies: []guarantee.Tally{survey}})
 	}

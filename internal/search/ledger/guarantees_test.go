@@ -21,11 +21,14 @@ var kindOf = map[faultclass.Class]string{
 // A buggySoak is that of a store which loses writes whenever a run has what one of its bugs needs.
 type buggySoak struct {
 	Soak
-	bugs []faultclass.Set
+	bugs  []faultclass.Set
+	hides func() bool // whether a run passes by chance
 }
 
 func newBuggySoak(unpromised faultclass.Set, bugs ...faultclass.Set) *buggySoak {
-	return &buggySoak{Soak{Scope: &guarantee.Scope{Kinds: slices.Collect(maps.Values(kindOf)), Workloads: []string{"set"}, Nodes: 3, Unpromised: unpromised}}, bugs}
+	uses := []guarantee.Workload{{Name: "set", Tests: []guarantee.Name{guarantee.Durability}}}
+	scope := &guarantee.Scope{Kinds: slices.Collect(maps.Values(kindOf)), Uses: uses, Nodes: 3, Unpromised: unpromised}
+	return &buggySoak{Soak{Scope: scope}, bugs, func() bool { return false }}
 }
 
 func failure(cause string, n guarantee.Name, faults faultclass.Set) finding.Failure {
@@ -37,7 +40,7 @@ func failure(cause string, n guarantee.Name, faults faultclass.Set) finding.Fail
 func (s *buggySoak) run(faults faultclass.Set, retry Retry) {
 	r := Run{Number: len(s.Runs) + 1, Outcome: OutcomeValid, Retry: retry, Unpromised: s.Scope.Unpromised, Thinned: true}
 	r.Faults = lists.Map(faults.List(), func(c faultclass.Class) string { return kindOf[c] })
-	if slices.ContainsFunc(s.bugs, faults.Covers) {
+	if slices.ContainsFunc(s.bugs, faults.Covers) && !s.hides() {
 		r.Outcome, r.Failures = OutcomeInvalid, []finding.Failure{failure("set (lost)", guarantee.Durability, faults)}
 	} else {
 		for _, c := range lists.AddOnce(faults.List(), faults.Class()) {
@@ -52,9 +55,10 @@ func (s *buggySoak) run(faults faultclass.Set, retry Retry) {
 func (s *buggySoak) retry() {
 	for {
 		s.Sum()
-		if runs := Unsettled(&s.Soak); len(runs) > 0 {
-			rest := faultclass.OfKinds(RunOf(&s.Soak, runs[0]).Faults).Widened() &^ s.Scope.Unpromised
-			s.run(rest, Retry{runs[0], rest, true})
+		if next := slices.Concat(NextToSettle(&s.Soak), NextToClear(&s.Soak)); len(next) > 0 && next[0].Control {
+			s.run(RunOf(&s.Soak, next[0].Run).Failures[0].Violates[0].Faults, next[0])
+		} else if len(next) > 0 {
+			s.run(next[0].Faults, next[0])
 		} else if c, ok := lists.Find(Cases(&s.Soak), func(c guarantee.Case) bool { return len(c.Untried) > 0 }); ok {
 			s.run(c.Faults.Only(c.Untried[0]), Retry{Run: c.Run, Faults: c.Faults.Only(c.Untried[0])})
 		} else {
@@ -77,7 +81,7 @@ func TestAViolationEndsUpInTheClassThatItsBugNeeds(t *testing.T) {
 		for _, c := range s.Guarantees {
 			wanted := c.Guarantee == guarantee.Durability && c.Faults == needs.Class()
 			hidden := c.Guarantee == guarantee.Durability && c.Faults.Includes(needs.Class()) && c.Result != guarantee.Violated
-			if (c.Result == guarantee.Violated && !c.Implied) != wanted || c.Tentative || hidden {
+			if (c.Result == guarantee.Violated && !c.Implied) != wanted || c.Tentative || c.Inconclusive && c.Guarantee == guarantee.Durability || hidden {
 				t.Fatalf("seed %d: the bug needs %v, and a cell is %+v", seed, needs.List(), c)
 			}
 		}
@@ -93,8 +97,8 @@ func TestAPromiseExcusesOnlyWhatNeedsItsClass(t *testing.T) {
 			t.Errorf("before the retry, the gate is %s", s.Gate())
 		}
 		s.retry()
-		if c := lists.First(Cases(&s.Soak), guarantee.Case.Excused); c.Class() != faultclass.Power {
-			t.Errorf("the excused violation belongs to %s", c.Class())
+		if c := lists.First(Cases(&s.Soak), guarantee.Case.Excused); (c.Class() == faultclass.Power) == faultclass.Power.Includes(other) {
+			t.Errorf("with a second bug that needs %s, the excused violation belongs to %s", other, c.Class())
 		}
 		if want := map[bool]checker.Verdict{true: checker.Valid, false: checker.Invalid}[other == faultclass.Power]; s.Gate() != want || s.Verdict != want {
 			t.Errorf("with a second bug that needs %s, the soak is %s: %s", other, s.Verdict, s.Reason)
@@ -105,6 +109,8 @@ func TestAPromiseExcusesOnlyWhatNeedsItsClass(t *testing.T) {
 func TestOmittedRunsKeepTheirEvidenceAndTheVerdict(t *testing.T) {
 	power := faultclass.SetOf(faultclass.Power)
 	s := newBuggySoak(power, power)
+	s.run(power, Retry{})
+	s.retry()
 	for range RecentRuns {
 		s.run(power, Retry{})
 		s.run(faultclass.SetOf(faultclass.Crashes), Retry{Run: len(s.Runs), Promised: true})

@@ -38,6 +38,11 @@ func (s *Soak) Follow(earlier *Soak) {
 // listed reports whether the user has listed an ID or a symptom as known.
 func (s *Soak) listed(name string) bool { return slices.Contains(s.Listed, name) }
 
+// lists reports whether the user has listed a failure's own symptom or ID.
+func (s *Soak) lists(f finding.Failure) bool {
+	return s.listed(f.Symptom.String()) || s.listed(f.Parent().String()) || slices.ContainsFunc(f.IDs(), s.listed)
+}
+
 // ids returns the IDs by which a finding may be known.
 func (g Group) ids() []string {
 	if g.ID == "" {
@@ -56,17 +61,23 @@ func (s *Soak) known(f finding.Failure, g Group, findings []Group) bool {
 	unlisted := func(id string) bool {
 		return !slices.ContainsFunc(findings, func(g Group) bool { return g.ID == id && s.listedByID(g) })
 	}
-	return s.listed(f.Symptom.String()) || s.listed(f.Parent().String()) || slices.ContainsFunc(f.IDs(), s.listed) ||
-		s.listedByID(g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted)
+	return s.lists(f) || s.listedByID(g) && g.Has(f) && !slices.ContainsFunc(f.GoneWithout, unlisted)
 }
 
-// excuse sets the statuses of some findings.
-func (s *Soak) excuse(groups []Group, failures []finding.Failure, places []Place) {
+// setStatuses sets those of some findings, given the status of each failure's excuse.
+func (s *Soak) setStatuses(groups []Group, failures []finding.Failure, excuses []string) {
 	for at := range groups {
 		g := &groups[at]
-		promised := lists.Filter(g.Members, func(i int) bool { return !RunOf(s, places[i].Run).unpromised(failures[i]) })
+		promised := lists.Filter(g.Members, func(i int) bool { return excuses[i] == "" })
 		if len(promised) == 0 {
-			g.Status = NotPromised
+			switch open := lists.Filter(g.Members, func(i int) bool { return excuses[i] == CauseUnknown }); {
+			case len(open) == 0:
+				g.Status = NotPromised
+			case slices.ContainsFunc(open, func(i int) bool { return !s.lists(failures[i]) }):
+				g.Status = CauseUnknown
+			default:
+				g.Status = listedAsKnown
+			}
 			continue
 		}
 		g.unexcused = slices.DeleteFunc(promised, func(i int) bool { return len(s.Listed) > 0 && s.known(failures[i], *g, groups) })

@@ -30,7 +30,12 @@ type Omitted struct {
 // be called next.
 func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 	seen, older, o := make(map[string]int), len(s.Runs)-RecentRuns, &s.Omitted
-	unsettled, listed := Unsettled(s), make(map[int]bool)
+	examined, listed := Unsettled(s), make(map[int]bool)
+	for _, r := range s.Runs {
+		if r.Retry.Control { // the proof applies to other runs too
+			examined = append(examined, r.Retry.Run)
+		}
+	}
 	s.Runs = slices.DeleteFunc(s.Runs, func(r Run) bool {
 		listed[r.Number] = true
 		if older--; older < 0 || !r.Ended() || Unfinished(r) || r.Discovered > 0 || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
@@ -39,8 +44,8 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 		if !r.Simulated && slices.Contains(s.Required, RealNodes) { // they are few, and decide the next ones
 			return false
 		}
-		results, needed := []string{fmt.Sprint(r.Outcome, r.Incomplete, r.Difference != "", r.Workload, r.Alike)}, listed[r.Retry.Run] || slices.Contains(unsettled, r.Number)
-		for _, f := range r.Failures {
+		results, needed := []string{fmt.Sprint(r.Outcome, r.Incomplete, r.Difference != "", r.Workload, r.Alike)}, listed[r.Retry.Run] || slices.Contains(examined, r.Number)
+		for _, f := range r.troubles() {
 			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout, f.Violates, r.Unpromised))
 			needed = needed || len(f.IDs())+len(f.GoneWithout) == 0 && !r.Thinned // shrinking may yet explain it
 		}

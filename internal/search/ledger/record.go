@@ -81,7 +81,9 @@ type Soak struct {
 	SystemVersion string `json:"system_version,omitempty"`
 	// Failures has the findings, the most harmful first.
 	Failures []Group `json:"failures"`
-	// Unproven groups the runs that were inconclusive, or could not run, for the same reason.
+	// Misbehaviour groups the runs without a verdict in which the store did something wrong.
+	Misbehaviour []Group `json:"misbehaviour,omitempty"`
+	// Unproven groups the other runs that were inconclusive, or could not run, for the same reason.
 	Unproven []Group `json:"unproven"`
 	// Avoided lists the frequent failures because of which runs were skipped.
 	Avoided []Avoidance `json:"avoided,omitempty"`
@@ -207,6 +209,8 @@ type Run struct {
 	Alike string `json:"alike,omitempty"`
 	// Failures has what went wrong. Earlier releases recorded only Alike.
 	Failures []finding.Failure `json:"failures,omitempty"`
+	// Misbehaviour has what the store did wrong, if the run has no verdict.
+	Misbehaviour []finding.Failure `json:"misbehaviour,omitempty"`
 	// Tried has the indexes of the failures that the soak has tried to shrink.
 	Tried []int `json:"tried,omitempty"`
 	// Repeated means that a simulated run ran twice. Difference says where the two differed, if so.

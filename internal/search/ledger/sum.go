@@ -46,17 +46,18 @@ func (g Group) Shown() []int { return g.Runs[:min(len(g.Runs), MaxShown)] }
 
 // Sum counts and groups the runs, and sets the overall verdict.
 func (s *Soak) Sum() {
-	s.Counts, s.Failures, s.Unproven = s.Omitted.Counts, s.findings(), []Group{}
+	excuses := statusesOf(excusesOf(s))
+	s.Counts, s.Failures, s.Misbehaviour, s.Unproven = s.Omitted.Counts, s.findings(excuses), s.misbehaviour(excuses), []Group{}
 	s.Replication = s.Omitted.Replication
 	for _, r := range s.Runs {
 		if s.isCurrent(r) {
 			s.Replication = s.Replication.Plus(replicationOf(r))
 		}
 		Count(&s.Counts, r.Outcome)
-		switch r.Outcome {
-		case OutcomeUnknown:
+		switch {
+		case r.Outcome == OutcomeUnknown && len(r.Misbehaviour) == 0:
 			s.Unproven = join(s.Unproven, "unknown verdict", r)
-		case OutcomeUnmade:
+		case r.Outcome == OutcomeUnmade:
 			s.Unproven = join(s.Unproven, "could not run", r)
 		}
 	}
@@ -105,10 +106,11 @@ func (s *Soak) untested() string {
 
 // mainCause returns a sentence with the most common reason for inconclusive runs, or "".
 func (s *Soak) mainCause() string {
-	if len(s.Unproven) == 0 {
+	groups := slices.Concat(s.Unproven, s.Misbehaviour)
+	if len(groups) == 0 {
 		return ""
 	}
-	return " Most common cause: " + s.Unproven[0].Reason
+	return " Most common cause: " + slices.MaxFunc(groups, func(a, b Group) int { return len(a.Runs) - len(b.Runs) }).Reason
 }
 
 // join adds a run to the group named what whose reason is like its own.

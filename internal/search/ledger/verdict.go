@@ -16,7 +16,7 @@ import (
 // whose failures are all listed counts as valid.
 func (s *Soak) Gate() checker.Verdict {
 	switch {
-	case slices.ContainsFunc(s.Failures, func(g Group) bool { return g.Status != listedAsKnown && g.Status != NotPromised }):
+	case slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.isExcused() && g.Status != CauseUnknown }):
 		return checker.Invalid
 	case Shortfall(s) != "":
 		return checker.Unknown
@@ -28,7 +28,7 @@ func (s *Soak) Gate() checker.Verdict {
 // all of it. This is the one definition of valid, for stores and commands alike.
 func Shortfall(s *Soak) string {
 	c, checked := s.Counts, s.Counts.Valid+s.Counts.Invalid
-	unsettled := Unsettled(s)
+	unsettled, misbehaved := s.whyUnsettled(), s.whyMisbehaved()
 	var gap Run
 	if at := slices.IndexFunc(s.Runs, Unexplained); at >= 0 {
 		gap = s.Runs[at]
@@ -38,13 +38,14 @@ func Shortfall(s *Soak) string {
 		otherwise string
 	}{
 		{s.Build.Mixed == "", fmt.Sprintf("The %s proves nothing, since %s.", s.kind(), s.Build.Mixed)},
+		{misbehaved == "", misbehaved},
 		{checked > s.Build.Inherited, "No run has a verdict." + s.mainCause()},
 		{!s.IsSearch() || checked+c.Unknown >= s.Wanted, plural.Count(s.Wanted-checked-c.Unknown, "seed") + " did not run to the end."},
 		{!s.IsGate() || s.State == Done || s.State == Failed || c.Unmade > 0, "The gate did not run to the end."},
 		{s.State != Failed, fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(gap.Reason))},
 		{!gap.Ended(), fmt.Sprintf("Run %d may hide a failure: %s", gap.Number, sentence(gap.Reason))},
 		{len(Unconfirmed(s)) == 0, fmt.Sprintf("%s failed in a trial, and nothing explains that.", prose.FirstFew(Unconfirmed(s), maxNamed))},
-		{len(unsettled) == 0, fmt.Sprintf("Run %d may hide a failure: it was not repeated without the faults that excuse it.", cmp.Or(unsettled...))},
+		{unsettled == "", unsettled},
 		{checked >= c.Unknown, fmt.Sprintf("Only %d of %s had a verdict; at least half must.", checked, plural.Count(checked+c.Unknown, "run")) + s.mainCause()},
 		{!LacksParts(s), fmt.Sprintf("The %s was %s.", s.kind(), cmp.Or(s.Merged, new(Merged)))},
 		{len(s.Untried()) == 0 || s.Flags["part"] != "", s.whyUntried()}, // what one part lacks, another may have
@@ -129,6 +130,9 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 	finished := c.Valid + c.Invalid + c.Unknown
 	unpromised := lists.Count(s.Failures, func(g Group) bool { return g.Status == NotPromised })
 	switch all, gate := plural.Count(finished, "run"), s.Gate(); {
+	case gate == checker.Unknown && slices.ContainsFunc(s.Failures, func(g Group) bool { return g.Status == CauseUnknown }),
+		gate == checker.Unknown && unpromised == len(s.Failures) && s.whyMisbehaved() != "":
+		return gate, Shortfall(s)
 	case len(s.Failures) > 0 && unpromised == len(s.Failures):
 		reason := fmt.Sprintf("No promise was broken in %s. Faults for which the system promises nothing caused %s. ", all, plural.Count(findings, "finding"))
 		return gate, reason + cmp.Or(Shortfall(s), s.tried())

@@ -91,7 +91,7 @@ func (p *prober) narrow(c shrink.Case, run *history.Run) (narrowed *history.Run)
 		kept := c
 		kept.Faults = slices.Clone(c.Faults)
 		for i, f := range kept.Faults {
-			if f.Kind == power {
+			if nemesis.BaseOf(f.Kind) == power {
 				kept.Faults[i].Args = WithArg(f.Args, keep, finding.KeepPatterns(f.Args[keep], file))
 			}
 		}
@@ -116,7 +116,7 @@ func WithArg(args map[string]string, name, value string) map[string]string {
 func (p *prober) window(c shrink.Case, run *history.Run) []history.CrashPoint {
 	at, own := -1, history.CrashPoint{}
 	for i, f := range c.Faults {
-		if point, hit := pointHit(run, f); hit && (f.Kind == kill || f.Kind == power) && f.Trigger != nil && !finding.Ordinary(point, p.run.Points) {
+		if point, hit := pointHit(run, f); hit && slices.Contains([]string{kill, power}, nemesis.BaseOf(f.Kind)) && f.Trigger != nil && !finding.Ordinary(point, p.run.Points) {
 			at, own = i, point
 		}
 	}

@@ -1,11 +1,13 @@
 package shrinker
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"rift/harness/history"
 	"rift/internal/diskmodel"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/finding"
 	"rift/nemesis"
 )
@@ -40,14 +42,15 @@ func (s *Shrinker) noteHits(faults []history.PlannedFault, run *history.Run) {
 // they ask. So the runs that show one bug shrink to the same faults.
 func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 	const downTime = history.Duration(20 * time.Millisecond)
-	if f.Kind == power || f.Kind == diskError && f.Trigger.AtCall() { // many stores just exit then
+	kind, _ := nemesis.Find(f.Kind)                                        // it is that of a run
+	if kind.Milder != "" || kind.Base == diskError && f.Trigger.AtCall() { // many stores just exit then
 		killed := f
-		killed.Kind, killed.Args, killed.For = kill, nil, max(f.For, downTime)
-		if all = append(all, killed); f.Kind == power && s.symptom.Detail != "" {
+		killed.Kind, killed.Args, killed.For = cmp.Or(kind.Milder, kill), nil, max(f.For, downTime)
+		if all = append(all, killed); kind.Class == faultclass.Power && s.symptom.Detail != "" {
 			all = append(all, s.earlier(killed)...)
 		}
 	}
-	switch f.Kind {
+	switch kind.Base {
 	case power, kill:
 		all = append(all, s.moved(f)...)
 		if how := f.Args[loss]; how != "" && how != "all" {
@@ -63,11 +66,11 @@ func (s *Shrinker) milder(f history.PlannedFault) (all []history.PlannedFault) {
 // merged returns power failures at the call of a kill that a power failure follows. That one may
 // only have lost what was not synced at the kill.
 func merged(first, second history.PlannedFault) (all []history.PlannedFault) {
-	if first.Kind != kill || !first.Trigger.AtCall() || second.Kind != power {
+	if nemesis.BaseOf(first.Kind) != kill || !first.Trigger.AtCall() || nemesis.BaseOf(second.Kind) != power {
 		return nil
 	}
 	for _, how := range []diskmodel.Loss{diskmodel.All, diskmodel.Data, diskmodel.Names} {
-		first.Kind, first.Args = power, map[string]string{loss: string(how)}
+		first.Kind, first.Args = second.Kind, map[string]string{loss: string(how)}
 		all = append(all, first)
 	}
 	return all
@@ -146,7 +149,7 @@ func (s *Shrinker) singleCalls(f history.PlannedFault) (all []history.PlannedFau
 	case f.Args[op] == "call" && f.Args[errorArg] != "" && f.Args[errorArg] != how:
 		f.Args = WithArg(f.Args, errorArg, how)
 		return []history.PlannedFault{f}
-	case f.Kind == diskFull:
+	case nemesis.BaseOf(f.Kind) == diskFull:
 		call, how = "write", "enospc"
 	}
 	for _, p := range slices.Backward(s.run.Points) { // the most frequent first

@@ -53,7 +53,7 @@ func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
 		run.Source = from.Name
 		return run, number, run.MustFinish || len(r.Turns) == 0, err
 	// If all findings are listed, their runs may have used up --runs.
-	case (s.hasRunsLeft() || r.IsGate() || r.Counts.Invalid > 0) && len(r.Untried())+len(ledger.Unsettled(r)) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid > 0:
+	case (s.hasRunsLeft() || r.IsGate() || r.Counts.Invalid+len(r.Misbehaviour) > 0) && len(r.Untried())+len(ledger.Unsettled(r)) > 0 && r.Gate() == checker.Unknown && r.Counts.Valid+r.Counts.Invalid+len(r.Misbehaviour) > 0:
 		run, err = s.Subject.Owed(number)
 		return run, number, true, err
 	}

@@ -125,7 +125,9 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
 	run.Violations, run.Alike, run.Failures = store.Violations(report), finding.Causes(report), finding.Of(loaded, report)
 	run.Dir, run.Cost, run.Incomplete = filepath.Base(made.Dir), history.Duration(trial.Cost(loaded)), finding.HasMore(report) || judge.WasCut(report)
-	run.Size = s.size(run)
+	if run.Size, run.Misbehaviour = s.size(run), nil; run.Outcome == ledger.OutcomeUnknown {
+		run.Misbehaviour = finding.Misbehaviour(loaded, report)
+	}
 	run.Succeeded = lists.First(report.Results, func(r checker.Result) bool { return r.Checker == "stats" }).Counts["ok"]
 	return made
 }

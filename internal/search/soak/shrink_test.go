@@ -143,7 +143,7 @@ func TestUntestedGuaranteesComeBeforeALongShrinkAtTheEnd(t *testing.T) {
 	s := newShrinkingSoak(t, 2)
 	s.add("kill")
 	s.Record.Time, s.Record.Worked = history.Duration(10*time.Minute), history.Duration(6*time.Minute)
-	s.Record.Scope = &guarantee.Scope{Kinds: []string{"kill"}, Nodes: 1}
+	s.Record.Scope = &guarantee.Scope{Kinds: []string{"kill"}, Faults: []guarantee.Kind{{Name: "kill", Class: "crashes"}}, Nodes: 1}
 	s.expect("four minutes are left", 0, 0)
 	s.Record.Worked = history.Duration(9 * time.Minute)
 	s.expect("one is left", 1, 0)

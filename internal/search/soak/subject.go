@@ -6,15 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/shrinker"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
 )
 
 // A Subject is what a soak tests: a store or a command. It proposes runs and says what they show.
@@ -48,6 +51,16 @@ type Plan struct {
 	First []Run
 	// Smaller is as in [shrinker.Options].
 	Smaller func(*shrinker.Search)
+}
+
+// AddKinds adds some kinds of fault to a scope, with what they declare.
+func AddKinds(scope *guarantee.Scope, names []string) {
+	for _, name := range names {
+		if k, err := nemesis.Find(name); err == nil && !slices.Contains(scope.Kinds, name) {
+			scope.Kinds = append(scope.Kinds, name)
+			scope.Faults = append(scope.Faults, guarantee.Kind{Name: name, Base: k.Base, Class: nemesis.ClassOf(name), Effects: k.Effects})
+		}
+	}
 }
 
 // A Source is a sequence of runs. A soak divides its time among the sources of its subject.

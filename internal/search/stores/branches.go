@@ -7,7 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/history/faultclass"
+	"rift/internal/base/lists"
 	"rift/internal/history/replication"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
@@ -37,7 +37,7 @@ type group struct {
 
 	tried  []trial.Outcome // of the first branches
 	kept   int             // the index of the branch that is the run
-	failed bool            // that branch has had a violation
+	failed bool            // that branch has had a violation, or misbehaviour
 }
 
 // confirmedFailures returns the value of group.confirmed in a soak. If that has a list of known
@@ -45,8 +45,8 @@ type group struct {
 func confirmedFailures(s *ledger.Soak) map[string]int {
 	times, confirmed := make(map[string]int), make(map[string]int)
 	for _, r := range s.Runs {
-		if r.Source == statesSource && r.Outcome == ledger.OutcomeInvalid && len(s.Listed) == 0 {
-			key := failureKey(r.Alike, r.Faults)
+		if r.Source == statesSource && (r.Outcome == ledger.OutcomeInvalid && len(s.Listed) == 0 || len(r.Misbehaviour) > 0) {
+			key := failureKey(r.Alike+symptomsOf(r.Misbehaviour), r.Faults)
 			if times[key]++; times[key] == timesConfirmed {
 				confirmed[key] = r.Number
 			}
@@ -58,12 +58,24 @@ func confirmedFailures(s *ledger.Soak) map[string]int {
 // failureKey identifies a failure in group.confirmed. One that a power failure causes must not hide
 // the same after a mere kill.
 func failureKey(causes string, kinds []string) string {
-	return fmt.Sprint(faultclass.OfKinds(kinds).List(), causes)
+	return fmt.Sprint(classesOf(kinds).List(), causes)
 }
 
 // confirmedBy returns the number of the run that has confirmed the failure of a branch, or 0.
 func (g *group) confirmedBy(made trial.Outcome) int {
-	return g.confirmed[failureKey(finding.Causes(made.Report), runspec.FaultKinds(made.Run.Plan.Faults))]
+	return g.confirmed[failureKey(finding.Causes(made.Report)+symptomsOf(misbehaviourOf(made)), runspec.FaultKinds(made.Run.Plan.Faults))]
+}
+
+func symptomsOf(failures []finding.Failure) string {
+	return lists.Join(failures, finding.CauseSeparator, func(f finding.Failure) string { return f.Symptom.String() })
+}
+
+// misbehaviourOf returns that of a branch. One that has left a known state was not checked.
+func misbehaviourOf(made trial.Outcome) []finding.Failure {
+	if made.Run.Simulation.KnownState {
+		return nil
+	}
+	return finding.Misbehaviour(made.Run, made.Report)
 }
 
 // run tries the group's branches, and returns the one that is kept. t is the trial of the first.
@@ -82,7 +94,7 @@ func (g *group) run(ctx context.Context, pool *trial.Pool, t trial.Trial) (trial
 		branch := t
 		branch.Test.Plan, branch.Test.Brief, branch.Store = g.branches[i].Plan, g.branches[i].Brief, ""
 		made, err := pool.Run(ctx, branch)
-		if err != nil || made.Report.Verdict == checker.Invalid && g.confirmedBy(made) == 0 {
+		if err != nil || (made.Report.Verdict == checker.Invalid || len(misbehaviourOf(made)) > 0) && g.confirmedBy(made) == 0 {
 			g.kept, g.failed = i, err == nil
 			break
 		}
@@ -134,7 +146,7 @@ func (s *Subject) learnGroup(g *group, run *ledger.Run, kept crashes.Result) {
 				r.Number = g.confirmedBy(made)
 			}
 			if !made.Run.Simulation.KnownState { // such a branch ends before it is checked
-				evidence := guarantee.Observe(made.Run, made.Report, replication.Summary{})
+				evidence := guarantee.Observe(made.Run, made.Report, replication.Outcome{})
 				evidence.Credit(run.Number, states)
 				evidence.AsBranch()
 				branches.Add(evidence)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"rift/harness/history"
-	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial/runspec"
@@ -44,7 +43,8 @@ func (s Series) deployment(n int) (Series, int, error) {
 func (s *Subject) beginRounds(plan *soak.Plan) error {
 	r, rounds := s.record, s.series.Rounds
 	kinds, err := rounds.plain.Kinds()
-	r.Scope.Kinds, r.LeftOut = lists.AddOnce(r.Scope.Kinds, kinds...), rounds.leftOut
+	soak.AddKinds(r.Scope, kinds)
+	r.LeftOut = rounds.leftOut
 	switch {
 	case err != nil:
 		return err

@@ -23,7 +23,7 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 	if s.series.Seeds == nil { // a search's length is given
 		behaviours = behaviour.Of(run)
 	}
-	cluster := replication.Of(run)
+	cluster := replication.Examine(run)
 	var evidence guarantee.Evidence
 	if s.series.Seeds == nil {
 		evidence = guarantee.Observe(run, made.Report, cluster)
@@ -50,7 +50,7 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			entry.Discovered = len(r.Behaviours) - known
 			s.addReach(entry, run)
 		}
-		if entry.Replication = cluster; cluster.FailedOver() || r.Replication.Plus(cluster).LacksFailover() {
+		if entry.Replication = cluster.Summary; cluster.FailedOver() || r.Replication.Plus(cluster.Summary).LacksFailover() {
 			entry.Showed = append(entry.Showed, ledger.Failover)
 		}
 		if entry.Showed = append(entry.Showed, ledger.Requirement(*entry)); !entry.Simulated {
@@ -83,14 +83,15 @@ func (s *Subject) addReach(entry *ledger.Run, run *history.Run) {
 }
 
 // addFaults records the kinds of fault that have taken effect in a run or in one of its branches.
-// If they count, they are the run's evidence. A power failure does all that a kill does.
+// If they count, they are the run's evidence. Each does all that its milder form does.
 func (s *Subject) addFaults(entry *ledger.Run, run *history.Run, count bool) {
 	for _, e := range run.Evidence {
 		if e.Step != history.StepInject || !e.Proven {
 			continue
 		}
 		if s.record.AddFault(e.Kind, true); count {
-			entry.Showed = append(entry.Showed, e.Kind, strings.Replace(e.Kind, "power", "kill", 1))
+			kind, _ := nemesis.Find(e.Kind) // it is that of a run
+			entry.Showed = append(entry.Showed, e.Kind, cmp.Or(kind.Milder, e.Kind))
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/injection"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/replay"
@@ -34,21 +35,21 @@ const openingRetryShare, laterRetryShare = 3, 1
 
 // retries returns the source of the next retry, if it is time for one.
 func (s *Subject) retries(opening bool) (soak.Source, bool) {
-	if s.record.Counts.Invalid == 0 || s.series.OnWasm() {
+	if s.record.Counts.Invalid+len(s.record.Misbehaviour) == 0 || s.series.OnWasm() {
 		return soak.Source{}, false
 	}
-	run, ok := s.owedRetry()
+	// An excuse gets its first retry at once, and the rest of its proof after the opening.
+	run, ok := s.firstPrepared(lists.Filter(ledger.NextToSettle(s.record), func(r ledger.Retry) bool { return !opening || !r.Control && r.Attempt == 0 }))
 	if !ok && !s.series.OnlyStates { // an enumeration tries the milder faults anyway
 		run, ok = s.nextRetry(opening)
 	}
 	return soak.Source{Name: retrySource, Weight: 1, Urgent: true, Narrows: true, Next: func(int) (Run, error) { return run, nil }}, ok
 }
 
-// owedRetry returns a retry without which the soak cannot be valid.
-func (s *Subject) owedRetry() (Run, bool) {
-	for _, number := range ledger.Unsettled(s.record) {
-		was := ledger.RunOf(s.record, number)
-		if run, ok := s.prepared(ledger.Retry{Run: number, Faults: faultclass.OfKinds(was.Faults).Widened() &^ was.Unpromised, Promised: true}); ok {
+// firstPrepared returns the run of the first of some retries that can begin.
+func (s *Subject) firstPrepared(retries []ledger.Retry) (Run, bool) {
+	for _, retry := range retries {
+		if run, ok := s.prepared(retry); ok {
 			return run, true
 		}
 	}
@@ -113,7 +114,13 @@ func (s *Subject) retry(retry ledger.Retry) (Run, error) {
 	if was.Source == roundsSource {
 		return Run{}, errors.New("it is not a run on this soak's cluster")
 	}
-	faults, err := faultsWithin(run, retry.Faults)
+	classes, style := retry.Faults, fmt.Sprintf("run %d with %s", retry.Run, retry.Faults.Class().Noun())
+	if all := faultclass.SetOf(faultclass.Single...); retry.Control {
+		classes, style = all, fmt.Sprintf("run %d with other timing", retry.Run)
+	} else if retry.Promised {
+		classes, style = all&^was.Unpromised, fmt.Sprintf("run %d without %s", retry.Run, (classesOf(was.Faults)&was.Unpromised).Nouns())
+	}
+	faults, err := faultsWithin(run, classes)
 	if err != nil {
 		return Run{}, err
 	}
@@ -123,6 +130,9 @@ func (s *Subject) retry(retry ledger.Retry) (Run, error) {
 	} else {
 		t.UpgradeFrom = ""
 	}
+	if retry.Control || retry.Attempt > 0 {
+		t.Seed = runspec.WithSameBoot(runspec.BootSeed(t.Seed), 1+history.Rand(t.Seed, fmt.Sprint("soak/retry/", retry)).IntN(1<<20))
+	}
 	if t.SystemFile != "" {
 		t.SystemFile = s.series.Options.System
 	}
@@ -131,28 +141,41 @@ func (s *Subject) retry(retry ledger.Retry) (Run, error) {
 		return Run{}, err
 	}
 	next := s.series.runOfSpec(spec)
-	next.Retry, next.Source, next.Style = retry, retrySource, fmt.Sprintf("run %d with %s", retry.Run, retry.Faults.Class().Noun())
+	next.Retry, next.Source, next.Style = retry, retrySource, style
 	next.RepeatsLater, next.HasSiblings = t.Engine == history.Native, s.boots.slow
 	return next, nil
 }
 
 // faultsWithin returns those of a run's faults that belong to some classes, at the times at which
-// they were injected. If the classes have crashes but no power failures, those become kills.
+// they were injected. Any other fault is replaced by its milder form, if that belongs to them.
 func faultsWithin(run *history.Run, classes faultclass.Set) ([]history.PlannedFault, error) {
 	kept := make(map[int]bool)
-	for _, e := range faultclass.Effective(run.Evidence) {
-		kept[e.Fault] = classes&faultclass.SetOf(faultclass.Of(e.Kind)).Widened() != 0
+	for _, e := range injection.Effective(run.Evidence) {
+		kept[e.Fault] = formWithin(run, e.Kind, classes) != ""
 	}
 	fewer := *run
 	fewer.Test.Time = history.Duration(runspec.RanLength(run))
 	fewer.Plan.Faults = lists.Filter(run.Plan.Faults, func(f history.PlannedFault) bool { return kept[f.ID] })
 	faults, err := replay.Injected(&fewer)
 	for i, f := range faults {
-		if faultclass.Of(f.Kind) == faultclass.Power && !classes.Has(faultclass.Power) {
-			faults[i].Kind, faults[i].Args = "kill", nil
+		if form := formWithin(run, f.Kind, classes); form != f.Kind && form != "" {
+			faults[i].Kind, faults[i].Args = form, nil
+			if f.Trigger != nil && (history.CrashPoint{Call: f.Trigger.Call}).IsRead() { // only an error can wait for that
+				faults[i].Trigger = nil
+			}
 		}
 	}
 	return faults, err
+}
+
+// formWithin returns a kind of fault or its milder form, whichever belongs to some classes, or "".
+// If a disk error has made a node of the run exit, the restart alone may have done the harm.
+func formWithin(run *history.Run, name string, classes faultclass.Set) string {
+	kind, _ := nemesis.Find(name) // it is that of a run
+	if kind.Class == faultclass.DiskErrors && slices.ContainsFunc(run.Exits, func(e history.NodeExit) bool { return e.Signal() != "SIGKILL" }) {
+		kind.Milder = "kill"
+	}
+	return lists.First([]string{name, kind.Milder}, func(form string) bool { return classes.Has(nemesis.ClassOf(form)) })
 }
 
 // withLengthOf returns a run's test with a main phase that is long enough for a verdict, and for
@@ -162,6 +185,11 @@ func withLengthOf(run *history.Run, faults bool) history.Test {
 	t := run.Test
 	start, end := store.MainPhase(run)
 	planned, length := time.Duration(t.Time), (end - start + 2*time.Second).Truncate(time.Second)
+	if slices.ContainsFunc(run.Plan.Faults, func(f history.PlannedFault) bool {
+		return f.Trigger != nil && f.Trigger.Optional && f.Lane != history.ChainLane
+	}) {
+		length = min(length, activeFor(run, start)+shortest) // the rest was a wait for a verdict
+	}
 	if !faults {
 		length = min(length, planned)
 	}
@@ -170,4 +198,13 @@ func withLengthOf(run *history.Run, faults bool) history.Test {
 		t.Rate = math.Ceil(max(t.Rate*min(1, 2*planned.Seconds()/length.Seconds()), leastOperations/length.Seconds()))
 	}
 	return t
+}
+
+// activeFor returns for how long after its start a run's main phase had faults.
+func activeFor(run *history.Run, start time.Duration) time.Duration {
+	last := start
+	for _, e := range injection.Effective(run.Evidence) {
+		last = max(last, min(injection.Healed(run.Evidence, e), run.Length()))
+	}
+	return (last - start).Truncate(time.Second)
 }

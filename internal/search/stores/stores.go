@@ -21,8 +21,10 @@ import (
 	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
 	"rift/internal/search/stores/corpus"
+	"rift/internal/search/stores/crashes"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
 )
 
 // A Run is a run that has yet to start.
@@ -43,7 +45,7 @@ type Subject struct {
 
 	dir        string
 	log        *slog.Logger
-	aimed      map[string]int // how many runs each untested cell or fault has had, by their style
+	aimed      map[string]int // how many runs each cell, item of a checklist or fault has had
 	impossible map[ledger.Retry]bool
 	lastRetry  Run // it may not have begun
 }
@@ -86,7 +88,7 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 	kinds, err := s.series.Kinds()
 	if s.series.OnlyStates {
 		r.Workloads, s.styles = nil, nil // most are not meant to run
-		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind != "kill" && kind != "power" })
+		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return !crashes.IsCrash(kind) })
 	}
 	s.openCorpus(system.Name())
 	if r.Scope = s.scope(system, kinds); len(r.Turns) == 0 { // an earlier release may not have recorded what its runs tried
@@ -94,7 +96,7 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 		if plan.Required = r.Basic; len(s.series.Options.Nemesis) > 0 {
 			plan.Required = kinds
 		}
-		promised := func(kind string) bool { return !r.Scope.Unpromised.Has(faultclass.Of(kind)) }
+		promised := func(kind string) bool { return !r.Scope.Unpromised.Has(nemesis.ClassOf(kind)) }
 		r.Basic, plan.Required = lists.Filter(r.Basic, promised), lists.Filter(plan.Required, promised)
 		if s.series.LacksDisk && s.series.Rounds == nil && !r.Scope.Unpromised.Has(faultclass.Power) {
 			plan.Required = append(plan.Required, ledger.LossyDisk)
@@ -131,7 +133,7 @@ func (s *Subject) Sources() (all []soak.Source) {
 	if from, ok := s.retries(opening); ok {
 		all = append(all, from)
 	}
-	if from, ok := s.cells(opening); ok {
+	if from, ok := s.checklists(opening); ok {
 		all = append(all, from)
 	}
 	if from, ok := s.untried(opening); ok {
@@ -161,6 +163,9 @@ func (s *Subject) searchSources() (all []soak.Source) {
 		return all
 	}
 	states := soak.Source{Name: statesSource, Weight: e.weight, Opening: 1, Narrows: s.narrowsNewFailure()}
+	if s.lacksStates() {
+		states.Weight = s.checklistWeight()
+	}
 	if states.Next = func(number int) (Run, error) { return e.next(number, s.record) }; e.leads {
 		states.Opening = 3 // its recording, and the first faults at its requests
 		return slices.Insert(all, 0, states)
@@ -213,12 +218,12 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 		return s.series.Run(was.Number)
 	case was.Source == roundsSource && s.series.Rounds != nil:
 		return s.series.Rounds.Run(s.part.Number(was.Turn))
-	case was.Source == retrySource:
+	case was.Retry.Run > 0:
 		if run, err = s.retry(was.Retry); err == nil {
 			return run, nil
 		}
 	case was.Source == cellsSource:
-		return s.series.aimed(aim{was.Style, faultclass.OfKinds(was.Faults).Class(), []string{was.Workload}}, 0, s.part.Number(was.Turn))
+		return s.series.aimed(pick.Aim{Workload: was.Workload, Group: nemesis.EachFault, Kinds: was.Faults}, was.Style, s.part.Number(was.Turn))
 	case was.Source == untriedSource:
 		if series, err := s.series.having(was.Style); err == nil {
 			return series.alone(was.Number, was.Style)
@@ -246,7 +251,7 @@ func (s *Subject) Owed(number int) (Run, error) {
 	if s.record.IsGate() {
 		return s.attempts.next(s.series.Rounds, s.record)
 	}
-	if run, ok := s.owedRetry(); ok {
+	if run, ok := s.firstPrepared(ledger.NextToSettle(s.record)); ok {
 		return run, nil
 	}
 	if len(s.record.Untried()) == 0 || ledger.Lacks(s.record, ledger.LossyDisk) || s.hadBasics || s.series.OnlyStates || isBusy(s.record) {

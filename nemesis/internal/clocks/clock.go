@@ -14,6 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/procevents"
 	"rift/nemesis/vdso"
@@ -24,7 +25,9 @@ var Kind = fault.Kind{
 	Name: "clock",
 	Doc: "Skews the clocks of nodes, but not the machine's: the wall clock jumps (bump), drifts, " +
 		"jumps back and forth (strobe) or follows a schedule, or the monotonic clock slows down (slow).",
-	Targets: fault.NodeTargets,
+	Targets:   fault.NodeTargets,
+	Class:     faultclass.Clocks,
+	Simulated: true,
 	How: "the clock functions in each process's own vDSO are redirected to a shim that adds a skew; " +
 		"a program that starts during the fault is skewed as soon as the kernel reports its exec",
 	Needs: "Linux on amd64 or arm64, ptrace and write access to /proc/PID/mem; if the kernel does not report execs, Rift scans for new programs every 20 ms",

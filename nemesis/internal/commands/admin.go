@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -51,7 +52,7 @@ func (o Own) adminKind() fault.Kind {
 		proof = "the node responds with the expected error"
 	}
 	return fault.Kind{
-		Name: o.Name, Doc: o.Doc, Targets: targets, Named: []string{Deposed},
+		Name: o.Name, Doc: o.Doc, Targets: targets, Named: []string{Deposed}, Class: faultclass.Admin, Simulated: true,
 		Effects: []history.Effect{history.EffectChange, history.EffectAdmin},
 		How:     "requests or commands from the system file; other faults may hit the node meanwhile",
 		Proof:   proof,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -53,7 +54,7 @@ func (o Own) Kind() fault.Kind {
 		return o.adminKind()
 	}
 	return fault.Kind{
-		Name: o.Name, Doc: o.Doc, Targets: targets,
+		Name: o.Name, Doc: o.Doc, Targets: targets, Class: faultclass.Admin, Simulated: true,
 		How:   "commands from the system file, run on the target nodes",
 		Proof: o.proof(),
 		Draw:  fault.DrawAimed,

@@ -12,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/remote"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -31,6 +32,9 @@ var BadWrite = fault.Kind{
 	Doc: "Kills a node, and undoes one of its recent writes, even if it was synced (mode=lost), or moves it to another place in its file (mode=misdirected). " +
 		"It hits at most a minority over the whole run. A node that detects the damage and refuses to start stays down.",
 	Targets:   decayTargets,
+	Class:     faultclass.Damage,
+	Milder:    "kill",
+	Simulated: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown, history.EffectDamage},
 	How:       "the lossy disk records the node's writes for a second, or until a file has changed twice, and changes the file after the kill",
 	Needs:     "a lossy disk; unless you name it, it is used only on systems that claim checksums",

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/remote"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -25,6 +26,8 @@ var BitFlip = fault.Kind{
 	Doc: "Flips a bit in a file while the node is stopped (mode=rest), or in the data that reads return (mode=read). " +
 		"It hits at most a minority over the whole run. A node that detects the damage and refuses to start stays down.",
 	Targets:   decayTargets,
+	Class:     faultclass.Damage,
+	Simulated: true,
 	Effects:   []history.Effect{history.EffectDamage},
 	How:       "the lossy disk changes the file, or the result of a read",
 	Needs:     needsDisk,

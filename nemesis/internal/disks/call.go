@@ -42,12 +42,12 @@ func OneCall(kind string) map[string]string {
 
 // OnCall reports whether a fault hits only the call for which it waits.
 func OnCall(p history.PlannedFault) bool {
-	return FailsCall(p) || p.Kind == Slow.Name && p.Args[argMode] == oneCall
+	return FailsCall(p) || p.Args[argMode] == oneCall
 }
 
 // FailsCall reports whether a fault fails the call for which it waits. That call must not have made
 // its change yet.
-func FailsCall(p history.PlannedFault) bool { return p.Kind == Error.Name && p.Args[argOp] == oneCall }
+func FailsCall(p history.PlannedFault) bool { return p.Args[argOp] == oneCall }
 
 // callFault fails or blocks the call for which it has waited. On the target's other nodes, it does
 // the same to the next call at that point.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -36,12 +37,14 @@ var Error = fault.Kind{
 	Name: "disk-error",
 	Doc: "Fails the nth disk operation, or a share of them, with EIO (op=fsync, read or write), " +
 		"or the one call that its trigger waits for (op=call; error=eio, enospc or short). A node may exit or stop serving in response; it is then restarted.",
-	Targets: fault.NodeTargets,
-	Effects: []history.Effect{history.EffectDiskError},
-	How:     "the lossy disk returns EIO; a failed fsync drops its dirty pages, as Linux does",
-	Needs:   needsDisk,
-	Proof:   "the disk counts the node's calls that it failed",
-	Disk:    true,
+	Targets:   fault.NodeTargets,
+	Class:     faultclass.DiskErrors,
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectDiskError},
+	How:       "the lossy disk returns EIO; a failed fsync drops its dirty pages, as Linux does",
+	Needs:     needsDisk,
+	Proof:     "the disk counts the node's calls that it failed",
+	Disk:      true,
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argOp: []string{"fsync", "fsync", "write", "read"}[r.IntN(4)]}

@@ -4,16 +4,19 @@ import (
 	"math/rand/v2"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
 
 // Full is the fault that leaves no space on disks.
 var Full = fault.Kind{
-	Name:    "disk-full",
-	Doc:     "Fills nodes' disks: every write, or a share of them, fails with ENOSPC. A node may exit or stop serving in response; it is then restarted.",
-	Targets: fault.NodeTargets,
-	Effects: []history.Effect{history.EffectDiskError},
+	Name:      "disk-full",
+	Doc:       "Fills nodes' disks: every write, or a share of them, fails with ENOSPC. A node may exit or stop serving in response; it is then restarted.",
+	Targets:   fault.NodeTargets,
+	Class:     faultclass.DiskErrors,
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectDiskError},
 	How: "the lossy disk returns ENOSPC for writes and for new files and directories; " +
 		"writes to space reserved with fallocate succeed, and are short if they need more",
 	Needs: needsDisk,

@@ -19,6 +19,7 @@ import (
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
 	"rift/internal/diskmodel"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 	"rift/nemesis/internal/proc"
@@ -40,8 +41,11 @@ var Power = fault.Kind{
 	Doc: "Simulates a power failure: kills the nodes at the same instant and discards unsynced writes, " +
 		"then restarts them with the remaining data. It also hits nodes that are already down. " +
 		"Files that match one of the patterns in keep, such as keep=*.log,index, lose no data.",
-	Targets: fault.NodeTargets,
-	Effects: []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
+	Targets:   fault.NodeTargets,
+	Class:     faultclass.Power,
+	Milder:    "kill",
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
 	How: "SIGKILL, without closing the connections to other nodes; then the lossy disk aborts its mount and reverts unsynced changes; " +
 		"the heal remounts it and starts the node",
 	Needs: needsDisk,

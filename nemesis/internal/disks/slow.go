@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -23,12 +24,14 @@ var Slow = fault.Kind{
 	Doc: "Slows nodes' disks: delays each fsync (mode=fsync, delay), " +
 		"blocks every operation that needs the disk (mode=stall), or blocks only the call that its trigger waits for (mode=call). " +
 		"With the target leader, it stalls the leader's disk.",
-	Targets: fault.NodeTargets,
-	Effects: []history.Effect{history.EffectSlow},
-	How:     "the lossy disk blocks the calls; a process that is killed meanwhile exits at once",
-	Needs:   needsDisk,
-	Proof:   "the disk counts the node's calls that it blocked, and for how long",
-	Disk:    true,
+	Targets:   fault.NodeTargets,
+	Class:     faultclass.Crashes,
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectSlow},
+	How:       "the lossy disk blocks the calls; a process that is killed meanwhile exits at once",
+	Needs:     needsDisk,
+	Proof:     "the disk counts the node's calls that it blocked, and for how long",
+	Disk:      true,
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argMode: slowStall}

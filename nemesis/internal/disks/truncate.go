@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/remote"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/lossyfs"
 )
@@ -23,6 +24,9 @@ var Truncate = fault.Kind{
 	Doc: "Truncates a file by 1 to n bytes (bytes=n) while the node is stopped. " +
 		"It hits at most a minority over the whole run. A node that detects the damage and refuses to start stays down.",
 	Targets:   decayTargets,
+	Class:     faultclass.Damage,
+	Milder:    "kill",
+	Simulated: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown, history.EffectDamage},
 	How:       "the lossy disk truncates the file",
 	Needs:     needsDisk,

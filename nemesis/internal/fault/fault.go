@@ -103,7 +103,18 @@ type Kind struct {
 	// Effects lists what the fault does to the nodes it hits. The runner copies it into the
 	// evidence, where checkers and reports read it.
 	Effects []history.Effect
-	How     string // how it works, for nemesis/README.md
+	// Class is its column in the table of guarantees. The default is "admin".
+	Class history.FaultClass
+	// Milder names a kind without arguments that does only a part of what this one does. Rift tries
+	// that in its place, to learn what a failure needs.
+	Milder string
+	// Simulated means that it works in the simulation of unmodified programs. That is so if it uses
+	// nothing but the cluster's methods, or if the simulation has its own form of its Base.
+	Simulated bool
+	// Base names the built-in kind that this one is, or is a copy of. A copy takes that kind's place
+	// in scenarios and crash states. Clear it in a copy that has another New.
+	Base string
+	How  string // how it works, for nemesis/README.md
 	// what it requires of the machine, cluster or system besides root, in a few words
 	Needs string
 	Proof string // how its effect is measured, in a few words

@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -21,6 +22,8 @@ var LeaderKill = fault.Kind{
 	Name:      "leader-kill",
 	Doc:       "Kills the leader, and then each newly elected one, while keeping a majority up.",
 	Targets:   []string{fault.Leader},
+	Class:     faultclass.Crashes,
+	Simulated: true,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill},

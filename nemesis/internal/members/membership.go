@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -22,8 +23,10 @@ var Change = fault.Kind{
 	Doc: "Replaces, removes and adds members, and adds and promotes learners. The targets expel and demote cut a node off, " +
 		"remove or demote it, and let it run on unaware. Each of these changes keeps a live majority. " +
 		"The target secede cuts off the leader, and asks it to remove all others.",
-	Targets: membershipTargets,
-	Effects: []history.Effect{history.EffectChange},
+	Targets:   membershipTargets,
+	Class:     faultclass.Admin,
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectChange},
 	How: "the system is asked to remove and promote members; a removed node is killed, and rejoins with an empty disk and a new identity " +
 		"as a learner",
 	Needs:     "a system that supports membership changes, such as a system file with members; grow needs --spares",

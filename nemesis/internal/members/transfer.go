@@ -9,19 +9,22 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
 // Transfer is the fault that makes the leader transfer its leadership.
 var Transfer = fault.Kind{
-	Name:     "transfer",
-	Doc:      "Makes the leader transfer leadership to another node.",
-	Targets:  transferTargets,
-	Harmless: true,
-	Effects:  []history.Effect{history.EffectChange},
-	How:      "a request to the leader, as an administrator would send, and a second if that fails",
-	Needs:    "a system that supports leadership transfer",
-	Proof:    "another node reports that it is the leader, in a higher term",
+	Name:      "transfer",
+	Doc:       "Makes the leader transfer leadership to another node.",
+	Targets:   transferTargets,
+	Class:     faultclass.Admin,
+	Simulated: true,
+	Harmless:  true,
+	Effects:   []history.Effect{history.EffectChange},
+	How:       "a request to the leader, as an administrator would send, and a second if that fails",
+	Needs:     "a system that supports leadership transfer",
+	Proof:     "another node reports that it is the leader, in a higher term",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		return history.PlannedFault{Target: allowed[r.IntN(len(allowed))], For: history.Duration(fault.Between(r, transferMin, transferMax))}
 	},

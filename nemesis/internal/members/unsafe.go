@@ -11,6 +11,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/commands"
 	"rift/nemesis/internal/fault"
@@ -27,6 +28,8 @@ var UnsafeRemove = fault.Kind{
 	Doc: "Kills as many followers as the cluster can lose, and then asks the leader to remove a healthy one, which would leave no live majority. " +
 		"The run is invalid if the system accepts that while no other fault is active.",
 	Targets:   []string{fault.Minority},
+	Class:     faultclass.Admin,
+	Simulated: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
 	How:       "SIGKILL, and 3 s later a request to the leader; if the member was removed after all, the heal replaces it",
 	Needs:     "an odd number of voters, and a system that guarantees the refusal, such as a system file with members.refused",

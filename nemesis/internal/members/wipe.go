@@ -11,16 +11,20 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/remote"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
 
 // WipeNode is the fault that removes all data of a node.
 var WipeNode = fault.Kind{
-	Name:    Wipe,
-	Doc:     "Deletes all data of one node, which restarts empty when the fault is healed. It hits at most a minority over the whole run.",
-	Targets: []string{fault.One, fault.Leader},
-	Effects: []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
+	Name:      Wipe,
+	Doc:       "Deletes all data of one node, which restarts empty when the fault is healed. It hits at most a minority over the whole run.",
+	Targets:   []string{fault.One, fault.Leader},
+	Class:     faultclass.Damage,
+	Milder:    "kill",
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},
 	How: "SIGKILL, then the node's data directory is emptied; the node starts as it did the first time or, if the system supports membership changes, " +
 		"rejoins the cluster",
 	Needs:     "three nodes; many systems do not guarantee to survive it, so unless you name it, it is used only on systems that support membership changes",

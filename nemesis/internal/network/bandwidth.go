@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -17,13 +18,15 @@ const argRate = "mbit"
 
 // Bandwidth limits the rate of links.
 var Bandwidth = fault.Kind{
-	Name:     "bandwidth",
-	Doc:      "Limits each link to a rate in Mbit/s in each direction, and drops packets that would queue for more than half a second. Clients are not affected.",
-	Targets:  LinkTargets,
-	Harmless: true,
-	How:      "NFQUEUE in the receiver's network namespace passes each packet to Rift, which releases it when the link's token bucket allows",
-	Needs:    needsQueue,
-	Proof:    "a burst between the namespaces takes as long as the rate requires; after the heal the rules are gone and packets arrive",
+	Name:      "bandwidth",
+	Doc:       "Limits each link to a rate in Mbit/s in each direction, and drops packets that would queue for more than half a second. Clients are not affected.",
+	Targets:   LinkTargets,
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	How:       "NFQUEUE in the receiver's network namespace passes each packet to Rift, which releases it when the link's token bucket allows",
+	Needs:     needsQueue,
+	Proof:     "a burst between the namespaces takes as long as the rate requires; after the heal the rules are gone and packets arrive",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argRate: fmt.Sprint(math.Round(math.Pow(rates.Max/rates.Min, r.Float64())*rates.Min*10) / 10)}

@@ -12,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/remote"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/sockets"
 )
@@ -31,10 +32,12 @@ var Close = fault.Kind{
 		"With mode=message, it resets only the connection of the request or response that its trigger waits for, which is then lost. " +
 		"New connections are not affected, and clients only with the target clients.",
 	Targets: LinkTargets, Named: []string{fault.Clients},
-	Harmless: true,
-	How:      "one end of each connection is aborted through sock_diag(7), or shut down for writing through pidfd_getfd(2)",
-	Needs:    "Linux 5.6, CONFIG_INET_DIAG_DESTROY, CAP_NET_ADMIN over the nodes' namespaces, permission to trace the nodes' processes",
-	Proof:    "the kernel no longer lists the other ends as established; after the heal no half-closed socket is left",
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	How:       "one end of each connection is aborted through sock_diag(7), or shut down for writing through pidfd_getfd(2)",
+	Needs:     "Linux 5.6, CONFIG_INET_DIAG_DESTROY, CAP_NET_ADMIN over the nodes' namespaces, permission to trace the nodes' processes",
+	Proof:     "the kernel no longer lists the other ends as established; after the heal no half-closed socket is left",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{argMode: closeHalf}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -25,10 +26,12 @@ var Corrupt = fault.Kind{
 	Name: "corrupt",
 	Doc: "Corrupts one payload byte in a share of the TCP and UDP packets. With checksum=stale the kernel drops them; " +
 		"with checksum=mended the program reads them. Clients are not affected.",
-	Targets: LinkTargets,
-	How:     "NFQUEUE in the receiver's network namespace passes each packet to Rift, which returns it modified",
-	Needs:   needsQueue,
-	Proof:   "that share of the probe packets is missing (stale) or changed (mended); after the heal the rules are gone and packets arrive",
+	Targets:   LinkTargets,
+	Class:     faultclass.Network,
+	Simulated: true,
+	How:       "NFQUEUE in the receiver's network namespace passes each packet to Rift, which returns it modified",
+	Needs:     needsQueue,
+	Proof:     "that share of the probe packets is missing (stale) or changed (mended); after the heal the rules are gone and packets arrive",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		// Only the program could detect a packet with a mended checksum, and most do not. So that

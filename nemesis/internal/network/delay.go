@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -19,15 +20,17 @@ var Delay = fault.Kind{
 	Name:    "delay",
 	Doc:     "Delays packets by delay ± jitter in each direction, preserving their order. Clients are affected only with the target clients.",
 	Targets: LinkTargets, Named: []string{fault.Clients},
-	Harmless: true,
-	How:      "NFQUEUE in the receiver's network namespace passes each packet to Rift, which releases it after the delay",
-	Needs:    needsQueue,
-	Proof:    "no probe packet arrives before delay - jitter; after the heal the rules are gone and packets arrive",
-	Draw:     drawDelay,
-	Fits:     needsLinks,
-	New:      newDelay,
-	Here:     packets.Able,
-	Able:     ableToDelay,
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	How:       "NFQUEUE in the receiver's network namespace passes each packet to Rift, which releases it after the delay",
+	Needs:     needsQueue,
+	Proof:     "no probe packet arrives before delay - jitter; after the heal the rules are gone and packets arrive",
+	Draw:      drawDelay,
+	Fits:      needsLinks,
+	New:       newDelay,
+	Here:      packets.Able,
+	Able:      ableToDelay,
 }
 
 // kernelQueue is what the kernel needs in order to pass packets to Rift.

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -12,13 +13,15 @@ import (
 
 // Duplicate duplicates packets.
 var Duplicate = fault.Kind{
-	Name:     "duplicate",
-	Doc:      "Duplicates a random share of the packets. Clients are not affected.",
-	Targets:  LinkTargets,
-	Harmless: true,
-	How:      "NFQUEUE in the receiver's network namespace passes each packet to Rift, which sends the copies through a raw socket there",
-	Needs:    needsQueue,
-	Proof:    "that share of the probe packets arrives twice; after the heal the rules are gone and packets arrive",
+	Name:      "duplicate",
+	Doc:       "Duplicates a random share of the packets. Clients are not affected.",
+	Targets:   LinkTargets,
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	How:       "NFQUEUE in the receiver's network namespace passes each packet to Rift, which sends the copies through a raw socket there",
+	Needs:     needsQueue,
+	Proof:     "that share of the probe packets arrives twice; after the heal the rules are gone and packets arrive",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{fault.ArgShare: fault.Shares{Min: 0.1, Max: 0.5}.Draw(r)}

@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -33,16 +34,18 @@ var Hold = fault.Kind{
 		"With mode=message, it holds only the message that its trigger waits for, and what follows on that connection. " +
 		"Clients are affected only with the target clients.",
 	Targets: []string{fault.Leader, fault.One, Pair, fault.Minority, Links}, Named: []string{fault.Clients},
-	Harmless: true,
-	Effects:  []history.Effect{history.EffectCut},
-	How:      "NFQUEUE passes each packet to Rift, which keeps it until the release",
-	Needs:    needsQueue,
-	Proof:    "connections over the links time out, and the kernel counts the waiting packets; after the heal the rules are gone and packets arrive",
-	Draw:     drawHold,
-	Fits:     needsLinks,
-	New:      newHold,
-	Here:     packets.Able,
-	Able:     ableToDelay,
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	Effects:   []history.Effect{history.EffectCut},
+	How:       "NFQUEUE passes each packet to Rift, which keeps it until the release",
+	Needs:     needsQueue,
+	Proof:     "connections over the links time out, and the kernel counts the waiting packets; after the heal the rules are gone and packets arrive",
+	Draw:      drawHold,
+	Fits:      needsLinks,
+	New:       newHold,
+	Here:      packets.Able,
+	Able:      ableToDelay,
 }
 
 func drawHold(r *rand.Rand, allowed []string) history.PlannedFault {

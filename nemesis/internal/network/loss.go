@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 )
@@ -15,10 +16,12 @@ var Loss = fault.Kind{
 	Name:    "loss",
 	Doc:     "Drops a random share of the packets. Clients are affected only with the target clients.",
 	Targets: LinkTargets, Named: []string{fault.Clients},
-	Harmless: true,
-	How:      "an nftables rule in the receiver's network namespace drops packets at random (numgen)",
-	Needs:    "CAP_NET_ADMIN over the nodes' namespaces, nftables (CONFIG_NFT_NUMGEN), nodes without IPv6",
-	Proof:    "that share of the probe packets is missing; after the heal the rules are gone and packets arrive",
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	How:       "an nftables rule in the receiver's network namespace drops packets at random (numgen)",
+	Needs:     "CAP_NET_ADMIN over the nodes' namespaces, nftables (CONFIG_NFT_NUMGEN), nodes without IPv6",
+	Proof:     "that share of the probe packets is missing; after the heal the rules are gone and packets arrive",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{fault.ArgShare: fault.Shares{Min: 0.1, Max: 0.5}.Draw(r)}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/reach"
 )
@@ -23,8 +24,10 @@ var Partition = fault.Kind{
 	Name:    "partition",
 	Doc:     "Cuts links between nodes in one or both directions, silently dropping their packets. Clients are affected only with the target clients.",
 	Targets: Shapes, Named: []string{fault.Clients},
-	Harmless: true,
-	Effects:  []history.Effect{history.EffectCut},
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	Effects:   []history.Effect{history.EffectCut},
 	How: "an nftables table of the bridge family drops the packets as the nodes' bridge forwards them; " +
 		"on kernels without that family, a table in each receiver's network namespace does",
 	Needs: "CAP_NET_ADMIN, nftables (Linux 5.12, CONFIG_NF_TABLES_BRIDGE or CONFIG_NF_TABLES_INET), nodes without IPv6",

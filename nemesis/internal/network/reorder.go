@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/netspace"
 	"rift/nemesis/packets"
@@ -16,13 +17,15 @@ const argHold = "hold"
 
 // Reorder reorders packets.
 var Reorder = fault.Kind{
-	Name:     "reorder",
-	Doc:      "Holds back a random share of the packets, so that later ones overtake them. Clients are not affected.",
-	Targets:  LinkTargets,
-	Harmless: true,
-	How:      "NFQUEUE in the receiver's network namespace passes each packet to Rift, which releases some of them late",
-	Needs:    needsQueue,
-	Proof:    "that share of the probe packets arrives out of order; after the heal the rules are gone and packets arrive",
+	Name:      "reorder",
+	Doc:       "Holds back a random share of the packets, so that later ones overtake them. Clients are not affected.",
+	Targets:   LinkTargets,
+	Class:     faultclass.Network,
+	Simulated: true,
+	Harmless:  true,
+	How:       "NFQUEUE in the receiver's network namespace passes each packet to Rift, which releases some of them late",
+	Needs:     needsQueue,
+	Proof:     "that share of the probe packets arrives out of order; after the heal the rules are gone and packets arrive",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{

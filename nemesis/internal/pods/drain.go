@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -16,6 +17,7 @@ var Drain = fault.Kind{
 	Name:     "drain",
 	Doc:      "Drains a machine as for maintenance: evicts all nodes from it and keeps them off. Other pods stay.",
 	Targets:  machineTargets,
+	Class:    faultclass.Crashes,
 	Harmless: true, Remote: true,
 	Effects: []history.Effect{history.EffectExit},
 	How:     "a pod on the machine whose anti-affinity repels the nodes' pods, then the Eviction API",

@@ -8,6 +8,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -17,6 +18,7 @@ var Lose = fault.Kind{
 	Name:     "lose-node",
 	Doc:      "Loses a machine without warning: its nodes die, and its kubelet stops reporting.",
 	Targets:  machineTargets,
+	Class:    faultclass.Crashes,
 	Harmless: true, Remote: true,
 	Effects: []history.Effect{history.EffectExit, history.EffectKill},
 	How:     "an nftables table drops the machine's packets, except those of the kubelet's port; then SIGKILL to its nodes",

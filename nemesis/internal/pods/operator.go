@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/processes"
@@ -21,6 +22,7 @@ var StopOperator = fault.Kind{
 	Name:     "stop-operator",
 	Doc:      "Pauses the system's operator, so that it cannot repair what other faults break.",
 	Targets:  operatorTargets,
+	Class:    faultclass.Crashes,
 	Harmless: true, Remote: true,
 	How:   "SIGSTOP to the processes in each operator pod (only the default container, if the pod names one); SIGCONT to heal",
 	Needs: needs + ", and `kubernetes.operator` in the system file",

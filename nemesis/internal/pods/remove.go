@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -19,6 +20,7 @@ var Evict = fault.Kind{
 	Name:     "evict",
 	Doc:      "Evicts nodes' pods, subject to their disruption budget.",
 	Targets:  fault.NodeTargets,
+	Class:    faultclass.Crashes,
 	Harmless: true, Remote: true,
 	Effects: []history.Effect{history.EffectExit},
 	How:     "the Eviction API, with the pods' full grace period",
@@ -34,6 +36,7 @@ var Delete = fault.Kind{
 	Name:     "delete-pod",
 	Doc:      "Deletes nodes' pods, regardless of their disruption budget.",
 	Targets:  fault.NodeTargets,
+	Class:    faultclass.Crashes,
 	Harmless: true, Remote: true,
 	Effects: []history.Effect{history.EffectExit},
 	How:     "a deletion with a grace period of one second",

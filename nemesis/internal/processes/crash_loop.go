@@ -12,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -24,6 +25,8 @@ var CrashLoop = fault.Kind{
 	Name:      "crash-loop",
 	Doc:       "Kills nodes repeatedly, each time soon after they start, like a crashing program under a supervisor.",
 	Targets:   fault.NodeTargets,
+	Class:     faultclass.Crashes,
+	Simulated: true,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill},

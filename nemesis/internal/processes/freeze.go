@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/proc"
@@ -15,6 +16,8 @@ var Freeze = fault.Kind{
 	Name:      "freeze",
 	Doc:       "Freezes all of a node's processes at once, like pausing a container or taking a snapshot of a VM.",
 	Targets:   fault.NodeTargets,
+	Class:     faultclass.Crashes,
+	Simulated: true,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectPause, history.EffectDown},

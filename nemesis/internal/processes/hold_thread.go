@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -25,12 +26,14 @@ var HoldThread = fault.Kind{
 	Doc: "Stops the thread that makes the nth next system call of a node (call=n), while the node's other threads run on, " +
 		"as if the scheduler starved it. In a Go program it stops one goroutine. With the trigger `on function`, it stops the thread " +
 		"that has entered that function.",
-	Targets:  []string{fault.One, fault.Leader},
-	Harmless: true,
-	Effects:  []history.Effect{history.EffectSlow},
-	How:      "the simulation does not serve the call until the heal",
-	Needs:    "`rift sim` with unmodified programs",
-	Proof:    "the simulation names the thread and its call",
+	Targets:   []string{fault.One, fault.Leader},
+	Class:     faultclass.Crashes,
+	Simulated: true,
+	Harmless:  true,
+	Effects:   []history.Effect{history.EffectSlow},
+	How:       "the simulation does not serve the call until the heal",
+	Needs:     "`rift sim` with unmodified programs",
+	Proof:     "the simulation names the thread and its call",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.For = history.Duration(fault.LogUniform(r, 100*time.Millisecond, 5*time.Second))

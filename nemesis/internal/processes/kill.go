@@ -12,6 +12,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
@@ -22,6 +23,8 @@ var Kill = fault.Kind{
 	Name:      "kill",
 	Doc:       "Kills nodes with SIGKILL, and restarts them with their existing data.",
 	Targets:   fault.NodeTargets,
+	Class:     faultclass.Crashes,
+	Simulated: true,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill, history.EffectDown},

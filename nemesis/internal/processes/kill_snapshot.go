@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -34,6 +35,7 @@ var KillSnapshot = fault.Kind{
 	Name:      "kill-snapshot",
 	Doc:       "Kills a node while it is writing a snapshot, and restarts it with the partial snapshot on disk.",
 	Targets:   []string{fault.Leader, fault.One},
+	Class:     faultclass.Crashes,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectKill},

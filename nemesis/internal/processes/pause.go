@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/proc"
 )
@@ -16,6 +17,8 @@ var Pause = fault.Kind{
 	Name:      "pause",
 	Doc:       "Pauses nodes with SIGSTOP, like a long garbage collection or a frozen VM. Their sockets stay open.",
 	Targets:   fault.NodeTargets,
+	Class:     faultclass.Crashes,
+	Simulated: true,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectPause, history.EffectDown},

@@ -15,6 +15,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/board"
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
@@ -35,6 +36,8 @@ var Restart = fault.Kind{
 	Name:      "restart",
 	Doc:       "Performs a rolling restart: shuts each node down, starts it, and waits until it accepts connections from its peers.",
 	Targets:   []string{fault.All, fault.Minority, fault.Leader, fault.Majority, fault.One, fault.Random},
+	Class:     faultclass.Crashes,
+	Simulated: true,
 	Harmless:  true,
 	Exclusive: true,
 	Effects:   []history.Effect{history.EffectExit, history.EffectChange},

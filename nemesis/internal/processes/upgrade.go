@@ -14,6 +14,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/lifecycle"
 )
@@ -48,6 +49,8 @@ var Upgrade = fault.Kind{
 	Name:      "upgrade",
 	Doc:       "Performs a rolling upgrade to another version, and rolls back when healed.",
 	Targets:   []string{fault.All, fault.Minority, fault.Leader, fault.Majority, fault.One, fault.Random},
+	Class:     faultclass.Admin,
+	Simulated: true,
 	Effects:   []history.Effect{history.EffectExit},
 	How:       "each node is shut down and restarted on its data with the other program or image; the next follows once it is serving again",
 	Needs:     "another version: a program or image, set with `--upgrade-from`, `--upgrade` or the argument `to`",

@@ -10,19 +10,22 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/internal/fault"
 )
 
 // CPU throttles nodes to a share of one CPU.
 var CPU = fault.Kind{
-	Name:    "cpu",
-	Doc:     "Throttles nodes to a small share of one CPU, like a noisy neighbor or a tight quota.",
-	Targets: fault.NodeTargets,
-	Effects: []history.Effect{history.EffectSlow},
-	How:     "a CPU bandwidth quota on the node's cgroup",
-	Needs:   "writable cgroups with the cpu controller",
-	Proof:   "a busy probe process in the cgroup is throttled in period after period, and no longer after the heal",
+	Name:      "cpu",
+	Doc:       "Throttles nodes to a small share of one CPU, like a noisy neighbor or a tight quota.",
+	Targets:   fault.NodeTargets,
+	Class:     faultclass.Crashes,
+	Simulated: true,
+	Effects:   []history.Effect{history.EffectSlow},
+	How:       "a CPU bandwidth quota on the node's cgroup",
+	Needs:     "writable cgroups with the cpu controller",
+	Proof:     "a busy probe process in the cgroup is throttled in period after period, and no longer after the heal",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
 		p.Args = map[string]string{fault.ArgShare: fmt.Sprint(math.Round(math.Pow(cpuShares.Max/cpuShares.Min, r.Float64())*cpuShares.Min*100) / 100)}

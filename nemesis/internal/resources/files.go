@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -17,6 +18,7 @@ var Files = fault.Kind{
 	Name:    "files",
 	Doc:     "Exhausts nodes' file descriptors, or leaves only a few, so that they cannot accept a connection or open a file.",
 	Targets: fault.NodeTargets,
+	Class:   faultclass.Crashes,
 	Effects: []history.Effect{history.EffectStarve},
 	How:     "prlimit(2) lowers RLIMIT_NOFILE of the node's processes to the number they have open",
 	Needs:   "",

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/internal/fault"
 )
@@ -23,6 +24,7 @@ var Memory = fault.Kind{
 	Doc: "Limits nodes to little more memory than they already use, with none left for the page cache. They slow down, and without swap " +
 		"the kernel kills one that needs more.",
 	Targets: fault.NodeTargets,
+	Class:   faultclass.Crashes,
 	Effects: []history.Effect{history.EffectStarve},
 	How:     "a memory limit on the node's cgroup; the heal restarts nodes that were OOM-killed",
 	Needs:   "writable cgroups with the memory controller",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/nemesis/internal/fault"
 )
 
@@ -28,6 +29,8 @@ var Reshard = fault.Kind{
 	Name:      "reshard",
 	Doc:       "Splits, merges or moves the shard that clients are using, repeatedly throughout the run.",
 	Targets:   []string{anyChange},
+	Class:     faultclass.Admin,
+	Simulated: true,
 	Named:     actions,
 	Continual: true,
 	Effects:   []history.Effect{history.EffectChange},

@@ -34,7 +34,7 @@ func WriteMarkdown(w io.Writer, soak *ledger.Soak) error {
 		for _, e := range part.Entries {
 			g, first := e.Group, ledger.Example(s.Soak, e.Group)
 			if g.Title == "" {
-				fmt.Fprintf(&b, "**%s** in %s. %s\n\n", render.MarkdownText(title(g)), s.numbers(g), render.MarkdownText(first.Reason))
+				fmt.Fprintf(&b, "**%s** in %s. %s\n\n", render.MarkdownText(title(g)), s.numbers(g), render.MarkdownText(g.Reason))
 			} else {
 				fmt.Fprintf(&b, "#### %s\n\n<details><summary>Seen %s</summary>\n\n%s%s\n\n%s", render.MarkdownText(title(g)), render.MarkdownText(e.Context()),
 					render.MarkdownSteps(s.story(g)), render.MarkdownText(g.Basis+" "+s.extent(g)), render.MarkdownList(s.companions(e)))
@@ -80,6 +80,7 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		Time:       render.JUnitTime(time.Duration(s.Worked)),
 		Properties: render.JUnitProperties(s.Verdict, s.Reason, s.facts()),
 	}
+	unsettled := ledger.Unsettled(s.Soak)
 	unexcused, passes := ledger.UnexcusedRuns(s.Soak, s.Failures...), s.Gate() == checker.Valid
 	for _, r := range s.Runs {
 		if !r.Ended() {
@@ -91,7 +92,7 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 			Time:  render.JUnitTime(time.Duration(r.Took)),
 		}
 		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(s.commandLines(r), "\n"))
-		for _, f := range r.Failures {
+		for _, f := range slices.Concat(r.Failures, r.Misbehaviour) {
 			for _, line := range lists.Map(f.Output, prose.Visible) {
 				body += line + "\n"
 			}
@@ -99,6 +100,9 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		switch {
 		case r.Outcome == ledger.OutcomeValid:
 			c.Out = r.Reason
+		case slices.Contains(unsettled, r.Number) && !slices.Contains(unexcused, r.Number):
+			suite.Errors++
+			c.Error = &render.JUnitProblem{Message: ledger.CauseUnknown + ": " + r.Reason, Type: string(r.Outcome), Body: body}
 		case r.Outcome == ledger.OutcomeInvalid && !slices.Contains(unexcused, r.Number):
 			suite.Skipped++
 			excuse := map[bool]string{false: "listed as known", true: ledger.NotPromised}[ledger.HasUnpromised(r)]

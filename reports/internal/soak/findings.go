@@ -66,9 +66,13 @@ type section struct {
 	Entries  []entry
 }
 
-// Sections returns the findings and the inconclusive runs, as far as there are any.
+// Sections returns the findings, the misbehaviour and the inconclusive runs, if there are any.
 func (s summary) Sections() []section {
-	all := []section{{failuresHeading, "broken", s.Entries()}, {unprovenHeading, "unproven", entriesOf(s.Unproven)}}
+	all := []section{
+		{failuresHeading, "broken", s.Entries()},
+		{misbehaviourHeading, "misbehaviour", entriesOf(s.Misbehaviour)},
+		{unprovenHeading, "unproven", entriesOf(s.Unproven)},
+	}
 	return lists.Filter(all, func(one section) bool { return len(one.Entries) > 0 })
 }
 

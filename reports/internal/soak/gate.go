@@ -19,13 +19,14 @@ func (s summary) writeGate(w io.Writer, dir string) error {
 	p.Heading("Gate")
 	facts := append([]render.Fact{{Name: "Tested", Value: s.tested()}}, s.deployments()...)
 	if s.Verdict == checker.Valid {
-		facts = append(facts, s.Table().held()...)
+		facts = append(facts, s.Table().checked()...)
 	}
 	p.Rows(render.FactRows(facts))
 	if first, ok := lists.Find(s.Runs, func(r ledger.Run) bool { return r.Outcome == ledger.OutcomeInvalid }); ok {
 		p.Heading("First failure")
 		printRun(p, dir, first)
 	} else if s.Verdict != checker.Valid {
+		printGroups(p, misbehaviourHeading, dir, s, s.Misbehaviour)
 		printGroups(p, unprovenHeading, dir, s, lists.Filter(s.Unproven, s.decides))
 	}
 	p.Line("\nsummary %s", filepath.Join(dir, HTMLFile))

@@ -38,6 +38,9 @@ func (s summary) Overview() []render.Fact {
 	if excused := t.where(func(c cell) bool { return c.Look() == unpromised && !c.Implied }); len(excused) > 0 && broke == "" {
 		broke = "Only what was not promised: " + t.name(excused)
 	}
+	if broke == "" && len(s.Failures)+len(s.Misbehaviour) > 0 {
+		broke = "Nothing for certain, but some runs went wrong"
+	}
 	facts := []render.Fact{
 		{ID: "tested", Name: "Tested", Value: s.tested()},
 		{ID: "broke", Name: "Violated", Value: cmp.Or(broke, "Nothing") + "."},
@@ -45,7 +48,7 @@ func (s summary) Overview() []render.Fact {
 	if !s.IsGate() {
 		facts = append(facts, render.Fact{ID: "new", Name: "New", Value: s.news(t)})
 	}
-	facts = append(facts, render.Fact{ID: "untested", Name: "Not tested", Value: cmp.Or(t.name(t.where(isUntested)), "Every cell has a result") + "."})
+	facts = append(facts, render.Fact{ID: "untested", Name: "Not fully tested", Value: cmp.Or(t.name(t.where(isUntested)), "Every cell has a result") + "."})
 	return append(facts, s.deployments()...)
 }
 
@@ -74,16 +77,16 @@ func (s summary) realRuns() int {
 	return lists.Count(s.Runs, func(r ledger.Run) bool { return !r.Simulated && r.Ended() && !ledger.Unfinished(r) })
 }
 
-// held sums up a table without violations.
-func (t table) held() []render.Fact {
-	cells := t.where(func(c cell) bool { return c.Result == guarantee.Held })
+// checked sums up the table of a gate without violations. A gate is too short for the checklists.
+func (t table) checked() []render.Fact {
+	cells := t.where(func(c cell) bool { return c.Runs > 0 })
 	guarantees := lists.AddOnce(nil, lists.Map(cells, func(c cell) string { return strings.ToLower(c.Guarantee.Title()) })...)
 	faults := lists.AddOnce(nil, lists.Map(cells, func(c cell) string { return c.Faults.Noun() })...)
 	facts := []render.Fact{
-		{Name: "Held", Value: prose.Capitalize(strings.Join(guarantees, "; ")) + "."},
+		{Name: "Checked", Value: prose.Capitalize(strings.Join(guarantees, "; ")) + "."},
 		{Name: "With", Value: prose.Capitalize(prose.List(faults)) + "."},
 	}
-	if untested := t.where(isUntested); len(untested) > 0 {
+	if untested := t.where(func(c cell) bool { return c.Runs == 0 }); len(untested) > 0 {
 		facts = append(facts, render.Fact{Name: "Not tested", Value: t.name(untested) + "."})
 	}
 	return facts
@@ -192,7 +195,18 @@ func (t table) notes() (lines []string) {
 			lines = append(lines, fmt.Sprintf("%s “%s”: %s", held.Sign, r.Name.Title(), note))
 		}
 	}
+	if outages := t.where(func(c cell) bool { return c.LongestOutage > 0 }); len(outages) > 0 {
+		lines = append(lines, "The longest outages of reads and of writes: "+lists.Join(outages, "; ", cell.outages)+".")
+	}
 	return append(lines, t.Gaps()...)
+}
+
+// outages gives the cell's longest ones. Release 965c0b0b did not tell reads from writes.
+func (c cell) outages() string {
+	if c.ReadOutage+c.WriteOutage == 0 {
+		return seconds(c.LongestOutage) + " with " + c.Faults.Noun()
+	}
+	return fmt.Sprintf("%s and %s with %s", seconds(c.ReadOutage), seconds(c.WriteOutage), c.Faults.Noun())
 }
 
 // note sums up the held cells of a row, or returns "" if it has none.
@@ -201,17 +215,11 @@ func (r row) note() string {
 	if len(cells) == 0 {
 		return ""
 	}
-	var outages, models []string
+	var models []string
 	for _, c := range cells {
-		if c.LongestOutage > 0 {
-			outages = append(outages, fmt.Sprintf("%s (%s) with %s", seconds(c.TypicalOutage), seconds(c.LongestOutage), c.Faults.Noun()))
-		}
 		if c.Models() != "" {
 			models = lists.AddOnce(models, " "+prose.Capitalize(c.Models())+".")
 		}
-	}
-	if len(outages) > 0 {
-		return "the typical (longest) outage was " + prose.List(outages) + "."
 	}
 	var parts []string
 	span := func(unit string, of func(cell) int) {
@@ -235,9 +243,19 @@ func (r row) note() string {
 
 // Gaps returns a line for each reason why cells are untested, with its remedy.
 func (t table) Gaps() (lines []string) {
+	const named = 5
 	for _, c := range t.where(isUntested) {
 		same := t.where(func(other cell) bool { return isUntested(other) && other.Reason == c.Reason })
-		lines = lists.AddOnce(lines, fmt.Sprintf("%s %s. %s %s", c.Look().Sign, t.name(same), c.Reason, c.Remedy))
+		var missing []string
+		for _, other := range lists.Filter(same, cell.Open) {
+			own := lists.Filter(other.Checklist.Missing, func(i guarantee.Item) bool { return i.Test != guarantee.Milder })
+			missing = lists.AddOnce(missing, lists.Map(own, guarantee.Item.String)...)
+		}
+		reason := c.Reason
+		if len(missing) > 0 {
+			reason += " Missing: " + prose.FirstFew(missing, named) + "."
+		}
+		lines = lists.AddOnce(lines, fmt.Sprintf("%s %s. %s %s", same[0].Look().Sign, t.name(same), reason, c.Remedy))
 	}
 	return lines
 }

@@ -30,8 +30,9 @@ const (
 
 // The headings above the groups of runs.
 const (
-	failuresHeading = "Findings"
-	unprovenHeading = "Inconclusive runs"
+	failuresHeading     = "Findings"
+	misbehaviourHeading = "Misbehaviour"
+	unprovenHeading     = "Inconclusive runs"
 )
 
 // A summary is a soak's record, with the methods that describe it in any format.
@@ -168,6 +169,7 @@ func WriteText(w io.Writer, dir string, soak *ledger.Soak) error {
 		p.List("Crash points", fault.Points(s.Points).Lines())
 	}
 	printGroups(p, unprovenHeading, dir, s, s.Unproven)
+	printGroups(p, misbehaviourHeading, dir, s, s.Misbehaviour)
 	printGroups(p, failuresHeading, dir, s, s.Failures)
 	if p.Line(""); s.Kept() {
 		p.Line("summary %s", filepath.Join(dir, HTMLFile))
@@ -192,7 +194,10 @@ func printGroups(p *render.Printer, head, dir string, s summary, groups []ledger
 		first := ledger.Example(s.Soak, g)
 		if g.Title == "" {
 			p.Line("  %s: %s", p.Style("1", title(g)), s.numbers(g))
-			p.Line("    %s", first.Reason)
+			p.Line("    %s", g.Reason)
+			for _, line := range g.Example.Output {
+				p.Line("       | %s", line)
+			}
 		} else {
 			if i > 0 {
 				p.Line("")

@@ -69,7 +69,8 @@ var (
 	violated   = look{"✗", "violated", "is-invalid", "violated"}
 	implied    = look{"(✗)", "follows", "is-implied", "follows from another violation"}
 	unpromised = look{"○", "not promised", "is-unpromised", "violated, but not promised"}
-	untested   = look{"?", "untested", "is-unknown", "untested"}
+	untested   = look{"?", "untested", "is-unknown", "untested, or a run may have violated it"}
+	partial    = look{"n/m", "tests done", "is-unknown", "untested: only n of the m tests on its checklist are done"}
 	ruledOut   = look{"–", "untested", "is-ruled-out", "cannot be tested with this system file and these flags"}
 )
 
@@ -80,6 +81,8 @@ func (c cell) Look() look {
 		return held
 	case c.RuledOut:
 		return ruledOut
+	case c.Open() && c.Checklist.Done < c.Checklist.Total:
+		return partial
 	case c.Result != guarantee.Violated:
 		return untested
 	case c.Unpromised:
@@ -90,9 +93,17 @@ func (c cell) Look() look {
 	return violated
 }
 
+// Sign returns that of the cell's look, or else how much of its checklist is done.
+func (c cell) Sign() string {
+	if c.Look() == partial {
+		return fmt.Sprintf("%d/%d", c.Checklist.Done, c.Checklist.Total)
+	}
+	return c.Look().Sign
+}
+
 // Legend explains the signs that the table uses.
 func (t table) Legend() string {
-	used := lists.Filter([]look{held, violated, implied, unpromised, untested, ruledOut}, func(l look) bool {
+	used := lists.Filter([]look{held, violated, implied, unpromised, partial, untested, ruledOut}, func(l look) bool {
 		return len(t.where(func(c cell) bool { return c.Look() == l })) > 0
 	})
 	return lists.Join(used, "; ", func(l look) string { return l.Sign + " " + l.meaning }) + "."
@@ -169,7 +180,10 @@ func (c cell) Detail() string {
 	add(c.Models() != "", prose.Capitalize(c.Models())+".")
 	add(c.Models() == "" && c.Strongest != "", "Checked as "+c.Strongest.Words()+".")
 	add(c.LongestOutage > 0, fmt.Sprintf("The typical outage lasted %s, and the longest %s.", seconds(c.TypicalOutage), seconds(c.LongestOutage)))
+	add(c.ReadOutage != c.WriteOutage, fmt.Sprintf("Reads were unavailable for up to %s, and writes for up to %s.", seconds(c.ReadOutage), seconds(c.WriteOutage)))
 	add(c.Reason != "", c.Reason)
+	add(c.Checklist.Total > 0, fmt.Sprintf("Done: %d of %s.", c.Checklist.Done, plural.Count(c.Checklist.Total, "test")))
+	add(len(c.Checklist.Missing) > 0, "Missing: "+lists.Join(c.Checklist.Missing, ", ", guarantee.Item.String)+".")
 	add(c.Remedy != "", c.Remedy)
 	return strings.Join(all, " ")
 }
@@ -196,9 +210,9 @@ func (t table) print(p *render.Printer) {
 	}
 	grid := t.grid(title, func(c cell) string {
 		if c.Before.Result != "" && c.Before.Result != c.Result {
-			return cell{Cell: c.Before}.Look().Sign + "→" + c.Look().Sign
+			return cell{Cell: c.Before}.Sign() + "→" + c.Sign()
 		}
-		return c.Look().Sign
+		return c.Sign()
 	})
 	if at := slices.Index(t.Columns, faultclass.DiskErrors); narrow && at >= 0 {
 		grid[0][at+1] = "disk"
@@ -217,7 +231,7 @@ func (t table) markdown() string {
 		return ""
 	}
 	grid := t.grid(guarantee.Name.Title, func(c cell) string {
-		text := strings.TrimSpace(c.Look().Sign + " " + c.Figure())
+		text := strings.TrimSpace(c.Sign() + " " + c.Figure())
 		if c.Was() != "" {
 			text += " (was " + c.Was() + ")"
 		}

@@ -6,7 +6,7 @@
 // came before it. Shrinking the run leaves only the faults that a failure needs, and finds its
 // [Cause]. [Group] then puts failures with the same cause, or the same stack, into one [Finding].
 //
-// This is a diagnosis. It never affects a verdict.
+// This is a diagnosis. It never affects the verdict of a run.
 package finding
 
 import (
@@ -40,7 +40,7 @@ type Failure struct {
 	Nodes int      `json:"nodes,omitempty"`
 	// Story says what happened, one event per sentence. The last sentence is the violation.
 	Story []string `json:"story,omitempty"`
-	// Output is an excerpt of what a failed test or check has printed.
+	// Output is an excerpt of what a failed test or check has printed, or a node has logged.
 	Output []string `json:"output,omitempty"`
 	// Shrunk is the directory of a smaller run with this failure, relative to that of its own run.
 	// The other fields then describe the smaller run.
@@ -163,10 +163,13 @@ func describe(run *history.Run, s sighting, points history.CrashPoints) Failure 
 	return f
 }
 
-// seenAt returns when an anomaly's operations had all completed, if the last to begin is a read,
-// and otherwise Never. No later fault can have caused it, although shrinking may keep one, since
-// any change to a plan changes the run's random choices.
+// seenAt returns by when an anomaly had occurred. No later fault can have caused it, although
+// shrinking may keep one, since any change to a plan changes the run's random choices. For the
+// anomalies of earlier releases, that is known only if they end with a read.
 func seenAt(run *history.Run, a checker.Anomaly) (at time.Duration) {
+	if a.Time > 0 {
+		return a.Time
+	}
 	ops := operations(run.History, a.Ops)
 	if len(ops) == 0 || !run.Test.IsRead(ops[len(ops)-1].F) {
 		return history.Never

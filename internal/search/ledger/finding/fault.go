@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
+	"rift/internal/history/faultclass"
 )
 
 // A Fault is a class of faults that a failure had, with the place where they hit.
@@ -91,11 +92,11 @@ func (f Fault) covers(other Fault) bool {
 // classOf returns the class of an injected fault with some arguments.
 func classOf(e history.Evidence, args map[string]string) string {
 	switch bytes, measured := e.Measures["lost_bytes"]; {
-	case e.Has(history.EffectAdmin), e.Kind == "wipe":
-		return e.Kind
-	case e.Kind == power && bytes > 0 && diskmodel.Loss(args["loss"]).Tears():
+	case e.Has(history.EffectAdmin), e.BaseKind() == "wipe":
+		return e.BaseKind()
+	case e.FaultClass() == faultclass.Power && bytes > 0 && diskmodel.Loss(args["loss"]).Tears():
 		return tornWrite
-	case e.Kind == power && (!measured || bytes+e.Measures["lost_names"] > 0):
+	case e.FaultClass() == faultclass.Power && (!measured || bytes+e.Measures["lost_names"] > 0):
 		return power
 	case e.Has(history.EffectDamage):
 		return damage
@@ -105,12 +106,12 @@ func classOf(e history.Evidence, args map[string]string) string {
 		return failedSync
 	case e.Has(history.EffectDiskError):
 		return diskError
-	case e.Has(history.EffectPause), e.Has(history.EffectSlow), e.Kind == "hold-thread":
+	case e.Has(history.EffectPause), e.Has(history.EffectSlow), e.BaseKind() == "hold-thread":
 		return stall
 	case e.Has(history.EffectCut), len(e.Links) > 0:
 		return network
 	}
-	return e.Kind
+	return e.BaseKind()
 }
 
 // injected returns the evidence of the faults that were injected in a run, in order.

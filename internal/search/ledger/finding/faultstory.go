@@ -12,7 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
-	"rift/internal/history/faultclass"
+	"rift/internal/history/injection"
 	"rift/internal/prose"
 )
 
@@ -41,7 +41,7 @@ func keyFaults(run *history.Run, a checker.Anomaly, p period) map[int]event {
 // last. It leaves out those without an effect.
 func faultEvents(run *history.Run, p period, key map[int]event) []event {
 	events := lists.Map(slices.Sorted(maps.Keys(key)), func(id int) event { return key[id] })
-	all := slices.DeleteFunc(faultclass.Effective(run.Evidence), func(e history.Evidence) bool { _, told := key[e.Fault]; return told || e.Time > p.to })
+	all := slices.DeleteFunc(injection.Effective(run.Evidence), func(e history.Evidence) bool { _, told := key[e.Fault]; return told || e.Time > p.to })
 	told := all
 	if len(all)+len(key) > maxTold || run.Test.Plan == "" {
 		told = slices.DeleteFunc(slices.Clone(all), func(e history.Evidence) bool { return healed(run, e) < p.from })

@@ -7,6 +7,8 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
+	"rift/internal/search/ledger/guarantee"
 )
 
 // A Finding is a group of failures that probably have one cause. docs/reference/findings.md
@@ -36,7 +38,7 @@ type Finding struct {
 //
 // Failures whose cause is known are grouped by that alone. Each of the others joins a finding only
 // if it has the symptom of one of those, and the faults that it needs. Those that are left are
-// grouped by their symptoms.
+// grouped by their harm, and by the mildest class of faults that has done such harm.
 func Group(failures []Failure) []Finding {
 	var examples []Failure
 	seen := make(map[string]bool)
@@ -46,16 +48,29 @@ func Group(failures []Failure) []Finding {
 		}
 	}
 	type key struct {
-		id      string
-		symptom Symptom
-		follows history.Violation
+		id    string
+		harm  string
+		class faultclass.Class
+	}
+	causes := make(map[string][]faultclass.Set) // by harm
+	for _, f := range failures {
+		harm := Harm(f)
+		causes[harm] = lists.AddOnce(causes[harm], Violations(f)[0].Faults)
 	}
 	var all []Finding
 	places := make(map[key]int)
 	for i, f := range failures {
 		k := key{id: cmp.Or(f.id(), explanation(f, examples))}
-		if k.id == "" {
-			k.symptom, k.follows = f.Symptom, f.Follows
+		switch harm := Harm(f); {
+		case k.id != "":
+		case len(f.Violates) == 0: // an earlier release has recorded too little
+			k.harm = fmt.Sprint(f.Symptom, f.Function, f.Follows)
+		case f.Detail != "": // the message says more than the faults
+			k.harm = harm
+		case harm == string(guarantee.Isolation), harm == outage: // these come in many kinds
+			k.harm, k.class = cycle.ReplaceAllString(f.Anomaly, "$1"), mildest(f, causes[harm])
+		default:
+			k.harm, k.class = harm, mildest(f, causes[harm])
 		}
 		if _, known := places[k]; !known {
 			places[k], all = len(all), append(all, Finding{ID: k.id})
@@ -66,6 +81,11 @@ func Group(failures []Failure) []Finding {
 		all[i].describe(failures, examples)
 	}
 	return all
+}
+
+// mildest returns the mildest class among some sets of faults that a failure's own faults cover.
+func mildest(f Failure, causes []faultclass.Set) faultclass.Class {
+	return slices.MinFunc(lists.Map(lists.Filter(causes, f.Violates[0].Faults.Covers), faultclass.Set.Class), faultclass.Compare)
 }
 
 // describe fills in the fields that follow from the finding's members.

@@ -82,6 +82,8 @@ const (
 	plainExit      = "unexpected-exit"    // a node exited without a fault to explain it
 	unprovokedExit = "exit-without-fault" // likewise, before the run's first fault
 	noRestart      = "no-restart"
+	slowRecovery   = "slow-recovery"
+	unreadable     = "unreadable" // final reads kept failing
 )
 
 // family returns a string that is equal for the symptoms that count as one failure if a run has

@@ -1,17 +1,10 @@
 package guarantee
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
-	"rift/checker/txn"
-	"rift/checker/verdict"
-	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
-	"rift/internal/history/replication"
-	"rift/internal/prose"
 )
 
 // An Extent says how much was tried.
@@ -22,7 +15,7 @@ type Extent struct {
 	// Injected counts the faults of the class that took effect, and Kinds lists their kinds.
 	Injected int      `json:"injected,omitempty"`
 	Kinds    []string `json:"kinds,omitempty"`
-	// Failovers counts those of the runs, or their evictions if the store has no leader.
+	// Failovers counts those that they caused, or the evictions if the store has no leader.
 	Failovers   int `json:"failovers,omitempty"`
 	CrashStates int `json:"crash_states,omitempty"`
 }
@@ -41,12 +34,14 @@ type Tally struct {
 	Extent
 	// Passed lists the models that a history satisfied. Failed lists those that a valid history
 	// rules out, since the store promises less.
-	Passed  []Model `json:"passed,omitempty"`
-	Failed  []Model `json:"failed,omitempty"`
-	Outages Outages `json:"outages,omitempty"`
+	Passed []Model `json:"passed,omitempty"`
+	Failed []Model `json:"failed,omitempty"`
+	// Done lists the items of checklists that the runs have done, unless the Extent has them.
+	Done []Item `json:"done,omitempty"`
+	Downtime
 }
 
-// A Doubt is a crash or an outage that did not count as a violation, since something excused it.
+// A Doubt is an anomaly that did not count as a violation, such as a crash with an excuse.
 type Doubt struct {
 	Guarantee Name             `json:"guarantee"`
 	Faults    faultclass.Class `json:"faults"`
@@ -59,6 +54,8 @@ type Doubt struct {
 type Evidence struct {
 	Tallies []Tally `json:"tallies,omitempty"`
 	Doubts  []Doubt `json:"doubts,omitempty"` // the first one for each cell
+	// Ineffective counts the runs in which a kind of fault found nothing to affect.
+	Ineffective map[string]int `json:"ineffective,omitempty"`
 }
 
 // Add adds other to e. It changes nothing that other refers to, then or later.
@@ -70,7 +67,14 @@ func (e *Evidence) Add(other Evidence) {
 		}
 		own := &e.Tallies[at]
 		own.Extent, own.Passed, own.Failed = own.plus(t.Extent), union(own.Passed, t.Passed), union(own.Failed, t.Failed)
-		own.Outages.merge(t.Outages)
+		own.Done = union(own.Done, t.Done)
+		own.merge(t.Downtime)
+	}
+	for kind, runs := range other.Ineffective {
+		if e.Ineffective == nil {
+			e.Ineffective = make(map[string]int)
+		}
+		e.Ineffective[kind] += runs
 	}
 	for _, d := range other.Doubts {
 		if _, known := e.doubt(d.Guarantee, d.Faults); !known {
@@ -95,115 +99,13 @@ func (e Evidence) Credit(run, states int) {
 	}
 }
 
-// AsBranch removes what a branch shares with the run that it belongs to.
+// AsBranch removes what a branch shares with the run that it belongs to. A branch may read
+// back only a few keys, so it counts for no item but its crash state.
 func (e Evidence) AsBranch() {
+	clear(e.Ineffective)
 	for i := range e.Tallies {
-		e.Tallies[i].Runs, e.Tallies[i].Operations = 0, 0
+		e.Tallies[i].Runs, e.Tallies[i].Operations, e.Tallies[i].Done = 0, 0, nil
 	}
 }
 
 func union[T comparable](a, b []T) []T { return lists.AddOnce(slices.Clip(a), b...) }
-
-// Observe returns the evidence of a checked run. A guarantee that held with several classes of
-// faults at once has held with each of them.
-func Observe(run *history.Run, report verdict.Report, cluster replication.Summary) Evidence {
-	faults := faultclass.Effective(run.Evidence)
-	e := Evidence{Doubts: doubts(report, faultclass.SetOf(lists.Map(faults, faultclass.OfEffect)...))}
-	if report.Verdict == verdict.Unknown || slices.ContainsFunc(report.Results, func(r verdict.Result) bool { return isMeta(r) && r.Verdict != verdict.Valid }) {
-		return e
-	}
-	shared, outages := tallyOf(run.Test, report), outagesOf(run, faults)
-	first := time.Duration(history.Never)
-	if len(faults) > 0 {
-		first = faults[0].Time
-	}
-	proven := lists.Map(lists.Filter(faults, func(f history.Evidence) bool { return f.Proven }), func(f history.Evidence) string { return f.Kind })
-	for _, c := range faultclass.All {
-		t, kinds := shared, kindsIn(c, proven)
-		t.Faults, t.Outages, t.Extent = c, outages[c], Extent{Runs: 1, Injected: len(kinds), Kinds: union(nil, kinds)}
-		switch {
-		case c == faultclass.None:
-			t.Operations = succeeded(run.History, first)
-		case len(kinds) == 0:
-			continue
-		default:
-			t.Operations, t.Failovers = succeeded(run.History, history.Never), cluster.Failovers
-			if !cluster.HasLeader {
-				t.Failovers += cluster.Evictions
-			}
-		}
-		if t.Operations+t.Injected > 0 {
-			e.Tallies = append(e.Tallies, t)
-		}
-	}
-	return e
-}
-
-// kindsIn returns those of a run's faults that test a class.
-func kindsIn(c faultclass.Class, kinds []string) []string {
-	if c == faultclass.Mixed && faultclass.OfKinds(kinds).Class() == c {
-		return kinds
-	}
-	return lists.Filter(kinds, func(kind string) bool { return faultclass.SetOf(faultclass.Of(kind)).Widened().Has(c) })
-}
-
-func succeeded(h history.History, before time.Duration) int {
-	return lists.Count(h, func(op history.Op) bool { return op.Type == history.OK && !op.Nemesis() && op.Time < before })
-}
-
-// isMeta reports whether a result says how well the run has tested the store.
-func isMeta(r verdict.Result) bool {
-	return r.Checker == "evidence" || r.Checker == "stats" || r.Checker == "final-reads"
-}
-
-// tallyOf returns the guarantees and the models that held in a run.
-func tallyOf(test history.Test, report verdict.Report) (t Tally) {
-	verdicts := make(map[Name][]verdict.Verdict) // those of the workload have no name
-	current := true                              // the workload has checked the order in real time
-	for _, r := range report.Results {
-		if isMeta(r) || r.Checker == "availability" && r.Verdict == verdict.Valid { // it only measures
-			continue
-		}
-		n := general(r.Checker, r.Category)
-		verdicts[n] = append(verdicts[n], r.Verdict)
-		if test.Workload != "long-fork" { // its transactions cannot show most anomalies
-			t.Passed = union(t.Passed, ModelsWith(r, verdict.Valid))
-		}
-		if r.Verdict == verdict.Valid {
-			t.Failed = union(t.Failed, ModelsWith(r, verdict.Invalid))
-		}
-		if slices.Contains(transactional, r.Checker) {
-			current = current && txn.Satisfies(r, txn.StrongSnapshot) == verdict.Valid
-		}
-	}
-	for n, applies := range map[Name]bool{Durability: current, Freshness: current && test.Model["eventual"] != "true", Isolation: true, Results: true} {
-		if applies && len(n.Workloads([]string{test.Workload})) > 0 {
-			verdicts[n] = verdicts[""]
-		}
-	}
-	for n, all := range verdicts {
-		if n != "" && verdict.Merge(all...) == verdict.Valid {
-			t.Held = append(t.Held, n)
-		}
-	}
-	slices.SortFunc(t.Held, Compare)
-	return t
-}
-
-// doubts returns those of a run with some faults. They belong to the class that can harm files
-// most, since that is the usual excuse.
-func doubts(report verdict.Report, faults faultclass.Set) (all []Doubt) {
-	const limit = 400
-	class := cmp.Or(lists.First([]faultclass.Class{faultclass.Damage, faultclass.DiskErrors, faultclass.Power}, faults.Has), faults.Class())
-	// A node that refuses to start has not crashed. That is a matter of service.
-	refuses := slices.ContainsFunc(report.Results, func(r verdict.Result) bool {
-		return r.Category == verdict.Outage && len(r.Anomalies) > 0 && r.Anomalies[0].Exited
-	})
-	open := func(a verdict.Anomaly) bool { return !refuses || a.Kind != "unexpected-exit" }
-	for _, r := range report.Results {
-		if n := general(r.Checker, r.Category); n != "" && r.Verdict == verdict.Unknown && slices.ContainsFunc(r.Anomalies, open) {
-			all = append(all, Doubt{Guarantee: n, Faults: class, Reason: prose.Clip(r.Summary, limit), Remedy: r.Advice})
-		}
-	}
-	return all
-}

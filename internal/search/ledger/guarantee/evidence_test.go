@@ -10,6 +10,7 @@ import (
 	"rift/checker/txn"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/replication"
 )
@@ -18,17 +19,18 @@ import (
 type sample struct {
 	run     history.Run
 	results []verdict.Result
-	cluster replication.Summary
+	cluster replication.Outcome
 }
 
 func newSample(workload string, kinds ...string) *sample {
-	s := &sample{run: history.Run{Test: history.Test{Workload: workload}}, cluster: replication.Summary{Events: replication.Events{Failovers: 1}}}
+	s := &sample{run: history.Run{Test: declared[workload]}}
+	s.run.Test.Nodes = len(everyNode)
 	for at := time.Duration(0); at < 10*time.Second; at += 5 * time.Millisecond {
 		s.run.History = append(s.run.History, history.Op{Type: history.Invoke, Time: at}, history.Op{Type: history.OK, Time: at + time.Millisecond})
 	}
 	for i, kind := range kinds {
 		at := time.Duration(2*i+1) * time.Second
-		s.run.Evidence = append(s.run.Evidence, history.Evidence{Fault: i + 1, Kind: kind, Step: history.StepInject, Time: at, Proven: true},
+		s.run.Evidence = append(s.run.Evidence, history.Evidence{Fault: i + 1, Kind: kind, Step: history.StepInject, Time: at, Nodes: everyNode[:1], Proven: true},
 			history.Evidence{Fault: i + 1, Kind: kind, Step: history.StepHeal, Time: at + time.Second/2, Proven: true})
 	}
 	s.results = []verdict.Result{
@@ -39,33 +41,46 @@ func newSample(workload string, kinds ...string) *sample {
 	return s
 }
 
-func cellsOf(samples ...*sample) []Cell {
-	t := Table{NeedsFailover: true, Scope: &Scope{Kinds: []string{"kill", "partition", "delay", "power", "bit-flip"}, Workloads: []string{"set", "list-append"}, Nodes: 3}}
+var everyNode = []string{"n1", "n2", "n3"}
+
+var declared = map[string]history.Test{
+	"set":         {Feature: history.Sets, Guarantees: []history.Guarantee{history.WritesSurvive}},
+	"values":      {Feature: history.LargeValues, Guarantees: []history.Guarantee{history.WritesSurvive}},
+	"rw-register": {Feature: history.Transactions, Guarantees: []history.Guarantee{history.Isolation}},
+}
+
+func tableOf(samples ...*sample) Table {
+	t := Table{Scope: &Scope{Nodes: 3, FailsOver: true, Faults: []Kind{
+		{Name: "kill", Class: "crashes", Effects: []history.Effect{history.EffectKill, history.EffectDown}},
+		{Name: "partition", Class: "network", Effects: []history.Effect{history.EffectCut}},
+		{Name: "delay", Class: "network"},
+		{Name: "disk-full", Class: "disk-errors"},
+		{Name: "bit-flip", Class: "damage"},
+	}}}
+	t.Cluster.HasLeader = true
+	t.Scope.Kinds = lists.Map(t.Scope.Faults, func(k Kind) string { return k.Name })
+	for name, test := range declared {
+		t.Scope.Uses = append(t.Scope.Uses, Workload{name, test.Feature, Names(test.Guarantees)})
+	}
 	for _, s := range samples {
 		t.Evidence.Add(Observe(&s.run, verdict.NewReport(s.results, nil), s.cluster))
 	}
-	return t.Cells()
+	return t
 }
 
-func TestACellHoldsOnlyOnEvidence(t *testing.T) {
-	for name, change := range map[string]func(*sample){
-		"":                               func(*sample) {},
-		"the fault is not proven":        func(s *sample) { s.run.Evidence[0].Proven = false },
-		"it was skipped":                 func(s *sample) { s.run.Evidence[0].Skipped = true },
-		"it is only a delay":             func(s *sample) { s.run.Evidence[0].Kind = "delay" },
-		"it is of another class":         func(s *sample) { s.run.Evidence[0].Kind = "kill" },
-		"there was no failover":          func(s *sample) { s.cluster.Failovers = 0 },
-		"the workload overwrites":        func(s *sample) { s.run.Test.Workload = "register" },
-		"its checker gave up":            func(s *sample) { s.results[0].Verdict = verdict.Unknown },
-		"few operations succeeded":       func(s *sample) { s.run.History = s.run.History[:50] },
-		"another violation cut it short": func(s *sample) { s.results[1].Verdict, s.results[2].Verdict = verdict.Unknown, verdict.Invalid },
-	} {
-		s := newSample("set", "partition")
-		change(s)
-		c := Find(cellsOf(s), Durability, faultclass.Network)
-		if held := c.Result == Held; held != (name == "") || !held && (c.Reason == "" || c.Remedy == "") {
-			t.Errorf("%s: %+v", name, c)
+func cellsOf(samples ...*sample) []Cell { return tableOf(samples...).Cells() }
+
+func TestReadsDoNotHideAnOutageOfWrites(t *testing.T) {
+	s := newSample("set", "partition")
+	for i := range s.run.History {
+		op := &s.run.History[i]
+		if op.F = []string{"read", "write"}[i/2%2]; op.F == "write" && op.Type == history.OK && op.Time > time.Second {
+			op.Type = history.Fail
 		}
+	}
+	c := Find(cellsOf(s), Service, faultclass.Network)
+	if got := fmt.Sprint(c.ReadOutage, c.WriteOutage, c.LongestOutage); got != "0s 9s 9s" {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -82,7 +97,7 @@ func TestAnExcusedFailureKeepsACellFromHolding(t *testing.T) {
 	passed, stuck := newSample("set", "bit-flip", "kill"), newSample("set", "bit-flip", "kill")
 	stuck.results[2].Verdict, stuck.results[2].Anomalies = verdict.Unknown, []verdict.Anomaly{{Kind: "no-restart"}}
 	cells := cellsOf(passed, stuck)
-	if c := Find(cells, Service, faultclass.Damage); c.Result != Untested || c.Open() || Find(cells, Service, faultclass.Crashes).Result != Held {
+	if c := Find(cells, Service, faultclass.Damage); c.Result != Untested || c.Open() || !Find(cells, Service, faultclass.Crashes).Open() {
 		t.Errorf("got %+v", c)
 	}
 }

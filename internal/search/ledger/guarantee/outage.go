@@ -1,13 +1,15 @@
 package guarantee
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/injection"
+	"rift/internal/history/replication"
 )
 
 // Outages counts outages by their length in milliseconds, which is rounded to two digits.
@@ -19,13 +21,22 @@ const minOutage = 100 * time.Millisecond
 // maxIdle is the longest time without a pending request that still counts towards an outage.
 const maxIdle = time.Second
 
-func (o *Outages) merge(other Outages) {
-	if *o == nil && len(other) > 0 {
-		*o = make(Outages)
+// Downtime describes the times in which reads, writes or both did not succeed.
+type Downtime struct {
+	Outages Outages `json:"outages,omitempty"`
+	// The longest times without a successful read, and without a successful write.
+	Reads  history.Duration `json:"read_outage,omitempty"`
+	Writes history.Duration `json:"write_outage,omitempty"`
+}
+
+func (d *Downtime) merge(other Downtime) {
+	if d.Outages == nil && len(other.Outages) > 0 {
+		d.Outages = make(Outages)
 	}
-	for length, n := range other {
-		(*o)[length] += n
+	for length, n := range other.Outages {
+		d.Outages[length] += n
 	}
+	d.Reads, d.Writes = max(d.Reads, other.Reads), max(d.Writes, other.Writes)
 }
 
 // lengths returns the median and the maximum, or zeros if there are no outages.
@@ -43,79 +54,108 @@ func (o Outages) lengths() (typical, longest history.Duration) {
 	return typical, longest
 }
 
-// A gap is a time in which clients sent requests, and none succeeded.
-type gap struct{ from, to, idle time.Duration }
+// A gap is a time in which clients sent reads, or writes, and none succeeded.
+type gap struct {
+	from, to, idle time.Duration
+	writes         bool
+	refused        int  // requests that failed
+	waited         bool // one of them took as long as an outage
+}
 
-// gaps returns the outages of a history. Each begins with the first request after a success.
-func gaps(h history.History) (all []gap) {
+// isOutage reports whether more has happened than a few conflicts in a row.
+func (g gap) isOutage() bool {
+	const manyRefusals = 12
+	return g.to-g.from-g.idle >= minOutage && (g.waited || g.refused >= manyRefusals)
+}
+
+// gaps returns the outages of a run's writes, or of its reads. Each begins with the first such
+// request after a success. The last may end with the last such request instead.
+func gaps(run *history.Run, writes bool) (all []gap) {
 	var g gap
 	var last time.Duration
-	waiting, pending := false, 0
-	for _, op := range h {
+	waiting, pending := false, make(map[int]history.Op)
+	for _, op := range run.History {
 		if op.Nemesis() {
 			continue
 		}
-		if waiting && pending == 0 && op.Time-last > maxIdle {
+		if waiting && len(pending) == 0 && op.Time-last > maxIdle {
 			g.idle += op.Time - last
 		}
 		if last = op.Time; op.Type == history.Invoke {
-			if pending++; !waiting {
-				g, waiting = gap{from: op.Time}, true
+			if pending[op.Process] = op; !waiting && replication.IsWrite(run.Test, op) == writes {
+				g, waiting = gap{from: op.Time, writes: writes}, true
 			}
 			continue
 		}
-		if pending--; op.Type == history.OK && waiting {
-			if g.to, waiting = op.Time, false; g.to-g.from-g.idle >= minOutage {
-				all = append(all, g)
-			}
+		request := pending[op.Process]
+		if delete(pending, op.Process); !waiting || replication.IsWrite(run.Test, request) != writes {
+			continue
 		}
+		g.to, g.waited = op.Time, g.waited || op.Time-max(request.Time, g.from) >= minOutage
+		if op.Type != history.OK {
+			g.refused++
+		} else if waiting = false; g.isOutage() {
+			all = append(all, g)
+		}
+	}
+	if waiting && g.isOutage() {
+		all = append(all, g)
 	}
 	return all
 }
 
 // outagesOf sorts the outages of a run by the class of the faults that were active in them. Each
 // fault counts with its longest one, or else a slow node's many short waits would be typical.
-func outagesOf(run *history.Run, faults []history.Evidence) map[faultclass.Class]Outages {
-	healed := make(map[int]time.Duration)
-	for _, e := range run.Evidence {
-		if e.Step == history.StepHeal {
-			healed[e.Fault] = e.Time + e.Took
-		}
-	}
+func outagesOf(run *history.Run, faults []history.Evidence) map[faultclass.Class]Downtime {
+	healed := lists.Map(faults, func(f history.Evidence) time.Duration { return injection.Healed(run.Evidence, f) })
 	type cause struct {
 		class faultclass.Class
 		fault int // the latest, or 0
 	}
-	longest := make(map[cause]time.Duration)
-	for _, g := range gaps(run.History) {
+	longest := make(map[cause]Downtime)
+	found := gaps(run, true)
+	if !slices.Contains(run.Test.Guarantees, history.OtherResults) { // a watch or a poll waits for data
+		found = append(found, gaps(run, false)...)
+	}
+	for _, g := range found {
 		var active faultclass.Set
 		var latest history.Evidence
-		for _, f := range faults {
-			if f.Time <= g.to && cmp.Or(healed[f.Fault], history.Never) >= g.from {
-				active |= faultclass.SetOf(faultclass.Of(f.Kind))
+		for i, f := range faults {
+			if f.Time <= g.to && healed[i] >= g.from {
+				active |= faultclass.SetOf(f.FaultClass())
 			}
 			if f.Time <= g.to {
 				latest = f
 			}
 		}
 		if active == 0 && latest.Kind != "" { // the store is still recovering
-			active = faultclass.SetOf(faultclass.Of(latest.Kind))
+			active = faultclass.SetOf(latest.FaultClass())
 		}
 		if active == 0 && len(run.Holds) > 0 { // the simulation has caused it
 			continue
 		}
 		c := cause{active.Class(), latest.Fault}
-		longest[c] = max(longest[c], g.to-g.from-g.idle)
-	}
-	all := make(map[faultclass.Class]Outages)
-	for c, length := range longest {
-		unit := time.Millisecond
-		for length >= 100*unit {
-			unit *= 10
+		d, length := longest[c], twoDigits(g.to-g.from-g.idle)
+		if g.writes {
+			d.Writes = max(d.Writes, length)
+		} else {
+			d.Reads = max(d.Reads, length)
 		}
-		outages := all[c.class]
-		outages.merge(Outages{int(length.Round(unit).Milliseconds()): 1})
-		all[c.class] = outages
+		longest[c] = d
+	}
+	all := make(map[faultclass.Class]Downtime)
+	for c, d := range longest {
+		d.Outages = Outages{int(time.Duration(max(d.Reads, d.Writes)).Milliseconds()): 1}
+		d.merge(all[c.class])
+		all[c.class] = d
 	}
 	return all
+}
+
+func twoDigits(length time.Duration) history.Duration {
+	unit := time.Millisecond
+	for length >= 100*unit {
+		unit *= 10
+	}
+	return history.Duration(length.Round(unit))
 }

@@ -19,6 +19,13 @@ type Case struct {
 	Unpromised faultclass.Set
 	// Retried lists the classes with which alone the run has been repeated.
 	Retried []faultclass.Class
+	// Harm is equal for the failures that count as its recurrence. Cleared lists the classes that
+	// have been shown not to cause it alone.
+	Harm    string
+	Cleared []faultclass.Class
+	// Unproven means that it came after an unpromised fault, which may or may not be its cause.
+	// Misbehaviour means that its run has no verdict.
+	Unproven, Misbehaviour bool
 
 	// [Place] sets the remaining fields. Needs has the fewest classes that are known to show the
 	// violation. Untried lists the other classes that may show it too.
@@ -26,7 +33,12 @@ type Case struct {
 	Untried []faultclass.Class
 	// Tentative means that a milder one has not been tried on any run with the symptom.
 	Tentative bool
+	// Suspects lists the classes that may be enough to cause it, even if they have passed a retry.
+	Suspects []faultclass.Class
 }
+
+// isOpen reports whether a case only keeps cells from holding, and violates none.
+func (c Case) isOpen() bool { return c.Unproven || c.Misbehaviour }
 
 // Excused reports whether the case came after a fault for which the store promises nothing.
 func (c Case) Excused() bool { return c.Faults&c.Unpromised != 0 }
@@ -60,6 +72,9 @@ func Place(cases []Case) {
 	}
 	examples, retried := make(map[symptom][]example), make(map[symptom][]faultclass.Class)
 	for _, c := range cases {
+		if c.isOpen() {
+			continue
+		}
 		s := symptom{c.Guarantee, c.Symptom}
 		examples[s], retried[s] = lists.AddOnce(examples[s], example{c.Faults, c.Minimal, c.Finding}), append(retried[s], c.Retried...)
 	}
@@ -71,12 +86,43 @@ func Place(cases []Case) {
 		}
 		cases[i].place(like, retried[s])
 	}
+	type bug struct {
+		symptom
+		class faultclass.Class
+	}
+	cleared := make(map[bug][]faultclass.Class)
+	for _, c := range cases {
+		b := bug{symptom{c.Guarantee, c.Symptom}, c.Class()}
+		cleared[b] = union(cleared[b], c.Cleared)
+	}
+	for i, c := range cases {
+		own := cleared[bug{symptom{c.Guarantee, c.Symptom}, c.Class()}]
+		if Compare(c.Guarantee, Results) <= 0 {
+			own = union(own, cleared[bug{symptom{guarantee: Durability}, c.Class()}])
+		}
+		cases[i].Suspects = c.suspects(own)
+	}
+}
+
+// suspects returns the Suspects of a placed case, given the classes that its bug has cleared.
+func (c Case) suspects(cleared []faultclass.Class) []faultclass.Class {
+	all := append([]faultclass.Class{faultclass.None}, c.Needs.Widened().List()...)
+	if c.Traced != 0 && c.Needs.Covers(c.Traced) {
+		all = c.Traced.List()
+	}
+	switch {
+	case c.isOpen():
+		return all
+	case c.Excused():
+		return nil
+	}
+	return lists.Filter(all, func(class faultclass.Class) bool { return class != c.Class() && !slices.Contains(cleared, class) })
 }
 
 // place places a case, given the examples of its symptom and the classes of their retries.
 func (c *Case) place(examples []example, retried []faultclass.Class) {
 	c.Needs, c.Untried, c.Tentative = c.Faults, nil, false
-	if c.Excused() { // if milder faults are enough, its retry has a case of its own
+	if c.Excused() || c.isOpen() { // if milder faults are enough, its retry has a case of its own
 		return
 	}
 	for _, e := range examples {

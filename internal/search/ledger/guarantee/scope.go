@@ -14,6 +14,15 @@ type Scope struct {
 	// Kinds lists the kinds of fault that the soak picks from, and Workloads its workloads.
 	Kinds     []string `json:"kinds"`
 	Workloads []string `json:"workloads,omitempty"`
+	// Faults and Uses have what those declare. Release 965c0b0b did not record them.
+	Faults []Kind     `json:"faults,omitempty"`
+	Uses   []Workload `json:"uses,omitempty"`
+	// FailsOver means that the store and the faults allow a failover, and KeepsQuorum that no fault
+	// may hit all nodes.
+	FailsOver   bool `json:"fails_over,omitempty"`
+	KeepsQuorum bool `json:"keeps_quorum,omitempty"`
+	// SkipsStates means that the flags or the engine keep the soak from trying each crash state.
+	SkipsStates bool `json:"skips_states,omitempty"`
 	// NamedKinds and NamedWorkloads mean that the user has chosen them.
 	NamedKinds     bool `json:"named_kinds,omitempty"`
 	NamedWorkloads bool `json:"named_workloads,omitempty"`
@@ -27,20 +36,61 @@ type Scope struct {
 	Survives []string `json:"survives,omitempty"`
 }
 
+// A Kind is what a kind of fault declares.
+type Kind struct {
+	Name    string           `json:"name"`
+	Base    string           `json:"base,omitempty"` // crash states name it so
+	Class   faultclass.Class `json:"class"`
+	Effects []history.Effect `json:"effects,omitempty"`
+}
+
+// A Workload is what a workload declares.
+type Workload struct {
+	Name    string          `json:"name"`
+	Feature history.Feature `json:"feature"`
+	Tests   []Name          `json:"tests,omitempty"`
+}
+
 func (s Scope) isCommand() bool { return s.Nodes == 0 }
+
+func (s Scope) hasOnlyTemplates() bool {
+	return slices.Equal(s.Workloads, []string{history.TemplatesWorkload})
+}
+
+func (s Scope) classOf(kind string) faultclass.Class {
+	if k, ok := lists.Find(s.Faults, func(k Kind) bool { return k.Name == kind || k.Base == kind }); ok {
+		return k.Class
+	}
+	return faultclass.OfReleased(kind)
+}
+
+func (s Scope) classes() faultclass.Set { return faultclass.SetOf(lists.Map(s.Kinds, s.classOf)...) }
+
+// Taking returns the first kind of fault in a class that keeps nodes away through an effect, or "".
+func (s Scope) Taking(c faultclass.Class, effect history.Effect) string {
+	return lists.First(s.Faults, func(k Kind) bool {
+		return k.Class == c && slices.Contains(k.Effects, effect) && (effect == history.EffectCut || slices.Contains(k.Effects, history.EffectDown))
+	}).Name
+}
+
+// Testing returns the workloads that can show that a guarantee holds. Any workload can for one that
+// is checked in every run, and those that notice lost writes then come first.
+func (s Scope) Testing(n Name) []Workload {
+	tests := func(n Name, wanted bool) []Workload {
+		return lists.Filter(s.Uses, func(w Workload) bool { return slices.Contains(w.Tests, n) == wanted })
+	}
+	if own := tests(n, true); len(own) > 0 || n.needsWorkload() {
+		return own
+	}
+	return slices.Concat(tests(Durability, true), tests(Durability, false))
+}
 
 // An obstacle is why a cell is untested, with what to do about it.
 type obstacle struct{ reason, remedy string }
 
-// usualKinds has the kind of fault that a class is known for.
-var usualKinds = map[faultclass.Class]string{
-	faultclass.Crashes: "kill", faultclass.Network: "partition", faultclass.Clocks: "clock", faultclass.Power: "power",
-	faultclass.DiskErrors: "disk-error", faultclass.Damage: "bit-flip",
-}
-
 // rulesOutClass returns why the soak cannot test a class, or the zero obstacle if it can.
 func (s Scope) rulesOutClass(c faultclass.Class) obstacle {
-	switch offered := faultclass.OfKinds(s.Kinds); {
+	switch offered := s.classes(); {
 	case c == faultclass.None, offered.Widened().Has(c), c == offered.Class():
 		return obstacle{}
 	case s.isCommand() && s.Unpromised.Has(c):
@@ -51,7 +101,7 @@ func (s Scope) rulesOutClass(c faultclass.Class) obstacle {
 		return obstacle{"The system file has no admin operations.", "Add `admin` or `members` to it."}
 	case c == faultclass.Network && s.Nodes == 1, c == faultclass.Damage && s.Nodes < 3:
 		return obstacle{"These faults need more nodes.", "Test a cluster of three or more."}
-	case slices.Equal(s.Workloads, []string{history.TemplatesWorkload}):
+	case s.hasOnlyTemplates():
 		return obstacle{"Test templates get only mild faults by default.", "List others under `survives` in the system file."}
 	}
 	return obstacle{"Rift cannot inject these faults with this cluster and disk.", "Run `rift doctor`, and do not pass --disk host."}
@@ -63,11 +113,11 @@ func (s Scope) rulesOutGuarantee(n Name) obstacle {
 	case n == Replicas && s.Nodes == 1:
 		return obstacle{"There is only one node.", "Test a cluster."}
 	case n == Replicas:
-		return obstacle{"No two nodes reported a revision or a hash of their state.", "Return one from the client's `view`."}
-	case s.isCommand(), len(n.Workloads(s.Workloads)) > 0, detectors[n] == nil:
+		return obstacle{"No two nodes reported their state, or served the same final read.", "Return a revision or a hash from the client's `view`."}
+	case s.isCommand(), !n.needsWorkload(), len(s.Testing(n)) > 0:
 		return obstacle{}
 	case s.NamedWorkloads:
-		return obstacle{"None of the chosen workloads tests it.", "Add " + detectors[n][0] + " to --workloads, if the client supports that."}
+		return obstacle{"None of the chosen workloads tests it.", "Leave out --workloads to run all that the client supports."}
 	case n == Isolation:
 		return obstacle{"The client has no transactions.", "Give it the function `txn`."}
 	}
@@ -85,7 +135,7 @@ type Promise struct {
 func (s Scope) Promises(cells []Cell) (all []Promise) {
 	var classes faultclass.Set
 	for _, c := range cells {
-		if c.Result != Violated || c.Unpromised || c.Implied || c.Tentative {
+		if c.Result != Violated || c.Unpromised || c.Implied || c.Tentative || s.Unpromised.Has(c.Faults) {
 			continue
 		}
 		classes |= faultclass.SetOf(c.Faults) & faultclass.SetOf(faultclass.Clocks, faultclass.Power, faultclass.DiskErrors, faultclass.Damage)
@@ -98,11 +148,11 @@ func (s Scope) Promises(cells []Cell) (all []Promise) {
 			all = append(all, Promise{"it promises nothing about " + lists.Join(classes.List(), " or ", faultclass.Class.Noun), line})
 		}
 	}
-	power, rest := faultclass.SetOf(faultclass.Power), lists.Filter(s.Kinds, func(kind string) bool { return !classes.Has(faultclass.Of(kind)) })
+	power, rest := faultclass.SetOf(faultclass.Power), lists.Filter(s.Kinds, func(kind string) bool { return !classes.Has(s.classOf(kind)) })
 	if s.HasFile {
 		add(classes&power, "durable: false")
 		entries := lists.Map((classes &^ power).List(), func(c faultclass.Class) string { return faultclass.Negation + string(c) })
-		kept := lists.Filter(s.Survives, func(kind string) bool { return !(classes &^ power).Has(faultclass.Of(kind)) })
+		kept := lists.Filter(s.Survives, func(kind string) bool { return !(classes &^ power).Has(s.classOf(kind)) })
 		add(classes&^power, "survives: ["+strings.Join(append(kept, entries...), ", ")+"]")
 	} else if s.isCommand() && len(rest) > 0 {
 		add(classes, "--nemesis "+strings.Join(rest, ","))

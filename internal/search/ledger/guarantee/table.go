@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/history"
+	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
+	"rift/internal/history/crashstate"
 	"rift/internal/history/faultclass"
-	"rift/internal/prose"
+	"rift/internal/history/replication"
 )
 
 // A Result says what a soak has shown about a cell.
@@ -31,6 +32,7 @@ type Cell struct {
 	Result    Result           `json:"result"`
 	// Extent is that of the runs in which the guarantee held.
 	Extent
+	Checklist Checklist `json:"checklist,omitzero"`
 	// Findings has the indexes of those that violate it.
 	Findings []int `json:"findings,omitempty"`
 	// Implied means that the violation belongs to a milder class, or to lost writes. Tentative
@@ -49,9 +51,12 @@ type Cell struct {
 	// Strongest is the strongest consistency model that held, and Broken the weakest that did not.
 	Strongest Model `json:"strongest_model,omitempty"`
 	Broken    Model `json:"broken_model,omitempty"`
-	// For [Service], these are the median and the maximum of the times without a success.
+	// For [Service], these are the median and the maximum of the outages of reads or writes.
 	TypicalOutage history.Duration `json:"typical_outage,omitempty"`
 	LongestOutage history.Duration `json:"longest_outage,omitempty"`
+	// These are the maximums for reads and for writes.
+	ReadOutage  history.Duration `json:"read_outage,omitempty"`
+	WriteOutage history.Duration `json:"write_outage,omitempty"`
 }
 
 // Open reports whether the cell is untested, and further runs can change that.
@@ -67,12 +72,23 @@ type Table struct {
 	Scope    *Scope // nil if an earlier release has recorded the soak
 	Evidence Evidence
 	Cases    []Case // they must have been placed
-	// NeedsFailover means that crashes and network faults prove little without one.
-	NeedsFailover bool
+
+	// What the store was seen to do decides its checklists.
+	Cluster     replication.Summary
+	Effective   map[string]bool // the kinds of fault that have taken effect
+	Enumeration crashstate.Enumeration
+	LacksParts  bool // the soak is one of several parts, or was merged from only some
+	// States has the checklists of a command, whose items are its crash states.
+	States map[faultclass.Class]Checklist
+
+	open []Case // those that may or may not be violations of their cells
 }
 
 // Cells returns the cells row by row.
 func (t Table) Cells() (cells []Cell) {
+	if t.Scope != nil && len(t.Scope.Faults)+len(t.Scope.Uses) == 0 {
+		t.Scope = nil // its runs have not recorded what checklists need
+	}
 	var checked []Name
 	for _, tally := range t.Evidence.Tallies {
 		checked = lists.AddOnce(checked, tally.Held...)
@@ -80,23 +96,25 @@ func (t Table) Cells() (cells []Cell) {
 	for _, c := range t.Cases {
 		checked = lists.AddOnce(checked, c.Guarantee)
 	}
+	t.open, t.Cases = lists.Filter(t.Cases, Case.isOpen), slices.DeleteFunc(slices.Clone(t.Cases), Case.isOpen)
 	rows, columns := slices.Clone(standard), faultclass.All
 	switch {
 	case t.Scope != nil && t.Scope.isCommand():
 		rows, columns = []Name{CommandCheck}, []faultclass.Class{faultclass.None, faultclass.Crashes, faultclass.Power, faultclass.DiskErrors}
-	case t.Scope == nil || len(Results.Workloads(t.Scope.Workloads)) == 0:
+	case t.Scope == nil || len(t.Scope.Testing(Results)) == 0:
 		rows = slices.DeleteFunc(rows, func(n Name) bool { return n == Results })
 	}
 	for _, n := range slices.SortedFunc(slices.Values(union(rows, checked)), Compare) {
-		for _, class := range columns {
-			cells = append(cells, t.cell(n, class, slices.Contains(checked, n)))
+		for i, class := range columns {
+			cells = append(cells, t.cell(n, class, slices.Contains(checked, n), cells[len(cells)-i:]))
 		}
 	}
 	return cells
 }
 
-// cell returns one cell. checked says whether any run has a verdict on its guarantee.
-func (t Table) cell(n Name, class faultclass.Class, checked bool) Cell {
+// cell returns one cell, given those before it in its row. checked says whether any run has a
+// verdict on its guarantee.
+func (t Table) cell(n Name, class faultclass.Class, checked bool, before []Cell) Cell {
 	c := Cell{Guarantee: n, Faults: class, Result: Untested}
 	var why obstacle
 	if t.Scope == nil {
@@ -112,7 +130,7 @@ func (t Table) cell(n Name, class faultclass.Class, checked bool) Cell {
 		return (v.Guarantee == n || lost) && class.Includes(v.Class()) || lost && v.Class() == class
 	})
 	t.measure(&c, slices.Concat(own, milder))
-	switch ruledOut := why.reason != "" && c.Runs == 0; {
+	switch ruledOut := why.reason != "" && (c.Runs == 0 || t.Scope == nil); {
 	case len(own) > 0:
 		c.violate(own)
 	case ruledOut:
@@ -124,7 +142,7 @@ func (t Table) cell(n Name, class faultclass.Class, checked bool) Cell {
 			c.Reason = "Reads miss the writes that are lost."
 		}
 	default:
-		why = t.doubt(c)
+		c.Checklist, why = t.checklist(c, before), t.doubt(c)
 		c.Inconclusive, why = why.reason != "", cmp.Or(why, t.shortfall(c))
 		if c.Reason, c.Remedy = why.reason, why.remedy; c.Reason == "" {
 			c.Result, c.Reason = Held, t.caveat(c)
@@ -139,7 +157,7 @@ func (t Table) cell(n Name, class faultclass.Class, checked bool) Cell {
 // measure sets what the evidence says about a cell that has some violations.
 func (t Table) measure(c *Cell, violations []Case) {
 	var passed, failed []Model
-	var outages Outages
+	var down Downtime
 	for _, tally := range t.Evidence.Tallies {
 		if tally.Faults == c.Faults || tally.Faults == faultclass.None {
 			failed = union(failed, tally.Failed)
@@ -148,7 +166,7 @@ func (t Table) measure(c *Cell, violations []Case) {
 			continue
 		}
 		passed = union(passed, tally.Passed)
-		if outages.merge(tally.Outages); slices.Contains(tally.Held, c.Guarantee) {
+		if down.merge(tally.Downtime); slices.Contains(tally.Held, c.Guarantee) {
 			c.Extent = c.plus(tally.Extent)
 		}
 	}
@@ -171,7 +189,8 @@ func (t Table) measure(c *Cell, violations []Case) {
 	}
 	c.Kinds = slices.Sorted(slices.Values(c.Kinds))
 	if c.Strongest, c.Broken = strongest(c.Guarantee, passed, failed); c.Guarantee == Service {
-		c.TypicalOutage, c.LongestOutage = outages.lengths()
+		c.TypicalOutage, c.LongestOutage = down.Outages.lengths()
+		c.ReadOutage, c.WriteOutage = down.Reads, down.Writes
 	}
 }
 
@@ -190,15 +209,13 @@ func (c *Cell) violate(cases []Case) {
 		}
 	}
 	if slices.Sort(c.Findings); c.Faults == faultclass.Mixed {
-		c.Reason = "It showed with " + nouns(fewest) + " together."
+		c.Reason = "It showed with " + fewest.Nouns() + " together."
 	}
 	// A rare bug often passes a retry, so only shrinking confirms a mix.
 	if c.Tentative || c.Faults == faultclass.Mixed && !slices.ContainsFunc(cases, func(v Case) bool { return v.Minimal }) {
 		c.Reason = strings.TrimSpace(c.Reason + " Milder faults may be enough; a longer soak would tell.")
 	}
 }
-
-func nouns(s faultclass.Set) string { return prose.List(lists.Map(s.List(), faultclass.Class.Noun)) }
 
 const runLonger = "Run the soak for longer."
 
@@ -210,9 +227,14 @@ func (t Table) doubt(c Cell) obstacle {
 	if (c.Guarantee == Isolation || c.Guarantee == Results) && t.violates(Durability, c.Faults) {
 		return obstacle{"Writes are lost, so a run that passes proves little.", "Test a build or a setting that keeps them."}
 	}
-	for _, v := range t.Cases {
-		if v.Guarantee == c.Guarantee && v.Tentative && slices.Contains(v.Untried, c.Faults) && (v.Class() == faultclass.Mixed || c.Faults != faultclass.None) {
-			return obstacle{fmt.Sprintf("It is not known which faults the violation in run %d needs.", v.Run), runLonger}
+	for _, v := range slices.Concat(t.open, t.Cases) {
+		concerns := v.Guarantee == c.Guarantee || v.Guarantee == Durability && c.Guarantee == Freshness
+		switch {
+		case !concerns, !slices.Contains(v.Suspects, c.Faults) && !slices.Contains(v.Untried, c.Faults):
+		case v.Misbehaviour:
+			return obstacle{fmt.Sprintf("The store misbehaved in run %d.", v.Run), "Read that run's report."}
+		default:
+			return obstacle{fmt.Sprintf("It is not known which faults the violation in run %d needs.", v.Run), "Fix it, or run the soak for longer."}
 		}
 	}
 	return obstacle{}
@@ -220,35 +242,47 @@ func (t Table) doubt(c Cell) obstacle {
 
 // shortfall returns which evidence a cell lacks, or the zero obstacle if it has enough.
 func (t Table) shortfall(c Cell) obstacle {
-	scope, usual := cmp.Or(t.Scope, new(Scope)), usualKinds[c.Faults]
-	everyday := c.Faults == faultclass.Crashes || c.Faults == faultclass.Network
-	hasUsual := slices.Contains(c.Kinds, usual) || slices.Contains(c.Kinds, "power")
+	lacks := c.Checklist.Lacks
+	offered := func(effect history.Effect) bool {
+		return slices.ContainsFunc(t.Scope.Faults, func(k Kind) bool { return slices.Contains(k.Effects, effect) })
+	}
 	switch {
-	case c.Runs == 0:
-		return obstacle{"No run with a verdict has tested it.", runLonger}
-	case scope.isCommand():
-	case c.Operations < checker.DefaultLeastOperations && slices.Contains(standard, c.Guarantee):
-		return obstacle{"Too few operations have tested it.", runLonger}
-	case everyday && !hasUsual && slices.Contains(scope.Kinds, usual):
-		return obstacle{"No " + usual + " fault has tested it.", runLonger}
-	case everyday && !hasUsual && scope.NamedKinds:
-		return obstacle{"No " + usual + " fault has tested it.", "Add " + usual + " to --nemesis."}
-	case everyday && t.NeedsFailover && c.Failovers == 0:
-		return obstacle{"No failover has tested it.", runLonger}
+	case (lacks(Crash) || lacks(CrashDuring)) && !offered(history.EffectKill):
+		return obstacle{"The checklist needs a crash.", "Add kill to --nemesis."}
+	case lacks(Partition) && !offered(history.EffectCut):
+		return obstacle{"The checklist needs a partition.", "Add partition to --nemesis."}
+	case lacks(PowerAfter) && !t.Scope.classes().Has(faultclass.Power):
+		return obstacle{"The checklist needs a power failure.", "Add power to --nemesis."}
+	case lacks(FindPoints) && t.Scope.SkipsStates:
+		return obstacle{"The checklist needs each crash point.", "Run a soak without --run-time, on real nodes or with the native engine."}
+	case (lacks(FindPoints) || lacks(Point)) && !t.Enumeration.LacksRequired():
+		return obstacle{"Some crash states failed, had no verdict, or were left out.", "See the summary's crash states."}
+	case c.Runs == 0, c.Checklist.Done < c.Checklist.Total:
+		return obstacle{"The checklist is not done.", runLonger}
 	}
 	return obstacle{}
 }
 
-// caveat returns a sentence on the violations in which the class of a held cell had a part, or "".
+// caveat returns sentences on what a held cell leaves out, or "".
 func (t Table) caveat(c Cell) string {
+	var all []string
 	for _, v := range t.Cases {
 		switch {
-		case v.Guarantee != c.Guarantee:
+		case v.Guarantee != c.Guarantee, len(all) > 0:
 		case c.Faults == faultclass.Mixed:
-			return "This leaves aside the violation that needs only " + v.Class().Noun() + "."
+			all = append(all, "This leaves aside the violation that needs only "+v.Class().Noun()+".")
 		case v.Class() == faultclass.Mixed && v.Needs.Has(c.Faults):
-			return "It was violated together with " + nouns(v.Needs&^faultclass.SetOf(c.Faults)) + "."
+			all = append(all, "It was violated together with "+(v.Needs&^faultclass.SetOf(c.Faults)).Nouns()+".")
 		}
 	}
-	return ""
+	if futile := lists.Filter(t.Scope.Faults, func(k Kind) bool { return k.Class == c.Faults && t.isFutile(k) }); len(futile) > 0 {
+		all = append(all, "These faults found nothing to affect: "+lists.Join(futile, ", ", func(k Kind) string { return k.Name })+".")
+	}
+	if len(t.Enumeration.Setups) == 0 && c.Faults == faultclass.Crashes && !t.Scope.isCommand() {
+		all = append(all, "The soak could not see the store's crash points.")
+	}
+	if n := t.unreached(c.Faults); n > 0 && showsInRecovery(c.Guarantee) && c.Guarantee != Replicas {
+		all = append(all, "This leaves out "+plural.Count(n, "crash point")+" that the store did not reach again.")
+	}
+	return strings.Join(all, " ")
 }

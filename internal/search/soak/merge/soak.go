@@ -13,7 +13,9 @@ import (
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak/part"
 	"rift/reports"
 )
@@ -120,6 +122,12 @@ func (m *merger) soakRecord() *ledger.Soak {
 			all.Resumed += s.soak.Resumed
 			if c := s.soak.Command; i > 0 && c != nil && all.Command != nil {
 				all.Command.Skipped += c.Skipped
+				for class, l := range c.Checklists {
+					if all.Command.Checklists == nil {
+						all.Command.Checklists = make(map[faultclass.Class]guarantee.Checklist)
+					}
+					all.Command.Checklists[class] = all.Command.Checklists[class].Plus(l)
+				}
 			}
 			all.Points = all.Points.Merge(s.soak.Points)
 			all.Functions = all.Functions.Merge(s.soak.Functions)

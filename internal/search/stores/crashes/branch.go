@@ -41,7 +41,7 @@ func branchTo(c history.PointCount, run *history.Run) (p crashstate.Point, ok bo
 		case f.Lane == startLane:
 			return p, false
 		case f.Lane == crashLane:
-			f.ID, f.Seed = 0, 0
+			f.ID, f.Seed, f.Kind = 0, 0, nemesis.BaseOf(f.Kind)
 			p.Cause = append(p.Cause, f)
 			p.At, p.Wait = p.Cause[0].At, history.Duration(c.First-e.Time)
 		}
@@ -103,7 +103,7 @@ func (s Setup) branch(t task) Branch {
 	if b.Brief.PowerFailure > 0 && !t.failsCall() {
 		b.Brief.Loss, plan[b.fault-1].Args = t.state.Loss, s.planned(s.crash(), nil).Args
 	}
-	b.Plan = nemesis.Text(plan)
+	b.Plan = s.text(plan)
 	return b
 }
 

@@ -35,7 +35,7 @@ func NewPlanner(setups []Setup, record *crashstate.Enumeration) *Planner {
 	})
 	for _, s := range setups {
 		if p.recordOf(s) == nil {
-			record.Setups = append(record.Setups, crashstate.Setup{Name: s.Name})
+			record.Setups = append(record.Setups, crashstate.Setup{Name: s.Name, KillsOnly: s.killsOnly})
 		}
 	}
 	p.dropHopeless()

@@ -48,7 +48,7 @@ const slow = time.Second
 
 // tasks returns what is left to do, in order.
 func (p *Planner) tasks() (all []task) {
-	led := false
+	led, costly := false, slices.ContainsFunc(p.setups, Setup.HasPeers)
 	for i := range p.setups {
 		s := p.setup(i)
 		record, behind := p.recordOf(s), s.rank
@@ -73,6 +73,8 @@ func (p *Planner) tasks() (all []task) {
 					t.rank = lastRank
 				case state.Outcome != crashstate.Untried:
 					continue
+				case costly && t.rank > firstRank && !point.Requires(k): // a cluster may not get through all
+					t.rank += unlikelyRank
 				case t.cost > slow:
 					t.rank++
 				}

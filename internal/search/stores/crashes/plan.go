@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
@@ -50,8 +51,16 @@ func operation(op history.PlannedFault, at time.Duration) history.PlannedFault {
 // with returns the options of a run with a plan.
 func (s Setup) with(plan []history.PlannedFault, length time.Duration) runspec.Options {
 	o := s.options
-	o.Plan, o.Time = nemesis.Text(plan), length.Round(time.Second)
+	o.Plan, o.Time = s.text(plan), length.Round(time.Second)
 	return o
+}
+
+// text formats a plan, with the setup's copies in place of the built-in faults.
+func (s Setup) text(plan []history.PlannedFault) string {
+	return nemesis.Text(lists.Map(plan, func(f history.PlannedFault) history.PlannedFault {
+		f.Kind = cmp.Or(s.names[f.Kind], f.Kind)
+		return f
+	}))
 }
 
 // trying returns the options of a run that tries some states, and notes the IDs of their faults.

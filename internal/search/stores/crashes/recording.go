@@ -50,7 +50,7 @@ func (p *Planner) noteRecording(setup Setup, record *crashstate.Setup, r Result)
 	case len(r.Run.Points) == 0 && len(r.Run.History) > 0:
 		record.Problem = "the store changed no file in its data directory"
 	case r.Verdict == checker.Unknown:
-		record.Recorded, record.Problem = repeated, fmt.Sprintf("run %d had no verdict: %s", r.Number, r.Reason)
+		record.Recorded, record.Undecided, record.Problem = repeated, repeated, fmt.Sprintf("run %d had no verdict: %s", r.Number, r.Reason)
 	case r.Verdict == checker.Valid || setup.Name == p.setups[len(p.setups)-1].Name:
 		p.discover(setup, record, r.Run)
 	case setup.crash().Kind == power && slices.Contains(setup.kinds, kill) && setup.differs != inDisk:

@@ -8,6 +8,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/history/crashstate"
+	"rift/nemesis"
 	"rift/reports/store"
 )
 
@@ -47,7 +48,7 @@ func (s Setup) wayTo(c history.PointCount, run *history.Run) (p crashstate.Point
 		}
 		return p, true
 	}
-	if crash >= 0 && run.Plan.Faults[crash].Kind != restart && time.Duration(run.Plan.Faults[crash].At) >= usualQuiet {
+	if crash >= 0 && nemesis.BaseOf(run.Plan.Faults[crash].Kind) != restart && time.Duration(run.Plan.Faults[crash].At) >= usualQuiet {
 		return p, true // it is the crash of a recording
 	}
 	if p.Cause, ok = seriesTo(run.Plan.Faults, crash); ok {

@@ -10,6 +10,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 	"rift/workloads"
@@ -20,14 +21,17 @@ type Setup struct {
 	Name string
 
 	options       runspec.Options
-	differs       difference    // from the first setup
-	rank          int           // added to those of its states
-	quiet         time.Duration // how long its recording leaves the store alone
-	kinds         []string      // of kill, power, disk-error and restart
-	roles         []string      // the targets besides one node
+	differs       difference        // from the first setup
+	rank          int               // added to those of its states
+	quiet         time.Duration     // how long its recording leaves the store alone
+	kinds         []string          // of kill, power, disk-error and restart
+	names         map[string]string // of those kinds, or of the copies that take their place
+	roles         []string          // the targets besides one node
 	admin         []history.PlannedFault
 	seeksRareWork bool // it differs from the first setup only in the size or the length of its load
 	starts        bool // its first start can be crashed
+	// killsOnly means that a power failure is allowed to lose writes, which would hide other losses.
+	killsOnly bool
 
 	requests bool     // its points are the requests between nodes
 	ownNodes []string // those that run the user's own code
@@ -64,10 +68,6 @@ const idleRate = 40
 // largeValues ends the name of the setup that has those.
 const largeValues = ", large values"
 
-// detectors lists the workloads that notice any one lost write. Each stores data in another way,
-// except for the last two, which only stand in for the others.
-var detectors = []string{"values", "set", "queue", "list-append", "durability"}
-
 // Setups returns the ways to run the store of a soak, the most important first. o holds the soak's
 // options, and only means that it does nothing but try crash states. It returns none if the faults
 // of the soak include no crash on a lossy disk.
@@ -79,7 +79,7 @@ func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]S
 	if allowed = withoutApplications(allowed, system, o, only); len(allowed) == 0 {
 		return nil, nil
 	}
-	b := builder{system: system, user: o, cluster: cluster}
+	b := builder{system: system, user: o, cluster: cluster, only: only}
 	sizes, disks, names := []int{o.Nodes}, o.CrashDisks(system), pickWorkloads(allowed)
 	if !o.Fixed.Nodes {
 		sizes = o.WithWorkload(names[0]).CrashSizes(system)
@@ -107,7 +107,7 @@ func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]S
 		b.add(base, inPast, ", after a crash", usualQuiet)
 	}
 	// Work that waits for a size, such as a flush, then comes after a tenth of the operations.
-	if base.Workload == "values" && o.Set[workloads.MixOption] == "" {
+	if runspec.FeatureOf(base.Workload) == history.LargeValues && o.Set[workloads.MixOption] == "" {
 		bulk := base
 		bulk.Set = maps.Clone(base.Set)
 		bulk.Set[workloads.MixOption] = workloads.BulkMix
@@ -120,13 +120,13 @@ func Setups(o runspec.Options, allowed []string, cluster string, only bool) ([]S
 	return b.setups, nil
 }
 
-// pickWorkloads returns the detectors among the names, or else the first name.
+// pickWorkloads returns those of some workloads that notice any one lost write, and each store data
+// in another way. If there are none, it returns one that stands in for them.
 func pickWorkloads(names []string) []string {
-	missing := func(name string) bool { return !slices.Contains(names, name) }
-	if picked := slices.DeleteFunc(slices.Clone(detectors[:3]), missing); len(picked) > 0 {
+	if picked := runspec.Testing(names, history.WritesSurvive, history.LargeValues, history.Sets, history.Queues); len(picked) > 0 {
 		return picked
 	}
-	return append(slices.DeleteFunc(slices.Clone(detectors), missing), names...)[:1]
+	return append(runspec.Testing(names, history.WritesSurvive, history.Lists, history.Registers, history.Logs), names...)[:1]
 }
 
 // changed lists the options that have another value in after: ", journal=wal, the default limit".
@@ -151,6 +151,7 @@ type builder struct {
 	system  harness.System
 	user    runspec.Options
 	cluster string
+	only    bool // see Setups
 	setups  []Setup
 }
 
@@ -188,6 +189,12 @@ func (b *builder) add(o runspec.Options, differs difference, suffix string, quie
 		s.rank++ // the disk that differs most from the default can leave most of its states too
 	}
 	s.chooseFaults(spec, b.user.Nemesis)
+	if system, ok := b.system.(interface{ Unpromised(history.Test) []string }); ok && !b.only && slices.Contains(s.kinds, kill) {
+		s.killsOnly = slices.Contains(system.Unpromised(spec.Test), string(faultclass.Power))
+	}
+	if differs == inDisk && s.killsOnly {
+		return
+	}
 	if s.crash().Kind != "" && !slices.ContainsFunc(b.setups, func(other Setup) bool { return other.Name == s.Name }) {
 		b.setups = append(b.setups, s)
 	}
@@ -200,10 +207,11 @@ func (s *Setup) chooseFaults(swarm runspec.Spec, choices []string) {
 	}
 	usable := []string{kill, power, diskError}
 	all := len(choices) == 0 || named(nemesis.CrashPoints) && !slices.ContainsFunc(usable, named)
+	s.names = make(map[string]string)
 	for _, kind := range swarm.Test.Nemesis {
-		switch {
-		case (slices.Contains(usable, kind) || kind == restart) && (all || named(kind)):
-			s.kinds = append(s.kinds, kind)
+		switch base := nemesis.BaseOf(kind); {
+		case (slices.Contains(usable, base) || base == restart) && (all || named(kind)) && s.names[base] == "":
+			s.kinds, s.names[base] = append(s.kinds, base), kind
 		case nemesis.Admin(kind) && (len(choices) == 0 || named(kind)):
 			k, _ := nemesis.Find(kind) // a swarm has only known ones
 			if swarm.CanAim(kind, k.Targets[0]) {

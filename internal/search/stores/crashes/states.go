@@ -22,6 +22,9 @@ const (
 	followers = "followers"
 )
 
+// IsCrash reports whether a kind of fault leaves crash states.
+func IsCrash(kind string) bool { return nemesis.BaseOf(kind) == kill || nemesis.BaseOf(kind) == power }
+
 // crash returns the first fault at each point, or the zero Fault if the setup has no crash.
 func (s Setup) crash() crashstate.Fault {
 	switch {

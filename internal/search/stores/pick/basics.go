@@ -23,7 +23,7 @@ func (s Series) candidates() (runspec.Options, []string, error) {
 func (s Series) Kinds() (kinds []string, err error) {
 	_, candidates, err := s.candidates()
 	for _, candidate := range candidates {
-		if kind := kindOf(candidate); !nemesis.Composite(kind) && kind != runspec.NoFaults {
+		if kind := nameOf(candidate); !nemesis.Composite(kind) && kind != runspec.NoFaults {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -48,7 +48,9 @@ func (s Series) Only(kinds []string, failover bool) (Series, error) {
 	if failover {
 		kinds = append(slices.Clip(kinds), choice{candidates: candidates}.takeover())
 	}
-	o.Nemesis, o.Swarm = slices.DeleteFunc(candidates, func(candidate string) bool { return !slices.Contains(kinds, kindOf(candidate)) }), false
+	o.Nemesis, o.Swarm = slices.DeleteFunc(candidates, func(candidate string) bool {
+		return !slices.Contains(kinds, nameOf(candidate)) && !slices.Contains(kinds, kindOf(candidate))
+	}), false
 	length := max(shortLength[0].value, o.FittingTime())
 	if failover {
 		const perNode = 6 * time.Second

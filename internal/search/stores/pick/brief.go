@@ -2,11 +2,13 @@ package pick
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 	"rift/workloads"
@@ -73,11 +75,15 @@ var (
 	someSnapshots = weights[thresholds]{{1, usualLimits}, {1, lowLimits}}
 
 	// In these, a single stale read is a violation.
-	staleDetectors = [][]string{{"register", "set-full", "list-append"}}
+	staleDetectors = [][]use{{currentRegisters, currentSets, appends}}
 )
 
 // only returns the [style.workloads] of a style that takes turns at some workloads.
-func only(names ...string) [][]string { return [][]string{names} }
+func only(names ...string) [][]use {
+	return [][]use{{func(allowed []string) []string {
+		return lists.Filter(names, func(name string) bool { return slices.Contains(allowed, name) })
+	}}}
+}
 
 // brief completes a style for short runs. By default, they have three nodes that take snapshots
 // often, and operations that overlap.

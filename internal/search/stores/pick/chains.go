@@ -17,7 +17,7 @@ const ChainsStyle = "chains"
 // limits are very low.
 var chains = &style{
 	name: ChainsStyle, faults: choice.chains, minNodes: 3, maxNodes: 3,
-	workloads: [][]string{{"set", "register", "list-append", "set", "register", "durability"}}, lengths: weights[time.Duration]{{1, long}},
+	workloads: [][]use{{lastingSets, currentRegisters, appends, lastingSets, currentRegisters, lastingRegisters}}, lengths: weights[time.Duration]{{1, long}},
 	thresholds: weights[thresholds]{{1, usualLimits}, {1, lowLimits}, {1, manyLowest}, {2, mostLowest}},
 }
 

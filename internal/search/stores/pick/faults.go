@@ -29,7 +29,7 @@ var crashKinds = []string{"kill", "power", "disk-slow", "disk-error"}
 // only the kinds of fault among them. disk reports whether the nodes can have a lossy disk.
 func newChoice(candidates []string, named, disk bool) choice {
 	c := choice{candidates: slices.DeleteFunc(slices.Clone(candidates), func(kind string) bool { return kind == nemesis.CrashPoints })}
-	switch crashes := c.where(func(kind string) bool { return slices.Contains(crashKinds, kind) }); {
+	switch crashes := c.where(func(kind string) bool { return slices.Contains(crashKinds, nemesis.BaseOf(kind)) }); {
 	case !named && len(c.candidates) < len(candidates):
 		c.points = []string{nemesis.CrashPoints}
 	case named && disk && len(crashes) > 0:
@@ -51,8 +51,11 @@ func (c choice) only(kinds ...string) []string {
 	})
 }
 
-// kindOf returns a candidate without its targets.
-func kindOf(candidate string) string {
+// kindOf returns the built-in kind of fault that a candidate is or copies, or else its name.
+func kindOf(candidate string) string { return nemesis.BaseOf(nameOf(candidate)) }
+
+// nameOf returns a candidate without its targets.
+func nameOf(candidate string) string {
 	kind, _, _ := strings.Cut(candidate, ":")
 	return kind
 }
@@ -173,7 +176,7 @@ func (c choice) firstFailover() []string {
 // failovers leaves power failures out of its first run.
 func (c choice) failovers() []string {
 	if c.turn == 0 {
-		c.candidates = c.where(func(candidate string) bool { return kindOf(candidate) != "power" })
+		c.candidates = c.where(func(candidate string) bool { return nemesis.ClassOf(nameOf(candidate)) != faultclass.Power })
 	}
 	return scenarioGroup("failovers")(c)
 }
@@ -200,7 +203,7 @@ func (c choice) overlaps() []string {
 // would excuse a violation, since a retry without them would seldom reach the same state.
 func (c choice) chains() []string {
 	c.candidates = c.where(func(candidate string) bool {
-		return !slices.Contains(c.unpromised, string(faultclass.Of(kindOf(candidate))))
+		return !slices.Contains(c.unpromised, string(nemesis.ClassOf(nameOf(candidate))))
 	})
 	kinds := c.kindsOf(nemesis.Chains)
 	if !c.seesCode || len(kinds) == 0 {

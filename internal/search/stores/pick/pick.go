@@ -106,7 +106,7 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	case lowLimits, usualLimits:
 		o = o.WithLimits(system, s.Options.Set, limits == lowLimits)
 	}
-	if picked.scenarios && o.Workload == "values" {
+	if picked.scenarios && runspec.FeatureOf(o.Workload) == history.LargeValues {
 		o = withFewBytes(o, picked, limits)
 	}
 	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
@@ -268,7 +268,10 @@ func (s Series) preferred(st *style) []string {
 		return s.Workloads
 	}
 	for _, group := range st.workloads {
-		able := slices.DeleteFunc(slices.Clone(group), func(name string) bool { return !slices.Contains(s.Workloads, name) })
+		var able []string
+		for _, pick := range group {
+			able = append(able, pick(s.Workloads)...)
+		}
 		if len(able) > 0 && !s.Options.Fixed.Workload {
 			return able
 		}

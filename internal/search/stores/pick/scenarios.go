@@ -33,13 +33,13 @@ var (
 
 var (
 	// These notice a stale read as well as a lost write.
-	orderDetectors = [][]string{{"register", "values", "list-append", "set-full"}}
+	orderDetectors = [][]use{{currentRegisters, largeValues, appends, currentSets}}
 	// The same, the strongest first.
-	strongest = [][]string{{"list-append", "register", "list-append", "set-full", "rw-register", "values"}, {"queue", "kafka"}}
+	strongest = [][]use{{appends, currentRegisters, appends, currentSets, transactions, largeValues}, {queues, logs}}
 	// These notice any one lost write. The first is the cheapest to read at the end.
-	writeDetectors = [][]string{{"set", "values", "list-append"}, {"durability"}}
+	writeDetectors = [][]use{{lastingSets, largeValues, appends}, {lastingRegisters}}
 	// The same, beginning with the one whose writes span sectors.
-	tearDetectors = [][]string{{"values", "set", "list-append"}, {"durability"}}
+	tearDetectors = [][]use{{largeValues, lastingSets, appends}, {lastingRegisters}}
 )
 
 // withFewBytes returns the options of a run of scenarios with the values workload. Large values

@@ -43,7 +43,7 @@ type style struct {
 	largest            bool // it takes the largest of them
 	// workloads lists groups of workloads, in order of preference. The style uses the first of
 	// which the store has any. Otherwise it takes turns with the other styles at all workloads.
-	workloads    [][]string
+	workloads    [][]use
 	allWorkloads bool // it gives each workload a turn of its own instead
 
 	lengths    weights[time.Duration] // of the main phase, but at most that of the options
@@ -134,11 +134,11 @@ var (
 	lowThresholds = weights[thresholds]{{1, allVaried}, {1, manyLowest}}
 
 	// A crash often loses a single write, which these workloads notice.
-	lossDetectors = [][]string{{"set", "list-append"}, {"durability"}}
+	lossDetectors = [][]use{{lastingSets, appends}, {lastingRegisters}}
 	// Clients of these read and write the same few keys at once, and notice any wrong order.
-	contended = [][]string{{"register", "list-append", "set"}}
+	contended = [][]use{{currentRegisters, appends, lastingSets}}
 	// A node that catches up must carry over what it holds for its clients, such as their watches.
-	stateful = [][]string{{"changes", "leases"}, {"watch"}}
+	stateful = [][]use{{ranges, leases}, {watches}}
 )
 
 // unmodified holds the styles for real nodes, and for the same programs in the simulation. More
@@ -224,7 +224,7 @@ var wasmLoad = weights[load]{{1, load{simulated: runspec.Traffic{
 }}}}
 
 // sensitive lists the workloads that notice a single stale read or lost write among many features.
-var sensitive = [][]string{{"random-requests", "changes", "register", "random-requests", "leases", "list-append"}}
+var sensitive = [][]use{{randomRequests, ranges, currentRegisters, randomRequests, leases, appends}}
 
 // wasm holds the styles for WebAssembly nodes. The smallest cluster that survives a failure is the
 // fastest.

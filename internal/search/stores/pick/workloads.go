@@ -9,6 +9,30 @@ import (
 	"rift/internal/search/trial/runspec"
 )
 
+// A use picks the workloads that suit a style, among those that a series allows.
+type use func(allowed []string) []string
+
+// useOf returns the use that tests a guarantee with a feature.
+func useOf(g history.Guarantee, f history.Feature) use {
+	return func(allowed []string) []string { return runspec.Testing(allowed, g, f) }
+}
+
+var (
+	currentRegisters = useOf(history.ReadsCurrent, history.Registers)
+	currentSets      = useOf(history.ReadsCurrent, history.Sets)
+	lastingRegisters = useOf(history.WritesSurvive, history.Registers)
+	lastingSets      = useOf(history.WritesSurvive, history.Sets)
+	largeValues      = useOf(history.WritesSurvive, history.LargeValues)
+	appends          = useOf(history.WritesSurvive, history.Lists)
+	queues           = useOf(history.WritesSurvive, history.Queues)
+	logs             = useOf(history.WritesSurvive, history.Logs)
+	transactions     = useOf(history.ReadsCurrent, history.Transactions)
+	ranges           = useOf(history.OtherResults, history.Ranges)
+	leases           = useOf(history.OtherResults, history.Leases)
+	watches          = useOf(history.OtherResults, history.Watches)
+	randomRequests   = useOf(history.OtherResults, history.RandomRequests)
+)
+
 // maxShare is the most runs that a workload has in one round.
 const maxShare = 4
 

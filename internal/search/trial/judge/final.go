@@ -42,7 +42,8 @@ func finalReads(r *history.Run, w workloads.Workload) (checker.FinalReads, bool)
 	}
 	at.Worker++
 	step, _ := g.Next(at)
-	c.EachNode = step.Status == gen.Ready
+	// Release 965c0b0b and earlier, whose tests record no feature, drained queues on one node.
+	c.EachNode = step.Status == gen.Ready && (t.Feature != "" || w.Feature != history.Queues)
 	return c, true
 }
 

@@ -34,6 +34,10 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 		if _, ok := named.Checker.(checker.Backup); ok {
 			checkers[i].Checker = checker.Backup{Damaged: checker.DamagedNodes(r.Plan, r.Evidence)}
 		}
+		if c, ok := named.Checker.(checker.Durability); ok {
+			c.Sampled = r.Test.Brief.Sampled
+			checkers[i].Checker = c
+		}
 	}
 	if c, ok := finalReads(r, w); ok {
 		for i, named := range checkers {
@@ -43,7 +47,9 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 		}
 		checkers = append(checkers, checker.Named{Name: "final-reads", Checker: c})
 	}
-	results := checker.Run(ctx, h, append(checkers, checkersOf(r)...))
+	all := slices.Concat(checkers, checkersOf(r))
+	results := checker.Run(ctx, h, all)
+	completeAnomalies(ctx, r, h, all, results)
 	if note := requireOverlap(r, checkers, results); note != "" && checker.NewReport(results, nil).Verdict == checker.Valid {
 		notes = append(notes, note)
 	}

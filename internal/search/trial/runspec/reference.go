@@ -80,7 +80,7 @@ func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
 			drop(option.Name)
 		}
 	}
-	if o.Workload != "backup" {
+	if w, _ := FindWorkload(o.Workload); !slices.Contains(w.Needs, history.BackupFunction) {
 		drop("restore")
 	}
 	hasAuth := slices.ContainsFunc(options, func(option history.Option) bool { return option.Name == "auth" })

@@ -19,6 +19,7 @@ import (
 	"rift/internal/base/build"
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
 	"rift/internal/systemfile"
 	"rift/internal/systemfile/modelarg"
 	"rift/nemesis"
@@ -177,6 +178,7 @@ func (o Options) setGuarantees(s *Spec) error {
 	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
 	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Exempt
+	s.Test.Guarantees, s.Test.Feature = s.Workload.Guarantees(), s.Workload.Uses()
 	s.Test.Reads = slices.Concat(s.Workload.Reads, file.Reads(s.Workload.Name))
 	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum && !o.Fixed.KeepQuorum
 	s.Test.MayLoseQuorum = file.KeepQuorum && !s.Test.KeepQuorum
@@ -251,7 +253,7 @@ var memberKinds = []string{"membership", "transfer", "unsafe-remove"}
 func (s *Spec) leavesOut(kind string) bool {
 	file := fileOf(s.System)
 	if file.Client.Etcd != nil && slices.Contains(s.Workload.Needs, "set-right") { // the file's requests have no token
-		return nemesis.Admin(kind) || slices.Contains(memberKinds, kind)
+		return nemesis.Admin(kind) || slices.Contains(memberKinds, nemesis.BaseOf(kind))
 	}
 	return nemesis.Admin(kind) && !slices.ContainsFunc(file.Admin, func(o systemfile.Operation) bool {
 		return o.Name == kind && !slices.Contains(o.Except, s.Test.Workload)
@@ -269,7 +271,7 @@ func (s *Spec) isTooHarsh(k nemesis.Kind) bool {
 	if k.Name == nemesis.CrashPoints {
 		return !slices.Contains(survived, "power")
 	}
-	mild := k.Harmless && k.Name != "clock" && !slices.Contains(k.Effects, history.EffectExit)
+	mild := k.Harmless && k.Class != faultclass.Clocks && !slices.Contains(k.Effects, history.EffectExit)
 	return !mild && !slices.Contains(survived, k.Name)
 }
 
@@ -289,7 +291,7 @@ func (s *Spec) fitTargets(setting nemesis.Setting) {
 		if c.Kind.Name == nemesis.CrashPoints && s.Test.Nodes == 1 {
 			s.faults[i].Targets = []string{nemesis.All}
 		}
-		if c.Kind.Name != "membership" || !slices.Contains(s.Test.Nemesis, c.Kind.Name) {
+		if c.Kind.Base != "membership" || !slices.Contains(s.Test.Nemesis, c.Kind.Name) {
 			continue
 		}
 		fitting := slices.DeleteFunc(slices.Clone(c.Targets), func(target string) bool {

@@ -29,7 +29,7 @@ func (o Options) ForCrashes(s harness.System) Options {
 			set[option.Name] = lowest[0]
 		}
 	}
-	if o.Workload == "values" {
+	if FeatureOf(o.Workload) == history.LargeValues {
 		set[workloads.MixOption] = workloads.CrashMix
 	}
 	maps.Copy(set, o.Set)

@@ -43,6 +43,7 @@ func WithLoad(t, of history.Test) history.Test {
 	t.Concurrency, t.Rate, t.Clump, t.Ops = of.Concurrency, of.Rate, of.Clump, of.Ops
 	t.Nemesis, t.Swarm, t.Pace, t.Plan, t.KnownPoints = of.Nemesis, of.Swarm, of.Pace, of.Plan, of.KnownPoints
 	t.Workload, t.Without, t.Model, t.Reads = of.Workload, of.Without, of.Model, of.Reads
+	t.Guarantees, t.Feature = of.Guarantees, of.Feature
 	return t
 }
 
@@ -50,9 +51,9 @@ func WithLoad(t, of history.Test) history.Test {
 // for all built-in workloads, so runs of different ones can share it. But a client program with
 // transactions is told at its start what their keys are.
 func (g Guest) bootLoad() history.Test {
-	t := history.Test{Seed: BootSeed(g.Test.Seed), Workload: g.Test.Workload}
+	t := history.Test{Seed: BootSeed(g.Test.Seed), Workload: g.Test.Workload, Feature: g.Test.Feature}
 	if g.File != nil && !IsOwn(t.Workload) && (len(g.File.Client.Command) == 0 || !slices.Contains(g.File.Client.Functions, "txn")) {
-		t.Workload = workloads.All[0].Name
+		t.Workload, t.Feature = workloads.All[0].Name, workloads.All[0].Feature
 	}
 	return t
 }

@@ -5,7 +5,9 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile/modelarg"
+	"rift/workloads"
 )
 
 // WithWorkload returns the options for another workload, without the guarantees that do not apply
@@ -42,4 +44,23 @@ func IsOwn(workload string) bool {
 // operations.
 func FunctionNames(s harness.System) []string {
 	return append(slices.DeleteFunc(slices.Clone(s.Functions()), IsOwn), fileOf(s).OperationNames()...)
+}
+
+// FeatureOf returns the feature that a workload uses.
+func FeatureOf(workload string) history.Feature {
+	w, _ := FindWorkload(workload) // New reports an unknown one
+	return w.Uses()
+}
+
+// Testing returns a workload for each of some features that tests a guarantee with it, as far as
+// the allowed ones have any. Of several, it takes the one that [workloads.All] lists first.
+func Testing(allowed []string, g history.Guarantee, features ...history.Feature) (names []string) {
+	for _, f := range features {
+		if w, ok := lists.Find(workloads.All, func(w workloads.Workload) bool {
+			return w.Uses() == f && slices.Contains(w.Guarantees(), g) && slices.Contains(allowed, w.Name)
+		}); ok {
+			names = append(names, w.Name)
+		}
+	}
+	return names
 }

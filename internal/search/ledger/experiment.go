@@ -1,0 +1,134 @@
+package ledger
+
+import (
+	"slices"
+
+	"rift/internal/history/faultclass"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/guarantee"
+)
+
+// A Retry says that a run repeats one that has failed, with only some classes of its faults.
+type Retry struct {
+	Run    int            `json:"run"`
+	Faults faultclass.Set `json:"faults"`
+	// Promised means that those are all the classes for which the store promises anything.
+	Promised bool `json:"promised,omitempty"`
+	// Control means that it has all the faults instead.
+	Control bool `json:"control,omitempty"`
+	// Attempt counts the earlier runs like it. Each has other timing.
+	Attempt int `json:"attempt,omitempty"`
+}
+
+// An experiment tests whether a failure needs the faults that some retries leave out. A rare bug
+// passes most retries whatever their faults are, so they count only next to controls that fail.
+type experiment struct {
+	retry             Retry // its first attempt
+	retries, controls trials
+}
+
+// trials counts some runs of an experiment. Those without a verdict have neither passed nor failed.
+type trials struct{ begun, running, passed, failed int }
+
+// The limits of an experiment.
+const (
+	significance            = 0.01
+	maxControls, maxRetries = 10, 20
+	// It ends early if so many controls have all passed, or so many retries all lack a verdict.
+	maxFruitless = 4
+)
+
+// repeats has the retries and the controls of a soak, by the number of the run that they repeat.
+type repeats map[int][]*Run
+
+func repeatsOf(s *Soak) repeats {
+	all := make(repeats)
+	for i := range s.Runs {
+		if r := &s.Runs[i]; r.Retry.Run > 0 && r.Outcome != OutcomeInterrupted {
+			all[r.Retry.Run] = append(all[r.Retry.Run], r)
+		}
+	}
+	return all
+}
+
+// experiment returns the state of the one that begins with a retry, for failures with some harm.
+func (all repeats) experiment(retry Retry, harm string) experiment {
+	e := experiment{retry: retry}
+	for _, r := range all[retry.Run] {
+		switch {
+		case r.Retry.Control:
+			e.controls.add(r, harm)
+		case r.Retry.Promised == retry.Promised && (retry.Promised || r.Retry.Faults == retry.Faults):
+			e.retries.add(r, harm)
+		}
+	}
+	return e
+}
+
+func (t *trials) add(r *Run, harm string) {
+	switch t.begun = max(t.begun, r.Retry.Attempt+1); {
+	case !r.Ended():
+		t.running++
+	case slices.ContainsFunc(r.troubles(), func(f finding.Failure) bool { return finding.Harm(f) == harm }):
+		t.failed++
+	case Checked(*r):
+		t.passed++
+	}
+}
+
+// proven reports whether chance cannot explain that only controls have failed, by Fisher's exact
+// test. Four failing controls and five passing retries are enough.
+func (e experiment) proven() bool {
+	chance, controls := 1.0, e.controls.failed+e.controls.passed
+	for i := range e.controls.failed {
+		chance *= float64(controls-i) / float64(controls+e.retries.passed-i)
+	}
+	return e.retries.failed == 0 && chance <= significance
+}
+
+// next returns the experiment's next run. It returns false if the experiment is over.
+func (e experiment) next() (Retry, bool) {
+	r, c := e.retries, e.controls
+	switch {
+	case r.failed > 0, e.proven(), r.begun >= maxRetries, r.passed == 0 && r.begun >= maxFruitless, c.failed == 0 && c.begun >= maxFruitless:
+		return Retry{}, false
+	case r.passed > 0 && c.begun < maxControls && (c.failed < 2 || r.passed > c.begun+c.passed):
+		return Retry{Run: e.retry.Run, Control: true, Attempt: c.begun}, true
+	case c.begun >= maxControls && c.failed < maxFruitless:
+		return Retry{}, false
+	}
+	e.retry.Attempt = r.begun
+	return e.retry, true
+}
+
+// isBusy reports whether a run is in progress, whose result decides the next.
+func (e experiment) isBusy() bool { return e.retries.running+e.controls.running > 0 }
+
+// maxExperiments is on how many runs one question is tested.
+const maxExperiments = 4
+
+// NextToClear returns the runs that may show that a violation needs more than some milder class,
+// whose cell cannot hold until then.
+func NextToClear(s *Soak) (next []Retry) {
+	type question struct {
+		guarantee guarantee.Name
+		symptom   string
+		class     faultclass.Class
+	}
+	all, tries := repeatsOf(s), make(map[question]int)
+	for _, c := range Cases(s) {
+		q := question{c.Guarantee, c.Symptom, c.Class()}
+		if len(c.Suspects) == 0 || c.Excused() || c.Tentative || c.Misbehaviour || c.Faults.Class() != c.Class() || RunOf(s, c.Run).Retry.Control || tries[q] >= maxExperiments {
+			continue
+		}
+		e := all.experiment(Retry{Run: c.Run, Faults: c.Faults.Only(c.Suspects[len(c.Suspects)-1])}, c.Harm)
+		retry, open := e.next()
+		if tries[q]++; open || e.isBusy() {
+			tries[q] = maxExperiments
+		}
+		if open && !e.isBusy() {
+			next = append(next, retry)
+		}
+	}
+	return next
+}

@@ -1,0 +1,81 @@
+package pick
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"rift/harness"
+	"rift/harness/history"
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+)
+
+// MaxNodes returns the size of the largest cluster in the series.
+func (s Series) MaxNodes(system harness.System) int { return s.largest(system).Nodes }
+
+// An Aim describes a short run for some items of a checklist.
+type Aim struct {
+	Workload string
+	Group    string   // of scenarios
+	Kinds    []string // of fault; none for a run without faults
+	OnAll    []string // those that must hit all nodes
+	// Lags means that an absent node must miss many writes, rather than stay away for long.
+	Lags bool
+	// Attempts counts the earlier runs for the same item. Each makes the next one longer.
+	Attempts int
+}
+
+// Aimed returns the options of the run for an aim.
+func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
+	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
+	if err != nil {
+		return runspec.Options{}, err
+	}
+	const usualNodes, longestFactor, lagTime, absenceTime = 3, 4, 15 * time.Second, 105 * time.Second
+	factor := time.Duration(min(a.Attempts+1, longestFactor))
+	st := &style{
+		name: "aimed", faults: a.faults, scenarios: true, minNodes: min(usualNodes, s.MaxNodes(system)), maxNodes: usualNodes, loads: briefLoad,
+		lengths: weights[time.Duration]{{1, factor * portionLength(len(a.Kinds))}}, thresholds: weights[thresholds]{{1, lowLimits}},
+	}
+	switch {
+	case a.Lags:
+		st.lengths[0].value, st.thresholds[0].value, st.loads = factor*lagTime, mostLowest, weights[load]{{1, full}}
+	case a.Group == nemesis.Absences:
+		st.lengths[0].value, st.idle, st.loads = absenceTime, true, weights[load]{{1, trickle}}
+	case a.Group == nemesis.FailingDisks:
+		st.thresholds[0].value = usualLimits
+	}
+	switch {
+	case a.Workload == history.OwnWorkload && !st.idle:
+		st.loads = applicationLoad
+	case a.Workload == history.TemplatesWorkload:
+		st.loads = commandLoad
+	}
+	o, name := s.configure(st, turn{workload: a.Workload}, system, seed)
+	if name == "" {
+		return o, fmt.Errorf("workload %s cannot run with the faults %s", a.Workload, strings.Join(a.Kinds, ", "))
+	}
+	return o, nil
+}
+
+// faults returns the value of --nemesis for the aim, or nil if the candidates do not allow it.
+func (a Aim) faults(c choice) []string {
+	if len(a.Kinds) == 0 {
+		return []string{runspec.NoFaults}
+	}
+	var faults []string
+	for _, kind := range a.Kinds {
+		faults = append(faults, c.where(func(candidate string) bool { return nameOf(candidate) == kind })...)
+	}
+	for i, fault := range faults {
+		if slices.Contains(a.OnAll, fault) { // unless the user has chosen its targets
+			faults[i] += ":" + nemesis.All
+		}
+	}
+	if len(choice{candidates: faults}.kindsOf(a.Group)) == 0 {
+		return nil
+	}
+	return append([]string{nemesis.Scenario + ":" + a.Group}, faults...)
+}

@@ -1,0 +1,48 @@
+package stores
+
+import (
+	"slices"
+
+	"rift/harness"
+	"rift/harness/custom"
+	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
+	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/soak"
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+)
+
+// scope returns what a soak with some kinds of fault can test.
+func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope {
+	o := s.series.Options
+	scope := &guarantee.Scope{
+		Kinds: []string{}, Workloads: s.series.Workloads, NamedKinds: len(o.Nemesis) > 0, NamedWorkloads: o.Fixed.Workload,
+		Nodes: s.series.MaxNodes(system), Unpromised: unpromised(system, o.Set), HasFile: !slices.Contains(runspec.ReferenceSystems, o.System),
+		FailsOver: s.series.FailsOver(), KeepsQuorum: o.KeepQuorum, SkipsStates: o.Fixed.Time || s.series.OnWasm(),
+	}
+	if c, ok := system.(*custom.System); ok {
+		scope.Survives, scope.KeepsQuorum = c.File().SurvivesEntries(), o.KeepQuorum || c.File().KeepQuorum && !o.Fixed.KeepQuorum
+	}
+	for _, name := range s.series.Workloads {
+		w, _ := runspec.FindWorkload(name) // the series is prepared
+		scope.Uses = append(scope.Uses, guarantee.Workload{Name: name, Feature: w.Uses(), Tests: guarantee.Names(w.Guarantees())})
+	}
+	soak.AddKinds(scope, kinds)
+	return scope
+}
+
+// classesOf returns the classes of some kinds of fault.
+func classesOf(kinds []string) faultclass.Set {
+	return faultclass.SetOf(lists.Map(kinds, nemesis.ClassOf)...)
+}
+
+// unpromised returns the classes of faults for which a store promises nothing with some options.
+func unpromised(s harness.System, options map[string]string) faultclass.Set {
+	system, ok := s.(interface{ Unpromised(history.Test) []string })
+	if !ok {
+		return 0
+	}
+	return faultclass.SetOf(lists.Map(system.Unpromised(history.Test{Options: options}), func(name string) faultclass.Class { return faultclass.Class(name) })...)
+}
