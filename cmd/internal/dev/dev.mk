@@ -19,8 +19,9 @@ BENCH_TIME   ?= 3x
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
 
-verdicts: rift ## check the exit codes of CASES (1000) generated suites and stores: CONTRIBUTING.md
-	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
+verdicts: rift ## check the verdicts of CASES (1000) generated suites and stores, and of CLUSTERS (300): CONTRIBUTING.md
+	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedCases -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
+	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedClusters -rift $(abspath $(RIFT)) -cases $(or $(CLUSTERS),300)
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs ./cmd/riftcmd -ids
