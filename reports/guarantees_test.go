@@ -35,7 +35,13 @@ func morning(findings int) *Soak {
 	for _, c := range classes {
 		s.Runs[0].Evidence.Tallies = append(s.Runs[0].Evidence.Tallies, guarantee.Tally{
 			Faults: c, Held: names, Downtime: guarantee.Downtime{Outages: guarantee.Outages{1200: 3, 14000: 1}, Reads: history.Duration(time.Second), Writes: history.Duration(14 * time.Second)},
-			Done:   []guarantee.Item{{Test: guarantee.NoFault}, {Test: guarantee.Partition}, {Test: guarantee.Feature, Of: "lists"}},
+			Done: []guarantee.Item{
+				{Test: guarantee.NoFault},
+				{Test: guarantee.Partition},
+				{Test: guarantee.Crash, All: true},
+				{Test: guarantee.Feature, Of: "lists"},
+				{Test: guarantee.Feature, Of: "lists", All: true},
+			},
 			Extent: guarantee.Extent{Runs: 1, Operations: 1234567, Injected: 9, Kinds: s.Scope.Kinds, Failovers: 4},
 		})
 	}
@@ -95,7 +101,7 @@ func TestTheFirstScreenOfASoakSaysWhatItsStoreGuarantees(t *testing.T) {
 			b.Do(t, chromedp.Navigate("about:blank"), chromedp.EmulateViewport(width, 860), chromedp.Navigate("file://"+filepath.Join(dir, soak.HTMLFile)), settled)
 			screen := browsertest.Value(t, b, chromedp.Evaluate[string](`[...document.querySelectorAll("h1, #overview dd")]
 				.filter((e) => e.getBoundingClientRect().bottom <= innerHeight).map((e) => e.textContent).join("\n")`))
-			for _, want := range append(wants, "etcd 3.5.4", "3 real nodes", "All guarantees with clock skew") {
+			for _, want := range append(wants, "etcd 3.5.4", "3 real nodes", "All guarantees with", "clock skew") {
 				if !strings.Contains(screen, want) {
 					t.Errorf("%d findings, width %d: the first screen lacks %q:\n%s", findings, width, want, screen)
 				}

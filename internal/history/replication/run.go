@@ -20,7 +20,7 @@ func Of(run *history.Run) Summary { return follow(run).Summary }
 // An Outcome is what a run's faults have done to its cluster.
 type Outcome struct {
 	Summary
-	// Replaced has the IDs of the faults that caused a failover, or an eviction if there is no leader.
+	// Replaced has the IDs of the faults that caused a failover, or an eviction without a leader.
 	// Outlasted has those that kept such a node away for [Patience].
 	Replaced, Outlasted []int
 	Reads               Comparison

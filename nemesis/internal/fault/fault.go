@@ -111,8 +111,8 @@ type Kind struct {
 	// Simulated means that it works in the simulation of unmodified programs. That is so if it uses
 	// nothing but the cluster's methods, or if the simulation has its own form of its Base.
 	Simulated bool
-	// Base names the built-in kind that this one is, or is a copy of. A copy takes that kind's place
-	// in scenarios and crash states. Clear it in a copy that has another New.
+	// Base names the built-in kind that this one is, or is a copy of. A copy takes that kind's
+	// place in scenarios and crash states. Clear it in a copy that has another New.
 	Base string
 	How  string // how it works, for nemesis/README.md
 	// what it requires of the machine, cluster or system besides root, in a few words

@@ -30,7 +30,7 @@ type Setup struct {
 	admin         []history.PlannedFault
 	seeksRareWork bool // it differs from the first setup only in the size or the length of its load
 	starts        bool // its first start can be crashed
-	// killsOnly means that a power failure is allowed to lose writes, which would hide other losses.
+	// killsOnly means that a power failure may lose writes, which would hide other losses.
 	killsOnly bool
 
 	requests bool     // its points are the requests between nodes
