@@ -20,7 +20,8 @@ type FinalReads struct {
 	Wanted []history.Op  // the reads, by F and Key
 	Start  time.Duration // of the final phase
 	// EachNode means that every node is read, since each may have lost different data. A node must
-	// then return every key that it served before, unless only one node serves at a time.
+	// then return every key that it served before, unless only one node serves at a time. If it
+	// returns nearly all keys, it is no shard, and must return the rest too.
 	EachNode bool
 	// Damaged lists the nodes with damaged files or failed disks. They may stop when they read
 	// them.
@@ -36,6 +37,7 @@ type finalState struct {
 	errors map[finalRead]string // the last error of each attempted read
 	served map[finalRead]bool   // by key and node: an operation succeeded there before
 	asked  []string             // the undamaged nodes on which final reads were attempted
+	reads  map[string]int       // by node, or "" for any: how many different ones have succeeded
 	// successes before the final phase, and how many were on a different node than the previous one
 	successes, switches int
 }
@@ -87,7 +89,7 @@ func (r finalRead) String() string {
 }
 
 func (c FinalReads) read(h history.History, ops []history.Operation) *finalState {
-	s := &finalState{done: make(map[finalRead]bool), errors: make(map[finalRead]string), served: make(map[finalRead]bool)}
+	s := &finalState{done: make(map[finalRead]bool), errors: make(map[finalRead]string), served: make(map[finalRead]bool), reads: make(map[string]int)}
 	last := ""
 	for _, o := range ops {
 		node := h[o.Index].Node // the node that the client contacted, whichever one served it
@@ -105,6 +107,9 @@ func (c FinalReads) read(h history.History, ops []history.Operation) *finalState
 		}
 		for _, read := range []finalRead{{o.F, o.Key, ""}, {o.F, o.Key, node}} {
 			if o.Type == history.OK {
+				if !s.done[read] {
+					s.reads[read.node]++
+				}
 				s.done[read] = true
 			} else {
 				s.errors[read] = cmp.Or(o.Error, "no response")
@@ -125,7 +130,10 @@ func (s *finalState) lacks(w history.Op, eachNode bool) (finalRead, bool) {
 		return finalRead{}, false
 	}
 	for _, node := range s.asked {
-		if there := (finalRead{w.F, w.Key, node}); s.served[finalRead{key: w.Key, node: node}] && !s.done[there] {
+		const nearlyAll = 40 // keys returned for each that is not
+		there := finalRead{w.F, w.Key, node}
+		hasAll := s.errors[there] != "" && s.reads[node] >= nearlyAll*(s.reads[""]-s.reads[node])
+		if (hasAll || s.served[finalRead{key: w.Key, node: node}]) && !s.done[there] {
 			return there, true
 		}
 	}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,30 @@ func TestFinalReads(t *testing.T) {
 		r := FinalReads{Wanted: []history.Op{{F: "read", Key: "a"}, {F: "read", Key: "b"}}, Start: time.Second, EachNode: c.eachNode, Damaged: c.damaged}.Check(t.Context(), h.History)
 		if (r.Verdict == verdict.Valid) != (c.missing == "") || r.Verdict == verdict.Invalid || !strings.Contains(r.Summary, c.missing) {
 			t.Errorf("%s: %s: %s", c.name, r.Verdict, r.Summary)
+		}
+	}
+}
+
+func TestANodeThatReturnsNearlyAllKeysMustReturnTheRest(t *testing.T) {
+	const keys = 100
+	for refused, want := range map[int]verdict.Verdict{0: verdict.Valid, 1: verdict.Unknown, keys / 2: verdict.Valid} {
+		var h history.History
+		add := func(node, key string, ended history.Type) {
+			for _, kind := range []history.Type{history.Invoke, ended} {
+				h = append(h, history.Op{Index: len(h), Time: time.Duration(len(h)), Type: kind, F: "read", Key: key, Node: node})
+			}
+		}
+		add("n1", "other", history.OK)
+		add("n2", "other", history.OK)
+		c := FinalReads{Start: time.Duration(len(h)), EachNode: true}
+		for i := range keys {
+			key := fmt.Sprint("k", i)
+			c.Wanted = append(c.Wanted, history.Op{F: "read", Key: key})
+			add("n1", key, history.OK)
+			add("n2", key, map[bool]history.Type{true: history.Fail, false: history.OK}[i < refused])
+		}
+		if r := c.Check(t.Context(), h); r.Verdict != want {
+			t.Errorf("with %d keys refused: %s", refused, r.Summary)
 		}
 	}
 }
