@@ -140,7 +140,7 @@ func (t Table) checklist(c Cell, milder []Cell) (l Checklist) {
 		t.addPoints(&l, c.Faults)
 	}
 	if !t.Scope.hasOnlyTemplates() { // one of their commands may last for a whole run
-		l.add(Item{Test: Operations}, c.Operations >= leastOperations)
+		l.add(Item{Test: Operations}, t.operations(c) >= leastOperations)
 	}
 	for _, other := range milder {
 		if c.Faults.Includes(other.Faults) && !other.RuledOut {
@@ -148,6 +148,19 @@ func (t Table) checklist(c Cell, milder []Cell) (l Checklist) {
 		}
 	}
 	return l
+}
+
+// operations returns how many count for the checklist of a cell. Those that succeed among faults
+// count for the class without faults too, which all other cells depend on.
+func (t Table) operations(c Cell) int {
+	most, byClass := c.Operations, make(map[faultclass.Class]int)
+	for _, tally := range t.Evidence.Tallies {
+		if c.Faults == faultclass.None && slices.Contains(tally.Held, c.Guarantee) {
+			byClass[tally.Faults] += tally.Operations
+			most = max(most, byClass[tally.Faults])
+		}
+	}
+	return most
 }
 
 // showsInRecovery reports whether a mistake in saving or restoring data violates a guarantee

@@ -161,3 +161,13 @@ func TestAPassingRetryClearsNoClass(t *testing.T) {
 		}
 	}
 }
+
+func TestOperationsAmongFaultsCountWithoutFaultsToo(t *testing.T) {
+	short := newSample("set")
+	short.run.History = short.run.History[:400]
+	for want, runs := range map[bool][]*sample{true: {short}, false: {short, newSample("set", "kill")}} {
+		if l := Find(cellsOf(runs...), Durability, faultclass.None).Checklist; l.Lacks(Operations) != want {
+			t.Errorf("%d runs lack %v", len(runs), l.Missing)
+		}
+	}
+}
