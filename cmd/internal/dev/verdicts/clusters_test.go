@@ -125,7 +125,7 @@ func (s *clusterSoak) checkBugs() {
 
 // checkVerdict checks that a store gets credit for keeping its promises.
 func (s *clusterSoak) checkVerdict() {
-	if s.code == 1 && !slices.ContainsFunc(s.bugs, s.mayFail) {
+	if s.code == 1 && !slices.ContainsFunc(s.bugs, s.mayFail) && !slices.ContainsFunc(s.bugs, s.neededNoPartition) {
 		s.Error("WRONG (false-alarm): the store keeps its promises, but the exit code is 1")
 	}
 	if len(s.bugs) > 0 {
@@ -138,6 +138,13 @@ func (s *clusterSoak) checkVerdict() {
 	if s.runs == longRuns && !slices.ContainsFunc(s.held, func(c cell) bool { return c.Faults != "none" }) {
 		s.Errorf("WRONG (nothing-held): no cell with faults is held after %d runs", s.runs)
 	}
+}
+
+// neededNoPartition reports whether a bug of an isolated node has occurred without a partition, as
+// it can if both peers stall.
+func (s *clusterSoak) neededNoPartition(b bug) bool {
+	return b.breaks.Faults == "network" &&
+		slices.ContainsFunc(s.ended, func(r clusterRun) bool { return s.occurred(b, r) && !s.had("partition", r) })
 }
 
 // occurred reports whether a run's own files prove that a bug has done harm in it.
