@@ -48,7 +48,7 @@ func casesOf(r Run, f finding.Failure, excuse string) []guarantee.Case {
 		if c.Unproven, c.Misbehaviour = excuse == CauseUnknown, r.Outcome != OutcomeInvalid; excuse != "" {
 			c.Unpromised = r.Unpromised
 		} else if r.unpromised(f) { // it has recurred without those faults
-			c.Faults, c.Minimal, c.Traced = v.Faults.Widened()&^r.Unpromised, false, 0
+			c.Minimal, c.Traced = false, 0
 		}
 		if v.Guarantee == guarantee.Results {
 			c.Symptom = f.Checker
