@@ -114,6 +114,11 @@ func (s *Subject) retry(retry ledger.Retry) (Run, error) {
 	if was.Source == roundsSource {
 		return Run{}, errors.New("it is not a run on this soak's cluster")
 	}
+	if retry.Promised && (classesOf(was.Faults) & was.Unpromised).Has(faultclass.DiskErrors) {
+		if whole, err := history.Load(filepath.Join(s.dir, was.Dir)); err == nil {
+			run.Exits = whole.Exits // see formWithin
+		}
+	}
 	classes, style := retry.Faults, fmt.Sprintf("run %d with %s", retry.Run, retry.Faults.Class().Noun())
 	if all := faultclass.SetOf(faultclass.Single...); retry.Control {
 		classes, style = all, fmt.Sprintf("run %d with other timing", retry.Run)
