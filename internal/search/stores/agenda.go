@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
 	"rift/internal/search/stores/pick"
@@ -52,8 +53,10 @@ func (s *Subject) turns(it pick.Item) int { return s.record.Turns[it.Name] + s.u
 func (s *Subject) opens(it pick.Item) bool { return s.turns(it) < it.Opening }
 
 // triedAll reports whether each item has had a run.
-func (s *Subject) triedAll() bool {
-	return !slices.ContainsFunc(s.items, func(it pick.Item) bool { return s.turns(it) == 0 })
+func (s *Subject) triedAll() bool { return s.triedItems() == len(s.items) }
+
+func (s *Subject) triedItems() int {
+	return lists.Count(s.items, func(it pick.Item) bool { return s.turns(it) > 0 })
 }
 
 // byPriority returns the items in the order of their next runs. Among the untried ones, those that
@@ -145,16 +148,13 @@ func (s *Subject) listItems() error {
 	return err
 }
 
-// hits returns the [guarantee.Scope.Hits]. An item counts once it has a verdict, or has had several
-// turns, since its fault may never find an occasion in this store.
+// hits returns the [guarantee.Scope.Hits]. An item counts once its fault has taken effect in a run
+// with a verdict. It also does after several turns, since this store may give it no occasion.
 func (s *Subject) hits() map[string]bool {
-	tried, checked := make(map[string]bool), make(map[string]bool)
-	for _, r := range s.record.Runs {
-		checked[r.Source] = checked[r.Source] || ledger.Checked(r)
-	}
+	tried := make(map[string]bool)
 	for _, it := range s.items {
 		if it.Hit.Name != "" {
-			tried[it.Name] = checked[it.Name] || s.turns(it) >= maxAimed
+			tried[it.Name] = slices.Contains(s.memory.Hit, it.Name) || s.turns(it) >= maxAimed
 		}
 	}
 	return tried

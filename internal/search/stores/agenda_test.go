@@ -128,12 +128,17 @@ func TestMixedFaultsGetNoTickUntilEachWorkHasBeenHit(t *testing.T) {
 		s.record.Sum()
 		return guarantee.Find(s.record.Guarantees, guarantee.Freshness, faultclass.Mixed).Checklist.Lacks(guarantee.Hit)
 	}
-	for _, outcome := range []ledger.Outcome{ledger.OutcomeUnknown, ledger.OutcomeValid} {
+	for _, c := range []struct {
+		outcome          ledger.Outcome
+		tookEffect, want bool
+	}{{ledger.OutcomeUnknown, true, true}, {ledger.OutcomeValid, false, true}, {ledger.OutcomeValid, true, false}} {
+		run := &history.Run{Evidence: []history.Evidence{{Fault: 1, Step: history.StepInject, Proven: c.tookEffect}}}
+		run.Plan.Faults = []history.PlannedFault{{ID: 1, Trigger: &history.Trigger{On: history.OnRareCode}}}
 		for _, it := range s.items {
-			s.record.Runs = append(s.record.Runs, ledger.Run{Number: len(s.record.Runs) + 1, Source: it.Name, Outcome: outcome})
+			s.remember(&ledger.Run{Source: it.Name, Outcome: c.outcome}, run)
 		}
-		if lacks := lacksHits(); lacks != (outcome == ledger.OutcomeUnknown) {
-			t.Errorf("after a run of each item that is %s, some are missing: %t", outcome, lacks)
+		if lacksHits() != c.want {
+			t.Errorf("after a run of each item like %+v, some are missing: %t", c, !c.want)
 		}
 	}
 }

@@ -19,12 +19,14 @@ import (
 // keptSource is the source whose runs repeat the chains of a [corpus.Corpus], with their settings.
 const keptSource = "kept chains"
 
-// chainsWeight returns the weight of new chains. They come after the items. In a long soak they
-// keep their share beside the checklists, since the crash states of a cluster can take hours.
+// chainsWeight returns the weight of new chains. It grows as the untried items run out, since the
+// likely ones come first. In a long soak, chains keep their share beside the checklists, since the
+// crash states of a cluster can take hours.
 func (s *Subject) chainsWeight() int {
 	switch {
 	case !s.triedAll():
-		return minorWeight
+		tried, all := s.triedItems(), len(s.items)
+		return minorWeight + searchWeight*tried*tried/(all*all)
 	case s.lacksStates() && !ledger.IsYoung(s.record):
 		return searchWeight + s.checklistWeight()
 	}

@@ -20,7 +20,9 @@ type memory struct {
 	// Earlier counts the turns of each item in earlier soaks. Total adds those of this one.
 	Earlier map[string]int `json:"earlier,omitempty"`
 	Total   map[string]int `json:"total"`
-	// The next soak does not inherit this, since another build may use its files differently.
+	// The next soak does not inherit the rest, since another build may use its files differently.
+	// Hit lists the items whose hit has taken effect in a run with a verdict.
+	Hit       []string          `json:"hit,omitempty"`
 	Knowledge provoke.Knowledge `json:"knowledge"`
 }
 
@@ -34,6 +36,9 @@ func (s *Subject) openMemory(system string) {
 	for name, turns := range m.Earlier {
 		m.Earlier[name] = min(max(0, turns), mostTurns)
 	}
+	if len(s.record.Turns) == 0 { // the build may have changed
+		m.Hit = nil
+	}
 	s.memory, s.memory.System = *m, system
 }
 
@@ -46,6 +51,9 @@ func (s *Subject) remember(entry *ledger.Run, run *history.Run) {
 	m := &s.memory
 	if m.Knowledge.Observe(run); it.Work.Name != "" {
 		m.Knowledge.Learn(it.Work, run, entry.Replication.Events)
+	}
+	if it.Hit.Name != "" && ledger.Checked(*entry) && provoke.WasHit(run) {
+		m.Hit = lists.AddOnce(m.Hit, it.Name)
 	}
 	s.stale, m.Total = true, make(map[string]int)
 	for _, turns := range []map[string]int{m.Earlier, s.record.Turns} {

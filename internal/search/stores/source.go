@@ -26,7 +26,7 @@ func withAllFaults(run func(n int) (Run, error)) func(int, []string) (Run, error
 const statesSource = "crash states"
 
 // The items of the search have searchWeight. Until each of them has had a run, any other source has
-// at most minorWeight. The exception is the enumeration for a store with a single node, which has
+// about minorWeight. The exception is the enumeration for a store with a single node, which has
 // most of its bugs in recovery.
 const searchWeight, minorWeight = 48, 10
 

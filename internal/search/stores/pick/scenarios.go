@@ -93,7 +93,7 @@ var (
 	diskErrors    = staged(10*time.Second, style{name: "disk errors", faults: scenarioGroup("disk-errors"), workloads: tearDetectors, loads: crashLoad, usualFirst: true, torn: true})
 	eachFault     = eachFaultWith(scenarioLoad, orderDetectors)
 	elections     = staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), waits: true, minNodes: 3, workloads: orderDetectors, usualFirst: true})
-	clocks        = staged(10*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})
+	clocks        = staged(16*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})
 	idle          = &style{
 		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
 		lengths: weights[time.Duration]{{3, 6 * time.Minute}, {1, 16 * time.Minute}}, loads: weights[load]{{1, seldom}}, thresholds: anyThresholds,

@@ -47,6 +47,11 @@ func (k *Knowledge) Learn(w Work, run *history.Run, events replication.Events) {
 	}
 }
 
+// WasHit reports whether a [Hit] has taken effect in a run.
+func WasHit(run *history.Run) bool {
+	return firstInjection(run, func(f history.PlannedFault) bool { return f.Trigger != nil }) != history.Never
+}
+
 func set[V any](m *map[string]V, key string, value V) {
 	if *m == nil {
 		*m = make(map[string]V)
