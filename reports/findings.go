@@ -9,6 +9,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/page"
 )
@@ -77,13 +78,19 @@ var Findings = Format{
 
 // WriteSoakFindings writes the findings of the soak in dir, in the format [Findings].
 func WriteSoakFindings(w io.Writer, dir string, s *Soak) error {
-	list := findingList{System: s.System, Verdict: s.Verdict, Reason: s.Reason}
+	list := findingList{System: s.System, Verdict: s.Verdict, Reason: s.Reason, Commit: s.Build.Commit}
 	for _, g := range s.Failures {
 		f := listed(g.Finding, "")
+		f.Trend = g.Trend
 		if f.Status, f.Runs = g.Status, len(g.Runs); g.Dir != "" {
 			f.Dir = filepath.Join(dir, g.Dir)
 		}
 		list.Findings = append(list.Findings, f)
+	}
+	for _, e := range s.Earlier {
+		if e.Trend == ledger.Fixed {
+			list.Fixed = append(list.Fixed, e.Key)
+		}
 	}
 	return list.write(w)
 }
@@ -95,12 +102,15 @@ type findingList struct {
 	Verdict  checker.Verdict `json:"verdict"`
 	Reason   string          `json:"reason"`
 	Findings []listedFinding `json:"findings"`
+	Commit   string          `json:"commit,omitempty"`
+	Fixed    []string        `json:"fixed,omitempty"`
 }
 
 type listedFinding struct {
 	ID       string          `json:"id,omitempty"`
 	Title    string          `json:"title"`
 	Status   string          `json:"status,omitempty"`
+	Trend    ledger.Trend    `json:"trend,omitempty"`
 	Story    []string        `json:"story"`
 	Output   []string        `json:"output,omitempty"`
 	Minimal  bool            `json:"minimal"`

@@ -32,6 +32,11 @@ func (c *ProgramCoverage) Add(reached bool) {
 	c.Functions++
 }
 
+// Entered reports whether the function with an index has run.
+func (c ProgramCoverage) Entered(i int) bool {
+	return i >= 0 && i/8 < len(c.Reached) && c.Reached[i/8]&(1<<(i%8)) != 0
+}
+
 // Ran returns how many functions have run.
 func (c ProgramCoverage) Ran() (n int) {
 	for _, b := range c.Reached {

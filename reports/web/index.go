@@ -31,6 +31,7 @@ type indexPage struct {
 	Found   int    // runs that match the query
 	Runs    []store.Run
 	Pages   int
+	Now     standing // zero if the query selects some runs
 	Night   night
 	Lately  []count   // the runs of the last day
 	Failing []failure // seen in the last day
@@ -126,7 +127,10 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request, runs []store.Run)
 		Query: q, Filters: q.filters(runs), Store: s.Store.Dir, First: s.makeRun("run", "--time", "60s"),
 		Total: len(runs), Found: len(chosen), Pages: (len(chosen) + perPage - 1) / perPage,
 	}
-	p.Night, p.Failing, p.Earlier = q.failures(chosen)
+	if !q.Narrow() {
+		p.Now = standingOf(s.readSoaks())
+	}
+	p.Night, p.Failing, p.Earlier = q.failures(p.Now.others(chosen))
 	for _, groups := range [][]failure{p.Failing, p.Earlier} {
 		for i, g := range groups {
 			if shrunk, err := s.Store.Run(path.Join(g.Best.Dir, g.Example.Shrunk)); err == nil {
@@ -140,7 +144,7 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request, runs []store.Run)
 	if p.Night.Runs > 0 {
 		day := q
 		day.After = p.Night.From.UnixMilli()
-		p.Lately = day.counts(runs)
+		p.Lately = day.counts(p.Now.others(runs))
 	}
 	from := min(len(chosen), (q.Page-1)*perPage)
 	p.Runs = chosen[from:min(len(chosen), from+perPage)]

@@ -3,12 +3,14 @@ package web
 import (
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/reports"
 	"rift/reports/store"
@@ -30,22 +32,31 @@ type soakEntry struct {
 	Address string // of the list of its runs
 }
 
-// soaks lists the soaks of the store, the newest first.
-func (s *Server) soaks(w http.ResponseWriter, _ *http.Request, runs []store.Run) {
+// readSoaks returns the soaks of the store without their runs, the newest first. It leaves out the
+// copy of a record that a CI job has cached.
+func (s *Server) readSoaks() (all []*reports.Soak) {
 	paths, _ := filepath.Glob(filepath.Join(s.Store.Dir, "*", reports.SoakFile))
-	var all []soakEntry
 	for _, path := range paths {
 		soak, err := reports.ReadSoak(filepath.Dir(path))
 		if err != nil {
 			s.Log.Warn("skipping an unreadable soak", "error", err)
 			continue
 		}
-		soak.Name = filepath.Base(filepath.Dir(path)) // it may have been moved
-		soak.Runs = nil                               // the page only counts them
-		q := query{Name: soak.Name, Sort: newest}
-		all = append(all, soakEntry{soak, q.counts(runs), q.List()})
+		name := filepath.Base(filepath.Dir(path)) // it may have been moved
+		if _, err := os.Stat(filepath.Join(filepath.Dir(path), soakSummary)); err == nil || name == soak.Name {
+			soak.Name, soak.Runs, all = name, nil, append(all, soak)
+		}
 	}
-	slices.SortFunc(all, func(a, b soakEntry) int { return b.Started.Compare(a.Started) })
+	slices.SortFunc(all, func(a, b *reports.Soak) int { return b.Started.Compare(a.Started) })
+	return all
+}
+
+// soaks lists the soaks of the store.
+func (s *Server) soaks(w http.ResponseWriter, _ *http.Request, runs []store.Run) {
+	all := lists.Map(s.readSoaks(), func(soak *reports.Soak) soakEntry {
+		q := query{Name: soak.Name, Sort: newest}
+		return soakEntry{soak, q.counts(runs), q.List()}
+	})
 	s.show(w, "soaks.tmpl", frame{Title: "Soaks", Here: "soaks", Going: going(runs), Page: soaksPage{all, s.makeRun("soak", "--time", "8h")}})
 }
 

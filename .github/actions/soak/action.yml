@@ -5,6 +5,9 @@ inputs:
   system:
     description: A system file such as kv.yaml, or a name from `rift list`. Build the store's program in an earlier step. `reference` stands for all deployments of Rift's own node.
     default: ""
+  base:
+    description: For a pull request, the program, image or system file of its base. Only what the change has caused then fails the job.
+    default: ""
   command:
     description: A command to test instead of a system, such as `go test ./...`. Quote its words as for a shell.
     default: ""
@@ -65,7 +68,7 @@ runs:
         dir=store
         [ ! -e store ] || [ -f store/last/soak.json ] || [ -L store/latest ] || dir=rift-store # store is the project's own
         echo "dir=$dir" | tee -a "$GITHUB_OUTPUT"
-    # The last soak's record tells Rift which failures are new.
+    # The last night has left its findings there, and what its search has learned.
     - uses: actions/cache/restore@v5
       with:
         path: ${{ steps.results.outputs.dir }}/last
@@ -80,11 +83,13 @@ runs:
         COMMAND: ${{ inputs.command }}
         CHECK: ${{ inputs.check }}
         SOAK_TIME: ${{ inputs.time }}
+        BASE_SYSTEM: ${{ inputs.base }}
         KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
       run: |
         mkdir -p "$RESULTS_DIR/last"
         read -ra flags <<<"$FLAGS"
+        [ -z "$BASE_SYSTEM" ] || flags+=(--base "$BASE_SYSTEM")
         [ -z "$KNOWN" ] || flags+=(--known "$KNOWN")
         [ -z "$CHECK" ] || flags+=(--check "$CHECK")
         [ -n "$SYSTEM" ] || eval "flags+=(-- ${COMMAND:?set system or command})"

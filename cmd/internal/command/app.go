@@ -27,6 +27,13 @@ const (
 	ExitUsage   = 64 // the command line is invalid
 )
 
+// Aborts is the annotation of a command that exits with ExitAborted on any error. It runs under git
+// bisect, which would blame a commit for the usual codes.
+const (
+	Aborts      = "aborts"
+	ExitAborted = 255
+)
+
 // An App is the state of one invocation of rift.
 type App struct {
 	Args     []string // the command line, without the program

@@ -17,8 +17,8 @@ const (
 	CauseUnknown = "cause unknown"
 )
 
-// troubles returns a run's failures, or else its misbehaviour.
-func (r Run) troubles() []finding.Failure {
+// Troubles returns a run's failures, or else its misbehaviour.
+func Troubles(r Run) []finding.Failure {
 	if len(r.Failures) > 0 {
 		return r.Failures
 	}
@@ -54,7 +54,7 @@ type excuse struct {
 func excusesOf(s *Soak) (all []excuse) {
 	repeated := repeatsOf(s)
 	for _, r := range s.Runs {
-		for i, f := range r.troubles() {
+		for i, f := range Troubles(r) {
 			if r.unpromised(f) {
 				all = append(all, newExcuse(r, i, repeated))
 			}
@@ -73,7 +73,7 @@ func excusesOf(s *Soak) (all []excuse) {
 		switch {
 		case e.shown && e.retries.passed+e.retries.failed > 0, !s.isCurrent(r) && e.retries.failed == 0:
 			e.status = NotPromised
-		case e.retries.failed == 0, needsLostData(r.troubles()[e.Index]) && e.classes.Has(faultclass.Power): // the retry has another bug
+		case e.retries.failed == 0, needsLostData(Troubles(r)[e.Index]) && e.classes.Has(faultclass.Power): // the retry has another bug
 			e.status = CauseUnknown
 		}
 	}
@@ -86,7 +86,7 @@ func needsLostData(f finding.Failure) bool {
 }
 
 func newExcuse(r Run, index int, repeated repeats) excuse {
-	f := r.troubles()[index]
+	f := Troubles(r)[index]
 	e := excuse{Place: Place{r.Number, index}, harm: finding.Harm(f), traced: true}
 	var faults faultclass.Set
 	for _, v := range finding.Violations(f) {
@@ -109,7 +109,7 @@ func statusesOf(excuses []excuse) map[Place]string {
 // unsettled returns the excuses that lack proof, unless the user has listed their failures.
 func (s *Soak) unsettled() []excuse {
 	return lists.Filter(excusesOf(s), func(e excuse) bool {
-		return e.status == CauseUnknown && !e.follows && !s.lists(RunOf(s, e.Run).troubles()[e.Index])
+		return e.status == CauseUnknown && !e.follows && !s.excuses(Troubles(RunOf(s, e.Run))[e.Index])
 	})
 }
 

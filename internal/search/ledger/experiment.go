@@ -69,7 +69,7 @@ func (t *trials) add(r *Run, harm string) {
 	switch t.begun = max(t.begun, r.Retry.Attempt+1); {
 	case !r.Ended():
 		t.running++
-	case slices.ContainsFunc(r.troubles(), func(f finding.Failure) bool { return finding.Harm(f) == harm }):
+	case slices.ContainsFunc(Troubles(*r), func(f finding.Failure) bool { return finding.Harm(f) == harm }):
 		t.failed++
 	case Checked(*r):
 		t.passed++

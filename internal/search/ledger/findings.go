@@ -62,6 +62,9 @@ func (s *Soak) findings(excuses map[Place]string) []Group {
 		}
 		for _, i := range f.Members {
 			g.Runs = append(g.Runs, places[i].Run)
+			if name := RunOf(s, places[i].Run).Recheck; name != "" {
+				g.rechecked = append(g.rechecked, rechecked{failures[i].Symptom, name})
+			}
 			g.cases = append(g.cases, casesOf(RunOf(s, places[i].Run), failures[i], excuses[places[i]])...)
 		}
 		slices.Sort(g.Runs)

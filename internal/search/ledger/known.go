@@ -2,38 +2,15 @@ package ledger
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
-	"rift/internal/search/ledger/guarantee"
 )
 
 // CauseSeparator separates the symptoms in [Run.Alike], and in the What of a finding.
 const CauseSeparator = finding.CauseSeparator
-
-// Follow makes the findings of an earlier soak known to s, with those that it knew itself. A
-// finding is known by its ID, or else by its symptoms.
-func (s *Soak) Follow(earlier *Soak) {
-	s.Previous, s.Known = earlier.Name, make(map[string]string)
-	for _, g := range earlier.Failures {
-		names := []string{g.ID}
-		if g.ID == "" {
-			names = strings.Split(g.What, CauseSeparator)
-		} else if g.Example.Minimal && g.Example.Cause == nil { // an earlier release has joined them
-			names = g.ids()
-		}
-		for _, name := range names {
-			s.Known[name] = earlier.Name
-		}
-	}
-	s.Before = lists.Map(earlier.Guarantees, func(c guarantee.Cell) guarantee.Cell {
-		return guarantee.Cell{Guarantee: c.Guarantee, Faults: c.Faults, Result: c.Result, Strongest: c.Strongest}
-	})
-	maps.Copy(s.Known, earlier.Known)
-}
 
 // listed reports whether the user has listed an ID or a symptom as known.
 func (s *Soak) listed(name string) bool { return slices.Contains(s.Listed, name) }
@@ -68,16 +45,23 @@ func (s *Soak) known(f finding.Failure, g Group, findings []Group) bool {
 func (s *Soak) setStatuses(groups []Group, failures []finding.Failure, excuses []string) {
 	for at := range groups {
 		g := &groups[at]
+		g.Trend, g.Since = s.trendOf(*g)
 		promised := lists.Filter(g.Members, func(i int) bool { return excuses[i] == "" })
 		if len(promised) == 0 {
 			switch open := lists.Filter(g.Members, func(i int) bool { return excuses[i] == CauseUnknown }); {
 			case len(open) == 0:
 				g.Status = NotPromised
+			case g.Example.Baseline.Excuses():
+				g.Status = string(finding.AlreadyPresent)
 			case slices.ContainsFunc(open, func(i int) bool { return !s.lists(failures[i]) }):
 				g.Status = CauseUnknown
 			default:
 				g.Status = listedAsKnown
 			}
+			continue
+		}
+		if Base(s) != "" {
+			s.setOrigin(g, promised, failures)
 			continue
 		}
 		g.unexcused = slices.DeleteFunc(promised, func(i int) bool { return len(s.Listed) > 0 && s.known(failures[i], *g, groups) })
@@ -88,7 +72,7 @@ func (s *Soak) setStatuses(groups []Group, failures []finding.Failure, excuses [
 // Doubtful returns the failures that may turn out to be listed as known once they are shrunk, as
 // indexes into [Soak.AllFailures]. It returns none if the soak has a bug that is certainly not.
 func (s *Soak) Doubtful() (failures []int) {
-	if !slices.ContainsFunc(s.Listed, finding.IDPattern.MatchString) {
+	if Base(s) != "" || !slices.ContainsFunc(s.Listed, finding.IDPattern.MatchString) {
 		return nil
 	}
 	for _, g := range s.Failures {
@@ -122,33 +106,22 @@ const New = "new"
 // PartlyListed is the status of a finding whose ID is listed, but does not excuse all of its runs.
 const PartlyListed = "partly listed as known"
 
-// status says whether a finding is new. It is empty if there is nothing to compare with. Symptoms
-// count only where either side lacks IDs.
+// knownPrefix and the name of a soak are the status of a finding that is [StillFailing].
+const knownPrefix = "known since "
+
+// status says whether a finding is new. It is empty if there is nothing to compare with.
 func (s *Soak) status(g Group) string {
-	names := g.Symptoms
-	if g.ID != "" && slices.ContainsFunc(slices.Collect(maps.Keys(s.Known)), finding.IDPattern.MatchString) {
-		known := slices.IndexFunc(g.ids(), func(id string) bool { return s.Known[id] != "" })
-		names = g.ids()[max(0, known):][:1]
-	}
-	if len(g.unexcused) == 0 {
+	switch {
+	case len(g.unexcused) == 0:
 		return listedAsKnown
-	}
-	if s.listedByID(g) {
+	case s.listedByID(g):
 		return PartlyListed
+	case g.Trend == StillFailing:
+		return knownPrefix + g.Since
+	case g.Trend == "" && s.Flags["known"] != "":
+		return New
 	}
-	since := ""
-	for _, name := range names {
-		switch first, known := s.Known[name]; {
-		case known:
-			since = first
-		case slices.Contains(s.Listed, name):
-		case s.Previous == "" && s.Flags["known"] == "":
-			return ""
-		default:
-			return New
-		}
-	}
-	return "known since " + since
+	return string(g.Trend)
 }
 
 // Name returns a group's ID and title, or else what happened in its runs.

@@ -34,7 +34,7 @@ type Entry struct {
 
 // A Trial is a test that has no number among the runs of its soak. Passing it is no evidence.
 type Trial struct {
-	Purpose  string   `json:"purpose"`       // survey, branch, shrink or confirmation
+	Purpose  string   `json:"purpose"`       // such as survey, branch, shrink or confirmation
 	Run      int      `json:"run,omitempty"` // the run that it belongs to
 	Build    string   `json:"build"`
 	Seed     int64    `json:"seed"`
@@ -48,6 +48,10 @@ type Build struct {
 	// leaves out the images, which each part of a soak may have built for itself.
 	Digest   string `json:"digest"`
 	Programs string `json:"programs,omitempty"`
+	// Commit is that of the project's checkout, and Program describes what the nodes run.
+	Commit  string `json:"commit,omitempty"`
+	Program string `json:"program,omitempty"`
+	Dir     string `json:"dir,omitempty"` // where the soak was when it last ran
 	// Files lists those and the others that the runs have read. Contents is their joint digest.
 	Files    []string `json:"files,omitempty"`
 	Contents string   `json:"contents,omitempty"`
@@ -178,7 +182,7 @@ func (s *Soak) forgetEvidence() {
 	s.Omitted, s.Counts, s.Worked, s.Shrinking = omitted, Counts{Invalid: s.Counts.Invalid}, 0, 0
 	s.Required, s.Shown, s.Turns, s.Faults, s.Requests, s.Assertions, s.Situations = nil, nil, nil, nil, nil, nil, nil
 	s.Enumeration, s.Points, s.Behaviours, s.Functions, s.Gaps, s.Avoided = crashstate.Enumeration{}, nil, nil, nil, nil, nil
-	s.Leaks = nil
+	s.Leaks, s.Rechecks, s.Changed = nil, nil, nil
 }
 
 // union adds some names to a sorted set.

@@ -17,6 +17,8 @@ func (s *Soak) misbehaviour(excuses map[Place]string) (groups []Group) {
 			status := excuses[Place{r.Number, i}]
 			if s.lists(f) {
 				status = listedAsKnown
+			} else if f.Baseline.Excuses() {
+				status = string(finding.AlreadyPresent)
 			}
 			what := f.Symptom.String()
 			at := slices.IndexFunc(groups, func(g Group) bool { return g.What == what && g.Status == status })
@@ -33,7 +35,14 @@ func (s *Soak) misbehaviour(excuses map[Place]string) (groups []Group) {
 }
 
 // isExcused reports whether a group leaves the exit code alone.
-func (g Group) isExcused() bool { return g.Status == listedAsKnown || g.Status == NotPromised }
+func (g Group) isExcused() bool {
+	return g.Status == listedAsKnown || g.Status == NotPromised || g.Status == string(finding.AlreadyPresent)
+}
+
+// isDoubtful reports whether it is open if a finding should fail the soak.
+func (g Group) isDoubtful() bool {
+	return g.Status == CauseUnknown || g.Status == string(finding.OriginUnknown)
+}
 
 // whyMisbehaved describes the first misbehaviour that nothing excuses, or returns "".
 func (s *Soak) whyMisbehaved() string {

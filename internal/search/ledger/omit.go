@@ -38,15 +38,15 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 	}
 	s.Runs = slices.DeleteFunc(s.Runs, func(r Run) bool {
 		listed[r.Number] = true
-		if older--; older < 0 || !r.Ended() || Unfinished(r) || r.Discovered > 0 || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
+		if older--; older < 0 || !r.Ended() || Unfinished(r) || r.Discovered > 0 || r.Recheck != "" || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
 			return false
 		}
 		if !r.Simulated && slices.Contains(s.Required, RealNodes) { // they are few, and decide the next ones
 			return false
 		}
 		results, needed := []string{fmt.Sprint(r.Outcome, r.Incomplete, r.Difference != "", r.Workload, r.Alike)}, listed[r.Retry.Run] || slices.Contains(examined, r.Number)
-		for _, f := range r.troubles() {
-			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout, f.Violates, r.Unpromised))
+		for _, f := range Troubles(r) {
+			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout, f.Violates, f.Baseline.Origin, r.Unpromised))
 			needed = needed || len(f.IDs())+len(f.GoneWithout) == 0 && !r.Thinned // shrinking may yet explain it
 		}
 		if needed {
@@ -85,6 +85,11 @@ func AddPart(all, part *Soak) {
 	all.Required, all.Shown, all.Sighted = union(all.Required, part.Required), union(all.Shown, part.Shown), union(all.Sighted, part.Sighted)
 	if all.Build.Mixed = cmp.Or(all.Build.Mixed, part.Build.Mixed); part.Build.Programs != all.Build.Programs {
 		all.Build.Mixed = "its parts have tested different builds; give all of them the same files"
+	}
+	for _, c := range part.Rechecks {
+		if RecheckOf(all, c.Name).Name == "" {
+			all.Rechecks = append(slices.Clip(all.Rechecks), c)
+		}
 	}
 	o, more := &all.Omitted, part.Omitted
 	o.Through, o.Succeeded = max(o.Through, more.Through), o.Succeeded+more.Succeeded

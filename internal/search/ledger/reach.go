@@ -2,8 +2,12 @@ package ledger
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
+
+	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // An Avoidance counts the runs that a soak has skipped, since they would probably have repeated a
@@ -84,6 +88,25 @@ func (s *Soak) AddRequests(tried map[string]bool) {
 			s.Requests[combination] = s.Requests[combination] || was
 		}
 	}
+}
+
+// ChangedCode lists the functions of a store's program that are new or have changed.
+type ChangedCode struct {
+	Since string `json:"since"` // the base build, or an earlier soak
+	// Sum identifies the program among [Soak.Functions]. Functions has their indexes there, by name.
+	Sum       string           `json:"sum"`
+	Functions map[string][]int `json:"functions"`
+}
+
+// NeverEntered returns the changed functions that no run has entered, and whether that is known.
+func NeverEntered(s *Soak) (names []string, known bool) {
+	if s.Changed == nil {
+		return nil, false
+	}
+	program, known := lists.Find(s.Functions, func(p history.ProgramCoverage) bool { return p.Sum == s.Changed.Sum })
+	return lists.Filter(slices.Sorted(maps.Keys(s.Changed.Functions)), func(name string) bool {
+		return !slices.ContainsFunc(s.Changed.Functions[name], program.Entered)
+	}), known
 }
 
 // A missed is the functions of one package that never ran.

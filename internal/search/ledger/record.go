@@ -120,6 +120,16 @@ type Soak struct {
 	// Known has the IDs or symptoms of earlier soaks' findings, each with the first soak that had
 	// it.
 	Known map[string]string `json:"known,omitempty"`
+	// Earlier has those findings, and the latest fixed ones.
+	Earlier  []EarlierFinding `json:"earlier,omitempty"`
+	Rechecks []Recheck        `json:"rechecks,omitempty"`
+	// Reproducers has those of the soak's own findings, by their [Key].
+	Reproducers map[string]Reproducer `json:"reproducers,omitempty"`
+	// Options has the range of each of the system's options.
+	Options map[string]string `json:"options,omitempty"`
+	// HeldBefore lists the classes of faults that an earlier soak has tested without a violation.
+	HeldBefore []faultclass.Class `json:"held_before,omitempty"`
+	Changed    *ChangedCode       `json:"changed,omitempty"` // nil if that is not known
 	// Listed has the IDs and symptoms that the user has listed as known.
 	Listed []string `json:"listed,omitempty"`
 	Merged *Merged  `json:"merged,omitempty"` // nil unless `rift merge` wrote it
@@ -202,6 +212,8 @@ type Run struct {
 	Evidence   guarantee.Evidence `json:"evidence,omitzero"`
 	Unpromised faultclass.Set     `json:"unpromised,omitempty"`
 	Retry      Retry              `json:"retry,omitzero"`
+	// Recheck is the name of the one whose failure it repeats, if any.
+	Recheck string `json:"recheck,omitempty"`
 	// Reason explains the verdict, or why the test could not run.
 	Reason     string              `json:"reason,omitempty"`
 	Violations []history.Violation `json:"violations,omitempty"` // the most severe first

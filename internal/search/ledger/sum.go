@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/checker"
 	"rift/internal/base/cli/plural"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/replication"
@@ -22,6 +23,9 @@ type Group struct {
 	Runs   []int  `json:"runs"`   // their numbers
 	// Status says whether a failure is new or known. It is empty if there was nothing to compare.
 	Status string `json:"status,omitempty"`
+	// Trend compares a finding with earlier soaks. If it is still failing, Since names the first.
+	Trend Trend  `json:"trend,omitempty"`
+	Since string `json:"since,omitempty"`
 	// Finding describes a group of failures. Dir is the directory of its example, relative to the
 	// soak's.
 	finding.Finding
@@ -34,6 +38,7 @@ type Group struct {
 
 	cases     []guarantee.Case // before they are placed
 	worst     guarantee.Case
+	rechecked []rechecked
 	example   int   // the number of the example's run
 	unexcused []int // the Members that are excused neither by a list nor by a promise
 }
@@ -65,7 +70,10 @@ func (s *Soak) Sum() {
 		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
 	}
 	s.sumGuarantees()
-	s.Verdict, s.Reason = s.verdict(s.numberEntries())
+	s.sumEarlier()
+	if s.Verdict, s.Reason = s.verdict(s.numberEntries()); s.State == Running && s.Verdict == checker.Valid {
+		s.Verdict, s.Reason = checker.Unknown, fmt.Sprintf("The %s has not finished. So far: %s", s.kind(), s.Reason)
+	}
 }
 
 // replicationOf returns what a run adds to [Soak.Replication]. Without a verdict, it is no evidence

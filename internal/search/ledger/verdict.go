@@ -16,7 +16,7 @@ import (
 // whose failures are all listed counts as valid.
 func (s *Soak) Gate() checker.Verdict {
 	switch {
-	case slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.isExcused() && g.Status != CauseUnknown }):
+	case slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.isExcused() && !g.isDoubtful() }):
 		return checker.Invalid
 	case Shortfall(s) != "":
 		return checker.Unknown
@@ -28,7 +28,7 @@ func (s *Soak) Gate() checker.Verdict {
 // all of it. This is the one definition of valid, for stores and commands alike.
 func Shortfall(s *Soak) string {
 	c, checked := s.Counts, s.Counts.Valid+s.Counts.Invalid
-	unsettled, misbehaved := s.whyUnsettled(), s.whyMisbehaved()
+	unsettled, misbehaved, undecided, unguarded := s.whyUnsettled(), s.whyMisbehaved(), s.whyUndecided(), s.whyUnguarded()
 	var gap Run
 	if at := slices.IndexFunc(s.Runs, Unexplained); at >= 0 {
 		gap = s.Runs[at]
@@ -46,6 +46,8 @@ func Shortfall(s *Soak) string {
 		{!gap.Ended(), fmt.Sprintf("Run %d may hide a failure: %s", gap.Number, sentence(gap.Reason))},
 		{len(Unconfirmed(s)) == 0, fmt.Sprintf("%s failed in a trial, and nothing explains that.", prose.FirstFew(Unconfirmed(s), maxNamed))},
 		{unsettled == "", unsettled},
+		{undecided == "", undecided},
+		{unguarded == "", unguarded},
 		{checked >= c.Unknown, fmt.Sprintf("Only %d of %s had a verdict; at least half must.", checked, plural.Count(checked+c.Unknown, "run")) + s.mainCause()},
 		{!LacksParts(s), fmt.Sprintf("The %s was %s.", s.kind(), cmp.Or(s.Merged, new(Merged)))},
 		{len(s.Untried()) == 0 || s.Flags["part"] != "", s.whyUntried()}, // what one part lacks, another may have
@@ -130,12 +132,16 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 	finished := c.Valid + c.Invalid + c.Unknown
 	unpromised := lists.Count(s.Failures, func(g Group) bool { return g.Status == NotPromised })
 	switch all, gate := plural.Count(finished, "run"), s.Gate(); {
-	case gate == checker.Unknown && slices.ContainsFunc(s.Failures, func(g Group) bool { return g.Status == CauseUnknown }),
+	case gate == checker.Unknown && slices.ContainsFunc(s.Failures, Group.isDoubtful),
 		gate == checker.Unknown && unpromised == len(s.Failures) && s.whyMisbehaved() != "":
 		return gate, Shortfall(s)
 	case len(s.Failures) > 0 && unpromised == len(s.Failures):
 		reason := fmt.Sprintf("No promise was broken in %s. Faults for which the system promises nothing caused %s. ", all, plural.Count(findings, "finding"))
 		return gate, reason + cmp.Or(Shortfall(s), s.tried())
+	case c.Invalid > 0 && Base(s) != "" && gate == checker.Invalid:
+		return gate, "The change has caused a failure: " + sentence(lists.First(s.Failures, Blames).Name())
+	case c.Invalid > 0 && Base(s) != "":
+		return gate, fmt.Sprintf("The change has caused no failure in %s, although old bugs showed in %d. ", all, c.Invalid) + cmp.Or(Shortfall(s), s.tried())
 	case c.Invalid > 0:
 		reason := fmt.Sprintf("%d of %s violated a guarantee (%s).", c.Invalid, all, plural.Count(findings, "finding"))
 		if n := s.Build.Inherited; n > 0 {

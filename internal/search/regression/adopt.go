@@ -145,7 +145,7 @@ func (a *adoption) system() (file string, mended bool, err error) {
 		return "", mended, nil
 	}
 	file, err = runspec.OriginalFile(t.SystemFile)
-	if _, gone := os.Stat(record.SystemFile); gone == nil && record.Result.Outcome == fix.Fixed && (a.Mended || record.SystemFile == file) {
+	if _, gone := os.Stat(record.SystemFile); gone == nil && record.Result.Outcome == fix.Fixed && (a.Mended && !a.isElsewhere(record.SystemFile) || record.SystemFile == file) {
 		if record.SystemFile != file {
 			fmt.Fprintf(a.pool.Err, "rift: note: the case tests %s, with which the fix was confirmed\n", terminal.Escape(record.SystemFile))
 		}
@@ -155,6 +155,12 @@ func (a *adoption) system() (file string, mended bool, err error) {
 		return t.SystemFile, mended, nil
 	}
 	return file, mended, err
+}
+
+// isElsewhere reports whether a system file is another checkout's version of one in this checkout.
+func (a *adoption) isElsewhere(file string) bool {
+	here, _ := filepath.Abs(".") // the run's own file has been looked up there
+	return filepath.Base(runspec.FileInCheckout(a.run)) == filepath.Base(file) && !strings.HasPrefix(file, here+"/")
 }
 
 // guard returns the case that fails if a run's symptoms come back, once the new build has passed
@@ -222,6 +228,9 @@ func (a *adoption) write(c Case, path string) (err error) {
 func (a *adoption) print(c Case, path string) {
 	out := a.pool.Out
 	fmt.Fprintf(out, "%s\n  %s\n", path, terminal.Escape(c.Doc))
+	if program := c.Program(a.Program); program != "" && !a.alone {
+		fmt.Fprintln(out, "It tests", terminal.Escape(program))
+	}
 	if c.Violation != (history.Violation{}) && len(c.Test.Bugs) == 0 {
 		fmt.Fprintln(out, "The case expects this violation. Once it is fixed, adopt the run again with --force.")
 	}

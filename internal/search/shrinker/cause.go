@@ -10,8 +10,10 @@ import (
 	"rift/harness/history"
 	"rift/harness/shrink"
 	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
 
@@ -43,7 +45,7 @@ func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, ma
 	p := &prober{Shrinker: s, ctx: ctx, try: try}
 	var onDisk bool
 	if result.Narrowed, onDisk = p.narrowOnDisk(c, made.Run); !onDisk {
-		result.Window = p.window(c, made.Run)
+		result.Window, result.Race = p.window(c, made.Run), p.race(c)
 	}
 	result.Minimal = p.err == nil
 	return result
@@ -60,6 +62,22 @@ func (p *prober) fails(c shrink.Case) *history.Run {
 		return nil
 	}
 	return made.Run
+}
+
+// withoutDiskErrors returns a case without them if it has a power failure, and still fails then
+// with some seed. A needless error would pass for the cause, and give the finding another ID.
+func (p *prober) withoutDiskErrors(c shrink.Case) shrink.Case {
+	fewer := c
+	fewer.Faults = lists.Filter(c.Faults, func(f history.PlannedFault) bool { return nemesis.ClassOf(f.Kind) != faultclass.DiskErrors })
+	if len(fewer.Faults) == len(c.Faults) || !slices.ContainsFunc(c.Faults, func(f history.PlannedFault) bool { return nemesis.BaseOf(f.Kind) == power }) {
+		return c
+	}
+	for n := range maxProbes {
+		if fewer.Seed = runspec.LaterSeed(p.run.Test, n); p.fails(fewer) != nil {
+			return fewer
+		}
+	}
+	return c
 }
 
 // losses returns the files and the names that the power failures of a run have changed.

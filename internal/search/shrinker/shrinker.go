@@ -42,6 +42,8 @@ type Options struct {
 	// result is then saved among its runs, and only what tells findings apart is shrunk.
 	Soak     string
 	Findings []finding.Finding
+	// Unexplained leaves out the comparison of the result with runs that pass.
+	Unexplained bool
 	// Smaller proposes the smaller runs. If it is nil, package harness/shrink does.
 	Smaller func(*Search)
 }

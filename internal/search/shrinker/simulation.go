@@ -29,6 +29,7 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 	if err != nil {
 		return checker.Unknown, err
 	}
+	result.Case = (&prober{Shrinker: s, ctx: ctx, try: s.Pool.Run}).withoutDiskErrors(result.Case)
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	smallest, _ := s.trialOf(result.Case) // it has run
 	smallest.Repeat.IfNew = true

@@ -52,14 +52,19 @@ func ReadKnown(path string) (causes []string, err error) {
 	return causes, nil
 }
 
-// Previous returns the record of the newest soak of a system in a results directory, or nil.
+// Previous returns the record of the newest soak of a system in a results directory, or nil. It
+// skips those of changes, which may never be merged.
 func Previous(results, system string) (newest *ledger.Soak) {
+	var dir string
 	paths, _ := filepath.Glob(filepath.Join(escapeGlob(results), "*", ledger.File)) // the pattern is valid
 	for _, path := range paths {
 		r, err := ledger.Read(filepath.Dir(path))
-		if err == nil && !r.IsSearch() && !r.IsGate() && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
-			newest = r
+		if err == nil && !r.IsSearch() && !r.IsGate() && ledger.Base(r) == "" && filepath.Clean(r.System) == filepath.Clean(system) && (newest == nil || r.Started.After(newest.Started)) {
+			newest, dir = r, filepath.Dir(path)
 		}
+	}
+	if newest != nil { // an earlier release or a merge may have left some out
+		addReproducers(dir, newest)
 	}
 	return newest
 }

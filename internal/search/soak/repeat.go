@@ -51,6 +51,9 @@ func (s *Soak) nextRepeat(shrinks int) (next repeat, ok bool) {
 // isDue reports whether it is time for a repeat. Once a young soak has seen that its store repeats
 // exactly, it postpones those of runs that began from boot.
 func (s *Soak) isDue(r repeat) bool {
+	if s.shrinkingOf(r.number) >= 0 {
+		return false
+	}
 	return r.trial.Repeat.Of.Restored || !s.wanted() || !ledger.IsYoung(s.Record) ||
 		!slices.ContainsFunc(s.Record.Runs, func(r ledger.Run) bool { return r.Repeated && r.Difference == "" })
 }
@@ -71,7 +74,7 @@ func (s *Soak) repeatJob(r repeat) job {
 		}
 		run.Unconfirmed = run.Unconfirmed && !replaced && !run.Repeated
 		return func() error {
-			s.shrinking = slices.DeleteFunc(s.shrinking, func(one shrinking) bool { return one.Run == r.number })
+			s.release(r.number)
 			if s.addSymptoms(run); replaced {
 				s.printRun(&run)
 			}

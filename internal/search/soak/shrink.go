@@ -38,9 +38,10 @@ const (
 // shrinking is the shrinking of a failure.
 type shrinking struct {
 	ledger.Place
-	budget  time.Duration // of its cost
-	decides bool          // the soak's exit code depends on it, so it must finish
-	repeats bool          // the run is only being repeated so far
+	budget   time.Duration // of its cost
+	decides  bool          // the soak's exit code depends on it, so it must finish
+	compares bool          // its result is for the comparison with the base build
+	repeats  bool          // the run is only being repeated so far
 }
 
 // How much shrinking a failure is likely to show.
@@ -106,7 +107,7 @@ func (s *Soak) affords(c candidate) bool {
 	opening := Opening(sources, s.Record.Runs)
 	switch {
 	case !s.wanted():
-		return c.promise >= unfinished && used < max(searched/newShare, minBudget)
+		return c.promise >= unfinished && (s.blamed() || used < max(searched/newShare, minBudget))
 	case c.promise != unexplained:
 		return allowed && !opening && !slices.ContainsFunc(sources, isUrgent) && used < searched/knownShare
 	case limited && left <= min(max(usualShrinkRuns*c.waiting, 2*expected), s.lastShrinkTime()):
@@ -174,7 +175,9 @@ type candidate struct {
 // whose run was the cheapest.
 func (s *Soak) mostPromising() (best candidate) {
 	failures, places := s.Record.AllFailures()
-	tried := func(i int) bool { return slices.Contains(s.run(places[i].Run).Tried, places[i].Index) }
+	tried := func(i int) bool {
+		return failures[i].Minimal || slices.Contains(s.run(places[i].Run).Tried, places[i].Index)
+	}
 	type pair struct {
 		violation history.Violation
 		kind      string
@@ -193,7 +196,7 @@ func (s *Soak) mostPromising() (best candidate) {
 	}
 	var waiting time.Duration
 	for _, g := range s.Record.Failures {
-		if g.Example.Anomaly == finding.BrokenTest || slices.ContainsFunc(g.Runs, func(run int) bool { return s.shrinkingOf(run) >= 0 }) {
+		if g.Example.Anomaly == finding.BrokenTest || ledger.Base(s.Record) != "" && !ledger.Blames(g) || slices.ContainsFunc(g.Runs, func(run int) bool { return s.shrinkingOf(run) >= 0 }) {
 			continue
 		}
 		attempts, sampled := 0, 1 // a finding is sampled again whenever it has grown fourfold
@@ -263,6 +266,9 @@ func (s *Soak) shrinkJob(one shrinking) job {
 		Budget: math.MaxInt64, Cost: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
 		Soak: filepath.Base(s.Dir), Findings: s.Record.Findings(), Smaller: s.plan.Smaller,
 	}
+	if o.Unexplained = one.compares; ledger.Base(s.Record) != "" { // only the base can show that it is old
+		o.Findings = nil
+	}
 	if !one.decides {
 		o.Stall = one.budget / stallShare
 	}
@@ -278,6 +284,9 @@ func (s *Soak) shrinkJob(one shrinking) job {
 		}
 		made := salvage(ctx, s.folder(&run))
 		if failures := finding.Of(made.Run, made.Report); len(failures) >= len(run.Failures) {
+			for i, f := range run.Failures {
+				failures[i].Baseline = f.Baseline
+			}
 			run.Failures = failures
 		}
 		if f := run.Failures[one.Index]; f.Shrunk == "" && len(f.GoneWithout) == 0 {

@@ -31,7 +31,7 @@ import (
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
-const Generation = 17
+const Generation = 18
 
 // Soak is a directory of runs, and what is needed to add more.
 type Soak struct {
@@ -53,6 +53,7 @@ type Soak struct {
 	symptoms   []finding.Symptom // one of each that the runs have had, apart from those in repeats
 	repeats    []repeat          // that have yet to begin
 	shrinking  []shrinking       // the failures that are being shrunk, of different runs
+	measured   []string          // the directories of the findings that have had a measurement
 	running    int               // runs in progress
 	passed     int               // how many of the part's first runs are known to have begun
 	errors     int               // how many runs in a row could not run, since this process began
@@ -98,6 +99,9 @@ func (s *Soak) save() error {
 	if s.Record.Sum(); err != nil || !s.Record.Kept() {
 		return err
 	}
+	if s.plan.Builds != nil && s.plan.Builds.Base == nil {
+		addReproducers(s.Dir, s.Record)
+	}
 	if err := s.ledger.Sync(); err != nil {
 		return err
 	}
@@ -109,16 +113,16 @@ func (s *Soak) wanted() bool {
 	return !s.overtime() && s.hasRunsLeft() && !s.halted() && (len(s.again) > 0 || len(s.Subject.Sources()) > 0)
 }
 
-// hasRunsLeft reports whether --runs allows another. Interrupted runs do not count.
+// hasRunsLeft reports whether --runs allows another. Interrupted runs and rechecks do not count.
 func (s *Soak) hasRunsLeft() bool {
 	r := s.Record
-	return r.Wanted == 0 || r.Counts.Ended()+s.running-r.Counts.Interrupted-r.Build.Inherited < r.Wanted
+	return r.Wanted == 0 || r.Counts.Ended()+s.running-r.Counts.Interrupted-r.Build.Inherited-r.Turns[RecheckSource] < r.Wanted
 }
 
 // halted reports whether the soak starts no run at all.
 func (s *Soak) halted() bool {
 	failed := s.Record.Counts.Invalid > 0 || s.Record.IsGate() && s.Record.Counts.Unmade > 0
-	return s.Limits.UntilFailure && failed || s.errors >= maxErrors || s.Record.Build.Mixed != ""
+	return s.Limits.UntilFailure && failed || s.blamed() || s.errors >= maxErrors || s.Record.Build.Mixed != ""
 }
 
 // folder is the directory of a run.

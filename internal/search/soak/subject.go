@@ -12,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/history/faultclass"
+	"rift/internal/search/change"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/shrinker"
@@ -49,6 +50,12 @@ type Plan struct {
 	Trials []ledger.Trial
 	// First has runs that repeat their failures. They take place whatever the soak's limits are.
 	First []Run
+	// Builds is nil unless the subject is a store whose failures can be tried on other builds.
+	Builds   *change.Builds
+	Rechecks []Recheck
+	// Program describes what the nodes run. Project is the directory of its source, or "" for the
+	// current one.
+	Program, Project string
 	// Smaller is as in [shrinker.Options].
 	Smaller func(*shrinker.Search)
 }
@@ -89,6 +96,7 @@ type Run struct {
 	Faults     []string     // kinds that are planned
 	States     int          // how many crash states it is meant to try
 	Retry      ledger.Retry // zero unless it repeats another run
+	Recheck    string       // see [ledger.Run]
 	// Unpromised is recorded before the run begins, since the soak may be killed while it runs.
 	Unpromised faultclass.Set
 	// PicksPoints means that some of its faults pick a crash point while it runs.
@@ -123,7 +131,7 @@ func (r Run) Entry(number int) ledger.Run {
 	return ledger.Run{
 		Number: number, Workload: t.Workload, Seed: t.Seed, Key: Key(t), Style: r.Style, Nodes: t.Nodes, Clients: t.Concurrency,
 		Disk: t.Disk, Options: t.Options, Faults: r.Faults, States: r.States, Source: r.Source, Turn: r.Turn, Retry: r.Retry, Unpromised: r.Unpromised,
-		Deployment: r.Deployment, Simulated: t.Cluster == history.Simulated,
+		Deployment: r.Deployment, Recheck: r.Recheck, Simulated: t.Cluster == history.Simulated,
 	}
 }
 

@@ -67,6 +67,9 @@ func (s *Soak) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if s.openRechecks(); !r.IsSearch() {
+		err = s.describeBuild(ctx)
+	}
 	for _, t := range s.plan.Trials {
 		t.Build = r.Build.Digest
 		err = errors.Join(err, s.ledger.Append(ledger.Entry{Trial: &t}))
@@ -153,7 +156,16 @@ func (s *Soak) nextJob() (job, error) {
 			return job{}, err
 		}
 	}
+	if j, ok := s.nextComparison(); ok {
+		return j, nil
+	}
+	if j, ok := s.nextRecheck(); ok {
+		return j, nil
+	}
 	if s.unreviewed == 0 {
+		if j, ok := s.nextMeasurement(); ok {
+			return j, nil
+		}
 		one, shrinks := s.nextShrink()
 		if next, ok := s.nextRepeat(one.Run); ok {
 			return s.repeatJob(next), nil

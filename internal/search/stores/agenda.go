@@ -50,7 +50,12 @@ func (s *Subject) agenda() soak.Source {
 func (s *Subject) turns(it pick.Item) int { return s.record.Turns[it.Name] + s.unfit[it.Name] }
 
 // opens reports whether an item's next run belongs to the opening.
-func (s *Subject) opens(it pick.Item) bool { return s.turns(it) < it.Opening }
+func (s *Subject) opens(it pick.Item) bool { return s.turns(it) < it.Opening || s.isFavoured(it) }
+
+// isFavoured reports whether an item is known to reach changed code, and has yet to run.
+func (s *Subject) isFavoured(it pick.Item) bool {
+	return s.turns(it) == 0 && slices.Contains(s.favoured, it.Name)
+}
 
 // triedAll reports whether each item has had a run.
 func (s *Subject) triedAll() bool { return s.triedItems() == len(s.items) }
@@ -67,6 +72,8 @@ func (s *Subject) byPriority() []pick.Item {
 	for i, it := range s.items {
 		turns, earlier := float64(s.turns(it)), float64(s.memory.Earlier[it.Name])
 		switch {
+		case i == 0 && turns == 0 && it.Opening > 0, s.isFavoured(it): // the first one measures the store
+			ranks[it.Name] = []float64{-1}
 		case s.opens(it):
 			ranks[it.Name] = []float64{0}
 		case turns == 0 && s.part.Has(i+1):

@@ -29,8 +29,13 @@ type memory struct {
 // openMemory reads the soak's memory, or starts one from that of the latest soak of a system.
 func (s *Subject) openMemory(system string) {
 	const mostTurns = 1 << 30
+	if s.series.Base != "" { // a change gets the likeliest items, and nights must not skip them
+		system += " with a change"
+	}
 	m, from := corpus.Latest(s.dir, memoryFile, func(m *memory) bool { return m.System == system })
-	if from != "" {
+	if from != "" && s.series.Base != "" {
+		*m = memory{}
+	} else if from != "" {
 		*m = memory{Earlier: m.Total}
 	}
 	for name, turns := range m.Earlier {

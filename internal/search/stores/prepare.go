@@ -139,13 +139,7 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 	if err := native.Able(ctx); err != nil {
 		return err
 	}
-	o := s.Options
-	o.Workload, o.Nemesis, o.Time, o.Rate = s.Workloads[0], nil, time.Second, 20
-	o.Promises, o.Model, o.Clump, o.Liveness = "", nil, 0, 0
-	if err := o.FillForSimulation(); err != nil {
-		return err
-	}
-	run, err := s.describe(o)
+	run, err := s.startingRun()
 	if err != nil {
 		return err
 	}
@@ -168,6 +162,18 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 		return start(run.Test) // the simulation is not to blame for a setting with which the store does not start
 	}
 	return err
+}
+
+// startingRun returns a run that does little more than start the system.
+func (s Series) startingRun() (Run, error) {
+	o := &s.Options
+	o.Workload, o.Nemesis, o.Time, o.Rate = s.Workloads[0], nil, time.Second, 20
+	o.Promises, o.Model, o.Clump, o.Liveness = "", nil, 0, 0
+	s, err := s.filled()
+	if err != nil {
+		return Run{}, err
+	}
+	return s.describe(s.Options)
 }
 
 // firstRun returns the run with which a soak begins, unless it is one of its parts.

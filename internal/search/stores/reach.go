@@ -62,6 +62,7 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			r.SystemVersion = cmp.Or(run.Test.Subject["version"], r.SystemVersion)
 		}
 		s.remember(entry, run)
+		s.rememberFunctions(entry, run)
 		s.keepChains(entry, run)
 		s.boots.note(entry, run)
 		s.learn(entry, run)

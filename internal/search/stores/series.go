@@ -20,6 +20,8 @@ type Series struct {
 	OnlyStates bool
 	// LacksDisk means that real nodes have no lossy disk, although the user has not ruled that out.
 	LacksDisk bool
+	// Base is the program, image or system file that a soak tries its failures on, or "".
+	Base string
 	// Deployments lets a soak of the reference node also run its other deployments.
 	Deployments bool
 	// Rounds, if not nil, has the simulated runs of such a soak. If its cluster has real nodes, it

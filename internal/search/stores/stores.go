@@ -5,15 +5,20 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"maps"
+	"path/filepath"
 	"slices"
 
+	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
@@ -39,6 +44,8 @@ type Subject struct {
 	stale          bool           // the soak has learned something since they were listed
 	unfit          map[string]int // how often an item could not have a run
 	memory         memory
+	functions      functions    // zero unless the program's are known
+	favoured       []string     // the items that reach changed code
 	hasAbsence     bool         // the soak can have the run of [absenceSource]
 	doubtsFailover bool         // a run suggests that the store has none
 	enumeration    *Enumeration // nil in a search
@@ -66,11 +73,16 @@ func New(series Series, progress io.Writer) *Subject {
 func (s *Subject) Build(ctx context.Context) (files, facts []string) {
 	o := s.series.Options
 	system, _ := runspec.FindSystem(o.System, o.Program) // the series is prepared
-	if c, ok := system.(*custom.System); ok && slices.Contains([]string{history.Simulated, "docker"}, s.series.Cluster) {
+	if c, ok := system.(*custom.System); ok && s.series.usesLocalImages() {
 		_ = c.Provide(ctx, "docker", s.progress) // the runs report an error
 		facts = slices.Sorted(maps.Values(c.Images()))
 	}
-	return runspec.FilesOf(system, o), facts
+	if files = runspec.FilesOf(system, o); s.series.Base != "" {
+		if b, base, err := s.series.builds(); err == nil { // or Begin reports it
+			files = append(files, runspec.FilesOf(base.System, runspec.Options{Program: b.Base.Program})...)
+		}
+	}
+	return files, facts
 }
 
 // Begin implements [soak.Subject]. A store must survive the basic kinds of fault that apply to it,
@@ -117,8 +129,31 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 	}
 	if s.series.Rounds != nil && err == nil {
 		err = s.beginRounds(&plan)
+	} else if !s.series.Deployments && err == nil {
+		err = s.beginChange(&plan, system)
 	}
 	return plan, err
+}
+
+// beginChange prepares all that compares the build with others.
+func (s *Subject) beginChange(plan *soak.Plan, system harness.System) error {
+	builds, base, err := s.series.builds()
+	if err != nil {
+		return err
+	}
+	program, baseProgram := runspec.NodesRun(system, builds.Own.Program), ""
+	if plan.Builds, s.record.Options = &builds, runspec.DeclaredOptions(system); !s.series.OnWasm() {
+		plan.Program, plan.Project = runspec.Describe(system, builds.Own.Program), filepath.Dir(cmp.Or(builds.Own.Program, builds.Own.SystemFile))
+	}
+	if builds.Base != nil {
+		baseProgram = runspec.NodesRun(base.System, builds.Base.Program)
+		fmt.Fprintln(s.progress, "base", terminal.Escape(runspec.Describe(base.System, builds.Base.Program)))
+	}
+	if s.series.Options.Engine == history.Native {
+		s.openFunctions(system.Name(), program, baseProgram)
+	}
+	plan.Rechecks, err = s.rechecks(builds.Own)
+	return err
 }
 
 // Sources implements [soak.Subject].
@@ -166,7 +201,7 @@ func (s *Subject) owesLastRun() bool {
 	if s.series.OnWasm() || r.Flags["part"] != "" || !slices.Contains(r.Required, ledger.Failover) && !lacksKind {
 		return false
 	}
-	return len(r.Runs)+1 == r.Wanted && r.Counts.Invalid == 0 && len(r.Untried()) > 0
+	return len(r.Runs)-r.Turns[soak.RecheckSource]+1 == r.Wanted && r.Counts.Invalid == 0 && len(r.Untried()) > 0
 }
 
 // Again implements [soak.Subject]. The enumeration has taken back the states of an interrupted run.

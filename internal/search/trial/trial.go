@@ -22,11 +22,14 @@ import (
 type Build struct {
 	SystemFile string // in place of the test's; may be empty
 	Program    string // in place of the system's own; may be empty
+	Image      string // likewise
 	Origin     runspec.Origin
 }
 
 // BuildOf returns the build that a spec tests.
-func BuildOf(s runspec.Spec) Build { return Build{s.Test.SystemFile, s.Program, s.Origin} }
+func BuildOf(s runspec.Spec) Build {
+	return Build{SystemFile: s.Test.SystemFile, Program: s.Program, Origin: s.Origin}
+}
 
 // A Trial is one run of a test on a build.
 type Trial struct {
@@ -85,6 +88,9 @@ type Outcome = judge.Outcome
 func (t Trial) Spec() (runspec.Spec, error) {
 	t.Test.SystemFile = cmp.Or(t.Build.SystemFile, t.Test.SystemFile)
 	s, err := runspec.FromTest(t.Test, t.Build.Program)
+	if err == nil && t.Build.Image != "" {
+		s.System, err = runspec.WithImage(s.System, t.Build.Image)
+	}
 	s.Origin, s.Recorded, s.Test.Branch, s.Test.Brief = t.Build.Origin, t.Faults, t.Test.Branch, t.Test.Brief
 	return s, err
 }

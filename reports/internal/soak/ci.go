@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -22,6 +23,9 @@ func WriteMarkdown(w io.Writer, soak *ledger.Soak) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s %s: %s\n\n%s\n\n%s.\n\n",
 		prose.Mark(s.Verdict), s.Verdict, render.MarkdownText(s.Name), render.MarkdownText(s.Reason), render.MarkdownText(s.Counts.String()))
+	if news := s.News(); len(news) > 0 {
+		fmt.Fprintf(&b, "### %s\n\n%s### Overview\n\n", newsHeading, render.MarkdownList(lists.Map(news, newsItem.String)))
+	}
 	if overview := s.Overview(); len(overview) > 0 {
 		facts := append([]render.Fact{{Name: "System", Value: s.Subject()}}, overview...)
 		b.WriteString(render.MarkdownList(lists.Map(facts, func(f render.Fact) string { return f.Name + ": " + f.Value })) + s.Table().markdown())
@@ -47,6 +51,9 @@ func WriteMarkdown(w io.Writer, soak *ledger.Soak) error {
 				b.WriteString("</details>\n\n")
 			}
 		}
+	}
+	if lines := s.Unseen(); len(lines) > 0 {
+		fmt.Fprintf(&b, "### %s\n\n%s", unseenHeading, render.MarkdownList(lines))
 	}
 	if lines := s.reach(); len(lines) > 0 {
 		fmt.Fprintf(&b, "### %s\n\n%s", reachHeading, render.MarkdownList(lines))
@@ -106,6 +113,9 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		case r.Outcome == ledger.OutcomeInvalid && !slices.Contains(unexcused, r.Number):
 			suite.Skipped++
 			excuse := map[bool]string{false: "listed as known", true: ledger.NotPromised}[ledger.HasUnpromised(r)]
+			if len(r.Failures) > 0 && r.Failures[0].Baseline.Origin != "" {
+				excuse = string(r.Failures[0].Baseline.Origin)
+			}
 			c.Skipped = &render.JUnitProblem{Message: excuse + ": " + r.Alike, Type: string(r.Outcome), Body: body}
 		case r.Outcome == ledger.OutcomeInvalid:
 			suite.Failures++
@@ -124,7 +134,11 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		problem := &render.JUnitProblem{Message: s.Merged.String(), Type: string(ledger.OutcomeUnknown), Body: prose.Visible(strings.Join(s.Merged.Notes, "; "))}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "all parts", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
-	if why := ledger.Shortfall(s.Soak); why != "" && s.Gate() == checker.Unknown && !ledger.LacksParts(s.Soak) {
+	why := ledger.Shortfall(s.Soak)
+	if s.State == ledger.Running {
+		why = cmp.Or(why, "The soak has not finished.")
+	}
+	if why != "" && s.Gate() != checker.Invalid && !ledger.LacksParts(s.Soak) {
 		suite.Errors++
 		problem := &render.JUnitProblem{Message: why, Type: string(ledger.OutcomeUnknown)}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})

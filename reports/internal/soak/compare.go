@@ -36,7 +36,7 @@ func (c Comparison) Table() table {
 			})
 		}
 	}
-	t := summary{&both}.Table()
+	t := summary{&both}.wholeTable()
 	t.Alone = true
 	return t
 }

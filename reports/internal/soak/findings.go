@@ -42,6 +42,9 @@ func (s summary) Entries() []entry { return entriesOf(s.Failures) }
 // All returns the entry's groups.
 func (e entry) All() []ledger.Group { return append([]ledger.Group{e.Group}, e.With...) }
 
+// Label returns the entry's status and trend.
+func (e entry) Label() string { return ledger.Label(e.Group) }
+
 // Heading returns a finding's title, or else the beginning of the reason that its runs share.
 func (e entry) Heading() string {
 	const width = 140
@@ -88,7 +91,7 @@ func title(g ledger.Group) string {
 	if g.Status == "" {
 		return g.Name()
 	}
-	return "[" + g.Status + "] " + g.Name()
+	return "[" + ledger.Label(g) + "] " + g.Name()
 }
 
 // story returns the sentences that describe a group.
@@ -109,7 +112,7 @@ func (s summary) extent(g ledger.Group) string {
 	if len(g.Symptoms) > most {
 		symptoms += " and others"
 	}
-	return "Seen in " + s.numbers(g) + ", as " + symptoms + "." + s.listingNotes(g)
+	return strings.TrimSpace(s.Evidence(g) + " Seen in " + s.numbers(g) + ", as " + symptoms + "." + s.listingNotes(g))
 }
 
 // extentOfCommand says how often a finding of a command showed, among the runs of its program.

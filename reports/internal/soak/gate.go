@@ -19,7 +19,7 @@ func (s summary) writeGate(w io.Writer, dir string) error {
 	p.Heading("Gate")
 	facts := append([]render.Fact{{Name: "Tested", Value: s.tested()}}, s.deployments()...)
 	if s.Verdict == checker.Valid {
-		facts = append(facts, s.Table().checked()...)
+		facts = append(facts, s.wholeTable().checked()...)
 	}
 	p.Rows(render.FactRows(facts))
 	if first, ok := lists.Find(s.Runs, func(r ledger.Run) bool { return r.Outcome == ledger.OutcomeInvalid }); ok {

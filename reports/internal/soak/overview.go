@@ -30,9 +30,9 @@ func (s summary) Subject() string {
 
 // Overview says in a line each what was tested, what broke, what is new and what was not tested.
 func (s summary) Overview() []render.Fact {
-	t := s.Table()
+	t := s.wholeTable()
 	if len(t.Rows) == 0 {
-		return nil
+		return s.changes()
 	}
 	broke := t.name(t.where(func(c cell) bool { return c.Look() == violated }))
 	if excused := t.where(func(c cell) bool { return c.Look() == unpromised && !c.Implied }); len(excused) > 0 && broke == "" {
@@ -45,11 +45,11 @@ func (s summary) Overview() []render.Fact {
 		{ID: "tested", Name: "Tested", Value: s.tested()},
 		{ID: "broke", Name: "Violated", Value: cmp.Or(broke, "Nothing") + "."},
 	}
-	if !s.IsGate() {
+	if !s.IsGate() && ledger.Base(s.Soak) == "" {
 		facts = append(facts, render.Fact{ID: "new", Name: "New", Value: s.news(t)})
 	}
 	facts = append(facts, render.Fact{ID: "untested", Name: "Not fully tested", Value: cmp.Or(t.name(t.where(isUntested)), "Every cell has a result") + "."})
-	return append(facts, s.deployments()...)
+	return slices.Concat(s.changes(), facts, s.deployments())
 }
 
 // deployments says which deployments of the reference node have a verdict, and what was left out.
@@ -126,7 +126,7 @@ func (s summary) news(t table) string {
 		return "There is no earlier soak to compare with."
 	}
 	text := "No finding"
-	if n := lists.Count(s.Entries(), func(e entry) bool { return e.Status == ledger.New }); n > 0 {
+	if n := lists.Count(s.Entries(), func(e entry) bool { return s.IsNews(e.Group) }); n > 0 {
 		text = plural.Count(n, "finding")
 	}
 	if s.Previous != "" {
@@ -244,6 +244,9 @@ func (r row) note() string {
 // Gaps returns a line for each reason why cells are untested, with its remedy.
 func (t table) Gaps() (lines []string) {
 	const named = 5
+	if t.whole != nil {
+		t = *t.whole
+	}
 	for _, c := range t.where(isUntested) {
 		same := t.where(func(other cell) bool { return isUntested(other) && other.Reason == c.Reason })
 		var missing []string
@@ -261,12 +264,16 @@ func (t table) Gaps() (lines []string) {
 }
 
 // Promises returns the lines with which the subject can promise less, each with an instruction.
+// It never proposes to give up what has held before.
 func (s summary) Promises() []render.Command {
-	if s.Scope == nil {
+	if s.Scope == nil || ledger.Base(s.Soak) != "" {
 		return nil
 	}
+	neverHeld := lists.Filter(s.Guarantees, func(c guarantee.Cell) bool {
+		return !slices.Contains(s.HeldBefore, c.Faults) && guarantee.Find(s.Before, c.Guarantee, c.Faults).Result != guarantee.Held
+	})
 	how := map[bool]string{true: "set this in its system file", false: "pass this flag"}[s.Scope.HasFile]
-	return lists.Map(s.Scope.Promises(s.Guarantees), func(p guarantee.Promise) render.Command {
+	return lists.Map(s.Scope.Promises(neverHeld), func(p guarantee.Promise) render.Command {
 		return render.Command{Name: "If " + p.If + ", " + how + ":", Value: p.Line}
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
 	"rift/reports/internal/fault"
@@ -103,6 +104,9 @@ func (s summary) facts() []render.Fact {
 		add("asked for", "Flags", text)
 	}
 	add("started", "Started", s.Started.UTC().Format("2006-01-02 15:04:05 UTC"))
+	if s.Build.Program != "" {
+		add("program", "Program", s.Build.Program)
+	}
 	if s.Build.Digest != "" {
 		add("build", "Build", s.Build.Digest)
 	}
@@ -161,7 +165,7 @@ func WriteText(w io.Writer, dir string, soak *ledger.Soak) error {
 		p.Line("\n%s\n%s", promise.Name, promise.Value) // without an indent, which would matter in YAML
 	}
 	p.Heading(map[bool]string{false: "Soak", true: "Search"}[s.IsSearch()])
-	p.Rows(render.FactRows(s.facts()))
+	p.Rows(render.FactRows(append(s.facts(), s.changes()...)))
 	p.List(reachHeading, s.reach())
 	if lines := s.states(); len(lines) > 0 {
 		p.List(s.StatesHeading(), lines)
@@ -171,6 +175,8 @@ func WriteText(w io.Writer, dir string, soak *ledger.Soak) error {
 	printGroups(p, unprovenHeading, dir, s, s.Unproven)
 	printGroups(p, misbehaviourHeading, dir, s, s.Misbehaviour)
 	printGroups(p, failuresHeading, dir, s, s.Failures)
+	p.List(unseenHeading, s.Unseen())
+	p.List(newsHeading, lists.Map(s.News(), newsItem.String))
 	if p.Line(""); s.Kept() {
 		p.Line("summary %s", filepath.Join(dir, HTMLFile))
 	}

@@ -23,7 +23,8 @@ const guaranteesHeading = "Guarantees"
 type table struct {
 	Columns []faultclass.Class
 	Rows    []row
-	Alone   bool // its page has no findings to link to
+	Alone   bool   // its page has no findings to link to
+	whole   *table // with the rows and columns that cannot apply; nil if this one has them
 }
 
 type row struct {
@@ -37,10 +38,23 @@ type cell struct {
 	Before  guarantee.Cell // in the soak that it is compared with, if any
 }
 
-// Table returns the table of guarantees. It has no rows if the soak has none.
-func (s summary) Table() (t table) {
+// Table returns the table of guarantees, without the rows and columns that cannot apply. It has no
+// rows if the soak has none.
+func (s summary) Table() table {
+	possible := lists.Filter(s.Guarantees, func(c guarantee.Cell) bool { return !c.RuledOut })
+	t := s.tableOf(lists.Filter(s.Guarantees, func(c guarantee.Cell) bool {
+		return slices.ContainsFunc(possible, func(other guarantee.Cell) bool { return other.Guarantee == c.Guarantee }) &&
+			slices.ContainsFunc(possible, func(other guarantee.Cell) bool { return other.Faults == c.Faults })
+	}))
+	t.whole = new(s.wholeTable())
+	return t
+}
+
+func (s summary) wholeTable() table { return s.tableOf(s.Guarantees) }
+
+func (s summary) tableOf(cells []guarantee.Cell) (t table) {
 	entries := s.Entries()
-	for _, c := range s.Guarantees {
+	for _, c := range cells {
 		if len(t.Rows) == 0 || t.Rows[len(t.Rows)-1].Name != c.Guarantee {
 			t.Rows = append(t.Rows, row{Name: c.Guarantee})
 		}

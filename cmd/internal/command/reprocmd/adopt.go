@@ -105,10 +105,15 @@ func (a app) regress(ctx context.Context, pool *trial.Pool, paths []string, prog
 		}
 	}
 	var failed error
+	var tested string
 	for _, path := range cases {
 		c, err := regression.Read(path)
 		shown := ""
 		if err == nil {
+			if now := c.Program(program); now != tested && now != "" {
+				tested = now
+				fmt.Fprintln(a.Out, "program", terminal.Escape(now))
+			}
 			if shown, err = regression.Check(ctx, pool, c, program); err != nil {
 				err = fmt.Errorf("%s: %w", path, err)
 			}

@@ -1,4 +1,4 @@
-// Package reprocmd implements the commands that reproduce a failure: replay, shrink and adopt.
+// Package reprocmd implements the commands that reproduce a failure, such as replay and shrink.
 package reprocmd
 
 import (
@@ -17,7 +17,7 @@ type app struct{ *command.App }
 // Commands returns this package's commands, in the order in which help lists them.
 func Commands(shared *command.App) []*cobra.Command {
 	a := app{shared}
-	return []*cobra.Command{a.replayCommand(), a.shrinkCommand(), a.adoptCommand(), a.regressCommand()}
+	return []*cobra.Command{a.replayCommand(), a.shrinkCommand(), a.bisectCommand(), a.adoptCommand(), a.regressCommand()}
 }
 
 // repeatFlags are the flags of the commands that rerun a recorded run.

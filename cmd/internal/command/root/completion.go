@@ -32,7 +32,7 @@ var completions = map[string]func(c *cobra.Command) []string{
 }
 
 // runCommands are the commands whose arguments are run directories.
-var runCommands = []string{"check", "report", "export", "replay", "shrink", "adopt"}
+var runCommands = []string{"check", "report", "export", "replay", "shrink", "bisect", "adopt"}
 
 // completeArguments registers shell completion for all commands below root.
 func completeArguments(root *cobra.Command) {

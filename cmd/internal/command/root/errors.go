@@ -21,6 +21,14 @@ import (
 
 // fail prints the error of command c and returns the exit code for it.
 func fail(c *cobra.Command, err error) int {
+	if code := printError(c, err); c.Annotations[command.Aborts] == "" {
+		return code
+	}
+	return command.ExitAborted
+}
+
+// printError prints the error of command c and returns the usual exit code for it.
+func printError(c *cobra.Command, err error) int {
 	fmt.Fprintln(c.ErrOrStderr(), "rift:", Explain(err))
 	if !usage.Is(err) {
 		return command.ExitFailed

@@ -20,7 +20,7 @@ type section struct{ title, names string }
 // the commands of the next one.
 var sections = []section{
 	{"Find bugs", "init soak run sim"},
-	{"Understand and fix them", "report shrink replay adopt regress serve"},
+	{"Understand and fix them", "report shrink replay bisect adopt regress serve"},
 	{"Look things up", "list doctor"},
 	{"Less often needed", "client check plan merge export convert schema sweep agent image version completion help"},
 	{"Test Rift itself", "node bugs bench"},

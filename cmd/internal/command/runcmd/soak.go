@@ -44,6 +44,7 @@ type soakFlags struct {
 	resume     bool
 	gate       bool
 	onlyStates bool
+	base       string
 	known      string        // the path of a file
 	listed     []string      // its failures
 	series     stores.Series // what check has made of the flags
@@ -83,6 +84,9 @@ says which guarantees held, and lists one finding for each cause of a failure.
 Your store runs in the simulation, on all cores, if this machine can do that, and
 otherwise on real nodes. The reference node divides --time between both.
 
+--base tests a change. Each failure is also tried on the build from before it, and
+the soak stops at the first that the change has caused or made much more frequent.
+
 --gate is the soak of 'make chaos'. It simulates each workload, deployment and
 storage engine of the reference node, and stops at the first failure. Its seed
 alone decides what it runs. It replaces the summary of an earlier gate with its
@@ -94,19 +98,20 @@ With --check, Rift instead tries every crash state and disk error of the command
 and runs the check on what is left. Your files never change.
 
 Runs are saved in store/<name>, with a summary that is updated as the soak runs
-(soak.html, soak.md, soak.xml, soak.json). It also says which findings are new
-since the last soak, and what was never reached. For scripts, use
-'rift report store/<name> --format findings'.
+(soak.html, soak.md, soak.xml, soak.json). A simulated soak begins with the cases in
+./regressions and the last soak's findings, and says which are new, still failing,
+fixed or returned. For scripts, use 'rift report store/<name> --format findings'.
 
 Exit codes:
   0  no promise was broken, and every test, basic fault and failover has a result
-  1  a violation was found that --known does not list
+  1  a violation was found that --known does not list, or that --base lacks
   2  evidence is missing, or a run may hide a failure; the verdict says which
   3  the tests could not be run`,
 		Example: `  rift soak -- go test ./...
   rift soak --check './tool verify' -- ./tool import data.csv
   rift soak kv.yaml
   rift soak kv.yaml --time 8h --known known.txt
+  rift soak kv.yaml --time 3m --base ../main/kv.yaml
   rift soak --resume
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
@@ -147,6 +152,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
 	f.DurationVar(&o.giveUp, "give-up", trial.Overtime, "kill a run that takes this much longer than its main phase; "+gateOvertime+" with --gate")
 	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
+	f.StringVar(&o.base, "base", "", "program, image or system file from before a change; only what the change has caused then fails the soak")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")
 	f.BoolVar(&o.gate, "gate", false, "run one round of simulated tests of the reference node, and stop at the first failure")
@@ -202,7 +208,7 @@ func (o *soakFlags) check(ctx context.Context, given *pflag.FlagSet) (err error)
 	test.Fixed.Workload, test.Fixed.Time = given.Changed("workloads"), given.Changed("run-time")
 	o.series = stores.Series{
 		Series: pick.Series{Options: test, Workloads: o.workloads, Cluster: o.cluster}, Hosts: o.hosts, Namespace: o.namespace,
-		OnlyStates: o.onlyStates, LacksDisk: o.lacksDisk, Deployments: o.hasDeployments(given),
+		Base: o.base, OnlyStates: o.onlyStates, LacksDisk: o.lacksDisk, Deployments: o.hasDeployments(given),
 	}
 	if o.hasRounds(given) {
 		if o.series.Rounds, err = o.rounds(ctx, test); err != nil {

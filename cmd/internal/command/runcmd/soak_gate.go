@@ -17,7 +17,7 @@ const gateOvertime = "2m"
 
 // takeGate returns an error if a flag does not fit --gate, and otherwise sets a gate's defaults.
 func (o *soakFlags) takeGate(flags *pflag.FlagSet) error {
-	for _, name := range []string{"time", "resume", "part", "crash-states", "known"} {
+	for _, name := range []string{"time", "resume", "part", "crash-states", "known", "base"} {
 		if flags.Changed(name) {
 			return usage.Errorf("--gate and --%s cannot be used together: a gate runs a fixed list of tests until one fails", name)
 		}

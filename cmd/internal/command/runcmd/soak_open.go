@@ -81,6 +81,14 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	if _, err := os.Lstat(filepath.Join(dir, reports.SoakFile)); err == nil && (!o.gate || !holdsGate(dir)) {
 		return nil, usage.Errorf("a soak named %q already exists in %s; continue it with --resume, or choose another --name", o.test.Name, dir)
 	}
+	if o.base != "" {
+		if o.pool == nil {
+			o.pool = a.soakPool(*o)
+		}
+		if err := o.series.CheckBase(c.Context(), o.pool); err != nil {
+			return nil, err
+		}
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the soak's directory: %w", err)
 	}
@@ -201,7 +209,7 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	o.onlyReal = !slices.Contains(record.Required, ledger.RealNodes)
 	record.Generation, record.Rift = soak.Generation, build.Version()
 	if was := record.Command; was != nil {
-		o.command = &suite.Command{Args: was.Args, Dir: was.Dir, Check: was.Check, Store: o.store}
+		o.command = &suite.Command{Args: was.Args, Dir: soak.DirOfCommand(dir, record), Check: was.Check, Store: o.store}
 		if record.Scope != nil {
 			o.command.Unpromised = record.Scope.Unpromised
 		}

@@ -16,7 +16,7 @@ import (
 
 // plainFlags may not fit the reference node's other deployments. Any of them keeps a soak to one.
 var plainFlags = []string{
-	"system", "workloads", "nemesis", "nodes", "spares", "upgrade", "upgrade-from", "liveness", "consistency-model", "model-arg",
+	"system", "base", "workloads", "nemesis", "nodes", "spares", "upgrade", "upgrade-from", "liveness", "consistency-model", "model-arg",
 }
 
 // hasDeployments reports whether the soak tests all deployments of the reference node. A gate must

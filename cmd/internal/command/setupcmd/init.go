@@ -2,11 +2,13 @@ package setupcmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,7 +37,8 @@ func (a app) initCommand() *cobra.Command {
 		Short: "Create starter files for testing your own store",
 		Long: `Creates the files that Rift needs to test your store: a system file, a client
 template (unless Rift has a client for the store's protocol), and optionally a
-GitHub Actions workflow.
+GitHub Actions workflow. If DIR has a system file already, --workflow adds only
+the workflow for that.
 
 It looks in DIR for a Docker Compose file, a Go program, a Dockerfile or an
 executable. On a terminal, it prompts for anything else that it needs. It never
@@ -83,6 +86,11 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 	if err != nil {
 		return err
 	}
+	if o.plan.Workflow && !slices.ContainsFunc(starter.Sources, c.Flags().Changed) {
+		if files, err := starter.Existing(dir, o.plan.Name); err != nil || files != nil {
+			return cmp.Or(err, a.writeFiles(dir, files, ""))
+		}
+	}
 	if err := starter.Absent(dir, plan.Name+".yaml"); err != nil {
 		return err
 	}
@@ -99,14 +107,12 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := starter.Write(dir, files); err != nil {
-		return err
-	}
+	choice := ""
 	if o.yes || !terminal.Is(os.Stdin) {
-		fmt.Fprintln(a.Out, plan.Choice(dir))
+		choice = plan.Choice(dir) + "\n"
 	}
-	for _, f := range files {
-		fmt.Fprintf(a.Out, "%s: %s\n", filepath.Join(dir, f.Path), f.Doc)
+	if err := a.writeFiles(dir, files, choice); err != nil {
+		return err
 	}
 	if args := plan.Application(dir); args != nil {
 		fmt.Fprintln(a.Out, "\nTo test the application instead, with its own requests and your invariants (see docs/guides/application.md):")
@@ -124,6 +130,18 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 		if err := terminal.PrintCommand(a.Out, "  ", line); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// writeFiles creates some starter files, and lists them after an introduction.
+func (a app) writeFiles(dir string, files []starter.File, introduction string) error {
+	if err := starter.Write(dir, files); err != nil {
+		return err
+	}
+	fmt.Fprint(a.Out, introduction)
+	for _, f := range files {
+		fmt.Fprintf(a.Out, "%s: %s\n", filepath.Join(dir, f.Path), f.Doc)
 	}
 	return nil
 }

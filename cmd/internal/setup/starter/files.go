@@ -27,9 +27,7 @@ func (p Plan) Files() ([]File, error) {
 		files = append(files, File{c.to, "the client; change its requests to match your store", text})
 	}
 	if p.Workflow {
-		files = append(files,
-			File{workflowFile, "tests each pull request, and every night; set the repository variable RIFT_PACKAGE to the URL of Rift's .deb", p.workflow()},
-			File{knownFile, "the failures that do not fail that job", knownText})
+		files = append(files, p.workflowFiles(files[0].Path)...)
 	}
 	return files, nil
 }

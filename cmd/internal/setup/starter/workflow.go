@@ -2,6 +2,7 @@ package starter
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"rift/internal/base/cli/shell"
@@ -14,29 +15,39 @@ const (
 )
 
 const knownText = `# Failures that do not fail the job, one per line as the job's summary names them. For example:
-# set (lost-on-node)
+# bug-c34ec7 Lost write after a power failure (log)
 `
 
-// buildSteps returns the workflow's steps that build the nodes' program and the client.
-func (p Plan) buildSteps() string {
-	var b strings.Builder
+// workflowFiles returns the workflow that tests a system file, and its list of known findings.
+func (p Plan) workflowFiles(system string) []File {
+	return []File{
+		{workflowFile, "tests " + system + " on each pull request and every night; set the repository variable RIFT_PACKAGE to the URL of Rift's .deb", p.workflow(system)},
+		{knownFile, "the failures that do not fail the nightly job", knownText},
+	}
+}
+
+// buildScript returns the commands that build the nodes' program and the client.
+func (p Plan) buildScript() []string {
 	if p.Field == "program" && p.Build == "" && strings.Contains(p.Value, "/") {
-		fmt.Fprintf(&b, "      - name: Build # replace make with whatever builds the program\n        run: |\n          test -e %s || make\n", shell.Quote(p.Value))
+		return append([]string{fmt.Sprintf("test -e %s || make # or whatever builds the program", shell.Quote(p.Value))}, p.Builds()...)
 	}
-	for _, command := range p.Builds() {
-		if strings.HasPrefix(command, "go ") && !strings.Contains(b.String(), "setup-go") {
-			b.WriteString("      - uses: actions/setup-go@v7\n        with:\n          go-version: stable\n")
-		}
-		fmt.Fprintf(&b, "      - run: %s\n", command)
+	if len(p.Builds()) == 0 {
+		return []string{"true # add what your store needs; Rift itself builds Dockerfiles"}
 	}
-	return b.String()
+	return p.Builds()
 }
 
 // workflow returns the contents of the GitHub Actions workflow. Its results stay out of any
 // directory named store that the project has, or gets later.
-func (p Plan) workflow() string {
+func (p Plan) workflow(system string) string {
+	build, setUp := p.buildScript(), ""
+	if slices.ContainsFunc(build, func(command string) bool { return strings.HasPrefix(command, "go ") }) {
+		setUp = "      - uses: actions/setup-go@v7\n        with:\n          go-version: stable\n"
+	}
 	return fmt.Sprintf(`# Soaks the store for three minutes on each pull request, and for two hours each night.
-# The job fails on any violation that %[3]s does not list.
+# Each soak begins with the regression cases and the last night's findings.
+# A pull request fails only on a violation that its base lacks.
+# A night fails on any violation that %[3]s does not list.
 name: rift
 
 on:
@@ -57,14 +68,32 @@ jobs:
       SOAK_TIME: ${{ github.event_name == 'schedule' && '2h' || '3m' }}
     steps:
       - uses: actions/checkout@v7
-%[1]s      - name: Install Rift
+        with:
+          fetch-depth: 2 # a pull request is a merge into its base
+%[1]s      - name: Build
+        run: |
+          build() {
+            %[5]s
+          }
+          (build)
+          if [ "$GITHUB_EVENT_NAME" = pull_request ] && git cat-file -e HEAD^:%[2]s; then
+            git worktree add --force --detach "$RUNNER_TEMP/base" HEAD^
+            cd "$RUNNER_TEMP/base"
+            build
+            echo BASE_SYSTEM="$PWD"/%[2]s >> "$GITHUB_ENV"
+          fi
+      - name: Install Rift
         env:
           RIFT_PACKAGE: ${{ vars.RIFT_PACKAGE }}
         run: |
           curl -fsSL -o /tmp/rift.deb "${RIFT_PACKAGE:?set this repository variable to the URL of a .deb of Rift}"
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends /tmp/rift.deb
-      # The last night's record tells Rift which failures are new.
+          # Ubuntu allows user namespaces only with a profile.
+          if [ "$(sysctl -n kernel.apparmor_restrict_unprivileged_userns 2>/dev/null)" = 1 ]; then
+            echo "abi <abi/4.0>, profile rift-job \"$(realpath "$(command -v rift)")\" flags=(unconfined) { userns, }" | sudo apparmor_parser -r
+          fi
+      # The last night has left its findings there, and what its search has learned.
       - uses: actions/cache/restore@v5
         with:
           path: %[4]s/last
@@ -72,10 +101,8 @@ jobs:
           restore-keys: rift-
       - name: Soak
         run: |
-          mkdir -p %[4]s/last ~/.cache # or root would own them
-          # sudo drops the job's variables; even with -E it drops PATH, PYTHONPATH and LD_LIBRARY_PATH.
-          export -p | sudo bash -c 'eval "$(cat)"; exec "$@"' bash \
-            rift soak %[2]s --name "$SOAK" --time "$SOAK_TIME" --known %[3]s --disk-budget 2GB --store %[4]s
+          mkdir -p %[4]s/last
+          rift soak %[2]s ${BASE_SYSTEM:+"--base=$BASE_SYSTEM"} --name "$SOAK" --time "$SOAK_TIME" --known %[3]s --disk-budget 2GB --store %[4]s
       - name: Summary
         if: always()
         run: |
@@ -92,5 +119,5 @@ jobs:
           name: rift
           path: %[4]s/${{ env.SOAK }}
           if-no-files-found: ignore
-`, p.buildSteps(), shell.Quote(p.Name+".yaml"), knownFile, resultsdir.Fallback)
+`, setUp, shell.Quote(system), knownFile, resultsdir.Fallback, strings.Join(build, "\n            "))
 }

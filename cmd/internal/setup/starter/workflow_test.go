@@ -23,7 +23,7 @@ func TestTheWorkflowBuildsTheProgramBeforeTheSoak(t *testing.T) {
 		var workflow struct {
 			Jobs map[string]struct{ Steps []struct{ Run string } }
 		}
-		if err := yaml.Unmarshal([]byte(p.workflow()), &workflow); err != nil {
+		if err := yaml.Unmarshal([]byte(p.workflow("kv.yaml")), &workflow); err != nil {
 			t.Fatal(err)
 		}
 		script := ""
@@ -49,7 +49,7 @@ func TestTheSoakKeepsTheJobsEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 	type job struct{ Steps []struct{ Name, Run string } }
-	for name, text := range map[string]string{"the action": string(action), "the workflow": Plan{Name: "kv"}.workflow()} {
+	for name, text := range map[string]string{"the action": string(action), "the workflow": Plan{Name: "kv"}.workflow("kv.yaml")} {
 		var file struct {
 			Runs job
 			Jobs struct{ Rift job }
@@ -84,7 +84,7 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	generated := Plan{Name: "kv", Field: "program", Value: "./kv", Build: "go build -o kv ."}.workflow()
+	generated := Plan{Name: "kv", Field: "program", Value: "./kv", Build: "go build -o kv ."}.workflow("kv.yaml")
 	texts := map[string]string{"generated": generated, "broken": strings.Replace(generated, "github.run_id", "github.run", 1)}
 	files, _ := filepath.Glob(root + "/.github/workflows/*.yml")
 	for _, file := range append(files, root+"/docs/examples/parts/matrix.yml") {

@@ -33,6 +33,8 @@ type Cause struct {
 	Window []history.CrashPoint `json:"window,omitempty"`
 	// Operation is the client function that got the wrong response, if no node must crash.
 	Operation string `json:"operation,omitempty"`
+	// Race is the function in which holds cause the failure most often, if it needs no fault.
+	Race string `json:"race,omitempty"`
 	// Delay is that which makes one of a command's tests fail.
 	Delay *Delay `json:"delay,omitempty"`
 	// Surroundings has the parts of those that shrinking could not remove.
@@ -67,9 +69,9 @@ func causeOf(s Shrinking, f Failure, a checker.Anomaly) *Cause {
 	case slices.ContainsFunc(f.Faults, Fault.kills):
 		return &Cause{Window: s.Window}
 	case len(ops) > 0 && !f.stops():
-		return &Cause{Operation: ops[len(ops)-1].F}
+		return &Cause{Operation: ops[len(ops)-1].F, Race: s.Race}
 	}
-	return &Cause{}
+	return &Cause{Race: s.Race}
 }
 
 func sorted(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
@@ -106,6 +108,8 @@ func (c *Cause) String() string {
 		return fmt.Sprintf("It takes the loss of an unsynced directory change, to %s.", strings.Join(c.Names, " or "))
 	case len(c.Window) > 0:
 		return fmt.Sprintf("The earliest crash that causes it comes %s.", c.Window[0])
+	case c.Race != "":
+		return fmt.Sprintf("It occurs most often if threads are held in %s.", c.Race)
 	}
 	return ""
 }
@@ -137,9 +141,14 @@ func idOf(words ...string) string {
 	return fmt.Sprintf("bug-%.3x", sha256.Sum256([]byte(strings.Join(words, "\n"))))
 }
 
-// IDs returns those that the failure has by itself: its own, and that of earlier releases.
+// IDs returns those that the failure has by itself: its own, and those of earlier releases.
 func (f Failure) IDs() []string {
-	return slices.DeleteFunc([]string{f.id(), f.releasedID()}, func(id string) bool { return id == "" })
+	ids := []string{f.id(), f.releasedID()}
+	if f.Cause != nil && f.Cause.Race != "" { // they named a race by all holds that shrinking left
+		f.Cause = &Cause{Operation: f.Cause.Operation}
+		ids = lists.AddOnce(ids, f.IDs()...)
+	}
+	return slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 }
 
 // id returns the ID of the failure's bug, or "" if that is not known yet. Users keep IDs in their

@@ -10,6 +10,7 @@
 package finding
 
 import (
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,6 +55,10 @@ type Failure struct {
 	Cause *Cause `json:"cause,omitempty"`
 	// GoneWithout has the IDs of findings, if the run passed once their causes were taken out.
 	GoneWithout []string `json:"gone_without,omitempty"`
+	// Source is a sentence with the line of code that sets failing runs apart, if that is known.
+	Source string `json:"source,omitempty"`
+	// Baseline says whether the base build has it too, in the soak of a change.
+	Baseline Baseline `json:"baseline,omitzero"`
 }
 
 // maxFailures limits the failures of one run, apart from its crashes. A store that has gone wrong
@@ -163,6 +168,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 		if shrunk := recorded(run.Dir, s.Symptom); shrunk.Checker != "" {
 			shrunk.Violates = withShrunk(f.Violates, Violations(shrunk))
 			f = shrunk
+			f.Source = sourceOf(filepath.Join(run.Dir, f.Shrunk))
 			if f.Also = s.also; f.Like(s.Symptom) {
 				f.Symptom = s.Symptom
 			}
@@ -238,5 +244,8 @@ func (f Failure) needs() []Fault {
 }
 
 func (f Failure) heldFunctions() []string {
+	if f.Cause != nil && f.Cause.Race != "" {
+		return []string{f.Cause.Race}
+	}
 	return slices.DeleteFunc(slices.Clone(f.Held), func(name string) bool { return name == history.WakeUps })
 }

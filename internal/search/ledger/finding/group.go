@@ -38,19 +38,21 @@ type Finding struct {
 //
 // Failures whose cause is known are grouped by that alone. Each of the others joins a finding only
 // if it has the symptom of one of those, and the faults that it needs. Those that are left are
-// grouped by their harm, and by the mildest class of faults that has done such harm.
+// grouped by their harm, and by the mildest class of faults that has done such harm. Failures that a
+// base build has too are never grouped with others.
 func Group(failures []Failure) []Finding {
 	var examples []Failure
 	seen := make(map[string]bool)
 	for _, f := range failures {
-		if text := fmt.Sprint(f.id(), f.Symptom, f.Function, f.Follows, f.Faults); f.Minimal && !seen[text] {
+		if text := fmt.Sprint(f.id(), f.Symptom, f.Function, f.Follows, f.Faults, f.Baseline.Origin); f.Minimal && !seen[text] {
 			examples, seen[text] = append(examples, f), true
 		}
 	}
 	type key struct {
-		id    string
-		harm  string
-		class faultclass.Class
+		id          string
+		harm        string
+		class       faultclass.Class
+		old, blamed bool
 	}
 	causes := make(map[string][]faultclass.Set) // by harm
 	for _, f := range failures {
@@ -61,7 +63,7 @@ func Group(failures []Failure) []Finding {
 	var all []Finding
 	places := make(map[key]int)
 	for i, f := range failures {
-		k := key{id: cmp.Or(f.id(), explanation(f, examples))}
+		k := key{id: cmp.Or(f.id(), explanation(f, examples)), old: f.Baseline.Excuses(), blamed: f.Baseline.Blames()}
 		switch harm := Harm(f); {
 		case k.id != "":
 		case len(f.Violates) == 0: // an earlier release has recorded too little
@@ -98,9 +100,7 @@ func (g *Finding) describe(failures, examples []Failure) {
 	for _, i := range g.Members {
 		f := failures[i]
 		own, g.Symptoms = append(own, f), lists.AddOnce(g.Symptoms, f.Symptom.String())
-		if id := f.releasedID(); id != "" && id != g.ID {
-			g.OtherIDs = lists.AddOnce(g.OtherIDs, id)
-		}
+		g.OtherIDs = lists.AddOnce(g.OtherIDs, lists.Filter(f.IDs(), func(id string) bool { return id != g.ID })...)
 		if f.Minimal {
 			g.Shown = lists.AddOnce(g.Shown, f.Symptom)
 		}
@@ -156,6 +156,8 @@ func explanation(f Failure, examples []Failure) (id string) {
 func (f Failure) mayExplain(other Failure) bool {
 	onDisk := f.Cause != nil && (f.Cause.Call.Call != "" || len(f.Cause.Files)+len(f.Cause.Names) > 0)
 	switch {
+	case f.Baseline.Excuses() != other.Baseline.Excuses():
+		return false
 	case f.Nodes > 1 && other.Nodes == 1, len(f.Faults) == 0 && cmp.Or(f.Feature, other.Feature) != other.Feature:
 		return false
 	case f.family() != other.family() && !(onDisk && f.stops() == other.stops()):

@@ -29,6 +29,7 @@ type Shrinking struct {
 	// that they can. It is nil if they can keep none.
 	Narrowed *history.Run
 	Window   []history.CrashPoint // see Cause
+	Race     string               // likewise
 }
 
 // Record saves the result of shrinking in the directories of both runs.

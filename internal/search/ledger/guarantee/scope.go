@@ -32,6 +32,10 @@ type Scope struct {
 	Nodes int `json:"nodes,omitempty"`
 	// Unpromised has the classes for which the subject promises nothing.
 	Unpromised faultclass.Set `json:"unpromised,omitempty"`
+	// Stated has those that its file promises explicitly, and StatesModel means that it names the
+	// isolation of its transactions.
+	Stated      faultclass.Set `json:"stated,omitempty"`
+	StatesModel bool           `json:"states_model,omitempty"`
 	// HasFile means that the subject has a system file. Survives has what that lists in the field
 	// of this name.
 	HasFile  bool     `json:"has_file,omitempty"`
@@ -133,15 +137,15 @@ type Promise struct {
 }
 
 // Promises returns those that would excuse some of the violated cells. It proposes none for crashes
-// and network faults, since a soak without those says little.
+// and network faults, since a soak without those says little, and none against what is Stated.
 func (s Scope) Promises(cells []Cell) (all []Promise) {
 	var classes faultclass.Set
 	for _, c := range cells {
-		if c.Result != Violated || c.Unpromised || c.Implied || c.Tentative || s.Unpromised.Has(c.Faults) {
+		if c.Result != Violated || c.Unpromised || c.Implied || c.Tentative || (s.Unpromised | s.Stated).Has(c.Faults) {
 			continue
 		}
 		classes |= faultclass.SetOf(c.Faults) & faultclass.SetOf(faultclass.Clocks, faultclass.Power, faultclass.DiskErrors, faultclass.Damage)
-		if c.Guarantee == Isolation && c.Faults == faultclass.None && c.Strongest != "" && s.HasFile {
+		if c.Guarantee == Isolation && c.Faults == faultclass.None && c.Strongest != "" && s.HasFile && !s.StatesModel {
 			all = append(all, Promise{"it promises only " + c.Strongest.Words(), "promises: " + string(c.Strongest)})
 		}
 	}

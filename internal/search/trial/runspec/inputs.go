@@ -212,7 +212,7 @@ func manifestsOf(f *systemfile.File) (paths []*string) {
 func (in *inputs) locate(dir, systemFile string) (root, warning string) {
 	up, _ := filepath.Rel(filepath.Dir(systemFile), in.Root) // both are absolute
 	var roots []string
-	for _, home := range homes(dir, systemFile) {
+	for _, home := range append([]string{filepath.Dir(systemFile)}, homes(dir, systemFile)...) {
 		if isFile(filepath.Join(home, filepath.Base(systemFile))) {
 			roots = append(roots, filepath.Join(home, up))
 		}

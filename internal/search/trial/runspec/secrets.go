@@ -59,13 +59,20 @@ func currentSecrets(dir string, recorded systemfile.File) secret.Set {
 	return nil
 }
 
-// homes returns the directories that may now hold a run's system file: its original one, the
-// current one, and the parents of the run directory.
-func homes(dir, systemFile string) []string {
-	all := []string{filepath.Dir(systemFile)}
-	if current, err := os.Getwd(); err == nil {
-		all = append(all, current)
+// checkouts returns the directories below the current one that may hold its version of a system
+// file, the one with the most similar path first.
+func checkouts(systemFile string) (all []string) {
+	for rest := filepath.Dir(systemFile); rest != ""; {
+		_, rest, _ = strings.Cut(rest, "/")
+		all = append(all, absolute("./"+rest))
 	}
+	return all
+}
+
+// homes returns the directories that may now hold a run's system file: those of the current
+// checkout, its original one, and the parents of the run directory.
+func homes(dir, systemFile string) []string {
+	all := append(checkouts(systemFile), filepath.Dir(systemFile))
 	for above, err := filepath.Abs(dir); err == nil && above != filepath.Dir(above); {
 		above = filepath.Dir(above)
 		all = append(all, above)

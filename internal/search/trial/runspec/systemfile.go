@@ -14,6 +14,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/systemfile"
 	"rift/internal/systemfile/builtin"
@@ -263,6 +264,13 @@ func OriginalFile(saved string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("its system file %s: %w", k.File.Path, fs.ErrNotExist)
+}
+
+// FileInCheckout returns the version of a run's system file that is below the current directory, or
+// "" if there is none.
+func FileInCheckout(run *history.Run) string {
+	was := keptBy(run).File.Path
+	return lists.First(lists.Map(checkouts(was), func(dir string) string { return filepath.Join(dir, filepath.Base(was)) }), isFile)
 }
 
 // wordsOf returns pointers to the strings in f that may name programs.

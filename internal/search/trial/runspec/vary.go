@@ -2,6 +2,7 @@ package runspec
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"maps"
 	"slices"
@@ -49,6 +50,15 @@ func VarySet(seed int64, s harness.System, set map[string]string) map[string]str
 	}
 	maps.Copy(varied, set)
 	return varied
+}
+
+// DeclaredOptions returns the values that a soak may give to each option in a system's file.
+func DeclaredOptions(s harness.System) map[string]string {
+	declared := make(map[string]string)
+	for _, o := range variationsOf(s).Options {
+		declared[o.Name] = fmt.Sprint(o.Vary)
+	}
+	return declared
 }
 
 // VariedOptions returns those of a system's options for which [VarySet] may pick a value.

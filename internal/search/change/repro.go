@@ -1,0 +1,162 @@
+package change
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/replay"
+	"rift/internal/search/trial"
+)
+
+// reproducerFile is where a run directory keeps the result of [Measure].
+const reproducerFile = "reproducer.json"
+
+// ReproducerOf returns the test for a run's failure. It has a rate only if [Measure] has saved one.
+func ReproducerOf(run *history.Run, f finding.Failure) (r ledger.Reproducer, err error) {
+	saved, _ := os.ReadFile(filepath.Join(run.Dir, reproducerFile)) // most runs have none
+	if json.Unmarshal(saved, &r) == nil && r.Failure.Like(f.Symptom) {
+		return r, nil
+	}
+	t, err := replay.Pattern(run)
+	t.Command, t.Replay, t.Program, t.Subject, t.Launches, t.Brief = "", "", nil, nil, nil, history.Brief{}
+	f.Story, f.Output, f.Source, f.Baseline = nil, nil, "", finding.Baseline{}
+	return ledger.Reproducer{Test: t, Failure: f}, err
+}
+
+// Measure is like [ReproducerOf], but finds out how often the run's own build fails that test.
+func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, own trial.Build) (ledger.Reproducer, error) {
+	const enough, limit = 6, 30
+	r, err := ReproducerOf(run, f)
+	if err != nil || r.Rate.Tries > 0 {
+		return r, err
+	}
+	t, err := newTries(p, r.Test, f)
+	if err == nil {
+		err = t.Study(ctx, run, &own)
+	}
+	for n := 1; err == nil && n <= limit && r.Rate.Failed < enough; n++ {
+		p.Showf("the build that has failed: try %d of at most %d", n, limit)
+		test, invalid := t.nth(n, false)
+		made, result, failed := t.run(ctx, test, own)
+		if count(&r.Rate, result); result == trial.Failed {
+			t.Narrow(made.Run)
+		}
+		err = cmp.Or(invalid, failed)
+	}
+	if err == nil {
+		r.Bug, _ = json.Marshal(t.Bug())                                 // it has only plain values
+		_ = history.WriteJSON(filepath.Join(run.Dir, reproducerFile), r) // it only saves time
+	}
+	return r, err
+}
+
+// A Standard says how sure [Check] must be.
+type Standard struct {
+	// Present and Absent are the odds that it needs for those results.
+	Present, Absent float64
+	Tries           int // at most
+	// NeedsWork means that a pass counts only if the build did the work in which the bug lay.
+	NeedsWork bool
+}
+
+// The standards for an open finding, for one that was fixed, and for a commit of a bisection.
+var (
+	Open      = Standard{Present: 5, Absent: 1000, Tries: 100, NeedsWork: true}
+	Closed    = Standard{Present: 5, Absent: 10, Tries: 6}
+	Bisecting = Standard{Present: 500, Absent: 1000, Tries: 200}
+)
+
+// A Result says whether a build has a failure.
+type Result struct {
+	Verdict checker.Verdict // invalid if it has, and valid if it has not
+	Reason  string
+	Failing *history.Test // one that the build has failed; may be nil
+}
+
+// Check runs a reproducer on a build, with its own seed and then with other timing.
+func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (result Result, err error) {
+	const margin, rarerAnywhere, few = 0.6, 4, 6
+	t, err := newTries(p, r.Test, r.Failure)
+	if err != nil {
+		return result, err
+	}
+	usual := margin * float64(r.Rate.Failed) / float64(max(1, r.Rate.Tries))
+	if usual == 0 { // no number of passes would prove anything
+		need.Tries = min(need.Tries, few/2)
+	}
+	var seen finding.Rate
+	var missed []string
+	for n := 0; n <= need.Tries && result.Verdict == checker.Unknown && (n <= few || seen.Tries > 0); n++ {
+		p.Showf("try %d; so far, %d have failed", n+1, seen.Failed)
+		test, err := t.nthOf(ctx, r, b, n)
+		if err != nil {
+			return result, err
+		}
+		made, shown, err := t.run(ctx, test, b)
+		switch {
+		case err != nil && ctx.Err() == nil && test.NamesHolds(): // the build may lack the function
+			if n > 0 {
+				t.anywhere, usual = true, usual/rarerAnywhere
+			}
+		case err != nil:
+			return result, err
+		case shown == trial.Failed && result.Failing == nil:
+			result.Failing = &test
+		case shown == trial.Passed && need.NeedsWork && !t.anywhere && len(t.Missed(made.Run)()) > 0:
+			missed, shown = t.Missed(made.Run)(), trial.Inconclusive
+		}
+		if n > 0 || shown == trial.Failed { // any change may spoil the seed
+			count(&seen, shown)
+		}
+		result.Verdict = need.verdict(oddsOf(seen, usual))
+	}
+	result.Reason = reasonOf(seen, r.Rate)
+	if result.Verdict == checker.Unknown && len(missed) > 0 {
+		result.Reason = fmt.Sprintf("This build never %s, which the failure needs.", missed[0])
+	}
+	return result, nil
+}
+
+// nthOf returns a reproducer's own test for 0, and otherwise its nth try on a build. Before the
+// first of those, it looks at how that build uses its files.
+func (t *tries) nthOf(ctx context.Context, r ledger.Reproducer, b trial.Build, n int) (_ history.Test, err error) {
+	if n == 1 && r.Bug != nil {
+		if err = json.Unmarshal(r.Bug, t.Bug()); err == nil {
+			_, err = t.Around(ctx, &b, nil)
+		}
+	}
+	if n == 0 || err != nil {
+		return r.Test, err
+	}
+	return t.nth(n, r.Bug != nil)
+}
+
+func (s Standard) verdict(odds float64) checker.Verdict {
+	switch {
+	case odds >= s.Present:
+		return checker.Invalid
+	case odds <= 1/s.Absent:
+		return checker.Valid
+	}
+	return checker.Unknown
+}
+
+// reasonOf compares the rate of a build with that of the one on which the failure was found.
+func reasonOf(seen, before finding.Rate) string {
+	switch text := fmt.Sprintf("This build fails %d of %d tries", seen.Failed, seen.Tries); {
+	case seen.Tries == 0:
+		return "No try had a verdict on this failure."
+	case before.Tries == 0:
+		return text + ", but it is not known how often the earlier one failed."
+	default:
+		return text + fmt.Sprintf("; the one with the bug failed %d of %d.", before.Failed, before.Tries)
+	}
+}

@@ -1,0 +1,63 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+
+	"rift/internal/base/lists"
+	"rift/internal/search/ledger/finding"
+)
+
+// Base returns the build that a soak compares its failures with, or "" unless it tests a change.
+func Base(s *Soak) string { return s.Flags["base"] }
+
+// Blames reports whether a soak's change has caused a finding, or made it much more frequent.
+func Blames(g Group) bool { return finding.Baseline{Origin: finding.Origin(g.Status)}.Blames() }
+
+// excuses reports whether the base build has a failure too, or the user has listed it.
+func (s *Soak) excuses(f finding.Failure) bool { return f.Baseline.Excuses() || s.lists(f) }
+
+// setOrigin sets the status of a finding in the soak of a change, given those of its members that
+// break a promise. The list of known findings excuses only what the comparison has left open, since
+// a new bug may look like a listed one.
+func (s *Soak) setOrigin(g *Group, promised []int, failures []finding.Failure) {
+	switch g.unexcused = lists.Filter(promised, func(i int) bool { return failures[i].Baseline.Blames() }); {
+	case len(g.unexcused) > 0:
+		g.Status = string(failures[g.unexcused[0]].Baseline.Origin)
+	case g.Example.Baseline.Excuses():
+		g.Status = string(finding.AlreadyPresent)
+	case slices.ContainsFunc(promised, func(i int) bool { return !s.lists(failures[i]) }):
+		g.Status = string(finding.OriginUnknown)
+	default:
+		g.Status = listedAsKnown
+	}
+}
+
+// Uncompared returns the failures and the misbehaviour that need a further comparison with the base
+// build. Those that a promise may yet excuse are included only if all is set.
+func Uncompared(s *Soak, all bool) (places []Place) {
+	excuses := statusesOf(excusesOf(s))
+	for _, r := range s.Runs {
+		for i, f := range Troubles(r) {
+			excuse, tried := excuses[Place{r.Number, i}], f.Baseline.Origin != ""
+			if s.isCurrent(r) && !f.Baseline.Final && (excuse == "" && (!tried || !s.lists(f)) || excuse == CauseUnknown && all && !tried) {
+				places = append(places, Place{r.Number, i})
+			}
+		}
+	}
+	return places
+}
+
+// whyUndecided describes the first finding that the change may or may not have caused, or returns
+// "".
+func (s *Soak) whyUndecided() string {
+	g, ok := lists.Find(s.Failures, func(g Group) bool { return g.Status == string(finding.OriginUnknown) })
+	if !ok {
+		return ""
+	}
+	name := g.Example.Symptom.String()
+	if g.ID != "" {
+		name = g.ID
+	}
+	return fmt.Sprintf("It is not clear whether the change has caused the failure of run %d. %s If it is an old bug, add this line to a file for --known: %s", g.example, g.Example.Baseline, name)
+}

@@ -1,0 +1,92 @@
+package stores
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rift/harness/custom"
+	"rift/harness/history"
+	"rift/internal/base/cli/usage"
+	"rift/internal/search/change"
+	"rift/internal/search/replay"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+)
+
+// builds returns those of a prepared series, and the spec of a test on the base, if it has one.
+func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
+	first, err := s.startingRun()
+	if b.Own = (trial.Build{SystemFile: first.Test.SystemFile, Program: s.Options.Program}); err != nil || s.Base == "" {
+		return b, base, err
+	}
+	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
+	switch b.Base = new(b.Own); {
+	case slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(s.Base)):
+		other, err := runspec.FindSystem(s.Base, "")
+		if err != nil {
+			return b, base, usage.Errorf("--base: %w", err)
+		}
+		*b.Base = trial.Build{SystemFile: s.Base}
+		for name := range runspec.DeclaredOptions(own) {
+			if runspec.DeclaredOptions(other)[name] == "" {
+				b.Added = append(b.Added, name)
+			}
+		}
+	case runspec.RunsImage(own):
+		b.Base.Image = s.Base
+	default:
+		if info, err := os.Stat(s.Base); err != nil || info.IsDir() {
+			return b, base, usage.Errorf("invalid --base %s: must be the path of the base build's program or system file", s.Base)
+		}
+		b.Base.Program = s.Base
+	}
+	if base, err = (trial.Trial{Test: b.ForBase(first.Test), Build: *b.Base}).Spec(); err != nil {
+		return b, base, usage.Errorf("--base: %w", err)
+	}
+	return b, base, nil
+}
+
+// CheckBase returns an error unless the base build of a prepared series starts, and is another
+// build than its own. A build that is compared with itself would have no new failure.
+func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
+	b, base, err := s.builds()
+	if err != nil {
+		return err
+	}
+	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
+	sameFile := b.Base.SystemFile == b.Own.SystemFile || runspec.SameFile(b.Base.SystemFile, b.Own.SystemFile)
+	if mine, other := runspec.NodesRun(own, b.Own.Program), runspec.NodesRun(base.System, b.Base.Program); runspec.SameFile(mine, other) || mine == other {
+		if sameFile || slices.Equal(digests(runspec.FilesOf(own, s.Options)), digests(runspec.FilesOf(base.System, runspec.Options{}))) && !runspec.IsInstalled(own) {
+			return usage.Errorf("invalid --base %s: it runs %s, as the build under test does; give the base build its own path or tag", s.Base, other)
+		}
+	}
+	if c, ok := base.System.(*custom.System); ok && s.usesLocalImages() {
+		if err := c.Provide(ctx, "docker", p.Err); err != nil {
+			return fmt.Errorf("--base: %w", err)
+		}
+	}
+	p.Showf("checking that the base build starts")
+	test := s.runOfSpec(base).Test
+	if _, err := p.Run(ctx, replay.Of(test, *b.Base)); err != nil {
+		return fmt.Errorf("the base build %s does not start: %w", s.Base, err)
+	}
+	return nil
+}
+
+// digests returns those of some files, sorted.
+func digests(files []string) (all []string) {
+	for _, path := range files {
+		sum, _ := runspec.Digest(path) // a missing file differs from any other
+		all = append(all, sum)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// usesLocalImages reports whether any images of the nodes come from this machine's Docker engine.
+func (s Series) usesLocalImages() bool {
+	return s.Cluster == history.Simulated || s.Cluster == "docker"
+}

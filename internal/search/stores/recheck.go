@@ -1,0 +1,136 @@
+package stores
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/search/change"
+	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
+	"rift/internal/search/regression"
+	"rift/internal/search/soak"
+	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
+)
+
+// rechecks returns those of the store's regression cases, and then those of its earlier findings.
+// It leaves out the tests that the soak's flags or the system file rule out.
+func (s *Subject) rechecks(own trial.Build) (all []soak.Recheck, err error) {
+	if s.series.Cluster != history.Simulated {
+		return nil, nil
+	}
+	if s.part.Has(1) && ledger.Settings(s.record) == "" {
+		cases, err := regression.CasesOf(own.SystemFile)
+		if err != nil {
+			return nil, err
+		}
+		for _, path := range slices.Sorted(maps.Keys(cases)) {
+			if !s.record.Scope.NamedKinds && !s.record.Scope.NamedWorkloads || s.allows(cases[path].Test, own) {
+				all = append(all, s.series.recheckCase(path, cases[path], own))
+			}
+		}
+	}
+	isOpen := func(e ledger.EarlierFinding) bool { return e.FixedIn == "" }
+	for _, e := range append(lists.Filter(s.record.Earlier, isOpen), slices.DeleteFunc(slices.Clone(s.record.Earlier), isOpen)...) {
+		if e.Reproducer == nil || e.Settings != ledger.Settings(s.record) {
+			continue
+		}
+		if r := s.renewed(e); s.allows(r.Test, own) {
+			all = append(all, s.series.recheckFinding(e, r, own))
+		}
+	}
+	return all, nil
+}
+
+// renewed returns an earlier finding's reproducer with what the system file says today. An option
+// loses its value if the file has changed its range.
+func (s *Subject) renewed(e ledger.EarlierFinding) ledger.Reproducer {
+	r, o := *e.Reproducer, s.series.Options
+	r.Test.Options = maps.Clone(r.Test.Options)
+	maps.DeleteFunc(r.Test.Options, func(name, _ string) bool {
+		return e.Options != nil && e.Options[name] != s.record.Options[name] && o.Set[name] == ""
+	})
+	one := s.series
+	if one.Workloads = []string{r.Test.Workload}; slices.Contains(s.series.Workloads, r.Test.Workload) {
+		if today, err := one.Run(1); err == nil {
+			r.Test.Promises, r.Test.Model = today.Test.Promises, today.Test.Model
+		}
+	}
+	return r
+}
+
+// allows reports whether the soak itself could have a test's workload and faults.
+func (s *Subject) allows(t history.Test, own trial.Build) bool {
+	run, err := s.series.runOf(t, own)
+	scope := s.record.Scope
+	return err == nil && slices.Contains(scope.Workloads, t.Workload) && t.Nodes <= scope.Nodes && (t.KeepQuorum || !scope.KeepsQuorum) &&
+		(!scope.NamedKinds && len(scope.Survives) == 0 || includes(withMilder(scope.Kinds), run.Faults)) && classesOf(run.Faults)&run.Unpromised == 0
+}
+
+// runOf returns the soak's run of a recorded test.
+func (s Series) runOf(t history.Test, own trial.Build) (*Run, error) {
+	t.Name, t.Date = s.Options.Name, runspec.DateForOtherBuild(t, own.SystemFile)
+	spec, err := trial.Trial{Test: t, Build: own}.Spec()
+	if err != nil {
+		return nil, err
+	}
+	return new(s.runOfSpec(spec)), nil
+}
+
+func (s Series) recheckFinding(e ledger.EarlierFinding, r ledger.Reproducer, own trial.Build) soak.Recheck {
+	need := change.Open
+	if e.FixedIn != "" {
+		need = change.Closed
+	}
+	return soak.Recheck{Recheck: ledger.Recheck{Name: e.Key}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
+		result, err := change.Check(ctx, p, r, own, need)
+		if err != nil || result.Failing == nil {
+			return result, nil, err
+		}
+		run, err := s.runOf(*result.Failing, own)
+		if err == nil && result.Verdict == checker.Invalid {
+			run.Do = func(ctx context.Context, p *trial.Pool, t trial.Trial) (trial.Outcome, error) {
+				made, err := p.Run(ctx, t)
+				if err == nil {
+					err = finding.Inherit(made.Run, made.Report, r.Failure)
+				}
+				return made, err
+			}
+		}
+		return result, run, err
+	}}
+}
+
+func (s Series) recheckCase(path string, c regression.Case, own trial.Build) soak.Recheck {
+	return soak.Recheck{Recheck: ledger.Recheck{Name: path, IsCase: true, Guards: c.Fixed}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
+		shown, err := regression.Check(ctx, p, c, own.Program)
+		failure, failed := errors.AsType[*regression.Failure](err)
+		if !failed {
+			return change.Result{Verdict: checker.Valid, Reason: shown}, nil, err
+		}
+		result := change.Result{Verdict: failure.Verdict, Reason: failure.Reason}
+		if failure.Verdict != checker.Invalid || failure.Dir == "" {
+			return result, nil, nil
+		}
+		run, err := s.runOf(history.LoadRecords(failure.Dir).Test, own)
+		_ = os.RemoveAll(failure.Dir)            // the soak gets its own copy
+		_ = os.Remove(filepath.Dir(failure.Dir)) // unless that has other runs
+		return result, run, err
+	}}
+}
+
+// withMilder returns some kinds of fault with their milder forms, which shrinking may have chosen.
+func withMilder(kinds []string) []string {
+	return slices.Concat(kinds, lists.Map(kinds, func(name string) string {
+		kind, _ := nemesis.Find(name) // it is that of a soak
+		return kind.Milder
+	}))
+}
