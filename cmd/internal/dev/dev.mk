@@ -14,7 +14,7 @@ FAULT_TRIALS ?= 20
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 
-.PHONY: score cost races mistakes fixes isolation shortcuts restores suites ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
+.PHONY: score cost races mistakes fixes isolation shortcuts restores suites changes ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
 
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
@@ -22,6 +22,9 @@ suites: ## run other projects' tests on Linux and in the simulation, and compare
 verdicts: rift ## check the verdicts of CASES (1000) generated suites and stores, and of CLUSTERS (300): CONTRIBUTING.md
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedCases -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedClusters -rift $(abspath $(RIFT)) -cases $(or $(CLUSTERS),300)
+
+changes: rift ## measure --base and bisecting on generated Git histories
+	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/changes -all
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs ./cmd/riftcmd -ids

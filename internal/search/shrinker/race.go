@@ -10,6 +10,7 @@ import (
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial/runspec"
+	"rift/nemesis"
 )
 
 // Holds in many functions can open one race, since any delay lets other threads queue up. Shrinking
@@ -19,42 +20,59 @@ import (
 // raceTries is how many runs measure the effect of some holds.
 const raceTries = 6
 
-// race returns the function in which holds cause the failure of a case most often, or "" if the
-// case is no plain race, or no function stands out.
-func (p *prober) race(c shrink.Case) (best string) {
-	const length, leastClients = 2 * time.Second, 4
-	if len(c.Faults) > 0 || p.run.Test.Engine != history.Native || slices.Contains(c.Holds, history.NoHolds) || p.symptom.Function != "" {
-		return ""
+// race returns the function in which holds cause the failure of a case most often, and a case that
+// fails with only those. It returns "" and c if the case is no race, or no function stands out.
+func (p *prober) race(c shrink.Case) (string, shrink.Case) {
+	const length, leastClients = time.Second, 4
+	if !p.mayRace(c) {
+		return "", c
 	}
-	own := functionsAt(c.Holds)
-	c.Ops, c.Time, c.Clients = nil, max(c.Time, length), max(p.run.Test.Concurrency, leastClients)
-	most := 1
-	if len(own) == 1 {
-		if best, most = own[0], max(most, p.failures(c, 0)); most == raceTries {
-			return best
+	own, busy := functionsAt(c.Holds), c
+	busy.Ops, busy.Time, busy.Clients = nil, max(c.Time, length), max(p.run.Test.Concurrency, leastClients)
+	function, most := "", 1
+	if len(own) == 1 && len(c.Faults) == 0 {
+		function, most = own[0], max(most, len(p.failingSeeds(busy, 0)))
+	} else if slices.Contains(c.Holds, history.NoHolds) {
+		most = 2*len(p.failingSeeds(busy, 0)) + 1 // holds must make a clear difference
+	}
+	if busy.Faults = nil; most >= raceTries {
+		return function, c
+	}
+	candidates := lists.AddOnce(own, p.heldFunctions(busy)...)
+	for _, other := range candidates[:min(len(candidates), maxProbes)] {
+		if busy.Holds = []string{other}; other == function {
+			continue
 		}
-	}
-	candidates := lists.AddOnce(own, p.heldFunctions(c)...)
-	for _, function := range candidates[:min(len(candidates), maxProbes)] {
-		if c.Holds = []string{function}; function != best && most < raceTries {
-			if n := p.failures(c, most); n > most {
-				best, most = function, n
+		if seeds := p.failingSeeds(busy, most); len(seeds) > most {
+			if function, most = other, len(seeds); c.Ops == nil { // a list of operations is smaller
+				c = busy
+				c.Seed = seeds[0]
 			}
 		}
 	}
-	return best
+	return function, c
 }
 
-// failures returns how many tries of a case fail. It gives up once that cannot exceed a number, or
-// if the first half have all passed.
-func (p *prober) failures(c shrink.Case, toBeat int) (n int) {
+// mayRace reports whether a case needs nothing but delays. Stalling the only node is one too.
+func (p *prober) mayRace(c shrink.Case) bool {
+	onlyDelays := !slices.ContainsFunc(c.Faults, func(f history.PlannedFault) bool {
+		kind, _ := nemesis.Find(f.Kind) // it is that of a run
+		return c.Ops != nil || c.Nodes > 1 || !slices.Contains(kind.Effects, history.EffectPause) && !slices.Contains(kind.Effects, history.EffectSlow)
+	})
+	return onlyDelays && p.run.Test.Engine == history.Native && p.symptom.Function == ""
+}
+
+// failingSeeds returns those of a case's tries. It gives up once they cannot exceed a number, or if
+// the first few have all passed.
+func (p *prober) failingSeeds(c shrink.Case, toBeat int) (seeds []int64) {
+	const few = 2
 	boot := runspec.BootSeed(c.Seed)
-	for i := 0; i < raceTries && n+raceTries-i > toBeat && (n > 0 || i < raceTries/2); i++ {
+	for i := 0; i < raceTries && len(seeds)+raceTries-i > toBeat && (len(seeds) > 0 || i < few); i++ {
 		if c.Seed = runspec.WithSameBoot(boot, maxProbes+i); p.fails(c) != nil {
-			n++
+			seeds = append(seeds, c.Seed)
 		}
 	}
-	return n
+	return seeds
 }
 
 // heldFunctions returns those in which the original run has held threads, the likeliest first, and

@@ -64,6 +64,7 @@ type Shrinker struct {
 	runs       int          // that it has used
 	progressed atomic.Int64 // what it had spent when a candidate last failed
 	settled    bool         // it has found out which faults are needed
+	racesIn    string       // see [finding.Cause.Race]
 	// showed is called with each candidate that shows the violation, and its run; nil: it is not
 	showed func(c shrink.Case, made trial.Outcome)
 }

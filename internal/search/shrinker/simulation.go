@@ -14,6 +14,7 @@ import (
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/usage"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 	"rift/reports/store"
@@ -29,7 +30,9 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 	if err != nil {
 		return checker.Unknown, err
 	}
-	result.Case = (&prober{Shrinker: s, ctx: ctx, try: s.Pool.Run}).withoutDiskErrors(result.Case)
+	if p := (&prober{Shrinker: s, ctx: ctx, try: s.Pool.Run}); s.settled && s.failure.Shrunk != finding.Itself {
+		s.racesIn, result.Case = p.race(p.withoutDiskErrors(result.Case))
+	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	smallest, _ := s.trialOf(result.Case) // it has run
 	smallest.Repeat.IfNew = true

@@ -50,7 +50,10 @@ func (s *Subject) agenda() soak.Source {
 func (s *Subject) turns(it pick.Item) int { return s.record.Turns[it.Name] + s.unfit[it.Name] }
 
 // opens reports whether an item's next run belongs to the opening.
-func (s *Subject) opens(it pick.Item) bool { return s.turns(it) < it.Opening || s.isFavoured(it) }
+func (s *Subject) opens(it pick.Item) bool {
+	failed := func(r ledger.Run) bool { return r.Source == it.Name && r.Outcome == ledger.OutcomeInvalid }
+	return s.isFavoured(it) || s.turns(it) < it.Opening && !(it.OpensAlike() && slices.ContainsFunc(s.record.Runs, failed))
+}
 
 // isFavoured reports whether an item is known to reach changed code, and has yet to run.
 func (s *Subject) isFavoured(it pick.Item) bool {

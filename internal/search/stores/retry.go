@@ -30,8 +30,8 @@ import (
 // retrySource is the name of the retries among a soak's sources.
 const retrySource = "retries"
 
-// Retries may cost a fraction of all other runs: a third during the opening, and then as much.
-const openingRetryShare, laterRetryShare = 3, 1
+// Retries may cost a fraction of all other runs: a tenth during the opening, and then as much.
+const openingRetryShare, laterRetryShare = 10, 1
 
 // retries returns the source of the next retry, if it is time for one.
 func (s *Subject) retries(opening bool) (soak.Source, bool) {

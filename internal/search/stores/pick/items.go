@@ -34,6 +34,10 @@ type Item struct {
 	offset   uint64            // where it begins among the workloads and sizes, so that like items differ
 }
 
+// OpensAlike reports whether the item's opening runs differ only by chance. Once one has failed,
+// the others would probably show the same.
+func (it Item) OpensAlike() bool { return it.feature != "" || it.Hit.Name != "" }
+
 // A group of scenarios has several things to try, and random faults have many.
 const scenarioWeight, randomWeight = 4, 12
 
@@ -178,7 +182,7 @@ func (l lister) workloads() (novel, others []Item) {
 // provoked returns the items that only provoke each work, which shows its file calls, and those
 // that hit it. The simulation opens with the work that no scenario has, and crashes in
 // each admin operation that has its own files. A cluster gets few crash states at first, so it also
-// opens with power failures during requests.
+// opens with power failures during requests, and with stalls, which no scenario has.
 func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 	works := store.Works()
 	opens := func(w provoke.Work) bool {
@@ -201,7 +205,7 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 		for j, w := range works {
 			it := Item{Name: h.Name + " during " + w.Name, Weight: 1, Work: w, Hit: h, style: concentrated, offset: uint64(i + j)}
 			ownFiles := i == 0 && w.Activity == provoke.Admin && len(l.Known.Calls(w)) > 0
-			if unsynced := w.Activity == provoke.Serving && h.LosesUnsynced() && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || unsynced) {
+			if inRequests := w.Activity == provoke.Serving && (h.LosesUnsynced() || h.Stalls()) && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || inRequests) {
 				if it.Opening = 1; ownFiles && store.Nodes > 1 { // a cluster gets through few of its points in a run
 					it.Opening = 2
 				}

@@ -2,6 +2,7 @@ package pick
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"rift/harness"
@@ -10,6 +11,7 @@ import (
 	"rift/internal/search/stores/provoke"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
+	"rift/workloads"
 )
 
 // concentrated has the settings of the runs that repeat one kind of work. With few operations
@@ -49,6 +51,7 @@ func (s Series) provoking(it Item, n uint64, system harness.System, seed int64) 
 	if !plan.Allows(it.Work, it.Hit) {
 		return o, ErrUnfit
 	}
+	plan.Bulk = slices.ContainsFunc(switchesOf(o.Workload, system), func(sw workloads.Switch) bool { return sw.Bulk })
 	if it.Hit.Name != "" {
 		plan.Turn += int(it.offset / 2)
 	}
@@ -79,7 +82,7 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 	st, probes := *concentrated, it.Hit.Name == ""
 	alone := (n+n/2+it.offset)%2 == 0
 	if !probes && n < uint64(it.Opening) {
-		alone = it.Work.Activity == provoke.Serving
+		alone = it.Hit.LosesUnsynced()
 	}
 	if st.minNodes = min(st.maxNodes, s.MaxNodes(system)); alone && !it.Work.NeedsPeers() && !it.Hit.NeedsPeers() {
 		st.minNodes, st.maxNodes = 1, 1
@@ -115,7 +118,7 @@ func (s Series) noticing(it Item, st *style, n uint64, system harness.System) st
 	broadest := lists.First(broadestFirst(s.Workloads), func(name string) bool { return len(switchesOf(name, system)) > 0 })
 	turn := n + it.offset
 	if broadest != "" && (n > 0 || !it.Hit.LosesUnsynced()) { // others name a lost write most clearly
-		if turn%3 < 2 {
+		if turn%3 < 2 || it.Work.Activity == provoke.CatchUp && !s.Known.Provoked[it.Work.Name] { // it has the bulk writes
 			return broadest
 		}
 		turn /= 3

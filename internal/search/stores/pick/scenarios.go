@@ -25,6 +25,8 @@ var (
 	// A run of a few seconds needs more operations for a verdict.
 	briefLoad    = weights[load]{{1, load{few.real, runspec.Traffic{Clients: values{"24..40"}, Rate: values{"90..120"}}}}}
 	scenarioLoad = weights[load]{{1, few}, {1, fewAtOnce}}
+	// Without faults, no client has to wait. A few then keep up with each other's latest writes.
+	busyFew = weights[load]{{1, load{few.real, runspec.Traffic{Clients: values{"4..8"}, Rate: values{"90..120"}}}}}
 	// The final reads cover every write on every node, so crashes get still fewer.
 	crashLoad = weights[load]{
 		{1, load{few.real, runspec.Traffic{Clients: values{"8..16"}, Rate: values{"25..35"}}}},
@@ -109,5 +111,5 @@ var (
 	plainFailovers   = staged(8*time.Second, style{name: "plain failovers", faults: choice.plainFailovers, waits: true})
 	plainRestarts    = staged(5*time.Second, style{name: "plain restarts", faults: scenarioGroup("restarts")})
 	racesAndRestarts = staged(6*time.Second, style{name: "races and restarts", faults: scenarioGroup("restarts"), workloads: strongest, loads: weights[load]{{1, crowded}}, holds: true})
-	undisturbed      = staged(8*time.Second, style{name: "no faults", faults: choice.none, maxNodes: 1, loads: briefLoad, usualFirst: true})
+	undisturbed      = staged(8*time.Second, style{name: "no faults", faults: choice.none, maxNodes: 1, loads: busyFew, usualFirst: true})
 )

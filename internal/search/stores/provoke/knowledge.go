@@ -84,8 +84,11 @@ const maxMisses = 2
 func (k *Knowledge) Attempts(w Work) int { return 1 + min(k.Misses[w.Name], maxMisses) }
 
 // effort returns the factor by which the faults that provoke some work are prolonged.
-func (k *Knowledge) effort(w Work) time.Duration {
+func (k *Knowledge) effort(w Work, bulk bool) time.Duration {
 	if misses := k.Misses[w.Name]; misses <= maxMisses {
+		if bulk && w.Activity == CatchUp {
+			misses++
+		}
 		return time.Duration(1 + 2*max(0, misses))
 	}
 	return 1

@@ -22,6 +22,8 @@ type Plan struct {
 	// Beside is other work that overlaps with each repetition. It may be zero.
 	Beside Work
 	Known  *Knowledge
+	// Bulk means that the clients write in bulk, as they must if the store keeps a long log.
+	Bulk bool
 	// Turn counts the earlier runs with this work and hit. It picks the fault that provokes.
 	Turn int
 }
@@ -134,7 +136,7 @@ func (g *generator) provocation(w Work, node string) history.PlannedFault {
 		target = kind.Targets[0]
 	}
 	f := g.fault(g.Rand, kind, target)
-	f.For, f.UntilFailover = lengths[w.Activity].pick(g.Rand)*history.Duration(g.Known.effort(w)), w.Activity == Failover
+	f.For, f.UntilFailover = lengths[w.Activity].pick(g.Rand)*history.Duration(g.Known.effort(w, g.Bulk)), w.Activity == Failover
 	return f
 }
 

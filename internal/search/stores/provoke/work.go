@@ -150,6 +150,9 @@ func (h Hit) Crashes() bool {
 // LosesUnsynced reports whether the hit discards the writes that were not synced.
 func (h Hit) LosesUnsynced() bool { return h.kind.Class == faultclass.Power }
 
+// Stalls reports whether the hit blocks a file call, while the rest of the node runs on.
+func (h Hit) Stalls() bool { return h.at == beforeChange && !h.FailsDisk() }
+
 // FailsDisk reports whether the hit makes a file call fail.
 func (h Hit) FailsDisk() bool { return h.kind.Class == faultclass.DiskErrors }
 

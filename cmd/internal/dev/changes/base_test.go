@@ -1,0 +1,98 @@
+package changes
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"rift/harness/need"
+	"rift/internal/base/lists"
+	"rift/internal/search/ledger"
+)
+
+// pullRequest commits an edit, soaks it against its base, and returns the exit code.
+func (p *project) pullRequest(e edit, flags string) int {
+	p.commit(e)
+	p.must(0, "git worktree add -q --detach ../base HEAD^ && make -s && make -s -C ../base")
+	code, out := p.run("rift soak store.yaml --base ../base/store.yaml --name change --jobs 1 " + flags)
+	p.write("output", out)
+	s := p.soak("store/change")
+	findings := lists.Map(s.Failures, func(g ledger.Group) string { return fmt.Sprintf("[%s] %s %v", g.Status, g.Name(), g.Runs) })
+	p.Logf("%s: exit code %d after %.0f CPU seconds and %s\n%s", e.name, code, p.cpu.Seconds(), s.Counts, strings.Join(findings, "\n"))
+	return code
+}
+
+// A tally counts the exit codes of parallel tests.
+type tally struct {
+	mu    sync.Mutex
+	codes [4]int
+}
+
+func (t *tally) add(code int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.codes[min(code, 3)]++
+}
+
+func TestHarmlessChangesPass(t *testing.T) {
+	need.Asked(t, *all, "make changes")
+	var got tally
+	t.Cleanup(func() {
+		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[1]+got.codes[3] > 0 || got.codes[2] > 2 {
+			t.Error("none may fail, and only two may be unknown")
+		}
+	})
+	for n := range 15 {
+		for _, s := range []store{solo, raft} {
+			t.Run(fmt.Sprint(s.name, "-", n), func(t *testing.T) {
+				t.Parallel()
+				p := newProject(t, s, s.open...)
+				for earlier := range n {
+					p.commit(harmless(earlier))
+				}
+				got.add(p.pullRequest(harmless(n), fmt.Sprint("--time 45s --seed ", 1+n)))
+			})
+		}
+	}
+}
+
+func TestHarmfulChangesFail(t *testing.T) {
+	need.Asked(t, *all, "make changes")
+	var got tally
+	t.Cleanup(func() {
+		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[0]+got.codes[2]+got.codes[3] > 4 {
+			t.Error("only four may be missed")
+		}
+	})
+	for _, s := range []store{solo, raft} {
+		for n, e := range s.harmful {
+			t.Run(fmt.Sprint(s.name, "-", n), func(t *testing.T) {
+				t.Parallel()
+				p := newProject(t, s, s.open...)
+				code := p.pullRequest(e, fmt.Sprint("--time 170s --seed ", 1+n))
+				if code == 1 && p.cpu > 3*time.Minute {
+					code = 2 // too late
+				}
+				if got.add(code); code == 0 {
+					p.mustNotHaveExcused(s, e)
+				}
+			})
+		}
+	}
+}
+
+// mustNotHaveExcused checks that the failures which a soak has called old go away without the
+// store's open bugs.
+func (p *project) mustNotHaveExcused(s store, harmful edit) {
+	fixed := newProject(p.T, s, harmful)
+	fixed.must(0, "make -s && mv node "+p.dir)
+	for _, r := range p.soak("store/change").Runs {
+		if r.Outcome == ledger.OutcomeInvalid {
+			if code, out := p.run(r.Command); code == 1 {
+				p.Errorf("run %d was called old, but fails without the old bugs:\n%s", r.Number, out)
+			}
+		}
+	}
+}
