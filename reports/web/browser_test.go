@@ -93,6 +93,7 @@ func TestReaders(t *testing.T) {
 	r := newReader(t)
 	for name, test := range map[string]func(*testing.T, *reader){
 		"find what failed, and keep order": findAndKeepOrder,
+		"see what is open":                 seeWhatIsOpen,
 		"watch a run":                      watchARun,
 		"need the token":                   needTheToken,
 		"are safe from hostile runs":       safeFromHostileRuns,

@@ -43,7 +43,8 @@ func (s *Server) readSoaks() (all []*reports.Soak) {
 			continue
 		}
 		name := filepath.Base(filepath.Dir(path)) // it may have been moved
-		if _, err := os.Stat(filepath.Join(filepath.Dir(path), soakSummary)); err == nil || name == soak.Name {
+		hasOriginal := name != soak.Name && slices.Contains(paths, filepath.Join(s.Store.Dir, soak.Name, reports.SoakFile))
+		if _, err := os.Stat(filepath.Join(filepath.Dir(path), soakSummary)); err == nil || !hasOriginal {
 			soak.Name, soak.Runs, all = name, nil, append(all, soak)
 		}
 	}

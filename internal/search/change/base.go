@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
@@ -19,22 +20,29 @@ import (
 type Builds struct {
 	Own  trial.Build
 	Base *trial.Build // nil unless the soak tests a change
-	// Added lists the system's options that the base lacks.
-	Added []string
+	// Added lists the system's options that the base lacks, and Varied those with a range from
+	// which the soak picks.
+	Added, Varied []string
 }
 
 // ForBase returns a test as the base build can run it.
 func (b Builds) ForBase(t history.Test) history.Test {
-	t.Options = maps.Clone(t.Options)
-	maps.DeleteFunc(t.Options, func(name, _ string) bool { return slices.Contains(b.Added, name) })
+	t.Options = without(t.Options, b.Added)
 	return t
 }
 
-// The limits of a comparison. A first one gives up on a failure that is rare, since a shrunk run
-// fails more often and costs less.
+func without(options map[string]string, names []string) map[string]string {
+	fewer := maps.Clone(options)
+	maps.DeleteFunc(fewer, func(name, _ string) bool { return slices.Contains(names, name) })
+	return fewer
+}
+
+// The limits of a comparison. A first one gives up on a failure that is rare or costly, since a
+// shrunk run fails more often and costs less.
 const (
 	firstTries, finalTries = 16, 100
 	finalCost              = 3 * time.Minute
+	costlyRun              = 4 * time.Second
 )
 
 // A comparison runs the same tries on both builds.
@@ -69,8 +77,12 @@ func (b Builds) compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 	c.original.Brief.Known = nil
 	same, shown, err := c.run(ctx, b.ForBase(c.original), *b.Base)
 	switch {
-	case shown == trial.Failed:
+	case shown == trial.Failed && slices.ContainsFunc(finding.Anomalies(same.Report, f.Symptom), func(a checker.Anomaly) bool { return slices.Contains(f.Story, a.Summary) }):
 		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
+	case shown == trial.Failed:
+		return c.withoutRareWork(ctx, run, pattern)
+	case f.Baseline.Origin == "" && trial.Cost(run) > costlyRun && run.Test.Cluster == history.Simulated:
+		return finding.Baseline{Origin: finding.OriginUnknown, Obstacle: "The base build passes with the same seed, and nothing more was tried."}, nil
 	case err != nil && run.Test.NamesHolds(): // the base may lack the function
 		c.anywhere, err = true, nil
 	case err == nil && usesOtherFiles(run, same.Run):
@@ -90,6 +102,39 @@ func (b Builds) compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."
 	}
 	return result, err
+}
+
+// withoutRareWork decides about a run that both builds fail, but not alike, so that an old bug may
+// hide a new one. Bugs that stay open tend to need a race or unusual settings. So it compares the
+// builds without holds, and with the default settings.
+func (c *comparison) withoutRareWork(ctx context.Context, run *history.Run, pattern history.Test) (result finding.Baseline, err error) {
+	old := finding.Baseline{Origin: finding.AlreadyPresent}
+	for _, t := range []*history.Test{&c.original, &pattern} {
+		t.Holds, t.Options = []string{history.NoHolds}, without(t.Options, c.Varied)
+	}
+	if len(run.Holds) == 0 && maps.Equal(pattern.Options, run.Test.Options) || c.failure.Minimal {
+		return old, nil
+	}
+	if _, own, _ := c.run(ctx, c.original, c.Own); own != trial.Failed {
+		return old, nil
+	}
+	if _, base, _ := c.run(ctx, c.ForBase(c.original), *c.Base); base == trial.Failed {
+		return old, nil
+	}
+	c.failure.Held = nil
+	if c.tries, err = newTries(c.pool, pattern, c.failure); err == nil {
+		result, err = c.measure(ctx, false)
+	}
+	if result.Blames() || err != nil {
+		return result, err
+	}
+	return old, nil
+}
+
+// BaseHas reports whether the base build fails a test with a symptom.
+func (b Builds) BaseHas(ctx context.Context, p *trial.Pool, t history.Test, s finding.Symptom) bool {
+	made, err := p.Run(ctx, replay.Of(b.ForBase(t), *b.Base))
+	return err == nil && resultOf(made, s) == trial.Failed
 }
 
 // usesOtherFiles reports whether a fault of a run waited for a file that another run never used.

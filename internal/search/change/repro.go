@@ -27,7 +27,7 @@ func ReproducerOf(run *history.Run, f finding.Failure) (r ledger.Reproducer, err
 	}
 	t, err := replay.Pattern(run)
 	t.Command, t.Replay, t.Program, t.Subject, t.Launches, t.Brief = "", "", nil, nil, nil, history.Brief{}
-	f.Story, f.Output, f.Source, f.Baseline = nil, nil, "", finding.Baseline{}
+	f.Story, f.Output, f.Baseline = nil, nil, finding.Baseline{}
 	return ledger.Reproducer{Test: t, Failure: f}, err
 }
 

@@ -35,7 +35,7 @@ type prober struct {
 // findCause describes the result of shrinking, which ended with a case and its run.
 func (s *Shrinker) findCause(ctx context.Context, try tryFunc, c shrink.Case, made trial.Outcome) finding.Shrinking {
 	const minTime = 20 * time.Second
-	result := finding.Shrinking{Symptom: s.symptom, From: s.run, To: made.Run, Report: made.Report, Minimal: s.settled, Race: s.racesIn}
+	result := finding.Shrinking{Symptom: s.symptom, From: s.run, To: made.Run, Report: made.Report, Minimal: s.settled}
 	if !s.settled || s.failure.Shrunk == "." && s.failure.Cause != nil || s.run.Test.OnWasm() {
 		return result
 	}

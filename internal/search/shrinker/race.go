@@ -21,22 +21,34 @@ import (
 const raceTries = 6
 
 // race returns the function in which holds cause the failure of a case most often, and a case that
-// fails with only those. It returns "" and c if the case is no race, or no function stands out.
+// fails with only those. It returns "" if the case is no race, or no function stands out.
 func (p *prober) race(c shrink.Case) (string, shrink.Case) {
 	const length, leastClients = time.Second, 4
 	if !p.mayRace(c) {
 		return "", c
 	}
 	own, busy := functionsAt(c.Holds), c
-	busy.Ops, busy.Time, busy.Clients = nil, max(c.Time, length), max(p.run.Test.Concurrency, leastClients)
-	function, most := "", 1
-	if len(own) == 1 && len(c.Faults) == 0 {
-		function, most = own[0], max(most, len(p.failingSeeds(busy, 0)))
-	} else if slices.Contains(c.Holds, history.NoHolds) {
-		most = 2*len(p.failingSeeds(busy, 0)) + 1 // holds must make a clear difference
+	busy.Ops, busy.Faults, busy.Time, busy.Clients = nil, nil, max(c.Time, length), max(p.run.Test.Concurrency, leastClients)
+	adopt := func(seed int64) {
+		if c.Ops == nil { // a list of operations is smaller
+			c = busy
+			c.Seed = seed
+		}
 	}
-	if busy.Faults = nil; most >= raceTries {
-		return function, c
+	function, most, needsNothing := "", raceTries/2, len(c.Faults) == 0 && slices.Contains(c.Holds, history.NoHolds)
+	if needsNothing {
+		most = raceTries - 1
+	} else if len(own) == 1 && len(c.Faults) == 0 {
+		if function, most = own[0], max(most, len(p.failingSeeds(busy, most))); most == raceTries {
+			return function, c
+		}
+	}
+	busy.Holds = []string{history.NoHolds}
+	if seed, often := p.failsOften(busy); often { // any holds would seem to cause it
+		if !needsNothing {
+			adopt(seed)
+		}
+		return "", c
 	}
 	candidates := lists.AddOnce(own, p.heldFunctions(busy)...)
 	for _, other := range candidates[:min(len(candidates), maxProbes)] {
@@ -44,13 +56,23 @@ func (p *prober) race(c shrink.Case) (string, shrink.Case) {
 			continue
 		}
 		if seeds := p.failingSeeds(busy, most); len(seeds) > most {
-			if function, most = other, len(seeds); c.Ops == nil { // a list of operations is smaller
-				c = busy
-				c.Seed = seeds[0]
-			}
+			function, most = other, len(seeds)
+			adopt(seeds[0])
 		}
 	}
 	return function, c
+}
+
+// failsOften reports whether a third of a case's tries fail, and returns the seed of one.
+func (p *prober) failsOften(c shrink.Case) (seed int64, often bool) {
+	const tries, enough = 9, 3
+	boot, failed := runspec.BootSeed(c.Seed), 0
+	for i := 0; failed < enough && failed+tries-i >= enough; i++ {
+		if c.Seed = runspec.WithSameBoot(boot, maxProbes+i); p.fails(c) != nil {
+			failed++
+		}
+	}
+	return c.Seed, failed == enough
 }
 
 // mayRace reports whether a case needs nothing but delays. Stalling the only node is one too.

@@ -42,6 +42,9 @@ type Options struct {
 	// result is then saved among its runs, and only what tells findings apart is shrunk.
 	Soak     string
 	Findings []finding.Finding
+	// IsOld, if not nil, reports whether a base build fails a simulated candidate too. Such a one
+	// does not count, so that the search does not slip from a new bug to an old one.
+	IsOld func(context.Context, *trial.Pool, history.Test, finding.Symptom) bool
 	// Unexplained leaves out the comparison of the result with runs that pass.
 	Unexplained bool
 	// Smaller proposes the smaller runs. If it is nil, package harness/shrink does.
@@ -64,7 +67,6 @@ type Shrinker struct {
 	runs       int          // that it has used
 	progressed atomic.Int64 // what it had spent when a candidate last failed
 	settled    bool         // it has found out which faults are needed
-	racesIn    string       // see [finding.Cause.Race]
 	// showed is called with each candidate that shows the violation, and its run; nil: it is not
 	showed func(c shrink.Case, made trial.Outcome)
 }

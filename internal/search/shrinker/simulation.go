@@ -15,6 +15,7 @@ import (
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 	"rift/reports/store"
@@ -26,12 +27,13 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 	later := func(seed int64, n int) int64 {
 		return runspec.LaterSeed(history.Test{Engine: s.run.Test.Engine, Seed: seed}, n)
 	}
-	result, err := s.search(ctx, shrink.Search{Seeds: s.Trials, LaterSeed: later}, s.Pool.Run, s.simulatedStarts)
+	result, err := s.search(ctx, shrink.Search{Seeds: s.Trials, LaterSeed: later}, s.simulate, s.simulatedStarts)
 	if err != nil {
 		return checker.Unknown, err
 	}
-	if p := (&prober{Shrinker: s, ctx: ctx, try: s.Pool.Run}); s.settled && s.failure.Shrunk != finding.Itself {
-		s.racesIn, result.Case = p.race(p.withoutDiskErrors(result.Case))
+	race, holds := "", result.Holds
+	if p := (&prober{Shrinker: s, ctx: ctx, try: s.simulate}); s.settled && s.failure.Shrunk != finding.Itself {
+		race, result.Case = p.race(p.withoutDiskErrors(result.Case))
 	}
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	smallest, _ := s.trialOf(result.Case) // it has run
@@ -48,12 +50,25 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",
 			made.Dir, store.Violations(made.Report), s.symptom)
 	}
-	if err := s.record(context.WithoutCancel(ctx), s.findCause(ctx, s.Pool.Run, result.Case, made)); err != nil {
+	found := s.findCause(ctx, s.Pool.Run, result.Case, made)
+	if race != "" {
+		found.Race, found.Holds = race, holds
+	}
+	if err := s.record(context.WithoutCancel(ctx), found); err != nil {
 		return checker.Unknown, err
 	}
 	s.warnUnexplained(ctx, s.explain(ctx, made))
 	s.print(result, made, shell.Rift("adopt", made.Dir))
 	return made.Report.Verdict, nil
+}
+
+// simulate runs a candidate. Its report is empty if it has failed with an old bug.
+func (s *Shrinker) simulate(ctx context.Context, t trial.Trial) (trial.Outcome, error) {
+	made, err := s.Pool.Run(ctx, t)
+	if err == nil && s.IsOld != nil && s.shows(made) && s.IsOld(ctx, s.Pool, t.Test, s.symptom) {
+		made.Report = checker.Report{}
+	}
+	return made, err
 }
 
 // simulatedStarts returns the forms of a simulated run from which a search may begin. They list the

@@ -1,6 +1,7 @@
 package soak
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -29,6 +30,7 @@ func (s *Soak) nextComparison() (job, bool) {
 	if p, ok := lists.Find(open, func(p ledger.Place) bool { return s.failureAt(p).Baseline.Origin == "" }); ok {
 		return s.compareJob(p), true
 	}
+	slices.SortStableFunc(open, func(a, b ledger.Place) int { return cmp.Compare(s.run(a.Run).Cost, s.run(b.Run).Cost) })
 	p, ok := lists.Find(open, s.isWorthDeciding)
 	if !ok {
 		return job{}, false

@@ -269,6 +269,9 @@ func (s *Soak) shrinkJob(one shrinking) job {
 	if o.Unexplained = one.compares; ledger.Base(s.Record) != "" { // only the base can show that it is old
 		o.Findings = nil
 	}
+	if run.Failures[one.Index].Baseline.Origin == finding.Introduced && s.plan.Builds != nil {
+		o.IsOld = s.plan.Builds.BaseHas
+	}
 	if !one.decides {
 		o.Stall = one.budget / stallShare
 	}

@@ -3,6 +3,7 @@ package stores
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/search/change"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
@@ -23,6 +25,7 @@ func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
 		return b, base, err
 	}
 	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
+	b.Varied = lists.Filter(slices.Collect(maps.Keys(runspec.Options{}.WithExtremes(own, nil, 1).Set)), func(name string) bool { return s.Options.Set[name] == "" })
 	switch b.Base = new(b.Own); {
 	case slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(s.Base)):
 		other, err := runspec.FindSystem(s.Base, "")

@@ -63,10 +63,14 @@ func (s summary) earlier(trend ledger.Trend) []ledger.EarlierFinding {
 
 // Evidence returns the source line of a finding and its results on the base build, if it has them.
 func (s summary) Evidence(g ledger.Group) string {
-	if ledger.Base(s.Soak) == "" || g.Title == "" || g.Status == ledger.NotPromised {
-		return g.Example.Source
+	source := g.Example.Source
+	if source != "" && g.Example.Inherited {
+		source += " Those lines are from an earlier build."
 	}
-	return strings.TrimSpace(g.Example.Source + " " + g.Example.Baseline.String())
+	if ledger.Base(s.Soak) == "" || g.Title == "" || g.Status == ledger.NotPromised {
+		return source
+	}
+	return strings.TrimSpace(source + " " + g.Example.Baseline.String())
 }
 
 const unseenHeading = "Not seen this time"

@@ -141,6 +141,7 @@ func (s summary) news(t table) string {
 // name names some cells briefly: whole rows and columns first, and then the others row by row.
 func (t table) name(cells []cell) string {
 	const most = 3
+	t = *cmp.Or(t.whole, &t)
 	if len(cells) == len(t.Rows)*len(t.Columns) {
 		return "Everything"
 	}
@@ -244,9 +245,7 @@ func (r row) note() string {
 // Gaps returns a line for each reason why cells are untested, with its remedy.
 func (t table) Gaps() (lines []string) {
 	const named = 5
-	if t.whole != nil {
-		t = *t.whole
-	}
+	t = *cmp.Or(t.whole, &t)
 	for _, c := range t.where(isUntested) {
 		same := t.where(func(other cell) bool { return isUntested(other) && other.Reason == c.Reason })
 		var missing []string

@@ -20,9 +20,9 @@ type section struct{ title, names string }
 // the commands of the next one.
 var sections = []section{
 	{"Find bugs", "init soak run sim"},
-	{"Understand and fix them", "report shrink replay bisect adopt regress serve"},
+	{"Understand and fix them", "report shrink replay adopt regress serve"},
 	{"Look things up", "list doctor"},
-	{"Less often needed", "client check plan merge export convert schema sweep agent image version completion help"},
+	{"Less often needed", "client bisect check plan merge export convert schema sweep agent image version completion help"},
 	{"Test Rift itself", "node bugs bench"},
 }
 
@@ -31,7 +31,7 @@ const mainSections = 3
 // commonFlags has the flags that most users of a command need, for the commands whose whole help
 // does not fit a screen.
 var commonFlags = map[string]string{
-	"soak":    "time cluster known resume name",
+	"soak":    "time base cluster known resume name",
 	"run":     "workload nemesis time seed cluster",
 	"sim":     "workload nemesis time seed seeds",
 	"plan":    "nemesis time seed json",

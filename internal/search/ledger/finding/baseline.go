@@ -76,7 +76,7 @@ func Recurs(run *history.Run, report checker.Report, s Symptom) bool {
 func Inherit(run *history.Run, report checker.Report, earlier Failure) error {
 	for _, f := range Of(run, report) {
 		if earlier.Minimal && f.Like(earlier.Symptom) {
-			f.Minimal, f.Shrunk, f.Cause = true, Itself, earlier.Cause
+			f.Minimal, f.Inherited, f.Shrunk, f.Cause, f.Source = true, true, Itself, earlier.Cause, earlier.Source
 			f.Faults, f.Held, f.Violates = earlier.Faults, earlier.Held, earlier.Violates
 			return addShrunk(run.Dir, f)
 		}

@@ -35,6 +35,8 @@ type Cause struct {
 	Operation string `json:"operation,omitempty"`
 	// Race is the function in which holds cause the failure most often, if it needs no fault.
 	Race string `json:"race,omitempty"`
+	// AlsoHeld lists the functions whose holds shrinking had left before it found that one.
+	AlsoHeld []string `json:"also_held,omitempty"`
 	// Delay is that which makes one of a command's tests fail.
 	Delay *Delay `json:"delay,omitempty"`
 	// Surroundings has the parts of those that shrinking could not remove.
@@ -58,7 +60,7 @@ func causeOf(s Shrinking, f Failure, a checker.Anomaly) *Cause {
 		}
 		c.Files, c.Names = append(c.Files, e.LostFiles...), append(c.Names, e.LostNames...)
 	}
-	ops := operations(s.To.History, a.Ops)
+	ops, alsoHeld := operations(s.To.History, a.Ops), heldIn(history.Test{Holds: s.Holds})
 	switch {
 	case slices.ContainsFunc(f.Faults, Fault.failsCall):
 		return &Cause{Call: c.Call, Error: c.Error, Exited: c.Exited}
@@ -69,9 +71,9 @@ func causeOf(s Shrinking, f Failure, a checker.Anomaly) *Cause {
 	case slices.ContainsFunc(f.Faults, Fault.kills):
 		return &Cause{Window: s.Window}
 	case len(ops) > 0 && !f.stops():
-		return &Cause{Operation: ops[len(ops)-1].F, Race: s.Race}
+		return &Cause{Operation: ops[len(ops)-1].F, Race: s.Race, AlsoHeld: alsoHeld}
 	}
-	return &Cause{Race: s.Race}
+	return &Cause{Race: s.Race, AlsoHeld: alsoHeld}
 }
 
 func sorted(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
@@ -145,6 +147,9 @@ func idOf(words ...string) string {
 func (f Failure) IDs() []string {
 	ids := []string{f.id(), f.releasedID()}
 	if f.Cause != nil && f.Cause.Race != "" { // they named a race by all holds that shrinking left
+		if f.Cause.AlsoHeld != nil {
+			f.Held = f.Cause.AlsoHeld
+		}
 		f.Cause = &Cause{Operation: f.Cause.Operation}
 		ids = lists.AddOnce(ids, f.IDs()...)
 	}

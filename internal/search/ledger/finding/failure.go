@@ -10,6 +10,7 @@
 package finding
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -57,6 +58,8 @@ type Failure struct {
 	GoneWithout []string `json:"gone_without,omitempty"`
 	// Source is a sentence with the line of code that sets failing runs apart, if that is known.
 	Source string `json:"source,omitempty"`
+	// Inherited means that its Cause and Source were found on an earlier build; see [Inherit].
+	Inherited bool `json:"inherited,omitempty"`
 	// Baseline says whether the base build has it too, in the soak of a change.
 	Baseline Baseline `json:"baseline,omitzero"`
 }
@@ -168,7 +171,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 		if shrunk := recorded(run.Dir, s.Symptom); shrunk.Checker != "" {
 			shrunk.Violates = withShrunk(f.Violates, Violations(shrunk))
 			f = shrunk
-			f.Source = sourceOf(filepath.Join(run.Dir, f.Shrunk))
+			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk)), f.Source)
 			if f.Also = s.also; f.Like(s.Symptom) {
 				f.Symptom = s.Symptom
 			}

@@ -30,6 +30,7 @@ type Shrinking struct {
 	Narrowed *history.Run
 	Window   []history.CrashPoint // see Cause
 	Race     string               // likewise
+	Holds    []string             // that shrinking had left, if there is a Race
 }
 
 // Record saves the result of shrinking in the directories of both runs.

@@ -59,6 +59,10 @@ func (s Series) Items() ([]Item, error) {
 	}
 	store := s.storeOf(largest)
 	probes, hits := l.provoked(store)
+	clocks := clocks
+	if s.Cluster != history.Simulated {
+		clocks = briefClocks
+	}
 	rest := l.scenarios(restarts, failovers, crashes, diskErrors, races, messages, eachFault, elections, clocks)
 	if s.Cluster != history.Simulated { // real time is scarce, so the quickest come first
 		slices.SortStableFunc(rest, func(a, b Item) int { return cmp.Compare(a.openingTime(), b.openingTime()) })
@@ -182,11 +186,11 @@ func (l lister) workloads() (novel, others []Item) {
 // provoked returns the items that only provoke each work, which shows its file calls, and those
 // that hit it. The simulation opens with the work that no scenario has, and crashes in
 // each admin operation that has its own files. A cluster gets few crash states at first, so it also
-// opens with power failures during requests, and with stalls, which no scenario has.
+// opens with power failures during requests.
 func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 	works := store.Works()
 	opens := func(w provoke.Work) bool {
-		return l.Cluster == history.Simulated && (w.Activity == provoke.CatchUp || w.Activity == provoke.Admin)
+		return l.Cluster == history.Simulated && slices.Contains([]provoke.Activity{provoke.CatchUp, provoke.Admin, provoke.Stall, provoke.Cancel}, w.Activity)
 	}
 	for _, w := range works {
 		forms := store.Forms(w)
@@ -205,7 +209,7 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 		for j, w := range works {
 			it := Item{Name: h.Name + " during " + w.Name, Weight: 1, Work: w, Hit: h, style: concentrated, offset: uint64(i + j)}
 			ownFiles := i == 0 && w.Activity == provoke.Admin && len(l.Known.Calls(w)) > 0
-			if inRequests := w.Activity == provoke.Serving && (h.LosesUnsynced() || h.Stalls()) && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || inRequests) {
+			if unsynced := w.Activity == provoke.Serving && h.LosesUnsynced() && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || unsynced) {
 				if it.Opening = 1; ownFiles && store.Nodes > 1 { // a cluster gets through few of its points in a run
 					it.Opening = 2
 				}

@@ -82,7 +82,7 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 	st, probes := *concentrated, it.Hit.Name == ""
 	alone := (n+n/2+it.offset)%2 == 0
 	if !probes && n < uint64(it.Opening) {
-		alone = it.Hit.LosesUnsynced()
+		alone = it.Work.Activity == provoke.Serving
 	}
 	if st.minNodes = min(st.maxNodes, s.MaxNodes(system)); alone && !it.Work.NeedsPeers() && !it.Hit.NeedsPeers() {
 		st.minNodes, st.maxNodes = 1, 1
@@ -91,7 +91,7 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 		st.lengths, st.thresholds = st.lengths[:1], weights[thresholds]{{1, someLow}}
 	}
 	switch {
-	case it.Work.Activity == provoke.CatchUp, probes && n == 0: // the store must get to the work at all
+	case it.Work.Activity == provoke.CatchUp, probes && n == 0 && it.Work.Activity != provoke.Stall: // the store must get to the work at all
 		st.thresholds = weights[thresholds]{{1, lowLimits}}
 	case n < uint64(it.Opening): // no other work gets in its way
 		st.thresholds = weights[thresholds]{{1, usualLimits}}
@@ -106,6 +106,10 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 		if st.loads = briefLoad; probes || s.Known.Misses[it.Work.Name] > 0 {
 			st.lengths = short
 		}
+	case it.Work.Activity == provoke.Cancel && probes: // holds keep requests in progress
+		st.lengths, st.loads, st.workloads, st.holds = short, weights[load]{{1, crowded}}, strongest, true
+	case it.Work.Activity == provoke.Stall: // each takes seconds, and blocks many clients
+		st.lengths, st.loads = weights[time.Duration]{{1, 16 * time.Second}}, weights[load]{{1, few}}
 	case it.Work.Activity == provoke.Admin && probes && n == 0:
 		st.lengths, st.loads = short, briefLoad
 	}
@@ -114,10 +118,11 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 
 // noticing returns the workload of a run that provokes some work. Two runs in three have the
 // broadest one with switches, if there is any, since that checks many features against each other.
+// But others come first for a lost or partial write, which they name most clearly.
 func (s Series) noticing(it Item, st *style, n uint64, system harness.System) string {
 	broadest := lists.First(broadestFirst(s.Workloads), func(name string) bool { return len(switchesOf(name, system)) > 0 })
 	turn := n + it.offset
-	if broadest != "" && (n > 0 || !it.Hit.LosesUnsynced()) { // others name a lost write most clearly
+	if broadest != "" && (n > 0 || !it.Hit.LosesUnsynced() && it.Work.Activity != provoke.Cancel) {
 		if turn%3 < 2 || it.Work.Activity == provoke.CatchUp && !s.Known.Provoked[it.Work.Name] { // it has the bulk writes
 			return broadest
 		}

@@ -96,6 +96,7 @@ var (
 	eachFault     = eachFaultWith(scenarioLoad, orderDetectors)
 	elections     = staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), waits: true, minNodes: 3, workloads: orderDetectors, usualFirst: true})
 	clocks        = staged(16*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})
+	briefClocks   = staged(10*time.Second, *clocks)
 	idle          = &style{
 		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
 		lengths: weights[time.Duration]{{3, 6 * time.Minute}, {1, 16 * time.Minute}}, loads: weights[load]{{1, seldom}}, thresholds: anyThresholds,

@@ -49,7 +49,9 @@ func (k *Knowledge) Learn(w Work, run *history.Run, events replication.Events) {
 
 // WasHit reports whether a [Hit] has taken effect in a run.
 func WasHit(run *history.Run) bool {
-	return firstInjection(run, func(f history.PlannedFault) bool { return f.Trigger != nil }) != history.Never
+	return slices.ContainsFunc(injection.Effective(run.Evidence), func(e history.Evidence) bool {
+		return e.Proven && slices.ContainsFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault && f.Trigger != nil })
+	})
 }
 
 func set[V any](m *map[string]V, key string, value V) {
@@ -110,6 +112,9 @@ func (k *Knowledge) Calls(w Work) history.CrashPoints {
 
 // CanHit reports whether some work has a known point for a hit, or the hit needs none.
 func (k *Knowledge) CanHit(w Work, h Hit) bool {
+	if w.Activity == Stall || w.Activity == Cancel { // it is a disturbance of requests itself
+		return false
+	}
 	switch h.at {
 	case beforeRead:
 		return len(h.usable(k.Calls(w))) > 0

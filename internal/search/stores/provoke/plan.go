@@ -46,6 +46,7 @@ var (
 	lengths = map[Activity]span{
 		Admin: {10 * time.Millisecond, 20 * time.Millisecond}, Restart: {50 * time.Millisecond, 2 * time.Second},
 		Failover: {time.Second, 3 * time.Second}, CatchUp: {2 * time.Second, 3 * time.Second}, Membership: {3 * time.Second, 6 * time.Second},
+		Stall: {2 * time.Second, 5 * time.Second}, Cancel: {5 * time.Millisecond, 10 * time.Millisecond},
 	}
 )
 
@@ -59,7 +60,10 @@ const (
 // Generate returns as many repetitions as begin within some time, and how long they take.
 func (p Plan) Generate(r *rand.Rand, limit time.Duration) (faults []history.PlannedFault, length time.Duration) {
 	g := generator{Plan: p, Rand: r}
-	at := min(warmUp, history.Duration(limit/4))
+	at, gap := min(warmUp, history.Duration(limit/4)), gap
+	if p.Work.Activity == Cancel && p.Hit.Name == "" { // the store needs no time to recover
+		gap = brief
+	}
 	for ; at < history.Duration(limit); at += gap.pick(r) {
 		repetition, took := g.repetition()
 		for _, f := range repetition {
@@ -89,6 +93,8 @@ func (g *generator) repetition() (faults []history.PlannedFault, took history.Du
 	}
 	if g.Work.Activity == CatchUp {
 		took += 2 * workTime
+	} else if g.Work.Activity == Stall {
+		took += workTime
 	}
 	if g.Hit.Name != "" {
 		f := g.hit(node)
@@ -127,7 +133,7 @@ func (g *generator) anyNode() string {
 func (g *generator) provocation(w Work, node string) history.PlannedFault {
 	kind, target := w.kinds[g.Turn%len(w.kinds)], cmp.Or(w.target, node)
 	switch {
-	case w.Activity == Failover:
+	case w.Activity == Failover, w.Activity == Stall:
 		target = nemesis.Leader
 	case w.Activity == Membership && w.target == "":
 		targets := g.targetsOf(kind)
@@ -136,6 +142,11 @@ func (g *generator) provocation(w Work, node string) history.PlannedFault {
 		target = kind.Targets[0]
 	}
 	f := g.fault(g.Rand, kind, target)
+	if w.Activity == Stall {
+		f.Args = map[string]string{"mode": "stall"}
+	} else if w.Activity == Cancel {
+		f.Args = map[string]string{"mode": "reset"}
+	}
 	f.For, f.UntilFailover = lengths[w.Activity].pick(g.Rand)*history.Duration(g.Known.effort(w, g.Bulk)), w.Activity == Failover
 	return f
 }

@@ -45,6 +45,7 @@ const (
 	slowDisk, failingDisk    = "disk-slow", "disk-error"
 	holdThread, holdMessages = "hold-thread", "hold-traffic"
 	changeMembers            = "membership"
+	closeConnections         = "close-connections"
 )
 
 // An Activity is a sort of [Work].
@@ -58,6 +59,8 @@ const (
 	Failover                   // the election of a leader
 	CatchUp                    // the return of a node that has missed many writes
 	Membership                 // a change of members
+	Stall                      // a leader's wait for its disk, during which its timers run and another may take over
+	Cancel                     // the end of requests whose clients have hung up
 )
 
 // A Work is something that a store can be made to do.
@@ -96,6 +99,10 @@ func (s Store) Works() []Work {
 	add(replicated && s.FailsOver, Work{Name: "failover", Activity: Failover}, s.kind(cut), s.kind(pause), s.kind(kill))
 	add(s.Nodes > 1 && !s.KeepsQuorum, Work{Name: "recovery of all nodes", Activity: Restart, target: nemesis.All}, s.kind(kill), s.kind(power))
 	add(replicated, Work{Name: "member changes", Activity: Membership}, s.kind(changeMembers))
+	add(replicated && s.FailsOver, Work{Name: "stalled leader", Activity: Stall}, s.kind(slowDisk))
+	if reset := s.kind(closeConnections); reset.Name != "" && s.CanAim(reset.Name, nemesis.Clients) {
+		add(s.Nodes > 1, Work{Name: "abandoned requests", Activity: Cancel, target: nemesis.Clients}, reset)
+	}
 	return all
 }
 
@@ -149,9 +156,6 @@ func (h Hit) Crashes() bool {
 
 // LosesUnsynced reports whether the hit discards the writes that were not synced.
 func (h Hit) LosesUnsynced() bool { return h.kind.Class == faultclass.Power }
-
-// Stalls reports whether the hit blocks a file call, while the rest of the node runs on.
-func (h Hit) Stalls() bool { return h.at == beforeChange && !h.FailsDisk() }
 
 // FailsDisk reports whether the hit makes a file call fail.
 func (h Hit) FailsDisk() bool { return h.kind.Class == faultclass.DiskErrors }
