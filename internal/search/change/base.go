@@ -49,8 +49,9 @@ const (
 type comparison struct {
 	*tries
 	Builds
-	original history.Test
-	adapted  bool // the tries know how the base uses its files
+	original  history.Test
+	adapted   bool // the tries know how the base uses its files
+	identical bool // the base has the very same anomaly with the same seed
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
@@ -77,10 +78,9 @@ func (b Builds) compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 	c.original.Brief.Known = nil
 	same, shown, err := c.run(ctx, b.ForBase(c.original), *b.Base)
 	switch {
-	case shown == trial.Failed && slices.ContainsFunc(finding.Anomalies(same.Report, f.Symptom), func(a checker.Anomaly) bool { return slices.Contains(f.Story, a.Summary) }):
-		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
 	case shown == trial.Failed:
-		return c.withoutRareWork(ctx, run, pattern)
+		c.identical = slices.ContainsFunc(finding.Anomalies(same.Report, f.Symptom), func(a checker.Anomaly) bool { return slices.Contains(f.Story, a.Summary) })
+		return c.behindOldBug(ctx, run, pattern, finding.Baseline{Origin: finding.AlreadyPresent})
 	case f.Baseline.Origin == "" && trial.Cost(run) > costlyRun && run.Test.Cluster == history.Simulated:
 		return finding.Baseline{Origin: finding.OriginUnknown, Obstacle: "The base build passes with the same seed, and nothing more was tried."}, nil
 	case err != nil && run.Test.NamesHolds(): // the base may lack the function
@@ -93,6 +93,9 @@ func (b Builds) compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 	if err == nil {
 		result, err = c.measure(ctx, f.Baseline.Origin != "")
 	}
+	if result.Excuses() && !c.adapted {
+		return c.behindOldBug(ctx, run, pattern, result)
+	}
 	if err != nil || !result.Blames() || c.held() == nil {
 		return result, err
 	}
@@ -102,33 +105,6 @@ func (b Builds) compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."
 	}
 	return result, err
-}
-
-// withoutRareWork decides about a run that both builds fail, but not alike, so that an old bug may
-// hide a new one. Bugs that stay open tend to need a race or unusual settings. So it compares the
-// builds without holds, and with the default settings.
-func (c *comparison) withoutRareWork(ctx context.Context, run *history.Run, pattern history.Test) (result finding.Baseline, err error) {
-	old := finding.Baseline{Origin: finding.AlreadyPresent}
-	for _, t := range []*history.Test{&c.original, &pattern} {
-		t.Holds, t.Options = []string{history.NoHolds}, without(t.Options, c.Varied)
-	}
-	if len(run.Holds) == 0 && maps.Equal(pattern.Options, run.Test.Options) || c.failure.Minimal {
-		return old, nil
-	}
-	if _, own, _ := c.run(ctx, c.original, c.Own); own != trial.Failed {
-		return old, nil
-	}
-	if _, base, _ := c.run(ctx, c.ForBase(c.original), *c.Base); base == trial.Failed {
-		return old, nil
-	}
-	c.failure.Held = nil
-	if c.tries, err = newTries(c.pool, pattern, c.failure); err == nil {
-		result, err = c.measure(ctx, false)
-	}
-	if result.Blames() || err != nil {
-		return result, err
-	}
-	return old, nil
 }
 
 // BaseHas reports whether the base build fails a test with a symptom.

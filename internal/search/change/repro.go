@@ -108,7 +108,9 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 			}
 		case err != nil:
 			return result, err
-		case shown == trial.Failed && result.Failing == nil:
+		case shown == trial.Failed && t.hasOtherCause(ctx, test, b):
+			result.Failing, shown = cmp.Or(result.Failing, &test), trial.FailedOtherwise
+		case shown == trial.Failed:
 			result.Failing = &test
 		case shown == trial.Passed && need.NeedsWork && !t.anywhere && len(t.Missed(made.Run)()) > 0:
 			missed, shown = t.Missed(made.Run)(), trial.Inconclusive
@@ -153,7 +155,7 @@ func (s Standard) verdict(odds float64) checker.Verdict {
 func reasonOf(seen, before finding.Rate) string {
 	switch text := fmt.Sprintf("This build fails %d of %d tries", seen.Failed, seen.Tries); {
 	case seen.Tries == 0:
-		return "No try had a verdict on this failure."
+		return "No try had a verdict on this failure; another bug may hide it."
 	case before.Tries == 0:
 		return text + ", but it is not known how often the earlier one failed."
 	default:

@@ -46,6 +46,7 @@ type EarlierFinding struct {
 	Symptoms []string `json:"symptoms,omitempty"`
 	Since    string   `json:"since"`              // the first soak that had it
 	FixedIn  string   `json:"fixed_in,omitempty"` // an earlier soak that has shown it to be fixed
+	Unseen   int      `json:"unseen,omitempty"`   // in how many soaks in a row it has not occurred
 	// Trend is what this soak shows about it. It is empty if it was fixed and has not returned.
 	Trend      Trend       `json:"trend,omitempty"`
 	Reproducer *Reproducer `json:"reproducer,omitempty"`
@@ -103,6 +104,10 @@ func Settings(s *Soak) string {
 // The most findings that a soak remembers, and how many of those may be fixed.
 const maxEarlier, maxFixed = 500, 50
 
+// A finding that cannot be shown to be fixed is forgotten after so many soaks without it. One
+// without an ID is often only another form of a finding that has one.
+const maxUnseen, maxUnseenWithoutID = 30, 5
+
 // Follow makes the findings of an earlier soak known to s, with those that it knew itself. A
 // finding is known by its ID, or else by its symptoms, until it is fixed.
 func (s *Soak) Follow(earlier *Soak) {
@@ -158,11 +163,16 @@ func (s *Soak) inherited() (all []EarlierFinding) {
 		if e.Trend == Fixed {
 			e.FixedIn = s.Name
 		}
-		replaced := slices.ContainsFunc(s.Failures, func(g Group) bool { return s.is(g, e) && (g.ID != "" || !finding.IDPattern.MatchString(e.Key)) })
+		hasID := finding.IDPattern.MatchString(e.Key)
+		replaced := slices.ContainsFunc(s.Failures, func(g Group) bool { return s.is(g, e) && (g.ID != "" || !hasID) })
 		if e.Trend == Returned {
 			e.FixedIn, e.Since = "", s.Name
 		}
-		if e.Trend = ""; !replaced {
+		if e.Unseen++; e.Trend != NotSeen {
+			e.Unseen = 0
+		}
+		forgotten := e.Unseen >= maxUnseen || e.Unseen >= maxUnseenWithoutID && !hasID
+		if e.Trend = ""; !replaced && !forgotten {
 			all = append(all, e)
 		}
 	}

@@ -73,10 +73,18 @@ func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	}
 	p.Showf("checking that the base build starts")
 	test := s.runOfSpec(base).Test
-	if _, err := p.Run(ctx, replay.Of(test, *b.Base)); err != nil {
+	made, err := p.Keep(ctx, replay.Of(test, *b.Base))
+	if err != nil {
 		return fmt.Errorf("the base build %s does not start: %w", s.Base, err)
 	}
+	discard(made.Dir)
 	return nil
+}
+
+// discard removes a run directory, and its parent unless that has other runs.
+func discard(dir string) {
+	_ = os.RemoveAll(dir) // it does no harm
+	_ = os.Remove(filepath.Dir(dir))
 }
 
 // digests returns those of some files, sorted.

@@ -5,8 +5,6 @@ import (
 	"context"
 	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -147,8 +145,7 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 	start := func(t history.Test) error {
 		made, err := p.Keep(ctx, trial.Trial{Test: t, Build: trial.Build{Program: run.Program}, HasSiblings: true, Repeat: trial.Repeat{Later: true}})
 		if err == nil {
-			_ = os.RemoveAll(made.Dir)            // it does no harm
-			_ = os.Remove(filepath.Dir(made.Dir)) // unless that has other runs
+			discard(made.Dir)
 		}
 		return err
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"rift/checker"
@@ -121,8 +119,7 @@ func (s Series) recheckCase(path string, c regression.Case, own trial.Build) soa
 			return result, nil, nil
 		}
 		run, err := s.runOf(history.LoadRecords(failure.Dir).Test, own)
-		_ = os.RemoveAll(failure.Dir)            // the soak gets its own copy
-		_ = os.Remove(filepath.Dir(failure.Dir)) // unless that has other runs
+		discard(failure.Dir) // the soak gets its own copy
 		return result, run, err
 	}}
 }

@@ -134,7 +134,9 @@ func (s summary) extentOfCommand(g ledger.Group) string {
 // the user's attention.
 func (s summary) listingNotes(g ledger.Group) (notes string) {
 	listed := func(id string) bool { return slices.Contains(s.Listed, id) }
-	if at := slices.IndexFunc(g.OtherIDs, listed); at >= 0 && g.ID != "" && !listed(g.ID) {
+	if former, ok := lists.Find(g.Example.FormerIDs, listed); ok && !listed(g.ID) {
+		notes = fmt.Sprintf(" It was %s in an earlier build. List %s instead.", former, g.ID)
+	} else if at := slices.IndexFunc(g.OtherIDs, listed); at >= 0 && g.ID != "" && !listed(g.ID) {
 		notes = fmt.Sprintf(" Warning: %s is an ID of an earlier release, which may hide other bugs. List %s instead.", g.OtherIDs[at], g.ID)
 	}
 	if g.Status == ledger.PartlyListed {

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -56,6 +58,9 @@ Exit codes, as git bisect expects them:
 		Annotations: map[string]string{command.Aborts: "true"},
 		Args: func(c *cobra.Command, _ []string) error {
 			before, _ := command.SplitAtDash(c)
+			if len(before) > 1 {
+				return usage.Errorf("expected one run directory; put -- before the command that builds your store")
+			}
 			return command.OneRun(c, before)
 		},
 		RunE: func(c *cobra.Command, args []string) error {
@@ -130,6 +135,7 @@ func (o bisectFlags) measure(ctx context.Context, pool *trial.Pool, run *history
 
 // testCommit builds the checkout, and runs a reproducer on it.
 func (a app) testCommit(ctx context.Context, pool *trial.Pool, run *history.Run, r ledger.Reproducer, o bisectFlags) (result change.Result, err error) {
+	began := time.Now().Add(-time.Second) // file times are coarse
 	if len(o.build) > 0 {
 		build := exec.CommandContext(ctx, o.build[0], o.build[1:]...)
 		if build.Stdout, build.Stderr = terminal.Unfolded(a.Out), terminal.Unfolded(a.Err); build.Err != nil {
@@ -148,5 +154,10 @@ func (a app) testCommit(ctx context.Context, pool *trial.Pool, run *history.Run,
 		return result, err
 	}
 	fmt.Fprintln(a.Out, "program", terminal.Escape(runspec.Describe(spec.System, b.Program)))
+	if program := runspec.NodesRun(spec.System, b.Program); len(o.build) > 0 {
+		if info, err := os.Stat(program); err == nil && info.ModTime().Before(began) {
+			fmt.Fprintf(a.Err, "rift: warning: the build has not changed %s; check that it writes there\n", terminal.Escape(program))
+		}
+	}
 	return change.Check(ctx, pool, r, b, change.Bisecting)
 }

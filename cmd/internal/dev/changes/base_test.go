@@ -96,3 +96,19 @@ func (p *project) mustNotHaveExcused(s store, harmful edit) {
 		}
 	}
 }
+
+func TestAnOldLossDoesNotPassForANewOne(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	p, skipsRecords := newProject(t, solo, addNoSync), solo.harmful[6]
+	p.must(1, "make -s && rift soak store.yaml --name night"+brief)
+	id := p.soak("store/night").Failures[0].ID
+
+	p.commit(harmless(3)) // it renames the log
+	p.write("known", id)
+	p.must(0, "make -s && rift soak store.yaml --name renamed --known known"+brief, "It was "+id)
+
+	if code := p.pullRequest(skipsRecords, "--workloads set --nemesis power --run-time 3s --runs 1 --seed 1"); code != 1 {
+		t.Errorf("exit code %d:\n%s", code, p.read("output"))
+	}
+}

@@ -33,7 +33,10 @@ func (p *project) bisect(harmful edit, at int, flags string) {
 func TestBisectingSkipsABrokenCommitAndIgnoresOtherBugs(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	newProject(t, solo, solo.open...).bisect(addNoSync, 5, "--workloads set --nemesis power --run-time 3s --runs 4")
+	p := newProject(t, solo, solo.open...)
+	p.write("ballast.c", "char ballast[1 << 19] = {1};") // a large program is first saved as a link
+	p.commit()
+	p.bisect(addNoSync, 5, "--workloads set --nemesis power --run-time 3s --runs 4")
 }
 
 func TestBisectingFindsEachCulprit(t *testing.T) {

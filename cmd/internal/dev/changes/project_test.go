@@ -56,8 +56,8 @@ func newProject(t *testing.T, s store, edits ...edit) *project {
 			p.write(filepath.Base(path), strings.Replace(string(text), "program: planted-raft", "program: ./node", 1))
 		}
 	}
-	p.write("Makefile", "node: *.c\n\trm -f node && cc -g -o node *.c -lpthread\n.PHONY: node\n")
-	p.write(".gitignore", "node\nstore\nrift-store\n")
+	p.write("Makefile", "node: *.c\n\tcc -g -o node.new *.c -lpthread && cp node.new node\n.PHONY: node\n")
+	p.write(".gitignore", "node*\nstore\nrift-store\n")
 	p.must(0, "git init -q -b main")
 	p.commit(edits...)
 	return p

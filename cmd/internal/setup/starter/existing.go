@@ -34,7 +34,9 @@ func Existing(dir, name string) ([]File, error) {
 		return nil, nil
 	}
 	p := Look(dir)
-	p.Choose(dir, "program", program)
+	if p.Choose(dir, "program", program); isFile(filepath.Join(dir, "Makefile")) && p.Build != "" {
+		p.Build = "make"
+	}
 	files := p.workflowFiles(found[0])
 	return lists.Filter(files, func(f File) bool { return f.Path != knownFile || !isFile(filepath.Join(dir, knownFile)) }), nil
 }

@@ -131,8 +131,9 @@ func (f *File) keep(from, dir, sibling string) error {
 	}
 	name := fmt.Sprintf("%.12s-%.200s", sum, unportable.ReplaceAllString(hashPrefix.ReplaceAllString(filepath.Base(from), ""), "_"))
 	to := copyPath(dir, name)
-	if sibling != "" {
+	if unlinkOriginal(from, to); sibling != "" {
 		_ = os.Link(copyPath(sibling, name), to) // or it is copied
+		unlinkOriginal(from, to)
 	}
 	if has, _ := hashFile(to, io.Discard); has != sum {
 		_ = os.Remove(to) // it may be a link to a file that has changed
@@ -142,6 +143,16 @@ func (f *File) keep(from, dir, sibling string) error {
 	}
 	f.From, f.SHA256 = name, sum
 	return nil
+}
+
+// unlinkOriginal removes a saved file if it is only a hard link to the user's own, which the next
+// build may overwrite in place.
+func unlinkOriginal(from, saved string) {
+	own, ownErr := os.Stat(from)
+	link, linkErr := os.Stat(saved)
+	if ownErr == nil && linkErr == nil && os.SameFile(own, link) && !hashPrefix.MatchString(filepath.Base(from)) {
+		_ = os.Remove(saved) // or it stays a link
+	}
 }
 
 // latestSibling returns the last other run directory beside one that has a record, or "".

@@ -6,6 +6,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // An Origin says whether the change from a base build to the tested one has caused a failure.
@@ -76,10 +77,33 @@ func Recurs(run *history.Run, report checker.Report, s Symptom) bool {
 func Inherit(run *history.Run, report checker.Report, earlier Failure) error {
 	for _, f := range Of(run, report) {
 		if earlier.Minimal && f.Like(earlier.Symptom) {
-			f.Minimal, f.Inherited, f.Shrunk, f.Cause, f.Source = true, true, Itself, earlier.Cause, earlier.Source
+			f.Minimal, f.Inherited, f.Shrunk, f.Source = true, true, Itself, earlier.Source
 			f.Faults, f.Held, f.Violates = earlier.Faults, earlier.Held, earlier.Violates
+			if f.FormerIDs, f.Cause = earlier.FormerIDs, withRenamedFiles(run, earlier.Cause); f.id() != earlier.id() {
+				f.FormerIDs = lists.AddOnce(slices.Clip(f.FormerIDs), earlier.id())
+			}
 			return addShrunk(run.Dir, f)
 		}
 	}
 	return nil
+}
+
+// withRenamedFiles returns a cause with the files that a run's faults have harmed, if the run has
+// not used those that the cause names.
+func withRenamedFiles(run *history.Run, c *Cause) *Cause {
+	used := func(path string) bool {
+		return slices.ContainsFunc(run.Points, func(p history.PointCount) bool { return p.Path == path })
+	}
+	if c == nil {
+		return nil
+	}
+	renamed := *c
+	for _, e := range injected(run) {
+		if len(c.Files) > 0 && len(e.LostFiles) == len(c.Files) && !slices.ContainsFunc(c.Files, used) {
+			renamed.Files = sorted(e.LostFiles)
+		} else if c.Call.Call != "" && e.Event != nil && e.Event.Point.Call == c.Call.Call && !used(c.Call.Path) {
+			renamed.Call = e.Event.Point
+		}
+	}
+	return &renamed
 }

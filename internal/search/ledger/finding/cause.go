@@ -143,9 +143,10 @@ func idOf(words ...string) string {
 	return fmt.Sprintf("bug-%.3x", sha256.Sum256([]byte(strings.Join(words, "\n"))))
 }
 
-// IDs returns those that the failure has by itself: its own, and those of earlier releases.
+// IDs returns those that the failure has by itself: its own, and those of earlier releases and
+// builds.
 func (f Failure) IDs() []string {
-	ids := []string{f.id(), f.releasedID()}
+	ids := append([]string{f.id(), f.releasedID()}, f.FormerIDs...)
 	if f.Cause != nil && f.Cause.Race != "" { // they named a race by all holds that shrinking left
 		if f.Cause.AlsoHeld != nil {
 			f.Held = f.Cause.AlsoHeld

@@ -109,6 +109,9 @@ func (g *Finding) describe(failures, examples []Failure) {
 		}
 	}
 	g.Example, g.Title, g.Basis = own[0], own[0].title(), basis(own)
+	for _, f := range own {
+		g.Example.FormerIDs = lists.AddOnce(slices.Clip(g.Example.FormerIDs), f.FormerIDs...)
+	}
 	if at := slices.IndexFunc(examples, func(e Failure) bool { return e.mayExplain(own[0]) }); g.ID == "" && at >= 0 {
 		g.Basis += fmt.Sprintf(" It may be another symptom of %s, whose faults it had.", examples[at].id())
 	}
