@@ -144,7 +144,7 @@ func (s *Server) index(w http.ResponseWriter, r *http.Request, runs []store.Run)
 	if p.Night.Runs > 0 {
 		day := q
 		day.After = p.Night.From.UnixMilli()
-		p.Lately = day.counts(p.Now.others(runs))
+		p.Lately = day.counts(runs)
 	}
 	from := min(len(chosen), (q.Page-1)*perPage)
 	p.Runs = chosen[from:min(len(chosen), from+perPage)]

@@ -49,7 +49,7 @@ func seeWhatIsOpen(t *testing.T, r *reader) {
 		t.Errorf("the index mixes nights and pull requests:\n%s", text("main"))
 	}
 	r.click(".open li a", "What changed")
-	if news := text("#news li"); !strings.Contains(news, "tuesday.log") || !strings.Contains(news, "<b>log.c:7</b>") || !strings.Contains(text("#news li + li"), "fixed") {
+	if news := text("#news li"); !strings.Contains(news, "tuesday.log") || !strings.Contains(news, "<b>log.c:7</b>") || !strings.Contains(text("#news li + li"), "FIXED") {
 		t.Errorf("the summary opens with:\n%s", text("#news"))
 	}
 	if !value[bool](r, `news.offsetTop < Math.min(guarantees.offsetTop, innerHeight)`) {

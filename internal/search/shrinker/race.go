@@ -23,7 +23,11 @@ const raceTries = 6
 // race returns the function in which holds cause the failure of a case most often, and a case that
 // fails with only those. It returns "" if the case is no race, or no function stands out.
 func (p *prober) race(c shrink.Case) (string, shrink.Case) {
-	const length, leastClients = time.Second, 4
+	const operations, longest, leastClients = 500, 5 * time.Second, 4
+	length := time.Second
+	if rate := p.run.Test.Rate; rate > 0 {
+		length = min(time.Duration(operations/rate*float64(time.Second)).Round(time.Millisecond), longest)
+	}
 	if !p.mayRace(c) {
 		return "", c
 	}
@@ -35,8 +39,11 @@ func (p *prober) race(c shrink.Case) (string, shrink.Case) {
 			c.Seed = seed
 		}
 	}
-	function, most, needsNothing := "", raceTries/2, len(c.Faults) == 0 && slices.Contains(c.Holds, history.NoHolds)
+	function, most, needsNothing := "", raceTries/3, len(c.Faults) == 0 && slices.Contains(c.Holds, history.NoHolds)
 	if needsNothing {
+		if _, often := p.failsOften(c); often { // it is much shorter
+			return "", c
+		}
 		most = raceTries - 1
 	} else if len(own) == 1 && len(c.Faults) == 0 {
 		if function, most = own[0], max(most, len(p.failingSeeds(busy, most))); most == raceTries {

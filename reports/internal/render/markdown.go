@@ -2,6 +2,7 @@ package render
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"rift/internal/prose"
@@ -48,9 +49,13 @@ var mdSpecial = strings.NewReplacer(
 	"_", `\_`, "[", `\[`, "]", `\]`, "#", `\#`, "|", `\|`, "~", `\~`, "!", `\!`, "@", "@<!-- -->",
 )
 
+// identifier matches an escaped name such as sync_dir. An underscore within a word is no markup,
+// and readers search for such names.
+var identifier = regexp.MustCompile(`[[:alnum:]]+(\\_[[:alnum:]]+)+`)
+
 // MarkdownText escapes untrusted text for use within a line: no markup, no HTML and no @-mentions.
 func MarkdownText(s string) string {
-	return mdSpecial.Replace(prose.Visible(s))
+	return identifier.ReplaceAllStringFunc(mdSpecial.Replace(prose.Visible(s)), func(name string) string { return strings.ReplaceAll(name, `\`, "") })
 }
 
 // MarkdownCode returns a code block whose fence is longer than any run of backticks in it.

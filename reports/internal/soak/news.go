@@ -83,7 +83,7 @@ func (s summary) Unseen() (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s, known since %s, stays open. %s", e.Name(), e.Since, why))
 	}
 	if _, unmatched := ledger.Stale(s.Soak); len(unmatched) > 0 {
-		lines = append(lines, fmt.Sprintf("No soak so far has had these entries of %s, so they may be stale: %s", s.Flags["known"], prose.FirstFew(unmatched, ledger.MaxShown)))
+		lines = append(lines, "No soak so far has had these entries of --known, so they may be stale: "+prose.FirstFew(unmatched, ledger.MaxShown))
 	}
 	return lines
 }
