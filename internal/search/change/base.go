@@ -40,7 +40,7 @@ func without(options map[string]string, names []string) map[string]string {
 // The limits of a comparison. A first one gives up on a failure that is rare or costly, since a
 // shrunk run fails more often and costs less.
 const (
-	firstTries, finalTries = 16, 100
+	leastTries, finalTries = 16, 100
 	finalCost              = 3 * time.Minute
 	costlyRun              = 4 * time.Second
 )
@@ -125,14 +125,18 @@ func usesOtherFiles(run, other *history.Run) bool {
 func (c *comparison) measure(ctx context.Context, final bool) (finding.Baseline, error) {
 	const triesPerFailure = 3
 	b := finding.Baseline{Origin: finding.OriginUnknown}
+	skipped := 0
+	if final { // the first tries still count, so they must not be repeated
+		b.Own, b.Base, skipped = c.failure.Baseline.Own, c.failure.Baseline.Base, finalTries
+	}
 	promising := func(n int) bool {
 		if final {
-			return n <= firstTries || n <= finalTries && c.pool.Spent() < finalCost
+			return n <= leastTries || n <= finalTries && c.pool.Spent() < finalCost
 		}
-		return n <= firstTries && n <= triesPerFailure*(1+b.Own.Failed)
+		return n <= finalTries && n <= triesPerFailure*(1+b.Own.Failed)
 	}
 	for n := 1; b.Origin == finding.OriginUnknown && promising(n); n++ {
-		own, base, err := c.pair(ctx, n)
+		own, base, err := c.pair(ctx, skipped+n)
 		if err != nil {
 			return b, err
 		}
