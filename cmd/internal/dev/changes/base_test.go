@@ -52,7 +52,7 @@ func TestHarmlessChangesPass(t *testing.T) {
 				for earlier := range n {
 					p.commit(harmless(earlier))
 				}
-				got.add(p.pullRequest(harmless(n), fmt.Sprint("--time 45s --seed ", 1+n)))
+				got.add(p.pullRequest(harmless(n), fmt.Sprint("--time 30s --seed ", 1+n)))
 			})
 		}
 	}
