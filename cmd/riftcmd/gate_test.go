@@ -131,7 +131,7 @@ func TestEveryRecipeFailsAStoreThatNeverSyncs(t *testing.T) {
 	if len(recipes) < 4 {
 		t.Fatalf("found only %q", recipes)
 	}
-	limits, tried := regexp.MustCompile(`--(name|store|time|known|disk-budget) \S+|"\$\{flags\S+`), make(map[string]bool)
+	limits, tried := regexp.MustCompile(`--(name|store|time|known|disk-budget) \S+|"\$\{flags\S+|\$\{?BASE\S*`), make(map[string]bool)
 	for _, recipe := range recipes {
 		args := append([]string{recipe[1], "kv.yaml", "--runs", "2", "--seed", "1"}, strings.Fields(limits.ReplaceAllString(recipe[2], ""))...)
 		if line := strings.Join(args, " "); !tried[line] {

@@ -80,7 +80,7 @@ func TestAListedFailureKeepsItsVerdictButNotItsExitCode(t *testing.T) {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}
 	out, exit := night("tuesday")
-	failure := regexp.MustCompile(`(\[known since monday\] bug-.*)`).FindStringSubmatch(out)
+	failure := regexp.MustCompile(`(\[still failing since monday\] bug-.*)`).FindStringSubmatch(out)
 	if exit != exitInvalid || failure == nil {
 		t.Fatalf("exit %d\n%s", exit, out)
 	}

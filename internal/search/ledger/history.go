@@ -281,7 +281,7 @@ func Label(g Group) string {
 	switch {
 	case g.Trend == StillFailing && g.Status == knownPrefix+g.Since:
 		return "still failing since " + g.Since
-	case g.Trend == Returned && g.Status != string(Returned), g.Trend == StillFailing && g.Status == listedAsKnown:
+	case g.Trend == Returned && g.Status != string(Returned):
 		return fmt.Sprint(g.Trend, ", ", g.Status)
 	}
 	return g.Status
