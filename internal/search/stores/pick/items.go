@@ -36,7 +36,7 @@ type Item struct {
 
 // OpensAlike reports whether the item's opening runs differ only by chance. Once one has failed,
 // the others would probably show the same.
-func (it Item) OpensAlike() bool { return it.feature != "" || it.Hit.Name != "" }
+func (it Item) OpensAlike() bool { return it.feature != "" || it.Work.Name != "" }
 
 // A group of scenarios has several things to try, and random faults have many.
 const scenarioWeight, randomWeight = 4, 12
@@ -202,6 +202,9 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 			if opens(w) {
 				it.Opening = l.Known.Attempts(w)
 			}
+			if it.Opening > 0 && w.Activity == provoke.CatchUp && l.Known.Provoked[w.Name] && l.hasBulk() { // a run then has only one
+				it.Opening++
+			}
 			probes = append(probes, it)
 		}
 	}
@@ -224,6 +227,15 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 	first := len(hits) / 8
 	hits = append(interleave(hits[:first], lists.Filter(probes, late)), hits[first:]...)
 	return slices.DeleteFunc(probes, late), hits
+}
+
+// hasBulk reports whether any workload can write in bulk.
+func (l lister) hasBulk() bool {
+	return slices.ContainsFunc(l.Workloads, func(name string) bool { return writesInBulk(name, l.system) })
+}
+
+func writesInBulk(workload string, system harness.System) bool {
+	return slices.ContainsFunc(switchesOf(workload, system), func(sw workloads.Switch) bool { return sw.Bulk })
 }
 
 // switchesOf returns those of a workload's switches that a system's client supports.

@@ -2,7 +2,6 @@ package pick
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"rift/harness"
@@ -11,7 +10,6 @@ import (
 	"rift/internal/search/stores/provoke"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
-	"rift/workloads"
 )
 
 // concentrated has the settings of the runs that repeat one kind of work. With few operations
@@ -51,7 +49,7 @@ func (s Series) provoking(it Item, n uint64, system harness.System, seed int64) 
 	if !plan.Allows(it.Work, it.Hit) {
 		return o, ErrUnfit
 	}
-	plan.Bulk = slices.ContainsFunc(switchesOf(o.Workload, system), func(sw workloads.Switch) bool { return sw.Bulk })
+	plan.Bulk = writesInBulk(o.Workload, system)
 	if it.Hit.Name != "" {
 		plan.Turn += int(it.offset / 2)
 	}
@@ -123,7 +121,7 @@ func (s Series) noticing(it Item, st *style, n uint64, system harness.System) st
 	broadest := lists.First(broadestFirst(s.Workloads), func(name string) bool { return len(switchesOf(name, system)) > 0 })
 	turn := n + it.offset
 	if broadest != "" && (n > 0 || !it.Hit.LosesUnsynced() && it.Work.Activity != provoke.Cancel) {
-		if turn%3 < 2 || it.Work.Activity == provoke.CatchUp && !s.Known.Provoked[it.Work.Name] { // it has the bulk writes
+		if turn%3 < 2 || it.Work.Activity == provoke.CatchUp && (n < uint64(it.Opening) || !s.Known.Provoked[it.Work.Name]) { // it has the bulk writes
 			return broadest
 		}
 		turn /= 3
