@@ -36,7 +36,7 @@ func (s *Soak) nextComparison() (job, bool) {
 		return job{}, false
 	}
 	if run := s.run(p.Run); len(run.Failures) > 0 && !slices.Contains(run.Tried, p.Index) && !run.Failures[p.Index].Minimal {
-		return s.shrinkJob(shrinking{Place: p, budget: budgetFor(run, 1), decides: true, compares: true}), true
+		return s.shrinkJob(shrinking{Place: p, budget: budgetFor(run, 0), decides: true, compares: true}), true
 	}
 	return s.compareJob(p), true
 }

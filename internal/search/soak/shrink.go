@@ -272,7 +272,7 @@ func (s *Soak) shrinkJob(one shrinking) job {
 	if run.Failures[one.Index].Baseline.Origin == finding.Introduced && s.plan.Builds != nil {
 		o.IsOld = s.plan.Builds.BaseHas
 	}
-	if !one.decides {
+	if !one.decides || one.compares {
 		o.Stall = one.budget / stallShare
 	}
 	if !s.onRealNodes(run) {
