@@ -93,7 +93,7 @@ func (s *Soak) AddRequests(tried map[string]bool) {
 // ChangedCode lists the functions of a store's program that are new or have changed.
 type ChangedCode struct {
 	Since string `json:"since"` // the base build, or an earlier soak
-	// Sum identifies the program among [Soak.Functions]. Functions has their indexes there, by name.
+	// Sum identifies the program among [Soak.Functions]. Functions has their indexes there.
 	Sum       string           `json:"sum"`
 	Functions map[string][]int `json:"functions"`
 }

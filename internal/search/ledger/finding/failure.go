@@ -60,7 +60,7 @@ type Failure struct {
 	Source string `json:"source,omitempty"`
 	// Inherited means that its Cause and Source were found on an earlier build; see [Inherit].
 	Inherited bool `json:"inherited,omitempty"`
-	// FormerIDs has those that it had on earlier builds, before they renamed what its ID depends on.
+	// FormerIDs has those that it had on earlier builds, before a file or function was renamed.
 	FormerIDs []string `json:"former_ids,omitempty"`
 	// Baseline says whether the base build has it too, in the soak of a change.
 	Baseline Baseline `json:"baseline,omitzero"`

@@ -38,8 +38,8 @@ type Finding struct {
 //
 // Failures whose cause is known are grouped by that alone. Each of the others joins a finding only
 // if it has the symptom of one of those, and the faults that it needs. Those that are left are
-// grouped by their harm, and by the mildest class of faults that has done such harm. Failures that a
-// base build has too are never grouped with others.
+// grouped by their harm, and by the mildest class of faults that has done such harm. Failures that
+// a base build has too are never grouped with others.
 func Group(failures []Failure) []Finding {
 	var examples []Failure
 	seen := make(map[string]bool)
