@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/lists"
@@ -45,17 +44,17 @@ func (s *Soak) failureAt(p ledger.Place) finding.Failure {
 	return ledger.Troubles(*s.run(p.Run))[p.Index]
 }
 
-// isWorthDeciding reports whether it is time for the final comparison of a failure. One that looks
-// like an old bug waits for the last third of the soak, since the search may yet find a clearer
-// case. After a few comparisons without a result, the verdict is unknown anyway.
+// isWorthDeciding reports whether it is time for the final comparison of a failure. One that is
+// rare or looks like an old bug waits for the end of the search, which may yet find a clearer case.
+// After a few comparisons without a result, the verdict is unknown anyway.
 func (s *Soak) isWorthDeciding(p ledger.Place) bool {
 	all, _ := s.Record.AllFailures()
 	if lists.Count(all, func(f finding.Failure) bool { return f.Baseline.Final && f.Baseline.Origin == finding.OriginUnknown }) >= maxAttempts {
 		return false
 	}
-	left, limited := s.timeLeft()
+	rate := s.failureAt(p).Baseline.Own
 	looksOld := slices.ContainsFunc(all, func(f finding.Failure) bool { return f.Baseline.Excuses() && f.Like(s.failureAt(p).Symptom) })
-	return !looksOld || s.failureAt(p).Baseline.Own.Failed > 1 || !s.wanted() || limited && left < time.Duration(s.Record.Time)/3
+	return !looksOld && rate.Tries == 0 || rate.Failed > 1 || !s.wanted()
 }
 
 // compareJob returns the job that tries a failure on the base build.
