@@ -58,7 +58,11 @@ func (c *comparison) behindOldBug(ctx context.Context, run *history.Run, pattern
 			return old, err
 		}
 		other := comparison{tries: t, Builds: c.Builds, original: test}
-		if result, err := other.measure(ctx, false); result.Blames() || err != nil {
+		result, err := other.measure(ctx, false)
+		if t.failure.Baseline = result; err == nil && result.Origin == finding.OriginUnknown && result.Own.Failed > 1 {
+			result, err = other.measure(ctx, true)
+		}
+		if result.Blames() || err != nil {
 			return result, err
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 const (
 	// maxChance is how likely it may be that two equal builds differ as much as a change that gets
-	// the blame. A team compares thousands of failures in a year.
-	maxChance = 1e-4
+	// the blame. Few old failures get that far, since most recur with the same seed.
+	maxChance = 5e-4
 	// A failure is clearly more frequent if its rate has grown by this factor.
 	clearly = 4
 )

@@ -22,8 +22,8 @@ func TestComparisonsOfBuildsWithKnownRates(t *testing.T) {
 		mostExcused             int
 	}{
 		{1, 1, 0, 0, rounds},
-		{0.5, 0.5, 0, 1, rounds},
-		{0.15, 0.15, 0, 1, rounds},
+		{0.5, 0.5, 0, rounds / 1000, rounds},
+		{0.15, 0.15, 0, rounds / 1000, rounds},
 		{1, 0, rounds, rounds, 0},
 		{0.3, 0, rounds - 1, rounds, 0},
 		{0.9, 0.05, rounds * 9 / 10, rounds, rounds / 10},

@@ -98,7 +98,7 @@ func (s *Soak) nextMeasurement() (job, bool) {
 	}
 	g, ok := lists.Find(r.Failures, func(g ledger.Group) bool {
 		run := ledger.Example(r, g)
-		return g.Example.Shrunk != "" && run.Simulated && run.Build == r.Build.Digest && g.Status != ledger.NotPromised &&
+		return g.Example.Minimal && run.Simulated && run.Build == r.Build.Digest && g.Status != ledger.NotPromised &&
 			r.Reproducers[ledger.Key(g)].Rate.Tries == 0 && !slices.Contains(s.measured, g.Dir)
 	})
 	if !ok {
