@@ -1,6 +1,6 @@
 // Package change finds out whether another build has one particular failure.
 //
-// [Builds.Compare] tries a failure on the base of a change. [Measure] turns it into a test that
+// [Builds.Compare] tries a failure on the base of a change. A [Meter] turns it into a test that
 // needs neither its run nor its build, and [Check] runs that test on a later night, or on each
 // commit of a bisection. Unlike the test of a fix, which they build on, they ignore all other
 // failures, and try no other faults: those would find the store's other bugs.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -16,10 +17,10 @@ import (
 	"rift/internal/search/trial"
 )
 
-// reproducerFile is where a run directory keeps the result of [Measure].
+// reproducerFile is where a run directory keeps the result of [Meter.Measure].
 const reproducerFile = "reproducer.json"
 
-// ReproducerOf returns the test for a run's failure. It has a rate only if [Measure] has saved one.
+// ReproducerOf returns the test for a run's failure. It has a rate only if that has been measured.
 func ReproducerOf(run *history.Run, f finding.Failure) (r ledger.Reproducer, err error) {
 	saved, _ := os.ReadFile(filepath.Join(run.Dir, reproducerFile)) // most runs have none
 	if json.Unmarshal(saved, &r) == nil && r.Failure.Like(f.Symptom) {
@@ -31,18 +32,27 @@ func ReproducerOf(run *history.Run, f finding.Failure) (r ledger.Reproducer, err
 	return ledger.Reproducer{Test: t, Failure: f}, err
 }
 
+// A Meter measures failures on the build that had them.
+type Meter struct {
+	Pool   *trial.Pool
+	Build  trial.Build
+	Budget time.Duration // if not 0, no try begins once [trial.Pool.Spent] has reached it
+}
+
 // Measure is like [ReproducerOf], but finds out how often the run's own build fails that test.
-func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, own trial.Build) (ledger.Reproducer, error) {
+func (m Meter) Measure(ctx context.Context, run *history.Run, f finding.Failure) (ledger.Reproducer, error) {
 	const enough, limit = 6, 30
+	p, own := m.Pool, m.Build
 	r, err := ReproducerOf(run, f)
-	if err != nil || r.Rate.Tries > 0 {
+	if err != nil || r.Rate.Failed >= enough || r.Rate.Tries >= limit {
 		return r, err
 	}
+	r.Rate = finding.Rate{}
 	t, err := newTries(p, r.Test, f)
 	if err == nil {
 		err = t.Study(ctx, run, &own)
 	}
-	for n := 1; err == nil && n <= limit && r.Rate.Failed < enough; n++ {
+	for n := 1; err == nil && n <= limit && r.Rate.Failed < enough && (m.Budget == 0 || p.Spent() < m.Budget); n++ {
 		p.Showf("the build that has failed: try %d of at most %d", n, limit)
 		test, invalid := t.nth(n, false)
 		made, result, failed := t.run(ctx, test, own)
@@ -83,13 +93,13 @@ type Result struct {
 
 // Check runs a reproducer on a build, with its own seed and then with other timing.
 func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (result Result, err error) {
-	const margin, rarerAnywhere, few = 0.6, 4, 6
+	const margin, rarerAnywhere, few = 0.8, 4, 6
 	t, err := newTries(p, r.Test, r.Failure)
 	if err != nil {
 		return result, err
 	}
-	usual := margin * float64(r.Rate.Failed) / float64(max(1, r.Rate.Tries))
-	if usual == 0 { // no number of passes would prove anything
+	usual := margin * float64(r.Rate.Failed) / float64(r.Rate.Tries+2) // few tries may overstate it
+	if usual == 0 {                                                    // no number of passes would prove anything
 		need.Tries = min(need.Tries, few/2)
 	}
 	var seen finding.Rate

@@ -89,7 +89,7 @@ func addReproducers(dir string, r *ledger.Soak) {
 // nextMeasurement returns the job that measures how often a shrunk finding shows, without which no
 // later soak could call it fixed. A young soak does that only towards its end.
 func (s *Soak) nextMeasurement() (job, bool) {
-	const lastShare = 5
+	const lastShare, leastBudget = 5, 1500 * time.Millisecond
 	r := s.Record
 	left, limited := s.timeLeft()
 	due := !s.wanted() || !ledger.IsYoung(r) || limited && left < time.Duration(r.Time)/lastShare
@@ -105,8 +105,12 @@ func (s *Soak) nextMeasurement() (job, bool) {
 		return job{}, false
 	}
 	s.measured = append(s.measured, g.Dir)
+	budget := leastBudget
+	for _, run := range r.Runs {
+		budget += costOf(run) / knownShare
+	}
 	return job{purpose: "measurement", of: ledger.Example(r, g), do: func(ctx context.Context, pool *trial.Pool) func() error {
-		one, err := change.Measure(ctx, pool, salvage(ctx, filepath.Join(s.Dir, g.Dir)).Run, g.Example, s.plan.Builds.Own)
+		one, err := change.Meter{Pool: pool, Build: s.plan.Builds.Own, Budget: budget}.Measure(ctx, salvage(ctx, filepath.Join(s.Dir, g.Dir)).Run, g.Example)
 		return func() error {
 			if addReproducers(s.Dir, r); err == nil {
 				r.Reproducers[ledger.Key(g)] = one

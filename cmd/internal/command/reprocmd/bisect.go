@@ -127,7 +127,7 @@ func (o bisectFlags) measure(ctx context.Context, pool *trial.Pool, run *history
 	if !f.Minimal {
 		fmt.Fprintf(pool.Err, "rift: warning: the run has not been shrunk, so another bug may pass for this one; see %s\n", shell.Rift("shrink", run.Dir))
 	}
-	if r, err = change.Measure(ctx, pool, run, f, trial.BuildOf(spec)); err == nil && r.Rate.Failed == 0 {
+	if r, err = (change.Meter{Pool: pool, Build: trial.BuildOf(spec)}).Measure(ctx, run, f); err == nil && r.Rate.Failed == 0 {
 		err = fmt.Errorf("the run's own build passes all %d tries with other timing, so no commit could be told from it; use another run, or shrink this one", r.Rate.Tries)
 	}
 	return r, err

@@ -50,7 +50,7 @@ func TestBisectingFindsEachCulprit(t *testing.T) {
 		{solo, solo.open[1:], compareRace, 1},
 		{solo, solo.open, logFirst, 4},
 		{raft, raft.open, raft.harmful[0], 0},
-		{raft, raft.open, raft.harmful[8], 5},
+		{solo, solo.open, solo.harmful[5], 5},
 	} {
 		t.Run(fmt.Sprint(c.name, "-", i), func(t *testing.T) {
 			t.Parallel()
