@@ -80,6 +80,6 @@ int main(int argc, char **argv) {
 	if (take_record(&table, &record)) applied = take_u64(&record), kv_restore(take_bytes(&record));
 	while (take_record(&log, &record))
 		if (take_u64(&record) > applied) applied++, kv_apply(take_bytes(&record), NULL);
-	fold();
+	lock(), fold(), unlock();
 	serve(8080, serve_client);
 }
