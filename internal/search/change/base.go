@@ -40,9 +40,9 @@ func without(options map[string]string, names []string) map[string]string {
 // The limits of a comparison. A first one gives up on a failure that is rare or costly, since a
 // shrunk run fails more often and costs less.
 const (
-	leastTries, finalTries = 16, 100
-	finalCost              = 3 * time.Minute
-	costlyRun              = 4 * time.Second
+	finalTries = 100
+	finalCost  = 90 * time.Second
+	costlyRun  = 4 * time.Second
 )
 
 // A comparison runs the same tries on both builds.
@@ -130,10 +130,7 @@ func (c *comparison) measure(ctx context.Context, final bool) (finding.Baseline,
 		b.Own, b.Base, skipped = c.failure.Baseline.Own, c.failure.Baseline.Base, finalTries
 	}
 	promising := func(n int) bool {
-		if final {
-			return n <= leastTries || n <= finalTries && c.pool.Spent() < finalCost
-		}
-		return n <= finalTries && n <= triesPerFailure*(1+b.Own.Failed)
+		return n <= finalTries && (n <= triesPerFailure*(1+b.Own.Failed) || final && c.pool.Spent() < finalCost)
 	}
 	for n := 1; b.Origin == finding.OriginUnknown && promising(n); n++ {
 		own, base, err := c.pair(ctx, skipped+n)
