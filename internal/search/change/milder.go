@@ -10,7 +10,9 @@ import (
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
+	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
+	"rift/workloads"
 )
 
 // Two bugs with one symptom can show in the same test. A milder test may show only one of them.
@@ -36,15 +38,28 @@ func withoutHarmToFiles(t history.Test) (_ history.Test, differs bool) {
 	return t, differs
 }
 
+// plain returns a test without holds, with the store's default settings, and with small values.
+func (b Builds) plain(t history.Test) history.Test {
+	w, _ := runspec.FindWorkload(t.Workload) // it has run
+	options := make(map[string]string)
+	maps.Copy(options, without(t.Options, append([]string{workloads.MixOption}, b.Varied...)))
+	if slices.ContainsFunc(w.Options, func(o history.Option) bool { return o.Name == workloads.LargestOption }) {
+		options[workloads.LargestOption] = workloads.SmallValues
+	}
+	t.Holds, t.Options = []string{history.NoHolds}, options
+	return t
+}
+
 // behindOldBug looks for a new bug in a run that the base fails too.
-// Bugs that stay open tend to need a race, unusual settings or a disk fault, so it compares the
-// builds without those. It returns old unless that shows a difference.
+// Bugs that stay open tend to need a race, unusual settings, large values or a disk fault, so it
+// compares the builds without those. It returns old unless that shows a difference.
 func (c *comparison) behindOldBug(ctx context.Context, run *history.Run, pattern history.Test, old finding.Baseline) (finding.Baseline, error) {
 	var milder []history.Test
-	plain := pattern
-	plain.Holds, plain.Options = []string{history.NoHolds}, without(pattern.Options, c.Varied)
+	plain := c.plain(pattern)
 	if !c.identical && (len(run.Holds) > 0 || !maps.Equal(plain.Options, pattern.Options)) {
-		milder = append(milder, plain)
+		later := plain // it has other operations anyway, so one seed may miss the bug
+		later.Seed = runspec.LaterSeed(plain, 1)
+		milder = append(milder, plain, later)
 	}
 	if intact, differs := withoutHarmToFiles(pattern); differs {
 		milder = slices.Insert(milder, 0, intact)
