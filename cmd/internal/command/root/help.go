@@ -31,7 +31,7 @@ const mainSections = 3
 // commonFlags has the flags that most users of a command need, for the commands whose whole help
 // does not fit a screen.
 var commonFlags = map[string]string{
-	"soak":    "time base cluster known resume name",
+	"soak":    "time base cluster known resume",
 	"run":     "workload nemesis time seed cluster",
 	"sim":     "workload nemesis time seed seeds",
 	"plan":    "nemesis time seed json",
