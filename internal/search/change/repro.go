@@ -104,7 +104,7 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 	}
 	var seen finding.Rate
 	var missed []string
-	for n := 0; n <= need.Tries && result.Verdict == checker.Unknown && (n <= few || seen.Tries > 0); n++ {
+	for n := 0; n <= need.Tries && result.Verdict == checker.Unknown && n <= few+2*seen.Tries; n++ { // most must count
 		p.Showf("try %d; so far, %d have failed", n+1, seen.Failed)
 		test, err := t.nthOf(ctx, r, b, n)
 		if err != nil {
