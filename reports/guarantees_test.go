@@ -111,7 +111,8 @@ func TestTheFirstScreenOfASoakSaysWhatItsStoreGuarantees(t *testing.T) {
 				const kinds = (of) => new Set(cells.map(of)).size, sign = (td) => td.querySelector("b").innerText;
 				Object.entries({
 					"the page scrolls sideways": document.documentElement.scrollWidth > innerWidth,
-					"the table ends below the first screen": innerWidth > 1000 && cells.at(-1).getBoundingClientRect().bottom > innerHeight,
+					"the table ends below the first screen": innerWidth > 1000 && all("#news li").length < 2 && cells.at(-1).getBoundingClientRect().bottom > innerHeight,
+					"the first news are below the first screen": innerWidth > 1000 && all("#news li").slice(0, 5).some((li) => li.getBoundingClientRect().bottom > innerHeight),
 					"two results differ only in colour": kinds(sign) !== kinds((td) => sign(td) + td.classList[0]),
 					"a link leads nowhere": all("#guarantees a").some((a) => !document.getElementById(a.hash.slice(1))),
 					"the findings are not folded": all("#broken details[open]").length > 1,

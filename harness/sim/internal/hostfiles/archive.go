@@ -123,7 +123,7 @@ func (f *File) unchanged() bool {
 	return err == nil && info.Size() == f.Size
 }
 
-// keep saves the content of a file, unless the run directory has it already.
+// keep saves the content of a file in a run directory.
 func (f *File) keep(from, dir, sibling string) error {
 	sum, err := hashFile(from, io.Discard)
 	if err != nil {
@@ -131,9 +131,11 @@ func (f *File) keep(from, dir, sibling string) error {
 	}
 	name := fmt.Sprintf("%.12s-%.200s", sum, unportable.ReplaceAllString(hashPrefix.ReplaceAllString(filepath.Base(from), ""), "_"))
 	to := copyPath(dir, name)
-	if unlinkOriginal(from, to); sibling != "" {
+	if !sameFile(from, to) || !hashPrefix.MatchString(filepath.Base(from)) {
+		_ = os.Remove(to) // it may be a link to the user's program, which a build can overwrite
+	}
+	if sibling != "" {
 		_ = os.Link(copyPath(sibling, name), to) // or it is copied
-		unlinkOriginal(from, to)
 	}
 	if has, _ := hashFile(to, io.Discard); has != sum {
 		_ = os.Remove(to) // it may be a link to a file that has changed
@@ -145,14 +147,10 @@ func (f *File) keep(from, dir, sibling string) error {
 	return nil
 }
 
-// unlinkOriginal removes a saved file if it is only a hard link to the user's own, which the next
-// build may overwrite in place.
-func unlinkOriginal(from, saved string) {
-	own, ownErr := os.Stat(from)
-	link, linkErr := os.Stat(saved)
-	if ownErr == nil && linkErr == nil && os.SameFile(own, link) && !hashPrefix.MatchString(filepath.Base(from)) {
-		_ = os.Remove(saved) // or it stays a link
-	}
+func sameFile(a, b string) bool {
+	first, firstErr := os.Stat(a)
+	second, secondErr := os.Stat(b)
+	return firstErr == nil && secondErr == nil && os.SameFile(first, second)
 }
 
 // latestSibling returns the last other run directory beside one that has a record, or "".
