@@ -20,8 +20,11 @@ import (
 
 // builds returns those of a prepared series, and the spec of a test on the base, if it has one.
 func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
-	first, err := s.startingRun()
+	first, err := s.Run(1)
 	if b.Own = (trial.Build{SystemFile: first.Test.SystemFile, Program: s.Options.Program}); err != nil || s.Base == "" {
+		return b, base, err
+	}
+	if first, err = s.startingRun(); err != nil {
 		return b, base, err
 	}
 	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
