@@ -132,11 +132,14 @@ func (c *comparison) measure(ctx context.Context, final bool) (finding.Baseline,
 	promising := func(n int) bool {
 		return n <= finalTries && (n <= triesPerFailure*(1+b.Own.Failed) || final && c.pool.Spent() < finalCost)
 	}
+	all := c.variants()
 	for n := 1; b.Origin == finding.OriginUnknown && promising(n); n++ {
-		own, base, err := c.pair(ctx, skipped+n)
+		v := all.next(b)
+		own, base, err := c.pair(ctx, skipped+n, *v)
 		if err != nil {
 			return b, err
 		}
+		v.learn(own, base)
 		count(&b.Own, own)
 		count(&b.Base, base)
 		b.Origin = originOf(b.Own, b.Base)
@@ -144,17 +147,19 @@ func (c *comparison) measure(ctx context.Context, final bool) (finding.Baseline,
 	return b, nil
 }
 
-// pair runs the nth try on both builds. If the run's faults were generated, every second try
-// generates them anew, since the recorded ones may hit the wrong nodes.
-func (c *comparison) pair(ctx context.Context, n int) (own, base trial.Result, err error) {
+// pair runs the nth try on both builds.
+func (c *comparison) pair(ctx context.Context, n int, v variant) (own, base trial.Result, err error) {
 	ownTest, ownErr := c.nth(n, false)
 	baseTest, baseErr := c.nth(n, c.adapted)
 	if err := cmp.Or(ownErr, baseErr); err != nil {
 		return own, base, err
 	}
-	if generated := c.original; generated.Plan == "" && len(generated.Nemesis) > 0 && n%2 == 0 {
+	if generated := c.original; v.generates {
 		generated.Seed, generated.Branch = ownTest.Seed, nil
 		ownTest, baseTest = generated, generated
+	}
+	if v.plain {
+		ownTest, baseTest = c.plain(ownTest), c.plain(baseTest)
 	}
 	ownRun, own, ownErr := c.run(ctx, ownTest, c.Own)
 	baseRun, base, baseErr := c.run(ctx, c.ForBase(baseTest), *c.Base)

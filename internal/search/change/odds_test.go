@@ -62,3 +62,37 @@ func TestABisectionTellsABugFromARarerOne(t *testing.T) {
 		}
 	}
 }
+
+func TestPreferringAVariantIsFairAndSavesTries(t *testing.T) {
+	const rounds = 2000
+	r := rand.New(rand.NewPCG(1, 2))
+	// Only recorded faults show the bug well. The base has it with some share of the change's rate.
+	compare := func(share float64, pick func(variants, finding.Baseline) *variant) (blamed, tries int) {
+		result := func(chance float64) trial.Result {
+			return map[bool]trial.Result{true: trial.Failed, false: trial.Passed}[r.Float64() < chance]
+		}
+		for range rounds {
+			b, all := finding.Baseline{Origin: finding.OriginUnknown}, variants{{generates: true}, {}, {plain: true}}
+			for ; b.Own.Tries < finalTries && b.Origin == finding.OriginUnknown; tries++ {
+				v := pick(all, b)
+				chance := map[bool]float64{true: 0.1, false: 0.7}[v.generates]
+				own, base := result(chance), result(share*chance)
+				v.learn(own, base)
+				count(&b.Own, own)
+				count(&b.Base, base)
+				b.Origin = originOf(b.Own, b.Base)
+			}
+			if b.Blames() {
+				blamed++
+			}
+		}
+		return blamed, tries
+	}
+	if blamed, _ := compare(1, variants.next); blamed > rounds/1000 {
+		t.Errorf("%d equal builds got the blame", blamed)
+	}
+	_, inTurn := compare(0, func(all variants, b finding.Baseline) *variant { return all[b.Own.Tries%2] })
+	if blamed, tries := compare(0, variants.next); blamed < rounds || tries > inTurn*3/4 {
+		t.Errorf("%d got the blame after %d tries; taking turns needs %d", blamed, tries, inTurn)
+	}
+}

@@ -71,7 +71,9 @@ func (s *Soak) nextShrink() (next shrinking, ok bool) {
 		return next, false
 	}
 	budget := budgetFor(s.run(best.Run), best.attempts)
-	if s.wanted() && s.Pool.Jobs < newShare { // or the other jobs pay for it meanwhile
+	if s.blamed() { // someone is waiting for the verdict
+		budget = minBudget
+	} else if s.wanted() && s.Pool.Jobs < newShare { // or the other jobs pay for it meanwhile
 		budget = min(budget, max(ledger.Allowance(r), minBudget))
 	}
 	return shrinking{Place: best.Place, budget: budget}, true
@@ -107,7 +109,7 @@ func (s *Soak) affords(c candidate) bool {
 	opening := Opening(sources, s.Record.Runs)
 	switch {
 	case !s.wanted():
-		return c.promise >= unfinished && (s.blamed() || used < max(searched/newShare, minBudget))
+		return c.promise == unexplained && s.blamed() || c.promise >= unfinished && !s.blamed() && used < max(searched/newShare, minBudget)
 	case c.promise != unexplained:
 		return allowed && !opening && !slices.ContainsFunc(sources, isUrgent) && used < searched/knownShare
 	case limited && left <= min(max(usualShrinkRuns*c.waiting, 2*expected), s.lastShrinkTime()):
