@@ -235,7 +235,7 @@ func (l line) expand(r *rand.Rand, length time.Duration) []history.PlannedFault 
 		}
 		f.For = min(f.For, history.Duration(length)-f.At)
 		plan = append(plan, f)
-		if l.every == 0 {
+		if l.every == 0 || len(plan) > maxFaults {
 			break
 		}
 	}

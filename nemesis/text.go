@@ -42,6 +42,9 @@ func CutOff(text string, seed int64, length time.Duration) []int {
 	return cut
 }
 
+// maxFaults limits the faults of a plan, with all their repetitions.
+const maxFaults = 100_000
+
 func expandLines(text string, seed int64, length time.Duration) (plan []history.PlannedFault, lines []PlanLine, err error) {
 	var problems []error
 	var previous line
@@ -64,6 +67,9 @@ func expandLines(text string, seed int64, length time.Duration) (plan []history.
 			continue
 		}
 		faults := l.expand(history.Rand(seed, fmt.Sprintf("nemesis/line/%d", i)), length)
+		if len(plan)+len(faults) > maxFaults {
+			return nil, nil, fmt.Errorf("plan line %d: the plan has more than %d faults; repeat them less often, or shorten the run", i+1, maxFaults)
+		}
 		plan, lines = append(plan, faults...), append(lines, PlanLine{Number: i + 1, Faults: faults, Late: max(0, max(l.times, 1)-len(faults))})
 	}
 	if err := errors.Join(problems...); err != nil {

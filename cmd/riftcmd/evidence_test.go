@@ -75,13 +75,14 @@ func TestEveryPackageAndSubtestCounts(t *testing.T) {
 func TestAFlakyTestIsFixedOnlyIfItPasses(t *testing.T) {
 	need.Full(t)
 	need.Program(t, "go")
-	store := inProject(t, map[string]string{"go.mod": goModule, "a_test.go": goTests(`
-		func init() { if os.Getenv("BUILD") == "p" { panic(1) } }
+	store := inProject(t, map[string]string{"go.mod": goModule, "build": "", "a_test.go": goTests(`
+		var build, _ = os.ReadFile("build")
+		func init() { if string(build) == "p" { panic(1) } }
 		func TestOther(t *testing.T) {}
 		func TestIt(t *testing.T) {
-			if os.Getenv("BUILD") == "s" { (*testing.T).SkipNow(t) }
-			if os.Getenv("BUILD") == "o" { t.Fatal("another assertion") }
-			if os.Getenv("BUILD") == "" && rand.Intn(2) == 0 { t.Fatal("unlucky") }
+			if string(build) == "s" { (*testing.T).SkipNow(t) }
+			if string(build) == "o" { t.Fatal("another assertion") }
+			if string(build) == "" && rand.Intn(2) == 0 { t.Fatal("unlucky") }
 		}`)})
 	dir := exampleOf(t, runRift(t, exitInvalid, soakOf(store, "--runs", "8", "--", "go", "test")), "TestIt")
 	for _, c := range []struct {
@@ -89,13 +90,13 @@ func TestAFlakyTestIsFixedOnlyIfItPasses(t *testing.T) {
 		exit  int
 		says  string
 	}{{"p", exitInvalid, "NOT FIXED"}, {"s", exitUnknown, "no verdict"}, {"o", exitInvalid, "another violation"}, {"f", exitValid, "✓ FIXED"}} {
-		t.Setenv("BUILD", c.build)
+		rewrite(t, "build", c.build)
 		runRift(t, c.exit, []string{"replay", "--store", store, dir, "--", "go", "test"}, c.says)
 	}
 	cases := t.TempDir()
 	runRift(t, exitValid, []string{"adopt", "--store", store, dir, "--into", cases})
 	runRift(t, exitValid, []string{"regress", "--store", store, cases})
-	t.Setenv("BUILD", "")
+	rewrite(t, "build", "")
 	runRift(t, exitInvalid, []string{"regress", "--store", store, cases}, "TestIt in demo failed")
 }
 

@@ -94,7 +94,7 @@ threads = [threading.Thread(target=book) for _ in range(2)]
 assert booked == [1]
 `})
 	out := untilFailure(t, store, need.Program(t, "/usr/bin/python3"), "-S", "seats.py")
-	if !regexp.MustCompile(`Flaky test: python3 \(race\)\n.*waited .* in book \(seats.py:[56]\)`).MatchString(out) {
+	if !regexp.MustCompile(`Flaky test: python3, code 1.* \(race\)\n.*waited .* in book \(seats.py:[56]\)`).MatchString(out) {
 		t.Errorf("the line is not named in\n%s", out)
 	}
 }

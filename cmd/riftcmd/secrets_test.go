@@ -63,7 +63,8 @@ func TestAReplayNeedsOnlyTheSecretsThatItsFailureDependsOn(t *testing.T) {
 	}
 	t.Setenv("API_TOKEN", "hush2"+strings.Repeat("z", 500))
 	t.Setenv("FLAVOUR", "sour")
-	expect(t, exitInvalid, "", "sim", "--store", store, "--", "sh", "-c", `. ./.env; . ./own; . ./shared; env test $FLAVOUR != sour`, "sh", "--password", "hush3flag")
+	t.Setenv(secret.SecretsVariable, "FLAVOUR")
+	expect(t, exitInvalid, "", "sim", "--store", store, "--", "sh", "-c", `. ./.env; . ./own; . ./shared; env test ${FLAVOUR#s} != our`, "sh", "--password", "hush3flag")
 	dir, _ := filepath.EvalSymlinks(filepath.Join(store, "latest"))
 	for _, name := range []string{".env", "own", "shared"} {
 		copies, _ := filepath.Glob(filepath.Join(dir, history.ProgramsDir, "*-"+name))

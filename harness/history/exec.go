@@ -46,7 +46,7 @@ type Exec struct {
 	Ignored []string `json:"ignored,omitempty"`
 	// the exit code if those tests fail and nothing else does, if it is known
 	IgnoredCode *int `json:"ignored_code,omitempty"`
-	// the only test that runs, as in a shrunk run; empty: all
+	// the only tests that run, one on each line, as in a shrunk run; empty: all
 	Only string `json:"only,omitempty"`
 	// if not 0, a command that stays busy after this time is slowed down, since it probably hangs
 	Overdue Duration `json:"overdue,omitzero"`

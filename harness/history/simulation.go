@@ -21,6 +21,10 @@ type Simulation struct {
 	Refused []string `json:"refused,omitempty"`
 	// RefusedWith has the message of the error that each of those has returned, if any.
 	RefusedWith map[string]string `json:"refused_with,omitempty"`
+	// ChildFailed means that a process which a command has started has failed. ChildLogged is the
+	// size of the command's log when that last happened.
+	ChildFailed bool  `json:"child_failed,omitempty"`
+	ChildLogged int64 `json:"child_logged,omitempty"`
 	// Features has the bits that CPUID reported: ECX of leaf 1, and EBX of leaf 7.
 	Features [2]uint32 `json:"features,omitzero"`
 	// Processors is how many processors the nodes' Go and Rust programs saw.

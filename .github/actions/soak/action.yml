@@ -87,6 +87,7 @@ runs:
         KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
       run: |
+        export -n RESULTS_DIR SOAK SYSTEM COMMAND CHECK SOAK_TIME BASE_SYSTEM KNOWN FLAGS # a Makefile may use such names
         mkdir -p "$RESULTS_DIR/last"
         read -ra flags <<<"$FLAGS"
         [ -z "$BASE_SYSTEM" ] || flags+=(--base "$BASE_SYSTEM")

@@ -20,7 +20,7 @@ suites: ## run other projects' tests on Linux and in the simulation, and compare
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
 
 verdicts: rift ## check the verdicts of CASES (1000) generated suites and stores, and of CLUSTERS (300): CONTRIBUTING.md
-	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedCases -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
+	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run 'TestGenerated(Cases|Environments)' -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedClusters -rift $(abspath $(RIFT)) -cases $(or $(CLUSTERS),300)
 
 changes: rift ## measure --base and bisecting on generated Git histories

@@ -200,7 +200,11 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 		return e, err
 	}
 	p.SetErrors(dumpWriter{s.log, c})
-	c.running = &e
+	c.running, c.supervisor.onFailure = &e, func(f kernel.Failure) {
+		if f.Process() != p {
+			c.supervisor.outcome.ChildFailed, c.supervisor.outcome.ChildLogged = true, s.log.written
+		}
+	}
 	c.recordCalls(&e, s.stage)
 	var traps []*callTrap
 	for _, f := range s.faults {
@@ -279,7 +283,7 @@ func (c *commandRun) testReports() string {
 	if own := c.root.Read(TestsFile); own != "" || c.Runner != "" {
 		return own
 	}
-	return testlog.Reports(c.machine.Written(), c.Dir, c.root.Read)
+	return testlog.Reports(c.machine.Written(), c.Dir, c.root.ReadFile)
 }
 
 // maxOverdueWork is how much CPU time an overdue command may take at full speed.

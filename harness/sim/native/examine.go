@@ -22,10 +22,11 @@ import (
 
 // examined is what a supervisor has seen inside the nodes.
 type examined struct {
-	stacks  []history.StackDump
-	crashes []crashPlace // of those
-	tidy    func() error // prepares the nodes' files for a stop; may be nil
-	stopErr error
+	stacks    []history.StackDump
+	crashes   []crashPlace // of those
+	tidy      func() error // prepares the nodes' files for a stop; may be nil
+	stopErr   error
+	onFailure func(kernel.Failure) // of a command; may be nil
 }
 
 // A crashPlace tells the crashes of a run apart.
@@ -39,6 +40,9 @@ const maxCrashes = 32
 
 // noteFailure records the stack of a crash that is new, and stops the run if the job waits for it.
 func (s *supervisor) noteFailure(f kernel.Failure) {
+	if s.onFailure != nil {
+		s.onFailure(f)
+	}
 	if f.Signal != 0 && (len(s.crashes) < maxCrashes || s.isMasked(f)) {
 		dump := f.Stack()
 		place := crashPlace{dump.Node, dump.Signal, fmt.Sprint(dump.Threads[0].Frames)}

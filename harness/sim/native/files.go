@@ -9,6 +9,8 @@ type (
 	Earlier = hostfiles.Earlier
 	// Files is what a run has learned about this machine's files.
 	Files = hostfiles.Record
+	// File is one of those.
+	File = hostfiles.File
 )
 
 // SaveFiles keeps the files that a run has used in its directory, up to 512 MiB. It leaves out

@@ -167,6 +167,8 @@ type Outcome struct {
 	Depends     map[string]string  // see history.Simulation
 	Refused     []string           // likewise
 	RefusedWith map[string]string  // likewise
+	ChildFailed bool               // likewise
+	ChildLogged int64              // likewise
 	Features    [2]uint32          // likewise
 	Processors  int                // likewise
 	Coverage    history.Coverage   // likewise

@@ -27,23 +27,33 @@ var (
 		GEM_(HOME|PATH) RUBY(LIB|OPT) RAILS_ENV PERL5LIB
 		GITHUB_(REPOSITORY(_OWNER)?|SHA|REF(_NAME)?|(HEAD|BASE)_REF|WORKFLOW|JOB|RUN_ID|(TRIGGERING_)?ACTOR|(SERVER|API)_URL)
 		CI_(PROJECT_(NAME|PATH|NAMESPACE)|COMMIT_(SHA|REF_NAME)|JOB_(ID|NAME)|SERVER_URL)`), "|") + `)$`)
+	// doubtfulName matches the variables in which even a plain word or a number may be a secret.
+	doubtfulName = regexp.MustCompile(`PASS|PWD|SECRET|CRED|(^|_)(KEY|PIN|OTP|CODE|LOGIN|AUTH|PW|SESSION|SIGNATURE|WEBHOOK|CARD)(_|$)`)
 	// buildName matches the variables that identify a build. Programs often contain their values.
 	buildName = regexp.MustCompile(`(^|_)(SHA\d*|COMMIT|REV|REVISION|BRANCH|REF|ARCH|TARGET|PLATFORM|SEED|DATE)$`)
 )
 
-// IsHarmless reports whether the value of an environment variable may be stored: it is a switch, a
-// digit, a path that exists or the value of a well-known variable, and it has no secret in it.
+// IsHarmless reports whether the value of an environment variable may be stored: it is an ordinary
+// setting, a path that exists or the value of a well-known variable, and it has no secret in it.
 func (s Set) IsHarmless(name, value string) bool {
-	if Is(name, value) || !isFamiliar(name, value) {
+	if declares(PublicVariable, name) {
+		return true
+	} else if Is(name, value) || !isFamiliar(name, value) {
 		return false
 	}
 	all := slices.Clone(s)
-	all.Scan(name, value)
-	return len(find(all.forms(), value, distinctive)) == 0
+	if all.Scan(name, value); account.MatchString(name + "=" + value) {
+		all.Scan(name, name+"="+value)
+	}
+	return len(all) == len(s) && !slices.ContainsFunc(find(all.forms(), name+"="+value, plainWord), func(found span) bool {
+		return found.from > len(name) && (found.form.strength != plainWord || !harmlessName.MatchString(name) || found.isAnnounced(name+"="+value))
+	})
 }
 
 func isFamiliar(name, value string) bool {
-	if len(value) <= 1 || switchValue.MatchString(value) || harmlessName.MatchString(name) {
+	const shortestPIN = 4
+	if len(value) <= 1 || switchValue.MatchString(value) || harmlessName.MatchString(name) ||
+		isSetting(value) && (!doubtfulName.MatchString(normalize(name)) || plainName.MatchString(normalize(name)) || len(value) < shortestPIN) {
 		return true
 	}
 	return !slices.ContainsFunc(filepath.SplitList(value), func(path string) bool {
@@ -82,8 +92,13 @@ func InVariables(variables []string) (e Environment) {
 	}
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
+		if declares(PublicVariable, name) {
+			continue
+		}
 		var inside Set
-		inside.Scan("key", value)
+		if inside.Scan("key", value); account.MatchString(variable) {
+			inside.Scan("key", variable)
+		}
 		if Is(name, value) && Credential(value) != value {
 			inside.Add("credential", Credential(value))
 		}
@@ -96,7 +111,7 @@ func InVariables(variables []string) (e Environment) {
 		for _, word := range generatedIn(value) {
 			if word == value {
 				e.Known.Add(name, word)
-			} else if len(inside) == 0 && !strings.Contains(paths, word) {
+			} else if len(inside) == 0 && !strings.Contains(paths, word) && !isWords(word) && !isProse(value) {
 				e.Known.Add(name+"_PART", word)
 			}
 		}

@@ -19,6 +19,9 @@ var secretPath = regexp.MustCompile(`^/(var/)?run/secrets/|^/etc/g?shadow|/\.ssh
 
 // IsFile reports whether a file's name suggests that the whole file is a secret.
 func IsFile(path string) bool {
+	if declaresFile(SecretsVariable, path) || IsPublic(path) {
+		return !IsPublic(path)
+	}
 	name, ext := filepath.Base(path), filepath.Ext(path)
 	if slices.Contains(strings.Fields(".key .p12 .pfx .jks .keystore .keytab .env .envrc .netrc .pgpass .npmrc .pypirc .htpasswd"), ext) || secretPath.MatchString(path) {
 		return true
@@ -28,7 +31,7 @@ func IsFile(path string) bool {
 
 // isCode reports whether a file is the source of a program, in which a bare word is not a value.
 func isCode(path string) bool {
-	return slices.Contains([]string{".py", ".pyc", ".js", ".mjs", ".ts", ".go", ".rb", ".lua", ".java", ".rs", ".c", ".h", ".php", ".sql"}, filepath.Ext(path))
+	return slices.Contains([]string{".py", ".pyc", ".js", ".mjs", ".ts", ".go", ".rb", ".lua", ".java", ".rs", ".c", ".h", ".php", ".sql", ".cjs", ".jsx", ".tsx", ".pl", ".pm", ".t", ".cc", ".cpp"}, filepath.Ext(path))
 }
 
 // umask is read before the program creates any file, since reading it changes it for a moment.
@@ -41,13 +44,15 @@ var umask = func() int {
 // IsPrivate reports whether only its owner may read a file that is not a program. That means
 // nothing if the umask makes all files so.
 func IsPrivate(path string, mode fs.FileMode) bool {
-	return mode&0o144 == 0 && umask&0o044 != 0o044 && !isCode(path)
+	return mode&0o144 == 0 && umask&0o044 != 0o044 && !isCode(path) && !IsPublic(path)
 }
 
 // InFile reports whether a file has one of the set's secrets, or seems to have another. In the
 // source of a program, a default such as password="postgres" does not count.
 func (s Set) InFile(path, content string) bool {
-	if IsFile(path) || strings.Contains(content, "kind: Secret") && isText(content) {
+	if IsPublic(path) {
+		return false
+	} else if IsFile(path) || strings.Contains(content, "kind: Secret") && isText(content) {
 		return true
 	}
 	all := slices.Clone(s)
@@ -55,7 +60,7 @@ func (s Set) InFile(path, content string) bool {
 		all.Scan(path, content)
 	}
 	return slices.ContainsFunc(find(all.forms(), content, plainWord), func(found span) bool {
-		return found.form.strength != weak || !isCode(path) && !strings.HasPrefix(content, "#!") && isText(content)
+		return found.form.strength != weak || !isSource(path, content) && isText(content)
 	})
 }
 
@@ -99,10 +104,10 @@ var (
 
 // OfFile returns the secrets in a file, as a program that has read it might print them.
 func OfFile(path, content string, mode fs.FileMode) (s Set) {
-	if !isText(content) {
+	if !isText(content) || IsPublic(path) {
 		return nil
 	}
-	if s.Scan(path, content); isCode(path) { // in which token = "number" is not a secret
+	if s.Scan(path, content); isCode(path) && !IsFile(path) { // in which token = "number" is not a secret
 		return slices.DeleteFunc(s, func(one Secret) bool { return strengthOf(one.Value) != distinctive })
 	}
 	named := IsFile(path)
@@ -139,9 +144,13 @@ func OfFile(path, content string, mode fs.FileMode) (s Set) {
 func StandIn(length int) string { return strings.Repeat("x", length) }
 
 // StandInFile returns a small file of settings with a [StandIn] for each comment, and for each
-// value other than a switch or a digit. It returns "" for any other file.
-func (s Set) StandInFile(content string) string {
+// value other than a switch or a digit. In a source file, it replaces only what may be a secret. It
+// returns "" for any other file.
+func (s Set) StandInFile(path, content string) string {
 	const maxSize = 16 << 10
+	if isSource(path, content) && !IsFile(path) {
+		return s.standInSource(path, content)
+	}
 	if len(content) > maxSize {
 		return ""
 	}

@@ -28,7 +28,7 @@ func TestAStandInHasOnlyTheNamesOfSettings(t *testing.T) {
 		"# was abc\n[db]\nexport A=\"b c\"\n  pin: 4711\ndebug = true\n": "#xxxxxxxx\n[db]\nexport A=\"xxx\"\n  pin: xxxx\ndebug = true\n",
 		"swordfish\n": "", "c3dvcmQ=\n": "", "me:swordfish\n": "", "q8Zr2LmX0pTb: admin\n": "",
 	} {
-		if got := Of().StandInFile(content); got != want {
+		if got := Of().StandInFile("settings", content); got != want {
 			t.Errorf("%q: got %q, want %q", content, got, want)
 		}
 	}

@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -9,10 +10,12 @@ import (
 
 var (
 	secretName = regexp.MustCompile(`(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|COOKIE|APIKEY|REQUIREPASS|MASTERAUTH|AUTHORIZATION)S?(_|$)` +
-		`|(^|_)(PASS|PW|AUTH|SALT)$|._PWD$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEY$`)
+		`|(^|_)(PASS|PW|AUTH|SALT|CREDS?|PSK)$|^(PASS|PWD)_(DB|DATABASE|ADMIN|ROOT)$|.PWD$|(DB|PG|SQL|SSH|KEY|STORE|ROOT|ADMIN|USER|BIND|SMTP)(PASS|PW)$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEY$`)
 	// plainName matches the names of settings that are about a secret at most.
 	plainName = regexp.MustCompile(`(^|_)(FILE|PATH|DIR|METHOD|MODE|TYPE|TTL|TIMEOUT|ENABLED?|ENCRYPTION|PLUGIN|POLICY|LENGTH|USER|USERNAME|NAME|DB|DATABASE` +
-		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL|COUNT|SIZE|LIMIT|RATE)$|^(MAX|MIN)_|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|HOME)$`)
+		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL|COUNT|SIZE|LIMIT|RATE)$|^(MAX|MIN)_|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|OLDPWD|HOME)$`)
+	// ownerName matches those among them that say whose secret it is, as PASSWORD_DB does.
+	ownerName = regexp.MustCompile(`(^|_)(PASSWORD|PASSWD|PASS|PWD)_(\w+_)?(DB|DATABASE|USER|HOST)$|^(SECRET|TOKEN)_(DB|DATABASE)$`)
 	// keyName matches the names of settings that hold a secret if their value looks random, unless
 	// dataKey matches too.
 	keyName     = regexp.MustCompile(`._KEY$|(^|_)PAT$|WEBHOOK`)
@@ -25,14 +28,18 @@ var (
 
 // IsName reports whether a variable, a flag, an option or a header of this name holds a secret.
 func IsName(name string) bool {
-	name = normalize(name)
-	return secretName.MatchString(name) && !plainName.MatchString(name)
+	if name = normalize(name); declares(PublicVariable, name) {
+		return false
+	}
+	return declares(SecretsVariable, name) || secretName.MatchString(name) && (!plainName.MatchString(name) || ownerName.MatchString(name))
 }
 
 // Is reports whether a setting's value is a secret, judging by its name. Booleans and paths are
 // not.
 func Is(name, value string) bool {
-	name = normalize(name)
+	if name = normalize(name); declares(PublicVariable, name) || declares(SecretsVariable, name) {
+		return IsName(name) && value != ""
+	}
 	named := IsName(name) || keyName.MatchString(name) && !dataKey.MatchString(name) && isGenerated(value)
 	return named && value != "" && !switchValue.MatchString(value) && !pathValue.MatchString(value)
 }
@@ -56,12 +63,23 @@ var (
 	variable   = regexp.MustCompile(`^\$[A-Za-z_{(]|\$\{|\$\(|\{\{|\$[A-Z][A-Z_]+\b`)
 	// Each of these matches a name and then a value.
 	settings = []*regexp.Regexp{
-		regexp.MustCompile(word + `["']?[ \t]*[=:][ \t]*` + value),
+		regexp.MustCompile(word + `["']?\]?[ \t]*(?:=>|:=|[=:])[ \t]*` + value),
+		regexp.MustCompile(`(?m)^(?:ENV|ARG|set(?:env)?)[ \t]+` + word + `[ \t]+` + value),
 		regexp.MustCompile(`(?:^|\s)--?` + word + `[ \t]+` + value),
 		regexp.MustCompile(`(?im)\b(requirepass|masterauth|sentinel-pass|auth-pass)(?:[ \t]+[\w.-]+)??[ \t]+(?:` + quoted + `|([^\s"'$]\S*?))["']?[ \t\r]*$`),
 		regexp.MustCompile(`(?i)\b(password|identified by)[ \t]+'([^'\n]+)'`),
-		regexp.MustCompile(`<([\w.-]+)>([^<\s]+)</`),
+		regexp.MustCompile(`<([\w.:-]+)(?: [^<>]*)?>(?:<!\[CDATA\[(.+?)\]\]>|([^<\s]+))</`),
 	}
+	// wholeLine is like those, for a file of settings in which a value may have any punctuation.
+	wholeLine = regexp.MustCompile(`(?m)^[ \t-]*(?:export )?` + word + `[ \t]*[=:][ \t]*([^\s"'{\[<|>&*$=][^\s"']*[^\s"',;])[ \t\r]*(?: #.*)?$`)
+	// Each of these is like those too, but its name may be on another line than its value.
+	pairs = []*regexp.Regexp{
+		regexp.MustCompile(`(?i)\b(?:name|key)["']?\s*[=:]\s*["']?` + word + `["']?,?\s+["']?value["']?\s*[=:][ \t]*(?:` + quoted + `|([^\s"'{]\S*[^\s,}]))`),
+		regexp.MustCompile(`(?i)(?:\b(?:name|key)="|<(?:name|key)>)` + word + `(?:">|</\w+>)(?:\s*<(?:value|string)>)?([^<\s]+)</`),
+		regexp.MustCompile(word + `:[ \t]*[|>][+-]?\r?\n[ \t]+(\S+)\r?\n`),
+	}
+	// account matches a user's name with a password, in a flag or a variable.
+	account = regexp.MustCompile(`(?i)(?:(?:^|\s)-u[ =]|--[\w-]*user |(?:user(?:name|info)?|login|account)=)["']?[A-Za-z][\w.@-]*:([^\s"'/][^\s"']*)`)
 	// Each of these matches a password or a token.
 	credentials = []*regexp.Regexp{
 		regexp.MustCompile(`://[^/\s:@]*:([^/\s@]+)@`),
@@ -72,6 +90,10 @@ var (
 		regexp.MustCompile(`\bcurl\b[^\n|;&]*\s(?:-u|--user)\s+["']?[^\s:"']+:([^\s"']+)`),
 		regexp.MustCompile(`\b(?:redis|valkey)-cli\b[^\n|;&]*\s-a\s+["']?([^\s"']+)`),
 		regexp.MustCompile(`\b(?:mysql|mariadb)[\w-]*(?:\s[^\n|;&]*?)?\s-p["']?([^\s"'-][^\s"']*)`),
+		regexp.MustCompile(`\b(?:sshpass|mongo(?:sh|dump|restore)?|cqlsh|login)\s(?:[^\n|;&]*?\s)??-p\s*["']?([^\s"'-][^\s"']*)`),
+		regexp.MustCompile(`\b(?:(?:sqlcmd|mosquitto_\w+)\b[^\n|;&]*\s-P|ldap\w+\b[^\n|;&]*\s-w)\s+["']?([^\s"']+)`),
+		regexp.MustCompile(`(?i)(?:;\s*(?:pwd|password)=|(?-i:\b[Pp]wd=))([^\s;"']+)`),
+		regexp.MustCompile(`(?:jdbc:oracle:\w+:|\bsqlplus\s+)\w+/([^\s@]+)@`),
 		regexp.MustCompile(`(?m)\buser\s+\S+\s+on\s[^\n]*?>(\S+)`),
 	}
 	// issued matches the tokens of well-known services, and JSON Web Tokens.
@@ -82,6 +104,7 @@ var (
 	issuedPrefixes = strings.Fields("ghp_ gho_ ghs_ ghu_ ghr_ github_pat_ glpat- xoxb- xoxp- sk_live_ sk_test_ rk_live_ sk- whsec_ npm_ pypi- AKIA AIza")
 	// hints has a lowercase part of whatever Scan can find within a line.
 	hints = strings.Fields("pass secret token credential cookie key auth pw salt pat webhook identified @ bearer basic curl -cli mysql mariadb user eyj " +
+		"cred psk login account -u mongo cqlsh sqlcmd mosquitto ldap " +
 		strings.ToLower(strings.Join(issuedPrefixes, " ")))
 )
 
@@ -96,9 +119,10 @@ func (s *Set) Scan(source, text string) {
 		s.Add(filepath.Base(source), key)
 	}
 	var active, comments strings.Builder
+	hasDeclared := os.Getenv(SecretsVariable) != ""
 	for line := range strings.Lines(text) {
 		switch lower := strings.ToLower(line); {
-		case !slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }):
+		case !slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) && !hasDeclared:
 		case commentOut.MatchString(line):
 			comments.WriteString(line)
 		default:
@@ -108,7 +132,7 @@ func (s *Set) Scan(source, text string) {
 	// Most passwords in comments are examples.
 	former := Set(scanLines(source, comments.String())).Generated()
 	limit := len(*s) + maxScanned
-	for _, one := range append(scanLines(source, active.String()), former...) {
+	for _, one := range slices.Concat(scanLines(source, active.String()), scanPairs(source, text, active.String()), former) {
 		if len(*s) < limit {
 			s.Add(one.Name, one.Value)
 		}
@@ -136,8 +160,8 @@ func scanLines(source, text string) (found []Secret) {
 		if strings.EqualFold(name, "identified by") {
 			name = "password"
 		}
-		if value = Credential(value); Is(name, value) && !variable.MatchString(value) {
-			found = append(found, Secret{name, value})
+		if value = Credential(value); Is(name, value) && !variable.MatchString(value) && !(isCode(source) && isWords(value) && madeUp.MatchString(value)) {
+			found = append(found, Secret{Name: name, Value: value})
 		}
 	}
 	text = passedTest.ReplaceAllString(placeholder.ReplaceAllLiteralString(text, "${}"), "$1")
@@ -162,9 +186,35 @@ func scanLines(source, text string) (found []Secret) {
 			add("password", m[1])
 		}
 	}
+	for _, m := range account.FindAllStringSubmatch(text, -1) {
+		if user := strings.TrimSuffix(m[0], ":"+m[1]); !strings.HasSuffix(user, m[1]) && !groupName.MatchString(m[1]) {
+			add("password", m[1])
+		}
+	}
 	for _, token := range issued.FindAllString(text, -1) {
 		if isGenerated(token) {
 			add("token", token)
+		}
+	}
+	return found
+}
+
+// groupName matches what follows a user's name when that is the owner of a process.
+var groupName = regexp.MustCompile(`^(\d{1,5}|root|users|nogroup|staff|wheel|docker)$`)
+
+// scanPairs returns the secrets that only a file of settings can have. active has those of its
+// lines that may name one.
+func scanPairs(source, text, active string) (found []Secret) {
+	if active == "" || isSource(source, text) {
+		return nil
+	}
+	matches := wholeLine.FindAllStringSubmatch(passedTest.ReplaceAllString(active, "$1"), -1)
+	for _, pattern := range pairs {
+		matches = append(matches, pattern.FindAllStringSubmatch(text, -1)...)
+	}
+	for _, m := range matches {
+		if value := strings.Join(m[2:], ""); Is(m[1], value) && !variable.MatchString(value) {
+			found = append(found, Secret{Name: m[1], Value: value})
 		}
 	}
 	return found

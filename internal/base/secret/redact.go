@@ -52,13 +52,13 @@ func (s Set) Redactor() *Redactor {
 	const partLength = 12
 	forms := all.forms()
 	for _, f := range forms { // the parts come last, so that a whole secret goes first
-		if len(f.text) <= partLength || !isGenerated(f.text) {
+		if f.strength == weak || len(f.text) <= partLength || !isGenerated(f.text) || isProse(f.text) || isWords(f.text) {
 			continue
 		}
 		if f.head = f.text[:partLength]; !phrase.MatchString(f.head) || isGenerated(f.head) {
 			forms = append(forms, f)
 		}
-		if f.head, f.text = "", f.text[len(f.text)-partLength:]; isGenerated(f.text) {
+		if f.head, f.text = "", f.text[len(f.text)-partLength:]; isGenerated(f.text) && !isWords(f.text) {
 			forms = append(forms, f)
 		}
 	}
@@ -87,7 +87,10 @@ func (r *Redactor) redact(text string, anywhere strength) string {
 	if masked := replace(text, spans, func(s span) string { return asterisks(text[s.from:s.to]) }); r.matchAlike(text, masked) {
 		return masked
 	}
-	for _, s := range spans {
+	const maxTried = 16 // each try reads the whole text
+	tried := min(len(spans), maxTried)
+	text = replace(text, spans[tried:], func(s span) string { return outline(text[s.from:s.to]) })
+	for _, s := range spans[:tried] {
 		for _, mask := range []func(string) string{asterisks, outline} {
 			if masked := text[:s.from] + mask(text[s.from:s.to]) + text[s.to:]; r.matchAlike(text, masked) {
 				text = masked
@@ -99,6 +102,9 @@ func (r *Redactor) redact(text string, anywhere strength) string {
 }
 
 func asterisks(value string) string { return strings.Repeat("*", len(value)) }
+
+// IsMasked reports whether a [Redactor] seems to have changed a string.
+func IsMasked(text string) bool { return strings.Contains(text, "****") }
 
 // outline returns a value with only the kinds of its characters.
 func outline(value string) string {
@@ -125,12 +131,12 @@ func (r *Redactor) matchAlike(a, b string) bool {
 func (r *Redactor) inName(text string, s span) bool {
 	return slices.ContainsFunc(r.names, func(name string) bool {
 		return strings.Contains(text[max(0, min(s.from, s.to-len(name))):min(len(text), s.from+len(name))], name) &&
-			strings.Contains(name, s.form.text) && !isGenerated(s.form.text)
+			strings.Contains(name, s.form.text) && (isProse(s.form.text) || isWords(s.form.text) && !isGenerated(s.form.text)) && !strings.HasPrefix(text[s.to:], "@")
 	})
 }
 
-// mayChange reports quickly whether some lines may have a secret. JSON may escape one in any way.
-func (r *Redactor) mayChange(lines string) bool {
+// MayChange reports quickly whether some lines may have a secret. JSON may escape one in any way.
+func (r *Redactor) MayChange(lines string) bool {
 	escapes := strings.Contains(lines, `\`)
 	return slices.ContainsFunc(r.forms, func(f form) bool {
 		part := cmp.Or(f.head, f.text)
@@ -150,7 +156,7 @@ var (
 // Record redacts a line of JSON. It changes only string values, and leaves alone those that
 // identify the record, such as its type.
 func (r *Redactor) Record(line string) string {
-	if !r.mayChange(line) {
+	if !r.MayChange(line) {
 		return line
 	}
 	member := ""
@@ -186,7 +192,7 @@ func (r *Redactor) File(path string) (err error) {
 	}
 	defer in.Close()
 	if info, err := in.Stat(); err == nil && info.Size() <= maxPreview {
-		if content, err := os.ReadFile(path); err == nil && !r.mayChange(string(content)) {
+		if content, err := os.ReadFile(path); err == nil && !r.MayChange(string(content)) {
 			return nil
 		}
 	}
@@ -224,7 +230,7 @@ func (e redactedError) Unwrap() error { return e.err }
 
 // Lines is like File for a log in memory.
 func (r *Redactor) Lines(log []byte) (redacted []byte) {
-	if !r.mayChange(string(log)) {
+	if !r.MayChange(string(log)) {
 		return log
 	}
 	for line := range strings.Lines(string(log)) {

@@ -48,7 +48,7 @@ var (
 	onlyLettersOrDigits = regexp.MustCompile(`^([A-Za-z]{1,15}|\d{1,15})$`)
 	// before matches the end of what announces a secret.
 	before = regexp.MustCompile(`(?i)((pass|pwd?|secret|token|auth|cookie|salt|[_-]key|apikey|credential)\w*|identified by|bearer|basic)["']?` +
-		`([ \t]*[=:>][ \t]*|[ \t]+|", ?")["']?$|auth-pass \S+ $|(^|\s)(-a[ \t]+|-p)["']?$|(://|-u ["']?)[^/\s:@]*:$| >$`)
+		`([ \t]*[=:>][ \t]*|[ \t]+|", ?")["']?$|auth-pass \S+ $|(^|\s)(-a[ \t]+|-p)["']?$|(://|(-u|user)[ =]["']?)[^/\s:@]*:$| >$`)
 )
 
 func strengthOf(value string) strength {
@@ -73,6 +73,9 @@ type form struct {
 func (s Set) forms() (all []form) {
 	for _, one := range s {
 		strength := strengthOf(one.Value)
+		if one.ordinary {
+			strength = weak
+		}
 		for _, encoding := range slices.Sorted(maps.Keys(encodings)) {
 			text := encodings[encoding](one.Value)
 			if encoding == "" || text != one.Value && (strength != weak || encoding != ":base64") {
@@ -93,6 +96,7 @@ type span struct {
 // find returns where forms are secrets in a text. Those below the given strength need the context
 // of a secret.
 func find(forms []form, text string, anywhere strength) (found []span) {
+	var covered []bool // by those found so far
 	for _, f := range forms {
 		for at := 0; ; {
 			i := strings.Index(text[at:], cmp.Or(f.head, f.text))
@@ -104,8 +108,13 @@ func find(forms []form, text string, anywhere strength) (found []span) {
 				s.to++
 			}
 			at = s.to
-			if s.isSecret(text, anywhere) && !slices.ContainsFunc(found, func(o span) bool { return o.from < s.to && s.from < o.to }) {
-				found = append(found, s)
+			if covered == nil {
+				covered = make([]bool, len(text))
+			}
+			if !slices.Contains(covered[s.from:s.to], true) && s.isSecret(text, anywhere) {
+				for found = append(found, s); s.from < s.to; s.from++ {
+					covered[s.from] = true
+				}
 			}
 		}
 	}
@@ -114,7 +123,6 @@ func find(forms []form, text string, anywhere strength) (found []span) {
 }
 
 func (s span) isSecret(text string, anywhere strength) bool {
-	const context = 80
 	switch {
 	case s.form.strength == distinctive:
 		return true
@@ -123,6 +131,12 @@ func (s span) isSecret(text string, anywhere strength) bool {
 	case s.form.strength >= anywhere && !inWord(text, s.from-1):
 		return true
 	}
+	return s.isAnnounced(text)
+}
+
+// isAnnounced reports whether a span follows a word such as "password".
+func (s span) isAnnounced(text string) bool {
+	const context = 80
 	return before.MatchString(text[max(0, s.from-context):s.from])
 }
 

@@ -23,6 +23,8 @@ import (
 type Secret struct {
 	Name  string // uppercase letters, digits and _
 	Value string
+
+	ordinary bool // it is also a word of the program; see [Set.Beside]
 }
 
 // Set is a list of secrets with distinct names and values. The zero value is empty.
@@ -59,7 +61,7 @@ func (s *Set) Add(name, value string) {
 	for n := 2; taken[name]; n++ {
 		name = fmt.Sprint(stem, "_", n)
 	}
-	*s = append(*s, Secret{name, value})
+	*s = append(*s, Secret{Name: name, Value: value})
 }
 
 // Values returns the values.

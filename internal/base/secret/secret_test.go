@@ -2,6 +2,7 @@ package secret
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -31,6 +32,19 @@ func TestScan(t *testing.T) {
 		"MAPS_KEY=q8Zr2LmX0pTb":                        "q8Zr2LmX0pTb",
 		"push glpat-q8Zr2LmX0pTb":                      "glpat-q8Zr2LmX0pTb",
 		"# password = q8Zr2LmX0pTb":                    "q8Zr2LmX0pTb",
+		"etcdctl --user root:one get k":                "one",
+		"Server=db;Uid=sa;Pwd=one;":                    "one",
+		"password: o(n;e # old":                        "o(n;e",
+		`<property name="password" value="one"/>`:      "one",
+		"- name: DB_PASSWORD\n  value: one\n":          "one",
+		`{"name": "API_TOKEN", "value": "one"}`:        "one",
+		"<name>db.password</name>\n<value>one</value>": "one",
+		"password: |\n  one\n":                         "one",
+		"'dbPass' => 'one'":                            "one",
+		"keytool -storepass one":                       "one",
+		"sshpass -p one ssh -p 22 db":                  "one",
+		"docker run --user app:app -u www:1000":        "",
+		"- name: DB_HOST\n  value: passage\n":          "",
 		"cert\n" + key:                                 key,
 
 		"CACHE_KEY=q8Zr2LmX0pTb HOT_KEY=user":      "",
@@ -52,7 +66,7 @@ func TestScan(t *testing.T) {
 }
 
 func TestConcealAndReveal(t *testing.T) {
-	s := Set{{"A", "s3cr$t/x"}, {"B", "postgres"}, {"C", "1"}, {"D", "swordfish"}}
+	s := Set{{Name: "A", Value: "s3cr$t/x"}, {Name: "B", Value: "postgres"}, {Name: "C", Value: "1"}, {Name: "D", Value: "swordfish"}}
 	for _, tc := range []struct{ key, text, want string }{
 		{"", "xs3cr$t/xx s3cr$$t/x s3cr%24t%2Fx", "x{secret:A}x {secret:A:template} {secret:A:url}"},
 		{"POSTGRES_PASSWORD", "postgres", "{secret:B}"},
@@ -96,7 +110,7 @@ func TestNamesAreUnique(t *testing.T) {
 	for _, value := range []string{"a", "a\n", "", "b"} {
 		s.Add("--db-password", value)
 	}
-	if want := (Set{{"DB_PASSWORD", "a"}, {"DB_PASSWORD_2", "b"}}); !slices.Equal(s, want) {
+	if want := (Set{{Name: "DB_PASSWORD", Value: "a"}, {Name: "DB_PASSWORD_2", Value: "b"}}); !slices.Equal(s, want) {
 		t.Errorf("got %v", s)
 	}
 }
@@ -117,5 +131,18 @@ func TestInFile(t *testing.T) {
 		if got := s.InFile(tc.path, tc.content); got != tc.want {
 			t.Errorf("%s with %q: got %t", tc.path, tc.content, got)
 		}
+	}
+}
+
+// BenchmarkRedact should take as long for each secret of a long line as of a short one.
+func BenchmarkRedact(b *testing.B) {
+	for _, n := range []int{5_000, 50_000} {
+		r, line := Of("t0ken-9").Redactor(), strings.Repeat("t0ken-9 ", n)
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			b.SetBytes(int64(len(line)))
+			for b.Loop() {
+				r.Text(line)
+			}
+		})
 	}
 }

@@ -15,6 +15,12 @@ var (
 	// identifier matches numbers, and words that may have a small number at their end.
 	identifier = regexp.MustCompile(`^(\d+(T\d+Z?)?|([A-Z]{0,5}[a-z]{2,15})([A-Z]{1,5}[a-z]{2,15}|By|To|Of|In|On|Is|No|Up){0,8}[A-Z]{0,5}\d{0,2}|[A-Z]{1,19}\d{0,2})$`)
 	testName   = regexp.MustCompile(`^(Test|Benchmark|Example|Fuzz)[A-Z_]`)
+	// spelled matches what a programmer might call something, such as "oauth2client" or "S3_Upload".
+	spelled = regexp.MustCompile(`^(([A-Z]?[a-z]{2,}|[A-Z]{2,}|[A-Za-z]\d)\d{0,3}[ _.-]?)+$`)
+	// madeUp matches the passwords that tests invent.
+	madeUp = regexp.MustCompile(`(?i)test|fake|dummy|example|sample|fixture|changeme`)
+	// structured matches numbers, durations, flags, lists, paths and URLs without a query.
+	structured = regexp.MustCompile(`^(-?[\d.]+(e-?\d+)?|([\d.]+(h|m|[mun]?s))+|\d+x\d+|-[\w ,./:=+-]+|[\w.:=-]*[,/=][\w,./:=-]+|[\w.-]+:\d+)$`)
 	// phrase matches a few words, such as "us-east-1" or "python3.11".
 	phrase = regexp.MustCompile(`^[ _./,:=-]*(([A-Za-z]+\d?|\d{1,5})([ _./,:=-]+|$))+$`)
 )
@@ -35,6 +41,17 @@ func generatedIn(text string) (words []string) {
 // isGenerated reports whether a value has a word that looks as if it was generated at random.
 func isGenerated(value string) bool { return len(generatedIn(value)) > 0 }
 
+// isWords reports whether a value consists of a few words, which may have small numbers.
+func isWords(value string) bool {
+	const maxNumbers = 2
+	return spelled.MatchString(value) && len(strings.FieldsFunc(value, func(c rune) bool { return c < '0' || c > '9' })) <= maxNumbers
+}
+
+// isSetting reports whether a value looks like an ordinary setting, and not like a password.
+func isSetting(value string) bool {
+	return !isGenerated(value) && (structured.MatchString(value) || numberValue.MatchString(value) || !isUnusual(value) && (phrase.MatchString(value) || isWords(value) || testName.MatchString(value)))
+}
+
 // isUnusual reports whether a value could be a password, and is unlikely to occur by chance.
 func isUnusual(value string) bool {
 	const shortest, longWord, passphrase = 8, 13, 20
@@ -50,4 +67,9 @@ func isUnusual(value string) bool {
 // Generated returns those secrets that look as if they were generated at random.
 func (s Set) Generated() Set {
 	return slices.DeleteFunc(slices.Clone(s), func(one Secret) bool { return !isGenerated(one.Value) })
+}
+
+// isProse reports whether a value is a sentence, such as the title of a commit.
+func isProse(value string) bool {
+	return strings.Count(value, " ") > 1 && !strings.ContainsAny(value, `={"`) && !strings.Contains(value, " -")
 }

@@ -77,7 +77,11 @@ func complaint(n *Node) string {
 func Scalar[T any](what string, schema map[string]any, parse func(string) (T, bool)) Type[T] {
 	return Type[T]{what, schema, func(r *Reader, field string, n *Node) (zero T) {
 		if IsScalar(n) {
-			if v, ok := parse(Resolve(n).Value); ok {
+			v, ok := parse(Resolve(n).Value)
+			if !ok && Resolve(n).ShortTag() == "!!bool" { // such as FALSE
+				v, ok = parse(strings.ToLower(Resolve(n).Value))
+			}
+			if ok {
 				return v
 			}
 		}

@@ -48,6 +48,6 @@ func Template(line string) string {
 }
 
 func isData(word string) bool {
-	return strings.Contains(calendar, " "+word+" ") ||
+	return strings.Contains(calendar, " "+word+" ") || strings.Contains(word, "******") || // a masked secret
 		strings.ContainsFunc(word, func(r rune) bool { return unicode.IsDigit(r) || unicode.IsControl(r) || r == '/' })
 }

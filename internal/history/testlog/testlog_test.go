@@ -45,7 +45,44 @@ func TestParse(t *testing.T) {
 			name: "the reporter of Node.js",
 			output: "✔ a (1.2ms)\n▶ b\n  ✔ fine (0.1ms)\n  ✖ inner (0.3ms)\n✖ b (2ms)\n﹣ c (0.1ms) # SKIP\nℹ tests 4\n\n" +
 				"✖ failing tests:\n\ntest at a.js:3:1\n✖ inner (0.3ms)\n  Error: wrong\n",
-			want: `a:1 b:2 c:3 ["  ✔ fine (0.1ms)" "  ✖ inner (0.3ms)" "  Error: wrong"]`,
+			want: `a:1 b:1 b › fine:1 b › inner:2 c:3 ["  Error: wrong"]`,
+		},
+		{
+			name:   "a suite of Node.js in TAP",
+			output: "TAP version 13\n# Subtest: s\n    # Subtest: a\n    ok 1 - a\n    # Subtest: b\n    not ok 2 - b\n      error: wrong\n    1..2\nnot ok 1 - s\n1..1\n",
+			want:   `s:1 s › a:1 s › b:2 ["  error: wrong"]`,
+		},
+		{
+			name:   "the go command",
+			output: "ok  \tm/a\t0.1s\n--- FAIL: TestB (0.00s)\n    --- FAIL: TestB/x (0.00s)\n\x0f  wrong\x0e\nFAIL\nFAIL\tm/b\t0.1s\nFAIL\nmake: *** [test] Error 1\n",
+			want:   `m/a:1 TestB in m/b:1 TestB/x in m/b:2 m/b:1 ["  wrong"]`,
+		},
+		{
+			name: "the go command, in JSON",
+			output: `{"Time":"","Action":"output","Package":"m","Output":"=== RUN   TestA\nwrong\n--- FAIL: TestA (0.00s)\nFAIL\n"}` + "\n" +
+				`{"Time":"","Action":"output","Package":"m","Output":"FAIL\tm\t0.1s\n"}`,
+			want: `TestA in m:2 ["wrong"]`,
+		},
+		{
+			name: "CTest",
+			output: "Test project /b\n    Start 1: a\n1/3 Test #1: a ......   Passed    0.00 sec\n2/3 Test #2: b c ....***Exception: SegFault  0.00 sec\n" +
+				"3/3 Test #3: d ......***Not Run (Disabled)   0.00 sec\n50% tests passed, 1 tests failed out of 2\n",
+			want: `a:1 b c:2 d:3 ["Exception: SegFault"]`,
+		},
+		{
+			name:   "two runners, with colours",
+			output: "running 1 test\r\ntest a ... \x1b[32mok\x1b(B\x1b[m\r\ntest result: ok\n\x1b[31mFAIL\x1b[0m: test_b (m.C.test_b)\nwrong\nRan 1 test in 0.1s\n",
+			want:   `a:1 m.C.test_b:2 ["wrong"]`,
+		},
+		{
+			name: "pytest twice", output: "FAILED t/a.py::C::test_a[x/y] - wrong\n=== 1 failed, 2 passed in 0.1s ===\n1 passed in 0.2s\n",
+			junit: `<testsuites><testsuite name="pytest"><testcase classname="m" name="b"/></testsuite></testsuites>`,
+			want:  `m.b:1 t.a.C.test_a[x/y]:2 ["wrong"]`,
+		},
+		{
+			name:  "statuses in attributes",
+			junit: `<testsuite><testcase name="a" status="disabled"/><testcase name="b" status="run" result="skipped"/><testcase name="c" status="fail"/></testsuite>`,
+			want:  `a:3 b:3 c:2 []`,
 		},
 		{
 			name:   "JUnit in the output",
@@ -120,14 +157,39 @@ func TestCachedResultsAreRecognized(t *testing.T) {
 }
 
 func TestReportsLeavesOutTheDataOfTests(t *testing.T) {
-	read := func(name string) string {
+	read := func(name string) ([]byte, error) {
 		if strings.Contains(name, "pom") {
-			return "<project/>"
+			return []byte("<project/>"), nil
 		}
-		return `<?xml version="1.0"?><testsuite name="` + name + `"/>`
+		return []byte(`<?xml version="1.0"?><testsuite name="` + name + `"/>`), nil
 	}
 	got := Reports([]string{"/tmp/fixture.xml", "/tmp/project/a.txt", "/tmp/project/out/a.xml", "/tmp/project/pom.xml", "/work/b.xml"}, "/tmp/project", read)
 	if want := "<testsuite name=\"/tmp/project/out/a.xml\"/>\n<testsuite name=\"/work/b.xml\"/>\n"; got != want {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestNoDamageToAReportHidesItsFailure(t *testing.T) {
+	const report = `<?xml version="1.0"?><testsuites><testsuite failures="1"><testcase name="a">text</testcase><testcase name="b"><failure/></testcase></testsuite></testsuites>`
+	parse := func(content string) Log {
+		return Parse(nil, "", []byte(Reports([]string{"/a.xml"}, "/", func(string) ([]byte, error) { return []byte(content), nil })))
+	}
+	readable := []string{"\xff\xfe" + strings.Join(strings.Split(report, ""), "\x00") + "\x00"}
+	for _, text := range []string{"\x1b[32m", "&#27;[0m", "&#x1B;", "\xf6", "\x00"} {
+		readable = append(readable, strings.Replace(report, "text", text, 1))
+	}
+	for _, content := range readable {
+		if log := parse(content); log.Partial || !log.Has("b", Failed) {
+			t.Errorf("%q: got %+v", content, log)
+		}
+	}
+	unreadable := []string{`<testsuite tests="0"/>`, strings.Replace(report, "<failure/>", "", 1), strings.Replace(report, "text", "a < b", 1)}
+	for n := range len(report) {
+		unreadable = append(unreadable, report[:n])
+	}
+	for _, content := range unreadable {
+		if log := parse(content); !log.Partial {
+			t.Errorf("%q: got %+v", content, log)
+		}
 	}
 }

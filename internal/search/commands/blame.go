@@ -7,15 +7,14 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
-	"rift/internal/base/cli/plural"
-	"rift/internal/base/cli/terminal"
+	"rift/checker"
+	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/prose"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial/judge"
-	"rift/internal/search/trial/suite"
 )
 
 // maxNamed is how many tests or calls a sentence names.
@@ -24,66 +23,64 @@ const maxNamed = 5
 // sortOut decides what each failure in some samples means. A test that has also passed is flaky,
 // and one that fails outside the simulation too is broken. Both get a run that shows it. Any other
 // is excused only if there is evidence against the simulation.
-func (s *surveyor) sortOut(ctx context.Context, samples []sample, always []string) (unexplained bool, _ error) {
-	e := *samples[0].test.Exec
-	outside, unable := s.outside(ctx, samples[0], always)
+func (s *surveyor) sortOut(ctx context.Context, all samples, outside *outsideRun) (unexplained bool, _ error) {
+	e, always := *all[0].test.Exec, all.neverPassed()
 	for _, name := range always {
-		one := samples[slices.IndexFunc(samples, func(one sample) bool { return slices.Contains(one.failed, name) })]
-		if slices.Contains(outside, name) && one.Run.Executions[0].Stopped == "" {
+		one := all.showing(name)
+		if slices.Contains(outside.failed, name) && one.Run.Executions[0].Stopped == "" {
 			e.Broken = append(e.Broken, name)
 			continue
 		}
-		others := slices.DeleteFunc(slices.Clone(always), func(other string) bool { return other == name || slices.Contains(outside, other) })
+		others := slices.DeleteFunc(slices.Clone(always), func(other string) bool { return other == name || slices.Contains(outside.failed, other) })
 		evidence, err := s.evidence(ctx, one, name, len(others) == 0)
 		if err != nil {
 			return false, err
 		}
 		test := judge.TestName(&e, name)
 		switch e.Ignored = append(slices.Clip(e.Ignored), name); {
-		case unable != nil:
-			s.untested = append(s.untested, fmt.Sprintf("%s always fails in the simulation, and could not be run outside it (%v).", test, unable))
+		case outside.unable != nil:
+			s.untested = append(s.untested, fmt.Sprintf("%s always fails in the simulation, and could not be run outside it (%v).", test, outside.unable))
 		case evidence != "":
 			s.untested = append(s.untested, fmt.Sprintf("%s fails only in the simulation: %s.", test, evidence))
 			continue
 		default:
 			unexplained = true
 			s.untested = append(s.untested, fmt.Sprintf("%s fails in the simulation, and passed once outside it. No refused call explains that, "+
-				"so it may be flaky, or assume that computing takes time. Fix it, or skip it.%s", test, lastLines(one, name)))
+				"so it may be flaky, assume that computing takes time, or need another --date. Fix it, or skip it.%s", test, lastLines(one, name)))
 		}
 		s.sighted = append(s.sighted, test)
 	}
-	e.Passes = true
-	for _, one := range samples {
-		run := soak.Run{Test: one.test}
-		for _, name := range one.failed {
-			if test := judge.TestName(&e, name); !slices.Contains(e.Ignored, name) && !slices.Contains(s.sighted, test) {
-				run.Confirms, s.sighted = append(run.Confirms, test), append(s.sighted, test)
-			}
+	for _, one := range all {
+		if one.isWhole() && quitEarly(one.Outcome) {
+			s.sighted = lists.AddOnce(s.sighted, wholeRun(e.Name))
 		}
-		if run.Test.Exec = &e; len(run.Confirms) > 0 {
-			s.first = append(s.first, run)
-		}
+		// A test that has failed only by itself may just need the others.
+		s.confirmLater(e, one, func(name string) bool {
+			amongOthers := slices.ContainsFunc(all, func(other sample) bool { return other.isWhole() && slices.Contains(other.failed, name) })
+			return amongOthers && all.showing(name).isWhole() == one.isWhole()
+		})
+	}
+	if outside != nil {
+		s.compare(all, outside)
 	}
 	return unexplained, ctx.Err()
 }
 
-// outside returns the tests that fail on the real kernel, if any have always failed in the
-// simulation. One that hangs has far more time there than it took in a sample.
-func (s *surveyor) outside(ctx context.Context, like sample, always []string) ([]string, error) {
-	const factor, least, most = 10, 10 * time.Second, 2 * time.Minute
-	if len(always) == 0 {
-		return nil, nil
+// confirmLater makes the soak begin with a sample, if that has a new failure of a test that counts.
+// e says which tests are broken or ignored.
+func (s *surveyor) confirmLater(e history.Exec, one sample, counts func(name string) bool) {
+	run := soak.Run{Test: one.test}
+	for _, name := range one.failed {
+		a := lists.First(one.Report.Results[0].Anomalies, func(a checker.Anomaly) bool { return a.Key == name })
+		test := finding.Symptom{Detail: judge.TestName(&e, name), Ending: a.Ending}.FullDetail()
+		if !slices.Contains(e.Ignored, name) && !slices.Contains(s.sighted, test) && counts(name) {
+			run.Confirms, s.sighted = append(run.Confirms, test), append(s.sighted, test)
+		}
 	}
-	s.pool.Showf("running %s outside the simulation, since %s failed in it", terminal.Escape(s.Name), plural.Count(len(always), "test"))
-	if like.Run.Executions[0].Hang != "" {
-		return suite.Outside(ctx, *like.test.Exec, min(least+like.Run.Length()+factor*time.Duration(like.Run.Simulation.Work), most))
+	e.Passes, e.Only, e.Surroundings = true, one.test.Exec.Only, one.test.Exec.Surroundings
+	if run.Test.Exec = &e; len(run.Confirms) > 0 {
+		s.first = append(s.first, run)
 	}
-	began := time.Now()
-	failed, err := suite.Outside(ctx, *like.test.Exec, most)
-	if time.Since(began) >= most && like.Run.Length() < most { // it may only be slow
-		return nil, fmt.Errorf("it did not end within %s", most)
-	}
-	return failed, err
 }
 
 // evidence says how the simulation has kept a test from passing in a sample, or returns "". Most
@@ -91,7 +88,9 @@ func (s *surveyor) outside(ctx context.Context, like sample, always []string) ([
 // error. A denied permission counts too if it can be no other test's: if the test has run alone, or
 // is the only suspect in a suite whose runner cannot do that.
 func (s *surveyor) evidence(ctx context.Context, one sample, name string, only bool) (_ string, err error) {
-	if e := *one.test.Exec; e.Runner != "" && name != "" {
+	if e := *one.test.Exec; e.Runner != "" && e.Only == name && name != "" {
+		only = true
+	} else if e.Runner != "" && one.canSelect([]string{name}) {
 		e.Only, one.test.Exec, only = name, &e, true
 		if one.Outcome, err = s.try(ctx, one.test); err != nil {
 			return "", err

@@ -47,6 +47,7 @@ type Program struct {
 	Test *history.Test
 
 	plain             bool     // it names no tests
+	oneStep           bool     // it is known to run all its tests even if one fails
 	tests, reported   int      // how many tests run, and how many its runner reports on
 	required, sighted []string // see [soak.Plan]
 	trials            []ledger.Trial
@@ -262,7 +263,7 @@ func (c *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			check, checked := made.Run.LastCheck()
 			r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown && (!checked || check.Failed() || check.Stopped != "")
 		case at >= 0:
-			c.Programs[at].examine(r, made.Tests)
+			c.Programs[at].examine(r, made)
 			r.Leaks = c.newLeaks(made.Run)
 			r.Incomplete = r.Incomplete || quitEarly(made)
 		default: // it has repeated a failure of the survey
@@ -289,14 +290,19 @@ func quitEarly(made trial.Outcome) bool {
 
 // examine sets what a run of the program has shown. Some tests get another name in each run, so the
 // full number of results stands for all of them.
-func (p Program) examine(r *ledger.Run, log testlog.Log) {
-	whole := !log.Partial && !log.Cached && reported(p.Test.Exec, log) >= p.reported
+func (p Program) examine(r *ledger.Run, made trial.Outcome) {
+	log := made.Tests
+	stopped := !p.oneStep && slices.ContainsFunc(made.Run.Executions, history.Execution.Failed)
+	whole := !stopped && !log.Partial && !log.Cached && reported(p.Test.Exec, log) >= p.reported
 	if r.Showed = ran(p.Test.Exec, log); whole && len(r.Showed)+log.Unnamed >= p.tests {
 		r.Showed = slices.Clone(p.required)
 	} else if whole {
 		r.Showed = append(r.Showed, wholeRun(p.Name))
 	}
-	if r.Outcome == ledger.OutcomeValid && !whole {
+	if r.Outcome == ledger.OutcomeValid && stopped {
+		r.Outcome, r.Reason = ledger.OutcomeUnknown, "A step of the command has a test that always fails, so any later steps did not run. "+
+			"Skip that test, or give each test runner its own soak."
+	} else if r.Outcome == ledger.OutcomeValid && !whole {
 		r.Outcome, r.Reason = ledger.OutcomeUnknown, "The command reported on fewer tests than in its first run."
 	}
 	r.Incomplete = r.Incomplete || r.Outcome == ledger.OutcomeUnknown
@@ -317,6 +323,8 @@ func reported(e *history.Exec, log testlog.Log) int {
 	return len(slices.DeleteFunc(slices.Clone(log.Tests), func(t testlog.Test) bool { return isSubtest(e, t) })) + log.Unnamed
 }
 
+// isSubtest reports whether a complete run need not name a test.
 func isSubtest(e *history.Exec, t testlog.Test) bool {
-	return e.Runner == history.GoTests && strings.Contains(t.Name, "/")
+	name, _, _ := strings.Cut(t.Name, " ")
+	return t.Occasional || strings.Contains(t.Name, testlog.NestSeparator) || (e.Runner == history.GoTests || strings.HasPrefix(name, "Test")) && strings.Contains(name, "/")
 }

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -9,9 +10,11 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
 	"rift/internal/history/testlog"
+	"rift/internal/prose"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/replay"
@@ -31,9 +34,10 @@ type Fix struct {
 	symptoms []finding.Symptom
 	program  history.Exec // of the new build
 	bug      struct {
-		Tests   []string `json:"tests,omitempty"` // that have failed
-		Ran     int      `json:"ran,omitempty"`   // how many tests ran
-		Place   string   `json:"place,omitempty"` // of the first one's assertion
+		Tests   []string `json:"tests,omitempty"`   // that have failed
+		Ran     int      `json:"ran,omitempty"`     // how many tests ran
+		Skipped *int     `json:"skipped,omitempty"` // how many did not; earlier releases left it out
+		Place   string   `json:"place,omitempty"`   // of the first one's assertion
 		Message string   `json:"message,omitempty"`
 	}
 	states   *States
@@ -47,7 +51,13 @@ func NewFix(p *trial.Pool, t history.Test, symptoms []finding.Symptom, programs 
 	if at < 0 {
 		return nil, usage.Errorf("the command does not run the tests of %s, which is what has failed", old.Name)
 	}
-	e := programs[at]
+	e, reset, kept := suite.WithEnvironment(programs[at], *old)
+	if len(reset) > 0 {
+		fmt.Fprintf(p.Err, "rift: note: both builds get the run's environment, and not this shell's, which differs in %s\n", terminal.Escape(prose.FirstFew(reset, maxNamed)))
+	}
+	if len(kept) > 0 {
+		fmt.Fprintf(p.Err, "rift: note: so that it finds its files, the new build has its own %s\n", terminal.Escape(strings.Join(kept, ", ")))
+	}
 	if len(e.Skipped) == 0 && len(old.Skipped)+len(old.Ignored) > 0 {
 		e, _ = suite.Without(e, slices.Concat(old.Skipped, old.Ignored))
 	}
@@ -61,11 +71,16 @@ func (f *Fix) Bug() any { return &f.bug }
 // Study implements [fix.Subject].
 func (f *Fix) Study(ctx context.Context, run *history.Run, _ *trial.Build) error {
 	report, log := judge.Run(ctx, run, workloads.Workload{}), judge.Tests(run)
-	f.bug.Tests = lists.Map(report.Results[0].Anomalies, func(a checker.Anomaly) string { return a.Key })
+	f.bug.Tests = lists.Map(report.Results[0].Anomalies, func(a checker.Anomaly) string {
+		return cmp.Or(lists.First(log.Tests, func(t testlog.Test) bool { return t.Name == a.Key }).Within, a.Key)
+	})
+	if !log.Partial {
+		f.bug.Skipped = new(log.Skipped())
+	}
 	if f.bug.Ran = len(ran(run.Test.Exec, log)) + log.Unnamed; log.Partial {
 		f.bug.Ran = max(f.bug.Ran, 1) // the runner may have died in its first test
 	}
-	f.bug.Place, f.bug.Message = assertionOf(report, f.symptoms[0])
+	f.bug.Place, f.bug.Message = finding.Assertion(report, f.symptoms[0])
 	return nil
 }
 
@@ -114,15 +129,18 @@ func (f *Fix) Timing(n int, isNew bool) (history.Test, error) {
 func (f *Fix) Classify(made trial.Outcome) trial.Result {
 	result, log := trial.Classify(made.Report, f.symptoms), made.Tests
 	if result == trial.Failed && len(f.symptoms) == 1 && f.symptoms[0].IsTest() {
-		if place, message := assertionOf(made.Report, f.symptoms[0]); place != f.bug.Place && message != f.bug.Message {
+		if place, message := finding.Assertion(made.Report, f.symptoms[0]); place != f.bug.Place && message != f.bug.Message {
 			return trial.FailedOtherwise
 		}
 	}
 	missing := slices.ContainsFunc(f.bug.Tests, func(name string) bool {
-		if name == "" || log.Unnamed > 0 {
-			return len(ran(&f.program, log))+log.Unnamed < f.bug.Ran
+		switch {
+		case log.Has(name, testlog.Passed):
+			return false
+		case name != "" && log.Unnamed == 0 && f.bug.Ran > 0 || log.Has(name, testlog.Skipped):
+			return true
 		}
-		return !slices.ContainsFunc(log.With(testlog.Passed), func(t testlog.Test) bool { return t.Name == name })
+		return len(ran(&f.program, log))+log.Unnamed < f.bug.Ran || f.bug.Skipped != nil && log.Skipped() > *f.bug.Skipped
 	})
 	if result == trial.Passed && (missing || made.Report.Verdict != checker.Valid) {
 		return trial.Inconclusive

@@ -3,14 +3,12 @@ package commands
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/lists"
-	"rift/internal/history/behaviour"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/shrinker"
 	"rift/internal/search/trial"
@@ -30,27 +28,13 @@ func Smaller(s *shrinker.Search) {
 		x.findFault()
 		return
 	}
-	place, _ := assertionOf(s.Report, s.Symptom)
+	place, _ := finding.Assertion(s.Report, s.Symptom)
 	s.Same = func(r checker.Report) bool {
-		other, _ := assertionOf(r, s.Symptom)
+		other, _ := finding.Assertion(r, s.Symptom)
 		return other == place
 	}
 	x.findDelay()
 	s.Minimal = s.Best.Test.Exec.Delays != nil
-}
-
-// assertion matches a place at which a test of Go, Rust or Python has failed, and what follows.
-var assertion = regexp.MustCompile(`(?m)(?:^ *|panicked at )([\w./-]+\.(?:go|rs|py):\d+)[:\d]*:\s*(?:in .*\n)?(.*)|File "(.*", line \d+).*\n(.*)`)
-
-// assertionOf returns the last place that a failed test has named, and the constant part of its
-// message. Both are empty if it has named none, as when it hangs.
-func assertionOf(report checker.Report, test finding.Symptom) (place, message string) {
-	for _, a := range finding.Anomalies(report, test) {
-		for _, m := range assertion.FindAllStringSubmatch(strings.Join(a.Steps, "\n"), -1) {
-			place, message = m[1]+m[3], behaviour.Template(m[2]+m[4])
-		}
-	}
-	return place, message
 }
 
 func (x search) accept(t history.Test) bool { return x.First(t) == 0 }
@@ -148,7 +132,7 @@ func (x search) bisect(passes, fails int, with func(limit int) history.Delays) i
 // isolateTest leaves out the other tests of a suite, which makes all further runs cheaper.
 func (x search) isolateTest() {
 	t := x.limited(nil)
-	if t.Exec.Only == "" && x.Report.Results[0].Counts[judge.CountTests] > 1 && (t.Exec.Runner != "" || judge.Tests(x.Best).Pytest) {
+	if (t.Exec.Only == "" || strings.Contains(t.Exec.Only, "\n")) && x.Report.Results[0].Counts[judge.CountTests] > 1 && (t.Exec.Runner != "" || judge.Tests(x.Best).Pytest) {
 		if t.Exec.Only = finding.Anomalies(x.Report, x.Symptom)[0].Key; t.Exec.Only != "" {
 			x.acceptAnySeed(t)
 		}

@@ -1,10 +1,15 @@
 package commands
 
 import (
+	"context"
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/search/trial/judge"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/search/trial/suite"
 )
@@ -62,4 +67,38 @@ func (v variety) midnight(turn int, branches bool) int {
 		return 1 + n*stride%v.readings
 	}
 	return 0
+}
+
+// checkDate finds out whether a program's runs may begin up to a day later. They may not if it then
+// fails for good, as when a token expires. like is a sample at the soak's own date.
+func (s *surveyor) checkDate(ctx context.Context, like sample) error {
+	const day = history.Duration(24 * time.Hour)
+	if s.Test == nil || !s.variety.clock {
+		return nil
+	}
+	var first sample
+	var expired []string
+	for i, days := range []history.Duration{1, 2, 7, 11, 35} { // no weekday or day of the month has them all
+		t := like.test
+		t.Exec = new(*t.Exec)
+		t.Exec.Surroundings.Later = days * day
+		one, err := s.take(ctx, t, false)
+		if err != nil {
+			return err
+		}
+		if i == 0 {
+			first, expired = one, lists.Filter(one.failed, func(name string) bool { return !slices.Contains(s.announced, name) })
+		}
+		if expired = lists.Filter(expired, func(name string) bool { return slices.Contains(one.failed, name) }); len(expired) == 0 {
+			break
+		}
+	}
+	if len(expired) == 0 {
+		s.confirmLater(*like.test.Exec, first, func(string) bool { return true })
+		return nil
+	}
+	s.variety.clock, s.variety.readings = false, 0
+	s.untested = append(s.untested, fmt.Sprintf("The time of day does not vary, since %s fails from tomorrow on. A token or a certificate may expire; "+
+		"renew it, or choose a --date.", judge.TestName(like.test.Exec, expired[0])))
+	return nil
 }

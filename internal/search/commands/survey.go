@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,6 +17,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
@@ -22,7 +26,6 @@ import (
 	"rift/internal/prose"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial"
-	"rift/internal/search/trial/judge"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/search/trial/suite"
 )
@@ -32,6 +35,10 @@ type surveyor struct {
 	Program
 	pool    *trial.Pool
 	options runspec.Options
+
+	announced []string // the tests whose failures have been printed
+	saved     []string // the directories of their runs
+	expected  []string // the tests that have run only outside the simulation
 }
 
 // Survey plans the test of a command's programs. Of the options, it uses the name, the seed, the
@@ -43,21 +50,30 @@ func Survey(ctx context.Context, p *trial.Pool, o runspec.Options, programs []hi
 	}
 	p.Showf("running %s without delays or faults", plural.Count(len(programs), "program"))
 	c := &Subject{Programs: make([]Program, len(programs))}
+	saved := make([][]string, len(programs))
 	all, ctx := errgroup.WithContext(ctx)
 	all.SetLimit(p.Jobs)
 	for i, e := range programs {
 		all.Go(func() (err error) {
-			s := surveyor{Program{Name: e.Name, files: []string{cmp.Or(e.Program, e.Path)}}, p, o}
+			s := surveyor{Program: Program{Name: e.Name, files: []string{cmp.Or(e.Program, e.Path)}}, pool: p, options: o}
 			if e.Check != "" { // it is the only program
 				c.States, err = s.listStates(ctx, e)
 			} else {
 				err = s.listTests(ctx, e)
 			}
-			c.Programs[i] = s.Program
+			c.Programs[i], saved[i] = s.Program, s.saved
 			return err
 		})
 	}
 	err := all.Wait()
+	for _, dir := range slices.Concat(saved...) {
+		if err == nil { // the soak begins with these failures, and keeps its own runs of them
+			_ = os.RemoveAll(dir)
+		} else {
+			p.Print(func() { _ = terminal.PrintCommand(p.Out, "a run that has failed: ", shell.Rift("replay", dir)) }) // like the other lines
+		}
+	}
+	_ = syscall.Rmdir(filepath.Join(p.Store, history.CommandWorkload)) // unless it has runs
 	if err == nil && c.States == nil && !slices.ContainsFunc(c.Programs, func(p Program) bool { return len(p.required)+len(p.sighted) > 0 }) {
 		err = fmt.Errorf("nothing can be tested. %s", terminal.Escape(strings.Join(c.Programs[0].untested, " ")))
 	}
@@ -86,22 +102,19 @@ func (s *surveyor) limited(t history.Test, run *history.Run) history.Test {
 
 // try runs a test, and notes it for the ledger.
 func (s *surveyor) try(ctx context.Context, t history.Test) (trial.Outcome, error) {
-	made, err := s.pool.Run(ctx, trial.Trial{Test: t})
+	return s.run(ctx, trial.Trial{Test: t})
+}
+
+func (s *surveyor) run(ctx context.Context, t trial.Trial) (trial.Outcome, error) {
+	made, err := s.pool.Run(ctx, t)
 	if err == nil && len(made.Run.Executions) == 0 {
 		err = errors.New(made.Report.Reason)
 	}
 	if err == nil && len(s.trials) == 0 {
 		s.files = append(s.files, soak.Reads(made.Run)...)
 	}
-	s.trials = append(s.trials, soak.TrialOf("survey", trial.Trial{Test: t}, made, err))
+	s.trials = append(s.trials, soak.TrialOf("survey", t, made, err))
 	return made, err
-}
-
-// A sample is a run of the survey.
-type sample struct {
-	trial.Outcome
-	test   history.Test
-	failed []string // the names of the tests that did not pass, other than the ignored ones
 }
 
 // listTests surveys a program without a check. A test that ends the program hides those after it,
@@ -115,7 +128,7 @@ func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
 		}
 		if len(always) == 0 {
 			s.require(e, last)
-			return nil
+			return s.checkDate(ctx, last)
 		}
 		if slices.Contains(always, "") {
 			break
@@ -131,64 +144,26 @@ func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
 	return nil
 }
 
-// round samples a program, and sorts out its failures. It returns the last sample, and the tests
-// that have always failed. If nothing explains one of those, it may only fail often, so the round
-// starts again with more seeds.
-func (s *surveyor) round(ctx context.Context, e history.Exec) (last sample, always []string, err error) {
+// round samples a program, and sorts out its failures. It returns the best sample of all its tests,
+// and those that have always failed. If nothing explains one of those, it may only fail often, so
+// the round continues with more seeds.
+func (s *surveyor) round(ctx context.Context, e history.Exec) (best sample, always []string, err error) {
 	before := s.Program
+	var all samples
+	var outside *outsideRun
 	for _, seeds := range []int{4, 12} {
-		var samples []sample
 		s.sighted, s.first, s.untested = before.sighted, before.first, before.untested
-		if samples, always, err = s.sample(ctx, e, seeds); err != nil {
+		if all, err = s.sample(ctx, e, all, seeds); err != nil {
 			break
 		}
-		last = samples[len(samples)-1]
-		if unexplained, err := s.sortOut(ctx, samples, always); !unexplained || err != nil {
-			return last, always, err
+		if best, always = all.best(), all.neverPassed(); outside == nil && len(always) > 0 {
+			outside = s.runOutside(ctx, all, always)
+		}
+		if unexplained, err := s.sortOut(ctx, all, outside); !unexplained || err != nil {
+			return best, always, err
 		}
 	}
-	return last, always, err
-}
-
-// sample runs a program with some seeds, and returns the tests that have failed with each.
-func (s *surveyor) sample(ctx context.Context, e history.Exec, seeds int) (samples []sample, always []string, _ error) {
-	t, err := s.undelayed(e)
-	for i := 0; err == nil && i < seeds && (i == 0 || len(always) > 0); i++ {
-		one := sample{test: trial.Trial{Test: t}.WithLaterSeed(i).Test}
-		if one.Outcome, err = s.try(ctx, one.test); err != nil {
-			break
-		}
-		for _, test := range judge.Blamed(one.Run, one.Tests) {
-			if !slices.Contains(e.Ignored, test.Name) {
-				one.failed = append(one.failed, test.Name)
-			}
-		}
-		if quitEarly(one.Outcome) {
-			s.sighted = lists.AddOnce(s.sighted, wholeRun(e.Name))
-		}
-		if samples = append(samples, one); i == 0 {
-			s.plain = one.Tests.Len() == 0 && !one.Tests.Partial && e.Runner == ""
-		}
-		always = neverPassed(samples)
-	}
-	return samples, always, err
-}
-
-// neverPassed returns the tests that have failed in a sample, and passed in none. A test has not
-// passed merely because another has ended the program before it.
-func neverPassed(samples []sample) (names []string) {
-	for _, one := range samples {
-		for _, name := range one.failed {
-			passed := slices.ContainsFunc(samples, func(other sample) bool {
-				named := slices.ContainsFunc(other.Tests.With(testlog.Passed), func(t testlog.Test) bool { return t.Name == name })
-				return !slices.Contains(other.failed, name) && (named || !other.Tests.Partial)
-			})
-			if !passed && !slices.Contains(names, name) {
-				names = append(names, name)
-			}
-		}
-	}
-	return names
+	return best, always, err
 }
 
 // require sets the test of a program's further runs, and what they must show, given one like them.
@@ -202,13 +177,14 @@ func (s *surveyor) require(e history.Exec, like sample) {
 		s.untested = append(s.untested, e.Name+" has no test left to run.")
 		return
 	}
-	if s.required = append(names, wholeRun(e.Name)); like.Tests.Cached {
+	if s.required = slices.Concat(names, s.expected, []string{wholeRun(e.Name)}); like.Tests.Cached {
 		s.untested = append(s.untested, like.Report.Reason)
 	}
 	if e.Passes = true; len(e.Ignored) > 0 && len(like.failed) == 0 && len(like.Tests.With(testlog.Failed)) == len(e.Ignored) {
 		e.IgnoredCode = &like.Run.Executions[0].Code
 	}
 	t := like.test
+	s.tests += lists.Count(s.expected, func(test string) bool { return !slices.Contains(names, test) })
 	s.variety = varietyOf(e, s.options, like)
 	t.Exec, t.Holds, s.reported = &e, s.options.Holds, reported(&e, like.Tests)
 	s.Test, s.work, s.startUp = new(s.limited(t, like.Run)), time.Duration(like.Run.Simulation.Work), time.Duration(like.Run.Simulation.SetUpWork)

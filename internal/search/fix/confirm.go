@@ -7,6 +7,8 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/harness/sim/native"
+	"rift/internal/base/build"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/prose"
@@ -55,12 +57,18 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 		return own.Report.Verdict, nil
 	}
 	record := recordOf(c.Run)
+	if c.Run.Test.Exec != nil && c.Old != nil { // its secrets may have been others when it was measured
+		record.Old = nil
+	}
 	if t.Classify(own) != trial.Failed {
 		err = t.resume(ctx, c.Run, record.Old)
 	}
 	if t.noteSameSeed(own); !t.failedAtOnce && err == nil {
 		err = t.run(ctx, own, t.comparing())
 		record.Old = t.measurement()
+	}
+	if err == nil && t.simulated() && c.Old != nil && !t.tally.violated() && failures(t.tally.old) == 0 {
+		err = t.checkOld(ctx)
 	}
 	if ctx.Err() != nil {
 		t.tally.spared = "The test was interrupted."
@@ -72,6 +80,23 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 	record.save(p.Err, c.Run)
 	c.print(p, t.count(), result)
 	return result.Outcome.Verdict(), nil
+}
+
+// checkOld runs the old build with the run's own seed. If it passes, it lacks something that the
+// run had, and a pass of the new build means nothing.
+func (t *test) checkOld(ctx context.Context) error {
+	made, err := t.pool.Run(ctx, replay.Of(t.original, *t.old))
+	if err != nil || t.Classify(made) == trial.Failed {
+		return err
+	}
+	if changed := native.Changed(t.recorded.Simulation.Depends, made.Run.Simulation.Depends); changed != "" {
+		t.tally.spared = "The old build no longer fails here. These files were not saved with it, and have changed: " + changed + "."
+	} else if lacks := replay.Lacks(t.original); lacks != "" {
+		t.tally.spared = "The old build no longer fails here. " + prose.Capitalize(lacks) + "."
+	} else if t.original.Version == build.Version() {
+		t.tally.spared = "The old build no longer fails here, even with the run's seed. A secret or a private file may have changed."
+	}
+	return nil
 }
 
 // sameSeed runs the new build with the run's own seed. On real nodes, that would be a try like any

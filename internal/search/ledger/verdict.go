@@ -103,7 +103,7 @@ func Doubted(s *Soak) (runs []int) {
 
 // HasFailed reports whether a test is among a soak's findings.
 func HasFailed(s *Soak, test string) bool {
-	return slices.ContainsFunc(s.Failures, func(g Group) bool { return g.Example.Detail == test })
+	return slices.ContainsFunc(s.Failures, func(g Group) bool { return g.Example.Detail == test || g.Example.FullDetail() == test })
 }
 
 func (s *Soak) whyUntried() string {

@@ -31,7 +31,7 @@ func subject(ctx context.Context, p *trial.Pool, t history.Test, symptoms []find
 	}
 	programs := []history.Exec{*t.Exec}
 	if c != nil {
-		c.Check, c.Store = cmp.Or(c.Check, t.Exec.Check), p.Store
+		c.Check, c.Store, c.Like = cmp.Or(c.Check, t.Exec.Check), p.Store, t.Exec
 		if programs, err = suite.Build(ctx, *c, p.Err); err != nil {
 			return nil, err
 		}
@@ -55,12 +55,12 @@ func commandOf(t history.Test) *suite.Command {
 	return &suite.Command{Args: t.Exec.Typed, Dir: cmp.Or(t.Exec.TypedIn, t.Exec.Dir), Check: t.Exec.Check}
 }
 
-// portable returns what a case in a directory keeps of a program: how to build it, and which of its
-// tests matter. All else is taken from the machine that runs the case.
+// portable returns what a case in a directory keeps of a program: how to build it, its settings,
+// and which of its tests matter. All else is taken from the machine that runs the case.
 func portable(e history.Exec, dir string) *history.Exec {
 	in, _ := filepath.Rel(dir, cmp.Or(e.TypedIn, e.Dir)) // both are absolute
 	return &history.Exec{
 		Name: e.Name, Typed: e.Typed, TypedIn: in, Check: e.Check, Passes: e.Passes, Broken: e.Broken, Skipped: e.Skipped,
-		Ignored: e.Ignored, IgnoredCode: e.IgnoredCode, Only: e.Only, Delays: e.Delays, Surroundings: e.Surroundings,
+		Ignored: e.Ignored, IgnoredCode: e.IgnoredCode, Only: e.Only, Delays: e.Delays, Surroundings: e.Surroundings, Env: suite.Settings(e),
 	}
 }

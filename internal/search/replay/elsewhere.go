@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"rift/checker"
@@ -49,7 +50,10 @@ func withLacks(run *history.Run, err error) error {
 
 // elsewhere concludes such a replay of a failing run. If it has missed the violation, elsewhere
 // tries the run's neighbours.
-func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, made trial.Outcome, wanted []finding.Symptom) (checker.Verdict, error) {
+func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, made trial.Outcome, original checker.Report) (checker.Verdict, error) {
+	recurs := func(again checker.Report) bool { // a stand-in may fail the same test in another way
+		return slices.ContainsFunc(finding.Symptoms(original), func(s finding.Symptom) bool { return finding.FailsAlike(original, again, s) })
+	}
 	out, changed := r.Pool.Out, native.Changed(run.Simulation.Depends, made.Run.Simulation.Depends)
 	if changed != "" {
 		fmt.Fprintf(out, "not byte-identical, and these differ from the run: %s\n", terminal.Escape(changed))
@@ -61,10 +65,13 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, 
 	if runner.SameRecords(run, made.Dir) {
 		how = "with the same history, faults and logs"
 	}
-	if trial.Classify(made.Report, wanted) != trial.Failed {
+	if !recurs(made.Report) {
+		if made.Report.Verdict == checker.Invalid {
+			fmt.Fprintf(out, "the same seed fails in another way here: %s\n", made.Dir)
+		}
 		fmt.Fprintln(out, "the same seed misses the violation here; trying other timing")
 		var err error
-		if made, err = r.failingNeighbour(ctx, run, b, wanted); err != nil {
+		if made, err = r.failingNeighbour(ctx, run, b, recurs); err != nil {
 			return checker.Unknown, withLacks(run, err)
 		}
 		how = fmt.Sprint("with seed ", made.Run.Test.Seed)
@@ -76,8 +83,8 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, 
 // maxNeighbours is how many neighbours of a run are tried if its seed misses the violation.
 const maxNeighbours = 20
 
-// failingNeighbour returns the first of a run's neighbours that has one of some symptoms.
-func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.Build, wanted []finding.Symptom) (trial.Outcome, error) {
+// failingNeighbour returns the first of a run's neighbours in which its failure recurs.
+func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.Build, recurs func(checker.Report) bool) (trial.Outcome, error) {
 	pattern, err := Pattern(run)
 	neighbours := make([]history.Test, maxNeighbours)
 	for i := 0; i < len(neighbours) && err == nil; i++ {
@@ -92,7 +99,7 @@ func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.
 		if err != nil {
 			return made, err
 		}
-		if trial.Classify(made.Report, wanted) == trial.Failed {
+		if recurs(made.Report) {
 			return r.Pool.Keep(ctx, Of(neighbours[number], b))
 		}
 		number++

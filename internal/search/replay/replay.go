@@ -108,7 +108,7 @@ func (r Replay) Run(ctx context.Context, run *history.Run, s runspec.Spec) (chec
 	case err != nil:
 		return checker.Unknown, fmt.Errorf("replay %d of %d: %w", len(all.Replays)+1, r.Times, err)
 	case different != nil:
-		return r.elsewhere(ctx, run, t.Build, *different, wanted)
+		return r.elsewhere(ctx, run, t.Build, *different, report)
 	case simulated:
 		fmt.Fprintf(r.Pool.Out, "%s in %.1f s\n", plural.Count(len(all.Replays), "replay"), time.Since(began).Seconds())
 	}

@@ -137,8 +137,8 @@ func (s *Soak) noteTrial(j job, t trial.Trial, made trial.Outcome, failed error)
 	e := ledger.Entry{Trial: new(TrialOf(j.purpose, t, made, failed))}
 	e.Trial.Run, e.Trial.Build = j.of.Number, j.of.Build
 	for _, symptom := range finding.Symptoms(made.Report) {
-		if symptom.IsTest() && !slices.ContainsFunc(s.symptoms, symptom.Like) && !slices.Contains(s.Record.Sighted, symptom.Detail) {
-			e.Sighted = append(e.Sighted, symptom.Detail)
+		if symptom.IsTest() && !slices.ContainsFunc(s.symptoms, symptom.Like) && !slices.Contains(s.Record.Sighted, symptom.FullDetail()) {
+			e.Sighted = append(e.Sighted, symptom.FullDetail())
 		}
 	}
 	if len(e.Sighted) > 0 {

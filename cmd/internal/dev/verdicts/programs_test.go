@@ -121,12 +121,15 @@ type program struct {
 	files map[string]string
 	build string   // a script that compiles them
 	args  []string // of its soak
+	env   []string // without which it has no failure
 	tests []test   // if it is a suite
 	// faulty means that some run can fail, and certain that a soak which has tested enough has
 	// such a run.
 	faulty, certain bool
 	// provable means that a soak which runs to its end has the evidence for a verdict.
 	provable bool
+	// nameless means that its runner does not say which test has failed.
+	nameless bool
 }
 
 // A generator returns builds of one subject.
@@ -136,6 +139,7 @@ func pick[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
 func generate(r *rand.Rand) generator {
 	all := slices.Concat(slices.Repeat([]generator{tool(r)}, 12), slices.Repeat([]generator{threads(r)}, 22), slices.Repeat([]generator{store(r)}, 5))
+	all = append(all, slices.Repeat([]generator{steps(r)}, 30)...)
 	for _, l := range languages {
 		all = append(all, slices.Repeat([]generator{l.suite(r)}, l.weight)...)
 	}
@@ -143,6 +147,21 @@ func generate(r *rand.Rand) generator {
 }
 
 func testName(i int) string { return fmt.Sprint("case", i) }
+
+func (l language) bodyOf(t test) string {
+	body := l.bodies[t.behaviour]
+	if t.faulty() {
+		body = strings.NewReplacer("MARK", mark+"NAME", "BODY", body).Replace(l.mark)
+	}
+	if t.flaky {
+		body = strings.Replace(l.coin, "BODY", body, 1)
+	}
+	return body
+}
+
+func (l language) testOf(i int, body string) string {
+	return strings.NewReplacer("NAME", testName(i), "NUMBER", fmt.Sprint(i+1)).Replace(strings.Replace(l.test, "BODY", body, 1))
+}
 
 func (l language) suite(r *rand.Rand) generator {
 	command := strings.Fields("--runs 3 --run-time 20s -- " + pick(r, l.commands...))
@@ -157,14 +176,7 @@ func (l language) suite(r *rand.Rand) generator {
 		r.Shuffle(len(p.tests), reflect.Swapper(p.tests))
 		source := ""
 		for i, t := range p.tests {
-			body := l.bodies[t.behaviour]
-			if t.faulty() {
-				body = strings.NewReplacer("MARK", mark+"NAME", "BODY", body).Replace(l.mark)
-			}
-			if t.flaky {
-				body = strings.Replace(l.coin, "BODY", body, 1)
-			}
-			source += strings.NewReplacer("NAME", testName(i), "NUMBER", fmt.Sprint(i+1)).Replace(strings.Replace(l.test, "BODY", body, 1))
+			source += l.testOf(i, l.bodyOf(t))
 		}
 		maps.Copy(p.files, l.files)
 		p.files[l.file] = strings.NewReplacer("TESTS", source, "COUNT", fmt.Sprint(len(p.tests))).Replace(l.source)

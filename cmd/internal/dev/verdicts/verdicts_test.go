@@ -3,7 +3,9 @@
 // findings as known, and swaps its build, at random. Whatever happens:
 //
 //   - a failure that has occurred never ends in exit code 0, unless it is listed;
-//   - a correct program never ends in exit code 1.
+//   - a correct program never ends in exit code 1;
+//   - an unchanged build is never fixed, whatever the shell that tests it;
+//   - a further secret changes no verdict and no ID.
 //
 // So that "unknown" cannot pass for an answer, a correct program that is left alone must get 0.
 package verdicts
@@ -40,10 +42,13 @@ var (
 
 func TestMain(m *testing.M) { os.Exit(built.Main(m)) }
 
-func TestGeneratedCases(t *testing.T) {
+func TestGeneratedCases(t *testing.T) { playAll(t, 16, generate, (*session).play) }
+
+// playAll plays some generated cases, unless the flags ask for another number.
+func playAll(t *testing.T, count int, generate func(*rand.Rand) generator, play func(*session)) {
 	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
-	path, count := *rift, 16
+	path := *rift
 	if path == "" {
 		path = built.Program(t, "rift")
 	}
@@ -52,7 +57,7 @@ func TestGeneratedCases(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(uint64(seed), 0))
 			c := &session{T: t, r: r, rift: path, seed: seed, dir: t.TempDir(), store: t.TempDir(), generator: generate(r), occurred: make(map[string]behaviour)}
-			c.play()
+			play(c)
 		})
 	}
 }
@@ -65,6 +70,7 @@ type session struct {
 	seed             int
 	rift, dir, store string
 
+	env        []string // further variables of rift
 	program    program
 	wasFaulty  bool                 // some build was
 	wasInvalid bool                 // rift has exited with 1
@@ -81,6 +87,7 @@ type finding struct {
 
 func (c *session) play() {
 	c.install(c.generator(c.r.IntN(2) == 0))
+	c.env = c.program.env
 	start := pick(c.r, "plain", "plain", "interrupt", "kill", "split")
 	c.Log(c.program.kind, start, c.program.faulty, c.program.tests)
 	switch start {
@@ -157,9 +164,11 @@ func (c *session) pretendFix(f finding) {
 	}
 }
 
-func (c *session) findings() []finding {
+func (c *session) findings() []finding { return c.findingsOf(filepath.Join(c.store, "night")) }
+
+func (c *session) findingsOf(dir string) []finding {
 	var report struct{ Findings []finding }
-	out, _ := exec.Command(c.rift, "report", filepath.Join(c.store, "night"), "--format", "findings").Output()
+	out, _ := exec.Command(c.rift, "report", dir, "--format", "findings").Output()
 	if err := json.Unmarshal(out, &report); err != nil {
 		c.fail("the soak has no list of findings")
 	}
@@ -191,7 +200,7 @@ func (c *session) check(code int, whole bool) {
 	for name, b := range c.occurred {
 		// A runner may die without naming the test. Its finding is then about the whole command.
 		if code == 0 && !slices.ContainsFunc(c.listed, func(f finding) bool {
-			return strings.Contains(f.Title, name) || b != fails && !strings.Contains(f.Title, "case")
+			return strings.Contains(f.Title, name) || (b != fails || p.nameless) && !strings.Contains(f.Title, "case")
 		}) {
 			c.fail(fmt.Sprintf("%s %s and is not listed, but the exit code is 0", name, b))
 		}
@@ -220,9 +229,9 @@ func (c *session) soak(sig syscall.Signal, flags ...string) int {
 // run runs rift, and returns its exit code. Unless sig is 0, rift gets that signal soon after one
 // of its first runs has begun.
 func (c *session) run(sig syscall.Signal, args ...string) int {
-	fmt.Fprintf(&c.transcript, "$ rift %q # signal %d\n", args, sig)
+	fmt.Fprintf(&c.transcript, "$ %q rift %q # signal %d\n", c.env, args, sig)
 	cmd := exec.Command(c.rift, args...)
-	cmd.Dir, cmd.Env = c.dir, append(os.Environ(), "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1")
+	cmd.Dir, cmd.Env = c.dir, slices.Concat(os.Environ(), c.env, []string{"PYTEST_DISABLE_PLUGIN_AUTOLOAD=1"})
 	out, err := cmd.StdoutPipe()
 	if cmd.Stderr = cmd.Stdout; err == nil {
 		err = cmd.Start()

@@ -33,6 +33,8 @@ type File struct {
 	Original string `json:"original,omitempty"`
 	// StandIn replaces content that was not saved, on a machine that lacks the file.
 	StandIn string `json:"stand_in,omitempty"`
+	// Source is the file of this machine that has supplied the secrets for that, if any has.
+	Source string `json:"source,omitempty"`
 }
 
 // A Listing has the sorted names in a directory.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"rift/internal/base/secret"
 )
 
 // Config describes a source.
@@ -118,10 +120,10 @@ func (s *Source) Open(path string) (real string, err error) {
 	f := s.Find(path)
 	if f.From == "" {
 		here := s.live.find(path)
-		if saved := s.saved[path]; here.From == "" && saved != nil && saved.StandIn != "" {
+		if content, ok := s.standIn(path, here); ok {
 			real = filepath.Join(s.Scratch, fmt.Sprint(len(s.opened)))
-			s.opened[path], f.Read, f.StandIn = real, true, saved.StandIn
-			return real, os.WriteFile(real, []byte(f.StandIn), f.Mode.Perm())
+			s.opened[path], f.Read, f.StandIn, f.Source = real, true, s.saved[path].StandIn, here.From
+			return real, os.WriteFile(real, []byte(content), f.Mode.Perm())
 		}
 		if here.From == "" {
 			return "", fs.ErrNotExist
@@ -137,6 +139,21 @@ func (s *Source) Open(path string) (real string, err error) {
 	}
 	s.opened[path] = real
 	return real, nil
+}
+
+// standIn returns the content for a file that an earlier run has not saved, unless this machine's
+// will do. A source file that has been edited since only supplies its secrets.
+func (s *Source) standIn(path string, here *File) (content string, ok bool) {
+	saved := s.saved[path]
+	if saved == nil || saved.StandIn == "" {
+		return "", false
+	}
+	now, err := os.ReadFile(here.From)
+	if err != nil {
+		return saved.StandIn, true
+	}
+	content = secret.Restore(path, saved.StandIn, string(now))
+	return content, content != string(now)
 }
 
 // loaderCache lists every library of a machine. The loader maps it before the libraries, so its

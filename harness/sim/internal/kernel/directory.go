@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"path"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -110,7 +111,7 @@ func (t *thread) rename() int64 {
 	if ok && from.name != to.name && (a[4]&unix.RENAME_NOREPLACE == 0 || !t.exists(to)) {
 		result = t.diskResult(0, t.disk().Rename(from.name, to.name, uint32(a[4])))
 	}
-	return t.renamed(result, a[:4]...)
+	return t.noteNewName(t.renamed(result, a[:4]...), a)
 }
 
 func (t *thread) link() int64 {
@@ -123,7 +124,25 @@ func (t *thread) link() int64 {
 	} else if onDisk && !from.slash && !to.slash && t.mayEnter(from, unix.S_IXUSR) && !t.exists(to) {
 		result = t.diskResult(0, t.disk().Link(from.name, to.name))
 	}
-	return t.renamed(result, a[2:4]...)
+	return t.noteNewName(t.renamed(result, a[2:4]...), a)
+}
+
+// noteNewName completes a command's rename or link, which may have put its report in place. The new
+// name counts as written, as do the files that were written below a directory.
+func (t *thread) noteNewName(result int64, a [8]uint64) int64 {
+	m := t.machine
+	if result != 0 || t.dead || t.world.holds.command == nil || m.disk != nil {
+		return result
+	}
+	from, to := t.locate(int(int32(a[0])), t.LoadString(a[1]), false), t.locate(int(int32(a[2])), t.LoadString(a[3]), false)
+	if m.written[to] = true; from != "" && !m.written[from] {
+		for name := range m.written {
+			if below, ok := strings.CutPrefix(name, from+"/"); ok {
+				m.written[to+"/"+below] = true
+			}
+		}
+	}
+	return result
 }
 
 func (t *thread) symlink() int64 {

@@ -9,7 +9,10 @@ import (
 )
 
 // terminalRoom is about how many bytes a terminal holds in each direction.
-const terminalRoom = 4096
+const terminalRoom = 64<<10 + longestLine
+
+// longestLine is the length of a line that a terminal can edit, with its newline.
+const longestLine = 4096
 
 // A discipline edits and echoes the input of a terminal, and translates its line ends. It has the
 // settings of termios(3) that programs commonly change.
@@ -61,7 +64,7 @@ func (d *discipline) receive(c byte) unix.Signal {
 		d.erase(min(1, len(d.line)))
 	case canonical && is(unix.VKILL):
 		d.erase(len(d.line))
-	case canonical && c != '\n' && len(d.line) >= terminalRoom-1:
+	case canonical && c != '\n' && len(d.line) >= longestLine-1:
 		d.echo(c)
 	default:
 		if d.line = append(d.line, c); !canonical || c == '\n' {

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/harness/sim/internal/code"
 	"rift/harness/sim/internal/rootfs"
 	"rift/harness/sim/internal/tracee"
 )
@@ -53,10 +54,11 @@ func (t *thread) times() int64 {
 }
 
 // getaffinity may report several processors to Go and Rust programs, whose runtimes would otherwise
-// run all tasks on one thread. Others have their threads anyway, and would only spin more.
+// run all tasks on one thread. So would Java with its virtual threads, but it then starts more
+// slowly, which only a command can afford. Others would only spin more.
 func (t *thread) getaffinity() int64 {
 	processors := 1
-	if slices.ContainsFunc(t.process.text.images, func(i *image) bool { return i.Go || i.Rust }) {
+	if slices.ContainsFunc(t.process.text.images, func(i *image) bool { return i.Go || i.Rust }) || t.process.text.runtime.exports[code.ClassDefinition] != 0 && t.world.holds.command != nil {
 		processors = t.world.temper.processors
 	}
 	store(t, t.args[2], uint64(1)<<processors-1)

@@ -44,8 +44,15 @@ def trace_frame(frame: "FrameType", event: str, arg: object) -> object:
     return trace_frame
 
 
+def may_trace(code: "CodeType") -> bool:
+    """Tracing refreshes a function's dictionary of local variables, which some code can see."""
+    is_function = code.co_flags & 1
+    sees_locals = not {"locals", "vars", "exec", "f_locals"}.isdisjoint(code.co_names)
+    return owns(code.co_filename) and not (is_function and sees_locals)
+
+
 def trace_call(frame: "FrameType", event: str, arg: object) -> object:
-    own = owns(frame.f_code.co_filename)
+    own = may_trace(frame.f_code)
     if restores_locals:
         frame.f_locals
     return trace_frame if own else None
@@ -63,7 +70,7 @@ elif threading and not sys.gettrace() and not threading._trace_hook:
     threading.settrace(trace_call)
     caller = sys._getframe()
     while caller:
-        if owns(caller.f_code.co_filename) and caller.f_globals is not globals():
+        if may_trace(caller.f_code) and caller.f_globals is not globals():
             caller.f_trace = trace_frame
         caller = caller.f_back
     sys.settrace(trace_call)

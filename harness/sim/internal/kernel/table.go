@@ -48,7 +48,7 @@ func processCalls() []call {
 			except("Only the limits on descriptors, the stack, memory and the size of files apply, and the last not on a lossy disk. " +
 				"A program that really opens more descriptors than Rift's own hard limit allows ends the run."),
 		direct("sched_get_priority_max sched_get_priority_min sched_getparam sched_getscheduler"),
-		simulate("sched_getaffinity", (*thread).getaffinity).except("Go and Rust programs see one, two or four processors, and all others one."),
+		simulate("sched_getaffinity", (*thread).getaffinity).except("Go and Rust programs, and commands in Java, see one, two or four processors. All others see one."),
 		simulate("getcpu", (*thread).getcpu),
 		ignore("getpriority", usualPriority, "The nice value is always 0."),
 		ignore("setpriority sched_setaffinity sched_setscheduler sched_setparam ioprio_set ioprio_get", 0, "The seed alone schedules threads."),

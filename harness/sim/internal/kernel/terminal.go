@@ -157,6 +157,8 @@ func (y *terminal) ioctl(t *thread) int64 {
 			y.flush()
 		}
 	case unix.TCSBRK, unix.TCXONC: // output never waits
+	case unix.TIOCOUTQ:
+		store(t, at, int32(0))
 	case unix.TIOCGWINSZ:
 		store(t, at, y.size)
 	case unix.TIOCSWINSZ:
@@ -229,7 +231,7 @@ func (y masterSide) read(limit int, _ bool) (message, unix.Errno) {
 }
 
 func (y masterSide) room() (int, unix.Errno) {
-	return terminalRoom, errnoUnless(y.input.size < terminalRoom, unix.EAGAIN)
+	return terminalRoom - y.input.size, errnoUnless(y.input.size < terminalRoom, unix.EAGAIN)
 }
 
 func (y masterSide) write(m message) unix.Errno {
@@ -279,7 +281,7 @@ func (y slaveSide) room() (int, unix.Errno) {
 	if y.masters == 0 {
 		return 0, unix.EIO
 	}
-	return terminalRoom, errnoUnless(y.output.size < terminalRoom, unix.EAGAIN)
+	return terminalRoom - y.output.size, errnoUnless(y.output.size < terminalRoom, unix.EAGAIN)
 }
 
 func (y slaveSide) write(m message) unix.Errno {

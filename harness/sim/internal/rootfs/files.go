@@ -121,10 +121,15 @@ func (r *Root) Disks() []string { return []string{r.dir, r.Path} }
 
 // Read returns the content of one of the machine's files, or "" if it cannot be read.
 func (r *Root) Read(path string) string {
+	content, _ := r.ReadFile(path)
+	return string(content)
+}
+
+// ReadFile is like [os.ReadFile] for one of the machine's files.
+func (r *Root) ReadFile(path string) ([]byte, error) {
 	_, _ = r.Visit(path, true) // then it cannot be read
 	real, _ := r.Resolve(path)
-	content, _ := os.ReadFile(real)
-	return string(content)
+	return os.ReadFile(real)
 }
 
 // Write writes one of the machine's files. If that is one of this machine's, it gets a copy.

@@ -1,6 +1,7 @@
 package finding
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"regexp"
@@ -163,7 +164,7 @@ func (f Failure) id() string {
 	needs := f.needs()
 	switch harmed := slices.ContainsFunc(needs, Fault.harmsFiles); {
 	case f.is(verdict.Assertion) && f.located(), f.IsTest():
-		return idOf(f.family())
+		return cmp.Or(f.UnmaskedID, idOf(f.family()))
 	case f.Minimal && f.Cause == nil: // an earlier release has shrunk it
 		return f.releasedID()
 	case f.located() && !harmed:

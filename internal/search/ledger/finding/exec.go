@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"rift/checker"
 	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/history/testlog"
 	"rift/internal/prose"
 )
 
@@ -37,12 +39,38 @@ func (s Symptom) IsTest() bool { return s.Checker == TestsChecker && s.is(verdic
 // subtest matches the name of a subtest of Go.
 var subtest = regexp.MustCompile(`^((?:Test|Fuzz)\w*)/\S*( in .*)?$`)
 
-// Parent returns the symptom of the whole test for that of a subtest, and otherwise s itself.
+// Parent returns the symptom of the whole test or suite for that of a subtest, and of any failure
+// of a command for that of one ending. Otherwise it returns s itself.
 func (s Symptom) Parent() Symptom {
 	if s.IsTest() {
-		s.Detail = subtest.ReplaceAllString(s.Detail, "$1$2")
+		suite, _, _ := strings.Cut(s.Detail, testlog.NestSeparator)
+		s.Detail, s.Ending = subtest.ReplaceAllString(suite, "$1$2"), ""
 	}
 	return s
+}
+
+// FullDetail returns the Detail, with the Ending if there is one.
+func (s Symptom) FullDetail() string {
+	if s.Ending == "" {
+		return s.Detail
+	}
+	return s.Detail + ", " + s.Ending
+}
+
+// isSameTest is like [Symptom.Like] for two tests. Earlier releases have recorded no endings.
+func (s Symptom) isSameTest(other Symptom) bool {
+	switch {
+	case (s.Ending == "") != (other.Ending == ""):
+		s.Ending, other.Ending = "", ""
+	case s.UnmaskedID+other.UnmaskedID != "":
+		return Failure{Symptom: s}.id() == Failure{Symptom: other}.id()
+	}
+	return s.family() == other.family()
+}
+
+// TestID returns the ID of the finding for an anomaly of [TestsChecker].
+func TestID(a checker.Anomaly) string {
+	return Failure{Symptom: symptomOf(checker.Result{Checker: TestsChecker, Category: verdict.Command}, a)}.id()
 }
 
 // ShortDelay is the longest delay that counts as a mere switch of threads. Computing takes no time
@@ -116,7 +144,7 @@ func (d *Delay) String() string {
 
 // testTitle is the title of a failed test.
 func (f Failure) testTitle() string {
-	title := map[string]string{FailedTest: "Failed test: ", FlakyTest: "Flaky test: ", BrokenTest: "Test that always fails: "}[f.Anomaly] + f.Detail
+	title := map[string]string{FailedTest: "Failed test: ", FlakyTest: "Flaky test: ", BrokenTest: "Test that always fails: "}[f.Anomaly] + f.FullDetail()
 	switch c := f.Cause; {
 	case c == nil || c.Delay == nil:
 	case c.Delay.Hold.For > 0 && c.Delay.isRace():

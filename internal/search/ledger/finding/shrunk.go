@@ -73,7 +73,7 @@ func RecordGone(run *history.Run, f Failure, findings []string) error {
 // recorded returns the failure of a directory's [ShrunkFile] that has a symptom, or the zero one.
 func recorded(dir string, s Symptom) Failure {
 	all := readShrunk(dir)
-	return lists.First(all, func(other Failure) bool { return other.family() == s.family() })
+	return lists.First(all, func(other Failure) bool { return other.family() == s.family() || s.IsTest() && s.Like(other.Symptom) })
 }
 
 // addShrunk adds a failure to a directory's [ShrunkFile]. It replaces an earlier result for that

@@ -19,6 +19,9 @@ type Symptom struct {
 	Detail string `json:"detail,omitempty"`
 	// Function is the innermost function of the store in the stack of a crash.
 	Function string `json:"function,omitempty"`
+	// Ending and UnmaskedID are the Ending and the ID of a command's [checker.Anomaly].
+	Ending     string `json:"ending,omitempty"`
+	UnmaskedID string `json:"unmasked_id,omitempty"`
 	// Category is that of the checker. It is left out if earlier releases knew it by the checker's
 	// name, so that the symptom equals the one that they have stored.
 	Category verdict.Category `json:"category,omitempty"`
@@ -32,14 +35,19 @@ func (s Symptom) String() string {
 	if s.Detail == "" {
 		return s.Violation.String()
 	}
-	return fmt.Sprintf("%s, %q", s.Violation, strings.ReplaceAll(s.Detail, CauseSeparator, "+"))
+	return fmt.Sprintf("%s, %q", s.Violation, strings.ReplaceAll(s.FullDetail(), CauseSeparator, "+"))
 }
 
 // Like reports whether two symptoms show the same failure. It is the comparison that replays,
 // shrinking, findings, tests of fixes and regression cases share. Crashes are alike if they have
 // the same error and function, and other violations if the same thing went wrong, such as a write
 // that is missing from a read.
-func (s Symptom) Like(other Symptom) bool { return s.effect() == other.effect() }
+func (s Symptom) Like(other Symptom) bool {
+	if s.IsTest() && other.IsTest() {
+		return s.isSameTest(other)
+	}
+	return s.effect() == other.effect()
+}
 
 // The effects and families of symptoms that stand for more than one kind of violation. They are
 // part of the IDs of findings, and must not change.
@@ -92,7 +100,7 @@ const (
 func (s Symptom) family() string {
 	switch {
 	case s.IsTest(): // how much is known of other schedules does not matter
-		return fmt.Sprint(s.Checker, "\n", s.Anomaly == BrokenTest, "\n", s.Detail)
+		return fmt.Sprint(s.Checker, "\n", s.Anomaly == BrokenTest, "\n", s.FullDetail())
 	case s.stops():
 		return strings.Join([]string{s.Checker, s.Anomaly, s.Function, s.Detail}, "\n")
 	case s.is(verdict.Data), s.is(verdict.Replicas):
@@ -163,7 +171,7 @@ func symptomOf(r checker.Result, a checker.Anomaly) Symptom {
 		s.Detail = strings.TrimSuffix(behaviour.Template(a.Quote), ".")
 	}
 	if s.is(verdict.Command) {
-		s.Detail = a.Quote
+		s.Detail, s.Ending, s.UnmaskedID = a.Quote, a.Ending, a.ID
 	} else if s.is(verdict.Crash) {
 		s.Function = innermost(a.Steps)
 	} else if a.Exited && a.Quote == "" {

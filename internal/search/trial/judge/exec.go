@@ -56,7 +56,24 @@ func Tests(r *history.Run) testlog.Log {
 	if r.Test.Exec == nil || r.Test.Exec.Check != "" {
 		return testlog.Log{}
 	}
-	return testlog.Parse(r.Test.Exec.Args, readLog(r, history.CommandLog, 0), readFile(r, history.TestsFile))
+	return readTests(r).Log
+}
+
+// IsOneStep reports whether a run shows that its command is itself the test runner. Any other, such
+// as make, may leave out later steps after a failure. The run's directory must still exist.
+func IsOneStep(r *history.Run, log testlog.Log) bool {
+	switch e := r.Test.Exec; {
+	case e.Runner != "" || testlog.IsRunner(e.Args):
+		return true
+	case testlog.IsBuildTool(e.Args) || log.Len() == 0 || !r.Executions[0].Failed():
+		return false
+	case !r.Simulation.ChildFailed:
+		return true
+	}
+	// A script that prints TAP reports a test after its child has failed.
+	output := readFile(r, filepath.Join(history.NodesDir, history.CommandLog))
+	before := testlog.Parse(r.Test.Exec.Args, string(output[:min(int64(len(output)), max(0, r.Simulation.ChildLogged))]), nil)
+	return log.TAP && before.Len() < log.Len()
 }
 
 // Blamed returns the tests that did not pass in the run of a command, even if they are ignored.
@@ -68,7 +85,8 @@ func Blamed(r *history.Run, log testlog.Log) []testlog.Test {
 // testsResult checks a command that has no check: it must run all its tests, and each must pass.
 // The table of the result names those that did not.
 func testsResult(r *history.Run) checker.Result {
-	exec, e, log := r.Test.Exec, r.Executions[0], Tests(r)
+	exec, e, read := r.Test.Exec, r.Executions[0], readTests(r)
+	log := read.Log
 	blamed, passed := Blamed(r, log), len(log.With(testlog.Passed))+log.Unnamed
 	result := checker.Result{Checker: finding.TestsChecker, Counts: map[string]int{CountTests: log.Len() - len(log.With(testlog.Skipped))}}
 	ignored := func(t testlog.Test) bool { return t.Outcome == testlog.Failed && slices.Contains(exec.Ignored, t.Name) }
@@ -76,10 +94,10 @@ func testsResult(r *history.Run) checker.Result {
 		blamed = append(blamed, testlog.Test{}) // something else has failed too
 	}
 	for _, t := range blamed {
-		if t.Name == "" {
-			t.Output = strings.Split(readLog(r, history.CommandLog, 0), "\n")
+		a := testAnomaly(r, t)
+		if id := read.IDs[t.Name]; id != finding.TestID(a) {
+			a.ID = id
 		}
-		a := testAnomaly(exec, e, t)
 		if result.Table = cmp.Or(result.Table, &checker.Table{Columns: []string{"test", "outcome"}}); t.Outcome == testlog.Unfinished && e.Stopped != "" {
 			a.Summary = e.Stopped
 		} else if !slices.Contains(exec.Ignored, t.Name) {
@@ -96,6 +114,10 @@ func testsResult(r *history.Run) checker.Result {
 		result.Summary = prose.Capitalize(e.Stopped) + "."
 	case log.Cached:
 		result.Summary = "The runner took results from its cache instead of running the tests. Turn that off; for Go, set GOFLAGS=-count=1."
+	case log.Unreadable:
+		result.Summary = "A JUnit report of the command is empty or damaged, so it may hide a failure."
+	case log.Empty:
+		result.Summary = "The command's test runner found no test."
 	case log.Partial || len(slices.DeleteFunc(blamed, ignored)) > 0:
 		result.Summary = "The command exited before it had run all its tests."
 	case passed > 0:
@@ -117,15 +139,15 @@ func TestName(exec *history.Exec, test string) string {
 }
 
 // testAnomaly describes the failure of a test. One without a name stands for the whole command.
-func testAnomaly(exec *history.Exec, e history.Execution, t testlog.Test) checker.Anomaly {
-	a := checker.Anomaly{Kind: finding.FailedTest, Key: t.Name, Rule: "A test passes under every schedule.", Steps: excerpt(t.Output)}
-	if t.Outcome != testlog.Failed {
-		a.Steps = append(finding.Waits(e, t.Output), a.Steps...)
+func testAnomaly(r *history.Run, t testlog.Test) checker.Anomaly {
+	exec, e := r.Test.Exec, r.Executions[0]
+	a := checker.Anomaly{Kind: kindOf(exec, t.Name), Key: t.Name, Rule: "A test passes under every schedule."}
+	if t.Name == "" {
+		t.Output = strings.Split(testlog.Plain(readLog(r, history.CommandLog, 0)), "\n")
+		a.Ending = finding.Ending(r, t.Output)
 	}
-	if slices.Contains(exec.Broken, t.Name) {
-		a.Kind = finding.BrokenTest
-	} else if exec.Passes {
-		a.Kind = finding.FlakyTest
+	if a.Steps = excerpt(t.Output); t.Outcome != testlog.Failed {
+		a.Steps = append(finding.Waits(e, t.Output), a.Steps...)
 	}
 	switch a.Quote = TestName(exec, t.Name); {
 	case t.Outcome == testlog.Failed:
@@ -138,6 +160,17 @@ func testAnomaly(exec *history.Exec, e history.Execution, t testlog.Test) checke
 		a.Summary = fmt.Sprintf("%s exited with %s.", a.Quote, e.Status())
 	}
 	return a
+}
+
+// kindOf returns the kind of anomaly for a test that has failed.
+func kindOf(exec *history.Exec, test string) string {
+	switch {
+	case slices.Contains(exec.Broken, test):
+		return finding.BrokenTest
+	case exec.Passes:
+		return finding.FlakyTest
+	}
+	return finding.FailedTest
 }
 
 // excerpt returns the first and the last lines of some output, without empty ones.

@@ -19,10 +19,10 @@ func (made unchecked) saveFiles() error {
 		return nil
 	}
 	known, private := made.secrets.known, make(map[string]bool)
-	for path, f := range made.files {
-		if private[path] = f.Read && isPrivate(known, path, f.From, f.Mode); private[path] && f.Size <= maxScanned {
+	for path, f := range made.files { // one with a hash is the copy that an earlier run has kept
+		if private[path] = f.Read && f.SHA256 == "" && isPrivate(known, path, f.From, f.Mode); private[path] && f.Size <= maxScanned {
 			if content, err := os.ReadFile(f.From); err == nil {
-				f.StandIn = slices.Concat(known, made.secrets.possible).StandInFile(string(content))
+				f.StandIn = slices.Concat(known, made.secrets.possible).StandInFile(path, string(content))
 			}
 		}
 	}
@@ -63,7 +63,11 @@ func pythonSource(path string) (string, bool) {
 func isPrivate(known secret.Set, path, real string, mode fs.FileMode) bool {
 	info, err := os.Stat(real)
 	switch {
-	case err != nil || secret.IsPrivate(path, mode):
+	case err != nil:
+		return true
+	case secret.IsPublic(path):
+		return false
+	case secret.IsPrivate(path, mode):
 		return true
 	case isPackaged(path, mode):
 		return known.InLargeFile(real)
@@ -74,7 +78,7 @@ func isPrivate(known secret.Set, path, real string, mode fs.FileMode) bool {
 		return isPrivate(known, source, source, mode)
 	}
 	content, err := os.ReadFile(real)
-	return err != nil || known.InFile(path, string(content))
+	return err != nil || known.InFile(path, string(content)) && !secret.IsCommitted(real, string(content))
 }
 
 // dropHashes removes the hashes of files with secrets from what a run depends on, since a short

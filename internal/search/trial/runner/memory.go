@@ -33,9 +33,12 @@ func (r Runner) InMemory(ctx context.Context, s runspec.Spec, listDisks bool) (j
 		run.Simulation.Depends[path] = ""
 	}
 	err = errors.Join(err, redactRecords(hidden, records.Executions, &run.Executions), redactRecords(hidden, records.Evidence, &run.Evidence))
-	hidden = hidden.Preserving(nil, testNames(judge.Tests(run)))
+	hidden, outcomes := judge.BeforeMasking(run, hidden)
 	for name, content := range run.Files {
 		run.Files[name] = hidden.Lines(content)
+	}
+	if outcomes != nil {
+		run.Files[judge.OutcomesFile] = outcomes
 	}
 	made := judge.Outcome{Run: run, Report: judge.Run(ctx, run, s.Workload), Tests: judge.Tests(run), Listings: records.Listings}
 	run.Files = nil

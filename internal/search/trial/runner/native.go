@@ -64,7 +64,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 				Depends: out.Depends, Env: s.Origin.Env, Paths: &paths, Refused: out.Refused, RefusedWith: out.RefusedWith,
 				Features: out.Features, Processors: out.Processors, Coverage: out.Coverage, Gaps: out.Gaps,
 				Work: history.Duration(out.Work), SetUpWork: history.Duration(out.SetUpWork), SharedWork: history.Duration(out.SharedWork),
-				RareCode: out.RareCode, Readings: len(out.Readings),
+				RareCode: out.RareCode, Readings: len(out.Readings), ChildFailed: out.ChildFailed, ChildLogged: out.ChildLogged,
 				CrashState: out.CrashState, KnownState: out.KnownState, Losses: out.Losses,
 			}))
 	}

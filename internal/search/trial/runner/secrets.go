@@ -1,20 +1,21 @@
 package runner
 
 import (
+	"cmp"
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/base/secret"
-	"rift/internal/history/testlog"
+	"rift/internal/search/trial/judge"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/search/trial/suite"
 )
@@ -54,20 +55,25 @@ func secretsOf(s runspec.Spec, files native.Files) (all secrets) {
 	} else if s.Test.Exec != nil {
 		all.known = suite.Secrets(*s.Test.Exec)
 	}
+	var own []string // the project's files on this machine
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if f := files[path]; f.Read && !isPackaged(path, f.Mode) {
-			all.possible = append(all.possible, secretsInFile(path, f.From, f.Mode)...)
+			real := cmp.Or(f.From, f.Source)
+			own = append(own, real)
+			all.possible = append(all.possible, secretsInFile(path, real, f.Mode)...)
 		}
 	}
 	all.given = len(all.known)+len(all.possible) > 0
 	if s.Test.Cluster != history.Simulated {
 		for _, path := range s.LikelyInputs() {
 			if info, err := os.Stat(path); err == nil {
+				own = append(own, path)
 				all.possible = append(all.possible, secretsInFile(path, path, info.Mode())...)
 			}
 		}
 	}
 	env := secret.InEnvironment()
+	env.Known, env.Possible = env.Known.Beside(own), env.Possible.Beside(own)
 	all.known = slices.Concat(all.known, env.Known, all.possible.Generated())
 	if s.Test.Exec != nil || s.Test.Cluster != history.Simulated { // they inherit the environment
 		all.possible, all.given = append(all.possible, env.Possible...), all.given || len(env.Known)+len(env.Possible) > 0
@@ -77,6 +83,17 @@ func secretsOf(s runspec.Spec, files native.Files) (all secrets) {
 
 // redactor returns a redactor for all the secrets.
 func (s secrets) redactor() *secret.Redactor { return slices.Concat(s.known, s.possible).Redactor() }
+
+// RedactorOf returns a redactor for the secrets of a command that has run on this machine.
+func RedactorOf(run *history.Run) *secret.Redactor {
+	files := make(native.Files)
+	for path := range run.Simulation.Depends {
+		if info, err := os.Stat(path); err == nil {
+			files[path] = &native.File{Read: true, From: path, Mode: info.Mode()}
+		}
+	}
+	return secretsOf(runspec.Spec{Test: run.Test}, files).redactor()
+}
 
 // A fileVersion identifies the content of a file.
 type fileVersion struct {
@@ -115,8 +132,8 @@ func (s secrets) redact(dir string, failed error) (redacted, err error) {
 		return failed, nil
 	}
 	plain := s.redactor()
-	checked := plain.Preserving(significant(dir))
-	return plain.Error(failed), filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+	checked, err := forLogs(dir, plain)
+	return plain.Error(failed), errors.Join(err, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		switch ext := filepath.Ext(path); {
 		case err != nil:
 			return err
@@ -129,19 +146,28 @@ func (s secrets) redact(dir string, failed error) (redacted, err error) {
 			return plain.File(path)
 		}
 		return nil
-	})
+	}))
 }
 
-// significant returns what the checkers look for in the logs of a run: the patterns of a store's
-// lines, or the parts of the names of a command's tests.
-func significant(dir string) (patterns []*regexp.Regexp, names []string) {
+// forLogs returns the redactor for the logs of a run, which does not change the run's result.
+func forLogs(dir string, plain *secret.Redactor) (_ *secret.Redactor, err error) {
 	var t history.Test
-	_ = readJSON(filepath.Join(dir, history.TestFile), &t) // then the run is not checked
-	if t.Exec != nil {
-		log, _ := os.ReadFile(filepath.Join(dir, history.NodesDir, history.CommandLog)) // then it names no tests
-		report, _ := os.ReadFile(filepath.Join(dir, history.TestsFile))
-		return nil, testNames(testlog.Parse(t.Exec.Args, string(log), report))
+	if _ = readJSON(filepath.Join(dir, history.TestFile), &t); t.Exec == nil { // or the run is not checked
+		return plain.Preserving(significant(t), nil), nil
 	}
+	run, unfinished := history.Load(dir)
+	if unfinished != nil || run.Test.Exec == nil {
+		run = &history.Run{Dir: dir, Test: t}
+	}
+	checked, outcomes := judge.BeforeMasking(run, plain)
+	if outcomes != nil {
+		err = os.WriteFile(filepath.Join(dir, judge.OutcomesFile), outcomes, 0o644)
+	}
+	return checked, err
+}
+
+// significant returns the patterns that the checkers look for in the logs of a store.
+func significant(t history.Test) (patterns []*regexp.Regexp) {
 	lines := slices.Concat(t.Stops, checker.DefaultExpectedLines())
 	for _, p := range slices.Concat(checker.DefaultLogPatterns(), checker.FatalLogPatterns(t.Fatal)) {
 		lines = append(lines, p.Regexp)
@@ -151,14 +177,5 @@ func significant(dir string) (patterns []*regexp.Regexp, names []string) {
 			patterns = append(patterns, p)
 		}
 	}
-	return patterns, nil
-}
-
-// testNames returns the parts of the names of some tests.
-func testNames(log testlog.Log) (names []string) {
-	for _, test := range log.Tests {
-		name, _, _ := strings.Cut(test.Name, "[") // its parameters may be secrets
-		names = append(names, strings.Split(name, ".")...)
-	}
-	return names
+	return patterns
 }

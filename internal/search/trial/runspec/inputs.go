@@ -80,7 +80,7 @@ func (in *inputs) keep(dir, path string, secrets secret.Set) error {
 		return err
 	}
 	below, _ := in.below(path)
-	if in.Files[below] = ""; secret.IsPrivate(path, info.Mode()) || secrets.InFile(path, string(content)) {
+	if in.Files[below] = ""; secret.IsPrivate(path, info.Mode()) || secrets.InFile(path, string(content)) && !secret.IsCommitted(path, string(content)) {
 		return nil
 	}
 	in.Files[below] = fmt.Sprintf("%x", sha256.Sum256(content))

@@ -140,7 +140,7 @@ func hasSecret(path string, secrets secret.Set) bool {
 		return false
 	}
 	content, err := os.ReadFile(path)
-	return err == nil && secrets.InFile(path, string(content))
+	return err == nil && secrets.Beside([]string{path}).InFile(path, string(content)) && !secret.IsCommitted(path, string(content))
 }
 
 // isInstalled reports whether a program is installed on the machine, rather than part of the

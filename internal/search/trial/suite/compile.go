@@ -24,6 +24,7 @@ import (
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
 	"rift/internal/base/scratch"
+	"rift/internal/base/secret"
 	"rift/internal/base/usercache"
 )
 
@@ -190,7 +191,7 @@ func collect(ctx context.Context, e history.Exec, progress io.Writer, prepare fu
 func compile(ctx context.Context, e history.Exec, args, env []string) error {
 	const lastLines = 30
 	cmd := exec.CommandContext(ctx, e.Path, args...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = e.Dir, append(os.Environ(), env...), &syscall.SysProcAttr{Setpgid: true}
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = e.Dir, slices.Concat(e.Env, env), &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // with its compilers
 	out, err := cmd.CombinedOutput()
 	if err == nil || ctx.Err() != nil {
@@ -280,7 +281,7 @@ func Without(e history.Exec, tests []string) (history.Exec, bool) {
 	const goSkip, noLimit = "-test.skip=", "--maxfail=0"
 	has := func(pattern string) bool { return slices.ContainsFunc(e.Args, regexp.MustCompile(pattern).MatchString) }
 	switch e.Args = slices.Clone(e.Args); {
-	case slices.Contains(tests, ""):
+	case slices.Contains(tests, ""), slices.ContainsFunc(tests, secret.IsMasked):
 	case e.Runner == history.GoTests:
 		if at := slices.IndexFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, goSkip) }); at >= 0 {
 			e.Args[at] += "|" + goPattern(tests...)

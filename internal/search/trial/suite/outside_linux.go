@@ -53,17 +53,16 @@ type outsideRequest struct {
 }
 
 type outsideResult struct {
-	Failed []string
-	Error  string
+	Result
+	Error string
 }
 
-// Outside runs a command once on the real kernel, and returns the names of the tests that fail
-// there, or still run after a time limit. An empty name stands for the whole command. As in the
-// simulation, the command has only the loopback network, and all that it writes goes to memory.
-func Outside(ctx context.Context, e history.Exec, limit time.Duration) (failed []string, err error) {
+// Outside runs a command once on the real kernel, with a time limit. As in the simulation, the
+// command has only the loopback network, and all that it writes goes to memory.
+func Outside(ctx context.Context, e history.Exec, limit time.Duration) (Result, error) {
 	input, err := json.Marshal(outsideRequest{ForRun(e, outsideReport), limit})
 	if err != nil {
-		return nil, err
+		return Result{}, err
 	}
 	cmd := exec.CommandContext(ctx, "/proc/self/exe")
 	cmd.Args, cmd.Stdin = []string{outsideName}, bytes.NewReader(input)
@@ -80,7 +79,7 @@ func Outside(ctx context.Context, e history.Exec, limit time.Duration) (failed [
 	if err == nil && result.Error != "" {
 		err = errors.New(result.Error)
 	}
-	return result.Failed, err
+	return result.Result, err
 }
 
 // runConfined runs a command. The process must be the first of new namespaces.
@@ -112,15 +111,14 @@ func runConfined(e history.Exec, limit time.Duration) (result outsideResult, err
 	timer := time.AfterFunc(limit, func() { _ = cmd.Process.Signal(os.Interrupt) }) // pytest then writes its report
 	time.AfterFunc(limit+interrupt.Grace, func() { _ = cmd.Process.Kill() })
 	_ = cmd.Wait() // its state says more
-	hung := !timer.Stop()
+	result.TimedOut = !timer.Stop()
+	result.Code, result.Killed = cmd.ProcessState.ExitCode(), result.TimedOut || !cmd.ProcessState.Exited()
 	output, _ := os.ReadFile(log.Name()) // then it names no tests
 	report, _ := os.ReadFile(outsideReport)
 	if len(report) == 0 && e.Runner == "" {
 		report = []byte(writtenReports(e.Dir, began.ModTime()))
 	}
-	for _, t := range testlog.Parse(e.Args, string(output), report).Blamed(cmd.ProcessState.ExitCode(), hung || !cmd.ProcessState.Exited()) {
-		result.Failed = append(result.Failed, t.Name)
-	}
+	result.Tests = testlog.Parse(e.Args, string(output), report)
 	return result, nil
 }
 
@@ -141,10 +139,7 @@ func writtenReports(dir string, since time.Time) string {
 		}
 		return nil
 	})
-	return testlog.Reports(written, dir, func(name string) string {
-		content, _ := os.ReadFile(name) // then it is no report
-		return string(content)
-	})
+	return testlog.Reports(written, dir, os.ReadFile)
 }
 
 // protectFiles makes all files read-only, and then covers the directories in which commands usually

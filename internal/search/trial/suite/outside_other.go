@@ -11,6 +11,6 @@ import (
 )
 
 // Outside fails on this platform.
-func Outside(context.Context, history.Exec, time.Duration) ([]string, error) {
-	return nil, errors.ErrUnsupported
+func Outside(context.Context, history.Exec, time.Duration) (Result, error) {
+	return Result{}, errors.ErrUnsupported
 }

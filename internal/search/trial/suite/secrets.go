@@ -37,7 +37,12 @@ func secretsIn(args []string, check string) secret.Set {
 	var own secret.Set
 	own.ScanArgs(args)
 	own.Scan("key", check)
-	all := secret.InEnvironment().Known
+	all := slices.DeleteFunc(secret.InEnvironment().Known, func(s secret.Secret) bool {
+		return slices.ContainsFunc(args, func(arg string) bool { // a run keeps the names of its files anyway
+			_, missing := os.Lstat(arg)
+			return missing == nil && strings.Contains(arg, s.Value)
+		})
+	})
 	for _, s := range own {
 		all.Add("arg "+s.Name, s.Value)
 	}

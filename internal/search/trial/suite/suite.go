@@ -16,7 +16,9 @@ import (
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/resultsdir"
@@ -32,6 +34,8 @@ type Command struct {
 	Store string // the results directory
 	// Unpromised has the classes of faults that its file leaves out.
 	Unpromised faultclass.Set
+	// Like, if not nil, is an earlier build, whose settings the compiler gets.
+	Like *history.Exec
 }
 
 // Build returns the programs of a command, at least one. They have no secrets, so they may be
@@ -60,9 +64,9 @@ func (c Command) build(ctx context.Context, progress io.Writer) ([]history.Exec,
 	switch tool := filepath.Base(c.Args[0]); {
 	case c.Check != "":
 	case tool == "go" && goFlagsAt(c.Args) > 0:
-		return buildGo(ctx, e, progress)
+		return buildGo(ctx, compiledLike(e, c.Like), progress)
 	case tool == "cargo" && cargoFlagsAt(c.Args) > 0:
-		return buildRust(ctx, e, progress)
+		return buildRust(ctx, compiledLike(e, c.Like), progress)
 	case isGoTest(e):
 		if strings.Contains(e.Path, "/go-build") { // it comes from go test -exec, which removes it
 			e.Typed = append([]string{"go", "test"}, slices.DeleteFunc(slices.Clone(e.Args[1:]), addedByGo.MatchString)...)
@@ -128,7 +132,7 @@ func findProgram(name, dir string) (string, error) {
 
 // incidental lists the variables that differ between two shells of one user. They would give a seed
 // another run in each.
-var incidental = []string{"_", "OLDPWD", "SHLVL", "SSH_CLIENT", "SSH_CONNECTION", "SSH_TTY", "TMUX", "TMUX_PANE", "WINDOWID", "RIFT_DATE", "RIFT_TYPED"}
+var incidental = []string{"_", "OLDPWD", "SHLVL", "SSH_CLIENT", "SSH_CONNECTION", "SSH_TTY", "TMUX", "TMUX_PANE", "WINDOWID", "RIFT_DATE", "RIFT_TYPED", secret.SecretsVariable, secret.PublicVariable}
 
 // setEnv sets the environment of a command. Of several values of a variable, the last counts.
 func setEnv(e *history.Exec, env []string) {
@@ -143,7 +147,7 @@ func setEnv(e *history.Exec, env []string) {
 }
 
 // ForRun returns a command as it is started: with the values of its secrets, and limited to the
-// test that it names. If it runs pytest, however indirectly, that writes a JUnit report to a file.
+// tests that it names. If it runs pytest, however indirectly, that writes a JUnit report to a file.
 // Python writes no caches, which would count as the command's own file calls.
 func ForRun(e history.Exec, report string) history.Exec {
 	const pytest = "PYTEST_ADDOPTS="
@@ -152,15 +156,18 @@ func ForRun(e history.Exec, report string) history.Exec {
 	if at := slices.IndexFunc(e.Env, func(v string) bool { return strings.HasPrefix(v, pytest) }); at >= 0 {
 		options += " " + strings.TrimPrefix(e.Env[at], pytest)
 	}
-	switch function, _, _ := strings.Cut(e.Only, "["); {
+	switch only := strings.Split(e.Only, "\n"); {
 	case e.Only == "":
 	case e.Runner == history.GoTests:
 		e.Args = slices.DeleteFunc(e.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.run=") })
-		e.Args = slices.Insert(e.Args, 1, "-test.run="+goPattern(e.Only))
+		e.Args = slices.Insert(e.Args, 1, "-test.run="+goPattern(only...))
 	case e.Runner == history.RustTests:
-		e.Args = append(slices.DeleteFunc(e.Args, func(arg string) bool { return arg == "--exact" }), "--exact", e.Only)
+		e.Args = slices.Concat(slices.DeleteFunc(e.Args, func(arg string) bool { return arg == "--exact" }), []string{"--exact"}, only)
 	default:
-		options += " -k " + function[strings.LastIndexByte(function, '.')+1:]
+		options += " " + shell.Line([]string{"-k", lists.Join(only, " or ", func(name string) string {
+			function, _, _ := strings.Cut(name, "[")
+			return function[strings.LastIndexByte(function, '.')+1:]
+		})})
 	}
 	e.Env = append(e.Env, options+" --junitxml="+report, "PYTHONDONTWRITEBYTECODE=1")
 	return e

@@ -1,0 +1,166 @@
+package riftcmd
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/harness/built"
+	"rift/harness/need"
+	"rift/internal/search/trial/runspec"
+)
+
+// These tests run suites as people do: through make, in another shell, and with odd reports.
+
+func rewrite(t *testing.T, name, content string) {
+	t.Helper()
+	if err := os.WriteFile(name, []byte(content), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// failOnce runs a command that fails, and returns the arguments that replay it.
+func failOnce(t *testing.T, store string, command ...string) []string {
+	t.Helper()
+	runRift(t, exitInvalid, append([]string{"sim", "--seed", "1", "--store", store, "--"}, command...))
+	dir, _ := filepath.EvalSymlinks(filepath.Join(store, "latest"))
+	return []string{"replay", "--store", store, dir}
+}
+
+// listFindings returns a file of known findings with each ID in some output.
+func listFindings(t *testing.T, output string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "known")
+	rewrite(t, path, strings.Join(regexp.MustCompile(`bug-\w+`).FindAllString(output, -1), "\n"))
+	return path
+}
+
+func TestOnlyAChangeOfTheBuildIsAFix(t *testing.T) {
+	need.Full(t)
+	const old = "password=hush1Fix7ure\necho 1..1; [ $WORKERS$password = 12$(echo hush)1Fix7ure ] && printf 'not '; echo ok 1 - oauth2client\n"
+	store, cases := inProject(t, map[string]string{"suite.sh": old}), t.TempDir()
+	t.Setenv("WORKERS", "12")
+	t.Setenv("CI_COMMIT_TITLE", "Retry in oauth2client")
+	replay := failOnce(t, store, "sh", "suite.sh")
+	fix := append(replay, "--times", "7", "--", "sh", "suite.sh")
+	t.Setenv("WORKERS", "1")
+	t.Setenv("CI_COMMIT_TITLE", "")
+	runRift(t, exitInvalid, replay, "byte-identical; reproduced")
+	runRift(t, exitInvalid, fix, "oauth2client failed", "differs in .*WORKERS")
+	rewrite(t, "suite.sh", strings.Replace(old, "not ", "", 1))
+	runRift(t, exitValid, fix, "✓ FIXED")
+	runRift(t, exitValid, []string{"adopt", "--store", store, replay[3], "--into", cases})
+	rewrite(t, "suite.sh", old)
+	runRift(t, exitInvalid, []string{"regress", "--store", store, cases}, "oauth2client failed")
+	checkNoSecrets(t, store)
+}
+
+func TestAFailureOfAStandInIsNotReproduced(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{"suite": "echo 1..1; echo not ok 1 - a; case $TOKEN in h*) echo '# wrong sum';; *) echo '# denied';; esac"})
+	t.Setenv("TOKEN", "hush1token")
+	replay := failOnce(t, store, "sh", "suite")
+	t.Setenv("TOKEN", "")
+	runRift(t, exitFailed, replay, "fails in another way", "different: TOKEN")
+}
+
+func TestAFailedStepProvesNothingAboutTheNext(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{
+		"refused": "echo 1..2\n" + refusedTest + "echo ok 2; exit $code", "broken": "echo 1..2; echo ok 1; echo not ok 2 - total; exit 1",
+	})
+	runRift(t, exitUnknown, soakOf(store, "--name", "a", "--runs", "1", "--", "sh", "-c", "sh refused && sh broken"), "total failed outside the simulation")
+	out := runRift(t, exitInvalid, soakOf(store, "--name", "b", "--runs", "2", "--", "sh", "-c", "sh broken && false"), "failed without any delay, with seed 1: total")
+	runRift(t, exitUnknown, soakOf(store, "--name", "b", "--resume", "--known", listFindings(t, out)), "later steps did not run")
+}
+
+func TestAKnownEndingExcusesNoOther(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{})
+	night := func(name, failure string, flags ...string) []string {
+		return slices.Concat(soakOf(store, "--name", name, "--runs", "4"), flags, []string{"--", "sh", "-c", "if " + coin + "; then " + failure + "; fi"})
+	}
+	known := listFindings(t, runRift(t, exitInvalid, night("old", "echo cache 12 was cold; exit 1"), "sh, code 1: cache … was cold"))
+	runRift(t, exitValid, night("same", "echo cache 7 was cold; exit 1", "--known", known))
+	runRift(t, exitInvalid, night("crash", "kill -SEGV $$", "--known", known), `\[new\].*SIGSEGV`)
+}
+
+func TestReportsThatAreMovedOrProveNothing(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{
+		"failed":   `<testsuite><testcase name="a"/><testcase name="b"><flakyFailure/></testcase></testsuite>`,
+		"disabled": `<testsuite><testcase name="a"/><testcase name="b" status="disabled"/></testsuite>`,
+	})
+	failOnce(t, store, "sh", "-c", "mkdir new && cp failed new/a.xml && mv new reports")
+	replay := failOnce(t, store, "sh", "-c", "cp failed new && mv new a.xml")
+	runRift(t, exitUnknown, append(replay, "--", "cp", "disabled", "a.xml"), "no verdict")
+	runRift(t, exitUnknown, soakOf(store, "--runs", "1", "--", "sh", "-c", "head -c 40 failed >a.xml"), "empty or damaged")
+}
+
+func TestAnExpiryIsNoFlakyTest(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{})
+	t.Setenv(runspec.DateVariable, "")
+	script := fmt.Sprint("test $(date +%s) -lt ", time.Now().Add(6*time.Hour).Unix())
+	runRift(t, exitValid, soakOf(store, "--runs", "10", "--", "sh", "-c", script), "fails from tomorrow on")
+}
+
+func TestAnInterruptedSurveyKeepsItsFailure(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{"suite": "echo 1..1; echo not ok 1 - total; sleep 100"})
+	soak := exec.CommandContext(t.Context(), built.Program(t, "rift"), soakOf(store, "--", "sh", "suite")...)
+	out, err := soak.StdoutPipe()
+	if err := errors.Join(err, soak.Start()); err != nil {
+		t.Fatal(err)
+	}
+	var dir string
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if strings.HasSuffix(lines.Text(), ": total") {
+			_ = soak.Process.Signal(os.Interrupt)
+		} else if _, rest, ok := strings.Cut(lines.Text(), " replay "); ok {
+			dir = rest
+		}
+	}
+	if soak.Wait() == nil {
+		t.Error("the soak has passed")
+	}
+	runRift(t, exitInvalid, []string{"replay", "--store", store, dir}, "byte-identical; reproduced")
+}
+
+func TestPythonSeesItsLocalsAndALargeTerminal(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{"a.py": `import os, threading
+def query(page=1):
+    given = locals()
+    path = "/"
+    return list(given)
+threading.Thread(target=int).start()
+assert query() == ["page"]
+assert os.write(os.openpty()[1], bytes(10000)) == 10000
+`})
+	runRift(t, exitValid, []string{"sim", "--store", store, "--seed", "1", "--", need.Program(t, "/usr/bin/python3"), "-IS", "a.py"})
+}
+
+// Virtual threads can race only on several processors.
+func TestJavaSeesSeveralProcessorsInSomeRuns(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{"P.java": "class P { public static void main(String[] a) { System.exit(Runtime.getRuntime().availableProcessors() - 1); } }"})
+	classes := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), need.Program(t, "javac"), "-d", classes, "P.java").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for seed := range 8 {
+		if _, out, _ := rift(t, "sim", "--store", store, "--seed", fmt.Sprint(seed+1), "--", "java", "-cp", classes, "P"); strings.Contains(out, "exited with code 3") {
+			return
+		}
+	}
+	t.Error("no run had four processors")
+}
