@@ -135,9 +135,9 @@ func TestAnInterruptedSurveyKeepsItsFailure(t *testing.T) {
 	runRift(t, exitInvalid, []string{"replay", "--store", store, dir}, "byte-identical; reproduced")
 }
 
-func TestPythonSeesItsLocalsAndALargeTerminal(t *testing.T) {
+func TestPythonsLocalsTerminalsAndSignalsAreAsOnLinux(t *testing.T) {
 	need.Full(t)
-	store := inProject(t, map[string]string{"a.py": `import os, threading
+	store := inProject(t, map[string]string{"a.py": `import os, signal, sys, threading
 def query(page=1):
     given = locals()
     path = "/"
@@ -145,6 +145,12 @@ def query(page=1):
 threading.Thread(target=int).start()
 assert query() == ["page"]
 assert os.write(os.openpty()[1], bytes(10000)) == 10000
+empty = os.pipe()[0]
+for _ in range(9):
+    threading.Thread(target=os.read, args=(empty, 1), daemon=True).start()
+signal.signal(signal.SIGALRM, lambda *_: sys.exit())
+signal.alarm(10)
+os.read(empty, 1)
 `})
 	runRift(t, exitValid, []string{"sim", "--store", store, "--seed", "1", "--", need.Program(t, "/usr/bin/python3"), "-IS", "a.py"})
 }
@@ -163,4 +169,13 @@ func TestJavaSeesSeveralProcessorsInSomeRuns(t *testing.T) {
 		}
 	}
 	t.Error("no run had four processors")
+}
+
+func TestASlowTestLeavesTimeForTheOthers(t *testing.T) {
+	need.Full(t)
+	need.Program(t, "go")
+	store := inProject(t, map[string]string{"go.mod": goModule, "a_test.go": goTests(`
+		func TestQuick(t *testing.T) {}
+		func TestBulk(t *testing.T) { r, w, _ := os.Pipe(); for b := []byte{0}; ; r.Read(b) { w.Write(b) } }`)})
+	runRift(t, exitUnknown, soakOf(store, "--runs", "1", "--time", "1m", "--", "go", "test"), "TestBulk in demo is left out", "1 valid", "no result for TestBulk")
 }

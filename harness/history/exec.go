@@ -50,6 +50,8 @@ type Exec struct {
 	Only string `json:"only,omitempty"`
 	// if not 0, a command that stays busy after this time is slowed down, since it probably hangs
 	Overdue Duration `json:"overdue,omitzero"`
+	// if not 0, the command is stopped once it has cost this much CPU time without any output
+	Patience Duration `json:"patience,omitzero"`
 	// limits the holds, as in a shrunk run; nil: all take effect
 	Delays *Delays `json:"delays,omitempty"`
 	// its time of day, its time zone, and the order of its files, tests and ports
@@ -109,6 +111,8 @@ type Execution struct {
 	Stacks []Stack `json:"stacks,omitempty"`
 	// why the simulation could not continue, if it could not
 	Stopped string `json:"stopped,omitempty"`
+	// that was because of [Exec.Patience]
+	TooSlow bool `json:"too_slow,omitempty"`
 	// where its output begins in its log
 	Logged int64 `json:"logged,omitempty"`
 	// how many bytes of its output were dropped after [MaxExecOutput]

@@ -12,6 +12,7 @@ func TestOnlyAnExplicitLineWithdrawsAPromise(t *testing.T) {
 	for lines, want := range map[string]string{
 		"":                                     "[] []",
 		"recovery: 5s\nsurvives: [kill]":       "[] [kill]",
+		"durable: FALSE":                       "[power] []",
 		"durable: false":                       "[power] []",
 		"survives: [not damage]":               "[damage] [not damage]",
 		"recovery: 5s\nsurvives: [not damage]": "[damage] [not damage]",

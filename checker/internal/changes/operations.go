@@ -20,6 +20,7 @@ type operations struct {
 	byValue       map[string]*write // by the JSON of each value that is not empty
 	snapshots     []snapshot
 	watches       []*watch
+	compactions   []timeline.Span // that did not fail, in order of invocation
 	leases        map[int64]*lease
 }
 
@@ -113,7 +114,11 @@ func (k *check) parse() error {
 			err = k.parseMessages(s, o, current)
 		case "grant", "renew", "revoke":
 			err = k.parseLease(s, o)
-		case "compact", "flood":
+		case "compact":
+			if o.Type != history.Fail {
+				k.compactions = append(k.compactions, s)
+			}
+		case "flood":
 		default:
 			return decode.UnknownFunction(o.F, "change", "scan", "open-watch", "read-watches", "grant", "renew", "revoke", "compact", "flood")
 		}

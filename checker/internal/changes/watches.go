@@ -122,13 +122,23 @@ func (c *cursor) findMissed() {
 		if e.revision <= c.event.revision {
 			m := reaching(c.eventMarks, e.revision)
 			c.report(missedEvent, e.key, proof(c.watch.opened, e.shown, m.Span),
-				"%s never delivered %s, although it continued to revision %d.", c.name(m.Span), e, m.revision)
+				"%s never delivered %s, although it continued to revision %d.%s", c.name(m.Span), e, m.revision, c.compactedBetween(e.shown, m.Span))
 		} else {
 			m := reaching(c.progressMarks, e.revision)
 			c.report(earlyProgress, e.key, proof(c.watch.opened, e.shown, m.Span),
 				"%s announced progress up to revision %d, but had not delivered %s.", c.name(m.Span), m.revision, e)
 		}
 	}
+}
+
+// compactedBetween returns a sentence about the first compaction that began between two operations,
+// or "". It may have removed an event that a watch had yet to deliver.
+func (k *check) compactedBetween(from, to timeline.Span) string {
+	i := sort.Search(len(k.compactions), func(i int) bool { return k.compactions[i].Start > from.Start })
+	if i == len(k.compactions) || k.compactions[i].Start > to.End {
+		return ""
+	}
+	return fmt.Sprintf(" A client had asked %s for a compaction in between.", k.who(k.compactions[i]))
 }
 
 // reaching returns the first mark at or after a revision. There must be one.

@@ -43,8 +43,10 @@ type commandRun struct {
 	running    *history.Execution // nil between two
 	executions []history.Execution
 	evidence   []history.Evidence
-	restoring  *moment // nil except during restoreCrash
-	dumping    bool    // see dumpWriter
+	restoring  *moment       // nil except during restoreCrash
+	dumping    bool          // see dumpWriter
+	heard      int           // the length of printed when it was last seen to grow
+	heardAt    time.Duration // the work until then
 }
 
 // runCommand runs the job's command and its check, or stops early as the job asks.
@@ -67,8 +69,11 @@ func (s *supervisor) runCommand() error {
 		if startUp := s.world.StartUp(); startUp > 0 && !s.ready {
 			s.ready, s.readyAt, s.outcome.SetUpWork = true, s.world.Now(), startUp
 		}
-		return ended || s.stopIfDue() || !s.interrupted.IsZero()
+		return ended || s.stopIfDue() || !s.interrupted.IsZero() || c.isTooSlow()
 	})
+	if err == nil && c.isTooSlow() {
+		err, c.running.TooSlow = fmt.Errorf("the command printed nothing for %s of CPU time", c.Patience), true
+	}
 	if s.outcome.Readings = s.world.Readings(); s.InMemory && err == nil && failed == nil {
 		return c.collect(ended)
 	} else if s.InMemory || errors.As(err, new(unsavedError)) {
@@ -83,6 +88,18 @@ func (s *supervisor) runCommand() error {
 		failed = s.stopErr
 	}
 	return errors.Join(failed, c.save(ended && failed == nil))
+}
+
+// isTooSlow reports whether the command has used up its Patience.
+func (c *commandRun) isTooSlow() bool {
+	if c.Patience == 0 || c.running == nil {
+		return false
+	}
+	work := c.supervisor.world.Work()
+	if c.printed.Len() != c.heard {
+		c.heard, c.heardAt = c.printed.Len(), work
+	}
+	return work-c.heardAt > time.Duration(c.Patience)
 }
 
 func (c *commandRun) createMachine(s *supervisor) (err error) {

@@ -50,7 +50,7 @@ func TestABisectionTellsABugFromARarerOne(t *testing.T) {
 	for _, c := range []struct {
 		usual, chance float64
 		want          checker.Verdict
-	}{{0.6, 0.9, checker.Invalid}, {0.2, 0.3, checker.Invalid}, {0.6, 0.02, checker.Valid}, {0.1, 0, checker.Valid}, {0, 0, checker.Unknown}} {
+	}{{0.6, 0.9, checker.Invalid}, {0.2, 0.3, checker.Invalid}, {0.6, 0.02, checker.Valid}, {0.1, 0, checker.Valid}, {0.0066, 0, checker.Valid}, {0, 0, checker.Unknown}} {
 		for range 200 {
 			var seen finding.Rate
 			for seen.Tries < Bisecting.Tries && Bisecting.verdict(oddsOf(seen, c.usual)) == checker.Unknown {

@@ -41,8 +41,11 @@ type Meter struct {
 
 // Measure is like [ReproducerOf], but finds out how often the run's own build fails that test.
 func (m Meter) Measure(ctx context.Context, run *history.Run, f finding.Failure) (ledger.Reproducer, error) {
-	const enough, limit = 6, 30
-	p, own := m.Pool, m.Build
+	const enough, usualLimit, patientLimit = 6, 30, 120
+	p, own, limit := m.Pool, m.Build, usualLimit
+	if m.Budget == 0 {
+		limit = patientLimit
+	}
 	r, err := ReproducerOf(run, f)
 	if err != nil || r.Rate.Failed >= enough || r.Rate.Tries >= limit {
 		return r, err
@@ -81,7 +84,7 @@ type Standard struct {
 var (
 	Open      = Standard{Present: 5, Absent: 1000, Tries: 100, NeedsWork: true}
 	Closed    = Standard{Present: 5, Absent: 10, Tries: 6}
-	Bisecting = Standard{Present: 500, Absent: 1000, Tries: 200}
+	Bisecting = Standard{Present: 500, Absent: 1000, Tries: 1200} // enough for one failure in 120
 )
 
 // A Result says whether a build has a failure.

@@ -63,9 +63,10 @@ func (s *surveyor) compare(all samples, outside *outsideRun) {
 	// round.
 	if !best.Tests.Partial && reported(e, outside.Tests) > reported(e, best.Tests) {
 		simulated := lists.Map(best.Tests.Tests, func(t testlog.Test) string { return judge.TestName(e, t.Name) })
-		s.expected = lists.Filter(ran(e, outside.Tests), func(test string) bool { return !slices.Contains(simulated, test) })
-		if len(s.expected) == 0 {
-			s.expected = []string{"the tests of " + e.Name + " that ran only outside the simulation"}
+		missing := lists.Filter(ran(e, outside.Tests), func(test string) bool { return !slices.Contains(simulated, test) })
+		if len(missing) == 0 {
+			missing = []string{"the tests of " + e.Name + " that ran only outside the simulation"}
 		}
+		s.expected = lists.AddOnce(s.expected, missing...)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
@@ -90,11 +91,17 @@ func (all samples) selection(tests []string) string {
 	return strings.Join(tests, "\n")
 }
 
+// maxCost is how much a program's survey may cost before it stops repeating the whole program.
+const maxCost = time.Minute
+
 // sample adds samples of a program until each test that has failed has also passed, or there have
 // been a number of seeds.
 func (s *surveyor) sample(ctx context.Context, e history.Exec, all samples, seeds int) (samples, error) {
 	for len(all) == 0 || len(all) < seeds && len(all.neverPassed()) > 0 {
-		e.Only = all.selection(all.neverPassed())
+		if e.Only = all.selection(all.neverPassed()); e.Only == "" && s.spent > maxCost && lists.Count(all, sample.isWhole) > 1 {
+			break
+		}
+		s.pool.Showf("running %s without delays: try %d of at most %d", terminal.Escape(s.Name), len(all)+1, seeds)
 		t, err := s.undelayed(e)
 		if err != nil {
 			return nil, err
@@ -115,10 +122,13 @@ func (s *surveyor) sample(ctx context.Context, e history.Exec, all samples, seed
 func (s *surveyor) take(ctx context.Context, t history.Test, keep bool) (one sample, err error) {
 	tried := trial.Trial{Test: t}
 	if one.test = t; keep {
-		tried.Store, tried.Test.Name = s.pool.Store, history.CommandWorkload
+		tried.Store, tried.Test.Name, tried.Test.Exec = s.pool.Store, history.CommandWorkload, new(*t.Exec)
+		tried.Test.Exec.Patience = history.Duration(s.patience)
 	}
 	var blamed []testlog.Test
-	if one.Outcome, err = s.run(ctx, tried); err == nil {
+	if one.Outcome, err = s.run(ctx, tried); err == nil && one.Run.Executions[0].TooSlow {
+		blamed, err = one.Tests.With(testlog.Failed), tooSlowError{one}
+	} else if err == nil {
 		blamed = judge.Blamed(one.Run, one.Tests)
 	} else if one.Dir != "" {
 		blamed = judge.Tests(history.LoadRecords(one.Dir)).With(testlog.Failed)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/lists"
 	"rift/internal/search/trial/judge"
 	"rift/internal/search/trial/runspec"
@@ -76,9 +77,10 @@ func (s *surveyor) checkDate(ctx context.Context, like sample) error {
 	if s.Test == nil || !s.variety.clock {
 		return nil
 	}
+	s.pool.Showf("running %s with tomorrow's date", terminal.Escape(s.Name))
 	var first sample
 	var expired []string
-	for i, days := range []history.Duration{1, 2, 7, 11, 35} { // no weekday or day of the month has them all
+	for i, days := range []history.Duration{1, 0, 2, 7, 11, 35} { // no weekday or day of the month has them all
 		t := like.test
 		t.Exec = new(*t.Exec)
 		t.Exec.Surroundings.Later = days * day
@@ -89,7 +91,7 @@ func (s *surveyor) checkDate(ctx context.Context, like sample) error {
 		if i == 0 {
 			first, expired = one, lists.Filter(one.failed, func(name string) bool { return !slices.Contains(s.announced, name) })
 		}
-		if expired = lists.Filter(expired, func(name string) bool { return slices.Contains(one.failed, name) }); len(expired) == 0 {
+		if expired = lists.Filter(expired, func(name string) bool { return slices.Contains(one.failed, name) == (days > 0) }); len(expired) == 0 {
 			break
 		}
 	}

@@ -36,9 +36,12 @@ type surveyor struct {
 	pool    *trial.Pool
 	options runspec.Options
 
-	announced []string // the tests whose failures have been printed
-	saved     []string // the directories of their runs
-	expected  []string // the tests that have run only outside the simulation
+	spent     time.Duration // the cost of its runs
+	patience  time.Duration // see [history.Exec]
+	cutShort  []sample      // those that have run out of it
+	announced []string      // the tests whose failures have been printed
+	saved     []string      // the directories of their runs
+	expected  []string      // the tests that must run, although no sample has finished them
 }
 
 // Survey plans the test of a command's programs. Of the options, it uses the name, the seed, the
@@ -55,7 +58,7 @@ func Survey(ctx context.Context, p *trial.Pool, o runspec.Options, programs []hi
 	all.SetLimit(p.Jobs)
 	for i, e := range programs {
 		all.Go(func() (err error) {
-			s := surveyor{Program: Program{Name: e.Name, files: []string{cmp.Or(e.Program, e.Path)}}, pool: p, options: o}
+			s := surveyor{Program: Program{Name: e.Name, files: []string{cmp.Or(e.Program, e.Path)}}, pool: p, options: o, patience: patienceFor(e, p.TimeLimit())}
 			if e.Check != "" { // it is the only program
 				c.States, err = s.listStates(ctx, e)
 			} else {
@@ -113,6 +116,9 @@ func (s *surveyor) run(ctx context.Context, t trial.Trial) (trial.Outcome, error
 	if err == nil && len(s.trials) == 0 {
 		s.files = append(s.files, soak.Reads(made.Run)...)
 	}
+	if err == nil {
+		s.spent += trial.Cost(made.Run)
+	}
 	s.trials = append(s.trials, soak.TrialOf("survey", t, made, err))
 	return made, err
 }
@@ -123,7 +129,10 @@ func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
 	const maxRounds = 10
 	for range maxRounds {
 		last, always, err := s.round(ctx, e)
-		if err != nil {
+		if slow, ok := errors.AsType[tooSlowError](err); ok {
+			e = s.withoutSlow(e, slow.sample)
+			continue
+		} else if err != nil {
 			return err
 		}
 		if len(always) == 0 {
@@ -137,8 +146,13 @@ func (s *surveyor) listTests(ctx context.Context, e history.Exec) error {
 		if e, skips = suite.Without(e, always); !skips {
 			e.Ignored = slices.Concat(e.Ignored, always)
 		}
+		if !skips && !last.Tests.Partial && (len(last.failed) == len(always) || s.spent > maxCost) { // another round would be the same
+			last.test.Exec, last.failed = &e, lists.Filter(last.failed, func(name string) bool { return !slices.Contains(always, name) })
+			s.require(e, last)
+			return s.checkDate(ctx, last)
+		}
 	}
-	if !s.plain { // tests may be hidden
+	if !s.plain || len(s.sighted) > 0 { // tests or steps may be hidden
 		s.required = []string{wholeRun(e.Name)}
 	}
 	return nil
@@ -168,6 +182,11 @@ func (s *surveyor) round(ctx context.Context, e history.Exec) (best sample, alwa
 
 // require sets the test of a program's further runs, and what they must show, given one like them.
 func (s *surveyor) require(e history.Exec, like sample) {
+	for _, one := range s.cutShort { // no later sample may have had their failures
+		then := *one.test.Exec
+		then.Ignored = slices.Concat(e.Ignored, e.Skipped)
+		s.confirmLater(then, one, func(string) bool { return true })
+	}
 	skipped := lists.Map(like.Tests.With(testlog.Skipped), func(t testlog.Test) string { return t.Name })
 	if len(skipped) > 0 {
 		s.untested = append(s.untested, fmt.Sprintf("%s skips %s.", e.Name, prose.FirstFew(skipped, maxNamed)))

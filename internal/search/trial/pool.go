@@ -252,3 +252,6 @@ func (p *Pool) All(ctx context.Context, n int, nth func(i int) Trial) iter.Seq2[
 		}
 	}
 }
+
+// TimeLimit returns the Time of the pool's [Limits].
+func (p *Pool) TimeLimit() time.Duration { return p.limit }

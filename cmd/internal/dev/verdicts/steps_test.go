@@ -38,7 +38,7 @@ func steps(r *rand.Rand) generator {
 		p := program{
 			kind: "steps", needs: []string{"make", "-v"}, faulty: faulty, env: []string{setting},
 			args:  append(strings.Fields("--runs 3 --run-time 20s --"), command...),
-			files: map[string]string{"Makefile": "all:\n\tsh one.sh\n\tsh two.sh\n", "all": "sh one.sh\nsh two.sh\n"},
+			files: map[string]string{"Makefile": "test:\n\tsh one.sh\n\tsh two.sh\n", "all": "sh one.sh\nsh two.sh\n"},
 			tests: []test{{passes, false}, {pick(r, passes, waits, refused), false}, {passes, false}, {passes, false}},
 		}
 		if runner.source == unnamed.source { // nothing could be tested beside a refused call

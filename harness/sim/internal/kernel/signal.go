@@ -105,6 +105,18 @@ func (p *Process) noteSignal() {
 	}
 }
 
+// route is like noteSignal, but leaves the other threads alone if the main one is waiting and can
+// take the signal. Linux prefers that thread too, and Python handles signals in no other.
+func (p *Process) route(sig unix.Signal) {
+	if len(p.threads) > 1 && sig != unix.SIGCONT {
+		if t := p.threads[0]; t.ID == p.id && t.sleeping && t.mask == nil && t.Mask()&bit(sig) == 0 {
+			t.noteSignal()
+			return
+		}
+	}
+	p.noteSignal()
+}
+
 func (t *thread) noteSignal() {
 	t.signaled = true
 	t.wake()
@@ -114,7 +126,7 @@ func (t *thread) noteSignal() {
 func (p *Process) Signal(sig unix.Signal) {
 	if len(p.threads) > 0 && p.control(sig) {
 		_ = unix.Kill(p.id, sig) // it exists
-		p.noteSignal()
+		p.route(sig)
 	}
 }
 
@@ -154,7 +166,7 @@ func (t *thread) kill() int64 {
 	result := int64(0)
 	for _, p := range slices.DeleteFunc(targets, func(p *Process) bool { return sig == 0 || !p.control(sig) }) {
 		result = t.Inject(t.nr, uint64(p.id), t.args[1], t.args[2])
-		p.noteSignal()
+		p.route(sig)
 	}
 	return result
 }

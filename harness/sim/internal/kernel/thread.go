@@ -27,6 +27,7 @@ type thread struct {
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
 	untimed  bool      // its call waits without a deadline; never set while Rift delays it
+	sleeping bool      // a signal would end its wait
 	urgent   bool      // it keeps its turn after this call, as it must to take a signal
 	signaled bool      // a signal may be pending
 	idle     int       // calls in a row that have achieved nothing
@@ -324,9 +325,9 @@ func (t *thread) await(deadline time.Duration, done func() bool, queues ...*queu
 			t.blockWorker()
 			continue
 		}
-		t.untimed = deadline == never
+		t.sleeping, t.untimed = true, deadline == never
 		t.block()
-		t.untimed = false
+		t.sleeping, t.untimed = false, false
 		t.wakeLate()
 	}
 }

@@ -19,7 +19,9 @@ import (
 func Ending(run *history.Run, output []string) string {
 	const signalled = 128
 	e := run.Executions[0]
-	if e.Hang != "" {
+	if m := testFrame.FindStringSubmatch(e.Report); m != nil && e.Hang != "" {
+		return "hang in " + m[1]
+	} else if e.Hang != "" {
 		return "hang"
 	}
 	ending, function := e.Status(), innermost(lastTrace(output))
@@ -40,6 +42,9 @@ func Ending(run *history.Run, output []string) string {
 	}
 	return ending
 }
+
+// testFrame matches a test among the stacks of Python's threads.
+var testFrame = regexp.MustCompile(`(?m)^  File ".*", line \d+ in (test\w+)$`)
 
 // traceStart matches the first line of a stack trace of Go, Python, Java or a sanitizer.
 var traceStart = regexp.MustCompile(`^(panic: |fatal error: |Traceback \(|Fatal Python error|Exception in thread |(==\d+==)?(ERROR|WARNING): \w+Sanitizer)`)
