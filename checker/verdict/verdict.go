@@ -168,7 +168,7 @@ type Anomaly struct {
 	Steps   []string `json:"steps,omitempty"` // the proof, one sentence per step
 	// the system's own words, if the summary has any: a logged error, or an assertion's message
 	Quote string `json:"quote,omitempty"`
-	// how a command has ended, if no test is to blame: "SIGSEGV in parse"
+	// what tells a command's failure from others with its Quote: "SIGSEGV in parse", "in a.test.js"
 	Ending string `json:"ending,omitempty"`
 	// the ID of its finding, if masking a secret has changed its Quote or its Ending
 	ID string `json:"id,omitempty"`

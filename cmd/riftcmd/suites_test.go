@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"rift/harness/built"
+	"rift/harness/history"
 	"rift/harness/need"
 	"rift/internal/search/trial/runspec"
 )
@@ -45,13 +46,14 @@ func listFindings(t *testing.T, output string) string {
 
 func TestOnlyAChangeOfTheBuildIsAFix(t *testing.T) {
 	need.Full(t)
-	const old = "password=hush1Fix7ure\necho 1..1; [ $WORKERS$password = 12$(echo hush)1Fix7ure ] && printf 'not '; echo ok 1 - oauth2client\n"
+	const old = "password=hush1Fix7ure\necho 1..1; [ $HIDE$WORKERS$password = 12$(echo hush)1Fix7ure ] && printf 'not '; echo ok 1 - oauth2client\n"
 	store, cases := inProject(t, map[string]string{"suite.sh": old}), t.TempDir()
 	t.Setenv("WORKERS", "12")
 	t.Setenv("CI_COMMIT_TITLE", "Retry in oauth2client")
 	replay := failOnce(t, store, "sh", "suite.sh")
 	fix := append(replay, "--times", "7", "--", "sh", "suite.sh")
 	t.Setenv("WORKERS", "1")
+	t.Setenv("HIDE", "yes")
 	t.Setenv("CI_COMMIT_TITLE", "")
 	runRift(t, exitInvalid, replay, "byte-identical; reproduced")
 	runRift(t, exitInvalid, fix, "oauth2client failed", "differs in .*WORKERS")
@@ -135,9 +137,9 @@ func TestAnInterruptedSurveyKeepsItsFailure(t *testing.T) {
 	runRift(t, exitInvalid, []string{"replay", "--store", store, dir}, "byte-identical; reproduced")
 }
 
-func TestPythonsLocalsTerminalsAndSignalsAreAsOnLinux(t *testing.T) {
+func TestPythonsLocalsErrnoTerminalsAndSignalsAreAsOnLinux(t *testing.T) {
 	need.Full(t)
-	store := inProject(t, map[string]string{"a.py": `import os, signal, sys, threading
+	store := inProject(t, map[string]string{"a.py": `import ctypes, os, signal, sys, threading
 def query(page=1):
     given = locals()
     path = "/"
@@ -145,6 +147,11 @@ def query(page=1):
 threading.Thread(target=int).start()
 assert query() == ["page"]
 assert os.write(os.openpty()[1], bytes(10000)) == 10000
+locate = getattr(ctypes.CDLL(None), "__errno_location")
+locate.restype = ctypes.POINTER(ctypes.c_int)
+errno = locate()
+errno[0] = 14
+assert errno[0] == 14
 empty = os.pipe()[0]
 for _ in range(9):
     threading.Thread(target=os.read, args=(empty, 1), daemon=True).start()
@@ -178,4 +185,17 @@ func TestASlowTestLeavesTimeForTheOthers(t *testing.T) {
 		func TestQuick(t *testing.T) {}
 		func TestBulk(t *testing.T) { r, w, _ := os.Pipe(); for b := []byte{0}; ; r.Read(b) { w.Write(b) } }`)})
 	runRift(t, exitUnknown, soakOf(store, "--runs", "1", "--time", "1m", "--", "go", "test"), "TestBulk in demo is left out", "1 valid", "no result for TestBulk")
+}
+
+func TestATestWithTheSameNameIsAnotherTest(t *testing.T) {
+	need.Full(t)
+	store := inProject(t, map[string]string{
+		"a.test.js": "1..2\nnot ok 1 - works\n  location: '/p/a.test.js:1:1'\nok 2 - works\n", "deleted": "1..1\nok 1 - works\n",
+	})
+	replay := failOnce(t, store, "cat", "a.test.js")
+	runRift(t, exitValid, []string{"report", replay[3], "--format", "findings"}, "works, in a.test.js")
+	runRift(t, exitUnknown, append(replay, "--", "cat", "deleted"), "no verdict")
+	if copies, _ := filepath.Glob(filepath.Join(replay[3], history.ProgramsDir, "*.test.js")); len(copies) > 0 {
+		t.Errorf("Node.js would run %s", copies)
+	}
 }

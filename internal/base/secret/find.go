@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"encoding/csv"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,7 +11,7 @@ import (
 
 var (
 	secretName = regexp.MustCompile(`(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|COOKIE|APIKEY|REQUIREPASS|MASTERAUTH|AUTHORIZATION)S?(_|$)` +
-		`|(^|_)(PASS|PW|AUTH|SALT|CREDS?|PSK)$|^(PASS|PWD)_(DB|DATABASE|ADMIN|ROOT)$|.PWD$|(DB|PG|SQL|SSH|KEY|STORE|ROOT|ADMIN|USER|BIND|SMTP)(PASS|PW)$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEY$`)
+		`|(^|_)(PASS|PW|AUTH|SALT|CREDS?|PSK)$|^(PASS|PWD)_(DB|DATABASE|ADMIN|ROOT)$|.PWD$|(DB|PG|SQL|SSH|KEY|STORE|ROOT|ADMIN|USER|BIND|SMTP)(PASS|PW)$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEYS?$`)
 	// plainName matches the names of settings that are about a secret at most.
 	plainName = regexp.MustCompile(`(^|_)(FILE|PATH|DIR|METHOD|MODE|TYPE|TTL|TIMEOUT|ENABLED?|ENCRYPTION|PLUGIN|POLICY|LENGTH|USER|USERNAME|NAME|DB|DATABASE` +
 		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL|COUNT|SIZE|LIMIT|RATE)$|^(MAX|MIN)_|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|OLDPWD|HOME)$`)
@@ -76,6 +77,7 @@ var (
 	pairs = []*regexp.Regexp{
 		regexp.MustCompile(`(?i)\b(?:name|key)["']?\s*[=:]\s*["']?` + word + `["']?,?\s+["']?value["']?\s*[=:][ \t]*(?:` + quoted + `|([^\s"'{]\S*[^\s,}]))`),
 		regexp.MustCompile(`(?i)(?:\b(?:name|key)="|<(?:name|key)>)` + word + `(?:">|</\w+>)(?:\s*<(?:value|string)>)?([^<\s]+)</`),
+		regexp.MustCompile(word + `"?:\s*\[\s*(?:` + quoted + `)`),
 		regexp.MustCompile(word + `:[ \t]*[|>][+-]?\r?\n[ \t]+(\S+)\r?\n`),
 	}
 	// account matches a user's name with a password, in a flag or a variable.
@@ -202,11 +204,28 @@ func scanLines(source, text string) (found []Secret) {
 // groupName matches what follows a user's name when that is the owner of a process.
 var groupName = regexp.MustCompile(`^(\d{1,5}|root|users|nogroup|staff|wheel|docker)$`)
 
-// scanPairs returns the secrets that only a file of settings can have. active has those of its
+// scanColumns returns the secrets in a table with a header.
+func scanColumns(text string) (found []Secret) {
+	rows, _ := csv.NewReader(strings.NewReader(text)).ReadAll() // then it is no table
+	for i := 1; i < min(len(rows), maxScanned); i++ {
+		for column, value := range rows[i] {
+			if Is(rows[0][column], value) {
+				found = append(found, Secret{Name: rows[0][column], Value: value})
+			}
+		}
+	}
+	return found
+}
+
+// scanPairs returns the secrets whose form depends on the kind of file. active has those of its
 // lines that may name one.
 func scanPairs(source, text, active string) (found []Secret) {
-	if active == "" || isSource(source, text) {
+	if active == "" {
 		return nil
+	} else if isSource(source, text) {
+		return scanDefinitions(text)
+	} else if filepath.Ext(source) == ".csv" {
+		return scanColumns(text)
 	}
 	matches := wholeLine.FindAllStringSubmatch(passedTest.ReplaceAllString(active, "$1"), -1)
 	for _, pattern := range pairs {

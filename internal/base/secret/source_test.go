@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"rift/harness/need"
@@ -70,6 +71,20 @@ func TestDeclaredFiles(t *testing.T) {
 	} {
 		if got := Of().InFile(path, "text"); got != want {
 			t.Errorf("%s: got %t", path, got)
+		}
+	}
+}
+
+func TestDefinitionsInManyLanguages(t *testing.T) {
+	for path, content := range map[string]string{
+		"a.py": `DB_PASSWORD: str = "@"`, "b.py": `os.environ.get("DB_PASSWORD", "@")`, "c.py": "API_TOKEN = (\n  '@'\n)",
+		"Makefile": "DB_PASSWORD ?= @", "a.sh": "export A=${DB_PASSWORD:-@}", "a.js": `process.env.DB_PASSWORD || "@"`,
+		"a.rs": `const API_TOKEN: &str = "@"`, "a.go": `var dbPassword string = "@"`, "a.c": `#define DB_PASSWORD "@"`, "b.c": `char password[] = "@"`,
+		"CMakeLists.txt": `set(DB_PASSWORD "@")`, "a.json": `{"api_keys": ["@"]}`, "a.csv": "name,password\nme,@\n",
+	} {
+		const value = "q8Zr2LmX0pTb"
+		if content = strings.Replace(content, "@", value, 1); !Of().InFile(path, content) || strings.Contains(Of().StandInFile(path, content), value) {
+			t.Errorf("%s is stored with %s", path, content)
 		}
 	}
 }

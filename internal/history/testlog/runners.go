@@ -29,9 +29,12 @@ func (l *list) get(name string) *Test {
 
 // add adds a test, which may have run before.
 func (l *list) add(t Test) {
-	if own := l.get(t.Name); own.Outcome != Failed {
-		*own = t
+	own := l.get(t.Name)
+	t.Output, t.Namesakes = append(own.Output, t.Output...), own.Namesakes+t.Namesakes
+	if own.Outcome == Failed {
+		t.Outcome = Failed
 	}
+	*own = t
 }
 
 func (t *Test) set(o Outcome) {

@@ -1,9 +1,12 @@
 package testlog
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 var (
@@ -60,7 +63,7 @@ func parseNestedTAP(lines []string, depth int) Log {
 			t := l.get(current)
 			if t.set(Passed); m[4] != "" {
 				t.set(Skipped)
-			} else if m[1] != "" {
+			} else if t.Namesakes++; m[1] != "" {
 				t.Outcome, t.Output = Failed, append(t.Output, nested...)
 			}
 			// The inner results of other runners are single assertions.
@@ -122,7 +125,7 @@ func specTests(lines []string, depth int) []Test {
 			fails := m[1] == "✖" || m[1] == "▶" && slices.ContainsFunc(nested, func(line string) bool { return strings.Contains(line, " ✖ ") })
 			if t.set(Passed); m[1] == "﹣" || m[3] != "" {
 				t.set(Skipped)
-			} else if fails {
+			} else if t.Namesakes++; fails {
 				t.Outcome, t.Output = Failed, append(t.Output, nested...)
 			}
 			if depth < maxNesting {
@@ -144,12 +147,28 @@ func specTests(lines []string, depth int) []Test {
 // specErrors returns the lines of the list of failures that concern a test.
 func specErrors(t Test, details []string) (own []string) {
 	concerns := false
-	for _, line := range details {
+	for i, line := range details {
 		if m := specResult.FindStringSubmatch(line); m != nil {
-			concerns = strings.HasSuffix(NestSeparator+t.Name, NestSeparator+m[2])
+			if concerns = strings.HasSuffix(NestSeparator+t.Name, NestSeparator+m[2]); concerns && location.MatchString(details[i-1]) {
+				own = append(own, details[i-1])
+			}
 		} else if concerns && strings.HasPrefix(line, " ") && !slices.Contains(t.Output, line) {
 			own = append(own, line)
 		}
 	}
 	return own
+}
+
+// location matches the line in which Node.js says where a failed test is defined.
+var location = regexp.MustCompile(`^(?:  location: '|test at )(.+):\d+:\d+'?$`)
+
+// filesIn returns the sorted names of the files that such lines have.
+func filesIn(output []string) (files []string) {
+	for _, line := range output {
+		if m := location.FindStringSubmatch(line); m != nil {
+			files = lists.AddOnce(files, filepath.Base(m[1]))
+		}
+	}
+	slices.Sort(files)
+	return files
 }

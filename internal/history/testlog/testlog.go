@@ -32,6 +32,10 @@ type Test struct {
 	// stands for it and for others, if there is one.
 	Occasional bool
 	Within     string
+	// Namesakes counts the tests with its name that have passed or failed, if its runner allows
+	// several. Files then has those in which they have failed.
+	Namesakes int
+	Files     []string
 	// Others counts further tests for which it stands.
 	Others int
 }
@@ -139,6 +143,11 @@ func Parse(command []string, output string, junit []byte) Log {
 	if l.Len() == 0 && !l.Partial && printedReport.MatchString(output) {
 		l = parseJUnit(output)
 	}
+	for i, t := range l.Tests {
+		if t.Outcome == Failed && t.Namesakes > 0 {
+			l.Tests[i].Files = filesIn(t.Output)
+		}
+	}
 	if l.Empty = l.Empty && l.Len() == 0 && !l.Partial; l.Empty || l.Unreadable {
 		l.Partial, l.GaveUp = true, len(l.With(Failed)) > 0
 	}
@@ -157,6 +166,16 @@ func (l Log) Len() int { return len(l.Tests) + l.Unnamed }
 func (l Log) Skipped() (n int) {
 	for _, t := range l.With(Skipped) {
 		n += 1 + t.Others
+	}
+	return n
+}
+
+// Namesakes returns the sum of [Test.Namesakes] for a name.
+func (l Log) Namesakes(name string) (n int) {
+	for _, t := range l.Tests {
+		if t.Name == name {
+			n += t.Namesakes
+		}
 	}
 	return n
 }

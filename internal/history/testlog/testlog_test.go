@@ -45,7 +45,7 @@ func TestParse(t *testing.T) {
 			name: "the reporter of Node.js",
 			output: "✔ a (1.2ms)\n▶ b\n  ✔ fine (0.1ms)\n  ✖ inner (0.3ms)\n✖ b (2ms)\n﹣ c (0.1ms) # SKIP\nℹ tests 4\n\n" +
 				"✖ failing tests:\n\ntest at a.js:3:1\n✖ inner (0.3ms)\n  Error: wrong\n",
-			want: `a:1 b:1 b › fine:1 b › inner:2 c:3 ["  Error: wrong"]`,
+			want: `a:1 b:1 b › fine:1 b › inner:2 c:3 ["test at a.js:3:1" "  Error: wrong"]`,
 		},
 		{
 			name:   "a suite of Node.js in TAP",

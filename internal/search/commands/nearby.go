@@ -34,11 +34,12 @@ type Fix struct {
 	symptoms []finding.Symptom
 	program  history.Exec // of the new build
 	bug      struct {
-		Tests   []string `json:"tests,omitempty"`   // that have failed
-		Ran     int      `json:"ran,omitempty"`     // how many tests ran
-		Skipped *int     `json:"skipped,omitempty"` // how many did not; earlier releases left it out
-		Place   string   `json:"place,omitempty"`   // of the first one's assertion
-		Message string   `json:"message,omitempty"`
+		Tests     []string       `json:"tests,omitempty"`     // that have failed
+		Ran       int            `json:"ran,omitempty"`       // how many tests ran
+		Skipped   *int           `json:"skipped,omitempty"`   // how many did not; earlier releases left it out
+		Namesakes map[string]int `json:"namesakes,omitempty"` // see [testlog.Test]
+		Place     string         `json:"place,omitempty"`     // of the first one's assertion
+		Message   string         `json:"message,omitempty"`
 	}
 	states   *States
 	untested string // see [fix.Variations]
@@ -53,7 +54,7 @@ func NewFix(p *trial.Pool, t history.Test, symptoms []finding.Symptom, programs 
 	}
 	e, reset, kept := suite.WithEnvironment(programs[at], *old)
 	if len(reset) > 0 {
-		fmt.Fprintf(p.Err, "rift: note: both builds get the run's environment, and not this shell's, which differs in %s\n", terminal.Escape(prose.FirstFew(reset, maxNamed)))
+		fmt.Fprintf(p.Err, "rift: note: the command gets the environment of the failing run, and not this shell's, which differs in %s\n", terminal.Escape(prose.FirstFew(reset, maxNamed)))
 	}
 	if len(kept) > 0 {
 		fmt.Fprintf(p.Err, "rift: note: so that it finds its files, the new build has its own %s\n", terminal.Escape(strings.Join(kept, ", ")))
@@ -74,6 +75,10 @@ func (f *Fix) Study(ctx context.Context, run *history.Run, _ *trial.Build) error
 	f.bug.Tests = lists.Map(report.Results[0].Anomalies, func(a checker.Anomaly) string {
 		return cmp.Or(lists.First(log.Tests, func(t testlog.Test) bool { return t.Name == a.Key }).Within, a.Key)
 	})
+	f.bug.Namesakes = make(map[string]int)
+	for _, name := range f.bug.Tests {
+		f.bug.Namesakes[name] = log.Namesakes(name)
+	}
 	if !log.Partial {
 		f.bug.Skipped = new(log.Skipped())
 	}
@@ -136,7 +141,7 @@ func (f *Fix) Classify(made trial.Outcome) trial.Result {
 	missing := slices.ContainsFunc(f.bug.Tests, func(name string) bool {
 		switch {
 		case log.Has(name, testlog.Passed):
-			return false
+			return log.Namesakes(name) < f.bug.Namesakes[name]
 		case name != "" && log.Unnamed == 0 && f.bug.Ran > 0 || log.Has(name, testlog.Skipped):
 			return true
 		}

@@ -23,7 +23,8 @@ const raceTries = 6
 // race returns the function in which holds cause the failure of a case most often, and a case that
 // fails with only those. It returns "" if the case is no race, or no function stands out.
 func (p *prober) race(c shrink.Case) (string, shrink.Case) {
-	const operations, longest, leastClients = 500, 5 * time.Second, 4
+	const operations, longest = 500, 5 * time.Second
+	const leastClients, mostClients = 4, 8 // with more, any hold makes a long queue
 	length := time.Second
 	if rate := p.run.Test.Rate; rate > 0 {
 		length = min(time.Duration(operations/rate*float64(time.Second)).Round(time.Millisecond), longest)
@@ -32,7 +33,7 @@ func (p *prober) race(c shrink.Case) (string, shrink.Case) {
 		return "", c
 	}
 	own, busy := functionsAt(c.Holds), c
-	busy.Ops, busy.Faults, busy.Time, busy.Clients = nil, nil, max(c.Time, length), max(p.run.Test.Concurrency, leastClients)
+	busy.Ops, busy.Faults, busy.Time, busy.Clients = nil, nil, max(c.Time, length), min(max(p.run.Test.Concurrency, leastClients), mostClients)
 	adopt := func(seed int64) {
 		if c.Ops == nil { // a list of operations is smaller
 			c = busy

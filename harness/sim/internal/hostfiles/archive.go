@@ -30,6 +30,8 @@ func copyPath(dir, name string) string { return filepath.Join(dir, history.Progr
 var (
 	// hashPrefix matches what the name of a copy has before that of its file.
 	hashPrefix = regexp.MustCompile(`^[0-9a-f]{12}-`)
+	// testName matches the end of a name by which a test runner would collect a copy.
+	testName = regexp.MustCompile(`([._-](?:test|spec))(\.\w+)$`)
 	// unportable matches the characters that a name may not have in a CI artifact, among others.
 	unportable = regexp.MustCompile(`[^\w.+-]`)
 )
@@ -130,6 +132,7 @@ func (f *File) keep(from, dir, sibling string) error {
 		return err
 	}
 	name := fmt.Sprintf("%.12s-%.200s", sum, unportable.ReplaceAllString(hashPrefix.ReplaceAllString(filepath.Base(from), ""), "_"))
+	name = testName.ReplaceAllString(name, "$1.saved$2")
 	to := copyPath(dir, name)
 	if !sameFile(from, to) || !hashPrefix.MatchString(filepath.Base(from)) {
 		_ = os.Remove(to) // it may be a link to the user's program, which a build can overwrite

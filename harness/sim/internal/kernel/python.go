@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"path"
@@ -21,10 +22,10 @@ import (
 var pythonHook string
 
 const (
-	// lineMark is in the first argument of getpriority if that stands for a line. The rest of the
-	// arguments is the address of the line's name.
+	// lineMark is in the first argument of getpriority or getpgid if that stands for a line. The
+	// rest of the arguments is the address of the line's name. getpgid has only its bits 3 to 32.
 	lineMark = 1 << 30
-	// waitFD is the descriptor to which a thread then writes, if it must wait.
+	// waitFD is the descriptor that a thread then syncs, if it must wait.
 	waitFD = history.ReportFD + 1
 	// dumpSignal makes Python report the stacks of its threads.
 	dumpSignal = unix.Signal(lastSignal - 1)
@@ -57,15 +58,23 @@ func (t *thread) enterThreadStart() (wait func()) {
 func (t *thread) servePython() (result int64, served bool) {
 	const lineTime = 100 * time.Nanosecond
 	switch {
-	case t.nr == unix.SYS_WRITE && t.int(0) == waitFD && t.lineWait != nil:
+	case t.nr == unix.SYS_FSYNC && t.int(0) == waitFD && t.lineWait != nil:
 		wait := t.lineWait
 		t.lineWait = nil
 		wait()
 		return 0, true
-	case t.nr != unix.SYS_GETPRIORITY || t.int(0) < lineMark:
+	case t.nr != unix.SYS_GETPRIORITY && t.nr != unix.SYS_GETPGID || t.int(0) < lineMark:
 		return 0, false
 	}
-	name := t.LoadString(uint64(t.int(0)-lineMark)<<31 | uint64(t.int(1)))
+	r, address := &t.process.text.runtime, uint64(t.int(0)-lineMark)<<31|uint64(t.int(1))
+	if t.nr == unix.SYS_GETPGID {
+		if r.firstLine == 0 { // it is the program's own call
+			return 0, false
+		}
+		address = r.firstLine>>33<<33 | uint64(t.int(0)-lineMark)<<3
+	}
+	r.firstLine = cmp.Or(r.firstLine, address)
+	name := t.LoadString(address)
 	lines := t.machine.pythonLines
 	if lines[name] == nil {
 		function, file, _ := strings.Cut(name, " ")

@@ -6,7 +6,8 @@ import sys
 
 left = {}  # how often each line may still run before it stops again
 is_own = {}  # by the name of a file
-getpriority, write = posix.getpriority, posix.write
+region = []  # the upper bits of the address of the first line's name
+getpriority, getpgid, fsync = posix.getpriority, posix.getpgid, posix.fsync
 
 
 def owns(file: str) -> bool:
@@ -17,17 +18,26 @@ def owns(file: str) -> bool:
     return is_own[file]
 
 
+def report(address: int) -> int:
+    """Both calls keep the global lock, but only getpgid keeps errno, which the program may read."""
+    if address >> 33 in region:
+        return getpgid(LINE_MARK | address >> 3 & LINE_MARK - 1)
+    # The C library subtracts the result from 20.
+    result = 20 - getpriority(LINE_MARK | address >> 31, address & 0x7FFFFFFF)
+    region[:] = region or [address >> 33]
+    return result
+
+
 def passing(code: "CodeType", line: int) -> None:
     key = code.co_filename, line
     n = left.get(key, 0) - 1
     if n < 0:
         name = f"{code.co_name} {code.co_filename}:{line}".encode(errors="replace")
         address = id(name) + bytes.__basicsize__ - 1
-        # This call keeps the global lock. The C library subtracts its result from 20.
-        n, waits = divmod(20 - getpriority(LINE_MARK | address >> 31, address & 0x7FFFFFFF), 2)
+        n, waits = divmod(report(address), 2)
         left[key] = n
         if waits:
-            write(WAIT_FD, b"")  # this one releases it
+            fsync(WAIT_FD)  # this releases the global lock
     else:
         left[key] = n
 

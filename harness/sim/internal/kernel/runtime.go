@@ -19,11 +19,12 @@ import (
 
 // A languageRuntime is the state of the hooks in a process.
 type languageRuntime struct {
-	exports map[string]uint64 // the addresses of the functions in [code.Identity.Exports]
-	entries map[uint64]runtimeEntry
-	free    tracee.Span  // see allocate
-	python  tracee.Span  // the interpreter's code
-	java    *javaProgram // nil until a class is defined
+	exports   map[string]uint64 // the addresses of the functions in [code.Identity.Exports]
+	entries   map[uint64]runtimeEntry
+	free      tracee.Span  // see allocate
+	python    tracee.Span  // the interpreter's code
+	firstLine uint64       // the address of the first name that Python's hooks have passed
+	java      *javaProgram // nil until a class is defined
 	// startsJava means that it runs Java, and its own code has started no thread.
 	startsJava bool
 	dumpsOn    unix.Signal // makes it print the stacks of its threads; may be 0

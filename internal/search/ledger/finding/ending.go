@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/history/behaviour"
+	"rift/internal/prose"
 )
 
 // This file tells apart the ways in which one command, or one test, can fail.
@@ -17,7 +18,7 @@ import (
 // Ending says how the command of a run has failed, given its output. That is part of the ID of a
 // failure without a test's name, so it has nothing that varies between the runs of one bug.
 func Ending(run *history.Run, output []string) string {
-	const signalled = 128
+	const signalled, longest = 128, 80
 	e := run.Executions[0]
 	if m := testFrame.FindStringSubmatch(e.Report); m != nil && e.Hang != "" {
 		return "hang in " + m[1]
@@ -39,6 +40,10 @@ func Ending(run *history.Run, output []string) string {
 	}
 	if words := lastWords(output); words != "" && e.Code < signalled {
 		ending += ": " + words
+		if places := assertion.FindAllStringSubmatch(strings.Join(lastTrace(output), "\n"), -1); len(places) > 0 && !strings.Contains(words, " ") {
+			statement := strings.TrimSpace(places[len(places)-1][4]) // Python's exception has no message
+			ending += " at " + prose.Clip(statement, longest)
+		}
 	}
 	return ending
 }

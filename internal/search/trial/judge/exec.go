@@ -145,6 +145,8 @@ func testAnomaly(r *history.Run, t testlog.Test) checker.Anomaly {
 	if t.Name == "" {
 		t.Output = strings.Split(testlog.Plain(readLog(r, history.CommandLog, 0)), "\n")
 		a.Ending = finding.Ending(r, t.Output)
+	} else if len(t.Files) > 0 {
+		a.Ending = "in " + strings.Join(t.Files, " and ")
 	}
 	if a.Steps = excerpt(t.Output); t.Outcome != testlog.Failed {
 		a.Steps = append(finding.Waits(e, t.Output), a.Steps...)

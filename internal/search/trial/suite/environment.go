@@ -50,21 +50,22 @@ func compiledLike(e history.Exec, old *history.Exec) history.Exec {
 		name, _, _ := strings.Cut(variable, "=")
 		return compilerSetting.MatchString(name) && !slices.Contains(old.Secrets, name)
 	}
-	if !isCase(*old) {
+	if old.Env != nil {
 		e.Env = slices.DeleteFunc(slices.Clone(e.Env), isSetting)
 	}
 	setEnv(&e, slices.Concat(e.Env, lists.Filter(old.Env, isSetting)))
 	return e
 }
 
-// Settings returns those variables of a program that mean the same on any machine.
-func Settings(e history.Exec) []string {
+// Settings returns those variables of a program that mean the same on any machine. It always has
+// PWD, since an empty list is that of an earlier release, which recorded none.
+func Settings(e history.Exec) []string { return append(lists.Filter(e.Env, isPortable), "PWD=.") }
+
+func isPortable(variable string) bool {
 	const longest = 64
-	return lists.Filter(e.Env, func(variable string) bool {
-		name, value, _ := strings.Cut(variable, "=")
-		describes := personal.MatchString(name) && value != "true" || setByCargo.MatchString(name)
-		return len(value) <= longest && !filepath.IsAbs(value) && !location.MatchString(name) && !describes
-	})
+	name, value, _ := strings.Cut(variable, "=")
+	describes := personal.MatchString(name) && value != "true" || setByCargo.MatchString(name)
+	return len(value) <= longest && !filepath.IsAbs(value) && !location.MatchString(name) && !describes
 }
 
 // WithEnvironment returns a new build with the environment of an old one. In another checkout or on
@@ -85,7 +86,8 @@ func WithEnvironment(e, old history.Exec) (_ history.Exec, reset, kept []string)
 		if rest, ok := strings.CutPrefix(value+"/", from+"/"); ok && from != to && !isCase(old) {
 			value = filepath.Join(to, rest)
 		}
-		if name == "PWD" || isCase(old) && !HasVariable(old, name) || moved && location.MatchString(name) || e.Runner == history.RustTests && setByCargo.MatchString(name) {
+		unrecorded := isCase(old) && !HasVariable(old, name) && (old.Env == nil || slices.Contains(e.Secrets, name) || !isPortable(name+"="+now[name]))
+		if name == "PWD" || unrecorded || moved && location.MatchString(name) || e.Runner == history.RustTests && setByCargo.MatchString(name) {
 			source, value, list = e, now[name], &kept
 		}
 		if delete(merged.Lengths, name); slices.Contains(source.Secrets, name) {
@@ -96,7 +98,7 @@ func WithEnvironment(e, old history.Exec) (_ history.Exec, reset, kept []string)
 		if length, ok := source.Lengths[name]; ok {
 			merged.Lengths[name] = length
 		}
-		if !isCase(old) && (now[name] != then[name] || e.Lengths[name] != old.Lengths[name]) {
+		if (!isCase(old) || list == &reset) && (now[name] != then[name] || e.Lengths[name] != old.Lengths[name]) {
 			*list = append(*list, name)
 		}
 	}
