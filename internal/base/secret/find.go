@@ -220,11 +220,12 @@ func scanColumns(text string) (found []Secret) {
 // scanPairs returns the secrets whose form depends on the kind of file. active has those of its
 // lines that may name one.
 func scanPairs(source, text, active string) (found []Secret) {
-	if active == "" {
-		return nil
-	} else if isSource(source, text) {
+	switch {
+	case isSource(source, text):
 		return scanDefinitions(text)
-	} else if filepath.Ext(source) == ".csv" {
+	case active == "":
+		return nil
+	case filepath.Ext(source) == ".csv":
 		return scanColumns(text)
 	}
 	matches := wholeLine.FindAllStringSubmatch(passedTest.ReplaceAllString(active, "$1"), -1)
