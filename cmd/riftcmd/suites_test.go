@@ -111,7 +111,7 @@ func TestAnExpiryIsNoFlakyTest(t *testing.T) {
 	need.Full(t)
 	store := inProject(t, map[string]string{})
 	t.Setenv(runspec.DateVariable, "")
-	script := fmt.Sprint("test $(date +%s) -lt ", time.Now().Add(6*time.Hour).Unix())
+	script := fmt.Sprintf("test $(date +%%s) -lt %d", time.Now().Add(6*time.Hour).Unix())
 	runRift(t, exitValid, soakOf(store, "--runs", "10", "--", "sh", "-c", script), "fails from tomorrow on")
 }
 

@@ -15,7 +15,7 @@ var (
 	// identifier matches numbers, and words that may have a small number at their end.
 	identifier = regexp.MustCompile(`^(\d+(T\d+Z?)?|([A-Z]{0,5}[a-z]{2,15})([A-Z]{1,5}[a-z]{2,15}|By|To|Of|In|On|Is|No|Up){0,8}[A-Z]{0,5}\d{0,2}|[A-Z]{1,19}\d{0,2})$`)
 	testName   = regexp.MustCompile(`^(Test|Benchmark|Example|Fuzz)[A-Z_]`)
-	// spelled matches what a programmer might call something, such as "oauth2client" or "S3_Upload".
+	// spelled matches the names that programmers give, such as "oauth2client" or "S3_Upload".
 	spelled = regexp.MustCompile(`^(([A-Z]?[a-z]{2,}|[A-Z]{2,}|[A-Za-z]\d)\d{0,3}[ _.-]?)+$`)
 	// madeUp matches the passwords that tests invent.
 	madeUp = regexp.MustCompile(`(?i)test|fake|dummy|example|sample|fixture|changeme`)

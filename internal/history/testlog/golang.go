@@ -114,7 +114,7 @@ func parseGoProgram(lines []string, passed bool) Log {
 	return log
 }
 
-// withoutGoJSON replaces the events of `go test -json` with the output of one package after another.
+// withoutGoJSON replaces the events of `go test -json` with the output of each package in turn.
 func withoutGoJSON(lines []string) (plain []string) {
 	packages := make(map[string][]byte)
 	for _, line := range lines {

@@ -22,7 +22,8 @@ func TestEnding(t *testing.T) {
 		{history.Execution{Hang: "it is deadlocked"}, nil, "step one", "hang"},
 		{history.Execution{Hang: "it is deadlocked", Report: `  File "a.py", line 3 in test_put`}, nil, "", "hang in test_put"},
 		{
-			history.Execution{Code: 1}, nil, "Traceback (most recent call last):\n  File \"a.py\", line 3, in check\n    assert n == 5\nAssertionError",
+			history.Execution{Code: 1},
+			nil, "Traceback (most recent call last):\n  File \"a.py\", line 3, in check\n    assert n == 5\nAssertionError",
 			"code 1 in check: AssertionError at assert n == 5",
 		},
 	} {

@@ -12,6 +12,8 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/base/lists"
+	"rift/internal/history/testlog"
 )
 
 // Desktops and other programs mount things below /tmp and the home directory.
@@ -39,11 +41,11 @@ func TestACommandRunsOutsideWithMountsBelowItsDirectory(t *testing.T) {
 	}
 	run := func(script string) []string {
 		args := append([]string{"sh", "-ec", script, "sh"}, files...)
-		failed, err := Outside(t.Context(), history.Exec{Path: "/bin/sh", Args: args, Dir: dir, Env: []string{"PATH=" + os.Getenv("PATH")}}, time.Hour)
+		result, err := Outside(t.Context(), history.Exec{Path: "/bin/sh", Args: args, Dir: dir, Env: []string{"PATH=" + os.Getenv("PATH")}}, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return failed
+		return lists.Map(result.Tests.Blamed(result.Code, result.Killed), func(t testlog.Test) string { return t.Name })
 	}
 	if failed := run(`test -s large; for f; do grep old $f; echo new >$f; echo new >$f.2; done; grep new link`); len(failed) > 0 {
 		t.Error("the command could not read and change its files")
