@@ -181,10 +181,13 @@ func TestJavaSeesSeveralProcessorsInSomeRuns(t *testing.T) {
 func TestASlowTestLeavesTimeForTheOthers(t *testing.T) {
 	need.Full(t)
 	need.Program(t, "go")
-	store := inProject(t, map[string]string{"go.mod": goModule, "a_test.go": goTests(`
-		func TestQuick(t *testing.T) {}
-		func TestBulk(t *testing.T) { r, w, _ := os.Pipe(); for b := []byte{0}; ; r.Read(b) { w.Write(b) } }`)})
-	runRift(t, exitUnknown, soakOf(store, "--runs", "1", "--time", "1m", "--", "go", "test"), "TestBulk in demo is left out", "1 valid", "no result for TestBulk")
+	const bulk = "\nfunc TestBulk(t *testing.T) { r, w, _ := os.Pipe(); for b := []byte{0}; ; r.Read(b) { w.Write(b) } }"
+	store := inProject(t, map[string]string{
+		"go.mod": goModule, "a/a_test.go": goTests("func TestQuick(t *testing.T) {}" + bulk),
+		"b/b_test.go": goTests("func TestOff(t *testing.T) { (*testing.T).SkipNow(t) }" + bulk),
+	})
+	runRift(t, exitUnknown, soakOf(store, "--runs", "1", "--time", "1m", "--", "go", "test", "./..."),
+		"TestBulk in demo/a is left out", "1 valid", "no result for TestBulk in demo/a.* TestBulk in demo/b")
 }
 
 func TestATestWithTheSameNameIsAnotherTest(t *testing.T) {

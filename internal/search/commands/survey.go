@@ -193,7 +193,7 @@ func (s *surveyor) require(e history.Exec, like sample) {
 	}
 	names := ran(&e, like.Tests)
 	if s.tests = len(names) + like.Tests.Unnamed; s.tests == 0 && !s.plain && !like.Tests.Partial {
-		s.untested = append(s.untested, e.Name+" has no test left to run.")
+		s.required, s.untested = s.expected, append(s.untested, e.Name+" has no test left to run.")
 		return
 	}
 	if s.required = slices.Concat(names, s.expected, []string{wholeRun(e.Name)}); like.Tests.Cached {
