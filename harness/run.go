@@ -119,7 +119,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 			err = errors.Join(err, fmt.Errorf("tear down the cluster: %w; run `rift sweep`", closed))
 		}
 	}()
-	defer func() { err = errors.Join(err, r.savePoints(), r.saveRequests(), r.saveNarrowed()) }()
+	defer func() { err = errors.Join(err, r.savePoints(), r.saveRequests(), r.saveStorage(ctx), r.saveNarrowed()) }()
 	stop := r.report()
 	defer stop()
 	ctx, lost := untilLost(ctx, s.Hosts)

@@ -19,6 +19,7 @@ import (
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/network"
+	"rift/nemesis/internal/objects"
 	"rift/nemesis/lossyfs"
 )
 
@@ -70,7 +71,9 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 		for sched.Sleep(ctx, targetInterval) && slices.Equal(nodes, t.watched(ctx)) {
 		}
 	})()
-	switch {
+	switch atService, ok := t.fault.(*objects.Fault); {
+	case ok && trigger.AtRequest():
+		o, err = t.awaitObject(ctx, atService, nodes)
 	case trigger.On == history.OnLog:
 		o, err = t.awaitLine(ctx, nodes)
 	case trigger.AtMessage():

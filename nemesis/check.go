@@ -33,7 +33,7 @@ func Fit(plan []history.PlannedFault, s Setting) error {
 		if p.Trigger.AtMessage() && p.Trigger.Peer == "" && s.Test.Nodes+s.Test.Spares == 1 {
 			return fmt.Errorf(`cannot inject %s %s: there is only one node; use "to clients" or "from clients"`, p.Kind, p.Trigger)
 		}
-		if p.Trigger.AtRequest() {
+		if NeedsTaps(p) {
 			if err := messageSweep.Fits(s); err != nil {
 				return fmt.Errorf("cannot inject %s %s: %w", p.Kind, p.Trigger, err)
 			}
@@ -82,7 +82,7 @@ func Able(plan []history.PlannedFault, c Cluster) error {
 			problems = append(problems, fmt.Errorf("faults cannot wait for file calls here: %w", err))
 		}
 	}
-	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtMessage() || p.Trigger.AtRequest() }) {
+	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtMessage() || NeedsTaps(p) }) {
 		if err := network.AbleToTrap(c); err != nil {
 			problems = append(problems, fmt.Errorf("faults cannot wait for messages here: %w", err))
 		}
@@ -129,17 +129,23 @@ func NeedsDisk(plan []history.PlannedFault) bool {
 
 // CheckNodes returns an error if the plan names a node that does not exist.
 func CheckNodes(plan []history.PlannedFault, nodes []string) error {
+	return CheckTargets(plan, nodes, nil)
+}
+
+// CheckTargets is like [CheckNodes] for a cluster with dependencies, which only links may name.
+func CheckTargets(plan []history.PlannedFault, nodes, dependencies []string) error {
+	linked := slices.Concat(nodes, dependencies)
 	for _, f := range plan {
 		if err := fault.KnownNames(f.Kind, fault.NamedNodes(f.Target), nodes); err != nil {
 			return err
 		}
 		t := cmp.Or(f.Trigger, new(history.Trigger))
 		for _, node := range []string{t.Node, t.Peer} {
-			if node != "" && node != fault.Clients && !slices.Contains(nodes, node) {
+			if node != "" && node != fault.Clients && !slices.Contains(linked, node) {
 				return UnknownError{Field: "node in the trigger of " + f.Kind, Given: node, Allowed: nodes}
 			}
 		}
-		if err := network.CheckLinks(f, nodes); err != nil {
+		if err := network.CheckLinks(f, linked); err != nil {
 			return err
 		}
 	}

@@ -135,9 +135,11 @@ var KubernetesKinds = asBases([]Kind{pods.Evict, pods.Delete, pods.Drain, pods.L
 // SimulatedKinds lists the kinds of fault that only the simulation of unmodified programs has.
 var SimulatedKinds = asBases([]Kind{processes.HoldThread})
 
-// AllKinds returns [Kinds], the faults that [Learn] has added, [SimulatedKinds] and
+// AllKinds returns [Kinds], the faults that [Learn] has added, [SimulatedKinds], [ObjectKinds] and
 // [KubernetesKinds].
-func AllKinds() []Kind { return slices.Concat(Kinds, learnedKinds(), SimulatedKinds, KubernetesKinds) }
+func AllKinds() []Kind {
+	return slices.Concat(Kinds, learnedKinds(), SimulatedKinds, ObjectKinds, KubernetesKinds)
+}
 
 // Types for [KubernetesKinds].
 type (

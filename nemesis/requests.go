@@ -34,7 +34,7 @@ var messageSweep = Kind{
 		if s.Test.OnWasm() {
 			return errors.New("it needs real nodes or unmodified programs")
 		}
-		return fault.NeedsNodes(2, "it acts on the requests between nodes")(s)
+		return fault.NeedsLinks("it acts on the requests between nodes")(s)
 	},
 }
 
@@ -128,7 +128,7 @@ type requests struct {
 // Watch begins to learn the requests between nodes, if a plan waits for any. It may be called
 // again. The caller must call Unwatch.
 func (r *Runner) Watch(plan []history.PlannedFault) {
-	if slices.ContainsFunc(plan, func(p history.PlannedFault) bool { return p.Trigger.AtRequest() }) {
+	if slices.ContainsFunc(plan, NeedsTaps) {
 		_ = r.requests.taps.Set(r.Cluster) // the faults try again, and report the error
 	}
 }

@@ -59,11 +59,12 @@ func Schedule(seed int64, length time.Duration, choices []Choice) []history.Plan
 }
 
 // drawContinual fills the main phase with the faults of continual kinds, one right after the other.
-// It returns them and those of Lag, MessageSweep, Scenario and Burst, and the other choices.
+// It returns them and those of Lag, the sweeps, Scenario and Burst, and the other choices.
 func drawContinual(seed int64, length time.Duration, choices []Choice) (plan []history.PlannedFault, others []Choice) {
 	plan, choices = drawLag(seed, length, choices)
 	swept, choices := drawMessageSweep(seed, length, choices)
-	plan = append(plan, swept...)
+	failed, choices := drawObjectSweep(seed, length, choices)
+	plan = slices.Concat(plan, swept, failed)
 	for _, c := range choices {
 		if !c.Kind.Continual {
 			others = append(others, c)
@@ -166,7 +167,7 @@ func ParseChoices(parts []string) ([]Choice, error) {
 // last is [CrashPoints], if it fits.
 func Fitting(s Setting) []Choice {
 	var fitting []Choice
-	for _, k := range slices.Concat(Kinds, SimulatedKinds, learnedKinds(), []Kind{crashPoints}) {
+	for _, k := range slices.Concat(Kinds, SimulatedKinds, ObjectKinds, learnedKinds(), []Kind{crashPoints}) {
 		if k.Fits == nil || k.Fits(s) == nil {
 			fitting = append(fitting, Choice{Kind: k, Targets: k.Targets})
 		}

@@ -27,10 +27,10 @@ var crashPoints = Kind{
 }
 
 // composites lists the choices that stand for faults of other kinds.
-var composites = []Kind{crashPoints, lag, burst, scenario, messageSweep}
+var composites = []Kind{crashPoints, lag, burst, scenario, messageSweep, objectSweep}
 
-// Composite reports whether a choice is [CrashPoints], [Lag], [Burst], [Scenario] or
-// [MessageSweep].
+// Composite reports whether a choice is [CrashPoints], [Lag], [Burst], [Scenario], [MessageSweep]
+// or [ObjectSweep].
 func Composite(name string) bool { return slices.ContainsFunc(composites, named(name)) }
 
 // findChoice is like Find, and also knows the composites.
@@ -40,7 +40,7 @@ func findChoice(name string) (Kind, error) {
 	}
 	kind, err := Find(name)
 	if unknown, ok := err.(UnknownError); ok {
-		unknown.Allowed = append(unknown.Allowed, CrashPoints, Lag, Burst, Scenario, MessageSweep)
+		unknown.Allowed = append(unknown.Allowed, CrashPoints, Lag, Burst, Scenario, MessageSweep, ObjectSweep)
 		err = unknown
 	}
 	return kind, err

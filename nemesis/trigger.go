@@ -160,7 +160,7 @@ func (t *triggered) fire(ctx context.Context, o *occasion) bool {
 		when += ": " + e.Summary
 	}
 	e.Event, e.Summary = &o.Event, when
-	if e.Proven && err == nil && o.Request != "" {
+	if e.Proven && err == nil && o.Request != "" && o.message != nil {
 		t.hitRequest(ctx, o)
 	}
 	if e.Proven && err == nil && o.trap != nil {

@@ -37,6 +37,8 @@ import (
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/remote/sidecar"
 	"rift/internal/gitsync/corenode"
+	"rift/internal/objectstore"
+	"rift/internal/objectstore/control"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runner"
 )
@@ -52,6 +54,10 @@ func Main(additions ...Addition) {
 	}
 	if len(os.Args) > 1 && os.Args[1] == corenode.Command {
 		corenode.Main(os.Args[2:], nodecmd.Main)
+	}
+	if len(os.Args) > 1 && os.Args[1] == control.Word {
+		fmt.Fprintln(os.Stderr, "rift:", objectstore.Main(os.Args[2:]))
+		os.Exit(command.ExitFailed)
 	}
 	// When it panics or runs out of memory, the Go runtime exits with 2, which means unknown here.
 	// This makes it abort with a signal instead.

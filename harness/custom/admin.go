@@ -30,17 +30,23 @@ func checkPaths(f systemfile.File) (err error) {
 			}
 		}
 	}
+	request := func(field string, q systemfile.Request, paths ...string) {
+		check(field, slices.Concat(paths, q.Error, []string{q.Value})...)
+		if wrong := web.CheckCall(f, q, paths...); wrong != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", field, wrong))
+		}
+	}
 	all := f.Procedures()
 	for _, field := range slices.Sorted(maps.Keys(all)) {
 		for _, step := range all[field] {
-			check(field, slices.Concat(slices.Sorted(maps.Values(step.Save)), step.HTTP.Error)...)
+			request(field, step.HTTP, slices.Sorted(maps.Values(step.Save))...)
 		}
 	}
 	for _, o := range f.Operations {
-		check("operations."+o.Name, append(slices.Clone(o.HTTP.Error), o.HTTP.Value)...)
+		request("operations."+o.Name, o.HTTP)
 	}
 	for _, c := range f.Checks {
-		check("checks."+c.Name, append(slices.Clone(c.HTTP.Error), c.HTTP.Value)...)
+		request("checks."+c.Name, c.HTTP)
 	}
 	if b := f.Backup; b != nil {
 		check("backup.chunks", b.Chunks)

@@ -11,6 +11,7 @@ import (
 	"rift/harness/custom/web"
 	"rift/harness/history"
 	"rift/harness/internal/ops"
+	"rift/internal/protofile"
 	"rift/internal/systemfile"
 )
 
@@ -29,6 +30,9 @@ func (s *System) Backup(ctx context.Context, n harness.Node, _ history.Test) ([]
 	switch {
 	case err != nil:
 		return nil, errors.New(shortened(ops.WithoutOutcome(err)))
+	case s.file.Backup.Chunks != "" && steps[len(steps)-1].HTTP.IsCall():
+		text, err := web.Text(backup, s.file.Backup.Chunks)
+		return protofile.Bytes(text), err
 	case s.file.Backup.Chunks != "":
 		return web.JoinChunks(backup, s.file.Backup.Chunks)
 	}

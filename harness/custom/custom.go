@@ -3,7 +3,7 @@
 // A system file says how to start the nodes, when they are ready, and how clients talk to them:
 //
 //   - through a program in any language ([rift/harness/custom/process]),
-//   - over HTTP ([rift/harness/custom/web]),
+//   - over HTTP or gRPC ([rift/harness/custom/web]),
 //   - with SQL ([rift/harness/custom/sql]), or
 //   - with the built-in clients for Redis and etcd.
 //
@@ -107,7 +107,7 @@ func New(f systemfile.File) (harness.System, error) {
 		return nil, err
 	}
 	var fail systemfile.Patterns
-	if f.Client.Redis != nil || f.Client.Etcd != nil {
+	if f.Client.Protocol().IgnoresFail {
 		if fail, err = systemfile.Compile(f.Client.Fail); err != nil {
 			return nil, fmt.Errorf("%s: fail: %w", f.Path, err)
 		}

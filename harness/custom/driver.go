@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,35 +17,53 @@ import (
 	"rift/internal/systemfile"
 )
 
+// drivers has the driver for each of [systemfile.Protocols], by its field.
+var drivers = map[string]func(systemfile.File) (Driver, error){
+	"client": asDriver(process.New), "http": asDriver(web.New), "grpc": asDriver(web.New), "sql": asDriver(sql.New), "redis": redisDriver, "etcd": etcdDriver,
+}
+
+func asDriver[D Driver](create func(systemfile.File) (D, error)) func(systemfile.File) (Driver, error) {
+	return func(f systemfile.File) (Driver, error) { return create(f) }
+}
+
 // driverOf returns the driver that the system file selects.
 func driverOf(f systemfile.File) (Driver, error) {
-	switch c := f.Client; {
-	case len(c.Command) > 0:
-		return process.New(f)
-	case c.HTTP != nil, f.HasOwnWorkload() && c.SQL == nil && c.Redis == nil && c.Etcd == nil:
-		return web.New(f)
-	case c.SQL != nil:
-		return sql.New(f)
-	case c.Redis != nil:
-		return redisDriver(f)
-	case c.Etcd != nil:
-		ports := f.ClientPorts()
-		d := etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: c.Etcd.Stale}
-		if c.Etcd.Users {
-			d.Tokens = new(etcd.Tokens)
-		}
-		return d, nil
+	if create := drivers[f.Client.Protocol().Field]; create != nil {
+		return create(f)
 	}
-	return nil, fmt.Errorf("%s: no client configured; set one of client, http, sql, redis or etcd", f.Path)
+	if f.HasOwnWorkload() {
+		return web.New(f)
+	}
+	return nil, fmt.Errorf("%s: no client configured; set one of %s", f.Path, strings.Join(slices.Sorted(maps.Keys(drivers)), ", "))
+}
+
+// checkFunctions returns an error if the file limits a built-in client to a function that it lacks.
+func checkFunctions(f systemfile.File, all []string) error {
+	for _, name := range f.Client.Functions {
+		if !slices.Contains(all, name) {
+			return fmt.Errorf("%s: functions: invalid function %q for %s: must be one of %s", f.Path, name, f.Client.Protocol().Field, strings.Join(all, ", "))
+		}
+	}
+	return nil
+}
+
+// etcdDriver returns the built-in client for etcd's API.
+func etcdDriver(f systemfile.File) (Driver, error) {
+	ports := f.ClientPorts()
+	d := etcd.Driver{Port: ports.Client, Peer: ports.Peer, Stale: f.Client.Etcd.Stale, API: new(etcd.API)}
+	if f.Client.Etcd.Users {
+		d.Tokens = new(etcd.Tokens)
+	}
+	err := checkFunctions(f, d.Functions())
+	d.Only = f.Client.Functions
+	return d, err
 }
 
 // redisDriver returns the built-in Redis client.
 func redisDriver(f systemfile.File) (Driver, error) {
-	c, all := f.Client, redis.Driver{}.Functions()
-	for _, name := range c.Functions {
-		if !slices.Contains(all, name) {
-			return nil, fmt.Errorf("%s: functions: invalid function %q for redis: must be one of %s", f.Path, name, strings.Join(all, ", "))
-		}
+	c := f.Client
+	if err := checkFunctions(f, redis.Driver{}.Functions()); err != nil {
+		return nil, err
 	}
 	config, err := c.TLS.Config()
 	return &redis.Driver{
@@ -109,7 +128,7 @@ func (s *System) TellsLeaderOf(role string) bool {
 func (s *System) viewerOf(r systemfile.Role) Viewer {
 	switch {
 	case r.View == "etcd":
-		return etcd.Driver{Port: r.Ports.Client}
+		return etcd.Driver{Port: r.Ports.Client, API: new(etcd.API)}
 	case r.Name == s.file.Clients && s.TellsLeader():
 		return s.driver.(Viewer)
 	}

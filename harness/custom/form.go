@@ -11,6 +11,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/custom/process"
+	"rift/harness/custom/web"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/host"
@@ -234,6 +235,9 @@ func (s *System) missingReads(ctx context.Context, nodes []harness.Node) error {
 		case err == nil:
 			served = true
 		case errors.Is(err, harness.ErrDidNotHappen):
+			if errors.As(err, new(web.UnlistedError)) && !s.state().prepared {
+				err = fmt.Errorf("%w; if that is how the store reports a missing key, list it in `missing:` of %s.read", err, s.file.Client.Protocol().Field)
+			}
 			refused = host.Blame(n.Name, fmt.Errorf("no node serves reads; %s: %w", n.Name, err))
 		default:
 			return host.Blame(n.Name, fmt.Errorf("%s does not serve reads: %w", n.Name, err))

@@ -155,8 +155,8 @@ func (s *System) knowsLeader(ctx context.Context, n harness.Node) bool {
 // follows reports whether a node that names no leader counts as a member anyway, because it returns
 // the mark. If its client need not name the leader, a node that refuses reads counts too.
 func (s *System) follows(ctx context.Context, n harness.Node, mark json.RawMessage) bool {
-	_, overHTTP := s.file.Client.HTTP[view]
-	mustName := overHTTP && s.TellsLeader()
+	_, declared := s.file.Client.HTTP[view]
+	mustName := declared && s.TellsLeader()
 	if !s.hasRegisters() {
 		return !mustName
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/templates"
 	"rift/internal/base/lists"
+	"rift/internal/objectstore/control"
 	"rift/internal/systemfile"
 )
 
@@ -21,6 +23,10 @@ const shell = "/bin/sh"
 // Launch returns how to start a node.
 func (s *System) Launch(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
 	role := s.role(n, t)
+	if role.Service != "" {
+		self, err := os.Executable()
+		return harness.Launch{Program: self, Args: append([]string{control.Word, n.IP.String(), ReadyKey}, role.Buckets...)}, err
+	}
 	v, err := s.variables(n, all, t)
 	if err != nil {
 		return harness.Launch{}, err

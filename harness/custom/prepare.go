@@ -126,4 +126,4 @@ func (s *System) learnTopology(ctx context.Context, nodes []harness.Node) error 
 }
 
 // mayAllLead reports whether a node's view shows only that it accepts writes, not who leads.
-func (s *System) mayAllLead() bool { return s.file.Client.SQL != nil || s.file.Client.Redis != nil }
+func (s *System) mayAllLead() bool { return s.file.Client.Protocol().AllMayLead }

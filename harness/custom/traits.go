@@ -43,6 +43,9 @@ func (s *System) Survives(t history.Test) (within time.Duration, kinds []string)
 	if s.file.Recovery > 0 {
 		kinds = append(kinds, s.adminKinds()...)
 	}
+	if slices.Equal(s.file.Survives, nemesis.Harmless()) {
+		kinds = append(kinds, s.file.ObjectKinds()...)
+	}
 	if s.file.IsDurable(t.Options) && s.supports(t.Disk) {
 		kinds = append(kinds, "power")
 	}
@@ -66,7 +69,7 @@ func (s *System) supports(disk string) bool {
 func (s *System) Restarts(t history.Test) []string {
 	_, kinds := s.Survives(t)
 	if len(s.file.Survives) == 0 || slices.Equal(s.file.Survives, nemesis.Harmless()) {
-		kinds = slices.Concat(nemesis.Harmless(), hindering, kinds)
+		kinds = slices.Concat(nemesis.Harmless(), hindering, s.file.ObjectKinds(), kinds)
 	}
 	kinds = append(kinds, s.adminKinds()...)
 	if s.file.Durable == "" && s.supports(t.Disk) {

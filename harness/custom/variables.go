@@ -36,6 +36,7 @@ func (s *System) variables(n harness.Node, all []harness.Node, t history.Test) (
 			v[systemfile.VariableFor(r.Name)] = joinIPs(s.ofRole(r.Name, all, t))
 		}
 	}
+	maps.Copy(v, s.file.ObjectVariables(v[systemfile.VariableFor(s.file.ObjectStore())]))
 	maps.Copy(v, s.file.OptionVariables(t.Options))
 	if s.file.Templates == systemfile.InImages {
 		maps.Copy(v, templates.NodeEnv())

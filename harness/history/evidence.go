@@ -106,7 +106,7 @@ const (
 	EffectSlow Effect = "slow"
 	// EffectStarve means that the node runs out of memory or file descriptors.
 	EffectStarve Effect = "starve"
-	// EffectDiskError means that the node's disk returns errors.
+	// EffectDiskError means that the node's disk, or its object store, returns errors.
 	EffectDiskError Effect = "disk-error"
 	// EffectDamage means that data which the node has stored is corrupted.
 	EffectDamage Effect = "damage"

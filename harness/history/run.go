@@ -141,6 +141,7 @@ type Run struct {
 	Stacks       []StackDump    // of crashes and hangs in a simulation
 	Executions   []Execution    // empty unless the test has an Exec
 	Observations []Observation  // of the system file's checks
+	Storage      Storage        // zero unless some roles are exempt
 	Requests     []RequestCount // empty unless faults have waited for requests
 	Narrowed     []Narrowing    // empty unless the test has a plan
 	Replays      *Replays       // nil: the run was never replayed
@@ -203,6 +204,9 @@ func (r *Run) readAsked() {
 	}
 	if _, err := os.Stat(filepath.Join(r.Dir, RequestsFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(RequestsFile, &r.Requests)
+	}
+	if _, err := os.Stat(filepath.Join(r.Dir, StorageFile)); !errors.Is(err, fs.ErrNotExist) {
+		r.readJSON(StorageFile, &r.Storage)
 	}
 	if _, err := os.Stat(filepath.Join(r.Dir, NarrowedFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(NarrowedFile, &r.Narrowed)

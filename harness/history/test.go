@@ -107,6 +107,9 @@ type Test struct {
 	Feature    Feature     `json:"feature,omitempty"`
 	// the roles that no fault hits
 	Exempt []string `json:"exempt,omitempty"`
+	// those of them whose links get faults, and the one that is Rift's S3 service
+	Dependencies []string `json:"dependencies,omitempty"`
+	ObjectStore  string   `json:"object_store,omitempty"`
 	// every assertion in the system that must hold at least once has to do so in this run
 	MustHit bool `json:"must_hit,omitempty"`
 	// workload functions that were not tested, because the system's client lacks them
@@ -173,6 +176,14 @@ func (t Test) Role(node string) string {
 
 // IsExempt reports whether faults must leave a node alone.
 func (t Test) IsExempt(node string) bool { return slices.Contains(t.Exempt, t.Role(node)) }
+
+// IsDependency reports whether a node is exempt, but its links are not.
+func (t Test) IsDependency(node string) bool { return slices.Contains(t.Dependencies, t.Role(node)) }
+
+// IsObjectStore reports whether a node is Rift's S3 service.
+func (t Test) IsObjectStore(node string) bool {
+	return t.ObjectStore != "" && t.Role(node) == t.ObjectStore
+}
 
 // Label returns a node's name for display, with its role if it has one: "n4 (postgres)".
 func (t Test) Label(node string) string {

@@ -100,7 +100,7 @@ var stepFields = slices.Concat(
 	ownStepFields)
 
 func onlyForClients(f yamlconf.Field[Request]) bool {
-	return slices.Contains([]string{"missing", "mismatch", "value", "success", "encoding", "version", "term", "revision", "hash"}, f.Name)
+	return slices.Contains([]string{"missing", "mismatch", "value", "success", "encoding", "version", "id", "term", "revision", "hash"}, f.Name)
 }
 
 var ownStepFields = []yamlconf.Field[Step]{
@@ -332,7 +332,7 @@ func (r *reader) members(f *File, known []string) {
 }
 
 // actions are the fields that say what a step does.
-var actions = slices.Concat(methods, []string{"run", "query"})
+var actions = slices.Concat(methods, []string{"call", "run", "query"})
 
 // steps checks that each step does one thing, and uses only the known variables and those that
 // earlier steps save.
@@ -347,15 +347,16 @@ func (r *reader) steps(f *File, at string, steps []Step, known []string) {
 			field = yamlconf.Index(yamlconf.Join(at, "steps"), i)
 		}
 		r.only(field, actions)
+		r.call(field, s.HTTP)
 		switch {
 		case r.Failed(field) || r.FailedWithin(at):
 		case s.HTTP.Path == "" && s.Run.IsZero() && s.Query == "":
 			r.Errorf(field, "nothing to do: set one of %s", strings.Join(actions, ", "))
-		case s.Query != "" && f.Client.SQL == nil && f.Client.Redis == nil:
+		case s.Query != "" && !f.Client.Protocol().Queries:
 			r.Errorf(yamlconf.Join(field, "query"), "only supported with sql and redis; use a request or run")
 		}
 		texts := slices.Concat(s.Run.Args, []string{s.Query, s.HTTP.Path, s.HTTP.Body}, slices.Sorted(maps.Values(s.HTTP.Headers)))
-		r.checkVariables(field, known, texts...)
+		r.checkVariables(field, s.HTTP.withUnique(known), texts...)
 		r.checkScript(f, field, s.Run, known)
 		known = slices.Concat(known, slices.Sorted(maps.Keys(s.Save)))
 	}

@@ -24,11 +24,14 @@ type Client struct {
 	// a program that speaks the protocol of docs/guides/clients.md, started in the file's directory
 	Command []string
 	// InImage means that the program runs in the image of the nodes that clients connect to.
-	InImage bool `json:",omitempty"`
-	HTTP    map[string]Request
-	SQL     *SQL
-	Redis   *Redis
-	Etcd    *Etcd
+	InImage bool               `json:",omitempty"`
+	HTTP    map[string]Request // by function, from the field http or, if GRPC is set, from grpc
+	GRPC    bool               `json:",omitempty"`
+	// Proto describes the gRPC services; see [CompileProto]. If it is nil, the nodes do.
+	Proto []byte `json:",omitempty"`
+	SQL   *SQL
+	Redis *Redis
+	Etcd  *Etcd
 	// regular expressions of errors that mean an operation definitely had no effect
 	Fail []string
 	TLS  *TLS `json:",omitempty"` // nil: connections are not encrypted
@@ -44,8 +47,8 @@ type TLS struct {
 	Cert, Key  string // the client certificate; empty: none
 }
 
-// Request describes the HTTP request for an operation. Path, Body and Headers may use options and
-// [RequestVariables].
+// Request describes the HTTP request or the gRPC call for an operation. Path, Body and Headers may
+// use options and [RequestVariables].
 type Request struct {
 	Method  string
 	Path    string
@@ -73,6 +76,8 @@ type Request struct {
 	// where the response to a view has the node's term, its position in the sequence of changes,
 	// and the hash of its data at that position
 	Term, Revision, Hash string `json:",omitempty"`
+	// where that response has the node's own ID, if it names the leader by one
+	ID string `json:",omitempty"`
 }
 
 // SQL describes how clients talk to a relational database.
@@ -164,44 +169,13 @@ func (c Client) TellsLeader() bool {
 	if q, ok := c.HTTP["view"]; ok {
 		return q.Value != "" || q.Revision == ""
 	}
-	return c.protocol() != "" || slices.Contains(c.Functions, "view")
+	return c.Protocol().Name != "" || slices.Contains(c.Functions, "view")
 }
-
-// protocol returns the name of the client's protocol, or "" if it is not a well-known one.
-func (c Client) protocol() string {
-	switch {
-	case c.SQL != nil:
-		return c.SQL.Protocol
-	case c.Redis != nil:
-		return "redis"
-	case c.Etcd != nil:
-		return "etcd"
-	}
-	return ""
-}
-
-// wellKnownPorts returns the default ports of the client's protocol, or zeros if it has none.
-func wellKnownPorts(c Client) Ports {
-	switch {
-	case c.Etcd != nil:
-		return Ports{Client: 2379, Peer: 2380}
-	case c.Redis != nil:
-		return Ports{Client: 6379, Peer: 6379}
-	case c.SQL != nil && c.SQL.Protocol == "mysql":
-		return Ports{Client: 3306, Peer: 3306}
-	case c.SQL != nil:
-		return Ports{Client: 5432, Peer: 5432}
-	}
-	return Ports{}
-}
-
-// drivers are the fields that say how clients talk to the system.
-var drivers = []string{"client", "http", "sql", "redis", "etcd"}
 
 // client fills in the defaults of the client.
 func (r *reader) client(f *File) {
 	given := r.only("", drivers)
-	c := &f.Client
+	c, limited := &f.Client, fieldsWhere(func(p Protocol) bool { return p.Functions })
 	switch {
 	case len(given) == 0 && (r.Has("operations") || r.Has("templates")):
 	case len(given) == 0:
@@ -213,16 +187,21 @@ func (r *reader) client(f *File) {
 		r.clientProgram(f)
 	case f.Client.InImage:
 		r.Errorf("client-in-image", "only allowed with client: %s is built into Rift", given[0])
-	case r.Has("functions") && given[0] != "redis":
-		r.Errorf("functions", "only allowed with client and redis: the functions of %s are already known", given[0])
+	case r.Has("functions") && !slices.Contains(limited, given[0]):
+		r.Errorf("functions", "only allowed with %s: the functions of %s are already known", strings.Join(limited, ", "), given[0])
 	}
 	for function, q := range c.HTTP {
-		switch at := yamlconf.Join("http", function); {
+		at := yamlconf.Join(c.Protocol().Field, function)
+		switch r.call(at, q); {
 		case r.FailedWithin(at):
+		case q.Path == "" && c.GRPC:
+			r.Errorf(at, "no method: set call, as in {call: Shelf/Load}")
+		case q.IsCall() && function == "read" && q.Value == "":
+			r.Errorf(at, "no value: set it to a field of the response, as in value: .content")
 		case q.Path == "":
 			r.Errorf(at, "no path: set one of %s", strings.Join(methods, ", "))
-		case function != "view" && q.Term+q.Revision+q.Hash != "":
-			r.Errorf(at, "term, revision and hash are only allowed in http.view")
+		case function != "view" && q.ID+q.Term+q.Revision+q.Hash != "":
+			r.Errorf(at, "id, term, revision and hash are only allowed in %s.view", c.Protocol().Field)
 		case q.Hash != "" && q.Revision == "":
 			r.Errorf(yamlconf.Join(at, "hash"), "needs revision: only hashes at the same position can be compared")
 		}
@@ -247,8 +226,8 @@ func (r *reader) client(f *File) {
 func (r *reader) encryption(c *Client) {
 	switch {
 	case c.TLS == nil || r.FailedWithin("tls"):
-	case c.Etcd != nil || len(c.Command) > 0:
-		r.Errorf("tls", "only supported with http, sql and redis")
+	case c.Protocol().Field != "" && !c.Protocol().TLS:
+		r.Errorf("tls", "only supported with %s", strings.Join(fieldsWhere(func(p Protocol) bool { return p.TLS }), ", "))
 	case (c.TLS.Cert == "") != (c.TLS.Key == ""):
 		r.Errorf("tls", "cert and key must be set together")
 	}

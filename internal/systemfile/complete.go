@@ -48,6 +48,7 @@ func (r *reader) complete(d *document) File {
 	r.operations(&f)
 	r.checks(&f)
 	r.unusedArguments(&f)
+	r.spared(&f)
 	r.testTemplates(&f)
 	r.vary(&f)
 	r.variables(&f)
@@ -85,6 +86,7 @@ func (r *reader) roles(f *File, only Role) {
 		}
 		return
 	}
+	f.Roles = append(lists.Filter(f.Roles, Role.isService), slices.DeleteFunc(f.Roles, Role.isService)...) // the others need it
 	names := lists.Map(f.Roles, func(role Role) string { return role.Name })
 	if f.Clients == "" {
 		f.Clients = names[len(names)-1]
@@ -102,6 +104,11 @@ func (r *reader) role(f *File, role *Role) {
 	if role.Name != "" {
 		at = "roles." + role.Name
 	}
+	if at != "" && r.Has(yamlconf.Join(at, "service")) {
+		r.service(f, role, at)
+		return
+	}
+	r.forbid(at, []string{"buckets"}, "needs `service: s3`")
 	given := r.only(at, sources)
 	if len(given) == 0 {
 		r.Errorf(at, "nothing to run: set one of %s", strings.Join(sources, ", "))
@@ -170,7 +177,7 @@ func (r *reader) ports(f *File, role *Role, at string) {
 		r.ErrorAt(r.Line(at+".sql"), at+".sql.protocol", "missing: must be one of %s", strings.Join(protocols, ", "))
 	}
 	if role.Ports == (Ports{}) {
-		role.Ports = wellKnownPorts(f.Store(role.Name))
+		role.Ports = f.Store(role.Name).Protocol().Ports
 	}
 	role.Ports.Client = cmp.Or(role.Ports.Client, role.Ports.Peer)
 	optional := f.HasOwnWorkload() && role.Name != f.Clients || f.Templates == InImages // a worker may have none

@@ -47,6 +47,8 @@ type File struct {
 	// the directory of the test templates, relative to the file's, or InImages; may be empty
 	Templates string   `json:",omitempty"`
 	Exempt    []string `json:",omitempty"` // the roles that no fault hits
+	// the roles whose links alone get faults
+	Dependencies []string `json:",omitempty"`
 
 	Admin   []Operation `json:",omitempty"`
 	Members *Members    `json:",omitempty"` // nil: the members and the leader cannot be changed
@@ -132,7 +134,7 @@ func visitRoles(roles []Role, visit func(*Role)) []Role {
 	return roles
 }
 
-// Role is one kind of node. Exactly one of Program, Image, Dockerfile and Debian is set.
+// Role is one kind of node. Exactly one of Program, Image, Dockerfile, Debian and Service is set.
 type Role struct {
 	Name  string // empty if the file has no roles
 	Nodes int    // default number
@@ -143,6 +145,8 @@ type Role struct {
 	Image      string   // a container image
 	Dockerfile string   // a Dockerfile, or its directory
 	Debian     []string // packages to build an image from
+	Service    string   `json:",omitempty"` // a server that is part of Rift
+	Buckets    []string `json:",omitempty"` // of that service
 
 	Build    *containerspec.Build `json:",omitempty"` // of Dockerfile; nil: the defaults
 	Platform string               `json:",omitempty"` // of the image, such as linux/amd64; empty: the engine's

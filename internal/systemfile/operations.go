@@ -87,8 +87,6 @@ func (f File) Store(role string) Client {
 	return Client{}
 }
 
-func (c Client) takesQueries() bool { return c.SQL != nil || c.Redis != nil }
-
 var operationName = optionName
 
 var ownActionFields = []yamlconf.Field[Action]{
@@ -287,6 +285,7 @@ var actionNames = slices.Concat(actions, []string{"function"})
 // action completes and checks an action that has some variables besides the options.
 func (r *reader) action(f *File, at string, a *Action, variables []string) {
 	r.only(at, actionNames)
+	r.call(at, a.HTTP)
 	switch {
 	case a.isZero():
 		r.Errorf(at, "nothing to do: set one of %s", strings.Join(actionNames, ", "))
@@ -311,14 +310,14 @@ func (r *reader) action(f *File, at string, a *Action, variables []string) {
 	case !a.Run.IsZero():
 		known = append(known, f.names(role)...)
 	}
-	r.checkVariables(at, known, slices.Concat(a.Run.Args, a.Query, []string{a.HTTP.Path, a.HTTP.Body}, slices.Sorted(maps.Values(a.HTTP.Headers)))...)
+	r.checkVariables(at, a.HTTP.withUnique(known), slices.Concat(a.Run.Args, a.Query, []string{a.HTTP.Path, a.HTTP.Body}, slices.Sorted(maps.Values(a.HTTP.Headers)))...)
 }
 
 // actionRole sets and returns the role that gets an action. It returns nil after an error.
 func (r *reader) actionRole(f *File, at string, a *Action) *Role {
 	var stores []string
 	for _, role := range f.Roles {
-		if f.Store(role.Name).takesQueries() {
+		if f.Store(role.Name).Protocol().Queries {
 			stores = append(stores, role.Name)
 		}
 	}
@@ -336,7 +335,7 @@ func (r *reader) actionRole(f *File, at string, a *Action) *Role {
 	switch store := f.Store(a.Role); {
 	case r.Failed(field):
 		return nil
-	case a.Query != nil && !store.takesQueries():
+	case a.Query != nil && !store.Protocol().Queries:
 		r.Errorf(yamlconf.Join(at, "query"), "there is no database to query: add sql or redis to its role")
 		return nil
 	case len(a.Query) > 1 && store.Redis != nil:

@@ -15,7 +15,7 @@ const missingRecovery = "missing: must be the time that the system may take to s
 // survives checks the fault kinds that the system survives.
 func (r *reader) survives(f *File) {
 	r.unpromised(f)
-	allowed := kinds()
+	allowed := append(kinds(), f.ObjectKinds()...)
 	for _, k := range slices.Concat(nemesis.SimulatedKinds, nemesis.KubernetesKinds) {
 		allowed = append(allowed, k.Name)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
@@ -71,7 +72,7 @@ func Fields() map[string][]Documented {
 		"action":    documented(ownActionFields),
 		"operation": documented(generationFields),
 		"check":     documented(expectationFields),
-		"store":     documented(storeFields),
+		"store":     documented(slices.Concat(storeFields, serviceFields)),
 		"vary":      documented(varyFields),
 
 		"kubernetes": documented(kubernetesFields),

@@ -113,11 +113,10 @@ func (f File) findAdminSecrets(all *secret.Set) {
 }
 
 func (c Client) findSecrets(all *secret.Set) {
-	if c.SQL != nil {
-		all.Add("sql.password", c.SQL.Password)
-	}
-	if c.Redis != nil {
-		all.Add("redis.password", c.Redis.Password)
+	for _, p := range Protocols {
+		if p.password != nil && p.selected(c) {
+			all.Add(p.Field+".password", p.password(c))
+		}
 	}
 	if c.TLS != nil {
 		all.Add("tls.key", c.TLS.Key)
@@ -155,8 +154,8 @@ var structural = strings.Fields(`File.Path File.Name File.Clients File.Upgrade F
 	File.FixedIPs Role.Name Role.Names Role.Program Role.Image Role.Pin Role.Dockerfile Role.Debian Role.Volumes
 	Role.User Role.Entrypoint Options.Hostname Options.WorkDir Mount.Target Mount.Source Mount.Volume Mount.Subpath
 	Mount.Place Build.Name Build.Context Client.Functions Option.Name Fault.Name SQL.Protocol Request.Method
-	Operation.Name Operation.Except File.Vary File.Templates File.Exempt Action.Role Action.Function
-	OwnOperation.OwnOperation Check.Check
+	Operation.Name Operation.Except File.Vary File.Templates File.Exempt File.Dependencies Action.Role Action.Function
+	OwnOperation.OwnOperation Check.Check Role.Service Role.Buckets Client.Proto
 	Kubernetes.Manifests Kubernetes.Chart Kubernetes.Values Kubernetes.Pods`)
 
 // rewrite returns a deep copy of the file in which each string that may hold a secret is replaced.

@@ -85,7 +85,7 @@ func (c *composition) composedRole(f *File, d *document, g group, isStore bool) 
 		c.r.override(&role, d.role)
 		role.After = c.initializers()
 	}
-	if len(f.Operations)+len(f.Checks) > 0 && (!isStore || !f.Client.takesQueries()) {
+	if len(f.Operations)+len(f.Checks) > 0 && (!isStore || !f.Client.Protocol().Queries) {
 		c.allowQueries(g, &role)
 	}
 	if isStore && f.Templates != InImages && role.SQL == nil && role.Redis == nil {
@@ -110,11 +110,11 @@ func (c *composition) composedRole(f *File, d *document, g group, isStore bool) 
 // allowQueries gives a role the login and the port of its database, if it runs a known one.
 func (c *composition) allowQueries(g group, role *Role) {
 	var client Client
-	if !speak(g, &client) || !client.takesQueries() {
+	if !speak(g, &client) || !client.Protocol().Queries {
 		return
 	}
 	c.login(g, *role, &client)
-	port := cmp.Or(settings{g.services[0], role.Node(0)}.port(client.protocol()), known(g).port, wellKnownPorts(client).Client)
+	port := cmp.Or(settings{g.services[0], role.Node(0)}.port(client.Protocol().Name), known(g).port, client.Protocol().Ports.Client)
 	role.SQL, role.Redis, role.Ports = client.SQL, client.Redis, Ports{port, port}
 }
 
@@ -227,14 +227,14 @@ func (c *composition) storePorts(f *File, role *Role, store group) {
 		r.ports(f, role, "")
 		return
 	}
-	protocol, image := f.Client.protocol(), known(store)
+	protocol, image := f.Client.Protocol().Name, known(store)
 	if image.protocol != protocol {
 		image = knownImage{}
 	}
 	told := func(i int) uint16 {
 		return cmp.Or(settings{store.services[i], role.Node(i)}.port(protocol), image.port)
 	}
-	ports := wellKnownPorts(f.Client)
+	ports := f.Client.Protocol().Ports
 	switch {
 	case told(0) > 0:
 		ports = Ports{told(0), told(0)}

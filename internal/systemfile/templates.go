@@ -27,14 +27,8 @@ func (f File) LocalTemplates() string {
 	return filepath.Join(filepath.Dir(f.Path), f.Templates)
 }
 
-// testTemplates checks the test templates, and the roles that are exempt from faults.
+// testTemplates checks the test templates.
 func (r *reader) testTemplates(f *File) {
-	for i, name := range f.Exempt {
-		f.Exempt[i] = r.roleName(f, "exempt", name)
-	}
-	if len(f.Exempt) > 0 && !slices.ContainsFunc(f.Roles, func(role Role) bool { return !slices.Contains(f.Exempt, role.Name) }) {
-		r.Errorf("exempt", "must leave at least one role for faults to hit")
-	}
 	switch dir := f.LocalTemplates(); {
 	case f.Templates == "":
 	case f.Kubernetes != nil:
@@ -45,7 +39,7 @@ func (r *reader) testTemplates(f *File) {
 		if _, err := os.ReadDir(dir); err != nil {
 			r.Errorf("templates", "must be a directory of commands, or %s: %v", InImages, err)
 		}
-	case !slices.ContainsFunc(f.Roles, func(role Role) bool { return role.Program == "" }):
+	case !slices.ContainsFunc(f.Roles, func(role Role) bool { return role.ImageName() != "" }):
 		r.Errorf("templates", "invalid value %s: no node runs an image; name the directory that has the commands", InImages)
 	}
 	if f.Templates != "" { // a command may run for long, so its end says nothing about a recovery

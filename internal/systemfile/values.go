@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+	"google.golang.org/genproto/googleapis/rpc/code"
 
 	"rift/checker/txn"
 	"rift/harness/history"
@@ -172,10 +173,14 @@ type responseSet struct {
 }
 
 // responses is a list in which numbers are statuses, and other strings are patterns.
-var responses = yamlconf.List("a list of HTTP statuses and regular expressions", yamlconf.Type[responseSet]{
+var responses = yamlconf.List("a list of HTTP statuses, gRPC codes and regular expressions", yamlconf.Type[responseSet]{
 	Schema: map[string]any{"anyOf": []any{status.Schema, yamlconf.Regexp.Schema}},
 	Read: func(r *yamlconf.Reader, field string, n *yamlconf.Node) responseSet {
-		if _, err := strconv.Atoi(yamlconf.Resolve(n).Value); err == nil {
+		if number, err := strconv.Atoi(yamlconf.Resolve(n).Value); err == nil {
+			if name := code.Code_name[int32(number)]; name != "" {
+				r.ErrorAt(n.Line, field, "invalid status %d: must be from 100 to 599; for the gRPC code, write %s", number, name)
+				return responseSet{}
+			}
 			return responseSet{statuses: []int{status.Read(r, field, n)}}
 		}
 		return responseSet{patterns: []string{yamlconf.Regexp.Read(r, field, n)}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/agnivade/levenshtein"
 
+	"rift/internal/base/lists"
 	"rift/internal/base/yamlconf"
 )
 
@@ -67,6 +68,17 @@ func RequestVariables(function string) (all []string) {
 		all = append(all, name, name+"_BASE64")
 	}
 	return all
+}
+
+// Unique is the variable that has another number in each request.
+const Unique = "UNIQUE"
+
+// withUnique adds [Unique] to some variables, unless the request is zero.
+func (q Request) withUnique(variables []string) []string {
+	if q.Path == "" {
+		return variables
+	}
+	return lists.AddOnce(slices.Clip(variables), Unique)
 }
 
 // UsesKey reports whether the request, or the place of its value, depends on the operation's key.
@@ -158,7 +170,7 @@ func (r *reader) variables(f *File) {
 	}
 	for function, q := range f.Client.HTTP {
 		allowed := append(RequestVariables(function), options...)
-		r.checkVariables(yamlconf.Join("http", function), allowed, append(slices.Collect(maps.Values(q.Headers)), q.Path, q.Body)...)
+		r.checkVariables(yamlconf.Join(f.Client.Protocol().Field, function), q.withUnique(allowed), append(slices.Collect(maps.Values(q.Headers)), q.Path, q.Body)...)
 	}
 }
 
@@ -196,7 +208,7 @@ func (f *File) names(role *Role) (all []string) {
 	for _, o := range f.Options {
 		all = append(all, VariableFor(o.Name))
 	}
-	return slices.Concat(all, f.roleVariables(), slices.Sorted(maps.Keys(role.Env)))
+	return slices.Concat(all, f.roleVariables(), slices.Sorted(maps.Keys(f.ObjectVariables(""))), slices.Sorted(maps.Keys(role.Env)))
 }
 
 // addressVariables returns the variables that an address may use: those of the node that it names.

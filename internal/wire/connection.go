@@ -15,6 +15,7 @@ import (
 // A request is what a segment from a client means.
 type request struct {
 	name  string // empty if it is not worth a fault
+	alias string // the less exact name in the plans of release 965c0b0b; may be empty
 	reads bool
 	shape bool // its protocol is unknown
 	write write
@@ -63,8 +64,9 @@ type connection struct {
 	held    bool  // by a trap
 
 	// read is the reader of its protocol; nil until one has recognized a request.
-	read reader
-	sql  session
+	read    reader
+	sql     session
+	streams *streams // nil unless it has begun as HTTP/2
 }
 
 // A reader returns the request that a segment begins, or false if the segment is not the beginning
@@ -117,22 +119,9 @@ func shapeOf(segment []byte) request {
 	return request{name: name, shape: true}
 }
 
-var (
-	requestLine = regexp.MustCompile(`^(GET|HEAD|OPTIONS|POST|PUT|PATCH|DELETE) ([^ ?\r\n]+)\S* HTTP/1\.[01]\r\n`)
-	// identifier matches the part of a path or key that tells one object from another.
-	identifier = regexp.MustCompile(`[\w%+=.~-]*\d[\w%+=.~-]*|[\w%+=~-]{24,}`)
-	version    = regexp.MustCompile(`^v\d{1,2}$`)
-)
+var requestLine = regexp.MustCompile(`^(GET|HEAD|OPTIONS|POST|PUT|PATCH|DELETE) ([^ ?\r\n]+)\S* HTTP/1\.[01]\r\n`)
 
-// pattern returns a path or a key with # for each ID.
-func pattern(path string) string {
-	return identifier.ReplaceAllStringFunc(path, func(id string) string {
-		if version.MatchString(id) {
-			return id
-		}
-		return "#"
-	})
-}
+func onlyReads(method string) bool { return method == "GET" || method == "HEAD" || method == "OPTIONS" }
 
 func readHTTP(_ *connection, segment []byte) (request, bool) {
 	m := requestLine.FindSubmatch(segment)
@@ -140,7 +129,8 @@ func readHTTP(_ *connection, segment []byte) (request, bool) {
 		return request{}, false
 	}
 	method := string(m[1])
-	r := newRequest(method+" "+pattern(string(m[2])), method == "GET" || method == "HEAD" || method == "OPTIONS", segment)
+	r := newRequest(HTTPName(method, string(m[2])), onlyReads(method), segment)
+	r.alias = shorten(method + " " + pattern(string(m[2])))
 	if bytes.HasSuffix(segment, []byte("\r\n\r\n")) && !bytes.Contains(bytes.ToLower(segment), []byte("content-length: 0\r")) {
 		r.write = write{} // its body is in another segment
 	}

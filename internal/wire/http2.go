@@ -59,6 +59,8 @@ type frames struct {
 
 	headers *hpack.Decoder
 	block   []byte // of headers, until its last frame
+	// onHeaders, if not nil, gets each block of headers.
+	onHeaders func(stream uint32, header map[string]string)
 }
 
 func newFrames() *frames {
@@ -116,8 +118,14 @@ func (f *frames) next() (m Message, ok bool) {
 		}
 		fields, err := f.headers.DecodeFull(f.block)
 		f.block, f.lost = nil, err != nil
-		m = describeHeaders(fields)
-		m.Stream = frame.Header().StreamID
+		header := make(map[string]string)
+		for _, field := range fields {
+			header[field.Name] = oneLine([]byte(field.Value))
+		}
+		m = describeHeaders(header)
+		if m.Stream = frame.Header().StreamID; f.onHeaders != nil {
+			f.onHeaders(m.Stream, header)
+		}
 		return m, !f.lost
 	}
 	f.lost = err != nil
@@ -131,23 +139,25 @@ type headerFrame interface {
 	HeadersEnded() bool
 }
 
+const grpcPrefix = "gRPC "
+
+func isGRPC(header map[string]string) bool {
+	return strings.HasPrefix(header["content-type"], "application/grpc")
+}
+
 // describeHeaders describes the headers of a request or a response, or the trailers of either.
-func describeHeaders(fields []hpack.HeaderField) Message {
-	header := make(map[string]string)
-	for _, f := range fields {
-		header[f.Name] = oneLine([]byte(f.Value))
-	}
+func describeHeaders(header map[string]string) Message {
 	path, query, _ := strings.Cut(header[":path"], "?")
 	status, _ := strconv.Atoi(header[":status"])
 	code, err := strconv.ParseUint(header["grpc-status"], 10, 32)
 	switch {
-	case path != "" && strings.HasPrefix(header["content-type"], "application/grpc"):
-		return Message{Name: "gRPC " + path}
+	case path != "" && isGRPC(header):
+		return Message{Name: grpcPrefix + path}
 	case path != "":
 		return Message{Name: header[":method"] + " " + path, Body: query}
 	case err == nil:
 		why, _ := url.PathUnescape(header["grpc-message"])
-		name := "gRPC " + codes.Code(code).String() + ": " + oneLine([]byte(cmp.Or(why, header["grpc-message"])))
+		name := grpcPrefix + codes.Code(code).String() + ": " + oneLine([]byte(cmp.Or(why, header["grpc-message"])))
 		return Message{Name: strings.TrimSuffix(name, ": "), Continues: status == 0, Failed: code != 0}
 	case status != 0:
 		return Message{Name: strings.TrimSpace(header[":status"] + " " + http.StatusText(status)), Failed: status >= http.StatusInternalServerError}

@@ -1,13 +1,13 @@
 // Package wire names the requests that services send to each other, and catches one of them or its
-// response. It reads the protocols of PostgreSQL, MySQL, Redis and HTTP/1, and names other messages
-// by their shape. It does not reassemble streams: a request is recognized by the TCP segment that
-// begins it.
+// response. It reads the protocols of PostgreSQL, MySQL, Redis, HTTP and gRPC, and names other
+// messages by their shape. Except in HTTP/2, it does not reassemble streams: a request is
+// recognized by the TCP segment that begins it.
 //
-// A [Conversation] describes both directions of a recorded connection for a report. It also reads
-// HTTP/2 and gRPC.
+// A [Conversation] describes both directions of a recorded connection for a report.
 package wire
 
 import (
+	"bytes"
 	"maps"
 	"net/netip"
 	"slices"
@@ -113,30 +113,41 @@ func (t *Tap) See(f Flow, payload []byte, hold func() (release func())) bool {
 		t.connections[requests] = c
 	}
 	c.used = t.now()
-	if !outgoing {
+	for _, caught := range t.read(c, payload, outgoing) {
+		at := slices.IndexFunc(t.traps, func(trap *Trap) bool { return trap.Response != outgoing && trap.accepts(caught, c.used) })
+		if at < 0 || c.held {
+			continue
+		}
+		trap, release := t.traps[at], hold()
+		t.traps, c.held = slices.Delete(t.traps, at, at+1), true
+		caught.Flow, caught.Bytes = f, len(payload)
+		trap.catch, trap.release, trap.held = caught, release, c
+		close(trap.caught)
+		return true
+	}
+	return false
+}
+
+// read returns the requests that a segment begins, or begins to respond to.
+func (t *Tap) read(c *connection, payload []byte, outgoing bool) (all []Catch) {
+	if outgoing && bytes.HasPrefix(payload, http2Preface) {
+		c.streams = newStreams()
+	}
+	switch {
+	case c.streams.readable() && outgoing:
+		return c.streams.requests(payload, t.note)
+	case c.streams.readable():
+		return c.streams.responses(payload)
+	case !outgoing:
 		c.response(payload)
-	} else if r := c.request(payload); r.name == continues {
-		return false
-	} else {
-		c.pending = t.note(r)
+		all, c.pending = []Catch{c.pending}, Catch{}
+	default:
+		if r := c.request(payload); r.name != continues {
+			c.pending = t.note(r)
+			all = []Catch{c.pending}
+		}
 	}
-	caught := c.pending
-	if caught.Name == "" {
-		return false
-	}
-	if !outgoing {
-		c.pending = Catch{}
-	}
-	at := slices.IndexFunc(t.traps, func(trap *Trap) bool { return trap.Response != outgoing && trap.accepts(caught.Name, c.used) })
-	if at < 0 || c.held {
-		return false
-	}
-	trap, release := t.traps[at], hold()
-	t.traps, c.held = slices.Delete(t.traps, at, at+1), true
-	caught.Flow, caught.Bytes = f, len(payload)
-	trap.catch, trap.release, trap.held = caught, release, c
-	close(trap.caught)
-	return true
+	return all
 }
 
 // forgetIdle forgets the half of the connections that have been unused for longest.
@@ -162,7 +173,7 @@ func (t *Tap) note(r request) Catch {
 		k = &kind{count: Count{Name: r.name, Reads: r.reads}}
 		t.seen[r.name] = k
 	}
-	c := Catch{Name: r.name, Quiet: t.now() - k.last}
+	c := Catch{Name: r.name, alias: r.alias, Quiet: t.now() - k.last}
 	k.count.Sent, k.last = k.count.Sent+1, t.now()
 	if r.write.digest == 0 {
 		return c
@@ -196,6 +207,8 @@ type Catch struct {
 	// digest of its text and values. They are zero for a request that seems to change nothing.
 	Write  string
 	Digest uint64
+
+	alias string // see request
 }
 
 // A Trap catches one message, and holds it until Release.
@@ -219,8 +232,8 @@ func (t *Tap) Trap(f Filter) *Trap {
 	return trap
 }
 
-func (t *Trap) accepts(name string, now time.Duration) bool {
-	if !strings.HasPrefix(name, t.Prefix) || now-t.since < t.Skip[name] {
+func (t *Trap) accepts(c Catch, now time.Duration) bool {
+	if c.Name == "" || !strings.HasPrefix(c.Name, t.Prefix) && !strings.HasPrefix(c.alias, t.Prefix) || now-t.since < t.Skip[c.Name] {
 		return false
 	}
 	t.Nth--

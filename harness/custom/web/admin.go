@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 
 	"rift/harness"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/directory"
 	"rift/harness/internal/ops"
+	"rift/harness/internal/unary"
 	"rift/internal/systemfile"
 )
 
@@ -45,6 +47,7 @@ func (a Admin) Send(ctx context.Context, n harness.Node, q systemfile.Request, v
 func (d *Driver) client(n harness.Node, requests map[string]*request) *client {
 	return &client{
 		driver: d, base: d.base(n), requests: requests,
+		grpc: unary.Conn{Address: netip.AddrPortFrom(n.IP, d.port).String(), Dialer: attempt.Dialer(n), TLS: d.tls},
 		http: &http.Client{
 			Transport:     attempt.Transport(attempt.Dialer(n), d.tls),
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
+	"rift/harness/internal/unary"
 	"rift/internal/history/exchange"
 )
 
@@ -24,11 +26,13 @@ type client struct {
 	base     string // URL without a path
 	requests map[string]*request
 	http     *http.Client
+	grpc     unary.Conn
 }
 
 // Close closes the connection.
 func (c *client) Close() error {
 	c.http.CloseIdleConnections()
+	c.grpc.Close()
 	return nil
 }
 
@@ -52,7 +56,7 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	if r.tells() {
 		value, err := r.read(a, values)
 		if err != nil {
-			err = ops.Misconfigured{Err: err, Fix: "check `value:` in http." + r.function, Doubtful: true}
+			err = ops.Misconfigured{Err: err, Fix: "check `value:` in " + r.field(), Doubtful: true}
 		}
 		return value, r.harmless(err)
 	}
@@ -137,6 +141,18 @@ func (r *request) harmless(err error) error {
 // do sends a request, following redirects if the system file enables that. It returns an error
 // unless the response is a success, a missing key or a failed comparison.
 func (c *client) do(ctx context.Context, r *request, values map[string]string) (response, error) {
+	if r.uses(requestID) {
+		given := values
+		values = map[string]string{requestID: fmt.Sprint(firstID() + usedIDs.Add(1))}
+		maps.Copy(values, given)
+	}
+	if r.IsCall() {
+		a, err := c.call(ctx, r, values)
+		if err == nil {
+			err = r.classify(&a, values)
+		}
+		return a, r.harmless(err)
+	}
 	to, err := url.Parse(c.base + r.path.fill(values))
 	if err != nil {
 		return response{}, ops.ChangedNothing(err)

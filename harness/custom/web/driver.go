@@ -1,8 +1,9 @@
-// Package web is the client for systems that speak HTTP. The system file defines one request for
-// each function.
+// Package web is the client for systems that speak HTTP or gRPC. The system file defines one
+// request for each function.
 package web
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -36,9 +37,10 @@ type Driver struct {
 	nodes directory.Directory // to which redirects may lead
 
 	parsed sync.Map // the results of requests, by their options
+	ids    sync.Map // the names of nodes, by the IDs in their views
 }
 
-// New returns the driver for a system file with an http field.
+// New returns the driver for a system file with an http or grpc field.
 func New(f systemfile.File) (*Driver, error) {
 	d := &Driver{file: f, port: f.ClientPorts().Client}
 	var err error
@@ -81,8 +83,8 @@ func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 		from := d.file.Client.HTTP[f]
 		from.FailText = slices.Concat(from.FailText, d.file.Client.Fail)
 		r, err := newRequest(f, from, options)
-		if err != nil {
-			wrong = append(wrong, fmt.Errorf("http.%s: %w", f, err))
+		if err = cmp.Or(err, CheckCall(d.file, from)); err != nil {
+			wrong = append(wrong, fmt.Errorf("%s: %w", r.field(), err))
 		}
 		all[f] = r
 	}
@@ -90,7 +92,7 @@ func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 		return nil, errors.Join(wrong...)
 	}
 	if cas := all["cas"]; cas != nil && cas.uses(version) && (all["read"] == nil || !all["read"].tellsVersion()) {
-		return nil, fmt.Errorf("http.cas uses $%s, but http.read has no `version:`", version)
+		return nil, fmt.Errorf("%s uses $%s, but %s.read has no `version:`", cas.field(), version, d.file.Client.Protocol().Field)
 	}
 	d.parsed.Store(key, all)
 	return all, nil

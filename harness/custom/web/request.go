@@ -9,6 +9,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"rift/harness/internal/attempt"
 	"rift/internal/systemfile"
@@ -26,9 +29,22 @@ type request struct {
 	errors        []place
 
 	fail, missing, mismatch systemfile.Patterns
+
+	method atomic.Pointer[protoreflect.MethodDescriptor] // of a call, once it is known
+}
+
+// field returns where the file has the request of a client function.
+func (r *request) field() string {
+	if r.IsCall() {
+		return "grpc." + r.function
+	}
+	return "http." + r.function
 }
 
 func newRequest(function string, from systemfile.Request, options map[string]string) (*request, error) {
+	if from.IsCall() {
+		from.FailText, from.MissingText, from.MismatchText = withCodes(from.FailText), withCodes(from.MissingText), withCodes(from.MismatchText)
+	}
 	r := &request{Request: from, function: function, headers: make(map[string]template)}
 	var wrong []error
 	read := func(what, text string, place func(string) escape) template {
@@ -61,7 +77,7 @@ func newRequest(function string, from systemfile.Request, options map[string]str
 		}
 		r.errors = append(r.errors, p)
 	}
-	wrong = append(wrong, CheckPath(from.Term), CheckPath(from.Revision), CheckPath(from.Hash))
+	wrong = append(wrong, CheckPath(from.ID), CheckPath(from.Term), CheckPath(from.Revision), CheckPath(from.Hash))
 	var invalid [3]error
 	r.fail, invalid[0] = systemfile.Compile(from.FailText)
 	r.missing, invalid[1] = systemfile.Compile(from.MissingText)

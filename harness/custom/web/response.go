@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/genproto/googleapis/rpc/code"
+
 	"rift/harness/internal/ops"
 	"rift/internal/systemfile"
 )
@@ -20,11 +22,15 @@ type response struct {
 	status int
 	header http.Header
 	body   []byte
+	grpc   string // the name of its gRPC code, if it has one
 	// negative is set if the key is missing or the comparison failed.
 	negative bool
 }
 
 func (a response) String() string {
+	if a.grpc != "" {
+		return fmt.Sprintf("gRPC %s: %s", a.grpc, quote(a.body))
+	}
 	return fmt.Sprintf("HTTP %d %s: %s", a.status, http.StatusText(a.status), quote(a.body))
 }
 
@@ -47,7 +53,7 @@ func (r *request) classify(a *response, values map[string]string) error {
 	}
 	texts := append([]string{a.String(), string(a.body)}, inBody...)
 	switch {
-	case r.function == "delete" && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...)):
+	case r.function == "delete" && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...) || r.IsCall() && keyNotFound.Match(inBody...)):
 		return nil // the key is absent, as requested
 	case r.tells() && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...)),
 		r.tells() && r.ok(*a) && r.MissingText == nil && keyNotFound.Match(inBody...),
@@ -58,7 +64,7 @@ func (r *request) classify(a *response, values map[string]string) error {
 	err := errors.New(a.String())
 	switch {
 	case r.ok(*a) && !stated:
-		return fmt.Errorf("%w matches a `fail:` pattern, but may be a success; set `error:` in http.%s to the path of errors", err, r.function)
+		return fmt.Errorf("%w matches a `fail:` pattern, but may be a success; set `error:` in %s to the path of errors", err, r.field())
 	case r.failed(*a, inBody):
 		return ops.ChangedNothing(err)
 	case r.ok(*a):
@@ -66,12 +72,17 @@ func (r *request) classify(a *response, values map[string]string) error {
 	case isRedirect(a.status):
 		return fmt.Errorf("%w; to follow redirects, add `follow: true` to http.%s", err, r.function)
 	case a.status == http.StatusUnauthorized || a.status == http.StatusForbidden:
-		return ops.Misconfigured{Err: err, Fix: "add credentials with `headers:` in http." + r.function}
+		return ops.Misconfigured{Err: err, Fix: "add credentials with `headers:` in " + r.field()}
 	case a.status == http.StatusBadRequest && bytes.Contains(a.body, []byte("HTTPS")):
 		return ops.Misconfigured{Err: err, Fix: "add `tls: true` to the system file"}
+	case a.grpc == code.Code_UNIMPLEMENTED.String():
+		return ops.Misconfigured{Err: err, Fix: "check `port:`, and `call:` in " + r.field(), Doubtful: true}
 	}
-	return err
+	return UnlistedError{err}
 }
+
+// An UnlistedError is an error response whose meaning the system file does not state.
+type UnlistedError struct{ error }
 
 // failed reports whether the system file lists an error response as a definite failure.
 func (r *request) failed(a response, inBody []string) bool {
@@ -83,9 +94,9 @@ func (r *request) errorHint() string {
 	const certain = "if this error means that the request had no effect, list it in `fail:`"
 	switch {
 	case r.tells():
-		return certain + "; if it means that the key does not exist, in `missing:` of http." + r.function
+		return certain + "; if it means that the key does not exist, in `missing:` of " + r.field()
 	case r.compares():
-		return certain + "; if it means that the comparison failed, in `mismatch:` of http." + r.function
+		return certain + "; if it means that the comparison failed, in `mismatch:` of " + r.field()
 	}
 	return certain
 }
@@ -172,7 +183,7 @@ func usualErrors(v any, write bool) (found []string) {
 }
 
 // noError matches the strings that stores use for "no error".
-var noError = regexp.MustCompile(`(?i)^(?:|0|ok|none|null|nil|success|no[ _]?error)$`)
+var noError = regexp.MustCompile(`(?i)^(?:|0|ok|none|null|nil|success|no[ _]?error|(?:status|code|result|err|error)(?:_code)?_(?:ok|none|success|unspecified))$`)
 
 // isEmpty reports whether a JSON value in the place of an error means that there is none.
 func isEmpty(v any) bool {
@@ -236,8 +247,8 @@ func (r *request) tookEffect(a response, values map[string]string) (bool, error)
 	case v == nil || v == false || v == 0.0 || r.mismatch.Match(string(a.body)):
 		return false, nil
 	}
-	err = fmt.Errorf("the response %s contains %s, which is neither a success nor a mismatch; set `success:` or `mismatch:` in http.%s",
-		quote(a.body), found, r.function)
+	err = fmt.Errorf("the response %s contains %s, which is neither a success nor a mismatch; set `success:` or `mismatch:` in %s",
+		quote(a.body), found, r.field())
 	if r.fail.Match(string(a.body)) && r.Success != "" {
 		err = ops.ChangedNothing(errors.New(a.String()))
 	}

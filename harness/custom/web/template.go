@@ -4,9 +4,12 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"maps"
+	"math/rand/v2"
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"rift/internal/systemfile"
 )
@@ -27,10 +30,19 @@ type template []part
 // mark delimits variable names while a template is being split.
 const mark = "\x00"
 
+// requestID stands for [systemfile.Unique] in a template. No variable of a file has this name.
+const requestID = "request ID"
+
+// Request IDs grow, and fit into 32 bits. They begin at random, since a store may outlive Rift.
+var (
+	firstID = sync.OnceValue(func() int64 { return rand.Int64N(1 << 30) })
+	usedIDs atomic.Int64
+)
+
 // parse parses a template. Options are substituted now, and an operation's variables later. place
 // returns the escaping for a variable, given the text before it.
 func parse(text string, options map[string]string, place func(before string) escape) (template, error) {
-	variables := make(map[string]string)
+	variables := map[string]string{systemfile.Unique: mark + requestID + mark} // unless an option has that name
 	maps.Copy(variables, options)
 	for _, name := range systemfile.RequestVariables("cas") {
 		variables[name] = mark + name + mark

@@ -13,8 +13,8 @@ import (
 )
 
 // View asks a node for its state, if the system file has a view request. The response's value is
-// the leader's name or address, or an object with the fields of [history.View]. The request may
-// name further paths, for the term, the revision and the hash.
+// the leader's name, address or ID, whether the node leads, or an object with the fields of
+// [history.View]. The request may name further paths, for the term, the revision and the hash.
 func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error) {
 	if _, ok := d.file.Client.HTTP[view]; !ok {
 		return history.View{}, errors.ErrUnsupported
@@ -42,12 +42,22 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 func (d *Driver) leadership(n harness.Node, r *request, a response) (v history.View, err error) {
 	value, err := r.read(a, nil)
 	if err != nil {
-		return v, ops.Misconfigured{Err: err, Fix: "check `value:` in http.view", Doubtful: true}
+		return v, ops.Misconfigured{Err: err, Fix: "check `value:` in " + r.field(), Doubtful: true}
 	}
-	if json.Unmarshal(value, &v.Leader) != nil {
-		if err := json.Unmarshal(value, &v); err != nil {
-			return v, err
+	var leads bool
+	switch {
+	case r.ID != "":
+		v.Leader, err = d.leaderByID(n, r, a)
+	case json.Unmarshal(value, &v.Leader) == nil, json.Unmarshal(value, &v) == nil:
+	case json.Unmarshal(value, &leads) != nil:
+		err = ops.Misconfigured{
+			Err: fmt.Errorf("the leader %.80s is no node's name or address", value), Fix: "if it is an ID, set `id:` in " + r.field() + " to the path of the node's own",
 		}
+	case leads:
+		v.Leader = n.Name
+	}
+	if err != nil {
+		return v, err
 	}
 	v.Leader = d.nodes.Name(v.Leader)
 	if v.State == "" {
@@ -59,6 +69,20 @@ func (d *Driver) leadership(n harness.Node, r *request, a response) (v history.V
 	return v, nil
 }
 
+// leaderByID returns the node that has reported the leader's ID as its own, or "".
+func (d *Driver) leaderByID(n harness.Node, r *request, a response) (string, error) {
+	own, err := Text(a.body, r.ID)
+	if err != nil {
+		return "", ops.Misconfigured{Err: err, Fix: "check `id:` in " + r.field(), Doubtful: true}
+	}
+	d.ids.Store(own, n.Name)
+	leader, _ := Text(a.body, r.Value) // there may be none
+	if name, known := d.ids.Load(leader); known && leader != "" {
+		return name.(string), nil
+	}
+	return "", nil
+}
+
 // readPosition adds the term, the revision and the hash in a response to a view. A missing number
 // is 0, which many encoders leave out.
 func (r *request) readPosition(body []byte, v *history.View) (err error) {
@@ -68,14 +92,14 @@ func (r *request) readPosition(body []byte, v *history.View) (err error) {
 		}
 		text, _ := Text(body, path)
 		if *to, err = strconv.ParseUint(text, 10, 64); err != nil {
-			err = ops.Misconfigured{Err: fmt.Errorf("%.80q at %s is not a whole number", text, path), Fix: "check `" + field + ":` in http.view"}
+			err = ops.Misconfigured{Err: fmt.Errorf("%.80q at %s is not a whole number", text, path), Fix: "check `" + field + ":` in " + r.field()}
 		}
 	}
 	number("term", r.Term, &v.Term)
 	number("revision", r.Revision, &v.Revision)
 	if r.Hash != "" && v.Revision > 0 && err == nil {
 		if v.StateHash, err = Text(body, r.Hash); err != nil {
-			err = ops.Misconfigured{Err: err, Fix: "check `hash:` in http.view", Doubtful: true}
+			err = ops.Misconfigured{Err: err, Fix: "check `hash:` in " + r.field(), Doubtful: true}
 		}
 	}
 	return err

@@ -31,14 +31,14 @@ var routine = []string{"Connection", "Content-Length", "Content-Type", "Date", "
 // recordRequest adds a request to the log of its operation.
 func recordRequest(req *http.Request, body []byte) {
 	if log := exchange.From(req.Context()); log != nil {
-		log.Sent(message(req.Method+" "+req.URL.RequestURI(), req.Header, body))
+		log.Sent(Describe(req.Method+" "+req.URL.RequestURI(), req.Header, body))
 	}
 }
 
 // recordResponse adds a response to the log of its operation.
 func recordResponse(req *http.Request, got *http.Response, body []byte) {
 	if log := exchange.From(req.Context()); log != nil {
-		log.Received(message(got.Status, got.Header, body))
+		log.Received(Describe(got.Status, got.Header, body))
 	}
 }
 
@@ -69,9 +69,9 @@ func (b *recordedBody) Close() error {
 	return err
 }
 
-// message returns a request or a response as text, without credentials. The body comes before the
+// Describe returns a request or a response as text, without credentials. The body comes before the
 // headers, so that it is not what a log cuts off.
-func message(start string, header http.Header, body []byte) string {
+func Describe(start string, header http.Header, body []byte) string {
 	var b strings.Builder
 	b.WriteString(redact(start, secretParameter))
 	if text := strings.TrimSpace(exchange.Head(body)); text != "" {

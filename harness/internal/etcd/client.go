@@ -15,6 +15,7 @@ import (
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/etcd/model"
 	"rift/harness/internal/ops"
+	"rift/harness/internal/unary"
 )
 
 // pageSize is how many elements of a set are read at once. A larger set is read in pages, all at
@@ -43,6 +44,8 @@ type client struct {
 
 	model *model.Client // for random requests; nil until the first
 
+	api     *API
+	direct  unary.Conn // in place of the gateway
 	dialer  *net.Dialer
 	conn    *grpc.ClientConn // for requests; nil until it is needed
 	stream  *stream          // for watches; likewise
@@ -52,6 +55,7 @@ type client struct {
 // Close closes the client's connections.
 func (c *client) Close() error {
 	c.closeStream()
+	c.direct.Close()
 	if c.conn != nil {
 		c.conn.Close()
 	}

@@ -1,17 +1,18 @@
 // Package etcd is Rift's client for etcd's v3 API, for etcd 3.4 or later and the reference node.
 //
-// It uses the API's JSON gateway: over HTTP/1 it can tell whether any part of a request was sent,
-// which the gRPC client does not report. Streams, which need no such report, use gRPC.
+// It uses the API's JSON gateway if the nodes have one, and otherwise gRPC. Streams use gRPC.
 package etcd
 
 import (
 	"context"
+	"net/netip"
 
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/forming"
 	"rift/harness/internal/ops"
+	"rift/harness/internal/unary"
 )
 
 // Driver opens clients, and asks nodes about their state.
@@ -20,10 +21,15 @@ type Driver struct {
 	Stale      bool   // reads are always served from the node's local state
 	// Tokens, if not nil, lets the permission workload turn on authentication.
 	Tokens *Tokens
+	API    *API
+	Only   []string // if not nil, the functions that the nodes have
 }
 
 // Functions returns the operations that the clients support.
 func (d Driver) Functions() []string {
+	if d.Only != nil {
+		return d.Only
+	}
 	all := []string{
 		"read", "write", "cas", "add", "list", "txn", "put-ttl", "revise", "read-at", "compact", "watch",
 		"acquire", "release", "campaign", "resign", "leader",
@@ -46,6 +52,8 @@ func (d Driver) client(n harness.Node, t history.Test) *client {
 		Connection:   attempt.Connect(n, d.Port),
 		serializable: d.Stale || t.Options["consistency"] == "stale",
 		varied:       ops.Varied(t),
+		api:          d.API,
+		direct:       unary.Conn{Address: netip.AddrPortFrom(n.IP, d.Port).String(), Dialer: attempt.Dialer(n)},
 		tokens:       d.Tokens,
 		dialer:       attempt.Dialer(n),
 		watches:      make(map[int]*watch),
@@ -56,7 +64,7 @@ func (d Driver) client(n harness.Node, t history.Test) *client {
 // Form waits until all nodes agree on the leader and serve a linearizable read.
 func (d Driver) Form(ctx context.Context, all []harness.Node) error {
 	return forming.Wait(ctx, func(ctx context.Context) string {
-		return forming.Probe{View: d.View, Serves: d.serves}.Missing(ctx, all)
+		return forming.Probe{View: d.View, Serves: d.serves, Unnamed: true}.Missing(ctx, all)
 	})
 }
 

@@ -29,8 +29,8 @@ func (c *client) call(ctx context.Context, path string, in, out any) error {
 	return c.callAs(ctx, root, path, in, out)
 }
 
-// send sends one request, and decodes the response into out, unless out is nil.
-func (c *client) send(ctx context.Context, r request, out any) error {
+// sendToGateway is like [client.send] for a node with the gateway.
+func (c *client) sendToGateway(ctx context.Context, r request, out any) error {
 	body, err := c.post(ctx, r)
 	if err != nil {
 		return err

@@ -20,6 +20,9 @@ const hashPath = "/members/hashkv"
 // for peers, as members do. The gateway for clients only has a hash of the whole file, which
 // differs between members.
 func (d Driver) StateHash(ctx context.Context, n harness.Node, revision uint64) (string, error) {
+	if d.API.onlyGRPC() { // other stores have no such port
+		return "", errors.ErrUnsupported
+	}
 	c := attempt.Connect(n, d.Peer)
 	defer c.Close()
 	return hashAt(ctx, c, revision)

@@ -23,7 +23,7 @@ type statusAnswer struct {
 
 // status asks a node for its status.
 func (c *client) status(ctx context.Context) (status statusAnswer, err error) {
-	err = c.call(ctx, "maintenance/status", struct{}{}, &status)
+	err = c.call(ctx, statusPath, struct{}{}, &status)
 	return status, err
 }
 
@@ -39,11 +39,13 @@ func (d Driver) View(ctx context.Context, n harness.Node) (history.View, error) 
 // gateway of etcd 3.4 returns none for a revision.
 func (c *client) view(ctx context.Context, node string) (history.View, error) {
 	status, err := c.status(ctx)
-	if err != nil {
+	if isUnimplemented(err) {
+		return history.View{Node: node, State: history.Up}, nil
+	} else if err != nil {
 		return history.View{}, fmt.Errorf("status of %s: %w", node, err)
 	}
 	names, voters, err := c.members(ctx)
-	if err != nil && !status.Learner { // a learner refuses to list the members
+	if err != nil && !status.Learner && !isUnimplemented(err) { // a learner refuses to list the members
 		return history.View{}, fmt.Errorf("members according to %s: %w", node, err)
 	}
 	v := history.View{
@@ -53,6 +55,8 @@ func (c *client) view(ctx context.Context, node string) (history.View, error) {
 	switch {
 	case status.Learner:
 		v.State = "learner"
+	case status.Leader == 0 && len(names) <= 1: // it knows of no other members, so it can name none
+		v.State = "follower"
 	case status.Leader == status.Header.Member:
 		v.State = harness.StateLeader
 	case status.Leader != 0:
@@ -66,7 +70,7 @@ func (d Driver) Describe(ctx context.Context, n harness.Node) (map[string]string
 	c := d.client(n, history.Test{})
 	defer c.Close()
 	status, err := c.status(ctx)
-	if err != nil {
+	if err != nil && !isUnimplemented(err) {
 		return nil, fmt.Errorf("version of %s: %w", n.Name, err)
 	}
 	return map[string]string{"etcd": status.Version}, nil
@@ -83,6 +87,9 @@ func (c *client) members(ctx context.Context) (names map[uint64]string, voters [
 		} `json:"members"`
 	}
 	if err := c.call(ctx, "cluster/member/list", struct{}{}, &list); err != nil {
+		if c.api.onlyGRPC() {
+			return nil, nil, err
+		}
 		// Not every gateway has a slash in this path.
 		if err := c.call(ctx, "cluster/member_list", struct{}{}, &list); err != nil {
 			return nil, nil, err

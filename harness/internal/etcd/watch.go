@@ -8,6 +8,8 @@ import (
 	"io"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/ops"
 )
@@ -62,15 +64,15 @@ func (c *client) watch(ctx context.Context) (json.RawMessage, error) {
 func (c *client) events(ctx context.Context, from uint64) ([]event, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	body, err := c.post(ctx, request{path: "watch", in: map[string]watchRequest{"create_request": {revised.Key, revised.End, from}}})
+	next, stream, err := c.watchFrom(ctx, from)
 	if err != nil {
 		return nil, err
 	}
-	defer body.Close()
+	defer stream.Close()
 	defer time.AfterFunc(watchPatience, cancel).Stop()
-	for stream := json.NewDecoder(io.LimitReader(body, attempt.MaxAnswer)); ; {
+	for {
 		var got watchAnswer
-		switch err := stream.Decode(&got); {
+		switch err := next(&got); {
 		case err != nil && ctx.Err() != nil:
 			return nil, nil
 		case err != nil:
@@ -84,4 +86,33 @@ func (c *client) events(ctx context.Context, from uint64) ([]event, error) {
 			return got.Result.Events, nil
 		}
 	}
+}
+
+// watchFrom opens a watch, and returns a function that reads its next message.
+func (c *client) watchFrom(ctx context.Context, revision uint64) (next func(*watchAnswer) error, _ io.Closer, _ error) {
+	if !c.api.onlyGRPC() {
+		body, err := c.post(ctx, request{path: "watch", in: map[string]watchRequest{"create_request": {revised.Key, revised.End, revision}}})
+		messages := json.NewDecoder(io.LimitReader(body, attempt.MaxAnswer))
+		return func(got *watchAnswer) error { return messages.Decode(got) }, body, err
+	}
+	conn, err := c.dial()
+	if err != nil {
+		return nil, nil, err
+	}
+	stream, err := pb.NewWatchClient(conn).Watch(ctx)
+	if err == nil {
+		create := &pb.WatchCreateRequest{Key: revised.Key, RangeEnd: revised.End, StartRevision: int64(revision)}
+		err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}})
+	}
+	if err != nil {
+		conn.Close()
+		return nil, nil, plain(err)
+	}
+	return func(got *watchAnswer) error {
+		message, err := stream.Recv()
+		if err != nil {
+			return plain(err)
+		}
+		return decode(message, &got.Result)
+	}, conn, nil
 }

@@ -2,6 +2,7 @@
 package forming
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -31,12 +32,14 @@ type Probe struct {
 	View func(ctx context.Context, n harness.Node) (history.View, error)
 	// Serves returns nil if a node answers a linearizable read.
 	Serves func(ctx context.Context, n harness.Node) error
+	// Unnamed allows nodes that name no leader. If there is any, it is enough that all serve.
+	Unnamed bool
 }
 
 // Missing returns why the nodes are not a working cluster yet, or "" if they are. All nodes must
 // know the same leader, have a vote, and answer linearizable reads.
 func (p Probe) Missing(ctx context.Context, all []harness.Node) string {
-	leader := ""
+	leader, lacking, unnamed := "", "", false
 	for _, n := range all {
 		ctx, cancel := sched.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -44,17 +47,24 @@ func (p Probe) Missing(ctx context.Context, all []harness.Node) string {
 		switch {
 		case err != nil:
 			return fmt.Sprintf("%s does not respond: %v", n.Name, err)
+		case v.Leader == "" && p.Unnamed:
+			unnamed = true
 		case v.Leader == "":
 			return n.Name + " reports no leader"
 		case leader != "" && v.Leader != leader:
 			return fmt.Sprintf("%s follows %s, others follow %s", n.Name, v.Leader, leader)
 		case len(v.Voters) < len(all): // there may be more voters if some nodes stay down
-			return fmt.Sprintf("%s reports %d of %d voters", n.Name, len(v.Voters), len(all))
+			if lacking = cmp.Or(lacking, fmt.Sprintf("%s reports %d of %d voters", n.Name, len(v.Voters), len(all))); !p.Unnamed {
+				return lacking
+			}
 		}
-		leader = v.Leader
+		leader = cmp.Or(v.Leader, leader)
 		if err := p.Serves(ctx, n); err != nil {
 			return fmt.Sprintf("%s is not serving: %v", n.Name, err)
 		}
 	}
-	return ""
+	if unnamed {
+		return ""
+	}
+	return lacking
 }

@@ -245,7 +245,10 @@ func (n *node) run(l host.Launch, args, extraEnv []string, output io.Writer) (*k
 	if _, err := n.root.Make(dir, true); err != nil {
 		return nil, err
 	}
-	return n.machine.Start(kernel.Command{Path: path, Args: args, Env: env, Dir: dir, UID: uint32(n.owner.UID), GID: uint32(n.owner.GID), Output: output})
+	return n.machine.Start(kernel.Command{
+		Path: path, Args: args, Env: env, Dir: dir, UID: uint32(n.owner.UID), GID: uint32(n.owner.GID), Output: output,
+		Untested: n.supervisor.Test.IsObjectStore(n.Name),
+	})
 }
 
 // padPath extends a search path to a round length, with a directory that does not exist. The length

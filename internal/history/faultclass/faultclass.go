@@ -23,12 +23,13 @@ const (
 	Power      Class = "power"
 	DiskErrors Class = "disk-errors"
 	Damage     Class = "damage"
+	Objects    Class = "s3"    // requests to the object store fail
 	Admin      Class = "admin" // also the system file's own faults
 	Mixed      Class = "mixed" // several of the others together
 )
 
 // All lists the classes, the mildest first.
-var All = []Class{None, Crashes, Network, Clocks, Power, DiskErrors, Damage, Admin, Mixed}
+var All = []Class{None, Crashes, Network, Clocks, Power, DiskErrors, Damage, Objects, Admin, Mixed}
 
 // Single lists the classes to which one fault can belong.
 var Single = All[1 : len(All)-1]
@@ -41,20 +42,20 @@ func Compare(a, b Class) int { return slices.Index(All, a) - slices.Index(All, b
 
 var nouns = map[Class]string{
 	None: "no faults", Crashes: "crashes", Network: "network faults", Clocks: "clock skew", Power: "power failures",
-	DiskErrors: "disk errors", Damage: "damaged files", Admin: "admin operations", Mixed: "mixed faults",
+	DiskErrors: "disk errors", Damage: "damaged files", Objects: "S3 errors", Admin: "admin operations", Mixed: "mixed faults",
 }
 
 // Noun names the class in a sentence, after "with".
 func (c Class) Noun() string { return cmp.Or(nouns[c], string(c)) }
 
 // Includes reports whether a guarantee that a milder class violates cannot hold with c either.
-// Faults of the disk come with crashes, and nearly every mix has crashes and network faults.
+// Faults of the storage come with crashes, and nearly every mix has crashes and network faults.
 func (c Class) Includes(milder Class) bool {
 	switch milder {
 	case None:
 		return c != None
 	case Crashes:
-		return c == Power || c == DiskErrors || c == Damage || c == Mixed
+		return c == Power || c == DiskErrors || c == Damage || c == Objects || c == Mixed
 	}
 	return milder == Network && c == Mixed
 }
@@ -72,16 +73,19 @@ func SetOf(classes ...Class) (s Set) {
 	return s
 }
 
+// OfFiles has the classes that can leave a file other than a node wrote it.
+var OfFiles = SetOf(Power, DiskErrors, Damage)
+
 // Has reports whether c is in the set.
 func (s Set) Has(c Class) bool { return s&SetOf(c) != 0 }
 
 // List returns the classes in the set, the mildest first.
 func (s Set) List() []Class { return lists.Filter(Single, s.Has) }
 
-// Class returns the one class that stands for the set. What a fault does to a file shows only
-// after a crash, and a failed sync only after a power failure, so those are no mix.
+// Class returns the one class that stands for the set. What a fault does to stored data shows
+// only after a crash, and a failed sync only after a power failure, so those are no mix.
 func (s Set) Class() Class {
-	if s&SetOf(Power, DiskErrors, Damage) != 0 {
+	if s&(OfFiles|SetOf(Objects)) != 0 {
 		s &^= SetOf(Crashes)
 	}
 	if s.Has(DiskErrors) {

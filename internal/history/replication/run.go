@@ -29,6 +29,7 @@ type Outcome struct {
 // Examine is like [Of], but returns more.
 func Examine(run *history.Run) Outcome {
 	o := follow(run)
+	o.Stateless, o.HasFiles = run.Storage.Stateless, run.Storage.HasFiles
 	o.Reads = CompareReads(run)
 	return o
 }

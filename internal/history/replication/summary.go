@@ -66,6 +66,17 @@ type Profile struct {
 	Leaderless bool `json:"leaderless,omitempty"`
 	// Unreplaced is how long a healthy cluster has gone without replacing a node that it needed.
 	Unreplaced history.Duration `json:"unreplaced,omitempty"`
+	// Stateless and HasFiles mean that some run's [history.Storage] says so.
+	Stateless bool `json:"stateless,omitempty"`
+	HasFiles  bool `json:"has_files,omitempty"`
+}
+
+// IsStateless reports whether the nodes keep all their data in other roles.
+func (p Profile) IsStateless() bool { return p.Stateless && !p.HasFiles }
+
+// NeedsNoLeader reports whether the store has shown that it can do without any one node.
+func (s Summary) NeedsNoLeader() bool {
+	return s.Leaderless || s.IsStateless() && s.Writers == AllWriters && !s.HasLeader && !s.FailedOver()
 }
 
 // A Summary describes one run, or several.
@@ -86,6 +97,7 @@ func (s Summary) Plus(other Summary) Summary {
 	s.MemberChanges += other.MemberChanges
 	s.Writers = cmp.Or(s.Writers, other.Writers)
 	s.HasLeader, s.Elects, s.Leaderless = s.HasLeader || other.HasLeader, s.Elects || other.Elects, s.Leaderless || other.Leaderless
+	s.Stateless, s.HasFiles = s.Stateless || other.Stateless, s.HasFiles || other.HasFiles
 	s.Failover, s.Eviction = max(s.Failover, other.Failover), max(s.Eviction, other.Eviction)
 	s.CatchUp, s.Restart = max(s.CatchUp, other.CatchUp), max(s.Restart, other.Restart)
 	s.SnapshotAfter, s.Unreplaced = leastPositive(s.SnapshotAfter, other.SnapshotAfter), max(s.Unreplaced, other.Unreplaced)
@@ -100,7 +112,7 @@ func (s Summary) FailedOver() bool { return s.Failovers > 0 || s.Evictions > 0 &
 // LacksFailover reports whether the store has shown that it has no failover to test. Either it
 // needs none of its nodes, or nothing replaces the one that it needs.
 func (s Summary) LacksFailover() bool {
-	return !s.FailedOver() && s.Failover == 0 && !s.Elects && (s.Leaderless || time.Duration(s.Unreplaced) >= Patience)
+	return !s.FailedOver() && s.Failover == 0 && !s.Elects && (s.NeedsNoLeader() || time.Duration(s.Unreplaced) >= Patience)
 }
 
 // Takeover returns the longest time that the store has taken to continue without a node.
@@ -150,6 +162,8 @@ func (s Summary) WhyNoFailover() string {
 		return fmt.Sprintf("No node took over from a lost one within %s.", time.Duration(s.Unreplaced).Truncate(time.Second))
 	case s.Leaderless:
 		return "Writes continued without each node in turn, so the store needs no failover."
+	case s.NeedsNoLeader():
+		return "The nodes write no files and are all alike, so the store needs no failover."
 	}
 	return ""
 }

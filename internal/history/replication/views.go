@@ -25,7 +25,7 @@ func (t *Tracker) View(v history.View) {
 	was := n.view
 	n.view, t.position = v, max(t.position, positionOf(v))
 	t.summary.Elects = t.summary.Elects || v.Elects || v.Term > 0 && v.Leader != "" && v.Leader != v.Node
-	if leaders := len(t.leading()); leaders > 0 && leaders < lists.Count(t.names, t.hasResponded) {
+	if slices.ContainsFunc(t.leading(), t.hasFollower) {
 		t.summary.HasLeader = true
 	}
 	if v.State == leader && (was.State != leader || v.Term > was.Term) {
@@ -41,7 +41,13 @@ func (t *Tracker) View(v history.View) {
 
 func positionOf(v history.View) uint64 { return max(v.Applied, v.Revision) }
 
-func (t *Tracker) hasResponded(name string) bool { return t.node(name).view.State != "" }
+// hasFollower reports whether another node of a leader's role has responded, and does not lead.
+func (t *Tracker) hasFollower(name string) bool {
+	return slices.ContainsFunc(t.names, func(other string) bool {
+		state := t.node(other).view.State
+		return state != "" && state != leader && t.test.Role(other) == t.test.Role(name)
+	})
+}
 
 // leading returns the nodes that claimed to lead in their latest views.
 func (t *Tracker) leading() []string {

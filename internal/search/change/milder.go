@@ -23,7 +23,7 @@ func withoutHarmToFiles(t history.Test) (_ history.Test, differs bool) {
 	faults, _ := nemesis.Expand(t.Plan, t.Seed, time.Duration(t.Time)) // it has run
 	var kept []history.PlannedFault
 	for _, f := range faults {
-		if kind, _ := nemesis.Find(f.Kind); faultclass.SetOf(faultclass.Power, faultclass.DiskErrors, faultclass.Damage).Has(kind.Class) {
+		if kind, _ := nemesis.Find(f.Kind); faultclass.OfFiles.Has(kind.Class) {
 			f.Kind, f.Args, differs = kind.Milder, nil, true
 		}
 		if f.Kind != "" {

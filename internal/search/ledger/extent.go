@@ -12,7 +12,7 @@ import (
 
 // basicKinds are the kinds of fault without which a soak says little about a store that they apply
 // to.
-var basicKinds = []string{"kill", "power", "partition"}
+var basicKinds = []string{"kill", "power", "partition", "s3-error"}
 
 // Failover is among [Soak.Required] if the store and the soak's flags allow one. A run shows it by
 // having one, or by showing that the store has none.

@@ -111,7 +111,7 @@ func (s *Subject) sequenceOf(it pick.Item) sequence {
 		if series.Without = slices.Concat(without, s.ineffective()); n > it.Opening {
 			n += s.memory.Earlier[it.Name]
 		}
-		series.Suspects = s.suspects()
+		series.Suspects, series.Workloads = s.suspects(), s.usableWorkloads()
 		return series.try(it, n)
 	}}
 }

@@ -131,6 +131,8 @@ func (s *Subject) aimAt(t target) pick.Aim {
 	crash, cut := scope.Taking(class, history.EffectKill), scope.Taking(class, history.EffectCut)
 	switch test := t.item.Test; {
 	case class == faultclass.None:
+	case class == faultclass.Objects:
+		a.Objects = true
 	case class == faultclass.Mixed:
 		a.Kinds = s.mixFor(t.cell, wanted(guarantee.Together))
 	case test == guarantee.Failover:

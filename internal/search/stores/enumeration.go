@@ -74,6 +74,11 @@ func (e *Enumeration) available() bool {
 	return e != nil && !e.planner.Running() && !e.planner.Finished()
 }
 
+// busy reports whether the enumeration has a run in progress.
+func (e *Enumeration) busy() bool {
+	return e != nil && (len(e.groups) > 0 || e.planner != nil && e.planner.Running())
+}
+
 // narrowing reports whether the enumeration is looking for the state behind a violation.
 func (e *Enumeration) narrowing() bool { return e != nil && e.planner != nil && e.planner.Narrowing() }
 

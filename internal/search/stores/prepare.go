@@ -146,8 +146,9 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 		made, err := p.Keep(ctx, trial.Trial{Test: t, Build: trial.Build{Program: run.Program}, HasSiblings: true, Repeat: trial.Repeat{Later: true}})
 		if err == nil {
 			discard(made.Dir)
+			return nil
 		}
-		return err
+		return StartError{err}
 	}
 	first, err := s.firstRun()
 	if err != nil {
@@ -160,6 +161,12 @@ func (s Series) Starts(ctx context.Context, p *trial.Pool) error {
 	}
 	return err
 }
+
+// A StartError means that a store did not start in the simulation, which need not be the cause.
+type StartError struct{ error }
+
+// Unwrap returns the error of the run.
+func (e StartError) Unwrap() error { return e.error }
 
 // startingRun returns a run that does little more than start the system.
 func (s Series) startingRun() (Run, error) {

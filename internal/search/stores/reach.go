@@ -56,6 +56,9 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 		if entry.Showed = append(entry.Showed, ledger.Requirement(*entry)); !entry.Simulated {
 			entry.Showed = append(entry.Showed, ledger.RealNodes)
 		}
+		if r.Replication.Plus(entry.Replication).IsStateless() {
+			entry.Showed = append(entry.Showed, s.needless()...)
+		}
 		evidence.Credit(entry.Number, 0)
 		entry.Evidence = evidence
 		if run.Test.UpgradeFrom == "" {

@@ -24,6 +24,7 @@ func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope 
 	}
 	if c, ok := system.(*custom.System); ok {
 		scope.Survives, scope.KeepsQuorum = c.File().SurvivesEntries(), o.KeepQuorum || c.File().KeepQuorum && !o.Fixed.KeepQuorum
+		scope.HasObjects, scope.Stateless = c.File().ObjectStore() != "", s.series.Stateless
 		scope.Stated = classesOf(lists.Filter(scope.Survives, func(kind string) bool { return slices.Contains(kinds, kind) }))
 		if scope.StatesModel = c.File().Promises != ""; c.File().IsDurable(o.Set) {
 			scope.Stated |= faultclass.SetOf(faultclass.Power)

@@ -80,7 +80,7 @@ func (s *Subject) searchSources() (all []soak.Source) {
 		all = append(all, from)
 	}
 	e := s.enumeration
-	if !e.available() {
+	if !e.available() || s.waitsForStorage() {
 		return all
 	}
 	states := soak.Source{Name: statesSource, Weight: e.weight, Opening: 1, Narrows: s.narrowsNewFailure()}

@@ -71,6 +71,20 @@ func (s *Subject) ineffective() []string {
 	})
 }
 
+// usableWorkloads returns the soak's workloads without those that the store does not seem to
+// support: several runs were unknown, and none had a verdict. Checklists still try them.
+func (s *Subject) usableWorkloads() []string {
+	const enough = 2
+	usable := lists.Filter(s.series.Workloads, func(name string) bool {
+		runs := lists.Filter(s.record.Runs, func(r ledger.Run) bool { return r.Workload == name })
+		return slices.ContainsFunc(runs, ledger.Checked) || lists.Count(runs, func(r ledger.Run) bool { return r.Outcome == ledger.OutcomeUnknown }) < enough
+	})
+	if len(usable) == 0 {
+		return s.series.Workloads
+	}
+	return usable
+}
+
 // avoidable returns the failures that the soak should avoid, each with one skipped run. A failure's
 // conditions are what all of its runs had, and some other run had not. They count only if at least
 // half of the runs with those conditions failed in that way.

@@ -44,11 +44,13 @@ type Subject struct {
 	stale          bool           // the soak has learned something since they were listed
 	unfit          map[string]int // how often an item could not have a run
 	memory         memory
-	functions      functions    // zero unless the program's are known
-	favoured       []string     // the items that reach changed code
-	hasAbsence     bool         // the soak can have the run of [absenceSource]
-	doubtsFailover bool         // a run suggests that the store has none
-	enumeration    *Enumeration // nil in a search
+	functions      functions       // zero unless the program's are known
+	favoured       []string        // the items that reach changed code
+	hasAbsence     bool            // the soak can have the run of [absenceSource]
+	doubtsFailover bool            // a run suggests that the store has none
+	sparesRoles    bool            // the store may keep its data in one of those
+	withDisk       runspec.Options // those of the series, while it is stateless
+	enumeration    *Enumeration    // nil in a search
 	boots          boots
 	corpus         *corpus.Corpus // nil without chains
 	hadBasics      bool           // see Owed
@@ -101,6 +103,9 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 	if s.enumeration, err = s.series.Enumeration(&r.Enumeration, k.Part); err != nil {
 		return plan, err
 	}
+	if c, ok := system.(*custom.System); ok {
+		s.sparesRoles = len(c.File().Spared()) > 0
+	}
 	s.openMemory(system.Name())
 	if err := s.listItems(); err != nil {
 		return plan, err
@@ -127,7 +132,7 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 			plan.Required = append(plan.Required, ledger.Failover)
 		}
 	}
-	if s.series.Rounds != nil && err == nil {
+	if err = cmp.Or(err, s.followStorage()); s.series.Rounds != nil && err == nil {
 		err = s.beginRounds(&plan)
 	} else if !s.series.Deployments && err == nil {
 		err = s.beginChange(&plan, system)
@@ -160,6 +165,9 @@ func (s *Subject) beginChange(plan *soak.Plan, system harness.System) error {
 func (s *Subject) Sources() (all []soak.Source) {
 	if s.record.IsSearch() {
 		return []soak.Source{{Next: s.series.Run}}
+	}
+	if err := s.followStorage(); err != nil {
+		s.log.Warn("cannot change the faults of disks", "error", err)
 	}
 	if s.simulatesNext() {
 		return []soak.Source{{Name: roundsSource, Next: func(int) (Run, error) {

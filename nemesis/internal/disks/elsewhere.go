@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"rift/internal/base/remote"
+	"rift/nemesis/internal/fault"
 	"rift/nemesis/internal/proc"
 )
 
@@ -107,4 +108,13 @@ func changedInContainer(mounts string, since time.Time) (paths []string) {
 		return nil
 	})
 	return paths
+}
+
+// WritesElsewhere reports whether a running node is known to write files outside of a lossy disk.
+func WritesElsewhere(ctx context.Context, c fault.Cluster, h fault.Host) bool {
+	if s, ok := c.(simulated); ok {
+		return len(slices.DeleteFunc(s.WrittenElsewhere(h.Node, fault.MaxTime), noData.MatchString)) > 0
+	}
+	paths, _ := writtenElsewhere.Call(ctx, h.Machine, h.PID) // it may have exited
+	return len(paths) > 0
 }

@@ -29,6 +29,11 @@ func NeedsNodes(minimum int, why string) func(Setting) error {
 	}
 }
 
+// NeedsLinks returns a Kind.Fits that requires two nodes, or one and a dependency.
+func NeedsLinks(why string) func(Setting) error {
+	return func(s Setting) error { return NeedsNodes(2-len(s.Test.Dependencies), why)(s) }
+}
+
 // NeedsMinority is the Kind.Fits of a kind that hits at most a minority.
 var NeedsMinority = NeedsNodes(3, "the fault hits at most a minority")
 

@@ -137,3 +137,14 @@ func NameRoles(c Cluster, nodes []string, summary string) string {
 	}
 	return summary
 }
+
+// Dependencies returns the nodes of a cluster that faults spare, but whose links they disturb.
+func Dependencies(c Cluster) []string {
+	if own, ok := c.(interface{ Dependencies() []string }); ok {
+		return own.Dependencies()
+	}
+	return nil
+}
+
+// Linked returns all nodes whose links faults can disturb.
+func Linked(c Cluster) []string { return slices.Concat(c.Nodes(), Dependencies(c)) }

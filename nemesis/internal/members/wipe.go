@@ -176,3 +176,13 @@ func (f *wipe) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, err
 	f.node = ""
 	return e, nil
 }
+
+// CountData returns the number of entries in the data directory of a running node.
+func CountData(ctx context.Context, c fault.Cluster, h fault.Host) (int, error) {
+	count, done, err := watchData(ctx, c, h)
+	if err != nil {
+		return 0, err
+	}
+	n, err := count()
+	return n, errors.Join(err, done())
+}

@@ -37,6 +37,7 @@ func newAim(p history.PlannedFault, shape func(order []string, r *rand.Rand) lin
 // choose finds the links, and marks them on the board unless the fault is harmless.
 func (a aim) choose(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet, error) {
 	found, order, err := a.find(ctx, c, r)
+	found = a.withDependencies(c, found, order)
 	if a.narrow != nil {
 		found = a.narrow(found)
 	}
@@ -52,7 +53,7 @@ func (a aim) choose(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet
 // they were derived from.
 func (a aim) find(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet, []string, error) {
 	if a.named != nil {
-		return namedLinks(a.named), nil, knownNodes(a.planned.Kind, a.named, c.Nodes())
+		return namedLinks(a.named), nil, knownNodes(a.planned.Kind, a.named, fault.Linked(c))
 	}
 	if a.planned.Target == fault.Clients {
 		links, err := clientLinks(ctx, c, a.planned, r)
@@ -70,7 +71,7 @@ func (a aim) find(ctx context.Context, c fault.Cluster, r *rand.Rand) (linkSet, 
 	}
 	order, err := drawOrder(ctx, c, NodeTarget(a.planned.Target) == fault.Leader, r)
 	if err != nil || len(order) < 2 {
-		return linkSet{}, nil, err
+		return linkSet{}, order, err
 	}
 	return a.shape(order, r), order, nil
 }

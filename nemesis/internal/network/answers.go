@@ -95,7 +95,7 @@ func quietLinks(c fault.Cluster, links []link) ([]link, error) {
 	if err != nil {
 		return nil, err
 	}
-	disturbed, err := disturbedNodes(c, append(slices.Clone(c.Nodes()), fault.Clients))
+	disturbed, err := disturbedNodes(c, append(fault.Linked(c), fault.Clients))
 	if err != nil {
 		return nil, err
 	}

@@ -114,6 +114,8 @@ func (c withClients) Peer(node string) netip.AddrPort {
 	return c.Cluster.Peer(node)
 }
 
+func (c withClients) Dependencies() []string { return fault.Dependencies(c.Cluster) }
+
 // aimsAtClients reports whether one of the links is a client's.
 func aimsAtClients(links []link) bool {
 	return slices.ContainsFunc(links, func(l link) bool { return l[0] == fault.Clients || l[1] == fault.Clients })

@@ -85,7 +85,7 @@ func needsLinks(s fault.Setting) error {
 	case "partition", "delay", "loss", holdTraffic, closeConnections:
 		why += "; to target client links instead, use " + s.Planned.Kind + ":clients"
 	}
-	return fault.NeedsNodes(2, why)(s)
+	return fault.NeedsLinks(why)(s)
 }
 
 func compareLinks(a, b link) int {

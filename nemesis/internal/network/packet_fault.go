@@ -133,7 +133,7 @@ func (f *packetFault) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand)
 		return nothing, err
 	}
 	before := f.traces(ctx, c, open)
-	for _, node := range c.Nodes() {
+	for _, node := range fault.Linked(c) {
 		f.seeds[node] = r.Uint64()
 	}
 	f.seeds[fault.Clients] = f.seeds[c.Nodes()[0]] + 1

@@ -106,7 +106,7 @@ func isolated(c fault.Cluster, kind string, named []string) (linkSet, []string, 
 	if err := fault.KnownNames(kind, named, nodes); err != nil {
 		return linkSet{}, nil, err
 	}
-	if len(named) == len(nodes) {
+	if len(named) == len(fault.Linked(c)) {
 		return linkSet{}, nil, fmt.Errorf("invalid %s target %q: must leave at least one node on the other side", kind, strings.Join(named, ","))
 	}
 	others := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return slices.Contains(named, n) })

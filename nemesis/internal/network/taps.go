@@ -52,7 +52,7 @@ func (ts *Taps) Set(c fault.Cluster) (err error) {
 	if ts.all == nil {
 		ts.all = make(map[string]tap)
 	}
-	services := lists.Map(c.Nodes(), c.Peer)
+	services := lists.Map(fault.Linked(c), c.Peer)
 	for _, node := range c.Nodes() {
 		if simulated {
 			ts.all[node] = tap{Ref: own.TapRequests(node, services)}

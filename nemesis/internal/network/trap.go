@@ -176,7 +176,7 @@ func (ts *Traps) peers(node string) []string {
 	if peer := ts.planned.Trigger.Peer; peer != "" {
 		return []string{peer}
 	}
-	return slices.DeleteFunc(slices.Clone(ts.cluster.Nodes()), func(other string) bool { return other == node })
+	return slices.DeleteFunc(fault.Linked(ts.cluster), func(other string) bool { return other == node })
 }
 
 // event describes the message that a trap has caught.

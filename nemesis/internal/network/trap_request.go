@@ -100,7 +100,7 @@ func (ts *Taps) Await(ctx context.Context, c fault.Cluster, nodes []string, f wi
 
 func (ts *Taps) newTrap(c fault.Cluster, node string, catcher Catcher, caught wire.Catch, response bool) *Trap {
 	r := &caughtRequest{Catch: caught, response: response, taps: ts}
-	for _, other := range c.Nodes() {
+	for _, other := range fault.Linked(c) {
 		if address := c.Peer(other).Addr(); other != node && (address == caught.From.Addr() || address == caught.To.Addr()) {
 			r.callee = other
 		}

@@ -71,7 +71,7 @@ func Places(c fault.Cluster) []Place {
 		return []Place{{}}
 	}
 	var places []Place
-	for _, node := range c.Nodes() {
+	for _, node := range fault.Linked(c) {
 		if h, up := c.Host(node); up {
 			places = append(places, Place{h.Machine, h.NetNS})
 		}

@@ -51,8 +51,9 @@ type soakFlags struct {
 	subject    soak.Subject
 	pool       *trial.Pool // in which the store has started already; may be nil
 
-	onlyReal  bool // a resumed soak did not begin with both real and simulated nodes
-	lacksDisk bool // see [stores.Series]
+	onlyReal    bool   // a resumed soak did not begin with both real and simulated nodes
+	failedStart string // why the store did not start in the simulation
+	lacksDisk   bool   // see [stores.Series]
 
 	checkScript string          // --check
 	command     *suite.Command  // nil unless the soak tests one
@@ -242,7 +243,11 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 	if s.Record.Command == nil {
 		a.Runner(o.cluster, o.store).Sweep(c.Context())
 	}
-	return a.work(c.Context(), s)
+	err = a.work(c.Context(), s)
+	if n := s.Record.Counts; o.failedStart != "" && n.Unmade > 0 && n.Valid+n.Invalid+n.Unknown == 0 {
+		fmt.Fprintln(a.Out, "The store started neither in the simulation nor on real nodes, so check its system file. The first error was:", o.failedStart)
+	}
+	return err
 }
 
 // work runs a soak or a search, prints its summary, and sets the exit code.

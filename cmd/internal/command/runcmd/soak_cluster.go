@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"errors"
 	"maps"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/search/stores"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
 )
@@ -43,7 +45,10 @@ func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 			o.pool = nil
 		}
 	}
-	if err != nil {
+	if errors.As(err, new(stores.StartError)) {
+		o.failedStart = terminal.Escape(err.Error())
+		return "running on real nodes, in case they start; in the simulation, the store did not: " + o.failedStart + "\n" + fallbackCost
+	} else if err != nil {
 		return "running on real nodes, because the simulation cannot run this soak: " + terminal.Escape(err.Error()) + "\n" + fallbackCost
 	}
 	_ = c.Flags().Set("cluster", history.Simulated) // so that it is recorded for --resume

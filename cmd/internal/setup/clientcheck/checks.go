@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"strconv"
 	"time"
 
+	"rift/internal/history/padding"
 	"rift/workloads"
 )
 
@@ -146,6 +148,28 @@ var checks = []check{
 		return t.play(step{"replica-txn", g, read, read})
 	}},
 	{what: "an operation on a node that is down fails definitely", harmless: true, dead: true, try: tryDead},
+	// It is the last, since a store may not survive it.
+	{what: "values of up to a megabyte are stored whole, or refused", functions: []string{"read", "write"}, workloads: []string{"values"}, optional: true, try: tryLarge},
+}
+
+// tryLarge writes ever larger strings. The store must accept the smallest, and continue to serve
+// after it has refused one.
+func tryLarge(t *trial) error {
+	for i, size := range []int{100, 4_000, 64_000, 1_000_000} {
+		k, value := t.key(), strconv.Quote(padding.Value(i, size))
+		if _, err := t.call(step{f: "write", key: k, value: value}); err != nil && i == 0 {
+			return &outcomeError{fmt.Sprintf("a write of %d bytes", size), err, "ok"}
+		} else if err != nil {
+			if next := t.play(step{"write", t.key(), "1", ""}); next != nil {
+				return fmt.Errorf("a write of %d bytes failed (%v), and then %w", size, err, next)
+			}
+			return nil
+		}
+		if got, err := t.call(step{f: "read", key: k}); err != nil || !same(string(got), value) {
+			return fmt.Errorf("a read of %d bytes returned %.60s (%d bytes)", len(value), outcomeOf(got, err), len(got))
+		}
+	}
+	return nil
 }
 
 // trySelect writes three consecutive values, and selects the middle one. They are far above those

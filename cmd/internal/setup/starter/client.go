@@ -22,6 +22,11 @@ http:
   read: GET /key/$KEY
   write: {put: /key/$KEY, body: $VALUE}
 `},
+	{name: grpcClient, doc: "gRPC calls, defined in the system file", lines: `# These calls are guesses: change them to match your store. Unless it has reflection, add proto: FILE.
+grpc:
+  read: {call: KV/Get, body: {key: $KEY}, value: .value}
+  write: {call: KV/Put, body: {key: $KEY, value: $VALUE}}
+`},
 	{name: "python", doc: "a client template in Python", lines: "client: python3 client.py\n", from: "client.py", to: "client.py"},
 	{
 		name: "go", doc: "a client template in Go", lines: "client: ./client/client\n",
@@ -47,6 +52,14 @@ const ownOperations = "operations"
 // Clients returns the values of --client.
 func Clients() []string {
 	return lists.Map(clients, func(c client) string { return c.name })
+}
+
+// usualClient returns the client for a store that speaks no well-known protocol.
+func (p Plan) usualClient() string {
+	if p.Calls != "" {
+		return grpcClient
+	}
+	return "http"
 }
 
 // Speak selects a client. For a well-known protocol, it also selects the default port.

@@ -1,6 +1,7 @@
 package starter
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -12,9 +13,15 @@ import (
 // Files returns the files of a plan.
 func (p Plan) Files() ([]File, error) {
 	c := clientNamed(p.Client)
+	if c.name == grpcClient {
+		c.lines = cmp.Or(p.Calls, c.lines)
+	}
 	files := []File{{p.Name + ".yaml", "the system file: what the nodes run and how clients connect", p.system(c)}}
 	if c.name == "http" {
 		files[0].Doc += "; its HTTP paths (/key/$KEY) are guesses, so change them to match your store"
+	}
+	if c.name == grpcClient {
+		files[0].Doc += "; its calls are guesses, so compare them with your store"
 	}
 	if c.name == ownOperations {
 		files[0].Doc += "; its operation and its check are guesses, so change them to match your application"
@@ -58,7 +65,7 @@ func (p Plan) system(c client) string {
 	if p.Port > 0 {
 		fmt.Fprintf(&b, "port: %d\n", p.Port)
 	}
-	b.WriteString(strings.Replace(c.lines, "READ", p.read(), 1))
+	b.WriteString(strings.Replace(c.lines, " READ}", " "+p.read()+"}", 1))
 	if c.from != "" {
 		b.WriteString("functions: [read, write] # add cas if the store supports it\n")
 	}

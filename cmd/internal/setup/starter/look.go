@@ -18,7 +18,8 @@ var composeFiles = []string{"compose.yaml", "compose.yml", "docker-compose.yaml"
 // Look proposes a plan based on what is in dir: a Compose file, a Go program, a Dockerfile or an
 // executable. If it finds none, the plan's Field is empty.
 func Look(dir string) Plan {
-	p := Plan{Name: dirName(dir), Client: "http"}
+	p := Plan{Name: dirName(dir), Calls: draftCalls(dir)}
+	p.Client = p.usualClient()
 	if info, err := os.Stat(filepath.Join(dir, ".github")); err == nil && info.IsDir() {
 		p.Workflow = !isFile(filepath.Join(dir, workflowFile))
 	}
@@ -97,7 +98,7 @@ func (p Plan) Choice(dir string) string {
 // serve selects the service that the plan names, or else the most likely one.
 func (p *Plan) serve(all []systemfile.Service) {
 	i := max(slices.IndexFunc(all, func(s systemfile.Service) bool { return s.Name == p.Service || slices.Contains(s.Nodes, p.Service) }), 0)
-	p.Service, p.Port, p.Client = all[i].Name, 8080, "http"
+	p.Service, p.Port, p.Client = all[i].Name, 8080, p.usualClient()
 	if len(all) == 1 {
 		p.Service = ""
 	}
@@ -180,7 +181,8 @@ func isFile(path string) bool {
 // goProgram finds a Go program in dir, and returns its package and its name.
 func goProgram(dir string) (pkg, name string) {
 	below, _ := filepath.Glob(filepath.Join(dir, "cmd", "*"))
-	for _, at := range append([]string{dir}, below...) {
+	isServer := func(at string) bool { return strings.Contains(filepath.Base(at), "server") }
+	for _, at := range slices.Concat([]string{dir}, lists.Filter(below, isServer), below) {
 		if !isGoMain(at) {
 			continue
 		}

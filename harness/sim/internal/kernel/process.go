@@ -64,6 +64,7 @@ type Command struct {
 	Args, Env []string
 	UID, GID  uint32
 	Output    io.Writer // its standard output and standard error
+	Untested  bool      // it is not under test, so its code is neither watched nor held
 }
 
 // Start starts a program in a new session. It runs once the caller blocks.
@@ -85,7 +86,7 @@ func (m *Machine) Start(c Command) (*Process, error) {
 		return nil, fmt.Errorf("run %s: %w", c.Path, err)
 	}
 	p := m.newProcess(traced.ID, inherited{fds: make(map[int]descriptor), credentials: credentialsOf(c.UID, c.GID), umask: umask, limits: firstLimits()})
-	p.visitor = len(m.processes) > 1
+	p.visitor = c.Untested || len(m.processes) > 1
 	p.limitFiles()
 	out := &file{object: &output{world: m.world, to: c.Output}}
 	p.install(1, out, 0)

@@ -35,6 +35,8 @@ const (
 	tornWrite  = "torn-write" // a power failure that kept only parts of it
 	failedSync = "failed-sync"
 	diskError  = "disk-error"
+	s3Error    = "s3-error" // without any effect
+	s3Write    = "s3-write" // one that was applied, although it seemed to fail
 	damage     = "damage"
 	restart    = "restart"
 	stall      = "stall" // a pause, or a slow processor or disk
@@ -48,6 +50,7 @@ const rare = "rare"
 var classNames = map[string]string{
 	crash: "a crash", power: "a power failure", tornWrite: "a torn write", failedSync: "a failed sync", diskError: "a disk error",
 	damage: "corruption on disk", restart: "a restart", stall: "a pause", network: "a network fault", "clock": "clock skew",
+	s3Error: "an S3 error", s3Write: "an S3 write that seemed to fail",
 }
 
 // name describes the fault's class: "a crash during recovery".
@@ -98,6 +101,10 @@ func classOf(e history.Evidence, args map[string]string) string {
 		return tornWrite
 	case e.FaultClass() == faultclass.Power && (!measured || bytes+e.Measures["lost_names"] > 0):
 		return power
+	case e.FaultClass() == faultclass.Objects && e.Measures[history.MeasureApplies] > 0:
+		return s3Write
+	case e.FaultClass() == faultclass.Objects:
+		return s3Error
 	case e.Has(history.EffectDamage):
 		return damage
 	case e.Has(history.EffectKill):

@@ -12,6 +12,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
 	"rift/internal/history/injection"
 	"rift/internal/prose"
 )
@@ -117,6 +118,9 @@ func FaultStory(run *history.Run, e history.Evidence) []string {
 	sentences := []string{fmt.Sprintf("At %s, %s.", prose.Moment(e.Time), outcome(e))}
 	if e.Unmet && heal.Proven && !heal.Unmet { // only the heal has measured its effect
 		sentences[0] = fmt.Sprintf("From %s to %s, a %s fault hit %s: %s.", prose.Moment(e.Time), prose.Moment(heal.Time), e.Kind, prose.List(e.Nodes), outcome(heal))
+	}
+	if e.FaultClass() == faultclass.Objects && heal.Proven { // that also knows of the retries
+		sentences[0] = fmt.Sprintf("At %s, a request of %s failed: %s.", prose.Moment(e.Time), prose.List(e.Nodes), outcome(heal))
 	}
 	var calls, unsynced []string
 	for _, c := range e.Calls {

@@ -62,7 +62,7 @@ func (s sighting) traced(run *history.Run) faultclass.Set {
 	const reaction = time.Second
 	at, node := seenAt(run, s.anomaly), s.anomaly.Node
 	harmful := lists.Filter(injection.Until(run.Evidence, at), func(e history.Evidence) bool {
-		return faultclass.SetOf(faultclass.Power, faultclass.DiskErrors, faultclass.Damage).Has(injection.ClassOf(e)) && (node == "" || slices.Contains(e.Nodes, node))
+		return faultclass.OfFiles.Has(injection.ClassOf(e)) && (node == "" || slices.Contains(e.Nodes, node))
 	})
 	failing := slices.ContainsFunc(harmful, func(e history.Evidence) bool {
 		return e.FaultClass() == faultclass.DiskErrors && e.Proven && at-reaction <= injection.Healed(run.Evidence, e)

@@ -25,6 +25,7 @@ const (
 	PowerAfter  Test = "power-after"  // a power failure after a disk error
 	Failover    Test = "failover"     // the [history.Effect] of the fault that causes it
 	Absence     Test = "absence"      // a partition for [replication.Patience]
+	Request     Test = "request"      // a failure of a kind of request to the S3 service
 	Snapshot    Test = "snapshot"
 	Together    Test = "together"          // a class, in a run with others
 	Hit         Test = "hit"               // see [Scope]
@@ -127,13 +128,13 @@ func (t Table) checklist(c Cell, milder []Cell) (l Checklist) {
 	if t.Scope.isCommand() {
 		return l
 	}
-	var done []Item
+	var done, due []Item
 	for _, tally := range t.Evidence.Tallies {
 		if tally.Faults == c.Faults && slices.Contains(tally.Held, c.Guarantee) {
-			done = union(done, tally.Done)
+			done, due = union(done, tally.Done), union(due, tally.Due)
 		}
 	}
-	for _, i := range slices.Concat(t.events(c), t.features(c)) {
+	for _, i := range slices.Concat(t.events(c), t.features(c), due) {
 		l.add(i, slices.Contains(done, i))
 	}
 	for _, k := range t.kindsOf(c.Faults) {
@@ -179,7 +180,7 @@ func showsInRecovery(n Name) bool { return n != Freshness && n != Isolation && n
 func (t Table) events(c Cell) (all []Item) {
 	s := t.Scope
 	failover := func(cause history.Effect) {
-		needless := t.Cluster.Leaderless && !t.Cluster.HasLeader
+		needless := t.Cluster.NeedsNoLeader() && !t.Cluster.HasLeader
 		if s.FailsOver && !needless && s.Taking(c.Faults, cause) != "" {
 			all = append(all, Item{Test: Failover, Of: string(cause)})
 		}
@@ -207,6 +208,10 @@ func (t Table) events(c Cell) (all []Item) {
 		}
 		if c.Guarantee == Durability && !s.Unpromised.Has(faultclass.Power) && !t.violates(Durability, faultclass.Power) {
 			all = append(all, Item{Test: PowerAfter}) // nothing else shows a failed sync that was ignored
+		}
+	case faultclass.Objects:
+		if s.Taking(faultclass.Crashes, history.EffectKill) != "" && !s.Unpromised.Has(faultclass.Crashes) { // a node's memory may hide a lost write
+			all = append(all, Item{Test: Crash})
 		}
 	case faultclass.Mixed:
 		for _, class := range (s.classes() &^ s.Unpromised).List() {

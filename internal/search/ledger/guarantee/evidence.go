@@ -38,6 +38,8 @@ type Tally struct {
 	Failed []Model `json:"failed,omitempty"`
 	// Done lists the items of checklists that the runs have done, unless the Extent has them.
 	Done []Item `json:"done,omitempty"`
+	// Due lists the items that the runs have added to the checklists.
+	Due []Item `json:"due,omitempty"`
 	Downtime
 }
 
@@ -67,7 +69,7 @@ func (e *Evidence) Add(other Evidence) {
 		}
 		own := &e.Tallies[at]
 		own.Extent, own.Passed, own.Failed = own.plus(t.Extent), union(own.Passed, t.Passed), union(own.Failed, t.Failed)
-		own.Done = union(own.Done, t.Done)
+		own.Done, own.Due = union(own.Done, t.Done), union(own.Due, t.Due)
 		own.merge(t.Downtime)
 	}
 	for kind, runs := range other.Ineffective {

@@ -3,6 +3,7 @@ package guarantee
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -45,11 +46,26 @@ func Observe(run *history.Run, report verdict.Report, cluster replication.Outcom
 			t.Operations, t.Done = succeeded(run.History, history.Never), eventsOf(run, c, proven, cluster)
 			t.Failovers = lists.Count(own, func(f history.Evidence) bool { return slices.Contains(cluster.Replaced, f.Fault) })
 		}
+		if c == faultclass.Objects {
+			t.addRequests(run.Storage)
+		}
 		if t.Done = append(t.Done, featuresOf(run.Test, c, t.Done)...); t.Operations+t.Injected > 0 {
 			e.Tallies = append(e.Tallies, t)
 		}
 	}
 	return e
+}
+
+// addRequests adds an item for each way in which each kind of request to the S3 service can fail.
+func (t *Tally) addRequests(s history.Storage) {
+	for _, name := range slices.Sorted(maps.Keys(s.Requests)) {
+		for _, failure := range slices.Sorted(maps.Keys(s.Requests[name])) {
+			item := Item{Test: Request, Of: fmt.Sprintf("%q with %s", name, failure)}
+			if t.Due = append(t.Due, item); s.Requests[name][failure] {
+				t.Done = append(t.Done, item)
+			}
+		}
+	}
 }
 
 // faultsIn returns those of a run's faults that test a class.
@@ -71,6 +87,8 @@ func eventsOf(run *history.Run, c faultclass.Class, proven []history.Evidence, c
 		switch c {
 		case faultclass.Mixed:
 			add(true, Item{Test: Together, Of: string(f.FaultClass())})
+		case faultclass.Objects:
+			add(slices.ContainsFunc(proven, func(kill history.Evidence) bool { return kill.Time > f.Time && kill.Has(history.EffectKill) }), Item{Test: Crash})
 		case faultclass.DiskErrors:
 			crashed := crashedDuring(run, f, proven)
 			add(len(crashed) > 0, Item{Test: CrashDuring, Of: f.Kind})
@@ -194,7 +212,7 @@ func doubts(run *history.Run, report verdict.Report, reads replication.Compariso
 	const limit = 400
 	add := func(n Name, at time.Duration, reason, remedy string) {
 		faults := injection.Classes(injection.Until(run.Evidence, cmp.Or(at, history.Never)))
-		class := cmp.Or(lists.First([]faultclass.Class{faultclass.Damage, faultclass.DiskErrors, faultclass.Power}, faults.Has), faults.Class())
+		class := cmp.Or(lists.First([]faultclass.Class{faultclass.Damage, faultclass.DiskErrors, faultclass.Power, faultclass.Objects}, faults.Has), faults.Class())
 		all = append(all, Doubt{Guarantee: n, Faults: class, Reason: prose.Clip(reason, limit), Remedy: remedy})
 	}
 	// A node that refuses to start has not crashed. That is a matter of service.

@@ -23,6 +23,9 @@ type Scope struct {
 	// may hit all nodes.
 	FailsOver   bool `json:"fails_over,omitempty"`
 	KeepsQuorum bool `json:"keeps_quorum,omitempty"`
+	// HasObjects means that the store uses the S3 service, and Stateless that it writes no files.
+	HasObjects bool `json:"has_objects,omitempty"`
+	Stateless  bool `json:"stateless,omitempty"`
 	// SkipsStates means that the flags or the engine keep the soak from trying each crash state.
 	SkipsStates bool `json:"skips_states,omitempty"`
 	// NamedKinds and NamedWorkloads mean that the user has chosen them.
@@ -103,6 +106,8 @@ func (s Scope) rulesOutClass(c faultclass.Class) obstacle {
 		return obstacle{"The system file promises nothing for these faults.", "Remove that line to test them."}
 	case s.NamedKinds:
 		return obstacle{"--nemesis leaves these faults out.", "Run the soak without that flag."}
+	case s.Stateless && faultclass.OfFiles.Has(c):
+		return obstacle{"The nodes write no files.", "If they should, make them use $DATA."}
 	case c == faultclass.Admin:
 		return obstacle{"The system file has no admin operations.", "Add `admin` or `members` to it."}
 	case c == faultclass.Network && s.Nodes == 1, c == faultclass.Damage && s.Nodes < 3:

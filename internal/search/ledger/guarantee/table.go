@@ -97,7 +97,9 @@ func (t Table) Cells() (cells []Cell) {
 		checked = lists.AddOnce(checked, c.Guarantee)
 	}
 	t.open, t.Cases = lists.Filter(t.Cases, Case.isOpen), slices.DeleteFunc(slices.Clone(t.Cases), Case.isOpen)
-	rows, columns := slices.Clone(standard), faultclass.All
+	rows, columns := slices.Clone(standard), lists.Filter(faultclass.All, func(c faultclass.Class) bool {
+		return c != faultclass.Objects || t.Scope != nil && t.Scope.HasObjects
+	})
 	switch {
 	case t.Scope != nil && t.Scope.isCommand():
 		rows, columns = []Name{CommandCheck}, []faultclass.Class{faultclass.None, faultclass.Crashes, faultclass.Power, faultclass.DiskErrors}

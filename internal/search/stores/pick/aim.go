@@ -23,6 +23,8 @@ type Aim struct {
 	OnAll    []string // those that must hit all nodes
 	// Lags means that an absent node must miss many writes, rather than stay away for long.
 	Lags bool
+	// Objects means that requests to the S3 service fail, in place of the Kinds.
+	Objects bool
 	// Attempts counts the earlier runs for the same item. Each makes the next one longer.
 	Attempts int
 }
@@ -39,7 +41,10 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 		name: "aimed", faults: a.faults, scenarios: true, minNodes: min(usualNodes, s.MaxNodes(system)), maxNodes: usualNodes, loads: briefLoad,
 		lengths: weights[time.Duration]{{1, factor * portionLength(len(a.Kinds))}}, thresholds: weights[thresholds]{{1, lowLimits}},
 	}
+	t := turn{workload: a.Workload}
 	switch {
+	case a.Objects:
+		*st, t.name = *objectErrors, firstWithKills
 	case a.Lags:
 		st.lengths[0].value, st.thresholds[0].value, st.loads = factor*lagTime, mostLowest, weights[load]{{1, full}}
 	case a.Group == nemesis.Absences:
@@ -53,7 +58,7 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 	case a.Workload == history.TemplatesWorkload:
 		st.loads = commandLoad
 	}
-	o, name := s.configure(st, turn{workload: a.Workload}, system, seed)
+	o, name := s.configure(st, t, system, seed)
 	if name == "" {
 		return o, fmt.Errorf("workload %s cannot run with the faults %s", a.Workload, strings.Join(a.Kinds, ", "))
 	}

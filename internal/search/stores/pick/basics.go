@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
@@ -16,7 +17,7 @@ func (s Series) candidates() (runspec.Options, []string, error) {
 	}
 	o := s.largest(system)
 	spec, _ := runspec.New(o.WithoutUnfit(s.Options.Set, s.Cluster)) // without a test there are no candidates
-	return o, spec.Test.Nemesis, nil
+	return o, lists.Filter(spec.Test.Nemesis, func(candidate string) bool { return !s.Stateless || !needsFiles(candidate) }), nil
 }
 
 // Kinds returns the kinds of fault that the runs pick from.

@@ -249,7 +249,7 @@ func (c choice) portions() (all [][]string) {
 	var harmless, others, damaging []string
 	for _, candidate := range c.candidates {
 		switch kind, _ := nemesis.Find(kindOf(candidate)); { // it is that of a test
-		case slices.Contains(staged, kind.Name):
+		case slices.Contains(staged, kind.Name), needsObjects(candidate):
 		case slices.Contains(kind.Effects, history.EffectDamage):
 			damaging = append(damaging, candidate)
 		case kind.Harmless:

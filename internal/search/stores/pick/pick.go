@@ -27,6 +27,8 @@ type Series struct {
 	Cluster   string // where nodes run, or history.Simulated
 	// Learned is what the runs of a soak have shown so far. It is zero in a search.
 	Learned replication.Summary
+	// Stateless means that the nodes write no files, so that runs leave out the faults of those.
+	Stateless bool
 	// Failover is how long one has usually taken in those runs, or 0.
 	Failover time.Duration
 	// Known is what they have shown about the store's work. Items need it.
@@ -76,7 +78,7 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	o.Seed = seed
 	if length := picked.lengths.pick(r); length > 0 && !s.Options.Fixed.Time {
 		switch {
-		case picked.idle:
+		case picked.idle, picked.patient:
 			o.Time = length
 		case picked.scenarios:
 			o.Time = min(o.Time, s.scenarioLength(picked, length))
@@ -118,6 +120,9 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	}
 	if picked.scenarios && runspec.FeatureOf(o.Workload) == history.LargeValues {
 		o = withFewBytes(o, picked, limits)
+	}
+	if picked.patient && !o.Fixed.OpTimeout {
+		o.OpTimeout = max(o.OpTimeout, sdkTime)
 	}
 	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
 		o.Holds = []string{history.AllHolds}
@@ -200,6 +205,9 @@ func (s Series) choice(o runspec.Options) choice {
 	named := len(o.Nemesis) > 0
 	o.Nemesis = []string{nemesis.CrashPoints}
 	c := newChoice(spec.Test.Nemesis, named, !s.OnWasm() && isValid(o))
+	if s.Stateless {
+		c.candidates = slices.DeleteFunc(c.candidates, needsFiles)
+	}
 	if left := c.where(func(candidate string) bool { return !slices.Contains(s.Without, nameOf(candidate)) }); len(left) > 0 {
 		c.candidates = left
 	}

@@ -50,6 +50,7 @@ type style struct {
 	loads      weights[load]
 	thresholds weights[thresholds]
 	holds      bool // a simulation holds threads in every seed
+	patient    bool // its runs and its clients outlast the retries of an SDK
 	scenarios  bool // its lengths are those of scenarios, and do not grow with timeouts
 	waits      bool // its faults wait for failovers, so it needs a replicated store
 	idle       bool // its runs are longer than the options say, and only for the simulation
@@ -64,6 +65,7 @@ type opening int
 const (
 	never opening = iota
 	once
+	thrice
 	perDisk    // one for each disk model
 	perPortion // one for each portion of the faults
 	onlyOnce   // one, and the style has no further run

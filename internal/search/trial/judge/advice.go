@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile/modelarg"
 	"rift/workloads"
 )
@@ -47,7 +49,11 @@ func explainUnknown(r *history.Run, report *checker.Report) {
 		if !strings.HasSuffix(summary, ".") {
 			summary += "."
 		}
-		report.Reason = summary + " " + cause.Advice
+		// A panic is a likelier cause than any that the advice guesses at.
+		panicked := lists.First(report.Results, func(r checker.Result) bool {
+			return r.Verdict == checker.Valid && r.Counts[checker.CountCaughtPanics] > 0
+		})
+		report.Reason = summary + " " + cmp.Or(panicked.Summary, cause.Advice)
 	}
 }
 

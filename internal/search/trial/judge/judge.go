@@ -86,7 +86,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	report := checker.NewReport(append(results, checkPlan(r)...), append(notes, r.Problems...))
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)
-	return report
+	return addServiceLimits(r, report)
 }
 
 // checkersOf returns the checkers that apply to a run besides those of its workload. Some need data

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -36,6 +37,32 @@ func addLimits(r *history.Run, report checker.Report) checker.Report {
 			report.Verdict, report.Reason = checker.Unknown, cut.Summary+" "+cut.Advice
 		}
 	}
+	return report
+}
+
+// addServiceLimits withdraws a report's violations if the S3 service may have caused them.
+func addServiceLimits(r *history.Run, report checker.Report) checker.Report {
+	limit := checker.Result{Checker: "limits"}
+	exited := slices.ContainsFunc(r.Exits, func(e history.NodeExit) bool { return r.Test.IsObjectStore(e.Node) })
+	switch {
+	case exited || r.Storage.ServiceLost:
+		limit.Summary, limit.Advice = "Rift's S3 service has stopped, and lost its objects.", "Read its log, and check that the machine has enough memory."
+	case len(r.Storage.Unsupported) > 0:
+		limit.Summary = fmt.Sprintf("Rift's S3 service does not support %s.", strings.Join(r.Storage.Unsupported, "; "))
+		limit.Advice = "Turn that feature off in the store, or run another S3 server as a role under `dependencies`."
+	default:
+		return report
+	}
+	if report.Verdict == checker.Valid {
+		report.Notes = append(report.Notes, limit.Summary)
+		return report
+	}
+	for i, result := range report.Results {
+		if result.Verdict == checker.Invalid {
+			report.Results[i].Verdict = checker.Unknown
+		}
+	}
+	report.Results, report.Verdict, report.Reason = append(report.Results, limit), checker.Unknown, limit.Summary+" "+limit.Advice
 	return report
 }
 

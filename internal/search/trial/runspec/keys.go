@@ -43,8 +43,8 @@ func (s Spec) checkKeys() error {
 		}
 	}
 	if len(keys) > 1 {
-		return usage.Errorf("%s: invalid http.%s: %w, as in /key/$KEY, because the %s workload uses several keys",
-			s.Test.SystemFile, used[keyless], errNoKey, s.Workload.Name)
+		return usage.Errorf("%s: invalid %s.%s: %w, as in /key/$KEY, because the %s workload uses several keys",
+			s.Test.SystemFile, fileOf(s.System).Client.Protocol().Field, used[keyless], errNoKey, s.Workload.Name)
 	}
 	return nil
 }

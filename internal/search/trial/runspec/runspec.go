@@ -177,7 +177,8 @@ func (o Options) setGuarantees(s *Spec) error {
 	}
 	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
-	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Exempt
+	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Spared()
+	s.Test.Dependencies, s.Test.ObjectStore = file.Dependencies, file.ObjectStore()
 	s.Test.Guarantees, s.Test.Feature = s.Workload.Guarantees(), s.Workload.Uses()
 	s.Test.Reads = slices.Concat(s.Workload.Reads, file.Reads(s.Workload.Name))
 	s.Test.KeepQuorum = o.KeepQuorum || file.KeepQuorum && !o.Fixed.KeepQuorum
@@ -211,7 +212,7 @@ func (s *Spec) fitFaults() error {
 	if err != nil {
 		return usage.Wrap(err)
 	}
-	if err := nemesis.CheckNodes(planned, targets); err != nil {
+	if err := nemesis.CheckTargets(planned, targets, lists.Filter(harness.NodeNames(s.Test.Nodes), s.Test.IsDependency)); err != nil {
 		return usage.Wrap(err)
 	}
 	if err := s.leaveOutLeader(planned); err != nil {

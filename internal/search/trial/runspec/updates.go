@@ -7,6 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/harness/sim/native"
+	"rift/nemesis"
 	"rift/workloads"
 )
 
@@ -117,7 +118,7 @@ func encode(v any) []byte {
 
 // bootFaults returns what the set-up needs of a plan: whether to watch the requests between nodes.
 func bootFaults(plan []history.PlannedFault) []history.PlannedFault {
-	if slices.ContainsFunc(plan, func(f history.PlannedFault) bool { return f.Trigger.AtRequest() }) {
+	if slices.ContainsFunc(plan, nemesis.NeedsTaps) {
 		return []history.PlannedFault{{Trigger: &history.Trigger{On: history.OnRequest}}}
 	}
 	return nil

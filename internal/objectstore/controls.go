@@ -1,0 +1,95 @@
+package objectstore
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"slices"
+	"time"
+
+	"rift/internal/base/lists"
+	"rift/internal/objectstore/control"
+)
+
+// Controls returns the handler for the protocol of package control.
+func (s *Server) Controls() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle(control.CatchPath, handler(s, s.catch))
+	mux.Handle(control.InjectPath, handler(s, s.inject))
+	mux.Handle(control.EndPath, handler(s, s.end))
+	mux.Handle(control.ReportPath, handler(s, s.report))
+	return mux
+}
+
+// handler returns a handler that takes a step while it holds the server's lock.
+func handler[T any](s *Server, step func(context.Context, control.Rule) T) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var in control.Rule
+		body, _ := io.ReadAll(r.Body) // only then does the context end with the connection
+		if err := json.Unmarshal(body, &in); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		s.mu.Lock()
+		out := step(r.Context(), in)
+		s.mu.Unlock()
+		_ = json.NewEncoder(w).Encode(out) // the harness notices
+	}
+}
+
+func (s *Server) catch(ctx context.Context, r control.Rule) control.Outcome {
+	f := &rule{Rule: r, since: time.Now(), caught: make(chan struct{}), decided: make(chan response, 1)}
+	s.rules = append(s.rules, f)
+	s.mu.Unlock()
+	select {
+	case <-f.caught:
+	case <-ctx.Done():
+	}
+	if s.mu.Lock(); ctx.Err() != nil {
+		s.remove(f)
+	}
+	return f.outcome
+}
+
+func (s *Server) inject(_ context.Context, r control.Rule) control.Outcome {
+	f := lists.First(s.rules, func(f *rule) bool { return f.ID == r.ID && f.held })
+	if f == nil {
+		return control.Outcome{}
+	}
+	f.held = false
+	f.decided <- s.fail(f, f.first)
+	s.kinds[f.first.name].failures[f.String()]++
+	return f.outcome
+}
+
+func (s *Server) end(_ context.Context, r control.Rule) (last control.Outcome) {
+	for _, f := range lists.Filter(s.rules, func(f *rule) bool { return f.ID == r.ID }) {
+		if s.remove(f); f.Mode == control.Late && f.outcome.Failed > 0 {
+			s.applyFor(f, f.first)
+		}
+		last = f.outcome
+	}
+	return last
+}
+
+// remove removes a rule, and serves the request that it holds.
+func (s *Server) remove(f *rule) {
+	if s.rules = slices.DeleteFunc(s.rules, func(other *rule) bool { return other == f }); f.held {
+		f.held = false
+		f.decided <- s.apply(f.first)
+	}
+}
+
+func (s *Server) report(context.Context, control.Rule) control.Report {
+	report := control.Report{Tried: make(map[string]map[string]bool), Unsupported: slices.Clone(s.unsupported)}
+	for name, k := range s.kinds {
+		report.Tried[name] = make(map[string]bool)
+		for _, f := range control.Required {
+			if f.Mode.Applies(k.writes, k.conditional) {
+				report.Tried[name][f.String()] = k.failures[f.String()] > 0
+			}
+		}
+	}
+	return report
+}

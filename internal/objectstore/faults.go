@@ -1,0 +1,145 @@
+package objectstore
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/johannesboyne/gofakes3"
+
+	"rift/internal/base/lists"
+	"rift/internal/objectstore/control"
+)
+
+// A rule is the state of one fault.
+type rule struct {
+	control.Rule
+	outcome control.Outcome
+	since   time.Time
+	first   *request      // nil until it has caught one
+	caught  chan struct{} // closed then
+	decided chan response // gets the response to that request
+	held    bool          // it has yet to get one
+}
+
+// A kind is all requests with one name.
+type kind struct {
+	writes, conditional bool
+	last                time.Time
+	failures            map[string]int // by their descriptions
+}
+
+// maxKinds limits the names that are told apart. Others count as their method.
+const maxKinds = 48
+
+// serve returns the response to a request, which a fault may hold and change.
+func (s *Server) serve(r *request) response {
+	s.mu.Lock()
+	got, catcher := s.dispatch(r)
+	s.mu.Unlock()
+	if catcher != nil {
+		return <-catcher.decided
+	}
+	return got
+}
+
+// dispatch returns the response to a request, or the rule that has caught it.
+func (s *Server) dispatch(r *request) (response, *rule) {
+	if feature := r.unsupported(s.store.size); feature != "" {
+		return s.refuseUnsupported(r, feature), nil
+	}
+	if f := lists.First(s.rules, func(f *rule) bool { return f.outcome.Failed > 0 && f.outcome.Retry == 0 && r.repeats(f.first) }); f != nil {
+		if f.outcome.Failed < f.Times {
+			return s.fail(f, r), nil
+		}
+		got := s.apply(r)
+		f.outcome.Retry = got.status
+		return got, nil
+	}
+	if len(s.rules) == 0 || s.ignored != "" && strings.Contains(r.URL.Path, s.ignored) {
+		return s.apply(r), nil
+	}
+	s.note(r)
+	for _, f := range s.rules {
+		if !s.accepts(f, r) {
+			continue
+		}
+		if f.Nth--; f.Nth <= 0 {
+			f.first, f.held = r, true
+			f.outcome = control.Outcome{Caller: r.caller, Name: r.name, Object: r.URL.EscapedPath()}
+			close(f.caught)
+			return response{}, f
+		}
+	}
+	return s.apply(r), nil
+}
+
+// note records the kind of a request.
+func (s *Server) note(r *request) {
+	if s.kinds[r.name] == nil && len(s.kinds) >= maxKinds {
+		r.name = r.Method + " /"
+	}
+	if s.kinds[r.name] == nil {
+		s.kinds[r.name] = &kind{writes: r.writes(), failures: make(map[string]int)}
+	}
+	k := s.kinds[r.name]
+	k.conditional, k.last = k.conditional || r.isConditional(), time.Now()
+}
+
+// accepts reports whether a rule may catch a request. A write whose condition fails would show
+// nothing.
+func (s *Server) accepts(f *rule, r *request) bool {
+	if f.first != nil || !slices.Contains(f.Callers, r.caller) || !f.Mode.Applies(r.writes(), r.isConditional()) || !strings.HasPrefix(r.name, f.Prefix) {
+		return false
+	}
+	if _, refused := s.store.checkConditions(r); refused && r.writes() {
+		return false
+	}
+	const patience, recent = time.Second, 5 * time.Second
+	for _, other := range s.kinds {
+		likely := time.Since(other.last) < recent && time.Since(f.since) < patience
+		if f.Prefix == "" && likely && f.Mode.Applies(other.writes, other.conditional) && other.rank(f) < s.kinds[r.name].rank(f) {
+			return false
+		}
+	}
+	return true
+}
+
+// rank is lowest for the kind that a rule prefers. Writes get most of the failures.
+func (k *kind) rank(f *rule) int {
+	const writesPerRead = 4
+	if k.writes {
+		return k.failures[f.String()]
+	}
+	return 1 + writesPerRead*k.failures[f.String()]
+}
+
+var errorCodes = map[int]gofakes3.ErrorCode{
+	http.StatusInternalServerError: gofakes3.ErrInternal, http.StatusServiceUnavailable: "SlowDown", http.StatusConflict: gofakes3.ErrConditionalRequestConflict,
+}
+
+// fail makes one attempt fail.
+func (s *Server) fail(f *rule, r *request) response {
+	var got response
+	if f.outcome.Failed++; f.Mode == control.After || f.Mode == control.Lost {
+		got = s.applyFor(f, r)
+	}
+	switch {
+	case f.Status != 0:
+		return refusal(f.Status, errorCodes[f.Status], "Rift has injected this error.")
+	case r.Method == http.MethodGet && got.succeeded() && len(got.body) > 0:
+		got.breaks = true
+		return got
+	}
+	return response{}
+}
+
+// applyFor executes a request whose caller does not learn of that.
+func (s *Server) applyFor(f *rule, r *request) response {
+	got := s.apply(r)
+	if r.writes() && got.succeeded() {
+		f.outcome.Applied++
+	}
+	return got
+}

@@ -1,0 +1,105 @@
+package protofile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"rift/internal/base/lists"
+	"rift/internal/base/yamlconf"
+)
+
+// Methods are those of some services, sorted by their full names.
+type Methods []protoreflect.MethodDescriptor
+
+// opened has the results of [Open] by their descriptions.
+var opened sync.Map
+
+// Open returns the methods in an encoded FileDescriptorSet.
+func Open(description []byte) (Methods, error) {
+	if all, ok := opened.Load(string(description)); ok {
+		return all.(Methods), nil
+	}
+	var set descriptorpb.FileDescriptorSet
+	if err := proto.Unmarshal(description, &set); err != nil {
+		return nil, err
+	}
+	files, err := protodesc.NewFiles(&set)
+	if err != nil {
+		return nil, err
+	}
+	all := MethodsIn(files)
+	opened.Store(string(description), all)
+	return all, nil
+}
+
+// MethodsIn returns the methods in some files.
+func MethodsIn(files *protoregistry.Files) (all Methods) {
+	for file := range files.RangeFiles {
+		for _, service := range Items(file.Services()) {
+			all = append(all, Items(service.Methods())...)
+		}
+	}
+	slices.SortFunc(all, func(a, b protoreflect.MethodDescriptor) int { return cmp.Compare(a.FullName(), b.FullName()) })
+	return all
+}
+
+// Items returns the elements of one of protoreflect's lists.
+func Items[T any](list interface {
+	Len() int
+	Get(int) T
+},
+) (all []T) {
+	for i := range list.Len() {
+		all = append(all, list.Get(i))
+	}
+	return all
+}
+
+// Path returns that of a method's requests: "/shelf.Shelf/Load".
+func Path(m protoreflect.MethodDescriptor) string {
+	return fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name())
+}
+
+// ShortName returns the name of a method without its package: "Shelf/Load".
+func ShortName(m protoreflect.MethodDescriptor) string {
+	return fmt.Sprintf("%s/%s", m.Parent().Name(), m.Name())
+}
+
+// IsUnary reports whether a method has one request and one response.
+func IsUnary(m protoreflect.MethodDescriptor) bool {
+	return !m.IsStreamingClient() && !m.IsStreamingServer()
+}
+
+// Names reports whether a name such as Shelf/Load, with or without a package, can mean a method of
+// the service with some full name.
+func Names(name, service string) bool {
+	given, _, _ := strings.Cut(strings.TrimPrefix(name, "/"), "/")
+	return strings.HasSuffix("."+service, "."+given)
+}
+
+// Find returns the unary method with such a name.
+func (all Methods) Find(name string) (protoreflect.MethodDescriptor, error) {
+	found := lists.Filter(all, func(m protoreflect.MethodDescriptor) bool {
+		return Names(name, string(m.Parent().FullName())) && strings.HasSuffix(name, "/"+string(m.Name()))
+	})
+	switch {
+	case len(all) == 0:
+		return nil, fmt.Errorf("unknown method %q: no service is described", name)
+	case len(found) == 0:
+		return nil, fmt.Errorf("unknown method %q%s", name, yamlconf.Hint(name, lists.Map(all, ShortName)))
+	case len(found) > 1:
+		return nil, fmt.Errorf("ambiguous method %q: must be one of %s", name, lists.Join(found, ", ", Path))
+	case !IsUnary(found[0]):
+		return nil, fmt.Errorf("method %s has a stream: use a unary method, or write a client program", name)
+	}
+	return found[0], nil
+}

@@ -1,0 +1,41 @@
+package pick
+
+import (
+	"slices"
+	"time"
+
+	"rift/internal/history/faultclass"
+	"rift/nemesis"
+)
+
+// objectErrors makes requests to the S3 service fail. Contended keys show a write that is applied
+// twice, but hide a lost one, so its workloads alternate.
+var objectErrors = staged(30*time.Second, style{
+	name: "S3 errors", faults: choice.objectErrors, opening: thrice, loads: weights[load]{{1, fewAtOnce}}, patient: true,
+	workloads: [][]use{{currentRegisters, lastingSets, lastingRegisters, appends, logs, queues}},
+})
+
+// sdkTime is how long clients wait in such a run. What matters is how a store responds once its SDK
+// has given up.
+const sdkTime = 16 * time.Second
+
+// firstWithKills is the first turn of that style with kills. A store may fail over those alone.
+const firstWithKills = 2
+
+// objectErrors leaves the kills out of every third run.
+func (c choice) objectErrors() []string {
+	switch {
+	case !slices.ContainsFunc(c.candidates, needsObjects):
+		return nil
+	case c.turn < firstWithKills || c.turn%3 == 1 || !slices.Contains(c.promised(), "kill"):
+		return []string{nemesis.ObjectSweep + ":" + nemesis.WithoutKills}
+	}
+	return []string{nemesis.ObjectSweep}
+}
+
+func needsObjects(candidate string) bool { return nemesis.ClassOf(candidate) == faultclass.Objects }
+
+// needsFiles reports whether a fault can affect only nodes that write files.
+func needsFiles(candidate string) bool {
+	return faultclass.OfFiles.Has(nemesis.ClassOf(nameOf(candidate)))
+}
