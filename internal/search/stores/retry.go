@@ -40,7 +40,8 @@ func (s *Subject) retries(opening bool) (soak.Source, bool) {
 	}
 	// An excuse gets its first retry at once, and the rest of its proof after the opening.
 	run, ok := s.firstPrepared(lists.Filter(ledger.NextToSettle(s.record), func(r ledger.Retry) bool { return !opening || !r.Control && r.Attempt == 0 }))
-	if !ok && !s.series.OnlyStates { // an enumeration tries the milder faults anyway
+	// An enumeration tries the milder faults anyway, and so does the comparison with a base.
+	if !ok && !s.series.OnlyStates && (s.series.Base == "" || !opening) {
 		run, ok = s.nextRetry(opening)
 	}
 	return soak.Source{Name: retrySource, Weight: 1, Urgent: true, Narrows: true, Next: func(int) (Run, error) { return run, nil }}, ok
